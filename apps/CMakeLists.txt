@@ -30,5 +30,5 @@ foreach(name dsdn-agent storage-cli)
 endforeach()
 
 # Prints docs/reference/ from the programs' own tables; scripts/reference writes the files.
-add_executable(dsdn-reference reference.c)
+add_executable(dsdn-reference reference.c ../client/explain.c)
 target_link_libraries(dsdn-reference PRIVATE dsdn_build dsdn_views dsdn_roles dsdn_statemachine dsdn_log)

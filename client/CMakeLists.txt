@@ -5,7 +5,7 @@ endif()
 # The client (dsdn.h).  `dsdn` and the simulator link it statically.
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_client STATIC ${sources})
-target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec)
+target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
 dsdn_embed(dsdn_client ../scripts/dev-run.sh dev_run_script)
 
 # Folders in buckets, for `dsdn`.

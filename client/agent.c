@@ -1,5 +1,6 @@
 #include "client/agent.h"
 
+#include "client/trail.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "services/host/payer.h"
@@ -161,6 +162,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 {
     struct dsdn *a = self;
     (void)e;
+    if (a->tracker.pending) trail_add_batch(a->trail, p, a->key.public_key);
     tracker_applied(&a->tracker, p);
     if (a->applied) a->applied(a->self, p);
 }

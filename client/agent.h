@@ -44,6 +44,7 @@ struct dsdn {
     bool missed_writes;             /* it had changed when the lock was taken */
     uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
     struct agent_wait da, coordinator;
+    struct trail *trail; /* records our transactions (trail.h); NULL: none */
 
     /* The current call. */
     uint32_t depth; /* of nested agent_begin */

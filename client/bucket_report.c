@@ -1,13 +1,11 @@
 #include "client/bucket_report.h"
 
 #include "client/bucket_history.h"
-#include "log/json.h"
+#include "client/describe.h"
 #include "sinks/files/format.h"
 #include "views/tokens.h"
 
 #include <inttypes.h>
-
-enum { JSON_MAX = 1 << 26 };
 
 const char *client_bucket_address(const struct bucket_id *id, char out[BUCKET_ADDRESS_CAP])
 {
@@ -18,44 +16,20 @@ const char *client_bucket_address(const struct bucket_id *id, char out[BUCKET_AD
     return out;
 }
 
-static const char *cipher_name(uint8_t enc)
+const char *client_bucket_cipher(const struct bucket_settings *settings)
 {
-    return enc == DSDN_FILE_PLAIN ? "none" : enc == DSDN_FILE_AES ? "aes" : "xchacha";
+    return settings->enc == DSDN_FILE_PLAIN ? "none" : settings->enc == DSDN_FILE_AES ? "aes" : "xchacha";
 }
 
-/* ---- JSON ---- */
-
-static void put_time(struct dsdn_text *t, const char *key, uint64_t time_ms)
-{
-    dsdn_text_key(t, key);
-    if (time_ms && time_ms != UINT64_MAX)
-        dsdn_text_u64(t, time_ms);
-    else
-        dsdn_text_null(t);
-}
-
-static void put_settings(struct dsdn_text *t, const struct bucket *bucket)
+void client_bucket_line(const struct report *r, const struct bucket *bucket)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
-    char address[BUCKET_ADDRESS_CAP];
-    dsdn_text_member_string(t, "name", b->name);
-    dsdn_text_member_string(t, "address", client_bucket_address(bucket_id(bucket), address));
-    dsdn_text_key(t, "public");
-    dsdn_text_bool(t, b->enc == DSDN_FILE_PLAIN);
-    dsdn_text_member_string(t, "cipher", cipher_name(b->enc));
-    dsdn_text_member_u64(t, "copies", b->copies);
-    dsdn_text_member_u64(t, "keep_ms", b->keep_ms);
-    put_time(t, "created_ms", b->created_ms);
-    dsdn_text_key(t, "writer");
-    if (*b->writer.name)
-        dsdn_text_string(t, b->writer.name);
-    else
-        dsdn_text_null(t);
-    dsdn_text_key(t, "readers");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < b->reader_cnt; i++) dsdn_text_hex(t, b->readers[i], 32);
-    dsdn_text_close(t, ']');
+    fprintf(r->out, "%-24s  %-7s  %s", b->name, b->enc == DSDN_FILE_PLAIN ? TR(r, "public") : TR(r, "private"), TR_COUNTED(r, b->copies, "copy", "copies"));
+    if (*b->writer.name) fprintf(r->out, TR(r, "  written by %s"), b->writer.name);
+    fputc('\n', r->out);
 }
+
+/* ---- status ---- */
 
 static void put_spool(struct dsdn_text *t, const struct space_status *status)
 {
@@ -63,57 +37,6 @@ static void put_spool(struct dsdn_text *t, const struct space_status *status)
     dsdn_text_member_u64(t, "unpublished_age_ms", status->unpublished_age_ms);
     dsdn_text_member_u64(t, "unstored_bytes", status->packs.unstored_bytes);
 }
-
-static void begin_object(struct dsdn_text *t)
-{
-    dsdn_text_init(t, JSON_MAX, 0);
-    dsdn_text_open(t, '{');
-}
-
-static int print_object(struct dsdn_text *t, FILE *out, struct dsdn_error *error)
-{
-    dsdn_text_close(t, '}');
-    dsdn_text_line(t);
-    int rc = dsdn_text_status(t, error);
-    if (!rc) fwrite(t->bytes, 1, t->len, out);
-    dsdn_text_free(t);
-    return rc;
-}
-
-/* ---- the list ---- */
-
-struct listing {
-    struct report report;
-    bool json;
-    struct dsdn_error error;
-};
-
-static void list_bucket(void *self, struct bucket *bucket)
-{
-    struct listing *l = self;
-    const struct report *r = &l->report;
-    const struct bucket_settings *b = bucket_settings(bucket);
-    struct dsdn_text t;
-    if (l->json) {
-        begin_object(&t);
-        put_settings(&t, bucket);
-        (void)print_object(&t, r->out, &l->error);
-        return;
-    }
-    fprintf(r->out, "%-24s  %-7s  %s", b->name, b->enc == DSDN_FILE_PLAIN ? TR(r, "public") : TR(r, "private"), TR_COUNTED(r, b->copies, "copy", "copies"));
-    if (*b->writer.name) fprintf(r->out, TR(r, "  written by %s"), b->writer.name);
-    fputc('\n', r->out);
-}
-
-int client_buckets_report(struct client_space *s, FILE *out, bool json, struct dsdn_error *error)
-{
-    struct listing l = {.report = {.out = out, .words = s->client->words}, .json = json, .error = DSDN_ERROR_INIT};
-    int rc;
-    CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, list_bucket, &l, error));
-    return rc || !l.error.code ? rc : client_fail(error, &l.error);
-}
-
-/* ---- status ---- */
 
 static void print_spool(const struct report *r, const struct space_status *status)
 {
@@ -174,7 +97,7 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
     char address[BUCKET_ADDRESS_CAP], date[REPORT_DATE_LEN], keep[REPORT_DURATION_LEN], tokens[CLI_TOKENS_LEN], key[65];
     report_line(r, TR(r, "name:        %s"), b->name);
     report_line(r, TR(r, "address:     %s"), client_bucket_address(bucket_id(bucket), address));
-    report_line(r, TR(r, "cipher:      %s"), b->enc == DSDN_FILE_PLAIN ? TR(r, "none; anyone can read it") : cipher_name(b->enc));
+    report_line(r, TR(r, "cipher:      %s"), b->enc == DSDN_FILE_PLAIN ? TR(r, "none; anyone can read it") : client_bucket_cipher(b));
     report_line(r, TR(r, "copies:      %u"), b->copies);
     report_line(r, TR(r, "history:     %s"), report_duration(r->words, b->keep_ms, keep));
     report_line(r, TR(r, "writer:      %s"), *b->writer.name ? b->writer.name : TR(r, "any machine that has the key"));
@@ -197,11 +120,10 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
     print_spool(r, status);
 }
 
-int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *out, bool json, struct dsdn_error *error)
+int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
     struct census c = {.remote = remote_calls(s->remote)};
     struct space_status status;
-    struct dsdn_text t;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = client_bucket_survey(s, bucket, &c.usage, &why);
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
@@ -209,22 +131,18 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     c.surveyed = !rc;
     space_status(s->space, bucket, &status);
     c.remote->packs(c.remote->self, bucket_id(bucket), count_pack, &c);
-    if (!json) {
-        print_bucket(&(struct report){.out = out, .words = s->client->words}, bucket, &status, &c);
-        return DSDN_OK;
-    }
-    begin_object(&t);
-    put_settings(&t, bucket);
-    dsdn_text_member_u64(&t, "generation", status.generation);
-    put_time(&t, "committed_ms", status.moved_ms);
-    dsdn_text_member_u64(&t, "packs", c.packs);
-    dsdn_text_member_u64(&t, "stored_bytes", c.bytes);
-    dsdn_text_member_u64(&t, "packs_short_of_copies", c.short_cnt);
-    dsdn_text_member_u64(&t, "packs_without_copies", c.empty_cnt);
-    dsdn_text_member_decimal(&t, "rent_per_day", c.rent_per_day);
-    if (c.surveyed) put_usage(&t, &c.usage);
-    put_spool(&t, &status);
-    return print_object(&t, out, error);
+    print_bucket(&(struct report){.out = out, .words = s->client->words}, bucket, &status, &c);
+    describe_bucket(json, bucket);
+    dsdn_text_member_u64(json, "generation", status.generation);
+    describe_time(json, "committed_ms", status.moved_ms);
+    dsdn_text_member_u64(json, "packs", c.packs);
+    dsdn_text_member_u64(json, "stored_bytes", c.bytes);
+    dsdn_text_member_u64(json, "packs_short_of_copies", c.short_cnt);
+    dsdn_text_member_u64(json, "packs_without_copies", c.empty_cnt);
+    dsdn_text_member_decimal(json, "rent_per_day", c.rent_per_day);
+    if (c.surveyed) put_usage(json, &c.usage);
+    put_spool(json, &status);
+    return DSDN_OK;
 }
 
 static void count_bucket(void *self, struct bucket *bucket)
@@ -245,12 +163,11 @@ static void print_space(const struct report *r, const struct client_space *s, ui
     if (money->deletion_ms != UINT64_MAX) report_line(r, TR(r, "lasts until: %s"), report_date(r->words, money->deletion_ms, date));
 }
 
-int client_space_report(struct client_space *s, FILE *out, bool json, struct dsdn_error *error)
+int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *json, struct dsdn_error *error)
 {
     const struct report r = {.out = out, .words = s->client->words};
     struct remote_status money;
     struct space_status status;
-    struct dsdn_text t;
     uint64_t buckets = 0;
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, count_bucket, &buckets, error));
@@ -258,18 +175,14 @@ int client_space_report(struct client_space *s, FILE *out, bool json, struct dsd
     if (rc && rc != DSDN_E_INCOMPLETE) return rc;
     remote_status(s->remote, &money);
     space_status(s->space, NULL, &status);
-    if (!json) {
-        print_space(&r, s, buckets, &money);
-        print_spool(&r, &status);
-        return DSDN_OK;
-    }
-    begin_object(&t);
-    dsdn_text_member_u64(&t, "space", s->options.number);
-    dsdn_text_member_hex(&t, "key", s->key.public_key, 32);
-    dsdn_text_member_u64(&t, "buckets", buckets);
-    dsdn_text_member_decimal(&t, "balance", money.balance);
-    dsdn_text_member_u64(&t, "paid_bytes", money.paid_bytes);
-    put_time(&t, "deletion_ms", money.deletion_ms);
-    put_spool(&t, &status);
-    return print_object(&t, out, error);
+    print_space(&r, s, buckets, &money);
+    print_spool(&r, &status);
+    dsdn_text_member_u64(json, "space", s->options.number);
+    dsdn_text_member_hex(json, "key", s->key.public_key, 32);
+    dsdn_text_member_u64(json, "buckets", buckets);
+    dsdn_text_member_decimal(json, "balance", money.balance);
+    dsdn_text_member_u64(json, "paid_bytes", money.paid_bytes);
+    describe_time(json, "deletion_ms", money.deletion_ms);
+    put_spool(json, &status);
+    return DSDN_OK;
 }

@@ -170,23 +170,22 @@ static int open_place(struct import *m, const struct car_job *job, const struct 
     return rc && rc != DSDN_E_NOT_FOUND ? rc : fund(m, m->header_len, bucket_settings(m->place.bucket)->copies, error);
 }
 
-static void print_root(void *out, const struct cid *root)
+static void report_root(void *job, const struct cid *root)
 {
     char text[CID_TEXT_CAP];
     cid_text(root, text);
-    fprintf(out, "%s\n", text);
+    ((const struct car_job *)job)->root(text);
 }
 
-static void report(const struct import *m, FILE *roots)
+static void report(const struct import *m, struct car_job job)
 {
     const struct dsdn *a = m->place.space->client;
     if (m->reader.wrapped) agent_info(a, "%s", TR(a, "this is a CARv2; an export gives the CARv1 inside it, without the index"));
     agent_info(a, TR(a, "blocks: %llu, of which new: %llu"), (unsigned long long)m->block_cnt, (unsigned long long)m->stored_cnt);
-    car_each_root((struct dsdn_view){m->header, m->header_len}, print_root, roots);
+    car_each_root((struct dsdn_view){m->header, m->header_len}, report_root, &job);
 }
 
-int client_car_import(struct client_space *s, const struct car_job *job, const struct bucket_settings *settings, FILE *roots,
-                      struct dsdn_error *error)
+int client_car_import(struct client_space *s, const struct car_job *job, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     struct import *m = calloc(1, sizeof *m);
     if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an import");
@@ -201,7 +200,7 @@ int client_car_import(struct client_space *s, const struct car_job *job, const s
     if (!rc) rc = write_entry(m, m->outline, CAR_OUTLINE, error);
     bucket_upload_free(m->outline);
     if (!rc) rc = client_space_flush(s, error);
-    if (!rc) report(m, roots);
+    if (!rc) report(m, *job);
     bucket_release(m->place.bucket);
     car_reader_free(&m->reader);
     if (m->fd >= 0) close(m->fd);

@@ -64,12 +64,13 @@ void describe_submitted(struct dsdn_text *t, const struct dsdn_submitted *submit
 
 /* describe_workload reads the client's state, so it needs a call in progress (agent_begin) or one that has just succeeded.  It writes
  * id, state ("queued", "running", "done", "failed" or "cancelled"), kind, submitter, attempts, nodes, steps_max, time_ms and
- * program_hash; for one that is done also steps, output_bytes, output_hash, receipt and cost; for one that failed, reason.
+ * program_hash; for one that is done also steps, output_bytes, output_hash, receipt and cost; for one that failed, reason;
+ * and unconfirmed (true) if the sequencer may have chosen the nodes that agreed.
  * False, and only `id`: the log does not have it. */
 bool describe_workload(struct dsdn_text *t, const struct dsdn *client, const uint8_t workload[32]);
 
-/* describe_result writes succeeded, output_bytes, log, and failure (as explain_error does, or null).  It leaves out the output and
- * the store, which the caller hands over as bytes. */
+/* describe_result writes succeeded, exit_code (null if the program did not exit), steps, output_bytes, log, and failure (as
+ * explain_error does, or null).  It leaves out the output and the store, which the caller hands over as bytes. */
 void describe_result(struct dsdn_text *t, const struct dsdn_result *result);
 
 #endif

@@ -1,6 +1,7 @@
 /* space.c: opens a space for a command, and turns its loop. */
 #include "client/space.h"
 
+#include "client/trail.h"
 #include "log/key_file.h"
 #include "net/waker.h"
 #include "services/host/bucket_writer.h"
@@ -36,7 +37,9 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 
 static void on_applied(void *self, const struct dsdn_prepared *batch)
 {
-    remote_applied(((struct client_space *)self)->remote, batch);
+    struct client_space *s = self;
+    trail_add_batch(s->client->trail, batch, s->key.public_key);
+    remote_applied(s->remote, batch);
 }
 
 static bool is_live(void *self)

@@ -1,5 +1,6 @@
 #include "client/workloads.h"
 
+#include "client/describe.h"
 #include "client/draw.h"
 #include "client/files.h"
 
@@ -62,6 +63,9 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
     struct file_names n = {.workload = dsdn_workload_at(r->state, dsdn_workload_find(r->state, workload))};
     int rc = client_files_each(a->options.home, take_name, &n, error);
     report_workload(r, n.workload, n.of[0], n.of[1]);
+    (void)describe_workload(r->json, a, workload);
+    describe_name(r->json, "program", *n.of[0] ? n.of[0] : NULL);
+    describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
     if (client_draw_confirm(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
         report_line(r, "  %s", TR(r, "not confirmed: the nodes that agreed were not among the first of the draw"));
     return rc;
@@ -92,7 +96,13 @@ int client_workloads_report_all(const struct dsdn *a, const struct report *r, st
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
         ours[cnt++] = (struct dated){report_workload_time(s, dsdn_workload_at(s, row)), dsdn_workload_at(s, row)};
     qsort(ours, cnt, sizeof *ours, earlier);
-    for (uint32_t i = 0; i < cnt && !rc; i++) rc = client_workloads_report(a, r, ours[i].row->workload, error);
+    report_open_list(r, "workloads");
+    for (uint32_t i = 0; i < cnt && !rc; i++) {
+        dsdn_text_open(r->json, '{');
+        rc = client_workloads_report(a, r, ours[i].row->workload, error);
+        dsdn_text_close(r->json, '}');
+    }
+    dsdn_text_close(r->json, ']');
     if (!cnt) agent_warn(a, "%s", TR(a, "this key has no workloads; `dsdn run` submits one"));
     free(ours);
     return rc;

@@ -10,6 +10,12 @@ const char *report_translate(report_words *words, const char *english)
     return words ? words(english) : english;
 }
 
+void report_open_list(const struct report *r, const char *key)
+{
+    dsdn_text_key(r->json, key);
+    dsdn_text_open(r->json, '[');
+}
+
 void report_line(const struct report *r, const char *format, ...)
 {
     va_list args;

@@ -2,6 +2,7 @@
 #ifndef DSDN_VIEWS_REPORT_H
 #define DSDN_VIEWS_REPORT_H
 
+#include "log/json.h"
 #include "log/text/plural.h"
 #include "statemachine/state.h"
 
@@ -18,6 +19,7 @@ struct report {
     const char *dir;     /* of the follower, for the commands that a report suggests */
     report_words *words;
     bool indonesian; /* for texts that exist in both languages (reasons.h, money_story.h) */
+    struct dsdn_text *json; /* an open object, to which the reports of placement and money add the same facts (docs/reference/json.md) */
 };
 
 /* report_translate: `words` may be NULL.  TR is for a struct that has a member `words`; every literal that is passed to it has an
@@ -28,6 +30,9 @@ const char *report_translate(report_words *words, const char *english) __attribu
 
 /* report_line prints a line and its newline. */
 void report_line(const struct report *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* report_open_list opens an array in r->json. */
+void report_open_list(const struct report *r, const char *key);
 
 #define REPORT_DATE_LEN 32u
 const char *report_date(report_words *words, uint64_t time_ms, char out[REPORT_DATE_LEN]); /* in UTC */
@@ -47,6 +52,9 @@ const char *report_name(const uint8_t *name, size_t len, char out[REPORT_NAME_LE
 int report_placement(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error);
 
 /* ---- report_money.c ---- */
+
+struct dsdn_row_node;
+const char *report_node_status(const struct dsdn_row_node *n); /* "active", "pending", ... */
 
 /* report_money prints the history of the receipt, node or owner that has this key.  False: there is none. */
 bool report_money(const struct report *r, const uint8_t key[32]);

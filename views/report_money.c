@@ -61,6 +61,22 @@ static const char *standing(const struct report *r, uint32_t row)
     return n->status == DSDN_NODE_ACTIVE ? TR(r, "it is active") : TR(r, "it gets no work: it is quarantined");
 }
 
+static void put_node(const struct report *r, const struct dsdn_row_node *n, const struct dsdn_reward_sum *sum)
+{
+    char label[REPORT_NAME_LEN];
+    dsdn_text_member_hex(r->json, "node", n->id, 32);
+    dsdn_text_member_string(r->json, "label", report_name(n->label, n->label_len, label));
+    dsdn_text_member_string(r->json, "status", report_node_status(n));
+    rewards_write_sum(r->json, sum);
+}
+
+const char *report_node_status(const struct dsdn_row_node *n)
+{
+    if (n->status == DSDN_NODE_CLOSED) return "closed";
+    if (n->status == DSDN_NODE_BANNED) return "banned";
+    return n->status == DSDN_NODE_ACTIVE ? "active" : n->status == DSDN_NODE_PENDING ? "pending" : "quarantined";
+}
+
 bool report_money(const struct report *r, const uint8_t key[32])
 {
     const struct dsdn_state *s = r->state;
@@ -73,14 +89,22 @@ bool report_money(const struct report *r, const uint8_t key[32])
         table = "receipt";
         money_story_receipt(&m, s, receipt, NULL);
         money_story_next(&m, s, receipt, r->now_ms);
+        dsdn_text_member_string(r->json, "type", "receipt");
+        rewards_write_receipt(r->json, s, receipt, r->now_ms);
     } else if (dsdn_node_find(s, key) != DSDN_NO_ROW) {
         uint32_t row = dsdn_node_find(s, key);
         table = "earning";
         is_node = true;
         if (!print_stake(r, dsdn_node_at(s, row))) report_line(r, "%-23s  %s", TR(r, "now"), standing(r, row));
         money_story_node(&m, s, key, r->now_ms);
-    } else
+        dsdn_text_member_string(r->json, "type", "node");
+        const struct dsdn_reward_sum sum = dsdn_rewards_sum(s, key, r->now_ms);
+        put_node(r, dsdn_node_at(s, row), &sum);
+        money_story_json(&m, r->json);
+    } else {
         money_story_lease(&m, s, key, r->now_ms);
+        if (rewards_write_lease(r->json, s, key, r->now_ms)) dsdn_text_member_string(r->json, "type", "owner");
+    }
     if (!m.cnt) return is_node;
     print_story(r, &m);
     dsdn_hex_encode(key, 32, hex);
@@ -166,6 +190,7 @@ int report_rewards(const struct report *r, const char *prefix, struct dsdn_error
     bool ours = report_user_has_nodes(r);
     int rc = dsdn_table_sorted(nodes, &rows, error);
     if (rc) return rc;
+    report_open_list(r, "nodes");
     for (uint32_t i = 0; i < nodes->live_cnt; i++) {
         const struct dsdn_row_node *node = dsdn_node_at(s, rows[i]);
         char id[65];
@@ -177,8 +202,13 @@ int report_rewards(const struct report *r, const char *prefix, struct dsdn_error
             print_each(r, node->id);
         else if (sum.refused.cnt)
             print_why(r, node->id);
+        dsdn_text_open(r->json, '{');
+        put_node(r, node, &sum);
+        if (prefix) rewards_write_list(r->json, s, node->id, r->now_ms, &sum);
+        dsdn_text_close(r->json, '}');
         shown++;
     }
+    dsdn_text_close(r->json, ']');
     free(rows);
     if (shown || !prefix) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has an id that begins with %.64s", prefix);
@@ -192,6 +222,7 @@ void report_claims(const struct report *r)
     struct dsdn_walk w;
     char id[65], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     uint32_t cnt = 0;
+    report_open_list(r, "claimable");
     dsdn_receipts_by_state(&w, s, DSDN_RECEIPT_READY);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_receipt *receipt = dsdn_receipt_at(s, row);
@@ -204,8 +235,12 @@ void report_claims(const struct report *r)
         if (why)
             report_line(r, "  %s: %s", reason_of(why).code,
                      either(r, reason_of(why).meaning, reason_of(why).meaning_id));
+        dsdn_text_open(r->json, '{');
+        rewards_write_receipt(r->json, s, row, r->now_ms);
+        dsdn_text_close(r->json, '}');
         cnt++;
     }
+    dsdn_text_close(r->json, ']');
     if (!cnt) report_line(r, "%s", TR(r, "your nodes have no receipts to claim"));
 }
 
@@ -231,7 +266,10 @@ int report_stakes(const struct report *r, struct dsdn_error *error)
     uint32_t *rows = NULL;
     int rc = dsdn_table_sorted(stakes, &rows, error);
     if (rc) return rc;
-    print_units(r, "free ", dsdn_chain_spendable(s, r->user, dsdn_head(s)->time_ms));
+    uint64_t balance = dsdn_chain_spendable(s, r->user, dsdn_head(s)->time_ms);
+    print_units(r, "free ", balance);
+    dsdn_text_member_decimal(r->json, "balance", balance);
+    report_open_list(r, "stakes");
     for (uint32_t i = 0; i < stakes->live_cnt; i++) {
         const struct dsdn_row_stake *row = dsdn_stake_at(s, rows[i]);
         char node[65];
@@ -241,7 +279,13 @@ int report_stakes(const struct report *r, struct dsdn_error *error)
         print_units(r, "", row->amount);
         if (row->unbonding) print_units(r, "  unbonding: ", row->unbonding);
         print_reserve(r, row);
+        dsdn_text_open(r->json, '{');
+        dsdn_text_member_string(r->json, "node", node);
+        dsdn_text_member_decimal(r->json, "amount", row->amount);
+        dsdn_text_member_decimal(r->json, "unbonding", row->unbonding);
+        dsdn_text_close(r->json, '}');
     }
+    dsdn_text_close(r->json, ']');
     free(rows);
     return DSDN_OK;
 }

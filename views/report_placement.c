@@ -94,6 +94,21 @@ static bool is_replica_state(const struct dsdn_duty *d)
            d->reason == DSDN_DUTY_REASON_HEALING || d->reason == DSDN_DUTY_REASON_MOVING;
 }
 
+static void put_copy(const struct report *r, const struct copy *copy)
+{
+    const struct dsdn_duty *d = &copy->duty;
+    const struct dsdn_row_node *n = dsdn_node_at(r->state, d->node);
+    char zone[REPORT_NAME_LEN];
+    dsdn_text_open(r->json, '{');
+    dsdn_text_member_u64(r->json, "chunk", copy->index);
+    dsdn_text_member_hex(r->json, "node", n->id, 32);
+    dsdn_text_member_string(r->json, "zone", report_name(dsdn_zone_at(r->state, n->zone)->name, 32, zone));
+    dsdn_text_member_string(r->json, "duty", dsdn_follow_duty_name(d->duty));
+    dsdn_text_member_string(r->json, "reason", dsdn_follow_reason_name(d->reason));
+    if (is_replica_state(d)) dsdn_text_member_u64(r->json, "since_ms", dsdn_replica_at(r->state, d->replica)->since_ms);
+    dsdn_text_close(r->json, '}');
+}
+
 /* One line a copy, and with `prefix` the way to its proof. */
 static int print_copies(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)
 {
@@ -101,6 +116,7 @@ static int print_copies(const struct report *r, uint32_t object, const char *pre
     struct copy *copies = NULL;
     uint32_t cnt = 0;
     int rc = find_copies(s, object, prefix, &copies, &cnt, error);
+    report_open_list(r, "replicas");
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         const struct dsdn_duty *d = &copies[i].duty;
         time_t seconds = (time_t)(dsdn_replica_at(s, d->replica)->since_ms / 1000);
@@ -116,7 +132,9 @@ static int print_copies(const struct report *r, uint32_t object, const char *pre
             dsdn_replica_protected(s, d->chunk, d->node))
             report_line(r, "    %s", TR(r, "it is protected: it stays in the log, and counts again when its node is active and proves it"));
         if (prefix) print_proof(r, d);
+        put_copy(r, &copies[i]);
     }
+    dsdn_text_close(r->json, ']');
     free(copies);
     if (!rc && !cnt && prefix)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "no node whose id begins with %.64s has a copy of it", prefix);
@@ -158,6 +176,19 @@ static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_
     }
 }
 
+static void put_missing(const struct report *r, uint32_t index, uint32_t want, const struct dsdn_heal *heal)
+{
+    dsdn_text_open(r->json, '{');
+    dsdn_text_member_u64(r->json, "chunk", index);
+    dsdn_text_member_u64(r->json, "copies_needed", want);
+    dsdn_text_key(r->json, "has_source");
+    dsdn_text_bool(r->json, heal->source != DSDN_NO_ROW);
+    report_open_list(r, "next_nodes");
+    for (uint32_t i = 0; i < heal->targets.cnt; i++) dsdn_text_hex(r->json, dsdn_node_at(r->state, heal->targets.node[i])->id, 32);
+    dsdn_text_close(r->json, ']');
+    dsdn_text_close(r->json, '}');
+}
+
 /* Who gets the copies that a chunk lacks. */
 static void print_missing(const struct report *r, uint32_t chunk)
 {
@@ -166,6 +197,7 @@ static void print_missing(const struct report *r, uint32_t chunk)
     uint64_t now_ms = dsdn_head(s)->time_ms;
     if (!dsdn_heal_plan(s, now_ms, chunk, &heal)) return;
     uint32_t want = dsdn_placement_want(s, chunk), index = dsdn_chunk_at(s, chunk)->index;
+    put_missing(r, index, want, &heal);
     for (uint32_t i = 0; i < heal.targets.cnt; i++) {
         fprintf(r->out, "chunk %u  ", index);
         print_node(r, heal.targets.node[i]);
@@ -187,13 +219,16 @@ static void print_missing(const struct report *r, uint32_t chunk)
 int report_placement(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)
 {
     const struct dsdn_row_object *o = dsdn_object_at(r->state, object);
+    dsdn_text_member_string(r->json, "type", "object");
     int rc = print_copies(r, object, prefix, error);
     if (!rc && bucket_is_head(o->root)) report_line(r, "%s", TR(r, "this is the head of a bucket, which has no chunks; see `dsdn bucket status`"));
+    report_open_list(r, "missing");
     for (uint32_t i = 0, found = 0; !rc && !prefix && found < o->declared_cnt && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(r->state, object, i);
         if (chunk == DSDN_NO_ROW) continue;
         found++;
         print_missing(r, chunk);
     }
+    dsdn_text_close(r->json, ']');
     return rc;
 }

@@ -13,7 +13,19 @@ static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32
     char tokens[CLI_TOKENS_LEN];
     uint64_t units;
     fflush(stdout);
-    if (!dsdn_get_balance(a, key, &units, NULL)) agent_info(a, spoken("space %u has %s tokens"), number, cli_tokens_text(units, tokens));
+    if (dsdn_get_balance(a, key, &units, NULL)) return;
+    agent_info(a, spoken("space %u has %s tokens"), number, cli_tokens_text(units, tokens));
+    struct dsdn_text *t = answer_item("spaces");
+    dsdn_text_member_u64(t, "space", number);
+    describe_id(t, "key", key);
+    dsdn_text_member_decimal(t, "balance", units);
+}
+
+static void note_balance(const uint8_t owner[32], uint64_t units)
+{
+    describe_id(answer_details(), "owner", owner);
+    dsdn_text_member_decimal(answer_details(), "balance", units);
+    answer_subject("account", owner);
 }
 
 int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -25,6 +37,8 @@ int command_balance(void *options, const struct cli_arguments *arguments, struct
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) rc = dsdn_get_balance(s.client, s.owner, &units, error);
     if (!rc) puts(cli_tokens_text(units, tokens));
+    if (!rc) note_balance(s.owner, units);
+    if (!rc) answer_list("spaces");
     if (!rc && dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, tell_space_balance, s.client);
     return session_close(&s, rc);
 }
@@ -42,9 +56,13 @@ int command_transfer(void *options, const struct cli_arguments *arguments, struc
     rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = dsdn_transfer_tokens(s.client, to, units, &fee, error);
     if (!rc) rc = dsdn_get_balance(s.client, NULL, &left, error);
-    if (!rc)
-        say_line(spoken("sent %s tokens for a fee of %s; %s are left"), cli_tokens_text(units, text[0]), cli_tokens_text(fee, text[1]),
-                 cli_tokens_text(left, text[2]));
+    if (rc) return session_close(&s, rc);
+    say_line(spoken("sent %s tokens for a fee of %s; %s are left"), cli_tokens_text(units, text[0]), cli_tokens_text(fee, text[1]),
+             cli_tokens_text(left, text[2]));
+    note_balance(dsdn_public_key(s.client), left);
+    describe_id(answer_details(), "to", to);
+    dsdn_text_member_decimal(answer_details(), "amount", units);
+    dsdn_text_member_decimal(answer_details(), "fee", fee);
     return session_close(&s, rc);
 }
 
@@ -54,6 +72,8 @@ int command_nonce(void *options, const struct cli_arguments *arguments, struct d
     (void)arguments;
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) printf("%llu\n", (unsigned long long)agent_next(s.client, s.owner));
+    if (!rc) describe_id(answer_details(), "owner", s.owner);
+    if (!rc) dsdn_text_member_decimal(answer_details(), "nonce", agent_next(s.client, s.owner));
     return session_close(&s, rc);
 }
 
@@ -69,6 +89,7 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (!rc) printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
+    if (sent.event_cnt) describe_submitted(answer_details(), &sent);
     free(text);
     return session_close(&s, rc);
 }

@@ -8,16 +8,18 @@
 
 #include <unistd.h>
 
+/* The user must see it before confirming, also with --json. */
 static void print_plan(const struct adopt_node *nodes, uint32_t cnt, const struct dsdn_price *price)
 {
+    const struct report *r = &(struct report){.out = answer_is_json() ? stderr : stdout};
     char zone[REPORT_NAME_LEN], tokens[CLI_TOKENS_LEN], balance[CLI_TOKENS_LEN];
     for (const struct adopt_node *n = nodes; n < nodes + cnt; n++)
         if (!n->registered)
-            say_line(spoken("node %s: zone %s, address %s, capacity %u GiB, stake %s tokens"), n->name,
-                     report_name((const uint8_t *)n->terms.zone, (uint32_t)strlen(n->terms.zone), zone), n->terms.address, n->terms.capacity_gb,
-                     cli_tokens_text(n->stake, tokens));
+            report_line(r, spoken("node %s: zone %s, address %s, capacity %u GiB, stake %s tokens"), n->name,
+                        report_name((const uint8_t *)n->terms.zone, (uint32_t)strlen(n->terms.zone), zone), n->terms.address, n->terms.capacity_gb,
+                        cli_tokens_text(n->stake, tokens));
     if (price->amount)
-        say_line(spoken("stake and fees take up to %s of your %s tokens"), cli_tokens_text(price->amount, tokens), cli_tokens_text(price->balance, balance));
+        report_line(r, spoken("stake and fees take up to %s of your %s tokens"), cli_tokens_text(price->amount, tokens), cli_tokens_text(price->balance, balance));
 }
 
 /* Only a terminal is asked. */
@@ -62,7 +64,10 @@ int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt,
     print_plan(nodes, cnt, &price);
     rc = confirm(o, &price, error);
     if (!rc) rc = client_adopt(s.client, nodes, cnt, error);
-    for (uint32_t i = 0; i < cnt; i++)
-        if (nodes[i].registered) print_status(session_state(&s), nodes[i].code.node);
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (!nodes[i].registered) continue;
+        print_status(session_state(&s), nodes[i].code.node);
+        session_note_node(&s, nodes[i].code.node, answer_item("nodes"));
+    }
     return session_close(&s, rc);
 }

@@ -45,4 +45,20 @@ FILE *answer_stream(void);
 /* For work that only one of the two forms needs. */
 bool answer_is_json(void);
 
+/* ---- for session.c ---- */
+
+/* answer_trail is where a client records its transactions; NULL: the level does not show them.  answer_note_log is due before the
+ * client is closed. */
+struct trail *answer_trail(void);
+void answer_note_log(struct dsdn *client);
+void answer_warning(const char *text);
+
+/* ---- for main.c ---- */
+
+#define ANSWER_NO_LEVEL UINT32_MAX
+
+/* `command` is NULL if the command line has none.  answer_end prints the answer or the error, and returns the exit status. */
+int answer_begin(const char *command, bool json, uint32_t level, struct dsdn_error *error);
+int answer_end(const char *program, int rc, const struct dsdn_error *error);
+
 #endif

@@ -66,6 +66,7 @@ static int create(struct call *c, struct dsdn_error *error)
     if (rc != DSDN_E_NOT_FOUND || (rc = client_space_fund(s, &(struct space_need){.copies = c->settings.copies}, error))) return rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &c->settings, NULL, NULL, error));
     if (!rc) rc = client_space_flush(s, error);
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
     if (!rc) printf("dsdn://%s\n", c->settings.name);
     return rc;
 }
@@ -158,8 +159,11 @@ static int print_balance(const struct call *c, int rc)
     struct remote_status status;
     char tokens[CLI_TOKENS_LEN];
     remote_status(c->space->remote, &status);
-    if (!rc) say_line(spoken("space %u has %s tokens"), c->options->space, cli_tokens_text(status.balance, tokens));
-    return rc;
+    if (rc) return rc;
+    say_line(spoken("space %u has %s tokens"), c->options->space, cli_tokens_text(status.balance, tokens));
+    dsdn_text_member_decimal(answer_details(), "amount", c->units);
+    dsdn_text_member_decimal(answer_details(), "balance", status.balance);
+    return DSDN_OK;
 }
 
 static int fund(struct call *c, struct dsdn_error *error)
@@ -175,14 +179,24 @@ static int withdraw(struct call *c, struct dsdn_error *error)
     return print_balance(c, rc);
 }
 
+static void list_bucket(void *self, struct bucket *bucket)
+{
+    client_bucket_line(self, bucket);
+    describe_bucket(answer_item("buckets"), bucket);
+}
+
 static int list(struct call *c, struct dsdn_error *error)
 {
-    return client_buckets_report(c->space, stdout, c->options->json, error);
+    struct report report = {.out = stdout, .words = spoken};
+    int rc;
+    answer_list("buckets");
+    CLIENT_SPACE_AWAIT(rc, c->space, error, space_list(c->space->space, list_bucket, &report, error));
+    return rc;
 }
 
 static int status(struct call *c, struct dsdn_error *error)
 {
-    bool json = c->options->json;
+    struct dsdn_text *json = answer_details();
     return c->bucket ? client_bucket_report(c->space, c->bucket, stdout, json, error) : client_space_report(c->space, stdout, json, error);
 }
 
@@ -251,6 +265,9 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
     if (!rc && *c.settings.name && action->run != create)
         CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
     if (!rc) rc = action->run(&c, error);
+    if (!rc && action->run != status) dsdn_text_member_u64(answer_details(), "space", c.options->space);
+    if (!rc && action->run != status && c.bucket) describe_bucket(answer_details(), c.bucket);
+    if (c.bucket) note_bucket(c.bucket);
     if (c.bucket) bucket_release(c.bucket);
     client_space_close(c.space);
     return session_close(&c.session, rc);

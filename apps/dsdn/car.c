@@ -6,24 +6,34 @@
 
 #include <unistd.h>
 
+static void print_root(const char *cid)
+{
+    puts(cid);
+    dsdn_text_member_string(answer_item("roots"), "cid", cid);
+}
+
 int command_car(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
     bool imports = !strcmp(arguments->items[0], "import");
     if (imports ? arguments->cnt != 3 : strcmp(arguments->items[0], "export") != 0 || arguments->cnt != 2)
         return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn car import FILE|- dsdn://BUCKET[/PREFIX], or dsdn car export dsdn://BUCKET[/PREFIX] [-o FILE]");
-    const struct car_job job = {arguments->items[arguments->cnt - 1], imports ? arguments->items[1] : o->output, o->force};
+    const struct car_job job = {arguments->items[arguments->cnt - 1], imports ? arguments->items[1] : o->output, o->force, print_root};
     struct folder_address address;
     struct bucket_settings settings;
     struct session session;
     struct client_space *space = NULL;
     int rc = folder_address_parse(job.address, &address, error);
     if (!rc && imports && !*address.name) rc = dsdn_fail(error, DSDN_E_USAGE, "a link can only be read; import to dsdn://BUCKET");
+    if (!rc && !imports) rc = answer_needs_file(job.path, error);
     if (!rc && !job.path && isatty(STDOUT_FILENO)) rc = dsdn_fail(error, DSDN_E_USAGE, "standard output is a terminal; name a file with -o");
     if (rc || (imports && (rc = options_for_bucket(o, address.name, &settings, error)))) return rc;
     rc = session_open(&session, o, error);
     if (!rc) rc = client_space_open(session.client, &(struct client_space_options){.number = o->space, .writes = imports}, &space, error);
-    if (!rc) rc = imports ? client_car_import(space, &job, &settings, stdout, error) : client_car_export(space, &job, error);
+    if (!rc) rc = imports ? client_car_import(space, &job, &settings, error) : client_car_export(space, &job, error);
+    if (!rc) describe_name(answer_details(), "address", job.address);
+    if (!rc) describe_name(answer_details(), "file", job.path);
+    if (!rc && imports) answer_list("roots");
     client_space_close(space);
     return session_close(&session, rc);
 }

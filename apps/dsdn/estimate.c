@@ -25,6 +25,24 @@ static void print_money(const struct quote *q, uint64_t copies)
         say_line("%s", spoken("fee          none on this network"));
 }
 
+static void note_upload(const struct quote *q, const struct quote_placement *plan, uint32_t copies)
+{
+    struct dsdn_text *t = answer_details();
+    dsdn_text_member_u64(t, "size", q->size);
+    dsdn_text_member_u64(t, "chunks", q->chunks);
+    dsdn_text_member_u64(t, "sent_bytes", q->stored);
+    dsdn_text_member_u64(t, "stored_bytes", q->stored * copies);
+    dsdn_text_member_u64(t, "copies", copies);
+    dsdn_text_member_u64(t, "zones", plan->zones);
+    dsdn_text_member_u64(t, "nodes", plan->nodes);
+    dsdn_text_member_decimal(t, "free_bytes", plan->free_bytes);
+    dsdn_text_member_u64(t, "days", q->days);
+    dsdn_text_member_decimal(t, "rent", q->cost);
+    dsdn_text_member_decimal(t, "rent_due", q->pay);
+    dsdn_text_member_decimal(t, "fee", q->fee);
+    dsdn_text_member_decimal(t, "balance", q->spendable);
+}
+
 static int tell_upload(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put, struct dsdn_error *error)
 {
     struct quote_placement plan;
@@ -44,6 +62,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     }
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
+    note_upload(q, &plan, copies);
     if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
     if (plan.copies < copies)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %s can take a copy now; --copies %u would succeed",
@@ -85,11 +104,17 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
     char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN];
     int rc = client_job_bill(j, a, &bill, error);
     if (rc) return rc;
+    struct dsdn_text *t = answer_details();
+    dsdn_text_member_u64(t, "steps_max", j->asks.steps_max);
+    describe_bool(t, "heavy", dsdn_work_heavy(&j->asks));
+    dsdn_text_member_decimal(t, "run_cost_max", bill.most);
+    dsdn_text_member_decimal(t, "run_files_cost", bill.files);
     if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        DataCenter nodes are preferred"));
     say_line(spoken("run          at most %s tokens, on %s"), cli_tokens_text(bill.most, one), SPOKEN_COUNTED(j->asks.replicas, "node", "nodes"));
     say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
     if (client_job_allowed(j, a, &lacks) || client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
+    if (lacks.code) describe_name(t, "cannot_run", lacks.message);
     return DSDN_OK;
 }
 
@@ -112,6 +137,7 @@ static int tell_run(const struct session *s, const char *path, struct dsdn_error
     bool file = refused && !module && !is_meant_to_run(s->options);
     bool computes = dsdn_rent_known(follower_state(&a->follower));
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
+    if (file && computes) describe_name(answer_details(), "cannot_run", error->message);
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
     client_job_close(&j);

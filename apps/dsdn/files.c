@@ -61,27 +61,34 @@ static int print_hashes(const struct session *s, const uint8_t object[32], struc
         if (chunk == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u was deleted in the meantime", i);
         dsdn_hex_encode(dsdn_chunk_content(dsdn_chunk_at(state, chunk)), 32, hex);
         puts(hex);
+        dsdn_text_member_string(answer_item("chunks"), "sha256", hex);
     }
     return DSDN_OK;
 }
 
-/* action: as in the events of buckets.  object may be NULL. */
-static void print_action(const struct options *o, const char *action, const uint8_t *object, const char *name, uint64_t size)
+static void print_dry_run(const char *action, const char *name)
 {
-    struct dsdn_text t;
-    if (!o->json) {
-        printf("%s ", action);
-        print_safe(stdout, name);
-        putchar('\n');
-        return;
-    }
-    json_begin(&t);
-    dsdn_text_member_string(&t, "action", action);
-    dsdn_text_member_string(&t, "name", name);
-    if (size != UINT64_MAX) dsdn_text_member_u64(&t, "size", size);
-    if (object) dsdn_text_member_hex(&t, "id", object, 32);
-    json_member_bool(&t, "dry_run", o->dry_run);
-    print_json(&t);
+    printf("%s ", action);
+    print_safe(stdout, name);
+    putchar('\n');
+}
+
+/* `action` is one of those of buckets.  Returns the open object. */
+static struct dsdn_text *note_action(const char *action)
+{
+    struct dsdn_text *t = answer_item("actions");
+    dsdn_text_member_string(t, "action", action);
+    return t;
+}
+
+/* object is NULL in a dry run. */
+static void note_upload(const uint8_t *object, const struct dsdn_put_options *put)
+{
+    struct dsdn_text *t = note_action("upload");
+    describe_id(t, "id", object);
+    describe_name(t, "name", put->name);
+    dsdn_text_member_u64(t, "size", put->size);
+    describe_bool(t, "public", put->is_public);
 }
 
 static int read_kept(void *self, uint64_t offset, void *bytes, size_t len)
@@ -108,13 +115,15 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
     uint8_t object[32];
     char hex[65];
     int rc = client_quote_prepare(&prepared, error);
-    if (!rc && o->dry_run) print_action(o, "upload", NULL, prepared.name, prepared.size);
+    if (!rc && o->dry_run) print_dry_run("upload", prepared.name);
+    if (!rc && o->dry_run) note_upload(NULL, &prepared);
     if (rc || o->dry_run) return rc;
     rc = session_open(&s, o, error);
     if (!rc) rc = dsdn_put_file(s.client, put, object, error);
     if (!rc && hashes) rc = print_hashes(&s, object, error);
-    if (!rc && o->json) print_action(o, "upload", object, prepared.name, prepared.size);
-    if (!rc && !hashes && !o->json) {
+    if (!rc) note_upload(object, &prepared);
+    if (!rc) session_note_file(&s, object);
+    if (!rc && !hashes) {
         dsdn_hex_encode(object, 32, hex);
         printf("%s %s\n", hex, prepared.name);
     }
@@ -196,7 +205,7 @@ int choose_output(const struct options *o, const char *name, char buffer[PATH_MA
     if (!o->output) return DSDN_OK;
     if (!*o->output) return dsdn_fail(error, DSDN_E_USAGE, "-o is empty; - is standard output");
     if (dsdn_output_is_stdout(o->output)) *path = "-";
-    if (o->json && strcmp(*path, "-") == 0) return dsdn_fail(error, DSDN_E_USAGE, "--json and the file cannot both go to standard output");
+    if (answer_needs_file(*path, error)) return DSDN_E_USAGE;
     if (strcmp(*path, "-") == 0 || stat(o->output, &st) != 0 || S_ISREG(st.st_mode)) return DSDN_OK;
     if (S_ISDIR(st.st_mode)) {
         *path = buffer;
@@ -241,7 +250,9 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
                                          .offset = o->offset,
                                          .len = o->len};
     rc = o->dry_run ? dsdn_stat_file(s->client, hex, s->owner, &info, error) : dsdn_get_file(s->client, &get, &info, error);
-    if (!rc && (o->json || o->dry_run)) print_action(o, "download", object, info.name, info.size);
+    if (!rc && o->dry_run) print_dry_run("download", info.name);
+    if (!rc) describe_file(note_action("download"), &info);
+    session_note_file(s, object);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
     return output.code ? client_fail(error, &output) : rc;
 }
@@ -292,26 +303,13 @@ int share_file(const struct options *o, const char *file, struct dsdn_error *err
     memcpy(id.head, info.object, 32);
     if (!info.is_public) agent_warn(s.client, "%s", spoken("the file is private: only the keys that were given to `upload --reader` can use this link"));
     puts(client_bucket_address(&id, link));
+    dsdn_text_member_string(answer_details(), "link", link);
+    describe_bool(answer_details(), "public", info.is_public);
+    session_note_file(&s, info.object);
     return session_close(&s, DSDN_OK);
 }
 
 /* ---- list: OBJECT SIZE NAME, or with --long: OBJECT SIZE DATE STATE NAME ---- */
-
-static const char *const states[] = {"current", "old", "unfinished", "expired", "other", "unknown"}; /* scripts read these */
-
-static void print_entry_json(const struct dsdn_entry *e, bool unfinished)
-{
-    struct dsdn_text t;
-    char date[32];
-    json_begin(&t);
-    dsdn_text_member_string(&t, "type", "file");
-    if (e->name) dsdn_text_member_string(&t, "name", e->name);
-    dsdn_text_member_hex(&t, "id", e->object, 32);
-    dsdn_text_member_u64(&t, "size", e->size);
-    if (e->declared_ms) dsdn_text_member_string(&t, "time", format_date((time_t)(e->declared_ms / 1000), date));
-    dsdn_text_member_string(&t, "state", states[unfinished ? DSDN_ENTRY_UNFINISHED : e->state]);
-    print_json(&t);
-}
 
 static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, bool unfinished)
 {
@@ -320,7 +318,7 @@ static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, b
     dsdn_hex_encode(e->object, 32, object);
     snprintf(shown, sizeof shown, "%s", e->name ? e->name : FILES_NOT_A_FILE);
     fprintf(out, "%s %llu ", object, (unsigned long long)e->size);
-    if (long_form) fprintf(out, "%s %s ", date, states[e->state]);
+    if (long_form) fprintf(out, "%s %s ", date, describe_entry_state(e->state));
     fprintf(out, "%.*s%s\n", (int)dsdn_shown(shown, strlen(shown)), shown,
             e->name && unfinished ? spoken("  (not stored yet: upload it again to resume)") : "");
 }
@@ -337,8 +335,8 @@ static void print_listed(void *self, const struct dsdn_entry *e)
     bool shown = (e->name || l->options->all) && (e->state != DSDN_ENTRY_EXPIRED || l->expired);
     l->cnt++;
     l->hidden += !shown;
-    if (shown && l->options->json) print_entry_json(e, e->state == DSDN_ENTRY_UNFINISHED);
-    if (shown && !l->options->json) print_entry(stdout, e, l->options->long_form, e->state == DSDN_ENTRY_UNFINISHED);
+    if (shown) describe_entry(answer_item("entries"), e);
+    if (shown) print_entry(stdout, e, l->options->long_form, e->state == DSDN_ENTRY_UNFINISHED);
 }
 
 static void note_space(void *self, uint32_t number, const uint8_t key[32])
@@ -374,10 +372,9 @@ static bool print_cached(void *self, const struct file_entry *cached)
     struct dsdn_entry e = {.name = cached->name, .size = cached->size, .state = DSDN_ENTRY_UNKNOWN};
     memcpy(e.object, cached->object, 32);
     if (strcmp(e.name, FILES_NOT_A_FILE) == 0) return true;
-    if (o->json)
-        print_entry_json(&e, !cached->stored);
-    else
-        print_entry(stdout, &e, o->long_form, !cached->stored);
+    print_entry(stdout, &e, o->long_form, !cached->stored);
+    if (!cached->stored) e.state = DSDN_ENTRY_UNFINISHED;
+    describe_entry(answer_item("entries"), &e);
     return true;
 }
 
@@ -385,6 +382,7 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
 {
     const struct options *o = options;
     struct session s;
+    answer_list("entries");
     if (arguments->cnt) return list_address(o, arguments->items[0], error);
     if (o->recursive || o->at) return dsdn_fail(error, DSDN_E_USAGE, "%s needs an address, such as dsdn://photos", o->at ? "--at" : "-r");
     int rc = session_open(&s, o, error);
@@ -396,6 +394,7 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
         fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
                 (int)dsdn_shown(error->message, strlen(error->message)), error->message);
         fputc('\n', stderr);
+        describe_bool(answer_details(), "cached", true);
         rc = client_files_each(s.home, print_cached, options, error);
     }
     return session_close(&s, rc);
@@ -416,16 +415,21 @@ int command_ls(void *options, const struct cli_arguments *arguments, struct dsdn
 static void print_ambiguous(void *self, const struct dsdn_entry *e)
 {
     (void)self;
+    describe_entry(answer_item("versions"), e);
     print_entry(stderr, e, true, e->state == DSDN_ENTRY_UNFINISHED);
 }
 
 static void print_deleted(void *self, const uint8_t object[32])
 {
-    const struct options *o = self;
+    const struct session *s = self;
+    struct dsdn_text *t = note_action("delete");
     char hex[65];
     dsdn_hex_encode(object, 32, hex);
-    if (o->json || o->dry_run)
-        print_action(o, "delete", object, o->json ? o->input : hex, UINT64_MAX);
+    describe_id(t, "id", object);
+    describe_name(t, "name", s->options->input);
+    session_note_file(s, object);
+    if (s->options->dry_run)
+        print_dry_run("delete", hex);
     else
         puts(spoken("deleted; the nodes will remove its data"));
 }
@@ -433,8 +437,8 @@ static void print_deleted(void *self, const uint8_t object[32])
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = options;
-    const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, o};
     struct session s;
+    const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, &s};
     if (folder_is_address(what.file)) return delete_from_bucket(o, what.file, error);
     if (o->recursive || o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
     o->input = what.file;

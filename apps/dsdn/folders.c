@@ -192,7 +192,7 @@ int command_move(void *options, const struct cli_arguments *arguments, struct ds
 int command_share(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0], *typed = arguments->cnt > 1 ? arguments->items[1] : NULL;
-    char link[BUCKET_ADDRESS_CAP];
+    char address[BUCKET_ADDRESS_CAP], link[BUCKET_ADDRESS_CAP + FOLDER_KEY_CAP];
     uint8_t reader[32];
     struct visit v;
     if (!folder_is_address(what) && !typed) return share_file(options, what, error);
@@ -208,8 +208,10 @@ int command_share(void *options, const struct cli_arguments *arguments, struct d
     if (!rc && !folder_is_public(&v.place) && !bucket_settings(v.place.bucket)->reader_cnt)
         rc = dsdn_fail(error, DSDN_E_USAGE, "bucket %s is private and has no readers; add the public key that `dsdn keys` shows to the reader", v.place.name);
     if (rc) return visit_close(&v, rc);
-    printf("%s%s", client_bucket_address(&v.place.id, link), *v.place.key ? "/" : "");
-    print_safe(stdout, v.place.key);
+    (void)snprintf(link, sizeof link, "%s%s%s", client_bucket_address(&v.place.id, address), *v.place.key ? "/" : "", v.place.key);
+    print_safe(stdout, link);
     putchar('\n');
+    describe_name(answer_details(), "link", link);
+    describe_bool(answer_details(), "public", folder_is_public(&v.place));
     return visit_close(&v, DSDN_OK);
 }

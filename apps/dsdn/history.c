@@ -7,7 +7,6 @@
 
 struct call {
     struct visit visit;
-    const struct options *options;
     const char *snapshot;
     char name[BUCKET_NAME_MAX + 1];
 };
@@ -21,33 +20,29 @@ static const char *exact_time(uint64_t time_ms, char out[40])
 }
 
 /* sequence UINT64_MAX: not known.  name NULL: it is not a snapshot. */
-static void print_commit(const struct call *c, const struct bucket_past *commit, uint64_t sequence, const char *name)
+static void print_commit(const struct bucket_past *commit, uint64_t sequence, const char *name)
 {
     char time[40], batch[32] = "-", root[65];
-    struct dsdn_text t;
-    if (!c->options->json) {
-        dsdn_hex_encode(commit->root, 32, root);
-        if (sequence != UINT64_MAX) (void)snprintf(batch, sizeof batch, "seq:%" PRIu64, sequence);
-        printf("%6" PRIu64 "  %s  %-14s  %s\n", commit->generation, exact_time(commit->time_ms, time), name ? name : batch, root);
-        return;
-    }
-    json_begin(&t);
-    if (name) dsdn_text_member_string(&t, "snapshot", name);
-    dsdn_text_member_u64(&t, "generation", commit->generation);
-    dsdn_text_member_u64(&t, "time_ms", commit->time_ms);
-    if (sequence != UINT64_MAX) dsdn_text_member_u64(&t, "sequence", sequence);
-    dsdn_text_member_hex(&t, "root", commit->root, 32);
-    print_json(&t);
+    struct dsdn_text *t = answer_item(name ? "snapshots" : "commits");
+    dsdn_hex_encode(commit->root, 32, root);
+    if (sequence != UINT64_MAX) (void)snprintf(batch, sizeof batch, "seq:%" PRIu64, sequence);
+    printf("%6" PRIu64 "  %s  %-14s  %s\n", commit->generation, exact_time(commit->time_ms, time), name ? name : batch, root);
+    if (name) dsdn_text_member_string(t, "name", name);
+    dsdn_text_member_u64(t, "generation", commit->generation);
+    dsdn_text_member_u64(t, "time_ms", commit->time_ms);
+    if (sequence != UINT64_MAX) dsdn_text_member_u64(t, "sequence", sequence);
+    dsdn_text_member_hex(t, "root", commit->root, 32);
 }
 
 static int history(struct call *c, struct dsdn_error *error)
 {
     struct bucket_history h = {0};
     int rc = client_bucket_history(c->visit.space, c->visit.place.bucket, &h, error);
+    answer_list("commits");
     for (size_t i = 0; !rc && i < h.commit_cnt; i++) {
         uint64_t sequence = UINT64_MAX;
         (void)client_commit_batch(c->visit.space, &h.commits[i], &sequence, &(struct dsdn_error)DSDN_ERROR_INIT);
-        print_commit(c, &h.commits[i], sequence, NULL);
+        print_commit(&h.commits[i], sequence, NULL);
     }
     bucket_history_free(&h);
     return rc;
@@ -59,7 +54,8 @@ static int list_snapshots(struct call *c, struct dsdn_error *error)
 {
     struct bucket_history h = {0};
     int rc = client_bucket_history(c->visit.space, c->visit.place.bucket, &h, error);
-    for (size_t i = 0; !rc && i < h.snapshot_cnt; i++) print_commit(c, &h.snapshots[i].commit, UINT64_MAX, h.snapshots[i].name);
+    answer_list("snapshots");
+    for (size_t i = 0; !rc && i < h.snapshot_cnt; i++) print_commit(&h.snapshots[i].commit, UINT64_MAX, h.snapshots[i].name);
     bucket_history_free(&h);
     return rc;
 }
@@ -88,27 +84,22 @@ static int delete_snapshot(struct call *c, struct dsdn_error *error)
 
 /* ---- verify ---- */
 
-static void print_usage(const struct call *c, const struct bucket_usage *u)
+static void print_usage(const struct bucket_usage *u)
 {
     uint64_t packs = u->head.packs + u->snapshot.packs + u->history.packs;
     char root[65];
-    struct dsdn_text t;
-    if (!c->options->json) {
-        dsdn_hex_encode(u->root, 32, root);
-        say_line(spoken("root:        %s"), root);
-        say_line(spoken("checked:     %s, %s and %s"), SPOKEN_COUNTED(u->commits, "commit", "commits"), SPOKEN_COUNTED(u->snapshots, "snapshot", "snapshots"),
-                 SPOKEN_COUNTED(packs, "pack", "packs"));
-        return;
-    }
-    json_begin(&t);
-    dsdn_text_member_hex(&t, "root", u->root, 32);
-    dsdn_text_member_u64(&t, "generation", u->generation);
-    dsdn_text_member_u64(&t, "commits", u->commits);
-    dsdn_text_member_u64(&t, "snapshots", u->snapshots);
-    dsdn_text_member_u64(&t, "packs", packs);
-    dsdn_text_member_u64(&t, "packs_missing", u->missing);
-    dsdn_text_member_u64(&t, "packs_short_of_copies", u->weak);
-    print_json(&t);
+    struct dsdn_text *t = answer_details();
+    dsdn_hex_encode(u->root, 32, root);
+    say_line(spoken("root:        %s"), root);
+    say_line(spoken("checked:     %s, %s and %s"), SPOKEN_COUNTED(u->commits, "commit", "commits"), SPOKEN_COUNTED(u->snapshots, "snapshot", "snapshots"),
+             SPOKEN_COUNTED(packs, "pack", "packs"));
+    dsdn_text_member_hex(t, "root", u->root, 32);
+    dsdn_text_member_u64(t, "generation", u->generation);
+    dsdn_text_member_u64(t, "commits", u->commits);
+    dsdn_text_member_u64(t, "snapshots", u->snapshots);
+    dsdn_text_member_u64(t, "packs", packs);
+    dsdn_text_member_u64(t, "packs_missing", u->missing);
+    dsdn_text_member_u64(t, "packs_short_of_copies", u->weak);
 }
 
 static int verify(struct call *c, struct dsdn_error *error)
@@ -117,7 +108,7 @@ static int verify(struct call *c, struct dsdn_error *error)
     int rc = client_bucket_survey(c->visit.space, c->visit.place.bucket, &u, error);
     if (rc) return rc;
     if (!u.commits) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the bucket is not in the log yet; run `dsdn bucket flush`");
-    print_usage(c, &u);
+    print_usage(&u);
     if (u.missing)
         return dsdn_fail(error, DSDN_E_TRUNCATED, "the log lacks %" PRIu64 " of the packs that the bucket needs, such as %016" PRIx64, u.missing, u.first_missing);
     if (u.weak) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the packs have too few live copies, such as %016" PRIx64, u.weak, u.first_weak);
@@ -126,35 +117,30 @@ static int verify(struct call *c, struct dsdn_error *error)
 
 /* ---- compact and purge ---- */
 
-static void print_report(const struct call *c, const struct upkeep_report *r)
+static void print_report(const struct upkeep_report *r)
 {
-    struct dsdn_text t;
-    if (!c->options->json) {
-        say_line(spoken("deleted:     %llu bytes in %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"));
-        say_line(spoken("moved:       %llu bytes out of %s"), (unsigned long long)r->moved_bytes, SPOKEN_COUNTED(r->rewritten_packs, "pack", "packs"));
-        if (r->expired_uploads) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_uploads, "multipart upload", "multipart uploads"));
-        if (r->spared_packs)
-            say_line(spoken("left:        %llu bytes in %s that a writer may still need"), (unsigned long long)r->spared_bytes,
-                     SPOKEN_COUNTED(r->spared_packs, "pack", "packs"));
-        return;
-    }
-    json_begin(&t);
-    dsdn_text_member_u64(&t, "deleted_packs", r->deleted_packs);
-    dsdn_text_member_u64(&t, "deleted_bytes", r->deleted_bytes);
-    dsdn_text_member_u64(&t, "rewritten_packs", r->rewritten_packs);
-    dsdn_text_member_u64(&t, "moved_bytes", r->moved_bytes);
-    dsdn_text_member_u64(&t, "expired_uploads", r->expired_uploads);
-    dsdn_text_member_u64(&t, "left_packs", r->spared_packs);
-    dsdn_text_member_u64(&t, "left_bytes", r->spared_bytes);
-    dsdn_text_member_u64(&t, "snapshot_bytes", r->snapshot_bytes);
-    print_json(&t);
+    struct dsdn_text *t = answer_details();
+    say_line(spoken("deleted:     %llu bytes in %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"));
+    say_line(spoken("moved:       %llu bytes out of %s"), (unsigned long long)r->moved_bytes, SPOKEN_COUNTED(r->rewritten_packs, "pack", "packs"));
+    if (r->expired_uploads) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_uploads, "multipart upload", "multipart uploads"));
+    if (r->spared_packs)
+        say_line(spoken("left:        %llu bytes in %s that a writer may still need"), (unsigned long long)r->spared_bytes,
+                 SPOKEN_COUNTED(r->spared_packs, "pack", "packs"));
+    dsdn_text_member_u64(t, "deleted_packs", r->deleted_packs);
+    dsdn_text_member_u64(t, "deleted_bytes", r->deleted_bytes);
+    dsdn_text_member_u64(t, "rewritten_packs", r->rewritten_packs);
+    dsdn_text_member_u64(t, "moved_bytes", r->moved_bytes);
+    dsdn_text_member_u64(t, "expired_uploads", r->expired_uploads);
+    dsdn_text_member_u64(t, "left_packs", r->spared_packs);
+    dsdn_text_member_u64(t, "left_bytes", r->spared_bytes);
+    dsdn_text_member_u64(t, "snapshot_bytes", r->snapshot_bytes);
 }
 
 static int compact(struct call *c, struct dsdn_error *error)
 {
     struct upkeep_report report;
     int rc = client_bucket_upkeep(c->visit.space, c->name, UPKEEP_COMPACT, &report, error);
-    if (!rc) print_report(c, &report);
+    if (!rc) print_report(&report);
     return rc;
 }
 
@@ -163,9 +149,9 @@ static int purge(struct call *c, struct dsdn_error *error)
     struct upkeep_report report;
     int rc = client_bucket_upkeep(c->visit.space, c->name, UPKEEP_PURGE, &report, error);
     if (rc) return rc;
-    print_report(c, &report);
+    print_report(&report);
     if (report.snapshot_bytes && c->visit.place.bucket) {
-        if (!c->options->json) say_line(spoken("these snapshots still hold %llu old bytes:"), (unsigned long long)report.snapshot_bytes);
+        say_line(spoken("these snapshots still hold %llu old bytes:"), (unsigned long long)report.snapshot_bytes);
         rc = list_snapshots(c, error);
     }
     if (rc || !report.spared_packs) return rc;
@@ -202,14 +188,14 @@ static bool matches(const struct action *a, const struct cli_arguments *argument
 
 int command_bucket_history(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    struct call c = {.options = o};
+    struct call c = {.snapshot = NULL};
     struct folder_address parsed;
     char address[2 * BUCKET_ADDRESS_CAP];
     const struct action *a = actions;
     while (a->name && !matches(a, arguments)) a++;
     if (!a->name && strcmp(arguments->items[0], "snapshot") != 0) return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket %s NAME", arguments->items[0]);
-    if (!a->name || (a->kind == NAMES_SNAPSHOT && o->json) || (a->kind == READS && o->days))
-        return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket snapshot create|delete NAME SNAPSHOT, or snapshot list NAME [--json]");
+    if (!a->name || (a->kind == READS && o->days))
+        return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket snapshot create|delete NAME SNAPSHOT, or snapshot list NAME");
     const char *bucket = arguments->items[a->verb ? 2 : 1];
     (void)snprintf(address, sizeof address, "%s%s", folder_is_address(bucket) ? "" : FOLDER_SCHEME, bucket);
     int rc = folder_address_parse(address, &parsed, error);
@@ -219,5 +205,7 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     memcpy(c.name, parsed.name, sizeof c.name);
     rc = visit_open(&c.visit, o, a->kind != READS, error);
     if (!rc) rc = folder_resolve(&c.visit.folders, address, a->kind == MAY_BE_DELETED ? FOLDER_NEW : 0, &c.visit.place, error);
+    if (!rc) describe_name(answer_details(), "name", c.visit.place.name);
+    if (!rc && c.snapshot) describe_name(answer_details(), "snapshot", c.snapshot);
     return visit_close(&c.visit, rc ? rc : a->run(&c, error));
 }

@@ -217,6 +217,21 @@ static int start_log(const struct options *o, const char *genesis, struct client
     return rc;
 }
 
+static void print_key(const struct options *o, const char *hex, const uint8_t genesis[32], bool is_unverified)
+{
+    char home[PATH_LEN];
+    puts(hex);
+    dsdn_text_member_string(answer_details(), "public_key", hex);
+    describe_id(answer_details(), "genesis", genesis);
+    describe_bool(answer_details(), "genesis_unverified", is_unverified);
+    if (options_home(o, "", home, sizeof home)) describe_name(answer_details(), "home", home);
+}
+
+static bool is_genesis_unverified(const struct options *o)
+{
+    return !o->genesis_hash && (!o->genesis || offer_is_url(o->genesis));
+}
+
 static void tell_trust(const struct init *i)
 {
     const struct options *o = &i->o;
@@ -224,7 +239,7 @@ static void tell_trust(const struct init *i)
     if (o->genesis && !offer_is_url(o->genesis) && o->da && !i->local_da) return; /* the user brought everything */
     dsdn_hex_encode(i->genesis.hash, 32, hash);
     tell_line(spoken("genesis hash: %s"), hash);
-    if (!o->genesis_hash && (!o->genesis || offer_is_url(o->genesis)))
+    if (is_genesis_unverified(o))
         tell_line("%s", spoken("this genesis came from the server and is unverified: compare its hash with the published one, or pin it with --genesis-hash"));
     tell_line("%s", spoken("the log is verified against it; a checkpoint needs the signatures of two thirds of its validators, or of its sequencer if it has none"));
     if (o->public_da) tell_line(spoken("Celestia is read from %s, which the coordinator named; no token is sent there (--da chooses another node)"), o->public_da);
@@ -261,7 +276,7 @@ static int remember(struct init *i, struct dsdn_error *error)
     tell_trust(i);
     if (o->token_file && access(o->token_file, R_OK) != 0)
         tell_line(spoken("warning: the token file %s cannot be read; other commands fail until it can"), o->token_file);
-    printf("%s\n", hex);
+    print_key(o, hex, i->genesis.hash, is_genesis_unverified(o));
     return DSDN_OK;
 }
 
@@ -318,7 +333,7 @@ static int join(struct init *i, const char *settings, struct dsdn_error *error)
     if (!rc) rc = peering_save(g, 0, error);
     if (!rc) rc = write_settings(o, settings, error);
     if (!rc) tell_network(g);
-    if (!rc) printf("%s\n", hex);
+    if (!rc) print_key(o, hex, g->config.genesis, g->is_unverified);
     peering_free(g);
     return rc;
 }

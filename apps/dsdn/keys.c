@@ -24,6 +24,7 @@ static void print_public(const struct dsdn_sign_key *key)
     char hex[65];
     dsdn_hex_encode(key->public_key, 32, hex);
     puts(hex);
+    dsdn_text_member_string(answer_details(), "public_key", hex);
 }
 
 /* A key may be all that opens somebody's files: none is replaced. */
@@ -100,6 +101,11 @@ static int share(const struct options *o, const char *path, const char *const *f
         char written[PATH_LEN];
         if (share_path(o, --done, written)) (void)unlink(written);
     }
+    for (uint32_t i = 0; i < done; i++) {
+        char written[PATH_LEN];
+        if (share_path(o, i, written)) describe_name(answer_item("shares"), "file", written);
+    }
+    if (!rc) dsdn_text_member_u64(answer_details(), "needed", o->needed);
     explicit_bzero(shares, sizeof shares);
     return rc;
 }
@@ -155,6 +161,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     int rc = key_path(options, path, error);
     if (!rc) rc = actions[i].run(options, path, arguments->items + 1, files, &key, error);
     if (!rc) print_public(&key);
+    if (!rc) describe_name(answer_details(), "key_file", path);
     dsdn_sign_wipe(&key);
     return rc;
 }

@@ -8,6 +8,19 @@
 static const struct {
     const char *english, *indonesian;
 } texts[] = {
+    /* --level */
+    {"manual", "panduan"},
+    {"cause", "penyebab"},
+    {"failed", "gagal"},
+    {"succeeded", "berhasil"},
+    {"%sDA: height %llu, commitment %s", "%sDA: tinggi %llu, komitmen %s"},
+    {"%sDA: after height %llu", "%sDA: setelah tinggi %llu"},
+    {"state root: %s", "root state: %s"},
+    {"transaction: nonce %llu of %s, %s, %u rejected", "transaksi: nonce %llu dari %s, %s, %u ditolak"},
+    {"event", "event"},
+    {"events", "event"},
+    {"check: %.*s", "periksa: %.*s"},
+    {"not shown: %llu more", "tidak ditampilkan: %llu lagi"},
     /* buckets and spaces */
     {"public", "publik"},
     {"private", "privat"},
@@ -405,15 +418,6 @@ static const struct {
     {"%u more needed, but no other node can take it:", "masih kurang %u, dan tidak ada node lain yang dapat menerimanya:"},
 };
 
-static const char *const exits[] = {
-    [1] = "Perintah ini salah ditulis; `dsdn help` menjelaskan cara memakainya.",
-    [2] = "Berkas, node, atau memori tidak tersedia saat ini.",
-    [3] = "Tanda tangan atau bukti tidak ada atau salah.",
-    [4] = "Sebuah berkas rusak atau bukan yang seharusnya.",
-    [5] = "Dihentikan; perintah yang sama melanjutkannya.",
-    [6] = "Belum selesai; perintah yang sama melanjutkannya.",
-};
-
 static bool indonesian;
 
 bool language_choose(const char *name)
@@ -447,9 +451,4 @@ void say_line(const char *format, ...)
     vprintf(format, args);
     va_end(args);
     putchar('\n');
-}
-
-const char *language_of_exit(int status)
-{
-    return indonesian && status > 0 && status < (int)(sizeof exits / sizeof *exits) ? exits[status] : NULL;
 }

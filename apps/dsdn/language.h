@@ -24,7 +24,4 @@ bool language_is_indonesian(void);
 /* say_line prints to standard output what printf would, and ends the line. */
 void say_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* language_of_exit says what an exit status means, or NULL: in English it need not be said. */
-const char *language_of_exit(int status);
-
 #endif

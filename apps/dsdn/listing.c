@@ -9,46 +9,23 @@
 
 /* ---- keys: SIZE NAME, or with --long: MODE SIZE DATE NAME ---- */
 
-static void print_key_json(const struct folder_place *place, const struct folder_file *file, const struct bucket_entry *entry)
-{
-    char text[2 * FOLDER_KEY_CAP];
-    struct dsdn_text t;
-    json_begin(&t);
-    dsdn_text_member_string(&t, "type", S_ISDIR(file->mode) ? "folder" : S_ISLNK(file->mode) ? "link" : "file");
-    dsdn_text_member_string(&t, "name", file->name);
-    (void)snprintf(text, sizeof text, "%s%s", place->key, place->is_folder ? file->name : "");
-    dsdn_text_member_string(&t, "key", text);
-    if (entry) {
-        dsdn_text_member_u64(&t, "size", file->size);
-        dsdn_text_member_string(&t, "time", format_date(file->time.tv_sec, text));
-        bucket_entry_etag(entry, text);
-        dsdn_text_member_string(&t, "etag", text);
-    }
-    (void)snprintf(text, sizeof text, "%04o", file->mode & 0777);
-    if (file->has_mode) dsdn_text_member_string(&t, "mode", text);
-    print_json(&t);
-}
-
 static int print_key(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
 {
     const struct visit *v = self;
     const struct options *o = v->session.options;
     char mode[] = "-rwxrwxrwx", size[24] = "-", date[32];
     if (!*file->name) return DSDN_OK;
-    if (o->json) {
-        print_key_json(&v->place, file, entry);
-    } else {
-        mode[0] = S_ISDIR(file->mode) ? 'd' : S_ISLNK(file->mode) ? 'l' : '-';
-        for (unsigned bit = 0; bit < 9; bit++)
-            if (!(file->mode & 0400u >> bit)) mode[1 + bit] = file->has_mode ? '-' : '?';
-        if (!S_ISDIR(file->mode)) (void)snprintf(size, sizeof size, "%" PRIu64, file->size);
-        if (o->long_form)
-            printf("%s %12s %-20s ", mode, size, entry ? format_date(file->time.tv_sec, date) : "-");
-        else
-            printf("%s ", size);
-        print_safe(stdout, file->name);
-        putchar('\n');
-    }
+    describe_key(answer_item("entries"), &v->place, file, entry);
+    mode[0] = S_ISDIR(file->mode) ? 'd' : S_ISLNK(file->mode) ? 'l' : '-';
+    for (unsigned bit = 0; bit < 9; bit++)
+        if (!(file->mode & 0400u >> bit)) mode[1 + bit] = file->has_mode ? '-' : '?';
+    if (!S_ISDIR(file->mode)) (void)snprintf(size, sizeof size, "%" PRIu64, file->size);
+    if (o->long_form)
+        printf("%s %12s %-20s ", mode, size, entry ? format_date(file->time.tv_sec, date) : "-");
+    else
+        printf("%s ", size);
+    print_safe(stdout, file->name);
+    putchar('\n');
     return ferror(stdout) ? dsdn_fail(error, DSDN_E_IO, "cannot write to standard output") : DSDN_OK;
 }
 
@@ -76,23 +53,13 @@ static void print_bucket(void *self, struct bucket *bucket)
     char hex[65], buffer[32];
     const char *date = format_date((time_t)(settings->created_ms / 1000), buffer);
     uint8_t id[32];
-    struct dsdn_text t;
     dsdn_object_key(bucket_id(bucket)->owner, bucket_id(bucket)->head, id);
     dsdn_hex_encode(id, 32, hex);
     b->cnt++;
-    if (!b->options->json) {
-        printf("%s - ", hex);
-        if (b->options->long_form) printf("%s %s ", date, settings->enc == DSDN_FILE_PLAIN ? "public" : "private");
-        printf(FOLDER_SCHEME "%s\n", settings->name);
-        return;
-    }
-    json_begin(&t);
-    dsdn_text_member_string(&t, "type", "bucket");
-    dsdn_text_member_string(&t, "name", settings->name);
-    dsdn_text_member_string(&t, "id", hex);
-    dsdn_text_member_string(&t, "time", date);
-    json_member_bool(&t, "public", settings->enc == DSDN_FILE_PLAIN);
-    print_json(&t);
+    describe_bucket(answer_item("entries"), bucket);
+    printf("%s - ", hex);
+    if (b->options->long_form) printf("%s %s ", date, settings->enc == DSDN_FILE_PLAIN ? "public" : "private");
+    printf(FOLDER_SCHEME "%s\n", settings->name);
 }
 
 int list_buckets(struct session *s, size_t *cnt, struct dsdn_error *error)

@@ -109,7 +109,6 @@ static const struct cli_option options[] = {
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, BUCKET, NULL, NULL, "do not encrypt: anyone can read the bucket", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
      "delete a bucket that has files; release one that another machine writes to", NULL},
-    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, BUCKET, NULL, NULL, "print JSON, one object per line", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, CAR, NULL, "FILE", "file to export to (default: standard output)", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
@@ -215,10 +214,12 @@ static const struct cli_option options[] = {
      "list only peers of this role: storage-compute, validator, coordinator, bootstrap or none", NULL},
     {"class", 0, CLI_TEXT, "CLASS", AT(node_class), 0, 0, PEERS, NULL, "reguler datacenter",
      "list only nodes of this class: reguler or datacenter", NULL},
-    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, CHANGES_FILES | LIST | S3 | PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
     {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX, WATCH, NULL, NULL,
      "start at this message of a daemon's feed (default: the next new one)", NULL},
     {"count", 0, CLI_NUMBER, "N", AT(count), 1, INT64_MAX, WATCH, NULL, NULL, "exit after this many messages", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, CLI_ALL, NULL, NULL, "print one JSON object with summary, details and audit", NULL},
+    {"level", 0, CLI_SMALL, "N", AT(level), 0, 3, CLI_ALL, NULL, "0 1 2 3",
+     "detail: 0 the outcome, 1 time and technical cause, 2 hashes and log position, 3 audit trail (--json: 2)", NULL},
     {"language", 0, CLI_READ, "en|id", 0, 0, 0, CLI_ALL, "DSDN_LANGUAGE", "en id",
      "English or Indonesian (default: from the locale)", read_language},
     {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, CLI_ALL, NULL, "FILE", "read environment variables from this file", NULL},
@@ -297,9 +298,9 @@ static const struct cli_command commands[] = {
      command_share},
     {"bucket", BUCKET, 1, 4,
      "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
-     "bucket list [--json]\nbucket status [NAME] [--json]\nbucket flush\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
+     "bucket list\nbucket status [NAME]\nbucket flush\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
      "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all\n"
-     "bucket history|verify|compact|purge NAME [--json]\nbucket snapshot create|delete NAME SNAPSHOT\nbucket snapshot list NAME [--json]",
+     "bucket history|verify|compact|purge NAME\nbucket snapshot create|delete NAME SNAPSHOT\nbucket snapshot list NAME",
      "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of its S3 gateway are in\n"
      "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
      "the only writer of a bucket, and `release` lets any machine with the key write.\n"
@@ -358,7 +359,7 @@ static const struct cli_command commands[] = {
      "enough of them.  An existing key is never overwritten.",
      command_keys},
     {"s3", S3, 1, 3,
-     "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only] [--json]\ns3 key list [--json]\ns3 key remove NAME\n"
+     "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only]\ns3 key list\ns3 key remove NAME\n"
      "s3 presign BUCKET/KEY [--put] [--expires SECONDS] [--access-key NAME]\ns3 init [--data DIR]",
      "Manages the S3 gateway, dsdn-s3.  `key add` creates an access key and prints the settings for aws, rclone and restic; a running\n"
      "gateway uses changes at once.  `presign` prints a URL that needs no credentials.  `init`, which `key add` runs if needed, writes\n"
@@ -423,10 +424,9 @@ static const struct cli_scope scopes[] = {
     {PEERS, "--role --class", "list", NULL},
     {BUCKET, "--copies --cipher --keep --public", "create set", NULL},
     {BUCKET, "--force", "delete release", NULL},
-    {BUCKET, "--json", "list status history verify compact purge snapshot", NULL},
     {BUCKET, "--days --gas-price", NULL, "list status history verify"},
     {BUCKET, "--days", NULL, "fund"},
-    {S3, "--bucket --prefix --read-only --json", "key", NULL},
+    {S3, "--bucket --prefix --read-only", "key", NULL},
     {S3, "--access-key --expires --put", "presign", NULL},
     {S3, "--endpoint", NULL, "init"},
     {S3, "--no-fund --space", NULL, "presign"},
@@ -437,6 +437,27 @@ static const struct cli_scope scopes[] = {
 
 static const struct cli_alias aliases[] = {
     {"rm", "delete"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
+
+static bool is_answering;
+
+static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct options *o = self;
+    (void)arguments;
+    is_answering = true;
+    o->quiet |= o->level == 0;
+    int rc = answer_begin(command->name, o->json, o->level, error);
+    if (command->bit & CHANGES_FILES) describe_bool(answer_details(), "dry_run", o->dry_run);
+    return rc;
+}
+
+/* For a command line that could not be read to its end. */
+static bool mentions_json(int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], "--json") == 0) return true;
+    return false;
+}
 
 int main(int argc, char **argv)
 {
@@ -452,11 +473,13 @@ int main(int argc, char **argv)
         .aliases = aliases,
         .options = options,
         .settings = settings,
+        .prepare = prepare,
     };
-    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2};
+    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
+    struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_memory_tune();
     (void)language_choose(NULL);
-    int status = cli_main(&cli, argc, argv, &o);
-    if (language_of_exit(status)) fprintf(stderr, "%s\n", language_of_exit(status));
-    return status;
+    int rc = cli_run(&cli, argc, argv, &o, &error);
+    if (rc && !is_answering) (void)answer_begin(NULL, mentions_json(argc, argv), o.level, NULL);
+    return answer_end(cli.program, rc, &error);
 }

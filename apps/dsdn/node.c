@@ -65,6 +65,7 @@ static int register_node(struct session *s, const struct dsdn_sign_key *node, co
     bool active = false;
     int rc = agent_begin(s->client, AGENT_WRITES, error);
     if (!rc) rc = client_node_register(s->client, &r, &active, error);
+    if (!rc) session_note_node(s, node->public_key, answer_details());
     if (!rc && active) say_line(spoken("%s is registered and active"), id);
     if (!rc && !active) say_line(spoken("%s is registered; it will receive chunks once the network admits it"), id);
     return rc;
@@ -82,6 +83,7 @@ static int update_node(struct session *s, const char *name, struct dsdn_error *e
     if (rc) return rc;
     const struct dsdn_row_node *n = dsdn_node_at(session_state(s), row);
     dsdn_hex_encode(n->id, 32, id);
+    session_note_node(s, n->id, answer_details());
     say_line(spoken("%s has address %s, zone %s, capacity %u GiB"), id, report_name(n->address, n->address_len, address),
              report_name(dsdn_zone_at(session_state(s), n->zone)->name, ZONE_MAX, zone), n->capacity_gb);
     return DSDN_OK;
@@ -94,6 +96,9 @@ static int retire_node(struct session *s, const char *name, struct dsdn_error *e
     int rc = client_node_retire(s->client, &(struct retire_request){name, s->options->force, s->options->no_wait}, &r, error);
     if (rc) return rc;
     dsdn_hex_encode(r.node, 32, id);
+    session_note_node(s, r.node, answer_details());
+    describe_bool(answer_details(), "left", r.left);
+    describe_bool(answer_details(), "keep_data", !r.left || r.liable);
     if (r.left)
         say_line(spoken("%s has left the network and may be switched off"), id);
     else
@@ -175,7 +180,10 @@ int command_rewards(void *options, const struct cli_arguments *arguments, struct
 
 static void print_claimed(void *self, const uint8_t receipt[32])
 {
-    (void)report_money(session_report(self), receipt);
+    struct report report = *session_report(self);
+    report.json = answer_item("claimed");
+    (void)report_money(&report, receipt);
+    answer_subject("receipt", receipt);
 }
 
 static int claim_receipt(struct session *s, const uint8_t receipt[32], struct dsdn_error *error)
@@ -231,6 +239,10 @@ static void print_convicted(void *self, const struct dsdn_accusation *accusation
     *(bool *)self = true;
     dsdn_hex_encode(accusation->of.member, 32, member);
     printf("%s %s, and lost %s tokens\n", member, dsdn_accuse_fault(accusation->kind), cli_tokens_text(slashed, tokens));
+    struct dsdn_text *t = answer_item("convicted");
+    dsdn_text_member_string(t, "member", member);
+    dsdn_text_member_string(t, "fault", dsdn_accuse_fault(accusation->kind));
+    dsdn_text_member_decimal(t, "slashed", slashed);
 }
 
 int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -238,6 +250,7 @@ int command_accuse(void *options, const struct cli_arguments *arguments, struct 
     struct session s;
     bool any = false;
     int rc = session_begin(&s, options, AGENT_WRITES, error);
+    answer_list("convicted");
     if (!rc) rc = client_accuse(s.client, arguments->items, arguments->cnt, print_convicted, &any, error);
     if (!rc && !any) agent_warn(s.client, "the journals prove no new misbehavior");
     return session_close(&s, rc);

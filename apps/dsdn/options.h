@@ -3,6 +3,7 @@
 #define DSDN_APPS_DSDN_OPTIONS_H
 
 #include "apps/cli/cli.h"
+#include "apps/dsdn/answer.h"
 
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
@@ -21,6 +22,7 @@ struct options {
     const char *role, *node_class;
     uint64_t count; /* 0: no limit */
     uint32_t space;
+    uint32_t level; /* ANSWER_NO_LEVEL: not given */
     const char *cipher, *keep;
     struct {
         struct cli_list buckets;

@@ -229,17 +229,26 @@ static int check(struct dsdn_text *reply, uint32_t *failed, struct dsdn_error *e
     return rc;
 }
 
-static int print_reply(const struct options *o, const struct action *action, const struct dsdn_text *reply, struct dsdn_error *error)
+static int put_piece(const char *bytes, size_t len, void *t)
+{
+    dsdn_text_put(t, bytes, len);
+    return 0;
+}
+
+/* `t` has no members yet. */
+static void describe_members(struct dsdn_text *t, const json_t *object)
+{
+    (void)json_dump_callback(object, put_piece, t, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_EMBED);
+    t->comma = json_object_size(object) > 0;
+}
+
+static int print_reply(const struct action *action, const struct dsdn_text *reply, struct dsdn_error *error)
 {
     struct dsdn_json_document document;
     int rc = control_read_reply(reply, &document, error);
     if (rc) return rc;
-    if (o->json) {
-        (void)json_dumpf(action->print == print_dump ? member(document.root, "book") : document.root, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
-        putchar('\n');
-    } else {
-        action->print(document.root);
-    }
+    action->print(document.root);
+    describe_members(answer_details(), document.root);
     dsdn_json_unload(&document);
     return DSDN_OK;
 }
@@ -265,7 +274,7 @@ int command_peers(void *options, const struct cli_arguments *arguments, struct d
     dsdn_text_init(&reply, CHANNEL_REPLY_MAX, 0);
     int rc = ask(o, request, &reply, error);
     if (!rc && checks) rc = check(&reply, &failed, error);
-    if (!rc) rc = print_reply(o, action, &reply, error);
+    if (!rc) rc = print_reply(action, &reply, error);
     dsdn_text_free(&reply);
     return !rc && failed ? dsdn_fail(error, DSDN_E_IO, "checks that failed: %u", failed) : rc;
 }

@@ -7,27 +7,15 @@
 
 #include <inttypes.h>
 
-enum { JSON_MAX = 1 << 16, SITE_PORT = 45850 };
+enum { LINE_MAX_LEN = 1 << 16, SITE_PORT = 45850 };
 
 /* ---- output ---- */
 
-void json_begin(struct dsdn_text *t)
+void note_bucket(const struct bucket *bucket)
 {
-    dsdn_text_init(t, JSON_MAX, 0);
-    dsdn_text_open(t, '{');
-}
-
-void print_json(struct dsdn_text *t)
-{
-    dsdn_text_close(t, '}');
-    if (!t->failed) puts(t->bytes);
-    dsdn_text_free(t);
-}
-
-void json_member_bool(struct dsdn_text *t, const char *key, bool value)
-{
-    dsdn_text_key(t, key);
-    dsdn_text_bool(t, value);
+    uint8_t id[32];
+    dsdn_object_key(bucket_id(bucket)->owner, bucket_id(bucket)->head, id);
+    answer_subject("object", id);
 }
 
 void print_safe(FILE *out, const char *text)
@@ -67,21 +55,13 @@ static int on_flush(void *self, struct dsdn_error *error)
 
 static void on_event(void *self, const struct folder_event *e)
 {
-    static const char *const actions[] = {"upload", "download", "update", "delete", "move", "failed", "warning"}; /* scripts read these */
     struct visit *v = self;
     const struct options *o = v->session.options;
-    struct dsdn_text t;
     if (e->action == FOLDER_FAILED) agent_warn(v->session.client, spoken("failed: %s: %s"), e->name, e->detail);
     if (e->action == FOLDER_WARNING) agent_warn(v->session.client, spoken("warning: %s: %s"), e->name, e->detail);
-    if (o->json) {
-        json_begin(&t);
-        dsdn_text_member_string(&t, "action", actions[e->action]);
-        dsdn_text_member_string(&t, "name", e->name);
-        if (e->detail) dsdn_text_member_string(&t, e->action == FOLDER_MOVE ? "to" : "reason", e->detail);
-        if (e->action < FOLDER_FAILED) dsdn_text_member_u64(&t, "size", e->size);
-        print_json(&t);
-    } else if (o->dry_run && e->action < FOLDER_FAILED) {
-        printf("%s ", actions[e->action]);
+    describe_folder_event(answer_item("actions"), e);
+    if (o->dry_run && e->action < FOLDER_FAILED) {
+        printf("%s ", describe_folder_action(e));
         print_safe(stdout, e->name);
         if (e->detail) (void)fputs(" -> ", stdout);
         print_safe(stdout, e->detail ? e->detail : "");
@@ -93,7 +73,6 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
 {
     const struct visit *v = self;
     char text[128], sizes[2][METER_SIZE_CAP];
-    if (v->session.options->json) return; /* its lines would run into the bar */
     if (!total)
         (void)meter_size(done, text);
     else if (done < total || !v->folders.sending)
@@ -132,6 +111,7 @@ int visit_open(struct visit *v, const struct options *o, bool writes, struct dsd
 
 int visit_close(struct visit *v, int rc)
 {
+    if (v->place.bucket) note_bucket(v->place.bucket);
     folder_release(&v->place);
     client_space_close(v->space);
     return session_close(&v->session, rc);
@@ -149,7 +129,7 @@ static void print_summary(const struct visit *v)
                  {t->unchanged, spoken("unchanged")}};
     char size[METER_SIZE_CAP];
     struct dsdn_text line;
-    dsdn_text_init(&line, JSON_MAX, 0);
+    dsdn_text_init(&line, LINE_MAX_LEN, 0);
     if (t->copied) dsdn_text_format(&line, spoken("%s copied (%s)"), SPOKEN_COUNTED(t->copied, "file", "files"), meter_size(t->bytes, size));
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
         if (parts[i].cnt) dsdn_text_format(&line, "%s%" PRIu64 " %s", line.len ? ", " : "", parts[i].cnt, parts[i].what);
@@ -159,34 +139,20 @@ static void print_summary(const struct visit *v)
 
 static void print_result(const struct visit *v, bool names)
 {
-    const struct folder_totals *totals = &v->folders.totals;
     char label[SITE_LABEL_LEN + 1], hex[65], url[SITE_LABEL_LEN + 32];
     uint8_t id[32];
-    struct dsdn_text t;
+    struct dsdn_text *t = answer_item("buckets");
     bool is_site = v->place.bucket && folder_is_public(&v->place);
     dsdn_object_key(v->place.id.owner, v->place.id.head, id);
     site_label(id, label);
     dsdn_hex_encode(id, 32, hex);
     (void)snprintf(url, sizeof url, "http://%s.localhost:%d/", label, SITE_PORT);
-    if (!v->session.options->json) {
-        if (names && !v->folders.options.dry_run) printf("%s %s%s\n", hex, is_site ? "" : FOLDER_SCHEME, is_site ? url : v->place.name);
-        return;
-    }
-    json_begin(&t);
-    dsdn_text_member_string(&t, "action", "summary");
-    dsdn_text_member_string(&t, "bucket", v->place.name);
-    dsdn_text_member_string(&t, "id", hex);
-    if (is_site) dsdn_text_member_string(&t, "url", url);
-    json_member_bool(&t, "dry_run", v->folders.options.dry_run);
-    dsdn_text_member_u64(&t, "copied", totals->copied);
-    dsdn_text_member_u64(&t, "bytes", totals->bytes);
-    dsdn_text_member_u64(&t, "updated", totals->updated);
-    dsdn_text_member_u64(&t, "moved", totals->moved);
-    dsdn_text_member_u64(&t, "deleted", totals->deleted);
-    dsdn_text_member_u64(&t, "unchanged", totals->unchanged);
-    dsdn_text_member_u64(&t, "failed", totals->failed);
-    dsdn_text_member_u64(&t, "conflicts", totals->conflicts);
-    print_json(&t);
+    if (names && !v->folders.options.dry_run) printf("%s %s%s\n", hex, is_site ? "" : FOLDER_SCHEME, is_site ? url : v->place.name);
+    answer_list("actions");
+    describe_name(t, "name", v->place.name);
+    describe_id(t, "id", v->place.bucket ? id : NULL);
+    describe_name(t, "url", is_site ? url : NULL);
+    describe_folder_totals(t, &v->folders.totals);
 }
 
 int visit_finish(struct visit *v, bool names, struct dsdn_error *error)

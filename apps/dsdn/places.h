@@ -23,10 +23,8 @@ int visit_close(struct visit *v, int rc);
 /* visit_finish waits for the log if the command writes, prints the summary, and fails if a file did.  `names`: also print the bucket. */
 int visit_finish(struct visit *v, bool names, struct dsdn_error *error);
 
-/* print_json prints and frees one line of JSON, which json_begin has opened. */
-void json_begin(struct dsdn_text *t);
-void print_json(struct dsdn_text *t);
-void json_member_bool(struct dsdn_text *t, const char *key, bool value);
+/* note_bucket makes a bucket a subject of the answer. */
+void note_bucket(const struct bucket *bucket);
 /* print_safe prints text that others may have written. */
 void print_safe(FILE *out, const char *text);
 /* format_date writes 2026-01-31T12:00:00Z, or "-" for a time that cannot be shown. */

@@ -100,6 +100,10 @@ static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
     printf(spoken("space %-6u %s tokens available, %s of unused rent"), number, cli_tokens_text(balance, spendable), cli_tokens_text(rent.unused, unused));
     if (rent.bytes && !rent.used_up) printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
     putchar('\n');
+    struct dsdn_text *t = answer_item("spaces");
+    dsdn_text_member_u64(t, "space", number);
+    dsdn_text_member_decimal(t, "balance", balance);
+    describe_rent(t, &rent);
 }
 
 static void renew_owner(void *self, uint32_t number, const uint8_t key[32])
@@ -185,6 +189,11 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     uint64_t balance = 0;
     int rc = dsdn_get_rent(s->client, s->owner, &rent, error);
     if (rc || (rc = dsdn_get_balance(s->client, NULL, &balance, error))) return rc;
+    describe_id(answer_details(), "owner", s->owner);
+    dsdn_text_member_decimal(answer_details(), "balance", balance);
+    describe_rent(answer_details(), &rent);
+    answer_list("spaces");
+    if (rent.paid) answer_subject("lease", s->owner);
     say_line(spoken("free         %s tokens available to spend"), cli_tokens_text(balance, one));
     say_line(spoken("price        %s tokens per GiB and copy for 30 days"), cli_tokens_text(rent.price, one));
     say_line(spoken("rent         %s tokens are paid, and %s of them are unused"), cli_tokens_text(rent.paid, one), cli_tokens_text(rent.unused, two));
@@ -237,6 +246,7 @@ static int run_action(const struct session *s, const struct action *action, uint
     if (action == &actions[DISMISS]) return client_rent_dismiss_loss(s->client, error);
     renew_owner(&v, 0, s->owner);
     int rc = visit_spaces(&v, renew_owner);
+    dsdn_text_member_decimal(answer_details(), "renewed", v.paid);
     if (v.paid) say_line(spoken("renewed      %s tokens paid"), cli_tokens_text(v.paid, tokens));
     return rc;
 }
@@ -255,7 +265,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
-    if (!rc && !(renews && o->quiet)) rc = print_rent(&s, error);
+    if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
     int unwritten = o->metrics ? write_metrics(&s, o->metrics, rc ? NULL : error) : DSDN_OK;
     if (!rc) rc = unwritten ? unwritten : check_min_days(&s, error);
     if (!rc) rc = visit_spaces(&(struct visit){.session = &s, .error = error}, check_space_days);

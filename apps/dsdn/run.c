@@ -64,16 +64,27 @@ static int check_outputs(const struct options *o, struct dsdn_error *error)
 static int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
 {
     bool to_file = o->output && strcmp(o->output, "-") != 0;
-    int rc = to_file ? dsdn_output_write_file(o->output, r->output, r->output_len, error)
-                     : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
-    if (!rc && o->store_after) rc = dsdn_output_write_file(o->store_after, r->store, r->store_len, error);
+    describe_result(answer_details(), r);
+    int rc = to_file || o->json ? answer_output("output", o->output, r->output, r->output_len, error)
+                                : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
+    if (!rc && o->store_after) rc = answer_output("store", o->store_after, r->store, r->store_len, error);
     return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
+}
+
+static void note_workload(const struct session *s, const uint8_t workload[32])
+{
+    dsdn_text_key(answer_details(), "workload");
+    dsdn_text_open(answer_details(), '{');
+    (void)describe_workload(answer_details(), s->client, workload);
+    dsdn_text_close(answer_details(), '}');
+    session_note_workload(s, workload);
 }
 
 static int fetch_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_result *result;
     int rc = dsdn_get_result(s->client, workload, s->options->store_after != NULL, &result, error);
+    note_workload(s, workload);
     if (!rc) rc = write_result(s->options, result, error);
     dsdn_free_result(result);
     return rc;
@@ -132,6 +143,7 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     char hex[65];
     int rc = dsdn_run_workload(s->client, run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
+    if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
         return dsdn_fail(error, rc, "stopped; the workload may have been submitted: check with `dsdn status %s`", hex);
     if (!rc && s->options->no_wait) puts(hex);
@@ -204,6 +216,8 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
+    if (!rc) note_workload(&s, workload);
+    if (!rc) describe_bytes(answer_details(), "log", result->log, result->log_len);
     if (!rc) rc = print_bytes((struct dsdn_view){result->log, result->log_len}, stdout, error);
     dsdn_free_result(result);
     return session_close(&s, rc);
@@ -216,5 +230,6 @@ int command_cancel(void *options, const struct cli_arguments *arguments, struct 
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
     if (!rc) rc = dsdn_cancel_workload(s.client, workload, error);
+    if (!rc) session_note_workload(&s, workload);
     return session_close(&s, rc ? rc : client_workloads_report(s.client, session_report(&s), workload, error));
 }

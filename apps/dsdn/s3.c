@@ -63,8 +63,10 @@ static void fund(const struct command *c)
     if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(1) << 30, .files = 10000, .copies = 3}, &why);
     client_space_close(space);
     if (!session_close(&s, rc)) return;
-    fprintf(stderr, spoken("warning: the space was not funded: %s"), why.message);
-    fputc('\n', stderr);
+    char warning[2 * sizeof why.message];
+    (void)snprintf(warning, sizeof warning, spoken("warning: the space was not funded: %s"), why.message);
+    fprintf(stderr, "%s\n", warning);
+    answer_warning(warning);
 }
 
 static int prepare(const struct command *c, char space_hex[65], struct dsdn_error *error)
@@ -101,6 +103,8 @@ static int init(const struct command *c, struct dsdn_error *error)
     char space[65];
     int rc = prepare(c, space, error);
     if (!rc) puts(space);
+    if (!rc) dsdn_text_member_string(answer_details(), "space_key", space);
+    if (!rc) describe_name(answer_details(), "data", c->dir);
     return rc;
 }
 
@@ -121,12 +125,11 @@ static int read_scope(const struct options *o, struct s3_scope *scope, struct ds
 
 static void write_key(struct dsdn_text *t, const struct s3_key *key)
 {
-    dsdn_text_member_string(t, "name", key->name);
+    describe_name(t, "name", key->name);
     dsdn_text_member_string(t, "access_key_id", key->id);
     dsdn_text_member_string(t, "buckets", key->scope.buckets);
-    dsdn_text_member_string(t, "prefix", key->scope.prefix);
-    dsdn_text_key(t, "write");
-    dsdn_text_bool(t, key->scope.write);
+    describe_name(t, "prefix", key->scope.prefix);
+    describe_bool(t, "write", key->scope.write);
 }
 
 static void write_settings(const struct command *c, const struct s3_key *key, struct dsdn_text *t)
@@ -158,16 +161,10 @@ static int add_key(const struct command *c, struct dsdn_error *error)
     if (!rc) rc = s3_directory_change_keys(c->dir, &key, NULL, error);
     if (rc) return rc;
     dsdn_text_init(&t, TEXT_MAX, 0);
-    if (c->o->json) {
-        dsdn_text_open(&t, '{');
-        write_key(&t, &key);
-        dsdn_text_member_string(&t, "secret_access_key", key.secret);
-        dsdn_text_member_string(&t, "endpoint", c->endpoint);
-        dsdn_text_close(&t, '}');
-        dsdn_text_line(&t);
-    } else {
-        write_settings(c, &key, &t);
-    }
+    write_settings(c, &key, &t);
+    write_key(answer_details(), &key);
+    dsdn_text_member_string(answer_details(), "secret_access_key", key.secret);
+    dsdn_text_member_string(answer_details(), "endpoint", c->endpoint);
     return print_text(&t, error);
 }
 
@@ -178,16 +175,11 @@ static int list_keys(const struct command *c, struct dsdn_error *error)
     int rc = s3_directory_load_keys(c->dir, &keys, error);
     if (rc) return rc;
     dsdn_text_init(&t, 64 << 20, 0);
+    answer_list("keys");
     for (const struct s3_key *key = keys.keys; keys.cnt && key < keys.keys + keys.cnt; key++) {
-        if (c->o->json) {
-            dsdn_text_open(&t, '{');
-            write_key(&t, key);
-            dsdn_text_close(&t, '}');
-            dsdn_text_line(&t);
-        } else {
-            dsdn_text_format(&t, "%s  %-16s %-10s %s%s%s\n", key->id, key->name, key->scope.write ? "read-write" : "read-only", key->scope.buckets,
-                             *key->scope.prefix ? "  " : "", key->scope.prefix);
-        }
+        write_key(answer_item("keys"), key);
+        dsdn_text_format(&t, "%s  %-16s %-10s %s%s%s\n", key->id, key->name, key->scope.write ? "read-write" : "read-only", key->scope.buckets,
+                         *key->scope.prefix ? "  " : "", key->scope.prefix);
     }
     s3_keys_free(&keys);
     return print_text(&t, error);
@@ -195,6 +187,7 @@ static int list_keys(const struct command *c, struct dsdn_error *error)
 
 static int remove_key(const struct command *c, struct dsdn_error *error)
 {
+    describe_name(answer_details(), "name", c->argument);
     return s3_directory_change_keys(c->dir, NULL, c->argument, error);
 }
 
@@ -232,6 +225,8 @@ static int presign(const struct command *c, struct dsdn_error *error)
         dsdn_text_init(&t, TEXT_MAX, 0);
         dsdn_text_format(&t, "%s", c->endpoint);
         s3_presign(&t, key, c->o->s3.put ? "PUT" : "GET", c->host, path, clock_time() / 1000, c->o->s3.expires_s ? c->o->s3.expires_s : EXPIRES_S);
+        if (!t.failed) dsdn_text_member_string(answer_details(), "url", t.bytes);
+        dsdn_text_member_string(answer_details(), "method", c->o->s3.put ? "PUT" : "GET");
         dsdn_text_put(&t, "\n", 1);
         rc = print_text(&t, error);
     }

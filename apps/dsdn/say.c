@@ -72,13 +72,22 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     return rc;
 }
 
+static void note_draft(const struct dsdn_draft *d)
+{
+    describe_id(answer_details(), "genesis", d->genesis);
+    describe_id(answer_details(), "author", d->author);
+    dsdn_text_member_decimal(answer_details(), "nonce", d->nonce);
+    dsdn_text_member_u64(answer_details(), "events", d->event_cnt);
+}
+
 int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn_error *error)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, 4 * (size_t)DSDN_DRAFT_TEXT_MAX, 2);
     dsdn_draft_write(d, &t);
     int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = dsdn_output_write_file(o->output, t.bytes, t.len, error);
+    if (!rc) note_draft(d);
+    if (!rc) rc = answer_output("draft", o->output, t.bytes, t.len, error);
     dsdn_text_free(&t);
     return rc;
 }
@@ -124,7 +133,8 @@ static int say_sign(const struct options *o, struct dsdn_draft *d, struct dsdn_e
         dsdn_sign_wipe(&other);
     }
     if (!rc) rc = dsdn_draft_seal(d, &key, builder, &bundle, error);
-    if (!rc) rc = dsdn_output_write_file(o->output, bundle.bytes, bundle.len, error);
+    if (!rc) note_draft(d);
+    if (!rc) rc = answer_output("bundle", o->output, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
     dsdn_sign_wipe(&key);
     return rc;
@@ -140,6 +150,8 @@ static int say_key(const struct options *o, struct dsdn_draft *d, struct dsdn_er
     if (rc) return rc;
     dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
+    dsdn_text_member_string(answer_details(), "public_key", hex);
+    describe_name(answer_details(), "key_file", o->input);
     hex[64] = '\n';
     return dsdn_output_write_file(o->output, hex, 65, error);
 }

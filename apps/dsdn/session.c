@@ -1,6 +1,8 @@
 #include "apps/dsdn/session.h"
 
 #include "log/typed.h"
+#include "roles/dsdn.h"
+#include "roles/storage/queries.h"
 
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -33,6 +35,7 @@ static bool is_stopped(void *self)
 static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
 {
     struct session *s = self;
+    if (level == DSDN_NOTICE_WARNING) answer_warning(text);
     if (s->options->quiet && level == DSDN_NOTICE_INFO) return;
     fprintf(stderr, "%s%s\n", s->line_open ? "\r\033[K" : "", text);
     s->line_open = false;
@@ -104,6 +107,7 @@ int session_open(struct session *s, const struct options *o, struct dsdn_error *
     int rc = session_options(s, o, &options, error);
     if (!rc) rc = dsdn_open(&options, &s->client, error);
     if (rc) return rc;
+    s->client->trail = answer_trail();
     s->owner = o->owner ? s->owner_key : dsdn_public_key(s->client);
     return o->owner ? dsdn_typed_hex("--owner, a public key,", o->owner, strlen(o->owner), s->owner_key, 32, error) : DSDN_OK;
 }
@@ -119,8 +123,39 @@ int session_close(struct session *s, int rc)
     if (s->line_open) fputc('\n', stderr);
     s->line_open = false;
     if (s->client && s->client->connected) print_rent_warnings(s); /* last, so that they count what the command has paid */
+    answer_note_log(s->client);
     dsdn_close(s->client);
     return rc;
+}
+
+void session_note_file(const struct session *s, const uint8_t object[32])
+{
+    uint32_t row = s->client->connected ? dsdn_query_object(session_state(s), s->owner, object) : DSDN_NO_ROW;
+    if (row != DSDN_NO_ROW) answer_subject("object", dsdn_object_at(session_state(s), row)->object);
+}
+
+void session_note_workload(const struct session *s, const uint8_t workload[32])
+{
+    uint32_t row = s->client->connected ? dsdn_workload_find(session_state(s), workload) : DSDN_NO_ROW;
+    if (row == DSDN_NO_ROW) return;
+    const uint8_t *receipt = dsdn_workload_at(session_state(s), row)->receipt;
+    answer_subject("workload", workload);
+    if (!dsdn_zero32(receipt)) answer_subject("receipt", receipt);
+}
+
+void session_note_node(const struct session *s, const uint8_t node[32], struct dsdn_text *t)
+{
+    uint32_t row = s->client->connected ? dsdn_node_find(session_state(s), node) : DSDN_NO_ROW;
+    char text[REPORT_NAME_LEN];
+    describe_id(t, "node", node);
+    if (row == DSDN_NO_ROW) return;
+    const struct dsdn_row_node *n = dsdn_node_at(session_state(s), row);
+    const struct dsdn_row_zone *zone = dsdn_zone_at(session_state(s), n->zone);
+    dsdn_text_member_string(t, "status", report_node_status(n));
+    describe_name(t, "address", report_name(n->address, n->address_len, text));
+    describe_name(t, "zone", report_name(zone->name, sizeof zone->name, text));
+    dsdn_text_member_u64(t, "capacity_gb", n->capacity_gb);
+    answer_subject("node", node);
 }
 
 const struct dsdn_state *session_state(const struct session *s)
@@ -131,6 +166,6 @@ const struct dsdn_state *session_state(const struct session *s)
 const struct report *session_report(struct session *s)
 {
     const struct dsdn *a = s->client;
-    s->report = (struct report){stdout, session_state(s), agent_now(a), a->key.public_key, a->copy.dir, spoken, language_is_indonesian()};
+    s->report = (struct report){stdout, session_state(s), agent_now(a), a->key.public_key, a->copy.dir, spoken, language_is_indonesian(), answer_details()};
     return &s->report;
 }

@@ -30,6 +30,11 @@ int session_close(struct session *s, int rc);
 /* session_clear_line removes the progress from the terminal. */
 void session_clear_line(struct session *s);
 
+/* These make a file of the session's owner, a workload or a node a subject of the answer.  A node is also described in `t`. */
+void session_note_file(const struct session *s, const uint8_t object[32]);
+void session_note_workload(const struct session *s, const uint8_t workload[32]);
+void session_note_node(const struct session *s, const uint8_t node[32], struct dsdn_text *t);
+
 const struct dsdn_state *session_state(const struct session *s);
 /* session_report writes to standard output, and is valid until the client's next turn. */
 const struct report *session_report(struct session *s);

@@ -4,6 +4,7 @@
 #include "client/folders/address.h"
 #include "client/names.h"
 #include "client/workloads.h"
+#include "roles/dsdn.h"
 
 struct printing {
     struct dsdn_file_status status;
@@ -42,11 +43,17 @@ static void print_summary(struct printing *p)
 
 static void print_copy(void *self, const struct dsdn_copy *copy)
 {
-    static const char *const states[] = {"assigned", "live", "suspect", "unreachable"};
     char id[17];
     print_summary(self);
     dsdn_hex_encode(copy->node, 8, id);
-    printf("  chunk %u  %-8s  node %s  zone %s\n", copy->chunk, states[copy->state], id, copy->zone);
+    printf("  chunk %u  %-8s  node %s  zone %s\n", copy->chunk, describe_copy_state(copy->state), id, copy->zone);
+    describe_copy(answer_item("replicas"), copy);
+}
+
+static void note_status(const struct session *s, const struct dsdn_file_status *status, bool verified)
+{
+    describe_file_status(answer_details(), status, verified);
+    session_note_file(s, status->object);
 }
 
 static int print_file(const struct session *s, const uint8_t object[32], struct dsdn_error *error)
@@ -57,6 +64,8 @@ static int print_file(const struct session *s, const uint8_t object[32], struct 
     dsdn_hex_encode(object, 32, hex);
     int rc = dsdn_get_status(s->client, &what, &p.status, error);
     print_summary(&p);
+    if (p.status.wanted) note_status(s, &p.status, false);
+    if (p.status.wanted) answer_list("replicas");
     return rc;
 }
 
@@ -86,6 +95,8 @@ int command_status(void *options, const struct cli_arguments *arguments, struct 
     bool workload = false;
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
+    if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
+    if (!rc && workload) session_note_workload(&s, id);
     if (!rc && name) rc = workload ? client_workloads_report(s.client, session_report(&s), id, error) : print_file(&s, id, error);
     return session_close(&s, rc ? rc : check_min_days(&s, error));
 }
@@ -96,6 +107,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     struct dsdn_file_status f = {.struct_size = sizeof f};
     int rc = dsdn_get_status(s->client, &what, &f, error);
     bool checked = f.wanted && (!rc || rc == DSDN_E_PROOF || rc == DSDN_E_INCOMPLETE);
+    if (checked) note_status(s, &f, true);
     if (checked && f.erasure_data) {
         say_line(spoken("%u of %u pieces passed the check"), f.passed, f.challenged);
         print_margin(&f, f.verified);
@@ -117,9 +129,14 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     uint8_t id[32];
     uint32_t row = DSDN_NO_ROW;
     int rc = client_names_find(s->client, s->owner, what, id, &row, error);
+    if (!rc) answer_subject("object", dsdn_object_at(session_state(s), row)->object);
     if (!rc) return report_placement(session_report(s), row, node, error);
     if (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)) return rc;
-    if (report_money(session_report(s), id)) return DSDN_OK;
+    if (report_money(session_report(s), id)) {
+        const struct dsdn_state *state = session_state(s);
+        answer_subject(dsdn_receipt_find(state, id) != DSDN_NO_ROW ? "receipt" : dsdn_node_find(state, id) != DSDN_NO_ROW ? "node" : "lease", id);
+        return DSDN_OK;
+    }
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "no object, receipt, node or owner has this ID; for a workload, use `dsdn status`; for an expired receipt, "
                      "`dsdn-replay why --table receipt`");

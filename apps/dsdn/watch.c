@@ -79,11 +79,12 @@ static void print_line(const json_t *message)
 static bool on_message(void *self, const json_t *message)
 {
     struct printer *p = self;
-    if (p->options->json)
-        (void)json_dumpf(message, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
+    FILE *out = answer_stream();
+    if (answer_is_json())
+        (void)json_dumpf(message, out, JSON_COMPACT | JSON_ENSURE_ASCII);
     else
         print_line(message);
-    if (putchar('\n') == EOF || fflush(stdout) != 0) p->failure = errno;
+    if (fputc('\n', out) == EOF || fflush(out) != 0) p->failure = errno;
     return !p->failure && ++p->printed != p->options->count;
 }
 

@@ -101,15 +101,11 @@ static void chosen(void **state)
     assert_true(language_choose("id_ID.UTF-8"));
     assert_string_equal(spoken("stored"), "tersimpan");
     assert_string_equal(spoken("something else"), "something else");
-    assert_non_null(language_of_exit(6));
-    assert_null(language_of_exit(0));
-    assert_null(language_of_exit(77));
     assert_false(language_choose("ido"));
     assert_true(language_choose("ID-id"));
     assert_true(language_choose("EN"));
     assert_true(language_choose("en"));
     assert_string_equal(spoken("stored"), "stored");
-    assert_null(language_of_exit(6));
     setenv("LC_ALL", "", 1);
     setenv("LC_MESSAGES", "id", 1);
     assert_true(language_choose(NULL));

@@ -66,7 +66,7 @@ ends 0 dsdn get dsdn://my-photos/piped
 seq 200000 | cmp -s - piped || fail "the stream differs"
 refuses 2 "use --force" dsdn get dsdn://my-photos/piped
 ends 0 dsdn ls -qr dsdn://my-photos --json
-[ "$(wc -l <out)" = 3 ] || fail "not three keys: $(cat out)"
+[ "$(jq '.details.entries | length' out)" = 3 ] || fail "not three keys: $(cat out)"
 
 # ---- a site ----
 ends 0 dsdn upload -q --open site
@@ -81,8 +81,9 @@ prints piped dsdn get "$(cat out)" -o - --home reader
 ends 0 dsdn rm "$short" --dry-run
 prints piped dsdn get "$short" -o -
 ends 0 dsdn ls --json
-says '"type":"file","name":"piped.txt"'
-says '"type":"bucket","name":"site"'
+jq -r '.details.entries[] | "\(.type) \(.name)"' out >entries
+says "file piped.txt" entries
+says "bucket site" entries
 ends 0 dsdn rm "$short"
 prints "" dsdn list
 exit $failed

@@ -14,7 +14,7 @@ def new_buckets(network, gateway):
         gateway.put(name)
         for key in 'a', 'b', 'c':
             gateway.put(f'{name}/{key}', content(key, 1000), headers={'if-none-match': '*'})
-        status, commits = network.status(name), len(network.dsdn('bucket', 'history', name, '--json').splitlines())
+        status, commits = network.status(name), len(network.details('bucket', 'history', name)['commits'])
         holders = collections.Counter(chunk.name for chunk in network.chunks() if chunk.name not in before)
         check(set(holders.values()) == {copies}, f'{options}: the packs have {holders.values()} copies')
         check((status['cipher'], status['keep_ms']) == (cipher, keep_ms), f'{options}: {status}')

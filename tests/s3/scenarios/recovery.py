@@ -1,5 +1,4 @@
 """Scenario 4: three shares of the key bring back every bucket, without the home, the spool and half of the nodes."""
-import json
 import shutil
 import time
 
@@ -33,8 +32,8 @@ def three_shares():
     check('space 19 ' in network.dsdn('rent'), 'space 19 is not found')
     found = {}
     for space in 0, 19:
-        for line in network.dsdn('bucket', 'list', '--json', '--space', space).splitlines():
-            name = json.loads(line)['name']
+        for bucket in network.details('bucket', 'list', '--space', space)['buckets']:
+            name = bucket['name']
             found[name] = network.download(f'dsdn://{name}', '--space', space, home=network.home)
     check(found.keys() == buckets.keys(), f'the buckets are {sorted(found)}')
     for name, objects in buckets.items():

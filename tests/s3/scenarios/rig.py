@@ -90,8 +90,11 @@ class Network:
         check((done.returncode == 0) == succeeds, f'dsdn {arguments} ended with {done.returncode}: {done.stderr[-800:]}')
         return done.stdout.strip() if succeeds else done.stderr
 
+    def details(self, *arguments, **options):
+        return json.loads(self.dsdn(*arguments, '--json', **options))['details']
+
     def status(self, bucket, home=None):
-        return json.loads(self.dsdn('bucket', 'status', bucket, '--json', home=home))
+        return self.details('bucket', 'status', bucket, home=home)
 
     def new_home(self, key=True):
         """Another machine, with the user's key or with one of its own."""
@@ -134,7 +137,7 @@ class Gateway:
         self.start(*options)
 
     def add_key(self, name, *scope):
-        key = json.loads(self.network.dsdn('s3', 'key', 'add', name, *scope, '--json', '--data', self.data, home=self.home))
+        key = self.network.details('s3', 'key', 'add', name, *scope, '--data', self.data, home=self.home)
         return key['access_key_id'], key['secret_access_key']
 
     def start(self, *options):
