@@ -5,6 +5,7 @@
 #include <arm_neon.h>
 
 typedef uint32x4_t quad;
+enum { QUAD_REGISTERS = 32 };
 
 static inline quad pick(quad v, quad places)
 {

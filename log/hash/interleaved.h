@@ -3,7 +3,7 @@
  * One hash is a chain of dependent instructions and leaves the unit idle half of the time; independent ones fill it.  A file
  * defines the following for its instruction set, includes this one, and gets the functions of a back end.
  *
- *     quad                           four words in a register
+ *     quad, QUAD_REGISTERS           four words in a register, and the number of such registers
  *     pick(v, places)                the bytes of v at the given places; place 0x80 gives zero
  *     pack(s), unpack(s)             convert a state of two quads from the order of FIPS 180-4 to that of the instructions, and back
  *     four_rounds(s, sums)           `sums` are four message words plus their round constants
@@ -17,7 +17,12 @@
 
 #define INLINE static inline __attribute__((always_inline))
 
-enum { LANES = 4 }; /* this many keep the unit busy; more measured no better */
+enum {
+    LANES = 4,      /* this many keep the unit busy; more measured no better */
+    LANE_QUADS = 6, /* state and message */
+    LONG_RUN = 4,   /* blocks */
+    AHEAD = 4096    /* bytes: the processor's own prefetching loses track of messages that lie next to each other */
+};
 
 INLINE quad load(const void *at)
 {
@@ -98,6 +103,7 @@ INLINE void advance(int lanes, struct lane *lane, size_t blocks)
         for (int l = 0; l < lanes; l++) {
 #pragma GCC unroll 4
             for (size_t i = 0; i < 4; i++) w[l][i] = swap_bytes(load(lane[l].runs.at + offset + 16 * i));
+            if (lanes == 2) __builtin_prefetch((const void *)((uintptr_t)lane[l].runs.at + offset + AHEAD));
         }
         compress(lanes, s, w);
     }
@@ -111,7 +117,18 @@ INLINE void advance(int lanes, struct lane *lane, size_t blocks)
 static void advance1(struct lane *lane, size_t blocks) { advance(1, lane, blocks); }
 static void advance2(struct lane *lane, size_t blocks) { advance(2, lane, blocks); }
 static void advance3(struct lane *lane, size_t blocks) { advance(3, lane, blocks); }
-static void advance4(struct lane *lane, size_t blocks) { advance(4, lane, blocks); }
+
+/* Where four lanes do not fit into the registers, long runs are faster two by two. */
+static void advance4(struct lane *lane, size_t blocks)
+{
+    if (4 * LANE_QUADS > QUAD_REGISTERS && blocks >= LONG_RUN) {
+        advance2(lane, blocks);
+        advance2(lane + 2, blocks);
+    } else {
+        advance(4, lane, blocks);
+    }
+}
+
 static void (*const advance_lanes[LANES + 1])(struct lane *, size_t) = {NULL, advance1, advance2, advance3, advance4};
 
 INLINE void lane_start(struct lane *lane, const struct dsdn_sha256_job *job)

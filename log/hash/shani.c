@@ -5,6 +5,7 @@
 #include <immintrin.h>
 
 typedef uint32_t quad __attribute__((vector_size(16)));
+enum { QUAD_REGISTERS = 16 };
 
 static inline quad pick(quad v, quad places)
 {
