@@ -7,6 +7,7 @@
 #include "log/error.h"
 
 enum { DEV_PATH_CAP = 4096, DEV_PROCESSES_MAX = 24, DEV_TEXT_CAP = 160 };
+#define DEV_NOT_RUNNING "the development network is not running; start it with `dsdn dev start`"
 
 /* ---- dev.c: where it is ---- */
 

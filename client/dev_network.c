@@ -174,6 +174,10 @@ int dev_inspect(struct dev_network *n, struct dsdn_error *error)
         *p = (struct dev_process){.running = false};
         p->running = sscanf(line, "%31s %7s %159[^\n]", p->name, verb, p->text) >= 2 && strcmp(verb, "runs") == 0;
         if (!p->running) *p->text = 0;
+        /* Sites are subdomains of the gateway's host, so that must be a name. */
+        unsigned port;
+        if (strcmp(p->name, "gateway") == 0 && sscanf(p->text, "http://127.0.0.1:%5u", &port) == 1)
+            snprintf(p->text, sizeof p->text, "http://localhost:%u", port);
     }
     return rc;
 }
@@ -235,14 +239,14 @@ int dev_enter(struct dev_network *n, struct dsdn_error *error)
     int rc = dev_inspect(n, error);
     if (rc) return rc;
     if (!dev_url(n, "coordinator") || !dev_url(n, "devnet"))
-        return dsdn_fail(error, DSDN_E_AGAIN, "the development network is not running; start it with `dsdn dev start`");
+        return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
     for (size_t i = 0; i < COUNT(of_other_networks); i++) unsetenv(of_other_networks[i]);
     set_variable("DSDN_ENV_FILE", "/dev/null"); /* a project's .env may name another network */
     set_variable("DSDN_DEV", n->dir);
     set_variable("DSDN_HOME", path_of(n->dir, "user", home));
     set_variable("DSDN_DA", dev_url(n, "devnet"));
     set_variable("DSDN_COORDINATOR_URL", dev_url(n, "coordinator"));
-    set_variable("DSDN_INGRESS_URL", dev_url(n, "gateway"));
+    set_variable("DSDN_GATEWAY_URL", dev_url(n, "gateway"));
     set_variable("DSDN_S3_ENDPOINT", dev_url(n, "s3"));
     set_aws_variables(n);
     add_to_path(n->bin);

@@ -265,6 +265,7 @@ gateway() {
     launch gateway "$bin/dsdn-ingress" --data "$dev/gateway" --genesis "$dev/genesis.json" --da "$url" --coordinator "$http" --poll 200 --zone room-a \
         --listen "127.0.0.1:$(cat "$dev/gateway.port" 2>/dev/null || free_port)"
     said listening gateway | sed 's/.*://' >"$dev/gateway.port"
+    grep -q '^DSDN_GATEWAY_URL=' "$dev/user/network" || echo "DSDN_GATEWAY_URL=\"http://localhost:$(cat "$dev/gateway.port")\"" >>"$dev/user/network"
 }
 
 s3() { # the user's S3 gateway, whose space gets 10,000 tokens

@@ -21,6 +21,26 @@ static const struct {
     {"events", "event"},
     {"check: %.*s", "periksa: %.*s"},
     {"not shown: %llu more", "tidak ditampilkan: %llu lagi"},
+
+    /* the development network */
+    {"using the development network, because no other network has been joined",
+     "memakai jaringan pengembangan, karena belum bergabung dengan jaringan lain"},
+    {"starting the development network", "memulai jaringan pengembangan"},
+    {"The development network is running.  Its tokens have no value.", "Jaringan pengembangan berjalan.  Tokennya tidak bernilai."},
+    {"  playground  %s", "  arena coba  %s"},
+    {"  dashboard   %s", "  dasbor      %s"},
+    {"  gateway     %s", "  gerbang     %s"},
+    {"`dsdn deploy .` and the other commands now use it.  `dsdn dev stop` stops it.",
+     "`dsdn deploy .` dan perintah lain kini memakainya.  `dsdn dev stop` menghentikannya."},
+    {"Use it with `dsdn dev deploy` or `dsdn dev shell`; other commands keep their network.  `dsdn dev stop` stops it.",
+     "Pakai dengan `dsdn dev deploy` atau `dsdn dev shell`; perintah lain tetap di jaringannya.  `dsdn dev stop` menghentikannya."},
+    {"not running", "tidak berjalan"},
+    {"There is no development network in %s.", "Tidak ada jaringan pengembangan di %s."},
+    {"The development network in %s is removed.", "Jaringan pengembangan di %s telah dihapus."},
+    {"The development network is stopped.  Its data stays in %s until `dsdn dev clean`.",
+     "Jaringan pengembangan telah dihentikan.  Datanya tetap di %s sampai `dsdn dev clean`."},
+    {"this shell uses the development network; leave it with `exit`", "shell ini memakai jaringan pengembangan; keluar dengan `exit`"},
+
     /* buckets and spaces */
     {"public", "publik"},
     {"private", "privat"},

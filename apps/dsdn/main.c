@@ -50,6 +50,7 @@
 #define MOVE     (1ull << 34)
 #define SHARE    (1ull << 35)
 #define CAR      (1ull << 36)
+#define DEV      (1ull << 41)
 
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
@@ -376,6 +377,11 @@ static const struct cli_command commands[] = {
      "Prints a daemon's feed: batches that are applied, rolled back and settled, its number of peers, and partitions.  Without a\n"
      "daemon it follows the log itself.",
      command_watch},
+    {"dev", DEV, 1, CLI_ARGUMENTS_MAX, "dev start|status|stop|clean\ndev deploy [FOLDER]\ndev logs [NAME]\ndev shell [-- COMMAND...]",
+     "Runs a whole network on this machine, with a playground and a user who has test tokens.  Its data is in ~/.dsdn-dev (DSDN_DEV)\n"
+     "until `clean`.  Other commands use it if no other network has been joined.  `dev deploy`, which takes the options of `deploy`,\n"
+     "and `dev shell` always do.  `dev logs` prints the log of one of its processes, deployments or workloads.",
+     command_dev},
     {"key", KEY, 1, 1, "key FILE",
      "Prints the public key of a secret key file, and creates the file if it does not exist.", command_key},
     {"nonce", NONCE, 0, 0, "nonce [--owner KEY]",
@@ -448,7 +454,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
     if (command->bit & CHANGES_FILES) describe_bool(answer_details(), "dry_run", o->dry_run);
-    return rc;
+    return !rc && command->bit & ONLINE & ~WATCH ? dev_choose_home(o, error) : rc;
 }
 
 /* For a command line that could not be read to its end. */
@@ -479,6 +485,7 @@ int main(int argc, char **argv)
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_memory_tune();
     (void)language_choose(NULL);
+    if (dev_take_prefix(argc, argv)) argc--, argv++;
     int rc = cli_run(&cli, argc, argv, &o, &error);
     if (rc && !is_answering) (void)answer_begin(NULL, mentions_json(argc, argv), o.level, NULL);
     return answer_end(cli.program, rc, &error);

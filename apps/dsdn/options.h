@@ -56,6 +56,12 @@ int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn
 enum { ADOPT_CODES_MAX = 16 };
 int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt, struct dsdn_error *error);
 
+/* dev.c: dev_take_prefix points the environment at the development network if the command line begins with `dev deploy`.  It then
+ * returns true, and the line continues at argv + 1.  dev_choose_home is for commands that need a network: it reports a failure of
+ * that, and selects the development network if the user has no other. */
+bool dev_take_prefix(int argc, char **argv);
+int dev_choose_home(struct options *o, struct dsdn_error *error);
+
 typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 command_fn command_init;                                                              /* home.c */
 command_fn command_keys;                                                              /* keys.c */
@@ -70,6 +76,7 @@ command_fn command_car;                                                         
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
+command_fn command_dev;                                                               /* dev.c */
 command_fn command_peers;                                                             /* peers.c */
 command_fn command_s3;                                                                /* s3.c */
 command_fn command_watch;                                                             /* watch.c */

@@ -1,0 +1,189 @@
+/* dev.c: `dsdn dev`, and the use of the development network by other commands. */
+#include "apps/dsdn/answer.h"
+#include "apps/dsdn/session.h"
+
+#include "client/dev.h"
+#include "log/typed.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { OVERVIEW_LINES = 5 };
+
+static struct dev_network network;
+
+/* ---- other commands ---- */
+
+static struct dsdn_error entering = DSDN_ERROR_INIT;
+
+bool dev_take_prefix(int argc, char **argv)
+{
+    if (argc < 3 || strcmp(argv[1], "dev") != 0 || strcmp(argv[2], "deploy") != 0) return false;
+    if (!dev_locate(&network, &entering)) (void)dev_enter(&network, &entering);
+    argv[1] = argv[0];
+    return true;
+}
+
+int dev_choose_home(struct options *o, struct dsdn_error *error)
+{
+    static char home[DEV_PATH_CAP];
+    if (entering.code) return client_fail(error, &entering);
+    if (o->home || o->coordinator || o->da || o->local || !dev_default_home(home, sizeof home)) return DSDN_OK;
+    o->home = home;
+    fprintf(stderr, "%s\n", spoken("using the development network, because no other network has been joined"));
+    return DSDN_OK;
+}
+
+/* ---- start, status, stop ---- */
+
+static void tell_address(const char *key, const char *line, const char *process)
+{
+    const char *url = dev_url(&network, process);
+    describe_name(answer_details(), key, url);
+    if (url && line) say_line(line, url);
+}
+
+static void tell_network(bool printed)
+{
+    describe_name(answer_details(), "directory", network.dir);
+    tell_address("playground", printed ? spoken("  playground  %s") : NULL, "playground");
+    tell_address("coordinator", printed ? spoken("  dashboard   %s") : NULL, "coordinator");
+    tell_address("gateway", printed ? spoken("  gateway     %s") : NULL, "gateway");
+    tell_address("s3", printed ? "  S3          %s" : NULL, "s3");
+    tell_address("da", NULL, "devnet");
+    answer_list("processes");
+    for (const struct dev_process *p = network.processes; p < network.processes + network.process_cnt; p++) {
+        struct dsdn_text *t = answer_item("processes");
+        dsdn_text_member_string(t, "name", p->name);
+        describe_bool(t, "running", p->running);
+    }
+}
+
+static int start(const struct options *o, struct dsdn_error *error)
+{
+    char home[DEV_PATH_CAP];
+    if (!dev_is_running(network.dir)) fprintf(stderr, "%s\n", spoken("starting the development network"));
+    int rc = dev_start(&network, error);
+    if (!rc) rc = dev_inspect(&network, error);
+    if (rc) return rc;
+    say_line("%s\n", spoken("The development network is running.  Its tokens have no value."));
+    tell_network(true);
+    putchar('\n');
+    bool is_default = !o->home && !getenv("DSDN_COORDINATOR_URL") && dev_default_home(home, sizeof home);
+    describe_bool(answer_details(), "is_default", is_default);
+    say_line("%s", is_default ? spoken("`dsdn deploy .` and the other commands now use it.  `dsdn dev stop` stops it.")
+                              : spoken("Use it with `dsdn dev deploy` or `dsdn dev shell`; other commands keep their network.  `dsdn dev stop` stops it."));
+    return DSDN_OK;
+}
+
+static int status(struct dsdn_error *error)
+{
+    uint32_t running = 0;
+    int rc = dev_inspect(&network, error);
+    if (rc) return rc;
+    for (uint32_t i = 0; i < network.process_cnt; i++) running += network.processes[i].running;
+    tell_network(false);
+    if (!running) return dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
+    for (const struct dev_process *p = network.processes; p < network.processes + network.process_cnt; p++)
+        say_line("%-14s %s", p->name, p->running ? p->text : spoken("not running"));
+    if (running == network.process_cnt) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "some processes are not running; `dsdn dev logs` shows why, and `dsdn dev start` restarts them");
+}
+
+static int stop(bool erase, struct dsdn_error *error)
+{
+    bool existed = dev_exists(&network);
+    int rc = dev_stop(&network, erase, error);
+    if (rc) return rc;
+    describe_name(answer_details(), "directory", network.dir);
+    describe_bool(answer_details(), "removed", existed && erase);
+    say_line(!existed ? spoken("There is no development network in %s.")
+             : erase  ? spoken("The development network in %s is removed.")
+                      : spoken("The development network is stopped.  Its data stays in %s until `dsdn dev clean`."),
+             network.dir);
+    return DSDN_OK;
+}
+
+/* ---- logs ---- */
+
+/* Prints the last `lines` of a process's log, each after the process's name; 0: the whole log as it is. */
+static int print_log(const char *name, uint64_t lines, struct dsdn_error *error)
+{
+    char path[DEV_PATH_CAP + 64], *line = NULL;
+    size_t cap = 0;
+    uint64_t total = 0;
+    snprintf(path, sizeof path, "%s/%.32s.log", network.dir, name);
+    FILE *file = fopen(path, "re");
+    if (!file) return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", path);
+    while (lines && getline(&line, &cap, file) > 0) total++;
+    rewind(file);
+    for (uint64_t at = 0; getline(&line, &cap, file) > 0; at++) {
+        if (at + lines < total) continue;
+        line[dsdn_shown(line, strcspn(line, "\n"))] = 0;
+        if (lines) printf("%-14s ", name);
+        puts(line);
+        if (!answer_is_json()) continue;
+        struct dsdn_text *t = answer_item("lines");
+        dsdn_text_member_string(t, "process", name);
+        dsdn_text_member_string(t, "text", line);
+    }
+    free(line);
+    fclose(file);
+    return DSDN_OK;
+}
+
+/* A name that no process has is that of a deployment or a workload. */
+static int logs(struct options *o, const char *name, struct dsdn_error *error)
+{
+    static struct cli_arguments arguments = {.cnt = 1};
+    bool is_process = false;
+    int rc = dev_inspect(&network, error);
+    if (!rc && !network.process_cnt) rc = dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
+    for (const struct dev_process *p = network.processes; !rc && p < network.processes + network.process_cnt; p++) {
+        if (name && strcmp(name, p->name) != 0) continue;
+        is_process = true;
+        answer_list("lines");
+        rc = print_log(p->name, name ? 0 : OVERVIEW_LINES, error);
+    }
+    if (!rc && !is_process) rc = dev_enter(&network, error);
+    if (rc || is_process) return rc;
+    o->home = getenv("DSDN_HOME");
+    arguments.items[0] = name;
+    return command_logs(o, &arguments, error);
+}
+
+/* ---- shell ---- */
+
+static int shell(const char *const *command, uint32_t cnt, struct dsdn_error *error)
+{
+    static char *argv[CLI_ARGUMENTS_MAX];
+    static char usual[] = "/bin/sh";
+    if (answer_is_json()) return dsdn_fail(error, DSDN_E_USAGE, "`dev shell` has no JSON form; `dsdn dev status --json` gives the addresses");
+    int rc = dev_enter(&network, error);
+    if (rc) return rc;
+    memcpy(argv, command, cnt * sizeof *argv);
+    if (!cnt) {
+        argv[0] = getenv("SHELL");
+        if (!argv[0] || !*argv[0]) argv[0] = usual;
+        if (isatty(STDIN_FILENO)) fprintf(stderr, "%s\n", spoken("this shell uses the development network; leave it with `exit`"));
+    }
+    execvp(argv[0], argv);
+    return dsdn_fail_errno(error, errno, "running %s", argv[0]);
+}
+
+int command_dev(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *verb = arguments->items[0];
+    uint32_t extra = arguments->cnt - 1;
+    int rc = dev_locate(&network, error);
+    if (rc) return rc;
+    if (strcmp(verb, "shell") == 0) return shell(arguments->items + 1, extra, error);
+    if (strcmp(verb, "logs") == 0 && extra <= 1) return logs(options, extra ? arguments->items[1] : NULL, error);
+    if (strcmp(verb, "start") == 0 && !extra) return start(options, error);
+    if (strcmp(verb, "status") == 0 && !extra) return status(error);
+    if (strcmp(verb, "stop") == 0 && !extra) return stop(false, error);
+    if (strcmp(verb, "clean") == 0 && !extra) return stop(true, error);
+    if (strcmp(verb, "deploy") == 0) return dsdn_fail(error, DSDN_E_USAGE, "options must come after `dev deploy`");
+    return dsdn_fail(error, DSDN_E_USAGE, "expected dev start, status, stop, clean, deploy [FOLDER], logs [NAME] or shell [-- COMMAND]");
+}
