@@ -1,0 +1,2 @@
+type: static
+visibility: private
