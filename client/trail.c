@@ -24,12 +24,12 @@ static void drop_replaced(struct trail *trail, const struct dsdn_batch *batch)
     }
 }
 
-void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t author[32])
+void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author)
 {
     const struct dsdn_header *h = &batch->batch.header;
     if (!trail) return;
     drop_replaced(trail, &batch->batch);
-    for (uint32_t i = 0; i < batch->bundle_cnt; i++) {
+    for (uint32_t i = 0; author && i < batch->bundle_cnt; i++) {
         const struct dsdn_prepared_bundle *b = &batch->bundles[i];
         if (!dsdn_equal32(b->bundle.author, author)) continue;
         if (trail->transaction_cnt == TRAIL_TRANSACTIONS) {

@@ -4,8 +4,8 @@
 #define DSDN_CLIENT_TRAIL_H
 
 #include "client/log_copy.h"
-#include "log/json.h"
 #include "log/index.h"
+#include "log/json.h"
 #include "views/report.h"
 
 enum { TRAIL_TRANSACTIONS = 256, TRAIL_SUBJECTS = 64 };
@@ -50,8 +50,9 @@ struct trail {
 struct dsdn;
 struct dsdn_prepared;
 
-/* trail_add_batch records the transactions of `author` in a batch that was just applied.  trail may be NULL. */
-void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t author[32]);
+/* trail_add_batch records the transactions of `author` in a batch that was just applied, and forgets those of the batches that it
+ * replaces.  Both trail and author may be NULL. */
+void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author);
 void trail_add_subject(struct trail *trail, const char *table, const uint8_t key[32]);
 /* trail_finish records where the client's log stands, if it has read one.  The root takes a pass over the whole state. */
 void trail_finish(struct trail *trail, struct dsdn *client, bool with_root);

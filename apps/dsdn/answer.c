@@ -95,7 +95,7 @@ int answer_output(const char *key, const char *path, const void *bytes, size_t l
 int answer_needs_file(const char *path, struct dsdn_error *error)
 {
     if (!answer.json || !dsdn_output_is_stdout(path)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "--json and the file cannot both go to standard output; name a file with -o");
+    return dsdn_fail(error, DSDN_E_USAGE, "--json and the file cannot both go to standard output; name a file");
 }
 
 FILE *answer_stream(void)

@@ -260,6 +260,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     int rc = arguments->cnt ? read_action(o, arguments, &action, &units, error) : DSDN_OK;
     bool renews = action == &actions[RENEW];
     if (!rc && o->days && !renews) rc = dsdn_fail(error, DSDN_E_USAGE, "--days is for `rent renew`");
+    if (!rc && o->metrics) rc = answer_needs_file(o->metrics, error);
     if (rc) return rc;
     rc = session_begin(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */

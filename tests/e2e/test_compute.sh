@@ -150,6 +150,8 @@ one_waits() { grep -q "waiting for one of 8 other dsdn commands" waits-*; }
 await one_waits || fail "nine at a time: $(cat waits-*)"
 ends 0 dsdn cancel "${number:0:12}" --home beside
 says "$number  cancelled; the fee was refunded"
+ends 0 dsdn cancel "$number" --home beside --json
+says '"state":"cancelled"'
 wait "${waiting[@]}"
 [ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
