@@ -241,7 +241,7 @@ static void other_sections(void **state)
     for (uint32_t id = 1; id <= 0xFF; id++) {
         char section[16];
         (void)snprintf(section, sizeof section, "%02x01 00", id);
-        REFUSED(id <= 12 ? "out of order" : "not part of WebAssembly 2.0", .last = section);
+        REFUSED(id <= 12 ? "out of order" : id == 13 ? "exceptions" : "not part of WebAssembly 2.0", .last = section);
     }
     REFUSED("data count", .code = "fc0900 4100", .data = "");
     REFUSED("data count", .code = "fc0900 4100", .data_count = "");

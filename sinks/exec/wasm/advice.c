@@ -80,13 +80,6 @@ enum wasm_feature wasm_feature_of_type(uint8_t type)
     return memchr(gc, type, sizeof gc) ? WASM_FEATURE_GC : WASM_FEATURE_UNKNOWN;
 }
 
-enum wasm_feature wasm_feature_of_limits(uint8_t flags)
-{
-    enum { HAS_MAXIMUM = 1, SHARED = 2, WIDE = 4 };
-    if (flags & ~(HAS_MAXIMUM | SHARED | WIDE)) return WASM_FEATURE_UNKNOWN;
-    return flags & WIDE ? WASM_FEATURE_MEMORY64 : WASM_FEATURE_THREADS;
-}
-
 /* ---- hosts ---- */
 
 #define FROM_GO_JS "it was built with GOOS=js.  Build it with GOOS=wasip1 GOARCH=wasm"

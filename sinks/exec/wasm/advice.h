@@ -22,10 +22,9 @@ enum wasm_feature {
 /* The end of a sentence whose subject is the offending item: "is not supported: compile without SIMD (...)". */
 const char *wasm_advice(enum wasm_feature feature);
 
-/* The feature that an opcode, a value type or type form, or the flags of limits belong to. */
+/* The feature that an opcode, a value type or a type form belongs to. */
 enum wasm_feature wasm_feature_of_opcode(uint8_t prefix, uint32_t number);
 enum wasm_feature wasm_feature_of_type(uint8_t type);
-enum wasm_feature wasm_feature_of_limits(uint8_t flags);
 
 /* Fails with FORMAT if an import shows that the module was built for another host, such as a browser. */
 int wasm_refuse_other_host(const struct wasm_module *m, struct dsdn_error *error);

@@ -27,13 +27,14 @@ static bool read_type(struct wasm_reader *r)
 
 static bool read_limits(struct wasm_reader *r, uint32_t bound, uint32_t *least, uint32_t *most)
 {
+    enum { SHARED = 2, WIDE = 4, LAST_FLAGS = 7 }; /* further bits of has_most in later standards */
     uint8_t has_most;
     *least = 0;
     *most = WASM_NONE;
     if (!wasm_read_byte(r, &has_most)) return false;
-    if (has_most > 1)
-        return wasm_invalid(r, "a memory or table with the flags 0x%02X %s", has_most,
-                            wasm_advice(wasm_feature_of_limits(has_most)));
+    if (has_most > LAST_FLAGS) return wasm_invalid(r, "limits have the unknown flags 0x%02X", has_most);
+    if (has_most & WIDE) return wasm_invalid(r, "a 64-bit memory or table %s", wasm_advice(WASM_FEATURE_MEMORY64));
+    if (has_most & SHARED) return wasm_invalid(r, "a shared memory %s", wasm_advice(WASM_FEATURE_THREADS));
     if (!wasm_read_u32(r, least) || (has_most && !wasm_read_u32(r, most))) return false;
     if (*least > *most) return wasm_invalid(r, "the initial size %u is above the maximum %u", *least, *most);
     uint32_t largest = has_most ? *most : *least;
@@ -137,7 +138,7 @@ static bool read_table(struct wasm_reader *r)
 static bool read_memory(struct wasm_reader *r)
 {
     uint32_t least, most;
-    if (r->m->memories.cnt) return wasm_invalid(r, "a second memory %s", wasm_advice(WASM_FEATURE_MEMORIES));
+    if (r->m->memories.cnt) return wasm_invalid(r, "more than one memory %s", wasm_advice(WASM_FEATURE_MEMORIES));
     return read_limits(r, 65536, &least, &most) && wasm_add_memory(r->m, least, most);
 }
 
