@@ -24,6 +24,18 @@ program(dsdn-replay replay dsdn_audit)
 program(dsdn-s3 s3 dsdn_service_s3)
 program(dsdn-validator validator dsdn_service_validator)
 
+# The templates of `dsdn init`.
+set(examples ${PROJECT_SOURCE_DIR}/examples)
+file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${examples} ${examples}/web-app/* ${examples}/ai-inference/*
+     ${examples}/data-pipeline/* ${examples}/storage-only/*)
+list(FILTER template_files INCLUDE REGEX "(\\.(c|h|go|mod|py|html|csv|md|txt|yaml)|/input)$")
+list(JOIN template_files , names)
+list(TRANSFORM template_files PREPEND ${examples}/)
+add_custom_command(OUTPUT template_files.c DEPENDS ${template_files} ${PROJECT_SOURCE_DIR}/cmake/templates.cmake
+                   COMMAND ${CMAKE_COMMAND} -DEXAMPLES=${examples} -DFILES=${names} -DTO=template_files.c
+                           -P ${PROJECT_SOURCE_DIR}/cmake/templates.cmake)
+target_sources(dsdn PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/template_files.c)
+
 # The user's program has two more names.
 foreach(name dsdn-agent storage-cli)
   add_custom_command(TARGET dsdn POST_BUILD COMMAND ${CMAKE_COMMAND} -E create_symlink dsdn $<TARGET_FILE_DIR:dsdn>/${name})

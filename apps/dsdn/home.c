@@ -1,5 +1,6 @@
 /* home.c: where the program remembers its network. */
 #include "apps/dsdn/session.h"
+#include "apps/dsdn/template.h"
 
 #include "adapters/primary.h"
 #include "services/host/follower.h"
@@ -344,6 +345,7 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     struct options *o = &i.o;
     char dir[PATH_LEN], settings[PATH_LEN];
     *o = *(const struct options *)options;
+    if (o->template_name) return template_write(o->template_name, arguments->cnt ? arguments->items[0] : NULL, error);
     if (arguments->cnt) o->coordinator = arguments->items[0];
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->coordinator && !o->join && !peering_has_settings(dir))

@@ -10,6 +10,8 @@ static const struct {
 } texts[] = {
     /* --level */
     {"manual", "panduan"},
+    {"Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there.",
+     "Proyek dibuat di %.*s.  Baca README.md-nya, lalu jalankan `dsdn deploy .` di sana."},
     {"cause", "penyebab"},
     {"failed", "gagal"},
     {"succeeded", "berhasil"},

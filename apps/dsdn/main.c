@@ -3,6 +3,7 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
+#include "apps/dsdn/template.h"
 
 #include "log/typed.h"
 #include "net/memory.h"
@@ -82,6 +83,8 @@ static const struct cli_option options[] = {
      "the network's genesis (default: from the coordinator)", NULL},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(join), 0, 0, INIT, "DSDN_JOIN", NULL,
      "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]", NULL},
+    {"template", 0, CLI_TEXT, "NAME", AT(template_name), 0, 0, INIT, NULL, TEMPLATE_NAMES,
+     "create a project instead: web-app, ai-inference, data-pipeline or storage-only", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(public_da), 0, 0, ONLINE, "DSDN_PUBLIC_DA", NULL,
      "a Celestia endpoint that is never sent a token; used when there is no --da", NULL},
@@ -228,11 +231,13 @@ static const struct cli_option options[] = {
 #undef AT
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 1, "init --join TICKET|NAME|HOST\ninit URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL",
+    {"init", INIT, 0, 1, "init --join TICKET|NAME|HOST\ninit URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL\n"
+     "init --template NAME [FOLDER]",
      "Joins a network, creates a key and prints its public key.  With --join, peers supply the log and take transactions.\n"
      "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it shows with the one that the\n"
      "network's operators publish.  Without --join and --da, Celestia is read from the public endpoint that the coordinator names,\n"
-     "or else from a light node on this machine.",
+     "or else from a light node on this machine.\n"
+     "With --template it only creates a project for `dsdn deploy`, in FOLDER or in a folder with the template's name.",
      command_init},
     {"upload", UPLOAD, 1, CLI_ARGUMENTS_MAX,
      "upload FILE... [--copies N | --erasure K+M] [--public]\nupload FOLDER [--name BUCKET] [--public]\nupload - --name NAME\n"
@@ -427,6 +432,7 @@ static const struct cli_scope scopes[] = {
     {UPLOADS | ESTIMATE, "--copies", NULL, "--erasure"},
     {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},
+    {INIT, "--join --genesis --genesis-hash --da --coordinator --fallback --token-file --trusted-header --trusted-state --force", NULL, "--template"},
     {PEERS, "--role --class", "list", NULL},
     {BUCKET, "--copies --cipher --keep --public", "create set", NULL},
     {BUCKET, "--force", "delete release", NULL},

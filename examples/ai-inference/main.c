@@ -1,5 +1,5 @@
 /* Says for each line of standard input whether it is English or Indonesian, by logistic regression. */
-#include "features.h"
+#include "pairs.h"
 #include "model.h"
 
 #include <math.h>

@@ -4,14 +4,15 @@
 #   - every repository path that a page mentions exists;
 #   - every docs/ path that is mentioned outside the manual exists;
 #   - every page is linked from docs/README.md.
+# The translations in docs/id/ have the links of their originals; `scripts/site check` checks that.
 #
 #   tests/checks/check_docs.sh [SOURCE_DIR]
 set -uo pipefail
 export LC_ALL=C
 cd "${1:-$(dirname "$0")/../..}" || exit 2
 
-folders=(adapters apps audit bench client cmake docs log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
-mapfile -t pages < <(find ./*.md "${folders[@]}" -name '*.md' -not -path '*/node_modules/*' | sed 's|^\./||' | sort)
+folders=(adapters apps audit bench client cmake docs examples log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
+mapfile -t pages < <(find ./*.md "${folders[@]}" -name '*.md' -not -path '*/node_modules/*' -not -path 'docs/id/*' | sed 's|^\./||' | sort)
 failed=0
 fail() {
     echo "$*"

@@ -1,5 +1,5 @@
 /* Trains the model by gradient descent on lines of "en TEXT" or "id TEXT", and prints model.h. */
-#include "../features.h"
+#include "../pairs.h"
 
 #include <math.h>
 #include <stdio.h>
