@@ -14,6 +14,9 @@ endif()
 
 # The manual: its links and paths exist, its generated pages are current, and its example of embedding works.
 add_test(NAME check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
+if(NOT DSDN_SANITIZE)
+  add_test(NAME check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
+endif()
 add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)

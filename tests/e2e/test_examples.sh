@@ -1,0 +1,29 @@
+#!/bin/bash
+# The examples that are quick, and `dsdn init --template`.  scripts/examples runs all examples.
+# Usage: test_examples.sh BIN
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+root=$(realpath "$(dirname "$0")/../..") bin=$(realpath "$1")
+work=$(in_memory)
+trap clean_up EXIT
+cd "$work" || exit 1
+dsdn() { "$bin/dsdn" --home "$work/home" "$@"; }
+
+for name in web-app ai-inference data-pipeline storage-only; do
+    dsdn init --template $name --json >out || fail "$name: $(cat out)"
+    jq -e --arg name $name '.details.folder == $name and (.details.files | length > 2)' out >/dev/null || fail "$name: $(cat out)"
+    diff -r -x run.sh "$root/examples/$name" $name || fail "the template $name is not its example"
+done
+[ ! -e home ] || fail "a template made a home"
+
+mkdir -p taken/public
+echo mine >taken/public/index.html
+! dsdn init --template web-app taken 2>out || fail "a file was replaced"
+says "taken/public/index.html exists"
+[ "$(find taken -type f -exec cat {} +)" = mine ] || fail "a refused template wrote files"
+! dsdn init --template web 2>out || fail "the prefix of a name was taken"
+says "choose one of: web-app"
+
+DSDN_PORTS=$port_range TMPDIR=$work "$root/scripts/examples" --bin "$bin" static-site storage-only pilot || failed=1
+exit $failed
