@@ -101,7 +101,7 @@ class Site:
                 name = site_path(resolve(START, link))
                 if name not in listed:
                     listed.add(name)
-                    pages.append({text[0].upper() + text[1:].replace("`", ""): name})
+                    pages.append({text.replace("`", ""): name})
             sections.append({section.partition("\n")[0]: pages})
         return sections
 
