@@ -44,6 +44,9 @@ INLINE struct factor small_signed(struct sum a, words negate)
     return carry(choose_sum(negate, negative(a), a)); /* a branch would be guessed wrong every other time */
 }
 
+#if defined(__wasm__)
+#include "log/ed25519/halves.h"
+#else
 __extension__ typedef unsigned __int128 wide;
 
 /* Column i weighs 2^(51 i).  Columns are below 2^115, so that what each hands on fits 64 bits. */
@@ -81,6 +84,7 @@ INLINE struct sum square(struct factor a)
                   (wide)twice0 * x[3] + (wide)twice1 * x[2] + (wide)x[4] * x4,
                   (wide)twice0 * x[4] + (wide)twice1 * x[3] + (wide)x[2] * x[2]);
 }
+#endif
 
 #include "log/ed25519/point.h"
 #include "log/ed25519/scalar.h"

@@ -105,16 +105,56 @@ const struct dsdn_edge_case dsdn_edge_cases[DSDN_EDGE_CASES] = {
  * one coordinate of L * point only let it pass. */
 static const char torsioned_key[] = "9599999999999999999999999999999999999999999999999999999999999999";
 
-/* RFC 8032, 7.1, TEST 1: seed and public key. */
+/* RFC 8032, 7.1, TEST 1: seed and public key; and that key's signature of its own 32 bytes. */
 static const char seed_text[] = "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60";
 static const char public_text[] = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
+static const char signature_text[] = "d56d0c5a713a390b85bb8b9b8a81ce49a9229e36de6d2d4e129b176c156e844c"
+                                     "d4c18e457140ed80395b18f413399a336fc8e6e600cd0437ea1b745275730804";
 
 enum { CASES = DSDN_EDGE_CASES };
+
+#if defined(__wasm__)
+/* The browser verifier has no libsodium, and checks keys with the back end. */
+static int test_library(const struct dsdn_signature *items, const uint8_t *torsioned, const uint8_t *seed, struct dsdn_error *error)
+{
+    bool good = !dsdn_key_valid(torsioned);
+    (void)seed;
+    for (size_t i = 0; i < CASES; i++) good &= dsdn_key_valid(items[i].public_key) == dsdn_edge_cases[i].valid_key;
+    return good ? DSDN_OK : dsdn_fail(error, DSDN_E_SIGNATURE, "the check of Ed25519 keys disagrees with rule DSDN-Ed25519-v1");
+}
+#else
+/* `items` has the edge cases, and then the signature that the key of `seed` must produce. */
+static int test_library(const struct dsdn_signature *items, const uint8_t *torsioned, const uint8_t *seed, struct dsdn_error *error)
+{
+    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot initialize libsodium");
+    for (size_t i = 0; i < CASES; i++)
+        if (dsdn_key_valid(items[i].public_key) != dsdn_edge_cases[i].valid_key ||
+            (crypto_sign_verify_detached(items[i].signature, items[i].message, items[i].len, items[i].public_key) == 0) !=
+                dsdn_edge_cases[i].equation)
+            return dsdn_fail(error, DSDN_E_SIGNATURE,
+                             "libsodium %s disagrees with rule DSDN-Ed25519-v1 on Ed25519 edge case %zu; using it could "
+                             "make this node diverge from the network",
+                             sodium_version_string(), i);
+    if (dsdn_key_valid(torsioned))
+        return dsdn_fail(error, DSDN_E_SIGNATURE,
+                         "libsodium %s accepts a key outside the prime-order subgroup (CVE-2025-69277); install a fixed version",
+                         sodium_version_string());
+    struct dsdn_sign_key own;
+    uint8_t signature[64];
+    const uint8_t *key = items[CASES].public_key;
+    dsdn_sign_key_from_seed(&own, seed);
+    dsdn_sign(&own, key, signature);
+    if (!dsdn_equal32(own.public_key, key) || memcmp(signature, items[CASES].signature, 64) != 0 ||
+        crypto_sign_verify_detached(signature, key, 32, key) != 0)
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium %s does not produce the signatures of RFC 8032",
+                         sodium_version_string());
+    return DSDN_OK;
+}
+#endif
 
 int dsdn_sign_self_test(struct dsdn_error *error)
 {
     const struct dsdn_edge_case *known = dsdn_edge_cases;
-    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot initialize libsodium");
     struct {
         uint8_t key[32], signature[64], message[32];
     } cases[CASES + 1];
@@ -127,29 +167,14 @@ int dsdn_sign_self_test(struct dsdn_error *error)
             !dsdn_hex_decode(known[i].message, len, cases[i].message))
             return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot parse Ed25519 self-test case %zu", i);
         items[i] = (struct dsdn_signature){cases[i].key, cases[i].signature, cases[i].message, len};
-        if (dsdn_key_valid(cases[i].key) != known[i].valid_key ||
-            (crypto_sign_verify_detached(cases[i].signature, cases[i].message, len, cases[i].key) == 0) !=
-                known[i].equation)
-            return dsdn_fail(error, DSDN_E_SIGNATURE,
-                             "libsodium %s disagrees with rule DSDN-Ed25519-v1 on Ed25519 edge case %zu; using it could "
-                             "make this node diverge from the network",
-                             sodium_version_string(), i);
     }
-    uint8_t key[32], seed[32];
-    if (!dsdn_hex_decode(torsioned_key, 32, key) || dsdn_key_valid(key))
-        return dsdn_fail(error, DSDN_E_SIGNATURE,
-                         "libsodium %s accepts a key outside the prime-order subgroup (CVE-2025-69277); install a fixed version",
-                         sodium_version_string());
-    struct dsdn_sign_key own;
-    if (!dsdn_hex_decode(seed_text, 32, seed) || !dsdn_hex_decode(public_text, 32, key))
+    uint8_t torsioned[32], key[32], seed[32];
+    if (!dsdn_hex_decode(torsioned_key, 32, torsioned) || !dsdn_hex_decode(seed_text, 32, seed) ||
+        !dsdn_hex_decode(public_text, 32, key) || !dsdn_hex_decode(signature_text, 64, cases[CASES].signature))
         return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot parse the Ed25519 self-test key");
-    dsdn_sign_key_from_seed(&own, seed);
-    dsdn_sign(&own, key, cases[CASES].signature);
-    if (!dsdn_equal32(own.public_key, key) ||
-        crypto_sign_verify_detached(cases[CASES].signature, key, 32, key) != 0)
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium %s does not produce the signatures of RFC 8032",
-                         sodium_version_string());
     items[CASES] = (struct dsdn_signature){key, cases[CASES].signature, key, 32};
+    int rc = test_library(items, torsioned, seed, error);
+    if (rc) return rc;
     for (size_t i = 0; i <= CASES; i++) verdicts[i] = i == CASES || (known[i].valid_key && known[i].equation);
     size_t which;
     const char *wrong = dsdn_ed25519_disagrees(items, verdicts, CASES + 1, &which);

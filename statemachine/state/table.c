@@ -367,7 +367,8 @@ static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsd
 int dsdn_table_make_room(struct dsdn_table *t, uint32_t extra, bool sparse, struct dsdn_error *error)
 {
     uint64_t need = (uint64_t)t->row_end + (extra > t->free_cnt ? extra - t->free_cnt : 0);
-    if (need > UINT32_MAX / 2)
+    /* The second limit matters only if size_t has 32 bits: it keeps the sizes of all the table's arrays from wrapping around. */
+    if (need > UINT32_MAX / 2 || need * (t->row_size + 128u) > SIZE_MAX / 2)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "table %s is full: %llu rows", t->desc->name,
                          (unsigned long long)need);
     int rc = grow_slots(t, (uint64_t)t->live_cnt + extra, sparse, error);
