@@ -14,6 +14,7 @@
 
 int audit_replay(const struct audit_options *options, struct dsdn_error *error);
 int audit_report(const struct audit_options *options, struct dsdn_error *error);
+int audit_capsule(const struct audit_options *options, struct dsdn_error *error);
 int audit_cosign(const struct audit_options *options, struct dsdn_error *error);
 int audit_shard(const struct audit_options *options, struct dsdn_error *error);
 int audit_outage(const struct audit_options *options, struct dsdn_error *error);

@@ -93,6 +93,8 @@ if(DSDN_SANITIZE)
   target_sources(test_ed25519 PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
   target_sources(test_hash PRIVATE $<TARGET_OBJECTS:sha256_checked>)
 endif()
+file(GLOB portable CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/verifier/portable/*.c)
+target_sources(test_portable PRIVATE ${portable})
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
 target_link_libraries(test_language PRIVATE dsdn_views)
 # What the coordinator's part sees of log, node and publisher the test says.

@@ -25,5 +25,7 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
 /* page_write writes the page that shows a report (report_page.html) with its data, the JSON of one object, in it. */
 struct output;
 int page_write(struct output *out, const char *json, size_t len, struct dsdn_error *error);
+/* page_write_data writes JSON so that it can be the text of a script element. */
+int page_write_data(struct output *out, const char *json, size_t len, struct dsdn_error *error);
 
 #endif

@@ -43,7 +43,7 @@ static const char *up_to(struct output *out, const char *from, const char *mark,
 
 /* In a page `<` could end the element that the data is in; in JSON it stands in strings only, and can be
  * written so. */
-static int write_data(struct output *out, const char *json, size_t len, struct dsdn_error *error)
+int page_write_data(struct output *out, const char *json, size_t len, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (const char *end = json + len; !rc && json < end;) {
@@ -66,6 +66,6 @@ int page_write(struct output *out, const char *json, size_t len, struct dsdn_err
     at = up_to(out, at, "{script}", &rc, error);
     if (!rc) rc = output_write(out, script, strlen(script), error);
     at = up_to(out, at, "{data}", &rc, error);
-    if (!rc) rc = write_data(out, json, len, error);
+    if (!rc) rc = page_write_data(out, json, len, error);
     return rc ? rc : output_write(out, at, strlen(at), error);
 }

@@ -10,7 +10,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         uint64_t bit;
         int (*run)(const struct audit_options *options, struct dsdn_error *error);
     } functions[] = {
-        {COMMAND_COSIGN, audit_cosign},
+        {COMMAND_COSIGN, audit_cosign}, {COMMAND_CAPSULE, audit_capsule},
         {COMMAND_REPLAY, audit_replay}, {COMMAND_GENERATE, audit_generate}, {COMMAND_IMPORT, audit_import},
         {COMMAND_EXPORT, audit_export}, {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
         {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
@@ -39,6 +39,10 @@ const struct cli_command replay_commands[] = {
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
      "rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
+     command_audit},
+    {"capsule", COMMAND_CAPSULE, 1, 1, "capsule SOURCE -o FILE.html [--to seq:N] [options]",
+     "Writes one HTML file with the report, the log and a verifier.  Opened in a browser, it verifies the log\n"
+     "offline and compares the result with the report.  Exits like --verify.",
      command_audit},
     {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to seq:N] [options]",
      "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"

@@ -13,7 +13,7 @@
 #define LISTING (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY)
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
-     COMMAND_REPORT | LISTING)
+     COMMAND_REPORT | COMMAND_CAPSULE | LISTING)
 #define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | WRITING)
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
@@ -29,7 +29,7 @@ const struct cli_option replay_options[] = {
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_EXPORT, NULL, NULL, "start at genesis, seq:N or height:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_DIFF | COMMAND_BISECT |
-         COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN,
+         COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN | COMMAND_CAPSULE,
      NULL, NULL, "stop after seq:N, height:N or time:T (ISO 8601 or ms); record takes only height:N",
      NULL},
     {"to", 0, CLI_TEXT, "height:N", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
@@ -93,7 +93,7 @@ const struct cli_option replay_options[] = {
      "with --verify: re-execute the workloads in the range and compare their results", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
-    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN, NULL, NULL,
+    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, COMMAND_SHARD | STATEFUL | COMMAND_COSIGN | COMMAND_CAPSULE, NULL, NULL,
      "number of threads (default: one per processor)", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY, NULL,
      NULL, "stop after N errors (default 1)", NULL},

@@ -20,9 +20,10 @@ signed() { # signed SED-SCRIPT: the file `false` is the certificate with this ch
 }
 
 for name in key other; do ssh-keygen -q -t ed25519 -N '' -f $name; done
-"$determinism" --certificate --key key --output good --builds "" 1500 >said 2>&1 || fail "no certificate"
+"$determinism" --certificate --key key --output good --builds wasm32 1500 >said 2>&1 || fail "no certificate"
 grep -qE '^release +-sha,-avx2,-neon,-crc +openssl +portable ' good || fail "no row for the portable code"
 grep -qE '^release .* files ' good && grep -qE '^release .* shards-2 ' good || fail "no rows for mapped state and shards"
+grep -qE '^wasm32 +none +simd128 |^not run: build wasm32 .(node|the release)' good || fail "no row for the browser verifier"
 grep -q '^not run: build clang-O3 (left out' good || fail "a missing build is not named"
 grep -qE '^not run: Ed25519 back end (neon|avx2) ' good || fail "the other architecture's back end is not named"
 ! grep -q '^not run: Ed25519 back end portable' good || fail "a back end that ran is called missing"

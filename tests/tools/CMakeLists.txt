@@ -14,6 +14,9 @@ endforeach()
 # For scripts/determinism: the engine alone.
 add_executable(replay_root replay_root.c)
 target_link_libraries(replay_root PRIVATE dsdn_roles)
+# For test_verifier.sh: the verdicts of dsdn-replay on many logs.
+add_executable(verdicts verdicts.c)
+target_link_libraries(verdicts PRIVATE dsdn_audit)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
 target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)

@@ -1,0 +1,114 @@
+/** Verifies DSDN logs, proofs and public files in a browser or in Node, with the engine of dsdn-replay as WebAssembly. */
+
+/** Bytes, or a URL to download them from. A string is a URL. */
+export type Input = Blob | Uint8Array | ArrayBuffer | URL | string;
+
+export interface Progress {
+  phase: 'downloading' | 'checking';
+  /** Batches while a log is checked, and otherwise bytes. */
+  done: number;
+  /** 0 if it is unknown. */
+  total: number;
+  events: number;
+}
+
+export interface Options {
+  /** Stops the work, and rejects the promise with the signal's reason. In Node, a check that has begun runs to its end. */
+  signal?: AbortSignal;
+  onProgress?: (progress: Progress) => void;
+}
+
+export interface LogOptions extends Options {
+  /** The genesis hash of the network that the log must belong to, in hex. */
+  genesis?: string;
+  /** The state root that the log must end with, in hex. */
+  expectRoot?: string;
+  /** The name of the archive in messages. */
+  name?: string;
+}
+
+export interface FileOptions extends Options {
+  /** The name under which the file was uploaded. The default is the name of a `File`. */
+  name?: string;
+  /** The media type, if the upload stated one. The default is the type of a `Blob`. */
+  type?: string;
+}
+
+export interface Finding {
+  /** A name that `dsdn-replay explain` knows, such as CHECKSUM. */
+  code: string;
+  message: string;
+  position: {seq: number | null; bundle: number | null; event: number | null; file: string | null; offset: number | null};
+}
+
+export interface Result {
+  ok: boolean;
+  /** One sentence. It starts with "valid", "proven", "FAILED", "INCOMPLETE" or "NOT CHECKED". */
+  verdict: string;
+  error: Finding | null;
+}
+
+/** The object of `dsdn-replay --verify --json`; these are its main members. After a usage error it has only those of `Result`. */
+export interface LogResult extends Result {
+  network?: string | null;
+  genesis?: string | null;
+  /** The final root only if `ok`; after a failure, the root of the batches before it. */
+  root?: string | null;
+  transcript?: string | null;
+  batches?: number;
+  events?: number;
+  /** The number of rejected events for each reason. */
+  rejected?: Record<string, number>;
+  verified?: {chain: number; signatures: number; attestations: number};
+  assurance?: 'none' | 'authorised';
+  not_proven?: string;
+  seconds?: number;
+}
+
+/** The object of `dsdn-replay report --json`: the result, and the timeline, rejections and table sizes. */
+export interface Report {
+  run: LogResult;
+  [part: string]: unknown;
+}
+
+/** If `ok`, the object of `dsdn-replay prove --check`. */
+export interface ProofResult extends Result {
+  genesis?: string;
+  seq?: number | null;
+  table?: string | number;
+  key?: string;
+  /** False if the proof shows that there is no such row. */
+  present?: boolean;
+  row?: Record<string, unknown> | null;
+}
+
+/** If `ok`, what the object says of its file. */
+export interface FileResult extends Result {
+  name?: string;
+  type?: string;
+  size?: number;
+  sha256?: string;
+}
+
+/** Wrong or damaged input gives a result whose `ok` is false. A promise is rejected only if there is no result. */
+export interface Verifier {
+  /** Verifies an archive like `dsdn-replay --verify`. It checks no Celestia proofs, so the assurance is at most `authorised`. */
+  verifyLog(archive: Input, options?: LogOptions): Promise<LogResult>;
+  /** Verifies an archive like `dsdn-replay report --json`. */
+  reportLog(archive: Input, options?: LogOptions): Promise<Report>;
+  /** Checks a file from `dsdn-replay prove` against a state root. */
+  checkProof(proof: Input, root: string, options?: Options): Promise<ProofResult>;
+  /** Checks that a file is the public object with this hash. */
+  checkFile(file: Input, object: string, options?: FileOptions): Promise<FileResult>;
+  /** Downloads a public file from a gateway, and rejects it unless it is that object. Its name and type are verified too. */
+  fetchFile(gateway: URL | string, object: string, options?: Options): Promise<File>;
+}
+
+export class VerifierError extends Error {
+  constructor(code: string, message: string);
+  /** UNSUPPORTED, DOWNLOAD, TOO_LARGE, IO, INTERNAL, or the code of a finding. */
+  code: string;
+}
+
+/** Compiles the verifier. By default, it is the file verifier.wasm beside this module. */
+export function load(module?: Input): Promise<Verifier>;

@@ -1,0 +1,100 @@
+// Compares the WebAssembly verifier with the native one, on every replay fixture and on damaged archives.  It writes into the current
+// directory, which must have the files that test_verifier.sh makes.
+//
+//     node verifier_logs.js DIST BIN
+'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
+const {execFileSync} = require('node:child_process');
+const {gzipSync} = require('node:zlib');
+
+const [dist, bin] = process.argv.slice(2), root = path.join(__dirname, '../..');
+const inFolder = (folder) => fs.readdirSync(path.join(root, folder)).map((name) => path.join(root, folder, name));
+const run = (program, ...args) => execFileSync(path.join(bin, program), args, {encoding: 'utf8', maxBuffer: 1 << 28});
+const nativeReports = (sources) => run('verdicts', ...sources).trimEnd().split('\n').map((line) => JSON.parse(line));
+const untimed = (report) => ({...report, seconds: 0, events_per_second: 0, peak_rss_bytes: 0});
+
+async function fixtures(verifier) {
+  const folders = inFolder('replay-fixtures').filter((folder) => fs.existsSync(path.join(folder, 'story.txt')));
+  assert.ok(folders.length > 200);
+  for (const [i, native] of nativeReports(folders).entries()) {
+    const name = `${path.basename(folders[i])}.dsdn`, own = await verifier.verifyLog(fs.readFileSync(name), {name});
+    assert.match(native.root + native.transcript, /^[0-9a-f]{128}$/);
+    for (const key of ['ok', 'root', 'roles', 'transcript', 'rejected', 'events', 'verified', 'assurance'])
+      assert.deepEqual(own[key], native[key], `${key} of ${name}: ${own.verdict}`);
+  }
+  console.log(`ok ${folders.length} fixtures`);
+}
+
+/** Returns the names of archives that are whole, cut short, changed in one bit, or inputs of the archive fuzzer. */
+function writeArchives() {
+  const names = ['forged.dsdn', 'format-1.dsdn', 'format-2.dsdn', 'neutral.dsdn', 'range.dsdn', 'bench.bin',
+    path.join(root, 'tests/released/log.dsdn'), path.join(root, 'tests/released/log-2.dsdn')];
+  const add = (bytes) => {
+    names.push(`damaged-${names.length}`);
+    fs.writeFileSync(names.at(-1), bytes);
+  };
+  for (const whole of [fs.readFileSync('format-1.dsdn'), fs.readFileSync('format-2.dsdn')]) {
+    const step = Number(process.env.DSDN_FLIP_EVERY ?? 0);
+    for (let at = 0; at < whole.length; at += step || (at < 100 || at > whole.length - 200 ? 7 : whole.length >> 5))
+      add(whole.map((byte, i) => (i === at ? byte ^ (1 << at % 8) : byte)));
+    for (const len of [0, 7, 96, 500, whole.length >> 1, whole.length - 1]) add(whole.subarray(0, len));
+    add(Buffer.concat([whole, Buffer.from('more')]));
+  }
+  for (const file of inFolder('tests/corpus/archive')) add(fs.readFileSync(file).subarray(1));
+  return names;
+}
+
+async function archives(verifier) {
+  const names = writeArchives(), codes = new Set();
+  for (const [i, native] of nativeReports(names).entries()) {
+    assert.deepEqual(untimed(await verifier.verifyLog(fs.readFileSync(names[i]), {name: names[i]})), untimed(native));
+    codes.add(native.error?.code ?? 'OK');
+  }
+  for (const code of ['OK', 'CHECKSUM', 'TRUNCATED', 'FORMAT', 'SIGNATURE', 'INCOMPLETE']) assert.ok(codes.has(code), `no ${code} in ${[...codes]}`);
+  console.log(`ok ${names.length} archives: ${[...codes].join(' ')}`);
+}
+
+async function expectations(verifier) {
+  const log = fs.readFileSync('format-2.dsdn'), other = '0'.repeat(64), {genesis, root: expectRoot} = await verifier.verifyLog(new Blob([log]));
+  assert.match((await verifier.verifyLog(log, {genesis, expectRoot})).verdict, /^valid: .* the state root is as expected$/);
+  assert.equal((await verifier.verifyLog(log, {genesis: other})).error.code, 'WRONG_GENESIS');
+  assert.equal((await verifier.verifyLog(log, {expectRoot: other})).error.code, 'ROOT');
+  assert.match((await verifier.verifyLog(log, {expectRoot: 'abc'})).verdict, /^NOT CHECKED: .*the state root/);
+  assert.ok((await verifier.verifyLog(log, {name: '-'})).ok);
+  await assert.rejects(verifier.verifyLog(log, {signal: AbortSignal.abort()}), {name: 'AbortError'});
+
+  const recorded = await verifier.verifyLog(fs.readFileSync(path.join(root, 'tests/released/recorded.dsdn')));
+  assert.equal(recorded.assurance, 'authorised');
+  assert.match(recorded.verdict, /Celestia proofs were not checked$/);
+
+  const proof = fs.readFileSync('row.proof'), native = JSON.parse(run('dsdn-replay', 'prove', '--check', 'row.proof', '--root', expectRoot));
+  assert.deepEqual(await verifier.checkProof(proof, expectRoot), {...native, ok: true, error: null});
+  for (const [bytes, against] of [[proof, other], [proof.subarray(1), expectRoot], [log, expectRoot], [new Uint8Array(1 << 24), expectRoot]])
+    assert.equal((await verifier.checkProof(bytes, against)).ok, false);
+  console.log('ok expected hashes and proofs');
+}
+
+/** `objects` has a line "HASH NAME TYPE" for each uploaded file. */
+async function files(verifier) {
+  const gateway = fs.readFileSync('gateway', 'utf8').trim();
+  for (const [object, name, type = ''] of fs.readFileSync('objects', 'utf8').trim().split('\n').map((line) => line.split(' '))) {
+    const bytes = fs.readFileSync(name), file = await verifier.fetchFile(gateway, object);
+    assert.deepEqual([file.name, file.type], [name, type]);
+    assert.ok(bytes.equals(Buffer.from(await file.arrayBuffer())));
+    assert.equal((await verifier.checkFile(bytes, object, {name: `other-${name}`, type})).error.code, 'PROOF');
+    bytes[bytes.length - 1] ^= 1;
+    assert.equal((await verifier.checkFile(bytes, object, {name, type})).error.code, 'PROOF');
+  }
+  await assert.rejects(verifier.fetchFile(gateway, '0'.repeat(64)), {code: 'DOWNLOAD', message: /status 404/});
+  console.log('ok public files');
+}
+
+(async () => {
+  const {load} = await import(path.join(dist, 'index.js')), verifier = await load();
+  const size = ['verifier.wasm', 'index.js'].reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(dist, name))).length, 0);
+  assert.ok(size <= 400000, `the verifier has ${size} bytes when compressed`);
+  await assert.rejects(load(new Uint8Array(8)), {code: 'UNSUPPORTED'});
+  for (const test of [fixtures, archives, expectations, files]) await test(verifier);
+})().catch((error) => { console.error(error); process.exitCode = 1; });

@@ -1,0 +1,148 @@
+// Uses the verifier's page and capsules in Chromium, from file: URLs.  The current directory must have the files that test_verifier.sh
+// makes.  CHROMIUM names the browser.  PICTURES names a folder for screenshots, in every colour scheme and width.
+//
+//     node verifier_pages.js DIST
+'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const http = require('node:http');
+const path = require('node:path');
+const {execFileSync} = require('node:child_process');
+const axe = fs.readFileSync(require.resolve('axe-core'), 'utf8');
+const puppeteer = require('puppeteer-core');
+
+const pictures = process.env.PICTURES, patience = 300000;
+const fileUrl = (name) => `file://${path.resolve(name)}`;
+const text = (page, selector) => page.$eval(selector, (node) => node.textContent);
+const nativeReport = (name) => JSON.parse(execFileSync('dsdn-replay', ['--verify', '--json', name]));
+
+/** Fails on what axe-core finds, and on anything wider than the window. */
+async function looks(page, name, ...views) {
+  for (const [scheme, width] of pictures ? [['light', 360], ['light', 1280], ['dark', 360], ['dark', 1280]] : views) {
+    await page.setViewport({width, height: 900});
+    await page.emulateMediaFeatures([{name: 'prefers-color-scheme', value: scheme}]);
+    if (pictures) await page.screenshot({path: path.join(pictures, `${name}-${scheme}-${width}.png`), fullPage: name.startsWith('page')});
+    await page.evaluate(axe);
+    const {violations} = await page.evaluate(() => window.axe.run());
+    assert.deepEqual(violations.map((one) => `${one.id}: ${one.nodes[0].html.slice(0, 160)}`), []);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), `${name} is wider than the window`);
+  }
+}
+
+async function verifierPage(page, dist, server) {
+  const result = async () => (await page.waitForSelector('#result .outcome'), text(page, '#result'));
+  const fill = (id, value) => page.$eval(`#${id}`, (node, v) => {
+    node.value = v;
+    node.dispatchEvent(new window.Event('input', {bubbles: true}));
+  }, value);
+  const submit = async () => (await page.click('#start'), result());
+  const choose = async (name) => (await (await page.$('#file')).uploadFile(path.resolve(name)), result());
+  const drop = async (name) => (await page.evaluate((bytes, file) => {
+    const dataTransfer = new window.DataTransfer();
+    dataTransfer.items.add(new window.File([new Uint8Array(bytes)], file));
+    document.body.dispatchEvent(new window.DragEvent('drop', {dataTransfer, bubbles: true}));
+  }, [...fs.readFileSync(name)], name), result());
+
+  await page.goto(fileUrl(path.join(dist, 'verifier.html')));
+  assert.match(await submit(), /^Not checkedChoose a file/);
+  const native = nativeReport('format-2.dsdn'), said = await choose('format-2.dsdn');
+  for (const part of [native.verdict.replace('valid: b', 'ValidB'), native.genesis, native.root, 'authorised']) assert.ok(said.includes(part), said);
+  await looks(page, 'page-valid', ['light', 360]);
+  assert.match(await drop('forged.dsdn'), /^FailedFalse: SIGNATURE/);
+  await looks(page, 'page-failed', ['dark', 1280]);
+  assert.match(await drop('row.proof'), /^FailedDamaged: FORMAT/);
+
+  for (const [name, expected] of [['format-2.dsdn', /^Valid/], ['huge', /^Not checked.*larger than 2 GiB/]]) {
+    await fill('url', `${server}/${name}`);
+    assert.match(await submit(), expected);
+  }
+  await fill('url', `${server}/slow`);
+  await page.click('#start');
+  await page.waitForFunction(() => /^Downloaded 4 bytes/.test(document.getElementById('step').textContent));
+  await looks(page, 'page-running');
+  await page.click('#stop');
+  assert.match(await result(), /was stopped/);
+
+  await page.click('[value=proof]');
+  await fill('root', native.root);
+  assert.match(await choose('row.proof'), /^ProvenThe state with this root contains this row/);
+  await looks(page, 'page-proof');
+
+  const [object, name] = fs.readFileSync('objects', 'utf8').split(' ');
+  await page.click('[value=file]');
+  await fill('url', `${fs.readFileSync('gateway', 'utf8').trim()}/object/${object}`);
+  assert.match(await submit(), /^Valid.*grüße\.html.*Save the file/);
+  await looks(page, 'page-file');
+  await fill('url', `${server}/object/${object}`);
+  assert.match(await submit(), /^FailedFalse: PROOF/);
+  await fill('object', object);
+  assert.match(await choose(name), /^Valid/);
+  console.log('ok the page');
+}
+
+async function capsules(page) {
+  const open = async (name, html) => {
+    if (html) fs.writeFileSync(name, html);
+    await page.goto(fileUrl(name));
+    await page.waitForSelector('#state .done');
+    return text(page, '#state');
+  };
+  const claimed = () => page.$eval('body', (body) => body.classList.contains('claimed'));
+  await page.setOfflineMode(true);
+
+  assert.match(await open('long.html'), /^Checked in this browserThe report/);
+  assert.ok((await text(page, '#report')).includes(nativeReport('long.dsdn').root) && !await claimed());
+  await looks(page, 'capsule-valid', ['dark', 360]);
+
+  assert.match(await open('markup.html'), /^Checked in this browserThe report/);
+  assert.equal(await text(page, 'h1'), '</script><img src=x>');
+  assert.equal(await page.$('img'), null);
+
+  assert.match(await open('forged.html'), /the log is not valid/);
+  assert.match(await open('proof.html'), /the log is not valid/);
+
+  // A valid report, with the archive of a forged log.
+  const archive = /<script type="application\/octet-stream" class="archive">.*/, valid = fs.readFileSync('long.html', 'utf8');
+  assert.match(await open('false.html', valid.replace(archive, archive.exec(fs.readFileSync('forged.html', 'utf8'))[0])), /^The claim does not hold/);
+  assert.match(await text(page, '#verdict'), /^Failed/);
+  await looks(page, 'capsule-false');
+
+  assert.match(await open('short.html', valid.slice(0, -1000)), /^Not checked.*cut short/);
+  assert.ok(await claimed());
+  await looks(page, 'capsule-claim', ['light', 1280]);
+  console.log('ok capsules');
+}
+
+/** Serves the current directory, an endless file, a huge one, and a gateway that sends other bytes. */
+const server = http.createServer(({url}, response) => {
+  response.setHeader('Access-Control-Allow-Origin', '*');
+  response.setHeader('Access-Control-Expose-Headers', 'Content-Disposition');
+  response.setHeader('Content-Type', 'application/octet-stream');
+  if (url === '/slow' || url === '/huge') response.writeHead(200, {'Content-Length': url === '/huge' ? 2 ** 32 : 100}).write('DSDN');
+  else if (url.startsWith('/object/')) response.writeHead(200, {'Content-Disposition': "inline; filename*=UTF-8''gr%C3%BC%C3%9Fe.html"}).end('other');
+  else response.end(fs.readFileSync(path.basename(url)));
+});
+
+server.listen(0, '127.0.0.1', async () => {
+  const browser = await puppeteer.launch({
+    executablePath: process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim(),
+    userDataDir: path.resolve('profile'), headless: true, timeout: patience, protocolTimeout: patience,
+    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
+      '--disable-sync', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
+  try {
+    const [page] = await browser.pages(), errors = [];
+    page.setDefaultTimeout(patience);
+    page.on('pageerror', (error) => errors.push(error.message));
+    page.on('console', (said) => said.type() === 'error' && errors.push(said.text()));
+    await verifierPage(page, process.argv[2], `http://127.0.0.1:${server.address().port}`);
+    await capsules(page);
+    assert.deepEqual(errors, []);
+  } catch (error) {
+    console.error(error);
+    process.exitCode = 1;
+  } finally {
+    await browser.close();
+    server.closeAllConnections();
+    server.close();
+  }
+});

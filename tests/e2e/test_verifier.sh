@@ -1,0 +1,89 @@
+#!/bin/bash
+# The browser verifier gives the verdicts of dsdn-replay (in Node), and its page and capsules work (in Chromium).
+# usage: test_verifier.sh DIRECTORY with the programs, verdicts and archive_cut.  PICTURES names a folder for screenshots.
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1") tests=$(realpath "$(dirname "$0")/..")
+dist=$(realpath -m "$bin/../verifier/dist")
+export PATH=$bin:$PATH
+work=$(in_memory)
+pids=()
+trap 'clean_up "${pids[@]}"' EXIT
+cd "$work" || exit 1
+export HOME=$work TMPDIR=$work
+
+if [ ! -e "$dist/verifier.html" ] || ! command -v node >/dev/null; then
+    echo "[  SKIPPED ] verifier: it was not built, or Node is missing (scripts/packages test)"
+    exit 0
+fi
+
+# ---- logs
+generate() { succeeds dsdn-replay generate --seed 7 --protocol 3.0.0 --events-per-batch 50 "$@"; }
+generate --events 200 -o format-2.dsdn
+generate --events 3000 -o long.dsdn
+succeeds dsdn-replay export format-2.dsdn --archive-format 1 -o format-1.dsdn
+succeeds dsdn-replay export format-2.dsdn --from seq:2 -o range.dsdn
+succeeds archive_cut format-2.dsdn forged.dsdn 0 0 2
+bench_file 100 >bench.bin
+succeeds dsdn-replay import bench.bin -o neutral.dsdn
+node=$(dsdn-replay query format-2.dsdn --table node --format ndjson | jq -rs '.[0].node')
+succeeds dsdn-replay prove format-2.dsdn --table node --key "$node" -o row.proof
+
+# ---- capsules
+succeeds dsdn-replay capsule long.dsdn -o long.html
+refuses 3 SIGNATURE dsdn-replay capsule forged.dsdn -o forged.html
+refuses 4 FORMAT dsdn-replay capsule row.proof -o proof.html
+refuses 2 EXISTS dsdn-replay capsule long.dsdn -o long.html
+refuses 1 'requires -o' dsdn-replay capsule long.dsdn
+truncate -s 257M large.dsdn
+refuses 1 'at most 256 MiB' dsdn-replay capsule large.dsdn -o large.html
+[ ! -e large.html ] || fail "a refused capsule was written"
+
+# ---- public files, from a network whose name is markup
+start() { # NAME COMMAND...
+    "${@:2}" >"$1.out" 2>"$1.err" </dev/null &
+    pids+=($!)
+    wait_line "$1.out"
+}
+start devnet dsdn-devnet --listen 127.0.0.1:0 --blocks every=200 --first-blocks 3 --token-file token
+url=$(text url devnet.out)
+da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d766572692d"
+succeeds dsdn-coordinator init --network '</script><img src=x>' --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
+start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 100 --delay 50 \
+    --listen "127.0.0.1:$(free_port)"
+until_says "ready at height" coordinator.err
+DSDN_COORDINATOR_URL=$(text listening coordinator.out)
+export DSDN_COORDINATOR_URL DSDN_DA=$url DSDN_GENESIS=$work/genesis.json DSDN_TOKEN_FILE=$work/token.write
+for zone in a b c; do
+    port=$(free_port)
+    succeeds dsdn-node init --data $zone --zone $zone --address "127.0.0.1:$port" --capacity 1 --post
+    start $zone dsdn-node run --data $zone --listen "127.0.0.1:$port" --http 127.0.0.1:0 --poll 100
+done
+start gate dsdn-ingress --data gate --listen 127.0.0.1:0 --poll 100
+text listening gate.out >gateway
+for name in a b c gate; do until_says "ready at height" $name.err; done
+
+echo '<h1>hello</h1>' >grüße.html
+head -c 1100000 /dev/urandom >large.bin
+succeeds dsdn init --genesis genesis.json
+upload() { # FILE TYPE [OPTION...]
+    local object
+    ends 0 timeout "$patience" dsdn upload --public "$1" ${2:+--type "$2"} "${@:3}"
+    read -r object _ <out
+    echo "$object $1 $2" >>objects
+    await curl -sfI -o /dev/null "$(<gateway)/object/$object" || fail "the gateway does not have $1"
+}
+upload grüße.html ''
+upload large.bin application/x-test --erasure 2+1
+kill -STOP "${pids[0]}" # no more blocks: an idle network takes less processor time
+unset DSDN_GENESIS
+succeeds dsdn-replay capsule data --to seq:1 -o markup.html
+
+node "$tests/browser/verifier_logs.js" "$dist" "$bin" || fail "the verifier in Node"
+if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+    node "$tests/browser/verifier_pages.js" "$dist" || fail "the pages in Chromium"
+else
+    echo "[  SKIPPED ] verifier_pages: Chromium or the packages of tests/browser are missing (scripts/packages test)"
+fi
+exit $failed

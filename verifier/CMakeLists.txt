@@ -1,0 +1,85 @@
+# The verifier for browsers: the engine and the core of dsdn-replay as WebAssembly, and the pages around it.  The target `verifier`
+# fills dist/ in this folder of the build tree.  dsdn_capsule_page is the page of `dsdn-replay capsule`, or empty without a verifier.
+add_library(dsdn_capsule_page STATIC capsule_page.c)
+
+set(wanted ON)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CROSSCOMPILING) # the module is the same in every build
+  set(wanted OFF)
+endif()
+option(DSDN_VERIFIER "build the browser verifier, if its tools are installed" ${wanted})
+set(DSDN_WASI_SYSROOT /usr CACHE PATH "the prefix of wasi-libc")
+set(DSDN_VERIFIER_BUILT OFF PARENT_SCOPE)
+if(NOT DSDN_VERIFIER)
+  message(STATUS "Left out: the browser verifier and `dsdn-replay capsule` (DSDN_VERIFIER is OFF)")
+  return()
+endif()
+
+find_program(DSDN_WASI_CLANG clang)
+set(clang ${DSDN_WASI_CLANG} --target=wasm32-wasi --sysroot=${DSDN_WASI_SYSROOT})
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/probe.c "#include <stdio.h>\nint main(void) { return puts(\"\"); }\n")
+execute_process(COMMAND ${clang} probe.c -o probe.wasm WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR} RESULT_VARIABLE failed
+                OUTPUT_QUIET ERROR_QUIET)
+if(failed)
+  message(STATUS "Left out: the browser verifier and `dsdn-replay capsule` (install clang, lld, wasi-libc and libclang-rt-dev-wasm32)")
+  return()
+endif()
+set(DSDN_VERIFIER_BUILT ON PARENT_SCOPE)
+
+# All of the engine but writing, following, fixtures and generated logs; and the parts of dsdn-replay that read one archive.
+set(root ${PROJECT_SOURCE_DIR})
+file(GLOB_RECURSE sources RELATIVE ${root} CONFIGURE_DEPENDS ${root}/log/*.c ${root}/statemachine/*.c ${root}/roles/*.c *.c)
+list(FILTER sources EXCLUDE REGEX "^log/(store/|fork_choice/|cpu_start|fallback_message|archive/archive_(write|resume|stream))")
+list(FILTER sources EXCLUDE REGEX "^log/codec/(json_value|json_read|filter|random_event|key_file|batch_builder)|/(avx|neon|shani|armv8)")
+list(FILTER sources EXCLUDE REGEX "^statemachine/(follow/|state/memory|engine/(checkpoint|nearest|restored))")
+list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|/stories.c|capsule_page.c")
+foreach(name findings more options progress prove replay report run session source verdict)
+  list(APPEND sources audit/${name}.c)
+endforeach()
+foreach(name catalogues event names picture)
+  list(APPEND sources views/${name}.c)
+endforeach()
+list(APPEND sources log/store/signer_lock.c sinks/files/format.c)
+
+# include/ comes first, and replaces the libraries and the parts of POSIX that WASI lacks.
+set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${CMAKE_CURRENT_SOURCE_DIR}/include/missing.h -D_GNU_SOURCE
+          -D_WASI_EMULATED_SIGNAL "-DDSDN_VERSION=\"${PROJECT_VERSION}\"" -fno-strict-aliasing -ftls-model=local-exec
+          -Werror=implicit-function-declaration -Werror=incompatible-pointer-types)
+foreach(source ${sources})
+  string(REGEX REPLACE "/" "-" object ${source}.o)
+  set(own -Os)
+  if(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
+    set(own -O2)
+  endif()
+  if(source STREQUAL "verifier/simd.c")
+    list(APPEND own -msimd128)
+  endif()
+  add_custom_command(OUTPUT ${object} DEPENDS ${root}/${source} DEPFILE ${object}.d VERBATIM
+                     COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${clang} ${flags} ${own} -MD -MF ${object}.d -c ${root}/${source} -o ${object}
+                     COMMENT "Building WebAssembly object ${source}")
+  list(APPEND objects ${object})
+endforeach()
+
+# The stack comes first, so that an overflow traps.  The module with function names, for profiles, is named.wasm.
+set(link ${clang} -mexec-model=reactor ${objects} -Wl,--stack-first,-z,stack-size=2097152,--max-memory=4294967296,--fatal-warnings,--error-limit=0
+         -Wl,--export=malloc,--export=free,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/absent.txt)
+add_custom_command(OUTPUT dist/verifier.wasm DEPENDS ${objects} absent.txt VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -E make_directory dist
+                   COMMAND ${link} -Wl,--strip-debug -o named.wasm
+                   COMMAND ${link} -Wl,--strip-all,--compress-relocations -o dist/verifier.wasm)
+
+set(api index.js index.d.ts package.json)
+list(TRANSFORM api PREPEND ${root}/sdks/node/browser/)
+file(GLOB parts CONFIGURE_DEPENDS page/*)
+add_custom_command(OUTPUT dist/verifier.html capsule.html VERBATIM
+                   DEPENDS dist/verifier.wasm ${api} ${parts} ${root}/views/report_page.html
+                   COMMAND ${CMAKE_COMMAND} -E copy ${api} dist
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack verifier dist/verifier.wasm dist/verifier.html
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page/pack capsule dist/verifier.wasm capsule.html)
+add_custom_target(verifier ALL DEPENDS dist/verifier.html)
+
+add_dependencies(dsdn_capsule_page verifier)
+target_compile_definitions(dsdn_capsule_page PRIVATE CAPSULE_PAGE="${CMAKE_CURRENT_BINARY_DIR}/capsule.html")
+set_property(SOURCE capsule_page.c PROPERTY OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/capsule.html)
+
+include(GNUInstallDirs)
+install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/dist/ DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn/verifier COMPONENT programs)

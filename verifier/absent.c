@@ -1,0 +1,56 @@
+/* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
+#include "audit/run.h"
+
+int archive_audit(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    (void)in, (void)options, (void)error;
+    return DSDN_OK; /* verifier.c adds to the verdict that Celestia proofs were not checked */
+}
+
+int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
+                            struct dsdn_store *store, const char *dir, uint64_t latest, struct dsdn_engine **engine,
+                            struct dsdn_checkpoint_info *info, char path[DSDN_CHECKPOINT_PATH])
+{
+    (void)catalogue, (void)options, (void)store, (void)dir, (void)latest, (void)engine, (void)info, (void)path;
+    return DSDN_E_NOT_FOUND;
+}
+
+/* The only output is the standard one. */
+int output_open(struct output *out, FILE *standard, const char *path, bool force, struct dsdn_error *error)
+{
+    (void)path, (void)force, (void)error;
+    out->file = standard;
+    return DSDN_OK;
+}
+
+int output_write(struct output *out, const void *bytes, size_t len, struct dsdn_error *error)
+{
+    return fwrite(bytes, 1, len, out->file) == len ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+}
+
+int output_close(struct output *out, int rc, struct dsdn_error *error)
+{
+    (void)out, (void)error;
+    return rc;
+}
+
+int cosign_prepare(struct run *run, struct dsdn_error *error)
+{
+    (void)run, (void)error;
+    return DSDN_OK;
+}
+
+void cosigners_free(struct cosigners *cosigners)
+{
+    (void)cosigners;
+}
+
+void receipts_free(struct receipts *receipts)
+{
+    (void)receipts;
+}
+
+void reexecution_free(struct reexecution *results)
+{
+    (void)results;
+}

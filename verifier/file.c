@@ -1,0 +1,71 @@
+/* file.c: checks a public file by rebuilding its manifest, whose SHA-256 is the object (docs/formats/file.md). */
+#include "verifier/host.h"
+#include "verifier/verifier.h"
+
+#include "log/hash.h"
+#include "roles/storage/stripe.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct buffers {
+    uint8_t content[DSDN_FILE_INSIDE]; /* the whole file, if it is small enough to be part of its manifest */
+    uint8_t manifest[DSDN_FILE_MANIFEST_MAX];
+};
+
+static void hash_input(struct dsdn_file *file, struct buffers *b)
+{
+    struct dsdn_sha256 hash;
+    double total = host_size();
+    dsdn_sha256_init(&hash);
+    for (size_t len; (len = host_read(b->content, sizeof b->content, (double)file->size));) {
+        dsdn_sha256_update(&hash, b->content, len);
+        file->size += len;
+        host_progress((double)file->size, total, 0);
+    }
+    dsdn_sha256_final(&hash, file->hash);
+}
+
+static bool is_object(struct dsdn_file *file, struct buffers *b, const uint8_t object[32])
+{
+    uint8_t head[DSDN_FILE_HEAD_MAX], hash[32];
+    if (dsdn_file_cut(file, NULL)) return false;
+    uint32_t head_len = dsdn_file_head(DSDN_FILE_PLAIN, NULL, NULL, NULL, 0, head);
+    dsdn_file_head_set_erasure(head, file->erasure);
+    dsdn_sha256(b->manifest, dsdn_file_manifest(file, head, head_len, b->content, NULL, b->manifest), hash);
+    return dsdn_equal32(hash, object);
+}
+
+static bool is_object_with_type(struct dsdn_file *file, const char *type, struct buffers *b, const uint8_t object[32])
+{
+    file->type[0] = 0;
+    if (is_object(file, b, object)) return true;
+    snprintf(file->type, sizeof file->type, "%s", type);
+    return *type && is_object(file, b, object);
+}
+
+static bool search(struct dsdn_file *file, const char *type, struct buffers *b, const uint8_t object[32])
+{
+    if (is_object_with_type(file, type, b, object)) return true;
+    for (uint8_t data = 1; data < DSDN_STRIPE_MAX; data++)
+        for (uint8_t parity = 1; data + parity <= DSDN_STRIPE_MAX; parity++) {
+            file->erasure = (struct dsdn_file_erasure){data, parity};
+            if (is_object_with_type(file, type, b, object)) return true;
+        }
+    return false;
+}
+
+int verifier_check_file(const char *name, const char *type, const uint8_t object[32], struct dsdn_file *file,
+                        struct dsdn_error *error)
+{
+    int rc = dsdn_file_name_check(name, strlen(name), error);
+    if (rc) return rc;
+    struct buffers *b = malloc(sizeof *b);
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    *file = (struct dsdn_file){0};
+    snprintf(file->name, sizeof file->name, "%s", name);
+    hash_input(file, b);
+    bool found = search(file, type, b, object);
+    free(b);
+    return found ? DSDN_OK : dsdn_fail(error, DSDN_E_PROOF, "the content, the name or the media type differs from that of the object");
+}

@@ -1,0 +1,11 @@
+/* Included before every file of the WebAssembly build: what the headers of wasi-libc lack. */
+#ifndef DSDN_VERIFIER_MISSING_H
+#define DSDN_VERIFIER_MISSING_H
+
+#define MFD_CLOEXEC 0
+int memfd_create(const char *name, unsigned flags);
+int fchmod(int fd, unsigned mode);
+int dup(int fd);
+int flock(int fd, int operation);
+
+#endif

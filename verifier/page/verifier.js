@@ -1,0 +1,165 @@
+// The verifier's page: one form for logs, proofs and public files.
+import {counted, element, embeddedVerifier, find, messageOf, outcomeBox, showProgress, sized, visible} from './parts.js';
+
+/** @typedef {import('../../sdks/node/browser/index.js').Verifier} Verifier */
+/** @typedef {import('../../sdks/node/browser/index.js').Result} Result */
+/** @typedef {(verifier: Verifier, source: File | string, options: import('../../sdks/node/browser/index.js').Options) => Promise<Node[]>} Check */
+
+const form = find('form', HTMLFormElement), picker = find('file', HTMLInputElement), address = find('url', HTMLInputElement);
+const shown = find('result', HTMLElement), prompt = find('chosen', HTMLElement).textContent;
+const typed = (/** @type {string} */ id) => find(id, HTMLInputElement).value.trim();
+const chosenKind = () => String(new FormData(form).get('kind'));
+
+/** @type {Promise<Verifier> | undefined} */ let loaded;
+/** @type {AbortController | undefined} */ let running;
+let savedUrl = '';
+
+/* ---- results ---- */
+
+/** The verdict in the words of dsdn-replay, with its first word as the title. @param {Result} result @param {...string} notes */
+function verdictBox({ok, verdict}, ...notes) {
+  const at = verdict.indexOf(': '), title = verdict.slice(0, at).toLowerCase();
+  const capital = (/** @type {string} */ text) => text.charAt(0).toUpperCase() + text.slice(1);
+  return outcomeBox(ok ? 'good' : title === 'failed' ? 'bad' : 'wait', capital(title), `${capital(verdict.slice(at + 2))}.`, ...notes);
+}
+
+const hashText = (/** @type {string | null | undefined} */ hex) => hex && element('span', 'hash', hex);
+
+/** Rows without a value are left out. @param {string} title @param {[string, Node | string | null | undefined | false][]} rows */
+function details(title, rows) {
+  const list = rows.flatMap(([name, value]) => (value ? [element('div', '', element('dt', '', name), element('dd', '', value))] : []));
+  return list.length ? [element('section', '', element('h2', '', title), element('dl', 'rows', ...list))] : [];
+}
+
+/** @param {File} file */
+function saveLink(file) {
+  const link = document.createElement('a');
+  link.href = savedUrl = URL.createObjectURL(new Blob([file], {type: 'application/octet-stream'})); // never shown as a page
+  link.download = file.name;
+  link.className = 'button';
+  link.textContent = 'Save the file';
+  return link;
+}
+
+/** @type {Record<string, Check>} */
+const checks = {
+  async log(verifier, source, options) {
+    const log = await verifier.verifyLog(source, {...options, genesis: typed('genesis'), expectRoot: typed('root')});
+    const notes = !log.ok ? [] : [`Not proven: ${log.not_proven}.`];
+    if (log.ok && !typed('genesis') && !typed('root'))
+      notes.push('Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.');
+    const rejected = Object.values(log.rejected ?? {}).reduce((sum, n) => sum + n, 0), whole = log.ok && log.verified;
+    return [verdictBox(log, ...notes), ...details('The log', [
+      ['Network', log.network && element('bdi', '', log.network)],
+      ['Genesis hash', hashText(log.genesis)],
+      ['State root', log.ok && hashText(log.root)],
+      ['Assurance', log.ok && log.assurance],
+      ['Contents', whole && `${counted(log.batches ?? 0)} batches, ${counted(log.events ?? 0)} events, ${counted(rejected)} of them rejected`],
+      ['Verified', whole && `${counted(whole.signatures)} signatures and ${counted(whole.attestations)} declared roots, in ${log.seconds} s`],
+    ])];
+  },
+  async proof(verifier, source, options) {
+    const proof = await verifier.checkProof(source, typed('root'), options);
+    return [verdictBox(proof), ...details('The proof', [
+      ['Genesis hash', hashText(proof.genesis)],
+      ['After batch', typeof proof.seq === 'number' && counted(proof.seq)],
+      ['Table', proof.ok && String(proof.table)],
+      ['Key', hashText(proof.key)],
+    ]), ...details('The row', Object.entries(proof.row ?? {}).map(([name, value]) =>
+      [name, hashText(typeof value === 'string' && value ? value : JSON.stringify(value))]))];
+  },
+  async file(verifier, source, options) {
+    if (typeof source === 'string') {
+      const [, gateway, object] = /^(.*?)(?:\/object\/(\w*).*)?$/.exec(source) ?? [];
+      const file = await verifier.fetchFile(gateway, typed('object') || (object ?? ''), options);
+      return [outcomeBox('good', 'Valid', 'The gateway sent the file of this object.'),
+        ...details('The file', [['Name', file.name], ['Media type', file.type], ['Size', sized(file.size)], ['Download', saveLink(file)]])];
+    }
+    const file = await verifier.checkFile(source, typed('object'), {...options, type: typed('type') || source.type});
+    return [verdictBox(file), ...details('The file', [
+      ['Name', file.name], ['Media type', file.type], ['Size', file.ok && sized(file.size ?? 0)], ['SHA-256', hashText(file.sha256)]])];
+  },
+};
+
+/** @param {unknown} error */
+function failureBox(error) {
+  const message = messageOf(error);
+  return verdictBox({ok: false, verdict: /^(FAILED|NOT CHECKED): /.test(message) ? message : `NOT CHECKED: ${message}`, error: null});
+}
+
+/* ---- the form ---- */
+
+/** Stops the running check, and removes a result that no longer belongs to the form. */
+function reset() {
+  running?.abort();
+  running = undefined;
+  URL.revokeObjectURL(savedUrl);
+  shown.replaceChildren();
+  showRunning();
+}
+
+function showRunning() {
+  find('stop', HTMLElement).hidden = find('progress', HTMLElement).hidden = !running;
+  find('progress', HTMLElement).removeAttribute('value');
+  find('step', HTMLElement).textContent = '';
+}
+
+async function check() {
+  reset();
+  const source = picker.files?.[0] ?? address.value.trim(), {signal} = running = new AbortController();
+  showRunning();
+  let nodes;
+  try {
+    if (typeof source === 'string' && !/^https?:\/\/./i.test(source)) throw new Error('choose a file, or enter a URL that starts with https:// or http://');
+    nodes = await checks[chosenKind()](await (loaded ??= embeddedVerifier()), source, {signal, onProgress: showProgress});
+  } catch (error) {
+    nodes = [failureBox(error)];
+  }
+  if (signal.aborted) return;
+  running = undefined;
+  showRunning();
+  shown.replaceChildren(...nodes);
+  shown.focus();
+}
+
+function showForm() {
+  const file = picker.files?.[0];
+  find('chosen', HTMLElement).textContent = file ? `${visible(file.name)} (${sized(file.size)})` : prompt;
+  for (const node of form.querySelectorAll('[data-for]')) node.toggleAttribute('hidden', !node.getAttribute('data-for')?.includes(chosenKind()));
+}
+
+/** A file replaces the URL, and is checked at once if nothing else is required. */
+function fileChosen() {
+  address.value = '';
+  reset();
+  showForm();
+  if (picker.files?.length && (chosenKind() === 'log' || typed(chosenKind() === 'proof' ? 'root' : 'object'))) void check();
+}
+
+form.addEventListener('submit', (event) => {
+  event.preventDefault();
+  void check();
+});
+form.addEventListener('input', ({target}) => {
+  if (target === picker) return;
+  if (target === address || (target instanceof HTMLInputElement && target.type === 'radio')) picker.value = '';
+  reset();
+  showForm();
+});
+picker.addEventListener('change', fileChosen);
+find('stop', HTMLElement).addEventListener('click', () => {
+  reset();
+  shown.replaceChildren(outcomeBox('wait', 'Not checked', 'The check was stopped.'));
+  shown.focus();
+});
+for (const name of ['dragover', 'dragleave', 'drop'])
+  document.addEventListener(name, (event) => {
+    const transfer = event instanceof DragEvent ? event.dataTransfer : null;
+    if (!transfer?.types.includes('Files')) return;
+    event.preventDefault();
+    find('drop', HTMLElement).classList.toggle('over', name === 'dragover');
+    if (name !== 'drop') return;
+    picker.files = transfer.files;
+    fileChosen();
+  });
+showForm();
