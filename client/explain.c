@@ -10,7 +10,7 @@ static const struct {
 } table[] = {
 #define EXPLAIN(name, message_en, suggestion_en, message_id, suggestion_id) {DSDN_E_##name, {{message_en, message_id}, {suggestion_en, suggestion_id}}}
     EXPLAIN(USAGE, "The command or its settings are not valid.", "Check the arguments; `dsdn help COMMAND` describes them.",
-            "Perintah atau pengaturannya tidak valid.", "Periksa argumennya; `dsdn help PERINTAH` menjelaskannya."),
+            "Perintah atau pengaturannya tidak valid.", "Periksa argumennya; `dsdn help PERINTAH` menjelaskan cara memakainya."),
     EXPLAIN(IO, "A file or a server could not be reached.", "Check the network connection and the file permissions, then try again.",
             "Sebuah berkas atau server tidak dapat diakses.", "Periksa koneksi jaringan dan izin berkas, lalu coba lagi."),
     EXPLAIN(NO_SPACE, "There is not enough storage space.", "Free some space, then try again.",
