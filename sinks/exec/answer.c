@@ -1,6 +1,7 @@
 #include "sinks/exec/answer.h"
 
 #include "roles/wasm/machine.h"
+#include "sinks/exec/wasi/format.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -65,6 +66,12 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
                                         "call of an uninitialized table entry",
                                         "indirect call type mismatch",
                                         "stack overflow"};
+    static const char *const wasi_aborts[] = {"its standard output exceeds 16 MiB",
+                                              "it passed an invalid address to a system call",
+                                              "its input envelope is damaged or has an unknown version",
+                                              "the image of its files is damaged",
+                                              "it has too many files for its reserve; raise --reserve",
+                                              "a path in /data has more than 64 components or 1,023 bytes"};
     switch (status) {
     case DSDN_WASM_RETURNED: snprintf(out, DSDN_ANSWER_WORD, "returned %d", (int)code); break;
     case DSDN_WASM_TRAPPED:
@@ -77,7 +84,11 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
         snprintf(out, DSDN_ANSWER_WORD, "was killed by signal %u (%s)", code,
                  code < NSIG && sigdescr_np((int)code) ? sigdescr_np((int)code) : "?");
         break;
-    default: snprintf(out, DSDN_ANSWER_WORD, "aborted with %d", (int)code);
+    default:
+        if (code - DSDN_WASI_ABORT_OUTPUT < sizeof wasi_aborts / sizeof *wasi_aborts)
+            snprintf(out, DSDN_ANSWER_WORD, "was stopped: %s", wasi_aborts[code - DSDN_WASI_ABORT_OUTPUT]);
+        else
+            snprintf(out, DSDN_ANSWER_WORD, "aborted with %d", (int)code);
     }
     return out;
 }

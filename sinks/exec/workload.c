@@ -1,6 +1,7 @@
 #include "sinks/exec/workload.h"
 
 #include "log/typed.h"
+#include "sinks/exec/wasi/format.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,8 +34,11 @@ static void on_log(void *self, uint32_t level, const uint8_t *text, size_t len)
     while (len && text[len - 1] == '\n') len--;
     if (len > LINE_MAX) len = LINE_MAX;
     memcpy(line + at, text, len);
+    size_t hidden = level == DSDN_WASI_STDERR_LEVEL ? at : 0; /* standard error is shown without a level */
+    for (size_t i = at; hidden && i < at + len; i++)
+        if (line[i] == '\t' || line[i] == '\r') line[i] = ' ';
     at += dsdn_shown(line + at, len);
-    if (w->log) w->log(w->self, line, at);
+    if (w->log) w->log(w->self, line + hidden, at - hidden);
     line[at++] = '\n';
     if (!w->lines || w->lines_len + at > DSDN_ANSWER_LOG) return;
     memcpy(w->lines + w->lines_len, line, at);

@@ -4,6 +4,8 @@
 
 #include "sinks/exec/wasi/image.h"
 
+#define DSDN_WASI_START_S_MAX 9000000000ull /* in 2255; nanoseconds still fit 63 bits */
+
 /* Members that are zero select the default. */
 struct dsdn_wasi_call {
     const char *name;             /* argv[0]; default "program" */

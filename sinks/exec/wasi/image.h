@@ -28,7 +28,7 @@ void dsdn_wasi_files_free(struct dsdn_wasi_files *files);
  * 1 in an envelope.  The image of no files is empty.  USAGE: two files have the same path.  TOO_LARGE: it exceeds `bytes_max`. */
 int dsdn_wasi_image_pack(struct dsdn_wasi_files *files, uint32_t alignment, uint8_t **image, size_t *len, struct dsdn_error *error);
 
-/* dsdn_wasi_image_read checks a whole untrusted image, and only then reports its files, each directory before its content.  It stops
+/* dsdn_wasi_image_read checks a whole untrusted image of /data, and only then reports its files, each directory first.  It stops
  * at the first call of `each` that fails.  `each` may be NULL.  MALFORMED: the image is not canonical. */
 typedef int dsdn_wasi_file_fn(void *self, const struct dsdn_wasi_file *file, struct dsdn_error *error);
 int dsdn_wasi_image_read(struct dsdn_view image, dsdn_wasi_file_fn *each, void *self, struct dsdn_error *error);

@@ -26,4 +26,7 @@ int dsdn_wasi_run(const struct dsdn_wasm_program *program, const struct dsdn_was
                   struct dsdn_wasi_result *result, struct dsdn_error *error);
 void dsdn_wasi_result_free(struct dsdn_wasi_result *result);
 
+/* dsdn_wasi_strip_log removes the log level from the lines of standard error in a workload's log, and returns the new length. */
+size_t dsdn_wasi_strip_log(char *lines, size_t len);
+
 #endif

@@ -1,0 +1,209 @@
+#include "sinks/exec/wasi/folder.h"
+
+#include "log/io.h"
+#include "sinks/exec/workload.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+bool dsdn_wasi_folder_contains(const char *folder, const char *path)
+{
+    char outer[PATH_MAX], inner[PATH_MAX];
+    if (!realpath(folder, outer) || !realpath(path, inner)) return false;
+    size_t len = strlen(outer);
+    return strncmp(outer, inner, len) == 0 && (len == 1 || !inner[len] || inner[len] == '/');
+}
+
+static FTS *open_tree(const char *folder)
+{
+    return fts_open((char *[]){(char *)folder, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+}
+
+/* ---- reading ---- */
+
+static int add_entry(struct dsdn_wasi_files *files, const FTSENT *e, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_wasi_file file = {.path = path, .is_directory = e->fts_info == FTS_D};
+    uint8_t *bytes = NULL;
+    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
+        return dsdn_fail_errno(error, e->fts_errno, "reading %.300s", e->fts_path);
+    if (!e->fts_level && !file.is_directory) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", e->fts_path);
+    if (e->fts_info != FTS_F && !file.is_directory)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.250s is a %s; a program can only be given regular files and folders", e->fts_path,
+                         S_ISLNK(e->fts_statp->st_mode) ? "symbolic link" : "special file");
+    if (!*path) return DSDN_OK;
+    int rc = file.is_directory ? DSDN_OK : dsdn_io_read_file(&dsdn_io_system, e->fts_path, files->bytes_max, &bytes, &file.content.len, error);
+    file.content.bytes = bytes;
+    if (!rc) rc = dsdn_wasi_files_add(files, &file, error);
+    free(bytes);
+    return rc;
+}
+
+int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error)
+{
+    char path[DSDN_WASI_PATH_MAX + NAME_MAX + 2]; /* a longer one is refused before its children are read */
+    FTS *tree = open_tree(folder);
+    int rc = tree ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %.300s", folder);
+    for (FTSENT *e; !rc && (errno = 0, e = fts_read(tree));) {
+        if (e->fts_info == FTS_DP) continue;
+        size_t at = e->fts_level ? (size_t)e->fts_parent->fts_number : 0;
+        snprintf(path + at, sizeof path - at, "%s%s", at ? "/" : "", e->fts_level ? e->fts_name : prefix);
+        e->fts_number = (long)strlen(path);
+        rc = add_entry(files, e, path, error);
+    }
+    if (!rc && errno) rc = dsdn_fail_errno(error, errno, "reading %.300s", folder);
+    if (tree) fts_close(tree);
+    if (rc == DSDN_E_TOO_LARGE) dsdn_error_at(error, folder, DSDN_NO_OFFSET);
+    return rc;
+}
+
+int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error)
+{
+    struct dsdn_wasi_files files = {.bytes_max = DSDN_WASM_STORE_MAX};
+    struct stat st;
+    *image = NULL;
+    *len = 0;
+    if (lstat(folder, &st) != 0 && errno == ENOENT) return DSDN_OK;
+    int rc = dsdn_wasi_folder_add(&files, folder, "", error);
+    if (!rc && (rc = dsdn_wasi_image_pack(&files, DSDN_WASI_BLOCK, image, len, error))) dsdn_error_at(error, folder, DSDN_NO_OFFSET);
+    dsdn_wasi_files_free(&files);
+    return rc;
+}
+
+/* ---- replacing ---- */
+
+struct swap {
+    char target[PATH_MAX];
+    bool exists;
+    char staging[PATH_MAX + 32]; /* a private sibling of the target, which holds "new" */
+    int old_fd, new_fd;
+};
+
+/* Finds the target and creates the staging folder. */
+static int swap_begin(struct swap *s, const char *folder, struct dsdn_error *error)
+{
+    char parent[PATH_MAX];
+    struct stat own, above;
+    *s = (struct swap){.old_fd = -1, .new_fd = -1};
+    s->exists = realpath(folder, s->target) != NULL;
+    if (!s->exists && (errno != ENOENT || lstat(folder, &own) == 0)) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
+    if (!s->exists) snprintf(s->target, sizeof s->target, "%s", folder);
+    memcpy(parent, s->target, sizeof parent);
+    const char *directory = dirname(parent);
+    if (s->exists) {
+        if (stat(s->target, &own) != 0 || stat(directory, &above) != 0) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
+        if (!S_ISDIR(own.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", folder);
+        if (own.st_dev != above.st_dev || dsdn_wasi_folder_contains(s->target, "."))
+            return dsdn_fail(error, DSDN_E_USAGE, "%.200s cannot be replaced, because it %s; name a folder inside it", folder,
+                             own.st_dev != above.st_dev ? "is a mount point" : "contains the working directory");
+    }
+    snprintf(s->staging, sizeof s->staging, "%s/.dsdn-data-XXXXXX", directory);
+    if (mkdtemp(s->staging)) return DSDN_OK;
+    s->staging[0] = 0;
+    return dsdn_fail_errno(error, errno, "creating a folder next to %.300s", folder);
+}
+
+static void swap_end(struct swap *s)
+{
+    if (s->old_fd >= 0) close(s->old_fd);
+    if (s->new_fd >= 0) close(s->new_fd);
+    FTS *tree = s->staging[0] ? open_tree(s->staging) : NULL;
+    for (FTSENT *e; tree && (e = fts_read(tree));)
+        (void)(e->fts_info == FTS_D ? chmod(e->fts_path, S_IRWXU) : remove(e->fts_path));
+    if (tree) fts_close(tree);
+}
+
+static int keep_mode(const struct swap *s, const char *path, bool is_directory)
+{
+    struct stat old;
+    if (s->old_fd < 0 || fstatat(s->old_fd, path, &old, AT_SYMLINK_NOFOLLOW) != 0) return 0;
+    if (is_directory ? !S_ISDIR(old.st_mode) : !S_ISREG(old.st_mode)) return 0;
+    return fchmodat(s->new_fd, path, (old.st_mode & 0777) | (is_directory ? S_IRWXU : 0), 0);
+}
+
+/* The new folder is private and holds no links, and the paths of an image are checked, so this stays inside it. */
+static int write_file(void *self, const struct dsdn_wasi_file *file, struct dsdn_error *error)
+{
+    const struct swap *s = self;
+    int fd = file->is_directory ? mkdirat(s->new_fd, file->path, 0777)
+                                : openat(s->new_fd, file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd < 0) return dsdn_fail_errno(error, errno, "creating %.150s/%.150s", s->target, file->path);
+    int rc = DSDN_OK;
+    if (!file->is_directory) {
+        rc = dsdn_io_write_at(&dsdn_io_system, fd, file->content.bytes, file->content.len, 0, file->path, error);
+        if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "writing %.150s/%.150s", s->target, file->path);
+    }
+    if (!rc && keep_mode(s, file->path, file->is_directory) != 0)
+        rc = dsdn_fail_errno(error, errno, "setting the permissions of %.150s/%.150s", s->target, file->path);
+    return rc;
+}
+
+static int exchange(struct swap *s, const char *fresh, struct dsdn_error *error)
+{
+    char old[sizeof s->staging + 8];
+    if ((s->exists ? renameat2(AT_FDCWD, fresh, AT_FDCWD, s->target, RENAME_EXCHANGE) : rename(fresh, s->target)) == 0) return DSDN_OK;
+    /* Some file systems cannot exchange two names. */
+    snprintf(old, sizeof old, "%s/old", s->staging);
+    if (!s->exists || (errno != EINVAL && errno != ENOSYS && errno != EXDEV) || rename(s->target, old) != 0)
+        return dsdn_fail_errno(error, errno, "replacing %.300s", s->target);
+    if (rename(fresh, s->target) == 0) return DSDN_OK;
+    s->staging[0] = 0; /* it is kept */
+    return dsdn_fail_errno(error, errno, "replacing %.150s, whose files are now in %.150s", s->target, old);
+}
+
+static int swap_in(struct swap *s, struct dsdn_view image, struct dsdn_error *error)
+{
+    char fresh[sizeof s->staging + 8];
+    snprintf(fresh, sizeof fresh, "%s/new", s->staging);
+    s->old_fd = open(s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (mkdir(fresh, 0777) != 0 || (s->new_fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 || keep_mode(s, ".", true) != 0)
+        return dsdn_fail_errno(error, errno, "creating %.300s", fresh);
+    int rc = dsdn_wasi_image_read(image, write_file, s, error);
+    if (!rc && syncfs(s->new_fd) != 0) rc = dsdn_fail_errno(error, errno, "writing %.300s", s->target);
+    if (!rc) rc = exchange(s, fresh, error);
+    return rc ? rc : dsdn_io_sync_parent(&dsdn_io_system, s->target, error);
+}
+
+int dsdn_wasi_folder_check(const char *folder, struct dsdn_error *error)
+{
+    struct swap s;
+    int rc = swap_begin(&s, folder, error);
+    swap_end(&s);
+    return rc;
+}
+
+/* Sets *same if the folder already has these files. */
+static int check_content(const char *folder, struct dsdn_view image, const uint8_t *before, bool *same, struct dsdn_error *error)
+{
+    uint8_t *present, hash[32];
+    size_t len;
+    int rc = dsdn_wasi_folder_pack(folder, &present, &len, error);
+    if (rc || !len) return rc;
+    *same = len <= image.len && memcmp(present, image.bytes, len) == 0; /* the header has the length */
+    dsdn_workload_hash((struct dsdn_view){present, len}, hash);
+    free(present);
+    if (*same || (before && dsdn_equal32(hash, before))) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_EXISTS,
+                     "%.200s was left unchanged, because it has other files than the workload started with.  Use --data with a new folder",
+                     folder);
+}
+
+int dsdn_wasi_folder_replace(const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error)
+{
+    struct swap s;
+    bool same = false;
+    int rc = dsdn_wasi_image_read(image, NULL, NULL, error);
+    if (!rc) rc = check_content(folder, image, before, &same, error);
+    if (rc || same) return rc;
+    rc = swap_begin(&s, folder, error);
+    if (!rc) rc = swap_in(&s, image, error);
+    swap_end(&s);
+    return rc;
+}

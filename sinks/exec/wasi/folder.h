@@ -1,0 +1,26 @@
+/* folder.h: moves the files of a WASI program between folders of this machine and images. */
+#ifndef DSDN_SINKS_EXEC_WASI_FOLDER_H
+#define DSDN_SINKS_EXEC_WASI_FOLDER_H
+
+#include "sinks/exec/wasi/image.h"
+
+/* dsdn_wasi_folder_add adds the content of a folder beneath the path `prefix`, which may be "".  USAGE: it contains a symbolic link,
+ * which could lead to files that the user did not name, or anything else that is not a file or a directory. */
+int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error);
+
+/* dsdn_wasi_folder_pack makes the image of /data from a folder.  A missing folder counts as empty.  The caller frees the image. */
+int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error);
+
+/* dsdn_wasi_folder_check fails if dsdn_wasi_folder_replace could not replace this folder, whatever its content. */
+int dsdn_wasi_folder_check(const char *folder, struct dsdn_error *error);
+
+/* dsdn_wasi_folder_replace makes a folder hold exactly the files of an untrusted image.  It builds them next to the folder and swaps
+ * the two, so a failure leaves the old content.  Paths that existed keep their permissions.
+ *
+ * It discards only files whose image has the hash `before` (dsdn_workload_hash; may be NULL).  Otherwise it fails with EXISTS. */
+int dsdn_wasi_folder_replace(const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error);
+
+/* dsdn_wasi_folder_contains: the path exists, and is the folder or lies beneath it. */
+bool dsdn_wasi_folder_contains(const char *folder, const char *path);
+
+#endif
