@@ -269,6 +269,7 @@ struct dsdn_run_options {
     const char *data; /* a folder that becomes /data; it need not exist.  See dsdn_save_data */
     const char *seed; /* any text; the random bytes depend only on it */
     uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default 2026-01-01 */
+    size_t reserve_mb; /* of the program's 64 MiB, for /tmp and the names of files; default 4 */
 };
 
 /* dsdn_run_workload uploads the files and returns once the workload is in the log.  If it fails and `workload` is not all zeros,
@@ -287,6 +288,7 @@ struct dsdn_result {
     bool exited; /* with exit_code; otherwise it trapped, was killed or reached a limit, and has no output */
     uint32_t exit_code;
     uint64_t steps; /* WebAssembly: instructions executed */
+    bool has_stderr; /* the log has the standard error of a WASI program */
 };
 
 /* dsdn_get_result waits for a workload, downloads its result and verifies it against the log.  The store is downloaded only

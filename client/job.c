@@ -8,18 +8,14 @@
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
-#include <errno.h>
-#include <libgen.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define STEPS 10000000000ull /* without --steps */
 enum {
     NODES_MAX = 3,
     SECONDS = 60,        /* without --seconds */
     PROGRAM_MB = 256,    /* without --memory */
-    WASM_MB = 256,       /* all that its machine can have */
-    TRY_SLICE = 1u << 22 /* steps between two looks at the clock */
+    WASM_MB = 256        /* all that its machine can have */
 };
 
 /* ---- what it asks for ---- */
@@ -47,7 +43,7 @@ static int load_module(struct job *j, struct dsdn_error *error)
                                          .memory_mb = WASM_MB};
     j->workload.steps_max = j->asks.steps_max;
     int rc = dsdn_workload_load(&j->workload, &j->ids, error);
-    if (rc || !dsdn_wasm_stack_above_data(j->workload.program)) return rc;
+    if (rc || !(j->linked.stack_above_data || dsdn_wasm_stack_above_data(j->workload.program))) return rc;
     client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
                   TR(j, "warning: the stack of this module is above its static data; an overflow would go unnoticed"));
     client_notice(j->client, DSDN_NOTICE_WARNING, "%s -Wl,--stack-first,-z,stack-size=1048576", TR(j, "To make it trap, link with"));
@@ -57,7 +53,7 @@ static int load_module(struct job *j, struct dsdn_error *error)
 static int load_program(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
-    if (o->store || o->store_wanted)
+    if (o->store || o->store_bytes || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--store and --store-after are for WebAssembly; this is a Linux program");
     tell_unused(j, "--steps", o->steps, "WebAssembly");
@@ -71,91 +67,98 @@ static int load_program(struct job *j, struct dsdn_error *error)
     return rc ? rc : dsdn_program_check_processor(j->workload.module, j->local, error);
 }
 
-/* An upload reads its file more than once, which a pipe does not allow.  The copy is named after its content, so the same input is
- * stored once. */
-static int copy_pipe(struct job *j, int part, struct dsdn_error *error)
+static int read_part(struct job_part *part, const char *path, struct dsdn_view given, size_t most, struct dsdn_error *error)
 {
-    char folder[AGENT_PATH_LEN], hex[17];
+    part->bytes = given;
+    if (given.bytes && given.len > most)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a part of the workload has %zu bytes, and its limit is %zu", given.len, most);
+    if (!given.bytes && given.len) return dsdn_fail(error, DSDN_E_USAGE, "a part of the workload has a length but no bytes");
+    if (given.bytes || !path) return DSDN_OK;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, most, &part->owned, &part->bytes.len, error);
+    part->bytes.bytes = part->owned;
+    part->path = dsdn_io_special(path) ? NULL : path; /* an upload reads its file more than once, which a pipe does not allow */
+    return rc;
+}
+
+static int read_parts(struct job *j, struct dsdn_error *error)
+{
+    const struct dsdn_run_options *o = &j->options;
+    if (!o->program && !o->program_bytes) return dsdn_fail(error, DSDN_E_USAGE, "a workload needs a program");
+    if ((o->input && o->input_bytes) || (o->store && o->store_bytes))
+        return dsdn_fail(error, DSDN_E_USAGE, "the input and the store are each either a path or bytes");
+    struct job_part *parts = j->parts;
+    int rc = read_part(&parts[JOB_PROGRAM], o->program, (struct dsdn_view){o->program_bytes, o->program_len}, DSDN_WASI_PROGRAM_MAX, error);
+    if (!rc) rc = read_part(&parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);
+    if (!rc) rc = read_part(&parts[JOB_STORE], o->store, (struct dsdn_view){o->store_bytes, o->store_len}, DSDN_WASM_STORE_MAX, error);
+    if (rc || client_job_is_runnable(parts[JOB_PROGRAM].bytes)) return rc;
+    return dsdn_fail(error, DSDN_E_FORMAT,
+                     "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
+                     "Compile source code first; put a script into an archive with its interpreter",
+                     o->program ? o->program : "the program");
+}
+
+/* A part that is not a file is named after its content, so the same bytes are stored once. */
+static void name_part(struct job_part *part, const char *kind)
+{
+    char hex[17];
     uint8_t hash[32];
-    dsdn_sha256(j->bytes[part], j->lens[part], hash);
+    dsdn_sha256(part->bytes.bytes, part->bytes.len, hash);
     dsdn_hex_encode(hash, 8, hex);
-    int rc = client_path(j->client->home, "pipe-XXXXXX", folder, error);
-    if (rc) return rc;
-    if (!mkdtemp(folder)) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
-    if (asprintf(&j->copies[part], "%s/pipe-%s", folder, hex) < 0) {
-        j->copies[part] = NULL;
-        (void)rmdir(folder);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
-    }
-    j->paths[part] = j->copies[part];
-    return dsdn_io_write_file(&dsdn_io_system, j->copies[part], j->bytes[part], j->lens[part], error);
+    snprintf(part->name, sizeof part->name, "%s-%s", kind, hex);
+}
+
+static int refuse_wasi_options(const struct dsdn_run_options *o, struct dsdn_error *error)
+{
+    if (!o->argument_cnt && !o->environment_cnt && !o->folder_cnt && !o->data && !o->seed && !o->start_s && !o->reserve_mb) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "arguments, --env, --dir, --data, --seed, --time and --reserve are for WASI programs, and this is not one");
 }
 
 int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error)
 {
-    static const size_t most[JOB_PARTS] = {DSDN_PROGRAM_IMAGE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX};
+    static const char *const kinds[JOB_PARTS] = {"program", "input", "store"};
     *j = (struct job){.client = client, .words = client->translate, .local = local};
     int rc = client_copy_in(&j->options, sizeof j->options, options, error);
-    const char *path = j->options.program;
     if (rc) return rc;
-    if (!path) return dsdn_fail(error, DSDN_E_USAGE, "a workload needs a program");
     if (j->options.nodes > NODES_MAX || j->options.processes > UINT16_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a workload has at most %d nodes and %d processes", NODES_MAX, UINT16_MAX);
-    j->paths[0] = path;
-    j->paths[1] = j->options.input;
-    j->paths[2] = j->options.store;
-    struct dsdn_view *const parts[JOB_PARTS] = {&j->workload.module, &j->workload.input, &j->workload.store};
-    for (int i = 0; i < JOB_PARTS && !rc; i++) {
-        if (!j->paths[i]) continue;
-        rc = dsdn_io_read_file(&dsdn_io_system, j->paths[i], most[i], &j->bytes[i], &j->lens[i], error);
-        *parts[i] = (struct dsdn_view){j->bytes[i], j->lens[i]};
-    }
+    rc = read_parts(j, error);
+    if (!rc) rc = dsdn_wasi_wanted(j->parts[JOB_PROGRAM].bytes) ? client_job_link(j, error) : refuse_wasi_options(&j->options, error);
     if (rc) return rc;
-    if (!client_job_is_runnable(j->workload.module))
-        return dsdn_fail(
-            error, DSDN_E_FORMAT,
-            "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
-            "Compile source code first; put a script into an archive with its interpreter",
-            path);
+    j->workload.module = j->parts[JOB_PROGRAM].bytes;
+    j->workload.input = j->parts[JOB_INPUT].bytes;
+    j->workload.store = j->parts[JOB_STORE].bytes;
     rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
-    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (rc) dsdn_error_at(error, j->options.program, DSDN_NO_OFFSET);
     for (int i = 0; i < JOB_PARTS && !rc && !local; i++)
-        if (j->lens[i] && dsdn_io_special(j->paths[i])) rc = copy_pipe(j, i, error);
+        if (j->parts[i].bytes.len && !j->parts[i].path) name_part(&j->parts[i], kinds[i]);
     return rc;
+}
+
+static int read_memory(void *part, uint64_t offset, void *bytes, size_t len)
+{
+    memcpy(bytes, ((const struct job_part *)part)->bytes.bytes + offset, len);
+    return DSDN_OK;
 }
 
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
 {
-    return (struct dsdn_put_options){.struct_size = sizeof(struct dsdn_put_options),
-                                     .path = j->paths[part],
-                                     .is_public = true,
-                                     .copies = j->options.copies,
-                                     .days = j->options.days};
+    const struct job_part *p = &j->parts[part];
+    struct dsdn_put_options put = {
+        .struct_size = sizeof put, .path = p->path, .is_public = true, .copies = j->options.copies, .days = j->options.days};
+    if (p->path) return put;
+    put.read = read_memory;
+    put.self = (void *)p;
+    put.size = p->bytes.len;
+    put.name = p->name;
+    return put;
 }
 
 void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
-    for (int i = 0; i < JOB_PARTS; i++) {
-        if (j->copies[i]) (void)unlink(j->copies[i]);
-        if (j->copies[i]) (void)rmdir(dirname(j->copies[i]));
-        free(j->copies[i]);
-        free(j->bytes[i]);
-    }
-}
-
-int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
-{
-    struct dsdn_wasm_image now = {.status = DSDN_WASM_RUNNING};
-    uint64_t begun = clock_ticks();
-    int rc = dsdn_workload_begin(&j->workload, false, error);
-    while (!rc && now.status == DSDN_WASM_RUNNING && now.step < steps && clock_ticks() - begun < ms) {
-        rc = dsdn_wasm_go(j->workload.run, now.step + TRY_SLICE, error);
-        dsdn_wasm_look(j->workload.run, &now);
-    }
-    if (!rc && now.status != DSDN_WASM_RUNNING && now.step < j->asks.steps_max) j->asks.steps_max = now.step;
-    j->used_up = now.status == DSDN_WASM_USED_UP;
-    return rc;
+    dsdn_wasi_linked_free(&j->linked);
+    for (int i = 0; i < JOB_PARTS; i++) free(j->parts[i].owned);
 }
 
 /* ---- who would take it ---- */
@@ -195,12 +198,12 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
 
 int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
 {
-    if (j->asks.kind != DSDN_WORK_WASM || j->lens[0] <= DSDN_WASM_MODULE_MAX_V2 || dsdn_state_v3(follower_state(&a->follower)))
+    if (j->asks.kind != DSDN_WORK_WASM || j->workload.module.len <= DSDN_WASM_MODULE_MAX_V2 || dsdn_state_v3(follower_state(&a->follower)))
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_TOO_LARGE,
                      "the module has %zu bytes, and the limit of this network is %u until it upgrades to protocol 3.0.0.  "
                      "Strip the module, or use `dsdn run --local`",
-                     j->lens[0], DSDN_WASM_MODULE_MAX_V2);
+                     j->workload.module.len, DSDN_WASM_MODULE_MAX_V2);
 }
 
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
@@ -259,10 +262,10 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
     uint64_t files = 0;
     for (int i = 0; i < JOB_PARTS; i++) {
         struct quote q = {0};
-        if (!j->lens[i]) continue;
+        if (!j->parts[i].bytes.len) continue;
         put = client_job_upload_options(j, i);
         int rc = client_quote_prepare(&put, error);
-        if (!rc) rc = client_upload_quote(a, &put, (struct dsdn_view){j->bytes[i], j->lens[i]}, &q, error);
+        if (!rc) rc = client_upload_quote(a, &put, j->parts[i].bytes, &q, error);
         if (rc) return rc;
         all.paid += q.paid;
         all.chunks += q.chunks;

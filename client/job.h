@@ -7,21 +7,25 @@
 
 #include "roles/tables.h"
 #include "sinks/exec/program.h"
+#include "sinks/exec/wasi/link.h"
 
-enum {
-    JOB_PARTS = 3,    /* program, input, store */
-    JOB_TRY_MS = 2000 /* that `dsdn run` tries a module here before it is submitted */
+enum { JOB_PROGRAM, JOB_INPUT, JOB_STORE, JOB_PARTS };
+enum { JOB_TRY_MS = 2000 }; /* that `dsdn run` tries a module here before it is submitted */
+
+struct job_part {
+    const char *path;       /* a regular file with exactly these bytes, or NULL */
+    struct dsdn_view bytes; /* empty: there is no such part */
+    uint8_t *owned;         /* NULL: the bytes are the caller's */
+    char name[32];          /* of the upload, if there is no path */
 };
 
 struct job {
     struct dsdn_run_options options;
-    const struct dsdn_options *client; /* for its home and its notices */
+    const struct dsdn_options *client; /* for its key and its notices */
     report_words *words;
     bool local; /* it runs on this machine only */
-    const char *paths[JOB_PARTS]; /* NULL: there is none */
-    char *copies[JOB_PARTS];      /* of pipes: files that can be uploaded, removed by client_job_close */
-    uint8_t *bytes[JOB_PARTS];
-    size_t lens[JOB_PARTS];
+    struct job_part parts[JOB_PARTS];
+    struct dsdn_wasi_linked linked; /* zeros unless it is a WASI program */
     struct dsdn_workload workload; /* of a Linux program the image is its module */
     struct dsdn_workload_ids ids;
     struct dsdn_row_workload
@@ -34,6 +38,10 @@ struct job {
 int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error);
 void client_job_close(struct job *j);
 
+/* client_job_link is the step of client_job_load that turns the parts of a WASI program into a linked module, an envelope and an
+ * image of /data. */
+int client_job_link(struct job *j, struct dsdn_error *error);
+
 /* client_job_upload_options are those of one part. */
 struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
 
@@ -41,8 +49,12 @@ struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
 bool client_job_is_runnable(struct dsdn_view head);
 
 /* client_job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
- * took: it takes as many on every machine, and by them the log chooses a node and says how long that has. */
+ * took: it takes as many on every machine, and by them the log chooses a node and says how long that has.  It warns
+ * if a WASI program traps, since only this machine has the names of its functions. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+
+/* client_job_run runs a loaded job on this machine, until it ends or the client's `cancelled` returns true. */
+int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error *error);
 
 /* client_job_allowed: the network's protocol version permits a program of this size.  Otherwise TOO_LARGE. */
 int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error);

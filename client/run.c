@@ -74,7 +74,7 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
     int rc = DSDN_OK;
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
-        if (r->job.lens[i]) rc = client_upload_for_workload(a, &put, r->objects[i], error);
+        if (r->job.parts[i].bytes.len) rc = client_upload_for_workload(a, &put, r->objects[i], error);
     }
     return rc;
 }

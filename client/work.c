@@ -3,26 +3,13 @@
 
 #include "client/draw.h"
 #include "client/probe.h"
+#include "client/result.h"
 #include "roles/dsdn.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-struct work_result {
-    struct dsdn_result result; /* first: the caller gets its address */
-    struct dsdn_answer answer; /* points into `bytes` */
-    uint8_t *bytes, *store;    /* store NULL: it was not requested, or is empty */
-    uint64_t steps_max;
-};
-
-static void free_buffers(struct work_result *r)
-{
-    free(r->bytes);
-    free(r->store);
-    r->bytes = r->store = NULL;
-}
 
 struct fetching {
     uint8_t *bytes;
@@ -70,7 +57,7 @@ static int get_from(struct dsdn *a, const uint8_t node[32], const struct dsdn_ro
 {
     uint64_t size = x->output_bytes + DSDN_ANSWER_HEAD;
     uint8_t key[32];
-    free_buffers(r);
+    client_result_clear(r);
     int rc = fetch(a, node, x->workload, size, &r->bytes, error);
     if (!rc) rc = dsdn_answer_read(r->bytes, size, x->output_hash, &r->answer, error);
     if (rc || !store) return rc;
@@ -96,9 +83,12 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
     uint32_t cnt = dsdn_work_finders(&w, &x, nodes);
     struct dsdn_error why = DSDN_ERROR_INIT;
     r->steps_max = w.steps_max;
+    r->steps = w.kind == DSDN_WORK_WASM ? x.instructions : 0;
+    r->has_store = store && w.kind == DSDN_WORK_WASM;
+    memcpy(r->store_before, w.state_root_before, 32);
     for (uint32_t i = 0; i < cnt && why.code != DSDN_E_INTERRUPTED; i++) {
         why = (struct dsdn_error)DSDN_ERROR_INIT;
-        if (!get_from(a, nodes[i], &x, store && w.kind == DSDN_WORK_WASM, r, &why)) return DSDN_OK;
+        if (!get_from(a, nodes[i], &x, r->has_store, r, &why)) return DSDN_OK;
         *absent |= why.code == DSDN_E_NOT_FOUND;
     }
     if (cnt == 1 || why.code == DSDN_E_INTERRUPTED) return client_fail(error, &why);
@@ -130,22 +120,6 @@ static int download_released(struct dsdn *a, const uint8_t workload[32], bool st
         for (uint64_t end = clock_ticks() + PAUSE_MS; clock_ticks() < end;)
             if ((rc = agent_turn(a, PAUSE_MS, error))) return rc;
     }
-}
-
-void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view store, uint64_t steps_max, struct dsdn_result *result)
-{
-    char word[DSDN_ANSWER_WORD];
-    bool time = answer->code == DSDN_ANSWER_TIME;
-    *result = (struct dsdn_result){answer->output.bytes, answer->log.bytes, store.bytes, answer->output.len,
-                                   answer->log.len,      store.len,         DSDN_ERROR_INIT,
-                                   answer->status == DSDN_WASM_RETURNED, answer->code, 0};
-    if (answer->status == DSDN_WASM_RETURNED && !answer->code) return;
-    dsdn_answer_word(answer->status, answer->code, word);
-    if (answer->status != DSDN_WASM_USED_UP)
-        dsdn_fail(&result->failure, DSDN_E_INCOMPLETE, "the program %s", word);
-    else
-        dsdn_fail(&result->failure, DSDN_E_INCOMPLETE, "the program %s: the limit was %s %" PRIu64, word, time ? "--seconds" : "--steps",
-                  time ? steps_max / 1000000000 : steps_max);
 }
 
 /* A result that is not confirmed is still returned, since it was paid for.  Its failure then says so. */
@@ -186,15 +160,8 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
         dsdn_free_result(&r->result);
         return rc;
     }
-    client_work_describe(&r->answer, (struct dsdn_view){r->store, r->store ? r->answer.store_len : 0}, r->steps_max, &r->result);
+    client_result_describe(r);
     if (doubt.code) add_doubt(&r->result.failure, &doubt);
     *result = &r->result;
     return DSDN_OK;
-}
-
-void dsdn_free_result(struct dsdn_result *result)
-{
-    struct work_result *r = (struct work_result *)result;
-    if (r) free_buffers(r);
-    free(r);
 }

@@ -14,9 +14,6 @@ int client_workloads_find(const struct dsdn *a, const char *text, uint8_t worklo
 int client_workloads_report(const struct dsdn *a, const struct report *r, const uint8_t workload[32], struct dsdn_error *error);
 int client_workloads_report_all(const struct dsdn *a, const struct report *r, struct dsdn_error *error);
 
-/* client_work_describe fills a result that points into the answer and the store. */
-void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view store, uint64_t steps_max, struct dsdn_result *result);
-
 /* client_workloads_wait turns until one has a result.  INCOMPLETE: nobody computes it any more, or --patience is
  * over. */
 int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error);

@@ -81,6 +81,19 @@ static bool is_runnable(const char *path, bool *module)
     return client_job_is_runnable((struct dsdn_view){head, len});
 }
 
+static void tell_resources(struct dsdn_wasm_run *run)
+{
+    struct dsdn_wasm_image end;
+    struct dsdn_wasm_traffic traffic = dsdn_wasm_traffic(run);
+    dsdn_wasm_look(run, &end);
+    say_line(spoken("memory       %llu bytes at its peak"), (unsigned long long)end.len[DSDN_WASM_MEMORY]);
+    say_line(spoken("read         %llu bytes of input and store"), (unsigned long long)traffic.read);
+    say_line(spoken("written      %llu bytes to output and store"), (unsigned long long)traffic.written);
+    dsdn_text_member_u64(answer_details(), "memory_bytes", end.len[DSDN_WASM_MEMORY]);
+    dsdn_text_member_u64(answer_details(), "read_bytes", traffic.read);
+    dsdn_text_member_u64(answer_details(), "written_bytes", traffic.written);
+}
+
 static int tell_steps(struct job *j, struct dsdn_error *error)
 {
     unsigned long long allowed = j->asks.steps_max;
@@ -92,6 +105,7 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program does not finish within --steps %llu; the maximum is %llu", allowed,
                          DSDN_WASM_STEPS_MAX);
     say_line(spoken("steps        %llu, measured locally"), steps);
+    tell_resources(j->workload.run);
     if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || clock_ticks() - begun > JOB_TRY_MS / 2))
         say_line(spoken("             pass --steps %llu: `dsdn run` measures only briefly, and may otherwise reserve %llu"), steps, allowed);
     return DSDN_OK;
@@ -125,13 +139,13 @@ static bool is_meant_to_run(const struct options *o)
 }
 
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
-static int tell_run(const struct session *s, const char *path, struct dsdn_error *error)
+static int tell_run(const struct session *s, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct dsdn *a = s->client;
-    const struct dsdn_run_options run = options_for_run(s->options, path);
+    const struct dsdn_run_options run = options_for_run(s->options, arguments);
     struct job j;
     bool module;
-    if (!is_runnable(path, &module)) return DSDN_OK;
+    if (!is_runnable(run.program, &module)) return DSDN_OK;
     int rc = client_job_load(&j, &a->options, &run, false, error);
     bool refused = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
     bool file = refused && !module && !is_meant_to_run(s->options);
@@ -150,11 +164,14 @@ int command_estimate(void *options, const struct cli_arguments *arguments, struc
     struct dsdn_put_options put;
     struct quote q = {0};
     uint8_t readers[32 * CLI_LIST_MAX];
+    bool module;
+    if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
+        return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
     if (!rc) rc = client_quote_prepare(&put, error);
     if (!rc) rc = client_quote_cut(&put, dsdn_public_key(s.client), &q, error);
     if (!rc) client_quote_money(s.client, &put, NULL, &q);
     if (!rc) rc = tell_upload(s.client, &q, &put, error);
-    return session_close(&s, rc ? rc : tell_run(&s, put.path, error));
+    return session_close(&s, rc ? rc : tell_run(&s, arguments, error));
 }

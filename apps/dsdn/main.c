@@ -7,6 +7,7 @@
 
 #include "log/typed.h"
 #include "net/memory.h"
+#include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
 
 #include <stddef.h>
@@ -72,6 +73,14 @@ static bool read_language(void *options, const char *text)
 {
     (void)options;
     return language_choose(text);
+}
+
+static bool read_variable(void *options, const char *text)
+{
+    struct options *o = options;
+    if (o->wasi.variable_cnt == sizeof o->wasi.variables / sizeof *o->wasi.variables) return false;
+    o->wasi.variables[o->wasi.variable_cnt++] = text;
+    return text[0] != '=' && strchr(text, '=');
 }
 
 #define AT(field) offsetof(struct options, field)
@@ -156,6 +165,18 @@ static const struct cli_option options[] = {
      "WebAssembly: state that the program may read and change (default: empty)", NULL},
     {"store-after", 0, CLI_TEXT, "FILE", AT(store_after), 0, 0, RESULTS, NULL, "FILE",
      "WebAssembly: write the final store to this file", NULL},
+    {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(wasi.folders), 0, 0, RUN | ESTIMATE, NULL, "DIR",
+     "WASI: give the program the files of this folder, read-only in /in, or as a temporary copy in another PATH; repeatable", NULL},
+    {"data", 0, CLI_TEXT, "DIR", AT(wasi.data), 0, 0, RESULTS | ESTIMATE, NULL, "DIR",
+     "WASI: the folder that is /data; its content is replaced with what the program leaves there", NULL},
+    {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, RUN | ESTIMATE, NULL, NULL,
+     "WASI: an environment variable as NAME=VALUE; repeatable up to 256 times", read_variable},
+    {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed), 0, 0, RUN | ESTIMATE, NULL, NULL,
+     "WASI: the seed of the random bytes, which anyone can predict", NULL},
+    {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX, RUN | ESTIMATE, NULL, NULL,
+     "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
+    {"reserve", 0, CLI_NUMBER, "MIB", AT(reserve_mb), 1, 63, RUN | ESTIMATE, NULL, NULL,
+     "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (4)", NULL},
     {"steps", 0, CLI_NUMBER, "N", AT(steps), 1, 1ull << 35, RUN | ESTIMATE, NULL, NULL,
      "WebAssembly: instruction limit (10000000000)", NULL},
     {"seconds", 0, CLI_NUMBER, "N", AT(seconds), 1, 1800, RUN | ESTIMATE, NULL, NULL, "Linux program: time limit (60)", NULL},
@@ -252,9 +273,9 @@ static const struct cli_command commands[] = {
      command_sync},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
-    {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N | --erasure K+M] [--public]",
+    {"estimate", ESTIMATE, 1, CLI_ARGUMENTS_MAX, "estimate FILE [--copies N | --erasure K+M] [--public]\nestimate PROGRAM [--input FILE] [-- ARGUMENT...]",
      "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
-     "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to count its steps.",
+     "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
      command_estimate},
     {"get", GET, 1, 1, "get OBJECT [-o FILE]\nget dsdn://BUCKET[/KEY] [-o FILE|FOLDER]",
      "Downloads a file and verifies every byte.  OBJECT is the ID that `upload` printed, or a file name, which selects the newest\n"
@@ -268,12 +289,15 @@ static const struct cli_command commands[] = {
      "Lists every version of your files, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
      "The state is current, old, unfinished, expired, other (not a file) or unknown.",
      command_list},
-    {"run", RUN, 1, 1, "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\nrun PROGRAM --local",
+    {"run", RUN, 1, CLI_ARGUMENTS_MAX,
+     "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
+     "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\nrun PROGRAM --local",
      "Runs a program on the network, waits, and writes its output.  PROGRAM is a WebAssembly module, a static Linux binary, or a\n"
-     "tar archive with a program /main.  The program, input and store are uploaded unencrypted, so that others can check the\n"
-     "result.  The workload ID is printed to standard error.",
+     "tar archive with a program /main.  A WASI program (wasm32-wasip1) gets --input as its standard input, and nothing of this\n"
+     "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
+     "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
      command_run},
-    {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE]",
+    {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR]",
      "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
      "of yours.",
      command_result},

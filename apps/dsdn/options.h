@@ -21,6 +21,7 @@ struct options {
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */
     const char *role, *node_class;
+    uint64_t reserve_mb;
     uint64_t count; /* 0: no limit */
     uint32_t space;
     uint32_t level; /* ANSWER_NO_LEVEL: not given */
@@ -31,6 +32,13 @@ struct options {
         uint32_t expires_s; /* 0: not given */
         bool read_only, no_fund, put;
     } s3;
+    struct {
+        const char *variables[256];
+        uint32_t variable_cnt;
+        struct cli_list folders;
+        const char *data, *seed;
+        uint64_t start_s;
+    } wasi;
     const char *at;
     bool json, dry_run, deletes, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;

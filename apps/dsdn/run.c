@@ -5,6 +5,7 @@
 #include "client/workloads.h"
 #include "log/typed.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/wasi/folder.h"
 #include "sinks/files/output.h"
 #include "views/tokens.h"
 
@@ -57,6 +58,7 @@ static int can_write(const char *path, struct dsdn_error *error)
 static int check_outputs(const struct options *o, struct dsdn_error *error)
 {
     int rc = can_write(o->output, error);
+    if (!rc && o->wasi.data) rc = dsdn_wasi_folder_check(o->wasi.data, error);
     return rc ? rc : can_write(o->store_after, error);
 }
 
@@ -64,10 +66,13 @@ static int check_outputs(const struct options *o, struct dsdn_error *error)
 static int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
 {
     bool to_file = o->output && strcmp(o->output, "-") != 0;
+    struct dsdn_error unsaved = DSDN_ERROR_INIT;
+    if (o->wasi.data) (void)dsdn_save_data(r, o->wasi.data, &unsaved); /* first, since the output may go into that folder */
     describe_result(answer_details(), r);
     int rc = to_file || o->json ? answer_output("output", o->output, r->output, r->output_len, error)
                                 : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
     if (!rc && o->store_after) rc = answer_output("store", o->store_after, r->store, r->store_len, error);
+    if (!rc && unsaved.code) return client_fail(error, &unsaved);
     return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
 }
 
@@ -83,8 +88,9 @@ static void note_workload(const struct session *s, const uint8_t workload[32])
 static int fetch_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     struct dsdn_result *result;
-    int rc = dsdn_get_result(s->client, workload, s->options->store_after != NULL, &result, error);
+    int rc = dsdn_get_result(s->client, workload, s->options->store_after || s->options->wasi.data, &result, error);
     note_workload(s, workload);
+    if (!rc && result->has_stderr && !s->options->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
     if (!rc) rc = write_result(s->options, result, error);
     dsdn_free_result(result);
     return rc;
@@ -100,25 +106,12 @@ static void on_log(void *self, const char *line, size_t len)
 
 static int run_job(const struct options *o, struct job *j, struct dsdn_error *error)
 {
-    struct dsdn_program p = {.image = j->workload.module,
-                             .input = j->workload.input,
-                             .processes = j->asks.cpu,
-                             .processors = j->asks.cpu,
-                             .memory_mb = j->asks.memory_mb,
-                             .run_ns = j->asks.steps_max};
-    struct dsdn_vm_commitment commitment;
-    struct dsdn_program_use use;
-    struct dsdn_answer answer;
-    struct dsdn_view store = {NULL, 0};
-    struct dsdn_result result;
-    bool module = j->asks.kind == DSDN_WORK_WASM;
+    struct dsdn_result *result;
     if (!o->quiet) j->workload.log = on_log;
-    int rc = module ? dsdn_workload_begin(&j->workload, false, error) : dsdn_program_run(&p, &commitment, &answer, &use, error);
-    if (!rc && module) rc = dsdn_workload_run(&j->workload, &answer, &store, error);
-    if (!rc && !module && !o->quiet) (void)print_bytes(answer.log, stderr, NULL);
-    if (!rc) client_work_describe(&answer, store, j->asks.steps_max, &result);
-    if (!rc) rc = write_result(o, &result, error);
-    dsdn_program_end(&p);
+    int rc = client_job_run(j, &result, error);
+    if (!rc && j->asks.kind != DSDN_WORK_WASM && !o->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
+    if (!rc) rc = write_result(o, result, error);
+    dsdn_free_result(result);
     return rc;
 }
 
@@ -169,10 +162,10 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
 
 /* ---- commands ---- */
 
-struct dsdn_run_options options_for_run(const struct options *o, const char *program)
+struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments)
 {
     return (struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options),
-                                     .program = program,
+                                     .program = arguments->items[0],
                                      .input = o->work_input,
                                      .store = o->store,
                                      .steps = o->steps,
@@ -182,13 +175,23 @@ struct dsdn_run_options options_for_run(const struct options *o, const char *pro
                                      .nodes = (uint32_t)o->nodes,
                                      .store_wanted = o->store_after != NULL,
                                      .copies = (uint32_t)o->copies,
-                                     .days = (uint32_t)o->days};
+                                     .days = (uint32_t)o->days,
+                                     .arguments = arguments->items + 1,
+                                     .argument_cnt = arguments->cnt - 1,
+                                     .environment = o->wasi.variables,
+                                     .environment_cnt = o->wasi.variable_cnt,
+                                     .folders = o->wasi.folders.items,
+                                     .folder_cnt = o->wasi.folders.cnt,
+                                     .data = o->wasi.data,
+                                     .seed = o->wasi.seed,
+                                     .start_s = o->wasi.start_s,
+                                     .reserve_mb = (size_t)o->reserve_mb};
 }
 
 int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
-    struct dsdn_run_options run = options_for_run(o, arguments->items[0]);
+    struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
     if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee must be a positive number of tokens, such as 5 or 0.25");
     int rc = check_outputs(o, error);

@@ -42,7 +42,7 @@ const struct report *session_report(struct session *s);
 /* files.c, run.c */
 int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,
                     struct dsdn_error *error);
-struct dsdn_run_options options_for_run(const struct options *o, const char *program);
+struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments);
 
 /* bucket.c: the settings of a new bucket, from --copies, --cipher, --keep and --public. */
 struct bucket_settings;

@@ -52,6 +52,11 @@ void dsdn_wasm_look(struct dsdn_wasm_run *run, struct dsdn_wasm_image *out);
 /* dsdn_wasm_function_now is the index, in the module, of the function in which the run stands or has trapped; UINT32_MAX if it is
  * outside of all functions. */
 uint32_t dsdn_wasm_function_now(const struct dsdn_wasm_run *run);
+/* Bytes that the run has read from INPUT and STORE, and written to OUTPUT and STORE.  They are no part of the state. */
+struct dsdn_wasm_traffic {
+    uint64_t read, written;
+};
+struct dsdn_wasm_traffic dsdn_wasm_traffic(const struct dsdn_wasm_run *run);
 /* dsdn_wasm_state_now hashes what changed since the last time, and gives the root S_step. */
 int dsdn_wasm_state_now(struct dsdn_wasm_run *run, uint8_t out[32], struct dsdn_error *error);
 /* dsdn_wasm_run_node gives a node of the trees over the areas as dsdn_wasm_state_now left them; `run` is a struct dsdn_wasm_run.  So a

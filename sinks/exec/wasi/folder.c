@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-bool dsdn_wasi_folder_contains(const char *folder, const char *path)
+static bool contains(const char *folder, const char *path)
 {
     char outer[PATH_MAX], inner[PATH_MAX];
     if (!realpath(folder, outer) || !realpath(path, inner)) return false;
@@ -64,6 +64,27 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
     return rc;
 }
 
+int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
+{
+    if (!private_file || !contains(folder, private_file)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.120s contains the secret key %.150s", folder, private_file);
+}
+
+int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], prefix[DSDN_WASI_PATH_MAX] = "in";
+    const char *separator = strstr(option, "::");
+    size_t len = separator ? (size_t)(separator - option) : strlen(option);
+    if (!len || len >= sizeof folder || (separator && (separator[2] != '/' || strlen(separator + 3) >= sizeof prefix)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--dir must be DIR or DIR::/PATH, not %.200s", option);
+    snprintf(folder, sizeof folder, "%.*s", (int)len, option);
+    if (separator) snprintf(prefix, sizeof prefix, "%s", separator + 3);
+    for (len = strlen(prefix); len && prefix[len - 1] == '/';) prefix[--len] = 0;
+    call->writable_root |= !len;
+    int rc = dsdn_wasi_folder_may_publish(folder, private_file, error);
+    return rc ? rc : dsdn_wasi_folder_add(call->files, folder, prefix, error);
+}
+
 int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error)
 {
     struct dsdn_wasi_files files = {.bytes_max = DSDN_WASM_STORE_MAX};
@@ -100,7 +121,7 @@ static int swap_begin(struct swap *s, const char *folder, struct dsdn_error *err
     if (s->exists) {
         if (stat(s->target, &own) != 0 || stat(directory, &above) != 0) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
         if (!S_ISDIR(own.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", folder);
-        if (own.st_dev != above.st_dev || dsdn_wasi_folder_contains(s->target, "."))
+        if (own.st_dev != above.st_dev || contains(s->target, "."))
             return dsdn_fail(error, DSDN_E_USAGE, "%.200s cannot be replaced, because it %s; name a folder inside it", folder,
                              own.st_dev != above.st_dev ? "is a mount point" : "contains the working directory");
     }

@@ -140,6 +140,8 @@ struct wasm_long wasm_long(struct wasm_machine *m, const struct dsdn_wasm_cell *
     else
         m->vars_written = true;
     if (cell->op == DSDN_WASM_output_write) m->at.len[DSDN_WASM_OUTPUT] += some;
+    if (cell->op == DSDN_WASM_read) m->traffic.read += some;
+    if (shape->into == DSDN_WASM_OUTPUT || shape->into == DSDN_WASM_STORE) m->traffic.written += some;
 
     if (cell->op == DSDN_WASM_read) sp[-1] += some; /* done */
     if (over) {

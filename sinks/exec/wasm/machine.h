@@ -6,6 +6,7 @@
 #ifndef DSDN_SINKS_EXEC_WASM_MACHINE_H
 #define DSDN_SINKS_EXEC_WASM_MACHINE_H
 
+#include "sinks/exec/wasm.h"
 #include "roles/wasm/machine.h"
 
 /* Room for an area that grows, and before it a mark for each page that was written.  Takes memory as it is
@@ -25,6 +26,7 @@ struct wasm_machine {
     const struct wasm_code *code;
     uint64_t until; /* fast.c's */
     bool no_memory; /* the host had none: where the machine stands is not known */
+    struct dsdn_wasm_traffic traffic;
     /* Since somebody last looked: */
     uint32_t low;      /* the lowest frame that ran, a slot */
     bool vars_written; /* besides globals */

@@ -149,6 +149,11 @@ int dsdn_wasm_go(struct dsdn_wasm_run *run, uint64_t until, struct dsdn_error *e
     return 0;
 }
 
+struct dsdn_wasm_traffic dsdn_wasm_traffic(const struct dsdn_wasm_run *run)
+{
+    return run->machine.traffic;
+}
+
 void dsdn_wasm_look(struct dsdn_wasm_run *run, struct dsdn_wasm_image *out)
 {
     struct dsdn_wasm_image *at = &run->machine.at;

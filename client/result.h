@@ -1,0 +1,22 @@
+/* result.h: what stands behind a struct dsdn_result, whether it came from nodes or from a local run. */
+#ifndef DSDN_CLIENT_RESULT_H
+#define DSDN_CLIENT_RESULT_H
+
+#include "client/dsdn.h"
+#include "sinks/exec/answer.h"
+
+struct work_result {
+    struct dsdn_result result; /* first: the caller gets its address */
+    struct dsdn_answer answer; /* points into `bytes` */
+    uint8_t *bytes, *store;    /* store NULL: it was not requested, or is empty */
+    bool has_store;
+    uint8_t store_before[32];
+    uint64_t steps, steps_max;
+};
+
+/* client_result_describe fills r->result from the other members. */
+void client_result_describe(struct work_result *r);
+/* client_result_clear frees `bytes` and `store`. */
+void client_result_clear(struct work_result *r);
+
+#endif
