@@ -3,13 +3,23 @@
 
 static struct descriptor table[DESCRIPTORS_MAX];
 static uint32_t lowest_free; /* none below this is free */
+static struct node *unopened_root;
 
-void descriptors_init(struct node *root)
+static void open_root(void)
+{
+    descriptor_open(3, (struct descriptor){ROOT, 0, unopened_root, 0, RIGHTS_ALL & ~RIGHTS_OF_FILES, RIGHTS_ALL});
+    unopened_root = NULL;
+}
+
+/* A program without folders starts with only the standard streams, as in other runtimes.  It gets the root, and with it /tmp, when it
+ * asks for its preopened directories. */
+void descriptors_init(struct node *root, bool has_folders)
 {
     table[0] = (struct descriptor){.kind = STDIN, .rights = RIGHT_READ | RIGHT_POLL | RIGHT_STAT};
     table[1] = (struct descriptor){.kind = STDOUT, .rights = RIGHT_WRITE | RIGHT_POLL | RIGHT_STAT};
     table[2] = (struct descriptor){.kind = STDERR, .rights = RIGHT_WRITE | RIGHT_POLL | RIGHT_STAT};
-    descriptor_open(3, (struct descriptor){ROOT, 0, root, 0, RIGHTS_ALL & ~RIGHTS_OF_FILES, RIGHTS_ALL});
+    unopened_root = root;
+    if (has_folders) open_root();
 }
 
 struct descriptor *descriptor_get(uint32_t fd)
@@ -55,6 +65,7 @@ SYSCALL(fd_renumber)(uint32_t from, uint32_t to)
 
 SYSCALL(fd_prestat_get)(uint32_t fd, uint32_t result)
 {
+    if (unopened_root) open_root();
     const struct descriptor *d = descriptor_get(fd);
     if (!d || d->kind != ROOT) return EBADF;
     GUEST(struct wasi_prestat, result) = (struct wasi_prestat){.name_len = 1};

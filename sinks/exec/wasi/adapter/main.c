@@ -66,7 +66,7 @@ EXPORT(dsdn_run) uint32_t run(void)
         data = mount(root, NAME("data"), VOLUME_DATA);
         image_load(data, 0, store_size());
     }
-    descriptors_init(root);
+    descriptors_init(root, envelope.image_len || envelope.flags);
 
     guest_start();
 

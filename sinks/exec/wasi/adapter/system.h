@@ -143,7 +143,7 @@ struct descriptor {
     uint64_t position, rights, inherited_rights;
 };
 
-void descriptors_init(struct node *root);
+void descriptors_init(struct node *root, bool has_folders);
 struct descriptor *descriptor_get(uint32_t fd); /* NULL: not open */
 uint32_t descriptor_next(void);                 /* the lowest free one, or DESCRIPTORS_MAX */
 void descriptor_open(uint32_t fd, struct descriptor descriptor);
