@@ -392,6 +392,14 @@ int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
     return rc ? rc : tracker_turn(&a->tracker, follower_state(&a->follower), clock_ticks(), error);
 }
 
+void agent_idle(struct dsdn *a)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    if (!a->connected) return;
+    a->stopped = 0;
+    if (agent_turn(a, 0, &error) || a->follower.why.code) agent_disconnect(a); /* a state that is not followed must not pass for current */
+}
+
 int dsdn_poll(struct dsdn *client, uint32_t wait_ms, struct dsdn_error *error)
 {
     uint64_t until = clock_ticks() + wait_ms;

@@ -66,6 +66,9 @@ struct dsdn {
 /* client_path writes the path of a file in a home.  USAGE: it is too long. */
 int client_path(const char *home, const char *name, char out[AGENT_PATH_LEN], struct dsdn_error *error);
 
+/* client_make_key gives a home a key unless it has one, and writes the public key.  A new one is noted in HOME/key.new. */
+int client_make_key(const char *home, char hex[65], struct dsdn_error *error);
+
 /* client_copy_in copies a caller's struct that begins with struct_size, which may be of another version.  USAGE. */
 int client_copy_in(void *ours, size_t size, const void *theirs, struct dsdn_error *error);
 /* client_check_out fails with USAGE unless a struct for results is NULL or has its struct_size; client_copy_out fills it. */
@@ -88,6 +91,10 @@ void agent_disconnect(struct dsdn *a);
 
 /* agent_turn advances the log, submissions and transfers, waiting at most wait_ms.  INTERRUPTED: the call was cancelled. */
 int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error);
+
+/* agent_idle reads the log between calls, without waiting.  Calling it a few times a second keeps the follower open.  After a failure
+ * the next call opens it again. */
+void agent_idle(struct dsdn *a);
 
 /* agent_open_transfers is due before a transfer starts.  agent_close_transfers ends all of them, so that their buffers can be freed. */
 int agent_open_transfers(struct dsdn *a, struct dsdn_error *error);

@@ -145,6 +145,20 @@ static int take_options(struct dsdn *a, const struct dsdn_options *options, stru
 
 /* ---- the client ---- */
 
+int client_make_key(const char *home, char hex[65], struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN], mark[AGENT_PATH_LEN];
+    struct dsdn_sign_key key;
+    int rc = client_path(home, "key", path, error);
+    if (rc || (rc = client_path(home, "key.new", mark, error))) return rc;
+    rc = dsdn_key_file_load(path, &key, error);
+    bool made = rc == DSDN_E_NOT_FOUND;
+    if (made) rc = dsdn_key_file_make(path, &key, error);
+    if (!rc) dsdn_hex_encode(key.public_key, 32, hex);
+    dsdn_sign_wipe(&key);
+    return !rc && made ? dsdn_io_write_file(&dsdn_io_system, mark, hex, strlen(hex), error) : rc;
+}
+
 static int load_key(struct dsdn *a, const char *in_home, struct dsdn_error *error)
 {
     if (a->options.key_file) return dsdn_key_file_load(a->options.key_file, &a->key, error);

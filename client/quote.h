@@ -39,6 +39,9 @@ int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *
 struct dsdn_file_erasure client_quote_erasure(const struct dsdn_put_options *put);
 int client_quote_check_erasure(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_error *error);
 
+/* client_erasure_parse sets the erasure code of the options from a text such as 8+4.  USAGE. */
+int client_erasure_parse(const char *text, struct dsdn_put_options *put, struct dsdn_error *error);
+
 /* client_cipher gives the enum dsdn_file_enc of a cipher's name, which may be NULL.  USAGE. */
 int client_cipher(const char *name, bool is_public, uint8_t *enc, struct dsdn_error *error);
 uint8_t client_quote_enc(const struct dsdn_put_options *put);

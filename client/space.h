@@ -92,6 +92,10 @@ int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_e
 
 /* ---- spaces.c: no space has to be open ---- */
 
+/* client_bucket_settings gives the settings of a new bucket.  cipher may be NULL and copies 0, for the defaults.  USAGE. */
+int client_bucket_settings(const char *name, bool is_public, const char *cipher, uint8_t copies, struct bucket_settings *settings,
+                           struct dsdn_error *error);
+
 /* client_spaces_each reports the spaces of the client's key that the log knows.  Within a call. */
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self);
 /* client_spaces_check_number fails with USAGE if that search would miss the space, which must then get neither data nor tokens. */

@@ -1,6 +1,7 @@
 /* spaces.c: finds the spaces of a master key in the log. */
 #include "client/space.h"
 
+#include "client/quote.h"
 #include "statemachine/system.h"
 
 static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
@@ -32,4 +33,15 @@ int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsd
     client_spaces_each(a, note_number, &end);
     if (number < end + CLIENT_SPACE_GAP) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "space %u could not be found from the key alone; use a --space below %u", number, end + CLIENT_SPACE_GAP);
+}
+
+int client_bucket_settings(const char *name, bool is_public, const char *cipher, uint8_t copies, struct bucket_settings *settings,
+                           struct dsdn_error *error)
+{
+    enum { COPIES = 3, KEEP_MS = 86400000 };
+    *settings = (struct bucket_settings){.copies = copies ? copies : COPIES, .keep_ms = KEEP_MS};
+    int rc = client_cipher(cipher, is_public, &settings->enc, error);
+    if (!rc) rc = bucket_name_check(name, error);
+    if (!rc) (void)snprintf(settings->name, sizeof settings->name, "%s", name);
+    return rc;
 }

@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-enum { COPIES = 3, KEEP_MS = 86400000 };
-
 struct call {
     const struct options *options;
     struct session session;
@@ -29,12 +27,8 @@ static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
 
 int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error)
 {
-    *settings = (struct bucket_settings){.copies = o->copies ? (uint8_t)o->copies : COPIES, .keep_ms = KEEP_MS};
-    int rc = client_cipher(o->cipher, o->is_public, &settings->enc, error);
-    if (!rc) rc = bucket_name_check(name, error);
-    if (rc) return rc;
-    (void)snprintf(settings->name, sizeof settings->name, "%s", name);
-    return o->keep ? read_keep(o->keep, &settings->keep_ms, error) : DSDN_OK;
+    int rc = client_bucket_settings(name, o->is_public, o->cipher, (uint8_t)o->copies, settings, error);
+    return !rc && o->keep ? read_keep(o->keep, &settings->keep_ms, error) : rc;
 }
 
 static unsigned settings_given(const struct options *o)

@@ -19,17 +19,6 @@ enum { OFFLINE_S = 15 }; /* if the network does not respond for this long, the c
 
 /* ---- upload and put ---- */
 
-static int parse_erasure(const char *text, struct dsdn_put_options *put, struct dsdn_error *error)
-{
-    size_t data = strspn(text, "0123456789"), parity = text[data] == '+' ? strspn(text + data + 1, "0123456789") : 0;
-    if (!data || !parity || text[data + 1 + parity])
-        return dsdn_fail(error, DSDN_E_USAGE, "--erasure takes the numbers of data and parity pieces, such as 8+4");
-    put->erasure_data = strtoul(text, NULL, 10);
-    put->erasure_parity = strtoul(text + data + 1, NULL, 10);
-    put->copies = 0;
-    return dsdn_file_erasure_check(put->erasure_data, put->erasure_parity, error);
-}
-
 int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,
                     struct dsdn_error *error)
 {
@@ -44,7 +33,7 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days,
                                      .cipher = o->cipher};
-    if (o->erasure) rc = parse_erasure(o->erasure, put, error);
+    if (o->erasure) rc = client_erasure_parse(o->erasure, put, error);
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
         rc = dsdn_typed_hex("--reader, a public key,", o->readers.items[i], strlen(o->readers.items[i]), readers + 32 * (size_t)i, 32, error);
     return rc;

@@ -65,20 +65,13 @@ int options_make_home(const struct options *o, struct dsdn_error *error)
 
 /* ---- the key ---- */
 
-/* "key.new" holds the public key that init made.  The first command that writes makes "lock". */
 static int make_key(const struct options *o, char hex[65], struct dsdn_error *error)
 {
-    char path[PATH_LEN], mark[PATH_LEN];
-    struct dsdn_sign_key key;
-    if (!options_home(o, "key", path, sizeof path) || !options_home(o, "key.new", mark, sizeof mark)) return too_long(error);
-    int rc = dsdn_key_file_load(path, &key, error);
-    bool made = rc == DSDN_E_NOT_FOUND;
-    if (made) rc = dsdn_key_file_make(path, &key, error);
-    if (!rc) dsdn_hex_encode(key.public_key, 32, hex);
-    dsdn_sign_wipe(&key);
-    return !rc && made ? dsdn_io_write_file(&dsdn_io_system, mark, hex, strlen(hex), error) : rc;
+    char home[PATH_LEN];
+    return options_home(o, "", home, sizeof home) ? client_make_key(home, hex, error) : too_long(error);
 }
 
+/* "key.new" holds the public key that init made.  The first command that writes makes "lock". */
 static bool is_unused(const struct options *o, const char *path, char hex[65])
 {
     char mark[PATH_LEN], lock[PATH_LEN], writer[PATH_LEN];

@@ -89,17 +89,42 @@ static int save(struct folders *f, const struct folder_place *place, const struc
     return rc;
 }
 
+/* Finds the place's entry, and cuts the range at its end. */
+static int find_range(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t *len, struct bucket_entry **entry,
+                      struct dsdn_error *error)
+{
+    int rc = folder_entry(f, place, "", entry, error);
+    if (rc) return rc;
+    uint64_t size = (*entry)->size;
+    if (offset > size) return dsdn_fail(error, DSDN_E_USAGE, "the file has only %" PRIu64 " bytes", size);
+    if (*len > size - offset) *len = size - offset;
+    if (!f->options.dry_run) f->total = *len;
+    return DSDN_OK;
+}
+
 int folder_get(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, const char *path, int fd, struct dsdn_error *error)
 {
     struct bucket_entry *entry;
-    int rc = folder_entry(f, place, "", &entry, error);
-    if (rc) return rc;
-    if (offset > entry->size) rc = dsdn_fail(error, DSDN_E_USAGE, "the file has only %" PRIu64 " bytes", entry->size);
-    if (!rc && len > entry->size - offset) len = entry->size - offset;
-    if (!rc && !f->options.dry_run) f->total = len;
+    int rc = find_range(f, place, offset, &len, &entry, error);
     if (!rc && path) rc = save(f, place, entry, offset, len, path, error);
     if (!rc && !path && !f->options.dry_run) rc = folder_fetch(f, place, entry, offset, len, fd, error);
     if (!rc) folder_report(f, FOLDER_DOWNLOAD, place->key, NULL, len);
+    free(entry);
+    return rc;
+}
+
+int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, uint8_t **bytes, size_t *bytes_len,
+                     struct dsdn_error *error)
+{
+    struct bucket_entry *entry;
+    char *memory = NULL;
+    int rc = find_range(f, place, offset, &len, &entry, error);
+    if (!rc && (len >= PTRDIFF_MAX || !(memory = malloc(len + 1)))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %" PRIu64 " bytes", len);
+    if (!rc) rc = copy(f, place, entry, offset, len, -1, memory, error);
+    if (!rc) folder_report(f, FOLDER_DOWNLOAD, place->key, NULL, len);
+    if (rc) free(memory);
+    *bytes = rc ? NULL : (uint8_t *)memory;
+    *bytes_len = rc ? 0 : len;
     free(entry);
     return rc;
 }

@@ -134,6 +134,10 @@ struct folder_bucket {
 int folder_send(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_place *place,
                 const struct folder_bucket *bucket, struct dsdn_error *error);
 
+/* folder_send_bytes stores bytes under a name below the place. */
+int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place, const struct folder_bucket *bucket,
+                      struct dsdn_error *error);
+
 /* ---- downloading (receive.c, fetch.c) ---- */
 
 /* folder_receive copies a folder's keys into a directory, which it creates.  It writes nothing outside it, and follows no link in it.
@@ -143,6 +147,10 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
 /* folder_get copies a range of one key to a file, or with path NULL to `fd`.  len may reach beyond the end. */
 int folder_get(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, const char *path, int fd,
                struct dsdn_error *error);
+
+/* folder_get_bytes reads a range of one key into memory.  *bytes is for free(), and NULL after a failure. */
+int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64_t offset, uint64_t len, uint8_t **bytes, size_t *bytes_len,
+                     struct dsdn_error *error);
 
 /* ---- changing keys (edit.c) ---- */
 

@@ -69,10 +69,10 @@ static int begin(struct sending *s, uint64_t size, struct bucket_upload **upload
     return fatal(s, rc);
 }
 
-static int feed(struct sending *s, struct bucket_upload *upload, size_t len, struct dsdn_error *error)
+static int feed(struct sending *s, struct bucket_upload *upload, const uint8_t *piece, size_t len, struct dsdn_error *error)
 {
     int rc;
-    bucket_upload_feed(upload, (struct dsdn_view){s->piece, len});
+    bucket_upload_feed(upload, (struct dsdn_view){piece, len});
     FOLDER_AWAIT(rc, s->f, error, bucket_upload_drain(upload, error));
     s->f->done += len;
     return fatal(s, rc ? rc : folder_work(s->f, len, error));
@@ -108,7 +108,7 @@ static int try_file(struct sending *s, const struct folder_item *item, struct ds
         size_t len = file.size - at < BUCKET_FEED_MAX ? (size_t)(file.size - at) : BUCKET_FEED_MAX;
         rc = dsdn_io_read_at(&dsdn_io_system, fd, s->piece, len, at, "it", error);
         if (!is_unchanged(fd, &st)) rc = DSDN_E_AGAIN;
-        if (!rc) rc = feed(s, upload, len, error);
+        if (!rc) rc = feed(s, upload, s->piece, len, error);
     }
     if (!rc) rc = finish(s, upload, &file, error);
     if (upload) bucket_upload_free(upload);
@@ -137,7 +137,7 @@ static int send_other(struct sending *s, const struct folder_item *item, struct 
     if (!rc && S_ISLNK(item->file.mode) && (len = readlinkat(item->tree->fd, leaf, (char *)s->piece, PATH_MAX)) < 0)
         rc = dsdn_fail_errno(error, errno, "reading the link");
     if (!rc) rc = begin(s, (uint64_t)len, &upload, error);
-    if (!rc && len) rc = feed(s, upload, (size_t)len, error);
+    if (!rc && len) rc = feed(s, upload, s->piece, (size_t)len, error);
     if (!rc) rc = finish(s, upload, &item->file, error);
     if (upload) bucket_upload_free(upload);
     return rc;
@@ -207,11 +207,35 @@ static int send_stream(struct sending *s, const struct folder_source *source, co
             rc = f->host.fund(f->host.self, step, 1, bucket_settings(s->place->bucket)->copies, error);
             paid = f->done + step;
         }
-        if (!rc) rc = feed(s, upload, len, error);
+        if (!rc) rc = feed(s, upload, s->piece, len, error);
         if (len < BUCKET_FEED_MAX) break;
         if (!rc) rc = read_stream(s, source->fd, &len, error);
     }
     if (!rc) rc = finish(s, upload, &(struct folder_file){.name = source->name, .mode = S_IFREG}, error);
+    if (upload) bucket_upload_free(upload);
+    return rc;
+}
+
+/* ---- bytes in memory ---- */
+
+int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place, const struct folder_bucket *want,
+                      struct dsdn_error *error)
+{
+    struct sending s = {.f = f, .place = place};
+    struct bucket_upload *upload = NULL;
+    char key[FOLDER_KEY_CAP];
+    int rc = folder_check_bucket(f, place, want, NULL, error);
+    if (!rc) rc = folder_key(place, name, key, error);
+    if (!rc) rc = bucket_key_check(bucket_key_of(key), error);
+    if (!rc && f->options.dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, bytes.len);
+    if (rc || f->options.dry_run) return rc;
+    f->sending = true;
+    f->total += bytes.len;
+    rc = folder_prepare_bucket(f, place, want, NULL, bytes.len, 1, error);
+    if (!rc) rc = begin(&s, bytes.len, &upload, error);
+    for (size_t at = 0; at < bytes.len && !rc; at += BUCKET_FEED_MAX)
+        rc = feed(&s, upload, bytes.bytes + at, bytes.len - at < BUCKET_FEED_MAX ? bytes.len - at : BUCKET_FEED_MAX, error);
+    if (!rc) rc = finish(&s, upload, &(struct folder_file){.name = name, .mode = S_IFREG}, error);
     if (upload) bucket_upload_free(upload);
     return rc;
 }

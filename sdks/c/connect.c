@@ -1,0 +1,102 @@
+/* connect.c: `connect` and `balance`. */
+#include "sdks/c/private.h"
+
+#include "client/dev.h"
+#include "log/typed.h"
+#include "views/tokens.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+    return value && *value ? value : NULL;
+}
+
+static int choose_space(const struct sdk_options *o, uint32_t *space, struct dsdn_error *error)
+{
+    const char *text = sdk_options_has(o, "space") ? NULL : variable("DSDN_SPACE");
+    unsigned long number = text ? strtoul(text, NULL, 10) : o->space;
+    if (text && (text[strspn(text, "0123456789")] || number > UINT16_MAX))
+        return dsdn_fail(error, DSDN_E_USAGE, "DSDN_SPACE must be a whole number from 0 to %d", UINT16_MAX);
+    *space = (uint32_t)number;
+    return DSDN_OK;
+}
+
+/* The path is absolute, because the host may change its directory later. */
+static int choose_home(const struct sdk_options *o, char home[PATH_MAX], bool *is_development, struct dsdn_error *error)
+{
+    char usual[PATH_MAX];
+    const char *path = o->home ? o->home : variable("DSDN_HOME"), *user = variable("HOME");
+    if (!path && o->join) (void)snprintf(usual, sizeof usual, "%s/.dsdn", user ? user : ".");
+    if (!path && !o->join) *is_development = dev_default_home(usual, sizeof usual);
+    if (!path) path = usual;
+    if (o->join && mkdir(path, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %.250s", path);
+    if (realpath(path, home)) return DSDN_OK;
+    if (errno != ENOENT) return dsdn_fail_errno(error, errno, "opening %.250s", path);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no home %.200s; run `dsdn init` or `dsdn dev start`, or connect with the option \"join\"", path);
+}
+
+static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    char home[PATH_MAX], key[65];
+    bool is_development = false;
+    struct dsdn_options options = {.struct_size = sizeof options,
+                                   .home = home,
+                                   .key_file = o->key_file,
+                                   .use_environment = true,
+                                   .timeout_s = (uint32_t)o->timeout,
+                                   .gas_price = o->gas_price,
+                                   .join = o->join};
+    sdk_callbacks(call->sdk, &options);
+    int rc = choose_home(o, home, &is_development, error);
+    if (!rc && o->join && !o->key_file) rc = client_make_key(home, key, error);
+    if (!rc) rc = dsdn_open(&options, client, error);
+    if (!rc && is_development) agent_warn(*client, "using the development network, with the home %s", home);
+    return rc;
+}
+
+int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    struct dsdn_sdk *sdk = call->sdk;
+    const char *gateway = call->options.gateway ? call->options.gateway : variable("DSDN_GATEWAY_URL");
+    sdk_stage(call, "connecting", 0, 0);
+    int rc = choose_space(&call->options, &sdk->space, error);
+    if (!rc) rc = open_client(call, &client, error);
+    if (!rc) rc = agent_begin(client, AGENT_READS, error);
+    if (!rc) rc = agent_end(client, DSDN_OK);
+    if (!rc && gateway && !(sdk->gateway = strdup(gateway))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
+    if (rc) {
+        dsdn_close(client);
+        return rc;
+    }
+    sdk->client = client;
+    describe_name(&call->json, "home", client->options.home);
+    describe_id(&call->json, "public_key", dsdn_public_key(client));
+    describe_id(&call->json, "genesis", client->follower.genesis.hash);
+    return DSDN_OK;
+}
+
+int sdk_owner(const struct dsdn_sdk_call *call, const struct dsdn *client, uint8_t owner[32], struct dsdn_error *error)
+{
+    const char *hex = call->options.owner;
+    memcpy(owner, dsdn_public_key(client), 32);
+    return hex ? dsdn_typed_hex("the option \"owner\", a public key,", hex, strlen(hex), owner, 32, error) : DSDN_OK;
+}
+
+int sdk_balance(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    char tokens[CLI_TOKENS_LEN];
+    uint8_t owner[32];
+    uint64_t units;
+    int rc = sdk_owner(call, client, owner, error);
+    if (rc || (rc = dsdn_get_balance(client, owner, &units, error))) return rc;
+    describe_id(&call->json, "owner", owner);
+    dsdn_text_member_decimal(&call->json, "balance", units);
+    dsdn_text_member_string(&call->json, "tokens", cli_tokens_text(units, tokens));
+    return DSDN_OK;
+}

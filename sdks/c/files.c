@@ -1,0 +1,145 @@
+/* files.c: the operations on single files. */
+#include "sdks/c/private.h"
+
+#include "client/quote.h"
+#include "log/typed.h"
+
+#include <stdlib.h>
+
+/* ---- upload ---- */
+
+static int read_input(void *self, uint64_t offset, void *bytes, size_t len)
+{
+    const struct dsdn_view *input = self;
+    memcpy(bytes, input->bytes + offset, len);
+    return DSDN_OK;
+}
+
+static int read_readers(const struct sdk_strings *list, uint8_t keys[DSDN_READERS_MAX][32], struct dsdn_error *error)
+{
+    int rc = list->cnt > DSDN_READERS_MAX ? dsdn_fail(error, DSDN_E_USAGE, "a file has at most %u readers", DSDN_READERS_MAX) : DSDN_OK;
+    for (size_t i = 0; i < list->cnt && !rc; i++)
+        rc = dsdn_typed_hex("a reader's public key", list->items[i], strlen(list->items[i]), keys[i], 32, error);
+    return rc;
+}
+
+int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    uint8_t readers[DSDN_READERS_MAX][32], object[32];
+    struct dsdn_put_options put = {.struct_size = sizeof put,
+                                   .path = o->path,
+                                   .read = o->path ? NULL : read_input,
+                                   .self = &call->input,
+                                   .size = call->input.len,
+                                   .name = o->name,
+                                   .type = o->type,
+                                   .is_public = o->is_public,
+                                   .readers = *readers,
+                                   .reader_cnt = (uint32_t)o->readers.cnt,
+                                   .copies = (uint32_t)o->copies,
+                                   .days = (uint32_t)o->days,
+                                   .cipher = o->cipher};
+    sdk_stage(call, "uploading", 0, 95);
+    int rc = read_readers(&o->readers, readers, error);
+    if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);
+    struct dsdn_put_options prepared = put;
+    if (rc || (rc = client_quote_prepare(&prepared, error)) || (rc = dsdn_put_file(client, &put, object, error))) return rc;
+    describe_id(&call->json, "id", object);
+    describe_name(&call->json, "name", prepared.name);
+    dsdn_text_member_u64(&call->json, "size", prepared.size);
+    describe_bool(&call->json, "public", o->is_public);
+    return DSDN_OK;
+}
+
+/* ---- download ---- */
+
+struct memory {
+    uint8_t *bytes;
+    size_t len, cap;
+};
+
+/* Doubling a large block moves its pages and copies nothing. */
+static int append(void *self, const void *bytes, size_t len)
+{
+    struct memory *m = self;
+    if (len > m->cap - m->len) {
+        size_t cap = m->len + (len > m->len ? len : m->len);
+        uint8_t *larger = realloc(m->bytes, cap);
+        if (!larger) return DSDN_E_NO_MEMORY;
+        m->bytes = larger;
+        m->cap = cap;
+    }
+    if (len) memcpy(m->bytes + m->len, bytes, len);
+    m->len += len;
+    return DSDN_OK;
+}
+
+int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    const struct sdk_options *o = &call->options;
+    struct dsdn_file_info info = {.struct_size = sizeof info};
+    struct memory memory = {NULL, 0, 0};
+    uint8_t owner[32];
+    const struct dsdn_get_options get = {.struct_size = sizeof get,
+                                         .file = o->name,
+                                         .owner = owner,
+                                         .path = o->path,
+                                         .replace = o->replace,
+                                         .write = o->path ? NULL : append,
+                                         .self = &memory,
+                                         .offset = o->offset,
+                                         .len = o->length};
+    sdk_stage(call, "downloading", 0, 99);
+    int rc = sdk_owner(call, client, owner, error);
+    if (!rc) rc = dsdn_get_file(client, &get, &info, error);
+    if (rc) {
+        free(memory.bytes);
+        return rc;
+    }
+    sdk_give(call, "data", memory.bytes, memory.len, memory.bytes);
+    describe_file(&call->json, &info);
+    return DSDN_OK;
+}
+
+/* ---- list, remove and status ---- */
+
+static void add_entry(void *self, const struct dsdn_entry *entry)
+{
+    if (entry->state == DSDN_ENTRY_EXPIRED || entry->state == DSDN_ENTRY_OTHER) return;
+    dsdn_text_open(self, '{');
+    describe_entry(self, entry);
+    dsdn_text_close(self, '}');
+}
+
+int sdk_list_files(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    return dsdn_list_files(client, NULL, add_entry, &call->json, error);
+}
+
+static void count(void *self, const uint8_t object[32])
+{
+    (void)object;
+    ++*(uint64_t *)self;
+}
+
+int sdk_remove_file(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    uint64_t cnt = 0;
+    const struct dsdn_delete_options options = {
+        .struct_size = sizeof options, .file = call->options.name, .all_versions = call->options.all, .deleted = count, .self = &cnt};
+    int rc = dsdn_delete_file(client, &options, error);
+    dsdn_text_member_u64(&call->json, "deleted", cnt);
+    return rc;
+}
+
+/* Too few copies are a status, not a failure. */
+int sdk_file_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    struct dsdn_file_status status = {.struct_size = sizeof status};
+    const struct dsdn_status_options options = {.struct_size = sizeof options, .file = call->options.file};
+    int rc = dsdn_get_status(client, &options, &status, error);
+    if (rc && (rc != DSDN_E_INCOMPLETE || !status.wanted)) return rc;
+    describe_file_status(&call->json, &status, false);
+    return DSDN_OK;
+}
