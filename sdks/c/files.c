@@ -2,9 +2,8 @@
 #include "sdks/c/private.h"
 
 #include "client/quote.h"
+#include "log/source.h"
 #include "log/typed.h"
-
-#include <stdlib.h>
 
 /* ---- upload ---- */
 
@@ -54,32 +53,17 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
 
 /* ---- download ---- */
 
-struct memory {
-    uint8_t *bytes;
-    size_t len, cap;
-};
-
-/* Doubling a large block moves its pages and copies nothing. */
+/* The buffer doubles, which for a large block moves its pages and copies nothing. */
 static int append(void *self, const void *bytes, size_t len)
 {
-    struct memory *m = self;
-    if (len > m->cap - m->len) {
-        size_t cap = m->len + (len > m->len ? len : m->len);
-        uint8_t *larger = realloc(m->bytes, cap);
-        if (!larger) return DSDN_E_NO_MEMORY;
-        m->bytes = larger;
-        m->cap = cap;
-    }
-    if (len) memcpy(m->bytes + m->len, bytes, len);
-    m->len += len;
-    return DSDN_OK;
+    return dsdn_buffer_add(self, bytes, len, NULL);
 }
 
 int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     const struct sdk_options *o = &call->options;
     struct dsdn_file_info info = {.struct_size = sizeof info};
-    struct memory memory = {NULL, 0, 0};
+    struct dsdn_buffer memory = {NULL, 0, 0};
     uint8_t owner[32];
     const struct dsdn_get_options get = {.struct_size = sizeof get,
                                          .file = o->name,
@@ -94,7 +78,7 @@ int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_er
     int rc = sdk_owner(call, client, owner, error);
     if (!rc) rc = dsdn_get_file(client, &get, &info, error);
     if (rc) {
-        free(memory.bytes);
+        dsdn_buffer_free(&memory);
         return rc;
     }
     sdk_give(call, "data", memory.bytes, memory.len, memory.bytes);

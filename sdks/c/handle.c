@@ -5,6 +5,7 @@
 #include "sdks/c/private.h"
 
 #include <errno.h>
+#include <openssl/crypto.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -86,6 +87,7 @@ static void follow(struct dsdn_sdk *sdk)
 static void *serve(void *self)
 {
     struct dsdn_sdk *sdk = self;
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL); /* the host may exit while this thread follows the log */
     pthread_mutex_lock(&sdk->lock);
     for (uint64_t due_ms = 0; !sdk->closing;) {
         struct dsdn_sdk_call *call = sdk->queue;
