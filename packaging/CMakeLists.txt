@@ -85,6 +85,16 @@ if(DSDN_PROGRAMS)
   set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS ON)
 endif()
 
+# The SDK: dsdn::sdk, or dsdn-sdk for pkg-config.  The library comes with the programs, because Python loads it without the header.
+if(DSDN_PROGRAMS)
+  install(TARGETS dsdn_sdk EXPORT dsdn LIBRARY COMPONENT programs NAMELINK_COMPONENT development
+          INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
+  install(FILES ${root}/sdks/c/dsdn_sdk.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn COMPONENT development)
+  set(includedir "\${pcfiledir}/${includedir}")
+  configure_file(${root}/sdks/c/dsdn-sdk.pc.in dsdn-sdk.pc @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-sdk.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
+endif()
+
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The DSDN authors")
 set(CPACK_STRIP_FILES ON)
@@ -105,4 +115,7 @@ set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME dsdn-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "pkg-config, libssl-dev (>= 3.0), libsodium-dev, libzstd-dev, libjansson-dev, liblmdb-dev")
+if(DSDN_PROGRAMS) # it has the library that libdsdn-sdk.so and dsdn::sdk refer to
+  string(APPEND CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS ", dsdn (= ${PROJECT_VERSION})")
+endif()
 include(CPack)

@@ -45,7 +45,7 @@ foreach(source ${unit_tests})
   endif()
   target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:dsdn_sinks> dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
                                         PkgConfig::SODIUM PkgConfig::ZSTD OpenSSL::Crypto PkgConfig::LMDB)
-  if(NOT source MATCHES "/tests/(net|adapters|services/host)/") # these talk to other processes, which must not draw the same numbers
+  if(NOT source MATCHES "/tests/(net|adapters|sdks|services/host)/") # these talk to other processes, which must not draw the same numbers
     target_link_libraries(${name} PRIVATE test_entropy)
   endif()
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -103,6 +103,8 @@ foreach(name follow_status follow_sync follow_store submitter_trouble publisher_
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
 target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)
+target_link_libraries(test_sdk_options PRIVATE dsdn_sdk_objects)
+target_link_libraries(test_sdk_handle PRIVATE dsdn_sdk_objects)
 target_link_libraries(test_folders PRIVATE dsdn_folders)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
 
@@ -151,7 +153,7 @@ endforeach()
 # in a library, belongs here; tests/e2e adds the daemons.
 set(threaded test_carrier test_celestia_client test_celestia_hostile test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
-             test_s3_api test_s3_stored test_wasm_run)
+             test_s3_api test_s3_stored test_sdk_handle test_wasm_run)
 add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_tests_properties(${threaded} PROPERTIES LABELS threads)

@@ -53,7 +53,7 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
 
 /* ---- download ---- */
 
-/* The buffer doubles, which for a large block moves its pages and copies nothing. */
+/* Growing a large buffer moves its pages and copies nothing. */
 static int append(void *self, const void *bytes, size_t len)
 {
     return dsdn_buffer_add(self, bytes, len, NULL);

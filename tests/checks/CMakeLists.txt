@@ -10,6 +10,10 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
   add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
+  add_test(NAME check_sdk_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_sdk_symbols.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:dsdn_sdk>)
+  # A program and the header as version 1 of the SDK first had it; tests/e2e/test_sdk_library.sh runs it.
+  add_executable(released_sdk ../released/sdk-1/program.c)
+  target_link_libraries(released_sdk PRIVATE dsdn_sdk Threads::Threads)
 endif()
 
 # The manual: its links and paths exist, its generated pages are current, and its example of embedding works.

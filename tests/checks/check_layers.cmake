@@ -12,10 +12,11 @@ set(allowed_views log net statemachine roles)
 set(allowed_services ${allowed_views} adapters sinks views)
 set(allowed_client ${allowed_services} services)
 set(allowed_audit ${allowed_services} services)
+set(allowed_sdks ${allowed_client} client)
 set(allowed_apps ${allowed_services} services client audit)
 # The job pool, the resolver, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
-# the engine's fork-join; the chunk store, the sandbox, and the syncing of packs.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|http|service)\\.c|log/|statemachine/|sinks/(chunks/|exec/|buckets/packs))")
+# the engine's fork-join; the chunk store, the sandbox, and the syncing of packs; the thread of an SDK handle.
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|http|service)\\.c|log/|statemachine/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(apps_lines_max 12000)
@@ -26,8 +27,11 @@ string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${featu
 set(bad "")
 set(count 0)
 set(apps_lines 0)
-foreach(folder log net adapters statemachine roles sinks views services client audit apps)
+foreach(folder log net adapters statemachine roles sinks views services client sdks audit apps)
   file(GLOB_RECURSE sources RELATIVE ${SOURCE_DIR} ${SOURCE_DIR}/${folder}/*.c ${SOURCE_DIR}/${folder}/*.h ${SOURCE_DIR}/${folder}/*.def)
+  if(folder STREQUAL "sdks") # the bindings and the examples use only dsdn_sdk.h
+    list(FILTER sources INCLUDE REGEX "^sdks/c/[^/]*$")
+  endif()
   foreach(source ${sources})
     get_filename_component(room ${source} DIRECTORY)
     file(STRINGS ${SOURCE_DIR}/${source} includes REGEX "^[ \t]*#[ \t]*include[ \t]+\"|^[ \t]*#[ \t]*define[ \t]+DSDN_[A-Z]+_DEF[ \t]+\"")

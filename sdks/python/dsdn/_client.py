@@ -8,18 +8,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Union
 
-from ._library import Bytes, Error, Handle, Json, OnProgress
+from ._library import Content, Error, Handle, Json, OnProgress
 from ._results import Deployment, Entry, File, Result, Summary, build
 
 Path = Union[str, "os.PathLike[str]"]
-Content = Union[Bytes, "os.PathLike[str]"]  # a str is refused, because it could be either text or a path
 Option = Union[str, int, bool, Sequence[str], "os.PathLike[str]", None]
-
-
-def _content(content: Content, path_option: str = "path") -> Json:
-    if isinstance(content, str):
-        raise TypeError("content must be bytes or a pathlib.Path, not str")
-    return {path_option: content} if isinstance(content, os.PathLike) else {"data": content}
 
 
 def connect(home: Path | None = None, *, join: str | None = None, progress: OnProgress = None, **options: Option) -> Client:
@@ -56,7 +49,7 @@ class Client:
 
     def upload(self, name: str, content: Content, *, public: bool = False, progress: OnProgress = None, **options: Option) -> File:
         """Stores a single file, which is encrypted unless it is public."""
-        return build(File, self._call("upload", progress=progress, name=name, public=public, **_content(content), **options))
+        return build(File, self._call("upload", content, progress, name=name, public=public, **options))
 
     def download(self, name: str, *, owner: str | None = None, progress: OnProgress = None, **options: Option) -> bytes:
         """Returns the verified content of a single file, given its name or ID."""
@@ -72,7 +65,7 @@ class Client:
 
     def put(self, bucket: str, key: str, content: Content, *, progress: OnProgress = None, **options: Option) -> Summary:
         """Stores content under a key, and creates the bucket if it is missing. With `flush=False` it does not wait for the network."""
-        return build(Summary, self._call("put", progress=progress, bucket=bucket, key=key, **_content(content), **options))
+        return build(Summary, self._call("put", content, progress, bucket=bucket, key=key, **options))
 
     def get(self, bucket: str, key: str, *, progress: OnProgress = None, **options: Option) -> bytes:
         """Returns the verified content of a key."""
@@ -103,14 +96,13 @@ class Client:
         program: Path,
         args: Sequence[str] = (),
         *,
-        input: Content = b"",
-        env: Mapping[str, str] | None = None,
+        input:         env: Mapping[str, str] | None = None,
         progress: OnProgress = None,
         **options: Option,
     ) -> Workload:
         """Submits a workload. The program, its arguments and its input are public."""
-        given: Json = {"program": program, "args": args, "env": env and dict(env), **_content(input, "input_path"), **options}
-        return self.workload(self._call("run", progress=progress, **given)["id"])
+        variables = None if env is None else dict(env)
+        return self.workload(self._call("run", input, progress, program=program, args=args, env=variables, **options)["id"])
 
     def workload(self, id: str) -> Workload:
         """A workload that was submitted earlier."""
@@ -132,7 +124,7 @@ class Workload:
 
     def wait(self, *, check: bool = True, progress: OnProgress = None) -> Result:
         """Waits for the verified result. If the program failed, it raises `Error` unless `check` is false."""
-        result = self._handle.call("wait", progress=progress, workload=self.id, check=check)
+        result = self._handle.call("wait", b"", progress, workload=self.id, check=check)
         return build(Result, {**result, "steps": int(result["steps"]), "failure": result["failure"] and Error(result["failure"])})
 
     def status(self) -> Json:
