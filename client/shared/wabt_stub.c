@@ -1,4 +1,4 @@
-/* wabt_stub.c: keeps wabt's stream writer out of the shared library.
+/* wabt_stub.c: keeps wabt's stream writer out of the shared libraries, which still validate modules with its type checker.
  *
  * Distributions build libwabt.a for executables, and its stream.cc refers to stdout and stderr in a way that a shared library
  * cannot.  The type checker never uses it.  The only link to it is Opcode::GetBytes, which nothing calls, through this function. */

@@ -46,6 +46,9 @@ export PKG_CONFIG_PATH=$work/moved/lib/pkgconfig
 # shellcheck disable=SC2046
 succeeds cc project/embed.c -o embed $(pkg-config --cflags --libs dsdn)
 embeds ./embed
+# shellcheck disable=SC2046
+succeeds cc "$source_dir/sdks/c/examples/tour.c" -o tour $(pkg-config --cflags --libs dsdn-sdk jansson)
+refuses 1 "there is no home" env DSDN_HOME=nowhere LD_LIBRARY_PATH=moved/lib ./tour count.wasm
 # The tree inside of that project: the same names, and none of our flags.
 mkdir inside
 cp project/embed.c inside

@@ -1,0 +1,130 @@
+"""The Python package against a development network; test_sdk_library.sh prepares the network and the working directory."""
+
+import fcntl
+import os
+import pickle
+import random
+import signal
+import subprocess
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import dsdn
+
+DATA = random.Random(1).randbytes(2_500_000)
+
+
+def command(*arguments):
+    return subprocess.run(["dsdn", *arguments], check=True, capture_output=True).stdout
+
+
+def eventually(read, wanted):
+    """A handle sees the writes of other processes once its follower has read them."""
+    end = time.monotonic() + 120
+    while read() != wanted:
+        assert time.monotonic() < end, read()
+        time.sleep(0.05)
+
+
+class Operations(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.net = dsdn.connect()
+        cls.addClassCleanup(cls.net.close)
+
+    def fails(self, code, text, function, *arguments, **options):
+        with self.assertRaises(dsdn.Error) as caught:
+            function(*arguments, **options)
+        self.assertEqual(caught.exception.code, code, caught.exception)
+        self.assertIn(text, caught.exception.cause)
+        return caught.exception
+
+    def test_files(self):
+        net, seen = self.net, []
+        file = net.upload("dätä.bin", bytearray(DATA), progress=seen.append)
+        self.assertEqual((file.name, file.size, file.public), ("dätä.bin", len(DATA), False))
+        self.assertEqual([p.percent for p in seen], sorted(p.percent for p in seen))
+        self.assertEqual((seen[-1].stage, seen[-1].percent), ("done", 100))
+        self.assertEqual(command("get", file.id, "-o", "-"), DATA)
+        self.assertEqual(net.download("dätä.bin"), DATA)
+        self.assertEqual(net.download(file.id, offset=1_048_570, length=10), DATA[1_048_570:1_048_580])
+        net.download_file(file.id, "saved")
+        self.fails("EXISTS", "", net.download_file, file.id, "saved")
+        net.download_file(file.id, Path("saved"), replace=True, length=5)
+        self.assertEqual(net.upload("copy", Path("saved"), public=True).size, 5)
+        self.assertEqual(net.download("copy"), DATA[:5])
+        self.assertEqual(net.download(net.upload("empty", b"").id), b"")
+        self.assertEqual(net.status(file=file.id)["copies_wanted"], 3)
+        self.assertIn((file.id, "current"), [(entry.id, entry.state) for entry in net.list()])
+        net.delete("copy")
+        self.fails("NOT_FOUND", "", net.download, "copy")
+
+    def test_buckets(self):
+        net = self.net
+        self.assertEqual(net.put("photos", "2026/cat.jpg", memoryview(DATA)).bytes, len(DATA))
+        self.assertEqual(command("get", "dsdn://photos/2026/cat.jpg", "-o", "-"), DATA)
+        self.assertEqual(net.get("photos", "2026/cat.jpg"), DATA)
+        self.assertEqual(net.get("dsdn://photos", "2026/cat.jpg", offset=len(DATA) - 3, length=9), DATA[-3:])
+        self.assertEqual(net.get_file("photos", "2026/cat.jpg", "cat.jpg").size, len(DATA))
+        self.fails("NOT_FOUND", 'no key "2026"', net.get, "photos", "2026")
+        self.fails("USAGE", "is private", net.put, "photos", "a", b"", public=True)
+
+        net.put("photos", "empty", b"", flush=False)
+        net.put("photos", "page", Path("site/index.html"), flush=False)
+        self.assertEqual((net.get("photos", "empty"), net.get("photos", "page")), (b"", b"hello\n"))
+        net.flush()
+        self.assertEqual([(e.type, e.name) for e in net.list("photos")], [("folder", "2026/"), ("file", "empty"), ("file", "page")])
+        self.assertEqual([(e.key, e.size) for e in net.list("photos", "2026")], [("2026/cat.jpg", len(DATA))])
+        self.assertEqual(net.list("photos", "none"), [])
+        self.assertIn(("bucket", "photos"), [(entry.type, entry.name) for entry in net.list()])
+
+        self.fails("USAGE", "is a folder", net.remove, "photos", "2026")
+        self.assertEqual(net.remove("photos", "2026", recursive=True).deleted, 1)
+        self.assertEqual(net.sync("dsdn://photos", "mirror").copied, 2)
+        Path("mirror/empty").unlink()
+        summary = net.sync("mirror", "dsdn://photos", delete=True)
+        self.assertEqual((summary.deleted, summary.unchanged), (1, 1))
+        command("upload", "cat.jpg", "dsdn://photos/page")
+        eventually(lambda: net.get("photos", "page", length=4), DATA[:4])
+
+    def test_workloads(self):
+        workload = self.net.run("count.wasm", input=Path("site/index.html"))
+        with ThreadPoolExecutor() as threads:
+            waiting = threads.submit(workload.wait, check=False)
+            self.assertIn(workload.id, [listed["id"] for listed in self.net.status()["workloads"]])
+            result = waiting.result()
+        self.assertEqual((result.exit_code, result.log, result.failure.code), (2, b"usage: count WORD\n", "INCOMPLETE"))
+        self.assertGreater(result.steps, 0)
+        self.assertEqual(self.fails("INCOMPLETE", "2", workload.wait).log, result.log)
+        self.assertEqual(self.net.workload(workload.id[:12]).status()["state"], "done")
+        self.fails("NOT_FOUND", "", self.net.workload("0" * 64).wait)
+        Path("damaged.wasm").write_bytes(Path("count.wasm").read_bytes()[:500])
+        self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm")
+
+    def test_errors(self):
+        error = self.fails("USAGE", 'did you mean "copies"', self.net.upload, "a", b"a", copeis=2)
+        self.assertEqual(len({error.message, error.message_id, error.suggestion, error.suggestion_id, ""}), 5)
+        self.assertEqual(pickle.loads(pickle.dumps(error)).cause, error.cause)
+        self.assertRaises(TypeError, self.net.upload, "a", "text")
+        self.fails("NOT_FOUND", "there is no home", dsdn.connect, "nowhere")
+
+    def test_ctrl_c_and_close(self):
+        """Another process has the lock of the home's writers, so the upload cannot end by itself."""
+
+        def when_waiting(action):
+            return lambda progress: "waiting for another" in progress.text and action()
+
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        with dsdn.connect() as net, open(Path(net.home, "lock"), "ab") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            with self.assertRaises(KeyboardInterrupt):
+                net.upload("never", b"a", progress=when_waiting(lambda: os.kill(os.getpid(), signal.SIGINT)))
+            self.assertGreater(net.balance(), 0)
+            self.fails("INTERRUPTED", "", net.upload, "never", b"a", progress=when_waiting(net.close))
+            self.assertRaises(ValueError, net.balance)
+
+
+if __name__ == "__main__":
+    unittest.main()
