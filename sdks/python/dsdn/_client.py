@@ -96,7 +96,8 @@ class Client:
         program: Path,
         args: Sequence[str] = (),
         *,
-        input:         env: Mapping[str, str] | None = None,
+        input: Content = b"",
+        env: Mapping[str, str] | None = None,
         progress: OnProgress = None,
         **options: Option,
     ) -> Workload:
