@@ -82,6 +82,8 @@ struct space_need {
  * all its data.  It says so and asks first (dsdn_options.confirm).  INCOMPLETE, before anything is paid: the master key has too little.
  * Without new bytes that is no error as long as the space can pay for a commit. */
 int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error);
+/* If that takes a transfer, client_space_fund_ahead also covers `ahead` further bytes, provided that the master key can pay for them. */
+int client_space_fund_ahead(struct client_space *s, const struct space_need *need, uint64_t ahead, struct dsdn_error *error);
 
 /* client_space_renew pays rent from the space's balance if that is due, as far as it reaches.  The space is open for writing. */
 int client_space_renew(struct client_space *s, struct dsdn_error *error);

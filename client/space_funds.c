@@ -50,14 +50,15 @@ static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
     return payer_transfer_fees(&payer, e.to, units) + client_fee_of(s->client, dsdn_EVENT_transfer, &e);
 }
 
-/* The spare fees save the next commands a transfer, which takes a turn of the log.  They are left out if the account is short. */
-static int fund(struct client_space *s, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+/* The spare fees and the bytes ahead save the next commands a transfer, which takes a turn of the log.  They are left out if the account is short. */
+static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t copies, struct dsdn_error *error)
 {
     struct dsdn *a = s->client;
     struct remote_quote quote;
     char tokens[3][CLI_TOKENS_LEN], key[65];
+    uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), copies, &quote);
     uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
-    uint64_t units = dsdn_capped_add(lacks, quote.spare), fees = fees_of_transfer(s, units);
+    uint64_t units = dsdn_capped_add(wanted, quote.spare), fees = fees_of_transfer(s, units);
     a->sent.end = TRACKER_PENDING;
     if (!lacks) return DSDN_OK;
     if (dsdn_capped_add(units, fees) > balance) units = lacks;
@@ -97,6 +98,11 @@ static bool was_overtaken(const struct client_space *s, int rc, uint32_t tries)
 
 int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error)
 {
+    return client_space_fund_ahead(s, need, 0, error);
+}
+
+int client_space_fund_ahead(struct client_space *s, const struct space_need *need, uint64_t ahead, struct dsdn_error *error)
+{
     struct space_status status;
     struct remote_quote quote;
     uint8_t copies = need->copies;
@@ -108,7 +114,7 @@ int client_space_fund(struct client_space *s, const struct space_need *need, str
     bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
     if (!shortfall(s, bytes, copies, &quote)) return DSDN_OK;
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
-    do rc = fund(s, bytes, copies, error);
+    do rc = fund(s, bytes, ahead, copies, error);
     while (was_overtaken(s, rc, ++tries));
     /* An empty account must not keep its owner from deleting, or from finishing what the space can pay for. */
     const struct bucket_remote *remote = remote_calls(s->remote);
