@@ -1,0 +1,168 @@
+/* deploy.c: the steps of a deployment, and the list of deployments. */
+#include "client/deploy/private.h"
+
+#include "client/bucket_history.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+
+void deploy_stage(const struct dsdn *client, const struct deploy_options *options, enum deploy_stage stage)
+{
+    const char *const lines[] = {TR(client, "Building artifact..."), TR(client, "Uploading to DSDN..."), TR(client, "Scheduling workload..."),
+                                 TR(client, "Waiting for nodes...")};
+    if (options->stage)
+        options->stage(options->self, stage, lines[stage]);
+    else
+        agent_progress(client, &(struct dsdn_progress){.text = lines[stage], .milestone = true, .last = true});
+}
+
+/* ---- decisions ---- */
+
+static int choose_name(const char *dir, const char *given, char name[DEPLOY_NAME_CAP], struct dsdn_error *error)
+{
+    char whole[PATH_MAX];
+    if (!given) return realpath(dir, whole) ? folder_bucket_name(strrchr(whole, '/') + 1, name, error) : dsdn_fail_errno(error, errno, "opening %.200s", dir);
+    (void)snprintf(name, DEPLOY_NAME_CAP, "%s", given);
+    return bucket_name_check(given, error);
+}
+
+/* A private deployment stays private without a question.  The space is closed again before the user is asked. */
+static int choose_visibility(struct dsdn *client, const struct deploy_options *o, struct intent *intent, struct dsdn_error *error)
+{
+    struct store s;
+    if (o->is_public && intent->visibility == INTENT_PRIVATE)
+        return dsdn_fail(error, DSDN_E_USAGE, INTENT_FILE " says `visibility: private`; change that, or leave out --public");
+    if (o->is_public) intent->visibility = INTENT_PUBLIC;
+    if (intent->visibility) return DSDN_OK;
+    intent->visibility = INTENT_PRIVATE;
+    if (!o->may_publish) return DSDN_OK;
+    int rc = store_open(&s, client, o, false, error);
+    if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
+    bool is_private = s.bucket && bucket_settings(s.bucket)->enc;
+    if (!store_close(&s, rc) && !is_private && o->may_publish(o->self, o->name)) intent->visibility = INTENT_PUBLIC;
+    return rc;
+}
+
+/* A deployment replaces all that its bucket has, so it takes over no bucket with other files. */
+static int check_bucket(struct store *s, const struct deployment *d, struct deployment *current, bool *exists, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    int rc = store_record(s, s->bucket, current, error);
+    *exists = !rc;
+    if (rc == DSDN_E_NOT_FOUND) {
+        struct bucket_cursor *cursor = bucket_cursor_new(s->bucket);
+        rc = store_next(s, cursor, &entry, error);
+        bucket_cursor_free(cursor);
+    }
+    if (entry) rc = dsdn_fail(error, DSDN_E_EXISTS, "bucket %s has files and is not a deployment; choose another --name", d->name);
+    free(entry);
+    if (rc) return rc;
+    if (!bucket_settings(s->bucket)->enc && d->spec.encrypted)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is public; add --public to publish this version, or choose another --name", d->name);
+    if (bucket_settings(s->bucket)->enc && !d->spec.encrypted)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%s is private, which cannot be changed; choose another --name, or first delete it with `dsdn bucket delete %s --force`", d->name,
+                         d->name);
+    return bucket_writable(s->bucket, 0, error) == DSDN_E_LOCKED ? DSDN_E_LOCKED : DSDN_OK; /* anything else may pass, or be paid for */
+}
+
+/* ---- deploying ---- */
+
+static int upload(struct dsdn *client, const struct deploy_options *o, struct project *p, struct deployment *d, struct dsdn_error *error)
+{
+    struct deployment current;
+    struct store s;
+    bool exists = false;
+    deploy_stage(client, o, DEPLOY_UPLOADING);
+    int rc = store_open(&s, client, o, true, error);
+    if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
+    if (!rc && s.bucket) rc = check_bucket(&s, d, &current, &exists, error);
+    if (!rc) rc = publish_changes(&s, p, exists ? &current : NULL, d, error);
+    if (!rc && d->spec.site) { /* the only work for nodes is to store it */
+        deploy_stage(client, o, DEPLOY_SCHEDULING);
+        deploy_stage(client, o, DEPLOY_WAITING);
+    }
+    if (!rc) rc = store_flush(&s, error);
+    if (!rc) client_space_tidy(s.space);
+    return store_close(&s, rc);
+}
+
+int deploy_project(struct dsdn *client, const char *dir, const struct deploy_options *options, struct deployment *d, struct deploy_run *run,
+                   struct dsdn_error *error)
+{
+    char name[DEPLOY_NAME_CAP], url[DEPLOY_URL_CAP];
+    struct deploy_options o = *options;
+    struct project p;
+    *d = (struct deployment){.time_ms = 0};
+    *run = (struct deploy_run){.exit_code = -1};
+    o.name = name;
+    int rc = project_open(&p, client, dir, error);
+    if (!rc) rc = choose_name(dir, options->name, name, error);
+    if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
+    if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
+    if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);
+    if (!rc) rc = project_build(&p, error);
+    if (!rc) {
+        if (!p.intent.priority) p.intent.priority = INTENT_NORMAL;
+        d->intent = p.intent;
+        d->spec = intent_compile(p.intent);
+        memcpy(d->name, name, sizeof name);
+        memcpy(d->program, p.program_hash, 32);
+        rc = upload(client, &o, &p, d, error);
+    }
+    project_close(&p);
+    return rc || d->spec.site ? rc : deploy_first_run(client, &o, d, run, error);
+}
+
+/* ---- looking ---- */
+
+int deploy_find(struct dsdn *client, const struct deploy_options *options, struct deployment *d, struct dsdn_error *error)
+{
+    struct store s;
+    return store_close(&s, store_find(&s, client, options, false, d, error));
+}
+
+/* The names of buckets, each with its zero byte. */
+static void note_name(void *self, struct bucket *bucket)
+{
+    const char *name = bucket_settings(bucket)->name;
+    dsdn_text_put(self, name, strlen(name) + 1);
+}
+
+static int list_named(struct store *s, const struct dsdn_text *names, struct deployment **list, size_t *cnt, struct dsdn_error *error)
+{
+    for (size_t at = 0; at < names->len; at += strlen(names->bytes + at) + 1) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        struct deployment d;
+        int rc = store_select(s, names->bytes + at, &why);
+        if (!rc) rc = store_record(s, s->bucket, &d, &why);
+        if (rc == DSDN_E_INTERRUPTED || rc == DSDN_E_USAGE) return client_fail(error, &why);
+        if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: %s: %s"), names->bytes + at, why.message);
+        if (rc) continue;
+        struct deployment *grown = reallocarray(*list, *cnt + 1, sizeof d);
+        if (!grown) return folder_no_memory(error);
+        *list = grown;
+        grown[(*cnt)++] = d;
+    }
+    return DSDN_OK;
+}
+
+int deploy_list(struct dsdn *client, const struct deploy_options *options, struct deployment **list, size_t *cnt, struct dsdn_error *error)
+{
+    struct dsdn_text names;
+    struct store s;
+    *list = NULL;
+    *cnt = 0;
+    dsdn_text_init(&names, 1 << 24, 0);
+    int rc = store_open(&s, client, options, false, error);
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s.space, error, space_list(s.space->space, note_name, &names, error));
+    if (rc == DSDN_E_INCOMPLETE && s.space) {
+        agent_warn(client, "%s", error->message);
+        rc = DSDN_OK;
+    }
+    if (!rc) rc = dsdn_text_status(&names, error);
+    if (!rc) rc = list_named(&s, &names, list, cnt, error);
+    dsdn_text_free(&names);
+    return store_close(&s, rc);
+}

@@ -1,0 +1,152 @@
+#include "client/deploy/intent.h"
+
+#include "log/suggest.h"
+#include "log/typed.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <yaml.h>
+
+enum { VALUES_MAX = 4, SHOWN_MAX = 64 };
+
+static const struct {
+    const char *name, *choices;
+    const char *values[VALUES_MAX + 1];
+} keys[INTENT_KEYS] = {[INTENT_TYPE] = {"type", "static, web_app, batch or ai", {"static", "web_app", "batch", "ai"}},
+                       [INTENT_PRIORITY] = {"priority", "low, normal or high", {"low", "normal", "high"}},
+                       [INTENT_VISIBILITY] = {"visibility", "private or public", {"private", "public"}}};
+
+const char *intent_key_name(enum intent_key key)
+{
+    return keys[key].name;
+}
+
+const char *intent_value_name(enum intent_key key, unsigned value)
+{
+    return keys[key].values[value - 1];
+}
+
+unsigned intent_value_of(enum intent_key key, const char *name)
+{
+    for (unsigned i = 0; keys[key].values[i]; i++)
+        if (strcmp(keys[key].values[i], name) == 0) return i + 1;
+    return 0;
+}
+
+const char *intent_runs_name(enum intent_runs runs)
+{
+    static const char *const names[] = {"nothing", "here", "gateway", "nodes"};
+    return names[runs];
+}
+
+/* ---- compiling ---- */
+
+struct intent_spec intent_compile(struct intent intent)
+{
+    static const uint64_t steps[] = {[INTENT_WEB_APP] = 200000000, [INTENT_BATCH] = 10000000000, [INTENT_AI] = 1ull << 34};
+    bool is_public = intent.visibility == INTENT_PUBLIC, high = intent.priority == INTENT_HIGH;
+    struct intent_spec spec = {.encrypted = !is_public,
+                               .site = intent.type == INTENT_STATIC || intent.type == INTENT_WEB_APP,
+                               .copies = high ? 4 : 3,
+                               .steps = steps[intent.type]};
+    if (intent.type == INTENT_STATIC) return spec;
+    spec.runs = !is_public ? INTENT_RUNS_HERE : spec.site ? INTENT_RUNS_AT_GATEWAY : INTENT_RUNS_ON_NODES;
+    if (spec.runs != INTENT_RUNS_ON_NODES) return spec;
+    spec.nodes = high ? 2 : 1;
+    spec.heavy = intent.type == INTENT_AI;
+    spec.patient = intent.priority == INTENT_LOW;
+    return spec;
+}
+
+/* ---- parsing ---- */
+
+struct reader {
+    yaml_parser_t parser;
+    yaml_event_type_t type; /* of the current event */
+    size_t line;
+    char text[SHOWN_MAX + 1]; /* of a scalar: its beginning, safe to print */
+};
+
+static int next(struct reader *r, struct dsdn_error *error)
+{
+    yaml_event_t event;
+    if (!yaml_parser_parse(&r->parser, &event)) {
+        const yaml_parser_t *p = &r->parser;
+        if (p->error == YAML_MEMORY_ERROR) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the intent");
+        if (p->error == YAML_READER_ERROR) return dsdn_fail(error, DSDN_E_USAGE, "byte %zu: %s", p->problem_offset, p->problem);
+        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s; each line should look like `type: static`",
+                         (p->error == YAML_SCANNER_ERROR && p->context ? p->context_mark.line : p->problem_mark.line) + 1, p->problem);
+    }
+    size_t len = event.type == YAML_SCALAR_EVENT ? event.data.scalar.length : 0;
+    if (len > SHOWN_MAX) len = SHOWN_MAX;
+    if (len) memcpy(r->text, event.data.scalar.value, len);
+    r->text[dsdn_shown(r->text, len)] = 0;
+    r->type = event.type;
+    r->line = event.start_mark.line + 1;
+    yaml_event_delete(&event);
+    return DSDN_OK;
+}
+
+static int read_key(const struct reader *r, enum intent_key *key, struct dsdn_error *error)
+{
+    struct dsdn_guess guess = dsdn_guess_for(r->text);
+    for (*key = 0; *key < INTENT_KEYS; ++*key) {
+        if (strcmp(keys[*key].name, r->text) == 0) return DSDN_OK;
+        dsdn_guess_offer(&guess, keys[*key].name);
+    }
+    if (guess.name) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; did you mean %s?", r->line, r->text, guess.name);
+    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown key \"%s\"; the keys are type, priority and visibility", r->line, r->text);
+}
+
+static int read_value(struct reader *r, enum intent_key key, unsigned *value, struct dsdn_error *error)
+{
+    size_t line = r->line;
+    if (*value) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s is set twice", line, keys[key].name);
+    int rc = next(r, error);
+    if (rc || (*value = intent_value_of(key, r->text))) return rc;
+    struct dsdn_guess guess = dsdn_guess_for(r->text);
+    for (const char *const *name = keys[key].values; *name && *r->text; name++) dsdn_guess_offer(&guess, *name);
+    if (guess.name) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: unknown %s \"%s\"; did you mean %s?", line, keys[key].name, r->text, guess.name);
+    return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s must be %s", line, keys[key].name, keys[key].choices);
+}
+
+/* It stops at the first event that is out of place, so nesting and aliases cost nothing. */
+static int read_document(struct reader *r, unsigned values[INTENT_KEYS], struct dsdn_error *error)
+{
+    int rc = next(r, error);
+    if (rc || (r->type == YAML_SCALAR_EVENT && !*r->text)) return rc;
+    if (r->type != YAML_MAPPING_START_EVENT)
+        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: expected a key, a colon, a space and a value, such as `type: static`", r->line);
+    while (!(rc = next(r, error)) && r->type != YAML_MAPPING_END_EVENT) {
+        enum intent_key key;
+        if ((rc = read_key(r, &key, error)) || (rc = read_value(r, key, &values[key], error))) break;
+    }
+    return rc;
+}
+
+static int read_stream(struct reader *r, unsigned values[INTENT_KEYS], struct dsdn_error *error)
+{
+    int rc;
+    for (bool first = true; !(rc = next(r, error)) && r->type != YAML_STREAM_END_EVENT;) {
+        if (r->type != YAML_DOCUMENT_START_EVENT) continue;
+        if (!first) return dsdn_fail(error, DSDN_E_USAGE, "line %zu: a second document begins here; an intent has only one", r->line);
+        first = false;
+        if ((rc = read_document(r, values, error))) break;
+    }
+    return rc;
+}
+
+int intent_parse(const uint8_t *text, size_t len, struct intent *intent, struct dsdn_error *error)
+{
+    unsigned values[INTENT_KEYS] = {0};
+    struct reader r;
+    *intent = (struct intent){0};
+    if (!len) return DSDN_OK;
+    if (len > INTENT_TEXT_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "an intent has at most %d bytes", INTENT_TEXT_MAX);
+    if (!yaml_parser_initialize(&r.parser)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the intent");
+    yaml_parser_set_input_string(&r.parser, text, len);
+    int rc = read_stream(&r, values, error);
+    yaml_parser_delete(&r.parser);
+    if (!rc) *intent = (struct intent){values[INTENT_TYPE], values[INTENT_PRIORITY], values[INTENT_VISIBILITY]};
+    return rc;
+}

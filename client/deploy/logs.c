@@ -1,0 +1,68 @@
+/* logs.c: the standard error of a deployment: from its bucket, or for a handler from the gateway. */
+#include "client/deploy/store.h"
+
+#include "log/json_value.h"
+#include "net/http.h"
+#include "sinks/exec/answer.h"
+#include "sinks/handler/journal.h"
+
+#include <stdlib.h>
+
+enum { TIMEOUT_MS = 30000, TURN_MS = 100 };
+
+static int refused(const char *gateway, const struct dsdn_http_answer *answer, struct dsdn_error *error)
+{
+    struct dsdn_json_document document;
+    if (answer->end != DSDN_HTTP_ANSWERED)
+        return dsdn_fail(error, DSDN_E_IO, "asking the gateway at %.200s: %s; --ingress selects another", gateway, dsdn_http_end_text(answer->end));
+    if (answer->status == 404) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the gateway at %.200s does not run this handler; it needs --apps", gateway);
+    bool is_json = answer->body.len && !dsdn_json_load(&document, answer->body.bytes, answer->body.len, NULL);
+    const char *message = is_json ? json_string_value(json_object_get(document.root, "message")) : NULL;
+    dsdn_fail(error, DSDN_E_IO, "the gateway at %.150s answered %ld: %.150s", gateway, answer->status, message ? message : "no reason was given");
+    if (is_json) dsdn_json_unload(&document);
+    return DSDN_E_IO;
+}
+
+static int ask_gateway(const struct store *s, const struct deployment *d, uint8_t **log, size_t *len, struct dsdn_error *error)
+{
+    const struct dsdn_options *o = &s->client->options;
+    char url[DEPLOY_URL_CAP + sizeof JOURNAL_PATH], host[DEPLOY_URL_CAP], proof[JOURNAL_PROOF_CAP], header[JOURNAL_PROOF_CAP + 32];
+    const char *authority = strstr(d->url, "//") + 2;
+    struct dsdn_http *http = NULL;
+    struct dsdn_http_call *call = NULL;
+    struct dsdn_http_answer answer = {.status = 0};
+    (void)snprintf(url, sizeof url, "%s%s", d->url, &JOURNAL_PATH[1]);
+    (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(authority, ":/"), authority);
+    journal_prove(&s->space->key, d->id, host, clock_time(), proof);
+    (void)snprintf(header, sizeof header, "Authorization: %s", proof);
+    const struct dsdn_http_request request = {.url = url, .authorization = header, .answer_max = 2 * JOURNAL_BYTES, .timeout_ms = TIMEOUT_MS, .get = true};
+    int rc = dsdn_http_new(1, &http, error);
+    if (!rc) rc = dsdn_http_start(http, &request, &call, error);
+    while (!rc && !dsdn_http_done(call, &answer))
+        rc = o->cancelled && o->cancelled(o->self) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : dsdn_http_run(http, TURN_MS, error);
+    if (!rc && (answer.end != DSDN_HTTP_ANSWERED || answer.status != 200)) rc = refused(s->options->gateway ? s->options->gateway : DEPLOY_GATEWAY, &answer, error);
+    if (!rc && !(*log = malloc(answer.body.len + 1))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a log");
+    if (*log && (*len = answer.body.len)) memcpy(*log, answer.body.bytes, *len);
+    if (call) dsdn_http_end_call(http, call);
+    if (http) dsdn_http_free(http);
+    return rc;
+}
+
+static int read_log(struct store *s, const struct deployment *d, uint8_t **log, size_t *len, struct dsdn_error *error)
+{
+    if (d->spec.runs == INTENT_RUNS_NOTHING) return dsdn_fail(error, DSDN_E_USAGE, "%s is a static site, and has no log", d->name);
+    if (d->spec.runs == INTENT_RUNS_AT_GATEWAY) return ask_gateway(s, d, log, len, error);
+    if (d->spec.site) return dsdn_fail(error, DSDN_E_USAGE, "%s is private, so its handler runs in `dsdn open`, which prints its lines", d->name);
+    if (d->outcome == DEPLOY_NOT_RUN) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s has no result; deploy it again to run it", d->name);
+    return store_read(s, s->bucket, DEPLOY_LOG, DSDN_ANSWER_HEAD, log, len, error);
+}
+
+int deploy_logs(struct dsdn *client, const struct deploy_options *options, uint8_t **log, size_t *len, struct dsdn_error *error)
+{
+    struct deployment d;
+    struct store s;
+    *log = NULL;
+    *len = 0;
+    int rc = store_find(&s, client, options, false, &d, error);
+    return store_close(&s, rc ? rc : read_log(&s, &d, log, len, error));
+}

@@ -1,0 +1,240 @@
+#include "client/deploy/project.h"
+
+#include "client/deploy/tool.h"
+#include "log/json_value.h"
+#include "log/typed.h"
+#include "roles/wasm/machine.h"
+#include "sinks/exec/wasi/link.h"
+#include "sinks/exec/wasm.h"
+#include "sinks/handler/handlers.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000 };
+
+static bool has(const struct project *p, const char *name)
+{
+    return sources_find(&p->sources, name) != NULL;
+}
+
+size_t project_top_files(const struct project *p, const char *suffix, const struct source **found)
+{
+    size_t cnt = 0;
+    for (size_t i = 0; i < p->sources.cnt; i++) {
+        const struct source *file = &p->sources.files[i];
+        const char *dot = strrchr(file->name, '.');
+        if (!file->real || strchr(file->name, '/') || *file->name == '.' || !dot || strcmp(dot, suffix) != 0) continue;
+        if (found) found[cnt] = file;
+        cnt++;
+    }
+    return cnt;
+}
+
+/* ---- detection ---- */
+
+/* These two files configure the build and are not deployed by it, so they are read even if they are links or are left out.  *text is NULL
+ * if there is no such file. */
+static int read_text(const struct project *p, const char *name, size_t max, char path[AGENT_PATH_LEN], uint8_t **text, size_t *len,
+                     struct dsdn_error *error)
+{
+    struct stat st;
+    *text = NULL;
+    *len = 0;
+    int rc = client_path(p->dir, name, path, error);
+    if (rc || lstat(path, &st) != 0) return rc;
+    if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
+    return dsdn_typed_read(&dsdn_io_system, path, max, text, len, error);
+}
+
+static int read_intent(struct project *p, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    uint8_t *text;
+    size_t len;
+    int rc = read_text(p, INTENT_FILE, INTENT_TEXT_MAX, path, &text, &len, error);
+    if (!rc && !text && has(p, "dsdn.yml")) return dsdn_fail(error, DSDN_E_USAGE, "dsdn.yml is not read; rename it to " INTENT_FILE);
+    if (!rc && (rc = intent_parse(text, len, &p->intent, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    free(text);
+    return rc;
+}
+
+static int find_build_script(struct project *p, struct dsdn_error *error)
+{
+    struct dsdn_json_document document;
+    char path[AGENT_PATH_LEN];
+    uint8_t *text;
+    size_t len;
+    int rc = read_text(p, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
+    if (rc || !text) return rc;
+    if ((rc = dsdn_json_load(&document, text, len, error))) {
+        dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    } else {
+        p->has_build_script = json_is_string(json_object_get(json_object_get(document.root, "scripts"), "build"));
+        dsdn_json_unload(&document);
+    }
+    free(text);
+    return rc;
+}
+
+static enum project_language find_language(const struct project *p)
+{
+    if (has(p, "go.mod")) return PROJECT_GO;
+    if (has(p, "Cargo.toml")) return PROJECT_RUST;
+    if (project_top_files(p, ".c", NULL)) return PROJECT_C;
+    return project_top_files(p, ".wasm", NULL) ? PROJECT_WASM : PROJECT_NO_PROGRAM;
+}
+
+/* A module beside pages is one of their assets, unless its name says otherwise. */
+static enum intent_type find_type(const struct project *p)
+{
+    bool pages = p->has_build_script || has(p, "public/index.html");
+    if (p->language == PROJECT_WASM && has(p, "handler.wasm")) return INTENT_WEB_APP;
+    if (p->language == PROJECT_NO_PROGRAM || p->language == PROJECT_WASM) {
+        if (pages || has(p, "index.html")) return INTENT_STATIC;
+    }
+    return p->language == PROJECT_NO_PROGRAM ? 0 : pages ? INTENT_WEB_APP : INTENT_BATCH;
+}
+
+int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error)
+{
+    struct stat st;
+    *p = (struct project){.client = client, .dir = dir};
+    if (stat(dir, &st) == 0 && !S_ISDIR(st.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; deploy the folder of a project", dir);
+    int rc = sources_scan(&p->sources, client, dir, error);
+    if (!rc) rc = read_intent(p, error);
+    if (!rc) rc = find_build_script(p, error);
+    if (rc) return rc;
+    p->language = find_language(p);
+    if (!p->intent.type && !(p->intent.type = find_type(p)))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html", dir);
+    if (p->intent.type == INTENT_STATIC || p->language != PROJECT_NO_PROGRAM) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.c or *.wasm",
+                     intent_value_name(INTENT_TYPE, p->intent.type), dir);
+}
+
+/* ---- the artifact ---- */
+
+static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
+{
+    struct artifact_file *file = &p->files[p->file_cnt];
+    if (source && !source->real) {
+        agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
+        return DSDN_OK;
+    }
+    if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
+    if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
+    file->source = source;
+    p->file_cnt++;
+    int rc = bucket_key_check(bucket_key_of(file->key), error);
+    if (rc) dsdn_error_at(error, name, DSDN_NO_OFFSET);
+    return rc;
+}
+
+static int run_build_script(struct project *p, struct dsdn_error *error)
+{
+    char modules[AGENT_PATH_LEN];
+    int rc = tool_run(p->client, p->dir, &(struct tool){.arguments = (const char *[]){"npm", "run", "build", NULL}, .package = "the package npm"}, error);
+    if (rc == DSDN_E_USAGE && !client_path(p->dir, "node_modules", modules, NULL) && access(modules, F_OK) != 0)
+        return dsdn_fail(error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
+    if (rc) return rc;
+    sources_free(&p->sources);
+    return sources_scan(&p->sources, p->client, p->dir, error);
+}
+
+/* *folder NULL: a web_app without pages.  Source code is not published just because a page lies beside it. */
+static int find_pages(const struct project *p, const char **folder, struct dsdn_error *error)
+{
+    static const char *const built[][2] = {
+        {"dist/", "dist/index.html"}, {"build/", "build/index.html"}, {"out/", "out/index.html"}, {"public/", "public/index.html"}};
+    enum { FOLDERS = sizeof built / sizeof *built };
+    bool is_static = p->intent.type == INTENT_STATIC;
+    *folder = NULL;
+    for (size_t i = p->has_build_script ? 0 : FOLDERS - 1; i < FOLDERS && !*folder; i++)
+        if (has(p, built[i][1])) *folder = built[i][0];
+    if (*folder) return DSDN_OK;
+    if (p->has_build_script) return dsdn_fail(error, DSDN_E_USAGE, "`npm run build` has left no index.html in dist/, build/, out/ or public/");
+    if (!has(p, "index.html")) return is_static ? dsdn_fail(error, DSDN_E_USAGE, "a site needs index.html or public/index.html") : DSDN_OK;
+    if (!is_static && p->language != PROJECT_WASM)
+        return dsdn_fail(error, DSDN_E_USAGE, "move the pages into public/, so that the source code is not deployed with them");
+    *folder = "";
+    return DSDN_OK;
+}
+
+static int add_pages(struct project *p, struct dsdn_error *error)
+{
+    const struct source *files = NULL;
+    const char *folder;
+    int rc = find_pages(p, &folder, error);
+    size_t cnt = rc || !folder ? 0 : sources_below(&p->sources, folder, &files);
+    for (size_t i = 0; i < cnt && !rc; i++) {
+        const char *name = files[i].name + strlen(folder);
+        if (strncmp(name, ".dsdn/", 6) == 0)
+            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s: the folder .dsdn is reserved; list it in " SOURCES_IGNORE_FILE, files[i].name);
+        else if (strcmp(files[i].name, INTENT_FILE) != 0 && (p->intent.type == INTENT_STATIC || strcmp(files[i].name, "handler.wasm") != 0))
+            rc = add_file(p, "", name, &files[i], error);
+    }
+    return rc;
+}
+
+static int add_input(struct project *p, struct dsdn_error *error)
+{
+    const struct source *files;
+    size_t cnt = sources_below(&p->sources, "input", &files);
+    uint64_t bytes = 0;
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < cnt && !rc; i++) {
+        const char *rest = files[i].name + strlen("input");
+        if (*rest && *rest != '/') continue;
+        bytes += files[i].size;
+        rc = add_file(p, DEPLOY_INPUT, rest, &files[i], error);
+    }
+    return rc || bytes <= DSDN_WASM_INPUT_MAX ? rc : dsdn_fail(error, DSDN_E_TOO_LARGE, "input has more than 16 MiB, which is the most that a program can read");
+}
+
+/* Loading it here refuses what no node or gateway could run, before anything is paid. */
+static int add_program(struct project *p, struct dsdn_error *error)
+{
+    const struct dsdn_view built = {p->program, p->program_len};
+    struct dsdn_wasi_linked linked = {.module = NULL};
+    struct dsdn_wasm_program *loaded = NULL;
+    bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
+    int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : DSDN_OK;
+    if (!rc) rc = dsdn_wasm_load(is_wasi ? linked.module : built.bytes, is_wasi ? linked.len : built.len, &loaded, error);
+    if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program, as its compiler wrote it");
+    if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);
+    if (loaded) dsdn_wasm_unload(loaded);
+    if (!rc && is_handler) {
+        free(p->program);
+        p->program = linked.module;
+        p->program_len = linked.len;
+        linked.module = NULL;
+    }
+    dsdn_wasi_linked_free(&linked);
+    return rc ? rc : add_file(p, "", is_handler ? HANDLER_KEY : DEPLOY_PROGRAM, NULL, error);
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    return strcmp(((const struct artifact_file *)a)->key, ((const struct artifact_file *)b)->key);
+}
+
+int project_build(struct project *p, struct dsdn_error *error)
+{
+    bool is_site = intent_compile(p->intent).site;
+    int rc = is_site && p->has_build_script ? run_build_script(p, error) : DSDN_OK;
+    if (!rc && !(p->files = calloc(p->sources.cnt + 1, sizeof *p->files))) return folder_no_memory(error);
+    if (!rc) rc = is_site ? add_pages(p, error) : add_input(p, error);
+    if (!rc && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
+    if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);
+    return rc;
+}
+
+void project_close(struct project *p)
+{
+    for (size_t i = 0; i < p->file_cnt; i++) free(p->files[i].key);
+    free(p->files);
+    free(p->program);
+    sources_free(&p->sources);
+}

@@ -1,0 +1,117 @@
+/* publish.c: compares an artifact with its bucket, and uploads what differs. */
+#include "client/deploy/private.h"
+
+#include "client/quote.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { KEEP_MS = 7 * 24 * 3600 * 1000 /* how long a replaced deployment can be restored */ };
+
+struct publishing {
+    struct store *store;
+    struct project *project;
+    bool *unchanged; /* for each file */
+};
+
+static uint64_t size_of(const struct project *p, const struct artifact_file *file)
+{
+    return file->source ? file->source->size : p->program_len;
+}
+
+/* Compares the file with `entry`, or uploads it if that is NULL. */
+static int visit_file(struct publishing *u, size_t i, const struct bucket_entry *entry, struct dsdn_error *error)
+{
+    const struct artifact_file *file = &u->project->files[i];
+    struct store_content content = {file->key, size_of(u->project, file), u->project->program, -1};
+    int rc = file->source ? sources_open(&u->project->sources, file->source, &content.fd, error) : DSDN_OK;
+    if (!rc) rc = entry ? store_is_same(u->store, &content, entry, &u->unchanged[i], error) : store_put(u->store, &content, error);
+    if (content.fd >= 0) close(content.fd);
+    return rc;
+}
+
+/* Both sides are sorted. */
+static int compare(struct publishing *u, struct dsdn_error *error)
+{
+    const struct project *p = u->project;
+    struct bucket_cursor *cursor = bucket_cursor_new(u->store->bucket);
+    struct bucket_entry *entry;
+    size_t i = 0;
+    int rc;
+    while (!(rc = store_next(u->store, cursor, &entry, error)) && entry) {
+        const char *key = (const char *)entry->key.bytes;
+        while (i < p->file_cnt && strcmp(p->files[i].key, key) < 0) i++;
+        if (i < p->file_cnt && strcmp(p->files[i].key, key) == 0)
+            rc = visit_file(u, i, entry, error);
+        else if (strcmp(key, DEPLOY_RECORD) != 0)
+            rc = store_delete(u->store, entry->key, error);
+        free(entry);
+        if (!rc && i % 256 == 255) rc = client_space_turn(u->store->space, error);
+        if (rc) break;
+    }
+    bucket_cursor_free(cursor);
+    return rc;
+}
+
+static int limit_copies(const struct dsdn *client, struct intent_spec *spec, struct dsdn_error *error)
+{
+    struct quote_placement placement;
+    int rc = client_quote_placement(client, &(struct dsdn_put_options){.copies = spec->copies}, &placement, error);
+    if (rc || !placement.copies || placement.copies >= spec->copies) return rc;
+    agent_warn(client, TR(client, "warning: the network has nodes for only %u of %u copies"), placement.copies, spec->copies);
+    spec->copies = (uint8_t)placement.copies;
+    return DSDN_OK;
+}
+
+static int prepare_bucket(struct store *s, const struct deployment *d, struct dsdn_error *error)
+{
+    struct bucket_settings settings = {.copies = d->spec.copies, .keep_ms = KEEP_MS};
+    const struct space_need need = {d->sent_bytes + DEPLOY_RECORD_MAX, d->sent_files + s->change_cnt + 1, settings.copies};
+    memcpy(settings.name, d->name, sizeof settings.name);
+    int rc = client_cipher(NULL, !d->spec.encrypted, &settings.enc, error);
+    if (!rc) rc = client_space_fund(s->space, &need, error);
+    if (!rc && !s->bucket)
+        CLIENT_SPACE_AWAIT(rc, s->space, error, space_create(s->space->space, &settings, &s->bucket, NULL, error));
+    else if (!rc && bucket_settings(s->bucket)->copies != settings.copies)
+        CLIENT_SPACE_AWAIT(rc, s->space, error, bucket_configure(s->bucket, BUCKET_SET_COPIES, &settings, NULL, error));
+    return rc;
+}
+
+static int publish(struct publishing *u, const struct deployment *current, struct deployment *d, struct dsdn_error *error)
+{
+    struct store *s = u->store;
+    const struct project *p = u->project;
+    struct bucket_version replaced;
+    int rc = store_version(s, &replaced, error);
+    if (!rc) rc = limit_copies(s->client, &d->spec, error);
+    if (!rc && s->bucket) rc = compare(u, error);
+    if (rc) return rc;
+    /* The number of copies applies only to what is written afterwards. */
+    if (current && current->spec.copies < d->spec.copies) memset(u->unchanged, 0, p->file_cnt * sizeof *u->unchanged);
+    for (size_t i = 0; i < p->file_cnt; i++) {
+        d->files++;
+        d->bytes += size_of(p, &p->files[i]);
+        d->sent_files += !u->unchanged[i];
+        d->sent_bytes += u->unchanged[i] ? 0 : size_of(p, &p->files[i]);
+    }
+    if (current && !d->sent_files && !s->change_cnt && memcmp(&current->intent, &d->intent, sizeof d->intent) == 0) {
+        *d = *current;
+        return DSDN_OK;
+    }
+    /* Rollbacks order deployments by their times. */
+    d->time_ms = agent_now(s->client);
+    if (current && d->time_ms <= current->time_ms) d->time_ms = current->time_ms + 1;
+    s->total = d->sent_bytes;
+    rc = prepare_bucket(s, d, error);
+    for (size_t i = 0; i < p->file_cnt && !rc; i++)
+        if (!u->unchanged[i]) rc = visit_file(u, i, NULL, error);
+    return rc ? rc : store_commit(s, d, replaced, error);
+}
+
+int publish_changes(struct store *s, struct project *p, const struct deployment *current, struct deployment *d, struct dsdn_error *error)
+{
+    struct publishing u = {s, p, calloc(p->file_cnt + 1, sizeof *u.unchanged)};
+    int rc = u.unchanged ? publish(&u, current, d, error) : folder_no_memory(error);
+    free(u.unchanged);
+    return rc ? rc : store_locate(s, d, error);
+}

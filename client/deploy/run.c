@@ -1,0 +1,232 @@
+/* run.c: runs the program of a deployment, from what its bucket has: on nodes if it is public, and otherwise on this machine. */
+#include "client/deploy/private.h"
+
+#include "client/deploy/tool.h"
+#include "client/job.h"
+#include "log/typed.h"
+#include "roles/wasm/machine.h"
+#include "roles/work/queries.h"
+#include "sinks/exec/wasi/link.h"
+#include "sinks/handler/handlers.h"
+
+#include <stdlib.h>
+
+/* What a workload of WebAssembly asks of a node. */
+static const struct dsdn_row_workload ASKS = {.kind = DSDN_WORK_WASM, .cpu = 1, .memory_mb = 256};
+
+struct running {
+    struct dsdn *client;
+    const struct deploy_options *options;
+    struct deployment *deployment;
+    bool announces; /* the stages */
+    struct dsdn_run_options run;
+    uint8_t *program, *input;
+    char folder[AGENT_PATH_LEN]; /* a copy of the input folder; "": none */
+    const char *folders[1];
+};
+
+/* ---- fetching the files ---- */
+
+static int copy_input_file(struct store *s, const char *key, struct folder_tree *tree, struct dsdn_error *error)
+{
+    const char *name = key + strlen(DEPLOY_INPUT "/"), *fault = folder_path_fault(name), *leaf;
+    char path[AGENT_PATH_LEN];
+    uint8_t *bytes = NULL;
+    size_t len;
+    int rc = fault ? dsdn_fail(error, DSDN_E_MALFORMED, "%.200s: %s", key, fault) : folder_tree_enter(tree, name, true, &leaf, error);
+    if (!rc) rc = client_path(tree->path, name, path, error);
+    if (!rc) rc = store_read(s, s->bucket, key, DSDN_WASM_INPUT_MAX, &bytes, &len, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
+    free(bytes);
+    return rc;
+}
+
+static int copy_input_folder(struct running *r, struct store *s, struct dsdn_error *error)
+{
+    struct bucket_cursor *cursor = bucket_cursor_new(s->bucket);
+    struct folder_tree tree = {.path = r->folder, .fd = -1};
+    struct bucket_entry *entry = NULL;
+    int rc;
+    if (cursor) bucket_cursor_seek(cursor, bucket_key_of(DEPLOY_INPUT "/"));
+    while (!(rc = store_next(s, cursor, &entry, error)) && entry && !strncmp((const char *)entry->key.bytes, DEPLOY_INPUT "/", sizeof DEPLOY_INPUT)) {
+        if (!*r->folder) rc = scratch_make(r->folder, error);
+        if (rc || (rc = copy_input_file(s, (const char *)entry->key.bytes, &tree, error))) break;
+        free(entry);
+    }
+    free(entry);
+    folder_tree_close(&tree);
+    bucket_cursor_free(cursor);
+    r->folders[0] = r->folder;
+    r->run.folders = r->folders;
+    r->run.folder_cnt = *r->folder != 0;
+    return rc;
+}
+
+static int fetch(struct running *r, struct deployment *d, struct dsdn_error *error)
+{
+    struct store s;
+    int rc = store_find(&s, r->client, r->options, false, d, error);
+    if (!rc && d->spec.runs == INTENT_RUNS_NOTHING) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is a static site, and has no program", d->name);
+    if (!rc) rc = store_read(&s, s.bucket, d->spec.site ? HANDLER_KEY : DEPLOY_PROGRAM, DSDN_WASI_PROGRAM_MAX, &r->program, &r->run.program_len, error);
+    if (!rc && !r->run.input && (rc = store_read(&s, s.bucket, DEPLOY_INPUT, DSDN_WASM_INPUT_MAX, &r->input, &r->run.input_len, error)) == DSDN_E_NOT_FOUND)
+        rc = DSDN_OK;
+    if (!rc) rc = copy_input_folder(r, &s, error);
+    r->run.program_bytes = r->program;
+    r->run.input_bytes = r->input;
+    return store_close(&s, rc);
+}
+
+/* ---- nodes ---- */
+
+/* True also if no node computes at all, which the submission then reports. */
+static bool has_free_processor(const struct dsdn_state *state)
+{
+    const struct dsdn_table *table = &state->tables[dsdn_TABLE_worker];
+    bool any = false;
+    for (uint32_t row = 0; row < table->row_end; row++) {
+        const struct dsdn_row_worker *w = dsdn_worker_at(state, row);
+        if (!dsdn_table_live(table, row) || !w->on_ring || !dsdn_worker_fits(w, &ASKS)) continue;
+        if (w->busy < w->slots) return true;
+        any = true;
+    }
+    return !any;
+}
+
+static int await_free_processor(struct dsdn *a, struct dsdn_error *error)
+{
+    uint64_t begun = clock_ticks();
+    int rc = DSDN_OK;
+    for (bool told = false; !rc && !has_free_processor(follower_state(&a->follower)); told = true) {
+        if (clock_ticks() - begun > a->timeout_ms)
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no processor became free, and the priority is low; try again, or raise --timeout");
+        if (!told) agent_info(a, "%s", TR(a, "the priority is low: waiting until a processor is free"));
+        rc = agent_turn(a, 1000, error);
+    }
+    return rc;
+}
+
+static int schedule(struct running *r, struct dsdn_error *error)
+{
+    struct intent_spec *spec = &r->deployment->spec;
+    struct job job = {.asks = ASKS};
+    int rc = agent_begin(r->client, AGENT_READS, error);
+    if (rc) return rc;
+    job.asks.replicas = spec->nodes = intent_compile(r->deployment->intent).nodes;
+    if (spec->nodes > 1 && client_job_taken(&job, r->client, NULL)) {
+        agent_warn(r->client, "%s", TR(r->client, "warning: the network has no second operator to check the result; one node runs it"));
+        spec->nodes = 1;
+    }
+    return agent_end(r->client, spec->patient ? await_free_processor(r->client, error) : DSDN_OK);
+}
+
+static int run_on_nodes(struct running *r, uint8_t workload[32], struct dsdn_result **result, struct dsdn_error *error)
+{
+    const struct intent_spec *spec = &r->deployment->spec;
+    char hex[65];
+    int rc = schedule(r, error);
+    r->run.nodes = spec->nodes;
+    r->run.copies = spec->copies;
+    r->run.days = r->options->days;
+    if (!rc) rc = client_run_workload(r->client, &r->run, !spec->heavy, workload, error);
+    if (rc) return rc;
+    dsdn_hex_encode(workload, 32, hex);
+    agent_info(r->client, TR(r->client, "workload %s"), hex);
+    if (r->announces) deploy_stage(r->client, r->options, DEPLOY_WAITING);
+    return dsdn_get_result(r->client, workload, false, result, error);
+}
+
+/* ---- one run ---- */
+
+static uint8_t *copy_of(const uint8_t *bytes, size_t len)
+{
+    uint8_t *copy = malloc(len + 1);
+    return copy && len ? memcpy(copy, bytes, len) : copy;
+}
+
+static int keep_result(const struct dsdn_result *result, struct deploy_run *run, struct dsdn_error *error)
+{
+    run->output = copy_of(result->output, run->output_len = result->output_len);
+    run->log = copy_of(result->log, run->log_len = result->log_len);
+    run->exit_code = result->exited && result->failure.code != DSDN_E_PROOF ? (int)(result->exit_code & INT32_MAX) : -1;
+    run->steps = result->steps;
+    run->failure = result->failure;
+    run->ended = run->output && run->log;
+    return run->ended ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
+}
+
+static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_error *error)
+{
+    struct dsdn_result *result = NULL;
+    r->run.struct_size = sizeof r->run;
+    r->run.program = r->options->name;
+    r->run.steps = r->deployment->spec.steps;
+    int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
+                                                               : dsdn_run_local(&r->client->options, &r->run, &result, error);
+    if (!rc) rc = keep_result(result, run, error);
+    dsdn_free_result(result);
+    return rc;
+}
+
+static int end_running(struct running *r, int rc)
+{
+    scratch_remove(r->folder);
+    free(r->program);
+    free(r->input);
+    return rc;
+}
+
+void deploy_run_free(struct deploy_run *run)
+{
+    free(run->output);
+    free(run->log);
+    run->output = run->log = NULL;
+}
+
+int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt, const char *input,
+                struct deploy_run *run, struct dsdn_error *error)
+{
+    struct deployment d;
+    struct running r = {client, options, &d, .run = {.input = input, .arguments = arguments, .argument_cnt = argument_cnt}};
+    *run = (struct deploy_run){.exit_code = -1};
+    int rc = fetch(&r, &d, error);
+    return end_running(&r, rc ? rc : run_fetched(&r, run, error));
+}
+
+/* ---- the run of a new deployment ---- */
+
+static int check_current(const struct deployment *ours, const struct deployment *found, struct dsdn_error *error)
+{
+    return found->time_ms == ours->time_ms ? DSDN_OK : dsdn_fail(error, DSDN_E_EXISTS, "%s has been replaced by another deployment meanwhile", ours->name);
+}
+
+static int store_result(const struct running *r, const struct deploy_run *run, struct dsdn_error *error)
+{
+    struct deployment *d = r->deployment, found;
+    struct bucket_version replaced;
+    struct store s;
+    memcpy(d->workload, run->workload, 32);
+    d->outcome = run->failure.code ? DEPLOY_FAILED : DEPLOY_SUCCEEDED;
+    (void)snprintf(d->ending, sizeof d->ending, "%.*s", DEPLOY_ENDING_CAP - 1, run->failure.code ? run->failure.message : "");
+    d->ending[dsdn_shown(d->ending, strlen(d->ending))] = 0;
+    int rc = store_find(&s, r->client, r->options, true, &found, error);
+    if (!rc) rc = check_current(d, &found, error);
+    if (!rc) rc = store_version(&s, &replaced, error);
+    if (!rc) rc = client_space_fund(s.space, &(struct space_need){run->output_len + run->log_len + DEPLOY_RECORD_MAX, 3, 0}, error);
+    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_OUTPUT, run->output_len, run->output, -1}, error);
+    if (!rc) rc = store_put(&s, &(struct store_content){DEPLOY_LOG, run->log_len, run->log, -1}, error);
+    if (!rc) rc = store_commit(&s, d, replaced, error);
+    return store_close(&s, rc ? rc : store_flush(&s, error));
+}
+
+int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *d, struct deploy_run *run, struct dsdn_error *error)
+{
+    struct running r = {client, options, d, .announces = true};
+    struct deployment found;
+    deploy_stage(client, options, DEPLOY_SCHEDULING);
+    int rc = fetch(&r, &found, error);
+    if (!rc) rc = check_current(d, &found, error);
+    if (!rc) rc = run_fetched(&r, run, error);
+    if (!rc && d->spec.runs == INTENT_RUNS_HERE) deploy_stage(client, options, DEPLOY_WAITING); /* for them to store the result */
+    if (!rc) rc = store_result(&r, run, error);
+    return end_running(&r, rc || !run->failure.code ? rc : client_fail(error, &run->failure));
+}

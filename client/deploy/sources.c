@@ -1,0 +1,247 @@
+#include "client/deploy/sources.h"
+
+#include "log/typed.h"
+#include "sinks/buckets/names.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { IGNORE_BYTES_MAX = 64 << 10, PATTERNS_MAX = 1024, FILES_MAX = 1 << 20, KEY_FILE_MAX = 256 };
+
+struct scanning {
+    const struct dsdn *client;
+    const char *patterns[PATTERNS_MAX];
+    uint32_t pattern_cnt;
+    char *text; /* that they point into */
+    struct dsdn_error failure;
+};
+
+/* ---- .dsdnignore ---- */
+
+/* Rewrites the forms of ** that the patterns of client/folders/ can express.  NULL: it has another. */
+static const char *without_double_stars(char *pattern)
+{
+    size_t len = strlen(pattern);
+    if (len > 3 && strcmp(pattern + len - 3, "/**") == 0) pattern[--len] = 0;
+    if (len > 3 && strncmp(pattern, "**/", 3) == 0 && strcspn(pattern + 3, "/") + 4 >= len) pattern += 3;
+    return strstr(pattern, "**") ? NULL : pattern;
+}
+
+static int add_pattern(struct scanning *c, char *line, size_t number, struct dsdn_error *error)
+{
+    size_t len = strlen(line += strspn(line, " \t"));
+    while (len && strchr(" \t", line[len - 1])) line[--len] = 0;
+    if (!len || *line == '#') return DSDN_OK;
+    if (*line == '!') return dsdn_fail(error, DSDN_E_USAGE, "line %zu: exceptions with ! are not supported", number);
+    if (c->pattern_cnt == PATTERNS_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "line %zu: there are too many patterns", number);
+    if (!(c->patterns[c->pattern_cnt++] = without_double_stars(line)))
+        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: ** is supported only as **/NAME and PATH/**", number);
+    return DSDN_OK;
+}
+
+static int read_patterns(struct scanning *c, const char *dir, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    struct stat st;
+    uint8_t *bytes;
+    size_t len, number = 1;
+    int rc = client_path(dir, SOURCES_IGNORE_FILE, path, error);
+    if (rc || lstat(path, &st) != 0) return rc;
+    if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
+    if ((rc = dsdn_typed_read(&dsdn_io_system, path, IGNORE_BYTES_MAX, &bytes, &len, error))) return rc;
+    c->text = strndup(len ? (char *)bytes : "", len);
+    free(bytes);
+    if (!c->text) return folder_no_memory(error);
+    for (char *rest = c->text; rest && !rc; number++) rc = add_pattern(c, strsep(&rest, "\n"), number, error);
+    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    return rc;
+}
+
+/* ---- the walk ---- */
+
+static int on_turn(void *self, struct dsdn_error *error)
+{
+    const struct dsdn_options *o = &((struct scanning *)self)->client->options;
+    return o->cancelled && o->cancelled(o->self) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was deployed") : DSDN_OK;
+}
+
+static void on_event(void *self, const struct folder_event *e)
+{
+    struct scanning *c = self;
+    if (e->action == FOLDER_WARNING)
+        agent_warn(c->client, TR(c->client, "warning: %s: %s"), e->name, e->detail);
+    else if (!c->failure.code)
+        dsdn_fail(&c->failure, DSDN_E_USAGE, "%.150s cannot be deployed: %.120s; fix that, or list it in " SOURCES_IGNORE_FILE, e->name, e->detail);
+}
+
+static bool has_file(const char *dir, const char *name)
+{
+    char path[AGENT_PATH_LEN];
+    return !client_path(dir, name, path, NULL) && access(path, F_OK) == 0;
+}
+
+static int walk(struct sources *s, const struct dsdn *client, const char *dir, struct dsdn_error *error)
+{
+    struct scanning c = {.client = client, .patterns = {".git", ".env*", SOURCES_IGNORE_FILE}, .pattern_cnt = 3};
+    if (has_file(dir, "Cargo.toml")) c.patterns[c.pattern_cnt++] = "/target/";
+    if (has_file(dir, "package.json")) c.patterns[c.pattern_cnt++] = "/node_modules/";
+    int rc = read_patterns(&c, dir, error);
+    struct folders f = {.host = {.self = &c, .turn = on_turn, .event = on_event}, .options = {.excludes = c.patterns, .exclude_cnt = c.pattern_cnt}};
+    if (!rc) rc = folder_scan(&f, &s->tree, "", NULL, &s->items, error);
+    folder_items_sort(&s->items);
+    free(c.text);
+    return rc || !c.failure.code ? rc : client_fail(error, &c.failure);
+}
+
+/* ---- keys ---- */
+
+static bool is_own_key(const struct dsdn *client, const uint8_t seed[32])
+{
+    struct dsdn_sign_key space;
+    bool found = dsdn_equal32(seed, client->key.secret);
+    for (uint32_t number = 0; number < 20 && !found; number++) {
+        bucket_space_key(&client->key, number, &space);
+        found = dsdn_equal32(seed, space.secret);
+    }
+    dsdn_sign_wipe(&space);
+    return found;
+}
+
+/* A checksum has the same form as a key, so the name, the mode or the value must also be that of one. */
+static bool is_key(struct sources *s, const struct dsdn *client, const struct folder_file *file)
+{
+    const char *dot = strrchr(file->name, '.'), *slash = strrchr(file->name, '/');
+    uint8_t *text = NULL, seed[32];
+    size_t len = (size_t)file->size;
+    if (!S_ISREG(file->mode) || len < 64 || len > KEY_FILE_MAX) return false;
+    bool found = !sources_read(s, &(struct source){.real = file->name, .size = len}, len, &text, &(struct dsdn_error){0}) &&
+                 !dsdn_typed_plain(&text, &len, NULL) && !dsdn_typed_hex("", (char *)text, len, seed, 32, NULL);
+    found = found && (!(file->mode & 077) || !strcmp(slash ? slash + 1 : file->name, "key") || (dot && !strcmp(dot, ".key")) || is_own_key(client, seed));
+    if (text) sodium_memzero(text, len);
+    sodium_memzero(seed, sizeof seed);
+    free(text);
+    return found;
+}
+
+/* ---- the list ---- */
+
+static int add(struct sources *s, const char *name, const char *rest, const struct folder_file *real, struct dsdn_error *error)
+{
+    if (s->cnt == FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the project has more than %d files; list some in " SOURCES_IGNORE_FILE, FILES_MAX);
+    if (s->cnt == s->cap) {
+        struct source *files = reallocarray(s->files, 2 * s->cap + 64, sizeof *files);
+        if (!files) return folder_no_memory(error);
+        s->files = files;
+        s->cap = 2 * s->cap + 64;
+    }
+    struct source *file = &s->files[s->cnt];
+    *file = (struct source){.real = real ? real->name : NULL, .size = real ? real->size : 0};
+    if (asprintf(&file->name, "%s%s", name, rest) < 0) return folder_no_memory(error);
+    s->cnt++;
+    return DSDN_OK;
+}
+
+/* root: the project's real path, with a final slash. */
+static int add_link(struct sources *s, const char *root, const char *name, struct dsdn_error *error)
+{
+    char path[2 * PATH_MAX], target[PATH_MAX + 1];
+    size_t before = s->cnt;
+    int rc = DSDN_OK;
+    (void)snprintf(path, sizeof path, "%s%s", root, name);
+    if (!realpath(path, target) || strncmp(target, root, strlen(root)) != 0) return add(s, name, "", NULL, error);
+    char *inside = target + strlen(root);
+    size_t len = strlen(inside);
+    const struct folder_item *item = folder_items_find(&s->items, inside);
+    if (item && S_ISREG(item->file.mode)) return add(s, name, "", &item->file, error);
+    memcpy(inside + len, "/", 2);
+    item = folder_items_from(&s->items, inside);
+    for (; item && item < s->items.items + s->items.cnt && strncmp(item->file.name, inside, len + 1) == 0 && !rc; item++)
+        if (S_ISREG(item->file.mode)) rc = add(s, name, item->file.name + len, &item->file, error);
+    return rc || s->cnt > before ? rc : add(s, name, "", NULL, error);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct source *)a)->name, ((const struct source *)b)->name);
+}
+
+int sources_scan(struct sources *s, const struct dsdn *client, const char *dir, struct dsdn_error *error)
+{
+    char root[PATH_MAX + 1];
+    *s = (struct sources){.tree = {.path = dir, .fd = -1}};
+    if (!realpath(dir, root)) return dsdn_fail_errno(error, errno, "opening the folder %.200s", dir);
+    if (root[1]) memcpy(root + strlen(root), "/", 2);
+    int rc = walk(s, client, dir, error);
+    for (size_t i = 0; i < s->items.cnt && !rc; i++) {
+        const struct folder_file *file = &s->items.items[i].file;
+        if (is_key(s, client, file))
+            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s is a secret key of DSDN; move it out of the project, or list it in " SOURCES_IGNORE_FILE, file->name);
+        else if (S_ISREG(file->mode))
+            rc = add(s, file->name, "", file, error);
+        else if (S_ISLNK(file->mode))
+            rc = add_link(s, root, file->name, error);
+    }
+    if (s->cnt) qsort(s->files, s->cnt, sizeof *s->files, compare_names);
+    return rc;
+}
+
+void sources_free(struct sources *s)
+{
+    for (size_t i = 0; i < s->cnt; i++) free(s->files[i].name);
+    free(s->files);
+    folder_items_free(&s->items);
+    if (s->tree.path) folder_tree_close(&s->tree);
+    *s = (struct sources){.files = NULL};
+}
+
+size_t sources_below(const struct sources *s, const char *prefix, const struct source **first)
+{
+    size_t low = 0, high = s->cnt, len = strlen(prefix);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(s->files[middle].name, prefix) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    while (high < s->cnt && strncmp(s->files[high].name, prefix, len) == 0) high++;
+    *first = high > low ? &s->files[low] : NULL;
+    return high - low;
+}
+
+const struct source *sources_find(const struct sources *s, const char *name)
+{
+    const struct source *file = s->cnt ? bsearch(&(struct source){.name = (char *)name}, s->files, s->cnt, sizeof *file, compare_names) : NULL;
+    return file && file->real ? file : NULL;
+}
+
+/* ---- reading ---- */
+
+int sources_open(struct sources *s, const struct source *file, int *fd, struct dsdn_error *error)
+{
+    struct stat st;
+    int rc = folder_tree_open(&s->tree, file->real, fd, &st, error);
+    if (!rc && (uint64_t)st.st_size != file->size) {
+        close(*fd);
+        *fd = -1;
+        rc = dsdn_fail(error, DSDN_E_IO, "it has changed during the deployment; deploy again");
+    }
+    if (rc) dsdn_error_at(error, file->real, DSDN_NO_OFFSET);
+    return rc;
+}
+
+int sources_read(struct sources *s, const struct source *file, size_t max, uint8_t **bytes, struct dsdn_error *error)
+{
+    int fd;
+    *bytes = NULL;
+    if (file->size > max) return dsdn_fail(error, DSDN_E_TOO_LARGE, "%.200s has more than %zu bytes", file->real, max);
+    int rc = sources_open(s, file, &fd, error);
+    if (rc) return rc;
+    *bytes = malloc((size_t)file->size + 1);
+    rc = *bytes ? dsdn_io_read_at(&dsdn_io_system, fd, *bytes, (size_t)file->size, 0, file->real, error) : folder_no_memory(error);
+    close(fd);
+    return rc;
+}
