@@ -13,6 +13,12 @@ file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
 target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
 
+# Projects and their deployments.
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c)
+add_library(dsdn_deploy STATIC ${deploy_sources})
+target_link_libraries(dsdn_deploy PUBLIC dsdn_client dsdn_folders dsdn_handler PRIVATE PkgConfig::YAML OpenSSL::Crypto)
+
 # libdsdn-client.so has what the exported functions need.  The linker takes it from the static libraries.
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/shared/exports.map)
 file(READ ${exports} text)

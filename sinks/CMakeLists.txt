@@ -1,5 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS */*.c)
-list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec)/[^/]*$")
+list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec|handler)/[^/]*$")
 pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
 pkg_check_modules(ISAL REQUIRED libisal)
 pkg_check_modules(EXPAT REQUIRED expat)
@@ -24,6 +24,11 @@ target_link_libraries(dsdn_exec PUBLIC dsdn_build dsdn_roles dsdn_log PRIVATE wa
 set_source_files_properties(exec/wasm/exact.c exec/wasm/fast.c PROPERTIES COMPILE_OPTIONS
                             "-O2;-ffp-contract=off;-fno-fast-math;-fno-math-errno;-foptimize-sibling-calls")
 set_source_files_properties(exec/wasm/decode.cc PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-conversion;-Wno-unused-parameter")
+
+# Runs the handlers of web apps, and so needs both.
+file(GLOB handler_sources CONFIGURE_DEPENDS handler/*.c)
+add_library(dsdn_handler STATIC ${handler_sources})
+target_link_libraries(dsdn_handler PUBLIC dsdn_sinks dsdn_exec)
 
 # A library of its own: no other program needs libpq.
 pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)

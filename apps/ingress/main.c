@@ -30,6 +30,8 @@ static const struct cli_option rows[] = {
      "serve public buckets as sites at LABEL.DOMAIN (localhost)", NULL},
     {"sites", 0, CLI_TEXT, "FILE", AT(sites), 0, 0, CLI_ALL, "DSDN_INGRESS_SITES", "FILE",
      "more host names of sites: a name and a label per line", NULL},
+    {"apps", 0, CLI_FLAG, NULL, AT(apps), 0, 0, CLI_ALL, "DSDN_INGRESS_APPS", NULL,
+     "run the handlers of web apps for requests under /api/, on two threads and unpaid", NULL},
     DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
     DAEMON_STATE_DIR(CLI_ALL),

@@ -3,59 +3,12 @@
 #include "services/host/openapi.h"
 #include "services/gateway/private.h"
 #include "sinks/gateway/find.h"
+#include "sinks/handler/journal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 /* ---- files ---- */
-
-/* A request for a file, in r->state. */
-struct visit {
-    struct dsdn_get *get; /* NULL: it is for a site */
-    struct site_get *page;
-    bool answered;
-};
-
-static void on_gone(struct dsdn_request *r)
-{
-    struct visit *v = r->state;
-    dsdn_get_free(v->get);
-    site_get_free(v->page);
-    free(v);
-}
-
-static ssize_t on_read(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
-{
-    const struct visit *v = r->state;
-    (void)at;
-    _Static_assert(DSDN_GET_WAIT == DSDN_STREAM_WAIT && DSDN_GET_BREAK == DSDN_STREAM_BREAK,
-                   "the same words");
-    return v->get ? dsdn_get_read(v->get, (uint8_t *)out, cap, clock_ticks()) : site_get_read(v->page, (uint8_t *)out, cap, clock_ticks());
-}
-
-void gateway_more(void *self, void *user)
-{
-    struct dsdn_request *r = user;
-    struct visit *v = r->state;
-    const struct dsdn_gateway_answer *a = v->get ? dsdn_get_answer(v->get) : site_get_answer(v->page);
-    (void)self;
-    if (v->answered) {
-        dsdn_request_more(r);
-        return;
-    }
-    if (!a) return;
-    v->answered = true;
-    for (uint32_t i = 0; a->headers[i].name; i++)
-        dsdn_answer_header(r, a->headers[i].name, a->headers[i].value);
-    if (a->code)
-        dsdn_answer_error(r, a->status, a->code, a->message);
-    else if (a->status == 304)
-        dsdn_answer_not_modified(r, a->size == DSDN_GET_SIZE_UNKNOWN ? DSDN_STREAM_OPEN : a->size);
-    else if (!a->len)
-        dsdn_answer(r, a->status, a->type, "", 0);
-    else
-        dsdn_answer_stream(r, a->status, a->type, a->len, on_read);
-}
 
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r)
 {
@@ -70,64 +23,27 @@ bool gateway_admit(const struct gateway *p, struct dsdn_request *r)
     return false;
 }
 
-static struct dsdn_gateway_ask ask_of(struct dsdn_request *r, const uint8_t name[32])
-{
-    struct dsdn_gateway_ask ask = {.head = r->head,
-                                   .if_match = dsdn_request_header(r, "If-Match"),
-                                   .if_none_match = dsdn_request_header(r, "If-None-Match"),
-                                   .if_range = dsdn_request_header(r, "If-Range"),
-                                   .range = dsdn_request_header(r, "Range"),
-                                   .user = r};
-    memcpy(ask.name, name, 32);
-    dsdn_request_address(r, ask.address);
-    return ask;
-}
-
-/* Takes one of the two, or neither if there was no memory. */
-static void begin_visit(struct gateway *p, struct dsdn_request *r, struct dsdn_get *get, struct site_get *page)
-{
-    struct visit *v = get || page ? malloc(sizeof *v) : NULL;
-    if (!v) {
-        dsdn_get_free(get);
-        site_get_free(page);
-        dsdn_answer_header(r, "Retry-After", "5");
-        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
-        return;
-    }
-    *v = (struct visit){.get = get, .page = page};
-    r->state = v;
-    r->gone = on_gone;
-    gateway_more(p, r);
-}
-
-static void visit_site(struct gateway *p, struct dsdn_request *r, const uint8_t key[32], const char *path, bool shared_origin)
-{
-    const struct dsdn_http_head *head = dsdn_request_head(r);
-    const char *query = head ? strchr(head->target, '?') : NULL;
-    const struct site_ask ask = {ask_of(r, key), path, query ? query + 1 : NULL, shared_origin};
-    begin_visit(p, r, NULL, sites_get(p->sites, &ask, clock_ticks()));
-}
-
 static void on_object(void *self, struct dsdn_request *r)
 {
     struct gateway *p = self;
     const char *save = dsdn_request_query(r, "download");
     struct bucket_id bucket;
     if (!r->values[1].given && dsdn_find_site(host_state(&p->host), r->values[0].id, &bucket)) {
-        visit_site(p, r, r->values[0].id, NULL, true);
+        serve_site(p->sites, r, r->values[0].id, &(struct site_ask){.shared_origin = true});
         return;
     }
-    struct dsdn_gateway_ask ask = ask_of(r, r->values[0].id);
+    struct dsdn_gateway_ask ask = serve_ask(r, r->values[0].id);
     ask.owner = r->values[1].given ? r->values[1].id : NULL;
     ask.save = save && strcmp(save, "false") != 0;
-    begin_visit(p, r, dsdn_gateway_get(p->gateway, &ask, clock_ticks()), NULL);
+    serve_file(p->gateway, r, &ask);
 }
 
 /* ---- sites ---- */
 
 static void on_object_path(void *self, struct dsdn_request *r)
 {
-    visit_site(self, r, r->values[0].id, r->values[1].text, true);
+    const struct gateway *p = self;
+    serve_site(p->sites, r, r->values[0].id, &(struct site_ask){.path = r->values[1].text, .shared_origin = true});
 }
 
 static bool is_for_site(void *self, const struct dsdn_request *r)
@@ -136,26 +52,46 @@ static bool is_for_site(void *self, const struct dsdn_request *r)
     return gateway_site_of(self, r, key);
 }
 
-static void on_site(void *self, struct dsdn_request *r)
+static bool is_for_handler(void *self, const struct dsdn_request *r)
 {
-    uint8_t key[32];
-    if (gateway_site_of(self, r, key))
-        visit_site(self, r, key, r->values[0].text, false);
-    else /* --sites has changed since the request began */
-        dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
+    return ((const struct gateway *)self)->handlers && handlers_applies(self, r) && is_for_site(self, r);
 }
 
-static void on_site_method(void *self, struct dsdn_request *r)
+static bool is_for_app_site(void *self, const struct dsdn_request *r)
 {
-    (void)self;
-    dsdn_answer_header(r, "Allow", "GET, HEAD");
-    dsdn_answer_error(r, 405, "METHOD", "a site takes GET, HEAD");
+    return ((const struct gateway *)self)->handlers && is_for_site(self, r);
+}
+
+static void on_site(void *self, struct dsdn_request *r)
+{
+    const struct gateway *p = self;
+    uint8_t key[32];
+    if (!gateway_site_of(p, r, key)) /* --sites has changed since the request began */
+        dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
+    else if (r->route->applies == is_for_handler)
+        handlers_serve(p->handlers, r, key, r->values[0].text);
+    else
+        serve_site(p->sites, r, key, &(struct site_ask){.path = r->values[0].text});
+}
+
+static void on_site_log(void *self, struct dsdn_request *r)
+{
+    const struct gateway *p = self;
+    struct bucket_id bucket;
+    uint8_t key[32];
+    if (!gateway_admit(p, r)) return;
+    if (gateway_site_of(p, r, key) && dsdn_find_site(host_state(&p->host), key, &bucket))
+        handlers_serve_journal(p->handlers, r, key, bucket.owner);
+    else
+        dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
 }
 
 /* These come first and take every request for a site's host, so no other route is in a site's origin. */
 static const struct dsdn_route site_routes[] = {
+    {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX, .applies = is_for_handler},
+    {.method = "GET", .path = JOURNAL_PATH, .answer = on_site_log, .applies = is_for_app_site},
     {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site},
-    {.method = "*", .path = "*", .answer = on_site_method, .applies = is_for_site}};
+    {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}};
 enum { SITE_ROUTES = sizeof site_routes / sizeof *site_routes };
 
 /* ---- how it is ---- */
@@ -167,6 +103,7 @@ uint32_t gateway_figures(const void *self, struct figure *out)
     struct dsdn_server_stats http = dsdn_server_stats(p->host.server);
     dsdn_gateway_counts(p->gateway, &files);
     sites_counts(p->sites, &sites);
+    const struct handlers_counts apps = handlers_counts(p->handlers);
     const struct figure all[] = {
         {"files", "requests", "requests for files", true, files.requests},
         {"files", "refused", "file requests refused by the rate limit or for lack of memory", true, files.refused},
@@ -180,6 +117,9 @@ uint32_t gateway_figures(const void *self, struct figure *out)
         {"sites", "bytes", "bytes of sites sent", true, sites.bytes},
         {"sites", "open", "site requests in progress", false, sites.open},
         {"sites", "memory", "bytes reserved for site requests in progress", false, sites.memory},
+        {"apps", "runs", "runs of handlers", true, apps.runs},
+        {"apps", "failed", "runs of handlers that gave no valid response", true, apps.failed},
+        {"apps", "refused", "requests for handlers refused by a limit", true, apps.refused},
         {"http", "connections", "open connections", false, http.connections},
         {"http", "requests", "requests of any kind", true, http.requests}};
     memcpy(out, all, sizeof all);

@@ -56,7 +56,7 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
                                            .memory_max = (size_t)p->options->memory_mib << 20,
                                            .seed = dsdn_load64(seeds[2]),
                                            .state = state_of,
-                                           .more = gateway_more,
+                                           .more = serve_more,
                                            .self = p};
     p->gateway = p->exchange.client ? dsdn_gateway_new(&gateway) : NULL;
     return p->gateway ? gateway_sites_open(p, dsdn_load64(seeds[2] + 8), error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
@@ -85,6 +85,7 @@ int gateway_fetch_step(void *self, struct dsdn_error *error)
     sites_counts(p->sites, &sites);
     if (!sites.open) return DSDN_OK;
     sites_step(p->sites, clock_ticks());
+    handlers_step(p->handlers);
     dsdn_exchange_step(&p->exchange, clock_ticks()); /* sends what that step has asked for */
     return DSDN_OK;
 }

@@ -20,6 +20,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     (void)error;
     dsdn_gateway_step(p->gateway, now);
     sites_step(p->sites, now);
+    handlers_step(p->handlers);
     if (now - p->denied_ms < DENIED_MS) return DSDN_OK;
     p->denied_ms = now;
     if (read_denied(p, &why)) /* the previous list stays in force */
@@ -47,6 +48,11 @@ static int on_open(void *self, struct dsdn_error *error)
     return rc;
 }
 
+static void on_cancel(void *self)
+{
+    handlers_cancel(((struct gateway *)self)->handlers);
+}
+
 static void on_close(void *self)
 {
     struct gateway *p = self;
@@ -63,6 +69,7 @@ int gateway_run(const struct gateway_options *options, struct dsdn_error *error)
                                            .prunes = true,
                                            .open = on_open,
                                            .close = on_close,
+                                           .cancel = on_cancel,
                                            .tick = on_tick,
                                            .io = gateway_fetch_step,
                                            .figures = gateway_figures};

@@ -15,6 +15,7 @@ struct gateway_options {
     uint64_t rate;      /* requests per minute and client address; 0: unlimited */
     uint64_t memory_mib;
     bool proxy; /* dsdn_server_options.proxy */
+    bool apps;  /* it runs the handlers of sites */
 };
 
 /* gateway_run returns when the gateway is stopped or fails. */

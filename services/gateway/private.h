@@ -8,10 +8,11 @@
 #include "services/host/bucket_remote.h"
 #include "services/host/host.h"
 #include "sinks/gateway/label.h"
-#include "sinks/gateway/site.h"
+#include "sinks/gateway/serve.h"
+#include "sinks/handler/handlers.h"
 #include "sinks/transfer/exchange.h"
 
-enum { GATEWAY_ROUTES = 20 };
+enum { GATEWAY_ROUTES = 22 };
 
 struct gateway {
     struct host host;
@@ -21,6 +22,7 @@ struct gateway {
     struct dsdn_gateway *gateway;
     struct remote *remote;
     struct sites *sites;
+    struct handlers *handlers; /* NULL without --apps */
     char site_domain[SITE_HOST_CAP];
     struct site_hosts hosts;
     struct denied denied;
@@ -46,8 +48,6 @@ int gateway_listen(struct gateway *p, struct dsdn_error *error);
 uint32_t gateway_figures(const void *self, struct figure *out);
 /* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
-/* gateway_more is `more` of dsdn_gateway_options and of sites_options. */
-void gateway_more(void *self, void *user);
 
 /* money.c and claims.c: route handlers. */
 void money_rewards(void *self, struct dsdn_request *r);

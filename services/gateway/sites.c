@@ -37,13 +37,15 @@ int gateway_sites_open(struct gateway *p, uint64_t seed, struct dsdn_error *erro
                                         .memory_max = (p->options->memory_mib ? (size_t)p->options->memory_mib : 512) << 19,
                                         .seed = seed,
                                         .find = find_site,
-                                        .more = gateway_more,
+                                        .more = serve_more,
                                         .self = p};
-    return sites_open(&sites, &p->sites, error);
+    if ((rc = sites_open(&sites, &p->sites, error)) || !p->options->apps || (rc = host_open_jobs(&p->host, HANDLER_THREADS, error))) return rc;
+    return handlers_open(&(struct handlers_options){.sites = p->sites, .jobs = p->host.jobs, .rate = sites.rate, .seed = seed}, &p->handlers, error);
 }
 
 void gateway_sites_close(struct gateway *p)
 {
+    handlers_close(p->handlers);
     sites_close(p->sites);
     remote_close(p->remote);
     site_hosts_free(&p->hosts);

@@ -140,10 +140,10 @@ static int find_candidate(struct site_get *get, struct dsdn_error *error)
     const char *path = get->ask.path;
     bool folder = !*path || path[strlen(path) - 1] == '/';
     char key[BUCKET_KEY_MAX + 2]; /* a key that is cut off is still too long */
-    if (get->candidate == ITS_INDEX && folder) return DSDN_E_NOT_FOUND;
+    if ((get->candidate == ITS_INDEX && folder) || (get->candidate != THE_FILE && get->ask.exact)) return DSDN_E_NOT_FOUND;
     if (get->candidate == NOT_FOUND_PAGE) path = "404.html";
     (void)snprintf(key, sizeof key, "%s%s", path, get->candidate == ITS_INDEX ? "/index.html" : get->candidate == THE_FILE && folder ? "index.html" : "");
-    if (!site_serves_key(key)) return DSDN_E_NOT_FOUND;
+    if (!get->ask.exact && !site_serves_key(key)) return DSDN_E_NOT_FOUND;
     uint64_t before = space_index_bytes(get->sites->space);
     int rc = bucket_get(get->bucket, bucket_key_of(key), &get->entry, error);
     get->index_bytes += space_index_bytes(get->sites->space) - before;
@@ -310,8 +310,12 @@ void sites_step(struct sites *s, uint64_t now_ms)
 
 int sites_open(const struct sites_options *options, struct sites **sites, struct dsdn_error *error)
 {
-    const struct space_options space = {
-        .io = &dsdn_io_system, .remote = options->remote, .genesis = options->genesis, .memory_max = options->memory_max / 2, .entry_max = ENTRY_MAX};
+    const struct space_options space = {.io = &dsdn_io_system,
+                                        .remote = options->remote,
+                                        .genesis = options->genesis,
+                                        .reader = options->reader,
+                                        .memory_max = options->memory_max / 2,
+                                        .entry_max = ENTRY_MAX};
     struct sites *s = calloc(1, sizeof *s);
     *sites = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for sites");

@@ -22,6 +22,7 @@ enum site_standing { SITE_PUBLIC, SITE_UNKNOWN, SITE_DENIED, SITE_UNLAWFUL };
 struct sites_options {
     const struct bucket_remote *remote;
     const uint8_t *genesis;
+    const struct dsdn_sign_key *reader; /* opens private buckets that `find` gives; NULL: only public ones can be read */
     uint32_t rate;        /* 0: neither requests nor memory are counted by address */
     size_t memory_max;    /* half for the cache, and half for requests in progress */
     uint32_t patience_ms; /* for a lookup, and for the next bytes of a body; 0: 20,000 */
@@ -47,6 +48,7 @@ struct site_ask {
     const char *path;             /* decoded, without the first slash.  NULL: redirect from /object/KEY to /object/KEY/ */
     const char *query;            /* as it was sent, without the question mark; may be NULL */
     bool shared_origin;           /* other sites have the same origin, so scripts must not run */
+    bool exact;                   /* `path` is the only key that is tried, and may be one under .dsdn/ */
 };
 
 struct site_get;
