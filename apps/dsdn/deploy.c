@@ -1,0 +1,199 @@
+/* deploy.c: `deploy`, `open` and `exec`, and deployments in `status` and `logs`. */
+#include "apps/dsdn/deploy.h"
+
+#include "apps/dsdn/answer.h"
+#include "apps/dsdn/places.h"
+#include "client/deploy/deploy.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+static struct deploy_options options_for_deploy(struct session *s, const char *name)
+{
+    const struct options *o = s->options;
+    return (struct deploy_options){.name = name, .gateway = o->ingress, .space = o->space, .days = (uint32_t)o->days, .is_public = o->is_public, .self = s};
+}
+
+/* ---- status and logs ---- */
+
+static void print_deployment(const struct deployment *d)
+{
+    char date[32], workload[17];
+    printf("%-16s %-7s %-7s %s  ", d->name, intent_value_name(INTENT_TYPE, d->intent.type), intent_value_name(INTENT_VISIBILITY, d->intent.visibility),
+           format_date((time_t)(d->time_ms / 1000), date));
+    if (*d->url)
+        (void)fputs(d->url, stdout);
+    else if (d->spec.site)
+        printf("dsdn open %s", d->name);
+    else
+        (void)fputs(d->outcome == DEPLOY_NOT_RUN ? spoken("no result") : d->outcome == DEPLOY_FAILED ? d->ending : spoken("succeeded"), stdout);
+    dsdn_hex_encode(d->workload, 8, workload);
+    if (!dsdn_zero32(d->workload)) printf(", workload %s", workload);
+    putchar('\n');
+}
+
+int print_deployments(struct session *s, struct dsdn_error *error)
+{
+    const struct deploy_options options = options_for_deploy(s, NULL);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct deployment *list;
+    size_t cnt;
+    int rc = deploy_list(s->client, &options, &list, &cnt, &why);
+    answer_list("deployments");
+    for (size_t i = 0; i < cnt; i++) {
+        print_deployment(&list[i]);
+        deploy_describe(&list[i], answer_item("deployments"));
+    }
+    free(list);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc) agent_warn(s->client, spoken("warning: deployments cannot be listed: %s"), why.message);
+    return DSDN_OK;
+}
+
+static int find_deployment(struct session *s, const struct deploy_options *options, struct deployment *d, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = deploy_find(s->client, options, d, &why);
+    if (rc == DSDN_E_NOT_FOUND) return rc;
+    *error = rc ? why : (struct dsdn_error)DSDN_ERROR_INIT;
+    return rc;
+}
+
+int print_deployment_named(struct session *s, const char *name, struct dsdn_error *error)
+{
+    const struct deploy_options options = options_for_deploy(s, name);
+    struct deployment d;
+    int rc = find_deployment(s, &options, &d, error);
+    if (rc) return rc;
+    print_deployment(&d);
+    dsdn_text_member_string(answer_details(), "type", "deployment");
+    deploy_describe(&d, answer_details());
+    answer_subject("object", d.id);
+    return DSDN_OK;
+}
+
+int print_deployment_log(struct session *s, const char *name, struct dsdn_error *error)
+{
+    const struct deploy_options options = options_for_deploy(s, name);
+    struct deployment d;
+    uint8_t *log = NULL;
+    size_t len;
+    int rc = find_deployment(s, &options, &d, error);
+    if (!rc) rc = deploy_logs(s->client, &options, &log, &len, error);
+    if (!rc) describe_bytes(answer_details(), "log", log, len);
+    if (!rc) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);
+    free(log);
+    return rc;
+}
+
+/* ---- runs ---- */
+
+static int print_run(struct session *s, const struct deploy_run *run, bool with_log, struct dsdn_error *error)
+{
+    struct dsdn_text *t = answer_details();
+    session_clear_line(s);
+    dsdn_text_key(t, "exit_code");
+    if (run->exit_code < 0)
+        dsdn_text_null(t);
+    else
+        dsdn_text_u64(t, (uint64_t)run->exit_code);
+    dsdn_text_member_u64(t, "steps", run->steps);
+    describe_bytes(t, "log", run->log, run->log_len);
+    describe_bytes(t, "output", run->output, run->output_len);
+    if (!dsdn_zero32(run->workload)) answer_subject("workload", run->workload);
+    if (with_log) (void)print_bytes((struct dsdn_view){run->log, run->log_len}, stderr, NULL);
+    return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);
+}
+
+int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    struct deploy_run run = {.output = NULL};
+    struct session s;
+    int rc = session_open(&s, o, error);
+    const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
+    if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
+    describe_id(answer_details(), "workload", run.workload);
+    if (!rc) rc = print_run(&s, &run, !o->quiet, error);
+    if (!rc && run.exit_code < 0) rc = client_fail(error, &run.failure);
+    if (!rc) answer_exit_with(run.exit_code > UINT8_MAX ? UINT8_MAX : run.exit_code);
+    deploy_run_free(&run);
+    return session_close(&s, rc);
+}
+
+/* ---- deploy ---- */
+
+static bool may_publish(void *self, const char *name)
+{
+    char answer[64];
+    session_clear_line(self);
+    (void)fprintf(stderr, spoken("Publish %s?  Anyone could read it, and that cannot be undone. [y/N] "), name);
+    return fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y');
+}
+
+static void on_stage(void *self, enum deploy_stage stage, const char *line)
+{
+    (void)stage;
+    agent_info(((struct session *)self)->client, "%s", line);
+}
+
+static void print_deployed(struct session *s, const struct deployment *d, bool restored)
+{
+    char date[32];
+    if (restored)
+        agent_info(s->client, spoken("Restored the deployment of %s."), format_date((time_t)(d->time_ms / 1000), date));
+    else
+        agent_info(s->client, "%s", spoken("Deployed!"));
+    if (*d->url) puts(d->url);
+    if (d->spec.site && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
+}
+
+static int deploy(struct session *s, const char *argument, struct dsdn_error *error)
+{
+    const struct options *o = s->options;
+    struct deploy_options options = options_for_deploy(s, o->rollback ? argument : o->name);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct deploy_run run = {.output = NULL};
+    struct deployment d;
+    options.stage = on_stage;
+    options.may_publish = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ? may_publish : NULL;
+    int rc = o->rollback ? deploy_rollback(s->client, &options, o->at, &d, error) : deploy_project(s->client, argument ? argument : ".", &options, &d, &run, error);
+    if (!rc || run.ended) {
+        deploy_describe(&d, answer_details());
+        dsdn_text_member_u64(answer_details(), "sent_files", d.sent_files);
+        dsdn_text_member_u64(answer_details(), "sent_bytes", d.sent_bytes);
+        answer_subject("object", d.id);
+    }
+    if (!rc) print_deployed(s, &d, o->rollback);
+    if (run.ended && print_run(s, &run, run.failure.code != 0, &why) && !rc) rc = client_fail(error, &why);
+    deploy_run_free(&run);
+    return rc;
+}
+
+int command_deploy(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    struct session s;
+    if (o->rollback && !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--rollback needs the name of a deployment; `dsdn status` lists them");
+    int rc = session_open(&s, o, error);
+    return session_close(&s, rc ? rc : deploy(&s, arguments->cnt ? arguments->items[0] : NULL, error));
+}
+
+/* ---- open ---- */
+
+static void on_ready(void *self, const char *url)
+{
+    agent_info(((struct session *)self)->client, "%s", spoken("Keep this address to yourself.  Ctrl-C stops the server."));
+    puts(url);
+    dsdn_text_member_string(answer_details(), "url", url);
+    answer_send();
+}
+
+int command_open(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    struct session s;
+    int rc = session_open(&s, o, error);
+    const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
+    return session_close(&s, rc ? rc : deploy_serve(s.client, &deploy, (uint16_t)o->port, on_ready, error));
+}

@@ -1,0 +1,14 @@
+/* deploy.h: deployments in `status` and `logs`.  Both work within a call of the session's client. */
+#ifndef DSDN_APPS_DSDN_DEPLOY_H
+#define DSDN_APPS_DSDN_DEPLOY_H
+
+#include "apps/dsdn/session.h"
+
+/* print_deployments only warns if they cannot be read, unless it is interrupted. */
+int print_deployments(struct session *s, struct dsdn_error *error);
+
+/* These are for a name that was not found as something else, as *error says.  If it is no deployment either, that error stays. */
+int print_deployment_named(struct session *s, const char *name, struct dsdn_error *error);
+int print_deployment_log(struct session *s, const char *name, struct dsdn_error *error);
+
+#endif

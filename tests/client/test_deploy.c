@@ -1,0 +1,316 @@
+/* Intents, records, and what of a project is deployed.  tests/e2e/test_deploy.sh has the network. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/deploy/project.h"
+#include "client/deploy/store.h"
+#include "client/deploy/tool.h"
+#include "roles/work/queries.h"
+#include "sinks/handler/handlers.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define HEX "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60"
+
+static struct dsdn_error error;
+
+static void assert_says(const char *text, const char *part)
+{
+    if (!strstr(text, part)) fail_msg("no \"%s\" in \"%s\"", part, text);
+}
+
+/* ---- intents ---- */
+
+static void all_combinations(void **state)
+{
+    struct dsdn_text table;
+    uint8_t *golden;
+    size_t len;
+    (void)state;
+    dsdn_text_init(&table, 1 << 16, 0);
+    dsdn_text_format(&table, "type     priority visibility encrypted site runs    copies nodes steps       heavy patient\n");
+    for (unsigned i = 0; i < 24; i++) {
+        const char *type = intent_value_name(INTENT_TYPE, 1 + i / 6), *priority = intent_value_name(INTENT_PRIORITY, 1 + i / 2 % 3),
+                   *visibility = intent_value_name(INTENT_VISIBILITY, 1 + i % 2);
+        char text[128];
+        struct intent intent;
+        len = (size_t)snprintf(text, sizeof text, "type: %s\npriority: %s\nvisibility: %s\n", type, priority, visibility);
+        assert_int_equal(intent_parse((uint8_t *)text, len, &intent, &error), 0);
+        const struct intent_spec s = intent_compile(intent);
+        dsdn_text_format(&table, "%-8s %-8s %-10s %-9d %-4d %-7s %-6u %-5u %-11llu %-5d %d\n", type, priority, visibility, s.encrypted, s.site,
+                         intent_runs_name(s.runs), s.copies, s.nodes, (unsigned long long)s.steps, s.heavy, s.patient);
+    }
+    assert_int_equal(dsdn_io_read_file(&dsdn_io_system, DSDN_SOURCE_DIR "/tests/client/intents.txt", 1 << 16, &golden, &len, &error), 0);
+    if (len != table.len || memcmp(golden, table.bytes, len) != 0) fail_msg("intents.txt differs from:\n%s", table.bytes);
+    free(golden);
+    dsdn_text_free(&table);
+}
+
+static void defaults_are_private(void **state)
+{
+    const struct intent_spec batch = intent_compile((struct intent){.type = INTENT_BATCH});
+    (void)state;
+    assert_true(batch.encrypted && batch.runs == INTENT_RUNS_HERE && batch.copies == 3);
+    assert_true(intent_compile((struct intent){.type = INTENT_AI}).steps > DSDN_WORK_LIGHT_STEPS);
+    assert_int_equal(intent_compile((struct intent){.type = INTENT_WEB_APP}).steps, HANDLER_STEPS);
+}
+
+static void ordinary_spellings(void **state)
+{
+    static const char *const empty[] = {"", "\n", "# nothing\n", "---\n", "{}", "\xef\xbb\xbf"};
+    static const char *const same[] = {"\xef\xbb\xbftype: ai\r\nvisibility: public\r\n", "# mine\n---\ntype: \"ai\" # why\n\n'visibility': 'public'",
+                                       "{type: ai, visibility: public}", "  type:   ai\n  visibility:\n    public\n...\n"};
+    struct intent intent;
+    (void)state;
+    for (size_t i = 0; i < sizeof empty / sizeof *empty; i++) {
+        assert_int_equal(intent_parse((const uint8_t *)empty[i], strlen(empty[i]), &intent, &error), 0);
+        assert_true(!intent.type && !intent.priority && !intent.visibility);
+    }
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
+        assert_int_equal(intent_parse((const uint8_t *)same[i], strlen(same[i]), &intent, &error), 0);
+        assert_true(intent.type == INTENT_AI && !intent.priority && intent.visibility == INTENT_PUBLIC);
+    }
+}
+
+static void mistakes_are_named(void **state)
+{
+    static const char *const cases[][2] = {{"type: ai\n\nvisibilty: public\n", "line 3: unknown key \"visibilty\"; did you mean visibility?"},
+                                           {"replicas: 5\n", "line 1: unknown key \"replicas\"; the keys are"},
+                                           {"type: webapp\n", "did you mean web_app?"},
+                                           {"visibility: Public\n", "did you mean public?"},
+                                           {"visibility: yes\n", "visibility must be private or public"},
+                                           {"visibility: \"public\\0\"\n", "did you mean public?"},
+                                           {"priority:\n", "line 1: priority must be low, normal or high"},
+                                           {"type: [static]\n", "type must be"},
+                                           {"visibility: private\nvisibility: public\n", "line 2: visibility is set twice"},
+                                           {"type:static\n", "a colon, a space and a value"},
+                                           {"type: ai\n---\ntype: batch\n", "line 2: a second document"},
+                                           {"type: ai\npriority: \"low\n", "line 2: "},
+                                           {"\"\\e[2J\": 1\n", "unknown key \"?[2J\""},
+                                           {"type: caf\xe9\n", "UTF-8"}};
+    struct intent intent;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(intent_parse((const uint8_t *)cases[i][0], strlen(cases[i][0]), &intent, &error), DSDN_E_USAGE);
+        assert_says(error.message, cases[i][1]);
+    }
+}
+
+/* ---- records and URLs ---- */
+
+static void records(void **state)
+{
+    struct deployment d = {.intent = {INTENT_AI, INTENT_HIGH, INTENT_PUBLIC}, .time_ms = 5, .program = {1}, .workload = {2}, .ending = "it \033[2J", .outcome = DEPLOY_FAILED}, back;
+    struct dsdn_text t;
+    (void)state;
+    d.spec = intent_compile(d.intent);
+    d.spec.copies = 2;
+    dsdn_text_init(&t, DEPLOY_RECORD_MAX, 0);
+    record_write(&d, &t);
+    assert_int_equal(record_read((uint8_t *)t.bytes, t.len, &back, &error), 0);
+    assert_true(back.spec.copies == 2 && back.spec.nodes == 2 && back.spec.heavy && back.time_ms == 5 && back.outcome == DEPLOY_FAILED);
+    assert_memory_equal(back.workload, d.workload, 32);
+    assert_string_equal(back.ending, "it ?[2J");
+    *strchr(t.bytes, '1') = '2';
+    assert_int_equal(record_read((uint8_t *)t.bytes, t.len, &back, &error), DSDN_E_FORMAT);
+    assert_int_equal(record_read((const uint8_t *)"{\"format\":1}", 12, &back, &error), DSDN_E_MALFORMED);
+    dsdn_text_free(&t);
+}
+
+static void site_urls(void **state)
+{
+    static const char *const good[][2] = {{NULL, "a.localhost:45850/"}, {"http://127.0.0.1:81/", "a.localhost:81/"}, {"http://[::1]", "a.localhost/"}, {"https://Example.net", "a.example.net/"}};
+    static const char *const bad[] = {"example.net", "http://", "http://10.1.2.3:80", "http://example.net/sites", "http://a@example.net", "http://example.net:x"};
+    const uint8_t site[32] = {0};
+    char url[DEPLOY_URL_CAP];
+    (void)state;
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_int_equal(store_site_url(good[i][0], site, url, &error), 0);
+        assert_string_equal(strchr(url, '.') - 1, good[i][1]);
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_int_equal(store_site_url(bad[i], site, url, &error), DSDN_E_USAGE);
+}
+
+/* ---- projects ---- */
+
+static struct dsdn client;
+static char scratch[AGENT_PATH_LEN], notices[4096], keys[4096];
+static enum intent_type detected;
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self, (void)level;
+    (void)snprintf(notices + strlen(notices), sizeof notices - strlen(notices), "%s\n", text);
+}
+
+static int enter(void **state)
+{
+    (void)state;
+    client.options.notice = on_notice;
+    *notices = 0;
+    umask(022);
+    return scratch_make(scratch, &error) || chdir(scratch) || mkdir("p", 0755) || chdir("p");
+}
+
+static int leave(void **state)
+{
+    (void)state;
+    scratch_remove(scratch);
+    return chdir("/");
+}
+
+static void put(const char *name, const char *text)
+{
+    char folder[256];
+    for (const char *slash = name; (slash = strchr(slash + 1, '/'));) {
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - name), name);
+        (void)mkdir(folder, 0755);
+    }
+    FILE *file = fopen(name, "w");
+    assert_true(file && fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+static int look(bool build)
+{
+    struct project p;
+    int rc = project_open(&p, &client, ".", &error);
+    if (!rc && build) rc = project_build(&p, &error);
+    *keys = 0;
+    for (size_t i = 0; i < p.file_cnt; i++) (void)snprintf(keys + strlen(keys), sizeof keys - strlen(keys), "%s%s", i ? " " : "", p.files[i].key);
+    detected = p.intent.type;
+    project_close(&p);
+    return rc;
+}
+
+static void detection(void **state)
+{
+    static const struct {
+        const char *files[2];
+        enum intent_type type;
+    } cases[] = {{{"index.html"}, INTENT_STATIC},
+                 {{"public/index.html"}, INTENT_STATIC},
+                 {{"index.html", "game.wasm"}, INTENT_STATIC},
+                 {{"index.html", "handler.wasm"}, INTENT_WEB_APP},
+                 {{"public/index.html", "go.mod"}, INTENT_WEB_APP},
+                 {{"Cargo.toml"}, INTENT_BATCH},
+                 {{"main.c", "index.html"}, INTENT_BATCH},
+                 {{"job.wasm"}, INTENT_BATCH},
+                 {{"src/main.c"}, 0}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        for (size_t j = 0; j < 2 && cases[i].files[j]; j++) put(cases[i].files[j], "");
+        assert_int_equal(look(false), cases[i].type ? 0 : DSDN_E_USAGE);
+        assert_int_equal(detected, cases[i].type);
+        for (size_t j = 0; j < 2 && cases[i].files[j]; j++) assert_int_equal(unlink(cases[i].files[j]), 0);
+    }
+    put("index.html", "");
+    put("main.c", "");
+    put(INTENT_FILE, "type: web_app\n");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "move the pages into public/");
+}
+
+static void what_is_left_out(void **state)
+{
+    static const char *const files[] = {"index.html", "a b/$(c).js", ".git/config", "lib/.git", ".env",      "lib/.env.local", "x.tmp",
+                                        "lib/y.tmp",  "drafts/a/b",  "lib/deep/me", "notes",    "lib/notes", INTENT_FILE,      ".well-known/x"};
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) put(files[i], "");
+    put(".dsdnignore", "\xef\xbb\xbf*.tmp \r\n# index.html\r\n\r\ndrafts/**\r\n**/me\r\n/notes");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, ".well-known/x a b/$(c).js index.html lib/notes");
+    put(".dsdnignore", "*.tmp\n!x.tmp\n");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "line 2");
+    put(".dsdnignore", "**/deep/me\n");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+}
+
+static void links_stay_inside(void **state)
+{
+    (void)state;
+    put("../secret", "");
+    put("../p2/index.html", "");
+    put("site/index.html", "");
+    put("assets/logo", "");
+    put(".env", "");
+    assert_true(!symlink("site", "public") && !symlink("../assets/logo", "site/logo"));
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html");
+    assert_true(!unlink("public") && !rename("site", "public"));
+    assert_true(!symlink("../assets", "public/all") && !symlink("../../secret", "public/out") && !symlink("../../p2", "public/beside") &&
+                !symlink("../.env", "public/env") && !symlink("loop", "public/loop") && !symlink("..", "public/up"));
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "all/logo index.html logo");
+    assert_says(notices, "public/out is left out");
+    assert_true(!rename("public", "old") && !symlink("../p2", "public"));
+    assert_int_equal(look(true), DSDN_E_USAGE);
+}
+
+static void keys_are_refused(void **state)
+{
+    uint8_t seed[32];
+    (void)state;
+    put("index.html", "");
+    put("app.sha256", HEX "\n");
+    assert_int_equal(look(true), 0);
+    put("home/key", HEX "\n");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "home/key is a secret key");
+    put(".dsdnignore", "home/\n");
+    assert_int_equal(look(true), 0);
+    assert_true(dsdn_hex_decode(HEX, 32, seed));
+    dsdn_sign_key_from_seed(&client.key, seed);
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    dsdn_sign_wipe(&client.key);
+}
+
+static void tools(void **state)
+{
+    char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN];
+    (void)state;
+    assert_int_equal(client_path(scratch, "bin", bin, &error), 0);
+    setenv("PATH", bin, 1);
+    put("-o $(touch x) *.c", "");
+    assert_int_equal(look(true), DSDN_E_NOT_FOUND);
+    assert_says(error.message, "clang, which is not installed; install the packages clang, lld, wasi-libc");
+    put("../bin/clang", "#!/bin/sh\nfor a; do echo \"<$a>\" >&2; done; exit 3\n");
+    assert_int_equal(chmod("../bin/clang", 0755), 0);
+    assert_int_not_equal(look(true), 0);
+    assert_says(notices, "<./-o $(touch x) *.c>\n");
+
+    assert_int_equal(unlink("-o $(touch x) *.c"), 0);
+    put("package.json", "{\"scripts\":{\"build\":\"vite\"}}");
+    put("index.html", "");
+    put("dist/old.js", "");
+    put("../bin/npm", "#!/bin/sh\n[ \"$*\" = 'run build' ] && : >dist/index.html\n");
+    assert_int_equal(chmod("../bin/npm", 0755), 0);
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html old.js");
+    setenv("PATH", path, 1);
+    free(path);
+}
+
+static void damaged_modules(void **state)
+{
+    (void)state;
+    put("job.wasm", "not a module");
+    assert_int_equal(look(true), DSDN_E_MALFORMED);
+    put("other.wasm", "");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "2 .wasm files");
+}
+
+int main(void)
+{
+#define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter, leave)
+    const struct CMUnitTest tests[] = {cmocka_unit_test(all_combinations), cmocka_unit_test(defaults_are_private), cmocka_unit_test(ordinary_spellings),
+                                       cmocka_unit_test(mistakes_are_named), cmocka_unit_test(records), cmocka_unit_test(site_urls),
+                                       IN_FOLDER(detection), IN_FOLDER(what_is_left_out), IN_FOLDER(links_stay_inside),
+                                       IN_FOLDER(keys_are_refused), IN_FOLDER(tools), IN_FOLDER(damaged_modules)};
+    return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,173 @@
+#!/bin/bash
+# `dsdn deploy`, `open`, `exec`, `logs` and `status`, and handlers at the gateway.
+# usage: test_deploy.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+tests=$(realpath "$(dirname "$0")/..")
+run=$tests/../scripts/dev-run.sh
+work=$(in_memory)
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user
+server=
+trap '"$run" stop; clean_up $server' EXIT
+cd "$work" || exit 1
+
+status_is() { # STATUS URL [CURL-OPTION...]: the body is in ./answer, the headers in ./head
+    got=$(curl -s -m "$patience" --noproxy '*' -D head -o answer -w '%{http_code}' "${@:3}" "$2")
+    [ "$got" = "$1" ]
+}
+gets() { status_is "$@" || fail "${*:2}: $got, not $1 ($(head -c 300 answer))"; }
+has() { status_is 200 "$2" && file_has "$1" answer; }
+shows() { await has "$@" || fail "$2: $got, without \"$1\" ($(head -c 300 answer))"; }
+detail_is() { jq -e ".details | $1" out >/dev/null || fail "not $1: $(head -c 600 out)"; }
+header() { sed -n "s/^$1: \(.*\)\r/\1/ip" head; }
+open_site() { # NAME: sets server and secret
+    dsdn open "$1" --json >opened 2>open.err &
+    server=$!
+    wait_line opened
+    secret=$(text url opened)
+}
+close_site() { kill "$server" && wait "$server" || fail "open: $(<open.err)"; }
+
+DSDN_INGRESS_APPS=1 DSDN_INGRESS_RATE=1000 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
+export DSDN_INGRESS_URL
+DSDN_INGRESS_URL=http://127.0.0.1:$(<dev/gateway.port)
+
+# ---- an empty intent publishes nothing ----
+mkdir draft
+echo unannounced >draft/index.html
+: >draft/dsdn.yaml
+ends 0 dsdn deploy draft --json
+detail_is '.intent == {type: "static", priority: "normal", visibility: "private"} and .url == null'
+gets 404 "$DSDN_INGRESS_URL/object/$(jq -r .details.id out)/"
+! grep -rqa unannounced dev/node* || fail "a node has the private page"
+refuses 1 "draft is private, which cannot be changed" dsdn deploy draft --public
+echo 'visibilty: public' >draft/dsdn.yaml
+refuses 1 'line 1: unknown key "visibilty"; did you mean visibility?' dsdn deploy draft
+refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
+
+# ---- a site: one commit, only changes, and back ----
+mkdir -p site/.git
+echo one >site/index.html
+echo gone soon >site/old.html
+echo secret | tee site/.env >site/.git/config
+head -c 300000 /dev/urandom >site/film.mp4
+ends 0 dsdn deploy site --public
+site=$(<out)
+[ "$(grep -E '^[A-Z]' err | tr '\n' ' ')" = "Building artifact... Uploading to DSDN... Scheduling workload... Waiting for nodes... Deployed! " ] || fail "progress: $(<err)"
+shows one "$site"
+gets 404 "${site}.env"
+gets 405 "${site}api/x" -d x
+refuses 1 "site is public; add --public" dsdn deploy site
+
+echo two >site/index.html
+rm site/old.html
+touch site/film.mp4
+ends 0 dsdn deploy site --public --json
+detail_is '.sent_files == 1 and .sent_bytes == 4 and .files == 2'
+shows two "$site"
+gets 404 "${site}old.html"
+
+# The file size limit kills it while it uploads the last file.  What it has left must not be published by the next writer.
+echo three >site/index.html
+head -c 9000000 /dev/zero >site/zeros
+(prlimit --core=0 --fsize=8000000 dsdn deploy site --public; echo $? >out) 2>err
+[ "$(<out)" != 0 ] || fail "the deployment was not killed"
+says "Uploading to DSDN" err
+ends 0 dsdn bucket flush
+ends 0 dsdn get dsdn://site/index.html -o -
+says two
+shows two "$site"
+
+ends 0 dsdn deploy --rollback site
+shows "gone soon" "${site}old.html"
+shows one "$site"
+refuses 2 "no earlier deployment" dsdn deploy --rollback site
+ends 0 dsdn upload --encrypt site/index.html dsdn://photos/
+refuses 2 "is not a deployment" dsdn deploy site --name photos
+
+programs() {
+    # ---- a web app, at the gateway and in `dsdn open` ----
+    mkdir -p app/public
+    cp "$tests/e2e/deploy_guest.c" app/main.c
+    echo page >app/public/index.html
+    echo 'visibility: public' >app/dsdn.yaml
+    ends 0 dsdn deploy app --json
+    app=$(jq -r .details.url out) program=$(jq -r .details.program out)
+    shows page "$app"
+    gets 404 "${app}main.c"
+    gets 200 "${app}api/a%20b?x=1" -d body
+    says "POST /a b x=1 body" answer
+    input=$(header DSDN-Input)
+    [ "$(header DSDN-Program) $(header Content-Type) $(header X-Accel-Redirect)" = "$program text/x-test " ] || fail "headers: $(<head)"
+    gets 200 "${app}api/" -H 'DSDN-Show: program' && mv answer handler.wasm
+    gets 200 "${app}api/a%20b?x=1" -d body -H 'DSDN-Show: input'
+    ends 0 dsdn-replay exec handler.wasm --input answer
+    cat out err >repeated
+    says "$input" repeated
+    says "$program" repeated
+    for limit in spin flood away; do gets 502 "${app}api/$limit"; done
+    says "Location must be a path" answer
+    gets 413 "${app}api/" --data-binary @site/zeros
+    gets 403 "${app}.dsdn/log"
+    ends 0 dsdn logs app
+    says "POST /api/a%20b 200"
+    says "started with 0 arguments"
+    says "written more than"
+    ends 7 dsdn exec app -- 7
+
+    rm app/dsdn.yaml
+    ends 0 dsdn deploy app --name inner
+    open_site inner
+    shows page "$secret"
+    gets 200 "${secret}api/a%20b?x=1" -d body
+    [ "$(header DSDN-Input)" = "$input" ] || fail "another input than at the gateway: $(<head)"
+    until_says "started with 0 arguments" open.err
+    gets 403 "http://localhost:${secret##*:}"
+    gets 403 "http://127.0.0.1:${secret##*:}api/" -H 'Host: other.example'
+    close_site
+
+    # ---- batch jobs, here and on nodes ----
+    mkdir -p job/input/a
+    cp app/main.c job
+    echo confidential >job/input/a/b
+    ends 0 dsdn deploy job --json
+    detail_is '.output == "confidential\n" and .spec.runs == "here" and .workload == null'
+    ! grep -rqa confidential dev/node* || fail "a node has the private input"
+    ends 3 dsdn exec job --json -- 3
+    detail_is '.exit_code == 3 and .output == "confidential\n" and .log == "started with 1 arguments\n"'
+
+    rm -r job/input
+    echo numbers >job/input
+    printf 'type: ai\npriority: low\n' >job/dsdn.yaml
+    ends 0 dsdn deploy job --name model --public --json
+    detail_is '.output == "numbers\n" and .outcome == "succeeded"'
+    ends 0 dsdn status "$(jq -r .details.workload out)" --json
+    detail_is '.steps_max | tonumber > 4294967296'
+    ends 0 dsdn logs model
+    says "started with 0 arguments"
+    ends 5 dsdn exec model -- 5
+    says numbers
+}
+if [ -e /usr/lib/wasm32-wasi/libc.a ] && command -v clang >/dev/null; then
+    programs
+else
+    echo "[  SKIPPED ] programs: clang or wasi-libc is not installed"
+    open_site draft
+    shows unannounced "$secret"
+    close_site
+fi
+
+# ---- the key alone ----
+ends 0 dsdn status --json
+jq -c '.details | [.deployments, [.workloads[]?.id]]' out >before
+detail_is '[.deployments[].name] | contains(["draft", "site"]) and (index("photos") | not)'
+mkdir fresh
+cp -p dev/user/{key,network,genesis.json} fresh
+rm -r dev/user
+ends 0 dsdn status --home fresh --json
+jq -c '.details | [.deployments, [.workloads[]?.id]]' out | cmp -s - before || fail "another status: $(<out)"
+ends 0 dsdn status site --home fresh
+says "$site"
+exit $failed

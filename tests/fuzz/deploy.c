@@ -1,0 +1,52 @@
+/* Intents, deployment records and the output of handlers: an error, or a value that is safe to use. */
+#include "tests/fuzz/fuzz.h"
+
+#include "client/deploy/record.h"
+#include "sinks/handler/cgi.h"
+#include "sinks/handler/journal.h"
+
+static void check_intent(const uint8_t *data, size_t size)
+{
+    struct intent intent;
+    if (intent_parse(data, size, &intent, NULL)) return;
+    CHECK(intent.type <= INTENT_AI && intent.priority <= INTENT_HIGH && intent.visibility <= INTENT_PUBLIC);
+    if (intent.type) CHECK(intent_compile(intent).encrypted == (intent.visibility != INTENT_PUBLIC));
+}
+
+static void check_record(const uint8_t *data, size_t size)
+{
+    struct deployment d, again;
+    struct dsdn_text t;
+    if (record_read(data, size, &d, NULL)) return;
+    dsdn_text_init(&t, DEPLOY_RECORD_MAX, 0);
+    record_write(&d, &t);
+    CHECK(!record_read((uint8_t *)t.bytes, t.len, &again, NULL) && again.time_ms == d.time_ms && !strcmp(again.ending, d.ending));
+    dsdn_text_free(&t);
+}
+
+static void check_value(const char *value)
+{
+    for (; *value; value++) CHECK((uint8_t)*value >= ' ');
+}
+
+static void check_response(const uint8_t *data, size_t size)
+{
+    static struct cgi_response r;
+    if (cgi_response_read((struct dsdn_view){data, size}, &r, NULL)) return;
+    CHECK(r.status >= 200 && r.status <= 599 && r.body.len < size);
+    check_value(r.type);
+    for (size_t i = 0; i < r.field_cnt; i++) {
+        check_value(r.fields[i].value);
+        if (!strcmp(r.fields[i].name, "Location")) CHECK(strspn(r.fields[i].value, "/\\") == 1);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct journal journal;
+    check_intent(data, size);
+    check_record(data, size);
+    check_response(data, size);
+    CHECK(journal_add(&journal, (const char *)data, size) <= journal.len && journal.len <= JOURNAL_BYTES);
+    return 0;
+}

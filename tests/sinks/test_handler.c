@@ -1,0 +1,129 @@
+/* What a handler learns of a request, what it may answer, and who gets its log.  tests/e2e/test_deploy.sh runs handlers. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "sinks/handler/private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static struct dsdn_error error;
+static struct cgi_response response;
+
+static int read_output(const char *text)
+{
+    return cgi_response_read(bucket_key_of(text), &response, &error);
+}
+
+static void environment(void **state)
+{
+    static const struct dsdn_pair fields[CGI_VARIABLES_MAX] = {
+        {"Host", "a.example"}, {"Cookie", "a=1"},         {"Proxy", "http://p"}, {"X-Forwarded-For", "1"}, {"cookie", "b=2"},
+        {"X_Token", "forged"}, {"Content-Type", "a/b"},   {"X-Token", "real"},   {"DSDN-Show", "input"},   {"Content-Length", "9"}};
+    struct dsdn_http_head head = {"POST", "/api/a%20b?x=1", fields, 10};
+    struct cgi_environment e;
+    char all[1024] = "";
+    (void)state;
+    assert_int_equal(cgi_environment_make(&head, "/a b", 3, &e, &error), 0);
+    for (size_t i = 0; i < e.cnt; i++) (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s|", e.variables[i]);
+    assert_string_equal(all, "GATEWAY_INTERFACE=CGI/1.1|SERVER_PROTOCOL=HTTP/1.1|REQUEST_METHOD=POST|REQUEST_URI=/api/a%20b?x=1|SCRIPT_NAME=/api|"
+                             "PATH_INFO=/a b|QUERY_STRING=x=1|CONTENT_LENGTH=3|HTTP_COOKIE=a=1; b=2|CONTENT_TYPE=a/b|HTTP_X_TOKEN=real|");
+    dsdn_text_free(&e.text);
+    head.field_cnt = CGI_VARIABLES_MAX;
+    assert_int_equal(cgi_environment_make(&head, "/", 0, &e, &error), DSDN_E_TOO_LARGE);
+    dsdn_text_free(&e.text);
+}
+
+static void responses(void **state)
+{
+    (void)state;
+    assert_int_equal(read_output("status: 404 Not Found\r\ncontent-type: a/b\r\nContent-Length: 1\r\nX-Accel-Redirect: /x\r\n"
+                                 "Access-Control-Allow-Origin: *\r\nset-cookie: domain=1; Path=/\r\n\r\nbody\n\n"),
+                     0);
+    assert_true(response.status == 404 && response.field_cnt == 2 && response.body.len == 6);
+    assert_string_equal(response.type, "a/b");
+    assert_string_equal(response.dropped, "X-Accel-Redirect");
+    assert_string_equal(response.fields[0].name, "Set-Cookie");
+    assert_string_equal(response.fields[1].value, "no-store");
+    assert_int_equal(read_output("Location: /done\n\n"), 0);
+    assert_int_equal(response.status, 302);
+    assert_int_equal(read_output("Status: 204\n\nbody"), 0);
+    assert_int_equal(response.body.len, 0);
+}
+
+static void refused_responses(void **state)
+{
+    static const char *const outputs[] = {"", "hello\n", "Content-Type: a/b\n", "Status: 101\n\n", "Status: 2000\n\n", "ETag: a\rSet-Cookie: b\n\n",
+                                          "ETag: a\n continued\n\n", "ETag: a\nETag: b\n\n", "Location: http://other.example/\n\n", "Location: //other.example\n\n",
+                                          "Location: /\\other.example\n\n", "Location: /\t/other.example\n\n", "Set-Cookie: a=1;  DOMAIN =example.net\n\n"};
+    (void)state;
+    for (size_t i = 0; i < sizeof outputs / sizeof *outputs; i++)
+        if (read_output(outputs[i]) != DSDN_E_MALFORMED) fail_msg("accepted: %s", outputs[i]);
+    assert_int_equal(cgi_response_read((struct dsdn_view){(const uint8_t *)"ETag: a\0b\n\n", 11}, &response, &error), DSDN_E_MALFORMED);
+}
+
+static void journal_keeps_the_latest(void **state)
+{
+    static struct journal j;
+    static char long_line[3 * JOURNAL_BYTES];
+    char line[32];
+    (void)state;
+    memset(long_line, 'x', sizeof long_line);
+    (void)journal_add(&j, long_line, sizeof long_line);
+    assert_int_equal(j.len, JOURNAL_ADD_MAX + 1);
+    for (int i = 0; i < 10000; i++) (void)journal_add(&j, line, (size_t)snprintf(line, sizeof line, "line %d\n", i));
+    size_t at = journal_add(&j, "a\033[2J\nb", 7);
+    assert_memory_equal(j.text, "line ", 5);
+    assert_memory_equal(j.text + at - 10, "line 9999\na?[2J\nb\n", j.len - at + 10);
+}
+
+static void only_the_owner(void **state)
+{
+    const uint8_t site[32] = {1}, other[32] = {2};
+    const uint64_t now = 1800000000000;
+    struct dsdn_sign_key owner, stranger;
+    char proof[JOURNAL_PROOF_CAP];
+    (void)state;
+    dsdn_sign_key_from_seed(&owner, site);
+    dsdn_sign_key_from_seed(&stranger, other);
+    journal_prove(&owner, site, "a.example", now, proof);
+    assert_true(journal_check(proof, owner.public_key, site, "a.example", now + JOURNAL_SKEW_MS));
+    assert_false(journal_check(proof, owner.public_key, site, "a.example", now + JOURNAL_SKEW_MS + 1));
+    assert_false(journal_check(proof, owner.public_key, site, "b.example", now));
+    assert_false(journal_check(proof, owner.public_key, other, "a.example", now));
+    assert_false(journal_check(proof, stranger.public_key, site, "a.example", now));
+    assert_false(journal_check("DSDN 1800000000000", owner.public_key, site, "a.example", now));
+}
+
+static void idle_modules_make_room(void **state)
+{
+    struct apps apps = {.cnt = 0};
+    uint8_t site[32] = {0};
+    struct app *busy = apps_take(&apps, site);
+    size_t bytes = 0;
+    (void)state;
+    busy->has_turn = true;
+    assert_true(apps_reserve(&apps, busy, 1));
+    for (uint64_t turn = 1; turn <= APPS_MAX + 9; turn++) {
+        dsdn_store64(site, turn);
+        struct app *app = apps_take(&apps, site);
+        app->last_turn = turn;
+        if (turn > APPS_MAX) assert_true(apps_reserve(&apps, app, 10 << 20));
+    }
+    for (uint32_t i = 0; i < apps.cnt; i++) bytes += apps.all[i]->module_len;
+    assert_int_equal(bytes, (30 << 20) + 1);
+    assert_ptr_equal(apps_find(&apps, (uint8_t[32]){0}), busy);
+    assert_null(apps_find(&apps, (uint8_t[32]){1}));
+    apps_free(&apps);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(environment),       cmocka_unit_test(responses),
+                                       cmocka_unit_test(refused_responses), cmocka_unit_test(journal_keeps_the_latest),
+                                       cmocka_unit_test(only_the_owner),    cmocka_unit_test(idle_modules_make_room)};
+    return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
+}
