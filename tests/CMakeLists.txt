@@ -105,6 +105,8 @@ endforeach()
 target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)
 target_link_libraries(test_sdk_options PRIVATE dsdn_sdk_objects)
 target_link_libraries(test_sdk_handle PRIVATE dsdn_sdk_objects)
+target_link_libraries(test_project PRIVATE dsdn_deploy)
+target_link_libraries(test_handler PRIVATE dsdn_handler)
 target_link_libraries(test_folders PRIVATE dsdn_folders)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
 

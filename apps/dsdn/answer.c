@@ -24,6 +24,7 @@ static struct {
     uint32_t level;      /* ANSWER_NO_LEVEL only without --json */
     FILE *json;          /* the real standard output; NULL: no --json */
     bool is_sent;
+    int status; /* of a command that succeeds */
     uint64_t begun_ms;
     struct dsdn_text details, warnings;
     struct list lists[LISTS_MAX];
@@ -43,6 +44,16 @@ static void open_text(struct dsdn_text *t, char bracket)
 bool answer_is_json(void)
 {
     return answer.json != NULL;
+}
+
+void answer_exit_with(int status)
+{
+    answer.status = status;
+}
+
+static int exit_status(const struct dsdn_error *failure)
+{
+    return failure->code ? dsdn_error_exit(failure->code) : answer.status;
 }
 
 struct dsdn_text *answer_details(void)
@@ -127,7 +138,7 @@ static void write_summary(struct dsdn_text *t, const struct dsdn_error *failure)
 {
     describe_name(t, "command", answer.command);
     describe_bool(t, "ok", !failure->code);
-    dsdn_text_member_u64(t, "exit_status", (uint64_t)dsdn_error_exit(failure->code));
+    dsdn_text_member_u64(t, "exit_status", (uint64_t)exit_status(failure));
     if (answer.level >= 1) dsdn_text_member_u64(t, "elapsed_ms", clock_ticks() - answer.begun_ms);
     dsdn_text_key(t, "error");
     if (failure->code) {
@@ -248,5 +259,5 @@ int answer_end(const char *program, int rc, const struct dsdn_error *error)
     if (answer.json && (failure.code || !answer.is_sent)) print_json(&failure);
     if (failure.code && (!rc || error->code)) print_failure(program, &failure);
     if (!answer.json && answer.level != ANSWER_NO_LEVEL) print_levels(&failure);
-    return dsdn_error_exit(failure.code);
+    return exit_status(&failure);
 }

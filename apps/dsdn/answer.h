@@ -42,6 +42,9 @@ int answer_needs_file(const char *path, struct dsdn_error *error);
 void answer_send(void);
 FILE *answer_stream(void);
 
+/* answer_exit_with sets the exit status of a command that succeeds, for one that passes on a program's. */
+void answer_exit_with(int status);
+
 /* For work that only one of the two forms needs. */
 bool answer_is_json(void);
 

@@ -175,6 +175,7 @@ int command_deploy(void *options, const struct cli_arguments *arguments, struct 
     const struct options *o = options;
     struct session s;
     if (o->rollback && !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "--rollback needs the name of a deployment; `dsdn status` lists them");
+    if (o->at && !o->rollback) return dsdn_fail(error, DSDN_E_USAGE, "--at is for --rollback");
     int rc = session_open(&s, o, error);
     return session_close(&s, rc ? rc : deploy(&s, arguments->cnt ? arguments->items[0] : NULL, error));
 }

@@ -52,17 +52,20 @@
 #define MOVE     (1ull << 34)
 #define SHARE    (1ull << 35)
 #define CAR      (1ull << 36)
+#define DEPLOY   (1ull << 38)
+#define OPEN     (1ull << 39)
+#define EXEC     (1ull << 40)
 #define DEV      (1ull << 41)
 
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
 #define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
-#define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR)
-#define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE) /* commands that take --space */
-#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
+#define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR | DEPLOY)
+#define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
+#define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -127,7 +130,7 @@ static const struct cli_option options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
-    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT | SYNC, NULL, NULL,
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT | SYNC | DEPLOY | EXEC, NULL, NULL,
      "prepay rent so that all your files last this long (30; rent renew: 60)", NULL},
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
      "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
@@ -135,6 +138,15 @@ static const struct cli_option options[] = {
      "write the deletion date to this file, for Prometheus", NULL},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, UPLOADS | ESTIMATE | SYNC, NULL, NULL,
      "do not encrypt: anyone can read the data", NULL},
+    {"encrypt", 0, CLI_FLAG, NULL, AT(encrypt), 0, 0, UPLOADS, NULL, NULL, "encrypt the data, which is the default", NULL},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, DEPLOY, NULL, NULL, "publish it: anyone can read its files, and that cannot be undone", NULL},
+    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, DEPLOY, NULL, NULL, "name of the deployment and its bucket (default: that of the folder)", NULL},
+    {"rollback", 0, CLI_FLAG, NULL, AT(rollback), 0, 0, DEPLOY, NULL, NULL, "restore the deployment before the current one", NULL},
+    {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, DEPLOY, NULL, NULL, "restore the deployment of a time, of the batch seq:N, or of a snapshot", NULL},
+    {"ingress", 0, CLI_TEXT, "URL", AT(ingress), 0, 0, DEPLOY | STATUS | LOGS, "DSDN_INGRESS_URL", NULL,
+     "the gateway, by the domain of its sites (http://localhost:45850)", NULL},
+    {"port", 0, CLI_SMALL, "N", AT(port), 1, 65535, OPEN, NULL, NULL, "port on the loopback interface (default: a free one)", NULL},
+    {"input", 0, CLI_TEXT, "FILE", AT(work_input), 0, 0, EXEC, NULL, "FILE", "the program's standard input (default: the deployed one)", NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "name of the file, or of a folder's bucket (default: its own name)", NULL},
     {"type", 0, CLI_TEXT, "TYPE", AT(type), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "media type, such as image/png", NULL},
@@ -297,17 +309,28 @@ static const struct cli_command commands[] = {
      "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
      "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
      command_run},
+    {"deploy", DEPLOY, 0, 1, "deploy [FOLDER] [--public] [--name NAME]\ndeploy --rollback NAME [--at WHEN]",
+     "Builds a project and deploys it: a static site, a web app, or a program, which then runs once.  The type is detected, or read from\n"
+     "dsdn.yaml.  Only changed files are sent, and one commit replaces the old deployment.  It is private unless --public, dsdn.yaml or\n"
+     "your answer says otherwise.  Nodes see what they compute, so a private program runs on this machine.",
+     command_deploy},
+    {"open", OPEN, 1, 1, "open DEPLOYMENT [--port N]",
+     "Serves a deployed site and its handler on this machine, at a secret address that it prints, until it is interrupted.", command_open},
+    {"exec", EXEC, 1, CLI_ARGUMENTS_MAX, "exec DEPLOYMENT [--input FILE] [-- ARGUMENT...]",
+     "Runs a deployed program again with these arguments, and exits with its exit code.  A public batch or ai program runs on nodes,\n"
+     "which makes the arguments and the input public.  Any other runs on this machine.",
+     command_exec},
     {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR]",
      "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
      "of yours.",
      command_result},
     {"cancel", CANCEL, 1, 1, "cancel WORKLOAD",
      "Cancels a workload that is still waiting for a node, and refunds its fee.", command_cancel},
-    {"logs", LOGS, 1, 1, "logs WORKLOAD",
-     "Prints the log output of a workload.", command_logs},
-    {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD]",
+    {"logs", LOGS, 1, 1, "logs WORKLOAD|DEPLOYMENT",
+     "Prints the log output of a workload or of a deployment's run.  For a web app it asks the gateway for the handler's latest lines.", command_logs},
+    {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD|DEPLOYMENT]",
      "Shows the copies, zones, operators and nodes of a file, counting only nodes that respond now, or the state of a workload.\n"
-     "Without an argument it lists your workloads.",
+     "Without an argument it lists your deployments and workloads.",
      command_status},
     {"verify", VERIFY, 1, 1, "verify OBJECT",
      "Challenges each node to prove that it still stores the file.", command_verify},
@@ -453,6 +476,7 @@ static const char *settings(const void *o)
 
 static const struct cli_scope scopes[] = {
     {UPLOADS | ESTIMATE, "--reader", NULL, "--public"},
+    {DEPLOY, "--public --name", NULL, "--rollback"},
     {UPLOADS | ESTIMATE, "--copies", NULL, "--erasure"},
     {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},

@@ -40,6 +40,9 @@ struct options {
         uint64_t start_s;
     } wasi;
     const char *at;
+    const char *ingress; /* URL; NULL: a gateway on this machine */
+    uint32_t port;
+    bool encrypt, rollback;
     bool json, dry_run, deletes, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
@@ -86,6 +89,7 @@ command_fn command_rent;                                                        
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
 command_fn command_dev;                                                               /* dev.c */
+command_fn command_deploy, command_open, command_exec;                                /* deploy.c */
 command_fn command_peers;                                                             /* peers.c */
 command_fn command_s3;                                                                /* s3.c */
 command_fn command_watch;                                                             /* watch.c */

@@ -1,5 +1,5 @@
 /* run.c: `run`, `result`, `logs` and `cancel`. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/deploy.h"
 
 #include "client/job.h"
 #include "client/workloads.h"
@@ -16,7 +16,7 @@
 /* ---- output ---- */
 
 /* On a terminal, control characters are replaced.  Anything else gets the exact bytes. */
-static int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error)
+int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error)
 {
     bool good = true;
     if (!isatty(fileno(to))) {
@@ -217,7 +217,8 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
     struct session s;
     uint8_t workload[32];
     int rc = session_begin(&s, options, AGENT_READS, error);
-    if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
+    if (!rc && (rc = client_workloads_find(s.client, arguments->items[0], workload, error)) == DSDN_E_NOT_FOUND)
+        return session_close(&s, print_deployment_log(&s, arguments->items[0], error));
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
     if (!rc) note_workload(&s, workload);
     if (!rc) describe_bytes(answer_details(), "log", result->log, result->log_len);

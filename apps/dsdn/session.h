@@ -43,6 +43,8 @@ const struct report *session_report(struct session *s);
 int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,
                     struct dsdn_error *error);
 struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments);
+/* print_bytes replaces control characters if `to` is a terminal. */
+int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error);
 
 /* bucket.c: the settings of a new bucket, from --copies, --cipher, --keep and --public. */
 struct bucket_settings;

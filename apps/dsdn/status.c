@@ -1,5 +1,5 @@
 /* status.c: `status`, `verify` and `why`. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/deploy.h"
 
 #include "client/folders/address.h"
 #include "client/names.h"
@@ -94,7 +94,13 @@ int command_status(void *options, const struct cli_arguments *arguments, struct 
     uint8_t id[32];
     bool workload = false;
     int rc = session_begin(&s, options, AGENT_READS, error);
+    if (rc) return session_close(&s, rc);
+    if (!name) rc = print_deployments(&s, error);
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
+    if (rc == DSDN_E_NOT_FOUND && name && !s.options->owner) {
+        rc = print_deployment_named(&s, name, error);
+        return session_close(&s, rc ? rc : check_min_days(&s, error));
+    }
     if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
     if (!rc && workload) session_note_workload(&s, id);
     if (!rc && name) rc = workload ? client_workloads_report(s.client, session_report(&s), id, error) : print_file(&s, id, error);

@@ -202,7 +202,7 @@ static int add_program(struct project *p, struct dsdn_error *error)
     bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
     int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : DSDN_OK;
     if (!rc) rc = dsdn_wasm_load(is_wasi ? linked.module : built.bytes, is_wasi ? linked.len : built.len, &loaded, error);
-    if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program, as its compiler wrote it");
+    if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");
     if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);
     if (loaded) dsdn_wasm_unload(loaded);
     if (!rc && is_handler) {

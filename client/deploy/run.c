@@ -157,8 +157,10 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
+    char name[DEPLOY_NAME_CAP + sizeof ".wasm"];
     r->run.struct_size = sizeof r->run;
-    r->run.program = r->options->name;
+    (void)snprintf(name, sizeof name, "%s.wasm", r->options->name);
+    r->run.program = name;
     r->run.steps = r->deployment->spec.steps;
     int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
                                                                : dsdn_run_local(&r->client->options, &r->run, &result, error);
