@@ -56,6 +56,9 @@ int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error
 /* client_job_run runs a loaded job on this machine, until it ends or the client's `cancelled` returns true. */
 int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error *error);
 
+/* client_run_workload is dsdn_run_workload.  Without the trial, the workload asks for all the steps of its options. */
+int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error);
+
 /* client_job_allowed: the network's protocol version permits a program of this size.  Otherwise TOO_LARGE. */
 int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
 

@@ -141,17 +141,22 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     return rc;
 }
 
-int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
+int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
 {
     struct running r = {.fee = 0};
     memset(workload, 0, 32);
     int rc = client_job_load(&r.job, &client->options, options, false, error);
     r.fee = r.job.options.max_fee;
-    if (!rc && r.job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r.job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (!rc && with_trial && r.job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r.job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
     if (!rc) rc = check(&r, client, error);
     if (!rc) rc = upload(&r, client, error);
     if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
     if (!rc) rc = agent_end(client, submit(&r, client, workload, error));
     client_job_close(&r.job);
     return rc;
+}
+
+int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
+{
+    return client_run_workload(client, options, true, workload, error);
 }

@@ -24,6 +24,12 @@ struct dsdn_wasi_result {
  * program is unloaded. */
 int dsdn_wasi_run(const struct dsdn_wasm_program *program, const struct dsdn_wasi_call *call, uint64_t steps_max,
                   struct dsdn_wasi_result *result, struct dsdn_error *error);
+/* dsdn_wasi_run_checked also calls `check` after every DSDN_WASI_SLICE steps and at the end.  If that fails, the function fails alike;
+ * the result then has only the steps, the log and the input's hash. */
+#define DSDN_WASI_SLICE (1u << 16)
+typedef int dsdn_wasi_check(void *self, uint64_t output_len, struct dsdn_error *error);
+int dsdn_wasi_run_checked(const struct dsdn_wasm_program *program, const struct dsdn_wasi_call *call, uint64_t steps_max,
+                          dsdn_wasi_check *check, void *self, struct dsdn_wasi_result *result, struct dsdn_error *error);
 void dsdn_wasi_result_free(struct dsdn_wasi_result *result);
 
 /* dsdn_wasi_strip_log removes the log level from the lines of standard error in a workload's log, and returns the new length. */
