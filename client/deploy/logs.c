@@ -4,7 +4,7 @@
 #include "log/json_value.h"
 #include "net/http.h"
 #include "sinks/exec/answer.h"
-#include "sinks/handler/journal.h"
+#include "sinks/handler/logbook.h"
 
 #include <stdlib.h>
 
@@ -26,16 +26,16 @@ static int refused(const char *gateway, const struct dsdn_http_answer *answer, s
 static int ask_gateway(const struct store *s, const struct deployment *d, uint8_t **log, size_t *len, struct dsdn_error *error)
 {
     const struct dsdn_options *o = &s->client->options;
-    char url[DEPLOY_URL_CAP + sizeof JOURNAL_PATH], host[DEPLOY_URL_CAP], proof[JOURNAL_PROOF_CAP], header[JOURNAL_PROOF_CAP + 32];
+    char url[DEPLOY_URL_CAP + sizeof LOGBOOK_PATH], host[DEPLOY_URL_CAP], proof[LOGBOOK_PROOF_CAP], header[LOGBOOK_PROOF_CAP + 32];
     const char *authority = strstr(d->url, "//") + 2;
     struct dsdn_http *http = NULL;
     struct dsdn_http_call *call = NULL;
     struct dsdn_http_answer answer = {.status = 0};
-    (void)snprintf(url, sizeof url, "%s%s", d->url, &JOURNAL_PATH[1]);
+    (void)snprintf(url, sizeof url, "%s%s", d->url, &LOGBOOK_PATH[1]);
     (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(authority, ":/"), authority);
-    journal_prove(&s->space->key, d->id, host, clock_time(), proof);
+    logbook_prove(&s->space->key, d->id, host, clock_time(), proof);
     (void)snprintf(header, sizeof header, "Authorization: %s", proof);
-    const struct dsdn_http_request request = {.url = url, .authorization = header, .answer_max = 2 * JOURNAL_BYTES, .timeout_ms = TIMEOUT_MS, .get = true};
+    const struct dsdn_http_request request = {.url = url, .authorization = header, .answer_max = 2 * LOGBOOK_BYTES, .timeout_ms = TIMEOUT_MS, .get = true};
     int rc = dsdn_http_new(1, &http, error);
     if (!rc) rc = dsdn_http_start(http, &request, &call, error);
     while (!rc && !dsdn_http_done(call, &answer))

@@ -3,7 +3,7 @@
 #include "services/host/openapi.h"
 #include "services/gateway/private.h"
 #include "sinks/gateway/find.h"
-#include "sinks/handler/journal.h"
+#include "sinks/handler/logbook.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,7 +81,7 @@ static void on_site_log(void *self, struct dsdn_request *r)
     uint8_t key[32];
     if (!gateway_admit(p, r)) return;
     if (gateway_site_of(p, r, key) && dsdn_find_site(host_state(&p->host), key, &bucket))
-        handlers_serve_journal(p->handlers, r, key, bucket.owner);
+        handlers_serve_logbook(p->handlers, r, key, bucket.owner);
     else
         dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
 }
@@ -89,7 +89,7 @@ static void on_site_log(void *self, struct dsdn_request *r)
 /* These come first and take every request for a site's host, so no other route is in a site's origin. */
 static const struct dsdn_route site_routes[] = {
     {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX, .applies = is_for_handler},
-    {.method = "GET", .path = JOURNAL_PATH, .answer = on_site_log, .applies = is_for_app_site},
+    {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .applies = is_for_app_site},
     {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site},
     {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}};
 enum { SITE_ROUTES = sizeof site_routes / sizeof *site_routes };

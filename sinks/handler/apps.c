@@ -1,4 +1,4 @@
-/* apps.c: the modules and journals of the sites that were served last. */
+/* apps.c: the modules and logbooks of the sites that were served last. */
 #include "sinks/handler/private.h"
 
 #include <stdlib.h>
@@ -40,7 +40,7 @@ struct app *apps_take(struct apps *apps, const uint8_t site[32])
     if (!(app = apps->cnt < APPS_MAX ? calloc(1, sizeof *app) : longest_idle(apps, false))) return NULL;
     if (apps->cnt < APPS_MAX) apps->all[apps->cnt++] = app;
     drop_module(app);
-    app->journal.len = 0;
+    app->logbook.len = 0;
     memcpy(app->site, site, 32);
     return app;
 }

@@ -300,14 +300,14 @@ void handlers_step(struct handlers *h)
 
 /* ---- the rest ---- */
 
-void handlers_serve_journal(struct handlers *h, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32])
+void handlers_serve_logbook(struct handlers *h, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32])
 {
     const char *proof = dsdn_request_header(r, "Authorization"), *header = dsdn_request_header(r, "Host");
     const struct app *app = apps_find(&h->apps, site);
     char host[SITE_HOST_CAP];
     dsdn_answer_header(r, "Cache-Control", "no-store");
-    if (proof && header && site_host_parse(header, host) && journal_check(proof, owner, site, host, clock_time()))
-        dsdn_answer(r, 200, "text/plain; charset=utf-8", app ? app->journal.text : "", app ? app->journal.len : 0);
+    if (proof && header && site_host_parse(header, host) && logbook_check(proof, owner, site, host, clock_time()))
+        dsdn_answer(r, 200, "text/plain; charset=utf-8", app ? app->logbook.text : "", app ? app->logbook.len : 0);
     else
         dsdn_answer_error(r, 403, "NOT_OWNER", "only the site's owner gets its log, with `dsdn logs` and a clock that is right within five minutes");
 }

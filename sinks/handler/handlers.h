@@ -21,7 +21,7 @@ struct handlers_options {
     struct workers *jobs;
     uint32_t rate; /* runs in a minute for each address; 0: nothing is counted by address */
     uint64_t seed; /* random */
-    void (*line)(void *self, const char *line); /* gets what the journals get; may be NULL */
+    void (*line)(void *self, const char *line); /* gets what the logbooks get; may be NULL */
     void *self;
 };
 
@@ -42,7 +42,7 @@ struct handlers_counts handlers_counts(const struct handlers *handlers);
 bool handlers_applies(void *self, const struct dsdn_request *r);
 /* handlers_serve answers such a request.  path: as in struct site_ask. */
 void handlers_serve(struct handlers *handlers, struct dsdn_request *r, const uint8_t site[32], const char *path);
-/* handlers_serve_journal answers with the site's latest lines, if the request has the proof of `owner` (journal.h). */
-void handlers_serve_journal(struct handlers *handlers, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32]);
+/* handlers_serve_logbook answers with the site's latest lines, if the request has the proof of `owner` (logbook.h). */
+void handlers_serve_logbook(struct handlers *handlers, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32]);
 
 #endif

@@ -1,4 +1,4 @@
-/* private.h: handlers.c admits requests and gives them turns; turn.c runs one and answers it; apps.c keeps modules and journals. */
+/* private.h: handlers.c admits requests and gives them turns; turn.c runs one and answers it; apps.c keeps modules and logbooks. */
 #ifndef DSDN_SINKS_HANDLER_PRIVATE_H
 #define DSDN_SINKS_HANDLER_PRIVATE_H
 
@@ -6,7 +6,7 @@
 #include "sinks/exec/wasi/run.h"
 #include "sinks/handler/cgi.h"
 #include "sinks/handler/handlers.h"
-#include "sinks/handler/journal.h"
+#include "sinks/handler/logbook.h"
 
 #include <stdatomic.h>
 #include <sys/queue.h>
@@ -23,7 +23,7 @@ struct app {
     size_t module_len;
     struct dsdn_wasm_program *program; /* NULL: not loaded yet, or `refusal` says why it cannot be */
     struct dsdn_error refusal;
-    struct journal journal;
+    struct logbook logbook;
 };
 
 struct apps {
@@ -84,7 +84,7 @@ void apps_free(struct apps *apps);
 bool turn_prepare(struct call *c);
 /* turn_run is the job. */
 void turn_run(struct work_item *job);
-/* turn_finish writes the journal, and answers unless the request is gone. */
+/* turn_finish writes the logbook, and answers unless the request is gone. */
 void turn_finish(struct call *c);
 /* turn_show_input answers with the input that the handler would get. */
 void turn_show_input(struct call *c);

@@ -88,8 +88,8 @@ void turn_run(struct work_item *job)
 static void add_lines(const struct call *c, const char *text, size_t len)
 {
     const struct handlers_options *o = &c->handlers->options;
-    struct journal *j = &c->app->journal;
-    for (size_t at = journal_add(j, text, len); o->line && at < j->len;) {
+    struct logbook *j = &c->app->logbook;
+    for (size_t at = logbook_add(j, text, len); o->line && at < j->len;) {
         char *end = memchr(j->text + at, '\n', j->len - at);
         *end = 0;
         o->line(o->self, j->text + at);
@@ -99,7 +99,7 @@ static void add_lines(const struct call *c, const char *text, size_t len)
 }
 
 /* The query is left out, because it often has secrets. */
-static void write_journal(const struct call *c, unsigned status, const char *dropped)
+static void write_logbook(const struct call *c, unsigned status, const char *dropped)
 {
     const struct dsdn_http_head *head = c->request ? dsdn_request_head(c->request) : NULL;
     size_t path_len = head ? strcspn(head->target, "?") : 0;
@@ -127,7 +127,7 @@ void turn_finish(struct call *c)
     bool failed = c->failure.code || cgi_response_read(c->result.output, &response, &c->failure);
     c->handlers->counts.runs++;
     c->handlers->counts.failed += failed;
-    write_journal(c, failed ? 502 : response.status, response.dropped);
+    write_logbook(c, failed ? 502 : response.status, response.dropped);
     if (!r) return;
     if (c->app->program) add_hash(r, "DSDN-Program", dsdn_wasm_program_id(c->app->program));
     add_hash(r, "DSDN-Input", c->result.input_hash);

@@ -3,7 +3,7 @@
 
 #include "client/deploy/record.h"
 #include "sinks/handler/cgi.h"
-#include "sinks/handler/journal.h"
+#include "sinks/handler/logbook.h"
 
 static void check_intent(const uint8_t *data, size_t size)
 {
@@ -43,10 +43,10 @@ static void check_response(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct journal journal;
+    static struct logbook logbook;
     check_intent(data, size);
     check_record(data, size);
     check_response(data, size);
-    CHECK(journal_add(&journal, (const char *)data, size) <= journal.len && journal.len <= JOURNAL_BYTES);
+    CHECK(logbook_add(&logbook, (const char *)data, size) <= logbook.len && logbook.len <= LOGBOOK_BYTES);
     return 0;
 }

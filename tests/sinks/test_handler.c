@@ -65,17 +65,17 @@ static void refused_responses(void **state)
     assert_int_equal(cgi_response_read((struct dsdn_view){(const uint8_t *)"ETag: a\0b\n\n", 11}, &response, &error), DSDN_E_MALFORMED);
 }
 
-static void journal_keeps_the_latest(void **state)
+static void logbook_keeps_the_latest(void **state)
 {
-    static struct journal j;
-    static char long_line[3 * JOURNAL_BYTES];
+    static struct logbook j;
+    static char long_line[3 * LOGBOOK_BYTES];
     char line[32];
     (void)state;
     memset(long_line, 'x', sizeof long_line);
-    (void)journal_add(&j, long_line, sizeof long_line);
-    assert_int_equal(j.len, JOURNAL_ADD_MAX + 1);
-    for (int i = 0; i < 10000; i++) (void)journal_add(&j, line, (size_t)snprintf(line, sizeof line, "line %d\n", i));
-    size_t at = journal_add(&j, "a\033[2J\nb", 7);
+    (void)logbook_add(&j, long_line, sizeof long_line);
+    assert_int_equal(j.len, LOGBOOK_ADD_MAX + 1);
+    for (int i = 0; i < 10000; i++) (void)logbook_add(&j, line, (size_t)snprintf(line, sizeof line, "line %d\n", i));
+    size_t at = logbook_add(&j, "a\033[2J\nb", 7);
     assert_memory_equal(j.text, "line ", 5);
     assert_memory_equal(j.text + at - 10, "line 9999\na?[2J\nb\n", j.len - at + 10);
 }
@@ -85,17 +85,17 @@ static void only_the_owner(void **state)
     const uint8_t site[32] = {1}, other[32] = {2};
     const uint64_t now = 1800000000000;
     struct dsdn_sign_key owner, stranger;
-    char proof[JOURNAL_PROOF_CAP];
+    char proof[LOGBOOK_PROOF_CAP];
     (void)state;
     dsdn_sign_key_from_seed(&owner, site);
     dsdn_sign_key_from_seed(&stranger, other);
-    journal_prove(&owner, site, "a.example", now, proof);
-    assert_true(journal_check(proof, owner.public_key, site, "a.example", now + JOURNAL_SKEW_MS));
-    assert_false(journal_check(proof, owner.public_key, site, "a.example", now + JOURNAL_SKEW_MS + 1));
-    assert_false(journal_check(proof, owner.public_key, site, "b.example", now));
-    assert_false(journal_check(proof, owner.public_key, other, "a.example", now));
-    assert_false(journal_check(proof, stranger.public_key, site, "a.example", now));
-    assert_false(journal_check("DSDN 1800000000000", owner.public_key, site, "a.example", now));
+    logbook_prove(&owner, site, "a.example", now, proof);
+    assert_true(logbook_check(proof, owner.public_key, site, "a.example", now + LOGBOOK_SKEW_MS));
+    assert_false(logbook_check(proof, owner.public_key, site, "a.example", now + LOGBOOK_SKEW_MS + 1));
+    assert_false(logbook_check(proof, owner.public_key, site, "b.example", now));
+    assert_false(logbook_check(proof, owner.public_key, other, "a.example", now));
+    assert_false(logbook_check(proof, stranger.public_key, site, "a.example", now));
+    assert_false(logbook_check("DSDN 1800000000000", owner.public_key, site, "a.example", now));
 }
 
 static void idle_modules_make_room(void **state)
@@ -123,7 +123,7 @@ static void idle_modules_make_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(environment),       cmocka_unit_test(responses),
-                                       cmocka_unit_test(refused_responses), cmocka_unit_test(journal_keeps_the_latest),
+                                       cmocka_unit_test(refused_responses), cmocka_unit_test(logbook_keeps_the_latest),
                                        cmocka_unit_test(only_the_owner),    cmocka_unit_test(idle_modules_make_room)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-#include "sinks/handler/journal.h"
+#include "sinks/handler/logbook.h"
 
 #include "log/hash.h"
 #include "log/typed.h"
@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-size_t journal_add(struct journal *j, const char *text, size_t len)
+size_t logbook_add(struct logbook *j, const char *text, size_t len)
 {
-    if (len > JOURNAL_ADD_MAX) len = JOURNAL_ADD_MAX;
-    if (j->len + len + 1 > JOURNAL_BYTES) {
-        size_t cut = j->len + len + 1 - JOURNAL_BYTES;
+    if (len > LOGBOOK_ADD_MAX) len = LOGBOOK_ADD_MAX;
+    if (j->len + len + 1 > LOGBOOK_BYTES) {
+        size_t cut = j->len + len + 1 - LOGBOOK_BYTES;
         while (j->text[cut - 1] != '\n') cut++;
         memmove(j->text, j->text + cut, j->len -= cut);
     }
@@ -38,21 +38,21 @@ static void digest_of(const uint8_t site[32], const char *host, uint64_t time_ms
     dsdn_sha256_final(&sha, digest);
 }
 
-void journal_prove(const struct dsdn_sign_key *owner, const uint8_t site[32], const char *host, uint64_t time_ms, char proof[JOURNAL_PROOF_CAP])
+void logbook_prove(const struct dsdn_sign_key *owner, const uint8_t site[32], const char *host, uint64_t time_ms, char proof[LOGBOOK_PROOF_CAP])
 {
     uint8_t digest[32], signature[64];
     digest_of(site, host, time_ms, digest);
     dsdn_sign(owner, digest, signature);
-    dsdn_hex_encode(signature, sizeof signature, proof + snprintf(proof, JOURNAL_PROOF_CAP, "DSDN %" PRIu64 " ", time_ms));
+    dsdn_hex_encode(signature, sizeof signature, proof + snprintf(proof, LOGBOOK_PROOF_CAP, "DSDN %" PRIu64 " ", time_ms));
 }
 
-bool journal_check(const char *proof, const uint8_t owner[32], const uint8_t site[32], const char *host, uint64_t time_ms)
+bool logbook_check(const char *proof, const uint8_t owner[32], const uint8_t site[32], const char *host, uint64_t time_ms)
 {
     uint8_t digest[32], signature[64];
     char *rest;
     if (strncmp(proof, "DSDN ", 5) != 0) return false;
     uint64_t signed_ms = strtoull(proof + 5, &rest, 10), skew = signed_ms > time_ms ? signed_ms - time_ms : time_ms - signed_ms;
-    if (skew > JOURNAL_SKEW_MS || *rest != ' ' || strlen(rest + 1) != 2 * sizeof signature || !dsdn_hex_decode(rest + 1, sizeof signature, signature))
+    if (skew > LOGBOOK_SKEW_MS || *rest != ' ' || strlen(rest + 1) != 2 * sizeof signature || !dsdn_hex_decode(rest + 1, sizeof signature, signature))
         return false;
     digest_of(site, host, signed_ms, digest);
     return dsdn_verify(NULL, owner, digest, signature);
