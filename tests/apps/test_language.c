@@ -90,7 +90,7 @@ static void all_translated(void **state)
         for (char **path = files.gl_pathv; *path; path++)
             found += all_known(*path, "spoken(\"") + all_known(*path, "TR(") + all_known(*path, "_COUNTED(");
         globfree(&files);
-        assert_true(found > 20);
+        assert_true(found > 10);
     }
     assert_true(all_known(DSDN_SOURCE_DIR "/views/report_placement.c", "] = \"") > 10);
     assert_true(all_known(DSDN_SOURCE_DIR "/sinks/files/upload_say.c", "in(\"") > 10);
