@@ -130,7 +130,7 @@ clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -
 answers 0 '.steps_max > 0 and (.run_cost_max | units)' dsdn estimate words.wasm --json
 answers 0 '.output == "3 words, 3 in all\n" and .exit_code == 0 and .succeeded' dsdn run words.wasm --local --input text --json
 answers 6 '.exit_code == null and .failure.code == "INCOMPLETE"' dsdn run words.wasm --local --steps 10 --json
-answers 0 '.workload.state == "done" and .workload.steps > 0 and .output_file == "counted" and [$a.audit.subjects[].table] == ["workload", "receipt"]' \
+answers 0 '.workload.state == "done" and .workload.steps == .steps and .output_file == "counted" and [$a.audit.subjects[].table] == ["workload", "receipt"]' \
     dsdn run words.wasm --input text -o counted --json
 workload=$(detail .workload.id)
 receipt=$(detail .workload.receipt)
