@@ -62,6 +62,9 @@ static const struct {
     {"the priority is low: waiting until a processor is free", "prioritas rendah: menunggu sampai ada prosesor yang bebas"},
     {"warning: the network has no second operator to check the result; one node runs it",
      "peringatan: jaringan tidak punya operator kedua untuk memeriksa hasilnya; satu node menjalankannya"},
+    /* link */
+    {"warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it",
+     "peringatan: modul ini lebih besar dari 4 MiB, sehingga jaringan memerlukan protokol 3.0.0 untuk menjalankannya"},
     /* buckets and spaces */
     {"public", "publik"},
     {"private", "privat"},

@@ -52,6 +52,7 @@
 #define MOVE     (1ull << 34)
 #define SHARE    (1ull << 35)
 #define CAR      (1ull << 36)
+#define LINK     (1ull << 37)
 #define DEPLOY   (1ull << 38)
 #define OPEN     (1ull << 39)
 #define EXEC     (1ull << 40)
@@ -126,6 +127,7 @@ static const struct cli_option options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
      "delete a bucket that has files; release one that another machine writes to", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, LINK, NULL, "FILE", "file for the linked module; - is standard output", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, CAR, NULL, "FILE", "file to export to (default: standard output)", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
@@ -187,7 +189,7 @@ static const struct cli_option options[] = {
      "WASI: the seed of the random bytes, which anyone can predict", NULL},
     {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX, RUN | ESTIMATE, NULL, NULL,
      "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
-    {"reserve", 0, CLI_NUMBER, "MIB", AT(reserve_mb), 1, 63, RUN | ESTIMATE, NULL, NULL,
+    {"reserve", 0, CLI_NUMBER, "MIB", AT(reserve_mb), 1, 63, RUN | ESTIMATE | LINK, NULL, NULL,
      "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (4)", NULL},
     {"steps", 0, CLI_NUMBER, "N", AT(steps), 1, 1ull << 35, RUN | ESTIMATE, NULL, NULL,
      "WebAssembly: instruction limit (10000000000)", NULL},
@@ -320,6 +322,10 @@ static const struct cli_command commands[] = {
      "Runs a deployed program again with these arguments, and exits with its exit code.  A public batch or ai program runs on nodes,\n"
      "which makes the arguments and the input public.  Any other runs on this machine.",
      command_exec},
+    {"link", LINK, 1, 1, "link PROGRAM -o FILE [--reserve MIB]",
+     "Links a WASI preview 1 program into the module that nodes run, and prints its program hash.  `run` does this itself; use\n"
+     "`link` to check a program, or to keep the exact module.  It needs no network.",
+     command_link},
     {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR]",
      "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
      "of yours.",

@@ -84,6 +84,7 @@ command_fn command_sync, command_move, command_share;                           
 command_fn command_status, command_verify, command_why;                               /* status.c */
 command_fn command_estimate;                                                          /* estimate.c */
 command_fn command_bucket;                                                            /* bucket.c */
+command_fn command_link;                                                              /* link.c */
 command_fn command_car;                                                               /* car.c */
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */

@@ -1,0 +1,57 @@
+/* link.c: the command `link`. */
+#include "apps/dsdn/answer.h"
+#include "apps/dsdn/language.h"
+#include "apps/dsdn/options.h"
+
+#include "log/io.h"
+#include "sinks/exec/wasi/link.h"
+#include "sinks/exec/wasm.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked, struct dsdn_error *error)
+{
+    uint8_t *bytes;
+    size_t len;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, DSDN_WASI_PROGRAM_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    struct dsdn_view program = {bytes, len};
+    struct dsdn_wasm_program *bare;
+    if (dsdn_wasi_wanted(program)) {
+        rc = dsdn_wasi_link(program, reserve_bytes, linked, error);
+    } else if (!(rc = dsdn_wasm_load(bytes, len, &bare, error))) { /* otherwise the loader says what is wrong with it */
+        dsdn_wasm_unload(bare);
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the module does not use WASI and needs no linking; run it with `dsdn run`");
+    }
+    free(bytes);
+    return rc;
+}
+
+static void report(const struct options *o, const struct dsdn_wasi_linked *linked, const uint8_t program[32])
+{
+    char hex[65];
+    dsdn_hex_encode(program, 32, hex);
+    describe_id(answer_details(), "program", program);
+    dsdn_text_member_u64(answer_details(), "size", linked->len);
+    if (strcmp(o->output, "-") != 0) puts(hex);
+    if (linked->len > DSDN_WASM_MODULE_MAX_V2)
+        fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));
+}
+
+int command_link(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    const char *path = arguments->items[0];
+    struct dsdn_wasi_linked linked = {0};
+    struct dsdn_wasm_program *program = NULL;
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name the file to write with -o FILE");
+    int rc = link_file(path, (uint32_t)o->reserve_mb << 20, &linked, error);
+    if (!rc) rc = dsdn_wasm_load(linked.module, linked.len, &program, error); /* as a node will */
+    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc) rc = answer_output("module", o->output, linked.module, linked.len, error);
+    if (!rc) report(o, &linked, dsdn_wasm_program_id(program));
+    dsdn_wasm_unload(program);
+    dsdn_wasi_linked_free(&linked);
+    return rc;
+}
