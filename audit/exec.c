@@ -2,22 +2,12 @@
  * (docs/formats/wasm.md).  For who writes modules, and for who wants to know why two results differ. */
 
 #include "audit/audit.h"
-#include "log/io.h"
-#include "sinks/exec/workload.h"
+#include "audit/exec_load.h"
 #include "log/text/number.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { PART_MAX = 64 << 20, PARTS = 3 };
-
-/* A run, and the files that it reads. */
-struct running {
-    struct dsdn_workload w;
-    struct dsdn_workload_ids ids;
-    uint8_t *bytes[PARTS];
-};
 
 static void print_hash(const struct audit_options *o, const char *name, const uint8_t hash[32])
 {
@@ -26,33 +16,23 @@ static void print_hash(const struct audit_options *o, const char *name, const ui
     fprintf(o->out, "%-18s %s\n", name, hex);
 }
 
-static int read_part(struct running *r, int part, const char *path, struct dsdn_view *out,
-                     struct dsdn_error *error)
-{
-    if (!path) return DSDN_OK;
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, PART_MAX, &r->bytes[part], &out->len, error);
-    out->bytes = r->bytes[part];
-    return rc;
-}
-
-/* which: the first or the second --input, for diff; the first one counts for both when there is no other. */
-static int load(struct running *r, const struct audit_options *o, const char *module, uint32_t which,
+/* first_argument: the index of the program's arguments among the command's.  which: the first or the second --input, for
+ * diff; the first one counts for both when there is no other. */
+static int load(struct running *r, const struct audit_options *o, const char *module, uint32_t first_argument, uint32_t which,
                 struct dsdn_error *error)
 {
     const struct audit_list *inputs = &o->inputs;
-    const char *input = !inputs->cnt ? NULL : inputs->items[which < inputs->cnt ? which : 0];
-    *r = (struct running){.w = {.steps_max = o->steps}};
-    int rc = read_part(r, 0, module, &r->w.module, error);
-    if (!rc) rc = read_part(r, 1, input, &r->w.input, error);
-    if (!rc) rc = read_part(r, 2, o->store, &r->w.store, error);
-    if (!rc && (rc = dsdn_workload_load(&r->w, &r->ids, error))) dsdn_error_at(error, module, DSDN_NO_OFFSET);
-    return rc;
+    const struct exec_files files = {.module = module,
+                                     .input = !inputs->cnt ? NULL : inputs->items[which < inputs->cnt ? which : 0],
+                                     .name = o->arguments.items[1],
+                                     .first_argument = first_argument};
+    return exec_load(r, o, &files, error);
 }
 
-static void unload(struct running *r)
+static void print_trap_site(const struct audit_options *o, const struct running *r, uint8_t status)
 {
-    dsdn_workload_end(&r->w);
-    for (int i = 0; i < PARTS; i++) free(r->bytes[i]);
+    const char *name = dsdn_wasi_function_name(&r->linked, dsdn_wasm_function_now(r->w.run));
+    if (name && status == DSDN_WASM_TRAPPED) fprintf(o->out, "%-18s %s\n", "trapped in", name);
 }
 
 static const char *cell_name(const struct dsdn_wasm_image *at)
@@ -83,7 +63,7 @@ static int print_run(const struct audit_options *o, const char *const *arguments
     const uint8_t *roots;
     uint32_t cnt;
     char word[DSDN_ANSWER_WORD], hex[65];
-    int rc = load(&r, o, arguments[0], 0, error);
+    int rc = load(&r, o, arguments[0], 2, 0, error);
     if (!rc) rc = dsdn_workload_begin(&r.w, true, error);
     if (!rc) rc = dsdn_workload_run(&r.w, &answer, &store, error);
     if (!rc) rc = dsdn_wasm_commit(r.w.run, &c, &roots, &cnt, error);
@@ -102,8 +82,9 @@ static int print_run(const struct audit_options *o, const char *const *arguments
         print_hash(o, "state_root_before", c.store_before);
         print_hash(o, "state_root_after", c.store_after);
         print_hash(o, "trace_root", c.trace_root);
+        print_trap_site(o, &r, answer.status);
     }
-    unload(&r);
+    exec_unload(&r);
     return rc;
 }
 
@@ -147,7 +128,7 @@ static int exec_step(const struct audit_options *o, const char *const *arguments
     uint8_t before[32], judged[32], after[32];
     if (!text_number(arguments[1], &step))
         return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of steps", arguments[1]);
-    int rc = load(&r, o, arguments[0], 0, error);
+    int rc = load(&r, o, arguments[0], 3, 0, error);
     if (!rc) rc = dsdn_workload_begin(&r.w, false, error);
     if (!rc) rc = go(&r, step, &at, before, error);
     if (!rc) {
@@ -170,7 +151,7 @@ static int exec_step(const struct audit_options *o, const char *const *arguments
                            good ? "a different state" : "that the step proof is invalid");
         if (!rc) fprintf(o->out, "%-18s %s\n", "judge", "agrees");
     }
-    unload(&r);
+    exec_unload(&r);
     return rc;
 }
 
@@ -260,8 +241,8 @@ static int exec_diff(const struct audit_options *o, const char *const *arguments
     const char *what = NULL;
     enum dsdn_wasm_area area = DSDN_WASM_AREAS;
     uint64_t from = 0;
-    int rc = load(&r[0], o, arguments[0], 0, error);
-    if (!rc) rc = load(&r[1], o, arguments[1] ? arguments[1] : arguments[0], 1, error);
+    int rc = load(&r[0], o, arguments[0], 3, 0, error);
+    if (!rc) rc = load(&r[1], o, arguments[1] ? arguments[1] : arguments[0], 3, 1, error);
     for (size_t i = 0; i < sizeof parts / sizeof *parts && !rc; i++) {
         rc = seek(o, r, from, parts[i], at, &what, &area, error);
         if (!what) break;
@@ -271,8 +252,8 @@ static int exec_diff(const struct audit_options *o, const char *const *arguments
     if (!rc && !what) fprintf(o->out, "both runs are identical for %" PRIu64 " steps\n", at[0].step);
     for (int k = 0; k < 2 && !rc && what; k++) print_own(o, at, k, what, area);
     if (!rc && what) rc = dsdn_fail(error, DSDN_E_ROOT, "the runs first differ in %s", what);
-    unload(&r[0]);
-    unload(&r[1]);
+    exec_unload(&r[0]);
+    exec_unload(&r[1]);
     return rc;
 }
 
@@ -280,16 +261,13 @@ int audit_exec(const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct {
         const char *name;
-        uint32_t least, most;
+        uint32_t least; /* arguments; further ones go to a WASI program */
         int (*run)(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error);
-    } words[] = {{"run", 1, 1, exec_run},
-                 {"trace", 1, 1, exec_trace},
-                 {"step", 2, 2, exec_step},
-                 {"diff", 1, 2, exec_diff}};
+    } words[] = {{"run", 1, exec_run}, {"trace", 1, exec_trace}, {"step", 2, exec_step}, {"diff", 1, exec_diff}};
     const char *const *rest = options->arguments.items + 1;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         if (strcmp(words[i].name, options->arguments.items[0]) != 0) continue;
-        if (options->arguments.cnt - 1 < words[i].least || options->arguments.cnt - 1 > words[i].most)
+        if (options->arguments.cnt - 1 < words[i].least)
             return dsdn_fail(error, DSDN_E_USAGE, "wrong number of arguments for `exec %s`; see `dsdn-replay help exec`",
                              words[i].name);
         const char *const given[2] = {rest[0], options->arguments.cnt > 2 ? rest[1] : NULL};

@@ -17,6 +17,16 @@ struct audit_list {
     uint32_t cnt;
 };
 
+/* What `exec` gives a WASI program. */
+struct audit_wasi {
+    const char *const *arguments; /* all positional ones of the command, which may not fit a list */
+    const char *variables[256];
+    uint32_t argument_cnt, variable_cnt;
+    struct audit_list folders;
+    const char *data, *seed;
+    uint64_t start_s, reserve_mb;
+};
+
 /* How far a long step has come. */
 struct audit_step {
     const char *verb;     /* "verifying" */
@@ -55,6 +65,7 @@ struct audit_options {
     uint64_t signatures; /* --signed */
     uint64_t per_batch;  /* --events-per-batch */
     uint64_t archive_format; /* 0: the newest */
+    struct audit_wasi wasi;
 };
 
 /* ---- for the files of the library ---- */

@@ -87,11 +87,11 @@ const struct cli_command replay_commands[] = {
      "Verifies the proof that a Celestia outage is over (from `dsdn-coordinator fallback proof`): every\n"
      "batch certified during the outage is now on Celestia, byte for byte, and none is pending.",
      command_audit},
-    {"exec", COMMAND_EXEC, 2, 3,
-     "exec run|trace MODULE [--input FILE] [--store FILE] [--steps N]\n"
-     "exec step MODULE N [options]\n"
-     "exec diff MODULE [MODULE] [--input FILE]... [options]",
-     "Runs a WebAssembly workload locally.\n"
+    {"exec", COMMAND_EXEC, 2, CLI_ARGUMENTS_MAX,
+     "exec run|trace MODULE [--input FILE] [--store FILE] [--steps N] [-- ARGUMENT...]\n"
+     "exec step MODULE N [options] [-- ARGUMENT...]\n"
+     "exec diff MODULE [--input FILE]... [options] [MODULE [-- ARGUMENT...]]",
+     "Runs a WebAssembly workload locally.  A WASI program is linked and gets its arguments and files as in `dsdn run`.\n"
      "  run    prints the result that a node would commit to\n"
      "  trace  prints the intermediate state hashes\n"
      "  step   prints the state after N steps and checks the proof of the next step\n"

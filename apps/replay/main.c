@@ -84,7 +84,7 @@ static void on_problem(void *self, const struct dsdn_error *found)
 static struct audit_list list_of(const char *const *items, uint32_t cnt)
 {
     _Static_assert(AUDIT_LIST_MAX >= CLI_LIST_MAX, "every repeated option fits");
-    struct audit_list list = {.cnt = cnt < AUDIT_LIST_MAX ? cnt : AUDIT_LIST_MAX}; /* only `fixture` takes more */
+    struct audit_list list = {.cnt = cnt < AUDIT_LIST_MAX ? cnt : AUDIT_LIST_MAX}; /* only `fixture` and `exec` take more */
     memcpy(list.items, items, list.cnt * sizeof *items);
     return list;
 }
@@ -115,6 +115,9 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->witness = list_of(options->witness.items, options->witness.cnt);
     o->without = list_of(options->without.items, options->without.cnt);
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);
+    o->wasi.folders = list_of(options->folders.items, options->folders.cnt);
+    o->wasi.arguments = arguments->items;
+    o->wasi.argument_cnt = arguments->cnt;
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     int rc = progress_connect(options, error);

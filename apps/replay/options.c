@@ -2,6 +2,7 @@
 
 #include "apps/replay/commands.h"
 #include "log/base.h"
+#include "sinks/exec/wasi/envelope.h"
 
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
@@ -18,6 +19,14 @@
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
 #define AT(field) offsetof(struct options, field)
+static bool read_variable(void *options, const char *text)
+{
+    struct audit_wasi *wasi = &((struct options *)options)->audit.wasi;
+    if (wasi->variable_cnt == sizeof wasi->variables / sizeof *wasi->variables) return false;
+    wasi->variables[wasi->variable_cnt++] = text;
+    return text[0] != '=' && strchr(text, '=');
+}
+
 const struct cli_option replay_options[] = {
     {"verify", 0, CLI_FLAG, NULL, AT(audit.verify), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check all hashes, signatures, declared roots and the container", NULL},
@@ -136,6 +145,17 @@ const struct cli_option replay_options[] = {
     {"store", 0, CLI_TEXT, "FILE", AT(audit.store), 0, 0, COMMAND_EXEC, NULL, "FILE", "the program's initial store", NULL},
     {"steps", 0, CLI_NUMBER, "N", AT(audit.steps), 1, 1ull << 35, COMMAND_EXEC, NULL, NULL,
      "instruction limit (default 10000000000)", NULL},
+    {"dir", 0, CLI_LIST, "DIR[::/PATH]", AT(folders), 0, 0, COMMAND_EXEC, NULL, "DIR",
+     "WASI: give the program the files of this folder, in /in or in PATH; repeatable", NULL},
+    {"data", 0, CLI_TEXT, "DIR", AT(audit.wasi.data), 0, 0, COMMAND_EXEC, NULL, "DIR",
+     "WASI: the initial content of /data; the folder is not changed", NULL},
+    {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,
+     "WASI: an environment variable as NAME=VALUE; repeatable up to 256 times", read_variable},
+    {"seed", 0, CLI_TEXT, "TEXT", AT(audit.wasi.seed), 0, 0, COMMAND_EXEC, NULL, NULL, "WASI: the seed of the random bytes", NULL},
+    {"time", 0, CLI_NUMBER, "SECONDS", AT(audit.wasi.start_s), 1, DSDN_WASI_START_S_MAX, COMMAND_EXEC, NULL, NULL,
+     "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},
+    {"reserve", 0, CLI_NUMBER, "MIB", AT(audit.wasi.reserve_mb), 1, 63, COMMAND_EXEC, NULL, NULL,
+     "WASI: the part of the 64 MiB of memory that holds /tmp and the names of files (default 4)", NULL},
     {"listen", 0, CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, COMMAND_SERVE, NULL, NULL,
      "address to listen on (default 127.0.0.1:45832); port 0 picks a free port", NULL},
     {"where", 0, CLI_TEXT, "EXPR", AT(audit.where), 0, 0, COMMAND_INSPECT, NULL, NULL,
