@@ -292,6 +292,7 @@ static void later_features(void **state)
     REFUSED("64-bit", .memory = "0503 01 0401");
     REFUSED("64-bit", .table = "0404 01 700401");
     REFUSED("multiple memories", .code = "4100 28420000");
+    REFUSED("alignment", .code = "4100 280300");
     REFUSED("zero byte", .code = "3f8000");
     REFUSED("32 bits", .code = "4100 2802 8080808010");
     REFUSED("more than one instruction", .global = "0609 01 7f01 410041006a0b");

@@ -1,0 +1,107 @@
+/* A system call can be disputed like any other code: a node changes what a program prints, in one step inside the adapter's
+ * fd_write, and loses the game at exactly that step. */
+#include "tests/support/real_game.h"
+
+#include "sinks/exec/wasi/envelope.h"
+#include "sinks/exec/wasi/link.h"
+#include "tests/support/wat.h"
+
+enum { TEXT_AT = 16, DIGIT = 4 };
+
+static struct dsdn_wasi_linked linked;
+
+static void prepare(uint8_t **envelope)
+{
+    struct dsdn_view program =
+        wat(WASI_IMPORT("fd_write", "(param i32 i32 i32 i32) (result i32)") WASI_IMPORT("proc_exit", "(param i32)")
+            "(memory 1) (data (i32.const 0) \"\\10\\00\\00\\00\\06\") (data (i32.const %u) \"pay 2\\n\")"
+            "(func (export \"_start\")"
+            "  (call $proc_exit (call $fd_write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8))))", TEXT_AT);
+    assert_int_equal(dsdn_wasi_link(program, 0, &linked, &error), 0);
+    assert_int_equal(dsdn_wasi_envelope(&(struct dsdn_wasi_call){0}, envelope, &input.len, &error), 0);
+    input.bytes = *envelope;
+    module = (struct dsdn_view){linked.module, linked.len};
+    faulty_address = DSDN_WASI_RESERVE_DEFAULT + TEXT_AT + DIGIT;
+}
+
+/* The second step that fd_write itself takes. */
+static uint64_t step_in_fd_write(void)
+{
+    struct run r = {0};
+    run_again(&r);
+    for (uint64_t step = 1; step < STEPS_MAX; step++) {
+        go(r.w.run, step, 0);
+        const char *function = dsdn_wasi_function_name(&linked, dsdn_wasm_function_now(r.w.run));
+        if (!function || strcmp(function, "fd_write") != 0) continue;
+        dsdn_workload_end(&r.w);
+        return step + 2;
+    }
+    fail_msg("fd_write is never called");
+    return 0;
+}
+
+static void expect_output(struct run *r, const char *text)
+{
+    uint8_t root[32];
+    struct dsdn_wasm_image end;
+    run_root(r, STEPS_MAX, root);
+    dsdn_wasm_look(r->w.run, &end);
+    assert_int_equal(end.status, DSDN_WASM_RETURNED);
+    assert_int_equal(end.len[DSDN_WASM_OUTPUT], strlen(text));
+    assert_memory_equal(end.bytes[DSDN_WASM_OUTPUT], text, strlen(text));
+}
+
+/* Returns the last step on which both sides agreed. */
+static uint64_t play(int node, struct run *liar, struct run *watcher)
+{
+    const struct dsdn_game_run runs[] = {{liar, run_root, run_witness}, {watcher, run_root, run_witness}};
+    struct dsdn_state *s = chain_state(&chain);
+    uint8_t game[32];
+    uint64_t agreed = 0;
+    struct dsdn_ev_challenge_opened e = {.challenge = name, .workload = key, .kind = 1, .bond = {0, BOND * TOKEN}};
+    gives(OK, chain_event(&chain, DAVE, dsdn_EVENT_challenge_opened, &e));
+    dsdn_game_key(key_bytes(&chain, DAVE), name, game);
+    for (uint32_t row; (row = dsdn_game_find(s, game)) != DSDN_NO_ROW;) {
+        agreed = dsdn_game_at(s, row)->lo;
+        if (dsdn_game_defend(s, row, key_bytes(&chain, node), &runs[0], &word) == DSDN_GAME_SAYS) {
+            say(node);
+        } else { /* nobody loses by being late */
+            assert_int_equal(dsdn_game_accuse(s, row, &last, &runs[1], &word), DSDN_GAME_SAYS);
+            say(DAVE);
+        }
+    }
+    return agreed;
+}
+
+static void a_lie_inside_fd_write_loses(void **unused)
+{
+    (void)unused;
+    uint8_t *envelope;
+    uint64_t steps;
+    prepare(&envelope);
+    struct run liar = {.lie = UINT64_MAX, .fault = step_in_fd_write()}, watcher = {.lie = UINT64_MAX};
+    expect_output(&watcher, "pay 2\n");
+    expect_output(&liar, "pay 3\n");
+
+    open_network();
+    int node = commit_result(liar.fault, &steps);
+    uint64_t before = chain_balance(&chain, DAVE);
+    assert_int_equal(play(node, &liar, &watcher), liar.fault - 1);
+    assert_int_equal(carried_out, 1); /* the judge executed that step */
+    const struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_execution_find(s, key), DSDN_NO_ROW);
+    assert_true(dsdn_stake_of(s, key_bytes(&chain, node), key_bytes(&chain, ALICE), 1) < STAKE * TOKEN);
+    assert_true(chain_balance(&chain, DAVE) > before);
+
+    chain_close(&chain);
+    dsdn_workload_end(&liar.w);
+    dsdn_workload_end(&watcher.w);
+    dsdn_wasi_linked_free(&linked);
+    free(envelope);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_lie_inside_fd_write_loses)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
