@@ -71,7 +71,7 @@ endfunction()
 # One library a folder; these lines are the architecture (docs/explanation/architecture.md): a wrong arrow does not link.
 set(folders log statemachine roles)
 if(DSDN_PROGRAMS)
-  list(APPEND folders net adapters sinks views services client sdks/c verifier audit apps)
+  list(APPEND folders net adapters sinks views services client sdks/c sdks/node verifier audit apps)
 endif()
 if(DSDN_PROGRAMS AND NOT DSDN_SANITIZE) # nobody measures what sanitizers slow down
   list(APPEND folders bench)

@@ -1,0 +1,3 @@
+module example.com/dsdn
+
+go 1.19

@@ -1,0 +1,176 @@
+// The DSDN client for Node.  Options and results are those of docs/reference/sdk.md, in camelCase.
+// Keys and IDs are 64 hex digits, token amounts are base units, and times are milliseconds since 1970.
+/// <reference lib="esnext.disposable" />
+/// <reference types="node" />
+
+/** Connects with the key and the network of a home directory.  Close the client, or declare it with `await using`. */
+export function connect(options?: ConnectOptions): Promise<Client>;
+
+/** Calls run in the order in which they were made, except that `wait` lets later calls pass.  Use several clients for parallel work. */
+export interface Client extends AsyncDisposable {
+  readonly home: string;
+  readonly publicKey: string;
+  readonly genesis: string;
+  /** Interrupts the calls in progress, and releases the connection. */
+  close(): Promise<void>;
+  balance(options?: CallOptions & {owner?: string}): Promise<bigint>;
+
+  /** Stores a single file, encrypted unless `public` is set. */
+  upload(name: string, data: Data, options?: UploadOptions): Promise<FileInfo>;
+  uploadFile(path: string, options?: UploadOptions & {name?: string}): Promise<FileInfo>;
+  download(name: string, options?: ReadOptions & {owner?: string}): Promise<Buffer>;
+  downloadFile(name: string, path: string, options?: ReadOptions & {owner?: string; replace?: boolean}): Promise<FileInfo>;
+  /** Deletes a single file, and returns the number of versions deleted. */
+  delete(name: string, options?: CallOptions & {all?: boolean}): Promise<number>;
+  fileStatus(name: string, options?: CallOptions): Promise<FileStatus>;
+
+  /** Stores data under a key.  A missing bucket is created. */
+  put(bucket: string, key: string, data: Data, options?: PutOptions): Promise<Summary>;
+  putFile(bucket: string, key: string, path: string, options?: PutOptions): Promise<Summary>;
+  get(bucket: string, key: string, options?: ReadOptions): Promise<Buffer>;
+  getFile(bucket: string, key: string, path: string, options?: ReadOptions & {replace?: boolean}): Promise<Entry>;
+  /** Lists the keys of a bucket or, without one, your single files and buckets. */
+  list(options?: CallOptions & {bucket?: string; prefix?: string; recursive?: boolean}): Promise<Entry[]>;
+  /** Removes a key, and returns the number of keys removed. */
+  remove(bucket: string, key: string, options?: CallOptions & {recursive?: boolean; flush?: boolean}): Promise<number>;
+  /** Copies what differs between a folder and an address such as `dsdn://photos/2026`. */
+  sync(source: string, destination: string, options?: SyncOptions): Promise<Summary>;
+  /** Publishes the writes that were made with `flush: false`, and returns how many lost to another writer. */
+  flush(options?: CallOptions): Promise<number>;
+
+  /** Submits the program at this path.  Program, input and arguments are public. */
+  run(program: string, options?: RunOptions): Promise<Workload>;
+  workload(id: string): Workload;
+  deploy(path: string, options?: DeployOptions): Promise<Deployment & {output: Buffer; log: Buffer}>;
+  deployment(name: string, options?: CallOptions): Promise<Deployment>;
+  status(options?: CallOptions): Promise<{deployments: Deployment[]; workloads: WorkloadStatus[]}>;
+}
+
+export interface Workload {
+  readonly id: string;
+  /** Rejects if the program fails, unless `check` is false.  An abort ends the waiting, not the workload. */
+  wait(options?: CallOptions & {check?: boolean}): Promise<Result>;
+  status(options?: CallOptions): Promise<WorkloadStatus>;
+  /** Cancels a workload that no node has taken yet. */
+  cancel(options?: CallOptions): Promise<WorkloadStatus>;
+}
+
+/** `message` and `suggestion` are in English, `messageId` and `suggestionId` in Indonesian.  `cause` is the technical cause. */
+export class DsdnError extends Error {
+  private constructor();
+  /** Such as `NOT_FOUND`; see docs/reference/errors.md. */
+  readonly code: string;
+  readonly suggestion: string;
+  readonly messageId: string;
+  readonly suggestionId: string;
+  readonly link: string;
+  /** From `wait` and `deploy`: what the program wrote before it failed. */
+  readonly output?: Buffer;
+  readonly log?: Buffer;
+}
+
+/** A string is stored as UTF-8.  Do not change or transfer a buffer until the call has ended. */
+export type Data = string | ArrayBufferView | ArrayBuffer;
+
+export interface CallOptions {
+  /** Interrupts the call, which then rejects with the signal's reason. */
+  signal?: AbortSignal;
+  /** Called whenever the progress changes. */
+  onProgress?(progress: Progress): void;
+}
+
+export interface ConnectOptions extends CallOptions {
+  home?: string;
+  join?: string;
+  keyFile?: string;
+  space?: number;
+  /** Seconds without progress after which a call fails. */
+  timeout?: number;
+  gasPrice?: bigint;
+  gateway?: string;
+}
+
+export interface StoreOptions extends CallOptions {
+  public?: boolean;
+  cipher?: string;
+  copies?: number;
+  days?: number;
+}
+export interface UploadOptions extends StoreOptions { type?: string; readers?: string[]; erasure?: string }
+export interface PutOptions extends StoreOptions { type?: string; flush?: boolean }
+export interface SyncOptions extends StoreOptions { delete?: boolean; checksum?: boolean; dryRun?: boolean; exclude?: string[] }
+export interface ReadOptions extends CallOptions { offset?: number; length?: number }
+export interface DeployOptions extends CallOptions { name?: string; public?: boolean; days?: number }
+
+export interface RunOptions extends CallOptions {
+  input?: Data;
+  inputPath?: string;
+  args?: string[];
+  env?: Record<string, string>;
+  dirs?: string[];
+  seed?: string;
+  time?: number;
+  nodes?: number;
+  steps?: number;
+  seconds?: number;
+  processes?: number;
+  memory?: number;
+  copies?: number;
+  days?: number;
+  maxFee?: bigint;
+}
+
+export interface Progress { stage: string; percent: number; done: number; total: number; text: string }
+export interface FileInfo { id: string; name: string | null; size: number; public: boolean; mediaType?: string | null; sha256?: string | null }
+export interface FileStatus { id: string; deleted: boolean; copiesWanted: number; copies: number; zones: number; operators: number }
+
+export interface Entry {
+  type: 'file' | 'folder' | 'link' | 'bucket';
+  name: string | null;
+  key?: string;
+  id?: string;
+  size?: number;
+  timeMs?: number | null;
+  etag?: string | null;
+  state?: string;
+  address?: string;
+  public?: boolean;
+}
+
+export interface Summary {
+  bucket: string;
+  id: string | null;
+  /** Of a public bucket. */
+  url: string | null;
+  copied: number;
+  bytes: number;
+  updated: number;
+  moved: number;
+  deleted: number;
+  unchanged: number;
+  failed: number;
+  conflicts: number;
+}
+
+export interface WorkloadStatus { id: string; state: 'queued' | 'running' | 'done' | 'failed' | 'cancelled'; reason?: string }
+
+export interface Result {
+  succeeded: boolean;
+  output: Buffer;
+  log: Buffer;
+  exitCode: number | null;
+  steps: number;
+  /** With `check: false`: why the program failed. */
+  failure?: {code: string; cause: string} | null;
+}
+
+export interface Deployment {
+  name: string;
+  id: string;
+  intent: {type: string; priority: string; visibility: string};
+  files: number;
+  bytes: number;
+  /** Of a public site. */
+  url?: string;
+  workload?: string;
+}

@@ -1,0 +1,59 @@
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::time::Instant;
+
+#[test]
+fn can_cross_threads() {
+    fn shared<T: Send + Sync + 'static>() {}
+    fn sent<T: Send>() {}
+    shared::<(dsdn::Client, dsdn::Workload, dsdn::Error)>();
+    sent::<dsdn::Request<dsdn::op::Put, dsdn::Summary>>();
+}
+
+#[test]
+#[ignore = "tests/e2e/test_sdks.sh runs it with a network, in a folder that has count.wasm and site/"]
+fn operations() -> dsdn::Result<()> {
+    let binary = [0, 255, 1, 254];
+    let net = dsdn::connect().send()?;
+    assert_eq!(net.connection().public_key.len(), 64);
+    assert!(std::thread::scope(|scope| scope.spawn(|| net.balance().send()).join().unwrap())? > 0);
+
+    net.put("box", "empty", &[]).flush(false).send()?;
+    net.put("box", "view", &binary[1..3]).flush(false).send()?;
+    net.put_file("box", "folder/module", "count.wasm").flush(false).send()?;
+    assert_eq!(net.flush().send()?, 0);
+    assert_eq!(net.get("box", "empty").send()?, b"");
+    assert_eq!(net.get("box", "folder/module").offset(1).length(3).send()?, b"asm");
+    assert_eq!(net.get_file("box", "view", "view").send()?.size, Some(2));
+    let keys: Vec<_> = net.list().bucket("box").recursive(true).send()?.into_iter().filter_map(|entry| entry.key).collect();
+    assert_eq!(keys, ["empty", "folder/module", "view"]);
+    assert_eq!(net.sync("dsdn://box", "copy").dry_run(true).send()?.copied, 3);
+    assert_eq!(net.remove("box", "empty").flush(false).send()?, 1);
+
+    let file = net.upload_file("view", "view").public(true).r#type("text/plain").send()?;
+    assert_eq!(net.download_file(&file.id, "view").replace(true).send()?.media_type.unwrap(), "text/plain");
+    assert_eq!(std::fs::read("view").unwrap(), binary[1..3]);
+    assert!(net.file_status("view").send()?.copies_wanted > 0);
+    assert!(net.list().send()?.iter().any(|entry| entry.r#type == "bucket"));
+    assert_eq!(net.delete("view").send()?, 1);
+
+    let run = net.run("count.wasm").env(&BTreeMap::from([("LANG", "C")])).max_fee(10_000_000_000).steps(1_000_000);
+    let workload = net.workload(&run.send()?.id);
+    let error = workload.wait().send().unwrap_err();
+    assert_eq!((&*error.code, &*error.log), ("INCOMPLETE", &b"usage: count WORD\n"[..]));
+    assert_eq!(workload.wait().check(false).send()?.exit_code, Some(2));
+    assert_eq!(workload.status().send()?.state, "done");
+
+    assert_eq!(net.deploy("site").name("page").send()?.intent.r#type, "static");
+    assert_eq!(net.deployment("page").send()?.name, "page");
+    assert_eq!(net.status().send()?.deployments[0].name, "page");
+
+    assert_eq!(net.upload_file("x", OsStr::from_bytes(b"\xff")).send().unwrap_err().code, "USAGE");
+    assert_eq!(net.download("a\0b").send().unwrap_err().code, "USAGE");
+    assert_eq!(net.upload("x", &binary).deadline(Instant::now()).send().unwrap_err().code, "INTERRUPTED");
+    assert!(catch_unwind(AssertUnwindSafe(|| net.upload("y", &binary).progress(|_| panic!("in the callback")).send())).is_err());
+    assert!(net.balance().send()? > 0);
+    Ok(())
+}
