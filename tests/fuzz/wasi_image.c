@@ -1,0 +1,32 @@
+/* Images of /data: every path of an accepted image stays inside its folder, and packing its files gives the same bytes. */
+#include "tests/fuzz/fuzz.h"
+
+#include "sinks/exec/wasi/image.h"
+
+static int collect(void *files, const struct dsdn_wasi_file *file, struct dsdn_error *error)
+{
+    char path[DSDN_WASI_PATH_MAX + 2];
+    CHECK(strlen(file->path) < DSDN_WASI_PATH_MAX);
+    snprintf(path, sizeof path, "/%s/", file->path);
+    CHECK(!strstr(path, "//") && !strstr(path, "/./") && !strstr(path, "/../"));
+    CHECK_OK(dsdn_wasi_files_add(files, file, error), error);
+    return DSDN_OK;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct dsdn_wasi_files files = {.bytes_max = 1 << 20};
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint8_t *image = NULL;
+    size_t len = 0;
+    if (dsdn_wasi_image_read((struct dsdn_view){data, size}, collect, &files, &error)) {
+        CHECK(error.code == DSDN_E_MALFORMED && !files.cnt);
+        return 0;
+    }
+    CHECK_OK(dsdn_wasi_image_pack(&files, DSDN_WASI_BLOCK, &image, &len, &error), &error);
+    CHECK(len <= size && (!len || memcmp(image, data, len) == 0));
+    while (len < size) CHECK(!data[len++]);
+    free(image);
+    dsdn_wasi_files_free(&files);
+    return 0;
+}
