@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/wasi/format.h"
 
 #include <stdlib.h>
 
@@ -114,6 +115,15 @@ static int refuse_wasi_options(const struct dsdn_run_options *o, struct dsdn_err
                      "arguments, --env, --dir, --data, --seed, --time and --reserve are for WASI programs, and this is not one");
 }
 
+/* A linked module and its envelope, as a node or a gateway ran them.  They run again as they are. */
+static bool is_repetition(const struct job *j)
+{
+    const struct dsdn_view input = j->parts[JOB_INPUT].bytes;
+    const size_t len = sizeof DSDN_WASI_ENVELOPE_MAGIC - 1;
+    return input.len >= len && memcmp(input.bytes, DSDN_WASI_ENVELOPE_MAGIC, len) == 0 && dsdn_wasi_is_linked(j->parts[JOB_PROGRAM].bytes) &&
+           !refuse_wasi_options(&j->options, NULL);
+}
+
 int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error)
 {
     static const char *const kinds[JOB_PARTS] = {"program", "input", "store"};
@@ -123,7 +133,8 @@ int client_job_load(struct job *j, const struct dsdn_options *client, const stru
     if (j->options.nodes > NODES_MAX || j->options.processes > UINT16_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a workload has at most %d nodes and %d processes", NODES_MAX, UINT16_MAX);
     rc = read_parts(j, error);
-    if (!rc) rc = dsdn_wasi_wanted(j->parts[JOB_PROGRAM].bytes) ? client_job_link(j, error) : refuse_wasi_options(&j->options, error);
+    if (!rc && !is_repetition(j))
+        rc = dsdn_wasi_wanted(j->parts[JOB_PROGRAM].bytes) ? client_job_link(j, error) : refuse_wasi_options(&j->options, error);
     if (rc) return rc;
     j->workload.module = j->parts[JOB_PROGRAM].bytes;
     j->workload.input = j->parts[JOB_INPUT].bytes;

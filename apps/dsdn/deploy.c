@@ -79,6 +79,8 @@ int print_deployment_log(struct session *s, const char *name, struct dsdn_error 
     uint8_t *log = NULL;
     size_t len;
     int rc = find_deployment(s, &options, &d, error);
+    if (rc == DSDN_E_NOT_FOUND)
+        return dsdn_fail(error, rc, "workload \"%.80s\" does not exist or has expired, and no deployment has that name; `dsdn status` lists yours", name);
     if (!rc) rc = deploy_logs(s->client, &options, &log, &len, error);
     if (!rc) describe_bytes(answer_details(), "log", log, len);
     if (!rc) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);

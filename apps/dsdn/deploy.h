@@ -7,7 +7,7 @@
 /* print_deployments only warns if they cannot be read, unless it is interrupted. */
 int print_deployments(struct session *s, struct dsdn_error *error);
 
-/* These are for a name that was not found as something else, as *error says.  If it is no deployment either, that error stays. */
+/* These are for a name that was not found as something else.  If it is no deployment either, the first leaves *error as it is. */
 int print_deployment_named(struct session *s, const char *name, struct dsdn_error *error);
 int print_deployment_log(struct session *s, const char *name, struct dsdn_error *error);
 

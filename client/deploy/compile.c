@@ -56,10 +56,11 @@ static int compile_c(const struct project *p, const char *module, struct dsdn_er
 static int find_rust_target(const struct project *p, const char **target, struct dsdn_error *error)
 {
     static const char *const targets[] = {"wasm32-wasip1", "wasm32-wasi"};
+    const char *compiler = getenv("RUSTC"); /* cargo obeys it too */
     for (size_t i = 0; i < sizeof targets / sizeof *targets; i++) {
         struct dsdn_text folder;
         dsdn_text_init(&folder, AGENT_PATH_LEN, 0);
-        const struct tool rustc = {.arguments = (const char *[]){"rustc", "--print", "target-libdir", "--target", targets[i], NULL},
+        const struct tool rustc = {.arguments = (const char *[]){compiler && *compiler ? compiler : "rustc", "--print", "target-libdir", "--target", targets[i], NULL},
                                    .package = "Rust (the packages cargo and libstd-rust-dev-wasm32)",
                                    .output = &folder,
                                    .silent = true};

@@ -19,12 +19,18 @@ void deploy_stage(const struct dsdn *client, const struct deploy_options *option
 
 /* ---- decisions ---- */
 
-static int choose_name(const char *dir, const char *given, char name[DEPLOY_NAME_CAP], struct dsdn_error *error)
+static int choose_name(const struct dsdn *client, const char *dir, const char *given, char name[DEPLOY_NAME_CAP], struct dsdn_error *error)
 {
     char whole[PATH_MAX];
-    if (!given) return realpath(dir, whole) ? folder_bucket_name(strrchr(whole, '/') + 1, name, error) : dsdn_fail_errno(error, errno, "opening %.200s", dir);
-    (void)snprintf(name, DEPLOY_NAME_CAP, "%s", given);
-    return bucket_name_check(given, error);
+    if (given) {
+        (void)snprintf(name, DEPLOY_NAME_CAP, "%s", given);
+        return bucket_name_check(given, error);
+    }
+    if (!realpath(dir, whole)) return dsdn_fail_errno(error, errno, "opening %.200s", dir);
+    const char *folder = strrchr(whole, '/') + 1;
+    int rc = folder_bucket_name(folder, name, error);
+    if (!rc && strcmp(folder, name) != 0) agent_info(client, TR(client, "`%s` is not a valid bucket name (3 to 63 of a-z, 0-9, - and .); using %s"), folder, name);
+    return rc;
 }
 
 /* A private deployment stays private without a question.  The space is closed again before the user is asked. */
@@ -98,7 +104,7 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
     *run = (struct deploy_run){.exit_code = -1};
     o.name = name;
     int rc = project_open(&p, client, dir, error);
-    if (!rc) rc = choose_name(dir, options->name, name, error);
+    if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
     if (!rc) deploy_stage(client, &o, DEPLOY_BUILDING);

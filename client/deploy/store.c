@@ -105,10 +105,13 @@ int store_record(struct store *s, struct bucket *bucket, struct deployment *d, s
 
 int store_find(struct store *s, struct dsdn *client, const struct deploy_options *options, bool writes, struct deployment *d, struct dsdn_error *error)
 {
+    char name[DEPLOY_NAME_CAP];
     *s = (struct store){.client = NULL};
     if (!options->name) return dsdn_fail(error, DSDN_E_USAGE, "the name of the deployment is missing");
+    /* The name of the project's folder also works where it had to be changed. */
+    bool is_folder = bucket_name_check(options->name, NULL) && !folder_bucket_name(options->name, name, NULL);
     int rc = store_open(s, client, options, writes, error);
-    if (!rc) rc = store_select(s, options->name, error);
+    if (!rc) rc = store_select(s, is_folder ? name : options->name, error);
     return rc ? rc : store_record(s, s->bucket, d, error);
 }
 

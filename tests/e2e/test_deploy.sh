@@ -30,7 +30,7 @@ open_site() { # NAME: sets server and secret
 }
 close_site() { kill "$server" && wait "$server" || fail "open: $(<open.err)"; }
 
-DSDN_INGRESS_APPS=1 DSDN_INGRESS_RATE=1000 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
+DSDN_INGRESS_APPS=1 DSDN_INGRESS_RATE=25 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
 export DSDN_INGRESS_URL
 DSDN_INGRESS_URL=http://127.0.0.1:$(<dev/gateway.port)
 
@@ -103,10 +103,11 @@ programs() {
     [ "$(header DSDN-Program) $(header Content-Type) $(header X-Accel-Redirect)" = "$program text/x-test " ] || fail "headers: $(<head)"
     gets 200 "${app}api/" -H 'DSDN-Show: program' && mv answer handler.wasm
     gets 200 "${app}api/a%20b?x=1" -d body -H 'DSDN-Show: input'
-    ends 0 dsdn-replay exec handler.wasm --input answer
-    cat out err >repeated
-    says "$input" repeated
-    says "$program" repeated
+    ends 0 dsdn run --local handler.wasm --input answer
+    says "POST /a b x=1 body"
+    ends 0 dsdn-replay exec run handler.wasm --input answer
+    says "$input"
+    says "$program"
     for limit in spin flood away; do gets 502 "${app}api/$limit"; done
     says "Location must be a path" answer
     gets 413 "${app}api/" --data-binary @site/zeros
@@ -117,7 +118,12 @@ programs() {
     says "written more than"
     ends 7 dsdn exec app -- 7
 
-    rm app/dsdn.yaml
+    curl -s --noproxy '*' -w '\n%{http_code}\n' "${app}api/[1-30]" >out
+    says $'\n429\n'
+    shows page "$app"
+
+    rm app/{dsdn.yaml,main.c}
+    cp handler.wasm app
     ends 0 dsdn deploy app --name inner
     open_site inner
     shows page "$secret"
@@ -130,7 +136,7 @@ programs() {
 
     # ---- batch jobs, here and on nodes ----
     mkdir -p job/input/a
-    cp app/main.c job
+    cp handler.wasm job/job.wasm
     echo confidential >job/input/a/b
     ends 0 dsdn deploy job --json
     detail_is '.output == "confidential\n" and .spec.runs == "here" and .workload == null'
