@@ -66,6 +66,9 @@ struct dsdn {
 /* client_path writes the path of a file in a home.  USAGE: it is too long. */
 int client_path(const char *home, const char *name, char out[AGENT_PATH_LEN], struct dsdn_error *error);
 
+/* client_setting reads a variable of HOME/network.  *value is for free(), and NULL if it is not set. */
+int client_setting(const char *home, const char *name, char **value, struct dsdn_error *error);
+
 /* client_make_key gives a home a key unless it has one, and writes the public key.  A new one is noted in HOME/key.new. */
 int client_make_key(const char *home, char hex[65], struct dsdn_error *error);
 

@@ -100,6 +100,18 @@ static int read_settings(const char *home, char **text, struct dsdn_error *error
     return *text ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the settings");
 }
 
+int client_setting(const char *home, const char *name, char **value, struct dsdn_error *error)
+{
+    char *settings = NULL;
+    size_t len = 0;
+    int rc = read_settings(home, &settings, error);
+    const char *found = settings ? find_setting(settings, name, &len) : NULL;
+    *value = found ? strndup(found, len) : NULL;
+    if (found && !*value) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the settings");
+    free(settings);
+    return rc;
+}
+
 static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error *error)
 {
     struct dsdn_options *o = &a->options;

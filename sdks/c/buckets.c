@@ -2,7 +2,9 @@
 #include "sdks/c/private.h"
 
 #include "client/bucket_history.h"
+#include "client/deploy/store.h"
 #include "client/folders/folders.h"
+#include "roles/storage/chunk.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -103,11 +105,23 @@ static int await_disk(struct visit *v, struct dsdn_error *error)
     return rc;
 }
 
+static void write_summary(const struct visit *v)
+{
+    struct dsdn_text *t = &v->call->json;
+    char url[DEPLOY_URL_CAP];
+    uint8_t id[32];
+    dsdn_object_key(v->place.id.owner, v->place.id.head, id);
+    bool is_site = v->place.bucket && folder_is_public(&v->place) && !store_site_url(v->call->sdk->gateway, id, url, NULL);
+    describe_name(t, "bucket", v->place.name);
+    describe_id(t, "id", v->place.bucket ? id : NULL);
+    describe_name(t, "url", is_site ? url : NULL);
+    describe_folder_totals(t, &v->folders.totals);
+}
+
 /* Makes the writes as durable as the options ask, and describes what was done. */
 static int finish(struct visit *v, struct dsdn_error *error)
 {
     const struct folder_totals *totals = &v->folders.totals;
-    struct dsdn_text *t = &v->call->json;
     bool flushes = v->call->options.flush;
     int rc = !v->space->options.writes ? DSDN_OK : flushes ? folder_finish(&v->folders, error) : await_disk(v, error);
     if (rc) return rc;
@@ -118,8 +132,7 @@ static int finish(struct visit *v, struct dsdn_error *error)
     if (totals->failed)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the files failed, and the others are done; the first was %s", totals->failed,
                          v->first_failure.message);
-    dsdn_text_member_string(t, "bucket", v->place.name);
-    describe_folder_totals(t, totals);
+    write_summary(v);
     return DSDN_OK;
 }
 

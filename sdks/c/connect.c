@@ -26,6 +26,13 @@ static int choose_space(const struct sdk_options *o, uint32_t *space, struct dsd
     return DSDN_OK;
 }
 
+static int choose_gateway(const struct sdk_options *o, const char *home, char **gateway, struct dsdn_error *error)
+{
+    const char *given = o->gateway ? o->gateway : variable("DSDN_GATEWAY_URL");
+    if (!given) return client_setting(home, "DSDN_GATEWAY_URL", gateway, error);
+    return (*gateway = strdup(given)) ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
+}
+
 /* The path is absolute, because the host may change its directory later. */
 static int choose_home(const struct sdk_options *o, char home[PATH_MAX], bool *is_development, struct dsdn_error *error)
 {
@@ -63,13 +70,13 @@ static int open_client(struct dsdn_sdk_call *call, struct dsdn **client, struct 
 int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
     struct dsdn_sdk *sdk = call->sdk;
-    const char *gateway = call->options.gateway ? call->options.gateway : variable("DSDN_GATEWAY_URL");
     sdk_stage(call, "connecting", 0, 0);
     int rc = choose_space(&call->options, &sdk->space, error);
+    if (!rc) rc = sdk_load_isal(error);
     if (!rc) rc = open_client(call, &client, error);
     if (!rc) rc = agent_begin(client, AGENT_READS, error);
     if (!rc) rc = agent_end(client, DSDN_OK);
-    if (!rc && gateway && !(sdk->gateway = strdup(gateway))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
+    if (!rc) rc = choose_gateway(&call->options, client->options.home, &sdk->gateway, error);
     if (rc) {
         dsdn_close(client);
         return rc;

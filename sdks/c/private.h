@@ -97,6 +97,11 @@ void sdk_callbacks(struct dsdn_sdk *sdk, struct dsdn_options *options);
 /* sdk_give names bytes for dsdn_sdk_bytes.  `memory` is freed with the call, and may be NULL. */
 void sdk_give(struct dsdn_sdk_call *call, const char *name, const void *bytes, size_t len, void *memory);
 
+/* ---- isal.c ---- */
+
+/* sdk_load_isal must have succeeded before a client is used. */
+int sdk_load_isal(struct dsdn_error *error);
+
 /* ---- handle.c ---- */
 
 void sdk_release(struct dsdn_sdk *sdk);

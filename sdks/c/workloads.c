@@ -1,6 +1,7 @@
 /* workloads.c: `run`, `wait`, `cancel`, `deploy` and `status`. */
 #include "sdks/c/private.h"
 
+#include "client/deploy/deploy.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
@@ -98,13 +99,74 @@ int sdk_cancel(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
 
 /* ---- deploy ---- */
 
+static void on_stage(void *self, enum deploy_stage stage, const char *line)
+{
+    static const struct {
+        const char *name;
+        unsigned from, to;
+    } stages[] = {[DEPLOY_BUILDING] = {"building", 0, 0},
+                  [DEPLOY_UPLOADING] = {"uploading", 20, 70},
+                  [DEPLOY_SCHEDULING] = {"submitting", 70, 80},
+                  [DEPLOY_WAITING] = {"running", 80, 80}};
+    (void)line;
+    sdk_stage(self, stages[stage].name, stages[stage].from, stages[stage].to);
+}
+
+static struct deploy_options options_for_deploy(struct dsdn_sdk_call *call, const char *name)
+{
+    return (struct deploy_options){.name = name,
+                                   .gateway = call->sdk->gateway,
+                                   .space = call->sdk->space,
+                                   .days = (uint32_t)call->options.days,
+                                   .is_public = call->options.is_public,
+                                   .self = call,
+                                   .stage = on_stage};
+}
+
 int sdk_deploy(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
 {
-    (void)call, (void)client;
-    return dsdn_fail(error, DSDN_E_USAGE, "this build of the library cannot deploy");
+    const struct deploy_options options = options_for_deploy(call, call->options.name);
+    struct deployment deployment;
+    struct deploy_run run = {.output = NULL};
+    int rc = deploy_project(client, call->options.path, &options, &deployment, &run, error);
+    if (!rc) deploy_describe(&deployment, &call->json);
+    sdk_give(call, "output", run.output, run.output_len, run.output);
+    sdk_give(call, "log", run.log, run.log_len, run.log);
+    run.output = run.log = NULL;
+    deploy_run_free(&run);
+    return rc;
 }
 
 /* ---- status ---- */
+
+static int write_deployment(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    const struct deploy_options options = options_for_deploy(call, call->options.deployment);
+    struct deployment deployment;
+    int rc = deploy_find(client, &options, &deployment, error);
+    if (!rc) deploy_describe(&deployment, &call->json);
+    return rc;
+}
+
+static int write_deployments(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    const struct deploy_options options = options_for_deploy(call, NULL);
+    struct dsdn_text *t = &call->json;
+    struct deployment *list;
+    size_t cnt;
+    int rc = deploy_list(client, &options, &list, &cnt, error);
+    if (rc) return rc;
+    dsdn_text_key(t, "deployments");
+    dsdn_text_open(t, '[');
+    for (size_t i = 0; i < cnt; i++) {
+        dsdn_text_open(t, '{');
+        deploy_describe(&list[i], t);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+    free(list);
+    return DSDN_OK;
+}
 
 static void write_workloads(struct dsdn_text *t, const struct dsdn *client)
 {
@@ -126,8 +188,9 @@ int sdk_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     const struct sdk_options *o = &call->options;
     uint8_t workload[32];
     if (o->file) return sdk_file_status(call, client, error);
-    int rc = agent_begin(client, AGENT_READS, error);
-    if (rc) return rc;
+    if (o->deployment) return write_deployment(call, client, error);
+    int rc = o->workload ? DSDN_OK : write_deployments(call, client, error);
+    if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
     if (!o->workload)
         write_workloads(&call->json, client);
     else if (!(rc = client_workloads_find(client, o->workload, workload, error)))

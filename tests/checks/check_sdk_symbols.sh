@@ -17,10 +17,12 @@ diff "$list" <(names --defined-only) || fail "exports.txt (<) and the exports (>
 diff "$list" <(declared "$root/sdks/c/dsdn_sdk.h") || fail "exports.txt (<) and the header (>) differ"
 comm -13 "$list" <(declared "$root/tests/released/sdk-1/dsdn_sdk.h") | grep . && fail "these functions of version 1 were removed"
 readelf -d "$library" | grep -F 'soname: [libdsdn-sdk.so.1]' >/dev/null || fail "the soname is not libdsdn-sdk.so.1"
+readelf -d "$library" | grep -F libisal && fail "ISA-L is linked; add the new function to sdks/c/isal.c"
 c++ -Wall -Werror -fsyntax-only -x c++ "$root/sdks/c/dsdn_sdk.h" || fail "the header is not C++"
 
+# sigaction, _exit, chdir and the like are imported for the child process of the sandbox.  released_sdk checks the host's signals.
 imports=$(names --undefined-only)
 grep -qx malloc <<<"$imports" || fail "the imports were not found"
-grep -xE 'std(out|err)|(__)?v?printf(_chk)?|puts|putchar|perror|v?(err|warn)x?|(__sysv_|bsd_)?signal|sigaction|uv_signal_start|_?exit|_Exit|mallopt|(un)?setenv|putenv|setlocale|umask|chdir|setrlimit(64)?|fork' <<<"$imports" &&
+grep -xE 'std(out|err)|(__)?v?printf(_chk)?|puts|putchar|perror|v?(err|warn)x?|(__sysv_|bsd_)?signal|uv_signal_start|exit|_Exit|mallopt|(un)?setenv|putenv|setlocale|fork' <<<"$imports" &&
     fail "the library imports these"
 exit $failed

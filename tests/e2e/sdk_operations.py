@@ -1,5 +1,6 @@
 """The Python package against a development network; test_sdk_library.sh prepares the network and the working directory."""
 
+import ctypes
 import fcntl
 import os
 import pickle
@@ -9,7 +10,10 @@ import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import dsdn
 
@@ -31,6 +35,7 @@ def eventually(read, wanted):
 class Operations(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        ctypes.CDLL("./clash.so", os.RTLD_GLOBAL)
         cls.net = dsdn.connect()
         cls.addClassCleanup(cls.net.close)
 
@@ -56,6 +61,7 @@ class Operations(unittest.TestCase):
         self.assertEqual(net.upload("copy", Path("saved"), public=True).size, 5)
         self.assertEqual(net.download("copy"), DATA[:5])
         self.assertEqual(net.download(net.upload("empty", b"").id), b"")
+        self.assertEqual(net.download(net.upload("coded", DATA, erasure="2+1").id), DATA)
         self.assertEqual(net.status(file=file.id)["copies_wanted"], 3)
         self.assertIn((file.id, "current"), [(entry.id, entry.state) for entry in net.list()])
         net.delete("copy")
@@ -102,6 +108,25 @@ class Operations(unittest.TestCase):
         self.fails("NOT_FOUND", "", self.net.workload("0" * 64).wait)
         Path("damaged.wasm").write_bytes(Path("count.wasm").read_bytes()[:500])
         self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm")
+
+    def test_deployments(self):
+        seen = []
+        site = self.net.deploy("site", public=True, name="hello", progress=lambda progress: seen.append(progress.stage))
+        self.assertEqual(seen[-1], "done")
+        self.assertEqual(site.intent["type"], "static")
+        address = urlsplit(site.url)
+        with closing(HTTPConnection("127.0.0.1", address.port)) as gateway:
+            eventually(lambda: gateway.request("GET", "/", headers={"Host": address.netloc}) or gateway.getresponse().read(), b"hello\n")
+        self.assertEqual(self.net.status(deployment="hello")["url"], site.url)
+        self.assertIn("hello", [listed["name"] for listed in self.net.status()["deployments"]])
+
+        Path("batch").mkdir()
+        Path("batch/main.c").write_text("int main(void) { return }")
+        with self.assertLogs("dsdn") as messages:
+            self.fails("USAGE", "the build failed", self.net.deploy, "batch")
+        self.assertIn("main.c:1", "".join(messages.output))
+        Path("batch/main.c").write_text('#include <stdio.h>\nint main(void) { puts("built"); }')
+        self.assertEqual(self.net.deploy("batch").output, b"built\n")
 
     def test_errors(self):
         error = self.fails("USAGE", 'did you mean "copies"', self.net.upload, "a", b"a", copeis=2)

@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/cli.sh"
 bin=$(realpath "$1")
 root=$(realpath "$(dirname "$0")/../..")
-work=$(in_memory)
+work=$(mktemp -d) # /dev/shm may forbid loading libraries
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
 export DSDN_BLOCK_MS=100 DSDN_PARAMETERS=$no_missed_challenges
 export DSDN_SDK_LIBRARY=$bin/../lib/libdsdn-sdk.so.1 PYTHONPATH=$root/sdks/python PYTHONDONTWRITEBYTECODE=1
@@ -16,6 +16,8 @@ cd "$work" || exit 1
 
 succeeds "$root/scripts/dev-run.sh" start
 succeeds clang --target=wasm32-wasi --sysroot=/usr -O2 -Wl,--stack-first,-z,stack-size=1048576 -o count.wasm "$root/sdks/tour/count.c"
+echo 'void gf_mul(void) { __builtin_trap(); }' >clash.c # Node exports this name, which ISA-L uses too
+succeeds cc -shared -fPIC -o clash.so clash.c
 mkdir site && echo hello >site/index.html
 
 ends 0 released_sdk count.wasm site

@@ -43,6 +43,7 @@ class Summary:
     """The numbers of files that were changed in a bucket or a folder, and of the bytes that were copied."""
 
     bucket: str
+    url: str | None
     copied: int
     bytes: int
     deleted: int
@@ -66,7 +67,9 @@ class Deployment:
     """`url` is that of a public site. `output` and `log` are those of a batch project's run."""
 
     name: str
-    type: str
+    id: str
+    intent: dict[str, str]
     url: str | None
+    workload: str | None
     output: bytes
     log: bytes

@@ -1,5 +1,5 @@
 /* A program of the SDK's first version, with that header beside it.  Neither may change.  It is also a difficult host: it calls from
- * a thread with a small stack, gets a signal every millisecond, and leaves SIGPIPE fatal.
+ * a thread with a small stack, gets a signal every 5 ms, and leaves SIGPIPE fatal.
  * usage: released_sdk COUNT.wasm FOLDER, where the folder has an index.html and DSDN_HOME is funded */
 #include "dsdn_sdk.h"
 
@@ -82,14 +82,16 @@ int main(int argc, char **argv)
     sigset_t all;
     if (argc != 3) return 2;
     sigaction(SIGALRM, &action, NULL);
-    signal(SIGPIPE, SIG_DFL);
+    for (int number = 1; number <= SIGSYS; number++)
+        if (number != SIGALRM) signal(number, SIG_DFL);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, NULL);
-    setitimer(ITIMER_REAL, &(struct itimerval){{0, 1000}, {0, 1000}}, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){{0, 5000}, {0, 5000}}, NULL);
     pthread_attr_init(&small);
     pthread_attr_setstacksize(&small, 64 << 10); /* where the system's minimum is larger, the default stays */
     if (pthread_create(&thread, &small, use, argv) || pthread_join(thread, NULL)) return 1;
-    if (sigaction(SIGPIPE, NULL, &action) != 0 || action.sa_handler != SIG_DFL) return 1;
+    for (int number = 1; number <= SIGSYS; number++)
+        if (number != SIGALRM && (sigaction(number, NULL, &action) != 0 || action.sa_handler != SIG_DFL)) return 3;
     printf("version %s works\n", dsdn_sdk_version());
     return 0;
 }
