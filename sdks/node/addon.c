@@ -1,9 +1,12 @@
 /* addon.c: the functions of dsdn_sdk.h for index.js, which is their only caller.  They run on the JavaScript thread.  The work is done
  * on the library's own thread, so it takes none of the four threads that Node shares among file and DNS requests. */
 #define NAPI_VERSION 8
+#include <dlfcn.h>
 #include <dsdn_sdk.h>
 #include <node_api.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 /* A handle or a call.  index.js releases it explicitly; the garbage collector or the end of a Worker releases a forgotten one. */
 struct resource {
@@ -69,6 +72,23 @@ static napi_value to_string(napi_env env, const char *text)
     return value;
 }
 
+/* The node executable has its own copy of the variable `environ`.  With RTLD_DEEPBIND the library sees the C library's original, which
+ * stays NULL, and `deploy` would run build tools without an environment.  So it gets a snapshot whenever the environment has changed.
+ * Old snapshots are kept, because a call may be reading one. */
+static void share_environment(void)
+{
+    void *program = dlopen(NULL, RTLD_LAZY);
+    char ***live = dlsym(program, "environ");
+    dlclose(program);
+    if (!live || live == &environ || !*live) return;
+    size_t cnt = 0;
+    while (environ && environ[cnt] && environ[cnt] == (*live)[cnt]) cnt++;
+    if (environ && environ[cnt] == (*live)[cnt]) return;
+    while ((*live)[cnt]) cnt++;
+    char **snapshot = calloc(cnt + 1, sizeof *snapshot);
+    if (snapshot) environ = memcpy(snapshot, *live, cnt * sizeof *snapshot);
+}
+
 static napi_value create(napi_env env, napi_callback_info info)
 {
     (void)info;
@@ -81,6 +101,7 @@ static napi_value start(napi_env env, napi_callback_info info)
     napi_value argv[ARGUMENTS_MAX];
     struct resource *r = unwrap(env, info, argv);
     if (!r) return NULL;
+    share_environment();
     void *data = NULL;
     size_t len = 0;
     const void *content = NULL;

@@ -35,7 +35,7 @@ function compileAddon() {
   if (!existsSync(`${headers}/node_api.h`)) fail(`${headers}/node_api.h is missing. Install the headers of Node (Debian: libnode-dev).`);
   const flags = (pkgConfig('--cflags', '--libs') ?? '').split(/(?<!\\)\s+/).map((flag) => flag.replace(/\\(.)/g, '$1'));
   const [compiler, ...options] = (process.env.CC || 'cc').split(' ');
-  options.push('-O2', '-shared', '-fPIC', `-I${headers}`, 'addon.c', '-o', 'dsdn.node', ...flags, `-Wl,-rpath,${libdir}`);
+  options.push('-O2', '-D_GNU_SOURCE', '-shared', '-fPIC', `-I${headers}`, 'addon.c', '-o', 'dsdn.node', ...flags, '-ldl', `-Wl,-rpath,${libdir}`);
   try {
     execFileSync(compiler, options, {stdio: 'inherit'});
   } catch (error) {

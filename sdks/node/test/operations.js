@@ -1,6 +1,6 @@
 // Every operation against a real network.  tests/e2e/test_sdks.sh runs it in a folder that has count.wasm and site/.
 import assert from 'node:assert/strict';
-import {readFileSync} from 'node:fs';
+import {readFileSync, writeFileSync} from 'node:fs';
 import {connect, DsdnError} from 'dsdn';
 
 const code = (code) => (error) => error instanceof DsdnError && error.code === code;
@@ -35,7 +35,10 @@ await assert.rejects(workload.wait(), (error) => error.code === 'INCOMPLETE' && 
 assert.equal((await workload.wait({check: false})).exitCode, 2);
 assert.equal((await workload.status()).state, 'done');
 
+process.env.GREETING = 'hello'; // build tools get the current environment
+writeFileSync('site/package.json', JSON.stringify({scripts: {build: 'mkdir dist && echo $GREETING >dist/index.html'}}));
 assert.equal((await net.deploy('site', {name: 'page'})).intent.type, 'static');
+assert.equal(`${await net.get('page', 'index.html')}`, 'hello\n');
 assert.equal((await net.deployment('page')).name, 'page');
 assert.equal((await net.status()).deployments[0].name, 'page');
 
