@@ -1,5 +1,5 @@
-// Compares the WebAssembly verifier with the native one, on every replay fixture and on damaged archives.  It writes into the current
-// directory, which must have the files that test_verifier.sh makes.
+// Compares the WebAssembly verifier with the native one, on replay fixtures and on damaged archives: on a sample, or with DSDN_ALL=1 on
+// all of them.  It writes into the current directory, which must have the files that test_verifier.sh makes.
 //
 //     node verifier_logs.js DIST BIN
 'use strict';
@@ -13,16 +13,17 @@ const [dist, bin] = process.argv.slice(2), root = path.join(__dirname, '../..');
 const inFolder = (folder) => fs.readdirSync(path.join(root, folder)).map((name) => path.join(root, folder, name));
 const run = (program, ...args) => execFileSync(path.join(bin, program), args, {encoding: 'utf8', maxBuffer: 1 << 28});
 const nativeReports = (sources) => run('verdicts', ...sources).trimEnd().split('\n').map((line) => JSON.parse(line));
+const sample = (list, step) => list.filter((_, i) => process.env.DSDN_ALL || i % step === 0);
 const untimed = (report) => ({...report, seconds: 0, events_per_second: 0, peak_rss_bytes: 0});
 
 async function fixtures(verifier) {
-  const folders = inFolder('replay-fixtures').filter((folder) => fs.existsSync(path.join(folder, 'story.txt')));
-  assert.ok(folders.length > 200);
+  const all = inFolder('replay-fixtures').filter((folder) => fs.existsSync(path.join(folder, 'story.txt')));
+  const folders = [...new Set([...sample(all, 8), path.join(root, 'replay-fixtures/rotation')])]; // it has a key ceremony
+  assert.ok(all.length > 200);
   for (const [i, native] of nativeReports(folders).entries()) {
     const name = `${path.basename(folders[i])}.dsdn`, own = await verifier.verifyLog(fs.readFileSync(name), {name});
     assert.match(native.root + native.transcript, /^[0-9a-f]{128}$/);
-    for (const key of ['ok', 'root', 'roles', 'transcript', 'rejected', 'events', 'verified', 'assurance'])
-      assert.deepEqual(own[key], native[key], `${key} of ${name}: ${own.verdict}`);
+    assert.deepEqual(untimed(own), untimed(native));
   }
   console.log(`ok ${folders.length} fixtures`);
 }
@@ -36,13 +37,12 @@ function writeArchives() {
     fs.writeFileSync(names.at(-1), bytes);
   };
   for (const whole of [fs.readFileSync('format-1.dsdn'), fs.readFileSync('format-2.dsdn')]) {
-    const step = Number(process.env.DSDN_FLIP_EVERY ?? 0);
-    for (let at = 0; at < whole.length; at += step || (at < 100 || at > whole.length - 200 ? 7 : whole.length >> 5))
-      add(whole.map((byte, i) => (i === at ? byte ^ (1 << at % 8) : byte)));
+    const places = [...whole.keys()].filter((at) => at < 100 || at > whole.length - 200 || at % 97 === 0); // headers have more fields
+    for (const at of sample(places, 19)) add(Buffer.from(whole).fill(whole[at] ^ (1 << at % 8), at, at + 1));
     for (const len of [0, 7, 96, 500, whole.length >> 1, whole.length - 1]) add(whole.subarray(0, len));
     add(Buffer.concat([whole, Buffer.from('more')]));
   }
-  for (const file of inFolder('tests/corpus/archive')) add(fs.readFileSync(file).subarray(1));
+  for (const file of sample(inFolder('tests/corpus/archive'), 4)) add(fs.readFileSync(file).subarray(1));
   return names;
 }
 

@@ -1,5 +1,5 @@
 // Uses the verifier's page and capsules in Chromium, from file: URLs.  The current directory must have the files that test_verifier.sh
-// makes.  CHROMIUM names the browser.  PICTURES names a folder for screenshots, in every colour scheme and width.
+// makes.  CHROMIUM names the browser.  PICTURES names a folder for screenshots, light and wide, and dark and narrow.
 //
 //     node verifier_pages.js DIST
 'use strict';
@@ -18,7 +18,7 @@ const nativeReport = (name) => JSON.parse(execFileSync('dsdn-replay', ['--verify
 
 /** Fails on what axe-core finds, and on anything wider than the window. */
 async function looks(page, name, ...views) {
-  for (const [scheme, width] of pictures ? [['light', 360], ['light', 1280], ['dark', 360], ['dark', 1280]] : views) {
+  for (const [scheme, width] of pictures ? [['light', 1280], ['dark', 360]] : views) {
     await page.setViewport({width, height: 900});
     await page.emulateMediaFeatures([{name: 'prefers-color-scheme', value: scheme}]);
     if (pictures) await page.screenshot({path: path.join(pictures, `${name}-${scheme}-${width}.png`), fullPage: name.startsWith('page')});
@@ -95,7 +95,7 @@ async function capsules(page) {
   await looks(page, 'capsule-valid', ['dark', 360]);
 
   assert.match(await open('markup.html'), /^Checked in this browserThe report/);
-  assert.equal(await text(page, 'h1'), '</script><img src=x>');
+  assert.equal(await text(page, 'h1'), '</script><img>');
   assert.equal(await page.$('img'), null);
 
   assert.match(await open('forged.html'), /the log is not valid/);

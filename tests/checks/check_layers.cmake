@@ -13,10 +13,11 @@ set(allowed_services ${allowed_views} adapters sinks views)
 set(allowed_client ${allowed_services} services)
 set(allowed_audit ${allowed_services} services)
 set(allowed_sdks ${allowed_client} client)
+set(allowed_verifier ${allowed_audit} audit)
 set(allowed_apps ${allowed_services} services client audit)
 # The job pool, the resolver, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, and the syncing of packs; the thread of an SDK handle.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|http|service)\\.c|log/|statemachine/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|http|service)\\.c|log/|statemachine/|verifier/include/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(apps_lines_max 12000)
@@ -27,7 +28,7 @@ string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${featu
 set(bad "")
 set(count 0)
 set(apps_lines 0)
-foreach(folder log net adapters statemachine roles sinks views services client sdks audit apps)
+foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps)
   file(GLOB_RECURSE sources RELATIVE ${SOURCE_DIR} ${SOURCE_DIR}/${folder}/*.c ${SOURCE_DIR}/${folder}/*.h ${SOURCE_DIR}/${folder}/*.def)
   if(folder STREQUAL "sdks") # the bindings and the examples use only dsdn_sdk.h
     list(FILTER sources INCLUDE REGEX "^sdks/c/[^/]*$")
@@ -60,6 +61,7 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       elseif(target_room STREQUAL "adapters/celestia" AND NOT source MATCHES "${celestia}")
         list(APPEND bad "${source}: includes ${path}: use the DA interface, adapters/da.h")
       elseif(path MATCHES "^(log/text/(number|plural)|statemachine/state/sparse).h$") # shared, but not installed
+      elseif(folder STREQUAL "verifier" AND target_room MATCHES "^(log/hash|statemachine/state)$") # it replaces parts of them
       elseif(target IN_LIST private_rooms AND NOT target_room STREQUAL target AND NOT target_room STREQUAL room)
         list(APPEND bad "${source}: includes ${path}, which is private to its room")
       elseif(room IN_LIST features AND target_room IN_LIST features AND NOT target_room STREQUAL room

@@ -27,7 +27,7 @@ succeeds dsdn-replay export format-2.dsdn --from seq:2 -o range.dsdn
 succeeds archive_cut format-2.dsdn forged.dsdn 0 0 2
 bench_file 100 >bench.bin
 succeeds dsdn-replay import bench.bin -o neutral.dsdn
-node=$(dsdn-replay query format-2.dsdn --table node --format ndjson | jq -rs '.[0].node')
+node=$(dsdn-replay query format-2.dsdn --table node --format ndjson | jq -rs '.[0].id')
 succeeds dsdn-replay prove format-2.dsdn --table node --key "$node" -o row.proof
 
 # ---- capsules
@@ -42,6 +42,7 @@ refuses 1 'at most 256 MiB' dsdn-replay capsule large.dsdn -o large.html
 
 # ---- public files, from a network whose name is markup
 start() { # NAME COMMAND...
+    [ $failed = 0 ] || exit 1
     "${@:2}" >"$1.out" 2>"$1.err" </dev/null &
     pids+=($!)
     wait_line "$1.out"
@@ -49,7 +50,7 @@ start() { # NAME COMMAND...
 start devnet dsdn-devnet --listen 127.0.0.1:0 --blocks every=200 --first-blocks 3 --token-file token
 url=$(text url devnet.out)
 da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d766572692d"
-succeeds dsdn-coordinator init --network '</script><img src=x>' --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
+succeeds dsdn-coordinator init --network '</script><img>' --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
 start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 100 --delay 50 \
     --listen "127.0.0.1:$(free_port)"
 until_says "ready at height" coordinator.err

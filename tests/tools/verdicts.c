@@ -1,5 +1,5 @@
-/* verdicts SOURCE...: prints what `dsdn-replay --verify --json` prints for each source, one line each.  A directory is first exported
- * to NAME.dsdn in the current one.  For test_verifier.sh, which has too many logs to start a process for each. */
+/* verdicts SOURCE...: prints what `dsdn-replay --verify --json` prints for each source, one line each.  A directory is exported
+ * to NAME.dsdn in the current one, and that is verified.  For test_verifier.sh, which has too many logs to start a process for each. */
 #include "audit/audit.h"
 #include "views/output.h"
 
@@ -16,6 +16,7 @@ int main(int argc, char **argv)
             snprintf(archive, sizeof archive, "%s.dsdn", basename(argv[i]));
             exporting.output = archive;
             if (audit_export(&exporting, &error)) return fprintf(stderr, "%s: %s\n", argv[i], error.message), 1;
+            options.arguments.items[0] = archive;
         }
         options.verify = options.json = true;
         (void)audit_replay(&options, &error);
