@@ -60,22 +60,15 @@ static struct wasm_signature signature_of(const struct wasm_module *m, uint32_t 
     return (struct wasm_signature){values, values + type->params, type->params, type->results};
 }
 
-/* Checks a signature in the notation of instructions.def. */
+/* Checks a signature in the notation of instructions.def, which has at most one result. */
 static bool apply(struct wasm_reader *r, const struct instruction *in, const char *text)
 {
+    static const uint8_t types[128] = {['i'] = WASM_I32, ['I'] = WASM_I64, ['f'] = WASM_F32, ['F'] = WASM_F64, ['r'] = WASM_FUNCREF};
     uint8_t values[4];
-    uint32_t cnt = 0, params = 0;
-    for (; *text; text++) {
-        switch (*text) {
-        case ':': params = cnt; break;
-        case 'i': values[cnt++] = WASM_I32; break;
-        case 'I': values[cnt++] = WASM_I64; break;
-        case 'f': values[cnt++] = WASM_F32; break;
-        case 'F': values[cnt++] = WASM_F64; break;
-        case 'r': values[cnt++] = WASM_FUNCREF; break;
-        default: values[cnt++] = in->type; break;
-        }
-    }
+    uint32_t cnt = 0;
+    for (; *text != ':'; text++) values[cnt++] = *text == 't' ? in->type : types[(uint8_t)*text];
+    uint32_t params = cnt;
+    if (*++text) values[cnt++] = *text == 't' ? in->type : types[(uint8_t)*text];
     struct wasm_signature signature = {values, values + params, params, cnt - params};
     return check(r, in, WASM_CHECK_APPLY, signature, 0);
 }

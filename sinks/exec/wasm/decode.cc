@@ -28,10 +28,15 @@ template <class Checker> struct Holder<Checker, std::void_t<typename Checker::Fu
     Checker types{wabt::Features(), none};
 };
 
+wabt::Type TypeOf(uint8_t value)
+{
+    return static_cast<wabt::Type::Enum>(value - 0x80);
+}
+
 void Assign(TypeVector &to, const uint8_t *values, uint32_t cnt)
 {
     to.clear();
-    for (uint32_t i = 0; i < cnt; i++) to.emplace_back(static_cast<wabt::Type::Enum>(values[i] - 0x80));
+    for (uint32_t i = 0; i < cnt; i++) to.push_back(TypeOf(values[i]));
 }
 
 } // namespace
@@ -47,8 +52,20 @@ struct wasm_checker : Holder<wabt::TypeChecker> {
         });
     }
 
-    Result Check(enum wasm_check what, uint32_t depth)
+    // Most instructions take and leave at most one operand, which wabt can check without building vectors.
+    Result ApplyOne(const wasm_signature &signature)
     {
+        Result result = Result::Ok;
+        if (signature.param_cnt) result |= types.OnLocalSet(TypeOf(signature.params[0]));
+        if (signature.result_cnt) result |= types.OnConst(TypeOf(signature.results[0]));
+        return result;
+    }
+
+    Result Check(enum wasm_check what, const wasm_signature &signature, uint32_t depth)
+    {
+        if (what == WASM_CHECK_APPLY && signature.param_cnt <= 1 && signature.result_cnt <= 1) return ApplyOne(signature);
+        Assign(params, signature.params, signature.param_cnt);
+        Assign(results, signature.results, signature.result_cnt);
         switch (what) {
         case WASM_CHECK_FUNCTION: return types.BeginFunction(results);
         case WASM_CHECK_APPLY: return types.OnCall(params, results);
@@ -76,13 +93,12 @@ struct wasm_checker : Holder<wabt::TypeChecker> {
 const char *wasm_check(wasm_checker *checker, enum wasm_check what, wasm_signature signature, uint32_t depth)
 {
     try {
-        Assign(checker->params, signature.params, signature.param_cnt);
-        Assign(checker->results, signature.results, signature.result_cnt);
-        if (wabt::Succeeded(checker->Check(what, depth))) return nullptr;
-        // wabt takes every instruction with a fixed signature for a call.
-        static constexpr std::string_view in_call = " in call";
-        size_t at = what == WASM_CHECK_APPLY ? checker->message.find(in_call) : std::string::npos;
-        if (at != std::string::npos) checker->message.erase(at, in_call.size());
+        if (wabt::Succeeded(checker->Check(what, signature, depth))) return nullptr;
+        // wabt takes every instruction with a fixed signature for one of these.
+        for (std::string_view guess : {" in call", " in local.set"}) {
+            size_t at = what == WASM_CHECK_APPLY ? checker->message.find(guess) : std::string::npos;
+            if (at != std::string::npos) checker->message.erase(at, guess.size());
+        }
         return checker->message.empty() ? "it does not fit its block or operands" : checker->message.c_str();
     } catch (const std::bad_alloc &) {
         return "";

@@ -4,19 +4,15 @@
 
 #include <stdlib.h>
 
-void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some)
+bool wasm_make_room(void **at, uint64_t wanted, uint32_t *cap, size_t size)
 {
-    if (*cap - *cnt < some || !*cap) {
-        uint64_t room = *cap ? 2ull * *cap : 16;
-        while (room < (uint64_t)*cnt + some) room *= 2;
-        void *more = room <= UINT32_MAX ? realloc(*at, room * size) : NULL;
-        if (!more) return NULL;
-        *at = more;
-        *cap = (uint32_t)room;
-    }
-    void *first = (uint8_t *)*at + *cnt * size;
-    *cnt += some;
-    return memset(first, 0, some * size);
+    uint64_t room = *cap ? 2ull * *cap : 16;
+    while (room < wanted) room *= 2;
+    void *more = room <= UINT32_MAX ? realloc(*at, room * size) : NULL;
+    if (!more) return false;
+    *at = more;
+    *cap = (uint32_t)room;
+    return true;
 }
 
 void wasm_module_init(struct wasm_module *m, struct dsdn_error *error)

@@ -116,7 +116,14 @@ static inline bool wasm_named(struct dsdn_view name, const char *text)
 {
     return name.len == strlen(text) && wasm_same(name.bytes, text, name.len);
 }
-void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some);
+bool wasm_make_room(void **at, uint64_t wanted, uint32_t *cap, size_t size);
+static inline void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some)
+{
+    if ((*cap - *cnt < some || !*cap) && !wasm_make_room(at, (uint64_t)*cnt + some, cap, size)) return NULL;
+    void *first = (uint8_t *)*at + *cnt * size;
+    *cnt += some;
+    return memset(first, 0, some * size);
+}
 
 struct wasm_type {
     uint32_t same; /* number of the first type that is equal */

@@ -22,25 +22,22 @@ bool wasm_out_of_memory(struct wasm_reader *r)
 
 /* ---- bytes and numbers ---- */
 
+bool wasm_unexpected_end(struct wasm_reader *r)
+{
+    return wasm_invalid(r, "unexpected end of the file, section or function");
+}
+
 bool wasm_read_bytes(struct wasm_reader *r, size_t len, struct dsdn_view *out)
 {
     *out = (struct dsdn_view){0};
-    if (len > r->end - r->at) return wasm_invalid(r, "unexpected end of the file, section or function");
+    if (len > r->end - r->at) return wasm_unexpected_end(r);
     *out = (struct dsdn_view){r->bytes + r->at, len};
     r->at += len;
     return true;
 }
 
-bool wasm_read_byte(struct wasm_reader *r, uint8_t *out)
-{
-    struct dsdn_view byte;
-    bool ok = wasm_read_bytes(r, 1, &byte);
-    *out = ok ? byte.bytes[0] : 0;
-    return ok;
-}
-
 /* LEB128.  Padding is allowed up to the number of bytes that `bits` need; the value must fit. */
-static bool read_integer(struct wasm_reader *r, uint32_t bits, bool is_signed, uint64_t *out)
+static inline bool read_integer(struct wasm_reader *r, uint32_t bits, bool is_signed, uint64_t *out)
 {
     uint32_t shift = 0;
     uint8_t byte;

@@ -24,10 +24,16 @@ struct wasm_reader {
 
 /* Fails with MALFORMED. */
 bool wasm_invalid(struct wasm_reader *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool wasm_unexpected_end(struct wasm_reader *r);
 bool wasm_out_of_memory(struct wasm_reader *r);
 
 bool wasm_read_bytes(struct wasm_reader *r, size_t len, struct dsdn_view *out);
-bool wasm_read_byte(struct wasm_reader *r, uint8_t *out);
+static inline bool wasm_read_byte(struct wasm_reader *r, uint8_t *out)
+{
+    bool more = r->at < r->end;
+    *out = more ? r->bytes[r->at++] : 0;
+    return more || wasm_unexpected_end(r);
+}
 bool wasm_read_u32(struct wasm_reader *r, uint32_t *out);
 bool wasm_read_signed(struct wasm_reader *r, uint32_t bits, int64_t *out);
 /* The length of a vector whose elements take at least one byte each. */
