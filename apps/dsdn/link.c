@@ -28,13 +28,17 @@ static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_
     return rc;
 }
 
-static void report(const struct options *o, const struct dsdn_wasi_linked *linked, const uint8_t program[32])
+/* `program` is NULL without --check. */
+static void report(const struct options *o, const struct dsdn_wasi_linked *linked, const struct dsdn_wasm_program *program)
 {
-    char hex[65];
-    dsdn_hex_encode(program, 32, hex);
-    describe_id(answer_details(), "program", program);
+    const uint8_t *hash = program ? dsdn_wasm_program_id(program) : NULL;
+    describe_id(answer_details(), "program", hash);
     dsdn_text_member_u64(answer_details(), "size", linked->len);
-    if (strcmp(o->output, "-") != 0) puts(hex);
+    if (hash) {
+        char hex[65];
+        dsdn_hex_encode(hash, 32, hex);
+        fprintf(strcmp(o->output, "-") != 0 ? stdout : stderr, "%s\n", hex);
+    }
     if (linked->len > DSDN_WASM_MODULE_MAX_V2)
         fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));
 }
@@ -47,10 +51,10 @@ int command_link(void *options, const struct cli_arguments *arguments, struct ds
     struct dsdn_wasm_program *program = NULL;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "name the file to write with -o FILE");
     int rc = link_file(path, (uint32_t)o->reserve_mb << 20, &linked, error);
-    if (!rc) rc = dsdn_wasm_load(linked.module, linked.len, &program, error); /* as a node will */
+    if (!rc && o->check) rc = dsdn_wasm_load(linked.module, linked.len, &program, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (!rc) rc = answer_output("module", o->output, linked.module, linked.len, error);
-    if (!rc) report(o, &linked, dsdn_wasm_program_id(program));
+    if (!rc) report(o, &linked, program);
     dsdn_wasm_unload(program);
     dsdn_wasi_linked_free(&linked);
     return rc;

@@ -127,6 +127,7 @@ static const struct cli_option options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
      "delete a bucket that has files; release one that another machine writes to", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
+    {"check", 0, CLI_FLAG, NULL, AT(check), 0, 0, LINK, NULL, NULL, "also load the result as a node would, and print its program hash", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, LINK, NULL, "FILE", "file for the linked module; - is standard output", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, CAR, NULL, "FILE", "file to export to (default: standard output)", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
@@ -322,9 +323,9 @@ static const struct cli_command commands[] = {
      "Runs a deployed program again with these arguments, and exits with its exit code.  A public batch or ai program runs on nodes,\n"
      "which makes the arguments and the input public.  Any other runs on this machine.",
      command_exec},
-    {"link", LINK, 1, 1, "link PROGRAM -o FILE [--reserve MIB]",
-     "Links a WASI preview 1 program into the module that nodes run, and prints its program hash.  `run` does this itself; use\n"
-     "`link` to check a program, or to keep the exact module.  It needs no network.",
+    {"link", LINK, 1, 1, "link PROGRAM -o FILE [--reserve MIB] [--check]",
+     "Links a WASI preview 1 program into the module that nodes run.  `run` does this itself; use `link` to check a program, or\n"
+     "to keep the exact module.  It needs no network.",
      command_link},
     {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR]",
      "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"

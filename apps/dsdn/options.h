@@ -43,7 +43,7 @@ struct options {
     const char *ingress; /* URL; NULL: a gateway on this machine */
     uint32_t port;
     bool encrypt, rollback;
-    bool json, dry_run, deletes, checksum, recursive;
+    bool json, dry_run, deletes, check, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
 

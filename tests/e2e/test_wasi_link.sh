@@ -41,14 +41,14 @@ succeeds compile show.c -o show.wasm
 mkdir in data copy && printf 1 >text && printf 2 >in/a && printf 3 >data/a
 
 # ---- dsdn link
-ends 0 dsdn link show.wasm -o copy/show.wasm
+ends 0 dsdn link show.wasm -o copy/show.wasm --check
 hash=$(cat out)
 succeeds wasm-validate copy/show.wasm
-ends 0 dsdn link show.wasm -o again.wasm --json
+ends 0 dsdn link show.wasm -o again.wasm --check --json
 [ "$(jq -r '"\(.details.program) \(.details.size)"' out)" = "$hash $(stat -c %s again.wasm)" ] || fail "link --json: $(cat out)"
 ends 0 dsdn link show.wasm -o -
 cmp -s out copy/show.wasm || fail "linking twice gives different modules"
-ends 0 dsdn link show.wasm -o large.wasm --reserve 16
+ends 0 dsdn link show.wasm -o large.wasm --reserve 16 --check
 [ "$(cat out)" != "$hash" ] || fail "--reserve changes nothing"
 large=$(cat out)
 refuses 1 "-o FILE" dsdn link show.wasm

@@ -143,6 +143,27 @@ static void limits_are_stated(void **unused)
     assert_int_equal(munmap(large, DSDN_WASI_PROGRAM_MAX + 1), 0);
 }
 
+static uint8_t *put_length(uint8_t *at, size_t value)
+{
+    for (int i = 0; i < 5; i++) *at++ = (uint8_t)((value >> 7 * i & 0x7F) | (i < 4 ? 0x80 : 0));
+    return at;
+}
+
+/* Valid by itself, with 9,990 functions. */
+static void functions_are_counted_after_linking(void **unused)
+{
+    (void)unused;
+    enum { CNT = 9990 };
+    static const uint8_t types[] = HEADER "\1\4\1\x60\0\0\3", exports[] = "\7\12\1\6_start\0\0\12", body[] = {2, 0, 0x0B};
+    static uint8_t bytes[4 * CNT + 100];
+    uint8_t *at = mempcpy(bytes, types, sizeof types - 1);
+    at = put_length(put_length(at, 5 + CNT), CNT) + CNT;
+    at = mempcpy(at, exports, sizeof exports - 1);
+    at = put_length(put_length(at, 5 + sizeof body * CNT), CNT);
+    for (int i = 0; i < CNT; i++) at = mempcpy(at, body, sizeof body);
+    refused((struct dsdn_view){bytes, (size_t)(at - bytes)}, DSDN_E_TOO_LARGE, "functions after linking; the limit is 10000", "-Oz");
+}
+
 static void a_truncated_module_is_refused(void **unused)
 {
     (void)unused;
@@ -164,6 +185,7 @@ int main(void)
                                        cmocka_unit_test(only_commands_of_preview_1_are_linked),
                                        cmocka_unit_test(linking_does_not_make_an_invalid_module_valid),
                                        cmocka_unit_test(limits_are_stated),
+                                       cmocka_unit_test(functions_are_counted_after_linking),
                                        cmocka_unit_test(a_truncated_module_is_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

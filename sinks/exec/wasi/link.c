@@ -61,12 +61,17 @@ static int no_memory(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to link the program");
 }
 
-static int too_large(const char *when, size_t len, struct dsdn_error *error)
+static int too_large(size_t cnt, const char *what, uint32_t limit, struct dsdn_error *error)
 {
     return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                     "the program has %zu bytes %s; the limit is %u.  Optimize it for size (clang: -Oz; Rust: "
+                     "the program has %zu %s; the limit is %u.  Optimize it for size (clang: -Oz; Rust: "
                      "--release with opt-level=\"z\" and lto=true; Go: import fewer packages)",
-                     len, when, DSDN_WASM_MODULE_MAX);
+                     cnt, what, limit);
+}
+
+static int check_bytes(size_t len, const char *what, struct dsdn_error *error)
+{
+    return len > DSDN_WASM_MODULE_MAX ? too_large(len, what, DSDN_WASM_MODULE_MAX, error) : DSDN_OK;
 }
 
 static int check_size(struct dsdn_view program, struct dsdn_error *error)
@@ -81,7 +86,7 @@ static int check_size(struct dsdn_view program, struct dsdn_error *error)
         bool custom = link_byte(&c) == SECTION_CUSTOM;
         if (!link_part(&c).failed && !custom) len += (size_t)(c.at - first);
     }
-    return len > DSDN_WASM_MODULE_MAX ? too_large("without its custom sections", len, error) : DSDN_OK;
+    return check_bytes(len, "bytes without its custom sections", error);
 }
 
 static uint32_t initial_pages(const struct wasm_module *m)
@@ -116,6 +121,21 @@ static int check_segments(const struct wasm_module *m, struct dsdn_error *error)
             return dsdn_fail(error, DSDN_E_MALFORMED, "the module: element segment %u does not fit its table", i);
     }
     return DSDN_OK;
+}
+
+/* The two limits of the loader that real programs pass by being linked.  Only the exit checks are counted among the
+ * added instructions, so this refuses nothing that would load. */
+static int check_growth(const struct link_plan *plan, struct dsdn_error *error)
+{
+    const struct wasm_module *m = &plan->program.m;
+    size_t functions = plan->first_own + OWN_CNT, cells = (size_t)m->cells.cnt + plan->adapter.m.cells.cnt;
+    if (functions > WASM_FUNCTIONS_MAX) return too_large(functions, "functions after linking", WASM_FUNCTIONS_MAX, error);
+    for (uint32_t i = 0; i < m->cells.cnt; i++) {
+        const struct dsdn_wasm_cell *cell = &m->cells.at[i];
+        if (cell->op == DSDN_WASM_call && plan->program.exits[cell->a]) cells += 2;
+        if (cell->op == DSDN_WASM_call_indirect && plan->program.exits[m->functions.cnt + cell->b]) cells += 2;
+    }
+    return cells > WASM_CELLS_MAX ? too_large(cells, "instructions after linking", WASM_CELLS_MAX, error) : DSDN_OK;
 }
 
 /* ---- linking ---- */
@@ -161,12 +181,14 @@ static int join(struct link_plan *plan, struct dsdn_wasi_linked *out, struct dsd
     struct link_writer w = {0};
     place(plan);
     if (!link_find_exits(plan) || !link_keep_names(plan, out)) return no_memory(error);
+    int rc = check_growth(plan, error);
+    if (rc) return rc;
     link_put_module(&w, plan);
     out->module = w.bytes;
     out->len = w.len;
     out->stack_above_data = wasm_stack_above_data(&plan->program.m);
     if (w.failed) return no_memory(error);
-    return w.len > DSDN_WASM_MODULE_MAX ? too_large("after linking", w.len, error) : DSDN_OK;
+    return check_bytes(w.len, "bytes after linking", error);
 }
 
 int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
@@ -202,7 +224,8 @@ int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn
     *out = (struct dsdn_wasi_linked){0};
     if (reserve_bytes)
         return dsdn_fail(error, DSDN_E_USAGE, "the module is already linked; to change its reserve, link the original program");
-    if (program.len > DSDN_WASM_MODULE_MAX) return too_large("after linking", program.len, error);
+    int rc = check_bytes(program.len, "bytes after linking", error);
+    if (rc) return rc;
     out->module = malloc(program.len);
     if (!out->module) return no_memory(error);
     memcpy(out->module, program.bytes, program.len);
