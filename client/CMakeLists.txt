@@ -36,3 +36,14 @@ set_target_properties(dsdn_client_shared PROPERTIES OUTPUT_NAME dsdn-client VERS
 
 add_library(dsdn::client ALIAS dsdn_client_shared)
 target_include_directories(dsdn_client_shared INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+
+# The playground of `dsdn dev`.  Its page and its examples are built in, as playground_NAME_EXTENSION.
+file(GLOB playground_sources CONFIGURE_DEPENDS playground/*.c)
+file(GLOB playground_texts RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS playground/page/*.* playground/examples/*.*)
+add_library(dsdn_playground STATIC ${playground_sources})
+target_link_libraries(dsdn_playground PUBLIC dsdn_deploy)
+foreach(text ${playground_texts})
+  get_filename_component(name ${text} NAME)
+  string(MAKE_C_IDENTIFIER playground_${name} name)
+  dsdn_embed(dsdn_playground ${text} ${name})
+endforeach()

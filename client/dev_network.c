@@ -58,20 +58,32 @@ static bool is_foreign_variable(const char *assignment)
     return begins_with(assignment, "DSDN_") || begins_with(assignment, "DA_");
 }
 
+static void add_parameter(const char *name, const char *value)
+{
+    const char *given = getenv("DSDN_PARAMETERS");
+    char *longer;
+    if ((given && strstr(given, name)) || asprintf(&longer, "%s=%s %s", name, value, given ? given : "") < 0) return;
+    setenv("DSDN_PARAMETERS", longer, 1);
+    free(longer);
+}
+
 static _Noreturn void become_script(const struct dev_network *n, const char *command, int out, int err)
 {
     static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "1"}, {"DSDN_NODE_WATCH", "1"},
-                                              {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "0"},
-                                              {"DSDN_ENV_FILE", "/dev/null"}};
+                                              {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
+                                              {"DSDN_FUND_NODES", "1"},   {"DSDN_ENV_FILE", "/dev/null"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
         if (!is_foreign_variable(*at)) *kept++ = *at;
     *kept = NULL;
     for (size_t i = 0; i < COUNT(defaults); i++) setenv(defaults[i][0], defaults[i][1], 0);
+    /* A pause of the network counts as up to ten minutes.  With the usual deadlines of a devnet, nodes could be slashed for it. */
+    add_parameter("answer_ms", "3600000");
+    add_parameter("liveness_timeout_ms", "86400000");
     setenv("DSDN_DEV", n->dir, 1);
     setenv("DSDN_BIN", n->bin, 1);
     if (dup2(out, STDOUT_FILENO) >= 0 && dup2(err, STDERR_FILENO) >= 0 && chdir("/") == 0)
-        execlp("bash", "bash", "-c", dev_run_script, "dev-run.sh", command, (char *)NULL);
+        execlp("bash", "bash", "--norc", "-c", dev_run_script, "dev-run.sh", command, (char *)NULL);
     fprintf(stderr, "cannot run bash: %s\n", strerror(errno));
     _exit(127);
 }

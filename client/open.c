@@ -151,7 +151,7 @@ static int take_options(struct dsdn *a, const struct dsdn_options *options, stru
     free(settings);
     if (!rc) rc = client_peers_resolve(&a->peers, o, error);
     if (!rc && !a->peers.peering.joined && ((!o->da && !o->public_da) || !o->coordinator))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init --join TICKET` or `dsdn init URL`");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init --join TICKET` or `dsdn init URL`, or `dsdn dev start` for one on this machine");
     return rc;
 }
 

@@ -22,6 +22,7 @@
 #   DSDN_VALIDATOR    public key of a validator for the genesis; you run dsdn-validator yourself
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
+#   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which a watcher needs for its bonds
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
@@ -78,11 +79,15 @@ running() {
 
 is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; } # is_taken PORT
 
-# ask PORT PATH: the response of a process, with its status line and headers; nothing if it gives none.
+# ask PORT PATH [JSON]: the response of a process, with its status line and headers; nothing if it gives none.  JSON is posted.
 ask() {
     local connection response=
     { exec {connection}<>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null || return 0
-    printf 'GET %s HTTP/1.0\r\n\r\n' "$2" >&"$connection"
+    if [ $# = 2 ]; then
+        printf 'GET %s HTTP/1.0\r\n\r\n' "$2"
+    else
+        printf 'POST %s HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' "$2" ${#3} "$3"
+    fi >&"$connection"
     read -rd '' -t 5 -u "$connection" response 2>/dev/null || true
     exec {connection}>&-
     printf %s "$response"
@@ -158,6 +163,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     [ -z "${DSDN_VALIDATOR:-}" ] || set -- "$@" --validator "$DSDN_VALIDATOR"
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
+    for k in 1 2 3 4; do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id "$chain_id" -o "$dev/genesis.json" --feature-level 2 \
         --account "$(account user)" \
         --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6465762d31" "$@" >/dev/null
@@ -176,7 +182,21 @@ ceremony() { # the members of the committee make their key, each for himself
     for m in "${running[@]}"; do wait "$m" || fail "the distributed key generation failed" ceremony; done
 }
 
+# new_header: HEIGHT:HASH of a block that the devnet has produced since it started.
+new_header() {
+    local height pattern='"commit":\{"height":"?([0-9]+)[^{]*\{"hash":"([0-9A-Fa-f]{64})"'
+    height=$(sed -n 's/.*"head":\([0-9]*\).*/\1/p' "$dev/devnet.out")
+    until [[ $(ask "${url##*:}" / '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}') =~ $pattern ]] &&
+        [ "${BASH_REMATCH[1]}" -gt "$height" ]; do
+        running devnet || fail "devnet has ended" devnet
+        sleep 0.1
+    done
+    echo "${BASH_REMATCH[1]}:${BASH_REMATCH[2]}"
+}
+
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
+    # After a week's pause its last header is too old to be trusted.  The other programs get a new one from the coordinator.
+    [ -z "$(find "$dev/genesis.json" -mtime +5)" ] || set -- "$@" --trusted-header "$(new_header)"
     launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll $poll_ms --delay $poll_ms \
         --idle "${DSDN_IDLE_MS:-10000}" --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
     said listening "$1" | sed 's/.*://' >"$dev/$1.port"
@@ -281,7 +301,7 @@ s3() { # the user's S3 gateway, whose space gets 10,000 tokens
 
 playground() {
     [ -s "$dev/playground.port" ] || free_port >"$dev/playground.port"
-    launch playground "$bin/dsdn" dev playground --home "$dev/user" --data "$dev/playground" --port "$(cat "$dev/playground.port")"
+    DSDN_DEV=$dev launch playground "$bin/dsdn" dev playground "$dev/playground" "$(cat "$dev/playground.port")"
 }
 
 start() {
@@ -299,6 +319,7 @@ start() {
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
     [ "${DSDN_PLAYGROUND:-0}" = 0 ] || playground
     for n in 1 2 3 4; do admitted $n; done
+    running coordinator || fail "the coordinator has ended" coordinator
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
 The dashboard is at $http/ and the gateway at $(said listening gateway).

@@ -2,7 +2,9 @@
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/session.h"
 
+#include "apps/cli/env_file.h"
 #include "client/dev.h"
+#include "client/playground/playground.h"
 #include "log/typed.h"
 
 #include <errno.h>
@@ -28,11 +30,17 @@ bool dev_take_prefix(int argc, char **argv)
 int dev_choose_home(struct options *o, struct dsdn_error *error)
 {
     static char home[DEV_PATH_CAP];
+    char path[DEV_PATH_CAP + 16];
+    struct env_file *settings;
     if (entering.code) return client_fail(error, &entering);
     if (o->home || o->coordinator || o->da || o->local || !dev_default_home(home, sizeof home)) return DSDN_OK;
     o->home = home;
     fprintf(stderr, "%s\n", spoken("using the development network, because no other network has been joined"));
-    return DSDN_OK;
+    /* The options were completed before this home was known.  The client reads its other settings itself. */
+    snprintf(path, sizeof path, "%s/network", home);
+    int rc = env_file_load(path, &settings, error);
+    if (!rc && !o->ingress) o->ingress = env_file_value(settings, "DSDN_GATEWAY_URL");
+    return rc;
 }
 
 /* ---- start, status, stop ---- */
@@ -149,6 +157,7 @@ static int logs(struct options *o, const char *name, struct dsdn_error *error)
     if (!rc && !is_process) rc = dev_enter(&network, error);
     if (rc || is_process) return rc;
     o->home = getenv("DSDN_HOME");
+    o->ingress = dev_url(&network, "gateway");
     arguments.items[0] = name;
     return command_logs(o, &arguments, error);
 }
@@ -172,6 +181,27 @@ static int shell(const char *const *command, uint32_t cnt, struct dsdn_error *er
     return dsdn_fail_errno(error, errno, "running %s", argv[0]);
 }
 
+/* ---- the playground ---- */
+
+static void on_playground_ready(const char *url)
+{
+    printf("{\"url\":\"%s\"}\n", url);
+    fflush(stdout);
+}
+
+/* `dev playground DIR PORT` is how dev-run.sh starts it.  Like the daemons, it prints a line of JSON once it is listening. */
+static int playground(const char *data, const char *port_text, struct dsdn_error *error)
+{
+    char home[DEV_PATH_CAP + 32], log[DEV_PATH_CAP + 32];
+    uint64_t port;
+    if (!cli_number(port_text, &port) || port > UINT16_MAX) return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a port", port_text);
+    snprintf(home, sizeof home, "%s/user", network.dir);
+    snprintf(log, sizeof log, "%s/coordinator/log", network.dir);
+    const struct playground_options options = {
+        .home = home, .data = data, .log = log, .bin = network.bin, .port = (uint16_t)port, .ready = on_playground_ready};
+    return playground_serve(&options, error);
+}
+
 int command_dev(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *verb = arguments->items[0];
@@ -184,6 +214,7 @@ int command_dev(void *options, const struct cli_arguments *arguments, struct dsd
     if (strcmp(verb, "status") == 0 && !extra) return status(error);
     if (strcmp(verb, "stop") == 0 && !extra) return stop(false, error);
     if (strcmp(verb, "clean") == 0 && !extra) return stop(true, error);
+    if (strcmp(verb, "playground") == 0 && extra == 2) return playground(arguments->items[1], arguments->items[2], error);
     if (strcmp(verb, "deploy") == 0) return dsdn_fail(error, DSDN_E_USAGE, "options must come after `dev deploy`");
     return dsdn_fail(error, DSDN_E_USAGE, "expected dev start, status, stop, clean, deploy [FOLDER], logs [NAME] or shell [-- COMMAND]");
 }

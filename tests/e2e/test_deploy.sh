@@ -31,8 +31,8 @@ open_site() { # NAME: sets server and secret
 close_site() { kill "$server" && wait "$server" || fail "open: $(<open.err)"; }
 
 DSDN_INGRESS_APPS=1 DSDN_INGRESS_RATE=25 DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
-export DSDN_INGRESS_URL
-DSDN_INGRESS_URL=http://127.0.0.1:$(<dev/gateway.port)
+export DSDN_GATEWAY_URL
+DSDN_GATEWAY_URL=http://127.0.0.1:$(<dev/gateway.port)
 
 # ---- an empty intent publishes nothing ----
 mkdir draft
@@ -40,7 +40,7 @@ echo unannounced >draft/index.html
 : >draft/dsdn.yaml
 ends 0 dsdn deploy draft --json
 detail_is '.intent == {type: "static", priority: "normal", visibility: "private"} and .url == null'
-gets 404 "$DSDN_INGRESS_URL/object/$(jq -r .details.id out)/"
+gets 404 "$DSDN_GATEWAY_URL/object/$(jq -r .details.id out)/"
 ! grep -rqa unannounced dev/node* || fail "a node has the private page"
 refuses 1 "draft is private, which cannot be changed" dsdn deploy draft --public
 echo 'visibilty: public' >draft/dsdn.yaml

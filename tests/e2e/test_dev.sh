@@ -11,11 +11,14 @@ trap '"$work/usr/bin/dsdn" dev stop >/dev/null; clean_up ${stranger:-}' EXIT
 cd "$work" || exit 1
 
 succeeds cmake --install "$build" --prefix "$work/usr" --component programs
+# An empty home would also hide Go's cache.
+GOCACHE=$(go env GOCACHE 2>/dev/null) && export GOCACHE
 unset DSDN_S3 DSDN_DEV DSDN_HOME
 export HOME=$work/home PATH=$work/usr/bin:$PATH LANG=C DSDN_PORTS=$port_range DSDN_BLOCK_MS=100
 dev=$HOME/.dsdn-dev
 mkdir "$HOME"
 
+skip() { echo "[  SKIPPED ] $1: $2"; }
 holds() { jq -e "$1" out >/dev/null || fail "not $1: $(head -c 600 out)"; }
 processes() { grep -lsaFf <(echo "$dev/") /proc/[0-9]*/cmdline; }
 no_process() { [ -z "$(processes)" ]; }
@@ -33,16 +36,94 @@ says "now use it"
 [ $failed = 0 ] || exit 1
 cat "$dev"/*.pid >pids
 ends 0 dsdn dev start --json
-holds '.details.is_default and (.details.processes | length >= 8 and all(.running))'
+holds '.details.is_default and (.details.processes | length == 9 and all(.running))'
 cat "$dev"/*.pid | cmp -s - pids || fail "a second start replaced processes"
 ss -Hltunp | grep -wFf <(sed 's/^/pid=/' pids) | awk '{ print $5 }' >addresses
-[ "$(wc -l <addresses)" -ge 8 ] && ! grep -v '^127\.0\.0\.1:' addresses || fail "listening at $(xargs <addresses)"
+[ "$(wc -l <addresses)" -ge 9 ] && ! grep -v '^127\.0\.0\.1:' addresses || fail "listening at $(xargs <addresses)"
 
-# ---- which network a command uses
-ends 0 dsdn balance
+playground=$(dsdn dev status --json | jq -r .details.playground)
+
+# ---- two more commands lead to a site
+ends 0 dsdn init --template web-app app
+ends 0 dsdn deploy app --public
 says "using the development network" err
+site=$(<out)
+
+if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+    ends 0 env HOME="$work" node "$tests/browser/playground.js" "$playground" "$site"
+    says "3 words"
+    mv out seen
+    # The page has shown what the programs say.
+    ends 0 dsdn status "$(sed -n 's/^workload //p' seen)" --json
+    holds '.details.state == "done"'
+    if read -r _ root batches < <(grep ^root seen); then
+        ends 0 dsdn-replay --verify "$dev/coordinator/log" --to "seq:$((batches - 1))" --expect-root "$root"
+    else
+        [ ! -e usr/share/dsdn/verifier ] || fail "the playground does not find the verifier"
+        skip test_dev_verifier "the verifier for browsers was not built"
+    fi
+else
+    skip test_dev_browser "no Chromium, or not what it needs (scripts/packages test)"
+    ends 0 curl -f --noproxy '*' "${site}api/count" --data "one two three"
+fi
+ends 0 dsdn dev logs app
+says "counted 3 words"
+
+# ---- the other templates
+ends 0 dsdn init --template storage-only
+ends 0 dsdn dev deploy storage-only --json
+holds '.details.name == "storage-only" and .details.url == null'
+
+ends 0 dsdn init --template ai-inference
+ends 0 dsdn deploy ai-inference --public
+says English
+ends 0 dsdn logs ai-inference
+says classified
+
+if GOOS=wasip1 GOARCH=wasm go list errors &>/dev/null; then
+    ends 0 dsdn init --template data-pipeline
+    ends 0 dsdn deploy data-pipeline
+    says Jakarta,290
+    ends 0 dsdn logs data-pipeline
+    says "wrote 3 totals"
+    refuses 2 "flag provided but not defined" dsdn exec data-pipeline -- --nonsense
+else
+    skip test_dev_go "the template data-pipeline needs Go 1.21 or later"
+fi
 [ ! -e "$HOME/.dsdn" ] || fail "$HOME/.dsdn was created"
 
+# ---- the playground serves only its own page, and one program at a time
+api=${playground%#*}api
+token="Authorization: Bearer ${playground#*#}"
+answers() { # STATUS ROUTE CURL-OPTION...
+    [ "$(curl -s --noproxy '*' -o out -w '%{http_code}' "$api/$2" "${@:3}")" = "$1" ] || fail "$2 ${*:3}: not $1: $(head -c 300 out)"
+}
+program() { jq -nc --rawfile source /dev/stdin '{language: "c", $source, input: "", arguments: []}' >"$1"; }
+answers 200 setup -H "$token"
+answers 403 setup
+answers 403 setup -H "$token" -H "Host: localhost"
+answers 403 run -H "$token" -H "Origin: ${site%/}" -d '{}'
+answers 400 run -H "$token" -d '{"language": "cobol"}'
+head -c 300000 /dev/zero | tr '\0' ' ' | program large
+answers 413 run -H "$token" -d @large
+
+mkfifo silent
+echo "#include \"$work/silent\"" | program stuck
+compiler() { grep -lsaFf <(echo "$dev/playground/dsdn-deploy") /proc/[0-9]*/cmdline >/dev/null; }
+no_compiler() { ! compiler; }
+stick() {
+    curl -s --noproxy '*' -o /dev/null -H "$token" -d @stuck "$api/run" &
+    await compiler || fail "the compiler does not start"
+}
+stick
+answers 409 run -H "$token" -d @stuck
+answers 204 stop -H "$token" -X POST
+await no_compiler || fail "the compiler outlives its task"
+stick
+kill -9 "$(<"$dev/playground.pid")"
+await no_compiler || fail "the compiler outlives the playground"
+
+# ---- a user who has joined a network keeps it
 mkdir "$HOME/.dsdn"
 echo DSDN_COORDINATOR_URL=http://127.0.0.1:1 | tee .env >"$HOME/.dsdn/network"
 ! dsdn balance >out 2>&1 && ! grep development out || fail "a home that has joined a network was passed over"
@@ -60,9 +141,9 @@ holds '.details.lines | any(.process == "node-1")'
 
 # ---- a crash; another program then gets a process ID and a port of the network
 kill -9 "$(<"$dev/coordinator.pid")"
-is_degraded() { ! dsdn dev status >out 2>err; }
-await is_degraded
-says "some processes are not running" err
+is_down() { dsdn dev status 2>/dev/null >out; grep -q '^coordinator  *not running' out; }
+await is_down
+refuses 6 "some processes are not running" dsdn dev status
 dsdn-devnet --listen "127.0.0.1:$(<"$dev/coordinator.port")" --blocks demand >stranger.out 2>&1 &
 stranger=$!
 wait_line stranger.out
