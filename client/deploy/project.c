@@ -193,7 +193,8 @@ static int add_input(struct project *p, struct dsdn_error *error)
     return rc || bytes <= DSDN_WASM_INPUT_MAX ? rc : dsdn_fail(error, DSDN_E_TOO_LARGE, "input has more than 16 MiB, which is the most that a program can read");
 }
 
-/* Loading it here refuses what no node or gateway could run, before anything is paid. */
+/* The linked module is stored, so its hash stays the same in later releases.  Loading it here refuses what no node or gateway could run,
+ * before anything is paid. */
 static int add_program(struct project *p, struct dsdn_error *error)
 {
     const struct dsdn_view built = {p->program, p->program_len};
@@ -205,7 +206,7 @@ static int add_program(struct project *p, struct dsdn_error *error)
     if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");
     if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);
     if (loaded) dsdn_wasm_unload(loaded);
-    if (!rc && is_handler) {
+    if (!rc && is_wasi) {
         free(p->program);
         p->program = linked.module;
         p->program_len = linked.len;

@@ -26,7 +26,7 @@ struct project {
     /* After project_build. */
     struct artifact_file *files; /* sorted by key */
     size_t file_cnt;
-    uint8_t *program; /* a handler is linked; any other program is as it was built */
+    uint8_t *program; /* linked, if it is a WASI program */
     size_t program_len;
     uint8_t program_hash[32];
 };

@@ -13,15 +13,15 @@ server=
 trap '"$run" stop; clean_up $server' EXIT
 cd "$work" || exit 1
 
-status_is() { # STATUS URL [CURL-OPTION...]: the body is in ./answer, the headers in ./head
-    got=$(curl -s -m "$patience" --noproxy '*' -D head -o answer -w '%{http_code}' "${@:3}" "$2")
+status_is() { # STATUS URL [CURL-OPTION...]: the body is in ./answer, the headers in ./headers
+    got=$(curl -s -m "$patience" --noproxy '*' -D headers -o answer -w '%{http_code}' "${@:3}" "$2")
     [ "$got" = "$1" ]
 }
 gets() { status_is "$@" || fail "${*:2}: $got, not $1 ($(head -c 300 answer))"; }
 has() { status_is 200 "$2" && file_has "$1" answer; }
 shows() { await has "$@" || fail "$2: $got, without \"$1\" ($(head -c 300 answer))"; }
 detail_is() { jq -e ".details | $1" out >/dev/null || fail "not $1: $(head -c 600 out)"; }
-header() { sed -n "s/^$1: \(.*\)\r/\1/ip" head; }
+header() { sed -n "s/^$1: \(.*\)\r/\1/ip" headers; }
 open_site() { # NAME: sets server and secret
     dsdn open "$1" --json >opened 2>open.err &
     server=$!
@@ -100,7 +100,7 @@ programs() {
     gets 200 "${app}api/a%20b?x=1" -d body
     says "POST /a b x=1 body" answer
     input=$(header DSDN-Input)
-    [ "$(header DSDN-Program) $(header Content-Type) $(header X-Accel-Redirect)" = "$program text/x-test " ] || fail "headers: $(<head)"
+    [ "$(header DSDN-Program) $(header Content-Type) $(header X-Accel-Redirect)" = "$program text/x-test " ] || fail "headers: $(<headers)"
     gets 200 "${app}api/" -H 'DSDN-Show: program' && mv answer handler.wasm
     gets 200 "${app}api/a%20b?x=1" -d body -H 'DSDN-Show: input'
     ends 0 dsdn run --local handler.wasm --input answer
@@ -128,7 +128,7 @@ programs() {
     open_site inner
     shows page "$secret"
     gets 200 "${secret}api/a%20b?x=1" -d body
-    [ "$(header DSDN-Input)" = "$input" ] || fail "another input than at the gateway: $(<head)"
+    [ "$(header DSDN-Input)" = "$input" ] || fail "another input than at the gateway: $(<headers)"
     until_says "started with 0 arguments" open.err
     gets 403 "http://localhost:${secret##*:}"
     gets 403 "http://127.0.0.1:${secret##*:}api/" -H 'Host: other.example'
