@@ -35,6 +35,7 @@ static struct dsdn_view view_of(struct image image)
 static int pack(const char *const *paths, struct image *image)
 {
     struct dsdn_wasi_files files = {.bytes_max = 1 << 20};
+    *image = (struct image){NULL, 0};
     int rc = DSDN_OK;
     for (; *paths && !rc; paths++)
         rc = dsdn_wasi_files_add(&files, &(struct dsdn_wasi_file){*paths, false, {(const uint8_t *)*paths, strlen(*paths)}}, &error);
