@@ -72,7 +72,7 @@ install_go() {
     export GOPROXY=off GOFLAGS=-mod=mod
     printf 'module app\ngo 1.19\nrequire example.com/dsdn v0.0.0\n' >go.mod
     if [ -n "${repository:-}" ]; then
-        export GOPRIVATE=example.com GOPROXY=direct GOMODCACHE=$PWD/modules GOFLAGS="-mod=mod -modcacherw" GIT_ALLOW_PROTOCOL=file
+        export GOPRIVATE=example.com GOPROXY=direct GOMODCACHE=$PWD/modules GOFLAGS="-mod=mod -modcacherw" GIT_ALLOW_PROTOCOL=file:https
         export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$repository.insteadOf GIT_CONFIG_VALUE_0=https://example.com/dsdn
         go mod edit -replace "example.com/dsdn=example.com/dsdn.git/sdks/go@$(git -C "$repository" rev-parse HEAD)" || return
     else
