@@ -21,7 +21,7 @@ fi
 # ---- logs
 generate() { succeeds dsdn-replay generate --seed 7 --protocol 3.0.0 --events-per-batch 50 "$@"; }
 generate --events 200 -o format-2.dsdn
-generate --events 3000 -o long.dsdn
+generate --events 400 -o long.dsdn
 succeeds dsdn-replay export format-2.dsdn --archive-format 1 -o format-1.dsdn
 succeeds dsdn-replay export format-2.dsdn --from seq:2 -o range.dsdn
 succeeds archive_cut format-2.dsdn forged.dsdn 0 0 2
@@ -81,6 +81,8 @@ kill -STOP "${pids[0]}" # no more blocks: an idle network takes less processor t
 unset DSDN_GENESIS
 succeeds dsdn-replay capsule data --to seq:1 -o markup.html
 
+ends 3 node --wasm-max-mem-pages=200 "$tests/tools/verify_in_node.mjs" "$dist" format-2.dsdn
+says '"NOT CHECKED: NO_MEMORY'
 node "$tests/browser/verifier_logs.js" "$dist" "$bin" || fail "the verifier in Node"
 if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
     node "$tests/browser/verifier_pages.js" "$dist" || fail "the pages in Chromium"

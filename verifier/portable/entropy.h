@@ -30,7 +30,7 @@ static inline uint32_t bits_at(struct dsdn_view in, int32_t at, unsigned n)
         word = dsdn_load64(in.bytes + first);
     else
         for (int32_t i = 0; i < 5; i++)
-            if (first + i >= 0 && (size_t)(first + i) < in.len) word |= (uint64_t)in.bytes[first + i] << 8 * i;
+            if (first + i >= 0 && first + i < (int32_t)in.len) word |= (uint64_t)in.bytes[first + i] << 8 * i;
     return (uint32_t)(word >> (at & 7) & (((uint64_t)1 << n) - 1));
 }
 
@@ -107,7 +107,7 @@ static inline bool fse_read(struct fse *t, struct dsdn_view *in, unsigned symbol
         left -= value ? value - 1 : 1;
         for (uint32_t zeros = 3; value == 1 && zeros == 3; at += 2) s += zeros = bits_at(*in, at, 2);
     }
-    if (!take(in, (size_t)(at + 7) / 8)) return false;
+    if (!take(in, ((size_t)at + 7) / 8)) return false;
     fse_build(t, counts, s, log);
     return true;
 }
