@@ -63,6 +63,7 @@ static int pack(const struct audit_options *o, const char *path, struct dsdn_err
     reporting.arguments.items[0] = path;
     reporting.output = reporting.to = NULL;
     reporting.json = true;
+    reporting.require = "authorised"; /* a browser cannot confirm more, even if the archive has Celestia proofs */
     reporting.out = open_memstream(&report, &report_len);
     rc = reporting.out ? audit_report(&reporting, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     if (reporting.out) fclose(reporting.out);

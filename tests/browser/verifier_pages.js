@@ -109,7 +109,7 @@ async function capsules(page) {
 
   assert.match(await open('short.html', valid.slice(0, -1000)), /^Not checked.*cut short/);
   assert.ok(await claimed());
-  await looks(page, 'capsule-claim', ['light', 1280]);
+  await looks(page, 'capsule-claim');
   console.log('ok capsules');
 }
 

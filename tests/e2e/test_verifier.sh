@@ -32,6 +32,7 @@ succeeds dsdn-replay prove format-2.dsdn --table node --key "$node" -o row.proof
 
 # ---- capsules
 succeeds dsdn-replay capsule long.dsdn -o long.html
+succeeds dsdn-replay capsule "$tests/released/recorded.dsdn" -o recorded.html
 refuses 3 SIGNATURE dsdn-replay capsule forged.dsdn -o forged.html
 refuses 4 FORMAT dsdn-replay capsule row.proof -o proof.html
 refuses 2 EXISTS dsdn-replay capsule long.dsdn -o long.html
