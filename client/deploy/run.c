@@ -20,6 +20,7 @@ struct running {
     struct deployment *deployment;
     bool announces; /* the stages */
     struct dsdn_run_options run;
+    char name[DEPLOY_NAME_CAP + sizeof ".wasm"];
     uint8_t *program, *input;
     char folder[AGENT_PATH_LEN]; /* a copy of the input folder; "": none */
     const char *folders[1];
@@ -157,10 +158,9 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
-    char name[DEPLOY_NAME_CAP + sizeof ".wasm"];
     r->run.struct_size = sizeof r->run;
-    (void)snprintf(name, sizeof name, "%s.wasm", r->options->name);
-    r->run.program = name;
+    (void)snprintf(r->name, sizeof r->name, "%s.wasm", r->deployment->name);
+    r->run.program = r->name;
     r->run.steps = r->deployment->spec.steps;
     int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
                                                                : dsdn_run_local(&r->client->options, &r->run, &result, error);
