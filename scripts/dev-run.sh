@@ -19,7 +19,7 @@
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_CHAIN_ID     chain id of the devnet (devnet-1); with "celestia" the genesis has the parameters of a main network
-#   DSDN_VALIDATOR    public key of a validator for the genesis; you run dsdn-validator yourself
+#   DSDN_VALIDATOR    "KEY ...": public keys of validators for the genesis; you run dsdn-validator yourself
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
 #   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which a watcher needs for its bonds
@@ -160,7 +160,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
-    [ -z "${DSDN_VALIDATOR:-}" ] || set -- "$@" --validator "$DSDN_VALIDATOR"
+    for k in ${DSDN_VALIDATOR:-}; do set -- "$@" --validator "$k"; done
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
     for k in 1 2 3 4; do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done

@@ -57,6 +57,7 @@
 #define OPEN     (1ull << 39)
 #define EXEC     (1ull << 40)
 #define DEV      (1ull << 41)
+#define CERTIFY  (1ull << 42)
 
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
@@ -66,7 +67,7 @@
 #define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -401,6 +402,10 @@ static const struct cli_command commands[] = {
      "Shows what your nodes have earned, what is pending, and why a reward is not paid.  If you operate no node, it shows all\n"
      "nodes.  With NODE, a prefix of its ID, it lists each reward with its receipt.",
      command_rewards},
+    {"certify", CERTIFY, 1, 3, "certify NODE\ncertify verify FILE KEY",
+     "Checks any storage node from outside: stake, readiness, compute, address, TLS and stored data.  Prints a report that is\n"
+     "signed with your key.  `verify` checks offline that the public key KEY signed a report, and that the node passed.",
+     command_certify},
     {"accuse", ACCUSE, 1, 16, "accuse JOURNAL...",
      "Submits evidence of committee misbehavior from one or more members.journal files.  The offenders' stake is slashed.",
      command_accuse},
