@@ -38,7 +38,10 @@ if(DSDN_PROGRAMS)
   # What a machine needs before it runs Linux programs; the operator activates it.
   install(DIRECTORY compute-linux DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY closed-network DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
-  install(PROGRAMS ${root}/scripts/run-mainnet.sh DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(DIRECTORY haproxy DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(PROGRAMS ${root}/scripts/run-mainnet.sh ${root}/scripts/estimate-rewards.py ${root}/scripts/pilot-report.py
+          DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(FILES ${root}/scripts/replay_json.py DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/.env.mainnet.example DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY ${root}/docs DESTINATION ${doc}/dsdn COMPONENT programs)
   install(FILES ${root}/README.md ${root}/CHANGELOG.md ${root}/LICENSE DESTINATION ${doc}/dsdn COMPONENT programs)

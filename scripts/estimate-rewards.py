@@ -10,7 +10,8 @@ import argparse
 import sys
 from fractions import Fraction
 
-from replay_json import rows
+sys.dont_write_bytecode = True  # the folder may belong to a package
+from replay_json import objects, rows  # noqa: E402
 
 TOKEN = 10**8
 GIGA = 10**9
@@ -47,7 +48,7 @@ def main() -> int:
     parser.add_argument("--datacenter", action="store_true", help="a node of class DataCenter")
     arguments = parser.parse_args()
     (head,) = rows(arguments.source, "head")
-    prices = {row["key"]: int(row["value"]) for row in rows(arguments.source, "parameter")}
+    prices = {row["name"]: int(row["value"]) for row in objects("query", arguments.source, "--view", "parameters", "--format", "ndjson")}
     if head["feature_level"] < 2 or "storage_price" not in prices:
         sys.exit("this network pays no rewards: that needs feature level 2 and protocol 2.0.0")
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies a log, and judges from it whether a network has met the targets of its pilot phase.
 
-The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/how-to/run-a-pilot.md.
+The exit status is 0 if it has, 6 if not yet, and otherwise that of dsdn-replay. See docs/how-to/evaluate-a-pilot.md.
 """
 
 from __future__ import annotations
@@ -15,7 +15,8 @@ from collections import defaultdict
 from dataclasses import asdict, astuple, dataclass
 from typing import Any
 
-from replay_json import objects, rows
+sys.dont_write_bytecode = True  # the folder may belong to a package
+from replay_json import objects, rows  # noqa: E402
 
 GB = 10**9
 WORKLOAD_TAG = b"dsdn/workload/2"

@@ -51,6 +51,9 @@ static const struct field gate_fields[] = {
     {"banned_until", FIELD_LONG, false, 20}, {"cooldown_until", FIELD_LONG, false, 14},
     {"faults", FIELD_NUMBER, false, 6},      {NULL, FIELD_TEXT, false, 0}};
 
+static const struct field parameter_fields[] = {
+    {"name", FIELD_TEXT, false, 24}, {"value", FIELD_LONG, false, 20}, {"unit", FIELD_TEXT, false, 30}, {NULL, FIELD_TEXT, false, 0}};
+
 const struct view views[] = {{"placement", VIEW_KEY_MUST, "HASH[/RF]", placement_fields, view_placement},
                              {"zone", VIEW_KEY_MAY, "ZONE", zone_fields, view_zone_nodes},
                              {"short", VIEW_KEY_MAY, "CHUNK", short_fields, view_short},
@@ -59,6 +62,7 @@ const struct view views[] = {{"placement", VIEW_KEY_MUST, "HASH[/RF]", placement
                              {"node", VIEW_KEY_MUST, "NODE", duty_fields, view_duties},
                              {"nodes", VIEW_KEY_NONE, NULL, duty_fields, view_duties},
                              {"gate", VIEW_KEY_MAY, "NODE", gate_fields, view_gate},
+                             {"parameters", VIEW_KEY_NONE, NULL, parameter_fields, view_parameters},
                              {NULL, VIEW_KEY_NONE, NULL, NULL, NULL}};
 
 int view_find(const char *name, const char *key, const struct view **view, struct dsdn_error *error)

@@ -65,5 +65,6 @@ int view_deletion(struct view_list *v, const char *key, struct dsdn_error *error
 int view_zone_nodes(struct view_list *v, const char *key, struct dsdn_error *error);
 int view_duties(struct view_list *v, const char *key, struct dsdn_error *error);
 int view_gate(struct view_list *v, const char *key, struct dsdn_error *error);
+int view_parameters(struct view_list *v, const char *key, struct dsdn_error *error);
 
 #endif

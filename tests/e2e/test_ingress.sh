@@ -138,6 +138,27 @@ behind "https://127.0.0.1:$haproxy_port" 127.0.2.2
 stop nginx KILL
 stop haproxy KILL
 
+# ---- a balanced pair, configured as in packaging/, loses one gateway ----
+dsdn-ingress --data twin --listen 127.0.0.1:0 --poll 50 --proxy >line.twin 2>log.twin </dev/null &
+pid[twin]=$!
+wait_line line.twin
+twin=$(text listening line.twin) pair_port=$(free_port)
+await curl -sf -m "$patience" -o /dev/null "$twin/object/$page" || fail "the second gateway does not serve the page"
+sed "s/:443/127.0.0.1:$pair_port/; s/192.0.2.1:45850/${gate#http://}/; s/192.0.2.2:45850/${twin#http://}/; s|/etc/ssl/private|$work|" \
+    "$docs/../packaging/haproxy/gateways.cfg" >pair.cfg
+haproxy -db -n 100 -f pair.cfg >log.pair 2>&1 &
+pid[haproxy]=$!
+from_pair() { curl -sf -m "$patience" --cacert tls.crt --interface "$1" "https://127.0.0.1:$pair_port/object/$page$2"; } # CLIENT QUERY
+served() { fetch "$1/metrics" | sed -n 's/^dsdn_files_requests_total //p'; }
+by_gate=$(served "$gate") by_twin=$(served "$twin")
+both_served() { from_pair "127.0.3.$((RANDOM % 250 + 1))" '?[1-2]' >/dev/null && (($(served "$gate") > by_gate && $(served "$twin") > by_twin)); }
+await both_served || fail "the pair is not balanced: $(cat log.pair)"
+stop twin KILL
+[ "$(from_pair 127.0.4.1 '?[1-6]' | grep -c hello)" = 6 ] || fail "requests failed right after a gateway was killed: $(cat log.pair)"
+until_says "Server ready/second is DOWN" log.pair
+[ "$(from_pair 127.0.4.1 '?[1-2]' | grep -c hello)" = 2 ] || fail "requests failed after the health check: $(cat log.pair)"
+stop haproxy KILL
+
 # ---- --proxy of the coordinator and the validator: one client's unfinished bodies leave room for another's ----
 shares() { # URL BODIES BYTES: so many unfinished bodies of this size need more than half of the memory for bodies
     local host=${1#http://} fds=() fd
