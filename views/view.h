@@ -57,7 +57,7 @@ int view_each(struct view_list *v, uint32_t table, const char *key,
               int (*one)(struct view_list *v, uint32_t row, struct dsdn_error *error),
               struct dsdn_error *error);
 
-/* view_chunks.c, view_nodes.c */
+/* view_chunks.c, view_nodes.c, view_parameters.c */
 int view_placement(struct view_list *v, const char *key, struct dsdn_error *error);
 int view_short(struct view_list *v, const char *key, struct dsdn_error *error);
 int view_heal(struct view_list *v, const char *key, struct dsdn_error *error);

@@ -2,6 +2,8 @@
 #include "views/view.h"
 
 #include "log/genesis.h"
+#include "statemachine/catalogue.h"
+#include "statemachine/system.h"
 
 int view_parameters(struct view_list *v, const char *key, struct dsdn_error *error)
 {

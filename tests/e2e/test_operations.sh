@@ -20,8 +20,8 @@ block() { # PAGE HEADING LANGUAGE: the first such block after the heading
         "$root/docs/how-to/$1.md"
 }
 
-# The default prices, which the manual's example uses.
-DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges storage_price=5000000 work_min=1000000" "$run" start >/dev/null || exit 1
+# The default prices, which the manual's example uses, and no challenges for receipts.
+DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="collect_ms=3600000 storage_price=5000000 work_min=1000000" "$run" start >/dev/null || exit 1
 # shellcheck disable=SC1091
 . "$DSDN_HOME/network"
 user=$(dsdn key "$DSDN_HOME/key") operator=$(dsdn key network/operator/key)
@@ -31,7 +31,7 @@ wat2wasm -o nothing.wasm - <<<'(module (memory (export "memory") 1) (func (expor
 succeeds dsdn run nothing.wasm
 has_receipt() { dsdn status --json >status.json && jq -e '.details.workloads[0].cost' status.json >/dev/null; }
 await has_receipt || fail "the workload has no receipt"
-read -r worker cost steps < <(jq -r '.details.workloads[0] | "\(.nodes[0].node? // .nodes[0]) \(.cost) \(.steps)"' status.json)
+read -r worker cost steps < <(jq -r '.details.workloads[0] | "\(.nodes[0]) \(.cost) \(.steps)"' status.json)
 
 # ---- the reward estimate ----
 succeeds dsdn balance
@@ -60,7 +60,7 @@ refuses 4 "does not end with" dsdn certify verify <(head -c -20 report) "$operat
 refuses 2 "not registered" dsdn certify "$user"
 
 for n in 1 2 3 4; do [ "$(dsdn key "network/node-$n/key")" != "$worker" ] || break; done
-find "network/node-$n/chunks/objects" -type f -delete
+find network/node-?/chunks/objects -type f -delete # everywhere, so that nothing is repaired meanwhile
 ends 3 dsdn certify "$worker"
 says "storage   failed"
 mv out report
