@@ -147,7 +147,7 @@ static const struct cli_option options[] = {
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, DEPLOY, NULL, NULL, "name of the deployment and its bucket (default: that of the folder)", NULL},
     {"rollback", 0, CLI_FLAG, NULL, AT(rollback), 0, 0, DEPLOY, NULL, NULL, "restore the deployment before the current one", NULL},
     {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, DEPLOY, NULL, NULL, "restore the deployment of a time, of the batch seq:N, or of a snapshot", NULL},
-    {"ingress", 0, CLI_TEXT, "URL", AT(ingress), 0, 0, DEPLOY | STATUS | LOGS, "DSDN_GATEWAY_URL", NULL,
+    {"gateway", 0, CLI_TEXT, "URL", AT(ingress), 0, 0, DEPLOY | STATUS | LOGS, "DSDN_GATEWAY_URL", NULL,
      "the gateway, by the domain of its sites (http://localhost:45850)", NULL},
     {"port", 0, CLI_SMALL, "N", AT(port), 1, 65535, OPEN, NULL, NULL, "port on the loopback interface (default: a free one)", NULL},
     {"input", 0, CLI_TEXT, "FILE", AT(work_input), 0, 0, EXEC, NULL, "FILE", "the program's standard input (default: the deployed one)", NULL},

@@ -14,7 +14,7 @@ static int refused(const char *gateway, const struct dsdn_http_answer *answer, s
 {
     struct dsdn_json_document document;
     if (answer->end != DSDN_HTTP_ANSWERED)
-        return dsdn_fail(error, DSDN_E_IO, "asking the gateway at %.200s: %s; --ingress selects another", gateway, dsdn_http_end_text(answer->end));
+        return dsdn_fail(error, DSDN_E_IO, "asking the gateway at %.200s: %s; --gateway selects another", gateway, dsdn_http_end_text(answer->end));
     if (answer->status == 404) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the gateway at %.200s does not run this handler; it needs --apps", gateway);
     bool is_json = answer->body.len && !dsdn_json_load(&document, answer->body.bytes, answer->body.len, NULL);
     const char *message = is_json ? json_string_value(json_object_get(document.root, "message")) : NULL;
