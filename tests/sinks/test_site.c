@@ -57,7 +57,7 @@ static int setup(void **state)
     rig_put(t.bucket, "index.html", "<h1>home</h1>");
     rig_put(t.bucket, "a b/index.html", "folder");
     side_flush(t.side);
-    const struct sites_options options = {&fake_join(rig.net, NULL)->remote, t.side->options.genesis, RATE, MEMORY, 0, 0x9e3779b97f4a7c15, find, more, NULL};
+    const struct sites_options options = {&fake_join(rig.net, NULL)->remote, t.side->options.genesis, NULL, RATE, MEMORY, 0, 0x9e3779b97f4a7c15, find, more, NULL};
     RIG_OK(sites_open(&options, &t.sites, &rig.error));
     sites_step(t.sites, rig.now_ms);
     return 0;
