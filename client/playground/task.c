@@ -4,6 +4,7 @@
 #include "client/describe.h"
 #include "client/explain.h"
 #include "log/io.h"
+#include "roles/work/queries.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +21,8 @@
 enum {
     TASK_SECONDS = 300,
     TASK_STEPS = 1000000000,
+    RECEIPT_POLLS = 300,
+    RECEIPT_POLL_MS = 200,
     SHOWN_MAX = 256 << 10, /* bytes of the output */
     EVENT_MAX = 16 << 20,
     PIPE_BYTES = 1 << 20,
@@ -75,15 +78,12 @@ static void on_compiler_line(void *self, enum dsdn_notice_level level, const cha
     if (*compiling) send_text("compiler", line);
 }
 
-static void send_result(const struct dsdn *client, const uint8_t workload[32], const struct dsdn_result *result)
+static void send_result(const uint8_t workload[32], const struct dsdn_result *result)
 {
     dsdn_text_open(event_begin("result"), '{');
     describe_result(&event, result);
     describe_bytes(&event, "output", result->output, result->output_len < SHOWN_MAX ? result->output_len : SHOWN_MAX);
-    dsdn_text_key(&event, "workload");
-    dsdn_text_open(&event, '{');
-    (void)describe_workload(&event, client, workload);
-    dsdn_text_close(&event, '}');
+    describe_id(&event, "workload", workload);
     dsdn_text_close(&event, '}');
     event_send();
 }
@@ -109,6 +109,24 @@ static int compile(const struct dsdn *client, const char *dir, const struct task
     return rc ? rc : project_compile(project, error);
 }
 
+static bool lacks_receipt(const struct dsdn *client, const uint8_t workload[32])
+{
+    const struct dsdn_state *state = follower_state(&client->follower);
+    uint32_t row = dsdn_workload_find(state, workload);
+    return row != DSDN_NO_ROW && dsdn_zero32(dsdn_workload_at(state, row)->receipt);
+}
+
+/* The cost is in the receipt, which may reach the log after the result. */
+static void send_cost(struct dsdn *client, const uint8_t workload[32])
+{
+    for (int i = 0; i < RECEIPT_POLLS && lacks_receipt(client, workload); i++)
+        if (dsdn_poll(client, RECEIPT_POLL_MS, NULL)) return;
+    dsdn_text_open(event_begin("workload"), '{');
+    (void)describe_workload(&event, client, workload);
+    dsdn_text_close(&event, '}');
+    event_send();
+}
+
 static int run_on_network(struct dsdn *client, const struct task_program *program, const struct project *project, struct dsdn_error *error)
 {
     const struct dsdn_run_options run = {.struct_size = sizeof run,
@@ -126,7 +144,8 @@ static int run_on_network(struct dsdn *client, const struct task_program *progra
     int rc = dsdn_run_workload(client, &run, workload, error);
     if (!rc) send_text("stage", "running");
     if (!rc) rc = dsdn_get_result(client, workload, false, &result, error);
-    if (!rc) send_result(client, workload, result);
+    if (!rc) send_result(workload, result);
+    if (!rc) send_cost(client, workload);
     dsdn_free_result(result);
     return rc;
 }

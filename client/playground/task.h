@@ -23,7 +23,8 @@ struct task {
 };
 
 /* task_start builds and runs a program.  The output is one JSON object per line, with one of these members: `stage`,
- * `compiler` (a line of its messages), and at the end `result` or `error`.  If `program` is NULL, the output is an archive of the log. */
+ * `compiler` (a line of its messages), and at the end `error`, or `result` and then `workload`, which has the cost.
+ * If `program` is NULL, the output is an archive of the log. */
 int task_start(struct task *task, const struct playground_options *options, const struct task_program *program, struct dsdn_error *error);
 
 /* task_end kills what is left of a task, if there is one.  False: it had exited with a failure, so its output is not usable. */

@@ -35,6 +35,7 @@ const replace = async (page, id, value) => {
 const run = async (page) => {
   await withControl(page, 'Enter');
   await settled(page, 'status');
+  await page.waitForFunction(() => document.getElementById('run').textContent === 'Run');
 };
 
 /** Whatever axe-core knows to be wrong, and nothing wider than the window. */

@@ -8,8 +8,8 @@ import {Editor, decorate} from './editor.js';
  * @typedef {{examples: Example[], languages: Language[], verifier: boolean}} Setup
  * @typedef {{code: string, cause: string}} Failure
  * @typedef {{succeeded: boolean, failure: Failure | null, exit_code: number | null, steps: number, output_bytes: number,
- *   output: string | null, output_base64?: string, log: string | null, log_base64?: string, workload: {id: string, cost?: string}}} Result
- * @typedef {{stage?: string, compiler?: string, result?: Result, error?: Failure}} RunEvent
+ *   output: string | null, output_base64?: string, log: string | null, log_base64?: string, workload: string}} Result
+ * @typedef {{stage?: string, compiler?: string, result?: Result, workload?: {cost?: string}, error?: Failure}} RunEvent
  */
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -125,18 +125,26 @@ function tokens(units) {
   return `${digits.slice(0, -8)}.${digits.slice(-8)}`.replace(/\.?0+$/, '');
 }
 
+/**
+ * @param {Result} result
+ * @param {string} cost
+ */
+function showFigures(result, cost) {
+  showFacts('figures', [
+    ['Exit code', String(result.exit_code ?? 'none')],
+    ['Steps', count(result.steps)],
+    ['Cost in tokens', cost],
+    ['Workload', result.workload],
+  ]);
+}
+
 /** @param {Result} result */
 function showResult(result) {
   const output = bytesOf(result.output, result.output_base64);
   const left = result.output_bytes - output.length;
   showPart('output', new TextDecoder().decode(output) + (left > 0 ? `\n… and ${count(left)} more bytes` : ''));
   showPart('log', new TextDecoder().decode(bytesOf(result.log, result.log_base64)));
-  showFacts('figures', [
-    ['Exit code', String(result.exit_code ?? 'none')],
-    ['Steps', count(result.steps)],
-    ['Cost in tokens', result.workload.cost ? tokens(result.workload.cost) : 'unknown'],
-    ['Workload', result.workload.id],
-  ]);
+  showFigures(result, 'pending');
   if (result.failure) say('status', result.failure.cause, 'bad');
   else say('status', 'The result matches the hash that the node recorded in the log', 'good');
 }
@@ -207,6 +215,9 @@ function splitArguments(/** @type {string} */ text) {
 async function run() {
   const program = {language: example().language, source: editor.text, input: field('input').value, arguments: splitArguments(field('arguments').value)};
   let stage = '';
+  let cost = 'unknown';
+  /** @type {Result | undefined} */
+  let result;
   setBusy('run');
   clearResult();
   say('status', 'Starting…');
@@ -218,11 +229,12 @@ async function run() {
       if (event.compiler) addCompilerLine(event.compiler);
       if (event.error) throw new Error(event.error.cause);
       if (event.result) {
-        showResult(event.result);
-        showStage(stage, event.result.succeeded ? 'done' : 'failed');
-        return;
+        showResult(result = event.result);
+        showStage(stage, result.succeeded ? 'done' : 'failed');
       }
+      if (event.workload?.cost) cost = tokens(event.workload.cost);
     }
+    if (result) return showFigures(result, cost);
     showStage(stage, '');
     say('status', stage === 'building' ? 'Stopped' : 'Stopped. A workload that was already submitted still runs on the network');
   } catch (error) {
