@@ -18,6 +18,9 @@ theme:
       toggle: {icon: material/weather-sunny, name: Light}
 extra:
   generator: false
+  alternate: # language_menu.py replaces the links
+    - {name: English, lang: en, link: "#in-english"}
+    - {name: Bahasa Indonesia, lang: id, link: "#in-indonesian"}
 extra_css: [site.css]
 plugins:
   - search: {lang: en}

@@ -32,6 +32,9 @@ def problems(site):
     english = {name for name in pages if not name.startswith("id/")}
     for name in english ^ {name.removeprefix("id/") for name in pages.keys() - english}:
         yield f"{name} is in only one language"
+    for name in english:
+        if "../" * (name.count("/") + 1) + name not in pages.get(f"id/{name}", pages[name]).links:
+            yield f"id/{name} does not lead to its English original"
     for name, page in pages.items():
         for link in page.links | page.loads:
             url = urlsplit(link)
