@@ -11,7 +11,8 @@
 #include <stdlib.h>
 
 enum {
-    TURNS = 2 * HANDLER_THREADS, /* so that fetches leave the threads some work */
+    RUNS_MAX = 2 * HANDLER_THREADS, /* no turn starts beyond it, but a finished fetch runs */
+    FETCHES_MAX = 4,
     /* Admitted calls count until their response has been read, so these also bound the memory of responses. */
     CALLS_MAX = 256,
     CALLS_OF_SITE = 64,
@@ -42,7 +43,6 @@ static void release(struct call *c)
     if (!c->app) return;
     c->app->has_turn = false;
     c->app = NULL;
-    h->turn_cnt--;
     h->may_start = true;
 }
 
@@ -123,6 +123,7 @@ static void run(struct call *c)
         return;
     }
     c->phase = CALL_RUNNING;
+    c->handlers->may_start = true; /* another fetch */
     c->job = (struct work_item){.run = turn_run, .done = on_done};
     workers_add(c->handlers->options.jobs, WORK_USER, &c->job);
 }
@@ -150,13 +151,28 @@ static void fetch(struct call *c, uint64_t now_ms)
     }
 }
 
-static struct call *next_in_line(const struct handlers *h)
+static bool is_same_address(const struct call *a, const struct call *b)
 {
+    return dsdn_address_network(a->address) == dsdn_address_network(b->address);
+}
+
+/* Sites cost little and their owners choose how slow they are.  So an address has one turn at a time, and fetches have their own places. */
+struct call *handlers_next_in_line(const struct handlers *h)
+{
+    const struct call *holders[RUNS_MAX + FETCHES_MAX];
+    uint32_t holder_cnt = 0, fetches = 0;
     struct call *next = NULL;
     uint64_t oldest = UINT64_MAX;
-    for (struct call *c = TAILQ_FIRST(&h->admitted); c; c = TAILQ_NEXT(c, link)) {
-        if (c->phase != CALL_WAITING) continue;
+    for (const struct call *c = TAILQ_FIRST(&h->admitted); c && holder_cnt < RUNS_MAX + FETCHES_MAX; c = TAILQ_NEXT(c, link)) {
+        if (c->app) holders[holder_cnt++] = c;
+        fetches += c->phase == CALL_FETCHING;
+    }
+    for (struct call *c = TAILQ_FIRST(&h->admitted); c && holder_cnt - fetches < RUNS_MAX; c = TAILQ_NEXT(c, link)) {
+        bool waits = c->phase == CALL_WAITING;
+        for (uint32_t i = 0; i < holder_cnt && waits && h->limit; i++) waits = !is_same_address(holders[i], c);
+        if (!waits) continue;
         const struct app *app = apps_find(&h->apps, c->site);
+        if (fetches == FETCHES_MAX && (!app || strcmp(app->tag, c->tag) != 0)) continue;
         if (!app) return c;
         if (app->has_turn || app->last_turn >= oldest) continue;
         next = c;
@@ -167,14 +183,13 @@ static struct call *next_in_line(const struct handlers *h)
 
 static void start_turns(struct handlers *h)
 {
-    for (struct call *c; h->turn_cnt < TURNS && (c = next_in_line(h));) {
+    for (struct call *c; (c = handlers_next_in_line(h));) {
         if (!(c->app = apps_take(&h->apps, c->site))) {
             refuse(c, 503, 5, "no memory for the handler");
             continue;
         }
         c->app->has_turn = true;
         c->app->last_turn = ++h->last_turn;
-        h->turn_cnt++;
         c->phase = CALL_FETCHING;
         if (strcmp(c->app->tag, c->tag) == 0)
             run(c);
@@ -194,7 +209,7 @@ static bool check_limits(struct call *c)
     for (const struct call *other = TAILQ_FIRST(&h->admitted); other; other = TAILQ_NEXT(other, link)) {
         all++;
         of_site += dsdn_equal32(other->site, c->site);
-        of_address += dsdn_address_network(other->address) == dsdn_address_network(c->address);
+        of_address += is_same_address(other, c);
     }
     if (h->limit && (of_address >= CALLS_OF_ADDRESS || !dsdn_limit_take(h->limit, c->address, clock_ticks(), &wait_s)))
         refuse(c, 429, wait_s, "too many requests for handlers from this address");

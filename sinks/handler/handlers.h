@@ -1,7 +1,7 @@
 /* handlers.h: runs the handler of a site for each request under /api/ (docs/reference/deploy.md).
  *
  *     finding    does the site's head have a handler?  If not, the request is one for a file
- *     waiting    for a turn.  A site has one at a time, and the site whose last one is longest ago comes next
+ *     waiting    for a turn.  A site and an address have one at a time, and the site whose last one is longest ago comes next
  *     fetching   the module, unless the site's last one is still in memory and current
  *     running    on the job pool, within limits on steps, processor time and output
  *

@@ -61,13 +61,17 @@ struct handlers {
     struct handlers_options options;
     struct dsdn_limit *limit;
     struct calls finding, admitted; /* the second has all later phases, oldest first */
-    uint32_t turn_cnt;
     uint64_t last_turn;
     bool may_start; /* a call or a turn has come or gone */
     atomic_bool cancelled;
     struct apps apps;
     struct handlers_counts counts;
 };
+
+/* ---- handlers.c ---- */
+
+/* handlers_next_in_line gives the waiting call that may have a turn now, or NULL. */
+struct call *handlers_next_in_line(const struct handlers *h);
 
 /* ---- apps.c ---- */
 

@@ -120,10 +120,43 @@ static void idle_modules_make_room(void **state)
     apps_free(&apps);
 }
 
+static struct call *enqueue(struct handlers *h, struct call *c, uint8_t site, uint8_t address, enum call_phase phase)
+{
+    *c = (struct call){.phase = phase, .site = {site}, .address = {address}, .tag = "current"};
+    if (phase != CALL_WAITING) (c->app = apps_take(&h->apps, c->site))->has_turn = true;
+    TAILQ_INSERT_TAIL(&h->admitted, c, link);
+    return c;
+}
+
+static void slow_sites_leave_turns_to_others(void **state)
+{
+    static struct call calls[8];
+    struct handlers *h;
+    (void)state;
+    assert_int_equal(handlers_open(&(struct handlers_options){.rate = 100}, &h, &error), 0);
+    enqueue(h, &calls[0], 1, 1, CALL_FETCHING);
+    enqueue(h, &calls[1], 2, 1, CALL_WAITING);
+    assert_null(handlers_next_in_line(h));
+    struct call *other = enqueue(h, &calls[2], 3, 2, CALL_WAITING);
+    assert_ptr_equal(handlers_next_in_line(h), other);
+
+    /* Four fetches hold up only those who need a fetch too. */
+    for (uint8_t i = 3; i < 6; i++) enqueue(h, &calls[i], 10 + i, 10 + i, CALL_FETCHING);
+    assert_null(handlers_next_in_line(h));
+    memcpy(apps_take(&h->apps, other->site)->tag, other->tag, TAG_CAP);
+    assert_ptr_equal(handlers_next_in_line(h), other);
+
+    for (uint8_t i = 0; i < 6; i++)
+        if (calls[i].app) calls[i].phase = CALL_RUNNING;
+    assert_null(handlers_next_in_line(h));
+    handlers_close(h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(environment),       cmocka_unit_test(responses),
                                        cmocka_unit_test(refused_responses), cmocka_unit_test(logbook_keeps_the_latest),
-                                       cmocka_unit_test(only_the_owner),    cmocka_unit_test(idle_modules_make_room)};
+                                       cmocka_unit_test(only_the_owner),    cmocka_unit_test(idle_modules_make_room),
+                                       cmocka_unit_test(slow_sites_leave_turns_to_others)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
