@@ -127,6 +127,26 @@ static void a_folder_is_replaced_only_if_unchanged(void **state)
     free(second.bytes);
 }
 
+static void usual_secrets_are_not_published(void **state)
+{
+    static const char *const paths[] = {"ordinary/.gitignore", "a/.git/config", ".env", "a/.env.local", ".ssh/id_ed25519"};
+    char top[] = "/tmp/dsdn-test-XXXXXX";
+    uint8_t before[32] = {0};
+    (void)state;
+    assert_non_null(mkdtemp(top));
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        struct image image;
+        assert_int_equal(PACK(&image, paths[i]), DSDN_OK);
+        assert_int_equal(dsdn_wasi_folder_replace(top, view_of(image), before, &error), DSDN_OK);
+        assert_int_equal(dsdn_wasi_folder_may_publish(top, "key", &error), i ? DSDN_E_USAGE : DSDN_OK);
+        assert_int_equal(dsdn_wasi_folder_may_publish(top, NULL, &error), DSDN_OK);
+        dsdn_workload_hash(view_of(image), before);
+        free(image.bytes);
+    }
+    assert_int_equal(dsdn_wasi_folder_replace(top, TEXT("\0"), before, &error), DSDN_OK);
+    assert_int_equal(rmdir(top), 0);
+}
+
 static struct image read_echo(void)
 {
     struct image echo;
@@ -221,7 +241,7 @@ static void both_runners_agree(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(an_image_is_sorted_by_components), cmocka_unit_test(a_damaged_image_reports_no_file),
-                                       cmocka_unit_test(a_folder_is_replaced_only_if_unchanged),
+                                       cmocka_unit_test(a_folder_is_replaced_only_if_unchanged), cmocka_unit_test(usual_secrets_are_not_published),
                                        cmocka_unit_test(the_adapter_checks_its_input), cmocka_unit_test(both_runners_agree)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <libgen.h>
 #include <limits.h>
@@ -64,10 +65,29 @@ int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, cons
     return rc;
 }
 
+/* A key file of DSDN has 64 hex digits and a line end. */
+static bool is_usual_secret(const FTSENT *e)
+{
+    static const char *const patterns[] = {".git", ".hg", ".svn", ".env", ".env.*", ".ssh", ".gnupg", ".aws", ".netrc", ".npmrc", ".dsdn", ".dsdn-dev"};
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+        if (fnmatch(patterns[i], e->fts_name, 0) == 0) return true;
+    return e->fts_info == FTS_F && e->fts_statp->st_size == 65 && (strcmp(e->fts_name, "key") == 0 || fnmatch("*.key", e->fts_name, 0) == 0);
+}
+
 int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error)
 {
-    if (!private_file || !contains(folder, private_file)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.120s contains the secret key %.150s", folder, private_file);
+    if (!private_file) return DSDN_OK;
+    if (contains(folder, private_file))
+        return dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.120s contains the secret key %.150s", folder, private_file);
+    FTS *tree = open_tree(folder);
+    int rc = DSDN_OK;
+    size_t left = 2 * ((size_t)DSDN_WASI_ENTRIES_MAX + 1); /* a directory comes twice; a folder with more cannot be packed */
+    for (FTSENT *e; tree && !rc && left-- && (e = fts_read(tree));)
+        if (e->fts_level && is_usual_secret(e))
+            rc = dsdn_fail(error, DSDN_E_USAGE, "the files of a workload are public, and %.200s may hold secrets; name a folder without it, or use --local",
+                           e->fts_path);
+    if (tree) fts_close(tree);
+    return rc;
 }
 
 int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error)

@@ -8,8 +8,8 @@
  * which could lead to files that the user did not name, or anything else that is not a file or a directory. */
 int dsdn_wasi_folder_add(struct dsdn_wasi_files *files, const char *folder, const char *prefix, struct dsdn_error *error);
 
-/* dsdn_wasi_folder_mount adds the value of a --dir option to call->files: DIR for /in, or DIR::/PATH.  `private_file` may be NULL;
- * a folder that contains it is refused. */
+/* dsdn_wasi_folder_mount adds the value of a --dir option to call->files: DIR for /in, or DIR::/PATH.  `private_file` is that of
+ * dsdn_wasi_folder_may_publish. */
 int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, const char *private_file, struct dsdn_error *error);
 
 /* dsdn_wasi_folder_pack makes the image of /data from a folder.  A missing folder counts as empty.  The caller frees the image. */
@@ -24,7 +24,8 @@ int dsdn_wasi_folder_check(const char *folder, struct dsdn_error *error);
  * It discards only files whose image has the hash `before` (dsdn_workload_hash; may be NULL).  Otherwise it fails with EXISTS. */
 int dsdn_wasi_folder_replace(const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error);
 
-/* dsdn_wasi_folder_may_publish fails if the folder contains `private_file`, which may be NULL. */
+/* dsdn_wasi_folder_may_publish fails if the folder contains `private_file`, or a name such as .git, .env or .ssh.  With NULL, which
+ * stands for a local run, it checks nothing. */
 int dsdn_wasi_folder_may_publish(const char *folder, const char *private_file, struct dsdn_error *error);
 
 #endif
