@@ -90,7 +90,7 @@ async function capsules(page) {
   const claimed = () => page.$eval('body', (body) => body.classList.contains('claimed'));
   await page.setOfflineMode(true);
 
-  assert.match(await open('long.html'), /^Checked in this browserThe report/);
+  assert.match(await open('long.html'), /^Checked in this browserThe report.*Compare the genesis hash/);
   assert.ok((await text(page, '#report')).includes(nativeReport('long.dsdn').root) && !await claimed());
   await looks(page, 'capsule-valid', ['dark', 360]);
 

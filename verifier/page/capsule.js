@@ -22,7 +22,8 @@ function comparison(claim, own) {
   if (different.length)
     return outcomeBox('bad', 'The claim does not hold', `The sender's report differs from the check in ${different.join(', ')}.`,
       `The sender claimed: ${claim.run.verdict}.`, replaced);
-  return own.run.ok ? outcomeBox('good', 'Checked in this browser', `${replaced} It agrees with the sender's.`)
+  return own.run.ok ? outcomeBox('good', 'Checked in this browser', `${replaced} It agrees with the sender's.`,
+    'Anyone can make a valid log of a network of their own. Compare the genesis hash below with one that you trust.')
     : outcomeBox('wait', 'Checked in this browser: the log is not valid', `${replaced} The sender reported the same problem.`);
 }
 
