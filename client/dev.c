@@ -68,9 +68,15 @@ static bool has_joined(const char *home)
     return false;
 }
 
+static bool is_set(const char *variable)
+{
+    const char *value = getenv(variable);
+    return value && *value;
+}
+
 bool dev_default_home(char *out, size_t cap)
 {
     char dir[DEV_PATH_CAP];
-    if (!join(out, cap, user_directory(), ".dsdn") || has_joined(out)) return false;
+    if (!join(out, cap, user_directory(), ".dsdn") || has_joined(out) || is_set("DSDN_COORDINATOR_URL") || is_set("DSDN_DA")) return false;
     return dev_directory(dir) && dev_is_running(dir) && join(out, cap, dir, "user");
 }

@@ -301,6 +301,7 @@ s3() { # the user's S3 gateway, whose space gets 10,000 tokens
 
 playground() {
     [ -s "$dev/playground.port" ] || free_port >"$dev/playground.port"
+    touch "$dev/playground.out" && chmod 600 "$dev/playground.out" # it gets the token
     DSDN_DEV=$dev launch playground "$bin/dsdn" dev playground "$dev/playground" "$(cat "$dev/playground.port")"
 }
 

@@ -78,7 +78,7 @@ static int start(const struct options *o, struct dsdn_error *error)
     say_line("%s\n", spoken("The development network is running.  Its tokens have no value."));
     tell_network(true);
     putchar('\n');
-    bool is_default = !o->home && !getenv("DSDN_COORDINATOR_URL") && dev_default_home(home, sizeof home);
+    bool is_default = !o->home && dev_default_home(home, sizeof home);
     describe_bool(answer_details(), "is_default", is_default);
     say_line("%s", is_default ? spoken("`dsdn deploy .` and the other commands now use it.  `dsdn dev stop` stops it.")
                               : spoken("Use it with `dsdn dev deploy` or `dsdn dev shell`; other commands keep their network.  `dsdn dev stop` stops it."));

@@ -37,6 +37,8 @@ says "now use it"
 cat "$dev"/*.pid >pids
 ends 0 dsdn dev start --json
 holds '.details.is_default and (.details.processes | length == 9 and all(.running))'
+ends 0 env DSDN_DA=http://127.0.0.1:1 dsdn dev start --json
+holds '.details.is_default | not'
 cat "$dev"/*.pid | cmp -s - pids || fail "a second start replaced processes"
 ss -Hltunp | grep -wFf <(sed 's/^/pid=/' pids) | awk '{ print $5 }' >addresses
 [ "$(wc -l <addresses)" -ge 9 ] && ! grep -v '^127\.0\.0\.1:' addresses || fail "listening at $(xargs <addresses)"
@@ -99,6 +101,7 @@ answers() { # STATUS ROUTE CURL-OPTION...
     [ "$(curl -s --noproxy '*' -o out -w '%{http_code}' "$api/$2" "${@:3}")" = "$1" ] || fail "$2 ${*:3}: not $1: $(head -c 300 out)"
 }
 program() { jq -nc --rawfile source /dev/stdin '{language: "c", $source, input: "", arguments: []}' >"$1"; }
+[ "$(stat -c %a "$dev/playground.out")" = 600 ] || fail "other users may read the token"
 answers 200 setup -H "$token"
 answers 403 setup
 answers 403 setup -H "$token" -H "Host: localhost"
