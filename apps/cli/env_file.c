@@ -10,6 +10,7 @@ enum { FILE_MAX = 1 << 20, NAMES_MAX = 256 };
 struct env_file {
     struct env_file *next; /* all are kept: options point into them */
     char *text;
+    const char *found;
     struct {
         const char *name, *value;
     } lines[NAMES_MAX];
@@ -74,9 +75,10 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
     size_t len;
     int rc = path ? dsdn_typed_read(&dsdn_io_system, path, FILE_MAX, &text, &len, error) : DSDN_E_NOT_FOUND;
     static const char *const usual[] = {".env.mainnet", ".env"};
+    const char *found = NULL;
     *out = NULL;
     for (size_t i = 0; !path && rc == DSDN_E_NOT_FOUND && i < 2; i++)
-        rc = dsdn_typed_read(&dsdn_io_system, usual[i], FILE_MAX, &text, &len, error);
+        rc = dsdn_typed_read(&dsdn_io_system, found = usual[i], FILE_MAX, &text, &len, error);
     if (!path && rc == DSDN_E_NOT_FOUND) {
         if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
         return DSDN_OK;
@@ -97,13 +99,19 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
         free(file);
         free(copy);
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "line %u of an environment file is not NAME=value", number);
-        return dsdn_error_at(error, path ? path : ".env", DSDN_NO_OFFSET), rc;
+        return dsdn_error_at(error, path ? path : found, DSDN_NO_OFFSET), rc;
     }
     file->text = copy;
+    file->found = found;
     file->next = kept;
     kept = file;
     *out = file;
     return DSDN_OK;
+}
+
+const char *env_file_found(const struct env_file *file)
+{
+    return file ? file->found : NULL;
 }
 
 const char *env_file_value(const struct env_file *file, const char *name)

@@ -12,6 +12,9 @@ struct env_file;
  * not its text: it may be a secret. */
 int env_file_load(const char *path, struct env_file **file, struct dsdn_error *error);
 
+/* env_file_found gives the name of a file that was not named but found in the working directory, and otherwise NULL. */
+const char *env_file_found(const struct env_file *file);
+
 /* The value of a name, NULL without one; `file` may be NULL. */
 const char *env_file_value(const struct env_file *file, const char *name);
 

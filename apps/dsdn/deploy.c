@@ -118,7 +118,7 @@ int command_exec(void *options, const struct cli_arguments *arguments, struct ds
     describe_id(answer_details(), "workload", run.workload);
     if (!rc) rc = print_run(&s, &run, !o->quiet, error);
     if (!rc && run.exit_code < 0) rc = client_fail(error, &run.failure);
-    if (!rc) answer_exit_with(run.exit_code > UINT8_MAX ? UINT8_MAX : run.exit_code);
+    if (!rc) answer_exit_with(run.exit_code > UINT8_MAX ? UINT8_MAX : (int)run.exit_code);
     deploy_run_free(&run);
     return session_close(&s, rc);
 }

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* One bit for each command.  An enum has room for only 31. */
 #define KEY      (1ull << 0)
@@ -512,6 +513,15 @@ static const struct cli_alias aliases[] = {
 
 static bool is_answering;
 
+/* A cloned project must not choose the key or the network that it is deployed with.  Nor may it name the token file, whose content is
+ * sent to a server; a file that git has checked out is readable by others. */
+static bool trusts_found(const struct cli_command *command, const char *file, const char *variable)
+{
+    struct stat st;
+    if (command->bit & (DEPLOY | OPEN | EXEC)) return strcmp(variable, "DSDN_LANGUAGE") == 0;
+    return strcmp(variable, "DSDN_TOKEN_FILE") != 0 || (stat(file, &st) == 0 && !(st.st_mode & 077));
+}
+
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = self;
@@ -547,6 +557,7 @@ int main(int argc, char **argv)
         .options = options,
         .settings = settings,
         .prepare = prepare,
+        .trusts_found = trusts_found,
     };
     static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
     struct dsdn_error error = DSDN_ERROR_INIT;

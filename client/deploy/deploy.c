@@ -39,6 +39,8 @@ static int choose_visibility(struct dsdn *client, const struct deploy_options *o
     struct store s;
     if (o->is_public && intent->visibility == INTENT_PRIVATE)
         return dsdn_fail(error, DSDN_E_USAGE, INTENT_FILE " says `visibility: private`; change that, or leave out --public");
+    if (!o->is_public && intent->visibility == INTENT_PUBLIC)
+        agent_info(client, "%s", TR(client, "dsdn.yaml makes this deployment public: anyone can read its files"));
     if (o->is_public) intent->visibility = INTENT_PUBLIC;
     if (intent->visibility) return DSDN_OK;
     intent->visibility = INTENT_PRIVATE;
@@ -90,6 +92,9 @@ static int upload(struct dsdn *client, const struct deploy_options *o, struct pr
         deploy_stage(client, o, DEPLOY_WAITING);
     }
     if (!rc) rc = store_flush(&s, error);
+    if (!rc && exists && current.intent.type != d->intent.type) /* perhaps another project, whose folder has the same name */
+        agent_warn(client, TR(client, "warning: %s was of type %s and is replaced; `dsdn deploy --rollback %s` restores it"), d->name,
+                   intent_value_name(INTENT_TYPE, current.intent.type), d->name);
     if (!rc) client_space_tidy(s.space);
     return store_close(&s, rc);
 }

@@ -56,7 +56,7 @@ struct deploy_run {
     size_t output_len, log_len;
     uint8_t workload[32]; /* zeros: it ran on this machine */
     bool ended;           /* the members below are set */
-    int exit_code;        /* -1: the program did not exit, or its result is not confirmed */
+    int64_t exit_code;    /* -1: the program did not exit, or its result is not confirmed */
     uint64_t steps;
     struct dsdn_error failure; /* as in struct dsdn_result */
 };

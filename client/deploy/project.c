@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000 };
+enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, PEM_MAX = 32 << 10 };
 
 static bool has(const struct project *p, const char *name)
 {
@@ -116,13 +116,47 @@ int project_open(struct project *p, const struct dsdn *client, const char *dir, 
 
 /* ---- the artifact ---- */
 
+static const char *last_part(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash ? slash + 1 : path;
+}
+
+/* Tools keep passwords and history in hidden files.  A link does not make one visible. */
+static bool is_hidden(const struct source *source)
+{
+    for (const char *part = source->name; *part; part += *part == '/') {
+        if (*part == '.' && strncmp(part, ".well-known/", 12) != 0) return true;
+        part += strcspn(part, "/");
+    }
+    return source->real && *last_part(source->real) == '.';
+}
+
+/* Only the names that TLS and SSH keys usually have are read, so a page may show a key. */
+static bool is_private_key(struct project *p, const struct source *source)
+{
+    static const char mark[] = "PRIVATE KEY-----";
+    const char *name = last_part(source->real), *dot = strrchr(name, '.');
+    uint8_t *text = NULL;
+    if (dot ? strcmp(dot, ".pem") != 0 && strcmp(dot, ".key") != 0 : strncmp(name, "id_", 3) != 0) return false;
+    bool found = !sources_read(&p->sources, source, PEM_MAX, &text, &(struct dsdn_error){0}) && memmem(text, (size_t)source->size, mark, sizeof mark - 1);
+    free(text);
+    return found;
+}
+
 static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
 {
     struct artifact_file *file = &p->files[p->file_cnt];
+    if (source && is_hidden(source)) {
+        if (!p->hidden_cnt++) p->first_hidden = source->name;
+        return DSDN_OK;
+    }
     if (source && !source->real) {
         agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
         return DSDN_OK;
     }
+    if (source && p->intent.visibility == INTENT_PUBLIC && is_private_key(p, source))
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE, source->name);
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
     if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
     file->source = source;
@@ -170,9 +204,7 @@ static int add_pages(struct project *p, struct dsdn_error *error)
     size_t cnt = rc || !folder ? 0 : sources_below(&p->sources, folder, &files);
     for (size_t i = 0; i < cnt && !rc; i++) {
         const char *name = files[i].name + strlen(folder);
-        if (strncmp(name, ".dsdn/", 6) == 0)
-            rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s: the folder .dsdn is reserved; list it in " SOURCES_IGNORE_FILE, files[i].name);
-        else if (strcmp(files[i].name, INTENT_FILE) != 0 && (p->intent.type == INTENT_STATIC || strcmp(files[i].name, "handler.wasm") != 0))
+        if (strcmp(files[i].name, INTENT_FILE) != 0 && (p->intent.type == INTENT_STATIC || strcmp(files[i].name, "handler.wasm") != 0))
             rc = add_file(p, "", name, &files[i], error);
     }
     return rc;
@@ -227,6 +259,7 @@ int project_build(struct project *p, struct dsdn_error *error)
     int rc = is_site && p->has_build_script ? run_build_script(p, error) : DSDN_OK;
     if (!rc && !(p->files = calloc(p->sources.cnt + 1, sizeof *p->files))) return folder_no_memory(error);
     if (!rc) rc = is_site ? add_pages(p, error) : add_input(p, error);
+    if (!rc && p->hidden_cnt) agent_warn(p->client, TR(p->client, "warning: hidden files are left out: %s (%zu in all)"), p->first_hidden, p->hidden_cnt);
     if (!rc && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
     if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);
     return rc;

@@ -25,7 +25,8 @@ struct project {
 
     /* After project_build. */
     struct artifact_file *files; /* sorted by key */
-    size_t file_cnt;
+    size_t file_cnt, hidden_cnt; /* the second: left out */
+    const char *first_hidden;
     uint8_t *program; /* linked, if it is a WASI program */
     size_t program_len;
     uint8_t program_hash[32];

@@ -148,7 +148,7 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
 {
     run->output = copy_of(result->output, run->output_len = result->output_len);
     run->log = copy_of(result->log, run->log_len = result->log_len);
-    run->exit_code = result->exited && result->failure.code != DSDN_E_PROOF ? (int)(result->exit_code & INT32_MAX) : -1;
+    run->exit_code = result->exited && result->failure.code != DSDN_E_PROOF ? (int64_t)result->exit_code : -1;
     run->steps = result->steps;
     run->failure = result->failure;
     run->ended = run->output && run->log;

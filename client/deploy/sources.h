@@ -1,4 +1,4 @@
-/* sources.h: the files of a project that may be deployed.  Everything that is deployed or compiled is chosen from this list.
+/* sources.h: the files of a project that may be deployed.  Pages and input are chosen from this list; build tools read what they like.
  *
  * It lacks .git, .env* and what .dsdnignore lists.  A symbolic link stands for the listed files that it leads to, so it cannot bring in
  * anything from outside the project, or anything that is left out. */

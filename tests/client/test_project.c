@@ -269,6 +269,24 @@ static void keys_are_refused(void **state)
     dsdn_sign_wipe(&client.key);
 }
 
+static void secrets_of_other_tools(void **state)
+{
+    static const char *const files[] = {"index.html", ".npmrc", ".ssh/config", "lib/.svn/entries", ".dsdn/deploy.json", ".well-known/.htpasswd", "a.b/c"};
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) put(files[i], "");
+    put("certificate.pem", "-----BEGIN CERTIFICATE-----\n");
+    put(INTENT_FILE, "visibility: public\n");
+    assert_int_equal(symlink(".npmrc", "settings"), 0);
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "a.b/c certificate.pem index.html");
+    assert_says(notices, "(6 in all)");
+    put("tls/server.key", "-----BEGIN EC PRIVATE KEY-----\n");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "tls/server.key has a private key");
+    put(INTENT_FILE, "visibility: private\n");
+    assert_int_equal(look(true), 0);
+}
+
 static void tools(void **state)
 {
     char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN];
@@ -311,6 +329,6 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(all_combinations), cmocka_unit_test(defaults_are_private), cmocka_unit_test(ordinary_spellings),
                                        cmocka_unit_test(mistakes_are_named), cmocka_unit_test(records), cmocka_unit_test(site_urls),
                                        IN_FOLDER(detection), IN_FOLDER(what_is_left_out), IN_FOLDER(links_stay_inside),
-                                       IN_FOLDER(keys_are_refused), IN_FOLDER(tools), IN_FOLDER(damaged_modules)};
+                                       IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

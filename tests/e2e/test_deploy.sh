@@ -47,6 +47,15 @@ echo 'visibilty: public' >draft/dsdn.yaml
 refuses 1 'line 1: unknown key "visibilty"; did you mean visibility?' dsdn deploy draft
 refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
 
+# ---- the .env of a project chooses neither the network nor the token file ----
+echo DSDN_SPACE=1 >.env
+refuses 1 "--env-file .env" dsdn deploy draft
+refuses 1 "visibilty" dsdn deploy draft --env-file .env
+echo DSDN_TOKEN_FILE=draft/index.html >.env
+chmod 644 .env
+refuses 1 "sets DSDN_TOKEN_FILE" dsdn balance
+rm .env
+
 # ---- a site: one commit, only changes, and back ----
 mkdir -p site/.git
 echo one >site/index.html
@@ -94,6 +103,7 @@ programs() {
     echo page >app/public/index.html
     echo 'visibility: public' >app/dsdn.yaml
     ends 0 dsdn deploy app --json
+    says "dsdn.yaml makes this deployment public" err
     app=$(jq -r .details.url out) program=$(jq -r .details.program out)
     shows page "$app"
     gets 404 "${app}main.c"
@@ -141,8 +151,12 @@ programs() {
     ends 0 dsdn deploy job --json
     detail_is '.output == "confidential\n" and .spec.runs == "here" and .workload == null'
     ! grep -rqa confidential dev/node* || fail "a node has the private input"
+    ends 255 dsdn exec job -- -2147483648
     ends 3 dsdn exec job --json -- 3
     detail_is '.exit_code == 3 and .output == "confidential\n" and .log == "started with 1 arguments\n"'
+
+    ends 0 dsdn deploy job --name inner
+    says "inner was of type web_app" err
 
     rm -r job/input
     echo numbers >job/input

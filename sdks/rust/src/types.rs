@@ -33,7 +33,7 @@ results! {
     /// `state` is `queued`, `running`, `done`, `failed` or `cancelled`.
     WorkloadStatus { id: String, state: String, reason: Option<String> }
     /// What a program produced. `failure` is set only with `check(false)`.
-    Outcome { #[serde(skip)] output: Vec<u8>, #[serde(skip)] log: Vec<u8>, exit_code: Option<i32>, steps: u64, failure: Option<Failure> }
+    Outcome { #[serde(skip)] output: Vec<u8>, #[serde(skip)] log: Vec<u8>, exit_code: Option<i64>, steps: u64, failure: Option<Failure> }
     /// `output` and `log` are set by `deploy`, for a batch project.
     Deployment {
         name: String, id: String, intent: Intent, files: u64, bytes: u64, url: Option<String>, workload: Option<String>,
