@@ -61,6 +61,8 @@ async function expectations(verifier) {
   assert.match((await verifier.verifyLog(log, {genesis, expectRoot})).verdict, /^valid: .* the state root is as expected$/);
   assert.equal((await verifier.verifyLog(log, {genesis: other})).error.code, 'WRONG_GENESIS');
   assert.equal((await verifier.verifyLog(log, {expectRoot: other})).error.code, 'ROOT');
+  assert.equal((await verifier.reportLog(log, {genesis: other})).run.error?.code, 'WRONG_GENESIS');
+  assert.equal((await verifier.reportLog(log, {expectRoot: other})).run.error?.code, 'ROOT');
   assert.match((await verifier.verifyLog(log, {expectRoot: 'abc'})).verdict, /^NOT CHECKED: .*the state root/);
   assert.ok((await verifier.verifyLog(log, {name: '-'})).ok);
   await assert.rejects(verifier.verifyLog(log, {signal: AbortSignal.abort()}), {name: 'AbortError'});

@@ -109,6 +109,12 @@ class Operations(unittest.TestCase):
         Path("damaged.wasm").write_bytes(Path("count.wasm").read_bytes()[:500])
         self.assertRaises(dsdn.Error, self.net.run, "damaged.wasm")
 
+    def test_max_fee_is_reserved(self):
+        self.fails("INCOMPLETE", "of them for the run", self.net.run, "count.wasm", max_fee=10**15)  # more than the balance
+
+    def test_buffer_of_wide_items(self):
+        self.assertEqual(self.net.upload("words", memoryview(DATA[:64]).cast("I")).size, 64)
+
     def test_deployments(self):
         seen = []
         site = self.net.deploy("site", public=True, name="hello", progress=lambda progress: seen.append(progress.stage))

@@ -128,6 +128,13 @@ programs() {
     says "written more than"
     ends 7 dsdn exec app -- 7
 
+    # The gateway has loaded the handler, and must notice that it is replaced.
+    sed -i 's/%s %s %s /%s %s %s v2/' app/main.c
+    echo "page v2" >app/public/index.html
+    ends 0 dsdn deploy app
+    shows "page v2" "$app" # waiting for a page does not use up the rate limit of handlers
+    shows "GET /a x=1 v2" "${app}api/a?x=1"
+
     curl -s --noproxy '*' -w '\n%{http_code}\n' "${app}api/[1-30]" >out
     says $'\n429\n'
     shows page "$app"
