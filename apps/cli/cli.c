@@ -221,7 +221,7 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
         const char *value = environment ? getenv(o->variable) : env_file_value(file, o->variable);
         const char *found = env_file_found(file);
         if (!value || !*value) continue;
-        if (found && p->cli->trusts_found && !p->cli->trusts_found(p->command, found, o->variable))
+        if (found && p->cli->trusts_found && !p->cli->trusts_found(p->command, o->variable, value))
             return dsdn_fail(p->error, DSDN_E_USAGE,
                              "%s in the working directory sets %s, and may have come with somebody else's files; "
                              "add `--env-file %s` to use it, or `--env-file /dev/null` to ignore it",

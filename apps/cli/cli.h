@@ -104,8 +104,8 @@ struct cli {
     /* Checks what was read, and makes ready what the commands share, before one runs; may be NULL. */
     int (*prepare)(void *options, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error);
-    /* Whether `file`, which was found in the working directory and may be somebody else's, may set a variable.  NULL: it may set all. */
-    bool (*trusts_found)(const struct cli_command *command, const char *file, const char *variable);
+    /* Whether a file that was found in the working directory, and may be somebody else's, may set a variable.  NULL: it may set all. */
+    bool (*trusts_found)(const struct cli_command *command, const char *variable, const char *value);
 };
 
 /* cli_main is main(): finds the command, reads its options into `options` (the program's struct, which holds

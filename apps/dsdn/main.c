@@ -5,6 +5,8 @@
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/template.h"
 
+#include "log/io.h"
+#include "log/key_file.h"
 #include "log/typed.h"
 #include "net/memory.h"
 #include "sinks/exec/wasi/envelope.h"
@@ -13,7 +15,6 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* One bit for each command.  An enum has room for only 31. */
 #define KEY      (1ull << 0)
@@ -513,13 +514,15 @@ static const struct cli_alias aliases[] = {
 
 static bool is_answering;
 
-/* A cloned project must not choose the key or the network that it is deployed with.  Nor may it name the token file, whose content is
- * sent to a server; a file that git has checked out is readable by others. */
-static bool trusts_found(const struct cli_command *command, const char *file, const char *variable)
+/* A cloned project must not choose the key or the network that it is deployed with.  The released commands obey it, except that it
+ * cannot have a secret key sent to a server as a token. */
+static bool trusts_found(const struct cli_command *command, const char *variable, const char *value)
 {
-    struct stat st;
+    struct dsdn_sign_key key;
     if (command->bit & (DEPLOY | OPEN | EXEC)) return strcmp(variable, "DSDN_LANGUAGE") == 0;
-    return strcmp(variable, "DSDN_TOKEN_FILE") != 0 || (stat(file, &st) == 0 && !(st.st_mode & 077));
+    if (strcmp(variable, "DSDN_TOKEN_FILE") != 0 || dsdn_io_special(value) || dsdn_key_file_load(value, &key, NULL)) return true;
+    dsdn_sign_wipe(&key);
+    return false;
 }
 
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)

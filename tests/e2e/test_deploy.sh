@@ -47,12 +47,12 @@ echo 'visibilty: public' >draft/dsdn.yaml
 refuses 1 'line 1: unknown key "visibilty"; did you mean visibility?' dsdn deploy draft
 refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
 
-# ---- the .env of a project chooses neither the network nor the token file ----
+# ---- the .env of a project chooses neither the network nor a key as the token ----
 echo DSDN_SPACE=1 >.env
 refuses 1 "--env-file .env" dsdn deploy draft
 refuses 1 "visibilty" dsdn deploy draft --env-file .env
-echo DSDN_TOKEN_FILE=draft/index.html >.env
-chmod 644 .env
+dsdn key secret >/dev/null
+echo DSDN_TOKEN_FILE=secret >.env
 refuses 1 "sets DSDN_TOKEN_FILE" dsdn balance
 rm .env
 
