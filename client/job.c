@@ -10,6 +10,7 @@
 #include "sinks/exec/wasi/format.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define STEPS 10000000000ull /* without --steps */
 enum {
@@ -81,12 +82,21 @@ static int read_part(struct job_part *part, const char *path, struct dsdn_view g
     return rc;
 }
 
+static bool is_folder(const char *path)
+{
+    struct stat st;
+    return path && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
 static int read_parts(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
     if (!o->program && !o->program_bytes) return dsdn_fail(error, DSDN_E_USAGE, "a workload needs a program");
     if ((o->input && o->input_bytes) || (o->store && o->store_bytes))
         return dsdn_fail(error, DSDN_E_USAGE, "the input and the store are each either a path or bytes");
+    if (!o->program_bytes && is_folder(o->program))
+        return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn deploy` builds and runs a project", o->program);
+    if (is_folder(o->input)) return dsdn_fail(error, DSDN_E_IO, "the input %.200s is a folder; --dir gives a folder to a WASI program", o->input);
     struct job_part *parts = j->parts;
     int rc = read_part(&parts[JOB_PROGRAM], o->program, (struct dsdn_view){o->program_bytes, o->program_len}, DSDN_WASI_PROGRAM_MAX, error);
     if (!rc) rc = read_part(&parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);

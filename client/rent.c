@@ -52,10 +52,10 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
                          cli_tokens_text(all - q->spendable, lacks), key);
     }
     cli_tokens_text(q->cost, tokens);
-    if (q->pay)
+    if (confirm && q->pay)
         agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files last that long"), tokens, TR_COUNTED(a, q->days, "day", "days"),
                    cli_tokens_text(q->pay, there));
-    else
+    else if (confirm)
         agent_info(a, TR(a, "%s tokens for %s, already paid"), tokens, TR_COUNTED(a, q->days, "day", "days"));
     uint64_t before = funds(a, a->key.public_key);
     int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;

@@ -5,7 +5,7 @@
 #include "client/quote.h"
 #include "sinks/files/outlook.h"
 
-/* client_rent_ahead pays what a quote says, and waits until the log has it.  It says what that is first; INCOMPLETE, before anything is
+/* client_rent_ahead pays what a quote says, and waits until the log has it.  With `confirm` it states the price first; INCOMPLETE, before anything is
  * paid, when we have too little: the message says how much, and where it has to go.  Nothing where storage is free. */
 int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struct dsdn_error *error);
 

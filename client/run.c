@@ -46,7 +46,10 @@ static int check_money(struct running *r, const struct dsdn *a, struct dsdn_erro
         return dsdn_fail(error, DSDN_E_USAGE, "--fee must be at least %s for a workload with these limits",
                          cli_tokens_text(bill.least, fee));
     uint64_t needed = r->fee < UINT64_MAX - bill.files ? r->fee + bill.files : UINT64_MAX;
-    if (needed <= bill.spendable) return agent_confirm(a, &(struct dsdn_price){needed, bill.spendable, bill.days}, error);
+    if (needed <= bill.spendable) {
+        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(r->fee, fee), cli_tokens_text(bill.files, all));
+        return agent_confirm(a, &(struct dsdn_price){needed, bill.spendable, bill.days}, error);
+    }
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "

@@ -143,7 +143,7 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 /* ---- telling ---- */
 
 /* Milestones are each phase, the copies once the log has all chunks, and nodes that do not respond.  The wait for a missing node
- * can be long, so each change in the number of copies is one too. */
+ * can be long, so each change in the number of copies is one too.  The files of a workload have milestones only while they are held up. */
 static void show(struct sending *s, bool end)
 {
     struct dsdn_upload_status status;
@@ -154,7 +154,9 @@ static void show(struct sending *s, bool end)
     int what = status.away ? -2 : status.full ? -3 : 4 * (int)status.phase + 2 * copies + status.silent;
     if (what >= 0 && copies && status.planned < status.rf) what += 256 * (1 + (int)status.live);
     uint64_t done = status.phase == DSDN_UPLOAD_READING ? 0 : status.sent < status.chunks ? status.size / status.chunks * status.sent : status.size;
-    agent_progress(s->agent, &(struct dsdn_progress){done, status.size, text, what != s->stage, end});
+    bool is_held_up = what < 0 || status.silent || (copies && status.planned < status.rf);
+    bool is_milestone = what != s->stage && (!s->for_workload || is_held_up);
+    agent_progress(s->agent, &(struct dsdn_progress){done, status.size, text, is_milestone, end && !s->for_workload});
     s->stage = what;
 }
 
@@ -370,7 +372,7 @@ static int remember(const struct sending *s, const char *journal, struct dsdn_er
     describe(s, &status, &e);
     if (!s->known) return client_files_put(s->agent->options.home, s->noted, &e, error);
     (void)unlink(journal); /* of an upload that need not be */
-    agent_info(s->agent, "%s", TR(s->agent, "this file is already stored"));
+    if (!s->for_workload) agent_info(s->agent, "%s", TR(s->agent, "this file is already stored"));
     e.stored = true;
     return s->put.is_public ? client_files_put(s->agent->options.home, s->noted, &e, error) : DSDN_OK;
 }

@@ -64,24 +64,26 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
 {
     char name[64];
     const struct cli_command *c = p->command;
+    const char *hint = strstr(c->usage, "[-- ARGUMENT") ? "  Arguments for your program go after --" : "";
+    const char *stop = *hint ? "." : "";
     if (access(typed, F_OK) == 0)
         return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.80s\"; write the file as ./%.80s", typed,
                          typed);
-    if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.40s\"", typed);
+    if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.40s\"%s%s", typed, stop, hint);
     snprintf(name, sizeof name, "%.*s", len < 63 ? (int)len : 63, typed + 2);
     struct dsdn_guess guess = dsdn_guess_for(name);
     for (const struct cli_option *o = p->cli->options; o->name; o++) {
         if (o->commands & c->bit)
             dsdn_guess_offer(&guess, o->name);
         else if (is_named(p->cli, o->name, 2, name, strlen(name)))
-            return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is not an option of `%s%s%s`", name, p->cli->program,
-                             space_before(c->name), c->name);
+            return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is not an option of `%s%s%s`%s%s", name, p->cli->program,
+                             space_before(c->name), c->name, stop, hint);
     }
     dsdn_guess_offer(&guess, "help");
     if (guess.name)
-        return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; did you mean --%s?", name, guess.name);
-    return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; `%s%s%s --help` lists them", name,
-                     p->cli->program, space_before(c->name), c->name);
+        return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; did you mean --%s?%s", name, guess.name, hint);
+    return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; `%s%s%s --help` lists them%s%s", name,
+                     p->cli->program, space_before(c->name), c->name, stop, hint);
 }
 
 static const struct cli_option *option_find(const struct parse *p, const char *name, size_t len)
@@ -308,6 +310,17 @@ static const struct cli_command *parent_of(const struct cli *cli, const char *ty
     return parent;
 }
 
+/* The only command that has the flag --TYPED, or NULL. */
+static const struct cli_command *command_with_flag(const struct cli *cli, const char *typed)
+{
+    for (const struct cli_option *o = cli->options; o->name; o++) {
+        if (o->argument || strcmp(o->name, typed) != 0) continue;
+        for (const struct cli_command *c = cli->commands; c->name; c++)
+            if (*c->name && c->bit == o->commands) return c;
+    }
+    return NULL;
+}
+
 static int unknown_command(const struct cli *cli, const char *typed, struct dsdn_error *error)
 {
     const char *meant = cli_suggest(cli, typed);
@@ -319,6 +332,8 @@ static int unknown_command(const struct cli *cli, const char *typed, struct dsdn
     if (parent)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%s\"; did you mean `%s %s %s`?", typed, cli->program, parent->name, typed);
     if (meant) return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; did you mean %s?", typed, meant);
+    if ((parent = command_with_flag(cli, typed)))
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%s\"; did you mean `%s %s --%s`?", typed, cli->program, parent->name, typed);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; `%s --help` lists them", typed,
                      cli->program);
 }

@@ -212,6 +212,7 @@ static void print_failure(const char *program, const struct dsdn_error *failure)
         return;
     }
     (void)fprintf(stderr, "%s: %s\n%s\n", program, e->message[language], e->suggestion[language]);
+    if (answer.level == 0) (void)fprintf(stderr, "%s\n", spoken("`--level 1` shows the cause."));
     (void)fprintf(stderr, "%s: %s\n", spoken("manual"), explain_link(failure->code, link));
     if (answer.level >= 1) (void)fprintf(stderr, "%s: %s\n", spoken("cause"), cause);
 }

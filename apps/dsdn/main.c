@@ -188,7 +188,7 @@ static const struct cli_option options[] = {
     {"data", 0, CLI_TEXT, "DIR", AT(wasi.data), 0, 0, RESULTS | ESTIMATE, NULL, "DIR",
      "WASI: the folder that is /data; its content is replaced with what the program leaves there", NULL},
     {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, RUN | ESTIMATE, NULL, NULL,
-     "WASI: an environment variable as NAME=VALUE; repeatable up to 256 times", read_variable},
+     "an environment variable for a WASI program; repeatable up to 256 times", read_variable},
     {"seed", 0, CLI_TEXT, "TEXT", AT(wasi.seed), 0, 0, RUN | ESTIMATE, NULL, NULL,
      "WASI: the seed of the random bytes, which anyone can predict", NULL},
     {"time", 0, CLI_NUMBER, "SECONDS", AT(wasi.start_s), 1, DSDN_WASI_START_S_MAX, RUN | ESTIMATE, NULL, NULL,

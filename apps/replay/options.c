@@ -150,7 +150,7 @@ const struct cli_option replay_options[] = {
     {"data", 0, CLI_TEXT, "DIR", AT(audit.wasi.data), 0, 0, COMMAND_EXEC, NULL, "DIR",
      "WASI: the initial content of /data; the folder is not changed", NULL},
     {"env", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, COMMAND_EXEC, NULL, NULL,
-     "WASI: an environment variable as NAME=VALUE; repeatable up to 256 times", read_variable},
+     "an environment variable for a WASI program; repeatable up to 256 times", read_variable},
     {"seed", 0, CLI_TEXT, "TEXT", AT(audit.wasi.seed), 0, 0, COMMAND_EXEC, NULL, NULL, "WASI: the seed of the random bytes", NULL},
     {"time", 0, CLI_NUMBER, "SECONDS", AT(audit.wasi.start_s), 1, DSDN_WASI_START_S_MAX, COMMAND_EXEC, NULL, NULL,
      "WASI: where the clock starts, in seconds since 1970 (default: 2026-01-01)", NULL},

@@ -24,7 +24,9 @@ static int choose_name(const struct dsdn *client, const char *dir, const char *g
     char whole[PATH_MAX];
     if (given) {
         (void)snprintf(name, DEPLOY_NAME_CAP, "%s", given);
-        return bucket_name_check(given, error);
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = bucket_name_check(given, &why);
+        return rc ? dsdn_fail(error, rc, "a deployment cannot be named \"%.80s\": %.200s", given, why.message) : DSDN_OK;
     }
     if (!realpath(dir, whole)) return dsdn_fail_errno(error, errno, "opening %.200s", dir);
     const char *folder = strrchr(whole, '/') + 1;

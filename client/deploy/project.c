@@ -108,7 +108,8 @@ int project_open(struct project *p, const struct dsdn *client, const char *dir, 
     p->language = find_language(p);
     if (!p->intent.type && !(p->intent.type = find_type(p)))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html", dir);
+                         "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html.  "
+                         "Compile a program in another language to a .wasm file first", dir);
     if (p->intent.type == INTENT_STATIC || p->language != PROJECT_NO_PROGRAM) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.c or *.wasm",
                      intent_value_name(INTENT_TYPE, p->intent.type), dir);
@@ -235,6 +236,7 @@ static int add_program(struct project *p, struct dsdn_error *error)
     bool is_handler = p->intent.type == INTENT_WEB_APP, is_wasi = dsdn_wasi_wanted(built);
     int rc = is_wasi ? dsdn_wasi_link(built, 0, &linked, error) : DSDN_OK;
     if (!rc) rc = dsdn_wasm_load(is_wasi ? linked.module : built.bytes, is_wasi ? linked.len : built.len, &loaded, error);
+    if (rc && p->module_file) dsdn_error_at(error, p->module_file, DSDN_NO_OFFSET);
     if (!rc && is_handler && !is_wasi) rc = dsdn_fail(error, DSDN_E_FORMAT, "a handler must be a WASI program");
     if (!rc) memcpy(p->program_hash, dsdn_wasm_program_id(loaded), 32);
     if (loaded) dsdn_wasm_unload(loaded);

@@ -27,6 +27,7 @@ struct project {
     struct artifact_file *files; /* sorted by key */
     size_t file_cnt, hidden_cnt; /* the second: left out */
     const char *first_hidden;
+    const char *module_file; /* the name of the program among the sources; NULL: it was compiled */
     uint8_t *program; /* linked, if it is a WASI program */
     size_t program_len;
     uint8_t program_hash[32];

@@ -165,6 +165,9 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
     int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
                                                                : dsdn_run_local(&r->client->options, &r->run, &result, error);
     if (!rc) rc = keep_result(result, run, error);
+    if (!rc && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
+        dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "the program used up its steps: type %s allows %llu",
+                  intent_value_name(INTENT_TYPE, r->deployment->intent.type), (unsigned long long)r->run.steps);
     dsdn_free_result(result);
     return rc;
 }

@@ -111,7 +111,7 @@ int store_find(struct store *s, struct dsdn *client, const struct deploy_options
     /* The name of the project's folder also works where it had to be changed. */
     bool is_folder = bucket_name_check(options->name, NULL) && !folder_bucket_name(options->name, name, NULL);
     int rc = store_open(s, client, options, writes, error);
-    if (!rc) rc = store_select(s, is_folder ? name : options->name, error);
+    if (!rc && (rc = store_select(s, is_folder ? name : options->name, error)) == DSDN_E_NOT_FOUND) return not_deployed(options->name, error);
     return rc ? rc : store_record(s, s->bucket, d, error);
 }
 

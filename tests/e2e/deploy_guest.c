@@ -12,6 +12,7 @@ int main(int argc, char **argv)
 {
     const char *path = getenv("PATH_INFO");
     (void)fprintf(stderr, "started with %d arguments\n", argc - 1);
+    if (argc > 1 && strcmp(argv[1], "spin") == 0) path = "/spin";
     if (!path) {
         copy(stdin);
         copy(fopen("/in/a/b", "r"));

@@ -45,6 +45,15 @@ gets 404 "$DSDN_GATEWAY_URL/object/$(jq -r .details.id out)/"
 refuses 1 "draft is private, which cannot be changed" dsdn deploy draft --public
 echo 'visibilty: public' >draft/dsdn.yaml
 refuses 1 'line 1: unknown key "visibilty"; did you mean visibility?' dsdn deploy draft
+refuses 1 'did you mean `dsdn deploy --rollback`?' dsdn rollback draft
+refuses 1 "Arguments for your program go after --" dsdn exec draft --top 10
+refuses 2 'no deployment named "My Job"' dsdn exec "My Job"
+mkdir short
+printf '\0asm\1\0\0\0\1\177' >short/cut.wasm
+refuses 4 "truncated or damaged (file cut.wasm" dsdn deploy short
+refuses 2 '`dsdn deploy` builds and runs a project' dsdn run short --local
+refuses 2 "--dir gives a folder" dsdn run short/cut.wasm --local --input short
+refuses 1 'a deployment cannot be named "x"' dsdn deploy short --name x
 refuses 1 "--public" dsdn upload --encrypt --public draft/index.html
 
 # ---- the .env of a project chooses neither the network nor a key as the token ----
@@ -127,6 +136,7 @@ programs() {
     says "started with 0 arguments"
     says "written more than"
     ends 7 dsdn exec app -- 7
+    refuses 6 "used up its steps: type web_app allows 200000000" dsdn exec app -- spin
 
     # The gateway has loaded the handler, and must notice that it is replaced.
     sed -i 's/%s %s %s /%s %s %s v2/' app/main.c
@@ -176,6 +186,8 @@ programs() {
     says "started with 0 arguments"
     ends 5 dsdn exec model -- 5
     says numbers
+    says "tokens for the run" err
+    ! grep -qE '^(read [0-9]|sent;|stored$|this file)|paying' err || fail "the upload of each file is reported: $(<err)"
 }
 if [ -e /usr/lib/wasm32-wasi/libc.a ] && command -v clang >/dev/null; then
     programs

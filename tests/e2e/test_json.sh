@@ -97,12 +97,13 @@ for level in 0 1 2 3; do
 done
 shown 2 dsdn keys --key none --level 0 <<'END'
 dsdn: What you asked for was not found.
-Check the name or path. `dsdn ls` lists your files, and `dsdn status` your workloads.
+Check the name or path. `dsdn ls` lists your files, and `dsdn status` your deployments and workloads.
+`--level N` shows the cause.
 manual: docs/reference/troubleshooting.md#not_found
 END
 shown 2 dsdn keys --key none --level 1 --language id <<'END'
 dsdn: Yang Anda minta tidak ditemukan.
-Periksa nama atau path-nya. `dsdn ls` menampilkan berkas Anda, dan `dsdn status` workload Anda.
+Periksa nama atau path-nya. `dsdn ls` menampilkan berkas Anda, dan `dsdn status` deployment serta workload Anda.
 panduan: docs/reference/troubleshooting.md#not_found
 penyebab: NOT_FOUND: there is no key in none; create one with `dsdn keys make`
 status: gagal, N s

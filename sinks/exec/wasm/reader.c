@@ -78,7 +78,7 @@ bool wasm_read_count(struct wasm_reader *r, const char *what, uint32_t *out)
 {
     if (!wasm_read_u32(r, out)) return false;
     return *out <= r->end - r->at ||
-           wasm_invalid(r, "%s has a length of %u, but only %zu bytes follow", what, *out, r->end - r->at);
+           wasm_invalid(r, "%s has a length of %u, but only %zu bytes follow; the file is truncated or damaged", what, *out, r->end - r->at);
 }
 
 bool wasm_read_index(struct wasm_reader *r, uint32_t cnt, const char *what, uint32_t *out)
