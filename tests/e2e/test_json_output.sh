@@ -1,6 +1,6 @@
 #!/bin/bash
 # --json and --level: every command of dsdn answers with typed fields, on one network.
-# usage: test_json.sh DIRECTORY with the programs
+# usage: test_json_output.sh DIRECTORY with the programs
 # shellcheck disable=SC2016 # $names in single quotes are jq's
 set -u
 # shellcheck source=tests/e2e/cli.sh
