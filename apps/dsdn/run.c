@@ -55,10 +55,18 @@ static int can_write(const char *path, struct dsdn_error *error)
     return rc;
 }
 
+static void on_claimed(const char *folder)
+{
+    char line[AGENT_PATH_LEN];
+    (void)snprintf(line, sizeof line, spoken("waiting for another dsdn command to release %s"), folder);
+    (void)fprintf(stderr, "%.*s\n", (int)dsdn_shown(line, strlen(line)), line);
+}
+
+/* The folder of --data stays claimed until the process exits, so that each run starts with the files of the one before. */
 static int check_outputs(const struct options *o, struct dsdn_error *error)
 {
-    int rc = can_write(o->output, error);
-    if (!rc && o->wasi.data) rc = dsdn_wasi_folder_check(o->wasi.data, error);
+    int claim, rc = can_write(o->output, error);
+    if (!rc && o->wasi.data) rc = dsdn_wasi_folder_claim(o->wasi.data, o->quiet ? NULL : on_claimed, &claim, error);
     return rc ? rc : can_write(o->store_after, error);
 }
 

@@ -100,6 +100,7 @@ static void a_folder_is_replaced_only_if_unchanged(void **state)
     struct image first, second;
     struct stat st;
     uint8_t first_hash[32], second_hash[32];
+    int claim;
     (void)state;
     assert_true(mkdtemp(top) && chdir(top) == 0);
     assert_int_equal(PACK(&first, "kept", "old/file") | PACK(&second, "kept", "new"), DSDN_OK);
@@ -119,6 +120,13 @@ static void a_folder_is_replaced_only_if_unchanged(void **state)
     assert_true(access("data/old", F_OK) != 0 && access("data/new", F_OK) == 0);
     assert_true(stat("data/kept", &st) == 0 && (st.st_mode & 0777) == 0600);
     assert_true(stat("data", &st) == 0 && (st.st_mode & 0777) == 0710);
+
+    /* What a kill leaves on a file system that cannot exchange two names. */
+    assert_int_equal(mkdir(".dsdn-data-data", 0700), 0);
+    assert_int_equal(mkdir(".dsdn-data-data/new", 0700) | rename("data", ".dsdn-data-data/old"), 0);
+    assert_int_equal(dsdn_wasi_folder_claim("data", NULL, &claim, &error), DSDN_OK);
+    assert_true(access("data/new", F_OK) == 0 && access(".dsdn-data-data", F_OK) != 0);
+    close(claim);
 
     assert_int_equal(dsdn_wasi_folder_replace("data", TEXT("\0\0\0"), second_hash, &error), DSDN_OK);
     assert_int_equal(unlink("link") | rmdir("data") | chdir("/"), 0);

@@ -134,6 +134,9 @@ probe 0 --data state append /data/log a
 probe 6 --data state crash /data/log
 says "the program trapped: unreachable code, in the function crash_here" err
 [ "$(<state/log)" = a ] || fail "a program that trapped changed its folder"
+for _ in 1 2 3 4; do dsdn run probe.wasm --local --quiet --data shared append /data/log x >/dev/null & done
+wait
+[ "$(<shared/log)" = xxxx ] || fail "four runs at once on one folder left $(<shared/log)"
 ln -s ../text in/link
 refuses 1 "in/link is a symbolic link" dsdn run probe.wasm --local --dir in
 rm in/link

@@ -121,44 +121,103 @@ int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, stru
 /* ---- replacing ---- */
 
 struct swap {
-    char target[PATH_MAX];
+    char target[PATH_MAX], parent[PATH_MAX], name[NAME_MAX + 1];
     bool exists;
-    char staging[PATH_MAX + 32]; /* a private sibling of the target, which holds "new" */
-    int old_fd, new_fd;
+    char staging[PATH_MAX + NAME_MAX]; /* a private sibling of the target, which holds "new" */
+    int lock, old_fd, new_fd;
 };
 
-/* Finds the target and creates the staging folder. */
-static int swap_begin(struct swap *s, const char *folder, struct dsdn_error *error)
+static int find_target(struct swap *s, const char *folder, struct dsdn_error *error)
 {
-    char parent[PATH_MAX];
+    char copy[PATH_MAX];
     struct stat own, above;
-    *s = (struct swap){.old_fd = -1, .new_fd = -1};
     s->exists = realpath(folder, s->target) != NULL;
     if (!s->exists && (errno != ENOENT || lstat(folder, &own) == 0)) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
     if (!s->exists) snprintf(s->target, sizeof s->target, "%s", folder);
-    memcpy(parent, s->target, sizeof parent);
-    const char *directory = dirname(parent);
-    if (s->exists) {
-        if (stat(s->target, &own) != 0 || stat(directory, &above) != 0) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
-        if (!S_ISDIR(own.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", folder);
-        if (own.st_dev != above.st_dev || contains(s->target, "."))
-            return dsdn_fail(error, DSDN_E_USAGE, "%.200s cannot be replaced, because it %s; name a folder inside it", folder,
-                             own.st_dev != above.st_dev ? "is a mount point" : "contains the working directory");
+    snprintf(s->parent, sizeof s->parent, "%s", dirname(memcpy(copy, s->target, sizeof copy)));
+    snprintf(s->name, sizeof s->name, "%s", basename(memcpy(copy, s->target, sizeof copy)));
+    if (!s->exists) return DSDN_OK;
+    if (stat(s->target, &own) != 0 || stat(s->parent, &above) != 0) return dsdn_fail_errno(error, errno, "opening %.300s", folder);
+    if (!S_ISDIR(own.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.300s is not a folder", folder);
+    if (own.st_dev == above.st_dev && !contains(s->target, ".")) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%.200s cannot be replaced, because it %s; name a folder inside it", folder,
+                     own.st_dev != above.st_dev ? "is a mount point" : "contains the working directory");
+}
+
+enum lock_kind { LOCK_OF_RUN, LOCK_OF_SWAP };
+
+/* The target may be missing and gets replaced, and a lock file would stay behind after a kill.  So the lock is one byte of the parent
+ * directory, chosen by the target's name.  A directory only takes shared locks: a process has this one if it finds no other holder. */
+static int try_lock(const struct swap *s, enum lock_kind kind, int *fd, struct dsdn_error *error)
+{
+    uint8_t hash[32];
+    dsdn_workload_hash((struct dsdn_view){(const uint8_t *)s->name, strlen(s->name)}, hash);
+    struct flock own = {.l_type = F_RDLCK, .l_start = (off_t)(dsdn_load64(hash) >> 3) * 2 + kind, .l_len = 1}, other = own;
+    other.l_type = F_WRLCK;
+    int rc = DSDN_OK;
+    *fd = open(s->parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (*fd < 0) return dsdn_fail_errno(error, errno, "creating a folder next to %.300s", s->target);
+    if (fcntl(*fd, F_OFD_SETLK, &own) != 0 || fcntl(*fd, F_OFD_GETLK, &other) != 0)
+        rc = dsdn_fail_errno(error, errno, "locking %.300s", s->target);
+    else if (other.l_type != F_UNLCK)
+        rc = DSDN_E_LOCKED;
+    if (rc) close(*fd);
+    if (rc) *fd = -1;
+    return rc;
+}
+
+static int lock(const struct swap *s, enum lock_kind kind, void (*waiting)(const char *folder), int *fd, struct dsdn_error *error)
+{
+    int rc;
+    for (; (rc = try_lock(s, kind, fd, error)) == DSDN_E_LOCKED; waiting = NULL) {
+        if (waiting) waiting(s->target);
+        usleep(10000 + arc4random_uniform(50000)); /* two that tried at the same moment have both given up */
     }
-    snprintf(s->staging, sizeof s->staging, "%s/.dsdn-data-XXXXXX", directory);
-    if (mkdtemp(s->staging)) return DSDN_OK;
-    s->staging[0] = 0;
-    return dsdn_fail_errno(error, errno, "creating a folder next to %.300s", folder);
+    return rc;
+}
+
+static void remove_tree(const char *folder)
+{
+    FTS *tree = open_tree(folder);
+    for (FTSENT *e; tree && (e = fts_read(tree));)
+        (void)(e->fts_info == FTS_D ? chmod(e->fts_path, S_IRWXU) : remove(e->fts_path));
+    if (tree) fts_close(tree);
+}
+
+/* Undoes the work of a process that was killed.  Between the two renames of `exchange`, "old" is the only copy of the folder. */
+static int recover(struct swap *s, const char *staging, struct dsdn_error *error)
+{
+    char old[sizeof s->staging + 8];
+    struct stat st;
+    if (lstat(staging, &st) != 0 || !S_ISDIR(st.st_mode) || st.st_uid != geteuid()) return DSDN_OK;
+    snprintf(old, sizeof old, "%s/old", staging);
+    if (!s->exists && !(s->exists = rename(old, s->target) == 0) && errno != ENOENT)
+        return dsdn_fail_errno(error, errno, "restoring %.150s from %.150s", s->target, old);
+    remove_tree(staging);
+    return DSDN_OK;
+}
+
+/* Finds and locks the target, and creates the staging folder. */
+static int swap_begin(struct swap *s, const char *folder, struct dsdn_error *error)
+{
+    char staging[sizeof s->staging];
+    *s = (struct swap){.lock = -1, .old_fd = -1, .new_fd = -1};
+    int rc = find_target(s, folder, error);
+    if (!rc) rc = lock(s, LOCK_OF_SWAP, NULL, &s->lock, error);
+    if (!rc) rc = find_target(s, folder, error); /* the previous holder may have created it */
+    snprintf(staging, sizeof staging, "%s/.dsdn-data-%.240s", s->parent, s->name);
+    if (rc || (rc = recover(s, staging, error))) return rc;
+    if (mkdir(staging, 0700) != 0) return dsdn_fail_errno(error, errno, "creating the folder %.150s next to %.150s", staging, folder);
+    memcpy(s->staging, staging, sizeof staging);
+    return DSDN_OK;
 }
 
 static void swap_end(struct swap *s)
 {
     if (s->old_fd >= 0) close(s->old_fd);
     if (s->new_fd >= 0) close(s->new_fd);
-    FTS *tree = s->staging[0] ? open_tree(s->staging) : NULL;
-    for (FTSENT *e; tree && (e = fts_read(tree));)
-        (void)(e->fts_info == FTS_D ? chmod(e->fts_path, S_IRWXU) : remove(e->fts_path));
-    if (tree) fts_close(tree);
+    if (s->staging[0]) remove_tree(s->staging);
+    if (s->lock >= 0) close(s->lock);
 }
 
 static int keep_mode(const struct swap *s, const char *path, bool is_directory)
@@ -178,7 +237,9 @@ static int write_file(void *self, const struct dsdn_wasi_file *file, struct dsdn
     if (fd < 0) return dsdn_fail_errno(error, errno, "creating %.150s/%.150s", s->target, file->path);
     int rc = DSDN_OK;
     if (!file->is_directory) {
-        rc = dsdn_io_write_at(&dsdn_io_system, fd, file->content.bytes, file->content.len, 0, file->path, error);
+        char path[sizeof error->file];
+        snprintf(path, sizeof path, "%.120s/%.120s", s->target, file->path);
+        rc = dsdn_io_write_at(&dsdn_io_system, fd, file->content.bytes, file->content.len, 0, path, error);
         if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "writing %.150s/%.150s", s->target, file->path);
     }
     if (!rc && keep_mode(s, file->path, file->is_directory) != 0)
@@ -199,27 +260,6 @@ static int exchange(struct swap *s, const char *fresh, struct dsdn_error *error)
     return dsdn_fail_errno(error, errno, "replacing %.150s, whose files are now in %.150s", s->target, old);
 }
 
-static int swap_in(struct swap *s, struct dsdn_view image, struct dsdn_error *error)
-{
-    char fresh[sizeof s->staging + 8];
-    snprintf(fresh, sizeof fresh, "%s/new", s->staging);
-    s->old_fd = open(s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (mkdir(fresh, 0777) != 0 || (s->new_fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 || keep_mode(s, ".", true) != 0)
-        return dsdn_fail_errno(error, errno, "creating %.300s", fresh);
-    int rc = dsdn_wasi_image_read(image, write_file, s, error);
-    if (!rc && syncfs(s->new_fd) != 0) rc = dsdn_fail_errno(error, errno, "writing %.300s", s->target);
-    if (!rc) rc = exchange(s, fresh, error);
-    return rc ? rc : dsdn_io_sync_parent(&dsdn_io_system, s->target, error);
-}
-
-int dsdn_wasi_folder_check(const char *folder, struct dsdn_error *error)
-{
-    struct swap s;
-    int rc = swap_begin(&s, folder, error);
-    swap_end(&s);
-    return rc;
-}
-
 /* Sets *same if the folder already has these files. */
 static int check_content(const char *folder, struct dsdn_view image, const uint8_t *before, bool *same, struct dsdn_error *error)
 {
@@ -236,15 +276,41 @@ static int check_content(const char *folder, struct dsdn_view image, const uint8
                      folder);
 }
 
+static int swap_in(struct swap *s, const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error)
+{
+    char fresh[sizeof s->staging + 8];
+    bool same;
+    snprintf(fresh, sizeof fresh, "%s/new", s->staging);
+    s->old_fd = open(s->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (mkdir(fresh, 0777) != 0 || (s->new_fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 || keep_mode(s, ".", true) != 0)
+        return dsdn_fail_errno(error, errno, "creating %.300s", fresh);
+    int rc = dsdn_wasi_image_read(image, write_file, s, error);
+    if (!rc && syncfs(s->new_fd) != 0) rc = dsdn_fail_errno(error, errno, "writing %.300s", s->target);
+    if (!rc) rc = check_content(folder, image, before, &same, error); /* again, because syncing can take seconds */
+    if (!rc) rc = exchange(s, fresh, error);
+    return rc ? rc : dsdn_io_sync_parent(&dsdn_io_system, s->target, error);
+}
+
+int dsdn_wasi_folder_claim(const char *folder, void (*waiting)(const char *folder), int *claim, struct dsdn_error *error)
+{
+    struct swap s;
+    *claim = -1;
+    int rc = find_target(&s, folder, error);
+    if (rc || (rc = lock(&s, LOCK_OF_RUN, waiting, claim, error))) return rc;
+    rc = swap_begin(&s, folder, error);
+    swap_end(&s);
+    return rc;
+}
+
 int dsdn_wasi_folder_replace(const char *folder, struct dsdn_view image, const uint8_t *before, struct dsdn_error *error)
 {
     struct swap s;
     bool same = false;
     int rc = dsdn_wasi_image_read(image, NULL, NULL, error);
-    if (!rc) rc = check_content(folder, image, before, &same, error);
-    if (rc || same) return rc;
+    if (rc) return rc;
     rc = swap_begin(&s, folder, error);
-    if (!rc) rc = swap_in(&s, image, error);
+    if (!rc) rc = check_content(folder, image, before, &same, error);
+    if (!rc && !same) rc = swap_in(&s, folder, image, before, error);
     swap_end(&s);
     return rc;
 }

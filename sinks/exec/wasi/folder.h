@@ -15,8 +15,10 @@ int dsdn_wasi_folder_mount(struct dsdn_wasi_call *call, const char *option, cons
 /* dsdn_wasi_folder_pack makes the image of /data from a folder.  A missing folder counts as empty.  The caller frees the image. */
 int dsdn_wasi_folder_pack(const char *folder, uint8_t **image, size_t *len, struct dsdn_error *error);
 
-/* dsdn_wasi_folder_check fails if dsdn_wasi_folder_replace could not replace this folder, whatever its content. */
-int dsdn_wasi_folder_check(const char *folder, struct dsdn_error *error);
+/* dsdn_wasi_folder_claim waits until no other run has claimed the folder, and calls `waiting` (may be NULL) once if it has to.  It
+ * fails if dsdn_wasi_folder_replace could not replace the folder, whatever its content.  Unless *claim is -1, the caller closes that
+ * descriptor to end the claim, also after a failure. */
+int dsdn_wasi_folder_claim(const char *folder, void (*waiting)(const char *folder), int *claim, struct dsdn_error *error);
 
 /* dsdn_wasi_folder_replace makes a folder hold exactly the files of an untrusted image.  It builds them next to the folder and swaps
  * the two, so a failure leaves the old content.  Paths that existed keep their permissions.
