@@ -66,8 +66,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     if (all > balance) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s, or lower "
-                         "--copies or --days",
+                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s, or lower --days",
                          cli_tokens_text(all, tokens[0]), COUNTED(quote.days, "day", "days"), cli_tokens_text(balance, tokens[1]),
                          cli_tokens_text(all - balance, tokens[2]), key);
     }

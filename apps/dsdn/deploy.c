@@ -148,6 +148,7 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
         agent_info(s->client, "%s", spoken("Deployed!"));
     if (*d->url) puts(d->url);
     if (d->spec.site && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
+    print_space_deletion_date(s);
 }
 
 static int deploy(struct session *s, const char *argument, struct dsdn_error *error)

@@ -116,7 +116,7 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
         dsdn_hex_encode(object, 32, hex);
         printf("%s %s\n", hex, prepared.name);
     }
-    if (!rc) print_deletion_date(&s);
+    if (!rc) print_deletion_date(&s, s.owner);
     return session_close(&s, rc);
 }
 

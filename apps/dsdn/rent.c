@@ -38,9 +38,9 @@ void print_rent_warnings(const struct session *s)
     client_spaces_each(a, warn_of_space, s->client);
 }
 
-void print_deletion_date(const struct session *s)
+void print_deletion_date(const struct session *s, const uint8_t owner[32])
 {
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, s->owner);
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, owner);
     char date[REPORT_DATE_LEN], paid[REPORT_DATE_LEN];
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
     report_date(spoken, outlook.deletion_ms, date);
@@ -50,6 +50,17 @@ void print_deletion_date(const struct session *s)
                    report_date(spoken, outlook.arrears_ms, paid), date);
     else
         agent_info(s->client, spoken("paid until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"), date);
+}
+
+static void print_date_of_space(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct session *s = self;
+    if (number == s->options->space) print_deletion_date(s, key);
+}
+
+void print_space_deletion_date(struct session *s)
+{
+    if (s->client->connected) client_spaces_each(s->client, print_date_of_space, s);
 }
 
 int check_min_days(const struct session *s, struct dsdn_error *error)
