@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -171,7 +172,9 @@ static int lock(const struct swap *s, enum lock_kind kind, void (*waiting)(const
     int rc;
     for (; (rc = try_lock(s, kind, fd, error)) == DSDN_E_LOCKED; waiting = NULL) {
         if (waiting) waiting(s->target);
-        usleep(10000 + arc4random_uniform(50000)); /* two that tried at the same moment have both given up */
+        uint16_t jitter = 0; /* two that tried at the same moment have both given up */
+        (void)!getrandom(&jitter, sizeof jitter, GRND_NONBLOCK);
+        usleep(10000u + jitter);
     }
     return rc;
 }
