@@ -90,8 +90,9 @@ endif()
 
 # The SDK: dsdn::sdk, or dsdn-sdk for pkg-config.  The library comes with the programs, because Python loads it without the header.
 if(DSDN_PROGRAMS)
-  install(TARGETS dsdn_sdk EXPORT dsdn LIBRARY COMPONENT programs NAMELINK_COMPONENT development
+  install(TARGETS dsdn_sdk EXPORT dsdn-sdk LIBRARY COMPONENT programs NAMELINK_COMPONENT development
           INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
+  install(EXPORT dsdn-sdk NAMESPACE dsdn:: FILE dsdn-sdk-targets.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/dsdn COMPONENT programs)
   install(FILES ${root}/sdks/c/dsdn_sdk.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn COMPONENT development)
   set(includedir "\${pcfiledir}/${includedir}")
   configure_file(${root}/sdks/c/dsdn-sdk.pc.in dsdn-sdk.pc @ONLY)

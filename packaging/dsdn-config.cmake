@@ -8,4 +8,5 @@ pkg_check_modules(ZSTD REQUIRED QUIET IMPORTED_TARGET libzstd)
 pkg_check_modules(JANSSON REQUIRED QUIET IMPORTED_TARGET jansson)
 pkg_check_modules(LMDB REQUIRED QUIET IMPORTED_TARGET lmdb)
 include(${CMAKE_CURRENT_LIST_DIR}/dsdn-targets.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/dsdn-sdk-targets.cmake OPTIONAL) # it is installed with the programs
 include(${CMAKE_CURRENT_LIST_DIR}/dsdn-stories.cmake)
