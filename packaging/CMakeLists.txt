@@ -92,7 +92,7 @@ endif()
 if(DSDN_PROGRAMS)
   install(TARGETS dsdn_sdk EXPORT dsdn-sdk LIBRARY COMPONENT programs NAMELINK_COMPONENT development
           INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
-  install(EXPORT dsdn-sdk NAMESPACE dsdn:: FILE dsdn-sdk-targets.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/dsdn COMPONENT programs)
+  install(EXPORT dsdn-sdk NAMESPACE dsdn:: FILE dsdn-sdk-targets.cmake DESTINATION ${cmake_dir} COMPONENT programs)
   install(FILES ${root}/sdks/c/dsdn_sdk.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn COMPONENT development)
   set(includedir "\${pcfiledir}/${includedir}")
   configure_file(${root}/sdks/c/dsdn-sdk.pc.in dsdn-sdk.pc @ONLY)
