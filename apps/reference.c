@@ -315,7 +315,7 @@ static void print_explanations(enum explain_language language)
 #undef X
     puts(words[language].head);
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
-        const struct explanation *e = explain_code(codes[i]);
+        const struct explanation *e = client_explain_code(codes[i]);
         printf("\n## %s\n\n%s %s %d.\n\n%s\n", dsdn_error_name(codes[i]), e->message[language], words[language].exit_status,
                dsdn_error_exit(codes[i]), e->suggestion[language]);
     }

@@ -6,7 +6,11 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec PRIVATE PkgConfig::SODIUM)
-dsdn_embed(dsdn_client ../scripts/dev-run.sh dev_run_script)
+
+# The development network of `dsdn dev`.
+add_library(dsdn_dev STATIC dev/home.c dev/network.c)
+target_link_libraries(dsdn_dev PUBLIC dsdn_client)
+dsdn_embed(dsdn_dev ../scripts/dev-run.sh dev_run_script)
 
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
@@ -41,7 +45,7 @@ target_include_directories(dsdn_client_shared INTERFACE $<BUILD_INTERFACE:${PROJ
 file(GLOB playground_sources CONFIGURE_DEPENDS playground/*.c)
 file(GLOB playground_texts RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS playground/page/*.* playground/examples/*.*)
 add_library(dsdn_playground STATIC ${playground_sources})
-target_link_libraries(dsdn_playground PUBLIC dsdn_deploy)
+target_link_libraries(dsdn_playground PUBLIC dsdn_deploy dsdn_dev)
 foreach(text ${playground_texts})
   get_filename_component(name ${text} NAME)
   string(MAKE_C_IDENTIFIER playground_${name} name)

@@ -162,7 +162,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 {
     struct dsdn *a = self;
     (void)e;
-    if (a->connected) trail_add_batch(a->trail, p, a->tracker.pending ? a->key.public_key : NULL);
+    if (a->connected) client_trail_add_batch(a->trail, p, a->tracker.pending ? a->key.public_key : NULL);
     tracker_applied(&a->tracker, p);
     if (a->applied) a->applied(a->self, p);
 }

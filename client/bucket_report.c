@@ -132,9 +132,9 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     space_status(s->space, bucket, &status);
     c.remote->packs(c.remote->self, bucket_id(bucket), count_pack, &c);
     print_bucket(&(struct report){.out = out, .words = s->client->words}, bucket, &status, &c);
-    describe_bucket(json, bucket);
+    client_describe_bucket(json, bucket);
     dsdn_text_member_u64(json, "generation", status.generation);
-    describe_time(json, "committed_ms", status.moved_ms);
+    client_describe_time(json, "committed_ms", status.moved_ms);
     dsdn_text_member_u64(json, "packs", c.packs);
     dsdn_text_member_u64(json, "stored_bytes", c.bytes);
     dsdn_text_member_u64(json, "packs_short_of_copies", c.short_cnt);
@@ -182,7 +182,7 @@ int client_space_report(struct client_space *s, FILE *out, struct dsdn_text *jso
     dsdn_text_member_u64(json, "buckets", buckets);
     dsdn_text_member_decimal(json, "balance", money.balance);
     dsdn_text_member_u64(json, "paid_bytes", money.paid_bytes);
-    describe_time(json, "deletion_ms", money.deletion_ms);
+    client_describe_time(json, "deletion_ms", money.deletion_ms);
     put_spool(json, &status);
     return DSDN_OK;
 }

@@ -35,13 +35,13 @@ static void put_base64(struct dsdn_text *t, const char *key, const uint8_t *byte
     dsdn_text_put(t, "\"", 1);
 }
 
-void describe_bool(struct dsdn_text *t, const char *key, bool value)
+void client_describe_bool(struct dsdn_text *t, const char *key, bool value)
 {
     dsdn_text_key(t, key);
     dsdn_text_bool(t, value);
 }
 
-void describe_time(struct dsdn_text *t, const char *key, uint64_t time_ms)
+void client_describe_time(struct dsdn_text *t, const char *key, uint64_t time_ms)
 {
     if (time_ms && time_ms != UINT64_MAX)
         dsdn_text_member_u64(t, key, time_ms);
@@ -49,7 +49,7 @@ void describe_time(struct dsdn_text *t, const char *key, uint64_t time_ms)
         put_null(t, key);
 }
 
-void describe_id(struct dsdn_text *t, const char *key, const uint8_t *id)
+void client_describe_id(struct dsdn_text *t, const char *key, const uint8_t *id)
 {
     if (id && !dsdn_zero32(id))
         dsdn_text_member_hex(t, key, id, 32);
@@ -57,7 +57,7 @@ void describe_id(struct dsdn_text *t, const char *key, const uint8_t *id)
         put_null(t, key);
 }
 
-void describe_name(struct dsdn_text *t, const char *key, const char *name)
+void client_describe_name(struct dsdn_text *t, const char *key, const char *name)
 {
     if (!name) {
         put_null(t, key);
@@ -67,7 +67,7 @@ void describe_name(struct dsdn_text *t, const char *key, const char *name)
     if (!dsdn_utf8_valid((const uint8_t *)name, strlen(name))) put_base64(t, key, (const uint8_t *)name, strlen(name));
 }
 
-void describe_bytes(struct dsdn_text *t, const char *key, const void *bytes, size_t len)
+void client_describe_bytes(struct dsdn_text *t, const char *key, const void *bytes, size_t len)
 {
     if (t->failed) return;
     if (!len) {
@@ -83,42 +83,42 @@ void describe_bytes(struct dsdn_text *t, const char *key, const void *bytes, siz
 
 /* ---- files ---- */
 
-void describe_file(struct dsdn_text *t, const struct dsdn_file_info *info)
+void client_describe_file(struct dsdn_text *t, const struct dsdn_file_info *info)
 {
-    describe_id(t, "id", info->object);
-    describe_name(t, "name", info->name);
+    client_describe_id(t, "id", info->object);
+    client_describe_name(t, "name", info->name);
     dsdn_text_member_u64(t, "size", info->size);
-    describe_id(t, "sha256", info->sha256);
-    describe_name(t, "media_type", *info->type ? info->type : NULL);
-    describe_bool(t, "public", info->is_public);
+    client_describe_id(t, "sha256", info->sha256);
+    client_describe_name(t, "media_type", *info->type ? info->type : NULL);
+    client_describe_bool(t, "public", info->is_public);
 }
 
-const char *describe_entry_state(enum dsdn_entry_state state)
+const char *client_describe_entry_state(enum dsdn_entry_state state)
 {
     static const char *const names[] = {"current", "old", "unfinished", "expired", "other", "unknown"};
     return names[state];
 }
 
-void describe_entry(struct dsdn_text *t, const struct dsdn_entry *entry)
+void client_describe_entry(struct dsdn_text *t, const struct dsdn_entry *entry)
 {
     dsdn_text_member_string(t, "type", "file");
-    describe_id(t, "id", entry->object);
-    describe_name(t, "name", entry->name);
+    client_describe_id(t, "id", entry->object);
+    client_describe_name(t, "name", entry->name);
     dsdn_text_member_u64(t, "size", entry->size);
-    describe_time(t, "time_ms", entry->declared_ms);
-    dsdn_text_member_string(t, "state", describe_entry_state(entry->state));
+    client_describe_time(t, "time_ms", entry->declared_ms);
+    dsdn_text_member_string(t, "state", client_describe_entry_state(entry->state));
 }
 
-void describe_file_status(struct dsdn_text *t, const struct dsdn_file_status *status, bool verified)
+void client_describe_file_status(struct dsdn_text *t, const struct dsdn_file_status *status, bool verified)
 {
-    describe_id(t, "id", status->object);
-    describe_bool(t, "deleted", status->deleted);
+    client_describe_id(t, "id", status->object);
+    client_describe_bool(t, "deleted", status->deleted);
     dsdn_text_member_u64(t, "copies_wanted", status->wanted);
     dsdn_text_member_u64(t, "copies", status->copies);
     dsdn_text_member_u64(t, "zones", status->zones);
     dsdn_text_member_u64(t, "operators", status->operators);
-    describe_bool(t, "unreachable", status->unreachable);
-    describe_bool(t, "repairing", status->repairing);
+    client_describe_bool(t, "unreachable", status->unreachable);
+    client_describe_bool(t, "repairing", status->repairing);
     dsdn_text_key(t, "erasure");
     if (status->erasure_data) {
         dsdn_text_open(t, '{');
@@ -134,38 +134,38 @@ void describe_file_status(struct dsdn_text *t, const struct dsdn_file_status *st
     dsdn_text_member_u64(t, "copies_verified", status->verified);
 }
 
-const char *describe_copy_state(enum dsdn_copy_state state)
+const char *client_describe_copy_state(enum dsdn_copy_state state)
 {
     static const char *const names[] = {"assigned", "live", "suspect", "unreachable"};
     return names[state];
 }
 
-void describe_copy(struct dsdn_text *t, const struct dsdn_copy *copy)
+void client_describe_copy(struct dsdn_text *t, const struct dsdn_copy *copy)
 {
     dsdn_text_member_u64(t, "chunk", copy->chunk);
-    dsdn_text_member_string(t, "state", describe_copy_state(copy->state));
-    describe_id(t, "node", copy->node);
-    describe_name(t, "zone", copy->zone);
+    dsdn_text_member_string(t, "state", client_describe_copy_state(copy->state));
+    client_describe_id(t, "node", copy->node);
+    client_describe_name(t, "zone", copy->zone);
 }
 
 /* ---- buckets ---- */
 
-void describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
+void client_describe_bucket(struct dsdn_text *t, const struct bucket *bucket)
 {
     const struct bucket_settings *b = bucket_settings(bucket);
     char address[BUCKET_ADDRESS_CAP];
     uint8_t id[32];
     dsdn_object_key(bucket_id(bucket)->owner, bucket_id(bucket)->head, id);
     dsdn_text_member_string(t, "type", "bucket");
-    describe_id(t, "id", id);
-    describe_name(t, "name", b->name);
+    client_describe_id(t, "id", id);
+    client_describe_name(t, "name", b->name);
     dsdn_text_member_string(t, "address", client_bucket_address(bucket_id(bucket), address));
-    describe_bool(t, "public", b->enc == DSDN_FILE_PLAIN);
+    client_describe_bool(t, "public", b->enc == DSDN_FILE_PLAIN);
     dsdn_text_member_string(t, "cipher", client_bucket_cipher(b));
     dsdn_text_member_u64(t, "copies", b->copies);
     dsdn_text_member_u64(t, "keep_ms", b->keep_ms);
-    describe_time(t, "created_ms", b->created_ms);
-    describe_name(t, "writer", *b->writer.name ? b->writer.name : NULL);
+    client_describe_time(t, "created_ms", b->created_ms);
+    client_describe_name(t, "writer", *b->writer.name ? b->writer.name : NULL);
     dsdn_text_key(t, "readers");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < b->reader_cnt; i++) dsdn_text_hex(t, b->readers[i], 32);
@@ -183,14 +183,14 @@ static void put_file_time(struct dsdn_text *t, const struct timespec *time)
         dsdn_text_null(t);
 }
 
-void describe_key(struct dsdn_text *t, const struct folder_place *place, const struct folder_file *file, const struct bucket_entry *entry)
+void client_describe_key(struct dsdn_text *t, const struct folder_place *place, const struct folder_file *file, const struct bucket_entry *entry)
 {
     char text[2 * FOLDER_KEY_CAP];
     if (t->failed) return;
     dsdn_text_member_string(t, "type", S_ISDIR(file->mode) ? "folder" : S_ISLNK(file->mode) ? "link" : "file");
-    describe_name(t, "name", file->name);
+    client_describe_name(t, "name", file->name);
     (void)snprintf(text, sizeof text, "%s%s", place->key, place->is_folder ? file->name : "");
-    describe_name(t, "key", text);
+    client_describe_name(t, "key", text);
     if (entry) {
         dsdn_text_member_u64(t, "size", file->size);
         put_file_time(t, &file->time);
@@ -201,21 +201,21 @@ void describe_key(struct dsdn_text *t, const struct folder_place *place, const s
     if (file->has_mode) dsdn_text_member_string(t, "mode", text);
 }
 
-const char *describe_folder_action(const struct folder_event *event)
+const char *client_describe_folder_action(const struct folder_event *event)
 {
     static const char *const names[] = {"upload", "download", "update", "delete", "move", "failed", "warning"};
     return names[event->action];
 }
 
-void describe_folder_event(struct dsdn_text *t, const struct folder_event *event)
+void client_describe_folder_event(struct dsdn_text *t, const struct folder_event *event)
 {
-    dsdn_text_member_string(t, "action", describe_folder_action(event));
-    describe_name(t, "name", event->name);
-    if (event->detail) describe_name(t, event->action == FOLDER_MOVE ? "to" : "reason", event->detail);
+    dsdn_text_member_string(t, "action", client_describe_folder_action(event));
+    client_describe_name(t, "name", event->name);
+    if (event->detail) client_describe_name(t, event->action == FOLDER_MOVE ? "to" : "reason", event->detail);
     if (event->action < FOLDER_FAILED) dsdn_text_member_u64(t, "size", event->size);
 }
 
-void describe_folder_totals(struct dsdn_text *t, const struct folder_totals *totals)
+void client_describe_folder_totals(struct dsdn_text *t, const struct folder_totals *totals)
 {
     dsdn_text_member_u64(t, "copied", totals->copied);
     dsdn_text_member_u64(t, "bytes", totals->bytes);
@@ -229,21 +229,21 @@ void describe_folder_totals(struct dsdn_text *t, const struct folder_totals *tot
 
 /* ---- tokens and workloads ---- */
 
-void describe_rent(struct dsdn_text *t, const struct dsdn_rent_info *rent)
+void client_describe_rent(struct dsdn_text *t, const struct dsdn_rent_info *rent)
 {
     dsdn_text_member_decimal(t, "price", rent->price);
     dsdn_text_member_decimal(t, "paid", rent->paid);
     dsdn_text_member_decimal(t, "unused", rent->unused);
     dsdn_text_member_decimal(t, "debt", rent->debt);
     dsdn_text_member_u64(t, "bytes", rent->bytes);
-    describe_time(t, "arrears_ms", rent->arrears_ms);
-    describe_time(t, "deletion_ms", rent->deletion_ms);
-    describe_bool(t, "renew_soon", rent->renew_soon);
-    describe_bool(t, "used_up", rent->used_up);
+    client_describe_time(t, "arrears_ms", rent->arrears_ms);
+    client_describe_time(t, "deletion_ms", rent->deletion_ms);
+    client_describe_bool(t, "renew_soon", rent->renew_soon);
+    client_describe_bool(t, "used_up", rent->used_up);
     dsdn_text_member_u64(t, "expired_files", rent->expired_cnt);
 }
 
-void describe_submitted(struct dsdn_text *t, const struct dsdn_submitted *submitted)
+void client_describe_submitted(struct dsdn_text *t, const struct dsdn_submitted *submitted)
 {
     static const char *const outcomes[] = {"unknown", "applied", "rejected", "overtaken", "timed_out"};
     dsdn_text_member_string(t, "outcome", outcomes[submitted->outcome]);
@@ -258,19 +258,19 @@ static void put_execution(struct dsdn_text *t, const struct dsdn_state *s, const
     uint32_t receipt = dsdn_receipt_find(s, w->receipt);
     dsdn_text_member_u64(t, "steps", x->instructions);
     dsdn_text_member_u64(t, "output_bytes", x->output_bytes);
-    describe_id(t, "output_hash", x->output_hash);
-    describe_id(t, "receipt", w->receipt);
+    client_describe_id(t, "output_hash", x->output_hash);
+    client_describe_id(t, "receipt", w->receipt);
     if (receipt == DSDN_NO_ROW) return;
     const struct dsdn_row_receipt *bill = dsdn_receipt_at(s, receipt);
     dsdn_text_member_decimal(t, "cost", (bill->reward + bill->paid) * (bill->agreed ? node_cnt : 1));
 }
 
-bool describe_workload(struct dsdn_text *t, const struct dsdn *client, const uint8_t workload[32])
+bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, const uint8_t workload[32])
 {
     static const char *const states[] = {"queued", "running", "done", "failed", "cancelled"};
     const struct dsdn_state *s = client->connected ? follower_state(&client->follower) : NULL;
     uint32_t row = s ? dsdn_workload_find(s, workload) : DSDN_NO_ROW;
-    describe_id(t, "id", workload);
+    client_describe_id(t, "id", workload);
     if (row == DSDN_NO_ROW || t->failed) return row != DSDN_NO_ROW;
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     uint32_t execution = w->state == DSDN_WORK_DONE ? dsdn_execution_find(s, workload) : DSDN_NO_ROW;
@@ -278,37 +278,37 @@ bool describe_workload(struct dsdn_text *t, const struct dsdn *client, const uin
     uint32_t node_cnt = execution != DSDN_NO_ROW ? dsdn_work_finders(w, dsdn_execution_at(s, execution), nodes) : w->state == DSDN_WORK_ASSIGNED;
     dsdn_text_member_string(t, "state", states[w->state]);
     dsdn_text_member_string(t, "kind", w->kind == DSDN_WORK_WASM ? "wasm" : w->kind == DSDN_WORK_VM ? "linux" : "gpu");
-    describe_id(t, "submitter", w->submitter);
+    client_describe_id(t, "submitter", w->submitter);
     dsdn_text_member_u64(t, "attempts", w->tries);
     dsdn_text_key(t, "nodes");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < node_cnt; i++) dsdn_text_hex(t, nodes[i], 32);
     dsdn_text_close(t, ']');
     dsdn_text_member_u64(t, "steps_max", w->steps_max);
-    describe_time(t, "time_ms", report_workload_time(s, w));
-    describe_id(t, "program_hash", w->program);
+    client_describe_time(t, "time_ms", report_workload_time(s, w));
+    client_describe_id(t, "program_hash", w->program);
     if (execution != DSDN_NO_ROW) put_execution(t, s, w, dsdn_execution_at(s, execution), node_cnt);
     if (w->state > DSDN_WORK_DONE) dsdn_text_member_string(t, "reason", report_workload_failure(NULL, w));
-    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF) describe_bool(t, "unconfirmed", true);
+    if (client_draw_confirm(client->options.home, s, workload, NULL) == DSDN_E_PROOF) client_describe_bool(t, "unconfirmed", true);
     return true;
 }
 
-void describe_result(struct dsdn_text *t, const struct dsdn_result *result)
+void client_describe_result(struct dsdn_text *t, const struct dsdn_result *result)
 {
-    describe_bool(t, "succeeded", !result->failure.code);
+    client_describe_bool(t, "succeeded", !result->failure.code);
     if (result->exited)
         dsdn_text_member_u64(t, "exit_code", result->exit_code);
     else
         put_null(t, "exit_code");
     dsdn_text_member_u64(t, "steps", result->steps);
     dsdn_text_member_u64(t, "output_bytes", result->output_len);
-    describe_bytes(t, "log", result->log, result->log_len);
+    client_describe_bytes(t, "log", result->log, result->log_len);
     if (!result->failure.code) {
         put_null(t, "failure");
         return;
     }
     dsdn_text_key(t, "failure");
     dsdn_text_open(t, '{');
-    explain_error(t, &result->failure, true);
+    client_explain_error(t, &result->failure, true);
     dsdn_text_close(t, '}');
 }

@@ -297,11 +297,6 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
                     struct dsdn_error *error);
 void dsdn_free_result(struct dsdn_result *result); /* accepts NULL */
 
-/* dsdn_run_local runs a workload on this machine, with the result that nodes would have, including the store.  It needs no key or
- * network and publishes nothing.  Of `client`, which may be NULL, it uses only the callbacks. */
-int dsdn_run_local(const struct dsdn_options *client, const struct dsdn_run_options *options, struct dsdn_result **result,
-                   struct dsdn_error *error);
-
 /* dsdn_save_data replaces the content of a folder with the /data of a result that includes its store.  The folder must be missing,
  * empty, or unchanged since the workload was submitted (EXISTS).  If the program did not exit, the folder is left alone. */
 int dsdn_save_data(const struct dsdn_result *result, const char *folder, struct dsdn_error *error);

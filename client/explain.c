@@ -86,7 +86,7 @@ static const struct {
 #undef EXPLAIN
 };
 
-const struct explanation *explain_code(int code)
+const struct explanation *client_explain_code(int code)
 {
     static const struct explanation unknown = {{"An unexpected error occurred.", "Terjadi kesalahan yang tidak terduga."},
                                                {"Try again, and report it if it recurs.", "Coba lagi, dan laporkan jika terulang."}};
@@ -95,16 +95,16 @@ const struct explanation *explain_code(int code)
     return &unknown;
 }
 
-const char *explain_link(int code, char out[EXPLAIN_LINK_CAP])
+const char *client_explain_link(int code, char out[EXPLAIN_LINK_CAP])
 {
     (void)snprintf(out, EXPLAIN_LINK_CAP, "docs/reference/troubleshooting.md#%s", dsdn_error_name(code));
     for (char *c = out; *c; c++) *c = (char)tolower((unsigned char)*c);
     return out;
 }
 
-void explain_error(struct dsdn_text *t, const struct dsdn_error *error, bool with_cause)
+void client_explain_error(struct dsdn_text *t, const struct dsdn_error *error, bool with_cause)
 {
-    const struct explanation *e = explain_code(error->code);
+    const struct explanation *e = client_explain_code(error->code);
     char link[EXPLAIN_LINK_CAP];
     dsdn_text_member_string(t, "code", dsdn_error_name(error->code));
     dsdn_text_member_u64(t, "number", (uint64_t)error->code);
@@ -113,7 +113,7 @@ void explain_error(struct dsdn_text *t, const struct dsdn_error *error, bool wit
     dsdn_text_member_string(t, "message_id", e->message[EXPLAIN_INDONESIAN]);
     dsdn_text_member_string(t, "suggestion_en", e->suggestion[EXPLAIN_ENGLISH]);
     dsdn_text_member_string(t, "suggestion_id", e->suggestion[EXPLAIN_INDONESIAN]);
-    dsdn_text_member_string(t, "docs_link", explain_link(error->code, link));
+    dsdn_text_member_string(t, "docs_link", client_explain_link(error->code, link));
     if (!with_cause) return;
     dsdn_text_member_string(t, "cause", error->message);
     if (*error->file) dsdn_text_member_string(t, "file", error->file);

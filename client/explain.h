@@ -12,15 +12,15 @@ struct explanation {
     const char *suggestion[EXPLAIN_LANGUAGES]; /* what to do */
 };
 
-/* explain_code never returns NULL: a code that is not in log/error.h gets a general text. */
-const struct explanation *explain_code(int code);
+/* client_explain_code never returns NULL: a code that is not in log/error.h gets a general text. */
+const struct explanation *client_explain_code(int code);
 
-/* explain_link writes the code's place in the manual, such as "docs/reference/troubleshooting.md#not_found". */
+/* client_explain_link writes the code's place in the manual, such as "docs/reference/troubleshooting.md#not_found". */
 enum { EXPLAIN_LINK_CAP = 80 };
-const char *explain_link(int code, char out[EXPLAIN_LINK_CAP]);
+const char *client_explain_link(int code, char out[EXPLAIN_LINK_CAP]);
 
-/* explain_error writes members of an open object: code ("NOT_FOUND"), number, exit_status, message_en, message_id, suggestion_en,
+/* client_explain_error writes members of an open object: code ("NOT_FOUND"), number, exit_status, message_en, message_id, suggestion_en,
  * suggestion_id and docs_link.  `with_cause` adds cause, and file, offset and batch where the error has them. */
-void explain_error(struct dsdn_text *t, const struct dsdn_error *error, bool with_cause);
+void client_explain_error(struct dsdn_text *t, const struct dsdn_error *error, bool with_cause);
 
 #endif

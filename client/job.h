@@ -48,6 +48,11 @@ struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
 /* client_job_is_runnable: these first bytes of a file are those of a PROGRAM. */
 bool client_job_is_runnable(struct dsdn_view head);
 
+/* client_job_advance runs a module until it ends, or for about `steps` and `ms`. */
+int client_job_advance(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_wasm_image *now, struct dsdn_error *error);
+/* client_job_trapped_in is NULL if it has not trapped, or the function has no name. */
+const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_image *now);
+
 /* client_job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has.  It warns
  * if a WASI program traps, since only this machine has the names of its functions. */
@@ -73,5 +78,11 @@ struct job_bill {
     uint64_t spendable;   /* what we have */
 };
 int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
+
+/* dsdn_run_local runs a workload on this machine, with the result that nodes would have, including the store.  It needs no key or
+ * network and publishes nothing.  Of `client`, which may be NULL, it uses only the callbacks.  The shared library does not export it,
+ * because the sandbox of Linux programs changes signals and limits. */
+int dsdn_run_local(const struct dsdn_options *client, const struct dsdn_run_options *options, struct dsdn_result **result,
+                   struct dsdn_error *error);
 
 #endif

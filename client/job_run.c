@@ -1,46 +1,10 @@
-/* job_run.c: runs a job on this machine, as a trial or for its result. */
+/* job_run.c: runs a job on this machine for its result. */
 #include "client/job.h"
 
 #include "client/result.h"
 #include "roles/work/queries.h"
 
 #include <stdlib.h>
-
-enum { SLICE = 1u << 22 }; /* steps between two looks at the clock */
-
-/* Runs a module until it ends, or for about `steps` and `ms`. */
-static int advance(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_wasm_image *now, struct dsdn_error *error)
-{
-    const struct dsdn_options *client = j->client;
-    uint64_t begun = clock_ticks();
-    *now = (struct dsdn_wasm_image){.status = DSDN_WASM_RUNNING};
-    int rc = dsdn_workload_begin(&j->workload, false, error);
-    while (!rc && now->status == DSDN_WASM_RUNNING && now->step < steps && clock_ticks() - begun < ms) {
-        if (client->cancelled && client->cancelled(client->self)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
-        rc = dsdn_wasm_go(j->workload.run, now->step + SLICE, error);
-        dsdn_wasm_look(j->workload.run, now);
-    }
-    return rc;
-}
-
-/* NULL: it has not trapped, or the function has no name. */
-static const char *trapped_in(const struct job *j, const struct dsdn_wasm_image *now)
-{
-    return now->status == DSDN_WASM_TRAPPED ? dsdn_wasi_function_name(&j->linked, dsdn_wasm_function_now(j->workload.run)) : NULL;
-}
-
-int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
-{
-    struct dsdn_wasm_image now;
-    int rc = advance(j, steps, ms, &now, error);
-    if (rc) return rc;
-    if (now.status != DSDN_WASM_RUNNING && now.step < j->asks.steps_max) j->asks.steps_max = now.step;
-    j->used_up = now.status == DSDN_WASM_USED_UP;
-    const char *function = trapped_in(j, &now);
-    if (function)
-        client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "warning: in a local trial, the program trapped in the function %s"), function);
-    return DSDN_OK;
-}
 
 /* Copies what the answer points to into the result. */
 static int keep(struct work_result *r, struct dsdn_view store, struct dsdn_error *error)
@@ -62,14 +26,14 @@ static int run_module(struct job *j, struct work_result *r, struct dsdn_error *e
 {
     struct dsdn_wasm_image end;
     struct dsdn_view store;
-    int rc = advance(j, UINT64_MAX, UINT64_MAX, &end, error);
+    int rc = client_job_advance(j, UINT64_MAX, UINT64_MAX, &end, error);
     if (!rc) rc = dsdn_workload_run(&j->workload, &r->answer, &store, error);
     if (rc) return rc;
     r->steps = end.step;
     r->has_store = true;
     memcpy(r->store_before, j->ids.state_root, 32);
     rc = keep(r, store, error);
-    const char *function = trapped_in(j, &end);
+    const char *function = client_job_trapped_in(j, &end);
     char *message = r->result.failure.message;
     size_t len = strlen(message);
     if (function) snprintf(message + len, sizeof r->result.failure.message - len, ", in the function %s", function);

@@ -9,7 +9,7 @@
 #define CHECKER   "\nchecker "
 #define SIGNATURE "\nsignature "
 
-size_t signed_report_sign(char *text, size_t len, const struct dsdn_sign_key *key)
+size_t client_signed_report_sign(char *text, size_t len, const struct dsdn_sign_key *key)
 {
     uint8_t digest[32], signature[64];
     char key_hex[65], signature_hex[129];
@@ -28,7 +28,7 @@ static bool read_field(const char **at, const char *name, uint8_t *value, size_t
     return memcmp(start, name, strlen(name)) == 0 && dsdn_hex_decode(start + strlen(name), len, value);
 }
 
-int signed_report_verify(const char *text, size_t len, const uint8_t checker[32], struct dsdn_error *error)
+int client_signed_report_verify(const char *text, size_t len, const uint8_t checker[32], struct dsdn_error *error)
 {
     uint8_t digest[32], key[32], signature[64];
     char hex[65];

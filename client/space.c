@@ -38,7 +38,7 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 static void on_applied(void *self, const struct dsdn_prepared *batch)
 {
     struct client_space *s = self;
-    trail_add_batch(s->client->trail, batch, s->key.public_key);
+    client_trail_add_batch(s->client->trail, batch, s->key.public_key);
     remote_applied(s->remote, batch);
 }
 

@@ -24,7 +24,7 @@ static void drop_replaced(struct trail *trail, const struct dsdn_batch *batch)
     }
 }
 
-void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author)
+void client_trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author)
 {
     const struct dsdn_header *h = &batch->batch.header;
     if (!trail) return;
@@ -45,7 +45,7 @@ void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, con
     }
 }
 
-void trail_add_subject(struct trail *trail, const char *table, const uint8_t key[32])
+void client_trail_add_subject(struct trail *trail, const char *table, const uint8_t key[32])
 {
     for (uint32_t i = 0; i < trail->subject_cnt; i++)
         if (!strcmp(trail->subjects[i].table, table) && dsdn_equal32(trail->subjects[i].key, key)) return;
@@ -67,7 +67,7 @@ static void locate(struct dsdn_follow *follow, struct trail_batch *b)
     b->is_placed = index && !dsdn_index_references(index, b->sequence, &b->place, 1, &cnt, NULL) && cnt;
 }
 
-void trail_finish(struct trail *trail, struct dsdn *client, bool with_root)
+void client_trail_finish(struct trail *trail, struct dsdn *client, bool with_root)
 {
     struct dsdn_roots roots;
     if (!client || !client->connected) return;
@@ -118,14 +118,14 @@ static void put_batch(struct dsdn_text *t, const struct trail_batch *b)
     dsdn_text_key(t, "batch");
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "sequence", b->sequence);
-    describe_id(t, "hash", b->hash);
-    describe_time(t, "time_ms", b->time_ms);
+    client_describe_id(t, "hash", b->hash);
+    client_describe_time(t, "time_ms", b->time_ms);
     dsdn_text_member_string(t, "finality", finalities[b->finality]);
     dsdn_text_member_u64(t, "da_origin", b->origin_height);
     if (b->is_placed) {
         dsdn_text_member_u64(t, "da_source", b->place.source);
         dsdn_text_member_u64(t, "da_height", b->place.height);
-        describe_id(t, "da_commitment", b->place.commitment);
+        client_describe_id(t, "da_commitment", b->place.commitment);
     }
     dsdn_text_close(t, '}');
 }
@@ -133,12 +133,12 @@ static void put_batch(struct dsdn_text *t, const struct trail_batch *b)
 static void put_proofs(struct dsdn_text *t, const struct trail *trail)
 {
     struct dsdn_text command;
-    describe_id(t, "state_root", trail->has_root ? trail->root : NULL);
+    client_describe_id(t, "state_root", trail->has_root ? trail->root : NULL);
     dsdn_text_key(t, "transactions");
     dsdn_text_open(t, '[');
     for (const struct trail_transaction *x = trail->transactions; x < trail->transactions + trail->transaction_cnt; x++) {
         dsdn_text_open(t, '{');
-        describe_id(t, "author", x->author);
+        client_describe_id(t, "author", x->author);
         dsdn_text_member_decimal(t, "nonce", x->nonce);
         dsdn_text_member_u64(t, "events", x->event_cnt);
         dsdn_text_member_u64(t, "rejected_events", x->rejected_cnt);
@@ -154,17 +154,17 @@ static void put_proofs(struct dsdn_text *t, const struct trail *trail)
     dsdn_text_close(t, ']');
 }
 
-void trail_describe(const struct trail *trail, unsigned level, struct dsdn_text *t)
+void client_trail_describe(const struct trail *trail, unsigned level, struct dsdn_text *t)
 {
     if (level < TRAIL_REFERENCES || !trail->has_log) return;
-    describe_id(t, "genesis", trail->genesis);
+    client_describe_id(t, "genesis", trail->genesis);
     put_batch(t, &trail->head);
     dsdn_text_key(t, "subjects");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < trail->subject_cnt; i++) {
         dsdn_text_open(t, '{');
         dsdn_text_member_string(t, "table", trail->subjects[i].table);
-        describe_id(t, "key", trail->subjects[i].key);
+        client_describe_id(t, "key", trail->subjects[i].key);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -206,7 +206,7 @@ static void print_proofs(const struct report *r, const struct trail *trail)
     dsdn_text_free(&command);
 }
 
-void trail_print(const struct trail *trail, unsigned level, FILE *out, report_words *words)
+void client_trail_print(const struct trail *trail, unsigned level, FILE *out, report_words *words)
 {
     const struct report *r = &(struct report){.out = out, .words = words};
     char hex[65];

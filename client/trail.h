@@ -50,15 +50,15 @@ struct trail {
 struct dsdn;
 struct dsdn_prepared;
 
-/* trail_add_batch records the transactions of `author` in a batch that was just applied, and forgets those of the batches that it
+/* client_trail_add_batch records the transactions of `author` in a batch that was just applied, and forgets those of the batches that it
  * replaces.  Both trail and author may be NULL. */
-void trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author);
-void trail_add_subject(struct trail *trail, const char *table, const uint8_t key[32]);
-/* trail_finish records where the client's log stands, if it has read one.  The root takes a pass over the whole state. */
-void trail_finish(struct trail *trail, struct dsdn *client, bool with_root);
+void client_trail_add_batch(struct trail *trail, const struct dsdn_prepared *batch, const uint8_t *author);
+void client_trail_add_subject(struct trail *trail, const char *table, const uint8_t key[32]);
+/* client_trail_finish records where the client's log stands, if it has read one.  The root takes a pass over the whole state. */
+void client_trail_finish(struct trail *trail, struct dsdn *client, bool with_root);
 
-/* trail_describe writes members of an open object, and trail_print lines for people.  Below TRAIL_REFERENCES they write nothing. */
-void trail_describe(const struct trail *trail, unsigned level, struct dsdn_text *t);
-void trail_print(const struct trail *trail, unsigned level, FILE *out, report_words *words);
+/* client_trail_describe writes members of an open object, and client_trail_print lines for people.  Below TRAIL_REFERENCES they write nothing. */
+void client_trail_describe(const struct trail *trail, unsigned level, struct dsdn_text *t);
+void client_trail_print(const struct trail *trail, unsigned level, FILE *out, report_words *words);
 
 #endif

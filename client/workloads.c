@@ -63,9 +63,9 @@ int client_workloads_report(const struct dsdn *a, const struct report *r, const 
     struct file_names n = {.workload = dsdn_workload_at(r->state, dsdn_workload_find(r->state, workload))};
     int rc = client_files_each(a->options.home, take_name, &n, error);
     report_workload(r, n.workload, n.of[0], n.of[1]);
-    (void)describe_workload(r->json, a, workload);
-    describe_name(r->json, "program", *n.of[0] ? n.of[0] : NULL);
-    describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
+    (void)client_describe_workload(r->json, a, workload);
+    client_describe_name(r->json, "program", *n.of[0] ? n.of[0] : NULL);
+    client_describe_name(r->json, "input", *n.of[1] ? n.of[1] : NULL);
     if (client_draw_confirm(a->options.home, r->state, workload, NULL) == DSDN_E_PROOF)
         report_line(r, "  %s", TR(r, "not confirmed: the nodes that agreed were not among the first of the draw"));
     return rc;

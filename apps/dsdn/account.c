@@ -17,13 +17,13 @@ static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32
     agent_info(a, spoken("space %u has %s tokens"), number, cli_tokens_text(units, tokens));
     struct dsdn_text *t = answer_item("spaces");
     dsdn_text_member_u64(t, "space", number);
-    describe_id(t, "key", key);
+    client_describe_id(t, "key", key);
     dsdn_text_member_decimal(t, "balance", units);
 }
 
 static void note_balance(const uint8_t owner[32], uint64_t units)
 {
-    describe_id(answer_details(), "owner", owner);
+    client_describe_id(answer_details(), "owner", owner);
     dsdn_text_member_decimal(answer_details(), "balance", units);
     answer_subject("account", owner);
 }
@@ -60,7 +60,7 @@ int command_transfer(void *options, const struct cli_arguments *arguments, struc
     say_line(spoken("sent %s tokens for a fee of %s; %s are left"), cli_tokens_text(units, text[0]), cli_tokens_text(fee, text[1]),
              cli_tokens_text(left, text[2]));
     note_balance(dsdn_public_key(s.client), left);
-    describe_id(answer_details(), "to", to);
+    client_describe_id(answer_details(), "to", to);
     dsdn_text_member_decimal(answer_details(), "amount", units);
     dsdn_text_member_decimal(answer_details(), "fee", fee);
     return session_close(&s, rc);
@@ -72,7 +72,7 @@ int command_nonce(void *options, const struct cli_arguments *arguments, struct d
     (void)arguments;
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) printf("%llu\n", (unsigned long long)agent_next(s.client, s.owner));
-    if (!rc) describe_id(answer_details(), "owner", s.owner);
+    if (!rc) client_describe_id(answer_details(), "owner", s.owner);
     if (!rc) dsdn_text_member_decimal(answer_details(), "nonce", agent_next(s.client, s.owner));
     return session_close(&s, rc);
 }
@@ -89,7 +89,7 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     if (!rc) printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
-    if (sent.event_cnt) describe_submitted(answer_details(), &sent);
+    if (sent.event_cnt) client_describe_submitted(answer_details(), &sent);
     free(text);
     return session_close(&s, rc);
 }

@@ -87,19 +87,19 @@ struct dsdn_text *answer_item(const char *list)
 
 void answer_subject(const char *table, const uint8_t key[32])
 {
-    trail_add_subject(&answer.trail, table, key);
+    client_trail_add_subject(&answer.trail, table, key);
 }
 
 int answer_output(const char *key, const char *path, const void *bytes, size_t len, struct dsdn_error *error)
 {
     char file_key[64];
     if (answer.json && dsdn_output_is_stdout(path)) {
-        describe_bytes(&answer.details, key, bytes, len);
+        client_describe_bytes(&answer.details, key, bytes, len);
         return DSDN_OK;
     }
     int rc = dsdn_output_write_file(path, bytes, len, error);
     (void)snprintf(file_key, sizeof file_key, "%s_file", key);
-    if (!rc) describe_name(&answer.details, file_key, path);
+    if (!rc) client_describe_name(&answer.details, file_key, path);
     return rc;
 }
 
@@ -124,7 +124,7 @@ struct trail *answer_trail(void)
 
 void answer_note_log(struct dsdn *client)
 {
-    if (answer_trail()) trail_finish(&answer.trail, client, answer.level >= TRAIL_PROOFS);
+    if (answer_trail()) client_trail_finish(&answer.trail, client, answer.level >= TRAIL_PROOFS);
 }
 
 void answer_warning(const char *text)
@@ -136,14 +136,14 @@ void answer_warning(const char *text)
 
 static void write_summary(struct dsdn_text *t, const struct dsdn_error *failure)
 {
-    describe_name(t, "command", answer.command);
-    describe_bool(t, "ok", !failure->code);
+    client_describe_name(t, "command", answer.command);
+    client_describe_bool(t, "ok", !failure->code);
     dsdn_text_member_u64(t, "exit_status", (uint64_t)exit_status(failure));
     if (answer.level >= 1) dsdn_text_member_u64(t, "elapsed_ms", clock_ticks() - answer.begun_ms);
     dsdn_text_key(t, "error");
     if (failure->code) {
         dsdn_text_open(t, '{');
-        explain_error(t, failure, answer.level >= 1);
+        client_explain_error(t, failure, answer.level >= 1);
         dsdn_text_close(t, '}');
     } else {
         dsdn_text_null(t);
@@ -178,7 +178,7 @@ static void print_json(struct dsdn_error *failure)
     open_text(&summary, '{');
     open_text(&audit, '{');
     write_summary(&summary, failure);
-    trail_describe(&answer.trail, answer.level, &audit);
+    client_trail_describe(&answer.trail, answer.level, &audit);
     (void)fprintf(answer.json, "{\"summary\":%s},\"details\":", summary.failed ? "{" : summary.bytes);
     if (has_details)
         put_details();
@@ -202,7 +202,7 @@ void answer_send(void)
 static void print_failure(const char *program, const struct dsdn_error *failure)
 {
     enum explain_language language = language_is_indonesian() ? EXPLAIN_INDONESIAN : EXPLAIN_ENGLISH;
-    const struct explanation *e = explain_code(failure->code);
+    const struct explanation *e = client_explain_code(failure->code);
     char cause[1024], link[EXPLAIN_LINK_CAP];
     bool has_level = answer.level != ANSWER_NO_LEVEL && !answer.json;
     dsdn_error_format(failure, cause, sizeof cause);
@@ -213,7 +213,7 @@ static void print_failure(const char *program, const struct dsdn_error *failure)
     }
     (void)fprintf(stderr, "%s: %s\n%s\n", program, e->message[language], e->suggestion[language]);
     if (answer.level == 0) (void)fprintf(stderr, "%s\n", spoken("`--level 1` shows the cause."));
-    (void)fprintf(stderr, "%s: %s\n", spoken("manual"), explain_link(failure->code, link));
+    (void)fprintf(stderr, "%s: %s\n", spoken("manual"), client_explain_link(failure->code, link));
     if (answer.level >= 1) (void)fprintf(stderr, "%s: %s\n", spoken("cause"), cause);
 }
 
@@ -223,7 +223,7 @@ static void print_levels(const struct dsdn_error *failure)
     if (answer.level >= 1)
         (void)fprintf(stderr, "status: %s, %llu.%03u s\n", failure->code ? spoken("failed") : spoken("succeeded"), (unsigned long long)(ms / 1000),
                       (unsigned)(ms % 1000));
-    trail_print(&answer.trail, answer.level, stderr, spoken);
+    client_trail_print(&answer.trail, answer.level, stderr, spoken);
 }
 
 /* ---- for main ---- */

@@ -4,7 +4,7 @@
  *
  *     puts(hex);
  *     dsdn_text_member_string(answer_details(), "public_key", hex);
- *     describe_entry(answer_item("entries"), entry);
+ *     client_describe_entry(answer_item("entries"), entry);
  *
  * It does not test for --json.  With that option, whatever the process and its children write to standard output is discarded, and
  * one object with `summary`, `details` and `audit` is printed when the command returns, also after a failure.  Without it, the
@@ -32,7 +32,7 @@ void answer_list(const char *list);
 void answer_subject(const char *table, const uint8_t key[32]);
 
 /* answer_output writes a command's product to the file `path`, or to standard output if that is NULL or "-".  With --json, bytes
- * for standard output become details.KEY (describe_bytes), and a file's path becomes details.KEY_file. */
+ * for standard output become details.KEY (client_describe_bytes), and a file's path becomes details.KEY_file. */
 int answer_output(const char *key, const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 /* answer_needs_file is for products of any size: USAGE if --json was given and `path` means standard output. */
 int answer_needs_file(const char *path, struct dsdn_error *error);

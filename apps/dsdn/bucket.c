@@ -176,7 +176,7 @@ static int withdraw(struct call *c, struct dsdn_error *error)
 static void list_bucket(void *self, struct bucket *bucket)
 {
     client_bucket_line(self, bucket);
-    describe_bucket(answer_item("buckets"), bucket);
+    client_describe_bucket(answer_item("buckets"), bucket);
 }
 
 static int list(struct call *c, struct dsdn_error *error)
@@ -260,7 +260,7 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
         CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
     if (!rc) rc = action->run(&c, error);
     if (!rc && action->run != status) dsdn_text_member_u64(answer_details(), "space", c.options->space);
-    if (!rc && action->run != status && c.bucket) describe_bucket(answer_details(), c.bucket);
+    if (!rc && action->run != status && c.bucket) client_describe_bucket(answer_details(), c.bucket);
     if (c.bucket) note_bucket(c.bucket);
     if (c.bucket) bucket_release(c.bucket);
     client_space_close(c.space);

@@ -31,8 +31,8 @@ int command_car(void *options, const struct cli_arguments *arguments, struct dsd
     rc = session_open(&session, o, error);
     if (!rc) rc = client_space_open(session.client, &(struct client_space_options){.number = o->space, .writes = imports}, &space, error);
     if (!rc) rc = imports ? client_car_import(space, &job, &settings, error) : client_car_export(space, &job, error);
-    if (!rc) describe_name(answer_details(), "address", job.address);
-    if (!rc) describe_name(answer_details(), "file", job.path);
+    if (!rc) client_describe_name(answer_details(), "address", job.address);
+    if (!rc) client_describe_name(answer_details(), "file", job.path);
     if (!rc && imports) answer_list("roots");
     client_space_close(space);
     return session_close(&session, rc);

@@ -62,7 +62,7 @@ static int certify(struct session *s, const uint8_t node[32], struct dsdn_error 
         if (c->result > worst->result) worst = c;
     }
     add(&report, "result    %s\n", result_names[worst->result]);
-    report.len = signed_report_sign(report.text, report.len, &s->client->key);
+    report.len = client_signed_report_sign(report.text, report.len, &s->client->key);
     session_note_node(s, node, answer_details());
     dsdn_text_member_string(answer_details(), "result", result_names[worst->result]);
     rc = answer_output("report", NULL, report.text, report.len, error);
@@ -92,8 +92,8 @@ static int verify(const char *path, const char *checker, struct dsdn_error *erro
     size_t len;
     int rc = dsdn_typed_hex("the checker's public key", checker, strlen(checker), key, 32, error);
     if (rc || (rc = dsdn_typed_read(&dsdn_io_system, path, SIGNED_REPORT_MAX, &text, &len, error))) return rc;
-    rc = signed_report_verify((const char *)text, len, key, error);
-    if (!rc) describe_bytes(answer_details(), "report", text, len);
+    rc = client_signed_report_verify((const char *)text, len, key, error);
+    if (!rc) client_describe_bytes(answer_details(), "report", text, len);
     if (!rc) rc = print_bytes((struct dsdn_view){text, len}, stdout, error);
     if (!rc) rc = verify_result((const char *)text, len, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);

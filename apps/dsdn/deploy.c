@@ -82,7 +82,7 @@ int print_deployment_log(struct session *s, const char *name, struct dsdn_error 
     if (rc == DSDN_E_NOT_FOUND)
         return dsdn_fail(error, rc, "workload \"%.80s\" does not exist or has expired, and no deployment has that name; `dsdn status` lists yours", name);
     if (!rc) rc = deploy_logs(s->client, &options, &log, &len, error);
-    if (!rc) describe_bytes(answer_details(), "log", log, len);
+    if (!rc) client_describe_bytes(answer_details(), "log", log, len);
     if (!rc) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);
     free(log);
     return rc;
@@ -100,8 +100,8 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
     else
         dsdn_text_u64(t, (uint64_t)run->exit_code);
     dsdn_text_member_u64(t, "steps", run->steps);
-    describe_bytes(t, "log", run->log, run->log_len);
-    describe_bytes(t, "output", run->output, run->output_len);
+    client_describe_bytes(t, "log", run->log, run->log_len);
+    client_describe_bytes(t, "output", run->output, run->output_len);
     if (!dsdn_zero32(run->workload)) answer_subject("workload", run->workload);
     if (with_log) (void)print_bytes((struct dsdn_view){run->log, run->log_len}, stderr, NULL);
     return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);
@@ -115,7 +115,7 @@ int command_exec(void *options, const struct cli_arguments *arguments, struct ds
     int rc = session_open(&s, o, error);
     const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
     if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
-    describe_id(answer_details(), "workload", run.workload);
+    client_describe_id(answer_details(), "workload", run.workload);
     if (!rc) rc = print_run(&s, &run, !o->quiet, error);
     if (!rc && run.exit_code < 0) rc = client_fail(error, &run.failure);
     if (!rc) answer_exit_with(run.exit_code > UINT8_MAX ? UINT8_MAX : (int)run.exit_code);

@@ -3,7 +3,7 @@
 #include "apps/dsdn/session.h"
 
 #include "apps/cli/env_file.h"
-#include "client/dev.h"
+#include "client/dev/dev.h"
 #include "client/playground/playground.h"
 #include "log/typed.h"
 
@@ -48,13 +48,13 @@ int dev_choose_home(struct options *o, struct dsdn_error *error)
 static void tell_address(const char *key, const char *line, const char *process)
 {
     const char *url = dev_url(&network, process);
-    describe_name(answer_details(), key, url);
+    client_describe_name(answer_details(), key, url);
     if (url && line) say_line(line, url);
 }
 
 static void tell_network(bool printed)
 {
-    describe_name(answer_details(), "directory", network.dir);
+    client_describe_name(answer_details(), "directory", network.dir);
     tell_address("playground", printed ? spoken("  playground  %s") : NULL, "playground");
     tell_address("coordinator", printed ? spoken("  dashboard   %s") : NULL, "coordinator");
     tell_address("gateway", printed ? spoken("  gateway     %s") : NULL, "gateway");
@@ -64,7 +64,7 @@ static void tell_network(bool printed)
     for (const struct dev_process *p = network.processes; p < network.processes + network.process_cnt; p++) {
         struct dsdn_text *t = answer_item("processes");
         dsdn_text_member_string(t, "name", p->name);
-        describe_bool(t, "running", p->running);
+        client_describe_bool(t, "running", p->running);
     }
 }
 
@@ -79,7 +79,7 @@ static int start(const struct options *o, struct dsdn_error *error)
     tell_network(true);
     putchar('\n');
     bool is_default = !o->home && dev_default_home(home, sizeof home);
-    describe_bool(answer_details(), "is_default", is_default);
+    client_describe_bool(answer_details(), "is_default", is_default);
     say_line("%s", is_default ? spoken("`dsdn deploy .` and the other commands now use it.  `dsdn dev stop` stops it.")
                               : spoken("Use it with `dsdn dev deploy` or `dsdn dev shell`; other commands keep their network.  `dsdn dev stop` stops it."));
     return DSDN_OK;
@@ -104,8 +104,8 @@ static int stop(bool erase, struct dsdn_error *error)
     bool existed = dev_exists(&network);
     int rc = dev_stop(&network, erase, error);
     if (rc) return rc;
-    describe_name(answer_details(), "directory", network.dir);
-    describe_bool(answer_details(), "removed", existed && erase);
+    client_describe_name(answer_details(), "directory", network.dir);
+    client_describe_bool(answer_details(), "removed", existed && erase);
     say_line(!existed ? spoken("There is no development network in %s.")
              : erase  ? spoken("The development network in %s is removed.")
                       : spoken("The development network is stopped.  Its data stays in %s until `dsdn dev clean`."),

@@ -120,7 +120,7 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
     if (rc) return rc;
     struct dsdn_text *t = answer_details();
     dsdn_text_member_u64(t, "steps_max", j->asks.steps_max);
-    describe_bool(t, "heavy", dsdn_work_heavy(&j->asks));
+    client_describe_bool(t, "heavy", dsdn_work_heavy(&j->asks));
     dsdn_text_member_decimal(t, "run_cost_max", bill.most);
     dsdn_text_member_decimal(t, "run_files_cost", bill.files);
     if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        DataCenter nodes are preferred"));
@@ -128,7 +128,7 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
     say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
     if (client_job_allowed(j, a, &lacks) || client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
-    if (lacks.code) describe_name(t, "cannot_run", lacks.message);
+    if (lacks.code) client_describe_name(t, "cannot_run", lacks.message);
     return DSDN_OK;
 }
 
@@ -151,7 +151,7 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     bool file = refused && !module && !is_meant_to_run(s->options);
     bool computes = dsdn_rent_known(follower_state(&a->follower));
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
-    if (file && computes) describe_name(answer_details(), "cannot_run", error->message);
+    if (file && computes) client_describe_name(answer_details(), "cannot_run", error->message);
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
     client_job_close(&j);

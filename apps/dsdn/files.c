@@ -74,10 +74,10 @@ static struct dsdn_text *note_action(const char *action)
 static void note_upload(const uint8_t *object, const struct dsdn_put_options *put)
 {
     struct dsdn_text *t = note_action("upload");
-    describe_id(t, "id", object);
-    describe_name(t, "name", put->name);
+    client_describe_id(t, "id", object);
+    client_describe_name(t, "name", put->name);
     dsdn_text_member_u64(t, "size", put->size);
-    describe_bool(t, "public", put->is_public);
+    client_describe_bool(t, "public", put->is_public);
 }
 
 static int read_kept(void *self, uint64_t offset, void *bytes, size_t len)
@@ -240,7 +240,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
                                          .len = o->len};
     rc = o->dry_run ? dsdn_stat_file(s->client, hex, s->owner, &info, error) : dsdn_get_file(s->client, &get, &info, error);
     if (!rc && o->dry_run) print_dry_run("download", info.name);
-    if (!rc) describe_file(note_action("download"), &info);
+    if (!rc) client_describe_file(note_action("download"), &info);
     session_note_file(s, object);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
     return output.code ? client_fail(error, &output) : rc;
@@ -293,7 +293,7 @@ int share_file(const struct options *o, const char *file, struct dsdn_error *err
     if (!info.is_public) agent_warn(s.client, "%s", spoken("the file is private: only the keys that were given to `upload --reader` can use this link"));
     puts(client_bucket_address(&id, link));
     dsdn_text_member_string(answer_details(), "link", link);
-    describe_bool(answer_details(), "public", info.is_public);
+    client_describe_bool(answer_details(), "public", info.is_public);
     session_note_file(&s, info.object);
     return session_close(&s, DSDN_OK);
 }
@@ -307,7 +307,7 @@ static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, b
     dsdn_hex_encode(e->object, 32, object);
     snprintf(shown, sizeof shown, "%s", e->name ? e->name : FILES_NOT_A_FILE);
     fprintf(out, "%s %llu ", object, (unsigned long long)e->size);
-    if (long_form) fprintf(out, "%s %s ", date, describe_entry_state(e->state));
+    if (long_form) fprintf(out, "%s %s ", date, client_describe_entry_state(e->state));
     fprintf(out, "%.*s%s\n", (int)dsdn_shown(shown, strlen(shown)), shown,
             e->name && unfinished ? spoken("  (not stored yet: upload it again to resume)") : "");
 }
@@ -324,7 +324,7 @@ static void print_listed(void *self, const struct dsdn_entry *e)
     bool shown = (e->name || l->options->all) && (e->state != DSDN_ENTRY_EXPIRED || l->expired);
     l->cnt++;
     l->hidden += !shown;
-    if (shown) describe_entry(answer_item("entries"), e);
+    if (shown) client_describe_entry(answer_item("entries"), e);
     if (shown) print_entry(stdout, e, l->options->long_form, e->state == DSDN_ENTRY_UNFINISHED);
 }
 
@@ -363,7 +363,7 @@ static bool print_cached(void *self, const struct file_entry *cached)
     if (strcmp(e.name, FILES_NOT_A_FILE) == 0) return true;
     print_entry(stdout, &e, o->long_form, !cached->stored);
     if (!cached->stored) e.state = DSDN_ENTRY_UNFINISHED;
-    describe_entry(answer_item("entries"), &e);
+    client_describe_entry(answer_item("entries"), &e);
     return true;
 }
 
@@ -383,7 +383,7 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
         fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
                 (int)dsdn_shown(error->message, strlen(error->message)), error->message);
         fputc('\n', stderr);
-        describe_bool(answer_details(), "cached", true);
+        client_describe_bool(answer_details(), "cached", true);
         rc = client_files_each(s.home, print_cached, options, error);
     }
     return session_close(&s, rc);
@@ -404,7 +404,7 @@ int command_ls(void *options, const struct cli_arguments *arguments, struct dsdn
 static void print_ambiguous(void *self, const struct dsdn_entry *e)
 {
     (void)self;
-    describe_entry(answer_item("versions"), e);
+    client_describe_entry(answer_item("versions"), e);
     print_entry(stderr, e, true, e->state == DSDN_ENTRY_UNFINISHED);
 }
 
@@ -414,8 +414,8 @@ static void print_deleted(void *self, const uint8_t object[32])
     struct dsdn_text *t = note_action("delete");
     char hex[65];
     dsdn_hex_encode(object, 32, hex);
-    describe_id(t, "id", object);
-    describe_name(t, "name", s->options->input);
+    client_describe_id(t, "id", object);
+    client_describe_name(t, "name", s->options->input);
     session_note_file(s, object);
     if (s->options->dry_run)
         print_dry_run("delete", hex);

@@ -211,7 +211,7 @@ int command_share(void *options, const struct cli_arguments *arguments, struct d
     (void)snprintf(link, sizeof link, "%s%s%s", client_bucket_address(&v.place.id, address), *v.place.key ? "/" : "", v.place.key);
     print_safe(stdout, link);
     putchar('\n');
-    describe_name(answer_details(), "link", link);
-    describe_bool(answer_details(), "public", folder_is_public(&v.place));
+    client_describe_name(answer_details(), "link", link);
+    client_describe_bool(answer_details(), "public", folder_is_public(&v.place));
     return visit_close(&v, DSDN_OK);
 }

@@ -205,7 +205,7 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
     memcpy(c.name, parsed.name, sizeof c.name);
     rc = visit_open(&c.visit, o, a->kind != READS, error);
     if (!rc) rc = folder_resolve(&c.visit.folders, address, a->kind == MAY_BE_DELETED ? FOLDER_NEW : 0, &c.visit.place, error);
-    if (!rc) describe_name(answer_details(), "name", c.visit.place.name);
-    if (!rc && c.snapshot) describe_name(answer_details(), "snapshot", c.snapshot);
+    if (!rc) client_describe_name(answer_details(), "name", c.visit.place.name);
+    if (!rc && c.snapshot) client_describe_name(answer_details(), "snapshot", c.snapshot);
     return visit_close(&c.visit, rc ? rc : a->run(&c, error));
 }

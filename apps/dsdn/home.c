@@ -216,9 +216,9 @@ static void print_key(const struct options *o, const char *hex, const uint8_t ge
     char home[PATH_LEN];
     puts(hex);
     dsdn_text_member_string(answer_details(), "public_key", hex);
-    describe_id(answer_details(), "genesis", genesis);
-    describe_bool(answer_details(), "genesis_unverified", is_unverified);
-    if (options_home(o, "", home, sizeof home)) describe_name(answer_details(), "home", home);
+    client_describe_id(answer_details(), "genesis", genesis);
+    client_describe_bool(answer_details(), "genesis_unverified", is_unverified);
+    if (options_home(o, "", home, sizeof home)) client_describe_name(answer_details(), "home", home);
 }
 
 static bool is_genesis_unverified(const struct options *o)

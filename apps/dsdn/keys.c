@@ -103,7 +103,7 @@ static int share(const struct options *o, const char *path, const char *const *f
     }
     for (uint32_t i = 0; i < done; i++) {
         char written[PATH_LEN];
-        if (share_path(o, i, written)) describe_name(answer_item("shares"), "file", written);
+        if (share_path(o, i, written)) client_describe_name(answer_item("shares"), "file", written);
     }
     if (!rc) dsdn_text_member_u64(answer_details(), "needed", o->needed);
     explicit_bzero(shares, sizeof shares);
@@ -161,7 +161,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     int rc = key_path(options, path, error);
     if (!rc) rc = actions[i].run(options, path, arguments->items + 1, files, &key, error);
     if (!rc) print_public(&key);
-    if (!rc) describe_name(answer_details(), "key_file", path);
+    if (!rc) client_describe_name(answer_details(), "key_file", path);
     dsdn_sign_wipe(&key);
     return rc;
 }

@@ -32,7 +32,7 @@ static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_
 static void report(const struct options *o, const struct dsdn_wasi_linked *linked, const struct dsdn_wasm_program *program)
 {
     const uint8_t *hash = program ? dsdn_wasm_program_id(program) : NULL;
-    describe_id(answer_details(), "program", hash);
+    client_describe_id(answer_details(), "program", hash);
     dsdn_text_member_u64(answer_details(), "size", linked->len);
     if (hash) {
         char hex[65];

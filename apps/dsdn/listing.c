@@ -15,7 +15,7 @@ static int print_key(void *self, const struct folder_file *file, const struct bu
     const struct options *o = v->session.options;
     char mode[] = "-rwxrwxrwx", size[24] = "-", date[32];
     if (!*file->name) return DSDN_OK;
-    describe_key(answer_item("entries"), &v->place, file, entry);
+    client_describe_key(answer_item("entries"), &v->place, file, entry);
     mode[0] = S_ISDIR(file->mode) ? 'd' : S_ISLNK(file->mode) ? 'l' : '-';
     for (unsigned bit = 0; bit < 9; bit++)
         if (!(file->mode & 0400u >> bit)) mode[1 + bit] = file->has_mode ? '-' : '?';
@@ -56,7 +56,7 @@ static void print_bucket(void *self, struct bucket *bucket)
     dsdn_object_key(bucket_id(bucket)->owner, bucket_id(bucket)->head, id);
     dsdn_hex_encode(id, 32, hex);
     b->cnt++;
-    describe_bucket(answer_item("entries"), bucket);
+    client_describe_bucket(answer_item("entries"), bucket);
     printf("%s - ", hex);
     if (b->options->long_form) printf("%s %s ", date, settings->enc == DSDN_FILE_PLAIN ? "public" : "private");
     printf(FOLDER_SCHEME "%s\n", settings->name);

@@ -532,7 +532,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     is_answering = true;
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
-    if (command->bit & CHANGES_FILES) describe_bool(answer_details(), "dry_run", o->dry_run);
+    if (command->bit & CHANGES_FILES) client_describe_bool(answer_details(), "dry_run", o->dry_run);
     if (!rc && o->encrypt && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "--encrypt and --public contradict each other; give only one");
     return !rc && command->bit & ONLINE & ~WATCH ? dev_choose_home(o, error) : rc;
 }

@@ -97,8 +97,8 @@ static int retire_node(struct session *s, const char *name, struct dsdn_error *e
     if (rc) return rc;
     dsdn_hex_encode(r.node, 32, id);
     session_note_node(s, r.node, answer_details());
-    describe_bool(answer_details(), "left", r.left);
-    describe_bool(answer_details(), "keep_data", !r.left || r.liable);
+    client_describe_bool(answer_details(), "left", r.left);
+    client_describe_bool(answer_details(), "keep_data", !r.left || r.liable);
     if (r.left)
         say_line(spoken("%s has left the network and may be switched off"), id);
     else

@@ -59,9 +59,9 @@ static void on_event(void *self, const struct folder_event *e)
     const struct options *o = v->session.options;
     if (e->action == FOLDER_FAILED) agent_warn(v->session.client, spoken("failed: %s: %s"), e->name, e->detail);
     if (e->action == FOLDER_WARNING) agent_warn(v->session.client, spoken("warning: %s: %s"), e->name, e->detail);
-    describe_folder_event(answer_item("actions"), e);
+    client_describe_folder_event(answer_item("actions"), e);
     if (o->dry_run && e->action < FOLDER_FAILED) {
-        printf("%s ", describe_folder_action(e));
+        printf("%s ", client_describe_folder_action(e));
         print_safe(stdout, e->name);
         if (e->detail) (void)fputs(" -> ", stdout);
         print_safe(stdout, e->detail ? e->detail : "");
@@ -149,10 +149,10 @@ static void print_result(const struct visit *v, bool names)
     (void)snprintf(url, sizeof url, "http://%s.localhost:%d/", label, SITE_PORT);
     if (names && !v->folders.options.dry_run) printf("%s %s%s\n", hex, is_site ? "" : FOLDER_SCHEME, is_site ? url : v->place.name);
     answer_list("actions");
-    describe_name(t, "name", v->place.name);
-    describe_id(t, "id", v->place.bucket ? id : NULL);
-    describe_name(t, "url", is_site ? url : NULL);
-    describe_folder_totals(t, &v->folders.totals);
+    client_describe_name(t, "name", v->place.name);
+    client_describe_id(t, "id", v->place.bucket ? id : NULL);
+    client_describe_name(t, "url", is_site ? url : NULL);
+    client_describe_folder_totals(t, &v->folders.totals);
 }
 
 int visit_finish(struct visit *v, bool names, struct dsdn_error *error)

@@ -114,7 +114,7 @@ static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
     struct dsdn_text *t = answer_item("spaces");
     dsdn_text_member_u64(t, "space", number);
     dsdn_text_member_decimal(t, "balance", balance);
-    describe_rent(t, &rent);
+    client_describe_rent(t, &rent);
 }
 
 static void renew_owner(void *self, uint32_t number, const uint8_t key[32])
@@ -200,9 +200,9 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     uint64_t balance = 0;
     int rc = dsdn_get_rent(s->client, s->owner, &rent, error);
     if (rc || (rc = dsdn_get_balance(s->client, NULL, &balance, error))) return rc;
-    describe_id(answer_details(), "owner", s->owner);
+    client_describe_id(answer_details(), "owner", s->owner);
     dsdn_text_member_decimal(answer_details(), "balance", balance);
-    describe_rent(answer_details(), &rent);
+    client_describe_rent(answer_details(), &rent);
     answer_list("spaces");
     if (rent.paid) answer_subject("lease", s->owner);
     say_line(spoken("free         %s tokens available to spend"), cli_tokens_text(balance, one));

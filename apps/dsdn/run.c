@@ -76,7 +76,7 @@ static int write_result(const struct options *o, const struct dsdn_result *r, st
     bool to_file = o->output && strcmp(o->output, "-") != 0;
     struct dsdn_error unsaved = DSDN_ERROR_INIT;
     if (o->wasi.data) (void)dsdn_save_data(r, o->wasi.data, &unsaved); /* first, since the output may go into that folder */
-    describe_result(answer_details(), r);
+    client_describe_result(answer_details(), r);
     int rc = to_file || o->json ? answer_output("output", o->output, r->output, r->output_len, error)
                                 : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
     if (!rc && o->store_after) rc = answer_output("store", o->store_after, r->store, r->store_len, error);
@@ -88,7 +88,7 @@ static void note_workload(const struct session *s, const uint8_t workload[32])
 {
     dsdn_text_key(answer_details(), "workload");
     dsdn_text_open(answer_details(), '{');
-    (void)describe_workload(answer_details(), s->client, workload);
+    (void)client_describe_workload(answer_details(), s->client, workload);
     dsdn_text_close(answer_details(), '}');
     session_note_workload(s, workload);
 }
@@ -229,7 +229,7 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
         return session_close(&s, print_deployment_log(&s, arguments->items[0], error));
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
     if (!rc) note_workload(&s, workload);
-    if (!rc) describe_bytes(answer_details(), "log", result->log, result->log_len);
+    if (!rc) client_describe_bytes(answer_details(), "log", result->log, result->log_len);
     if (!rc) rc = print_bytes((struct dsdn_view){result->log, result->log_len}, stdout, error);
     dsdn_free_result(result);
     return session_close(&s, rc);

@@ -104,7 +104,7 @@ static int init(const struct command *c, struct dsdn_error *error)
     int rc = prepare(c, space, error);
     if (!rc) puts(space);
     if (!rc) dsdn_text_member_string(answer_details(), "space_key", space);
-    if (!rc) describe_name(answer_details(), "data", c->dir);
+    if (!rc) client_describe_name(answer_details(), "data", c->dir);
     return rc;
 }
 
@@ -125,11 +125,11 @@ static int read_scope(const struct options *o, struct s3_scope *scope, struct ds
 
 static void write_key(struct dsdn_text *t, const struct s3_key *key)
 {
-    describe_name(t, "name", key->name);
+    client_describe_name(t, "name", key->name);
     dsdn_text_member_string(t, "access_key_id", key->id);
     dsdn_text_member_string(t, "buckets", key->scope.buckets);
-    describe_name(t, "prefix", key->scope.prefix);
-    describe_bool(t, "write", key->scope.write);
+    client_describe_name(t, "prefix", key->scope.prefix);
+    client_describe_bool(t, "write", key->scope.write);
 }
 
 static void write_settings(const struct command *c, const struct s3_key *key, struct dsdn_text *t)
@@ -187,7 +187,7 @@ static int list_keys(const struct command *c, struct dsdn_error *error)
 
 static int remove_key(const struct command *c, struct dsdn_error *error)
 {
-    describe_name(answer_details(), "name", c->argument);
+    client_describe_name(answer_details(), "name", c->argument);
     return s3_directory_change_keys(c->dir, NULL, c->argument, error);
 }
 

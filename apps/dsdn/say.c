@@ -74,8 +74,8 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
 
 static void note_draft(const struct dsdn_draft *d)
 {
-    describe_id(answer_details(), "genesis", d->genesis);
-    describe_id(answer_details(), "author", d->author);
+    client_describe_id(answer_details(), "genesis", d->genesis);
+    client_describe_id(answer_details(), "author", d->author);
     dsdn_text_member_decimal(answer_details(), "nonce", d->nonce);
     dsdn_text_member_u64(answer_details(), "events", d->event_cnt);
 }
@@ -151,7 +151,7 @@ static int say_key(const struct options *o, struct dsdn_draft *d, struct dsdn_er
     dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
     dsdn_text_member_string(answer_details(), "public_key", hex);
-    describe_name(answer_details(), "key_file", o->input);
+    client_describe_name(answer_details(), "key_file", o->input);
     hex[64] = '\n';
     return dsdn_output_write_file(o->output, hex, 65, error);
 }

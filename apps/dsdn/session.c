@@ -147,13 +147,13 @@ void session_note_node(const struct session *s, const uint8_t node[32], struct d
 {
     uint32_t row = s->client->connected ? dsdn_node_find(session_state(s), node) : DSDN_NO_ROW;
     char text[REPORT_NAME_LEN];
-    describe_id(t, "node", node);
+    client_describe_id(t, "node", node);
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_node *n = dsdn_node_at(session_state(s), row);
     const struct dsdn_row_zone *zone = dsdn_zone_at(session_state(s), n->zone);
     dsdn_text_member_string(t, "status", report_node_status(n));
-    describe_name(t, "address", report_name(n->address, n->address_len, text));
-    describe_name(t, "zone", report_name(zone->name, sizeof zone->name, text));
+    client_describe_name(t, "address", report_name(n->address, n->address_len, text));
+    client_describe_name(t, "zone", report_name(zone->name, sizeof zone->name, text));
     dsdn_text_member_u64(t, "capacity_gb", n->capacity_gb);
     answer_subject("node", node);
 }

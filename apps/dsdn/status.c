@@ -46,13 +46,13 @@ static void print_copy(void *self, const struct dsdn_copy *copy)
     char id[17];
     print_summary(self);
     dsdn_hex_encode(copy->node, 8, id);
-    printf("  chunk %u  %-8s  node %s  zone %s\n", copy->chunk, describe_copy_state(copy->state), id, copy->zone);
-    describe_copy(answer_item("replicas"), copy);
+    printf("  chunk %u  %-8s  node %s  zone %s\n", copy->chunk, client_describe_copy_state(copy->state), id, copy->zone);
+    client_describe_copy(answer_item("replicas"), copy);
 }
 
 static void note_status(const struct session *s, const struct dsdn_file_status *status, bool verified)
 {
-    describe_file_status(answer_details(), status, verified);
+    client_describe_file_status(answer_details(), status, verified);
     session_note_file(s, status->object);
 }
 

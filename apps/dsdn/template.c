@@ -53,7 +53,7 @@ static int create(char *path, const char *text, struct dsdn_error *error)
     if (rc || (rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_EXCL, 0666, &fd, error))) return rc;
     rc = dsdn_io_write_at(&dsdn_io_system, fd, text, strlen(text), 0, path, error);
     if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "%s", path);
-    if (!rc) describe_name(answer_item("files"), "path", path);
+    if (!rc) client_describe_name(answer_item("files"), "path", path);
     return rc;
 }
 
@@ -64,7 +64,7 @@ int template_write(const char *name, const char *dir, struct dsdn_error *error)
     int rc = for_each_file(name, dir, check_absent, error);
     if (rc || (rc = for_each_file(name, dir, create, error))) return rc;
     dsdn_text_member_string(answer_details(), "template", name);
-    describe_name(answer_details(), "folder", dir);
+    client_describe_name(answer_details(), "folder", dir);
     char shown[256];
     snprintf(shown, sizeof shown, "%s", dir);
     say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), (int)dsdn_shown(shown, strlen(shown)), shown);

@@ -57,7 +57,7 @@ void languages_describe(struct dsdn_text *t)
         dsdn_text_member_string(t, "title", l->title);
         dsdn_text_member_string(t, "file", l->source_file);
         dsdn_text_member_string(t, "tool", l->tool);
-        describe_bool(t, "installed", is_on_path(l->tool));
+        client_describe_bool(t, "installed", is_on_path(l->tool));
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

@@ -110,7 +110,7 @@ static void on_setup(void *self, struct dsdn_request *r)
     dsdn_text_init(&t, FILE_MAX, 0);
     dsdn_text_open(&t, '{');
     languages_describe(&t);
-    describe_bool(&t, "verifier", find_verifier(self, "verifier.wasm", path));
+    client_describe_bool(&t, "verifier", find_verifier(self, "verifier.wasm", path));
     dsdn_text_close(&t, '}');
     dsdn_answer_text(r, 200, "application/json", &t);
 }

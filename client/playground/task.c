@@ -66,7 +66,7 @@ static void send_text(const char *kind, const char *text)
 static void send_error(const struct dsdn_error *error)
 {
     dsdn_text_open(event_begin("error"), '{');
-    explain_error(&event, error, true);
+    client_explain_error(&event, error, true);
     dsdn_text_close(&event, '}');
     event_send();
 }
@@ -81,9 +81,9 @@ static void on_compiler_line(void *self, enum dsdn_notice_level level, const cha
 static void send_result(const uint8_t workload[32], const struct dsdn_result *result)
 {
     dsdn_text_open(event_begin("result"), '{');
-    describe_result(&event, result);
-    describe_bytes(&event, "output", result->output, result->output_len < SHOWN_MAX ? result->output_len : SHOWN_MAX);
-    describe_id(&event, "workload", workload);
+    client_describe_result(&event, result);
+    client_describe_bytes(&event, "output", result->output, result->output_len < SHOWN_MAX ? result->output_len : SHOWN_MAX);
+    client_describe_id(&event, "workload", workload);
     dsdn_text_close(&event, '}');
     event_send();
 }
@@ -122,7 +122,7 @@ static void send_cost(struct dsdn *client, const uint8_t workload[32])
     for (int i = 0; i < RECEIPT_POLLS && lacks_receipt(client, workload); i++)
         if (dsdn_poll(client, RECEIPT_POLL_MS, NULL)) return;
     dsdn_text_open(event_begin("workload"), '{');
-    (void)describe_workload(&event, client, workload);
+    (void)client_describe_workload(&event, client, workload);
     dsdn_text_close(&event, '}');
     event_send();
 }

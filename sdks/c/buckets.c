@@ -112,10 +112,10 @@ static void write_summary(const struct visit *v)
     uint8_t id[32];
     dsdn_object_key(v->place.id.owner, v->place.id.head, id);
     bool is_site = v->place.bucket && folder_is_public(&v->place) && !store_site_url(v->call->sdk->gateway, id, url, NULL);
-    describe_name(t, "bucket", v->place.name);
-    describe_id(t, "id", v->place.bucket ? id : NULL);
-    describe_name(t, "url", is_site ? url : NULL);
-    describe_folder_totals(t, &v->folders.totals);
+    client_describe_name(t, "bucket", v->place.name);
+    client_describe_id(t, "id", v->place.bucket ? id : NULL);
+    client_describe_name(t, "url", is_site ? url : NULL);
+    client_describe_folder_totals(t, &v->folders.totals);
 }
 
 /* Makes the writes as durable as the options ask, and describes what was done. */
@@ -230,7 +230,7 @@ int sdk_flush(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error
 static int write_key(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
 {
     struct visit *v = self;
-    describe_key(&v->call->json, &v->place, file, entry);
+    client_describe_key(&v->call->json, &v->place, file, entry);
     return dsdn_text_status(&v->call->json, error);
 }
 
@@ -264,7 +264,7 @@ static int add_key(void *self, const struct folder_file *file, const struct buck
 static void add_bucket(void *self, struct bucket *bucket)
 {
     dsdn_text_open(self, '{');
-    describe_bucket(self, bucket);
+    client_describe_bucket(self, bucket);
     dsdn_text_close(self, '}');
 }
 

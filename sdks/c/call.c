@@ -129,7 +129,7 @@ int sdk_call_end(struct dsdn_sdk_call *call, int rc, const struct dsdn_error *er
         why.code = rc;
         dsdn_text_clear(&call->json);
         dsdn_text_open(&call->json, '{');
-        explain_error(&call->json, &why, true);
+        client_explain_error(&call->json, &why, true);
     }
     close_json(call);
     return call->json.failed ? DSDN_E_NO_MEMORY : rc;
@@ -149,7 +149,7 @@ static void describe_no_memory(void)
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_fail(&error, DSDN_E_NO_MEMORY, "out of memory for a handle, a call or its result");
     dsdn_text_open(&t, '{');
-    explain_error(&t, &error, true);
+    client_explain_error(&t, &error, true);
     dsdn_text_close(&t, '}');
 }
 

@@ -1,7 +1,7 @@
 /* connect.c: `connect` and `balance`. */
 #include "sdks/c/private.h"
 
-#include "client/dev.h"
+#include "client/dev/dev.h"
 #include "log/typed.h"
 #include "views/tokens.h"
 
@@ -82,9 +82,9 @@ int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
         return rc;
     }
     sdk->client = client;
-    describe_name(&call->json, "home", client->options.home);
-    describe_id(&call->json, "public_key", dsdn_public_key(client));
-    describe_id(&call->json, "genesis", client->follower.genesis.hash);
+    client_describe_name(&call->json, "home", client->options.home);
+    client_describe_id(&call->json, "public_key", dsdn_public_key(client));
+    client_describe_id(&call->json, "genesis", client->follower.genesis.hash);
     return DSDN_OK;
 }
 
@@ -102,7 +102,7 @@ int sdk_balance(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
     uint64_t units;
     int rc = sdk_owner(call, client, owner, error);
     if (rc || (rc = dsdn_get_balance(client, owner, &units, error))) return rc;
-    describe_id(&call->json, "owner", owner);
+    client_describe_id(&call->json, "owner", owner);
     dsdn_text_member_decimal(&call->json, "balance", units);
     dsdn_text_member_string(&call->json, "tokens", cli_tokens_text(units, tokens));
     return DSDN_OK;

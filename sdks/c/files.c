@@ -44,10 +44,10 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);
     struct dsdn_put_options prepared = put;
     if (rc || (rc = client_quote_prepare(&prepared, error)) || (rc = dsdn_put_file(client, &put, object, error))) return rc;
-    describe_id(&call->json, "id", object);
-    describe_name(&call->json, "name", prepared.name);
+    client_describe_id(&call->json, "id", object);
+    client_describe_name(&call->json, "name", prepared.name);
     dsdn_text_member_u64(&call->json, "size", prepared.size);
-    describe_bool(&call->json, "public", o->is_public);
+    client_describe_bool(&call->json, "public", o->is_public);
     return DSDN_OK;
 }
 
@@ -82,7 +82,7 @@ int sdk_download(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_er
         return rc;
     }
     sdk_give(call, "data", memory.bytes, memory.len, memory.bytes);
-    describe_file(&call->json, &info);
+    client_describe_file(&call->json, &info);
     return DSDN_OK;
 }
 
@@ -92,7 +92,7 @@ static void add_entry(void *self, const struct dsdn_entry *entry)
 {
     if (entry->state == DSDN_ENTRY_EXPIRED || entry->state == DSDN_ENTRY_OTHER) return;
     dsdn_text_open(self, '{');
-    describe_entry(self, entry);
+    client_describe_entry(self, entry);
     dsdn_text_close(self, '}');
 }
 
@@ -124,6 +124,6 @@ int sdk_file_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn
     const struct dsdn_status_options options = {.struct_size = sizeof options, .file = call->options.file};
     int rc = dsdn_get_status(client, &options, &status, error);
     if (rc && (rc != DSDN_E_INCOMPLETE || !status.wanted)) return rc;
-    describe_file_status(&call->json, &status, false);
+    client_describe_file_status(&call->json, &status, false);
     return DSDN_OK;
 }

@@ -38,7 +38,7 @@ int sdk_run(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     int rc = dsdn_run_workload(client, &run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc && !dsdn_zero32(workload)) agent_warn(client, "workload %s may have been submitted, and may still run", hex);
-    if (!rc) (void)describe_workload(&call->json, client, workload);
+    if (!rc) (void)client_describe_workload(&call->json, client, workload);
     return rc;
 }
 
@@ -70,8 +70,8 @@ static int take_result(struct dsdn_sdk_call *call, struct dsdn *client, const ui
     sdk_give(call, "output", r->output, r->output_len, NULL);
     sdk_give(call, "log", r->log, r->log_len, NULL);
     if (r->failure.code && (call->options.check || r->failure.code != DSDN_E_INCOMPLETE)) return client_fail(error, &r->failure);
-    describe_id(&call->json, "id", workload);
-    describe_result(&call->json, r);
+    client_describe_id(&call->json, "id", workload);
+    client_describe_result(&call->json, r);
     return DSDN_OK;
 }
 
@@ -93,7 +93,7 @@ int sdk_cancel(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     if (rc) return rc;
     rc = client_workloads_find(client, call->options.workload, workload, error);
     if (!rc) rc = dsdn_cancel_workload(client, workload, error);
-    if (!rc) (void)describe_workload(&call->json, client, workload);
+    if (!rc) (void)client_describe_workload(&call->json, client, workload);
     return agent_end(client, rc);
 }
 
@@ -177,7 +177,7 @@ static void write_workloads(struct dsdn_text *t, const struct dsdn *client)
     dsdn_work_of_submitter(&walk, s, dsdn_public_key(client));
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
         dsdn_text_open(t, '{');
-        (void)describe_workload(t, client, dsdn_workload_at(s, row)->workload);
+        (void)client_describe_workload(t, client, dsdn_workload_at(s, row)->workload);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -194,6 +194,6 @@ int sdk_status(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     if (!o->workload)
         write_workloads(&call->json, client);
     else if (!(rc = client_workloads_find(client, o->workload, workload, error)))
-        (void)describe_workload(&call->json, client, workload);
+        (void)client_describe_workload(&call->json, client, workload);
     return agent_end(client, rc);
 }

@@ -40,8 +40,8 @@ static void every_code_has_its_own_texts(void **state)
 #undef X
     (void)state;
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
-        const struct explanation *e = explain_code(codes[i]);
-        if (e == explain_code(-1)) fail_msg("client/explain.c has no texts for %s", dsdn_error_name(codes[i]));
+        const struct explanation *e = client_explain_code(codes[i]);
+        if (e == client_explain_code(-1)) fail_msg("client/explain.c has no texts for %s", dsdn_error_name(codes[i]));
         for (int language = 0; language < EXPLAIN_LANGUAGES; language++) assert_true(*e->message[language] && *e->suggestion[language]);
         assert_string_not_equal(e->message[EXPLAIN_ENGLISH], e->message[EXPLAIN_INDONESIAN]);
         assert_string_not_equal(e->suggestion[EXPLAIN_ENGLISH], e->suggestion[EXPLAIN_INDONESIAN]);
@@ -53,7 +53,7 @@ static void an_error_has_its_place(void **state)
     struct dsdn_error error = DSDN_ERROR_INIT;
     (void)state;
     dsdn_fail_at(&error, DSDN_E_WRONG_GENESIS, "a\"b", 7, "why\n");
-    explain_error(begin(), &error, true);
+    client_explain_error(begin(), &error, true);
     json_t *e = end();
     assert_string_equal(string(e, "code"), "WRONG_GENESIS");
     assert_string_equal(string(e, "docs_link"), "docs/reference/troubleshooting.md#wrong_genesis");
@@ -73,10 +73,10 @@ static void no_byte_is_lost(void **state)
     for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)(i * 7);
     for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
         size_t len = 0;
-        describe_bytes(begin(), "data", bytes, lengths[i]);
-        describe_bytes(&text, "empty", NULL, 0);
-        describe_name(&text, "latin", "caf\xe9");
-        describe_name(&text, "utf8", "caf\xc3\xa9");
+        client_describe_bytes(begin(), "data", bytes, lengths[i]);
+        client_describe_bytes(&text, "empty", NULL, 0);
+        client_describe_name(&text, "latin", "caf\xe9");
+        client_describe_name(&text, "utf8", "caf\xc3\xa9");
         json_t *o = end();
         const char *encoded = string(o, "data_base64");
         assert_true(json_is_null(json_object_get(o, "data")));
@@ -96,7 +96,7 @@ static void apply(struct trail *trail, uint64_t sequence, uint8_t hash, const ui
     dsdn_outcome outcomes[] = {DSDN_OUTCOME_OK, DSDN_OUTCOME_DUPLICATE};
     struct dsdn_prepared_bundle bundle = {.bundle = {.author = author ? author : ours, .nonce = sequence}, .op_cnt = 2};
     struct dsdn_prepared batch = {.batch = {.header.sequence = sequence, .hash = {hash}}, .bundles = &bundle, .bundle_cnt = 1, .outcomes = outcomes};
-    trail_add_batch(trail, &batch, ours);
+    client_trail_add_batch(trail, &batch, ours);
 }
 
 static void a_trail_forgets_what_was_rolled_back(void **state)
@@ -118,7 +118,7 @@ static void a_path_stays_one_word_of_a_command(void **state)
 {
     static const struct trail trail = {.has_log = true, .head.sequence = 4, .dir = "/it's $(here)"};
     (void)state;
-    trail_describe(&trail, TRAIL_PROOFS, begin());
+    client_trail_describe(&trail, TRAIL_PROOFS, begin());
     json_t *audit = end();
     assert_string_equal(json_string_value(json_array_get(json_object_get(audit, "commands"), 0)),
                         "dsdn-replay --verify '/it'\\''s $(here)/log' --to seq:4");

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "client/dsdn.h"
+#include "client/job.h"
 #include "log/io.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/link.h"

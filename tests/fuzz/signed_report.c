@@ -10,15 +10,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t len = strlen(SIGNED_REPORT_HEAD);
     struct dsdn_sign_key key;
     dsdn_sign_key_from_seed(&key, seed);
-    int rc = signed_report_verify((const char *)data, size, key.public_key, NULL);
+    int rc = client_signed_report_verify((const char *)data, size, key.public_key, NULL);
     CHECK(rc == DSDN_E_MALFORMED || rc == DSDN_E_SIGNATURE);
     if (!size || size > SIGNED_REPORT_MAX) return 0;
     memcpy(text + len, data, size);
     text[len + size] = '\n';
-    size_t total = signed_report_sign(text, len + size + 1, &key);
-    CHECK(signed_report_verify(text, total, key.public_key, NULL) == DSDN_OK);
-    CHECK(signed_report_verify(text, total, seed, NULL) == DSDN_E_SIGNATURE);
+    size_t total = client_signed_report_sign(text, len + size + 1, &key);
+    CHECK(client_signed_report_verify(text, total, key.public_key, NULL) == DSDN_OK);
+    CHECK(client_signed_report_verify(text, total, seed, NULL) == DSDN_E_SIGNATURE);
     text[len + data[0] % size] ^= 1;
-    CHECK(signed_report_verify(text, total, key.public_key, NULL) == DSDN_E_SIGNATURE);
+    CHECK(client_signed_report_verify(text, total, key.public_key, NULL) == DSDN_E_SIGNATURE);
     return 0;
 }

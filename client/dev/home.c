@@ -1,4 +1,4 @@
-#include "client/dev.h"
+#include "client/dev/dev.h"
 
 #include <stdio.h>
 #include <stdlib.h>

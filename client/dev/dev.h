@@ -9,7 +9,7 @@
 enum { DEV_PATH_CAP = 4096, DEV_PROCESSES_MAX = 24, DEV_TEXT_CAP = 160 };
 #define DEV_NOT_RUNNING "the development network is not running; start it with `dsdn dev start`"
 
-/* ---- dev.c: where it is ---- */
+/* ---- home.c: where it is ---- */
 
 /* dev_directory writes the absolute path of DSDN_DEV, or else of ~/.dsdn-dev.  False: the path is too long. */
 bool dev_directory(char out[DEV_PATH_CAP]);
@@ -22,7 +22,7 @@ bool dev_is_running(const char *dir);
  * if the path does not fit. */
 bool dev_default_home(char *out, size_t cap);
 
-/* ---- dev_network.c: its processes ---- */
+/* ---- network.c: its processes ---- */
 
 struct dev_network {
     char dir[DEV_PATH_CAP];
