@@ -5,5 +5,6 @@ on_development_network
 
 url=$(dsdn deploy . --public)
 echo "$url"
-curl -fsS "$url" | expect "Hello from DSDN"
+# The gateway serves it once it has read the same batch of the log.
+curl -fsS --retry 8 --retry-all-errors "$url" | expect "Hello from DSDN"
 curl -fsS "${url}style.css" | expect "color-scheme"

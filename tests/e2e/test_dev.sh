@@ -50,6 +50,7 @@ ends 0 dsdn init --template web-app app
 ends 0 dsdn deploy app --public
 says "using the development network" err
 site=$(<out)
+await curl -sf --noproxy '*' -o /dev/null "$site" || fail "the gateway does not serve $site"
 
 if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
     ends 0 env HOME="$work" node "$tests/browser/playground.js" "$playground" "$site"
