@@ -22,6 +22,6 @@ static inline const struct dsdn_sys_row_head *dsdn_head(const struct dsdn_state 
     return dsdn_sys_head_at(s, 0);
 }
 
-enum dsdn_validator_status { DSDN_VALIDATOR_CANDIDATE = 0, DSDN_VALIDATOR_ACTIVE = 1 };
+enum dsdn_validator_status { DSDN_VALIDATOR_CANDIDATE = 0, DSDN_VALIDATOR_ACTIVE = 1, DSDN_VALIDATOR_JAILED = 2 };
 
 #endif

@@ -242,7 +242,7 @@ static const struct cli_option options[] = {
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
-    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (3.0.0)",
+    {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (4.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
      "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0)", NULL},

@@ -1,7 +1,7 @@
 /* effects.h: what rows cost (docs/formats/reducers.md, "Price"), money that is promised, and slashes.
  *
- * Promised is what stands in one of these columns: lease.funds, pot.funds, workload.escrow, receipt.reward, game.bond, supply.shared.  Their
- * sum is supply.held, so moving units from one to another needs nothing more; the functions here move them in and out. */
+ * Promised is what stands in one of these columns: lease.funds, pot.funds, workload.escrow, receipt.reward, game.bond,
+ * proposal.deposit, supply.shared.  Their sum is supply.held, so moving units from one to another needs nothing more; the functions here move them in and out. */
 #ifndef DSDN_ROLES_CHAIN_EFFECTS_H
 #define DSDN_ROLES_CHAIN_EFFECTS_H
 
@@ -48,6 +48,15 @@ uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], co
 
 /* dsdn_units_award moves units of the treasury to an account; without such an account nothing happens. */
 void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
+
+/* dsdn_units_mint creates units in a promise, which may be a local variable that the caller pays out at once. */
+void dsdn_units_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units);
+
+/* dsdn_units_burn destroys units of the treasury.  The caller has checked that they are there. */
+void dsdn_units_burn(struct dsdn_state *s, uint64_t units);
+
+/* dsdn_penalty_burn burns the part slash_burn_bps of a validator's slash, fee or penalty that has just reached the treasury. */
+void dsdn_penalty_burn(struct dsdn_state *s, uint64_t units);
 
 /* dsdn_stake_answers: what is withdrawn of a stake from now on is not paid before that reading of the fair clock.  Without
  * a stake nothing happens. */

@@ -11,6 +11,7 @@ static uint64_t *sum_of(struct dsdn_row_supply *supply, enum dsdn_pot pot)
     case DSDN_POT_STAKED: return &supply->staked;
     case DSDN_POT_UNBONDING: return &supply->unbonding;
     case DSDN_POT_HELD: return &supply->held;
+    case DSDN_POT_DELEGATED: return &supply->delegated;
     default: return &supply->treasury;
     }
 }
@@ -41,6 +42,31 @@ void dsdn_chain_charge(struct dsdn_state *s, const uint8_t account[32], uint64_t
 {
     uint32_t row = dsdn_account_find(s, account);
     if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_account(s, row), dsdn_purse_treasury(), units);
+}
+
+void dsdn_units_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+{
+    uint32_t row = dsdn_supply_find(s, "\0");
+    if (row == DSDN_NO_ROW || !units) return;
+    struct dsdn_row_supply *supply = dsdn_supply_edit(s, row);
+    purse_put(supply, dsdn_purse_held(promise), units);
+    supply->issued = dsdn_capped_add(supply->issued, units);
+    supply->minted = dsdn_capped_add(supply->minted, units);
+}
+
+void dsdn_units_burn(struct dsdn_state *s, uint64_t units)
+{
+    uint32_t row = dsdn_supply_find(s, "\0");
+    if (row == DSDN_NO_ROW || !units) return;
+    struct dsdn_row_supply *supply = dsdn_supply_edit(s, row);
+    purse_take(supply, dsdn_purse_treasury(), units);
+    supply->issued = dsdn_capped_sub(supply->issued, units);
+    supply->burned = dsdn_capped_add(supply->burned, units);
+}
+
+void dsdn_penalty_burn(struct dsdn_state *s, uint64_t units)
+{
+    dsdn_units_burn(s, dsdn_bps_of(units, dsdn_whole(DSDN_SETTING(s, slash_burn_bps))));
 }
 
 /* ---- is it sound? ---- */

@@ -10,7 +10,7 @@
 #include "roles/amount.h"
 #include "roles/reducers.h"
 
-enum dsdn_pot { DSDN_POT_BALANCES, DSDN_POT_STAKED, DSDN_POT_UNBONDING, DSDN_POT_TREASURY, DSDN_POT_HELD };
+enum dsdn_pot { DSDN_POT_BALANCES, DSDN_POT_STAKED, DSDN_POT_UNBONDING, DSDN_POT_TREASURY, DSDN_POT_HELD, DSDN_POT_DELEGATED };
 
 /* A place where units are: a column of a row, or the treasury. */
 struct dsdn_purse {

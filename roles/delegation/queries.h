@@ -1,0 +1,23 @@
+/* queries.h: the value of delegations (docs/formats/v4-delegation.md). */
+#ifndef DSDN_ROLES_DELEGATION_QUERIES_H
+#define DSDN_ROLES_DELEGATION_QUERIES_H
+
+#include "roles/tables.h"
+
+enum { DSDN_DELEGATIONS_MAX = 10, DSDN_UNDELEGATIONS_MAX = 16 }; /* of one delegator; of one delegator and validator */
+
+/* dsdn_delegation_pool_of returns what is delegated to a validator, or NULL if it has no pool. */
+static inline const struct dsdn_row_delegation_pool *dsdn_delegation_pool_of(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    uint32_t row = dsdn_delegation_pool_find(s, validator);
+    return row == DSDN_NO_ROW ? NULL : dsdn_delegation_pool_at(s, row);
+}
+
+/* The base units that the shares of a row are worth now.  Pending units are not included. */
+uint64_t dsdn_delegation_value(const struct dsdn_state *s, const struct dsdn_row_delegation *delegation);
+uint64_t dsdn_undelegation_value(const struct dsdn_state *s, const struct dsdn_row_undelegation *undelegation);
+
+/* dsdn_validator_name returns the name from a validator's metadata, or else from the genesis.  It is the validator's own text. */
+struct dsdn_view dsdn_validator_name(const struct dsdn_state *s, const uint8_t validator[32]);
+
+#endif
