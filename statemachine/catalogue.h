@@ -110,7 +110,7 @@ enum dsdn_gas_duty {
     DSDN_GAS_DUTY_NONE = 0,
     DSDN_GAS_DUTY_ANSWER,    /* succeeds only once for something that was requested or paid for */
     DSDN_GAS_DUTY_ROUTINE,   /* its author can repeat it at will */
-    DSDN_GAS_DUTY_GOVERNANCE /* a routine duty that a founder can submit even during a backlog of deadlines */
+    DSDN_GAS_DUTY_GOVERNANCE /* a routine duty that founders, and since 4.0.0 validators, can submit during a backlog of deadlines */
 };
 
 /* How the engine treats one event; made by statemachine/declare_reducers.h, in the order of the event

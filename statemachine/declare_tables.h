@@ -40,7 +40,7 @@
  *                                         points is a multiple of 4, at most 64; one line a table
  *         RING_SALT(column)               after RING: a hash column that is mixed into a row's places unless it is zero
  *         MOST(rows)                      the table never has more rows, so no batch reserves room for more, however many
- *                                         of its events say INSERTS; for tables without indexes
+ *                                         of its events say INSERTS
  *     END_TABLE(name)
  * Columns are encoded in the order of the list. */
 

@@ -22,4 +22,16 @@ enum dsdn_governance_mode dsdn_governance_mode(const struct dsdn_state *s);
 /* dsdn_paused: an emergency action has paused this at now_ms. */
 bool dsdn_paused(const struct dsdn_state *s, enum dsdn_pause what, uint64_t now_ms);
 
+/* dsdn_proposal_of returns a proposal, or NULL if it never existed or its row was replaced. */
+static inline const struct dsdn_row_proposal *dsdn_proposal_of(const struct dsdn_state *s, uint64_t number)
+{
+    uint8_t key[8];
+    dsdn_store64_be(key, number);
+    uint32_t row = dsdn_proposal_find(s, key);
+    return row == DSDN_NO_ROW ? NULL : dsdn_proposal_at(s, row);
+}
+
+/* dsdn_proposal_executable: anybody can submit the proposal's event now, without the founders. */
+bool dsdn_proposal_executable(const struct dsdn_state *s, const struct dsdn_row_proposal *proposal);
+
 #endif
