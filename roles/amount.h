@@ -42,23 +42,41 @@ static inline uint64_t dsdn_bps_of(uint64_t units, uint64_t bps)
     return units / 10000 * bps + units % 10000 * bps / 10000;
 }
 
-/* dsdn_part_of: floor(total * part / whole), total when part >= whole.  Long division, one bit of the 128-bit
- * product a step: because part < whole its upper half stays below whole, and the quotient fits 64 bits. */
+/* One 32-bit digit of a long division (Knuth, TAOCP 4.3.1, algorithm D).  The divisor's top bit is set, and *rest is below it. */
+static inline uint64_t dsdn_divide_digit(uint64_t *rest, uint32_t next, uint64_t divisor)
+{
+    dsdn_u128 dividend = (dsdn_u128)*rest << 32 | next;
+    uint64_t digit = *rest / (divisor >> 32); /* slightly too high at worst */
+    while ((dsdn_u128)digit * divisor > dividend) digit--;
+    *rest = (uint64_t)dividend - digit * divisor;
+    return digit;
+}
+
+/* dsdn_mul_div: floor(a * b / divisor), at most 2^64 - 1, which is also the result for a divisor of 0. */
+static inline uint64_t dsdn_mul_div(uint64_t a, uint64_t b, uint64_t divisor)
+{
+    dsdn_u128 product = (dsdn_u128)a * b;
+    uint64_t high = (uint64_t)(product >> 64), low = (uint64_t)product;
+    if (high >= divisor) return UINT64_MAX;
+    if (!high) return low / divisor;
+    int shift = __builtin_clzll(divisor);
+    uint64_t rest = high << shift | low >> 1 >> (63 - shift);
+    low <<= shift;
+    uint64_t upper = dsdn_divide_digit(&rest, (uint32_t)(low >> 32), divisor << shift);
+    return upper << 32 | dsdn_divide_digit(&rest, (uint32_t)low, divisor << shift);
+}
+
+/* dsdn_mul_div_up: the same, rounded up. */
+static inline uint64_t dsdn_mul_div_up(uint64_t a, uint64_t b, uint64_t divisor)
+{
+    uint64_t quotient = dsdn_mul_div(a, b, divisor);
+    return dsdn_capped_add(quotient, (dsdn_u128)quotient * divisor != (dsdn_u128)a * b);
+}
+
+/* dsdn_part_of: floor(total * part / whole), total when part >= whole. */
 static inline uint64_t dsdn_part_of(uint64_t total, uint64_t part, uint64_t whole)
 {
-    if (part >= whole) return total;
-    dsdn_u128 product = (dsdn_u128)total * part;
-    uint64_t rest = (uint64_t)(product >> 64), low = (uint64_t)product;
-    for (int bit = 0; bit < 64; bit++) {
-        bool carry = rest >> 63;
-        rest = rest << 1 | low >> 63;
-        low <<= 1;
-        if (carry || rest >= whole) {
-            rest -= whole;
-            low |= 1;
-        }
-    }
-    return low;
+    return part >= whole ? total : dsdn_mul_div(total, part, whole);
 }
 
 #endif

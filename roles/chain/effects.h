@@ -35,9 +35,22 @@ void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units)
  * rest to the sequencer (publisher_reward_bps) and the treasury.  Returns what the account got.  Needs room for 1 deadline. */
 uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint8_t account[32]);
 
-/* dsdn_stake_slash takes a part of what a validator staked for itself, withdrawals under way included.  Without a stake nothing
- * happens.  Returns the base units.  Needs room for 2 deadlines. */
+/* dsdn_validator_slash takes own_bps of what a validator staked for itself, withdrawals included.  From protocol 4.0.0 on it also
+ * takes delegated_bps of what is delegated to it.  Returns the base units.  Needs room for 2 deadlines. */
+uint64_t dsdn_validator_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t own_bps, uint64_t delegated_bps);
+
+/* dsdn_stake_slash is dsdn_validator_slash with one rate for both. */
 uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t bps);
+
+/* dsdn_epoch_due has the validator set updated at the next multiple of validator_epoch_ms.  Needs room for 1 deadline. */
+void dsdn_epoch_due(struct dsdn_context *c);
+
+/* These move units between the columns bonded, leaving and pending of table delegation_pool, whose sum is supply.delegated, and
+ * an account, a promise or the treasury.  The caller has checked that the units are there. */
+void dsdn_units_delegate(struct dsdn_state *s, const uint8_t account[32], uint64_t *delegated, uint64_t units);
+void dsdn_units_undelegate(struct dsdn_state *s, uint64_t *delegated, const uint8_t account[32], uint64_t units);
+void dsdn_units_compound(struct dsdn_state *s, uint64_t *promise, uint64_t *delegated, uint64_t units);
+void dsdn_units_confiscate(struct dsdn_state *s, uint64_t *delegated, uint64_t units);
 
 /* dsdn_operator_slash takes a part of what an operator staked behind a node, withdrawals under way included, and returns how much.
  * The node is at fault if he still operates it.  Needs room for 3 deadlines. */

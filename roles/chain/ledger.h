@@ -1,7 +1,7 @@
 /* ledger.h: what the reducers of the ledger share.
  *
- * Units are always in one of five pots: balances of accounts, stakes, unbonding entries, the treasury, promises.  Row
- * supply has a sum for each, and a stake the sum of its entries.  dsdn_units_move is the only function that
+ * Units are always in one of six pots: balances, stakes, unbonding entries, the treasury, promises, delegations.  Row
+ * supply has a sum for each, and a stake the sum of its entries.  Apart from minting and burning, only dsdn_units_move
  * changes any of them after the genesis, so the sums hold after every event: what leaves one row and its sums
  * enters another and its. */
 #ifndef DSDN_ROLES_CHAIN_LEDGER_H
@@ -67,11 +67,7 @@ void dsdn_stake_unbond(struct dsdn_context *c, uint32_t row, uint64_t units);
 /* dsdn_stake_row: what `staker` staked behind a beneficiary, or DSDN_NO_ROW. */
 uint32_t dsdn_stake_row(const struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32]);
 
-/* dsdn_epoch_due has the validator set computed anew at the next multiple of validator_epoch_ms.  Needs room
- * for 1 deadline. */
-void dsdn_epoch_due(struct dsdn_context *c);
-
-/* dsdn_epoch_due_for does so when a stake is a validator's: role 2 and a row validator. */
+/* dsdn_epoch_due_for calls dsdn_epoch_due when a stake is a validator's: role 2 and a row validator. */
 void dsdn_epoch_due_for(struct dsdn_context *c, uint32_t stake);
 
 /* dsdn_account_locked: units of an account that still vest at a time (ms). */

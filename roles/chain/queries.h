@@ -41,6 +41,12 @@ uint32_t dsdn_chain_withdrawals(const struct dsdn_state *s, const uint8_t benefi
 uint32_t dsdn_chain_validators(const struct dsdn_state *s, const struct dsdn_sys_row_validator **out,
                                uint32_t cap);
 
+#define DSDN_ACTIVE_MAX 1024u /* largest max_validators, and the most validators of a genesis */
+
+/* dsdn_power_room returns how many more base units can be staked on or delegated to a validator before it exceeds power_max_bps;
+ * 2^64 - 1 if there is no limit. */
+uint64_t dsdn_power_room(const struct dsdn_state *s, const uint8_t validator[32]);
+
 /* What is known about two keys; bits of column affinity.kinds. */
 enum dsdn_affinity_bit {
     DSDN_AFFINE_SAME_OWNER = 1,    /* both signed for it */
@@ -54,8 +60,8 @@ enum dsdn_affinity_bit {
 uint8_t dsdn_chain_affinity(const struct dsdn_state *s, const uint8_t a[32], const uint8_t b[32]);
 
 /* dsdn_supply_sound sums all accounts, stakes, unbonding entries and promises and says whether row supply and the sums
- * in the stakes are right: issued = balances + staked + unbonding + treasury + held.  Reads every row: for tests and
- * audits.  True of a ledger without rows (feature level 0). */
+ * in the stakes are right: issued = balances + staked + unbonding + treasury + held + delegated.  It also checks the shares
+ * of delegators.  Reads every row: for tests and audits.  True of a ledger without rows (feature level 0). */
 bool dsdn_supply_sound(const struct dsdn_state *s);
 
 /* dsdn_rows_priced: who has rows made that stay pays for them, from protocol version 2 on (price.c). */

@@ -8,8 +8,6 @@
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
 
-#define ACTIVE_MAX 1024u /* largest max_validators */
-
 typedef const struct dsdn_sys_row_validator *ranked;
 
 /* More stake ranks above less; of equal stakes the lower key. */
@@ -110,8 +108,8 @@ void dsdn_fire_validator_epoch(struct dsdn_context *c, const uint8_t subject[72]
     const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
     uint64_t least = dsdn_whole(DSDN_SETTING(s, stake_min_validator));
     uint64_t most = dsdn_whole(DSDN_SETTING(s, max_validators));
-    uint32_t cap = most < ACTIVE_MAX ? (uint32_t)most : ACTIVE_MAX, cnt = 0;
-    ranked best[ACTIVE_MAX];
+    uint32_t cap = most < DSDN_ACTIVE_MAX ? (uint32_t)most : DSDN_ACTIVE_MAX, cnt = 0;
+    ranked best[DSDN_ACTIVE_MAX];
     for (uint32_t i = 0; i < t->row_end; i++) {
         if (!dsdn_table_live(t, i)) continue;
         const uint8_t *id = dsdn_sys_validator_at(s, i)->id;

@@ -10,7 +10,7 @@ dsdn_outcome dsdn_reduce_undelegated(struct dsdn_context *c, const struct dsdn_e
 void dsdn_fire_delegation_join(struct dsdn_context *c, const uint8_t subject[72]) {}
 void dsdn_fire_undelegation_end(struct dsdn_context *c, const uint8_t subject[72]) {}
 void dsdn_fire_commission_rise(struct dsdn_context *c, const uint8_t subject[72]) {}
-void dsdn_validator_reward(struct dsdn_context *c, uint64_t *promise, const uint8_t validator[32], uint64_t units) {}
+uint64_t dsdn_validator_reward(struct dsdn_context *c, uint64_t *promise, const uint8_t validator[32], uint64_t units) { return 0; }
 uint64_t dsdn_delegators_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t bps) { return 1; }
 uint64_t dsdn_delegation_value(const struct dsdn_state *s, const struct dsdn_row_delegation *delegation) { return 1; }
 uint64_t dsdn_undelegation_value(const struct dsdn_state *s, const struct dsdn_row_undelegation *undelegation) { return 1; }

@@ -23,7 +23,14 @@ static inline bool dsdn_validator_closed(const struct dsdn_state *s, const uint8
     return standing && standing->closed;
 }
 
-/* dsdn_version_known: validators with at least two thirds of the active power have reported that they know this version. */
+/* dsdn_window_end returns the end of the window that holds a reading of the fair clock; 0 if duty_ms is 0. */
+uint64_t dsdn_window_end(const struct dsdn_state *s, uint64_t reading);
+
+/* dsdn_unjail_fee returns what a jailed validator pays to leave jail at a reading of the fair clock. */
+uint64_t dsdn_unjail_fee(const struct dsdn_state *s, const struct dsdn_row_standing *standing, uint64_t reading);
+
+/* dsdn_version_known: validators with at least two thirds of the active power have reported that they know this version.
+ * Always true while duty_ms is 0, because nobody can report then. */
 bool dsdn_version_known(const struct dsdn_state *s, uint64_t version);
 
 #endif
