@@ -26,6 +26,7 @@ static bool protects_stake(const struct dsdn_state *s, const uint8_t author[32],
     struct dsdn_ev_replica_added proof;
     switch (dsdn_event_find(&dsdn_event_table, f->type)) {
     case dsdn_EVENT_node_heartbeat:
+    case dsdn_EVENT_validator_reported:
     case dsdn_EVENT_bisection_move:
     case dsdn_EVENT_bisection_step_proof: return true;
     case dsdn_EVENT_replica_added:

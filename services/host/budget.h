@@ -16,7 +16,7 @@
 struct expense {
     uint8_t author[32];
     uint32_t units;
-    bool protects; /* it has a heartbeat, a move in a dispute, or the proof of a last replica */
+    bool protects; /* it has a heartbeat, a validator's report, a move in a dispute, or the proof of a last replica */
 };
 
 /* The owner sets the first two members and leaves the rest zero. */

@@ -35,6 +35,8 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 {
     struct host *h = self;
     if (e->kind == DSDN_FOLLOW_ROLLED_BACK) h->generation++;
+    if (e->kind == DSDN_FOLLOW_APPLIED)
+        h->pace = (struct batch_pace){e->time_ms, h->pace.time_ms && e->time_ms > h->pace.time_ms ? e->time_ms - h->pace.time_ms : 0, e->events};
     if (e->kind == DSDN_FOLLOW_SETTLED && h->shelf) (void)dsdn_shelf_settled(h->shelf, e->sequence, NULL);
     if (h->service->event) h->service->event(h, e);
     feed_add_event(h->feed, e);
@@ -160,6 +162,15 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     post.read_only = !o->da;
     memcpy(post.genesis, h->follower.genesis.hash, 32);
     return post_open(&h->post, &post, error);
+}
+
+struct post *host_aside(struct host *h)
+{
+    struct post_options options = h->post.options;
+    options.coordinator = NULL;
+    options.peers = NULL;
+    options.shared = &h->post.coordinators;
+    return h->aside.submitter || !post_open(&h->aside, &options, NULL) ? &h->aside : NULL;
 }
 
 /* ---- the loop ---- */

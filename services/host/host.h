@@ -103,6 +103,12 @@ struct connectivity {
     uint64_t dns_cnt, dns_ms, pex_cnt, pex_ms; /* counters of discovery, and when they last rose; 0: never */
 };
 
+/* The two latest batches that were applied. */
+struct batch_pace {
+    uint64_t time_ms, interval_ms; /* of the latest, and since the one before; 0: not known */
+    uint32_t events;               /* of the latest */
+};
+
 /* A service may read all of this. */
 struct host {
     const struct service *service;
@@ -117,7 +123,7 @@ struct host {
     struct dsdn_shelf *shelf;       /* of a joined daemon whose service has none */
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
-    struct post aside; /* a second such transaction; a service that needs it opens it */
+    struct post aside; /* a second such transaction; see host_aside */
     struct workers *jobs; /* the pool for slow work; NULL before host_open_jobs */
     struct dsdn_server *server, *second_server;
     struct identity *identity; /* of its RPC listener, unless that is the peer network's; otherwise NULL */
@@ -129,6 +135,7 @@ struct host {
     struct full full;
 
     struct dsdn_follow_status log; /* as of the last tick; a service that opens no log fills it in */
+    struct batch_pace pace;
     bool calling;                  /* within host_call */
     enum host_phase phase;
     bool has_state;      /* it has been live since the start or the last switch to a checkpoint: requests can be answered */
@@ -154,6 +161,9 @@ int host_open_p2p(struct host *host, const struct p2p_options *options, struct d
 int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);
 /* host_follower_options is for a service that calls follower_open itself instead, and does not use `post`. */
 struct follower_options host_follower_options(struct host *host);
+
+/* host_aside opens `aside` at its first use.  It shares the coordinators of `post`, but not its budget.  NULL: no memory. */
+struct post *host_aside(struct host *host);
 
 /* host_open_jobs starts the pool.  A job works on copies and never reads the state; its `done` runs on the loop.  All jobs
  * have ended before the service's `close`. */
@@ -224,6 +234,11 @@ bool host_is_partitioned(const struct host *host);
 void host_write_peers(const struct host *host, struct dsdn_text *t);
 void host_write_peer_members(const struct host *host, struct dsdn_text *t);
 void host_write_peer_metrics(const struct host *host, struct dsdn_text *t);
+
+/* ---- chain_metrics.c ---- */
+
+/* host_write_chain_metrics writes the metrics of the ledger and of each validator. */
+void host_write_chain_metrics(const struct host *host, struct dsdn_text *t);
 
 /* ---- status.c ---- */
 

@@ -100,9 +100,19 @@ static void call(struct post *p)
     (void)submission_start(&p->submission, coordinators_of(p), (struct dsdn_view){p->bundle, p->len}, NULL);
 }
 
-void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
+static bool is_current(const struct post *p, struct dsdn_view bundle)
 {
-    if (!p->bundle || p->len != bundle.len || memcmp(p->bundle, bundle.bytes, bundle.len) != 0) {
+    return p->bundle && p->len == bundle.len && memcmp(p->bundle, bundle.bytes, bundle.len) == 0;
+}
+
+bool post_cut_off(struct post *p, uint64_t now_ms)
+{
+    return !coordinators_have_route(coordinators_of(p)) || (p->away_ms && now_ms - p->away_ms > AWAY_MS);
+}
+
+void post_send(struct post *p, struct dsdn_view bundle, bool forced, uint64_t now_ms)
+{
+    if (!is_current(p, bundle)) {
         uint8_t *copy = malloc(bundle.len);
         if (!copy) return;
         memcpy(copy, bundle.bytes, bundle.len);
@@ -114,10 +124,15 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
         p->forced_ms = 0;
         p->charged = p->landed = false;
     }
-    bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = now_ms - p->first_ms > (urgent ? AWAY_MS : LEFT_OUT_MS);
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!coordinators_have_route(coordinators_of(p)) || away || left_out) say_direct(p, now_ms);
+    if (forced) say_direct(p, now_ms);
     if (coordinators_have_route(coordinators_of(p)) && !submission_is_open(&p->submission)) call(p);
+}
+
+void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
+{
+    bool left_out = is_current(p, bundle) && now_ms - p->first_ms > (urgent ? AWAY_MS : LEFT_OUT_MS);
+    post_send(p, bundle, left_out || post_cut_off(p, now_ms), now_ms);
 }
 
 bool post_stuck(const struct post *p, uint64_t now_ms)

@@ -49,6 +49,10 @@ void post_limit(struct post *p, const struct follower *follower, uint64_t daily)
 /* post_say begins to post a bundle; it takes the place of another one that is under way.  If it is still said after five minutes
  * of local time, it goes to the primary, whatever the coordinator answers.  urgent: after one minute. */
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
+/* post_send is post_say for a caller that decides by itself when the bundle also goes to the primary. */
+void post_send(struct post *p, struct dsdn_view bundle, bool forced, uint64_t now_ms);
+/* post_cut_off: there is no coordinator, or none has responded for a minute. */
+bool post_cut_off(struct post *p, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);
 void post_step(struct post *p, uint64_t head, uint64_t now_ms);

@@ -9,7 +9,7 @@
 #include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/reach.h"
-#include "services/node/relay.h"
+#include "services/host/relays.h"
 #include "sinks/node/door.h"
 #include "sinks/node/holdback.h"
 #include "sinks/node/node.h"

@@ -174,11 +174,7 @@ static void say(struct node_service *p, struct dsdn_view bundle, uint64_t now_ms
 /* --post-budget does not apply, or the sequencer could use it up first.  Only a false result makes the node pay for this. */
 static void say_challenges(struct host *h, struct dsdn_view bundle, uint64_t now_ms)
 {
-    struct post_options options = h->post.options;
-    options.coordinator = NULL;
-    options.peers = NULL;
-    options.shared = &h->post.coordinators;
-    if (h->aside.submitter || !post_open(&h->aside, &options, NULL)) post_say(&h->aside, bundle, true, now_ms);
+    if (host_aside(h)) post_say(&h->aside, bundle, true, now_ms);
 }
 
 int node_transfer_step(void *self, struct dsdn_error *error)

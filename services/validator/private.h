@@ -4,10 +4,11 @@
 
 #include "net/rpc/carrier.h"
 #include "services/host/host.h"
+#include "services/host/relays.h"
 #include "services/validator/relay.h"
 #include "services/validator/validator.h"
 #include "sinks/fallback/witness.h"
-#include "sinks/join/declare.h"
+#include "sinks/validator/outbox.h"
 
 struct validator {
     struct host host;
@@ -18,8 +19,10 @@ struct validator {
     struct dsdn_shelf *shelf;
     struct dsdn_signer_file *signer;
     struct dsdn_witness *witness;
-    struct dsdn_declarer declarer;
-    struct relay relay;
+    struct relay relay;   /* posts for others */
+    struct relays relays; /* others post for this validator */
+    struct dsdn_outbox *outbox;
+    uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
 
     struct dsdn_carry *carrier;
     uint16_t port;
@@ -31,6 +34,9 @@ struct validator {
 
 /* validator_begin reads the log to its end for a one-time command.  *p is zeroed; call host_end afterwards in any case. */
 int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error);
+
+/* duties.c: submits what the state shows to be due. */
+void validator_do_duties(struct validator *p, uint64_t now_ms);
 
 /* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
 struct agreement;

@@ -96,8 +96,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     uint64_t now = clock_ticks();
     (void)error;
     dsdn_witness_current(p->witness);
-    struct dsdn_view root = dsdn_declarer_next(&p->declarer, p->host.follower.follow, &p->key, now);
-    if (root.len) post_say(&p->host.post, root, false, now);
+    validator_do_duties(p, now);
     post_relayed(p, now);
     return DSDN_OK;
 }
@@ -105,6 +104,7 @@ static int on_duties(void *self, struct dsdn_error *error)
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct validator *p = self;
+    relays_step(&p->relays, &p->host, clock_ticks());
     if (full_rests(&p->host.full)) return DSDN_OK;
     return dsdn_witness_turn(p->witness, clock_time(), follower_away(&p->host.follower), error);
 }
@@ -192,6 +192,7 @@ static int on_open(void *self, struct dsdn_error *error)
     char id[65];
     relay_open(&p->relay, p->genesis, &p->host.post.coordinators, p->options->relay_budget);
     int rc = open_key(p, error);
+    if (!rc && !(p->outbox = dsdn_outbox_new(&p->key))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a validator");
     if (!rc) rc = host_find_network(&p->host, PEERING_VALIDATOR, error);
     if (!rc) rc = open_witness(p, error);
     if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45860";
@@ -209,6 +210,8 @@ static void on_close(void *self)
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
     relay_close(&p->relay);
+    relays_close(&p->relays);
+    dsdn_outbox_free(p->outbox);
     dsdn_witness_free(p->witness);
     dsdn_signer_close(p->signer);
     dsdn_buffer_free(&p->answer);

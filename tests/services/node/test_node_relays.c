@@ -1,7 +1,7 @@
-/* Which validators a node asks to relay (services/node/relay.h). */
+/* Which validators a node asks to relay (services/host/relays.h). */
 #include "tests/support/follow_util.h"
 
-#include "services/node/relay.h"
+#include "services/host/relays.h"
 
 static void add_validator(struct dsdn_state *s, uint8_t id, uint8_t status, const char *address)
 {

@@ -1,4 +1,4 @@
-#include "services/node/relay.h"
+#include "services/host/relays.h"
 
 #include "adapters/p2p/discovery.h"
 #include "log/typed.h"

@@ -1,10 +1,10 @@
-/* relay.h: asks the validators to post a transaction that the sequencer leaves out and that this node has not got onto Celestia
- * itself (docs/reference/node.md, "Censorship").
+/* relays.h: asks the validators to post a transaction that the sequencer leaves out and that this node or validator has not got
+ * onto Celestia itself (docs/reference/node.md, "Censorship").
  *
  * A validator's promise counts for nothing.  Each time the node repeats the transaction, the next validator gets it, until it is
  * seen on Celestia.  One that refuses or does not respond is passed over at once. */
-#ifndef DSDN_SERVICES_NODE_RELAY_H
-#define DSDN_SERVICES_NODE_RELAY_H
+#ifndef DSDN_SERVICES_HOST_RELAYS_H
+#define DSDN_SERVICES_HOST_RELAYS_H
 
 #include "adapters/fallback/layer.h"
 #include "services/host/host.h"
@@ -28,7 +28,7 @@ struct relays {
  * sequencer controls.  p2p may be NULL. */
 void relays_list(const struct dsdn_state *s, const struct p2p *p2p, const char *configured, const char *reported, char out[RELAYS_CAP]);
 
-/* relays_ask is called after each post_say, and relays_step at each tick. */
+/* relays_ask is called after each post_say or post_send, and relays_step at each tick. */
 void relays_ask(struct relays *r, const struct host *h, uint64_t now_ms);
 void relays_step(struct relays *r, const struct host *h, uint64_t now_ms);
 void relays_close(struct relays *r);

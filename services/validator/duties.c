@@ -1,0 +1,46 @@
+/* duties.c: what a running validator submits by itself.  Each duty looks at the state and offers its events to the outbox
+ * (sinks/validator/outbox.h). */
+#include "services/validator/private.h"
+
+#include "roles/committee/queries.h"
+#include "sinks/join/declare.h"
+
+enum { TURN_MS = 100 }; /* between two turns on the same state */
+
+/* The log records only the declarations of active validators. */
+static void declare_root(struct validator *p, const struct dsdn_state *s)
+{
+    struct dsdn_declared due;
+    if (!dsdn_declare_due(p->host.follower.follow, s, p->key.public_key, &due)) return;
+    struct dsdn_duty duty = {.event = dsdn_EVENT_checkpoint_declared,
+                             .subject = due.sequence,
+                             .force_after_ms = DSDN_DUTY_FORCE_MS,
+                             .once = !dsdn_validator_active(s, p->key.public_key)};
+    dsdn_outbox_put(p->outbox, &duty, &(struct dsdn_ev_checkpoint_declared){.sequence = due.sequence, .root = due.root});
+}
+
+/* The most important comes first. */
+static void (*const duties[])(struct validator *p, const struct dsdn_state *s) = {
+    declare_root,
+};
+
+static void submit(struct validator *p, const struct dsdn_outgoing *out, uint64_t now_ms)
+{
+    struct post *post = out->urgent ? &p->host.post : host_aside(&p->host);
+    if (post) post_send(post, out->bundle, out->forced, now_ms);
+    if (out->urgent) relays_ask(&p->relays, &p->host, now_ms);
+}
+
+void validator_do_duties(struct validator *p, uint64_t now_ms)
+{
+    struct host *h = &p->host;
+    const struct dsdn_state *s = host_state(h);
+    struct dsdn_outgoing out;
+    if (dsdn_head(s)->sequence == p->duties_next && now_ms - p->duties_ms < TURN_MS) return;
+    p->duties_next = dsdn_head(s)->sequence;
+    p->duties_ms = now_ms;
+    bool cut_off = post_cut_off(&h->post, now_ms) || (h->aside.submitter && post_cut_off(&h->aside, now_ms));
+    dsdn_outbox_turn(p->outbox, &(struct dsdn_outbox_view){s, clock_time(), now_ms, cut_off});
+    for (size_t i = 0; i < sizeof duties / sizeof *duties; i++) duties[i](p, s);
+    while (dsdn_outbox_next(p->outbox, &out)) submit(p, &out, now_ms);
+}
