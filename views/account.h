@@ -1,0 +1,63 @@
+/* account.h: what an account owns: its balance, delegations, rewards and unbonding tokens; and validators as a delegator sees them.
+ *
+ * The account_write functions add members to an open JSON object, for `dsdn --json` and the HTTP routes alike
+ * (docs/reference/json.md).  Amounts are decimal strings of base units, and times are numbers or null.  An unknown account has zeros
+ * and empty lists.  Stakes have no index by staker, so account_totals and account_payouts read that whole table. */
+#ifndef DSDN_VIEWS_ACCOUNT_H
+#define DSDN_VIEWS_ACCOUNT_H
+
+#include "log/json.h"
+#include "roles/delegation/queries.h"
+
+struct account_totals {
+    uint64_t spendable, vesting; /* together they are the account's row */
+    uint64_t staked;             /* on nodes, and as a validator */
+    uint64_t delegated;          /* including what is pending */
+    uint64_t unbonding;          /* of both */
+    uint64_t rent;               /* prepaid and not used yet */
+    uint64_t total;
+};
+struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
+
+struct account_delegation {
+    const struct dsdn_row_delegation *row; /* valid until the next event */
+    uint64_t value;                        /* of its shares, without row->pending */
+    int64_t rewards;                       /* since the row was created, less slashes and rounding */
+};
+/* account_delegations lists them in the order of the validators' keys, and returns how many there are. */
+uint32_t account_delegations(const struct dsdn_state *s, const uint8_t account[32], struct account_delegation out[DSDN_DELEGATIONS_MAX]);
+
+/* Tokens that are unbonding.  They can be slashed until they are paid, and an outage postpones that. */
+struct account_payout {
+    bool delegated;      /* false: stake */
+    const uint8_t *from; /* the validator or node; valid until the next event */
+    uint64_t amount, due_ms;
+};
+/* account_payouts lists them by date.  The caller frees *out.  NO_MEMORY. */
+int account_payouts(const struct dsdn_state *s, const uint8_t account[32], struct account_payout **out, size_t *cnt, struct dsdn_error *error);
+
+struct account_validator {
+    const uint8_t *key;
+    struct dsdn_view name; /* the validator's own text */
+    enum account_status { VALIDATOR_ACTIVE, VALIDATOR_CANDIDATE, VALIDATOR_JAILED, VALIDATOR_CLOSED, VALIDATOR_NONE } status;
+    uint64_t power;                              /* in this epoch; 0 unless it is active */
+    uint64_t own;                                /* its own stake */
+    const struct dsdn_row_delegation_pool *pool; /* all zero if it has none, as is the next */
+    const struct dsdn_row_standing *standing;
+};
+struct account_validator account_validator(const struct dsdn_state *s, const uint8_t key[32]);
+const char *account_status_name(enum account_status status); /* "active", "candidate", "jailed", "closed" or "none" */
+
+/* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, total, price */
+void account_write(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
+/* delegations[]: validator, name, status, commission_bps, amount, pending, pending_until_ms, rewards, created_height, created_ms */
+void account_write_delegations(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32]);
+/* rewards[]: validator, name, rewards; and rewards_total.  Slashes can make them negative. */
+void account_write_rewards(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32]);
+/* unbonding[]: kind ("delegation" or "stake"), from, amount, due_ms */
+void account_write_unbonding(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32]);
+/* validator, name, status, commission_bps, address, website, description, power, own_stake, delegated, pending, delegators,
+ * next_commission_bps, next_commission_ms, windows_reported, windows_missed, jailings, jailed_until_ms */
+void account_write_validator(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t key[32]);
+
+#endif

@@ -1,0 +1,80 @@
+#include "views/address.h"
+
+#include "log/typed.h"
+
+#include <strings.h>
+
+#define PREFIX "dsdn1"
+
+enum { PREFIX_LEN = sizeof PREFIX - 1, KEY_GROUPS = 52, GROUPS = KEY_GROUPS + 6, BECH32M = 0x2bc830a3, PHRASE_WORDS = 12 };
+
+static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
+
+static uint32_t checksum_step(uint32_t sum, unsigned group)
+{
+    static const uint32_t generator[5] = {0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3};
+    uint32_t next = (sum & 0x1ffffff) << 5 ^ group;
+    for (int i = 0; i < 5; i++)
+        if (sum >> (25 + i) & 1) next ^= generator[i];
+    return next;
+}
+
+/* `groups` have five bits each. */
+static uint32_t checksum(const uint8_t groups[GROUPS])
+{
+    uint32_t sum = 1;
+    for (int i = 0; i < PREFIX_LEN - 1; i++) sum = checksum_step(sum, (unsigned)PREFIX[i] >> 5);
+    sum = checksum_step(sum, 0);
+    for (int i = 0; i < PREFIX_LEN - 1; i++) sum = checksum_step(sum, (unsigned)PREFIX[i] & 31);
+    for (int i = 0; i < GROUPS; i++) sum = checksum_step(sum, groups[i]);
+    return sum;
+}
+
+const char *address_text(const uint8_t key[32], char out[ADDRESS_TEXT_LEN])
+{
+    uint8_t groups[GROUPS] = {0};
+    for (int bit = 0; bit < 256; bit++) groups[bit / 5] |= (uint8_t)((key[bit / 8] >> (7 - bit % 8) & 1) << (4 - bit % 5));
+    uint32_t sum = checksum(groups) ^ BECH32M;
+    for (int i = KEY_GROUPS; i < GROUPS; i++) groups[i] = sum >> 5 * (GROUPS - 1 - i) & 31;
+    memcpy(out, PREFIX, PREFIX_LEN);
+    for (int i = 0; i < GROUPS; i++) out[PREFIX_LEN + i] = alphabet[groups[i]];
+    out[PREFIX_LEN + GROUPS] = 0;
+    return out;
+}
+
+static int parse_checksummed(const char *what, const char *text, size_t len, uint8_t key[32], struct dsdn_error *error)
+{
+    uint8_t groups[GROUPS];
+    if (len != PREFIX_LEN + GROUPS)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s has %zu characters, but an address has %d; copy it again", what, len, PREFIX_LEN + GROUPS);
+    for (int i = 0; i < GROUPS; i++) {
+        char c = text[PREFIX_LEN + i];
+        const char *at = strchr(alphabet, c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+        if (!at) return dsdn_fail(error, DSDN_E_USAGE, "%s has a character at position %d that no address has; copy it again", what, PREFIX_LEN + i + 1);
+        groups[i] = (uint8_t)(at - alphabet);
+    }
+    if (checksum(groups) != BECH32M || groups[KEY_GROUPS - 1] & 15)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s has a typing error: its checksum is wrong; copy it again", what);
+    memset(key, 0, 32);
+    for (int bit = 0; bit < 256; bit++) key[bit / 8] |= (uint8_t)((groups[bit / 5] >> (4 - bit % 5) & 1) << (7 - bit % 8));
+    return DSDN_OK;
+}
+
+static bool is_secret(const char *text, size_t len)
+{
+    size_t words = 1;
+    for (size_t i = 1; i < len; i++) words += text[i] != ' ' && text[i - 1] == ' ';
+    return words >= PHRASE_WORDS || strstr(text, "PRIVATE KEY");
+}
+
+int address_parse(const char *what, const char *text, uint8_t key[32], struct dsdn_error *error)
+{
+    size_t len = strlen(text);
+    dsdn_typed_value(&text, &len);
+    if (is_secret(text, len))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s looks like a recovery phrase or a private key; keep that secret, and give an address", what);
+    if (len >= PREFIX_LEN && strncasecmp(text, PREFIX, PREFIX_LEN) == 0) return parse_checksummed(what, text, len, key, error);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!dsdn_typed_hex("a public key", text, len, key, 32, &why)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%s is neither an address (" PREFIX "...) nor a public key: %s", what, why.message);
+}
