@@ -4,6 +4,7 @@
 
 #include "adapters/primary.h"
 #include "apps/cli/cli.h"
+#include "services/coordinator/entries.h"
 #include "services/coordinator/genesis.h"
 #include "services/coordinator/roster.h"
 #include "services/coordinator/sample.h"
@@ -25,6 +26,7 @@ struct settings {
     struct sample_options sample;
     struct roster members;
     uint64_t threshold;
+    const char *name, *balance; /* of a genesis entry */
     /* commands that send requests to a running coordinator */
     const char *url, *key, *id, *zone, *address, *hash, *node_id;
     uint64_t capacity_gb, copies, cpu, memory_gb, disk_gb;
@@ -37,6 +39,8 @@ typedef int command_fn(void *options, const struct cli_arguments *arguments, str
 
 /* main.c */
 command_fn command_run, command_serve, command_init, command_sample, command_ceremony, command_faults;
+/* genesis.c */
+command_fn command_profile, command_genesis;
 /* estimate.c */
 command_fn command_estimate;
 /* manage.c */

@@ -121,8 +121,8 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     int rc = genesis_create(network_of(s), &created, error);
     if (rc) return rc;
     dsdn_hex_encode(created.hash, 32, hash);
-    (void)fprintf(dsdn_output_is_stdout(s->output) ? stderr : stdout, "{\"genesis\":\"%s\",\"da_start\":%llu}\n", hash,
-                  (unsigned long long)created.da_start);
+    (void)fprintf(dsdn_output_is_stdout(s->output) ? stderr : stdout, "{\"%s\":\"%s\",\"da_start\":%llu}\n",
+                  s->network.draft ? "draft" : "genesis", hash, (unsigned long long)created.da_start);
     return DSDN_OK;
 }
 
@@ -214,7 +214,7 @@ int main(int argc, char **argv)
         .da_timeout_ms = 30000,
         .host = "127.0.0.1",
         .port = 45831,
-        .network.protocol = DSDN_PROTOCOL(4, 0, 0),
+        .network = {.protocol = DSDN_PROTOCOL(4, 0, 0), .level = GENESIS_LEVEL_DEFAULT},
         .sample.per_bundle = 50,
         .url = "http://127.0.0.1:45831",
         .capacity_gb = 100,

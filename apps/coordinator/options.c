@@ -20,7 +20,9 @@ enum {
     READY = 1024,
     FALLBACK = 2048,
     CEREMONY = 4096,
-    FAULTS = 8192
+    FAULTS = 8192,
+    PROFILE = 16384,
+    GENESIS = 32768
 };
 #define MEMBER (RUN | SERVE | CEREMONY)
 #define MANAGE (NODE | OBJECT | REPLICA | SCHEDULE | HEALTH | READY | FALLBACK)
@@ -105,6 +107,17 @@ static bool read_protocol(void *self, const char *t)
 static bool read_account(void *self, const char *t)
 {
     return accounts_add(&network_of(self)->accounts, t);
+}
+
+static bool read_faucet(void *self, const char *t)
+{
+    network_of(self)->faucet = true;
+    return accounts_add_faucet(&network_of(self)->accounts, t);
+}
+
+static bool read_staked(void *self, const char *t)
+{
+    return accounts_add_validator(&network_of(self)->accounts, t);
 }
 
 static bool read_parameter(void *self, const char *t)
@@ -245,9 +258,19 @@ static const struct cli_option options[] = {
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (4.0.0)",
      read_protocol},
     {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
-     "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0)", NULL},
+     "0: files only; 1: also accounts and stake; 2: also paid storage and computing (0; with --profile, 2)", NULL},
+    {"profile", 0, CLI_TEXT, "NAME", AT(network.profile), 0, 0, INIT, NULL, PROFILE_NAMES,
+     "the network's economic parameters and token pools; `profile` lists the names (none)", NULL},
+    {"draft", 0, CLI_FLAG, NULL, AT(network.draft), 0, 0, INIT, NULL, NULL, "write the draft of a genesis ceremony instead", NULL},
     {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
-     "an initial balance, at level 1 or 2; repeat for each account", read_account},
+     "an initial balance, or `rest` of a pool, optionally with ,pool=NAME ,vest=SECONDS ,cliff=SECONDS; may be repeated", read_account},
+    {"faucet", 0, CLI_READ, "KEY[=TOKENS]", 0, 0, 0, INIT, NULL, NULL, "the faucet's balance (all that is left)", read_faucet},
+    {"staked", 0, CLI_READ, "KEY[=TOKENS][,NAME]", 0, 0, 0, INIT, NULL, NULL,
+     "a validator and its stake (that of the profile); may be repeated", read_staked},
+    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, GENESIS, NULL, NULL, "become a validator with this name", NULL},
+    {"stake", 0, CLI_READ, "TOKENS", 0, 0, 0, GENESIS, NULL, NULL, "the validator's stake (that of the profile)", read_stake},
+    {"balance", 0, CLI_TEXT, "TOKENS", AT(balance), 0, 0, GENESIS, NULL, NULL, "a balance, as in `init --account` (none)", NULL},
+    {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, GENESIS, NULL, "FILE", "the secret key of the validator or account", NULL},
     {"parameter", 0, CLI_READ, "NAME=VALUE", 0, 0, 0, INIT, NULL, NULL,
      "an initial parameter value (docs/reference/parameters.md); may be repeated",
      read_parameter},
@@ -266,7 +289,7 @@ static const struct cli_option options[] = {
     {"events", 0, CLI_NUMBER, "N", AT(sample.events), 1, 100000000, SAMPLE, NULL, NULL, "total number of events", NULL},
     {"per-bundle", 0, CLI_NUMBER, "N", AT(sample.per_bundle), 1, 2000, SAMPLE, NULL, NULL,
      "events per transaction (50)", NULL},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY, NULL, "FILE", "output file",
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY | GENESIS, NULL, "FILE", "output file",
      NULL},
     {"coordinator-url", 0, CLI_TEXT, "URL", AT(url), 0, 0, MANAGE, "DSDN_COORDINATOR_URL", NULL,
      "URL of the running coordinator (http://127.0.0.1:45831)", NULL},
@@ -364,6 +387,13 @@ static const struct cli_command commands[] = {
     {"init", INIT, 0, 0,
      "init --network NAME --key FILE --da celestia:URL?namespace=HEX --chain-id ID --output GENESIS",
      "Writes the genesis of a new network that starts at Celestia's newest block.", command_init},
+    {"profile", PROFILE, 0, 1, "profile [NAME]", "Lists the genesis profiles, or prints one as JSON.", command_profile},
+    {"genesis", GENESIS, 2, CLI_ARGUMENTS_MAX,
+     "genesis sign DRAFT --key FILE [--name NAME] [--stake TOKENS] [--balance TOKENS] -o ENTRY\n"
+     "genesis assemble DRAFT ENTRY... -o GENESIS\ngenesis verify GENESIS DRAFT ENTRY...",
+     "The genesis ceremony: signs an entry for the draft that `init --draft` wrote, makes the genesis from the entries in\n"
+     "any order, or checks that a genesis was made from them.",
+     command_genesis},
     {"ceremony", CEREMONY, 0, 0,
      "ceremony --key FILE --member KEY@HOST:PORT --member ... [--threshold N] --share FILE --output COMMITTEE",
      "Generates a committee's group key (distributed key generation). Every member runs this on its own machine.",
@@ -458,6 +488,8 @@ static const struct cli_scope scopes[] = {
     {INIT, "--quorum-threshold", "--validator", NULL},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
+    {GENESIS, "--key --name --stake --balance", "sign", NULL},
+    {GENESIS, "--output", NULL, "verify"},
     {NODE, "--id --zone --addr --capacity-gb --key", "register", NULL},
     {OBJECT, "--size --key", "register", NULL},
     {OBJECT, "--rf", "placement", NULL},

@@ -3,13 +3,12 @@
 #include "adapters/primary.h"
 #include "log/key_file.h"
 #include "roles/dsdn.h"
+#include "services/coordinator/entries.h"
 #include "services/coordinator/roster.h"
-#include "sinks/files/output.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { WAIT_MS = 10000 };
 
@@ -93,6 +92,11 @@ static uint8_t profile_of(const char *chain_id)
                                                        : DSDN_PROFILE_TESTNET;
 }
 
+static uint8_t level_of(const struct genesis_options *o)
+{
+    return o->level != GENESIS_LEVEL_DEFAULT ? (uint8_t)o->level : o->profile ? 2 : 0;
+}
+
 enum {
     MEMBER_LEN = 98,   /* a `member` of log/events.def */
     VALIDATOR_LEN = 42 /* a `validator_entry` without stake and name */
@@ -130,7 +134,7 @@ static void put_committee(const struct roster *r, uint64_t stake, struct dsdn_ev
 }
 
 /* What the lists of a genesis event point into. */
-struct draft {
+struct lists {
     struct roster roster;
     uint8_t sequencer[32];
     struct parameters parameters;
@@ -145,18 +149,18 @@ static struct dsdn_list sorted_list(struct genesis_keys *k)
 }
 
 /* Except on a devnet, somebody has to decide which nodes take part. */
-static void choose_founders(const struct genesis_options *o, struct draft *d)
+static void choose_founders(const struct genesis_options *o, bool devnet, struct lists *d)
 {
     struct genesis_keys *f = &d->founders;
     *f = o->founders;
-    if (f->cnt || profile_of(o->chain_id) == DSDN_PROFILE_DEVNET) return;
+    if (f->cnt || devnet) return;
     if (!o->committee) memcpy(f->keys[f->cnt++], d->sequencer, 32);
     for (; o->committee && f->cnt < d->roster.members.cnt && f->cnt < GENESIS_KEYS_MAX; f->cnt++)
         memcpy(f->keys[f->cnt], d->roster.members.list[f->cnt].key, 32);
 }
 
-static int encode(const struct genesis_options *o, const struct dsdn_da_height *start, struct draft *d,
-                  struct dsdn_genesis *genesis, struct dsdn_error *error)
+static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_da_height *start,
+                  struct lists *d, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     static const uint8_t zero[32];
     struct dsdn_ev_genesis_declared g = {
@@ -168,18 +172,18 @@ static int encode(const struct genesis_options *o, const struct dsdn_da_height *
         .version_major = (uint16_t)(o->protocol >> 32),
         .version_minor = (uint16_t)(o->protocol >> 16),
         .version_patch = (uint16_t)o->protocol,
-        .chain_profile = profile_of(o->chain_id),
-        .feature_level = (uint8_t)o->level,
-        .allocations = accounts_list(&o->accounts),
+        .chain_profile = profile ? (uint8_t)profile->chain_profile : profile_of(o->chain_id),
+        .feature_level = level_of(o),
         .genesis_time = start->time_ms,
         .coordinator = o->committee ? NULL : d->sequencer,
         .tss_transcript = zero,
         .quorum_threshold_pct = o->validators.cnt ? (uint8_t)o->quorum_threshold : 0,
         .emergency_members = {o->emergency.keys[0], o->emergency.cnt, 32 * o->emergency.cnt},
     };
+    bool devnet = g.chain_profile == DSDN_PROFILE_DEVNET;
     d->parameters = o->parameters;
-    g.params = parameters_list(&d->parameters, o->protocol, g.chain_profile == DSDN_PROFILE_DEVNET);
-    choose_founders(o, d);
+    g.params = parameters_list(&d->parameters, profile, o->protocol, devnet);
+    choose_founders(o, devnet, d);
     g.founder_keys = sorted_list(&d->founders);
     g.founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
     d->quorum = o->validators;
@@ -188,48 +192,57 @@ static int encode(const struct genesis_options *o, const struct dsdn_da_height *
         put_committee(&d->roster, o->stake, &g, d->seats, d->validators);
     else
         put_validators(&g, d->validators);
-    return dsdn_genesis_encode(genesis, &g, error);
+    return accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
 }
 
-static int save(const char *path, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+static int check_profile(const struct genesis_options *o, const struct profile *profile, struct dsdn_error *error)
 {
-    struct dsdn_text text;
-    dsdn_text_init(&text, DSDN_GENESIS_MAX, 2);
-    int rc = dsdn_genesis_write(genesis, &text, error);
-    if (!rc) dsdn_text_line(&text);
-    if (!rc) rc = dsdn_text_status(&text, error);
-    if (!rc && !dsdn_output_is_stdout(path) && access(path, F_OK) == 0)
-        rc = dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET, "a genesis file is never overwritten; remove the file first");
-    if (!rc) rc = dsdn_output_write_file(path, text.bytes, text.len, error);
-    dsdn_text_free(&text);
-    return rc;
+    const char *wrong = NULL;
+    if (o->faucet && !(profile && profile->faucet))
+        wrong = "--faucet needs --profile testnet or devnet; on another network, fund a faucet with --account";
+    else if (!profile)
+        wrong = o->draft ? "--draft needs --profile" : NULL;
+    else if (o->protocol < PROFILE_PROTOCOL)
+        wrong = "--profile needs protocol version 4.0.0 or later";
+    else if (!level_of(o))
+        wrong = "--profile needs --feature-level 1 or 2: level 0 has no tokens";
+    else if (profile->chain_profile == DSDN_PROFILE_DEVNET && profile_of(o->chain_id) != DSDN_PROFILE_DEVNET)
+        wrong = "--profile devnet needs --chain-id " GENESIS_DEVNET_CHAIN ": its times are too short for Celestia";
+    return wrong ? dsdn_fail(error, DSDN_E_USAGE, "%s", wrong) : DSDN_OK;
 }
 
-static int check(const struct genesis_options *o, struct dsdn_error *error)
+static int check(const struct genesis_options *o, const struct profile *profile, struct dsdn_error *error)
 {
-    if (o->level == 2 && o->protocol < DSDN_PROTOCOL(2, 0, 0))
+    int rc = check_profile(o, profile, error);
+    if (rc) return rc;
+    if (level_of(o) == 2 && o->protocol < DSDN_PROTOCOL(2, 0, 0))
         return dsdn_fail(error, DSDN_E_USAGE, "--feature-level 2 needs protocol version 2");
-    if (o->accounts.cnt && !o->level)
-        return dsdn_fail(error, DSDN_E_USAGE, "--account needs --feature-level 1 or 2: level 0 has no tokens");
+    if ((o->accounts.balance_cnt || o->accounts.validator_cnt) && !level_of(o))
+        return dsdn_fail(error, DSDN_E_USAGE, "%s needs --feature-level 1 or 2: level 0 has no tokens",
+                         o->accounts.balance_cnt ? "--account" : "--staked");
     return dsdn_namespace_check(o->ns, o->chain_id, error);
 }
 
 int genesis_create(const struct genesis_options *o, struct genesis_created *created, struct dsdn_error *error)
 {
     struct dsdn_da_height start = {.height = 0};
+    const struct profile *profile = NULL;
     struct dsdn_genesis genesis;
-    struct draft *d = calloc(1, sizeof *d);
+    struct genesis_draft draft;
+    struct lists *d = calloc(1, sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
+    if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
-    if (!rc) rc = check(o, error);
+    if (!rc) rc = check(o, profile, error);
     if (!rc) rc = newest_header(o, &start, error);
     if (!rc && !o->committee) rc = key_of_file(o->key, d->sequencer, error);
-    if (!rc) rc = encode(o, &start, d, &genesis, error);
+    if (!rc) rc = encode(o, profile, &start, d, &genesis, error);
     free(d);
     if (rc) return rc;
-    rc = save(o->output, &genesis, error);
-    memcpy(created->hash, genesis.hash, 32);
+    rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
+    if (o->draft) genesis_draft_init(&draft, profile, &genesis);
+    memcpy(created->hash, o->draft ? draft.hash : genesis.hash, 32);
     created->da_start = start.height;
     dsdn_genesis_free(&genesis);
     return rc;

@@ -9,6 +9,8 @@
  * nodes automatically. */
 #define GENESIS_DEVNET_CHAIN "devnet-1"
 
+#define GENESIS_LEVEL_DEFAULT UINT64_MAX /* 2 with a profile, otherwise 0 */
+
 enum { GENESIS_KEYS_MAX = 64 };
 
 struct genesis_keys {
@@ -20,7 +22,10 @@ struct genesis_options {
     const char *output;  /* file, which must not exist; "-": standard output */
     const char *network; /* its name */
     uint64_t protocol;   /* DSDN_PROTOCOL */
-    uint64_t level;      /* feature level */
+    uint64_t level;      /* feature level, or GENESIS_LEVEL_DEFAULT */
+    const char *profile; /* its name; NULL: none */
+    bool draft;          /* write the draft of a genesis ceremony (entries.h) */
+    bool faucet;         /* one of the accounts was given as a faucet */
 
     /* The network starts at the newest block of this Celestia node. */
     const char *da, *token_file, *chain_id;
@@ -43,7 +48,7 @@ struct genesis_options {
 };
 
 struct genesis_created {
-    uint8_t hash[32];
+    uint8_t hash[32]; /* of the genesis, or of the draft */
     uint64_t da_start;
 };
 

@@ -42,14 +42,20 @@ static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t prot
     return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
 }
 
+int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet)
+{
+    int64_t value;
+    return profile_setting(profile, index, &value) ? value : recommended(&dsdn_parameters[index], protocol, devnet);
+}
+
 /* They stand in the order of their names there, as in the table. */
-struct dsdn_list parameters_list(struct parameters *p, uint64_t protocol, bool devnet)
+struct dsdn_list parameters_list(struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet)
 {
     uint8_t *at = p->bytes;
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
-        int64_t value = p->chosen[i] ? p->value[i] : recommended(rule, protocol, devnet);
+        int64_t value = p->chosen[i] ? p->value[i] : parameters_initial(i, profile, protocol, devnet);
         if (value == rule->value || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);
         *at++ = (uint8_t)len;

@@ -1,10 +1,10 @@
-/* parameters.h: the parameters that a network begins with: those of development networks on a devnet, and what the command line
- * says. */
+/* parameters.h: the parameters that a network begins with.  The command line overrides the profile, which overrides the values
+ * recommended for a devnet or a public network. */
 #ifndef DSDN_SERVICES_COORDINATOR_PARAMETERS_H
 #define DSDN_SERVICES_COORDINATOR_PARAMETERS_H
 
 #include "log/event.h"
-#include "log/genesis.h"
+#include "services/coordinator/profiles.h"
 
 struct parameters {
     bool chosen[DSDN_PARAMETER_CNT];
@@ -15,7 +15,10 @@ struct parameters {
 /* parameters_add reads NAME=VALUE; false: there is none of this name, or it may not have this value. */
 bool parameters_add(struct parameters *p, const char *text);
 
+/* parameters_initial is the value of a parameter that the command line does not set; profile may be NULL. */
+int64_t parameters_initial(uint32_t index, const struct profile *profile, uint64_t protocol, bool devnet);
+
 /* parameters_list is the field `params` of a genesis with this protocol version; it points into *p. */
-struct dsdn_list parameters_list(struct parameters *p, uint64_t protocol, bool devnet);
+struct dsdn_list parameters_list(struct parameters *p, const struct profile *profile, uint64_t protocol, bool devnet);
 
 #endif

@@ -33,6 +33,11 @@ enum dsdn_batch_reason dsdn_batcher_due(const struct dsdn_batcher_limits *limits
     uint32_t idle = limits->idle_ms ? limits->idle_ms : IDLE_DEFAULT;
     if (facts->step_ms && idle > facts->step_ms / 2) idle = (uint32_t)(facts->step_ms / 2);
     if (facts->backlog) return DSDN_BATCH_BACKLOG;
+    if (facts->interval_ms) {
+        /* Periods are counted from the epoch, not from the last batch, so that delays do not add up. */
+        if (facts->now_ms / facts->interval_ms == facts->made_ms / facts->interval_ms) return DSDN_BATCH_NOT_DUE;
+        if (!limits->delay_ms && delay > facts->interval_ms / 2) delay = (uint32_t)(facts->interval_ms / 2);
+    }
     if (facts->pool->waiting_bytes >= facts->pool->held_bytes + bytes_of(limits, facts->bytes_limit) ||
         facts->pool->waiting_events >= facts->pool->held_events + events_of(limits))
         return DSDN_BATCH_FULL;

@@ -41,6 +41,7 @@ struct dsdn_batcher_facts {
     uint64_t made_ms;    /* when the newest batch was made, or the publisher started */
     uint64_t waiting_ms; /* since when something waits; UINT64_MAX: nothing does */
     uint64_t step_ms;    /* the longest gap that the fair clock counts in full; 0: any */
+    uint64_t interval_ms; /* the parameter batch_interval_ms */
 };
 
 enum dsdn_batch_reason dsdn_batcher_due(const struct dsdn_batcher_limits *limits,

@@ -323,7 +323,8 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
                                        .now_ms = view->now_ms,
                                        .made_ms = p->made_ms,
                                        .waiting_ms = p->waiting_ms,
-                                       .step_ms = dsdn_state_v3(s) ? (uint64_t)DSDN_SETTING(s, clock_step_ms) : 0};
+                                       .step_ms = dsdn_state_v3(s) ? (uint64_t)DSDN_SETTING(s, clock_step_ms) : 0,
+                                       .interval_ms = (uint64_t)DSDN_SETTING(s, batch_interval_ms)};
     enum dsdn_batch_reason reason = dsdn_batcher_due(&o->limits, &facts);
     if (reason == DSDN_BATCH_NOT_DUE) return DSDN_OK;
     if (!all_kept(&p->selection)) {
