@@ -328,6 +328,7 @@ void network_create(uint64_t seed, struct network_plan plan)
     for (uint32_t i = 0; i < plan.users; i++) network.users[i] = user_new(machine_new("user-%u", i), &genesis);
     if (plan.gateway) network.gateway = daemon_new(DAEMON_GATEWAY, "gateway");
     SIM_CHECK(!process_run(network.coordinator->machine, write_genesis, &genesis, NULL), "cannot create the genesis");
+    accounts_free(&genesis.accounts);
 }
 
 /* ---- the whole network ---- */
