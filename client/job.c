@@ -5,6 +5,7 @@
 
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/economy/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/format.h"
@@ -269,10 +270,10 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
 static uint64_t most_of_one(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     uint64_t giga = w->steps_max / 1000000000 + 1; /* steps, or seconds */
-    uint64_t most = w->steps_max / 1000000 * w->cpu * (uint64_t)DSDN_SETTING(s, cycle_price) / 1000 +
+    uint64_t most = w->steps_max / 1000000 * w->cpu * dsdn_cycle_price(s) / 1000 +
                     giga * (uint64_t)DSDN_SETTING(s, memory_price) * w->memory_mb / (1024ull * 3600) + 1;
     if (w->kind == DSDN_WORK_WASM) return most;
-    return most + (uint64_t)DSDN_SETTING(s, network_price) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
+    return most + dsdn_network_price(s) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
 }
 
 int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 #include "client/fee.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "roles/economy/queries.h"
 #include "roles/events.h"
 #include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
@@ -150,7 +151,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     uint64_t seconds = (uint64_t)(put->days ? put->days : UPLOAD_DAYS) * DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
     if (seconds < least && !dsdn_rent_deposits(s)) seconds = least; /* a deposit comes on top of the days */
-    q->rented = dsdn_rent_known(s) && DSDN_SETTING(s, storage_price) > 0;
+    q->rented = dsdn_rent_known(s) && dsdn_storage_price(s) > 0;
     q->days = seconds / DAY_S;
     q->cost = dsdn_rent_cost(s, bytes, seconds);
     const struct dsdn_rent_view view = client_rent_view(a, owner);

@@ -7,6 +7,7 @@
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/economy/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 
@@ -215,7 +216,7 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
     const struct dsdn_rent_outlook outlook = client_rent_outlook(client, agent_owner(client, owner));
     bool known = dsdn_rent_lease(s, agent_owner(client, owner), agent_now(client), &l), used_up = known && l.over;
     if (dsdn_rent_deposits(s) && l.left) used_up = false; /* paid again: it runs from the next upload on */
-    const struct dsdn_rent_info ours = {.price = (uint64_t)DSDN_SETTING(s, storage_price),
+    const struct dsdn_rent_info ours = {.price = dsdn_storage_price(s),
                                         .paid = l.funds,
                                         .unused = l.left,
                                         .bytes = l.bytes,

@@ -12,6 +12,7 @@
 #include "log/json.h"
 
 #define DSDN_GENESIS_MAX 4194304u /* bytes of a genesis file, and of canonical bytes */
+#define DSDN_SUPPLY_MAX  (1ull << 57) /* base units that a network which mints can reach, if supply_cap is not lower */
 
 enum dsdn_profile { DSDN_PROFILE_DEVNET = 1, DSDN_PROFILE_TESTNET = 2, DSDN_PROFILE_MAINNET = 3 };
 
@@ -84,7 +85,8 @@ struct dsdn_genesis {
  * - 1 <= founder_m <= founders (0 without founders);
  * - parameters are known, in range, sorted by key, each once; validators are distinct;
  * - an account has at most one allocation, of more than 0 units; balances of one asset do not overflow 64
- * bits. */
+ * bits;
+ * - the supply and both pools fit supply_cap, and no lowest price of the tariff exceeds its highest. */
 int dsdn_genesis_check(const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error);
 
 /* Each of these fills *genesis with a checked genesis that dsdn_genesis_free releases; after a failure there

@@ -230,6 +230,29 @@ static int check_allocated_once(const struct dsdn_ev_genesis_declared *g, struct
     return twice ? refuse(error, "an account has two allocations") : DSDN_OK;
 }
 
+static int check_supply(const struct dsdn_ev_genesis_declared *g, uint64_t supply, struct dsdn_error *error)
+{
+    uint64_t cap = (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_supply_cap);
+    uint64_t pools = (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_reward_pool) +
+                     (uint64_t)dsdn_genesis_parameter(g, DSDN_PARAMETER_subsidy_pool);
+    uint64_t limit = cap ? cap : DSDN_SUPPLY_MAX;
+    if ((!cap && !pools) || (supply <= limit && pools <= limit - supply)) return DSDN_OK;
+    return refuse(error, "allocations and stakes (%llu base units) plus reward_pool and subsidy_pool (%llu) exceed %s (%llu)",
+                  (unsigned long long)supply, (unsigned long long)pools, cap ? "supply_cap" : "the largest possible supply",
+                  (unsigned long long)limit);
+}
+
+static int check_tariff(const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
+{
+    static const uint32_t bounds[][2] = {{DSDN_PARAMETER_tariff_compute_min, DSDN_PARAMETER_tariff_compute_max},
+                                         {DSDN_PARAMETER_tariff_network_min, DSDN_PARAMETER_tariff_network_max},
+                                         {DSDN_PARAMETER_tariff_storage_min, DSDN_PARAMETER_tariff_storage_max}};
+    for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++)
+        if (dsdn_genesis_parameter(g, bounds[i][0]) > dsdn_genesis_parameter(g, bounds[i][1]))
+            return refuse(error, "%s exceeds %s", dsdn_parameters[bounds[i][0]].name, dsdn_parameters[bounds[i][1]].name);
+    return DSDN_OK;
+}
+
 static int check_accounts(const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
 {
     struct dsdn_rec_validator_entry validator;
@@ -255,7 +278,7 @@ static int check_accounts(const struct dsdn_ev_genesis_declared *g, struct dsdn_
                           at);
         at++;
     }
-    return DSDN_OK;
+    return check_supply(g, supply[0], error);
 }
 
 int dsdn_genesis_check(const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
@@ -273,7 +296,7 @@ int dsdn_genesis_check(const struct dsdn_ev_genesis_declared *g, struct dsdn_err
     if (!g->founder_m && g->founder_keys.count)
         return refuse(error, "founder_m is 0: no founder would have to agree");
     int (*const checks[])(const struct dsdn_ev_genesis_declared *, struct dsdn_error *) = {
-        check_primary, check_authority, check_params, check_accounts};
+        check_primary, check_authority, check_params, check_tariff, check_accounts};
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++) {
         int rc = checks[i](g, error);
         if (rc) return rc;

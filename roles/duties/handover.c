@@ -1,6 +1,7 @@
 #include "roles/duties/handover.h"
 
 #include "roles/duties/duties.h"
+#include "roles/economy/queries.h"
 #include "roles/receipts/pot.h"
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
@@ -20,7 +21,7 @@ uint64_t dsdn_handover_period(const struct dsdn_state *s)
 bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node)
 {
     uint32_t row = dsdn_pot_find(s, dsdn_node_at(s, node)->id);
-    if (row == DSDN_NO_ROW || !DSDN_SETTING(s, storage_price)) return true;
+    if (row == DSDN_NO_ROW || !dsdn_storage_price(s)) return true;
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, row);
     uint64_t time_ms = dsdn_head(s)->time_ms;
     int64_t window_ms = DSDN_SETTING(s, collect_ms) / TIMELY_SHARE;

@@ -1,8 +1,10 @@
-/* effects.h: what reporting windows do to issuance, prices and the calendar. */
+/* effects.h: what other features do to issuance, prices and the subsidy (docs/formats/v4-money.md). */
 #ifndef DSDN_ROLES_ECONOMY_EFFECTS_H
 #define DSDN_ROLES_ECONOMY_EFFECTS_H
 
 #include "roles/reducers.h"
+
+/* ---- reporting windows ---- */
 
 /* The medians by power of a window's reports.  Each is 0 unless reports with that figure have two thirds of the power. */
 struct dsdn_observed {
@@ -21,5 +23,19 @@ void dsdn_rewards_mint(struct dsdn_context *c, uint64_t *promise, uint64_t units
 
 /* dsdn_economy_window ends a window that was not void: it takes the price and, on a new day, steps the tariff and burns. */
 void dsdn_economy_window(struct dsdn_context *c, const struct dsdn_observed *observed);
+
+/* ---- what nodes do; call these only from protocol 4.0.0 on ---- */
+
+/* dsdn_service_heartbeat counts a node (a row) as alive for the next windows.  Needs room for 1 service. */
+void dsdn_service_heartbeat(struct dsdn_state *s, uint32_t node);
+
+/* dsdn_service_paid records a paid receipt: its whole reward, and the node's part of it. */
+void dsdn_service_paid(struct dsdn_state *s, const uint8_t node[32], uint64_t reward, uint64_t earned);
+
+/* dsdn_service_proven records that a node has proved a storage receipt without a miss. */
+void dsdn_service_proven(struct dsdn_state *s, const uint8_t node[32]);
+
+/* dsdn_service_fault records something that costs a node the subsidy of the current month. */
+void dsdn_service_fault(struct dsdn_state *s, const uint8_t node[32]);
 
 #endif

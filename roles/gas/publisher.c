@@ -62,7 +62,9 @@ static void divide_fee(struct dsdn_context *c, uint64_t fee)
     uint64_t held = fee;
     uint64_t paid = pay_publishers(c->state, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
     dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
+    uint64_t rest = held;
     close_fee(c->state, &held, fee, paid);
+    if (DSDN_SETTING(c->state, fee_model)) dsdn_units_burn(c->state, rest);
 }
 
 void dsdn_publisher_pay(struct dsdn_context *c, uint64_t fee)

@@ -2,6 +2,7 @@
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/economy/effects.h"
 #include "roles/game/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
@@ -59,7 +60,9 @@ static void pay(struct dsdn_context *c, uint32_t receipt)
     r->state = DSDN_RECEIPT_PAID;
     r->paid = r->reward;
     r->paid_ms = c->time_ms;
-    earning->units = dsdn_capped_add(earning->units, dsdn_units_reward(c, &r->reward, r->payee));
+    uint64_t earned = dsdn_units_reward(c, &r->reward, r->payee);
+    if (dsdn_v4(c)) dsdn_service_paid(s, r->node, r->paid, earned);
+    earning->units = dsdn_capped_add(earning->units, earned);
     earning->receipts++;
     earning->last_ms = c->time_ms;
 }

@@ -1,5 +1,6 @@
 /* collect.c: RewardCollected gathers a node's holdings and makes its storage receipt. */
 #include "roles/amount.h"
+#include "roles/economy/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/effects.h"
@@ -26,7 +27,7 @@ bool dsdn_pot_settling(const struct dsdn_state *s, const uint8_t node[32], uint6
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, row);
     if (pot->stage >= DSDN_POT_DRAWING) return true;
     if (time_ms >= dsdn_time_after(since_ms, DSDN_SETTING(s, answer_ms) / 6)) return false;
-    return pot->stage == DSDN_POT_UNSIGNED || (pot->collected_ms < since_ms && pot->bytes && DSDN_SETTING(s, storage_price) &&
+    return pot->stage == DSDN_POT_UNSIGNED || (pot->collected_ms < since_ms && pot->bytes && dsdn_storage_price(s) &&
                                                !dsdn_collect_refusal(s, node, time_ms));
 }
 

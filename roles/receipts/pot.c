@@ -1,9 +1,11 @@
 /* pot.c: a node's pot: what its replicas add and lose, and what is left of a receipt after its draws. */
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
+#include "roles/economy/effects.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/queries.h"
+#include "statemachine/clock.h"
 
 static void period_begin(const struct dsdn_state *s, struct dsdn_row_pot *pot, uint64_t time_ms)
 {
@@ -147,8 +149,17 @@ static void deduct(struct dsdn_state *s, struct dsdn_row_pot *pot, struct dsdn_r
     forfeit(s, pot, r, repaid);
 }
 
+static void record_service(struct dsdn_state *s, const struct dsdn_row_pot *pot)
+{
+    if (pot->missed)
+        dsdn_service_fault(s, pot->node);
+    else if (pot->kept && pot->voided < pot->draws)
+        dsdn_service_proven(s, pot->node);
+}
+
 void dsdn_pot_close(struct dsdn_state *s, struct dsdn_row_pot *pot)
 {
+    if (dsdn_state_v4(s)) record_service(s, pot);
     uint32_t row = dsdn_receipt_find(s, pot->receipt);
     if (row != DSDN_NO_ROW) {
         deduct(s, pot, dsdn_receipt_edit(s, row));

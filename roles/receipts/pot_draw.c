@@ -5,6 +5,7 @@
  * deleting small chunks of its own. */
 #include "log/hash.h"
 #include "roles/amount.h"
+#include "roles/economy/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/storage/queries.h"
 #include "statemachine/clock.h"
@@ -14,7 +15,7 @@ enum { GIB_MONTHS = 16, PIECE = 256 };
 
 uint8_t dsdn_draws_for(const struct dsdn_state *s, uint64_t reward)
 {
-    uint64_t unit = dsdn_whole(DSDN_SETTING(s, storage_price)) * GIB_MONTHS;
+    uint64_t unit = dsdn_storage_price(s) * GIB_MONTHS;
     uint64_t draws = unit ? dsdn_capped_sub(reward, 1) / unit + 1 : DSDN_DRAWS_MAX;
     return (uint8_t)(draws < DSDN_DRAWS_MAX ? draws : DSDN_DRAWS_MAX);
 }

@@ -3,7 +3,9 @@
  * The state knows everything that a receipt says, so the committee decides nothing about amounts: it says that it has looked. */
 #include "log/hash.h"
 #include "roles/chain/effects.h"
+#include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
+#include "roles/economy/effects.h"
 #include "roles/receipts/receipts.h"
 #include "roles/rent/effects.h"
 
@@ -71,6 +73,15 @@ static void end_later(struct dsdn_context *c, struct dsdn_row_receipt *r)
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, r->end_ms, DSDN_DEADLINE_receipt_end, r->receipt, 32);
 }
 
+/* A rejected claim cannot change the state, so self-dealing is recorded when its receipt expires. */
+static void record_self_dealing(struct dsdn_state *s, const struct dsdn_row_receipt *r)
+{
+    uint32_t node = dsdn_node_find(s, r->node);
+    if (node != DSDN_NO_ROW && !dsdn_receipt_pooled(r) &&
+        dsdn_chain_affinity(s, dsdn_node_at(s, node)->operator, r->payer) & DSDN_AFFINE_SAME_OWNER)
+        dsdn_service_fault(s, r->node);
+}
+
 void dsdn_fire_receipt_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     uint32_t row = dsdn_receipt_find(c->state, subject);
@@ -80,6 +91,7 @@ void dsdn_fire_receipt_end(struct dsdn_context *c, const uint8_t subject[72])
         end_later(c, dsdn_receipt_edit(c->state, row));
         return;
     }
+    if (dsdn_v4(c) && r->state == DSDN_RECEIPT_READY) record_self_dealing(c->state, r);
     switch (r->state) {
     case DSDN_RECEIPT_PAID: dsdn_receipt_erase(c->state, row); return;
     case DSDN_RECEIPT_CLAIMED: end_later(c, dsdn_receipt_edit(c->state, row)); return;

@@ -4,6 +4,7 @@
  * One event may not touch a million rows, so deadlines let go of them, 32 at a time.  A batch with more due deadlines
  * than it may drain holds no bundles, so no event sees a sweep half done, but for those of the batch of the change.  The
  * first is due a millisecond later: at the same moment the outcome would depend on how events are cut into batches. */
+#include "roles/economy/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/effects.h"
 #include "roles/registry/absence.h"
@@ -102,6 +103,7 @@ void dsdn_node_fault(struct dsdn_context *c, uint32_t row)
     n->fault3_ms = n->fault2_ms;
     n->fault2_ms = n->fault1_ms;
     n->fault1_ms = c->time_ms;
+    if (dsdn_v4(c)) dsdn_service_fault(c->state, n->id);
     dsdn_node_cooldown_clear(c, n);
     n->cooldown_until = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, slash_cooldown_ms));
     if (n->status != DSDN_NODE_CLOSED) deadline_set(c, n->cooldown_until, DSDN_DEADLINE_cooldown_end, n);

@@ -1,5 +1,6 @@
 /* node.c: the node registry (docs/formats/reducers.md, section Nodes).  Whether a node may come in is gate.c's to say, what its status brings with it life.c's.  At
  * feature level 0 nothing is staked, so a registered node is Pending until NodeStatusSet lets it in. */
+#include "roles/economy/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
@@ -255,6 +256,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     struct dsdn_sys_row_heartbeat *h = dsdn_sys_heartbeat_edit(s, beat);
     h->applied_seq = e->applied_seq;
     memcpy(h->applied_root, e->applied_root, 32);
+    if (dsdn_v4(c)) dsdn_service_heartbeat(s, row);
     return DSDN_RESULT(OK);
 }
 

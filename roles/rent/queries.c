@@ -1,5 +1,6 @@
 #include "roles/rent/queries.h"
 
+#include "roles/economy/queries.h"
 #include "roles/rent/rent.h"
 
 uint64_t dsdn_rent_ended(const struct dsdn_state *s, const uint8_t owner[32])
@@ -18,19 +19,19 @@ bool dsdn_rent_expired(const struct dsdn_state *s, const struct dsdn_row_object 
 
 dsdn_outcome dsdn_rent_covers(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes, uint64_t time_ms)
 {
-    if (!dsdn_rent_known(s) || !DSDN_SETTING(s, storage_price)) return DSDN_RESULT(OK);
+    if (!dsdn_rent_known(s) || !dsdn_storage_price(s)) return DSDN_RESULT(OK);
     uint32_t row = dsdn_lease_find(s, owner);
     if (row == DSDN_NO_ROW || (dsdn_lease_at(s, row)->over && !dsdn_state_v3(s))) return DSDN_UNMET(RENT_MISSING);
     struct dsdn_row_lease lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
-    lease.price = dsdn_whole(DSDN_SETTING(s, storage_price));
+    lease.price = dsdn_storage_price(s);
     return dsdn_lease_left(&lease) > dsdn_lease_kept(s, &lease, bytes) ? DSDN_RESULT(OK) : DSDN_UNMET(RENT_MISSING);
 }
 
 static dsdn_u128 rent_of(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)
 {
     enum { SECONDS_MAX = 1 << 30 }; /* so that nothing passes 128 bits */
-    return (dsdn_u128)bytes * dsdn_whole(DSDN_SETTING(s, storage_price)) * (seconds < SECONDS_MAX ? seconds : SECONDS_MAX);
+    return (dsdn_u128)bytes * dsdn_storage_price(s) * (seconds < SECONDS_MAX ? seconds : SECONDS_MAX);
 }
 
 uint64_t dsdn_rent_cost(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds)
@@ -42,7 +43,7 @@ uint64_t dsdn_rent_lacks(const struct dsdn_state *s, const uint8_t owner[32], ui
 {
     uint32_t row = dsdn_rent_known(s) ? dsdn_lease_find(s, owner) : DSDN_NO_ROW;
     struct dsdn_row_lease lease = {.funds = 0};
-    if (!dsdn_rent_known(s) || !DSDN_SETTING(s, storage_price)) return 0;
+    if (!dsdn_rent_known(s) || !dsdn_storage_price(s)) return 0;
     if (row != DSDN_NO_ROW) lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
     if (dsdn_state_v3(s)) seconds = dsdn_capped_add(seconds, dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000);

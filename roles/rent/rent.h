@@ -6,6 +6,7 @@
 #define DSDN_ROLES_RENT_RENT_H
 
 #include "roles/amount.h"
+#include "roles/economy/queries.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
 
@@ -43,7 +44,7 @@ static inline dsdn_u128 dsdn_lease_left(const struct dsdn_row_lease *lease)
 /* dsdn_lease_reprice gives a settled lease the current storage_price.  From protocol 3.0.0 on settling only lowers the price. */
 static inline void dsdn_lease_reprice(const struct dsdn_state *s, struct dsdn_row_lease *lease)
 {
-    lease->price = lease->over ? 0 : dsdn_whole(DSDN_SETTING(s, storage_price));
+    lease->price = lease->over ? 0 : dsdn_storage_price(s);
 }
 
 /* dsdn_lease_deposit: the rent of `bytes` for rent_grace_ms at the lease's price. */

@@ -1,5 +1,6 @@
 /* object.c: objects, and the deletion of objects and chunks (docs/formats/reducers.md, "Objects and chunks"). */
 #include "roles/chain/effects.h"
+#include "roles/economy/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/placement.h"
@@ -57,7 +58,8 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
     uint32_t row = dsdn_object_find(s, key);
     bool again = row != DSDN_NO_ROW;
     if (again && !dsdn_equal32(dsdn_object_at(s, row)->owner, e->owner)) return DSDN_RESULT(CONFLICT);
-    dsdn_outcome paid = dsdn_rent_covers(s, e->owner, dsdn_rent_size(e->size, e->chunk_count) * e->rf, c->time_ms);
+    dsdn_outcome paid = dsdn_tariff_live(s) && dsdn_rent_known(s) && dsdn_storage_price(s) ? dsdn_tariff_refusal(s, c->time_ms) : DSDN_RESULT(OK);
+    if (!paid) paid = dsdn_rent_covers(s, e->owner, dsdn_rent_size(e->size, e->chunk_count) * e->rf, c->time_ms);
     bool new_lease = dsdn_rent_deposits(s) && dsdn_lease_find(s, e->owner) == DSDN_NO_ROW;
     if (!paid) paid = dsdn_price(c, 1u + new_lease);
     if (paid) return paid;

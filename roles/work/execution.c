@@ -1,6 +1,7 @@
 /* execution.c: what nodes computed, and what it used. */
 #include "log/hash.h"
 #include "roles/chain/effects.h"
+#include "roles/economy/queries.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
@@ -92,10 +93,9 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
 /* ---- what it used ---- */
 
 /* floor(amount * price / per), at most 2^64 - 1. */
-static uint64_t priced(uint64_t amount, int64_t price, uint64_t per)
+static uint64_t priced(uint64_t amount, uint64_t price, uint64_t per)
 {
-    uint64_t each = dsdn_whole(price);
-    return dsdn_capped_add(dsdn_capped_mul(amount / per, each), dsdn_part_of(each, amount % per, per));
+    return dsdn_capped_add(dsdn_capped_mul(amount / per, price), dsdn_part_of(price, amount % per, per));
 }
 
 static uint64_t least_of(uint64_t a, uint64_t b)
@@ -118,7 +118,7 @@ uint64_t dsdn_work_least(const struct dsdn_state *s)
 
 uint64_t dsdn_work_worth(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
-    uint64_t worth = priced(cycles_asked(w), DSDN_SETTING(s, cycle_price), 1000000000);
+    uint64_t worth = priced(cycles_asked(w), dsdn_cycle_price(s), 1000000000);
     uint64_t least = dsdn_work_least(s);
     return dsdn_capped_mul(worth > least ? worth : least, w->replicas > 1 ? w->replicas : 1);
 }
@@ -146,13 +146,12 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
         return DSDN_UNMET(USAGE_PERIOD);
     const struct dsdn_work_use may = dsdn_work_use_most(w, dsdn_execution_at(s, execution), u->period_end - u->period_start);
     const struct {
-        uint64_t used, most, per;
-        int64_t price;
+        uint64_t used, most, per, price;
     } lines[] = {
-        {u->cycles, may.cycles, 1000000000, DSDN_SETTING(s, cycle_price)},
-        {u->memory_byte_s, may.memory_byte_s, 3600ull << 30, DSDN_SETTING(s, memory_price)},
-        {u->network_out, may.network_out, 1ull << 30, DSDN_SETTING(s, network_price)},
-        {u->gpu_cycles, may.gpu_cycles, 1000000000, DSDN_SETTING(s, gpu_price)},
+        {u->cycles, may.cycles, 1000000000, dsdn_cycle_price(s)},
+        {u->memory_byte_s, may.memory_byte_s, 3600ull << 30, dsdn_whole(DSDN_SETTING(s, memory_price))},
+        {u->network_out, may.network_out, 1ull << 30, dsdn_network_price(s)},
+        {u->gpu_cycles, may.gpu_cycles, 1000000000, dsdn_whole(DSDN_SETTING(s, gpu_price))},
     };
     bool wasm = w->kind == DSDN_WORK_WASM; /* its instructions are committed to, however fast they were */
     if (wasm && u->cycles != dsdn_execution_at(s, execution)->instructions) return DSDN_UNMET(USAGE_RANGE);

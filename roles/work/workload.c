@@ -1,6 +1,7 @@
 /* workload.c: from the order to the node that has it (docs/formats/paid-work.md, "Work"). */
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/economy/queries.h"
 #include "roles/game/queries.h"
 #include "roles/receipts/effects.h"
 #include "roles/storage/queries.h"
@@ -61,6 +62,7 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     dsdn_work_key(c->author, e->workload, key);
     if (dsdn_workload_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
     dsdn_outcome outcome = shape(c, e);
+    if (!outcome) outcome = dsdn_tariff_refusal(s, c->time_ms);
     if (outcome) return outcome;
     if (dsdn_capped_add(e->max_fee.units, dsdn_price_of(c, 1)) > dsdn_chain_spendable(s, c->author, c->time_ms))
         return DSDN_UNMET(BALANCE_TOO_LOW);

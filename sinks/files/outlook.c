@@ -1,5 +1,6 @@
 #include "sinks/files/outlook.h"
 
+#include "roles/economy/queries.h"
 #include "roles/rent/rent.h"
 #include "roles/storage/queries.h"
 
@@ -11,7 +12,8 @@ enum { SECONDS_MAX = 1 << 30 /* 34 years: keeps products within 128 bits */, WAR
 static uint64_t surcharge(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds)
 {
     const struct dsdn_state *s = view->state;
-    uint64_t price = dsdn_whole(DSDN_SETTING(s, storage_price));
+    uint64_t price = dsdn_storage_price(s);
+    if (price && dsdn_tariff_live(s) && dsdn_tariff_of(s)->live_storage) return 0; /* the parameter is not what is charged */
     dsdn_u128 sum = 0;
     struct dsdn_walk by_height;
     dsdn_walk_begin(&by_height, &s->tables[dsdn_sys_TABLE_pending_param], 0, NULL, 0);
