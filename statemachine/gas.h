@@ -2,7 +2,7 @@
 #ifndef DSDN_STATEMACHINE_GAS_H
 #define DSDN_STATEMACHINE_GAS_H
 
-#include "statemachine/catalogue.h"
+#include "statemachine/clock.h"
 
 #define DSDN_GAS_BUNDLE 21000u
 #define DSDN_GAS_BYTE   16u
@@ -40,6 +40,14 @@ static inline uint64_t dsdn_frame_gas(const struct dsdn_reducer *reducer, uint32
 {
     uint32_t head = len < 1u << 7 ? 4 : len < 1u << 14 ? 5 : 6; /* type, version, and the length as a varint */
     return reducer->gas + DSDN_GAS_BYTE * ((uint64_t)head + len);
+}
+
+/* dsdn_backlog_admits: may this author's governance events be published during a backlog of deadlines? */
+static inline bool dsdn_backlog_admits(const struct dsdn_state *s, const uint8_t author[32])
+{
+    if (dsdn_sys_founder_find(s, author) != DSDN_NO_ROW) return true;
+    uint32_t row = dsdn_state_v4(s) ? dsdn_sys_validator_find(s, author) : DSDN_NO_ROW;
+    return row != DSDN_NO_ROW && dsdn_sys_validator_at(s, row)->status == DSDN_VALIDATOR_ACTIVE;
 }
 
 /* dsdn_batch_holds: may one batch have this many pool bundles, with this much gas in all?  One always fits, so that no value of

@@ -193,7 +193,7 @@ static const struct cli_option options[] = {
     {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
      "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
-     "move a network that has no founders, such as a devnet, to protocol 3.0.0; upgrade all programs first", NULL},
+     "move a network that has no founders, such as a devnet, to protocol 4.0.0; upgrade all programs first", NULL},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, RUN, NULL, NULL,

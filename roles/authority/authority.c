@@ -104,13 +104,18 @@ size_t dsdn_authority_bytes(const struct dsdn_authority *a)
     return event_cnt(a) ? a->bytes + DSDN_BUNDLE_LEN : 0;
 }
 
+static uint8_t version_of(uint16_t event)
+{
+    return event == dsdn_EVENT_upgrade_adopted ? 2 : 1;
+}
+
 /* False when enough is said. */
 static bool say(struct dsdn_authority *a, uint16_t event, const void *fields)
 {
     struct said *said = &a->said[a->said_cnt];
     uint32_t len;
     if (a->said_cnt == a->options.events_max) return false;
-    if (dsdn_event_encode(&dsdn_event_table.events[event], 1, fields, said->payload, sizeof said->payload,
+    if (dsdn_event_encode(&dsdn_event_table.events[event], version_of(event), fields, said->payload, sizeof said->payload,
                           &len, NULL))
         return true; /* no row makes an event that is too long */
     said->event = event;
@@ -480,8 +485,8 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     if (rc) return rc;
     uint16_t event;
     const void *fields;
-    if (a->options.upgrade && head->version < DSDN_PROTOCOL(3, 0, 0) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
-        say(a, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 3});
+    if (a->options.upgrade && !dsdn_state_v4(s) && !s->tables[dsdn_sys_TABLE_upgrade].live_cnt)
+        say(a, dsdn_EVENT_upgrade_adopted, &(struct dsdn_ev_upgrade_adopted){.major = 4});
     if (a->options.also && a->options.also(a->options.self, s, &event, &fields)) say(a, event, fields);
     if (a->options.admit && !head->feature_level) admit_nodes(a, s);
     if (dsdn_rent_known(s)) { /* three quarters of what is said at most: copies that are missing come as well */
@@ -520,7 +525,7 @@ int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder
         rc = dsdn_batch_builder_event(builder, dsdn_event_table.events[a->rotation.event].type, 1, a->rotation.payload,
                                       a->rotation.len, error);
     for (uint32_t i = 0; !rc && i < a->said_cnt; i++)
-        rc = dsdn_batch_builder_event(builder, dsdn_event_table.events[a->said[i].event].type, 1,
+        rc = dsdn_batch_builder_event(builder, dsdn_event_table.events[a->said[i].event].type, version_of(a->said[i].event),
                                       a->said[i].payload, a->said[i].len, error);
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
 }

@@ -39,9 +39,3 @@ dsdn_outcome dsdn_quorum_agrees(const struct dsdn_context *c, const struct dsdn_
                ? DSDN_RESULT(OK)
                : DSDN_RESULT(NOT_AUTHORISED);
 }
-
-dsdn_outcome dsdn_quorum_or_founders_agree(const struct dsdn_context *c, const struct dsdn_list *approvals)
-{
-    bool founder = dsdn_sys_founder_find(c->state, c->author) != DSDN_NO_ROW;
-    return founder ? dsdn_founders_agree(c, approvals) : dsdn_quorum_agrees(c, approvals);
-}

@@ -9,9 +9,6 @@
  * ceil(2n/3) at 67 percent, else ceil(n * percent / 100).  OK, NOT_AUTHORISED or BAD_SIGNATURE. */
 dsdn_outcome dsdn_quorum_agrees(const struct dsdn_context *c, const struct dsdn_list *approvals);
 
-/* dsdn_quorum_or_founders_agree: founders, when the author is one; otherwise the quorum. */
-dsdn_outcome dsdn_quorum_or_founders_agree(const struct dsdn_context *c, const struct dsdn_list *approvals);
-
 /* dsdn_committee_seated: the key has a seat in the committee of an epoch. */
 bool dsdn_committee_seated(const struct dsdn_state *s, uint64_t epoch, const uint8_t coordinator[32]);
 

@@ -9,6 +9,7 @@
 #include "roles/committee/queries.h"
 #include "roles/disputes/queries.h"
 #include "roles/disputes/word.h"
+#include "roles/governance/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
 #include "statemachine/clock.h"
@@ -239,22 +240,27 @@ dsdn_outcome dsdn_reduce_dispute_opened(struct dsdn_context *c, const struct dsd
 
 /* Nobody's stake is taken by decision.  But what a receipt owes follows from the state, so founders can stand
  * in for a committee that does not look. */
-dsdn_outcome dsdn_reduce_dispute_resolved(struct dsdn_context *c, const struct dsdn_ev_dispute_resolved *e)
+static dsdn_outcome resolve(struct dsdn_context *c, const struct dsdn_ev_dispute_resolved *e)
 {
     struct dsdn_state *s = c->state;
-    if (!dsdn_committee_judged(s)) return DSDN_RESULT(DISABLED);
-    dsdn_outcome outcome = dsdn_founders_agree(c, &e->approvals);
-    if (outcome) return outcome;
     uint32_t row = dsdn_dispute_find_hashed(s, e->dispute, c->hash[0]), receipt;
     uint8_t result = e->upheld ? PROVEN : NOT_PROVEN;
     if (row == DSDN_NO_ROW) return DSDN_UNMET(DISPUTE_UNKNOWN);
     if (dsdn_dispute_at(s, row)->result != OPEN)
         return dsdn_dispute_at(s, row)->result == result ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     if (e->upheld) {
-        outcome = waiting(s, dsdn_dispute_at(s, row)->receipt, &receipt);
+        dsdn_outcome outcome = waiting(s, dsdn_dispute_at(s, row)->receipt, &receipt);
         if (outcome) return outcome;
         dsdn_receipt_accept(c, receipt, dsdn_head(s)->authority_epoch, (struct dsdn_view){NULL, 0});
     }
     dsdn_dispute_edit(s, row)->result = result;
     return DSDN_RESULT(OK);
+}
+
+dsdn_outcome dsdn_reduce_dispute_resolved(struct dsdn_context *c, const struct dsdn_ev_dispute_resolved *e)
+{
+    if (!dsdn_committee_judged(c->state)) return DSDN_RESULT(DISABLED);
+    uint32_t proposal;
+    dsdn_outcome allowed = dsdn_governed(c, &e->approvals, &proposal);
+    return allowed ? allowed : dsdn_governed_end(c, proposal, resolve(c, e));
 }

@@ -2,6 +2,7 @@
  * "Fallback"). Recorded facts: nothing else follows from them. */
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"
+#include "roles/governance/effects.h"
 
 enum { CLOSED = 0, OPEN = 1, RECONCILING = 2, RECONCILED = 3 };
 enum { LAYER_QUORUM = 1 };
@@ -23,14 +24,9 @@ static bool same_activation(const struct dsdn_row_fallback *f, const struct dsdn
            memcmp(f->reason, e->reason.bytes, e->reason.len) == 0;
 }
 
-dsdn_outcome dsdn_reduce_fallback_activated(struct dsdn_context *c,
-                                            const struct dsdn_ev_fallback_activated *e)
+static dsdn_outcome activate(struct dsdn_context *c, const struct dsdn_ev_fallback_activated *e)
 {
     struct dsdn_state *s = c->state;
-    if (!e->layer) return DSDN_UNMET(FALLBACK_LAYER);
-    dsdn_outcome agreed = e->layer == LAYER_QUORUM ? dsdn_quorum_agrees(c, &e->approvals)
-                                                   : dsdn_quorum_or_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
     if (!c->has_primary) return DSDN_UNMET(NO_PRIMARY);
     uint32_t row = dsdn_fallback_find(s, e->activation_id);
     if (row != DSDN_NO_ROW)
@@ -48,12 +44,18 @@ dsdn_outcome dsdn_reduce_fallback_activated(struct dsdn_context *c,
     return DSDN_RESULT(OK);
 }
 
-dsdn_outcome dsdn_reduce_fallback_deactivated(struct dsdn_context *c,
-                                              const struct dsdn_ev_fallback_deactivated *e)
+dsdn_outcome dsdn_reduce_fallback_activated(struct dsdn_context *c, const struct dsdn_ev_fallback_activated *e)
+{
+    if (!e->layer) return DSDN_UNMET(FALLBACK_LAYER);
+    uint32_t proposal = DSDN_NO_ROW;
+    dsdn_outcome allowed =
+        e->layer == LAYER_QUORUM ? dsdn_quorum_agrees(c, &e->approvals) : dsdn_governed_or_quorum(c, &e->approvals, &proposal);
+    return allowed ? allowed : dsdn_governed_end(c, proposal, activate(c, e));
+}
+
+static dsdn_outcome deactivate(struct dsdn_context *c, const struct dsdn_ev_fallback_deactivated *e)
 {
     struct dsdn_state *s = c->state;
-    dsdn_outcome agreed = dsdn_quorum_or_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
     uint32_t row = dsdn_fallback_find(s, e->activation_id);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(FALLBACK_UNKNOWN);
     const struct dsdn_row_fallback *known = dsdn_fallback_at(s, row);
@@ -72,6 +74,13 @@ dsdn_outcome dsdn_reduce_fallback_deactivated(struct dsdn_context *c,
     f->blobs_reconciled = e->blobs_reconciled;
     f->deactivated_at = e->deactivated_at;
     return DSDN_RESULT(OK);
+}
+
+dsdn_outcome dsdn_reduce_fallback_deactivated(struct dsdn_context *c, const struct dsdn_ev_fallback_deactivated *e)
+{
+    uint32_t proposal;
+    dsdn_outcome allowed = dsdn_governed_or_quorum(c, &e->approvals, &proposal);
+    return allowed ? allowed : dsdn_governed_end(c, proposal, deactivate(c, e));
 }
 
 dsdn_outcome dsdn_reduce_reconciliation_started(struct dsdn_context *c,

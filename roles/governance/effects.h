@@ -13,6 +13,9 @@
  * dsdn_governed changes nothing.  It sets *proposal to the row that authorises the event, or to DSDN_NO_ROW if the founders do. */
 dsdn_outcome dsdn_governed(const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t *proposal);
 
+/* dsdn_governed_or_quorum is the same for an event that the quorum set can also authorise. */
+dsdn_outcome dsdn_governed_or_quorum(const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t *proposal);
+
 /* dsdn_governed_end marks the proposal as executed if `outcome` is OK, and returns `outcome`. */
 dsdn_outcome dsdn_governed_end(struct dsdn_context *c, uint32_t proposal, dsdn_outcome outcome);
 

@@ -2,7 +2,12 @@
 #ifndef DSDN_ROLES_GOVERNANCE_QUERIES_H
 #define DSDN_ROLES_GOVERNANCE_QUERIES_H
 
+#include "roles/events.h"
 #include "roles/tables.h"
+#include "statemachine/catalogue.h"
+
+#define DSDN_PAUSE_MAX_MS      UINT64_C(604800000)  /* 7 days */
+#define DSDN_PROPOSAL_LAPSE_MS UINT64_C(1209600000) /* 14 days after the time lock */
 
 enum dsdn_governance_mode { DSDN_MODE_BOOTSTRAP = 1, DSDN_MODE_TRANSITION = 2, DSDN_MODE_FULL = 3 };
 enum dsdn_vote { DSDN_VOTE_NONE, DSDN_VOTE_YES, DSDN_VOTE_NO, DSDN_VOTE_ABSTAIN, DSDN_VOTE_VETO };
@@ -33,5 +38,36 @@ static inline const struct dsdn_row_proposal *dsdn_proposal_of(const struct dsdn
 
 /* dsdn_proposal_executable: anybody can submit the proposal's event now, without the founders. */
 bool dsdn_proposal_executable(const struct dsdn_state *s, const struct dsdn_row_proposal *proposal);
+
+/* dsdn_proposal_refusal returns the outcome of a ProposalSubmitted in a batch with this time and height. */
+dsdn_outcome dsdn_proposal_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_proposal_submitted *e,
+                                   uint64_t time_ms, uint64_t height);
+
+/* dsdn_vote_refusal returns the outcome of a VoteCast. */
+dsdn_outcome dsdn_vote_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_vote_cast *e);
+
+/* dsdn_proposal_tally returns the status that a count of the votes would give now: passed, rejected, no quorum or vetoed. */
+enum dsdn_proposal_status dsdn_proposal_tally(const struct dsdn_state *s, const struct dsdn_row_proposal *proposal);
+
+/* The event that a proposal authorises.  Type 0 is a text. */
+struct dsdn_proposed {
+    uint16_t type;
+    uint8_t version;
+    struct dsdn_view payload;
+};
+
+static inline struct dsdn_proposed dsdn_proposal_action(const struct dsdn_row_proposal *p)
+{
+    return (struct dsdn_proposed){p->action_type, p->action_version, {p->action, p->action_len}};
+}
+
+/* dsdn_action_refusal returns OK, or why the event could not be proposed or executed at this height.  It does not make every
+ * check of the event's reducer: see docs/formats/v4-governance.md. */
+dsdn_outcome dsdn_action_refusal(const struct dsdn_state *s, struct dsdn_proposed action, uint64_t height);
+
+bool dsdn_action_urgent(struct dsdn_proposed action);
+
+/* dsdn_action_lock_ms returns the time lock of a proposal that passes now. */
+uint64_t dsdn_action_lock_ms(const struct dsdn_state *s, struct dsdn_proposed action);
 
 #endif

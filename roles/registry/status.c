@@ -12,6 +12,7 @@
 #include "roles/registry/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/governance/effects.h"
 
 #define TO(status) (1u << DSDN_NODE_##status)
 static const uint8_t transitions[] = {
@@ -37,14 +38,8 @@ static dsdn_outcome admission(const struct dsdn_context *c, const struct dsdn_ro
     return dsdn_gate_node_stake(c->state, n) ? DSDN_UNMET(STAKE_BELOW_MINIMUM) : DSDN_RESULT(OK);
 }
 
-dsdn_outcome dsdn_reduce_node_status_set(struct dsdn_context *c, const struct dsdn_ev_node_status_set *e)
+static dsdn_outcome set_status(struct dsdn_context *c, const struct dsdn_ev_node_status_set *e)
 {
-    if (dsdn_from_authority(c)) {
-        if (e->approvals.count) return DSDN_UNMET(APPROVALS_UNEXPECTED);
-    } else {
-        dsdn_outcome agreed = dsdn_founders_agree(c, &e->approvals);
-        if (agreed) return agreed;
-    }
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
@@ -76,4 +71,12 @@ dsdn_outcome dsdn_reduce_node_status_set(struct dsdn_context *c, const struct ds
     if (ban && until != UINT64_MAX)
         dsdn_deadline_set(c, DSDN_CLOCK_TIME, until, DSDN_DEADLINE_ban_end, e->node_id, 32);
     return DSDN_RESULT(OK);
+}
+
+dsdn_outcome dsdn_reduce_node_status_set(struct dsdn_context *c, const struct dsdn_ev_node_status_set *e)
+{
+    if (dsdn_from_authority(c)) return e->approvals.count ? DSDN_UNMET(APPROVALS_UNEXPECTED) : set_status(c, e);
+    uint32_t proposal;
+    dsdn_outcome allowed = dsdn_governed(c, &e->approvals, &proposal);
+    return allowed ? allowed : dsdn_governed_end(c, proposal, set_status(c, e));
 }

@@ -4,13 +4,28 @@
 
 enum { FIRST_PRICE_NOTICES = 4 }; /* periods of notice before a price leaves 0 */
 
+enum guard_kind {
+    PRICE,   /* a rise needs notice and is limited */
+    PERIOD,  /* so is a fall */
+    BOUND,   /* a rise needs notice; the tariff that it bounds moves in limited steps */
+    TARIFF,  /* tariff_mode: a change of the prices that are charged needs notice */
+    SUPPLY,  /* no notice, but only one scheduled change (bounds.c) */
+};
+
 static const struct guard {
     const char *name;
-    uint64_t first; /* of a price: the highest value for which it may leave 0.  0: a period, which users lose by when it falls */
+    enum guard_kind kind;
+    uint64_t first; /* of a price: the highest value for which it may leave 0 */
 } guards[] = {
-    {"cycle_price", 1000},      {"direct_fee", 1000000},   {"gas_price_min", 8}, {"gpu_price", 100000},
-    {"memory_price", 10000},    {"network_price", 100000}, {"row_fee", 10000},   {"storage_price", 5000000},
-    {"transfer_fee", 10000},    {"work_min", 1000000},     {"price_notice", 0},  {"rent_grace_ms", 0},
+    {"cycle_price", PRICE, 1000},         {"direct_fee", PRICE, 1000000},   {"gas_price_min", PRICE, 8},
+    {"gpu_price", PRICE, 100000},         {"memory_price", PRICE, 10000},   {"network_price", PRICE, 100000},
+    {"row_fee", PRICE, 10000},            {"storage_price", PRICE, 5000000}, {"transfer_fee", PRICE, 10000},
+    {"work_min", PRICE, 1000000},         {"price_notice", PERIOD, 0},      {"rent_grace_ms", PERIOD, 0},
+    {"unjail_fee", PRICE, 100000000000},  {"usd_compute", PRICE, 0},        {"usd_network", PRICE, 0},
+    {"usd_storage", PRICE, 0},            {"tariff_compute_min", BOUND, 0}, {"tariff_compute_max", BOUND, 0},
+    {"tariff_network_min", BOUND, 0},     {"tariff_network_max", BOUND, 0}, {"tariff_storage_min", BOUND, 0},
+    {"tariff_storage_max", BOUND, 0},     {"tariff_mode", TARIFF, 0},       {"supply_cap", SUPPLY, 0},
+    {"reward_pool", SUPPLY, 0},           {"subsidy_pool", SUPPLY, 0},
 };
 
 static const struct guard *guard_of(const struct dsdn_parameter_desc *parameter)
@@ -32,18 +47,40 @@ static bool first_gas_price(const struct dsdn_state *s, const struct dsdn_parame
     return parameter == &dsdn_parameters[DSDN_PARAMETER_gas_price_min] && dsdn_sys_parameter_find(s, key) == DSDN_NO_ROW;
 }
 
+static uint64_t current_of(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter)
+{
+    return dsdn_whole(dsdn_parameter(s, (uint32_t)(parameter - dsdn_parameters)));
+}
+
+/* How far a change goes against users; 0 if it does not. */
+static uint64_t loss_of(const struct guard *guard, uint64_t from, uint64_t to)
+{
+    enum { TARIFF_LIVE = 2 };
+    switch (guard->kind) {
+    case PERIOD: return dsdn_capped_sub(from, to);
+    case TARIFF: return (from == TARIFF_LIVE) != (to == TARIFF_LIVE);
+    case SUPPLY: return 0;
+    default: return dsdn_capped_sub(to, from);
+    }
+}
+
+uint64_t dsdn_parameter_wait(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter, int64_t value)
+{
+    const struct guard *guard = guard_of(parameter);
+    if (!guard || !loss_of(guard, current_of(s, parameter), dsdn_whole(value)) || first_gas_price(s, parameter)) return 0;
+    bool first_price = guard->kind == PRICE && !current_of(s, parameter);
+    return dsdn_whole(DSDN_SETTING(s, price_notice)) * (first_price ? FIRST_PRICE_NOTICES : 1);
+}
+
 dsdn_outcome dsdn_parameter_notice(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter, int64_t value,
                                    uint64_t wait)
 {
     const struct guard *guard = guard_of(parameter);
     if (!guard) return DSDN_RESULT(OK);
-    uint64_t from = dsdn_whole(dsdn_parameter(s, (uint32_t)(parameter - dsdn_parameters))), to = dsdn_whole(value);
-    uint64_t loss = guard->first ? dsdn_capped_sub(to, from) : dsdn_capped_sub(from, to);
-    if (!loss) return DSDN_RESULT(OK);
-    if (loss > (from ? (from + 3) / 4 : guard->first)) return DSDN_UNMET(STEP_TOO_LARGE);
-    if (first_gas_price(s, parameter)) return DSDN_RESULT(OK);
-    uint64_t notice = dsdn_whole(DSDN_SETTING(s, price_notice)) * (from ? 1 : FIRST_PRICE_NOTICES);
-    return wait < notice ? DSDN_UNMET(NOTICE_TOO_SHORT) : DSDN_RESULT(OK);
+    uint64_t from = current_of(s, parameter), step = from ? (from + 3) / 4 : guard->first;
+    if ((guard->kind == PRICE || guard->kind == PERIOD) && loss_of(guard, from, dsdn_whole(value)) > step)
+        return DSDN_UNMET(STEP_TOO_LARGE);
+    return wait < dsdn_parameter_wait(s, parameter, value) ? DSDN_UNMET(NOTICE_TOO_SHORT) : DSDN_RESULT(OK);
 }
 
 /* The first scheduled change of a parameter that is acceptable now, or DSDN_NO_ROW. */

@@ -4,8 +4,12 @@
 
 #include "roles/reducers.h"
 
-/* dsdn_parameter_guarded: is it a price, a fee, or a period that protects those who pay them?  NULL is not. */
+/* dsdn_parameter_guarded: can it have only one scheduled change?  That holds for prices, the periods and bounds that protect
+ * those who pay them, and the limits of the supply.  NULL is not guarded. */
 bool dsdn_parameter_guarded(const struct dsdn_parameter_desc *parameter);
+
+/* dsdn_parameter_wait returns the notice that a change needs, in heights. */
+uint64_t dsdn_parameter_wait(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter, int64_t value);
 
 /* dsdn_parameter_notice checks a change that takes effect in `wait` heights.
  * OK, STEP_TOO_LARGE or NOTICE_TOO_SHORT. */

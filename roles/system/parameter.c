@@ -1,32 +1,34 @@
 /* parameter.c: parameters change at a height of the primary.  The reducer only schedules; the engine applies
  * due rows at the start of a batch (protocol.md, sections 10 and 11). */
 #include "log/genesis.h"
+#include "roles/amount.h"
+#include "roles/governance/effects.h"
+#include "roles/system/bounds.h"
 #include "roles/system/notice.h"
+#include "roles/system/queries.h"
 
 /* Changes that wait for one height; more are refused with LIMIT. */
 enum { PENDING_MAX = 64 };
 /* Changes that wait for any height, from protocol 3.0.0 on. */
 enum { SCHEDULED_MAX = 4096 };
 
-/* What a ParamChanged may say of one parameter. */
-struct governed {
-    int64_t least, most, current;
-};
-
-static bool govern(const struct dsdn_context *c, struct dsdn_view name, struct governed *g)
+static int64_t current_value(const struct dsdn_state *s, struct dsdn_view name)
 {
-    const struct dsdn_state *s = c->state;
-    const struct dsdn_parameter_desc *rule = dsdn_parameter_rule(name.bytes, name.len);
-    if (!rule || rule->since > c->version) return false;
-    *g = (struct governed){.least = rule->least, .most = rule->most};
-    if (dsdn_parameter_find(name.bytes, name.len)) {
-        g->current = dsdn_parameter(s, (uint32_t)(rule - dsdn_parameters));
-    } else { /* of an operator */
-        char text[DSDN_OPERATOR_NAME] = {0};
-        memcpy(text, name.bytes, name.len < sizeof text ? name.len : sizeof text - 1);
-        g->current = dsdn_parameter_named(s, text);
-    }
-    return true;
+    const struct dsdn_parameter_desc *parameter = dsdn_parameter_find(name.bytes, name.len);
+    if (parameter) return dsdn_parameter(s, (uint32_t)(parameter - dsdn_parameters));
+    char operator[DSDN_OPERATOR_NAME] = {0};
+    memcpy(operator, name.bytes, name.len < sizeof operator ? name.len : sizeof operator - 1);
+    return dsdn_parameter_named(s, operator);
+}
+
+static dsdn_outcome form_refusal(const struct dsdn_state *s, const struct dsdn_ev_param_changed *e, uint64_t height)
+{
+    const struct dsdn_parameter_desc *rule = dsdn_parameter_rule(e->key.bytes, e->key.len);
+    if (!rule || rule->since > dsdn_head(s)->version) return DSDN_UNMET(PARAMETER_UNKNOWN);
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_day_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_governance_start])
+        return DSDN_UNMET(PARAMETER_FIXED);
+    if (e->effective < height) return DSDN_UNMET(HEIGHT_PAST);
+    return e->new_value < rule->least || e->new_value > rule->most ? DSDN_UNMET(PARAMETER_RANGE) : DSDN_RESULT(OK);
 }
 
 static void pending_key(uint8_t key[12], uint64_t effective, uint32_t order)
@@ -67,43 +69,53 @@ static bool free_key(const struct dsdn_state *s, uint64_t effective, uint8_t key
     return false;
 }
 
-/* Protocol 3.0.0.  A guarded parameter has at most one scheduled change, which a new one replaces: so steps cannot be
- * stacked, and a mistake can be withdrawn. */
-static dsdn_outcome schedule_with_notice(struct dsdn_context *c, const struct dsdn_ev_param_changed *e, int64_t current)
-{
-    struct dsdn_state *s = c->state;
-    const struct dsdn_parameter_desc *parameter = dsdn_parameter_find(e->key.bytes, e->key.len);
-    bool guarded = dsdn_parameter_guarded(parameter), cancels = e->new_value == current;
-    uint32_t old = pending_of(s, e, guarded);
+/* What a change does to the table pending_param. */
+struct plan {
+    uint32_t replaces; /* row, or DSDN_NO_ROW */
+    bool cancels;      /* it adds no row */
     uint8_t key[12];
-    if (old != DSDN_NO_ROW) {
-        const struct dsdn_sys_row_pending_param *p = dsdn_sys_pending_param_at(s, old);
+};
+
+/* From protocol 3.0.0 on.  A guarded parameter has at most one scheduled change, which a new one replaces: so steps cannot be
+ * stacked, and a mistake can be withdrawn. */
+static dsdn_outcome plan_change(const struct dsdn_state *s, const struct dsdn_ev_param_changed *e, uint64_t height, struct plan *plan)
+{
+    dsdn_outcome outcome = form_refusal(s, e, height);
+    if (outcome) return outcome;
+    const struct dsdn_parameter_desc *parameter = dsdn_parameter_find(e->key.bytes, e->key.len);
+    int64_t current = current_value(s, e->key);
+    bool guarded = dsdn_parameter_guarded(parameter);
+    *plan = (struct plan){.replaces = pending_of(s, e, guarded), .cancels = e->new_value == current};
+    if (plan->replaces != DSDN_NO_ROW) {
+        const struct dsdn_sys_row_pending_param *p = dsdn_sys_pending_param_at(s, plan->replaces);
         if (dsdn_load64_be(p->effective) == e->effective && p->value == e->new_value) return DSDN_RESULT(NO_EFFECT);
         if (!guarded) return DSDN_RESULT(CONFLICT);
     }
     if (e->old_value != current) return DSDN_UNMET(PARAMETER_OLD_VALUE);
-    if (cancels && old == DSDN_NO_ROW) return DSDN_RESULT(NO_EFFECT);
-    dsdn_outcome fair = dsdn_parameter_notice(s, parameter, e->new_value, e->effective - dsdn_parameter_height(c));
-    if (fair) return fair;
-    if (!cancels && (s->tables[dsdn_sys_TABLE_pending_param].live_cnt >= SCHEDULED_MAX || !free_key(s, e->effective, key)))
-        return DSDN_RESULT(LIMIT);
+    if (plan->cancels) return plan->replaces == DSDN_NO_ROW ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(OK);
+    outcome = dsdn_parameter_notice(s, parameter, e->new_value, e->effective - height);
+    if (!outcome) outcome = dsdn_parameter_bounds(s, parameter, e->new_value);
+    if (outcome) return outcome;
+    bool room = s->tables[dsdn_sys_TABLE_pending_param].live_cnt < SCHEDULED_MAX && free_key(s, e->effective, plan->key);
+    return room ? DSDN_RESULT(OK) : DSDN_RESULT(LIMIT);
+}
 
-    if (old != DSDN_NO_ROW) dsdn_sys_pending_param_erase(s, old);
-    if (!cancels) pending_put(s, key, e);
+static dsdn_outcome schedule(struct dsdn_context *c, const struct dsdn_ev_param_changed *e)
+{
+    struct plan plan;
+    dsdn_outcome outcome = plan_change(c->state, e, dsdn_parameter_height(c), &plan);
+    if (outcome) return outcome;
+    if (plan.replaces != DSDN_NO_ROW) dsdn_sys_pending_param_erase(c->state, plan.replaces);
+    if (!plan.cancels) pending_put(c->state, plan.key, e);
     return DSDN_RESULT(OK);
 }
 
-dsdn_outcome dsdn_reduce_param_changed(struct dsdn_context *c, const struct dsdn_ev_param_changed *e)
+static dsdn_outcome schedule_before_v3(struct dsdn_context *c, const struct dsdn_ev_param_changed *e)
 {
-    dsdn_outcome agreed = dsdn_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
-    if (!c->has_primary && !dsdn_v3(c)) return DSDN_UNMET(NO_PRIMARY);
     struct dsdn_state *s = c->state;
-    struct governed g;
-    if (!govern(c, e->key, &g)) return DSDN_UNMET(PARAMETER_UNKNOWN);
-    if (e->effective < dsdn_parameter_height(c)) return DSDN_UNMET(HEIGHT_PAST);
-    if (e->new_value < g.least || e->new_value > g.most) return DSDN_UNMET(PARAMETER_RANGE);
-    if (dsdn_v3(c)) return schedule_with_notice(c, e, g.current);
+    dsdn_outcome outcome = c->has_primary ? form_refusal(s, e, c->origin.height) : DSDN_UNMET(NO_PRIMARY);
+    if (outcome) return outcome;
+    int64_t current = current_value(s, e->key);
 
     /* Orders of one height are 0, 1, 2, ... without gaps: all its rows become due together. */
     uint8_t key[12];
@@ -116,10 +128,36 @@ dsdn_outcome dsdn_reduce_param_changed(struct dsdn_context *c, const struct dsdn
         if (p->name_len == e->key.len && memcmp(p->name, e->key.bytes, e->key.len) == 0)
             return p->value == e->new_value ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     }
-    if (e->old_value != g.current) return DSDN_UNMET(PARAMETER_OLD_VALUE);
-    if (e->new_value == g.current) return DSDN_RESULT(NO_EFFECT);
+    if (e->old_value != current) return DSDN_UNMET(PARAMETER_OLD_VALUE);
+    if (e->new_value == current) return DSDN_RESULT(NO_EFFECT);
     if (order >= PENDING_MAX) return DSDN_RESULT(LIMIT);
 
     pending_put(s, key, e);
     return DSDN_RESULT(OK);
+}
+
+/* Nobody knows when a proposal will be executed, so its height is moved to the first one that gives the notice required. */
+static struct dsdn_ev_param_changed postponed(const struct dsdn_state *s, const struct dsdn_ev_param_changed *e, uint64_t height)
+{
+    struct dsdn_ev_param_changed moved = *e;
+    uint64_t first = dsdn_capped_add(height, dsdn_parameter_wait(s, dsdn_parameter_find(e->key.bytes, e->key.len), e->new_value));
+    if (moved.effective < first) moved.effective = first;
+    return moved;
+}
+
+dsdn_outcome dsdn_parameter_refusal(const struct dsdn_state *s, const struct dsdn_ev_param_changed *e, uint64_t height)
+{
+    struct dsdn_ev_param_changed moved = postponed(s, e, height);
+    struct plan plan;
+    return plan_change(s, &moved, height, &plan);
+}
+
+dsdn_outcome dsdn_reduce_param_changed(struct dsdn_context *c, const struct dsdn_ev_param_changed *e)
+{
+    uint32_t proposal;
+    dsdn_outcome allowed = dsdn_governed(c, &e->approvals, &proposal);
+    if (allowed) return allowed;
+    if (!dsdn_v3(c)) return schedule_before_v3(c, e);
+    struct dsdn_ev_param_changed change = proposal == DSDN_NO_ROW ? *e : postponed(c->state, e, dsdn_parameter_height(c));
+    return dsdn_governed_end(c, proposal, schedule(c, &change));
 }

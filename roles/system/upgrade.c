@@ -1,6 +1,11 @@
 /* upgrade.c: scheduled protocol versions (docs/reference/events.md, family upgrade).  The engine activates
  * due rows at the start of a batch: by da_origin.height, on a network without a primary by batch sequence. */
-#include "roles/reducers.h"
+#include "roles/amount.h"
+#include "roles/duty/queries.h"
+#include "roles/governance/effects.h"
+#include "roles/governance/queries.h"
+#include "roles/system/notice.h"
+#include "roles/system/queries.h"
 
 /* Versions that wait at once; more are refused with LIMIT. */
 enum { SCHEDULED_MAX = 16 };
@@ -26,51 +31,77 @@ static bool in_order(const struct dsdn_state *s, uint64_t height, uint64_t versi
     return true;
 }
 
-dsdn_outcome dsdn_reduce_upgrade_scheduled(struct dsdn_context *c, const struct dsdn_ev_upgrade_scheduled *e)
+/* Checks the event as if it named the height `active`. */
+static dsdn_outcome schedule_refusal(const struct dsdn_state *s, const struct dsdn_ev_upgrade_scheduled *e, uint64_t active,
+                                     uint64_t height)
 {
-    dsdn_outcome agreed = dsdn_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
-    struct dsdn_state *s = c->state;
     uint64_t version = DSDN_PROTOCOL(e->major, e->minor, e->patch);
-    if (version <= c->version) return DSDN_UNMET(VERSION_NOT_NEWER);
-    if (e->height <= (c->has_primary ? c->origin.height : dsdn_head(s)->sequence))
-        return DSDN_UNMET(HEIGHT_PAST);
+    if (version <= dsdn_head(s)->version) return DSDN_UNMET(VERSION_NOT_NEWER);
+    if (active <= height) return DSDN_UNMET(HEIGHT_PAST);
     uint8_t key[16];
-    upgrade_key(key, e->height, version);
+    upgrade_key(key, active, version);
     uint32_t row = dsdn_sys_upgrade_find(s, key);
     if (row != DSDN_NO_ROW)
         return dsdn_equal32(dsdn_sys_upgrade_at(s, row)->migration, e->migration) ? DSDN_RESULT(NO_EFFECT)
                                                                                   : DSDN_RESULT(CONFLICT);
-    if (!in_order(s, e->height, version)) return DSDN_UNMET(UPGRADE_ORDER);
-    if (s->tables[dsdn_sys_TABLE_upgrade].live_cnt >= SCHEDULED_MAX) return DSDN_RESULT(LIMIT);
+    if (!in_order(s, active, version)) return DSDN_UNMET(UPGRADE_ORDER);
+    return s->tables[dsdn_sys_TABLE_upgrade].live_cnt >= SCHEDULED_MAX ? DSDN_RESULT(LIMIT) : DSDN_RESULT(OK);
+}
 
-    row = dsdn_sys_upgrade_insert(s, key);
-    memcpy(dsdn_sys_upgrade_edit(s, row)->migration, e->migration, 32);
-    return DSDN_RESULT(OK);
+/* Nobody knows when a proposal will be executed, so a height that has passed by then means the next one. */
+static uint64_t postponed(const struct dsdn_ev_upgrade_scheduled *e, uint64_t height)
+{
+    return e->height > height ? e->height : dsdn_capped_add(height, 1);
+}
+
+dsdn_outcome dsdn_upgrade_refusal(const struct dsdn_state *s, const struct dsdn_ev_upgrade_scheduled *e, uint64_t height)
+{
+    return schedule_refusal(s, e, postponed(e, height), height);
+}
+
+dsdn_outcome dsdn_reduce_upgrade_scheduled(struct dsdn_context *c, const struct dsdn_ev_upgrade_scheduled *e)
+{
+    struct dsdn_state *s = c->state;
+    uint32_t proposal;
+    dsdn_outcome outcome = dsdn_governed(c, &e->approvals, &proposal);
+    if (outcome) return outcome;
+    uint64_t version = DSDN_PROTOCOL(e->major, e->minor, e->patch), height = dsdn_parameter_height(c);
+    uint64_t active = proposal == DSDN_NO_ROW ? e->height : postponed(e, height);
+    outcome = schedule_refusal(s, e, active, height);
+    if (outcome) return outcome;
+    if (dsdn_governance_mode(s) != DSDN_MODE_BOOTSTRAP && !dsdn_version_known(s, version)) return DSDN_UNMET(UPGRADE_NOT_KNOWN);
+
+    uint8_t key[16];
+    upgrade_key(key, active, version);
+    memcpy(dsdn_sys_upgrade_edit(s, dsdn_sys_upgrade_insert(s, key))->migration, e->migration, 32);
+    return dsdn_governed_end(c, proposal, DSDN_RESULT(OK));
 }
 
 dsdn_outcome dsdn_reduce_upgrade_cancelled(struct dsdn_context *c, const struct dsdn_ev_upgrade_cancelled *e)
 {
-    dsdn_outcome agreed = dsdn_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
+    uint32_t proposal;
+    dsdn_outcome allowed = dsdn_governed(c, &e->approvals, &proposal);
+    if (allowed) return allowed;
     uint8_t key[16];
     upgrade_key(key, e->height, DSDN_PROTOCOL(e->major, e->minor, e->patch));
     uint32_t row = dsdn_sys_upgrade_find(c->state, key);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(UPGRADE_UNKNOWN);
     dsdn_sys_upgrade_erase(c->state, row);
-    return DSDN_RESULT(OK);
+    return dsdn_governed_end(c, proposal, DSDN_RESULT(OK));
 }
 
-/* Without founders nobody can schedule a version, so the sequencer may.  It cannot name an unknown one and halt the network. */
+/* Without founders nobody can schedule a version before 4.0.0, so the sequencer may.  Each version of the event names one protocol
+ * version: a program that does not know that protocol does not know the event, and cannot give it a different outcome. */
 dsdn_outcome dsdn_reduce_upgrade_adopted(struct dsdn_context *c, const struct dsdn_ev_upgrade_adopted *e)
 {
     struct dsdn_state *s = c->state;
+    uint64_t version = DSDN_PROTOCOL(e->major, 0, 0);
     if (dsdn_head(s)->founder_m) return DSDN_RESULT(NOT_AUTHORISED);
-    if (e->major != 3) return DSDN_UNMET(UPGRADE_UNKNOWN);
-    if (dsdn_v3(c) || s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return DSDN_RESULT(NO_EFFECT);
+    if (e->major != (c->event_version == 1 ? 3 : 4)) return DSDN_UNMET(UPGRADE_UNKNOWN);
+    if (c->version >= version || s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return DSDN_RESULT(NO_EFFECT);
 
     uint8_t key[16];
-    upgrade_key(key, (c->has_primary ? c->origin.height : dsdn_head(s)->sequence) + 1, DSDN_PROTOCOL(3, 0, 0));
+    upgrade_key(key, dsdn_parameter_height(c) + 1, version);
     dsdn_sys_upgrade_insert(s, key);
     return DSDN_RESULT(OK);
 }

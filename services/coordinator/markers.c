@@ -2,6 +2,7 @@
 
 #include "services/coordinator/coordinator.h"
 #include "roles/dsdn.h"
+#include "roles/governance/queries.h"
 #include "sinks/fallback/approve.h"
 
 enum { AGAIN_MS = 2000 /* before members are asked again */ };
@@ -47,7 +48,8 @@ static int sign_alone(struct coordinator *c, struct dsdn_marker *due, struct dsd
     uint8_t digest[32], signature[64];
     struct dsdn_bundle b;
     bool quorum_only = due->event == dsdn_EVENT_fallback_activated && due->fields.activated.layer == 1;
-    if (quorum_only || dsdn_head(s)->founder_m != 1 || dsdn_sys_founder_find(s, key) == DSDN_NO_ROW)
+    if (quorum_only || dsdn_head(s)->founder_m != 1 || dsdn_sys_founder_find(s, key) == DSDN_NO_ROW ||
+        dsdn_governance_mode(s) == DSDN_MODE_FULL)
         return DSDN_E_AUTHORITY;
     int rc = dsdn_petition_begin(p, c->genesis.hash, due->event, &due->fields, agreement_nonce(s, key),
                                  clock_time() + DSDN_APPROVAL_MS / 2, key, 1, error);

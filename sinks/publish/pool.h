@@ -147,7 +147,7 @@ struct dsdn_pool_batch {
     size_t bytes_max;
     uint32_t events_max;
     const struct dsdn_direct_selection *direct; /* may be NULL */
-    bool backlog;                               /* it may hold only the founders' governance */
+    bool backlog;                               /* it may hold only governance events */
 };
 int dsdn_pool_fill_batch(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_pool_batch *batch,
                          struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error);

@@ -96,7 +96,7 @@ static enum verdict judge(const struct filling *f, struct pool_entry *entry, uin
     enum dsdn_pool_answer nonce = pool_judge_nonce(f->s, author, entry->nonce);
     if (nonce == DSDN_POOL_NONCE_USED) return SPEND;
     if (pool_expired(entry->valid_until, f->batch->time_ms)) return PASS;
-    if (f->batch->backlog && dsdn_sys_founder_find(f->s, author) == DSDN_NO_ROW) return HOLD;
+    if (f->batch->backlog && !dsdn_backlog_admits(f->s, author)) return HOLD;
     if (f->batch->backlog && !entry->terms.weight.governance) return PASS;
     if (nonce == DSDN_POOL_NONCE_FAR || pool_throttled(f->pool, f->s, entry, f->batch->time_ms) || behind_gap(f, entry)) return HOLD;
     return judge_fee(f, entry, fee);

@@ -190,11 +190,11 @@ bool dsdn_backlog(const struct dsdn_state *s, const struct dsdn_header *h)
     return dsdn_deadlines_due(s, &tick, budget + 1) > budget;
 }
 
-/* Does the batch hold nothing but founders' pool bundles of governance events? */
+/* Does the batch hold nothing but pool bundles of governance events, by authors who can govern? */
 static bool only_governs(const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
     for (const struct dsdn_prepared_bundle *b = p->bundles; b < p->bundles + p->bundle_cnt; b++)
-        if (b->bundle.kind != DSDN_BUNDLE_POOL || dsdn_sys_founder_find(&e->state, b->bundle.author) == DSDN_NO_ROW ||
+        if (b->bundle.kind != DSDN_BUNDLE_POOL || !dsdn_backlog_admits(&e->state, b->bundle.author) ||
             !dsdn_weigh(e->catalogue->reducers, &b->bundle, p->ops + b->first_op).governance)
             return false;
     return true;
