@@ -1,7 +1,6 @@
 /* quorum.c: the next quorum set.  The old one decides; where there is none, the founders do. */
 #include "roles/reducers.h"
 #include "roles/committee/queries.h"
-#include "roles/governance/effects.h"
 
 enum { PERCENT_LEAST = 67, PERCENT_MOST = 100 };
 
@@ -41,10 +40,14 @@ static void set_erase(struct dsdn_state *s, uint32_t set)
     for (uint32_t row; (row = first_member(s, set)) != DSDN_NO_ROW;) dsdn_sys_quorum_member_erase(s, row);
 }
 
-static dsdn_outcome declare_set(struct dsdn_context *c, const struct dsdn_ev_quorum_validator_set_declared *e)
+dsdn_outcome dsdn_reduce_quorum_validator_set_declared(struct dsdn_context *c,
+                                                       const struct dsdn_ev_quorum_validator_set_declared *e)
 {
     struct dsdn_state *s = c->state;
     uint32_t present = dsdn_head(s)->quorum_set;
+    dsdn_outcome agreed = first_member(s, present) == DSDN_NO_ROW ? dsdn_founders_agree(c, &e->approvals)
+                                                                  : dsdn_quorum_agrees(c, &e->approvals);
+    if (agreed) return agreed;
     if (e->threshold_pct < PERCENT_LEAST || e->threshold_pct > PERCENT_MOST)
         return DSDN_UNMET(QUORUM_THRESHOLD);
     if (!e->members.count) return DSDN_UNMET(QUORUM_EMPTY);
@@ -63,12 +66,4 @@ static dsdn_outcome declare_set(struct dsdn_context *c, const struct dsdn_ev_quo
     head->quorum_set = e->set_id;
     head->quorum_pct = e->threshold_pct;
     return DSDN_RESULT(OK);
-}
-
-dsdn_outcome dsdn_reduce_quorum_validator_set_declared(struct dsdn_context *c, const struct dsdn_ev_quorum_validator_set_declared *e)
-{
-    uint32_t proposal = DSDN_NO_ROW;
-    bool first = first_member(c->state, dsdn_head(c->state)->quorum_set) == DSDN_NO_ROW;
-    dsdn_outcome allowed = first ? dsdn_governed(c, &e->approvals, &proposal) : dsdn_quorum_agrees(c, &e->approvals);
-    return allowed ? allowed : dsdn_governed_end(c, proposal, declare_set(c, e));
 }
