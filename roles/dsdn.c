@@ -3,6 +3,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
+#include "roles/duty/effects.h"
 #include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
@@ -80,7 +81,14 @@ static const struct dsdn_migration migrations[] = {
     {0, NULL, NULL},
 };
 
-static const struct dsdn_fees fees = {dsdn_gas_rows, dsdn_gas_charge, dsdn_gas_account};
+/* Rows that a batch may need beyond those that its events and deadlines declare. */
+static void batch_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows)
+{
+    dsdn_gas_rows(s, bundles, events, rows);
+    dsdn_window_rows(s, rows);
+}
+
+static const struct dsdn_fees fees = {batch_rows, dsdn_gas_charge, dsdn_gas_account};
 
 const struct dsdn_catalogue dsdn_catalogue = {
     .name = "dsdn",

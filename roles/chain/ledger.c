@@ -3,6 +3,7 @@
 
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/delegation/queries.h"
 
 static uint64_t *sum_of(struct dsdn_row_supply *supply, enum dsdn_pot pot)
 {
@@ -94,9 +95,9 @@ bool dsdn_supply_sound(const struct dsdn_state *s)
                             *stakes = &s->tables[dsdn_TABLE_stake],
                             *entries = &s->tables[dsdn_TABLE_unbonding];
     uint32_t row = dsdn_supply_find(s, "\0");
-    uint64_t held;
-    if (!dsdn_units_promised(s, &held)) return false;
-    if (row == DSDN_NO_ROW) return !accounts->live_cnt && !stakes->live_cnt && !entries->live_cnt && !held;
+    uint64_t held, delegated;
+    if (!dsdn_units_promised(s, &held) || !dsdn_delegations_sound(s, &delegated)) return false;
+    if (row == DSDN_NO_ROW) return !accounts->live_cnt && !stakes->live_cnt && !entries->live_cnt && !held && !delegated;
     const struct dsdn_row_supply *supply = dsdn_supply_at(s, row);
     uint64_t balances = 0, staked = 0, unbonding = 0, issued = 0;
     for (uint32_t i = 0; i < accounts->row_end; i++)
@@ -108,7 +109,7 @@ bool dsdn_supply_sound(const struct dsdn_state *s)
     for (uint32_t i = 0; i < entries->row_end; i++)
         if (dsdn_table_live(entries, i) && !add(&unbonding, dsdn_unbonding_at(s, i)->amount)) return false;
     return add(&issued, balances) && add(&issued, staked) && add(&issued, unbonding) &&
-           add(&issued, supply->treasury) && add(&issued, held) && issued == supply->issued &&
+           add(&issued, supply->treasury) && add(&issued, held) && add(&issued, delegated) && issued == supply->issued &&
            balances == supply->balances && staked == supply->staked && unbonding == supply->unbonding &&
-           held == supply->held;
+           held == supply->held && delegated == supply->delegated && (dsdn_u128)issued + supply->burned >= supply->minted;
 }

@@ -7,6 +7,9 @@
 #include "log/hash.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/delegation/effects.h"
+#include "roles/duty/effects.h"
+#include "roles/duty/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/registry/queries.h"
@@ -243,21 +246,49 @@ static uint64_t slash_stake(struct dsdn_state *s, uint32_t stake, uint64_t bps)
     return units;
 }
 
-uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t bps)
+/* Completes the slash of a validator that took `own` units of its stake, and returns the total.  The holder of a closed key can
+ * sign any number of conflicting batches, so its delegators are not slashed again. */
+static uint64_t slash_delegators(struct dsdn_context *c, const uint8_t validator[32], uint64_t own, uint64_t bps)
+{
+    struct dsdn_state *s = c->state;
+    if (!dsdn_v4(c)) return own;
+    uint64_t delegated = dsdn_validator_closed(s, validator) ? 0 : dsdn_delegators_slash(c, validator, bps);
+    if (delegated && dsdn_sys_validator_find(s, validator) != DSDN_NO_ROW) dsdn_epoch_due(c);
+    uint64_t units = dsdn_capped_add(own, delegated);
+    dsdn_penalty_burn(s, units);
+    return units;
+}
+
+/* Slashes a stake, and the delegators behind it if it is a validator's. */
+static uint64_t slash_backers(struct dsdn_context *c, uint32_t stake, uint64_t bps)
+{
+    const struct dsdn_row_stake *row = dsdn_stake_at(c->state, stake);
+    uint64_t units = slash_stake(c->state, stake, bps);
+    return row->role == DSDN_NODE_ROLE_VALIDATOR ? slash_delegators(c, row->beneficiary, units, bps) : units;
+}
+
+uint64_t dsdn_validator_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t own_bps, uint64_t delegated_bps)
 {
     uint32_t stake = dsdn_stake_row(c->state, validator, validator);
-    if (stake == DSDN_NO_ROW) return 0;
-    uint64_t units = slash_stake(c->state, stake, bps);
-    dsdn_epoch_due_for(c, stake);
-    dsdn_node_judge(c, dsdn_node_find(c->state, validator));
-    return units;
+    uint64_t own = 0;
+    if (stake != DSDN_NO_ROW) {
+        own = slash_stake(c->state, stake, own_bps);
+        dsdn_epoch_due_for(c, stake);
+        dsdn_node_judge(c, dsdn_node_find(c->state, validator));
+    }
+    return slash_delegators(c, validator, own, delegated_bps);
+}
+
+uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t bps)
+{
+    return dsdn_validator_slash(c, validator, bps, bps);
 }
 
 uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
 {
     uint32_t stake = dsdn_stake_row(c->state, node, operator);
     if (stake == DSDN_NO_ROW) return 0;
-    uint64_t taken = slash_stake(c->state, stake, bps);
+    uint64_t taken = slash_backers(c, stake, bps);
     dsdn_epoch_due_for(c, stake);
     return taken;
 }
@@ -334,7 +365,8 @@ dsdn_outcome dsdn_reduce_slash_evidence_submitted(struct dsdn_context *c,
         if (claim.stake != DSDN_NO_ROW && dsdn_stake_at(s, claim.stake)->amount)
             dsdn_stake_unbond(c, claim.stake, dsdn_stake_at(s, claim.stake)->amount);
     } else {
-        row->slashed = slash_stake(s, claim.stake, fault.bps);
+        row->slashed = slash_backers(c, claim.stake, fault.bps);
+        if (e->kind == DOUBLE_SIGN) dsdn_validator_close(c, e->target);
         if (claim.node != DSDN_NO_ROW) dsdn_node_fault(c, claim.node);
     }
     if (claim.stake != DSDN_NO_ROW) dsdn_epoch_due_for(c, claim.stake);

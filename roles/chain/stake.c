@@ -3,6 +3,7 @@
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
+#include "roles/duty/queries.h"
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
@@ -57,6 +58,15 @@ static bool becomes_validator(const struct dsdn_state *s, const struct dsdn_ev_s
            dsdn_sys_validator_find(s, e->beneficiary) == DSDN_NO_ROW;
 }
 
+/* A validator can always reach the minimum stake, or delegators could keep it from replacing what a slash took. */
+static dsdn_outcome validator_may_deposit(const struct dsdn_state *s, const uint8_t validator[32], uint64_t units)
+{
+    if (dsdn_validator_closed(s, validator)) return DSDN_UNMET(VALIDATOR_CLOSED);
+    uint64_t own = dsdn_capped_add(dsdn_stake_of(s, validator, validator, DSDN_NODE_ROLE_VALIDATOR), units);
+    bool too_high = own > dsdn_whole(DSDN_SETTING(s, stake_min_validator)) && units > dsdn_power_room(s, validator);
+    return too_high ? DSDN_UNMET(POWER_TOO_HIGH) : DSDN_RESULT(OK);
+}
+
 dsdn_outcome dsdn_reduce_stake_deposited(struct dsdn_context *c, const struct dsdn_ev_stake_deposited *e)
 {
     struct dsdn_state *s = c->state;
@@ -80,14 +90,19 @@ dsdn_outcome dsdn_reduce_stake_deposited(struct dsdn_context *c, const struct ds
     bool validator = becomes_validator(s, e, row == DSDN_NO_ROW ? 0 : dsdn_stake_at(s, row)->amount);
     if (validator && s->tables[dsdn_sys_TABLE_validator].live_cnt >= DSDN_VALIDATOR_MAX)
         return DSDN_RESULT(LIMIT);
+    if (e->role == DSDN_NODE_ROLE_VALIDATOR) {
+        dsdn_outcome refusal = validator_may_deposit(s, e->beneficiary, e->amount.units);
+        if (refusal) return refusal;
+    }
 
     if (row == DSDN_NO_ROW) row = dsdn_stake_insert_hashed(s, key, c->hash[0]);
     dsdn_stake_edit(s, row)->role = e->role;
     dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_stake(s, row), e->amount.units);
     dsdn_units_move(s, dsdn_purse_account(s, account), dsdn_purse_treasury(), price);
     if (validator) {
-        uint32_t made = dsdn_sys_validator_insert(s, e->beneficiary);
-        dsdn_sys_validator_edit(s, made)->since_ms = c->time_ms;
+        struct dsdn_sys_row_validator *made = dsdn_sys_validator_edit(s, dsdn_sys_validator_insert(s, e->beneficiary));
+        made->status = dsdn_validator_jailed(s, e->beneficiary) ? DSDN_VALIDATOR_JAILED : DSDN_VALIDATOR_CANDIDATE;
+        made->since_ms = c->time_ms;
     }
     if (e->role == DSDN_NODE_ROLE_VALIDATOR) dsdn_epoch_due(c);
     dsdn_node_judge(c, dsdn_node_find_hashed(s, e->beneficiary, c->hash[1]));
@@ -143,6 +158,17 @@ static bool suspends_again(const struct dsdn_context *c, const struct dsdn_row_s
            stake->amount - units < dsdn_stake_minimum(c->state, n->role, n->node_class);
 }
 
+/* Takes the penalty for withdrawing units of a validator's stake in jail, and returns it. */
+static uint64_t take_jail_penalty(struct dsdn_state *s, uint32_t row, uint64_t units)
+{
+    const struct dsdn_row_stake *stake = dsdn_stake_at(s, row);
+    if (stake->role != DSDN_NODE_ROLE_VALIDATOR || !dsdn_validator_jailed(s, stake->beneficiary)) return 0;
+    uint64_t penalty = dsdn_bps_of(units, dsdn_whole(DSDN_SETTING(s, slash_jailed_bps)));
+    dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_treasury(), penalty);
+    dsdn_penalty_burn(s, penalty);
+    return penalty;
+}
+
 dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
                                                   const struct dsdn_ev_stake_withdraw_requested *e)
 {
@@ -163,7 +189,8 @@ dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
         return DSDN_RESULT(LIMIT);
     if (suspends_again(c, stake, node, e->amount.units)) return DSDN_RESULT(LIMIT);
 
-    dsdn_stake_unbond(c, row, e->amount.units);
+    uint64_t units = e->amount.units - take_jail_penalty(s, row, e->amount.units);
+    if (units) dsdn_stake_unbond(c, row, units);
     dsdn_epoch_due_for(c, row);
     dsdn_node_judge(c, node);
     return DSDN_RESULT(OK);

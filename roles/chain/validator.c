@@ -7,6 +7,10 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
+#include "roles/delegation/effects.h"
+#include "roles/delegation/queries.h"
+#include "roles/duty/queries.h"
+#include "statemachine/clock.h"
 
 typedef const struct dsdn_sys_row_validator *ranked;
 
@@ -60,6 +64,26 @@ uint32_t dsdn_chain_validators(const struct dsdn_state *s, const struct dsdn_sys
     return cnt;
 }
 
+/* The others count with their power of this epoch, so that nobody makes room with tokens that can be taken back at once. */
+uint64_t dsdn_power_room(const struct dsdn_state *s, const uint8_t validator[32])
+{
+    enum { BPS_ALL = 10000, UNLIMITED_UP_TO = 5 };
+    const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
+    uint64_t bps = dsdn_whole(DSDN_SETTING(s, power_max_bps)), others = 0;
+    uint32_t own_row = dsdn_sys_validator_find(s, validator), active = 0;
+    if (!dsdn_state_v4(s) || bps >= BPS_ALL) return UINT64_MAX;
+    for (uint32_t i = 0; i < t->row_end; i++) {
+        if (!dsdn_table_live(t, i) || dsdn_sys_validator_at(s, i)->status != DSDN_VALIDATOR_ACTIVE) continue;
+        active++;
+        if (i != own_row) others = dsdn_capped_add(others, dsdn_sys_validator_at(s, i)->stake);
+    }
+    if (active <= UNLIMITED_UP_TO) return UINT64_MAX;
+    const struct dsdn_row_delegation_pool *pool = dsdn_delegation_pool_of(s, validator);
+    uint64_t power = dsdn_stake_of(s, validator, validator, DSDN_NODE_ROLE_VALIDATOR);
+    if (pool) power = dsdn_capped_add(power, dsdn_capped_add(pool->bonded, pool->pending));
+    return dsdn_capped_sub(dsdn_mul_div(others, bps, BPS_ALL - bps), power);
+}
+
 void dsdn_epoch_due(struct dsdn_context *c)
 {
     uint64_t length = dsdn_whole(DSDN_SETTING(c->state, validator_epoch_ms));
@@ -84,8 +108,9 @@ static uint64_t weight(const struct dsdn_state *s, ranked v)
 
 /* What work brought in since the last epoch goes to those who were active, by stake.  What rounding leaves, less than a unit
  * for each, waits for the next epoch. */
-static void share_out(struct dsdn_state *s)
+static void share_out(struct dsdn_context *c)
 {
+    struct dsdn_state *s = c->state;
     const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
     uint32_t supply = dsdn_supply_find(s, "\0");
     uint64_t units = supply == DSDN_NO_ROW ? 0 : dsdn_supply_at(s, supply)->shared, all = 0;
@@ -96,7 +121,7 @@ static void share_out(struct dsdn_state *s)
         if (!dsdn_table_live(t, i)) continue;
         ranked v = dsdn_sys_validator_at(s, i);
         uint64_t part = dsdn_part_of(units, weight(s, v), all);
-        if (part) dsdn_units_free(s, &dsdn_supply_edit(s, supply)->shared, v->id, part);
+        if (part) dsdn_validator_reward(c, &dsdn_supply_edit(s, supply)->shared, v->id, part);
     }
 }
 
@@ -104,7 +129,7 @@ void dsdn_fire_validator_epoch(struct dsdn_context *c, const uint8_t subject[72]
 {
     (void)subject;
     struct dsdn_state *s = c->state;
-    share_out(s);
+    if (!dsdn_v4(c) || !DSDN_SETTING(s, duty_ms)) share_out(c); /* otherwise reporting windows pay it */
     const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
     uint64_t least = dsdn_whole(DSDN_SETTING(s, stake_min_validator));
     uint64_t most = dsdn_whole(DSDN_SETTING(s, max_validators));
@@ -114,19 +139,21 @@ void dsdn_fire_validator_epoch(struct dsdn_context *c, const uint8_t subject[72]
         if (!dsdn_table_live(t, i)) continue;
         const uint8_t *id = dsdn_sys_validator_at(s, i)->id;
         uint64_t power = dsdn_stake_of(s, id, id, DSDN_NODE_ROLE_VALIDATOR);
-        if (power < least) {
+        if (power < least || dsdn_validator_closed(s, id)) {
             dsdn_sys_validator_erase(s, i);
             continue;
         }
+        const struct dsdn_row_delegation_pool *pool = dsdn_delegation_pool_of(s, id);
+        if (pool) power = dsdn_capped_add(power, pool->bonded);
         if (dsdn_sys_validator_at(s, i)->stake != power) dsdn_sys_validator_edit(s, i)->stake = power;
-        cnt = heap_offer(best, cnt, cap, dsdn_sys_validator_at(s, i));
+        if (dsdn_sys_validator_at(s, i)->status != DSDN_VALIDATOR_JAILED) cnt = heap_offer(best, cnt, cap, dsdn_sys_validator_at(s, i));
     }
     for (uint32_t i = 0; i < t->row_end; i++) {
         if (!dsdn_table_live(t, i)) continue;
         ranked row = dsdn_sys_validator_at(s, i);
         /* best[0] is the worst of the chosen. */
         uint8_t status = cnt && !ranks_above(best[0], row) ? DSDN_VALIDATOR_ACTIVE : DSDN_VALIDATOR_CANDIDATE;
-        if (row->status == status) continue;
+        if (row->status == status || row->status == DSDN_VALIDATOR_JAILED) continue;
         struct dsdn_sys_row_validator *v = dsdn_sys_validator_edit(s, i);
         v->status = status;
         v->since_ms = c->time_ms;

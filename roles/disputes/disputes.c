@@ -9,6 +9,7 @@
 #include "roles/committee/queries.h"
 #include "roles/disputes/queries.h"
 #include "roles/disputes/word.h"
+#include "roles/duty/effects.h"
 #include "roles/governance/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
@@ -169,6 +170,7 @@ static dsdn_outcome accuse(struct dsdn_context *c, const struct dsdn_ev_dispute_
     } else if (a.seat.validator) {
         memcpy(row->validator, a.seat.validator, 32);
         row->slashed = dsdn_stake_slash(c, a.seat.validator, dsdn_whole(bps));
+        if (a.kind == DSDN_DISPUTE_BATCHES) dsdn_validator_close(c, a.seat.validator);
     }
     return DSDN_RESULT(OK);
 }
