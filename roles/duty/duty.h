@@ -15,6 +15,12 @@ static inline struct dsdn_row_standing *dsdn_standing_write(struct dsdn_state *s
     return dsdn_standing_edit(s, row == DSDN_NO_ROW ? dsdn_standing_insert(s, validator) : row);
 }
 
+/* dsdn_origin_reading: the reading of the fair clock up to which this batch has followed the DA layer. */
+static inline uint64_t dsdn_origin_reading(const struct dsdn_context *c)
+{
+    return dsdn_clock_at(c->state, c->has_primary ? c->origin.time_ms : c->time_ms);
+}
+
 /* dsdn_window_open opens the window with this end.  Needs room for 1 deadline. */
 void dsdn_window_open(struct dsdn_context *c, struct dsdn_row_duty_window *window, uint64_t end);
 

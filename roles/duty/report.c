@@ -16,11 +16,12 @@ uint64_t dsdn_window_end(const struct dsdn_state *s, uint64_t reading)
     return length ? dsdn_capped_add(reading - reading % length, length) : 0;
 }
 
-/* The reading up to which the previous batch had followed the DA layer. */
-static uint64_t reading_passed(const struct dsdn_state *s)
+/* A forced-inclusion transaction was posted at some time after the origin of the previous batch. */
+static uint64_t reading_passed(const struct dsdn_context *c)
 {
-    const struct dsdn_sys_row_head *head = dsdn_head(s);
-    return dsdn_clock_at(s, head->has_primary && head->sequence ? head->origin_time : head->time_ms);
+    const struct dsdn_sys_row_head *head = dsdn_head(c->state);
+    if (c->bundle_kind != DSDN_BUNDLE_DIRECT) return dsdn_origin_reading(c);
+    return dsdn_clock_at(c->state, head->has_primary && head->sequence ? head->origin_time : head->time_ms);
 }
 
 /* The end of the last window that a report covers, or 0 if it comes too late. */
@@ -29,7 +30,7 @@ static uint64_t window_covered(const struct dsdn_context *c, const struct dsdn_r
     const struct dsdn_state *s = c->state;
     if (!named) return 0;
     uint64_t end = dsdn_window_end(s, smaller(named - 1, dsdn_clock(c)));
-    if (!window->open_end) return end > window->closed_end && end > reading_passed(s) ? end : 0;
+    if (!window->open_end) return end > window->closed_end && end > reading_passed(c) ? end : 0;
     if (named <= window->open_start) return 0;
     return end > window->open_end ? end : window->open_end; /* the open window keeps its end if duty_ms changes */
 }

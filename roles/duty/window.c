@@ -101,7 +101,7 @@ void dsdn_fire_window_end(struct dsdn_context *c, const uint8_t subject[72])
     window->open_start = window->open_end = 0;
 
     /* Reports for a later window can arrive before this deadline fires.  The windows in between are skipped. */
-    uint64_t next = dsdn_window_end(s, dsdn_clock_at(s, c->has_primary ? c->origin.time_ms : c->time_ms));
+    uint64_t next = dsdn_window_end(s, dsdn_origin_reading(c));
     if (next > roll.latest_end) next = roll.latest_end;
     if (next > window->closed_end) dsdn_window_open(c, window, next);
 }
