@@ -10,6 +10,8 @@
 
 #include <stdlib.h>
 
+enum { UNBONDING_BY_STAKER = 1 }; /* the number of that index */
+
 /* ---- queries ---- */
 
 uint32_t account_delegations(const struct dsdn_state *s, const uint8_t account[32], struct account_delegation out[DSDN_DELEGATIONS_MAX])
@@ -28,17 +30,16 @@ uint32_t account_delegations(const struct dsdn_state *s, const uint8_t account[3
 /* Calls `visit` for each, in no particular order. */
 static void each_payout(const struct dsdn_state *s, const uint8_t account[32], void (*visit)(void *, struct account_payout), void *self)
 {
-    const struct dsdn_table *withdrawals = &s->tables[dsdn_TABLE_unbonding];
     struct dsdn_walk w;
     dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_undelegation], 0, account, 32);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_undelegation *u = dsdn_undelegation_at(s, row);
         visit(self, (struct account_payout){true, u->validator, dsdn_undelegation_value(s, u), dsdn_clock_wall(s, dsdn_load64_be(u->due))});
     }
-    for (uint32_t row = 0; row < withdrawals->row_end; row++) {
+    dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_unbonding], UNBONDING_BY_STAKER, account, 32);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_unbonding *u = dsdn_unbonding_at(s, row);
-        if (dsdn_table_live(withdrawals, row) && dsdn_equal32(u->staker, account))
-            visit(self, (struct account_payout){false, u->beneficiary, u->amount, dsdn_clock_wall(s, dsdn_load64_be(u->due))});
+        visit(self, (struct account_payout){false, u->beneficiary, u->amount, dsdn_clock_wall(s, dsdn_load64_be(u->due))});
     }
 }
 
@@ -79,15 +80,15 @@ int account_payouts(const struct dsdn_state *s, const uint8_t account[32], struc
 
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms)
 {
-    const struct dsdn_table *stakes = &s->tables[dsdn_TABLE_stake];
+    struct dsdn_walk stakes;
     struct account_delegation delegations[DSDN_DELEGATIONS_MAX];
     struct payout_list payouts = {.items = NULL};
     struct dsdn_lease_now lease;
     uint64_t balance = dsdn_chain_balance(s, account);
     struct account_totals sum = {.spendable = dsdn_chain_spendable(s, account, now_ms)};
     sum.vesting = balance - sum.spendable;
-    for (uint32_t row = 0; row < stakes->row_end; row++)
-        if (dsdn_table_live(stakes, row) && dsdn_equal32(dsdn_stake_at(s, row)->staker, account)) sum.staked += dsdn_stake_at(s, row)->amount;
+    dsdn_walk_begin(&stakes, &s->tables[dsdn_TABLE_stake], 0, account, 32);
+    for (uint32_t row; (row = dsdn_walk_next(&stakes)) != DSDN_NO_ROW;) sum.staked += dsdn_stake_at(s, row)->amount;
     for (uint32_t i = account_delegations(s, account, delegations); i--;) sum.delegated += delegations[i].value + delegations[i].row->pending;
     each_payout(s, account, collect, &payouts);
     sum.unbonding = payouts.sum;

@@ -2,7 +2,7 @@
  *
  * The account_write functions add members to an open JSON object, for `dsdn --json` and the HTTP routes alike
  * (docs/reference/json.md).  Amounts are decimal strings of base units, and times are numbers or null.  An unknown account has zeros
- * and empty lists.  Stakes have no index by staker, so account_totals and account_payouts read that whole table. */
+ * and empty lists.  Each function reads only the account's own rows. */
 #ifndef DSDN_VIEWS_ACCOUNT_H
 #define DSDN_VIEWS_ACCOUNT_H
 
