@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
+enum { MARK_EVERY = 32 }; /* batches */
+
 struct log_source {
     struct dsdn_source base;
     struct dsdn_store *store; /* for its genesis bytes and its index */
@@ -16,6 +18,7 @@ struct log_source {
     struct dsdn_segment_cursor cursor;
     uint8_t head[DSDN_RECORD_HEADER_LEN]; /* header of the next record, read with the record before it */
     bool has_head;
+    struct dsdn_buffer marks; /* cursors of every MARK_EVERY-th batch from base.first on, for seeking without an index */
 };
 
 static const struct dsdn_segment_info *here(const struct log_source *s)
@@ -75,6 +78,22 @@ static int settle(struct log_source *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Remembers the cursor if the next mark is due here.  Without memory for it, later seeks are only slower. */
+static void mark(struct log_source *s)
+{
+    if (s->cursor.sequence == s->base.first + s->marks.len / sizeof s->cursor * MARK_EVERY)
+        (void)dsdn_buffer_add(&s->marks, (const uint8_t *)&s->cursor, sizeof s->cursor, NULL);
+}
+
+/* Moves the cursor forward to the mark before `sequence`, if there is one in its segment. */
+static void jump_to_mark(struct log_source *s, uint64_t sequence)
+{
+    uint64_t number = (sequence - s->base.first) / MARK_EVERY;
+    if (sequence < s->base.first || number >= s->marks.len / sizeof s->cursor) return;
+    if (s->base.first + number * MARK_EVERY > s->cursor.sequence)
+        memcpy(&s->cursor, s->marks.bytes + number * sizeof s->cursor, sizeof s->cursor);
+}
+
 /* One read a record: all of it, and the header of the record behind it. */
 static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, struct dsdn_record *record,
                        struct dsdn_error *error)
@@ -111,6 +130,7 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     buffer->len = len;
     memcpy(s->head, buffer->bytes + len, ahead);
     s->has_head = ahead != 0;
+    mark(s);
     dsdn_segment_advance(&s->cursor, &head);
     rc = dsdn_segment_describe(&head, buffer->bytes, info->path, offset, record, error);
     return rc ? explain(s, rc, error) : DSDN_OK;
@@ -154,6 +174,7 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
     }
     if ((rc = enter(s, dsdn_segments_find(&s->segments, sequence), error))) return explain(s, rc, error);
     if (sequence < s->segments.durable.next_sequence && jump(s, sequence)) return DSDN_OK;
+    jump_to_mark(s, sequence);
     while (!rc && s->cursor.sequence < sequence) {
         struct dsdn_segment_record record;
         rc = dsdn_segment_hop(s->segments.io, s->fd, here(s)->path, here(s)->bytes, &s->cursor, &record,
@@ -167,6 +188,7 @@ static void source_close(struct dsdn_source *base)
     struct log_source *s = (struct log_source *)base;
     if (s->fd >= 0) s->segments.io->close(s->segments.io->self, s->fd);
     dsdn_segments_close(&s->segments);
+    dsdn_buffer_free(&s->marks);
     if (s->owns_store) dsdn_store_close(s->store);
     free(s);
 }
