@@ -44,6 +44,12 @@ if(TARGET dsdn_sinks)
   target_link_libraries(bench-chunks PRIVATE dsdn_sinks)
 endif()
 
+if(TARGET dsdn_service_coordinator)
+  add_executable(bench-pool pool.c workload.c)
+  target_link_libraries(bench-pool PRIVATE dsdn_service_coordinator)
+  target_link_options(bench-pool PRIVATE LINKER:--wrap=dsdn_verify)
+endif()
+
 # These make their logs with the helpers of the tests.
 if(DSDN_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)

@@ -4,7 +4,8 @@
  *     dsdn_feed_join(feed, r);                         a handler's answer: from now on
  *     dsdn_feed_tell(feed, "height", text, len);       to everybody
  *
- * Who is more than 256 KiB behind is cut off; browsers come again by themselves.  A silent feed sends a
+ * A listener that is more than behind_max behind is cut off; browsers reconnect by themselves.  All listeners share
+ * one buffer of at most twice that size.  A silent feed sends a
  * comment every 15 seconds, so that no proxy takes it for dead. */
 #ifndef DSDN_NET_EVENTS_H
 #define DSDN_NET_EVENTS_H
@@ -13,6 +14,8 @@
 
 struct dsdn_feed {
     struct listener *listeners;
+    size_t behind_max;     /* bytes; 0: 256 KiB */
+    struct dsdn_text text; /* what some listener has not read yet; exists while there is one */
 };
 
 void dsdn_feed_join(struct dsdn_feed *feed, struct dsdn_request *r);

@@ -115,6 +115,11 @@ static bool read_faucet(void *self, const char *t)
     return accounts_add_faucet(&network_of(self)->accounts, t);
 }
 
+static bool read_faucet_limit(void *self, const char *t)
+{
+    return cli_tokens(t, &run_of(self)->faucet_limit);
+}
+
 static bool read_staked(void *self, const char *t)
 {
     return accounts_add_validator(&network_of(self)->accounts, t);
@@ -228,6 +233,11 @@ static const struct cli_option options[] = {
      "price per unit of gas, such as 0.004 (default: the Celestia node's estimate)", read_gas_price},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
      "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
+    {"faucet-key", 0, CLI_TEXT, "FILE", AT(run.faucet_key), 0, 0, RUN | SERVE, NULL, "FILE",
+     "run a faucet that gives away the tokens of this secret key (none)", NULL},
+    {"faucet-limit", 0, CLI_READ, "TOKENS", 0, 0, 0, RUN | SERVE, NULL, NULL, "the most that one request gets (1000)", read_faucet_limit},
+    {"faucet-cooldown", 0, CLI_NUMBER, "S", AT(run.faucet_cooldown_s), 1, 31536000, RUN | SERVE, NULL, NULL,
+     "time between two payments to one address (86400)", NULL},
     DAEMON_STATE_DIR(RUN | SERVE),
     DAEMON_FEED(RUN | SERVE),
     {"verbose", 'v', CLI_FLAG, NULL, AT(run.host.verbose), 0, 0, SERVE | RUN, NULL, NULL, "log every batch",
@@ -485,6 +495,7 @@ static const struct cli_scope scopes[] = {
     {SERVE, "--da-rpc-url --da-network --chain-id", NULL, "--mock-da"},
     {SERVE, "--da-auth-token", NULL, "--token-file"},
     {RUN, "--drill --quorum-threshold", "--fallback", NULL},
+    {RUN | SERVE, "--faucet-limit --faucet-cooldown", "--faucet-key", NULL},
     {INIT, "--quorum-threshold", "--validator", NULL},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},

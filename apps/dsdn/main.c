@@ -60,6 +60,7 @@
 #define EXEC     (1ull << 40)
 #define DEV      (1ull << 41)
 #define CERTIFY  (1ull << 42)
+#define FAUCET   (1ull << 43)
 
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
@@ -69,7 +70,7 @@
 #define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | CERTIFY)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -380,6 +381,8 @@ static const struct cli_command commands[] = {
      "Prints how many tokens the account can spend.  The balances of your spaces follow on standard error.", command_balance},
     {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS",
      "Sends tokens to the account of a public key.  This cannot be undone.", command_transfer},
+    {"faucet", FAUCET, 0, 2, "faucet [ADDRESS] [TOKENS]",
+     "Asks a test network's faucet for tokens: by default for your own account, and as many as it gives.", command_faucet},
     {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
      "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--force]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"

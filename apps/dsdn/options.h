@@ -89,6 +89,7 @@ command_fn command_car;                                                         
 command_fn command_certify;                                                           /* certify.c */
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
+command_fn command_faucet;                                                            /* faucet.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
 command_fn command_dev;                                                               /* dev.c */
 command_fn command_deploy, command_open, command_exec;                                /* deploy.c */

@@ -7,6 +7,7 @@
 #include "services/coordinator/backfill.h"
 #include "services/coordinator/committee.h"
 #include "services/coordinator/drills.h"
+#include "services/coordinator/faucet.h"
 #include "services/coordinator/intake.h"
 #include "services/coordinator/joining.h"
 #include "services/coordinator/markers.h"
@@ -49,6 +50,7 @@ struct coordinator {
     struct rival rival;
     struct joining joining;
     struct prober prober;
+    struct faucet faucet;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
     uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */

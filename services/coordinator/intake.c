@@ -56,6 +56,15 @@ void intake_member(struct coordinator *c, struct dsdn_view bundles)
     }
 }
 
+int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    size_t used;
+    enum dsdn_pool_answer answer = offer_and_share(c, bundle.bytes, bundle.len, &used, id, &why);
+    if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(c->pool, NULL)) answer = DSDN_POOL_UNAVAILABLE;
+    return answer <= DSDN_POOL_KNOWN ? DSDN_OK : dsdn_fail(error, DSDN_E_AGAIN, "%s", dsdn_pool_answer_text(answer));
+}
+
 void intake_ended(void *self, const struct dsdn_pool_end *end)
 {
     struct coordinator *c = self;

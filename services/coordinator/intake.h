@@ -24,6 +24,9 @@ bool intake_judge(struct intake_queue *queue);
 /* intake_member takes bundles that another member of the committee took. */
 void intake_member(struct coordinator *c, struct dsdn_view bundles);
 
+/* intake_own takes a bundle that this process has signed, and syncs it.  The error may be shown to a client. */
+int intake_own(struct coordinator *c, struct dsdn_view bundle, uint8_t id[32], struct dsdn_error *error);
+
 /* intake_from_peers makes the pool the end of the peers' routes, and has beacons signed while it takes bundles. */
 void intake_from_peers(struct coordinator *c, bool on);
 

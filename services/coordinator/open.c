@@ -200,6 +200,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
+    if (!rc) rc = faucet_open(c, error);
     if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
     if (!rc) rc = check_genesis(c, error);
@@ -234,5 +235,6 @@ void coordinator_close(struct coordinator *c)
     dsdn_pool_close(c->pool);
     follower_close(&c->host.follower); /* its layers point to the genesis */
     dsdn_genesis_free(&c->genesis);
+    dsdn_sign_wipe(&c->faucet.key);
     dsdn_sign_wipe(&c->key);
 }

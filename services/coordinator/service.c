@@ -83,6 +83,7 @@ static int on_duties(void *self, struct dsdn_error *error)
 {
     struct coordinator *c = self;
     joining_declare(c);
+    faucet_turn(c);
     return c->api && c->api->mock ? mock_turn(c->api->mock, error) : DSDN_OK;
 }
 

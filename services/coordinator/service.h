@@ -50,6 +50,11 @@ struct coordinator_options {
     uint64_t quorum_threshold; /* percent, if above the network's */
     uint64_t drill_s;          /* between failover tests; 0: none */
 
+    /* The faucet (faucet.h) */
+    const char *faucet_key; /* file; NULL: there is none */
+    uint64_t faucet_limit;  /* base units */
+    uint64_t faucet_cooldown_s;
+
     /* Committee membership (committee.h); all NULL for a single sequencer */
     const char *committee, *share, *passphrase; /* files */
     const char *seat;                           /* HOST:PORT for the other members */

@@ -91,6 +91,7 @@ write_genesis() { # VALIDATORS INIT_OPTION...
 }
 
 # Sets $http, its URL.
+# shellcheck disable=SC2120
 start_coordinator() { # OPTION...
     : "${port[coordinator]:=$(free_port)}"
     http=http://127.0.0.1:${port[coordinator]}
@@ -113,7 +114,6 @@ start_network() { # VALIDATORS INIT_OPTION...
     local name
     start_devnet
     write_genesis "$@"
-    # shellcheck disable=SC2119
     start_coordinator
     for name in "${validators[@]}"; do start_validator "$name"; done
 }

@@ -44,6 +44,26 @@ static void test_due(void **state)
     assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_BACKLOG);
 }
 
+/* One batch in each period, however much waits. */
+static void test_interval(void **state)
+{
+    (void)state;
+    struct dsdn_batcher_limits limits = {.events_max = 10};
+    struct dsdn_pool_stats pool = {.waiting = 10, .waiting_events = 10};
+    struct dsdn_batcher_facts f = {
+        .pool = &pool, .bytes_limit = 5000, .now_ms = 9999, .made_ms = 5020, .waiting_ms = 5020, .interval_ms = 5000};
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_NOT_DUE);
+    f.now_ms = 10000;
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_FULL);
+    pool.waiting_events = 1;
+    f.interval_ms = 200; /* shorter than the default delay */
+    f.made_ms = f.waiting_ms = 9820;
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_DELAY);
+    f.made_ms = f.now_ms;
+    f.backlog = true;
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_BACKLOG);
+}
+
 static void test_time(void **state)
 {
     (void)state;
@@ -275,7 +295,7 @@ int main(void)
 {
     assert_int_equal(dsdn_sign_self_test(NULL), 0);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_due),     cmocka_unit_test(test_time),           cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_due),     cmocka_unit_test(test_interval), cmocka_unit_test(test_time),           cmocka_unit_test(test_limits),
         cmocka_unit_test(test_refused), cmocka_unit_test(test_refused_direct), cmocka_unit_test(test_direct),
         cmocka_unit_test(test_idle),    cmocka_unit_test(test_clock_set_back), cmocka_unit_test(test_backlog),
     };
