@@ -22,7 +22,7 @@ program(dsdn-mirror mirror dsdn_service_mirror)
 program(dsdn-node node dsdn_service_node)
 program(dsdn-replay replay dsdn_audit)
 program(dsdn-s3 s3 dsdn_service_s3)
-program(dsdn-validator validator dsdn_service_validator)
+program(dsdn-validator validator dsdn_govern dsdn_service_validator)
 
 # The templates of `dsdn init`.
 set(examples ${PROJECT_SOURCE_DIR}/examples)

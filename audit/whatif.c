@@ -1,7 +1,8 @@
-/* whatif.c: `whatif`: a log with and without some of its events, side by side. */
+/* whatif.c: `whatif`: a log as it is, beside the same log without some events or with other parameters. */
 #include "audit/audit.h"
 #include "audit/sides.h"
 #include "log/text/plural.h"
+#include "statemachine/system.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -61,7 +62,7 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         rc = side_next(&w->without, error);
         if (rc || w->without.ended) break;
         rc = side_apply(&w->without, &found);
-        if (rc && w->without.left_out && dsdn_error_exit(rc) == 3) {
+        if (rc && (w->without.left_out || w->options->set.cnt) && dsdn_error_exit(rc) == 3) {
             w->stop = found;
             return DSDN_OK;
         }
@@ -86,10 +87,11 @@ static void put_verdict(const struct whatif *w, char *out, size_t cap)
     uint32_t tables = 0;
     for (uint32_t i = DSDN_SYSTEM_TABLES; i < w->rows.table_cnt; i++) tables += w->rows.tables[i].has_key;
     unsigned long long left_out = w->without.left_out, changed = w->change_cnt;
-    int len =
-        snprintf(out, cap, "without %s, %s a different outcome and %s different rows",
-                 left_out == 1 ? "this event" : "these events", COUNTED(changed, "other event has", "other events have"),
-                 COUNTED(tables, "table has", "tables have"));
+    const char *without = !left_out ? "" : left_out == 1 ? "without this event" : "without these events";
+    const char *with = !w->options->set.cnt ? "" : w->options->set.cnt == 1 ? "with this parameter" : "with these parameters";
+    int len = snprintf(out, cap, "%s%s%s, %s a different outcome and %s different rows", without, *without && *with ? " and " : "", with,
+                       left_out ? COUNTED(changed, "other event has", "other events have") : COUNTED(changed, "event has", "events have"),
+                       COUNTED(tables, "table has", "tables have"));
     if (w->stop.code)
         snprintf(out + len, cap - (size_t)len, "; batch %llu becomes invalid: %s",
                  (unsigned long long)session_next(&w->as_is.session), w->stop.message);
@@ -107,7 +109,7 @@ static void report_text(const struct whatif *w, struct dsdn_text *t, const char 
     }
     if (w->change_cnt > CHANGES_MAX)
         dsdn_text_format(t, "and %llu more\n", (unsigned long long)(w->change_cnt - CHANGES_MAX));
-    dsdn_text_format(t, "a is the original log, b is the log without the events:\n");
+    dsdn_text_format(t, "a is the original log, b is the log %s:\n", w->options->set.cnt ? "with the changes" : "without the events");
     differences_text(&w->rows, t);
     dsdn_text_format(t, "verdict: %s\n", verdict);
 }
@@ -160,11 +162,36 @@ static int report(const struct whatif *w, struct dsdn_error *error)
     return rc;
 }
 
+/* Writes one --set into the state of the altered side, which stands at the genesis. */
+static int set_parameter(struct side *side, const char *text, struct dsdn_error *error)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(side->session.engine);
+    size_t len = strcspn(text, "=");
+    const struct dsdn_parameter_desc *p = dsdn_parameter_find(text, len);
+    if (!p || !text[len])
+        return dsdn_fail(error, DSDN_E_USAGE, "--set needs NAME=VALUE with a name from docs/reference/parameters.md, not \"%.60s\"", text);
+    char *end;
+    errno = 0;
+    long long value = strtoll(text + len + 1, &end, 10);
+    if (errno || *end || end == text + len + 1 || value < p->least || value > p->most)
+        return dsdn_fail(error, DSDN_E_USAGE, "--set: %s must be a whole number from %lld to %lld (%s)", p->name, (long long)p->least,
+                         (long long)p->most, p->unit);
+    int rc = dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_parameter], 1, error);
+    if (rc) return rc;
+    uint8_t key[dsdn_sys_KEY_LEN_parameter] = {0};
+    memcpy(key, text, len);
+    uint32_t row = dsdn_sys_parameter_find(s, key);
+    dsdn_sys_parameter_edit(s, row == DSDN_NO_ROW ? dsdn_sys_parameter_insert(s, key) : row)->value = value;
+    s->parameters[p - dsdn_parameters] = value;
+    dsdn_state_settle(s);
+    return DSDN_OK;
+}
+
 static int work(struct whatif *w, struct dsdn_error *error)
 {
     const struct audit_options *o = w->options;
     struct place to;
-    if (!o->without.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif requires --without PLACE");
+    if (!o->without.cnt && !o->set.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif requires --without PLACE or --set NAME=VALUE");
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
     uint64_t end = to.kind == PLACE_SEQUENCE ? to.number + 1 : UINT64_MAX;
     for (uint32_t i = 0; !rc && i < o->without.cnt; i++)
@@ -174,12 +201,13 @@ static int work(struct whatif *w, struct dsdn_error *error)
     w->without.without_cnt = o->without.cnt;
     if (!rc) rc = side_open(&w->as_is, o, end, error);
     if (!rc) rc = side_open(&w->without, o, end, error);
+    for (uint32_t i = 0; !rc && i < o->set.cnt; i++) rc = set_parameter(&w->without, o->set.items[i], error);
     if (rc) return rc;
     uint64_t count = w->as_is.input.source->count;
     progress_start(&w->progress, o, "replaying", count == UINT64_MAX ? 0 : count);
     if (!rc) rc = replay(w, error);
     progress_hide(&w->progress);
-    if (!rc && !w->without.left_out)
+    if (!rc && o->without.cnt && !w->without.left_out)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no event at %s", o->without.items[0]);
     if (!rc) rc = differences_find(&w->rows, &w->as_is, &w->without, error);
     return rc ? rc : report(w, error);

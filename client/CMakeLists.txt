@@ -17,6 +17,11 @@ file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
 add_library(dsdn_folders STATIC ${folder_sources})
 target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
 
+# The governance commands of dsdn-validator.
+file(GLOB govern_sources CONFIGURE_DEPENDS govern/*.c)
+add_library(dsdn_govern STATIC ${govern_sources})
+target_link_libraries(dsdn_govern PUBLIC dsdn_client)
+
 # Projects and their deployments.
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c)

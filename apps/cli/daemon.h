@@ -20,11 +20,12 @@ void daemon_announce(const char *line);
      .announce = daemon_announce}
 
 /* Rows of an option table: how to reach Celestia and whom to trust; and the log output. */
-#define DAEMON_DA_OPTIONS(commands)                                                                                           \
+#define DAEMON_DA_OPTIONS(commands) DAEMON_DA_OPTIONS_OF(commands, commands)
+#define DAEMON_DA_OPTIONS_OF(commands, polling)                                                                               \
     {"da", 0, CLI_TEXT, "URL", HOST_AT(da), 0, 0, commands, "DSDN_DA", NULL, "URL of a Celestia node", NULL},                 \
         {"token-file", 0, CLI_TEXT, "FILE", HOST_AT(token_file), 0, 0, commands, "DSDN_TOKEN_FILE", "FILE",                   \
          "file with the Celestia node's token (default: DA_AUTH_TOKEN)", NULL},                                               \
-        {"poll", 0, CLI_NUMBER, "MS", HOST_AT(poll_ms), 10, 600000, commands, NULL, NULL,                                     \
+        {"poll", 0, CLI_NUMBER, "MS", HOST_AT(poll_ms), 10, 600000, polling, NULL, NULL,                                      \
          "interval between requests for a new block (1000)", NULL},                                                           \
         {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, commands, NULL, NULL,                                         \
          "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},               \

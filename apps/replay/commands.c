@@ -136,9 +136,10 @@ const struct cli_command replay_commands[] = {
      "diverge; use `diff` for details.",
      command_audit},
     {"whatif", COMMAND_WHATIF, 1, 1,
-     "whatif SOURCE --without PLACE [--without PLACE...] [--to seq:N] [--json]",
-     "Replays a log with and without some events, and reports which other outcomes and which final rows\n"
-     "change.  PLACE is BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT, as `inspect` shows it.",
+     "whatif SOURCE [--without PLACE...] [--set NAME=VALUE...] [--to seq:N] [--json]",
+     "Replays a log as it is, and again without some events or with other parameters, and reports which\n"
+     "outcomes and which final rows change.  PLACE is BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT, as\n"
+     "`inspect` shows it.",
      command_audit},
     {"checkpoint", COMMAND_CHECKPOINT, 2, 3,
      "checkpoint create SOURCE --at seq:N|tip -o FILE\n"

@@ -114,6 +114,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->quiet = options->quiet;
     o->witness = list_of(options->witness.items, options->witness.cnt);
     o->without = list_of(options->without.items, options->without.cnt);
+    o->set = list_of(options->set.items, options->set.cnt);
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);
     o->wasi.folders = list_of(options->folders.items, options->folders.cnt);
     o->wasi.arguments = arguments->items;

@@ -172,6 +172,8 @@ const struct cli_option replay_options[] = {
      "key of the row, or subject of the view", NULL},
     {"event", 0, CLI_TEXT, "PLACE", AT(audit.event), 0, 0, COMMAND_WHY, NULL, NULL,
      "explain why the event at BATCH.BUNDLE.EVENT was rejected", NULL},
+    {"set", 0, CLI_LIST, "NAME=VALUE", AT(set), 0, 0, COMMAND_WHATIF, NULL, NULL,
+     "replay as if the genesis had given a parameter this value; may be repeated", NULL},
     {"without", 0, CLI_LIST, "PLACE", AT(without), 0, 0, COMMAND_WHATIF, NULL, NULL,
      "omit the events at BATCH, BATCH.BUNDLE or BATCH.BUNDLE.EVENT; may be repeated", NULL},
     {"batches", 0, CLI_TEXT, "DIR", AT(audit.batches), 0, 0, COMMAND_WHY, NULL, "DIR",

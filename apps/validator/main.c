@@ -1,12 +1,21 @@
 /* main.c: dsdn-validator: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "client/govern/govern.h"
 #include "log/typed.h"
 #include "services/validator/validator.h"
 
 #include <stdio.h>
 
-enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8 };
+enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8, PROPOSE = 16, VOTE = 32, PROPOSALS = 64, DECIDE = 128, EXECUTE = 256, VETO = 512 };
 #define FOLLOWS (RUN | TAKEOVER | DECLARE)
+#define FOUNDERS (DECIDE | EXECUTE | VETO)
+#define SIGNS    (PROPOSE | VOTE | FOUNDERS)
+#define GOVERNS  (SIGNS | PROPOSALS)
+
+struct options {
+    struct validator_options validator; /* first: the service and the shared rows read it */
+    struct govern_options govern;
+};
 
 static bool read_member(void *options, const char *text)
 {
@@ -15,15 +24,23 @@ static bool read_member(void *options, const char *text)
            dsdn_typed_hex("", text, strlen(text), o->members[o->member_cnt++], 32, NULL) == DSDN_OK;
 }
 
-#define AT(field) offsetof(struct validator_options, field)
+#define AT(field)  offsetof(struct validator_options, field)
+#define GOV(field) offsetof(struct options, govern.field)
+
+static struct govern_options *govern(void *options) { return &((struct options *)options)->govern; }
+static bool read_with(void *options, const char *text) { return govern_list_add(&govern(options)->with, text); }
+static bool read_approver(void *options, const char *text) { return govern_list_add(&govern(options)->approvers, text); }
+static bool read_delay(void *options, const char *text) { return govern_duration(text, &govern(options)->delay_ms); }
+static bool read_vest(void *options, const char *text) { return govern_duration(text, &govern(options)->vest_ms); }
+static bool read_cliff(void *options, const char *text) { return govern_duration(text, &govern(options)->cliff_ms); }
 
 static const struct cli_option rows[] = {
-    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, FOLLOWS, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
-    DAEMON_DA_OPTIONS(FOLLOWS),
+    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, FOLLOWS | GOVERNS, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
+    DAEMON_DA_OPTIONS_OF(FOLLOWS | GOVERNS, FOLLOWS),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_VALIDATOR"),
-    CLI_CA_FILE(FOLLOWS),
-    {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN, "DSDN_VALIDATOR_KEY", "FILE",
-     "secret key of a member of the quorum set or the emergency set", NULL},
+    CLI_CA_FILE(FOLLOWS | GOVERNS),
+    {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN | GOVERNS, "DSDN_VALIDATOR_KEY", "FILE",
+     "secret key of the validator or founder, or of a member of the quorum set or the emergency set", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_VALIDATOR_DATA", "DIR",
      "directory for the log and the signing record; never run from a copy or backup of it (./validator)", NULL},
     {"moved", 0, CLI_FLAG, NULL, AT(moved), 0, 0, RUN, NULL, NULL,
@@ -38,7 +55,7 @@ static const struct cli_option rows[] = {
     DAEMON_HTTPS_OPTIONS(RUN),
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, RUN, "DSDN_VALIDATOR_PROXY", NULL,
      "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
-    {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS, "DSDN_COORDINATOR_URL", NULL,
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS | GOVERNS, "DSDN_COORDINATOR_URL", NULL,
      "coordinators, separated by commas; without one, state roots are declared on Celestia for a fee", NULL},
     {"relay-budget", 0, CLI_NUMBER, "UNITS", AT(relay_budget), 0, 100000, RUN, "DSDN_VALIDATOR_RELAY_BUDGET", NULL,
      "daily limit on what is posted to Celestia for censored nodes, in units of 16 KiB; 0: nothing (4000)", NULL},
@@ -46,7 +63,25 @@ static const struct cli_option rows[] = {
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
      "public key of a member of the next quorum set, 64 hex digits; repeat for each member", read_member},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE, NULL, "FILE", "file for the signed transaction", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE | FOUNDERS, NULL, "FILE", "file for the transaction or its draft", NULL},
+    {"home", 0, CLI_TEXT, "DIR", GOV(home), 0, 0, GOVERNS, "DSDN_HOME", "DIR",
+     "directory for the command's copy of the log (with --genesis DATA/client, otherwise ~/.dsdn from `dsdn init`)", NULL},
+    {"json", 0, CLI_FLAG, NULL, GOV(json), 0, 0, GOVERNS, NULL, NULL, "print the result as one line of JSON", NULL},
+    {"yes", 'y', CLI_FLAG, NULL, GOV(yes), 0, 0, SIGNS, NULL, NULL, "do not ask before signing, even on a terminal", NULL},
+    {"dry-run", 0, CLI_FLAG, NULL, GOV(dry_run), 0, 0, SIGNS, NULL, NULL, "show the effect and the cost, and sign nothing", NULL},
+    {"title", 0, CLI_TEXT, "TEXT", GOV(title), 0, 0, PROPOSE | DECIDE, NULL, NULL,
+     "title of the proposal, purpose of a grant or reason for a pause; at most 128 bytes", NULL},
+    {"description", 0, CLI_TEXT, "TEXT", GOV(description), 0, 0, PROPOSE, NULL, NULL, "reasons for the proposal; at most 8 KiB", NULL},
+    {"description-file", 0, CLI_TEXT, "FILE", GOV(description_file), 0, 0, PROPOSE, NULL, "FILE", "read the description from this file", NULL},
+    {"height", 0, CLI_NUMBER, "N", GOV(height), 1, UINT64_MAX, PROPOSE | DECIDE, NULL, NULL, "DA height of a parameter change or an upgrade", NULL},
+    {"epoch", 0, CLI_NUMBER, "N", GOV(epoch), 1, UINT64_MAX, PROPOSE | DECIDE, NULL, NULL, "use the height expected at the start of this validator epoch", NULL},
+    {"delay", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "use the height expected after this time, such as 3d", read_delay},
+    {"migration", 0, CLI_TEXT, "HASH", GOV(migration), 0, 0, PROPOSE | DECIDE, NULL, NULL, "hash of the announcement of an upgrade", NULL},
+    {"vest", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "vesting period of a grant, such as 365d", read_vest},
+    {"cliff", 0, CLI_READ, "DURATION", 0, 0, 0, PROPOSE | DECIDE, NULL, NULL, "time in which nothing of a grant vests, such as 90d", read_cliff},
+    {"community", 0, CLI_FLAG, NULL, GOV(community), 0, 0, VOTE, NULL, NULL, "cast the advisory vote of a delegator", NULL},
+    {"with", 0, CLI_READ, "FILE", 0, 0, 0, FOUNDERS, NULL, "FILE", "secret key of a further founder; may be repeated", read_with},
+    {"approver", 0, CLI_READ, "KEY", 0, 0, 0, FOUNDERS, NULL, NULL, "public key of a further founder who will sign the draft; may be repeated", read_approver},
     DAEMON_KEEP_ALL_LOG(RUN),
     DAEMON_STATE_DIR(FOLLOWS),
     DAEMON_LOG_OPTIONS(FOLLOWS),
@@ -88,6 +123,22 @@ static int command_declare(void *options, const struct cli_arguments *arguments,
     return validator_declare(options, error);
 }
 
+#define GOVERN_COMMAND(name)                                                                                      \
+    static int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)     \
+    {                                                                                                             \
+        struct options *o = options;                                                                              \
+        o->govern.network = &o->validator.host;                                                                   \
+        o->govern.key = o->validator.key;                                                                         \
+        o->govern.output = o->validator.output;                                                                   \
+        return govern_##name(&o->govern, arguments->items, arguments->cnt, error);                                \
+    }
+GOVERN_COMMAND(propose)
+GOVERN_COMMAND(vote)
+GOVERN_COMMAND(proposals)
+GOVERN_COMMAND(decide)
+GOVERN_COMMAND(execute)
+GOVERN_COMMAND(veto)
+
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]\n--join TICKET|NAME|HOST --da URL --key FILE",
      "Follows a network's log and certifies batches while Celestia is unavailable, as a member of the quorum or as the\n"
@@ -109,17 +160,36 @@ static const struct cli_command commands[] = {
      "Collects the current members' signatures for a quorum set that their operators approved, and writes the\n"
      "transaction. Submit it to a coordinator within minutes, before it expires.",
      command_declare},
+    {"propose", PROPOSE, 1, 3,
+     "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
+     "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
+     "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose text --title TEXT\npropose event FILE",
+     "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
+     "and --coordinator, or else the one that `dsdn init` set up.",
+     command_propose},
+    {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
+     "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", command_vote},
+    {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", command_proposals},
+    {"decide", DECIDE, 1, 3, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]",
+     "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
+     "for urgent events in Transition mode.",
+     command_decide},
+    {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
+     "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"
+     "validators do it by themselves.",
+     command_execute},
+    {"veto", VETO, 1, 2, "veto NUMBER [REASON] [--with FILE ...] [--approver KEY ... -o FILE]",
+     "Closes a proposal as the founders: at any time in Bootstrap mode, and during its time lock in Transition mode.", command_veto},
     {.name = NULL}};
 
 int main(int argc, char **argv)
 {
     static const struct cli cli = {.program = "dsdn-validator",
                                    .version = DSDN_VERSION,
-                                   .about = "A validator of a DSDN network: keeps the log available while Celestia is not.",
+                                   .about = "A validator of a DSDN network: keeps the log available while Celestia is not, and votes on proposals.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,
                                    .options = rows};
-    static struct validator_options o = {
-        .host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET};
+    static struct options o = {.validator = {.host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET}};
     return cli_main(&cli, argc, argv, &o);
 }

@@ -16,13 +16,6 @@ static inline uint32_t dsdn_proposal_row(const struct dsdn_state *s, uint64_t nu
     return dsdn_proposal_find(s, key);
 }
 
-/* dsdn_proposals_walk begins a walk over the proposals with one status, oldest first. */
-static inline void dsdn_proposals_walk(struct dsdn_walk *w, const struct dsdn_state *s, uint8_t status)
-{
-    enum { BY_STATUS = 1 };
-    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_proposal], BY_STATUS, &status, 1);
-}
-
 /* dsdn_proposal_with returns the proposal of the current mode that has this status and action, or DSDN_NO_ROW. */
 uint32_t dsdn_proposal_with(const struct dsdn_state *s, uint8_t status, const uint8_t action_hash[32]);
 

@@ -195,20 +195,21 @@ void dsdn_fire_proposal_due(struct dsdn_context *c, const uint8_t subject[72])
     }
 }
 
-dsdn_outcome dsdn_reduce_proposal_vetoed(struct dsdn_context *c, const struct dsdn_ev_proposal_vetoed *e)
+dsdn_outcome dsdn_veto_refusal(const struct dsdn_state *s, uint64_t proposal)
 {
-    const struct dsdn_state *s = c->state;
-    enum dsdn_governance_mode mode = dsdn_governance_mode(s);
-    if (mode == DSDN_MODE_FULL) return DSDN_UNMET(GOVERNANCE_MODE);
-    dsdn_outcome agreed = dsdn_founders_agree(c, &e->approvals);
-    if (agreed) return agreed;
-    uint32_t row = dsdn_proposal_row(s, e->proposal);
-    if (row == DSDN_NO_ROW) return DSDN_UNMET(PROPOSAL_UNKNOWN);
-    const struct dsdn_row_proposal *p = dsdn_proposal_at(s, row);
+    const struct dsdn_row_proposal *p = dsdn_proposal_of(s, proposal);
+    if (!p) return DSDN_UNMET(PROPOSAL_UNKNOWN);
     if (p->status == DSDN_PROPOSAL_VETOED) return DSDN_RESULT(NO_EFFECT);
     if (is_closed(p)) return DSDN_UNMET(VOTE_ENDED);
-    if (mode == DSDN_MODE_TRANSITION && (p->status != DSDN_PROPOSAL_PASSED || p->unlocked)) return DSDN_UNMET(GOVERNANCE_MODE);
+    bool locked = p->status == DSDN_PROPOSAL_PASSED && !p->unlocked;
+    return locked || dsdn_governance_mode(s) == DSDN_MODE_BOOTSTRAP ? DSDN_RESULT(OK) : DSDN_UNMET(GOVERNANCE_MODE);
+}
 
-    dsdn_proposal_close(c, row, DSDN_PROPOSAL_VETOED);
-    return DSDN_RESULT(OK);
+dsdn_outcome dsdn_reduce_proposal_vetoed(struct dsdn_context *c, const struct dsdn_ev_proposal_vetoed *e)
+{
+    if (dsdn_governance_mode(c->state) == DSDN_MODE_FULL) return DSDN_UNMET(GOVERNANCE_MODE);
+    dsdn_outcome outcome = dsdn_founders_agree(c, &e->approvals);
+    if (!outcome) outcome = dsdn_veto_refusal(c->state, e->proposal);
+    if (!outcome) dsdn_proposal_close(c, dsdn_proposal_row(c->state, e->proposal), DSDN_PROPOSAL_VETOED);
+    return outcome;
 }

@@ -5,6 +5,7 @@
 #include "roles/events.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
+#include "statemachine/system.h"
 
 #define DSDN_PAUSE_MAX_MS      UINT64_C(604800000)  /* 7 days */
 #define DSDN_PROPOSAL_LAPSE_MS UINT64_C(1209600000) /* 14 days after the time lock */
@@ -36,6 +37,13 @@ static inline const struct dsdn_row_proposal *dsdn_proposal_of(const struct dsdn
     return row == DSDN_NO_ROW ? NULL : dsdn_proposal_at(s, row);
 }
 
+/* dsdn_proposals_walk begins a walk over the proposals with one status, oldest first. */
+static inline void dsdn_proposals_walk(struct dsdn_walk *w, const struct dsdn_state *s, uint8_t status)
+{
+    enum { BY_STATUS = 1 };
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_proposal], BY_STATUS, &status, 1);
+}
+
 /* dsdn_proposal_executable: anybody can submit the proposal's event now, without the founders. */
 bool dsdn_proposal_executable(const struct dsdn_state *s, const struct dsdn_row_proposal *proposal);
 
@@ -45,6 +53,16 @@ dsdn_outcome dsdn_proposal_refusal(const struct dsdn_state *s, const uint8_t aut
 
 /* dsdn_vote_refusal returns the outcome of a VoteCast. */
 dsdn_outcome dsdn_vote_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_vote_cast *e);
+
+/* The same for a CommunityVoteCast, apart from its fee, and for a ProposalVetoed that the founders agree to. */
+dsdn_outcome dsdn_community_vote_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_community_vote_cast *e);
+dsdn_outcome dsdn_veto_refusal(const struct dsdn_state *s, uint64_t proposal);
+
+/* dsdn_height_latest is the height of the latest batch, or the next sequence number on a network without a primary. */
+static inline uint64_t dsdn_height_latest(const struct dsdn_state *s)
+{
+    return dsdn_head(s)->has_primary ? dsdn_head(s)->origin_height : dsdn_head(s)->sequence;
+}
 
 /* dsdn_proposal_tally returns the status that a count of the votes would give now: passed, rejected, no quorum or vetoed. */
 enum dsdn_proposal_status dsdn_proposal_tally(const struct dsdn_state *s, const struct dsdn_row_proposal *proposal);

@@ -102,24 +102,32 @@ static uint64_t community_weight(const struct dsdn_state *s, const uint8_t voter
     return square_root(units / UNITS_PER_TOKEN);
 }
 
+dsdn_outcome dsdn_community_vote_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_community_vote_cast *e)
+{
+    const struct dsdn_row_proposal *p = dsdn_proposal_of(s, e->proposal);
+    if (!p) return DSDN_UNMET(PROPOSAL_UNKNOWN);
+    if (p->status != DSDN_PROPOSAL_VOTING) return DSDN_UNMET(VOTE_ENDED);
+    uint8_t key[dsdn_KEY_LEN_community_vote];
+    ballot_key(key, e->proposal, author);
+    uint32_t row = dsdn_community_vote_find(s, key);
+    if (!e->vote || (row != DSDN_NO_ROW && dsdn_community_vote_at(s, row)->vote == e->vote)) return DSDN_RESULT(NO_EFFECT);
+    return row != DSDN_NO_ROW || community_weight(s, author, p) ? DSDN_RESULT(OK) : DSDN_UNMET(VOTER_UNKNOWN);
+}
+
 dsdn_outcome dsdn_reduce_community_vote_cast(struct dsdn_context *c, const struct dsdn_ev_community_vote_cast *e)
 {
     struct dsdn_state *s = c->state;
-    uint32_t proposal = dsdn_proposal_row(s, e->proposal);
-    if (proposal == DSDN_NO_ROW) return DSDN_UNMET(PROPOSAL_UNKNOWN);
-    if (dsdn_proposal_at(s, proposal)->status != DSDN_PROPOSAL_VOTING) return DSDN_UNMET(VOTE_ENDED);
     uint8_t key[dsdn_KEY_LEN_community_vote];
     ballot_key(key, e->proposal, c->author);
-    uint32_t row = dsdn_community_vote_find(s, key);
-    if (!e->vote || (row != DSDN_NO_ROW && dsdn_community_vote_at(s, row)->vote == e->vote)) return DSDN_RESULT(NO_EFFECT);
-    if (row == DSDN_NO_ROW) {
-        uint64_t weight = community_weight(s, c->author, dsdn_proposal_at(s, proposal));
-        dsdn_outcome outcome = weight ? dsdn_price(c, 1) : DSDN_UNMET(VOTER_UNKNOWN);
-        if (outcome) return outcome;
-        row = dsdn_community_vote_insert(s, key);
-        dsdn_community_vote_edit(s, row)->weight = weight;
-    }
+    uint32_t proposal = dsdn_proposal_row(s, e->proposal), row = dsdn_community_vote_find(s, key);
+    dsdn_outcome outcome = dsdn_community_vote_refusal(s, c->author, e);
+    if (!outcome && row == DSDN_NO_ROW) outcome = dsdn_price(c, 1);
+    if (outcome) return outcome;
 
+    if (row == DSDN_NO_ROW) {
+        row = dsdn_community_vote_insert(s, key);
+        dsdn_community_vote_edit(s, row)->weight = community_weight(s, c->author, dsdn_proposal_at(s, proposal));
+    }
     struct dsdn_row_community_vote *v = dsdn_community_vote_edit(s, row);
     struct dsdn_row_proposal *p = dsdn_proposal_edit(s, proposal);
     move_weight((uint64_t *[]){&p->community_yes, &p->community_no, &p->community_abstain}, 3, v->vote, e->vote, v->weight);

@@ -22,6 +22,7 @@ static void declare_root(struct validator *p, const struct dsdn_state *s)
 /* The most important comes first. */
 static void (*const duties[])(struct validator *p, const struct dsdn_state *s) = {
     declare_root,
+    validator_execute,
 };
 
 static void submit(struct validator *p, const struct dsdn_outgoing *out, uint64_t now_ms)

@@ -38,6 +38,9 @@ int validator_begin(struct validator *p, const struct validator_options *options
 /* duties.c: submits what the state shows to be due. */
 void validator_do_duties(struct validator *p, uint64_t now_ms);
 
+/* execute.c: a duty; submits the events of passed proposals. */
+void validator_execute(struct validator *p, const struct dsdn_state *s);
+
 /* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
 struct agreement;
 int validator_gather(struct validator *p, struct agreement *a, uint32_t event, void *fields, struct dsdn_error *error);

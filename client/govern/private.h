@@ -1,0 +1,74 @@
+/* private.h: what the governance commands share. */
+#ifndef DSDN_CLIENT_GOVERN_PRIVATE_H
+#define DSDN_CLIENT_GOVERN_PRIVATE_H
+
+#include "client/agent.h"
+#include "client/govern/govern.h"
+#include "statemachine/clock.h"
+#include "views/amounts.h"
+#include "views/proposals.h"
+
+#include <inttypes.h>
+
+enum { ACTION_MAX = 255, TITLE_MAX = 128, DESCRIPTION_MAX = 8192 };
+
+struct govern {
+    const struct govern_options *options;
+    struct dsdn *client;
+    char home[AGENT_PATH_LEN];
+};
+
+/* ---- session.c ---- */
+
+/* govern_open follows the log to its end.  govern_close is due after a failure too, and returns rc. */
+int govern_open(struct govern *g, const struct govern_options *o, enum agent_use use, struct dsdn_error *error);
+int govern_close(struct govern *g, int rc);
+
+static inline const struct dsdn_state *govern_state(const struct govern *g)
+{
+    return follower_state(&g->client->follower);
+}
+
+/* govern_needs_votes fails unless the network has proposals. */
+int govern_needs_votes(const struct govern *g, struct dsdn_error *error);
+int govern_find(const struct govern *g, const char *number, const struct dsdn_row_proposal **proposal, struct dsdn_error *error);
+bool govern_number(const char *text, uint64_t *number);
+
+/* govern_refused fails with the meaning of an outcome, unless that is OK. */
+int govern_refused(dsdn_outcome outcome, struct dsdn_error *error);
+
+/* govern_tell prints one line of what a command is about to do. */
+void govern_tell(const char *label, const char *format, ...) __attribute__((format(printf, 2, 3)));
+const char *govern_amount(const struct govern *g, uint64_t units, char out[AMOUNT_TEXT_LEN]);
+
+/* govern_submit tells the gas fee, asks for confirmation, and waits until the event has been applied.  `by_founders` adds the approvals
+ * that the options name to a payload that has none.  *applied stays false after a dry run, or if a draft was written instead. */
+int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders, bool *applied, struct dsdn_error *error);
+
+/* govern_print writes a text to standard output, and frees it. */
+int govern_print(struct dsdn_text *t, struct dsdn_error *error);
+
+/* ---- action.c ---- */
+
+struct action {
+    struct dsdn_proposed event; /* points to `payload` */
+    uint8_t payload[ACTION_MAX];
+};
+
+/* govern_encode: `event` is the index in the catalogue, and `fields` its struct. */
+int govern_encode(uint32_t event, const void *fields, uint8_t *out, size_t cap, struct dsdn_proposed *encoded, struct dsdn_error *error);
+
+/* govern_action makes the event that KIND ARGUMENT... describes.  Without --height, --epoch or --delay, a proposal gets the height 0,
+ * and the founders get the first one that they can expect to be accepted. */
+int govern_action(const struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
+                  struct dsdn_error *error);
+
+/* govern_warn prints what a voter or founder should know about an event, beyond its summary. */
+void govern_warn(const struct govern *g, struct dsdn_proposed event);
+
+/* ---- list.c ---- */
+
+/* govern_show prints one proposal, as text or JSON. */
+int govern_show(struct govern *g, uint64_t number, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,277 @@
+/* session.c: opens the client, and signs and submits one event. */
+#include "client/govern/private.h"
+
+#include "client/fee.h"
+#include "log/key_file.h"
+#include "log/typed.h"
+#include "roles/dsdn.h"
+#include "roles/gas/queries.h"
+#include "sinks/files/output.h"
+#include "views/address.h"
+#include "views/reasons.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 8 };
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self, (void)level;
+    (void)fprintf(stderr, "%s\n", text);
+}
+
+static int make_directory(const char *path, struct dsdn_error *error)
+{
+    return mkdir(path, 0700) == 0 || errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot create %s", path);
+}
+
+static int choose_home(struct govern *g, enum agent_use use, struct dsdn_error *error)
+{
+    const struct govern_options *o = g->options;
+    const char *user = getenv("HOME");
+    if (o->home) (void)snprintf(g->home, sizeof g->home, "%s", o->home);
+    int rc = o->home               ? DSDN_OK
+             : o->network->genesis ? client_path(o->network->data, "client", g->home, error)
+                                   : client_path(user ? user : ".", ".dsdn", g->home, error);
+    if (rc || !o->network->genesis) return rc;
+    if (!o->network->coordinator || !o->network->da)
+        return dsdn_fail(error, DSDN_E_USAGE, "--genesis needs --da and --coordinator; without it, the network is that of `dsdn init`");
+    if (!o->key && use == AGENT_WRITES) return dsdn_fail(error, DSDN_E_USAGE, "--key is missing");
+    if (!o->home) rc = make_directory(o->network->data, error);
+    if (!rc) rc = make_directory(g->home, error);
+    char unused[65];
+    return rc || o->key ? rc : client_make_key(g->home, unused, error); /* a client needs a key even to read */
+}
+
+int govern_open(struct govern *g, const struct govern_options *o, enum agent_use use, struct dsdn_error *error)
+{
+    *g = (struct govern){.options = o};
+    const struct host_options *n = o->network;
+    char hash[65], pin[96];
+    dsdn_hex_encode(n->pin_hash, 32, hash);
+    (void)snprintf(pin, sizeof pin, "%" PRIu64 ":%s", n->pin_height, hash);
+    const struct dsdn_options options = {.struct_size = sizeof options,
+                                         .home = g->home,
+                                         .key_file = o->key,
+                                         .genesis_file = n->genesis,
+                                         .coordinator = n->coordinator,
+                                         .da = n->da,
+                                         .token_file = n->token_file,
+                                         .trusted_header = n->pin_height ? pin : NULL,
+                                         .trusted_state = n->trusted,
+                                         .use_environment = true,
+                                         .notice = on_notice};
+    int rc = choose_home(g, use, error);
+    if (!rc) rc = dsdn_open(&options, &g->client, error);
+    return rc ? rc : agent_begin(g->client, use, error);
+}
+
+int govern_close(struct govern *g, int rc)
+{
+    dsdn_close(g->client);
+    return rc;
+}
+
+int govern_needs_votes(const struct govern *g, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = govern_state(g);
+    if (dsdn_state_v4(s) && dsdn_head(s)->feature_level >= 1) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "this network has no proposals: they need protocol 4.0.0 and feature level 1");
+}
+
+bool govern_number(const char *text, uint64_t *number)
+{
+    char *end;
+    errno = 0;
+    *number = strtoull(text, &end, 10);
+    return *text >= '0' && *text <= '9' && !*end && !errno;
+}
+
+int govern_find(const struct govern *g, const char *number, const struct dsdn_row_proposal **proposal, struct dsdn_error *error)
+{
+    uint64_t n;
+    if (!govern_number(number, &n)) return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not the number of a proposal", number);
+    *proposal = dsdn_proposal_of(govern_state(g), n);
+    if (*proposal) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no proposal %" PRIu64 "; `dsdn-validator proposals` lists them", n);
+}
+
+int govern_refused(dsdn_outcome outcome, struct dsdn_error *error)
+{
+    if (!outcome) return DSDN_OK;
+    struct reason why = reason_of(outcome);
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log would reject this, so nothing was signed: %s: %s", why.code, why.meaning);
+}
+
+void govern_tell(const char *label, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    (void)fprintf(stderr, "%-10s ", label);
+    (void)vfprintf(stderr, format, args);
+    (void)fputc('\n', stderr);
+    va_end(args);
+}
+
+const char *govern_amount(const struct govern *g, uint64_t units, char out[AMOUNT_TEXT_LEN])
+{
+    struct usd_rate rate = usd_rate_of(govern_state(g), agent_now(g->client));
+    return amount_text(rate.source == DSDN_PRICE_FRESH ? rate : (struct usd_rate){0, DSDN_PRICE_NONE}, units, out);
+}
+
+int govern_print(struct dsdn_text *t, struct dsdn_error *error)
+{
+    int rc = dsdn_text_status(t, error);
+    if (!rc && t->len && (fwrite(t->bytes, 1, t->len, stdout) != t->len || fflush(stdout)))
+        rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
+    dsdn_text_free(t);
+    return rc;
+}
+
+/* ---- approvals of further founders ---- */
+
+bool govern_list_add(struct govern_list *list, const char *item)
+{
+    if (list->cnt == GOVERN_FOUNDERS_MAX) return false;
+    list->items[list->cnt++] = item;
+    return true;
+}
+
+struct founders {
+    struct dsdn_sign_key keys[GOVERN_FOUNDERS_MAX]; /* of --with */
+    uint8_t ids[2 * GOVERN_FOUNDERS_MAX][32];       /* of --with and --approver, sorted */
+    uint32_t key_cnt, cnt;
+};
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+static int require_founder(const struct dsdn_state *s, const uint8_t id[32], struct dsdn_error *error)
+{
+    char hex[65];
+    if (dsdn_sys_founder_find(s, id) != DSDN_NO_ROW) return DSDN_OK;
+    dsdn_hex_encode(id, 32, hex);
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "NOT_AUTHORISED: the key %s is not a founder's; nothing was signed", hex);
+}
+
+static int read_founders(const struct govern *g, struct founders *f, struct dsdn_error *error)
+{
+    const struct govern_options *o = g->options;
+    const struct dsdn_state *s = govern_state(g);
+    const uint8_t *author = g->client->key.public_key;
+    int rc = require_founder(s, author, error);
+    for (; !rc && f->key_cnt < o->with.cnt; f->key_cnt++) {
+        rc = dsdn_key_file_load(o->with.items[f->key_cnt], &f->keys[f->key_cnt], error);
+        memcpy(f->ids[f->cnt++], f->keys[f->key_cnt].public_key, 32);
+    }
+    for (uint32_t i = 0; !rc && i < o->approvers.cnt; i++) rc = address_parse("--approver", o->approvers.items[i], f->ids[f->cnt++], error);
+    qsort(f->ids, f->cnt, 32, compare_ids);
+    for (uint32_t i = 0; !rc && i < f->cnt; i++)
+        rc = dsdn_equal32(f->ids[i], author) || (i && dsdn_equal32(f->ids[i], f->ids[i - 1]))
+                 ? dsdn_fail(error, DSDN_E_USAGE, "one founder is named twice")
+                 : require_founder(s, f->ids[i], error);
+    if (rc) return rc;
+    if (f->cnt > GOVERN_FOUNDERS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "an event has room for %d further founders", GOVERN_FOUNDERS_MAX);
+    if (o->approvers.cnt && !o->output) return dsdn_fail(error, DSDN_E_USAGE, "--approver needs -o FILE for the draft that they will sign");
+    if (f->cnt + 1 >= dsdn_head(s)->founder_m) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%u founders must agree: name the others with --with KEY_FILE, or with --approver KEY and -o DRAFT",
+                     dsdn_head(s)->founder_m);
+}
+
+/* The payload ends with an empty list of approvals, which gets an unsigned entry for each founder. */
+static int add_approvals(struct dsdn_proposed event, const struct founders *f, struct dsdn_draft_event *out, struct dsdn_error *error)
+{
+    out->len = (uint32_t)event.payload.len + f->cnt * APPROVAL_LEN;
+    out->payload = calloc(1, out->len);
+    if (!out->payload) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    memcpy(out->payload, event.payload.bytes, event.payload.len);
+    if (f->cnt) out->payload[event.payload.len - 1] = (uint8_t)f->cnt;
+    for (size_t i = 0; i < f->cnt; i++) memcpy(out->payload + event.payload.len + i * APPROVAL_LEN, f->ids[i], 32);
+    return DSDN_OK;
+}
+
+/* ---- submitting ---- */
+
+static void tell_gas(const struct govern *g, const struct dsdn_draft_event *e)
+{
+    const struct dsdn *a = g->client;
+    char amount[AMOUNT_TEXT_LEN];
+    uint64_t fee = client_fee_bound(a, e->event, e->len, 1);
+    bool is_duty = dsdn_catalogue.reducers[e->event].duty != DSDN_GAS_DUTY_NONE;
+    if (!fee) govern_tell("Gas", "none");
+    else if (is_duty && dsdn_gas_exempt(govern_state(g), a->key.public_key, agent_now(a), 0)) govern_tell("Gas", "none: the key's free allowance covers it");
+    else govern_tell("Gas", "at most %s", govern_amount(g, fee, amount));
+}
+
+static int confirm(const struct govern *g, struct dsdn_error *error)
+{
+    char answer[16];
+    if (g->options->yes || !isatty(STDIN_FILENO)) return DSDN_OK;
+    (void)fputs("Sign and submit? [y/N] ", stderr);
+    if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y')) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "declined; nothing was signed");
+}
+
+static void approve(struct govern *g, struct dsdn_draft *draft, const struct founders *f)
+{
+    draft->nonce = agent_next(g->client, draft->author);
+    for (uint32_t i = 0; i < f->key_cnt; i++) dsdn_draft_approve(draft, &f->keys[i]);
+}
+
+static int write_draft(const struct govern *g, const struct dsdn_draft *draft, struct dsdn_error *error)
+{
+    struct dsdn_text t;
+    dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 2);
+    dsdn_draft_write(draft, &t);
+    int rc = dsdn_text_status(&t, error);
+    if (!rc) rc = dsdn_output_write_file(g->options->output, (const uint8_t *)t.bytes, t.len, error);
+    dsdn_text_free(&t);
+    if (!rc) govern_tell("Next", "each --approver runs `dsdn approve`, and then you run `dsdn sign` and post the result to a coordinator");
+    return rc;
+}
+
+/* A running validator signs with the same key, and its transaction can take the nonce first. */
+static int send_draft(struct govern *g, struct dsdn_draft *draft, const struct founders *f, struct dsdn_error *error)
+{
+    for (int attempt = 1;; attempt++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        approve(g, draft, f);
+        if (!agent_send(g->client, draft, &why)) return DSDN_OK;
+        if (attempt == ATTEMPTS || g->client->sent.end != TRACKER_OVERTAKEN) return client_fail(error, &why);
+    }
+}
+
+int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders, bool *applied, struct dsdn_error *error)
+{
+    const struct govern_options *o = g->options;
+    struct founders f = {.cnt = 0};
+    struct dsdn_draft_event e = {.event = (uint32_t)dsdn_event_find(&dsdn_event_table, event.type), .version = event.version};
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .events = &e, .event_cnt = 1};
+    memcpy(draft.genesis, g->client->follower.genesis.hash, 32);
+    memcpy(draft.author, g->client->key.public_key, 32);
+    *applied = false;
+    if (!by_founders && (o->with.cnt || o->approvers.cnt || o->output))
+        return dsdn_fail(error, DSDN_E_USAGE, "this needs no founders; leave out --with, --approver and -o");
+    int rc = by_founders ? read_founders(g, &f, error) : DSDN_OK;
+    if (!rc) rc = add_approvals(event, &f, &e, error);
+    if (!rc) tell_gas(g, &e);
+    if (!rc && o->dry_run) {
+        (void)fputs("This is a dry run; nothing was signed.\n", stderr);
+    } else if (!rc && o->output) {
+        approve(g, &draft, &f);
+        rc = write_draft(g, &draft, error);
+    } else if (!rc) {
+        rc = confirm(g, error);
+        if (!rc) rc = send_draft(g, &draft, &f, error);
+        *applied = !rc;
+    }
+    explicit_bzero(&f, sizeof f);
+    free(e.payload);
+    return rc;
+}

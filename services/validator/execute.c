@@ -1,0 +1,54 @@
+/* execute.c: submits the event of each proposal that has passed and needs nothing more. */
+#include "services/validator/private.h"
+
+#include "roles/chain/queries.h"
+#include "roles/duty/queries.h"
+#include "roles/economy/queries.h"
+#include "roles/governance/queries.h"
+#include "statemachine/clock.h"
+
+enum { TURN_MS = 5000, TURNS_FOR_MS = 600000, VALIDATORS_MAX = 1024 };
+
+/* Only the first submission counts, and the others would be rejected.  So the active validators take turns, and all try together
+ * only when that has not worked for ten minutes, which also gives the outbox time to use forced inclusion. */
+static bool is_our_turn(const struct validator *p, const struct dsdn_state *s, const struct dsdn_row_proposal *proposal)
+{
+    const struct dsdn_sys_row_validator *active[VALIDATORS_MAX];
+    uint32_t cnt = dsdn_chain_validators(s, active, VALIDATORS_MAX), rank = 0;
+    while (rank < cnt && !dsdn_equal32(active[rank]->id, p->key.public_key)) rank++;
+    if (rank == cnt) return false;
+    uint64_t now = dsdn_clock_at(s, clock_time()), waited = now > proposal->lock_end ? now - proposal->lock_end : 0;
+    return waited >= TURNS_FOR_MS || (dsdn_load64_be(proposal->number) + waited / TURN_MS) % cnt == rank;
+}
+
+/* False if the state shows that the event would be rejected now.  That can change before the proposal lapses. */
+static bool may_succeed(const struct dsdn_state *s, int event, struct dsdn_proposed action)
+{
+    const uint8_t *begin = action.payload.bytes, *end = begin + action.payload.len;
+    struct dsdn_ev_upgrade_scheduled upgrade;
+    struct dsdn_ev_treasury_spent grant;
+    if (dsdn_action_refusal(s, action, dsdn_height_latest(s))) return false;
+    if (event == dsdn_EVENT_upgrade_scheduled && dsdn_decode_upgrade_scheduled(begin, end, action.version, &upgrade))
+        return dsdn_version_known(s, DSDN_PROTOCOL(upgrade.major, upgrade.minor, upgrade.patch));
+    if (event == dsdn_EVENT_treasury_spent && dsdn_decode_treasury_spent(begin, end, action.version, &grant))
+        return grant.amount.units <= dsdn_grant_limit(s, dsdn_head(s)->time_ms);
+    return true;
+}
+
+void validator_execute(struct validator *p, const struct dsdn_state *s)
+{
+    struct dsdn_walk w;
+    dsdn_proposals_walk(&w, s, DSDN_PROPOSAL_PASSED);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_proposal *proposal = dsdn_proposal_at(s, row);
+        struct dsdn_proposed action = dsdn_proposal_action(proposal);
+        int event = dsdn_event_find(&dsdn_event_table, action.type);
+        if (event < 0 || !dsdn_proposal_executable(s, proposal) || !may_succeed(s, event, action) || !is_our_turn(p, s, proposal)) continue;
+        struct dsdn_duty duty = {.event = (uint32_t)event, .subject = dsdn_load64_be(proposal->number), .force_after_ms = DSDN_DUTY_FORCE_MS};
+        if (!dsdn_outbox_begin(p->outbox, &duty)) continue;
+        (void)dsdn_outbox_add_payload(p->outbox, duty.event, action.version, action.payload);
+        if (dsdn_outbox_end(p->outbox))
+            dsdn_line(&p->host.lines, DSDN_INFO, "governance", "submitting %s for proposal %llu", dsdn_event_table.events[event].name,
+                      (unsigned long long)duty.subject);
+    }
+}
