@@ -2,7 +2,9 @@
 #include "audit/run.h"
 
 #include "log/hash.h"
+#include "roles/dsdn.h"
 #include "roles/neutral/neutral.h"
+#include "statemachine/clock.h"
 #include "log/text/plural.h"
 
 #include <stdarg.h>
@@ -152,6 +154,26 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Validators report the newest root that could be declared, or sequence 0 before there is one.  Other roots were not computed. */
+static int compare_reports(const struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    struct dsdn_ev_validator_reported e;
+    char signer[65];
+    if (dsdn_engine_catalogue(run->session.engine) != &dsdn_catalogue || !dsdn_state_v4(dsdn_engine_state(run->session.engine))) return DSDN_OK;
+    for (uint32_t i = 0; i < p->op_cnt; i++) {
+        const struct dsdn_op *op = &p->ops[i];
+        if (op->event != dsdn_EVENT_validator_reported || p->outcomes[i] != DSDN_RESULT_OK ||
+            !dsdn_decode_validator_reported(op->payload, op->payload + op->len, op->version, &e) || !e.sequence)
+            continue;
+        const uint8_t *computed = run_computed_root(run, e.sequence);
+        if (!computed || dsdn_equal32(computed, e.root)) continue;
+        dsdn_hex_encode(op->author, 32, signer);
+        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the one that %s reported", (unsigned long long)e.sequence, signer);
+        return dsdn_error_in(error, e.sequence), DSDN_E_ROOT;
+    }
+    return DSDN_OK;
+}
+
 static int keep_checkpoint(struct run *run, uint64_t sequence, struct dsdn_error *error)
 {
     const char *dir = run->options->keep_checkpoints;
@@ -216,6 +238,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     }
     if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
+    if (!rc && run->attesting) rc = compare_reports(run, p, error);
     /* --from names a place without a state: batches before it are replayed and checked, and not counted. */
     if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;

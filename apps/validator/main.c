@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8, PROPOSE = 16, VOTE = 32, PROPOSALS = 64, DECIDE = 128, EXECUTE = 256, VETO = 512 };
+enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8, PROPOSE = 16, VOTE = 32, PROPOSALS = 64, DECIDE = 128, EXECUTE = 256, VETO = 512, PRICE = 1024 };
 #define FOLLOWS (RUN | TAKEOVER | DECLARE)
 #define FOUNDERS (DECIDE | EXECUTE | VETO)
 #define SIGNS    (PROPOSE | VOTE | FOUNDERS)
@@ -24,6 +24,13 @@ static bool read_member(void *options, const char *text)
            dsdn_typed_hex("", text, strlen(text), o->members[o->member_cnt++], 32, NULL) == DSDN_OK;
 }
 
+static bool read_price_source(void *options, const char *text)
+{
+    struct validator_options *o = options;
+    if (o->price_source_cnt < VALIDATOR_PRICE_OPTIONS) o->price_sources[o->price_source_cnt++] = text;
+    return true; /* the validator checks it, and does not print a key in its URL */
+}
+
 #define AT(field)  offsetof(struct validator_options, field)
 #define GOV(field) offsetof(struct options, govern.field)
 
@@ -38,10 +45,10 @@ static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, FOLLOWS | GOVERNS, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS_OF(FOLLOWS | GOVERNS, FOLLOWS),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_VALIDATOR"),
-    CLI_CA_FILE(FOLLOWS | GOVERNS),
+    CLI_CA_FILE(FOLLOWS | GOVERNS | PRICE),
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN | GOVERNS, "DSDN_VALIDATOR_KEY", "FILE",
      "secret key of the validator or founder, or of a member of the quorum set or the emergency set", NULL},
-    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_VALIDATOR_DATA", "DIR",
+    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL & ~(uint64_t)PRICE, "DSDN_VALIDATOR_DATA", "DIR",
      "directory for the log and the signing record; never run from a copy or backup of it (./validator)", NULL},
     {"moved", 0, CLI_FLAG, NULL, AT(moved), 0, 0, RUN, NULL, NULL,
      "confirm that --data was moved here and its old location is no longer in use", NULL},
@@ -56,9 +63,15 @@ static const struct cli_option rows[] = {
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, RUN, "DSDN_VALIDATOR_PROXY", NULL,
      "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS | GOVERNS, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators, separated by commas; without one, state roots are declared on Celestia for a fee", NULL},
+     "coordinators, separated by commas; without one, reports and state roots are posted to Celestia for a fee", NULL},
     {"relay-budget", 0, CLI_NUMBER, "UNITS", AT(relay_budget), 0, 100000, RUN, "DSDN_VALIDATOR_RELAY_BUDGET", NULL,
      "daily limit on what is posted to Celestia for censored nodes, in units of 16 KiB; 0: nothing (4000)", NULL},
+    {"price-source", 0, CLI_READ, "SOURCE", 0, 0, 0, RUN | PRICE, "DSDN_VALIDATOR_PRICE_SOURCES", NULL,
+     "JSON with the token's price in USD: URL#price=PATH[,time=PATH][,exponent=PATH]; up to 8", read_price_source},
+    {"cost-electricity", 0, CLI_SMALL, "BPS", AT(electricity), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_ELECTRICITY", NULL,
+     "cost of electricity to report: 5000 to 20000, where 10000 is its base (0: none)", NULL},
+    {"cost-storage", 0, CLI_SMALL, "BPS", AT(storage), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_STORAGE", NULL, "the same for storage", NULL},
+    {"cost-bandwidth", 0, CLI_SMALL, "BPS", AT(bandwidth), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_BANDWIDTH", NULL, "the same for bandwidth", NULL},
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
@@ -111,6 +124,12 @@ static int command_dismiss(void *options, const struct cli_arguments *arguments,
     return rc;
 }
 
+static int command_price(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    return validator_price(options, stdout, error);
+}
+
 static int command_agree(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     (void)arguments;
@@ -141,9 +160,11 @@ GOVERN_COMMAND(veto)
 
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]\n--join TICKET|NAME|HOST --da URL --key FILE",
-     "Follows a network's log and certifies batches while Celestia is unavailable, as a member of the quorum or as the\n"
-     "emergency store, depending on the key. Prints one line of JSON once it is listening.",
+     "Follows a network's log. With a staked key it reports in each window; as a member of the quorum or as the emergency\n"
+     "store it certifies batches while Celestia is unavailable. Prints one line of JSON once it is listening.",
      command_run},
+    {"price", PRICE, 0, 0, "price --price-source SOURCE [--price-source SOURCE ...]",
+     "Asks the price sources once, and prints as JSON what the validator would report. Fails if a source gives no price.", command_price},
     {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
      "Replaces a sequencer that has been silent for authority_timeout_ms. The members whose operators approved the new\n"
      "key certify the failover batch, which is then posted to Celestia.",
@@ -186,7 +207,7 @@ int main(int argc, char **argv)
 {
     static const struct cli cli = {.program = "dsdn-validator",
                                    .version = DSDN_VERSION,
-                                   .about = "A validator of a DSDN network: keeps the log available while Celestia is not, and votes on proposals.",
+                                   .about = "A validator of a DSDN network: reports, governs, and keeps the log available while Celestia is not.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,
                                    .options = rows};

@@ -102,6 +102,7 @@ void committee_metrics(const struct committee *m, struct dsdn_text *t)
     } all[] = {
         {"members_present", "gauge", "", "committee members that are reachable",
          committee_present(m, &members)},
+        {"members_seats", "gauge", "", "members of the committee", members.cnt},
         {"members_needed", "gauge", "", "members that must sign a batch", members.threshold},
         {"group_signatures", "counter", "_total", "batches that the committee signed for this member",
          m->signatures},

@@ -44,6 +44,7 @@ static void put_pool(const struct coordinator *c, struct dsdn_text *t)
     struct dsdn_pool_stats pool;
     dsdn_pool_stats(c->pool, &pool);
     put(t, GAUGE, "pool_bundles", "transactions that wait for a batch", pool.waiting);
+    put(t, GAUGE, "mempool_size", "another name for dsdn_pool_bundles", pool.waiting);
     put(t, GAUGE, "pool_bytes", "size of the waiting transactions", pool.waiting_bytes);
     put(t, COUNTER, "pool_expired_bundles", "transactions that expired before they were published",
         pool.expired);
@@ -113,6 +114,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);
     put(t, COUNTER, "http_requests", "HTTP requests served", http.requests);
+    host_write_chain_metrics(&c->host, t);
     host_write_peer_metrics(&c->host, t);
     dsdn_text_format(t, "# EOF\n");
 }

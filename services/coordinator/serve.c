@@ -73,7 +73,7 @@ void serve_ready(void *self, struct dsdn_request *r)
 void serve_metrics(void *self, struct dsdn_request *r)
 {
     struct dsdn_text t;
-    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_init(&t, 4 << 20, 0);
     coordinator_metrics(self, &t);
     dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
 }

@@ -72,7 +72,7 @@ void host_route_metrics(void *self, struct dsdn_request *r)
     const struct host *h = self;
     struct figure figures[HOST_FIGURES];
     struct dsdn_text t;
-    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_init(&t, 4 << 20, 0);
     page_write_metrics(&h->health, h->service->ready_help, figures, host_figures(h, figures), &t);
     if (h->service->metrics) h->service->metrics(h, &t);
     host_write_peer_metrics(h, &t);

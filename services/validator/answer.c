@@ -27,6 +27,9 @@ uint32_t validator_figures(const void *self, struct figure *out)
                                  {"witness", "waited", "batches that arrived before their predecessors", true, witness.waited},
                                  {"witness", "refused", "batches and requests refused", true, witness.refused},
                                  {"witness", "read", "responses to readers of the log", true, witness.read},
+                                 {"reports", "made", "reports signed", true, p->reports.made},
+                                 {"reports", "direct", "times that a report or a request to leave jail was posted to Celestia", true,
+                                  p->host.post.direct},
                                  {"relay", "taken", "transactions accepted for relaying", true, p->relay.taken},
                                  {"relay", "refused", "requests to relay that were refused or deferred", true, p->relay.refused},
                                  {"relay", "posted", "relayed transactions that reached Celestia", true, p->relay.posted},
@@ -54,6 +57,7 @@ static void on_status(void *self, struct dsdn_request *r)
     else
         dsdn_text_null(&t);
     health_write(&p->host.health, clock_ticks(), &t);
+    validator_write_warnings(p, &t);
     host_write_peers(&p->host, &t);
     page_figures(f, host_figures(&p->host, f), &t);
     dsdn_text_key(&t, "refusal");
@@ -63,6 +67,19 @@ static void on_status(void *self, struct dsdn_request *r)
         dsdn_text_null(&t);
     dsdn_text_key(&t, "others");
     fallback_write(&p->host.follower.fallback, &t);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+static void on_health(void *self, struct dsdn_request *r)
+{
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_key(&t, "alive");
+    dsdn_text_bool(&t, true);
+    validator_write_warnings(self, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);
@@ -143,7 +160,9 @@ static void on_witness(void *self, struct dsdn_request *r)
 int validator_listen(struct validator *p, struct dsdn_error *error)
 {
     static const struct dsdn_route routes[] = {
-        HOST_ROUTES,
+        {.method = "GET", .path = "/health", .answer = on_health, .any_phase = true},
+        {.method = "GET", .path = "/ready", .answer = host_route_ready, .any_phase = true},
+        {.method = "GET", .path = "/metrics", .answer = host_route_metrics, .any_phase = true},
         {.method = "GET", .path = "/status", .answer = on_status, .any_phase = true},
         /* The witness decides by itself what it may sign before it has caught up. */
         {.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX, .any_phase = true},

@@ -21,6 +21,8 @@ static void declare_root(struct validator *p, const struct dsdn_state *s)
 
 /* The most important comes first. */
 static void (*const duties[])(struct validator *p, const struct dsdn_state *s) = {
+    validator_report,
+    validator_unjail,
     declare_root,
     validator_execute,
 };
@@ -38,6 +40,7 @@ void validator_do_duties(struct validator *p, uint64_t now_ms)
     const struct dsdn_state *s = host_state(h);
     struct dsdn_outgoing out;
     if (dsdn_head(s)->sequence == p->duties_next && now_ms - p->duties_ms < TURN_MS) return;
+    if (dsdn_head(s)->sequence != p->duties_next) validator_watch_reports(p, s);
     p->duties_next = dsdn_head(s)->sequence;
     p->duties_ms = now_ms;
     bool cut_off = post_cut_off(&h->post, now_ms) || (h->aside.submitter && post_cut_off(&h->aside, now_ms));

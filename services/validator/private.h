@@ -5,6 +5,7 @@
 #include "net/rpc/carrier.h"
 #include "services/host/host.h"
 #include "services/host/relays.h"
+#include "services/validator/prices.h"
 #include "services/validator/relay.h"
 #include "services/validator/validator.h"
 #include "sinks/fallback/witness.h"
@@ -23,6 +24,12 @@ struct validator {
     struct relays relays; /* others post for this validator */
     struct dsdn_outbox *outbox;
     uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
+    struct prices prices;
+    struct {
+        uint64_t priced_window, wait_until_ms; /* the window for which the sources were asked, and how long its report waits */
+        uint64_t made;
+        struct dsdn_trouble missing, other_roots;
+    } reports;
 
     struct dsdn_carry *carrier;
     uint16_t port;
@@ -40,6 +47,15 @@ void validator_do_duties(struct validator *p, uint64_t now_ms);
 
 /* execute.c: a duty; submits the events of passed proposals. */
 void validator_execute(struct validator *p, const struct dsdn_state *s);
+
+/* reports.c: two duties, and what is checked after each batch. */
+void validator_report(struct validator *p, const struct dsdn_state *s);
+void validator_unjail(struct validator *p, const struct dsdn_state *s);
+void validator_watch_reports(struct validator *p, const struct dsdn_state *s);
+/* True: it has given a reason for not being ready. */
+bool validator_jail_health(const struct validator *p, struct health *h);
+/* Writes the member "warnings" into an open object, if there are any. */
+void validator_write_warnings(const struct validator *p, struct dsdn_text *t);
 
 /* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
 struct agreement;

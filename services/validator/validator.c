@@ -37,7 +37,7 @@ static bool is_left_out(const struct validator *p)
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t set;
     return dsdn_head(s)->quorum_pct && !dsdn_witness_member(p->witness, &set) &&
-           !dsdn_validator_active(s, p->key.public_key);
+           dsdn_sys_validator_find(s, p->key.public_key) == DSDN_NO_ROW;
 }
 
 static void on_health(void *self, struct health *h, bool reading)
@@ -50,9 +50,9 @@ static void on_health(void *self, struct health *h, bool reading)
     else if (witness.past.code)
         health_because(h, "OLD_DATA", "make sure that no other process uses this key; signing resumes once the log has advanced", "%s",
                        witness.past.message);
-    else if (reading && is_left_out(p))
-        health_because(h, "NO_MEMBER", "pass a member's key as --key, or add this key to the set with `dsdn-validator declare`",
-                       "this key is not a member of the quorum set or the emergency set");
+    else if (reading && !validator_jail_health(p, h) && is_left_out(p))
+        health_because(h, "NO_MEMBER", "check --key; or stake on this key, or add it to the set with `dsdn-validator declare`",
+                       "this key is not a member of the quorum set or the emergency set, and not a staked validator");
 }
 
 /* Frames of others.  Each is answered at once: a signature costs a sync of the disk. */
@@ -105,6 +105,7 @@ static int on_tick(void *self, struct dsdn_error *error)
 {
     struct validator *p = self;
     relays_step(&p->relays, &p->host, clock_ticks());
+    prices_ask(&p->prices, DSDN_QUOTE_AGE_MS, PRICES_TIMEOUT_MS, clock_ticks()); /* a failing source is noticed even without reports */
     if (full_rests(&p->host.full)) return DSDN_OK;
     return dsdn_witness_turn(p->witness, clock_time(), follower_away(&p->host.follower), error);
 }
@@ -191,7 +192,8 @@ static int on_open(void *self, struct dsdn_error *error)
     struct validator *p = self;
     char id[65];
     relay_open(&p->relay, p->genesis, &p->host.post.coordinators, p->options->relay_budget);
-    int rc = open_key(p, error);
+    int rc = prices_open(&p->prices, p->options, &p->host, error);
+    if (!rc) rc = open_key(p, error);
     if (!rc && !(p->outbox = dsdn_outbox_new(&p->key))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a validator");
     if (!rc) rc = host_find_network(&p->host, PEERING_VALIDATOR, error);
     if (!rc) rc = open_witness(p, error);
@@ -202,6 +204,19 @@ static int on_open(void *self, struct dsdn_error *error)
     dsdn_hex_encode(p->key.public_key, 32, id);
     host_announce(&p->host, "\"validator\":\"%s\",\"port\":%u,\"http\":%u", id, p->port, dsdn_server_port(p->host.server));
     return DSDN_OK;
+}
+
+static void on_metrics(const void *self, struct dsdn_text *t)
+{
+    const struct validator *p = self;
+    prices_write_metrics(&p->prices, t);
+    host_write_chain_metrics(&p->host, t);
+}
+
+static void on_cancel(void *self)
+{
+    struct validator *p = self;
+    p->prices.cancelled = true;
 }
 
 static void on_close(void *self)
@@ -219,18 +234,20 @@ static void on_close(void *self)
 }
 
 static const struct service service = {.name = "validator",
-                                       .ready_help = "1 when the log has been read and the key is a member of a set",
+                                       .ready_help = "1 when the log has been read and the key is a member of a set, or staked and not in jail",
                                        .disk_code = "DISK_FULL",
                                        .disk_advice = "free some disk space; until then this validator signs nothing",
                                        .attests = true,
                                        .open = on_open,
                                        .close = on_close,
+                                       .cancel = on_cancel,
                                        .height = on_height,
                                        .event = on_event,
                                        .duties = on_duties,
                                        .tick = on_tick,
                                        .io = on_io,
                                        .health = on_health,
+                                       .metrics = on_metrics,
                                        .figures = validator_figures};
 
 int validator_run(const struct validator_options *options, struct dsdn_error *error)

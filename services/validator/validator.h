@@ -1,14 +1,17 @@
-/* validator.h: the validator service (dsdn-validator): certifies batches while Celestia is unavailable, as a member of the
- * quorum or as the emergency store.  Also the operator's commands. */
+/* validator.h: the validator service (dsdn-validator): reports in each window, and certifies batches while Celestia is unavailable,
+ * as a member of the quorum or as the emergency store.  Also the operator's commands. */
 #ifndef DSDN_SERVICES_VALIDATOR_VALIDATOR_H
 #define DSDN_SERVICES_VALIDATOR_VALIDATOR_H
 
 #include "log/codec.h"
 #include "services/host/options.h"
 
+#include <stdio.h>
+
 #define VALIDATOR_MEMBERS 255u /* the largest quorum set */
 
 enum { VALIDATOR_RELAY_BUDGET = 4000 }; /* an author's share of it covers the free allowance of a public network */
+enum { VALIDATOR_PRICE_OPTIONS = 9 };    /* one more than is allowed, so that too many are noticed */
 
 struct validator_options {
     struct host_options host; /* fallback: the other members; data also records what the key has signed */
@@ -18,6 +21,9 @@ struct validator_options {
     bool proxy;               /* dsdn_server_options.proxy */
     uint64_t relay_budget;    /* units of forced inclusion a day for others (services/host/budget.h) */
     bool moved;               /* the data directory was moved here, not copied */
+    const char *price_sources[VALIDATOR_PRICE_OPTIONS]; /* each has one or more, separated by white space (sinks/validator/quote.h) */
+    uint32_t price_source_cnt;
+    uint32_t electricity, storage, bandwidth; /* costs in bps of their base; 0: none */
     const char *authority;    /* takeover, dismiss, agree: the next sequencer's public key, in hex */
     uint8_t members[VALIDATOR_MEMBERS][32]; /* agree, declare: the next quorum set */
     uint32_t member_cnt;
@@ -26,6 +32,9 @@ struct validator_options {
 
 /* validator_run returns when the validator is stopped or fails. */
 int validator_run(const struct validator_options *options, struct dsdn_error *error);
+
+/* validator_price asks the price sources once, and prints what would be reported as JSON.  IO: a source gave no price. */
+int validator_price(const struct validator_options *options, FILE *out, struct dsdn_error *error);
 
 /* validator_agree records the operator's approval of `members` and `authority`, and withdraws any earlier one. */
 int validator_agree(struct validator_options *options, struct dsdn_error *error);

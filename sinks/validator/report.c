@@ -1,0 +1,51 @@
+#include "sinks/validator/report.h"
+
+#include "roles/amount.h"
+#include "roles/committee/queries.h"
+#include "roles/duty/queries.h"
+#include "statemachine/clock.h"
+
+enum {
+    SKEW_PARTS = 30,     /* the local clock may be ahead by this part of a window: 30 s of 15 minutes */
+    PATIENCE_MS = 60000  /* with the sequencer, for a report that is made late in its window */
+};
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t time_ms, struct dsdn_report_due *due)
+{
+    uint64_t length = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
+    if (!length || !dsdn_validator_active(s, validator)) return false;
+    const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
+    uint64_t local = dsdn_clock_at(s, time_ms), latest = dsdn_clock_latest(s);
+    uint64_t certain = dsdn_capped_sub(local, length / SKEW_PARTS);
+    due->window_end = dsdn_window_end(s, certain > latest ? certain : latest);
+    if (standing && standing->window_end >= due->window_end) return false;
+
+    due->left_ms = least(dsdn_capped_sub(due->window_end, local > latest ? local : latest), length);
+    due->passed_ms = length - due->left_ms;
+    uint64_t to_third = dsdn_capped_sub(length / 3, due->passed_ms), patience = least(PATIENCE_MS, due->left_ms / 4);
+    due->duty = (struct dsdn_duty){.event = dsdn_EVENT_validator_reported,
+                                   .subject = due->window_end,
+                                   .force_after_ms = to_third > patience ? to_third : patience,
+                                   .urgent = true};
+    return true;
+}
+
+bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty)
+{
+    const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
+    if (!standing || !standing->jailed_until || standing->jailed_until > dsdn_clock_latest(s)) return false;
+    *duty = (struct dsdn_duty){
+        .event = dsdn_EVENT_unjail_requested, .subject = standing->jailed_until, .force_after_ms = DSDN_DUTY_FORCE_MS, .urgent = true};
+    return true;
+}
+
+bool dsdn_report_contradicts(const struct dsdn_state *s, const uint8_t validator[32], const struct dsdn_declared *own)
+{
+    const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
+    return standing && own->sequence && standing->sequence == own->sequence && !dsdn_equal32(standing->root, own->root);
+}

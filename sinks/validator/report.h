@@ -1,0 +1,25 @@
+/* report.h: when a validator reports and when it leaves jail (docs/formats/v4-reports.md).  No I/O and no clock. */
+#ifndef DSDN_SINKS_VALIDATOR_REPORT_H
+#define DSDN_SINKS_VALIDATOR_REPORT_H
+
+#include "sinks/join/signers.h"
+#include "sinks/validator/outbox.h"
+
+/* A window that lacks the validator's report. */
+struct dsdn_report_due {
+    uint64_t window_end;        /* reading of the fair clock */
+    uint64_t passed_ms, left_ms; /* of the window */
+    struct dsdn_duty duty;
+};
+
+/* dsdn_report_due goes by the Unix time `time_ms`, not only by the log: an idle log is late, and a sequencer could withhold batches
+ * until the window is over.  Pass 0 while Celestia is unavailable, because the fair clock stops then.  False: no report is due. */
+bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t time_ms, struct dsdn_report_due *due);
+
+/* dsdn_unjail_due: the validator is in jail, and can leave without a fee. */
+bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty);
+
+/* dsdn_report_contradicts: the validator's latest report names the batch of `own`, but another root. */
+bool dsdn_report_contradicts(const struct dsdn_state *s, const uint8_t validator[32], const struct dsdn_declared *own);
+
+#endif
