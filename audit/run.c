@@ -162,7 +162,7 @@ static int compare_reports(const struct run *run, const struct dsdn_prepared *p,
     if (dsdn_engine_catalogue(run->session.engine) != &dsdn_catalogue || !dsdn_state_v4(dsdn_engine_state(run->session.engine))) return DSDN_OK;
     for (uint32_t i = 0; i < p->op_cnt; i++) {
         const struct dsdn_op *op = &p->ops[i];
-        if (op->event != dsdn_EVENT_validator_reported || p->outcomes[i] != DSDN_RESULT_OK ||
+        if (op->event != dsdn_EVENT_validator_reported || p->outcomes[i] != DSDN_OUTCOME_OK ||
             !dsdn_decode_validator_reported(op->payload, op->payload + op->len, op->version, &e) || !e.sequence)
             continue;
         const uint8_t *computed = run_computed_root(run, e.sequence);

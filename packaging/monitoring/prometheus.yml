@@ -6,4 +6,5 @@ scrape_configs:
       - {targets: ["127.0.0.1:45831"], labels: {role: coordinator}}
       - {targets: ["127.0.0.1:45841"], labels: {role: node}}
       - {targets: ["127.0.0.1:45850"], labels: {role: gateway}}
-rule_files: [dsdn.rules.yml]
+      # - {targets: ["127.0.0.1:45861"], labels: {role: validator}}
+rule_files: [dsdn.rules.yml, chain.rules.yml]

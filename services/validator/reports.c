@@ -32,7 +32,7 @@ void validator_report(struct validator *p, const struct dsdn_state *s)
 {
     struct dsdn_report_due due;
     char usd[AMOUNT_TEXT_LEN];
-    if (!dsdn_report_due(s, p->key.public_key, follower_away(&p->host.follower) ? 0 : clock_time(), &due)) return;
+    if (!dsdn_report_due(s, p->key.public_key, p->host.log.newest.time_ms, &due)) return;
     if (awaits_prices(p, &due, clock_ticks())) return;
     struct dsdn_declared own = own_root(p);
     struct dsdn_ev_validator_reported e = {.window_end = due.window_end,
@@ -83,7 +83,7 @@ static void count_misses(struct validator *p, const struct dsdn_row_standing *st
     }
     (void)snprintf(text, sizeof text, "this validator missed the latest reporting window, and %d of the last 64",
                    __builtin_popcountll(standing->misses));
-    dsdn_trouble_on(&p->host.lines, &p->reports.missing, "report", text, "if it was running, check the clock, --coordinator and the Celestia account");
+    dsdn_trouble_on(&p->host.lines, &p->reports.missing, "report", text, "if it was running, check --coordinator and the Celestia account");
 }
 
 void validator_watch_reports(struct validator *p, const struct dsdn_state *s)

@@ -5,27 +5,23 @@
 #include "roles/duty/queries.h"
 #include "statemachine/clock.h"
 
-enum {
-    SKEW_PARTS = 30,     /* the local clock may be ahead by this part of a window: 30 s of 15 minutes */
-    PATIENCE_MS = 60000  /* with the sequencer, for a report that is made late in its window */
-};
+enum { PATIENCE_MS = 60000 }; /* with the sequencer, for a report that is made late in its window */
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t time_ms, struct dsdn_report_due *due)
+bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t block_ms, struct dsdn_report_due *due)
 {
     uint64_t length = dsdn_state_v4(s) ? dsdn_whole(DSDN_SETTING(s, duty_ms)) : 0;
     if (!length || !dsdn_validator_active(s, validator)) return false;
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
-    uint64_t local = dsdn_clock_at(s, time_ms), latest = dsdn_clock_latest(s);
-    uint64_t certain = dsdn_capped_sub(local, length / SKEW_PARTS);
-    due->window_end = dsdn_window_end(s, certain > latest ? certain : latest);
+    uint64_t reading = dsdn_clock_at(s, block_ms > dsdn_head(s)->time_ms ? block_ms : dsdn_head(s)->time_ms);
+    due->window_end = dsdn_window_end(s, reading);
     if (standing && standing->window_end >= due->window_end) return false;
 
-    due->left_ms = least(dsdn_capped_sub(due->window_end, local > latest ? local : latest), length);
+    due->left_ms = due->window_end - reading;
     due->passed_ms = length - due->left_ms;
     uint64_t to_third = dsdn_capped_sub(length / 3, due->passed_ms), patience = least(PATIENCE_MS, due->left_ms / 4);
     due->duty = (struct dsdn_duty){.event = dsdn_EVENT_validator_reported,

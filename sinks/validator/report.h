@@ -12,9 +12,9 @@ struct dsdn_report_due {
     struct dsdn_duty duty;
 };
 
-/* dsdn_report_due goes by the Unix time `time_ms`, not only by the log: an idle log is late, and a sequencer could withhold batches
- * until the window is over.  Pass 0 while Celestia is unavailable, because the fair clock stops then.  False: no report is due. */
-bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t time_ms, struct dsdn_report_due *due);
+/* dsdn_report_due also goes by block_ms, the time of Celestia's newest block.  The log alone is not enough: it is late when idle,
+ * and a sequencer could withhold batches until the window is over.  The local clock plays no part.  False: no report is due. */
+bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t block_ms, struct dsdn_report_due *due);
 
 /* dsdn_unjail_due: the validator is in jail, and can leave without a fee. */
 bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty);

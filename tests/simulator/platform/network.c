@@ -208,11 +208,11 @@ static void on_notice(void *user, enum dsdn_notice_level level, const char *text
     output_add(((struct user *)user)->machine, line, strlen(line));
 }
 
-static void add_account(struct genesis_options *genesis, const struct dsdn_sign_key *key)
+static void add_account(struct genesis_options *genesis, const struct dsdn_sign_key *key, const char *tokens)
 {
     char account[96];
     dsdn_hex_encode(key->public_key, 32, account);
-    (void)snprintf(account + 64, sizeof account - 64, "=1000000");
+    (void)snprintf(account + 64, sizeof account - 64, "=%s", tokens);
     SIM_CHECK(accounts_add(&genesis->accounts, account), "too many accounts");
 }
 
@@ -230,7 +230,7 @@ static struct user *user_new(struct machine *m, struct genesis_options *genesis)
                                        .self = u};
     (void)snprintf(path, sizeof path, "%s/key", m->name);
     make_key(path, &u->key);
-    add_account(genesis, &u->key);
+    add_account(genesis, &u->key, genesis->profile && !network.operator ? "rest" : "1000000");
     return u;
 }
 
@@ -247,6 +247,17 @@ static void add_validators(struct genesis_options *genesis)
     network.emergency = daemon_new(DAEMON_VALIDATOR, "emergency");
     memcpy(genesis->emergency.keys[genesis->emergency.cnt++], network.emergency->key.public_key, 32);
     (void)sprintf(at, "%semergency:%s/witness", network.plan.validators ? " " : "", network.emergency->url);
+}
+
+static void add_reporters(struct genesis_options *genesis)
+{
+    char text[96];
+    for (uint32_t i = 0; i < network.plan.reporters; i++) {
+        (void)snprintf(text, sizeof text, "reporter-%u", i);
+        const struct daemon *d = network.reporters[i] = daemon_new(DAEMON_VALIDATOR, text);
+        (void)snprintf(text, sizeof text, "%s=50000", d->id);
+        SIM_CHECK(accounts_add_validator(&genesis->accounts, text), "too many validators");
+    }
 }
 
 static int generate_share(void *daemon, struct dsdn_error *error)
@@ -279,7 +290,7 @@ static void add_committee(struct genesis_options *genesis)
         d->options.coordinator.share = d->share_file;
         d->options.coordinator.committee = genesis->committee = d->committee_file;
         genesis->key = NULL;
-        if (network.plan.staked) add_account(genesis, &d->key);
+        if (network.plan.staked) add_account(genesis, &d->key, "1000000");
         ceremonies[i] = process_status(process_start(d->machine, generate_share, d));
     }
     for (uint32_t i = 0; i < network.plan.committee; i++) {
@@ -307,12 +318,15 @@ static int write_genesis(void *options, struct dsdn_error *error)
 void network_create(uint64_t seed, struct network_plan plan)
 {
     sim_begin(seed);
-    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.users <= USERS_MAX && plan.committee <= COMMITTEE_MAX, "the plan is too large");
+    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.reporters <= VALIDATORS_MAX && plan.users <= USERS_MAX &&
+                  plan.committee <= COMMITTEE_MAX,
+              "the plan is too large");
     network = (struct network){.plan = plan};
     memcpy(network.ns + DSDN_NAMESPACE_LEN - 10, "dsdn-simul", 10);
     network.coordinator = daemon_new(DAEMON_COORDINATOR, "coordinator");
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
+                                      .profile = plan.profile,
                                       .protocol = DSDN_PROTOCOL(plan.version ? plan.version : 3, 0, 0),
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
@@ -322,6 +336,7 @@ void network_create(uint64_t seed, struct network_plan plan)
                                       .stake = plan.staked ? 50000 * TOKEN : 0,
                                       .quorum_threshold = 67};
     add_validators(&genesis);
+    add_reporters(&genesis);
     add_committee(&genesis);
     add_parameters(&genesis);
     network.operator= user_new(machine_new("operator"), &genesis);

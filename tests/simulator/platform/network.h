@@ -48,6 +48,7 @@ struct user {
 
 struct network_plan {
     uint32_t validators; /* members of the quorum */
+    uint32_t reporters;  /* further validators, which have 50,000 tokens staked and none to spend, and are in no set */
     bool emergency;      /* one more validator is the emergency store */
     uint32_t users;      /* each has a million tokens */
     uint32_t nodes;      /* for network_start */
@@ -56,6 +57,7 @@ struct network_plan {
     uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
     uint32_t version;       /* major protocol version; 0: the newest */
     uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
+    const char *profile;    /* of the genesis; needs version 4.  The operator gets the tokens that are left */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };
 
@@ -63,7 +65,7 @@ struct network {
     struct network_plan plan;
     uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
     struct daemon *coordinator, *gateway, *emergency;
-    struct daemon *validators[VALIDATORS_MAX], *nodes[NODES_MAX];
+    struct daemon *validators[VALIDATORS_MAX], *reporters[VALIDATORS_MAX], *nodes[NODES_MAX];
     struct daemon *members[COMMITTEE_MAX]; /* the first is `coordinator` */
     struct daemon *daemons[DAEMONS_MAX]; /* all of them */
     uint32_t node_cnt, daemon_cnt;

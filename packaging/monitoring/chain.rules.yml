@@ -1,0 +1,48 @@
+# Alerts about validators and the network as a whole.  `runbook` is the page of docs/ that says what to do.  Validators appear by their
+# keys: a name is its owner's text, and is only in dsdn_validator_info.  To watch one validator, add {validator="KEY"} to its rules.
+groups:
+  - name: dsdn-chain
+    rules:
+      - alert: DsdnValidatorMissesReports
+        expr: min by (validator) (dsdn_validator_uptime) < 0.9 and max by (validator) (dsdn_validator_silence_seconds) > 0
+        for: 30m
+        labels: {severity: page}
+        annotations: {summary: "validator {{ $labels.validator }} is missing reports and will be jailed", runbook: "how-to/run-a-validator.md#missed-reports"}
+      - alert: DsdnValidatorOffline
+        expr: max by (validator) (dsdn_validator_silence_seconds > on (instance) group_left dsdn_epoch_seconds)
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "validator {{ $labels.validator }} has not reported for more than an epoch", runbook: "how-to/run-a-validator.md#missed-reports"}
+      - alert: DsdnValidatorJailed
+        expr: max by (validator) (dsdn_validator_jailed) == 1
+        labels: {severity: ticket}
+        annotations: {summary: "validator {{ $labels.validator }} is in jail", runbook: "how-to/run-a-validator.md#jail"}
+      - alert: DsdnFork
+        expr: count by (instance) (dsdn_validator_root_differs == 1)
+        labels: {severity: page}
+        annotations: {summary: "{{ $value }} validators report another state root than {{ $labels.instance }}", runbook: "how-to/run-a-validator.md#different-roots"}
+      - alert: DsdnPriceSourceFails
+        expr: dsdn_price_source_failing == 1
+        for: 40m
+        labels: {severity: ticket}
+        annotations: {summary: "price source {{ $labels.source }} of {{ $labels.instance }} fails", runbook: "how-to/run-a-validator.md#report-a-price"}
+      - alert: DsdnPriceStale
+        expr: max(dsdn_token_price_stale) == 1
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "validators have not agreed on a recent token price", runbook: "how-to/run-a-validator.md#report-a-price"}
+      - alert: DsdnFallbackActive
+        expr: dsdn_fallback_active == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} publishes through a fallback layer", runbook: "MAINNET_OPERATIONS.md#celestia-is-unavailable"}
+      - alert: DsdnRequiredRoleMissing
+        expr: bootstrap_required_role_missing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has no peer of a role that it needs", runbook: "MAINNET_OPERATIONS.md#the-network-is-partitioned"}
+      - alert: DsdnMemberOffline
+        expr: dsdn_members_present < dsdn_members_seats
+        for: 6h # committee_epoch_ms
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has not reached every committee member for an epoch", runbook: "MAINNET_OPERATIONS.md#committee-members-are-unavailable"}

@@ -1,0 +1,39 @@
+# promtool test rules chain.test.yml: each alert fires for its problem, and none for the healthy instance or validator.
+rule_files: [chain.rules.yml]
+evaluation_interval: 5m
+tests:
+  - interval: 5m
+    input_series:
+      - {series: 'dsdn_epoch_seconds{instance="a"}', values: "3600x80"}
+      - {series: 'dsdn_validator_uptime{instance="a", validator="away"}', values: "0.85x80"}
+      - {series: 'dsdn_validator_silence_seconds{instance="a", validator="away"}', values: "0+300x80"}
+      - {series: 'dsdn_validator_uptime{instance="a", validator="back"}', values: "0.85x80"}
+      - {series: 'dsdn_validator_silence_seconds{instance="a", validator="back"}', values: "0x80"}
+      - {series: 'dsdn_validator_jailed{instance="a", validator="back"}', values: "0x80"}
+      - {series: 'dsdn_validator_jailed{instance="a", validator="jailed"}', values: "1x80"}
+      - {series: 'dsdn_validator_root_differs{instance="a", validator="back"}', values: "0x80"}
+      - {series: 'dsdn_validator_root_differs{instance="b", validator="back"}', values: "1x80"}
+      - {series: 'dsdn_price_source_failing{instance="a", source="1"}', values: "0x80"}
+      - {series: 'dsdn_price_source_failing{instance="b", source="1"}', values: "1x80"}
+      - {series: 'dsdn_token_price_stale{instance="b"}', values: "1x80"}
+      - {series: 'dsdn_fallback_active{instance="a"}', values: "0x80"}
+      - {series: 'dsdn_fallback_active{instance="b"}', values: "1x80"}
+      - {series: 'bootstrap_required_role_missing{instance="a"}', values: "0x80"}
+      - {series: 'bootstrap_required_role_missing{instance="b"}', values: "1x80"}
+      - {series: 'dsdn_members_seats{instance="a"}', values: "3x80"}
+      - {series: 'dsdn_members_present{instance="a"}', values: "3x80"}
+      - {series: 'dsdn_members_seats{instance="b"}', values: "3x80"}
+      - {series: 'dsdn_members_present{instance="b"}', values: "2x80"}
+    promql_expr_test:
+      - expr: count by (alertname, instance, validator) (ALERTS{alertstate="firing"})
+        eval_time: 390m
+        exp_samples:
+          - {labels: '{alertname="DsdnValidatorMissesReports", validator="away"}', value: 1}
+          - {labels: '{alertname="DsdnValidatorOffline", validator="away"}', value: 1}
+          - {labels: '{alertname="DsdnValidatorJailed", validator="jailed"}', value: 1}
+          - {labels: '{alertname="DsdnFork", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnPriceSourceFails", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnPriceStale"}', value: 1}
+          - {labels: '{alertname="DsdnFallbackActive", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnRequiredRoleMissing", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnMemberOffline", instance="b"}', value: 1}

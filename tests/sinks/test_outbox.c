@@ -1,0 +1,161 @@
+/* A validator's outbox (sinks/validator/outbox.h).  The tests write what the log would have done into the state. */
+#include "tests/support/roles_util.h"
+
+#include "sinks/validator/outbox.h"
+
+static struct world *w;
+static struct dsdn_outbox *box;
+static struct dsdn_outbox_view view;
+static const uint8_t root[32];
+static const struct dsdn_ev_checkpoint_declared fields = {.sequence = 1, .root = root};
+
+static void open_with(const char *parameter, int64_t value)
+{
+    w = world_with((struct world_options){.primary = true, .level = 2, .version = 4, .parameter = {parameter, value}});
+    box = dsdn_outbox_new(&w->validator.key);
+    view = (struct dsdn_outbox_view){state(w), dsdn_head(state(w))->time_ms, 1, false};
+}
+
+static int close_all(void **unused)
+{
+    (void)unused;
+    dsdn_outbox_free(box);
+    world_free(w);
+    return 0;
+}
+
+static struct dsdn_sys_row_nonce *nonces(void)
+{
+    uint32_t row = dsdn_sys_nonce_find(state(w), w->validator.key.public_key);
+    must(dsdn_table_reserve(&state(w)->tables[dsdn_sys_TABLE_nonce], 1, &error));
+    return dsdn_sys_nonce_edit(state(w), row == DSDN_NO_ROW ? dsdn_sys_nonce_insert(state(w), w->validator.key.public_key) : row);
+}
+
+static void use(uint64_t nonce)
+{
+    nonces()->highest = nonce;
+    nonces()->window = 1;
+}
+
+static struct dsdn_duty duty(uint64_t subject, bool urgent)
+{
+    return (struct dsdn_duty){.event = dsdn_EVENT_checkpoint_declared, .subject = subject, .force_after_ms = 7000, .urgent = urgent};
+}
+
+/* Lets time pass, offers the duties, and describes what is submitted: each nonce, with "!" if it is forced. */
+static const char *turn(uint64_t ms, const struct dsdn_duty *duties, size_t cnt)
+{
+    static char said[64];
+    struct dsdn_outgoing out;
+    struct dsdn_bundle b;
+    view.now_ms += ms;
+    view.time_ms += ms;
+    dsdn_outbox_turn(box, &view);
+    for (size_t i = 0; i < cnt; i++) dsdn_outbox_put(box, &duties[i], &fields);
+    *said = 0;
+    for (char *to = said; dsdn_outbox_next(box, &out);) {
+        const uint8_t *at = out.bundle.bytes;
+        must(dsdn_bundle_next(at, &at, at + out.bundle.len, &b, &error));
+        to += sprintf(to, "%s%llu%s", to == said ? "" : " ", (unsigned long long)b.nonce, out.forced ? "!" : "");
+    }
+    return said;
+}
+
+static void repeats_forces_and_expires(void **unused)
+{
+    struct dsdn_duty d = duty(1, true);
+    (void)unused;
+    open_with(NULL, 0);
+    assert_string_equal(turn(0, &d, 1), "1");
+    assert_string_equal(turn(4999, &d, 1), "");
+    assert_string_equal(turn(1, &d, 1), "1");
+    assert_string_equal(turn(2000, &d, 1), "1!");
+    assert_string_equal(turn(5000, NULL, 0), "");
+    assert_string_equal(turn(0, &d, 1), "1!");
+    assert_string_equal(turn(3 * 3600000, &d, 1), "2");
+    view.cut_off = true;
+    assert_string_equal(turn(0, &d, 1), "2!");
+}
+
+static void a_refused_duty_makes_way(void **unused)
+{
+    struct dsdn_duty d[] = {duty(1, false), duty(2, false), duty(3, true)};
+    (void)unused;
+    open_with(NULL, 0);
+    assert_string_equal(turn(0, d, 3), "2 1");
+    use(2); /* the urgent one overtakes */
+    assert_string_equal(turn(5000, d, 2), "1");
+    nonces()->window = 3;
+    assert_string_equal(turn(0, d, 2), "3");
+    use(3);
+    assert_string_equal(turn(250, d, 1), "4");
+    use(4);
+    assert_string_equal(turn(0, d, 1), "");
+    assert_string_equal(turn(499, d, 1), "");
+    assert_string_equal(turn(1, d, 1), "5");
+}
+
+static void rollbacks_and_other_programs(void **unused)
+{
+    struct dsdn_duty d = duty(1, true), once = {.event = dsdn_EVENT_checkpoint_declared, .subject = 2, .force_after_ms = 1, .once = true};
+    (void)unused;
+    open_with(NULL, 0);
+    use(40);
+    assert_string_equal(turn(0, &d, 1), "41");
+    use(41);
+    assert_string_equal(turn(0, NULL, 0), "");
+    use(40); /* rolled back; the sequencer may still have 41 */
+    assert_string_equal(turn(1000, &d, 1), "42");
+    use(500); /* by the operator's wallet */
+    assert_string_equal(turn(0, &once, 1), "501");
+    use(501);
+    assert_string_equal(turn(0, &once, 1), "");
+    assert_string_equal(turn(DAY_MS, &once, 1), "");
+}
+
+static void routine_duties_leave_the_gas(void **unused)
+{
+    struct dsdn_duty d[] = {duty(1, false), duty(2, true)};
+    (void)unused;
+    open_with("gas_price_min", 8);
+    must(dsdn_table_reserve(&state(w)->tables[dsdn_TABLE_allowance], 1, &error));
+    struct dsdn_row_allowance *allowance = dsdn_allowance_edit(state(w), dsdn_allowance_insert(state(w), w->validator.key.public_key));
+    allowance->full_ms = view.time_ms + DAY_MS * 4 / 5;
+    assert_string_equal(turn(0, d, 2), "1");
+    allowance->full_ms = view.time_ms + DAY_MS * 2 / 3;
+    assert_string_equal(turn(0, d, 2), "2");
+}
+
+static void routine_duties_leave_forced_inclusion(void **unused)
+{
+    struct dsdn_duty d[] = {duty(1, false), duty(2, true)};
+    (void)unused;
+    open_with("duty_ms", 900000);
+    uint64_t step_ms = (uint64_t)DSDN_SETTING(state(w), direct_free_ms);
+    nonces()->free_ms = view.time_ms + 17 * step_ms;
+    view.cut_off = true;
+    assert_string_equal(turn(0, d, 2), "2! 1");
+    assert_string_equal(turn(step_ms, d, 1), "1!");
+}
+
+static void a_transaction_fits_one_free_step(void **unused)
+{
+    struct dsdn_duty d = duty(1, false);
+    struct dsdn_outgoing out;
+    (void)unused;
+    open_with(NULL, 0);
+    dsdn_outbox_turn(box, &view);
+    assert_true(dsdn_outbox_begin(box, &d));
+    while (dsdn_outbox_add(box, d.event, &fields)) {}
+    assert_true(dsdn_outbox_end(box) && dsdn_outbox_next(box, &out));
+    assert_in_range(out.bundle.len, 15000, 16384 - 36);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_teardown(name, close_all)
+    const struct CMUnitTest tests[] = {TEST(repeats_forces_and_expires),   TEST(a_refused_duty_makes_way),
+                                       TEST(rollbacks_and_other_programs), TEST(routine_duties_leave_the_gas),
+                                       TEST(routine_duties_leave_forced_inclusion), TEST(a_transaction_fits_one_free_step)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
