@@ -393,9 +393,9 @@ static const struct cli_command commands[] = {
      "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
      "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.",
      command_node},
-    {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw]",
+    {"stake", STAKE, 0, 2, "stake\nstake NODE|validator TOKENS [--withdraw]",
      "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"
-     "Without arguments it shows your balance and stakes.",
+     "With `validator` it stakes on your own key as a validator.  Without arguments it shows your balance and stakes.",
      command_stake},
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"

@@ -143,7 +143,7 @@ static int read_stake(const struct cli_arguments *arguments, uint8_t node[32], u
 {
     const char *id = arguments->items[0], *tokens = arguments->items[1];
     if (arguments->cnt < 2) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
-    int rc = dsdn_typed_hex("a node's id", id, strlen(id), node, 32, error);
+    int rc = strcmp(id, "validator") == 0 ? DSDN_OK : dsdn_typed_hex("a node's id", id, strlen(id), node, 32, error);
     if (rc || cli_tokens(tokens, units)) return rc;
     return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of tokens, such as 500 or 0.25", tokens);
 }
@@ -159,7 +159,7 @@ int command_stake(void *options, const struct cli_arguments *arguments, struct d
     rc = session_begin(&s, options, moves ? AGENT_WRITES : AGENT_READS, error);
     if (!rc && !dsdn_stake_judged(session_state(&s)))
         rc = dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its nodes need no stake");
-    if (!rc && moves) rc = client_stake(s.client, node, units, s.options->withdraw, error);
+    if (!rc && moves) rc = client_stake(s.client, strcmp(arguments->items[0], "validator") ? node : NULL, units, s.options->withdraw, error);
     return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
 }
 

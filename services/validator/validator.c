@@ -31,12 +31,12 @@ static void on_height(void *self, const struct dsdn_da_height *height)
         if (height->blobs[i].bytes) dsdn_witness_saw(p->witness, height->blobs[i].bytes, height->blobs[i].len);
 }
 
-/* Where there is no quorum set, following the log is all that a validator can be ready for. */
+/* Where there are no reports and no quorum set, following the log is all that a validator can be ready for. */
 static bool is_left_out(const struct validator *p)
 {
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t set;
-    return dsdn_head(s)->quorum_pct && !dsdn_witness_member(p->witness, &set) &&
+    return (dsdn_head(s)->quorum_pct || DSDN_SETTING(s, duty_ms)) && !dsdn_witness_member(p->witness, &set) &&
            dsdn_sys_validator_find(s, p->key.public_key) == DSDN_NO_ROW;
 }
 

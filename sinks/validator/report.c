@@ -35,6 +35,7 @@ bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], st
 {
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, validator);
     if (!standing || !standing->jailed_until || standing->jailed_until > dsdn_clock_latest(s)) return false;
+    if (dsdn_sys_validator_find(s, validator) == DSDN_NO_ROW) return false; /* with too little stake it has no free allowance */
     *duty = (struct dsdn_duty){
         .event = dsdn_EVENT_unjail_requested, .subject = standing->jailed_until, .force_after_ms = DSDN_DUTY_FORCE_MS, .urgent = true};
     return true;

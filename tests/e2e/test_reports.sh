@@ -26,6 +26,7 @@ refuses 1 "--cost-storage must be from 5000" dsdn-validator --cost-storage 120
 # ---- a network ----
 # v1 has most of the power, so a window counts only if v1 reported, however slow the machine is.
 stakes=(1000000 200000)
+add_account alice 100001
 start_devnet
 write_genesis 2 --parameter duty_ms=500 --parameter validator_epoch_ms=1000 --parameter jail_ms=3600000 --parameter attest_every=5
 start_coordinator
@@ -43,6 +44,9 @@ jailed_and_bought_out v2
 stop v2
 metric_is 0 missed_blocks v1 || fail "v1 missed a window"
 row_is standing ".validator == \"${key[v1]}\" and .storage == 12000 and .sequence != \"0\"" || fail "the report: $(rows standing)"
+
+succeeds as alice stake validator 100000
+await row_is validator ".id == \"${key[alice]}\"" || fail "alice is no validator"
 
 # ---- metrics and alerts ----
 stop v1 # nothing is minted from now on
