@@ -166,11 +166,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
 
 struct post *host_aside(struct host *h)
 {
-    struct post_options options = h->post.options;
-    options.coordinator = NULL;
-    options.peers = NULL;
-    options.shared = &h->post.coordinators;
-    return h->aside.submitter || !post_open(&h->aside, &options, NULL) ? &h->aside : NULL;
+    return h->aside.submitter || !post_open_beside(&h->aside, &h->post, NULL) ? &h->aside : NULL;
 }
 
 /* ---- the loop ---- */

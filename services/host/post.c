@@ -35,6 +35,15 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
     return new_submitter(p, &p->submitter, error);
 }
 
+int post_open_beside(struct post *p, struct post *first, struct dsdn_error *error)
+{
+    struct post_options options = first->options;
+    options.coordinator = NULL;
+    options.peers = NULL;
+    options.shared = &first->coordinators;
+    return post_open(p, &options, error);
+}
+
 void post_close(struct post *p)
 {
     submission_end(&p->submission);
@@ -110,20 +119,31 @@ bool post_cut_off(struct post *p, uint64_t now_ms)
     return !coordinators_have_route(coordinators_of(p)) || (p->away_ms && now_ms - p->away_ms > AWAY_MS);
 }
 
+/* False: no memory. */
+static bool take(struct post *p, struct dsdn_view bundle, uint64_t now_ms)
+{
+    if (is_current(p, bundle)) return true;
+    uint8_t *copy = malloc(bundle.len);
+    if (!copy) return false;
+    memcpy(copy, bundle.bytes, bundle.len);
+    submission_end(&p->submission); /* the one before is in the log, or too old for it */
+    free(p->bundle);
+    p->bundle = copy;
+    p->len = bundle.len;
+    p->first_ms = now_ms;
+    p->forced_ms = 0;
+    p->charged = p->landed = false;
+    return true;
+}
+
+void post_force(struct post *p, struct dsdn_view bundle, uint64_t now_ms)
+{
+    if (take(p, bundle, now_ms)) say_direct(p, now_ms);
+}
+
 void post_send(struct post *p, struct dsdn_view bundle, bool forced, uint64_t now_ms)
 {
-    if (!is_current(p, bundle)) {
-        uint8_t *copy = malloc(bundle.len);
-        if (!copy) return;
-        memcpy(copy, bundle.bytes, bundle.len);
-        submission_end(&p->submission); /* the one before is in the log, or too old for it */
-        free(p->bundle);
-        p->bundle = copy;
-        p->len = bundle.len;
-        p->first_ms = now_ms;
-        p->forced_ms = 0;
-        p->charged = p->landed = false;
-    }
+    if (!take(p, bundle, now_ms)) return;
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
     if (forced) say_direct(p, now_ms);
     if (coordinators_have_route(coordinators_of(p)) && !submission_is_open(&p->submission)) call(p);

@@ -43,6 +43,8 @@ struct post {
 };
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
+/* post_open_beside opens a further post with the coordinators of `first`, which must outlive it. */
+int post_open_beside(struct post *p, struct post *first, struct dsdn_error *error);
 void post_close(struct post *p);
 /* post_limit caps what is posted to the primary at `daily` units (budget.h).  The follower's state tells what protects stake. */
 void post_limit(struct post *p, const struct follower *follower, uint64_t daily);
@@ -51,6 +53,8 @@ void post_limit(struct post *p, const struct follower *follower, uint64_t daily)
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
 /* post_send is post_say for a caller that decides by itself when the bundle also goes to the primary. */
 void post_send(struct post *p, struct dsdn_view bundle, bool forced, uint64_t now_ms);
+/* post_force posts a bundle only to the primary. */
+void post_force(struct post *p, struct dsdn_view bundle, uint64_t now_ms);
 /* post_cut_off: there is no coordinator, or none has responded for a minute. */
 bool post_cut_off(struct post *p, uint64_t now_ms);
 /* Heights of the primary, as they are read. */

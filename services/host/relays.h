@@ -28,7 +28,7 @@ struct relays {
  * sequencer controls.  p2p may be NULL. */
 void relays_list(const struct dsdn_state *s, const struct p2p *p2p, const char *configured, const char *reported, char out[RELAYS_CAP]);
 
-/* relays_ask is called after each post_say or post_send, and relays_step at each tick. */
+/* relays_ask is called after each post_say or post_force, and relays_step at each tick. */
 void relays_ask(struct relays *r, const struct host *h, uint64_t now_ms);
 void relays_step(struct relays *r, const struct host *h, uint64_t now_ms);
 void relays_close(struct relays *r);

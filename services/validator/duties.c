@@ -29,9 +29,13 @@ static void (*const duties[])(struct validator *p, const struct dsdn_state *s) =
 
 static void submit(struct validator *p, const struct dsdn_outgoing *out, uint64_t now_ms)
 {
-    struct post *post = out->urgent ? &p->host.post : host_aside(&p->host);
+    if (out->place == DSDN_OUTBOX_COPY) {
+        post_force(&p->host.post, out->bundle, now_ms);
+        relays_ask(&p->relays, &p->host, now_ms);
+        return;
+    }
+    struct post *post = out->place == DSDN_OUTBOX_URGENT ? &p->urgent : host_aside(&p->host);
     if (post) post_send(post, out->bundle, out->forced, now_ms);
-    if (out->urgent) relays_ask(&p->relays, &p->host, now_ms);
 }
 
 void validator_do_duties(struct validator *p, uint64_t now_ms)
@@ -43,7 +47,7 @@ void validator_do_duties(struct validator *p, uint64_t now_ms)
     if (dsdn_head(s)->sequence != p->duties_next) validator_watch_reports(p, s);
     p->duties_next = dsdn_head(s)->sequence;
     p->duties_ms = now_ms;
-    bool cut_off = post_cut_off(&h->post, now_ms) || (h->aside.submitter && post_cut_off(&h->aside, now_ms));
+    bool cut_off = post_cut_off(&p->urgent, now_ms) || (h->aside.submitter && post_cut_off(&h->aside, now_ms));
     dsdn_outbox_turn(p->outbox, &(struct dsdn_outbox_view){s, clock_time(), now_ms, cut_off});
     for (size_t i = 0; i < sizeof duties / sizeof *duties; i++) duties[i](p, s);
     while (dsdn_outbox_next(p->outbox, &out)) submit(p, &out, now_ms);

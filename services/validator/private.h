@@ -23,6 +23,7 @@ struct validator {
     struct relay relay;   /* posts for others */
     struct relays relays; /* others post for this validator */
     struct dsdn_outbox *outbox;
+    struct post urgent; /* to coordinators only; the copy goes through host.post, and routine duties through host.aside */
     uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
     struct prices prices;
     struct {

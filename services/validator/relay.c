@@ -73,12 +73,14 @@ static bool is_used(const struct dsdn_sys_row_nonce *n, uint64_t nonce)
     return nonce <= n->highest && (n->highest - nonce >= NONCE_WINDOW || n->window >> (n->highest - nonce) & 1);
 }
 
-static bool has_only_duties(const struct dsdn_bundle *b)
+/* The forced copy of a validator's report also has an offer (sinks/validator/outbox.h). */
+static bool has_only_duties(const struct dsdn_state *s, const struct dsdn_bundle *b)
 {
     const uint8_t *at = b->events, *end = at + b->events_len;
     struct dsdn_frame frame;
     while (at < end) {
         int event = dsdn_frame_next(b->events, &at, end, &frame, NULL) ? -1 : dsdn_event_find(dsdn_catalogue.events, frame.type);
+        if (event == dsdn_EVENT_fee_offered && at < end && dsdn_sys_validator_find(s, b->author) != DSDN_NO_ROW) continue;
         if (event < 0 || dsdn_catalogue.reducers[event].duty == DSDN_GAS_DUTY_NONE) return false;
     }
     return true;
@@ -90,7 +92,7 @@ static int check_free(const struct dsdn_state *s, const struct dsdn_bundle *b, u
     struct dsdn_sys_row_nonce nonce = nonce_of(s, b->author);
     uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms), used_ms = nonce.free_ms > time_ms ? nonce.free_ms - time_ms : 0;
     if (!dsdn_system_answers(s, b->author)) return dsdn_fail(why, DSDN_E_AGAIN, "the author has no free forced inclusion");
-    if (!has_only_duties(b)) return dsdn_fail(why, DSDN_E_AUTHORITY, "only duties are relayed");
+    if (!has_only_duties(s, b)) return dsdn_fail(why, DSDN_E_AUTHORITY, "only duties are relayed");
     if (!b->nonce || is_used(&nonce, b->nonce) || (b->nonce > nonce.highest && b->nonce - nonce.highest > NONCE_REACH))
         return dsdn_fail(why, b->nonce > nonce.highest ? DSDN_E_AGAIN : DSDN_E_AUTHORITY, "the author's next nonce is %llu",
                          (unsigned long long)nonce.highest + 1);

@@ -104,6 +104,7 @@ static int on_duties(void *self, struct dsdn_error *error)
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct validator *p = self;
+    post_step(&p->urgent, 0, clock_ticks());
     relays_step(&p->relays, &p->host, clock_ticks());
     prices_ask(&p->prices, DSDN_QUOTE_AGE_MS, PRICES_TIMEOUT_MS, clock_ticks()); /* a failing source is noticed even without reports */
     if (full_rests(&p->host.full)) return DSDN_OK;
@@ -199,6 +200,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = open_witness(p, error);
     if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45860";
     if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45861";
+    if (!rc) rc = post_open_beside(&p->urgent, &p->host.post, error);
     if (!rc) rc = open_sockets(p, error);
     if (rc) return rc;
     dsdn_hex_encode(p->key.public_key, 32, id);
@@ -226,6 +228,7 @@ static void on_close(void *self)
     dsdn_carry_free(p->carrier);
     relay_close(&p->relay);
     relays_close(&p->relays);
+    post_close(&p->urgent);
     dsdn_outbox_free(p->outbox);
     dsdn_witness_free(p->witness);
     dsdn_signer_close(p->signer);

@@ -10,10 +10,11 @@ enum {
     REPEAT_MS = 5000,
     VALID_MS = 3 * 3600000, /* longer than a sequencer can delay forced inclusion, and within what validators relay */
     FIRST_PAUSE_MS = 250,
-    ROUTINE_PAUSE_MS = 3600000, /* at most */
-    URGENT_PAUSE_MS = 180000,   /* at most; rejections at this rate do not use up the gas allowance */
+    LAST_PAUSE_MS = 3600000,
+    COPY_PAUSE_MS = 180000, /* each copy costs a fee on Celestia */
     PAUSES = 64,
     NONCE_WINDOW = 64,
+    URGENT_TRIES = 2, /* so few that the sequencer cannot use them to push the nonce of a waiting copy out of that window */
     FREE_STEPS = 32, /* of 16 KiB that can be saved up for free forced inclusion (docs/formats/state.md) */
     EVENTS_BYTES = 16384 - DSDN_DIRECT_PREFIX - DSDN_BUNDLE_LEN,
     FRAME_BYTES = 5 /* at most, for the type, version and length of such an event */
@@ -21,14 +22,16 @@ enum {
 
 struct pending {
     struct dsdn_duty duty;
-    struct dsdn_buffer bundle; /* empty: nothing is pending */
+    struct dsdn_buffer bundle; /* the latest of this duty; empty: there is none */
+    bool live;                 /* it can still reach the log */
     uint64_t nonce, valid_until;
     uint64_t force_ms, repeat_ms;
+    uint32_t used_cnt; /* nonces of this duty that the log has used */
     bool offered; /* a duty has claimed this place in this turn */
     bool forced;
 };
 
-/* A duty whose nonce was used. */
+/* A routine duty whose nonce was used. */
 struct pause {
     uint32_t event;
     uint64_t subject, length_ms, until_ms;
@@ -37,7 +40,7 @@ struct pause {
 struct dsdn_outbox {
     const struct dsdn_sign_key *key;
     struct dsdn_outbox_view view;
-    struct pending places[2]; /* routine, urgent */
+    struct pending places[DSDN_OUTBOX_PLACES];
     struct pause pauses[PAUSES];
     uint64_t last_nonce;
 
@@ -60,8 +63,7 @@ struct dsdn_outbox *dsdn_outbox_new(const struct dsdn_sign_key *key)
 void dsdn_outbox_free(struct dsdn_outbox *o)
 {
     if (!o) return;
-    dsdn_buffer_free(&o->places[0].bundle);
-    dsdn_buffer_free(&o->places[1].bundle);
+    for (int i = 0; i < DSDN_OUTBOX_PLACES; i++) dsdn_buffer_free(&o->places[i].bundle);
     dsdn_batch_builder_free(o->builder);
     free(o);
 }
@@ -120,43 +122,22 @@ static struct pause *oldest_pause(struct dsdn_outbox *o, const struct dsdn_duty 
 static void pause_duty(struct dsdn_outbox *o, const struct dsdn_duty *duty)
 {
     struct pause *p = pause_of(o, duty);
-    uint64_t most_ms = duty->urgent ? URGENT_PAUSE_MS : ROUTINE_PAUSE_MS;
-    uint64_t length_ms = !p ? FIRST_PAUSE_MS : 2 * p->length_ms < most_ms ? 2 * p->length_ms : most_ms;
+    uint64_t length_ms = !p ? FIRST_PAUSE_MS : p->length_ms < LAST_PAUSE_MS / 2 ? 2 * p->length_ms : LAST_PAUSE_MS;
     if (!p) p = oldest_pause(o, duty);
     *p = (struct pause){duty->event, duty->subject, length_ms, duty->once ? UINT64_MAX : o->view.now_ms + length_ms};
 }
 
-/* ---- a turn ---- */
+/* ---- signing ---- */
 
-void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view)
+/* A transaction that is no longer repeated may still be in the sequencer's pool, so its nonce is not used again. */
+static bool begin_bundle(struct dsdn_outbox *o, struct pending *p)
 {
-    o->view = *view;
-    for (struct pending *p = o->places; p < o->places + 2; p++) {
-        p->offered = false;
-        if (!p->bundle.len) continue;
-        bool used = is_used(o, p->nonce);
-        if (used) pause_duty(o, &p->duty);
-        if (used || time_of(o) > p->valid_until) p->bundle.len = 0;
-    }
-}
-
-bool dsdn_outbox_begin(struct dsdn_outbox *o, const struct dsdn_duty *duty)
-{
-    struct pending *p = &o->places[duty->urgent];
-    const struct pause *pause = pause_of(o, duty);
-    if (p->offered || (pause && o->view.now_ms < pause->until_ms)) return false;
-    if (p->bundle.len && p->duty.event == duty->event && p->duty.subject == duty->subject) {
-        p->offered = true;
-        return false;
-    }
-    if (!duty->urgent && !has_spare_gas(o)) return false;
-    /* A transaction that is no longer repeated may still be in the sequencer's pool, so its nonce is not used again. */
     uint64_t highest = nonces_of(o).highest;
-    *p = (struct pending){.duty = *duty,
-                          .bundle = {p->bundle.bytes, 0, p->bundle.cap},
-                          .nonce = (highest > o->last_nonce ? highest : o->last_nonce) + 1,
-                          .valid_until = time_of(o) + VALID_MS,
-                          .force_ms = dsdn_capped_add(o->view.now_ms, duty->force_after_ms)};
+    p->bundle.len = 0;
+    p->live = p->forced = false;
+    p->nonce = (highest > o->last_nonce ? highest : o->last_nonce) + 1;
+    p->valid_until = time_of(o) + VALID_MS;
+    p->repeat_ms = 0;
     o->building = p;
     o->events_bytes = 0;
     dsdn_batch_builder_reset(o->builder);
@@ -186,13 +167,61 @@ bool dsdn_outbox_end(struct dsdn_outbox *o)
     struct pending *p = o->building;
     struct dsdn_header header = {.sequence = 0};
     struct dsdn_view batch;
-    if (!o->events_bytes || dsdn_batch_builder_end(o->builder, dsdn_head(o->view.state)->genesis, o->key, NULL) ||
-        dsdn_batch_builder_finish(o->builder, &header, NULL, &batch, NULL) ||
-        dsdn_buffer_add(&p->bundle, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, NULL))
-        return false;
-    o->last_nonce = p->nonce;
-    p->offered = true;
-    return true;
+    p->live = o->events_bytes && !dsdn_batch_builder_end(o->builder, dsdn_head(o->view.state)->genesis, o->key, NULL) &&
+              !dsdn_batch_builder_finish(o->builder, &header, NULL, &batch, NULL) &&
+              !dsdn_buffer_add(&p->bundle, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, NULL);
+    if (p->live) o->last_nonce = p->nonce;
+    return p->offered = p->live;
+}
+
+static void sign_copy(struct dsdn_outbox *o, const struct pending *original, struct pending *copy)
+{
+    const uint8_t *events = original->bundle.bytes + DSDN_BUNDLE_LEN, *end = original->bundle.bytes + original->bundle.len;
+    struct dsdn_frame frame;
+    bool ok = begin_bundle(o, copy) && dsdn_outbox_add(o, dsdn_EVENT_fee_offered, &(struct dsdn_ev_fee_offered){.limit = 0});
+    for (const uint8_t *at = events; ok && at < end;)
+        ok = !dsdn_frame_next(events, &at, end, &frame, NULL) &&
+             !dsdn_batch_builder_event(o->builder, frame.type, frame.version, frame.payload, frame.len, NULL);
+    if (ok) dsdn_outbox_end(o);
+}
+
+/* ---- a turn ---- */
+
+void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view)
+{
+    o->view = *view;
+    for (int i = 0; i < DSDN_OUTBOX_PLACES; i++) {
+        struct pending *p = &o->places[i];
+        bool used = p->live && is_used(o, p->nonce);
+        if (used && i == DSDN_OUTBOX_ROUTINE) pause_duty(o, &p->duty);
+        if (used && i == DSDN_OUTBOX_COPY) p->force_ms = view->now_ms + COPY_PAUSE_MS;
+        p->used_cnt += used;
+        if (used || time_of(o) > p->valid_until) p->live = false;
+        p->offered = false;
+    }
+}
+
+static bool must_wait(struct dsdn_outbox *o, const struct dsdn_duty *duty)
+{
+    const struct pause *pause = pause_of(o, duty);
+    return !duty->urgent && ((pause && o->view.now_ms < pause->until_ms) || !has_spare_gas(o));
+}
+
+bool dsdn_outbox_begin(struct dsdn_outbox *o, const struct dsdn_duty *duty)
+{
+    struct pending *p = &o->places[duty->urgent ? DSDN_OUTBOX_URGENT : DSDN_OUTBOX_ROUTINE], *copy = &o->places[DSDN_OUTBOX_COPY];
+    bool same = p->bundle.len && p->duty.event == duty->event && p->duty.subject == duty->subject;
+    if (p->offered) return false;
+    p->offered = same && (p->live || (duty->urgent && p->used_cnt >= URGENT_TRIES)); /* then only the copy is left */
+    if (p->offered || must_wait(o, duty)) return false;
+
+    if (!same || !duty->urgent) {
+        p->duty = *duty;
+        p->force_ms = dsdn_capped_add(o->view.now_ms, duty->force_after_ms);
+        p->used_cnt = 0;
+    }
+    if (!same && duty->urgent) *copy = (struct pending){.bundle = copy->bundle};
+    return begin_bundle(o, p);
 }
 
 bool dsdn_outbox_put(struct dsdn_outbox *o, const struct dsdn_duty *duty, const void *fields)
@@ -200,22 +229,24 @@ bool dsdn_outbox_put(struct dsdn_outbox *o, const struct dsdn_duty *duty, const 
     return dsdn_outbox_begin(o, duty) && dsdn_outbox_add(o, duty->event, fields) && dsdn_outbox_end(o);
 }
 
-static bool is_to_force(const struct dsdn_outbox *o, const struct pending *p)
+static bool is_overdue(const struct dsdn_outbox *o, const struct pending *p)
 {
-    if (p->duty.force_after_ms == DSDN_DUTY_NEVER_FORCED) return false;
-    return (o->view.cut_off || o->view.now_ms >= p->force_ms) && (p->duty.urgent || has_spare_inclusion(o));
+    return p->offered && p->duty.force_after_ms != DSDN_DUTY_NEVER_FORCED && (o->view.cut_off || o->view.now_ms >= p->force_ms);
 }
 
 bool dsdn_outbox_next(struct dsdn_outbox *o, struct dsdn_outgoing *out)
 {
-    for (int urgent = 1; urgent >= 0; urgent--) {
-        struct pending *p = &o->places[urgent];
-        if (!p->bundle.len || !p->offered) continue;
-        bool forced = p->forced || is_to_force(o, p);
+    struct pending *urgent = &o->places[DSDN_OUTBOX_URGENT], *copy = &o->places[DSDN_OUTBOX_COPY];
+    if (is_overdue(o, urgent) && !copy->live && o->view.now_ms >= copy->force_ms) sign_copy(o, urgent, copy);
+    copy->offered = urgent->offered;
+    for (int i = DSDN_OUTBOX_PLACES; i-- > 0;) {
+        struct pending *p = &o->places[i];
+        if (!p->live || !p->offered) continue;
+        bool forced = p->forced || p == copy || (p != urgent && is_overdue(o, p) && has_spare_inclusion(o));
         if (o->view.now_ms < p->repeat_ms && forced == p->forced) continue;
         p->forced = forced;
         p->repeat_ms = o->view.now_ms + REPEAT_MS;
-        *out = (struct dsdn_outgoing){{p->bundle.bytes, p->bundle.len}, urgent, forced};
+        *out = (struct dsdn_outgoing){{p->bundle.bytes, p->bundle.len}, (enum dsdn_outbox_place)i, forced};
         return true;
     }
     return false;

@@ -10,8 +10,12 @@
  *
  * One urgent and one routine transaction can be pending.  Each place goes to the first duty of the turn that can use it, and a
  * transaction whose duty is no longer offered is no longer repeated.  It may still reach the log, so a duty's events must do no harm
- * when they come twice.  A duty that is still due after its nonce was used waits, twice as long each time, up to a limit.
- * Routine duties leave enough of the free allowances, for gas and for forced inclusion, that urgent ones cost nothing. */
+ * when they come twice.  A routine duty that is still due after its nonce was used waits, twice as long each time, up to an hour.
+ * Routine duties leave enough of the free allowances, for gas and for forced inclusion, that urgent ones cost nothing.
+ *
+ * A sequencer that holds the log's time back could include a report too early, and so use up its nonce without effect.  An urgent
+ * duty is therefore forced as a copy that the sequencer cannot touch: it has a nonce of its own, and offers no gas, which is valid
+ * only in forced inclusion (docs/formats/v3-gas.md). */
 #ifndef DSDN_SINKS_VALIDATOR_OUTBOX_H
 #define DSDN_SINKS_VALIDATOR_OUTBOX_H
 
@@ -24,9 +28,9 @@
 struct dsdn_duty {
     uint32_t event;          /* dsdn_EVENT_...; with `subject` it identifies the duty from turn to turn */
     uint64_t subject;        /* a window, a proposal, the first record ... */
-    uint64_t force_after_ms; /* time after signing at which it is also posted for forced inclusion */
+    uint64_t force_after_ms; /* time after the first signing at which it is also posted for forced inclusion */
     bool urgent;             /* stake depends on it */
-    bool once;               /* the state will not show its effect, so it is done when its nonce is used */
+    bool once;               /* routine, and the state will not show its effect, so it is done when its nonce is used */
 };
 
 struct dsdn_outbox_view {
@@ -35,9 +39,12 @@ struct dsdn_outbox_view {
     bool cut_off;             /* no coordinator can be reached, so forced inclusion does not wait */
 };
 
+enum dsdn_outbox_place { DSDN_OUTBOX_ROUTINE, DSDN_OUTBOX_URGENT, DSDN_OUTBOX_COPY, DSDN_OUTBOX_PLACES };
+
 struct dsdn_outgoing {
     struct dsdn_view bundle; /* valid until the next turn */
-    bool urgent, forced;
+    enum dsdn_outbox_place place;
+    bool forced; /* it goes to Celestia; unless it is the copy, to a coordinator as well */
 };
 
 struct dsdn_outbox;

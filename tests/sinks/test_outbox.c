@@ -63,7 +63,7 @@ static const char *turn(uint64_t ms, const struct dsdn_duty *duties, size_t cnt)
 
 static void repeats_forces_and_expires(void **unused)
 {
-    struct dsdn_duty d = duty(1, true);
+    struct dsdn_duty d = duty(1, false);
     (void)unused;
     open_with(NULL, 0);
     assert_string_equal(turn(0, &d, 1), "1");
@@ -75,6 +75,26 @@ static void repeats_forces_and_expires(void **unused)
     assert_string_equal(turn(3 * 3600000, &d, 1), "2");
     view.cut_off = true;
     assert_string_equal(turn(0, &d, 1), "2!");
+}
+
+static void the_sequencer_cannot_use_up_the_copy(void **unused)
+{
+    struct dsdn_duty d = duty(1, true), next = duty(2, true);
+    (void)unused;
+    open_with(NULL, 0);
+    assert_string_equal(turn(0, &d, 1), "1");
+    use(1);
+    assert_string_equal(turn(6000, &d, 1), "2");
+    use(2);
+    assert_string_equal(turn(999, &d, 1), "");
+    assert_string_equal(turn(1, &d, 1), "3!");
+    assert_string_equal(turn(5000, &d, 1), "3!");
+    assert_string_equal(turn(5000, &next, 1), "4");
+    assert_string_equal(turn(7000, &next, 1), "5! 4");
+    use(5);
+    assert_string_equal(turn(0, &next, 1), "");
+    assert_string_equal(turn(179999, &next, 1), "4");
+    assert_string_equal(turn(1, &next, 1), "6!");
 }
 
 static void a_refused_duty_makes_way(void **unused)
@@ -134,7 +154,7 @@ static void routine_duties_leave_forced_inclusion(void **unused)
     uint64_t step_ms = (uint64_t)DSDN_SETTING(state(w), direct_free_ms);
     nonces()->free_ms = view.time_ms + 17 * step_ms;
     view.cut_off = true;
-    assert_string_equal(turn(0, d, 2), "2! 1");
+    assert_string_equal(turn(0, d, 2), "3! 2 1");
     assert_string_equal(turn(step_ms, d, 1), "1!");
 }
 
@@ -156,6 +176,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_teardown(name, close_all)
     const struct CMUnitTest tests[] = {TEST(repeats_forces_and_expires),   TEST(a_refused_duty_makes_way),
                                        TEST(rollbacks_and_other_programs), TEST(routine_duties_leave_the_gas),
-                                       TEST(routine_duties_leave_forced_inclusion), TEST(a_transaction_fits_one_free_step)};
+                                       TEST(routine_duties_leave_forced_inclusion), TEST(a_transaction_fits_one_free_step),
+                                       TEST(the_sequencer_cannot_use_up_the_copy)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
