@@ -22,6 +22,11 @@ file(GLOB govern_sources CONFIGURE_DEPENDS govern/*.c)
 add_library(dsdn_govern STATIC ${govern_sources})
 target_link_libraries(dsdn_govern PUBLIC dsdn_client)
 
+# The wallet of `dsdn`.
+file(GLOB wallet_sources CONFIGURE_DEPENDS wallet/*.c)
+add_library(dsdn_wallet STATIC ${wallet_sources})
+target_link_libraries(dsdn_wallet PUBLIC dsdn_client)
+
 # Projects and their deployments.
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 file(GLOB deploy_sources CONFIGURE_DEPENDS deploy/*.c)

@@ -119,6 +119,31 @@ struct account_validator account_validator(const struct dsdn_state *s, const uin
     return v;
 }
 
+static int by_rank(const void *one, const void *two)
+{
+    const struct account_validator *a = one, *b = two;
+    if (a->status != b->status) return a->status < b->status ? -1 : 1;
+    return a->power != b->power ? (a->power > b->power ? -1 : 1) : memcmp(a->key, b->key, 32);
+}
+
+int account_validators(const struct dsdn_state *s, struct account_validator **out, size_t *cnt, struct dsdn_error *error)
+{
+    const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator], *pools = &s->tables[dsdn_TABLE_delegation_pool];
+    struct account_validator *list = calloc((size_t)validators->live_cnt + pools->live_cnt + 1, sizeof *list);
+    *out = list;
+    *cnt = 0;
+    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of validators");
+    for (uint32_t row = 0; row < validators->row_end; row++)
+        if (dsdn_table_live(validators, row)) list[(*cnt)++] = account_validator(s, dsdn_sys_validator_at(s, row)->id);
+    for (uint32_t row = 0; row < pools->row_end; row++) {
+        const struct dsdn_row_delegation_pool *pool = dsdn_delegation_pool_at(s, row);
+        if (dsdn_table_live(pools, row) && pool->delegators && dsdn_sys_validator_find(s, pool->validator) == DSDN_NO_ROW)
+            list[(*cnt)++] = account_validator(s, pool->validator);
+    }
+    qsort(list, *cnt, sizeof *list, by_rank);
+    return DSDN_OK;
+}
+
 const char *account_status_name(enum account_status status)
 {
     static const char *const names[] = {"active", "candidate", "jailed", "closed", "none"};

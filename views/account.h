@@ -46,6 +46,8 @@ struct account_validator {
     const struct dsdn_row_standing *standing;
 };
 struct account_validator account_validator(const struct dsdn_state *s, const uint8_t key[32]);
+/* account_validators lists all that are registered or still have delegators, by status and power.  The caller frees *out.  NO_MEMORY. */
+int account_validators(const struct dsdn_state *s, struct account_validator **out, size_t *cnt, struct dsdn_error *error);
 const char *account_status_name(enum account_status status); /* "active", "candidate", "jailed", "closed" or "none" */
 
 /* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, total, price */

@@ -69,6 +69,7 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
     if (access(typed, F_OK) == 0)
         return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.80s\"; write the file as ./%.80s", typed,
                          typed);
+    if (strchr("0123456789.$", typed[1]) && !*hint) stop = "; a number cannot be negative";
     if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.40s\"%s%s", typed, stop, hint);
     snprintf(name, sizeof name, "%.*s", len < 63 ? (int)len : 63, typed + 2);
     struct dsdn_guess guess = dsdn_guess_for(name);

@@ -6,6 +6,7 @@
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
 #include "views/tokens.h"
+#include "views/wallet.h"
 
 static void print_money(const struct quote *q, uint64_t copies)
 {
@@ -158,13 +159,22 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     return file ? DSDN_OK : rc;
 }
 
-int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static void tell_month(struct session *s, const struct quote *q, uint64_t copies)
 {
+    const struct report *r = session_report(s);
+    uint64_t rent = q->rented ? dsdn_rent_cost(r->state, q->paid * copies, UINT64_C(30) * 86400) : 0;
+    report_monthly_costs(r, usd_rate_of(r->state, r->now_ms), q->size, rent, s->options->egress_gib);
+}
+
+int command_estimate(void *options, const struct cli_arguments *typed, struct dsdn_error *error)
+{
+    const struct cli_arguments named = {{((struct options *)options)->input}, 1}, *arguments = named.items[0] ? &named : typed;
     struct session s;
     struct dsdn_put_options put;
     struct quote q = {0};
     uint8_t readers[32 * CLI_LIST_MAX];
     bool module;
+    if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
     int rc = session_begin(&s, options, AGENT_READS, error);
@@ -172,6 +182,7 @@ int command_estimate(void *options, const struct cli_arguments *arguments, struc
     if (!rc) rc = client_quote_prepare(&put, error);
     if (!rc) rc = client_quote_cut(&put, dsdn_public_key(s.client), &q, error);
     if (!rc) client_quote_money(s.client, &put, NULL, &q);
+    if (!rc) tell_month(&s, &q, put.copies);
     if (!rc) rc = tell_upload(s.client, &q, &put, error);
     return session_close(&s, rc ? rc : tell_run(&s, arguments, error));
 }

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One bit for each command.  An enum has room for only 31. */
+/* One bit for each set of options; commands that take the same options share a bit.  An enum has room for only 31. */
 #define KEY      (1ull << 0)
 #define DRAFT    (1ull << 1)
 #define APPROVE  (1ull << 2)
@@ -61,16 +61,22 @@
 #define DEV      (1ull << 41)
 #define CERTIFY  (1ull << 42)
 #define FAUCET   (1ull << 43)
+#define SIGNS    (1ull << 50)
+#define OWN_KEY  (1ull << 51)
+#define INVOICE  (1ull << 52)
+#define HOLDINGS (1ull << 53)
+#define ADDRESS  (1ull << 54)
 
+#define ASKS (TRANSFER | STAKE | SIGNS | OWN_KEY) /* they show a preview and ask */
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
 #define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
 #define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR | DEPLOY)
 #define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
-#define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
+#define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | CERTIFY)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -119,7 +125,7 @@ static const struct cli_option options[] = {
     CLI_CA_FILE(INIT | ONLINE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, INIT | ONLINE, "DSDN_TOKEN_FILE", "FILE",
      "the Celestia node's auth token (default: DA_AUTH_TOKEN)", NULL},
-    {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, APPROVE | SIGN | KEYS | ONLINE, NULL, "FILE",
+    {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, APPROVE | SIGN | KEYS | ADDRESS | ONLINE, NULL, "FILE",
      "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)", NULL},
     {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN | BUCKET | SYNC, NULL, NULL,
      "number of nodes that store the data (3)", NULL},
@@ -159,8 +165,8 @@ static const struct cli_option options[] = {
     {"type", 0, CLI_TEXT, "TYPE", AT(type), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "media type, such as image/png", NULL},
     {"reader", 0, CLI_LIST, "KEY", AT(readers), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "public key of another user who may read the file; repeatable", NULL},
-    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE | BALANCE, NULL, NULL,
-     "use this owner's files, rent, balance or nonce (default: your own)", NULL},
+    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE | BALANCE | INVOICE | HOLDINGS, NULL, NULL,
+     "use this owner's files, rent, account or nonce (default: your own)", NULL},
     {"space", 0, CLI_SMALL, "N", AT(space), 0, 65535, SPACES, "DSDN_SPACE", NULL,
      "the space that has the buckets; each has its own key, balance and rent (0)", NULL},
     {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, GET, NULL, NULL, "start at this offset (0)", NULL},
@@ -221,11 +227,21 @@ static const struct cli_option options[] = {
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
     {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, UPLOAD | SYNC | GET | DELETE, NULL, NULL,
      "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
-    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, CHANGES_FILES, NULL, NULL, "print what would be done, and change nothing", NULL},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, CHANGES_FILES | ASKS, NULL, NULL, "print what would be done, and change nothing", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
      "list: also objects without a name, and with --long expired files; delete: every version of the name", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL,
      "withdraw the stake; it is paid out after the unbonding period", NULL},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS, NULL, NULL, "sign without asking", NULL},
+    {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
+     "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},
+    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, OWN_KEY, NULL, NULL, "the validator's name, up to 64 bytes; - removes it", NULL},
+    {"website", 0, CLI_TEXT, "URL", AT(website), 0, 0, OWN_KEY, NULL, NULL, "its website, up to 128 bytes", NULL},
+    {"description", 0, CLI_TEXT, "TEXT", AT(description), 0, 0, OWN_KEY, NULL, NULL, "its description, up to 255 bytes", NULL},
+    {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, BALANCE, NULL, NULL, "show all of the account, as on a terminal", NULL},
+    {"csv", 0, CLI_FLAG, NULL, AT(csv), 0, 0, INVOICE | HOLDINGS, NULL, NULL, "print the lines as CSV", NULL},
+    {"file", 0, CLI_TEXT, "FILE", AT(input), 0, 0, ESTIMATE, NULL, "FILE", "the same as the argument FILE", NULL},
+    {"egress", 0, CLI_NUMBER, "GIB", AT(egress_gib), 1, 1 << 30, ESTIMATE, NULL, NULL, "add the cost of what your programs send in a month", NULL},
     {"shares", 0, CLI_NUMBER, "N", AT(shares), 2, 255, KEYS, NULL, NULL, "number of shares to split the key into (3)", NULL},
     {"needed", 0, CLI_NUMBER, "N", AT(needed), 2, 255, KEYS, NULL, NULL,
      "number of shares that recover it (2); fewer reveal nothing", NULL},
@@ -292,7 +308,7 @@ static const struct cli_command commands[] = {
      command_sync},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
-    {"estimate", ESTIMATE, 1, CLI_ARGUMENTS_MAX, "estimate FILE [--copies N | --erasure K+M] [--public]\nestimate PROGRAM [--input FILE] [-- ARGUMENT...]",
+    {"estimate", ESTIMATE, 0, CLI_ARGUMENTS_MAX, "estimate FILE [--copies N | --erasure K+M] [--public]\nestimate PROGRAM [--input FILE] [-- ARGUMENT...]",
      "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
      "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
      command_estimate},
@@ -377,10 +393,32 @@ static const struct cli_command commands[] = {
      "Stores the blocks of a CAR file (IPFS) in a bucket, each under its CID, and prints the roots.  `export` writes the same CARv1\n"
      "again, byte for byte.  Both check every block.  A missing bucket is created as a private one.",
      command_car},
-    {"balance", BALANCE, 0, 0, "balance [--owner KEY]",
-     "Prints how many tokens the account can spend.  The balances of your spaces follow on standard error.", command_balance},
-    {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS",
-     "Sends tokens to the account of a public key.  This cannot be undone.", command_transfer},
+    {"balance", BALANCE, 0, 0, "balance [--owner ADDRESS] [--long]",
+     "Shows the account in tokens and USD.  Without a terminal or --long, it prints only how many tokens can be spent.  The balances\n"
+     "of your spaces follow on standard error.", command_balance},
+    {"address", ADDRESS, 0, 1, "address [KEY|ADDRESS]",
+     "Prints your address: the public key with a checksum.  With an argument it checks that, and prints both forms.", command_address},
+    {"pay", TRANSFER, 2, 2, "pay ADDRESS AMOUNT [--reference TEXT] [--yes | --dry-run]",
+     "Sends tokens, which cannot be undone.  AMOUNT is tokens (2.5), USD (5usd) or `all`.  Like all commands that move tokens, it shows\n"
+     "the consequences and asks; without a terminal it needs --yes.  After a timeout, run it again: it does not pay twice.", command_pay},
+    {"transfer", TRANSFER, 2, 2, "transfer ADDRESS AMOUNT", "Like `pay`, but needs no --yes without a terminal.", command_transfer},
+    {"validators", REWARDS, 0, 1, "validators [VALIDATOR]",
+     "Lists the validators, or shows one.  VALIDATOR is an address, a name, or the first six or more digits of a key.", command_validators},
+    {"delegate", SIGNS, 2, 2, "delegate VALIDATOR AMOUNT", "Delegates tokens to a validator.  They share its rewards and slashes.", command_delegate},
+    {"undelegate", SIGNS, 2, 2, "undelegate VALIDATOR AMOUNT|all", "Takes delegated tokens back, after the unbonding period.", command_undelegate},
+    {"delegations", HOLDINGS, 0, 2, "delegations [--owner ADDRESS]\ndelegations history [YYYY-MM] [--csv]",
+     "Lists your delegations with their rewards.  `history` lists a month's rewards and losses by validator epoch.", command_delegations},
+    {"unbonding", NONCE, 0, 0, "unbonding [--owner ADDRESS]", "Lists the tokens that are on their way back, with their dates.", command_unbonding},
+    {"vote", SIGNS, 2, 2, "vote PROPOSAL yes|no|abstain", "Casts a delegator's advisory vote on a proposal.", command_vote},
+    {"validator", OWN_KEY, 1, 2,
+     "validator stake AMOUNT\nvalidator unstake AMOUNT|all\nvalidator commission PERCENT\nvalidator describe [--name NAME] [--website URL] [--description TEXT]",
+     "Changes the own stake, the commission or the public description of the validator whose key is --key.", command_validator},
+    {"unjail", SIGNS, 0, 0, "unjail", "Releases the validator whose key is --key from jail, for a fee until its time is over.", command_unjail},
+    {"tx", REWARDS, 1, 1, "tx ID", "Shows a transaction, its status and its fee.  Eight digits of the ID are enough.", command_tx},
+    {"bump", SIGNS, 1, 1, "bump ID [--gas-price UNITS]",
+     "Replaces a pending transaction of this wallet with one that offers a tenth more for gas.  At most one is applied.", command_bump},
+    {"invoice", INVOICE, 0, 1, "invoice [YYYY-MM] [--owner ADDRESS] [--csv]",
+     "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.", command_invoice},
     {"faucet", FAUCET, 0, 2, "faucet [ADDRESS] [TOKENS]",
      "Asks a test network's faucet for tokens: by default for your own account, and as many as it gives.", command_faucet},
     {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
@@ -393,9 +431,9 @@ static const struct cli_command commands[] = {
      "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
      "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.",
      command_node},
-    {"stake", STAKE, 0, 2, "stake\nstake NODE|validator TOKENS [--withdraw]",
+    {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw] [--yes | --dry-run]",
      "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"
-     "With `validator` it stakes on your own key as a validator.  Without arguments it shows your balance and stakes.",
+     "Without arguments it shows your balance and stakes.",
      command_stake},
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
@@ -509,6 +547,9 @@ static const struct cli_scope scopes[] = {
     {S3, "--no-fund --space", NULL, "presign"},
     {CAR, "--output", "export", NULL},
     {CAR, "--gas-price", "import", NULL},
+    {OWN_KEY, "--name --website --description", "describe", NULL},
+    {HOLDINGS, "--csv", "history", NULL},
+    {INVOICE | HOLDINGS, "--csv", NULL, "--json"},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 
@@ -535,7 +576,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     is_answering = true;
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
-    if (command->bit & CHANGES_FILES) client_describe_bool(answer_details(), "dry_run", o->dry_run);
+    if (command->bit & (CHANGES_FILES | ASKS)) client_describe_bool(answer_details(), "dry_run", o->dry_run);
     if (!rc && o->encrypt && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "--encrypt and --public contradict each other; give only one");
     return !rc && command->bit & ONLINE & ~WATCH ? dev_choose_home(o, error) : rc;
 }

@@ -137,31 +137,7 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
     return session_close(&s, rc ? rc : change_node(&s, command, name, error));
 }
 
-/* ---- stake and rewards ---- */
-
-static int read_stake(const struct cli_arguments *arguments, uint8_t node[32], uint64_t *units, struct dsdn_error *error)
-{
-    const char *id = arguments->items[0], *tokens = arguments->items[1];
-    if (arguments->cnt < 2) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
-    int rc = strcmp(id, "validator") == 0 ? DSDN_OK : dsdn_typed_hex("a node's id", id, strlen(id), node, 32, error);
-    if (rc || cli_tokens(tokens, units)) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of tokens, such as 500 or 0.25", tokens);
-}
-
-int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    struct session s;
-    uint8_t node[32];
-    uint64_t units = 0;
-    bool moves = arguments->cnt > 0;
-    int rc = moves ? read_stake(arguments, node, &units, error) : DSDN_OK;
-    if (rc) return rc;
-    rc = session_begin(&s, options, moves ? AGENT_WRITES : AGENT_READS, error);
-    if (!rc && !dsdn_stake_judged(session_state(&s)))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its nodes need no stake");
-    if (!rc && moves) rc = client_stake(s.client, strcmp(arguments->items[0], "validator") ? node : NULL, units, s.options->withdraw, error);
-    return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
-}
+/* ---- rewards ---- */
 
 int command_rewards(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {

@@ -42,7 +42,9 @@ struct options {
     const char *at;
     const char *ingress; /* URL; NULL: a gateway on this machine */
     uint32_t port;
-    bool encrypt, rollback;
+    const char *reference, *website, *description;
+    uint64_t egress_gib;
+    bool encrypt, rollback, yes, csv;
     bool json, dry_run, deletes, check, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
@@ -88,7 +90,9 @@ command_fn command_link;                                                        
 command_fn command_car;                                                               /* car.c */
 command_fn command_certify;                                                           /* certify.c */
 command_fn command_rent;                                                              /* rent.c */
-command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
+command_fn command_balance, command_nonce, command_send;                              /* account.c */
+command_fn command_pay, command_transfer, command_delegate, command_undelegate, command_vote, command_validator, command_unjail, command_bump,
+    command_stake, command_address, command_validators, command_delegations, command_unbonding, command_tx, command_invoice; /* wallet.c */
 command_fn command_faucet;                                                            /* faucet.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
 command_fn command_dev;                                                               /* dev.c */
@@ -96,6 +100,6 @@ command_fn command_deploy, command_open, command_exec;                          
 command_fn command_peers;                                                             /* peers.c */
 command_fn command_s3;                                                                /* s3.c */
 command_fn command_watch;                                                             /* watch.c */
-command_fn command_node, command_stake, command_rewards, command_claim, command_accuse; /* node.c */
+command_fn command_node, command_rewards, command_claim, command_accuse;              /* node.c */
 
 #endif

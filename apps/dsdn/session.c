@@ -1,8 +1,8 @@
 #include "apps/dsdn/session.h"
 
-#include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
+#include "views/address.h"
 
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -109,7 +109,7 @@ int session_open(struct session *s, const struct options *o, struct dsdn_error *
     if (rc) return rc;
     s->client->trail = answer_trail();
     s->owner = o->owner ? s->owner_key : dsdn_public_key(s->client);
-    return o->owner ? dsdn_typed_hex("--owner, a public key,", o->owner, strlen(o->owner), s->owner_key, 32, error) : DSDN_OK;
+    return o->owner ? address_parse("--owner", o->owner, s->owner_key, error) : DSDN_OK;
 }
 
 int session_begin(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error)
@@ -168,4 +168,13 @@ const struct report *session_report(struct session *s)
     const struct dsdn *a = s->client;
     s->report = (struct report){stdout, session_state(s), agent_now(a), a->key.public_key, a->copy.dir, spoken, language_is_indonesian(), answer_details()};
     return &s->report;
+}
+
+struct report session_account(struct session *s)
+{
+    struct report r = *session_report(s);
+    r.user = s->owner;
+    client_describe_id(r.json, "owner", r.user);
+    answer_subject("account", r.user);
+    return r;
 }

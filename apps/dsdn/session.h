@@ -38,6 +38,8 @@ void session_note_node(const struct session *s, const uint8_t node[32], struct d
 const struct dsdn_state *session_state(const struct session *s);
 /* session_report writes to standard output, and is valid until the client's next turn. */
 const struct report *session_report(struct session *s);
+/* session_account is the same about --owner, whom it also names in the answer. */
+struct report session_account(struct session *s);
 
 /* files.c, run.c */
 int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,

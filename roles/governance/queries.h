@@ -88,4 +88,7 @@ bool dsdn_action_urgent(struct dsdn_proposed action);
 /* dsdn_action_lock_ms returns the time lock of a proposal that passes now. */
 uint64_t dsdn_action_lock_ms(const struct dsdn_state *s, struct dsdn_proposed action);
 
+/* dsdn_community_weight returns the weight that a first advisory vote of this account would have; 0 if it has none. */
+uint64_t dsdn_community_weight(const struct dsdn_state *s, const uint8_t voter[32], const struct dsdn_row_proposal *p);
+
 #endif

@@ -90,7 +90,7 @@ static uint64_t square_root(uint64_t n)
     return root;
 }
 
-static uint64_t community_weight(const struct dsdn_state *s, const uint8_t voter[32], const struct dsdn_row_proposal *p)
+uint64_t dsdn_community_weight(const struct dsdn_state *s, const uint8_t voter[32], const struct dsdn_row_proposal *p)
 {
     struct dsdn_walk w;
     uint64_t units = 0;
@@ -111,7 +111,7 @@ dsdn_outcome dsdn_community_vote_refusal(const struct dsdn_state *s, const uint8
     ballot_key(key, e->proposal, author);
     uint32_t row = dsdn_community_vote_find(s, key);
     if (!e->vote || (row != DSDN_NO_ROW && dsdn_community_vote_at(s, row)->vote == e->vote)) return DSDN_RESULT(NO_EFFECT);
-    return row != DSDN_NO_ROW || community_weight(s, author, p) ? DSDN_RESULT(OK) : DSDN_UNMET(VOTER_UNKNOWN);
+    return row != DSDN_NO_ROW || dsdn_community_weight(s, author, p) ? DSDN_RESULT(OK) : DSDN_UNMET(VOTER_UNKNOWN);
 }
 
 dsdn_outcome dsdn_reduce_community_vote_cast(struct dsdn_context *c, const struct dsdn_ev_community_vote_cast *e)
@@ -126,7 +126,7 @@ dsdn_outcome dsdn_reduce_community_vote_cast(struct dsdn_context *c, const struc
 
     if (row == DSDN_NO_ROW) {
         row = dsdn_community_vote_insert(s, key);
-        dsdn_community_vote_edit(s, row)->weight = community_weight(s, c->author, dsdn_proposal_at(s, proposal));
+        dsdn_community_vote_edit(s, row)->weight = dsdn_community_weight(s, c->author, dsdn_proposal_at(s, proposal));
     }
     struct dsdn_row_community_vote *v = dsdn_community_vote_edit(s, row);
     struct dsdn_row_proposal *p = dsdn_proposal_edit(s, proposal);

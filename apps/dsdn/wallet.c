@@ -1,0 +1,173 @@
+/* wallet.c: the wallet's commands.  The work is in client/wallet, and the text in views. */
+#include "apps/dsdn/session.h"
+
+#include "client/wallet/wallet.h"
+#include "views/tokens.h"
+#include "views/wallet.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+/* ---- commands that sign ---- */
+
+static bool can_ask(void)
+{
+    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
+static int ask(struct dsdn_error *error)
+{
+    char answer[16];
+    if (!can_ask()) return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: there is no terminal to ask on.  Add --yes to sign, or --dry-run");
+    (void)fputs(spoken("Sign and send? [y/N] "), stderr);
+    if (fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y')) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was signed");
+}
+
+/* `transfer` and `stake` are older than the wallet.  They ask only if they can, and keep their standard output and exit statuses. */
+static int send_order(const struct options *o, struct wallet_request request, bool older, struct dsdn_error *error)
+{
+    struct session s;
+    struct wallet_order order;
+    struct preview done;
+    char text[3][CLI_TOKENS_LEN];
+    int rc = wallet_read(&request, &order, error);
+    if (rc) return rc;
+    if ((rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error))) return session_close(&s, rc);
+    struct wallet_dialogue d = {session_account(&s), .dry_run = o->dry_run, .confirm = o->yes || (older && !can_ask()) ? NULL : ask};
+    d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
+    if (older) d.report.out = o->quiet ? NULL : stderr;
+    rc = wallet_send(s.client, &order, &d, &done, error);
+    if (rc || o->dry_run) return session_close(&s, rc);
+    if (older && request.kind != PREVIEW_PAY) return session_close(&s, report_stakes(session_report(&s), error));
+    uint64_t left = account_totals(session_state(&s), s.owner, agent_now(s.client)).spendable;
+    dsdn_text_member_decimal(answer_details(), "balance", left);
+    if (older && done.amount)
+        say_line(spoken("sent %s tokens for a fee of %s; %s are left"), cli_tokens_text(done.amount, text[0]),
+                 cli_tokens_text(done.fee + done.gas, text[1]), cli_tokens_text(left, text[2]));
+    return session_close(&s, rc);
+}
+
+#define SIGNING_COMMAND(name, what, older)                                                                                  \
+    int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)                      \
+    {                                                                                                                       \
+        const struct options *o = options;                                                                                  \
+        const char *first = arguments->cnt ? arguments->items[0] : NULL, *second = arguments->cnt > 1 ? arguments->items[1] : NULL; \
+        return send_order(o, (struct wallet_request){what, first, second, .reference = o->reference}, older, error);        \
+    }
+SIGNING_COMMAND(pay, PREVIEW_PAY, false)
+SIGNING_COMMAND(transfer, PREVIEW_PAY, true)
+SIGNING_COMMAND(delegate, PREVIEW_DELEGATE, false)
+SIGNING_COMMAND(undelegate, PREVIEW_UNDELEGATE, false)
+SIGNING_COMMAND(vote, PREVIEW_VOTE, false)
+SIGNING_COMMAND(unjail, PREVIEW_UNJAIL, false)
+SIGNING_COMMAND(bump, PREVIEW_BUMP, false)
+
+int command_validator(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    static const char *const words[] = {"describe", "stake", "unstake", "commission"};
+    static const enum preview_kind kinds[] = {PREVIEW_DESCRIBE, PREVIEW_STAKE, PREVIEW_UNSTAKE, PREVIEW_COMMISSION};
+    const struct options *o = options;
+    if (arguments->cnt == 1 && strcmp(arguments->items[0], words[0]) == 0)
+        return send_order(o, (struct wallet_request){kinds[0], .name = o->name, .website = o->website, .description = o->description}, false, error);
+    for (size_t i = 1; arguments->cnt == 2 && i < sizeof words / sizeof *words; i++)
+        if (strcmp(arguments->items[0], words[i]) == 0) return send_order(o, (struct wallet_request){kinds[i], .value = arguments->items[1]}, false, error);
+    return dsdn_fail(error, DSDN_E_USAGE, "`validator` takes stake AMOUNT, unstake AMOUNT, commission PERCENT or describe; `dsdn validators` lists them");
+}
+
+/* ---- queries ---- */
+
+/* `v4` is as for wallet_needs. */
+static int begin_query(struct session *s, const struct options *o, const char *v4, struct dsdn_error *error)
+{
+    int rc = session_begin(s, o, AGENT_READS, error);
+    return rc ? rc : wallet_needs(session_state(s), v4, error);
+}
+
+int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    enum preview_kind kind = o->withdraw ? PREVIEW_NODE_UNSTAKE : PREVIEW_NODE_STAKE;
+    struct session s;
+    if (arguments->cnt == 1) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
+    if (arguments->cnt) return send_order(o, (struct wallet_request){kind, arguments->items[0], .value = arguments->items[1]}, true, error);
+    int rc = begin_query(&s, o, NULL, error);
+    return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
+}
+
+int command_address(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s = {.client = NULL};
+    char address[ADDRESS_TEXT_LEN], hex[65];
+    int rc = arguments->cnt ? address_parse("the argument", arguments->items[0], s.owner_key, error) : session_open(&s, options, error);
+    if (rc) return session_close(&s, rc);
+    const uint8_t *key = arguments->cnt ? s.owner_key : s.owner;
+    dsdn_hex_encode(key, 32, hex);
+    puts(address_text(key, address));
+    if (arguments->cnt) puts(hex);
+    dsdn_text_member_string(answer_details(), "address", address);
+    dsdn_text_member_string(answer_details(), "public_key", hex);
+    return session_close(&s, rc);
+}
+
+int command_validators(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    uint8_t key[32];
+    int rc = begin_query(&s, options, NULL, error);
+    if (!rc) rc = arguments->cnt ? wallet_find_validator(session_state(&s), arguments->items[0], key, error) : report_validators(session_report(&s), error);
+    if (!rc && arguments->cnt) report_validator(session_report(&s), key);
+    return session_close(&s, rc);
+}
+
+static int tell_month(const struct options *o, enum statement_type type, const char *month, struct dsdn_error *error)
+{
+    struct session s;
+    struct wallet_log log;
+    struct statement m = {.type = type};
+    int rc = begin_query(&s, o, type == STATEMENT_REWARDS ? "delegation" : NULL, error);
+    if (!rc) rc = statement_month(&m, month, dsdn_head(session_state(&s))->time_ms, error);
+    if (!rc) rc = wallet_log_open(s.client, &log, error);
+    if (rc) return session_close(&s, rc);
+    const struct report r = session_account(&s);
+    memcpy(m.owner, r.user, 32);
+    rc = wallet_statement(&log, &m, error);
+    if (!rc && o->csv) rc = statement_write_csv(&m, stdout, error);
+    if (!rc && (!o->csv || o->json)) report_statement(&r, &m);
+    free(m.lines);
+    return session_close(&s, rc);
+}
+
+int command_invoice(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    return tell_month(options, STATEMENT_INVOICE, arguments->cnt ? arguments->items[0] : NULL, error);
+}
+
+int command_delegations(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    if (arguments->cnt && strcmp(arguments->items[0], "history") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "`delegations` takes only `history`; name another account with --owner");
+    if (arguments->cnt) return tell_month(options, STATEMENT_REWARDS, arguments->cnt > 1 ? arguments->items[1] : NULL, error);
+    int rc = begin_query(&s, options, "delegation", error);
+    if (!rc) report_delegations((struct report[]){session_account(&s)});
+    return session_close(&s, rc);
+}
+
+int command_unbonding(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    (void)arguments;
+    int rc = begin_query(&s, options, NULL, error);
+    return session_close(&s, rc ? rc : report_unbonding((struct report[]){session_account(&s)}, error));
+}
+
+int command_tx(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    char id[65];
+    int rc = wallet_read_id(arguments->items[0], id, error);
+    if (rc) return rc;
+    rc = session_begin(&s, options, AGENT_READS, error);
+    return session_close(&s, rc ? rc : wallet_show(s.client, id, session_report(&s), error));
+}

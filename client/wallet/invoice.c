@@ -1,0 +1,183 @@
+/* invoice.c: the lines of a month's invoice, and of its delegation rewards.  They depend on the log alone. */
+#include "client/wallet/history.h"
+
+#include "roles/amount.h"
+#include "roles/dsdn.h"
+#include "roles/receipts/queries.h"
+#include "roles/reducers.h"
+#include "roles/rent/queries.h"
+#include "views/account.h"
+
+enum { DAY_MS = 86400000 };
+
+struct collector {
+    struct statement *statement;
+    bool begun, pruned;
+    uint64_t day_end_ms; /* of the day whose storage is being measured */
+    uint64_t funded;     /* unused rent at its start, plus what was paid in and less what was withdrawn since */
+    uint32_t known_cnt;  /* delegations, with their rewards so far */
+    struct {
+        uint8_t validator[32];
+        int64_t rewards;
+    } known[DSDN_DELEGATIONS_MAX];
+};
+
+static void add(struct collector *c, const struct dsdn_state *s, enum statement_kind kind, uint64_t time_ms, uint64_t units, const uint8_t *id,
+                struct dsdn_view text, uint64_t merges_from_ms)
+{
+    struct statement_line line = {.kind = kind, .time_ms = time_ms, .units = units, .rate = usd_rate_of(s, time_ms)};
+    if (id) memcpy(line.id, id, 32);
+    if (text.len) report_name(text.bytes, text.len, line.text);
+    if (units) statement_add(c->statement, &line, merges_from_ms);
+}
+
+static struct dsdn_view view_of(const char *text)
+{
+    return (struct dsdn_view){(const uint8_t *)text, strlen(text)};
+}
+
+/* ---- the invoice ---- */
+
+static uint64_t unused_rent(const struct collector *c, const struct dsdn_state *s, uint64_t time_ms)
+{
+    struct dsdn_lease_now lease;
+    return dsdn_rent_lease(s, c->statement->owner, time_ms, &lease) ? lease.left : 0;
+}
+
+/* Storage costs what the prepaid rent has lost.  Before protocol 3.0.0 it can gain, when a node does not claim a receipt. */
+static void bill_storage(struct collector *c, const struct dsdn_state *s, uint64_t until_ms, uint64_t dated_ms)
+{
+    uint64_t left = unused_rent(c, s, until_ms);
+    int64_t used = (int64_t)(c->funded - left);
+    add(c, s, used < 0 ? STATEMENT_REFUND : STATEMENT_STORAGE, dated_ms, (uint64_t)(used < 0 ? -used : used), NULL, view_of(""), UINT64_MAX);
+    c->funded = left;
+}
+
+static void bill_receipt(struct collector *c, const struct wallet_step *step, const uint8_t key[32])
+{
+    const struct dsdn_state *s = step->state;
+    uint32_t row = dsdn_receipt_find(s, key);
+    if (row == DSDN_NO_ROW) return;
+    const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+    if (r->kind != DSDN_RECEIPT_COMPUTE || r->state != DSDN_RECEIPT_PAID || !dsdn_equal32(r->payer, c->statement->owner)) return;
+    uint32_t node = dsdn_node_find(s, r->node);
+    const struct dsdn_row_node *n = node == DSDN_NO_ROW ? NULL : dsdn_node_at(s, node);
+    add(c, s, STATEMENT_COMPUTE, r->paid_ms, r->paid, key, n ? (struct dsdn_view){n->label, n->label_len} : view_of(""), UINT64_MAX);
+}
+
+static void bill_fee(struct collector *c, const struct wallet_step *step)
+{
+    const struct dsdn_header *h = &step->batch->batch.header;
+    const struct dsdn_op *op = step->batch->ops + step->own->first_op;
+    uint8_t id[32];
+    op += op->event == dsdn_EVENT_fee_offered && step->own->op_cnt > 1;
+    dsdn_bundle_message(h->genesis, &step->own->bundle, id);
+    add(c, step->state, STATEMENT_FEE, h->time_ms, step->fee, id, view_of(dsdn_event_table.events[op->event].name), h->time_ms);
+}
+
+static void credit(struct collector *c, const struct wallet_step *step, enum statement_kind kind, uint64_t units)
+{
+    const struct dsdn_header *h = &step->batch->batch.header;
+    uint32_t bundle, index;
+    uint8_t id[32];
+    char payer[ADDRESS_TEXT_LEN];
+    dsdn_prepared_position(step->batch, step->step->number, &bundle, &index);
+    const struct dsdn_bundle *b = &step->batch->bundles[bundle].bundle;
+    dsdn_bundle_message(h->genesis, b, id);
+    add(c, step->state, kind, h->time_ms, units, id, view_of(step->own ? "" : address_text(b->author, payer)), UINT64_MAX);
+    c->funded += kind == STATEMENT_RENT_PAID ? units : -units;
+}
+
+static void bill_event(struct collector *c, const struct wallet_step *step)
+{
+    const struct dsdn_op *op = &step->batch->ops[step->step->number];
+    const uint8_t *end = op->payload + op->len;
+    struct dsdn_ev_claim_submitted claim;
+    struct dsdn_ev_rent_paid paid;
+    struct dsdn_ev_rent_withdrawn withdrawn;
+    if (op->event == dsdn_EVENT_claim_submitted && dsdn_decode_claim_submitted(op->payload, end, op->version, &claim))
+        bill_receipt(c, step, claim.receipt);
+    if (op->event == dsdn_EVENT_rent_paid && dsdn_decode_rent_paid(op->payload, end, op->version, &paid) && dsdn_equal32(paid.owner, c->statement->owner))
+        credit(c, step, STATEMENT_RENT_PAID, paid.amount.units);
+    if (op->event == dsdn_EVENT_rent_withdrawn && step->own && dsdn_decode_rent_withdrawn(op->payload, end, op->version, &withdrawn))
+        credit(c, step, STATEMENT_RENT_WITHDRAWN, withdrawn.amount.units);
+}
+
+static void bill_step(void *self, const struct wallet_step *step)
+{
+    struct collector *c = self;
+    if (step->fee) bill_fee(c, step);
+    if (step->step->kind == DSDN_STEP_EVENT && step->step->outcome == DSDN_OUTCOME_OK) bill_event(c, step);
+    if (step->step->kind == DSDN_STEP_DEADLINE && step->step->number == DSDN_DEADLINE_claim_end)
+        bill_receipt(c, step, step->step->key + offsetof(struct dsdn_sys_row_deadline, subject));
+}
+
+/* ---- rewards ---- */
+
+static int64_t known_rewards(const struct collector *c, const uint8_t validator[32])
+{
+    for (uint32_t i = 0; i < c->known_cnt; i++)
+        if (dsdn_equal32(c->known[i].validator, validator)) return c->known[i].rewards;
+    return 0;
+}
+
+/* Adds what has changed since the last call to the lines of the validator epoch.  The first call only takes note. */
+static void note_rewards(struct collector *c, const struct dsdn_state *s, uint64_t time_ms)
+{
+    struct account_delegation list[DSDN_DELEGATIONS_MAX];
+    uint32_t cnt = account_delegations(s, c->statement->owner, list);
+    uint64_t epoch_ms = time_ms - time_ms % dsdn_whole(DSDN_SETTING(s, validator_epoch_ms));
+    for (uint32_t i = 0; c->begun && i < cnt; i++) {
+        const uint8_t *validator = list[i].row->validator;
+        int64_t change = list[i].rewards - known_rewards(c, validator);
+        if (!change) continue;
+        add(c, s, change < 0 ? STATEMENT_LOSS : STATEMENT_REWARD, time_ms, (uint64_t)(change < 0 ? -change : change), validator,
+            dsdn_validator_name(s, validator), epoch_ms);
+    }
+    for (c->known_cnt = 0; c->known_cnt < cnt; c->known_cnt++) {
+        memcpy(c->known[c->known_cnt].validator, list[c->known_cnt].row->validator, 32);
+        c->known[c->known_cnt].rewards = list[c->known_cnt].rewards;
+    }
+}
+
+/* The owner's own events may remove a delegation, so they are looked at from both sides. */
+static void reward_step(void *self, const struct wallet_step *step)
+{
+    if (step->own || step->step->kind == DSDN_STEP_HEAD) note_rewards(self, step->state, step->batch->batch.header.time_ms);
+}
+
+/* ---- the month ---- */
+
+static bool before_batch(void *self, const struct dsdn_state *s, const struct dsdn_header *next)
+{
+    struct collector *c = self;
+    struct statement *m = c->statement;
+    uint64_t head_ms = dsdn_head(s)->time_ms, until_ms = next ? next->time_ms : head_ms;
+    if (!c->begun) {
+        c->pruned = dsdn_head(s)->sequence && head_ms >= m->start_ms;
+        c->funded = unused_rent(c, s, m->start_ms);
+        c->day_end_ms = m->start_ms + DAY_MS;
+        note_rewards(c, s, head_ms);
+        c->begun = true;
+    }
+    for (; m->type == STATEMENT_INVOICE && c->day_end_ms <= until_ms && c->day_end_ms <= m->end_ms; c->day_end_ms += DAY_MS)
+        bill_storage(c, s, c->day_end_ms, c->day_end_ms - 1);
+    if (m->type == STATEMENT_INVOICE && !next) bill_storage(c, s, head_ms, head_ms);
+    m->batches = dsdn_head(s)->sequence;
+    m->until_ms = until_ms < m->end_ms ? until_ms : m->end_ms;
+    return !c->pruned && !m->failed && until_ms < m->end_ms;
+}
+
+int wallet_statement(const struct wallet_log *log, struct statement *statement, struct dsdn_error *error)
+{
+    struct collector c = {.statement = statement};
+    const struct wallet_watcher watcher = {statement->owner, before_batch, statement->type == STATEMENT_INVOICE ? bill_step : reward_step, &c};
+    uint64_t first;
+    int rc = wallet_log_find_time(log, statement->start_ms, &first, error);
+    if (!rc && first == log->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has not reached %s yet", statement->month);
+    if (!rc) rc = wallet_replay(log, first, &watcher, error);
+    if (rc) return rc;
+    if (c.pruned) return wallet_fail_pruned(log, error);
+    statement->final = statement->until_ms == statement->end_ms && statement->batches < log->settled;
+    return statement->failed ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the lines of %s", statement->month) : DSDN_OK;
+}

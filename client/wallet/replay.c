@@ -1,0 +1,164 @@
+#include "client/wallet/history.h"
+
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/gas/queries.h"
+#include "statemachine/checkpoint.h"
+
+#include <errno.h>
+#include <sys/random.h>
+
+int wallet_log_open(struct dsdn *a, struct wallet_log *log, struct dsdn_error *error)
+{
+    struct dsdn_follow_status status;
+    (void)client_log_copy_enter(&a->copy, true);
+    int rc = dsdn_follow_sync(a->follower.follow, error);
+    client_log_copy_leave(&a->copy);
+    dsdn_follow_status(a->follower.follow, &status);
+    *log = (struct wallet_log){dsdn_follow_store(a->follower.follow), a->copy.dir, status.first, status.next, status.settled, &a->options};
+    return rc;
+}
+
+int wallet_log_read(const struct wallet_log *log, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_batch *batch, struct dsdn_error *error)
+{
+    struct dsdn_record record;
+    const struct dsdn_options *o = log->options;
+    *batch = (struct dsdn_batch){.len = 0};
+    if (o && o->cancelled && o->cancelled(o->self)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while reading the log");
+    int rc = dsdn_store_read(log->store, sequence, buffer, &record, error);
+    return rc ? rc : dsdn_batch_decode(record.batch, record.len, batch, error);
+}
+
+int wallet_log_find_time(const struct wallet_log *log, uint64_t time_ms, uint64_t *first, struct dsdn_error *error)
+{
+    struct dsdn_buffer buffer = {.len = 0};
+    int rc = DSDN_OK;
+    *first = log->first;
+    for (uint64_t end = log->end; !rc && *first < end;) {
+        uint64_t middle = *first + (end - *first) / 2;
+        struct dsdn_batch batch;
+        rc = wallet_log_read(log, middle, &buffer, &batch, error);
+        if (batch.header.time_ms < time_ms)
+            *first = middle + 1;
+        else
+            end = middle;
+    }
+    dsdn_buffer_free(&buffer);
+    return rc;
+}
+
+int wallet_fail_pruned(const struct wallet_log *log, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "this needs older history: the home's copy of the log starts at batch %llu.  A home without the file prune-log keeps all history",
+                     (unsigned long long)log->first);
+}
+
+/* ---- fees ---- */
+
+/* Where fees come from and go to. */
+struct meter {
+    uint64_t balance;   /* of the account */
+    uint64_t gas;       /* all gas fees so far */
+    uint64_t collected; /* all that the treasury and the sequencer have received, or that was burnt */
+};
+
+static struct meter read_meter(const struct dsdn_state *s, const uint8_t account[32])
+{
+    const struct dsdn_row_fee_total totals = dsdn_fee_totals(s);
+    uint32_t row = dsdn_supply_find(s, "\0");
+    uint64_t kept = row == DSDN_NO_ROW ? 0 : dsdn_supply_at(s, row)->treasury + dsdn_supply_at(s, row)->burned;
+    return (struct meter){dsdn_chain_balance(s, account), totals.fees, kept + totals.publisher_fees};
+}
+
+struct replay {
+    const struct wallet_watcher *watcher;
+    struct dsdn_prepared batch;
+    const struct dsdn_prepared_bundle *own; /* whose events are running */
+    struct meter meter;                     /* after the previous step */
+};
+
+static const struct dsdn_prepared_bundle *if_own(const struct replay *r, const struct dsdn_prepared_bundle *b)
+{
+    return b->bundle.kind != DSDN_BUNDLE_AUTHORITY && dsdn_equal32(b->bundle.author, r->watcher->account) ? b : NULL;
+}
+
+static const struct dsdn_prepared_bundle *own_direct(const struct replay *r)
+{
+    for (uint32_t i = 0; i < r->batch.bundle_cnt && r->batch.bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++)
+        if (if_own(r, &r->batch.bundles[i])) return &r->batch.bundles[i];
+    return NULL;
+}
+
+/* Fees are measured, not computed, so they are right for every event and protocol version. */
+static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct replay *r = self;
+    const struct meter now = read_meter(s, r->watcher->account);
+    uint64_t spent = dsdn_capped_sub(r->meter.balance, now.balance), collected = dsdn_capped_sub(now.collected, r->meter.collected);
+    struct wallet_step told = {s, &r->batch, step, NULL, spent < collected ? spent : collected};
+    if (step->kind == DSDN_STEP_SCHEDULE) told.own = own_direct(r); /* forced inclusion is paid before anything else */
+    if (step->kind == DSDN_STEP_EVENT) told.own = r->own;
+    if (step->kind == DSDN_STEP_NONCE) {
+        told.own = r->own = if_own(r, &r->batch.bundles[step->number]);
+        told.fee = now.gas - r->meter.gas;
+    }
+    if (!told.own) told.fee = 0;
+    r->meter = now;
+    r->watcher->step(r->watcher->self, &told);
+}
+
+/* ---- replaying ---- */
+
+static int restore(const struct wallet_log *log, uint64_t latest, struct dsdn_engine **engine, struct dsdn_error *error)
+{
+    struct dsdn_engine_options options = {.hash_seed = 0};
+    struct dsdn_checkpoint_info info;
+    char dir[DSDN_CHECKPOINT_PATH], path[DSDN_CHECKPOINT_PATH];
+    if (getrandom(&options.hash_seed, sizeof options.hash_seed, 0) < 0) return dsdn_fail_errno(error, errno, "reading random bytes");
+    int rc = client_path(log->dir, "log", dir, error);
+    if (rc) return rc;
+    if (!dsdn_checkpoint_nearest(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options}, log->store, dir, latest, engine, &info, path))
+        return info.sequence < log->first ? wallet_fail_pruned(log, error) : DSDN_OK;
+    if (log->first) return wallet_fail_pruned(log, error);
+    struct dsdn_view genesis = dsdn_store_genesis(log->store);
+    rc = dsdn_engine_new(&dsdn_catalogue, &options, engine, error);
+    return rc ? rc : dsdn_engine_genesis(*engine, genesis.bytes, genesis.len, error);
+}
+
+/* The follower has judged and verified these batches already. */
+static int run(const struct wallet_log *log, uint64_t from, struct dsdn_engine *engine, struct replay *r, struct dsdn_buffer *buffer,
+               struct dsdn_error *error)
+{
+    const struct wallet_watcher *w = r->watcher;
+    const struct dsdn_state *s = dsdn_engine_state(engine);
+    for (uint64_t sequence = dsdn_head(s)->sequence; sequence < log->end; sequence++) {
+        struct dsdn_batch batch;
+        int rc = wallet_log_read(log, sequence, buffer, &batch, error);
+        if (rc) return rc;
+        if (sequence >= from && !w->before(w->self, s, &batch.header)) return DSDN_OK;
+        if (sequence == from) {
+            r->meter = read_meter(s, w->account);
+            dsdn_engine_observe(engine, on_step, r);
+        }
+        rc = dsdn_prepare(&r->batch, &dsdn_catalogue, dsdn_engine_seed(engine), batch.bytes, batch.len, error);
+        if (!rc) rc = dsdn_engine_apply(engine, &r->batch, error);
+        if (rc) return rc;
+    }
+    (void)w->before(w->self, s, NULL);
+    return DSDN_OK;
+}
+
+int wallet_replay(const struct wallet_log *log, uint64_t from, const struct wallet_watcher *watcher, struct dsdn_error *error)
+{
+    struct replay r = {.watcher = watcher};
+    struct dsdn_buffer buffer = {.len = 0};
+    struct dsdn_engine *engine = NULL;
+    int rc = restore(log, from, &engine, error);
+    if (!rc) rc = run(log, from, engine, &r, &buffer, error);
+    dsdn_prepared_free(&r.batch);
+    dsdn_buffer_free(&buffer);
+    dsdn_engine_free(engine);
+    return rc;
+}

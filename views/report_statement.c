@@ -1,0 +1,213 @@
+#include "views/statement.h"
+
+#include "log/typed.h"
+#include "views/records.h"
+#include "views/wallet.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+enum { TOKEN_PLACES = 8, USD_PLACES = 9, CSV_LINE_MAX = 4096 };
+
+static const struct {
+    const char *name;
+    int sign; /* in the total; prepaid rent is not a cost until it is used */
+} kinds[STATEMENT_KINDS] = {{"storage", 1},   {"compute", 1},        {"fee", 1},    {"refund", -1},
+                            {"rent_paid", 0}, {"rent_withdrawn", 0}, {"reward", 1}, {"loss", -1}};
+
+int statement_month(struct statement *m, const char *text, uint64_t now_ms, struct dsdn_error *error)
+{
+    char day[REPORT_DATE_LEN];
+    struct tm tm;
+    (void)snprintf(m->month, sizeof m->month, "%.7s", text ? text : report_date(NULL, now_ms, day));
+    (void)snprintf(day, sizeof day, "%s-01", m->month);
+    bool known = (!text || strlen(text) == strlen("2026-12")) && dsdn_typed_time(day, &m->start_ms);
+    time_t start = (time_t)(m->start_ms / 1000);
+    if (!known || !gmtime_r(&start, &tm)) return dsdn_fail(error, DSDN_E_USAGE, "write the month as YYYY-MM, such as 2026-12");
+    tm.tm_mon++;
+    m->end_ms = (uint64_t)timegm(&tm) * 1000;
+    return DSDN_OK;
+}
+
+void statement_add(struct statement *m, const struct statement_line *line, uint64_t merges_from_ms)
+{
+    struct statement_line added = *line;
+    for (size_t i = m->cnt; i-- && m->lines[i].time_ms >= merges_from_ms;) {
+        if (m->lines[i].kind != line->kind || !dsdn_equal32(m->lines[i].id, line->id)) continue;
+        added.units += m->lines[i].units;
+        memmove(&m->lines[i], &m->lines[i + 1], (--m->cnt - i) * sizeof *line);
+        break;
+    }
+    if (m->cnt == m->cap) {
+        struct statement_line *grown = reallocarray(m->lines, 2 * m->cap + 64, sizeof *grown);
+        m->failed |= !grown;
+        if (!grown) return;
+        m->lines = grown;
+        m->cap = 2 * m->cap + 64;
+    }
+    m->lines[m->cnt++] = added;
+}
+
+/* ---- totals ---- */
+
+struct sum {
+    dsdn_u128 units, nano_usd; /* two's complement */
+    uint64_t lines, unpriced, stale;
+};
+
+static void add_line(struct sum *sum, const struct statement_line *line, int sign)
+{
+    dsdn_u128 usd = usd_value(line->rate, line->units), units = line->units;
+    sum->units += sign < 0 ? -units : units;
+    sum->nano_usd += sign < 0 ? -usd : usd;
+    sum->lines++;
+    sum->unpriced += !line->rate.nano_usd;
+    sum->stale += line->rate.nano_usd && line->rate.source != DSDN_PRICE_FRESH;
+}
+
+static const char *sign_of(dsdn_u128 value)
+{
+    return value >> 127 ? "-" : "";
+}
+
+static dsdn_u128 size_of(dsdn_u128 value)
+{
+    return value >> 127 ? -value : value;
+}
+
+static void put_number(struct dsdn_text *t, const char *key, dsdn_u128 value, unsigned places)
+{
+    char digits[AMOUNT_TEXT_LEN], text[AMOUNT_TEXT_LEN + 1];
+    (void)snprintf(text, sizeof text, "%s%s", sign_of(value), decimal_text(size_of(value), places, places, digits));
+    dsdn_text_member_string(t, key, text);
+}
+
+static void tell_sum(const struct report *r, const char *key, const char *label, const struct sum *sum)
+{
+    char usd[AMOUNT_TEXT_LEN], tokens[AMOUNT_TEXT_LEN];
+    dsdn_text_key(r->json, key);
+    dsdn_text_open(r->json, '{');
+    put_number(r->json, "amount", sum->units, 0);
+    put_number(r->json, "usd", sum->nano_usd, USD_PLACES);
+    dsdn_text_member_u64(r->json, "lines_without_price", sum->unpriced);
+    dsdn_text_close(r->json, '}');
+    decimal_text(size_of(sum->units), TOKEN_PLACES, 0, tokens);
+    if (sum->unpriced == sum->lines)
+        report_line(r, "%-15s %s%s NUSA", label, sign_of(sum->units), tokens);
+    else
+        report_line(r, "%-15s %s%s%s (%s%s NUSA)%s", label, sign_of(sum->nano_usd), usd_text(size_of(sum->nano_usd), usd), sum->stale ? "*" : "",
+                    sign_of(sum->units), tokens, sum->unpriced ? TR(r, "; the USD leave out the lines without a price") : "");
+}
+
+/* ---- text and JSON ---- */
+
+static const char *kind_text(const struct report *r, enum statement_kind kind)
+{
+    const char *const texts[STATEMENT_KINDS] = {TR(r, "storage"),   TR(r, "compute"),        TR(r, "fee"),    TR(r, "refund"),
+                                                TR(r, "rent paid"), TR(r, "rent withdrawn"), TR(r, "reward"), TR(r, "lost")};
+    return texts[kind];
+}
+
+static void tell_line(const struct report *r, const struct statement_line *line)
+{
+    char date[REPORT_DATE_LEN], amount[AMOUNT_TEXT_LEN], id[65] = "";
+    if (!dsdn_zero32(line->id)) dsdn_hex_encode(line->id, 32, id);
+    amount_text(line->rate, line->units, amount);
+    report_line(r, "%.16s  %-14s  %-*s%s%.16s%s%s", report_date(r->words, line->time_ms, date), kind_text(r, line->kind), *id ? 32 : 0, amount,
+                *id ? "  " : "", id, *line->text ? "  " : "", line->text);
+    dsdn_text_open(r->json, '{');
+    dsdn_text_member_u64(r->json, "time_ms", line->time_ms);
+    dsdn_text_member_string(r->json, "kind", kinds[line->kind].name);
+    dsdn_text_member_decimal(r->json, "amount", line->units);
+    if (line->rate.nano_usd) put_number(r->json, "usd", usd_value(line->rate, line->units), USD_PLACES);
+    usd_rate_write(r->json, line->rate);
+    if (*id) dsdn_text_member_string(r->json, "id", id);
+    dsdn_text_member_string(r->json, "text", line->text);
+    dsdn_text_close(r->json, '}');
+}
+
+static void tell_head(const struct report *r, const struct statement *m)
+{
+    char address[ADDRESS_TEXT_LEN], date[REPORT_DATE_LEN];
+    report_line(r, m->type == STATEMENT_INVOICE ? TR(r, "Invoice for %s (UTC) of %s") : TR(r, "Delegation rewards in %s (UTC) of %s"), m->month,
+                address_text(m->owner, address));
+    if (!m->final) report_line(r, TR(r, "Not final: it covers the log until %s."), report_date(r->words, m->until_ms, date));
+    report_line(r, "%s", "");
+    dsdn_text_member_string(r->json, "month", m->month);
+    dsdn_text_member_u64(r->json, "until_ms", m->until_ms);
+    dsdn_text_member_u64(r->json, "batches", m->batches);
+    dsdn_text_key(r->json, "final");
+    dsdn_text_bool(r->json, m->final);
+}
+
+void report_statement(const struct report *r, const struct statement *m)
+{
+    struct sum sums[STATEMENT_KINDS] = {{.lines = 0}}, total = {.lines = 0};
+    uint64_t stale = 0;
+    tell_head(r, m);
+    report_open_list(r, "lines");
+    for (size_t i = 0; i < m->cnt; i++) {
+        const struct statement_line *line = &m->lines[i];
+        tell_line(r, line);
+        add_line(&sums[line->kind], line, 1);
+        if (kinds[line->kind].sign) add_line(&total, line, kinds[line->kind].sign);
+    }
+    dsdn_text_close(r->json, ']');
+    if (m->cnt) report_line(r, "%s", "");
+    dsdn_text_key(r->json, "totals");
+    dsdn_text_open(r->json, '{');
+    for (int kind = 0; kind < STATEMENT_KINDS; kind++)
+        if (sums[kind].lines && kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &sums[kind]);
+    tell_sum(r, "total", TR(r, "total"), &total);
+    for (int kind = 0; kind < STATEMENT_KINDS; kind++) {
+        if (sums[kind].lines && !kinds[kind].sign) tell_sum(r, kinds[kind].name, kind_text(r, (enum statement_kind)kind), &sums[kind]);
+        stale += sums[kind].stale;
+    }
+    dsdn_text_close(r->json, '}');
+    if (stale) report_line(r, "%s", TR(r, "* The price was stale at that time."));
+}
+
+/* ---- CSV ---- */
+
+static struct dsdn_cell text_cell(struct dsdn_text *t, const char *text)
+{
+    size_t at = t->len;
+    if (!text || !*text) return (struct dsdn_cell){.kind = DSDN_CELL_NULL};
+    dsdn_text_put(t, text, strlen(text));
+    return (struct dsdn_cell){.kind = DSDN_CELL_TEXT, .at = at, .len = t->len - at};
+}
+
+static int write_row(struct records *records, struct dsdn_text *t, const struct statement_line *line, struct dsdn_error *error)
+{
+    char date[REPORT_DATE_LEN], tokens[AMOUNT_TEXT_LEN], usd[AMOUNT_TEXT_LEN], price[AMOUNT_TEXT_LEN], id[65];
+    bool priced = line->rate.nano_usd;
+    dsdn_hex_encode(line->id, 32, id);
+    report_date(NULL, line->time_ms, date);
+    date[strlen("2026-12-27 13:00:00")] = 0;
+    const char *const texts[] = {date,
+                                 kinds[line->kind].name,
+                                 decimal_text(line->units, TOKEN_PLACES, TOKEN_PLACES, tokens),
+                                 priced ? decimal_text(usd_value(line->rate, line->units), USD_PLACES, USD_PLACES, usd) : NULL,
+                                 priced ? decimal_text(line->rate.nano_usd, USD_PLACES, USD_PLACES, price) : NULL,
+                                 usd_source_name(line->rate.source),
+                                 dsdn_zero32(line->id) ? NULL : id,
+                                 line->text};
+    struct dsdn_cell cells[sizeof texts / sizeof *texts];
+    dsdn_text_clear(t);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) cells[i] = text_cell(t, texts[i]);
+    return records_row(records, t, cells, error);
+}
+
+int statement_write_csv(const struct statement *m, FILE *out, struct dsdn_error *error)
+{
+    static const struct field fields[] = {{.name = "time_utc"},  {.name = "kind"},         {.name = "nusa"}, {.name = "usd"},
+                                          {.name = "usd_price"}, {.name = "price_source"}, {.name = "id"},   {.name = "text"}};
+    struct records records;
+    struct dsdn_text t;
+    int rc = records_open(&records, out, NULL, false, FORMAT_CSV, NULL, fields, sizeof fields / sizeof *fields, error);
+    if (rc) return rc;
+    dsdn_text_init(&t, CSV_LINE_MAX, 0);
+    for (size_t i = 0; !rc && i < m->cnt; i++) rc = write_row(&records, &t, &m->lines[i], error);
+    dsdn_text_free(&t);
+    return records_close(&records, rc, error);
+}
