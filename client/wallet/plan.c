@@ -312,8 +312,12 @@ static int plan_vote(const struct job *j)
     struct preview *p = j->p;
     const struct dsdn_row_proposal *proposal = dsdn_proposal_of(j->s, p->proposal = j->order->number);
     uint8_t key[dsdn_KEY_LEN_community_vote];
-    if (!proposal) return refuse_for(j, DSDN_UNMET(PROPOSAL_UNKNOWN));
-    if (proposal->status != DSDN_PROPOSAL_VOTING) return refuse_for(j, DSDN_UNMET(VOTE_ENDED));
+    const struct dsdn_ev_community_vote_cast e = {.proposal = p->proposal, .vote = j->order->vote};
+    dsdn_outcome refusal = dsdn_community_vote_refusal(j->s, j->account->key, &e);
+    if (refusal == DSDN_RESULT(NO_EFFECT)) return REFUSE(j, "this key has cast that vote already");
+    if (refusal == DSDN_UNMET(VOTER_UNKNOWN))
+        return REFUSE(j, "only delegations from before the proposal give an advisory vote; validators vote with `dsdn-validator vote`");
+    if (refusal) return refuse_for(j, refusal);
     dsdn_store64_be(key, p->proposal);
     memcpy(key + 8, j->account->key, 32);
     uint32_t row = dsdn_community_vote_find(j->s, key);
@@ -321,9 +325,7 @@ static int plan_vote(const struct job *j)
     p->vote = j->order->vote;
     p->weight = cast ? cast->weight : dsdn_community_weight(j->s, j->account->key, proposal);
     p->fee = row_fees(j, !cast);
-    if (cast && cast->vote == p->vote) return REFUSE(j, "this key has cast that vote already");
-    if (!p->weight) return REFUSE(j, "only delegations from before the proposal give an advisory vote; validators vote with `dsdn-validator vote`");
-    return finish(j, dsdn_EVENT_community_vote_cast, &(struct dsdn_ev_community_vote_cast){.proposal = p->proposal, .vote = p->vote}, 0);
+    return finish(j, dsdn_EVENT_community_vote_cast, &e, 0);
 }
 
 int wallet_plan(const struct wallet_account *account, const struct wallet_order *order, struct wallet_plan *plan, struct dsdn_error *error)
