@@ -103,14 +103,12 @@ int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const cha
 int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool withdraw, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    uint32_t row = node ? dsdn_node_find(s, node) : DSDN_NO_ROW;
-    uint8_t role = node ? DSDN_NODE_ROLE_STORAGE : DSDN_NODE_ROLE_VALIDATOR;
-    if (!node) node = a->key.public_key;
+    uint32_t row = dsdn_node_find(s, node);
     struct dsdn_ev_stake_withdraw_requested back = {.beneficiary = node, .amount = {.units = units}};
     struct dsdn_ev_stake_deposited there = {.staker = a->key.public_key,
                                             .beneficiary = node,
                                             /* a storage node is registered behind its stake */
-                                            .role = row == DSDN_NO_ROW ? role : dsdn_node_at(s, row)->role,
+                                            .role = row == DSDN_NO_ROW ? DSDN_NODE_ROLE_STORAGE : dsdn_node_at(s, row)->role,
                                             .amount = {.units = units}};
     return withdraw ? agent_do(a, dsdn_EVENT_stake_withdraw_requested, &back, error)
                     : agent_do(a, dsdn_EVENT_stake_deposited, &there, error);

@@ -19,7 +19,7 @@ int client_node_find(const struct dsdn *a, const char *prefix, uint32_t *row, st
 /* client_node_update: NULL and 0 keep the present values. */
 int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const char *address, uint64_t capacity_gb, struct dsdn_error *error);
 
-/* client_stake locks tokens for a node, or requests them back.  node NULL: for the client's own key as a validator. */
+/* client_stake locks tokens for a node, or requests them back. */
 int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool withdraw, struct dsdn_error *error);
 
 /* ---- adopt.c ---- */

@@ -45,7 +45,7 @@ stop v2
 metric_is 0 missed_blocks v1 || fail "v1 missed a window"
 row_is standing ".validator == \"${key[v1]}\" and .storage == 12000 and .sequence != \"0\"" || fail "the report: $(rows standing)"
 
-succeeds as alice stake validator 100000
+succeeds as alice validator stake 100000 --yes
 await row_is validator ".id == \"${key[alice]}\"" || fail "alice is no validator"
 
 # ---- metrics and alerts ----

@@ -1,0 +1,447 @@
+/* The wallet's previews against what the reducers then do, and its statements against a log. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/wallet/wallet.h"
+#include "roles/duty/queries.h"
+#include "tests/support/chain_util.h"
+#include "tests/support/scratch.h"
+#include "views/wallet.h"
+
+enum { VALIDATOR = 5, RIVAL, STRANGER, HOUR = 3600000, GAS_PRICE = 8, ROW_FEE = 10000 };
+
+static struct {
+    struct chain chain;
+    struct path dir;
+    struct dsdn_store *store;
+    struct wallet_plan plan;
+    struct dsdn_error error;
+    char *text; /* what was printed last */
+    size_t text_len;
+    struct dsdn_text json;
+} w;
+
+static struct dsdn_state *state(void)
+{
+    return chain_state(&w.chain);
+}
+
+static const uint8_t *key(int person)
+{
+    return key_bytes(&w.chain, person);
+}
+
+static const char *address(int person)
+{
+    static char text[PEOPLE][ADDRESS_TEXT_LEN];
+    return address_text(key(person), text[person]);
+}
+
+static void open_network(uint8_t version)
+{
+    struct dsdn_sign_key keys[PEOPLE];
+    for (int i = 0; i < PEOPLE; i++) keys[i] = key_of((uint8_t)i);
+    struct dsdn_rec_validator_entry validators[] = {{keys[VALIDATOR].public_key, {0, 90000 * TOKEN}, {(const uint8_t *)"one", 3}},
+                                                    {keys[RIVAL].public_key, {0, 10000 * TOKEN}, {(const uint8_t *)"two", 3}}};
+    struct chain_options o = {.level = 2,
+                              .version = version,
+                              .parameters = {{"duty_ms", HOUR}, {"gas_price_min", GAS_PRICE}, {"issue_model", 1}, {"reward_pool", 1000000 * TOKEN},
+                                             {"reward_years", 0}, {"row_fee", ROW_FEE}, {"validator_epoch_ms", HOUR}},
+                              .allocations = {{.account = keys[ALICE].public_key, .amount = {0, 1000 * TOKEN}},
+                                              {.account = keys[BOB].public_key, .amount = {0, 500 * TOKEN}, .vest_start = T0, .vest_cliff_s = 1000000, .vest_len_s = 2000000},
+                                              {.account = keys[VALIDATOR].public_key, .amount = {0, 5000 * TOKEN}}},
+                              .validator_cnt = 2,
+                              .validators = validators};
+    if (version < 4) memset(o.parameters, 0, sizeof o.parameters);
+    chain_open(&w.chain, &o);
+    w.chain.unchecked = true;
+    w.dir = scratch_make();
+    const struct path log = sub(&w.dir, "log");
+    const struct dsdn_genesis *g = &w.chain.log.genesis;
+    assert_int_equal(dsdn_store_create(log.text, &(struct dsdn_store_options){.write = true}, (struct dsdn_view){g->bytes, g->len}, g->hash, NULL, NULL), 0);
+    assert_int_equal(dsdn_store_open(log.text, &(struct dsdn_store_options){.write = true}, &w.store, NULL, NULL), 0);
+    dsdn_text_init(&w.json, 1 << 20, 0);
+}
+
+static int set_up(void **unused)
+{
+    (void)unused;
+    open_network(4);
+    return 0;
+}
+
+static int tear_down(void **unused)
+{
+    (void)unused;
+    dsdn_store_close(w.store);
+    scratch_remove(&w.dir);
+    chain_close(&w.chain);
+    dsdn_text_free(&w.json);
+    free(w.text);
+    w.text = NULL;
+    return 0;
+}
+
+/* ---- batches, which also go into the store ---- */
+
+static void keep_batch(void)
+{
+    const struct dsdn_prepared *p = &w.chain.log.prepared;
+    assert_int_equal(dsdn_store_append(w.store, p->batch.bytes, p->batch.len, p->batch.header.sequence, p->batch.hash, p->op_cnt, 0, NULL), 0);
+}
+
+static void pass(uint64_t ms)
+{
+    chain_at(&w.chain, w.chain.time_ms + ms);
+    keep_batch();
+}
+
+static void submit(int person, uint32_t event, const void *fields)
+{
+    gives(OK, chain_event(&w.chain, person, event, fields));
+    keep_batch();
+}
+
+static struct wallet_log stored_log(void)
+{
+    assert_int_equal(dsdn_store_sync(w.store, NULL), 0);
+    return (struct wallet_log){w.store, w.dir.text, 0, dsdn_head(state())->sequence, dsdn_head(state())->sequence, NULL};
+}
+
+/* One window, in which the larger validator reports this price. */
+static void window(uint64_t nano_usd)
+{
+    submit(VALIDATOR, dsdn_EVENT_validator_reported,
+           &(struct dsdn_ev_validator_reported){.window_end = dsdn_window_end(state(), dsdn_clock_at(state(), w.chain.time_ms)), .root = key(0), .price = nano_usd});
+    for (uint64_t end = dsdn_window_end(state(), dsdn_clock_latest(state())); dsdn_clock_latest(state()) <= end;) pass(HOUR / 4);
+}
+
+/* ---- the wallet ---- */
+
+static struct report begin_report(int person)
+{
+    free(w.text);
+    dsdn_text_clear(&w.json);
+    dsdn_text_open(&w.json, '{');
+    return (struct report){.out = open_memstream(&w.text, &w.text_len), .state = state(), .now_ms = w.chain.time_ms, .user = key(person), .json = &w.json};
+}
+
+static void says(const char *text, const char *part)
+{
+    if (!strstr(text, part)) fail_msg("no \"%s\" in:\n%s", part, text);
+}
+
+static int plan(int person, struct wallet_request request)
+{
+    static struct wallet_order order;
+    w.error = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = wallet_read(&request, &order, &w.error);
+    if (!rc) rc = wallet_resolve(state(), key(person), &order, &w.error);
+    if (!rc) rc = wallet_plan(&(struct wallet_account){state(), key(person), w.chain.time_ms, 0}, &order, &w.plan, &w.error);
+    if (rc) return rc;
+    const struct report r = begin_report(person);
+    report_preview(&r, &w.plan.preview);
+    fclose(r.out);
+    return DSDN_OK;
+}
+
+/* Plans a request and submits it.  The log must accept it, and leave exactly the balance of the preview. */
+static void carry_out(int person, struct wallet_request request)
+{
+    struct log *l = &w.chain.log;
+    if (plan(person, request)) fail_msg("%s", w.error.message);
+    const struct preview *p = &w.plan.preview;
+    log_bundle(l, DSDN_BUNDLE_POOL, &w.chain.keys[person], ++w.chain.nonces[person], 0);
+    if (p->gas) log_event(l, dsdn_EVENT_fee_offered, 1, &(struct dsdn_ev_fee_offered){.limit = p->gas / GAS_PRICE, .price = GAS_PRICE});
+    assert_int_equal(dsdn_batch_builder_event(l->builder, w.plan.type, w.plan.version, w.plan.payload, w.plan.len, NULL), 0);
+    log_end(l);
+    chain_apply(&w.chain);
+    keep_batch();
+    gives(OK, l->prepared.outcomes[l->prepared.op_cnt - 1]);
+    assert_int_equal(dsdn_chain_spendable(state(), key(person), w.chain.time_ms), p->after);
+}
+
+#define REQUEST(what, ...)             ((struct wallet_request){.kind = PREVIEW_##what, __VA_ARGS__})
+#define DOES(person, what, to, amount) carry_out(person, REQUEST(what, .target = (to), .value = (amount)))
+#define REFUSES(person, what, to, amount, why)                                          \
+    do {                                                                                \
+        assert_int_not_equal(plan(person, REQUEST(what, .target = (to), .value = (amount))), 0); \
+        says(w.error.message, why);                                                     \
+    } while (0)
+
+static void payments(void **unused)
+{
+    char secret[65];
+    (void)unused;
+    DOES(ALICE, PAY, address(CAROL), "99.99999999");
+    assert_int_equal(w.plan.preview.gas, 29120 * GAS_PRICE);
+    assert_int_equal(w.plan.preview.fee, ROW_FEE);
+    says(w.json.bytes, "new_recipient");
+    assert_null(strstr(w.text, "related"));
+    DOES(ALICE, PAY, address(CAROL), "100");
+    says(w.text, "mark them as related");
+    assert_null(strstr(w.text, "never seen"));
+    DOES(ALICE, PAY, address(VALIDATOR), "1");
+    says(w.text, "`dsdn delegate` keeps them yours");
+
+    REFUSES(ALICE, PAY, address(ALICE), "1", "own account");
+    REFUSES(ALICE, PAY, address(CAROL), "800", "at most 798.99281121 NUSA");
+    REFUSES(ALICE, PAY, address(CAROL), "184467440737.09551615", "at most");
+    REFUSES(ALICE, PAY, address(CAROL), "5usd", "no token price");
+    REFUSES(BOB, PAY, address(CAROL), "1", "500 NUSA are still vesting");
+    REFUSES(STRANGER, PAY, address(CAROL), "all", "the fee alone");
+    REFUSES(ALICE, PAY, "0000000000000000000000000000000000000000000000000000000000000000", "1", "not a public key");
+    dsdn_hex_encode(w.chain.keys[BOB].secret, 32, secret);
+    REFUSES(ALICE, PAY, secret, "1", "secret key");
+    REFUSES(ALICE, DELEGATE, secret, "100", "secret key");
+    assert_null(strstr(w.error.message, secret));
+
+    DOES(ALICE, PAY, address(DAVE), "all");
+    assert_int_equal(w.plan.preview.after, 0);
+}
+
+/* With a link's fee the amount would fall below the threshold of links. */
+static void all_at_the_threshold_of_links(void **unused)
+{
+    (void)unused;
+    DOES(ALICE, PAY, address(CAROL), "100.00237960");
+    DOES(CAROL, PAY, address(VALIDATOR), "all");
+    assert_int_equal(w.plan.preview.amount, 100 * TOKEN - 1);
+}
+
+static void usd_needs_a_fresh_price(void **unused)
+{
+    (void)unused;
+    window(50000000);
+    DOES(ALICE, PAY, address(CAROL), "$2");
+    says(w.text, "pay           $2.00 (40 NUSA)\n");
+    w.chain.time_ms += DSDN_SETTING(state(), price_stale_ms) + 1; /* the log has stopped */
+    REFUSES(ALICE, PAY, address(CAROL), "$2", "stale");
+    assert_int_equal(plan(ALICE, REQUEST(PAY, .target = address(CAROL), .value = "40")), 0);
+    says(w.text, "$2.00* (40 NUSA)");
+    says(w.text, "* stale");
+}
+
+static void delegation(void **unused)
+{
+    (void)unused;
+    DOES(VALIDATOR, COMMISSION, NULL, "10");
+    REFUSES(ALICE, DELEGATE, "one", "99.99999999", "at least 100 NUSA");
+    REFUSES(ALICE, DELEGATE, "three", "100", "no validator has that name");
+    REFUSES(ALICE, DELEGATE, address(BOB), "100", "no validator has that address");
+    REFUSES(BOB, DELEGATE, "one", "100", "vesting");
+    REFUSES(ALICE, UNDELEGATE, "one", "all", "no delegation");
+    DOES(ALICE, DELEGATE, "one", "300");
+    REFUSES(VALIDATOR, COMMISSION, NULL, "11.01", "at most 11 %");
+    DOES(VALIDATOR, COMMISSION, NULL, "11");
+    says(w.text, "takes effect on");
+    DOES(ALICE, DELEGATE, address(VALIDATOR), "200");
+    says(w.text, "10 % of rewards; rises to 11 % on");
+    says(w.json.bytes, "pending_restarts");
+    DOES(ALICE, UNDELEGATE, "one", "50");
+    assert_int_equal(w.plan.preview.returned, 50 * TOKEN);
+    for (int i = 0; i < 3; i++) window(0);
+    REFUSES(ALICE, UNDELEGATE, "one", "9000", "worth only");
+    REFUSES(ALICE, UNDELEGATE, "one", "450", "must keep at least 100 NUSA");
+
+    uint64_t lost = 0;
+    for (int i = 0; i < 8; i++) {
+        const struct account_totals before = account_totals(state(), key(ALICE), w.chain.time_ms);
+        DOES(ALICE, UNDELEGATE, "one", i < 7 ? "7.00000001" : "all");
+        const struct account_totals after = account_totals(state(), key(ALICE), w.chain.time_ms);
+        assert_int_equal(after.unbonding - before.unbonding, w.plan.preview.unbonding);
+        assert_int_equal(before.total - after.total, w.plan.preview.gas + w.plan.preview.rounding);
+        lost += w.plan.preview.rounding;
+    }
+    assert_true(lost <= 8);
+    assert_int_equal(account_totals(state(), key(ALICE), w.chain.time_ms).delegated, 0);
+}
+
+static void names_stay_text(void **unused)
+{
+    static const char name[] = "=1+1\033]0;x\007";
+    (void)unused;
+    assert_int_not_equal(plan(VALIDATOR, REQUEST(DESCRIBE, .name = name)), 0);
+    carry_out(VALIDATOR, REQUEST(DESCRIBE, .name = "two", .website = "https://example.org"));
+    REFUSES(ALICE, DELEGATE, "two", "100", "2 validators have that name");
+    submit(VALIDATOR, dsdn_EVENT_validator_metadata_updated, &(struct dsdn_ev_validator_metadata_updated){.name = {(const uint8_t *)name, sizeof name - 1}});
+    DOES(ALICE, DELEGATE, address(VALIDATOR), "100");
+    says(w.text, "\"=1+1?]0;x?\"");
+    for (int i = 0; i < 4; i++) window(50000000);
+
+    struct report r = begin_report(ALICE);
+    struct statement m = {.type = STATEMENT_REWARDS};
+    const struct wallet_log log = stored_log();
+    memcpy(m.owner, key(ALICE), 32);
+    assert_int_equal(statement_month(&m, "1970-01", 0, NULL), 0);
+    assert_int_equal(wallet_statement(&log, &m, NULL), 0);
+    assert_int_equal(report_validators(&r, NULL), 0);
+    report_delegations(&r);
+    assert_int_equal(statement_write_csv(&m, r.out, NULL), 0);
+    fclose(r.out);
+    says(w.text, ",'=1+1?]0;x?\r\n");
+    assert_null(strchr(w.text, '\033'));
+    assert_null(strchr(w.json.bytes, '\033'));
+
+    /* The epochs add up to the growth of the delegation. */
+    struct account_delegation list[DSDN_DELEGATIONS_MAX];
+    uint64_t sum = 0;
+    assert_int_equal(account_delegations(state(), key(ALICE), list), 1);
+    assert_true(m.cnt >= 3);
+    for (size_t i = 0; i < m.cnt; i++) sum += m.lines[i].units;
+    assert_int_equal(sum, list[0].value - 100 * TOKEN);
+    free(m.lines);
+}
+
+static void stake_and_jail(void **unused)
+{
+    (void)unused;
+    REFUSES(ALICE, COMMISSION, NULL, "5", "not a validator");
+    REFUSES(VALIDATOR, UNJAIL, NULL, NULL, "not in jail");
+    DOES(ALICE, STAKE, NULL, "10");
+    says(w.json.bytes, "below_minimum");
+    DOES(ALICE, UNSTAKE, NULL, "all");
+    DOES(ALICE, NODE_STAKE, address(DAVE), ".5");
+    assert_int_equal(plan(ALICE, REQUEST(NODE_UNSTAKE, .target = address(DAVE), .value = "1")), DSDN_E_AUTHORITY);
+    window(0);
+    dsdn_standing_edit(state(), dsdn_standing_find(state(), key(VALIDATOR)))->jailed_until = w.chain.time_ms + HOUR;
+    REFUSES(ALICE, DELEGATE, "one", "100", "VALIDATOR_JAILED");
+    DOES(VALIDATOR, UNSTAKE, NULL, "1000");
+    says(w.text, "10 % of the amount is lost: 100 NUSA");
+    assert_int_equal(account_totals(state(), key(VALIDATOR), w.chain.time_ms).unbonding, w.plan.preview.unbonding);
+    DOES(VALIDATOR, UNJAIL, NULL, NULL);
+    assert_int_equal(w.plan.preview.fee, 1000 * TOKEN);
+    says(w.text, "Leaving jail is free from");
+}
+
+static void advisory_votes(void **unused)
+{
+    (void)unused;
+    DOES(ALICE, DELEGATE, "two", "400");
+    for (int i = 0; i < 2; i++) window(0);
+    submit(VALIDATOR, dsdn_EVENT_proposal_submitted, &(struct dsdn_ev_proposal_submitted){.title = {(const uint8_t *)"More", 4}});
+    REFUSES(ALICE, VOTE, "2", "yes", "PROPOSAL_UNKNOWN");
+    REFUSES(ALICE, VOTE, "1", "veto", "yes, no or abstain");
+    REFUSES(VALIDATOR, VOTE, "1", "yes", "only delegations");
+    DOES(ALICE, VOTE, "1", "no");
+    says(w.text, "no on proposal 1, with weight 20");
+    REFUSES(ALICE, VOTE, "1", "no", "already");
+    DOES(ALICE, VOTE, "1", "yes");
+}
+
+static void older_networks_say_why(void **unused)
+{
+    (void)unused;
+    open_network(3);
+    REFUSES(ALICE, DELEGATE, "one", "100", "delegation needs protocol 4.0.0, but this network runs 3.0.0");
+    REFUSES(VALIDATOR, UNJAIL, NULL, NULL, "needs protocol 4.0.0");
+    DOES(ALICE, PAY, address(CAROL), "1");
+    DOES(VALIDATOR, STAKE, NULL, "1");
+}
+
+/* ---- history ---- */
+
+static void transactions_are_found(void **unused)
+{
+    struct transaction tx = {.fee = 0};
+    uint8_t id[32];
+    char hex[65];
+    (void)unused;
+    pass(1);
+    DOES(ALICE, PAY, address(CAROL), "1");
+    dsdn_bundle_message(w.chain.log.genesis.hash, &w.chain.log.prepared.bundles[0].bundle, id);
+    dsdn_hex_encode(id, 32, hex);
+    hex[8] = 0;
+    w.chain.nonces[ALICE]--; /* a rival with the same nonce comes too late */
+    gives(DSDN_RESULT(DUPLICATE), chain_transfer(&w.chain, ALICE, key(DAVE), 1));
+    keep_batch();
+    const struct wallet_log log = stored_log();
+    assert_int_equal(wallet_search(&log, w.chain.log.genesis.hash, hex, &tx, NULL), 0);
+    assert_true(tx.status == TRANSACTION_APPLIED && tx.final && tx.sequence == 1);
+    assert_int_equal(tx.fee, w.plan.preview.fee + w.plan.preview.gas);
+
+    const struct dsdn_batch *last = &w.chain.log.prepared.batch;
+    assert_int_equal(transaction_open(&tx, w.chain.log.genesis.hash, (struct dsdn_view){last->body, last->header.body_len}, NULL), 0);
+    assert_int_equal(wallet_trace(&log, 0, &tx, NULL), 0);
+    assert_int_equal(tx.status, TRANSACTION_REPLACED);
+    assert_memory_equal(tx.replacement, id, 32);
+    assert_int_equal(wallet_search(&log, w.chain.log.genesis.hash, "00000000", &tx, NULL), DSDN_E_NOT_FOUND);
+    transaction_close(&tx);
+}
+
+static void print_invoice(const char *month)
+{
+    struct statement m = {.type = STATEMENT_INVOICE};
+    const struct wallet_log log = stored_log();
+    const struct report r = begin_report(ALICE);
+    memcpy(m.owner, key(ALICE), 32);
+    assert_int_equal(statement_month(&m, month, 0, NULL), 0);
+    assert_int_equal(wallet_statement(&log, &m, NULL), 0);
+    report_statement(&r, &m);
+    fclose(r.out);
+    free(m.lines);
+}
+
+static void invoices_have_the_prices_of_their_time(void **unused)
+{
+    (void)unused;
+    window(1000000000);
+    DOES(ALICE, PAY, address(CAROL), "1");
+    window(2000000000);
+    DOES(ALICE, PAY, address(CAROL), "1");
+    submit(VALIDATOR, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){.owner = key(ALICE), .amount = {0, 3 * TOKEN}});
+    print_invoice("1970-01");
+    says(w.text, "Not final");
+    pass(UINT64_C(31) * 24 * HOUR);
+    DOES(ALICE, PAY, address(CAROL), "1");
+    print_invoice("1970-01");
+    assert_null(strstr(w.text, "Not final"));
+    says(w.text, "$0.0024 (0.0024296 NUSA)");
+    says(w.text, "$0.0047 (0.0023296 NUSA)");
+    says(w.text, "rent paid       $6.00 (3 NUSA)");
+    says(w.text, address(VALIDATOR));
+    says(w.json.bytes, "\"total\":{\"amount\":\"475920\",\"usd\":\"0.007088800\"");
+    print_invoice("1970-02");
+    says(w.json.bytes, "\"total\":{\"amount\":\"232960\"");
+    for (const char *const *month = (const char *const[]){"1970-13", "1970-1", "december", "1970-01-01", NULL}; *month; month++)
+        assert_int_equal(statement_month(&(struct statement){.cnt = 0}, *month, 0, NULL), DSDN_E_USAGE);
+}
+
+/* At $0.05 the tariff's targets are 66,666,666 units for a copy of a GiB-month, and 20,000,000 for a GiB sent. */
+static void the_estimate_shows_usd_first(void **unused)
+{
+    (void)unused;
+    state()->parameters[DSDN_PARAMETER_network_price] = 20000000;
+    const struct report r = begin_report(ALICE);
+    report_monthly_costs(&r, (struct usd_rate){50000000, DSDN_PRICE_FRESH}, UINT64_C(100) << 30, UINT64_C(300) * 66666666, 50);
+    fclose(r.out);
+    says(w.text, "Estimated costs (monthly):\n"
+                 "  Storage (100 GiB):       $10.00 (~200 NUSA)\n"
+                 "  Bandwidth (50 GiB):      $0.50 (~10 NUSA)\n"
+                 "  Total:                   $10.50 (~210 NUSA)\n"
+                 "Note: ");
+    says(w.text, "Current rate: 1 NUSA = $0.05\n");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(payments),
+        TEST(all_at_the_threshold_of_links),
+        TEST(usd_needs_a_fresh_price),
+        TEST(delegation),
+        TEST(names_stay_text),
+        TEST(stake_and_jail),
+        TEST(advisory_votes),
+        cmocka_unit_test_teardown(older_networks_say_why, tear_down),
+        TEST(transactions_are_found),
+        TEST(invoices_have_the_prices_of_their_time),
+        TEST(the_estimate_shows_usd_first),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
