@@ -7,6 +7,7 @@
 
 #include "client/wallet/wallet.h"
 #include "roles/duty/queries.h"
+#include "statemachine/clock.h"
 #include "tests/support/chain_util.h"
 #include "tests/support/scratch.h"
 #include "views/wallet.h"
@@ -218,7 +219,7 @@ static void usd_needs_a_fresh_price(void **unused)
     window(50000000);
     DOES(ALICE, PAY, address(CAROL), "$2");
     says(w.text, "pay           $2.00 (40 NUSA)\n");
-    w.chain.time_ms += DSDN_SETTING(state(), price_stale_ms) + 1; /* the log has stopped */
+    w.chain.time_ms += (uint64_t)DSDN_SETTING(state(), price_stale_ms) + 1; /* the log has stopped */
     REFUSES(ALICE, PAY, address(CAROL), "$2", "stale");
     assert_int_equal(plan(ALICE, REQUEST(PAY, .target = address(CAROL), .value = "40")), 0);
     says(w.text, "$2.00* (40 NUSA)");

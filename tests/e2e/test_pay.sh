@@ -106,6 +106,8 @@ for n in 1 2 3 4; do "$run" again $n; done
 bill=$((1000 + 1048576 * 100000 / 1073741824)) # 10^9 cycles, and a MiB that was sent
 both_paid() { rows receipt | grep '"kind":2' | grep -q "\"paid\":\"$bill\""; }
 await both_paid || fail "computing is not paid: $(rows receipt | grep '"kind":2')"
+invoiced() { dsdn invoice --json | jq -e --arg bill "$bill" '.details | .totals.storage and any(.lines[]; .kind == "compute" and .amount == $bill)' >/dev/null; }
+await invoiced || fail "the invoice lacks storage or the receipt of $bill: $(dsdn invoice)"
 
 named() { grep -qs "member . does not sign" network/coordinator.log network/coordinator-2.log; }
 await named || fail "nobody names the member that is dead"
