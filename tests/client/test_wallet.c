@@ -45,8 +45,8 @@ static void open_network(uint8_t version)
 {
     struct dsdn_sign_key keys[PEOPLE];
     for (int i = 0; i < PEOPLE; i++) keys[i] = key_of((uint8_t)i);
-    struct dsdn_rec_validator_entry validators[] = {{keys[VALIDATOR].public_key, {0, 90000 * TOKEN}, {(const uint8_t *)"one", 3}},
-                                                    {keys[RIVAL].public_key, {0, 10000 * TOKEN}, {(const uint8_t *)"two", 3}}};
+    struct dsdn_rec_validator_entry validators[] = {{keys[VALIDATOR].public_key, {0, 150000 * TOKEN}, {(const uint8_t *)"one", 3}},
+                                                    {keys[RIVAL].public_key, {0, 50000 * TOKEN}, {(const uint8_t *)"two", 3}}};
     struct chain_options o = {.level = 2,
                               .version = version,
                               .parameters = {{"duty_ms", HOUR}, {"gas_price_min", GAS_PRICE}, {"issue_model", 1}, {"reward_pool", 1000000 * TOKEN},
@@ -189,7 +189,7 @@ static void payments(void **unused)
     says(w.text, "`dsdn delegate` keeps them yours");
 
     REFUSES(ALICE, PAY, address(ALICE), "1", "own account");
-    REFUSES(ALICE, PAY, address(CAROL), "800", "at most 798.99281121 NUSA");
+    REFUSES(ALICE, PAY, address(CAROL), "800", "at most 798.99048161 NUSA");
     REFUSES(ALICE, PAY, address(CAROL), "184467440737.09551615", "at most");
     REFUSES(ALICE, PAY, address(CAROL), "5usd", "no token price");
     REFUSES(BOB, PAY, address(CAROL), "1", "500 NUSA are still vesting");
