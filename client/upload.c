@@ -10,6 +10,8 @@
 #include "log/hash.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "roles/economy/queries.h"
+#include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
 
@@ -339,14 +341,27 @@ static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
     return rc;
 }
 
+/* The upload would otherwise declare the object again and again, and pay gas each time. */
+static int check_price(const struct sending *s, const struct dsdn_upload_status *status, struct dsdn_error *error)
+{
+    const struct dsdn_state *state = follower_state(&s->agent->follower);
+    if (s->known || !dsdn_rent_known(state) || !dsdn_storage_price(state) || !dsdn_tariff_refusal(state, dsdn_head(state)->time_ms) ||
+        dsdn_object_find(state, status->object) != DSDN_NO_ROW)
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s",
+                     TR(s->agent, "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
+}
+
 static int pay_ahead(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_upload_status status;
     dsdn_upload_status(s->upload, &status);
-    if (s->paid || (s->known && !s->put.days) || (s->alike && status.phase == DSDN_UPLOAD_READING)) return DSDN_OK;
+    if (s->alike && status.phase == DSDN_UPLOAD_READING) return DSDN_OK;
+    int rc = check_price(s, &status, error);
+    if (rc || s->paid || (s->known && !s->put.days)) return rc;
     s->paid = true;
     client_quote_money(s->agent, &s->put, s->known ? s->noted : status.object, &s->quote);
-    int rc = s->known ? DSDN_OK : warn_of_few_nodes(s, error);
+    rc = s->known ? DSDN_OK : warn_of_few_nodes(s, error);
     return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
 }
 

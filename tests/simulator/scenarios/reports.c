@@ -175,13 +175,13 @@ SCENARIO(reports_censored, 1)
     network.reporters[0]->options.host.coordinator = network.reporters[1]->options.host.coordinator = outside.url;
     network.reporters[1]->options.host.fallback = relay;
     celestia.on_post = refuse_reporter_1;
-    sim_run(WINDOW - sim.now_ms % WINDOW);
     start();
     sim_run(4 * MINUTE);
     SIM_CHECK(posted_directly(0) == 1, "it posted before a third of the window had passed");
     run_windows(6);
     check_no_misses(0);
-    SIM_CHECK(posted_directly(0) == windows().counted && !posted_directly(2), "%llu reports were posted", (unsigned long long)posted_directly(0));
+    SIM_CHECK(posted_directly(0) == windows().counted && !posted_directly(2), "%llu and %llu reports were posted in %llu windows",
+              (unsigned long long)posted_directly(0), (unsigned long long)posted_directly(2), (unsigned long long)windows().counted);
     network_end();
 }
 
