@@ -56,6 +56,9 @@ if(DSDN_TESTS)
   add_executable(bench-schedule schedule.c workload.c)
   target_link_libraries(bench-schedule PRIVATE dsdn_sinks PkgConfig::CMOCKA OpenSSL::Crypto)
   target_link_options(bench-schedule PRIVATE LINKER:--wrap=dsdn_chain_affinity)
+  add_executable(bench-economy economy.c workload.c)
+  target_link_libraries(bench-economy PRIVATE dsdn_roles dsdn_statemachine dsdn_log PkgConfig::CMOCKA OpenSSL::Crypto)
+  target_link_options(bench-economy PRIVATE LINKER:--wrap=dsdn_sign)
 endif()
 
 # Kernels that are compiled twice: native by this build, and to WebAssembly by clang, if it is there.

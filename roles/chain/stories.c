@@ -1,6 +1,7 @@
 /* stories.c: tokens, stake, and faults that are proven. */
 #include "log/hash.h"
 #include "roles/chain/queries.h"
+#include "roles/duty/queries.h"
 #include "roles/generator/model.h"
 #include "roles/registry/queries.h"
 #include "statemachine/clock.h"
@@ -139,6 +140,7 @@ void story_candidate(struct generator *g)
     struct author *a = &g->candidates[below(g, CANDIDATE_CNT)];
     const struct dsdn_row_stake *stake = stake_of(g, key_of(a), a);
     uint64_t least = (uint64_t)DSDN_SETTING(world(g), stake_min_validator);
+    if (dsdn_validator_closed(world(g), key_of(a)) || dsdn_power_room(world(g), key_of(a)) < 1000000000) return;
     if (!stake || stake->amount < least)
         put_deposit(g, a, key_of(a), DSDN_NODE_ROLE_VALIDATOR, least + below(g, 1000000000));
     else if (below(g, 2) && stake->unbonding_cnt < 16)
@@ -258,7 +260,8 @@ void story_fault(struct generator *g)
     const struct author *a = &g->candidates[below(g, CANDIDATE_CNT)];
     const struct dsdn_row_stake *stake = stake_of(g, key_of(a), a);
     uint32_t dice = below(g, 8);
-    if (dice < 2 && stake && stake->amount)
+    bool spared = dsdn_state_v4(world(g)) && a - g->candidates >= 3; /* a double signature closes the key for good */
+    if (dice < 2 && stake && stake->amount && !spared)
         put_double_sign(g, a);
     else if (n && was_silent(g, n)) {
         if (put_evidence(g, key_of(&n->author), LIVENESS, NULL, 0)) tend_stake(g, n, false);

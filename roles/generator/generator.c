@@ -87,7 +87,9 @@ static void tell_chain_story(struct generator *g)
     static story *const stories[] = {story_transfers, story_stake,     story_transfers, story_stake,
                                      story_transfers, story_candidate, story_transfers, story_stake};
     uint32_t dice = below(g, 100);
-    if (dice < 2)
+    if (dice >= 60 && dice < 90 && g->options.protocol >= DSDN_PROTOCOL(4, 0, 0))
+        (dice < 75 ? story_reports : story_delegation)(g);
+    else if (dice < 2)
         story_fault(g);
     else if (dice < 6)
         story_affinity(g);

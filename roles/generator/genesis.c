@@ -31,8 +31,11 @@ static const struct {
     {"claim_ms", 300000, PAID},
     {"clock_step_ms", 315360000000, EVERY}, /* stories skip time, which is not meant as an outage */
     {"collect_ms", 60000, PRICE},
+    {"commission_notice_ms", 30000, ALWAYS},
+    {"duty_ms", 10000, ALWAYS},
     {"fault_window_ms", 3600000, ALWAYS},
     {"handoff_ms", 60000, ALWAYS},
+    {"issue_model", 2, ALWAYS},
     {"leave_ms", 10000, ALWAYS},
     {"liveness_timeout_ms", 900000, ALWAYS},
     {"proof_rest_ms", 60000, ALWAYS},
@@ -40,7 +43,9 @@ static const struct {
     {"rent_grace_ms", 60000, PAID},
     {"rent_look_ms", 60000, PAID},
     {"retire_ms", 60000, ALWAYS},
+    {"reward_pool", 100000000 * TOKEN, ALWAYS},
     {"ring_wait_ms", 0, EVERY},
+    {"slash_burn_bps", 5000, ALWAYS},
     {"slash_cooldown_ms", 120000, ALWAYS},
     {"storage_price", 10000000000, PRICE},
     {"transfer_fee", 1000, ALWAYS},
@@ -73,14 +78,14 @@ static struct dsdn_list put_parameters(uint64_t protocol, uint32_t families, uin
 /* Everybody who pays for something has an account; every eighth owner's vests for an hour. */
 enum { ALLOCATION_CNT = OWNER_CNT + OPERATOR_MAX + CANDIDATE_CNT, ALLOCATION_LEN = 32 + 9 + 3 * 8 + 1 };
 
-static uint8_t *put_allocation(uint8_t *at, uint64_t seed, enum key_class class, uint32_t index)
+static uint8_t *put_allocation(uint8_t *at, uint64_t seed, uint64_t units, enum key_class class, uint32_t index)
 {
     struct dsdn_sign_key key;
     bool vests = class == KEY_OWNER && index % 8 == 0;
     generator_key(seed, class, index, &key);
     memcpy(at, key.public_key, 32);
     at[32] = 0;
-    dsdn_store64(at + 33, 20000000 * TOKEN);
+    dsdn_store64(at + 33, units);
     dsdn_store64(at + 41, vests ? GENESIS_MS : 0);
     dsdn_store64(at + 49, vests ? 60 : 0);
     dsdn_store64(at + 57, vests ? 3600 : 0);
@@ -88,13 +93,15 @@ static uint8_t *put_allocation(uint8_t *at, uint64_t seed, enum key_class class,
     return at + ALLOCATION_LEN;
 }
 
-static void put_allocations(uint64_t seed, uint8_t out[ALLOCATION_CNT * ALLOCATION_LEN])
+static void put_allocations(uint64_t seed, uint64_t protocol, uint8_t out[ALLOCATION_CNT * ALLOCATION_LEN])
 {
+    /* A network that mints must stay within DSDN_SUPPLY_MAX. */
+    uint64_t units = (protocol < DSDN_PROTOCOL(4, 0, 0) ? 20000000 : 8000000) * TOKEN;
     uint8_t *at = out;
-    for (uint32_t i = 0; i < OWNER_CNT; i++) at = put_allocation(at, seed, KEY_OWNER, i);
-    for (uint32_t i = 0; i < OPERATOR_MAX; i++) at = put_allocation(at, seed, KEY_OPERATOR, i);
+    for (uint32_t i = 0; i < OWNER_CNT; i++) at = put_allocation(at, seed, units, KEY_OWNER, i);
+    for (uint32_t i = 0; i < OPERATOR_MAX; i++) at = put_allocation(at, seed, units, KEY_OPERATOR, i);
     for (uint32_t i = 0; i < CANDIDATE_CNT; i++)
-        at = put_allocation(at, seed, KEY_VALIDATOR, VALIDATOR_CNT + i);
+        at = put_allocation(at, seed, units, KEY_VALIDATOR, VALIDATOR_CNT + i);
 }
 
 int dsdn_generator_genesis(uint64_t seed, struct dsdn_genesis *genesis, struct dsdn_error *error)
@@ -137,7 +144,7 @@ int dsdn_generator_genesis_of(const struct dsdn_generator_options *options, stru
     }
     qsort(quorum, VALIDATOR_CNT, 32, compare_keys);
     generator_key(seed, KEY_COORDINATOR, 0, &coordinator);
-    put_allocations(seed, allocations);
+    put_allocations(seed, protocol, allocations);
     struct dsdn_ev_genesis_declared g = {
         .network_id = text_view("generated"),
         .da_chain_id = text_view(""),

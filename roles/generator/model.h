@@ -249,6 +249,8 @@ void story_affinity(struct generator *g);
 void story_stake(struct generator *g);
 void story_candidate(struct generator *g);
 void story_fault(struct generator *g);
+void story_reports(struct generator *g);
+void story_delegation(struct generator *g);
 
 void story_rent(struct generator *g);
 /* Each node collects whatever it can; whatever was collected is signed and claimed. */

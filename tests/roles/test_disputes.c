@@ -7,6 +7,7 @@
 #include "tests/support/scratch.h"
 
 #include "roles/committee/committee.h"
+#include "roles/duty/queries.h"
 #include "sinks/committee/accuse.h"
 #include "sinks/committee/applicant.h"
 #include "sinks/committee/record.h"
@@ -150,6 +151,23 @@ static uint32_t receipt_word(uint32_t who, uint8_t signers, uint8_t *out, struct
 }
 
 /* ---- */
+
+static void two_batches_close_the_key_from_version_4_on(void **unused)
+{
+    (void)unused;
+    uint8_t evidence[2 * WORD_MOST];
+    uint8_t usual = rent_version;
+    rent_version = 4;
+    open_seated(0);
+    rent_version = usual;
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){validators[1], {0, 100 * TOKEN}}));
+    chain_at(&chain, chain.time_ms + 10000);
+    gives(OK, open_by(BOB, TWO_BATCHES, evidence, two_words(1, 70, 1200, evidence)));
+    assert_int_equal(newest()->slashed, STAKE / 10 + 10 * TOKEN);
+    assert_true(dsdn_validator_closed(chain_state(&chain), validators[1]));
+    assert_false(dsdn_validator_active(chain_state(&chain), validators[1]));
+    chain_close(&chain);
+}
 
 static void who_signs_two_batches_pays(void **unused)
 {
@@ -994,6 +1012,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_signs_two_batches_pays),
+        cmocka_unit_test(two_batches_close_the_key_from_version_4_on),
         cmocka_unit_test(batches_of_two_committees_are_no_fault),
         cmocka_unit_test(who_accuses_in_vain_pays),
         cmocka_unit_test(who_signs_wrongly_pays),

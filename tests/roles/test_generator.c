@@ -225,9 +225,8 @@ static const char *missing(const uint64_t *happened, uint64_t protocol, uint32_t
         bool possible = families & DSDN_GENERATE_PAID || dsdn_catalogue.level(e->type) < 2;
         for (size_t i = 0; i < sizeof impossible / sizeof *impossible; i++)
             possible = possible && impossible[i] != (int)event;
-        if (protocol < version_3)
-            possible = possible && dsdn_event_since(e, 1) < version_3;
-        else
+        possible = possible && dsdn_event_since(e, 1) <= (protocol < version_3 ? version_2 : protocol);
+        if (protocol >= version_3)
             for (size_t i = 0; i < sizeof not_in_3 / sizeof *not_in_3; i++) possible = possible && not_in_3[i] != (int)event;
         if (!possible && happened[event]) fail_msg("%s was OK", e->name);
         if (possible && !happened[event]) return e->name;
@@ -268,6 +267,23 @@ static void test_everything_happens(void **unused)
     everything_happens(0, 0);
     everything_happens(version_2, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
     everything_happens(version_3, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
+}
+
+static void test_validators_report_and_owners_delegate(void **unused)
+{
+    (void)unused;
+    static const int events[] = {dsdn_EVENT_validator_reported, dsdn_EVENT_delegated, dsdn_EVENT_undelegated,
+                                 dsdn_EVENT_commission_changed, dsdn_EVENT_validator_metadata_updated};
+    const struct dsdn_generator_options o = {.seed = 2, .events = 10000, .signed_percent = 10, .events_per_batch = 100,
+                                             .protocol = DSDN_PROTOCOL(4, 0, 0), .families = DSDN_GENERATE_CHAIN};
+    uint8_t hash[32];
+    struct sink *s = generate(o, true, false, hash);
+    const struct dsdn_state *st = dsdn_engine_state(s->engine);
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) assert_true(s->by_event[events[i]] > 0);
+    assert_true(s->ok * 100 >= s->events * 98);
+    assert_true(dsdn_supply_at(st, 0)->minted > 0);
+    assert_true(dsdn_supply_sound(st));
+    sink_free(s);
 }
 
 static int root_of(void *self, uint64_t sequence, uint8_t root[32], struct dsdn_error *e)
@@ -399,6 +415,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_generator_repeats),  cmocka_unit_test(test_generated_logs),
         cmocka_unit_test(test_everything_happens), cmocka_unit_test(test_generated_checkpoints),
+        cmocka_unit_test(test_validators_report_and_owners_delegate),
         cmocka_unit_test(test_cuts_do_not_matter), cmocka_unit_test(test_generator_usage),
         cmocka_unit_test(test_no_memory),          cmocka_unit_test(test_emit_stops),
     };
