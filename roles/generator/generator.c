@@ -91,6 +91,8 @@ static void tell_chain_story(struct generator *g)
         (dice < 75 ? story_reports : story_delegation)(g);
     else if (dice < 2)
         story_fault(g);
+    else if (dice >= 50 && dice < 60 && g->options.protocol >= DSDN_PROTOCOL(4, 0, 0))
+        story_governance(g);
     else if (dice < 6)
         story_affinity(g);
     else if (dice < 12 && g->options.protocol >= DSDN_PROTOCOL(3, 0, 0))

@@ -38,6 +38,7 @@ static const struct {
     {"issue_model", 2, ALWAYS},
     {"leave_ms", 10000, ALWAYS},
     {"liveness_timeout_ms", 900000, ALWAYS},
+    {"lock_ms", 10000, ALWAYS},
     {"proof_rest_ms", 60000, ALWAYS},
     {"receipt_min", 1, PAID},
     {"rent_grace_ms", 60000, PAID},
@@ -52,6 +53,7 @@ static const struct {
     {"turn_ms", 60000, PAID},
     {"unbonding_ms", 120000, ALWAYS},
     {"validator_epoch_ms", 60000, ALWAYS},
+    {"vote_ms", 20000, ALWAYS},
     {"work_min", 1, PAID},
 };
 enum { PARAMETER_CNT = sizeof parameters / sizeof *parameters, PARAMETER_MAX = 1 + 48 + 8 };

@@ -265,6 +265,7 @@ void story_quorum(struct generator *g);
 void story_committee(struct generator *g);
 void story_checkpoint(struct generator *g);
 void story_upgrade(struct generator *g);
+void story_governance(struct generator *g);
 void story_wrong(struct generator *g);
 
 /* Pieces that stories share. */
