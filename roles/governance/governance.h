@@ -32,4 +32,7 @@ void dsdn_proposal_pass(struct dsdn_context *c, uint32_t row);
 /* dsdn_proposal_close gives a proposal its final status.  Needs room for 1 deadline, unless it is unlocked. */
 void dsdn_proposal_close(struct dsdn_context *c, uint32_t row, enum dsdn_proposal_status status);
 
+/* dsdn_ballots_remove_later needs room for 1 deadline. */
+void dsdn_ballots_remove_later(struct dsdn_context *c, const uint8_t number[8]);
+
 #endif

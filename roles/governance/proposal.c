@@ -149,7 +149,7 @@ static void release(struct dsdn_context *c, struct dsdn_row_proposal *p, bool fo
 {
     if (forfeit) dsdn_units_forfeit(c->state, &p->deposit, p->deposit);
     else dsdn_units_free(c->state, &p->deposit, p->proposer, p->deposit);
-    dsdn_deadline_set(c, DSDN_CLOCK_TIME, c->time_ms, DSDN_DEADLINE_ballots_removal, p->number, sizeof p->number);
+    dsdn_ballots_remove_later(c, p->number);
 }
 
 void dsdn_proposal_close(struct dsdn_context *c, uint32_t row, enum dsdn_proposal_status status)

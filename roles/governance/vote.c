@@ -150,6 +150,11 @@ void dsdn_fire_ballots_removal(struct dsdn_context *c, const uint8_t subject[72]
 {
     uint32_t cnt = erase_some(&c->state->tables[dsdn_TABLE_ballot], subject, REMOVED_MAX);
     cnt += erase_some(&c->state->tables[dsdn_TABLE_community_vote], subject, REMOVED_MAX - cnt);
-    if (cnt == REMOVED_MAX)
-        dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_capped_add(c->time_ms, 1), DSDN_DEADLINE_ballots_removal, subject, 8);
+    if (cnt == REMOVED_MAX) dsdn_ballots_remove_later(c, subject);
+}
+
+/* A deadline for now would make the state depend on how events of one time are divided into batches. */
+void dsdn_ballots_remove_later(struct dsdn_context *c, const uint8_t number[8])
+{
+    dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_capped_add(c->time_ms, 1), DSDN_DEADLINE_ballots_removal, number, 8);
 }

@@ -160,6 +160,7 @@ static void counts(uint64_t yes, uint64_t no, uint64_t abstain, uint64_t veto, e
     assert_int_equal(chain_balance(c, 1), status == DSDN_PROPOSAL_REJECTED ? FUNDS : FUNDS - DEPOSIT);
     pass_time(LOCK_MS);
     assert_int_equal(chain_balance(c, 1), forfeited ? FUNDS - DEPOSIT : FUNDS);
+    pass_time(1);
     assert_int_equal(rows(dsdn_TABLE_ballot) + rows(dsdn_sys_TABLE_deadline), 0);
     chain_close(c);
 }
@@ -273,6 +274,7 @@ static void test_it_executes_once_and_after_the_lock(void **unused)
     assert_int_equal(last()->status, DSDN_PROPOSAL_EXECUTED);
     gives(NO(PROPOSAL_NEEDED), chain_event(c, 1, dsdn_EVENT_param_changed, &e));
     assert_int_equal(DSDN_SETTING(chain_state(c), batch_gas), 7000000);
+    pass_time(1);
     assert_int_equal(rows(dsdn_sys_TABLE_deadline), 0);
     gives(NO(GOVERNANCE_MODE), chain_event(c, 1, dsdn_EVENT_proposal_vetoed, &(struct dsdn_ev_proposal_vetoed){1, text(""), {0}}));
 }
@@ -448,6 +450,7 @@ static void test_community_votes_are_advice(void **unused)
     pass_time(VOTE_MS);
     assert_int_equal(last()->status, DSDN_PROPOSAL_NO_QUORUM);
     gives(NO(VOTE_ENDED), chain_event(c, 2, dsdn_EVENT_community_vote_cast, &e));
+    pass_time(1);
     assert_int_equal(rows(dsdn_TABLE_community_vote), 0);
 }
 
@@ -464,6 +467,7 @@ static void test_limits(void **unused)
         gives(i < 32 ? OK : DSDN_RESULT(LIMIT), chain_made_event(c, key, dsdn_EVENT_proposal_submitted, &e));
     }
     pass_time(VOTE_MS);
+    pass_time(1);
     assert_int_equal(rows(dsdn_TABLE_ballot), 32 * (300 - 256));
     pass_time(1);
     assert_int_equal(rows(dsdn_TABLE_ballot) + rows(dsdn_sys_TABLE_deadline), 0);
@@ -521,7 +525,7 @@ static void test_validators_can_end_a_backlog(void **unused)
     gives(OK, chain_event(c, 1, dsdn_EVENT_param_changed, &e));
     assert_true(rows(dsdn_sys_TABLE_deadline) >= DUE - 3000);
     pass_time(0);
-    pass_time(0);
+    pass_time(1);
     assert_int_equal(rows(dsdn_sys_TABLE_deadline), 0);
 }
 
