@@ -11,6 +11,7 @@ export DSDN_HOME=$work/home LC_ALL=C
 # holds FILTER COMMAND...: the command succeeds, and the jq filter is true of the details of its answer.  `has` only asks.
 has() { "${@:2}" >out 2>err </dev/null && jq -e ".details | $1" out >/dev/null; }
 holds() { has "$@" || fail "${*:2}: not $1: $(head -c 1500 out) $(cat err)"; }
+slowly() { "$@" || { nap 1 && false; }; }
 bob_has() { [ "$(dsdn balance --owner "$bob")" = "$1" ]; }
 # on_terminal ANSWER COMMAND...
 on_terminal() {
@@ -110,13 +111,13 @@ succeeds dsdn validator describe --name '=First' --website https://example.org -
 holds '.transaction.status == "applied"' dsdn validator stake 5000 --key v1.key --yes --json
 await metric_is 50000000 token_price_nano_usd || fail "the network has no price"
 holds '.amount == "100000000000" and any(.notes[]; .code == "slash_risk")' dsdn delegate =First 50usd --yes --json
-await has '.delegations[0].rewards | tonumber > 0' dsdn delegations --json || fail "no rewards: $(cat out err)"
+await slowly has '.delegations[0].rewards | tonumber > 0' dsdn delegations --json || fail "no rewards: $(cat out err)"
 holds '.validators[0] | .name == "=First" and .commission_bps == 1000 and .own_stake == "100500000000000" and .delegators == 1' dsdn validators --json
 succeeds send v1 '{"type": "ProposalSubmitted", "payload": {"action_type": 0, "action_version": 0, "action": "", "title": "Text", "description": ""}}'
 holds '.weight == 31' dsdn vote 1 yes --yes --json
 holds '.unbonding | tonumber >= 40000000000 - 1' dsdn undelegate "${key[v1]:0:8}" 400 --yes --json
 holds '.unbonding | length == 1 and .[0].kind == "delegation"' dsdn unbonding --json
-await has '.status == "jailed"' dsdn validators v2 --json || fail "v2 is not jailed: $(cat out err)"
+await slowly has '.status == "jailed"' dsdn validators v2 --json || fail "v2 is not jailed: $(cat out err)"
 holds '.penalty == "1000000000"' dsdn validator unstake 100 --key v2.key --yes --json
 holds '.fee == "100000000000"' dsdn unjail --key v2.key --yes --json
 holds '.unbonding[0] | .kind == "stake" and .amount == "9000000000"' dsdn unbonding --owner "${key[v2]}" --json
