@@ -17,6 +17,7 @@ int audit_report(const struct audit_options *options, struct dsdn_error *error);
 int audit_capsule(const struct audit_options *options, struct dsdn_error *error);
 int audit_cosign(const struct audit_options *options, struct dsdn_error *error);
 int audit_shard(const struct audit_options *options, struct dsdn_error *error);
+int audit_audit(const struct audit_options *options, struct dsdn_error *error);
 int audit_outage(const struct audit_options *options, struct dsdn_error *error);
 int audit_doctor(const struct audit_options *options, struct dsdn_error *error);
 
@@ -35,5 +36,6 @@ int audit_import(const struct audit_options *options, struct dsdn_error *error);
 int audit_export(const struct audit_options *options, struct dsdn_error *error);
 int audit_record(const struct audit_options *options, struct dsdn_error *error);
 int audit_checkpoint(const struct audit_options *options, struct dsdn_error *error);
+int audit_snapshot(const struct audit_options *options, struct dsdn_error *error);
 
 #endif

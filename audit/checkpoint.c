@@ -308,3 +308,23 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_USAGE, "checkpoint expects create, import, list or info, not \"%.40s\"",
                      o->arguments.items[0]);
 }
+
+/* Unlike `checkpoint info`, this reads every row.  Rows that do not have the file's own root are damage too. */
+static int snapshot_info(const struct audit_options *o, struct dsdn_error *error)
+{
+    struct dsdn_checkpoint_info found;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = check_rows(o, &found, &why);
+    if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, &why);
+    if (!rc && !o->json) fputs("valid: the checksums and the root match the rows\n", o->out);
+    if (dsdn_error_exit(rc) != 3 && dsdn_error_exit(rc) != 4) return *error = why, rc;
+    return dsdn_fail_at(error, dsdn_error_exit(rc) == 4 ? rc : DSDN_E_MALFORMED, o->arguments.items[1], why.offset, "invalid snapshot: %.400s",
+                        why.message);
+}
+
+int audit_snapshot(const struct audit_options *o, struct dsdn_error *error)
+{
+    if (strcmp(o->arguments.items[0], "list") == 0) return list(o, error);
+    if (strcmp(o->arguments.items[0], "info") == 0) return snapshot_info(o, error);
+    return dsdn_fail(error, DSDN_E_USAGE, "snapshot expects list or info, not \"%.40s\"", o->arguments.items[0]);
+}

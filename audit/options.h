@@ -66,6 +66,7 @@ struct audit_options {
     uint64_t per_batch;  /* --events-per-batch */
     uint64_t archive_format; /* 0: the newest */
     struct audit_wasi wasi;
+    const char *types, *validator; /* --type, --validator */
 };
 
 /* ---- for the files of the library ---- */

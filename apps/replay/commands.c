@@ -10,7 +10,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         uint64_t bit;
         int (*run)(const struct audit_options *options, struct dsdn_error *error);
     } functions[] = {
-        {COMMAND_COSIGN, audit_cosign}, {COMMAND_CAPSULE, audit_capsule},
+        {COMMAND_COSIGN, audit_cosign}, {COMMAND_CAPSULE, audit_capsule}, {COMMAND_AUDIT, audit_audit}, {COMMAND_SNAPSHOT, audit_snapshot},
         {COMMAND_REPLAY, audit_replay}, {COMMAND_GENERATE, audit_generate}, {COMMAND_IMPORT, audit_import},
         {COMMAND_EXPORT, audit_export}, {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
         {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
@@ -47,6 +47,13 @@ const struct cli_command replay_commands[] = {
     {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to seq:N] [options]",
      "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"
      "number, the state root and the assurance.  Others require such signatures with --cosigners.",
+     command_audit},
+    {"audit", COMMAND_AUDIT, 1, 2,
+     "audit FILE SOURCE [--validator KEY] [--to seq:N] [--json]\n"
+     "audit SOURCE [--type TYPE,...] [--from seq:N] [--to seq:N]",
+     "Checks a validator's audit log against the records that a log yields, and against their mirror in the log.\n"
+     "Names the first record that is missing, altered, added or cut off, and then exits with status 3.\n"
+     "Without FILE, prints the records as JSON lines.  It checks no signatures; use --verify for that.",
      command_audit},
     {"serve", COMMAND_SERVE, 1, 1, "serve SOURCE [--listen HOST:PORT] [options]",
      "Serves the dashboard, which shows a log as of any batch, until interrupted.\n"
@@ -149,6 +156,10 @@ const struct cli_command replay_commands[] = {
      "Creates and inspects checkpoints, which contain the state after one batch.  `import` checks one and\n"
      "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).\n"
      "DIR is a log directory.",
+     command_audit},
+    {"snapshot", COMMAND_SNAPSHOT, 2, 2, "snapshot list DIR [--json]\nsnapshot info FILE [--json]",
+     "Lists the checkpoints of a log directory, or describes one.  Unlike `checkpoint info`, this checks every\n"
+     "row against the checksums and the root, and exits with status 4 if the file is invalid.",
      command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
      "prove SOURCE --table T --key K [--at seq:N] -o FILE\n"

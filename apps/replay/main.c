@@ -125,7 +125,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
-    if (!rc && command->bit == COMMAND_CHECKPOINT && strcmp(arguments->items[0], "create") != 0)
+    if (!rc && command->bit & (COMMAND_CHECKPOINT | COMMAND_SNAPSHOT) && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
     else if (!rc && o->output)
         rc = output_check(o->output, error);

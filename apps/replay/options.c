@@ -7,15 +7,15 @@
 #define READING                                                                                              \
     (COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE |                \
      COMMAND_QUERY | COMMAND_WHY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_REPORT |         \
-     COMMAND_SERVE)
+     COMMAND_SERVE | COMMAND_AUDIT)
 #define STATEFUL                                                                                             \
     (COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY |   \
-     COMMAND_REPORT)
+     COMMAND_REPORT | COMMAND_AUDIT)
 #define LISTING (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY)
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
      COMMAND_REPORT | COMMAND_CAPSULE | LISTING)
-#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | WRITING)
+#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | COMMAND_AUDIT | WRITING)
 #define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
 #define AT(field) offsetof(struct options, field)
@@ -33,7 +33,7 @@ const struct cli_option replay_options[] = {
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT, NULL, NULL,
+     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT | COMMAND_AUDIT, NULL, NULL,
      "start at genesis, seq:N, height:N or checkpoint:FILE", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_EXPORT, NULL, NULL, "start at genesis, seq:N or height:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
@@ -43,6 +43,12 @@ const struct cli_option replay_options[] = {
      NULL},
     {"to", 0, CLI_TEXT, "height:N", AT(audit.to), 0, 0, COMMAND_SHARD, NULL, NULL,
      "plan: the last Celestia height; an archive or a log directory is always planned whole", NULL},
+    {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0, COMMAND_AUDIT, NULL, NULL, "stop after seq:N or height:N", NULL},
+    {"type", 0, CLI_TEXT, "TYPE,...", AT(audit.types), 0, 1, COMMAND_AUDIT, NULL,
+     "slash stake self_dealing user_delete da_sync governance committee_rotation fallback compute_challenge",
+     "print only records of these types, such as slash,governance", NULL},
+    {"validator", 0, CLI_TEXT, "KEY", AT(audit.validator), 0, 1, COMMAND_AUDIT, NULL, NULL,
+     "also require that this validator mirrored the file, and posted no wrong entry", NULL},
     {"at", 0, CLI_TEXT, "PLACE", AT(audit.at), 0, 0,
      COMMAND_CHECKPOINT | COMMAND_PROVE | COMMAND_QUERY | COMMAND_WHY, NULL, NULL,
      "use the state after this batch: seq:N or tip", NULL},
@@ -206,7 +212,7 @@ const struct cli_option replay_options[] = {
      "overwrite an existing output file", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0,
      COMMAND_SHARD | COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF |
-         COMMAND_DOCTOR | COMMAND_OUTAGE | COMMAND_COSIGN,
+         COMMAND_DOCTOR | COMMAND_OUTAGE | COMMAND_COSIGN | COMMAND_AUDIT | COMMAND_SNAPSHOT,
      NULL, NULL, "print one JSON object on standard output", NULL},
     {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, COMMAND_SHARD | LONG, NULL, "auto always never",
      "show a progress bar: auto (default, on a terminal), always or never", NULL},

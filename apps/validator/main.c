@@ -72,6 +72,8 @@ static const struct cli_option rows[] = {
      "cost of electricity to report: 5000 to 20000, where 10000 is its base (0: none)", NULL},
     {"cost-storage", 0, CLI_SMALL, "BPS", AT(storage), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_STORAGE", NULL, "the same for storage", NULL},
     {"cost-bandwidth", 0, CLI_SMALL, "BPS", AT(bandwidth), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_BANDWIDTH", NULL, "the same for bandwidth", NULL},
+    {"audit", 0, CLI_READ, "MODE", 0, 0, 0, RUN, "DSDN_VALIDATOR_AUDIT", "auto off file mirror",
+     "file: write DATA/audit.jsonl; mirror: also post its hash to the log; off; auto: mirror if validators report (auto)", validator_read_audit},
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,

@@ -36,7 +36,9 @@ uint32_t validator_figures(const void *self, struct figure *out)
                                  {"relay", "budget_used", "units of --relay-budget spent in the last 24 hours", false,
                                   budget_used(&p->relay.budget, clock_ticks())}};
     memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all + host_sequencer_figures(&p->host, out + sizeof all / sizeof *all);
+    uint32_t cnt = sizeof all / sizeof *all;
+    cnt += validator_audit_figures(p, out + cnt);
+    return cnt + host_sequencer_figures(&p->host, out + cnt);
 }
 
 static void on_status(void *self, struct dsdn_request *r)

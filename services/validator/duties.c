@@ -25,6 +25,7 @@ static void (*const duties[])(struct validator *p, const struct dsdn_state *s) =
     validator_unjail,
     declare_root,
     validator_execute,
+    validator_mirror_audit,
 };
 
 static void submit(struct validator *p, const struct dsdn_outgoing *out, uint64_t now_ms)

@@ -8,8 +8,16 @@
 #include "services/validator/prices.h"
 #include "services/validator/relay.h"
 #include "services/validator/validator.h"
+#include "sinks/audit/mirror.h"
 #include "sinks/fallback/witness.h"
 #include "sinks/validator/outbox.h"
+
+struct validator_audit_log {
+    struct dsdn_audit_writer *writer; /* NULL: it is off */
+    struct dsdn_audit_mirror mirror;
+    struct dsdn_trouble trouble;
+    uint64_t retry_ms, pause_ms;
+};
 
 struct validator {
     struct host host;
@@ -24,6 +32,7 @@ struct validator {
     struct relays relays; /* others post for this validator */
     struct dsdn_outbox *outbox;
     struct post urgent; /* to coordinators only; the copy goes through host.post, and routine duties through host.aside */
+    struct validator_audit_log audit;
     uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
     struct prices prices;
     struct {
@@ -57,6 +66,11 @@ void validator_watch_reports(struct validator *p, const struct dsdn_state *s);
 bool validator_jail_health(const struct validator *p, struct health *h);
 /* Writes the member "warnings" into an open object, if there are any. */
 void validator_write_warnings(const struct validator *p, struct dsdn_text *t);
+/* audit.c: a step of writing the audit log, its duty, the oldest batch that it needs, and its metrics. */
+void validator_write_audit(struct validator *p, uint64_t now_ms);
+void validator_mirror_audit(struct validator *p, const struct dsdn_state *s);
+uint64_t validator_audit_needs(const void *self);
+uint32_t validator_audit_figures(const struct validator *p, struct figure *out);
 
 /* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
 struct agreement;

@@ -108,6 +108,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     relays_step(&p->relays, &p->host, clock_ticks());
     prices_ask(&p->prices, DSDN_QUOTE_AGE_MS, PRICES_TIMEOUT_MS, clock_ticks()); /* a failing source is noticed even without reports */
     if (full_rests(&p->host.full)) return DSDN_OK;
+    validator_write_audit(p, clock_ticks());
     return dsdn_witness_turn(p->witness, clock_time(), follower_away(&p->host.follower), error);
 }
 
@@ -230,6 +231,7 @@ static void on_close(void *self)
     relays_close(&p->relays);
     post_close(&p->urgent);
     dsdn_outbox_free(p->outbox);
+    dsdn_audit_writer_free(p->audit.writer);
     dsdn_witness_free(p->witness);
     dsdn_signer_close(p->signer);
     dsdn_buffer_free(&p->answer);
@@ -241,6 +243,7 @@ static const struct service service = {.name = "validator",
                                        .disk_code = "DISK_FULL",
                                        .disk_advice = "free some disk space; until then this validator signs nothing",
                                        .attests = true,
+                                       .oldest_unread = validator_audit_needs,
                                        .open = on_open,
                                        .close = on_close,
                                        .cancel = on_cancel,

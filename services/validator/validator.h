@@ -13,6 +13,9 @@
 enum { VALIDATOR_RELAY_BUDGET = 4000 }; /* an author's share of it covers the free allowance of a public network */
 enum { VALIDATOR_PRICE_OPTIONS = 9 };    /* one more than is allowed, so that too many are noticed */
 
+/* AUTO: MIRROR on a network whose validators report (duty_ms), otherwise OFF. */
+enum validator_audit { VALIDATOR_AUDIT_AUTO, VALIDATOR_AUDIT_OFF, VALIDATOR_AUDIT_FILE, VALIDATOR_AUDIT_MIRROR };
+
 struct validator_options {
     struct host_options host; /* fallback: the other members; data also records what the key has signed */
     const char *key;          /* file */
@@ -20,6 +23,7 @@ struct validator_options {
     const char *http;         /* HOST:PORT for health, and for requests over HTTP */
     bool proxy;               /* dsdn_server_options.proxy */
     uint64_t relay_budget;    /* units of forced inclusion a day for others (services/host/budget.h) */
+    enum validator_audit audit;
     bool moved;               /* the data directory was moved here, not copied */
     const char *price_sources[VALIDATOR_PRICE_OPTIONS]; /* each has one or more, separated by white space (sinks/validator/quote.h) */
     uint32_t price_source_cnt;
@@ -29,6 +33,9 @@ struct validator_options {
     uint32_t member_cnt;
     const char *output; /* declare: file */
 };
+
+/* validator_read_audit reads the value of --audit into a struct validator_options. */
+bool validator_read_audit(void *options, const char *text);
 
 /* validator_run returns when the validator is stopped or fails. */
 int validator_run(const struct validator_options *options, struct dsdn_error *error);
