@@ -27,17 +27,19 @@ static bool was_considered(dsdn_outcome outcome)
            outcome != DSDN_UNMET(FEE_TOO_LOW) && outcome != DSDN_UNMET(OUT_OF_GAS);
 }
 
-static const char *action_of(const struct dsdn_row_proposal *before, const struct dsdn_row_proposal *after)
+/* NULL: the change is not a step in the life of the proposal. */
+static const char *action_of(const struct audit_cause *c, const struct dsdn_row_proposal *before, const struct dsdn_row_proposal *after)
 {
     static const char *const statuses[] = {"voting", "passed", "executed", "rejected", "no_quorum", "vetoed", "lapsed"};
     if (!before) return "submitted";
-    if (before->status == after->status) return "voted";
-    return after->status < sizeof statuses / sizeof *statuses ? statuses[after->status] : "unknown";
+    if (before->status != after->status) return after->status < sizeof statuses / sizeof *statuses ? statuses[after->status] : "unknown";
+    if (before->unlocked != after->unlocked) return "unlocked";
+    return audit_cause_is_event(c, dsdn_EVENT_vote_cast) ? "voted" : NULL;
 }
 
-static int record_proposal(const struct audit_cause *c, const struct dsdn_row_proposal *before, const struct dsdn_row_proposal *p)
+static int record_proposal(const struct audit_cause *c, const char *action, const struct dsdn_row_proposal *p)
 {
-    struct dsdn_text *t = audit_record_open(c->records, DSDN_AUDIT_GOVERNANCE, action_of(before, p));
+    struct dsdn_text *t = audit_record_open(c->records, DSDN_AUDIT_GOVERNANCE, action);
     dsdn_text_member_decimal(t, "subject", dsdn_load64_be(p->number));
     audit_record_cause(c);
     audit_record_payload(c);
@@ -62,9 +64,9 @@ int audit_record_governance(const struct audit_cause *c)
     bool recorded = false;
     for (size_t i = 0; i < c->change_cnt; i++) {
         if (c->changes[i].table != dsdn_TABLE_proposal || !c->changes[i].after) continue;
-        const struct dsdn_row_proposal *before = c->changes[i].before, *after = c->changes[i].after;
-        if (before && before->status == after->status && !audit_cause_is_event(c, dsdn_EVENT_vote_cast)) continue;
-        int rc = record_proposal(c, before, after);
+        const char *action = action_of(c, c->changes[i].before, c->changes[i].after);
+        if (!action) continue;
+        int rc = record_proposal(c, action, c->changes[i].after);
         if (rc) return rc;
         recorded = true;
     }

@@ -180,6 +180,9 @@ static void test_printed(void **state)
         {"whatif", "whatif log --without 0.3 --json"},
         {"checkpoint", "checkpoint info half --json"},
         {"checkpoints", "checkpoint list dir --json"},
+        {"checkpoint", "snapshot info half --json"},
+        {"audit", "audit records log --json"},
+        {"audit", "audit records head --json"},
         {"event", "inspect log --format ndjson"},
         {"row", "query log --table node --format ndjson"},
         {"row", "query log --table chunk --format ndjson"},
@@ -245,7 +248,7 @@ static int setup(void **state)
         "$r generate --seed 11 --events 3000 --events-per-batch 50 -o log\n"
         "cp log bad; printf xx | dd of=bad bs=1 seek=100000 conv=notrunc\n"
         "$r export log -o head --to seq:20; $r export log -o tail --from seq:21; $r export log -o dir/\n"
-        "$r checkpoint create log --at seq:20 -o half; $r checkpoint import half dir\n"
+        "$r checkpoint create log --at seq:20 -o half; $r checkpoint import half dir; $r audit log >records\n"
         "$r inspect log --where 'outcome != OK' -o listed; sed -n '2s/ .*//p' listed >refused\n"
         "} >/dev/null 2>&1; test -s refused",
         work.text, bin);

@@ -1,0 +1,128 @@
+/* When a validator posts entries for its audit log, and what they cost, with the real outbox, reducers and gas. */
+#include "tests/support/roles_util.h"
+
+#include "roles/gas/queries.h"
+#include "sinks/audit/mirror.h"
+
+enum { MINUTE_MS = 60000 };
+
+struct rig {
+    struct world *w;
+    struct dsdn_outbox *outbox;
+    struct dsdn_audit_mirror mirror;
+    struct dsdn_audit_progress file;
+    uint64_t entries, seals, gas, bytes;
+};
+
+static void rig_open(struct rig *r)
+{
+    *r = (struct rig){.w = world_with((struct world_options){.level = 2, .version = 4, .parameter = {"gas_price_min", 8}}), .file.current = true};
+    r->outbox = dsdn_outbox_new(&r->w->validator.key);
+    state(r->w)->parameters[DSDN_PARAMETER_validator_epoch_ms] = 60 * MINUTE_MS;
+    pass(r->w, 1);
+}
+
+static void rig_close(struct rig *r)
+{
+    dsdn_outbox_free(r->outbox);
+    world_free(r->w);
+}
+
+static void add_records(struct rig *r, enum dsdn_audit_type type, uint64_t cnt)
+{
+    r->file.last.type = type;
+    r->file.last.batch = r->w->sequence;
+    r->file.last.tip.records += cnt;
+    dsdn_store64(r->file.last.tip.hash, r->file.last.tip.records);
+    if (type != DSDN_AUDIT_DA_SYNC) r->file.notable = r->file.last.tip.records;
+}
+
+/* The validator has no balance, so an event is OK only if the allowance covers it. */
+static void turn(struct rig *r, uint64_t ms)
+{
+    struct world *w = r->w;
+    struct dsdn_outgoing out;
+    struct dsdn_audit_entry entry;
+    dsdn_outbox_turn(r->outbox, &(struct dsdn_outbox_view){state(w), w->time_ms, w->time_ms, true});
+    dsdn_audit_mirror_offer(&r->mirror, r->outbox, state(w), w->validator.key.public_key, &r->file, w->time_ms);
+    while (dsdn_outbox_next(r->outbox, &out)) {
+        assert_false(out.forced || out.urgent);
+        must(dsdn_batch_builder_bundle(w->builder, out.bundle.bytes, out.bundle.len, &error));
+        r->bytes += out.bundle.len;
+    }
+    batch_apply(w, false);
+    for (uint32_t i = 0; i < w->prepared.op_cnt; i++) {
+        const struct dsdn_op *op = &w->prepared.ops[i];
+        assert_int_equal(w->prepared.outcomes[i], DSDN_OUTCOME_OK);
+        r->gas += dsdn_fee_terms(dsdn_catalogue.reducers, &w->prepared.bundles[i].bundle, op).weight.gas;
+        r->seals += op->event == dsdn_EVENT_worm_segment_sealed;
+        if (op->event != dsdn_EVENT_audit_record_posted) continue;
+        r->entries++;
+        assert_true(dsdn_audit_entry_read(op, &entry));
+        assert_true(entry.batch == r->file.last.batch && entry.type == r->file.last.type && entry.first_batch == r->file.last.first_batch);
+        assert_memory_equal(&entry.tip, &r->file.last.tip, sizeof entry.tip);
+    }
+    pass(w, ms);
+}
+
+/* The figures of docs/formats/audit-log.md. */
+static void test_a_day_of_many_deletes(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    for (int minutes = 0; minutes < 24 * 60; minutes += 20) {
+        add_records(&r, DSDN_AUDIT_USER_DELETE, 1000000);
+        turn(&r, 20 * MINUTE_MS);
+    }
+    assert_int_equal(r.entries, 24);
+    assert_int_equal(r.seals, 1);
+    assert_int_equal(r.gas, 742400);
+    assert_int_equal(r.bytes, 24 * 233 + 183);
+    rig_close(&r);
+}
+
+static void test_entries_do_not_cause_entries(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    add_records(&r, DSDN_AUDIT_SLASH, 1);
+    r.file.current = false;
+    turn(&r, 1);
+    assert_int_equal(r.entries, 0);
+    r.file.current = true;
+    for (int hour = 0; hour < 5; hour++) {
+        turn(&r, 60 * MINUTE_MS);
+        add_records(&r, DSDN_AUDIT_DA_SYNC, 1);
+    }
+    assert_int_equal(r.entries, 1);
+    assert_int_equal(r.mirror.mirrored, 1);
+    r.file = (struct dsdn_audit_progress){.current = true, .last.first_batch = 9}; /* a new file continues the same chain of entries */
+    add_records(&r, DSDN_AUDIT_STAKE, 1);
+    turn(&r, 1);
+    assert_int_equal(r.entries, 2);
+    rig_close(&r);
+}
+
+static void test_restarts_leave_half_of_the_allowance(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    state(r.w)->parameters[DSDN_PARAMETER_duty_gas] = 5000000;
+    add_records(&r, DSDN_AUDIT_SLASH, 1);
+    for (int i = 0; i < 100; i++) {
+        r.mirror = (struct dsdn_audit_mirror){.entry_cnt = 0};
+        turn(&r, 1);
+    }
+    assert_in_range(r.gas, 2500000, 2530000);
+    rig_close(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
+                                       cmocka_unit_test(test_restarts_leave_half_of_the_allowance)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
