@@ -39,7 +39,24 @@ static void test_each_type(void **state)
     static const struct {
         const char *fixture, *type, *records;
     } cases[] = {
-        CASES
+        {"slash-repeated", "slash",
+         "slashed/SlashEvidenceSubmitted/500000000 slashed/SlashEvidenceSubmitted/500000000 slashed/SlashEvidenceSubmitted/497500000 "
+         "slashed/SlashEvidenceSubmitted/497500000 slashed/SlashEvidenceSubmitted/495012500 slashed/SlashEvidenceSubmitted/495012500 "
+         "convicted/SlashEvidenceSubmitted/0 slashed/SlashEvidenceSubmitted/492537437 convicted/SlashEvidenceSubmitted/0"},
+        {"unbonding-slashed", "slash,stake",
+         "deposited/StakeDeposited unbonding/StakeWithdrawRequested unbonding/StakeWithdrawRequested unbonding/StakeWithdrawRequested "
+         "paid_out/unbonding_end slashed/SlashEvidenceSubmitted/4499999999 paid_out/unbonding_end "
+         "slashed/SlashEvidenceSubmitted/3324999999 paid_out/unbonding_end"},
+        {"result-challenged", "slash,compute_challenge", "opened/ChallengeOpened slashed/turn_end/5000000000 closed/turn_end"},
+        {"paid-work", "self_dealing", "refused/ClaimSubmitted"},
+        {"delete-request", "user_delete", "requested/DeleteRequested requested/DeleteRequested"},
+        {"checkpoint-declared", "da_sync", "reached/batch reached/batch"},
+        {"upgrade-cancelled", "governance", "decided/UpgradeScheduled decided/UpgradeCancelled"},
+        {"takeover", "committee_rotation", "replaced/AuthorityReplaced"},
+        {"committee-handoff", "committee_rotation", "handed_over/batch"},
+        {"v3-dismissal", "committee_rotation", "replaced/SequencerDismissed"},
+        {"fallback-life", "fallback",
+         "activated/FallbackActivated deactivated/FallbackDeactivated activated/FallbackActivated deactivated/FallbackDeactivated"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -73,7 +90,7 @@ static void test_format_is_stable(void **state)
     }
     dsdn_sha256_final(&sum, hash);
     dsdn_hex_encode(hash, 32, hex);
-    assert_string_equal(hex, "GOLDEN");
+    assert_string_equal(hex, "c8161b864d6d6e9433da6a58280d4cb54c8dea53f3b18c79295ea822f303f673");
 }
 
 /* ---- completeness, on a generated log ---- */
