@@ -41,7 +41,13 @@ int derivation_begin(struct derivation *d, uint64_t first, struct dsdn_error *er
 {
     struct conditions conditions = conditions_make(d->options);
     int rc = session_begin(&d->session, &d->input, &conditions, &d->from, first, error);
-    return rc ? rc : session_forward(&d->session, conditions.jobs, DSDN_CHECK_BODY, first, &d->progress, error);
+    if (!rc) d->first = session_next(&d->session) > first ? session_next(&d->session) : first;
+    return rc;
+}
+
+static int start_if_due(struct derivation *d, struct dsdn_error *error)
+{
+    return session_next(&d->session) == d->first ? dsdn_audit_records_begin(&d->records, d->session.engine, d->start, d->take, d, error) : DSDN_OK;
 }
 
 static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch, const struct dsdn_record *record,
@@ -51,6 +57,7 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
     (void)engine;
     d->events += batch->op_cnt;
     progress_at(&d->progress, record->sequence + 1 - d->session.begin, d->events);
+    if (record->sequence < d->first) return start_if_due(d, error);
     int rc = dsdn_audit_records_batch(&d->records, batch, error);
     if (!rc && d->after) d->after(d, batch);
     return rc;
@@ -61,9 +68,14 @@ int derivation_run(struct derivation *d, const struct dsdn_audit_tip *tip, uint6
     if (d->to.kind == PLACE_SEQUENCE && d->to.number < end) end = d->to.number + 1;
     struct dsdn_replay_options replay = {
         .jobs = options_jobs(d->options), .checks = DSDN_CHECK_BODY, .end = end, .interrupted = d->options->stop, .applied = applied, .self = d};
-    int rc = dsdn_audit_records_begin(&d->records, d->session.engine, tip, take, d, error);
+    d->start = tip;
+    d->take = take;
+    int rc = start_if_due(d, error);
     if (!rc && session_next(&d->session) < end) rc = session_replay(&d->session, &replay, d->options, NULL, error);
     progress_hide(&d->progress);
+    if (!rc && session_next(&d->session) < d->first)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the records start at batch %llu, and the %s ends before that", (unsigned long long)d->first,
+                       session_next(&d->session) < end ? "log" : "range");
     return rc;
 }
 
@@ -114,7 +126,7 @@ static int print(struct printing *p, const struct audit_options *o, struct dsdn_
     uint64_t first = d->from.kind == PLACE_SEQUENCE ? d->from.number : 0;
     if (!rc) rc = derivation_begin(d, first, error);
     if (rc) return rc;
-    header.first_batch = session_next(&d->session);
+    header.first_batch = d->first;
     if (o->from && d->from.kind != PLACE_CHECKPOINT && header.first_batch > first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts at batch %llu, after --from", (unsigned long long)header.first_batch);
     memcpy(header.genesis, d->input.genesis.hash, 32);

@@ -13,7 +13,10 @@ struct derivation {
     struct dsdn_audit_records records;
     struct place from, to;
     uint64_t settled; /* batches from here on may still be rolled back; UINT64_MAX unless the source records that */
+    uint64_t first;   /* records are derived from this batch on */
     uint64_t events;
+    const struct dsdn_audit_tip *start;
+    dsdn_audit_take *take;
     /* Called after the records of each batch; may be NULL. */
     void (*after)(struct derivation *d, const struct dsdn_prepared *batch);
 };
@@ -22,7 +25,7 @@ struct derivation {
 int derivation_open(struct derivation *d, const struct audit_options *options, unsigned from_kinds, struct dsdn_error *error);
 void derivation_close(struct derivation *d);
 
-/* derivation_begin brings the state to the point before batch `first`, or to --from checkpoint:FILE if that is later. */
+/* derivation_begin finds a state to start from, and sets d->first: `first`, unless that state is later. */
 int derivation_begin(struct derivation *d, uint64_t first, struct dsdn_error *error);
 
 /* derivation_run passes the records of the batches below `end` and within --to to take(d, ...). */

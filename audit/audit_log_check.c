@@ -273,12 +273,10 @@ static int run(struct check *c, const struct audit_options *o, struct dsdn_error
     if (!dsdn_equal32(c->header.genesis, d->input.genesis.hash))
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET, "the audit log belongs to another network");
     progress_start(&d->progress, o, "checking", d->input.source->count == UINT64_MAX ? 0 : d->input.source->count);
-    rc = first == UINT64_MAX ? DSDN_E_NOT_FOUND : derivation_begin(d, first, error);
-    if (rc == DSDN_E_NOT_FOUND && (d->session.engine || first == UINT64_MAX))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file starts at batch %llu, and the log ends before that", first);
-    if (!rc && session_next(&d->session) > first)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file starts at batch %llu, but the earliest state at hand precedes batch %llu; use a log that starts earlier",
-                         first, (unsigned long long)session_next(&d->session));
+    rc = derivation_begin(d, first, error);
+    if (!rc && d->first > first)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file starts at batch %llu, but the replay can only start at %llu; use a log that starts earlier",
+                         first, (unsigned long long)d->first);
     d->after = read_entries;
     if (!rc) rc = derivation_run(d, &tip, UINT64_MAX, take, error);
     if (!rc) rc = check_rest(c, error);

@@ -161,7 +161,7 @@ static void test_records_add_up_to_the_state(void **state)
 
 static void test_one_record_for_each_event(void **state)
 {
-    static const char *const events[] = {"DeleteRequested", "StakeDeposited", "StakeWithdrawRequested", "SlashEvidenceSubmitted"};
+    static const char *const events[] = {"DeleteRequested", "StakeDeposited", "StakeWithdrawRequested"};
     char *text = output_of(audit_inspect, (struct audit_options){AUDIT_DEFAULTS, .arguments = {{archive.text}, 1}, .format = "ndjson", .where = "outcome == \"OK\""}, DSDN_OK);
     (void)state;
     for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
@@ -275,7 +275,7 @@ int main(void)
     work = scratch_make();
     archive = sub(&work, "log.dsdn");
     file = sub(&work, "audit.jsonl");
-    generate_log(archive.text, "4.0.0", 6000, 50);
+    generate_log(archive.text, "chain,chunk,node", 6000, 20);
     whole = records_of(archive.text, NULL);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     free(whole);

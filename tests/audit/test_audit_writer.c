@@ -246,15 +246,15 @@ static void test_log_that_starts_at_a_checkpoint(void **state)
     restart_with(&f, retention);
     follow_to(&f, w, height_of(64));
     assert_true(file_has_batch(0) && file_has_batch(56) && !warned[0]);
-    check_says(checking(file.text, f.dir.text), DSDN_E_INCOMPLETE, "use a log that starts earlier");
 
     follow_to(&f, w, LAST); /* the log now starts after the end of the file */
     assert_non_null(strstr(warned, "the log now starts at batch"));
     assert_false(file_has_batch((int)first_of(&f) - 1));
     assert_true(file_has_batch((int)first_of(&f)));
-    assert_int_equal(access(sub(&work, "audit.jsonl.1").text, F_OK), 0);
     dsdn_audit_writer_free(w);
     fol_stop(&f);
+    struct path earlier = sub(&work, "audit.jsonl.1");
+    check_says(checking(earlier.text, f.dir.text), DSDN_E_INCOMPLETE, "use a log that starts earlier");
     check_says(checking(file.text, f.dir.text), DSDN_OK, "the file matches the log");
     char *printed = records_of(f.dir.text, NULL);
     file_is(file.text, printed);
@@ -278,7 +278,7 @@ int main(void)
     work = scratch_make();
     generated = sub(&work, "log/");
     file = sub(&work, "audit.jsonl");
-    generate_log(generated.text, "1.0.0", 400, 10);
+    generate_log(generated.text, "chain", 300, 10);
     expected = records_of(generated.text, NULL);
     need(dsdn_store_open(generated.text, NULL, &store, NULL, &error));
     dsdn_store_info(store, &info);

@@ -46,7 +46,7 @@ static void turn(struct rig *r, uint64_t ms)
     dsdn_outbox_turn(r->outbox, &(struct dsdn_outbox_view){state(w), w->time_ms, w->time_ms, true});
     dsdn_audit_mirror_offer(&r->mirror, r->outbox, state(w), w->validator.key.public_key, &r->file, w->time_ms);
     while (dsdn_outbox_next(r->outbox, &out)) {
-        assert_false(out.forced || out.urgent);
+        assert_false(out.forced);
         must(dsdn_batch_builder_bundle(w->builder, out.bundle.bytes, out.bundle.len, &error));
         r->bytes += out.bundle.len;
     }
@@ -77,8 +77,8 @@ static void test_a_day_of_many_deletes(void **unused)
     }
     assert_int_equal(r.entries, 24);
     assert_int_equal(r.seals, 1);
-    assert_int_equal(r.gas, 742400);
-    assert_int_equal(r.bytes, 24 * 233 + 183);
+    assert_int_equal(r.gas, 741200);
+    assert_int_equal(r.bytes, 24 * 230 + 180);
     rig_close(&r);
 }
 

@@ -40,11 +40,11 @@ static inline struct audit_options checking(const char *file, const char *source
     return (struct audit_options){AUDIT_DEFAULTS, .arguments = {{file, source}, 2}};
 }
 
-static inline void generate_log(const char *output, const char *protocol, uint64_t events, uint64_t per_batch)
+static inline void generate_log(const char *output, const char *families, uint64_t events, uint64_t per_batch)
 {
-    struct audit_options o = {AUDIT_DEFAULTS, .output = output, .protocol = protocol, .events = events, .per_batch = per_batch};
+    struct audit_options o = {AUDIT_DEFAULTS, .output = output, .protocol = "4.0.0", .families = families, .events = events, .per_batch = per_batch};
     o.seed = 7;
-    o.signatures = 0;
+    o.signatures = 100;
     free(output_of(audit_generate, o, DSDN_OK));
 }
 
