@@ -57,6 +57,15 @@ static void test_each_type(void **state)
         {"v3-dismissal", "committee_rotation", "replaced/SequencerDismissed"},
         {"fallback-life", "fallback",
          "activated/FallbackActivated deactivated/FallbackDeactivated activated/FallbackActivated deactivated/FallbackDeactivated"},
+        {"v4-delegation", "slash,stake",
+         "delegated/Delegated delegated/Delegated bonded/delegation_join bonded/delegation_join rewarded/window_end delegated/Delegated "
+         "bonded/delegation_join undelegated/Undelegated jailed/SlashEvidenceSubmitted/1005500000000 status_changed/validator_epoch "
+         "paid_out/undelegation_end"},
+        {"v4-jail", "slash,stake",
+         "delegated/Delegated bonded/delegation_join jailed/window_end/360000000000 slashed/StakeWithdrawRequested/10000000000 "
+         "status_changed/UnjailRequested status_changed/validator_epoch"},
+        {"v4-governance-lock", "governance",
+         "submitted/ProposalSubmitted voted/VoteCast passed/proposal_due refused/ParamChanged vetoed/VoteCast refused/ParamChanged"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -72,6 +81,31 @@ static void test_each_type(void **state)
         json_decref(lines);
         free(text);
     }
+}
+
+static void test_proposals_show_their_delay(void **state)
+{
+    char *text = fixture_records("v4-governance-modes", "governance");
+    json_t *lines = parse_lines(text), *steps = json_object(), *line;
+    size_t at;
+    (void)state;
+    json_array_foreach(lines, at, line)
+    {
+        const char *action = member(line, "action");
+        char step[64];
+        if (!*member(line, "subject") || strcmp(action, "voted") == 0) continue;
+        snprintf(step, sizeof step, "%s %s", action, member(line, "subject"));
+        assert_null(json_object_get(steps, step));
+        json_object_set(steps, step, line);
+        uint64_t clock = strtoull(member(line, "clock"), NULL, 10), lock_end = strtoull(member(line, "lock_end"), NULL, 10);
+        if (strcmp(action, "submitted") == 0) assert_true(strtoull(member(line, "vote_end"), NULL, 10) > clock);
+        if (strcmp(action, "passed") == 0 && strcmp(member(line, "cause"), "proposal_due") == 0) assert_true(lock_end > clock);
+        if (strcmp(action, "executed") == 0) assert_true(lock_end && lock_end <= clock);
+    }
+    assert_true(occurrences(text, "\"action\":\"executed\"") && occurrences(text, "\"action\":\"vetoed\""));
+    json_decref(steps);
+    json_decref(lines);
+    free(text);
 }
 
 /* Existing files fail their check if this changes. */
@@ -267,6 +301,7 @@ static void test_parts_of_a_log(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_type),
+                                       cmocka_unit_test(test_proposals_show_their_delay),
                                        cmocka_unit_test(test_format_is_stable),
                                        cmocka_unit_test(test_records_add_up_to_the_state),
                                        cmocka_unit_test(test_one_record_for_each_event),

@@ -7,7 +7,8 @@ set -u
 
 start_devnet
 # Without issuance no reward changes a stake, so the files stop growing.
-write_genesis 3 --parameter issue_model=0 --parameter uptime_min_bps=0 --parameter validator_epoch_ms=1000 --parameter attest_every=10
+write_genesis 3 --parameter issue_model=0 --parameter uptime_min_bps=0 --parameter validator_epoch_ms=1000 --parameter attest_every=10 \
+    --parameter gas_price_min=8
 start_coordinator
 start_validator v1
 start_validator v2 --audit file
