@@ -57,6 +57,8 @@ static const struct {
     /* who pays */
     {DSDN_UNMET(RENT_MISSING), "pay rent first: dsdn rent pay TOKENS",
      "bayar sewa dahulu: dsdn rent pay TOKEN"},
+    {DSDN_UNMET(STALE_PRICE), "try again when the validators report a token price; stored files are not affected",
+     "coba lagi setelah validator melaporkan harga token; berkas yang tersimpan tidak terpengaruh"},
     {DSDN_UNMET(LEASE_UNKNOWN), "pay rent first: dsdn rent pay TOKENS",
      "bayar sewa dahulu: dsdn rent pay TOKEN"},
     {DSDN_UNMET(RENT_TOO_LOW), "withdraw less, or delete files first",

@@ -1,7 +1,9 @@
 #include "views/why_money.h"
 
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
+#include "views/tokens.h"
 
 static void put(const struct money_story *m, struct dsdn_text *t)
 {
@@ -63,6 +65,18 @@ bool why_money_refused(uint32_t table, const uint8_t *key, const struct dsdn_pre
     return true;
 }
 
+static void put_supply(const struct dsdn_state *s, const struct dsdn_row_supply *supply, struct dsdn_text *t)
+{
+    char n[6][CLI_TOKENS_LEN];
+    dsdn_text_format(t, "    %s tokens exist: %s from the genesis, plus %s minted, less %s burnt\n", cli_tokens_text(supply->issued, n[0]),
+                     cli_tokens_text(supply->issued + supply->burned - supply->minted, n[1]), cli_tokens_text(supply->minted, n[2]),
+                     cli_tokens_text(supply->burned, n[3]));
+    dsdn_text_format(t, "    %s are in accounts, %s staked, %s unbonding, %s delegated, %s in escrow and %s in the treasury\n",
+                     cli_tokens_text(supply->balances, n[0]), cli_tokens_text(supply->staked, n[1]), cli_tokens_text(supply->unbonding, n[2]),
+                     cli_tokens_text(supply->delegated, n[3]), cli_tokens_text(supply->held, n[4]), cli_tokens_text(supply->treasury, n[5]));
+    dsdn_text_format(t, "    %s\n", dsdn_supply_sound(s) ? "the rows of all tables add up to these amounts" : "the rows do NOT add up to these amounts");
+}
+
 void why_money_now(const struct dsdn_state *s, uint32_t table, const uint8_t *key, struct dsdn_text *t)
 {
     struct money_story m = {.cnt = 0};
@@ -72,4 +86,5 @@ void why_money_now(const struct dsdn_state *s, uint32_t table, const uint8_t *ke
     if (table == dsdn_TABLE_earning) money_story_node(&m, s, key, time_ms);
     if (table == dsdn_TABLE_lease) money_story_lease(&m, s, key, time_ms);
     put(&m, t);
+    if (table == dsdn_TABLE_supply && dsdn_supply_find(s, key) != DSDN_NO_ROW) put_supply(s, dsdn_supply_at(s, dsdn_supply_find(s, key)), t);
 }

@@ -1,5 +1,5 @@
 /* why_money.h: what `why` says in words about rows of money: receipts, what nodes earned, leases
- * (views/money_story.h).  For other tables nothing. */
+ * (views/money_story.h) and the supply.  For other tables nothing. */
 #ifndef DSDN_VIEWS_WHY_MONEY_H
 #define DSDN_VIEWS_WHY_MONEY_H
 

@@ -97,6 +97,8 @@ static void tell_chain_story(struct generator *g)
         story_affinity(g);
     else if (dice < 12 && g->options.protocol >= DSDN_PROTOCOL(3, 0, 0))
         story_fee(g);
+    else if (dice >= 90 && g->options.protocol >= DSDN_PROTOCOL(4, 0, 0))
+        story_economy(g);
     else
         TELL_ONE(g, stories);
 }

@@ -245,6 +245,7 @@ void story_delete(struct generator *g, struct group *group);
 
 void story_transfers(struct generator *g);
 void story_fee(struct generator *g);
+void story_economy(struct generator *g);
 void story_affinity(struct generator *g);
 void story_stake(struct generator *g);
 void story_candidate(struct generator *g);

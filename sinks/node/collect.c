@@ -60,7 +60,7 @@ uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_v
     uint64_t time_ms = dsdn_head(s)->time_ms;
     if (dsdn_collect_refusal(s, me, time_ms)) return 0;
     const struct dsdn_row_pot *pot = dsdn_pot_at(s, dsdn_pot_find(s, me));
-    bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < n->retirement.since_ms;
+    bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < n->retirement.since_ms || n->subsidy.needs_receipt;
     if ((!requested && (!scheduled(n, pot, time_ms) || recovering(s, pot, time_ms))) || !healthy(n, v)) return 0;
     struct dsdn_collection due = dsdn_collection_of(s, me, time_ms);
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 1;

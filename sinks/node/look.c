@@ -366,6 +366,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     n->log_ms = dsdn_head(s)->time_ms;
     node_retire_look(n, v);
     node_certificate_look(n, v);
+    node_subsidy_look(n, v);
     node_pay_look(n, v, heard);
     node_compute_look(n, v, heard);
     node_beat_look(n, v);

@@ -3,6 +3,7 @@
 #define DSDN_SINKS_NODE_PRIVATE_H
 
 #include "log/batch.h"
+#include "roles/economy/queries.h"
 #include "sinks/node/node.h"
 
 /* What is to come of a replica. */
@@ -127,6 +128,13 @@ struct pay {
     struct parked *parked; /* by rows `receipt` */
     uint32_t parked_cap;
     struct dsdn_node_unpaid unpaid;
+};
+
+/* What the newest look found about the node's subsidy (subsidy.c). */
+struct subsidy {
+    bool due;
+    bool needs_receipt; /* the claim lacks only a proved storage receipt, so the node collects early */
+    struct dsdn_subsidy_claim claim;
 };
 
 /* What the newest look found about the node's retirement (retire.c). */
@@ -277,6 +285,7 @@ struct dsdn_node {
         uint32_t len;
     } evidence;
     struct pay pay;
+    struct subsidy subsidy;
     struct retirement retirement;
     struct node_certificate certificate;
     struct compute compute;
@@ -335,6 +344,10 @@ void node_pay_again(struct dsdn_node *n, uint64_t now_ms);
 void node_beat_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_beat_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s);
 void node_beat_said(struct dsdn_node *n);
+
+/* The subsidy (subsidy.c), in the same way.  _look comes before node_pay_look. */
+void node_subsidy_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+uint32_t node_subsidy_put(struct dsdn_node *n, struct saying *s);
 
 /* Retirement (retire.c), in the same way.  _releases: the node's live replica of this chunk is to be released now. */
 void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v);

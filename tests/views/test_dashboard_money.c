@@ -86,7 +86,7 @@ static struct sum sum_of_point(const struct history *h, uint32_t number)
 static uint64_t pots(const struct money_supply *s)
 {
     return s->balances + s->staked + s->unbonding + s->treasury + s->shared + s->leases + s->receipts +
-           s->workloads;
+           s->workloads + s->delegated + s->deposits;
 }
 
 static int take(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *e)

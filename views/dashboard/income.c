@@ -259,11 +259,15 @@ static void put_supply(struct dsdn_text *t, const struct money_supply *s)
         uint64_t units;
     } pots[] = {{"balances", s->balances}, {"staked", s->staked},      {"unbonding", s->unbonding},
                 {"treasury", s->treasury}, {"validators", s->shared},  {"leases", s->leases},
-                {"receipts", s->receipts}, {"workloads", s->workloads}};
+                {"receipts", s->receipts}, {"workloads", s->workloads}, {"delegated", s->delegated},
+                {"deposits", s->deposits}};
     uint64_t sum = 0;
     dsdn_text_key(t, "supply");
     dsdn_text_open(t, '{');
     dsdn_text_member_decimal(t, "issued", s->issued);
+    dsdn_text_member_decimal(t, "genesis", s->issued + s->burned - s->minted);
+    dsdn_text_member_decimal(t, "minted", s->minted);
+    dsdn_text_member_decimal(t, "burned", s->burned);
     for (size_t i = 0; i < sizeof pots / sizeof *pots; i++) {
         dsdn_text_member_decimal(t, pots[i].name, pots[i].units);
         sum += pots[i].units;

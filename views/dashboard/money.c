@@ -12,7 +12,7 @@ void money_init(struct money *m)
 
 void money_free(struct money *m)
 {
-    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->escrow, &m->bonds, &m->pots};
+    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->escrow, &m->bonds, &m->pots, &m->deposits};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
     spans_free(&m->leases);
 }
@@ -150,6 +150,9 @@ static void look_at_supply(struct money *m, const struct dsdn_state *s)
     m->now.unbonding = row->unbonding;
     m->now.treasury = row->treasury;
     m->now.shared = row->shared;
+    m->now.delegated = row->delegated;
+    m->now.minted = row->minted;
+    m->now.burned = row->burned;
 }
 
 int money_batch(struct money *m, const struct computing *c, const struct dsdn_state *s, uint32_t batch,
@@ -175,6 +178,11 @@ int money_batch(struct money *m, const struct computing *c, const struct dsdn_st
     for (uint32_t i = 0; !rc && i < s->tables[dsdn_TABLE_pot].dirty_cnt; i++) {
         uint32_t row = s->tables[dsdn_TABLE_pot].dirty_rows[i];
         rc = change(&m->pots, row, dsdn_pot_at(s, row)->funds, &m->now.receipts, error);
+    }
+    const struct dsdn_table *proposals = &s->tables[dsdn_TABLE_proposal];
+    for (uint32_t i = 0; !rc && i < proposals->dirty_cnt; i++) {
+        uint32_t row = proposals->dirty_rows[i];
+        rc = change(&m->deposits, row, dsdn_table_live(proposals, row) ? dsdn_proposal_at(s, row)->deposit : 0, &m->now.deposits, error);
     }
     look_at_supply(m, s);
     return rc;

@@ -43,7 +43,8 @@ struct money_lease {
 
 /* The supply behind a batch, in base units. */
 struct money_supply {
-    uint64_t issued, balances, staked, unbonding, treasury, shared;
+    uint64_t issued, balances, staked, unbonding, treasury, shared, delegated, minted, burned;
+    uint64_t deposits; /* of proposals */
     uint64_t leases, receipts,
         workloads; /* what is promised: counted row by row, not taken from the supply's own row; bonds of games
                       about results are with the workloads, and the nodes' pots with the receipts */
@@ -52,7 +53,7 @@ struct money_supply {
 struct money {
     struct spans leases;
     struct dsdn_pages receipts, keys, receipt_of, funds,
-        escrow, bonds, pots; /* keys: 32 bytes for each receipt; the others by row */
+        escrow, bonds, pots, deposits; /* keys: 32 bytes for each receipt; the others by row */
     uint32_t receipt_cnt;
     struct money_supply now;
 };

@@ -12,7 +12,7 @@ import {brief, called, count, draw, figure, find, make, mark, section, size, som
  * @typedef {Sums & {node: Node, uncollected: string | null, code: string | null, meaning: string | null}} Earner
  * @typedef {{owner: string, funds: string, left: string, bytes: number, until_ms: number | null, state: string}} Lease
  * @typedef {{issued: string, balances: string, staked: string, unbonding: string, treasury: string, validators: string, leases: string,
- *   receipts: string, workloads: string, adds_up: boolean}} Supply
+ *   receipts: string, workloads: string, delegated: string, deposits: string, genesis: string, minted: string, burned: string, adds_up: boolean}} Supply
  * @typedef {import('./parts.js').Place & {paid_work: boolean, supply: Supply, all: Sums, causes: (Why & Part)[],
  *   nodes: Sums & {count: number, list: Earner[]},
  *   leases: {count: number, left: string, uncollected: string, behind: number, over: number, list: Lease[]}}} Money
@@ -86,7 +86,8 @@ const leases = (m) => {
 };
 
 const pots = /** @type {[keyof Supply, string][]} */ ([['balances', 'In accounts'], ['staked', 'Staked'], ['unbonding', 'Unbonding'], ['leases', 'Prepaid rent'],
-  ['workloads', 'Reserved for workloads'], ['receipts', 'Owed on receipts'], ['validators', 'Due to validators at the end of the epoch'], ['treasury', 'Treasury']]);
+  ['workloads', 'Reserved for workloads'], ['receipts', 'Owed on receipts'], ['validators', 'Due to validators'], ['treasury', 'Treasury'],
+  ['delegated', 'Delegated'], ['deposits', 'Proposal deposits']]);
 
 /** @param {Money} m */
 const supply = (m) => {
@@ -101,8 +102,10 @@ const supply = (m) => {
     make('td', {class: 'number'}, tokens(String(s[name]))), make('td', {class: 'number soft'}, (100 * Number(s[name]) / issued).toFixed(2) + ' %')));
   const total = make('tr', {class: 'sum'}, make('th', {scope: 'row'}, s.adds_up ? 'Total issued' : 'The total does NOT match the tokens issued'),
     make('td', {class: 'number'}, tokens(s.issued)), make('td', {class: 'number soft'}, '100 %'));
+  const origins = [['Issued by the genesis', s.genesis], ['Plus minted', s.minted], ['Less burnt', s.burned]].map(([title, units]) =>
+    make('tr', {}, make('th', {scope: 'row', class: 'soft'}, title), make('td', {class: 'number soft'}, tokens(units)), make('td', {})));
   section('supply', 'Token supply', `From rewards, validators received ${tokens(m.all.validators)}, and the treasury and the sequencer together ${tokens(m.all.treasury)}`, bar,
-    make('table', {'aria-label': 'Token supply'}, make('tbody', {}, ...rows, total)));
+    make('table', {'aria-label': 'Token supply'}, make('tbody', {}, ...rows, total, ...origins)));
 };
 
 /** @param {Money} m */
@@ -117,7 +120,7 @@ const figures = (m) => {
       worst ? `mostly because ${reason(worst)}` : 'none'),
     figure('Owners out of rent', leads(count(late), all('Rent payments and withdrawals', 'type == RentPaid || type == RentWithdrawn'), late ? 'bad' : ''),
       next && next.until_ms ? `next expiry in ${span(Math.max(0, next.until_ms - m.time_ms))}` : 'no upcoming expiry'),
-    figure('Supply', leads(tokens(m.supply.issued), {title: 'Token supply', note: 'Only the genesis issues tokens. These events move them.', where: 'family == chain || family == receipt',
+    figure('Supply', leads(tokens(m.supply.issued), {title: 'Token supply', note: 'The genesis supply, plus rewards and subsidy that were minted, less what was burnt. These events move tokens.', where: 'family == chain || family == receipt',
       command: 'dsdn-replay query LOG --table supply --at seq:' + m.sequence}, m.supply.adds_up ? '' : 'bad'), m.supply.adds_up ? 'adds up exactly' : 'does NOT add up'));
 };
 
