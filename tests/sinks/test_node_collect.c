@@ -1,5 +1,6 @@
 /* When a node collects under protocol 3.0.0, and how many bytes its receipts put into the log.  The node and the reducers are the
  * real ones; the test stands in for the disk. */
+#include "tests/support/money_util.h"
 #include "tests/support/pot_util.h"
 
 #include "sinks/node/private.h"
@@ -10,6 +11,7 @@ static struct chain chain;
 static struct dsdn_node *node;
 static uint64_t log_bytes;  /* of all bundles since the node started */
 static uint64_t behind_ms;  /* how far the node's clock is ahead of the log */
+static const uint8_t *root; /* NULL: the node sends no heartbeats */
 static bool check_hangs;
 static struct dsdn_node_job *hanging;
 
@@ -19,6 +21,7 @@ static void start(uint64_t collect_ms)
         &(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .collect_ms = collect_ms});
     assert_non_null(node);
     log_bytes = behind_ms = 0;
+    root = NULL;
 }
 
 static void begin(uint32_t owners, uint32_t chunks, uint32_t size)
@@ -57,7 +60,7 @@ static void work(struct dsdn_node_job *job)
 static void turn(void)
 {
     const struct dsdn_node_view view = {
-        .state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms + behind_ms, .now_ms = chain.time_ms};
+        .state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms + behind_ms, .now_ms = chain.time_ms, .root = root};
     struct dsdn_node_out out;
     assert_int_equal(dsdn_node_look(node, &view, NULL), 0);
     while (dsdn_node_next(node, &view, &out))
@@ -201,6 +204,82 @@ static void a_node_out_of_service_restores_the_file_of_a_protected_replica(void 
     job->code = DSDN_E_NO_SPACE;
     dsdn_node_done(node, job, chain.time_ms);
     dsdn_chunk_edit(chain_state(&chain), 0)->live_cnt = 0;
+}
+
+/* ---- the subsidy, with the windows, heartbeats and receipt period of a public network ---- */
+
+/* NODE_0 offers 2 GiB, and is the only node. */
+static void begin_subsidy(void)
+{
+    static const uint8_t any_root[32];
+    money_open(&chain, QUARTER_MS, QUARTER_MS, true);
+    dsdn_engine_observe(chain.log.engine, NULL, NULL);
+    chain_set(&chain, "subsidy_pool", 100 * MILLION);
+    struct dsdn_state *s = chain_state(&chain);
+    for (uint32_t row = 0; row < NODES; row++) {
+        dsdn_node_edit(s, row)->capacity_gb = row ? 0 : 2;
+        dsdn_node_ring(s, row);
+        dsdn_state_settle(s);
+    }
+    start(0);
+    root = any_root;
+}
+
+static void upload(uint32_t chunks)
+{
+    pot_declare(&chain, 1, chunks, 64 * MIB, 400 * TOKEN);
+    assert_int_equal(pot_place(&chain, UINT32_MAX), chunks);
+}
+
+static const struct dsdn_row_service *service_after(uint32_t days)
+{
+    for (uint32_t window = 0; window < 96 * days; window++) {
+        const struct dsdn_ev_validator_reported report = money_report(&chain, 0);
+        chain_add(&chain, VALIDATOR, dsdn_EVENT_validator_reported, &report);
+        turn();
+        pot_pass(&chain, dsdn_clock_wall(chain_state(&chain), report.window_end) - chain.time_ms);
+    }
+    return dsdn_service_at(chain_state(&chain), 0);
+}
+
+static void a_node_claims_its_subsidy_every_month(void **unused)
+{
+    (void)unused;
+    begin_subsidy();
+    upload(16);
+    const struct dsdn_row_service *service = service_after(31);
+    uint64_t earned = dsdn_earning_at(chain_state(&chain), 0)->units, balance = chain_balance(&chain, ALICE);
+    assert_int_equal(service->claim_month, 1);
+    assert_int_equal(service->last_windows, 2881);
+    assert_int_equal(service->last_earned, earned);
+    assert_int_equal(service->claim, (TOKEN - earned) * 70 / 100); /* the target of 1 GiB is 1 token */
+    assert_int_equal(service_after(7)->paid, (TOKEN - earned) * 70 / 100);
+    assert_int_equal(chain_balance(&chain, ALICE), balance + service->paid);
+    assert_int_equal(service_after(23)->claim_month, 2);
+}
+
+static void a_node_collects_early_if_its_subsidy_needs_a_receipt(void **unused)
+{
+    (void)unused;
+    begin_subsidy();
+    service_after(5);
+    upload(24);
+    assert_int_equal(service_after(24)->proven_month, 0);
+    assert_int_equal(service_after(2)->claim_month, 1);
+    assert_int_equal(dsdn_earning_at(chain_state(&chain), 0)->receipts, 1);
+}
+
+static void a_missed_draw_costs_the_subsidy(void **unused)
+{
+    (void)unused;
+    begin_subsidy();
+    upload(16);
+    service_after(1);
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){key_bytes(&chain, NODE_0)}));
+    receipt_sign(&chain, receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN));
+    for (int window = 0; window < 6; window++) pot_pass(&chain, QUARTER_MS);
+    assert_int_equal(dsdn_service_at(chain_state(&chain), 0)->faults, 1);
+    assert_int_equal(dsdn_service_at(chain_state(&chain), 0)->proven_month, 0);
 }
 
 int main(void)
