@@ -303,7 +303,7 @@ static void the_shadow_changes_no_other_table(void **unused)
     play_a_month(&chain, 1);
     for (uint32_t i = 0; i < chain_state(&chain)->table_cnt; i++) {
         const struct dsdn_table *a = &chain_state(&fixed)->tables[i], *b = &chain_state(&chain)->tables[i];
-        size_t size = a->desc->row_size;
+        uint32_t size = a->desc->row_size;
         bool same = a->row_end == b->row_end;
         for (uint32_t row = 0; same && row < a->row_end; row++)
             same = dsdn_table_live(a, row) == dsdn_table_live(b, row) &&

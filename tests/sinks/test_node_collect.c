@@ -290,6 +290,9 @@ int main(void)
                                        cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end),
                                        cmocka_unit_test_teardown(a_node_that_just_lost_a_file_waits, end),
                                        cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end),
-                                       cmocka_unit_test_teardown(a_node_out_of_service_restores_the_file_of_a_protected_replica, end)};
+                                       cmocka_unit_test_teardown(a_node_out_of_service_restores_the_file_of_a_protected_replica, end),
+                                       cmocka_unit_test_teardown(a_node_claims_its_subsidy_every_month, end),
+                                       cmocka_unit_test_teardown(a_node_collects_early_if_its_subsidy_needs_a_receipt, end),
+                                       cmocka_unit_test_teardown(a_missed_draw_costs_the_subsidy, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
