@@ -1,0 +1,134 @@
+/* `dsdn node stats`: receipts and a subsidy claim are put into the state by hand, and the real reducers pay them. */
+#include "tests/support/money_util.h"
+
+#include "roles/chain/effects.h"
+#include "views/node_stats.h"
+
+static struct chain chain;
+static struct node_stats stats;
+
+static void watch(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    node_stats_step(self, s, &chain.log.prepared, step);
+}
+
+static int begin(void **unused)
+{
+    (void)unused;
+    money_open(&chain, QUARTER_MS, QUARTER_MS, false);
+    chain_set(&chain, "challenge_ms", 1000);
+    stats = (struct node_stats){.month = "2026-12", .operator = key_bytes(&chain, ALICE), .complete = true};
+    dsdn_engine_observe(chain.log.engine, watch, &stats);
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    chain_close(&chain);
+    return 0;
+}
+
+static void earn(int node, uint8_t kind, uint64_t units)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    uint8_t key[32];
+    made_key(s->tables[dsdn_TABLE_receipt].live_cnt, key);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL), 0);
+    uint32_t row = dsdn_receipt_insert(s, key);
+    struct dsdn_row_receipt *r = dsdn_receipt_edit(s, row);
+    r->kind = kind;
+    r->state = DSDN_RECEIPT_READY;
+    memcpy(r->node, key_bytes(&chain, node), 32);
+    dsdn_units_hold(s, key_bytes(&chain, WHALE), &r->reward, (units * 10 + 6) / 7);
+    dsdn_state_settle(s);
+    gives(OK, receipt_claim(&chain, node, row, NULL));
+    gives(NO(RECEIPT_CLAIMED), receipt_claim(&chain, node, row, NULL));
+    chain_at(&chain, chain.time_ms + 1000);
+}
+
+static void prints(const char *expected, const char *in_json)
+{
+    char text[2048] = "";
+    struct dsdn_text json;
+    FILE *out = fmemopen(text, sizeof text, "w");
+    dsdn_text_init(&json, 4096, 0);
+    dsdn_text_open(&json, '{');
+    report_node_stats(&(struct report){.out = out, .json = &json}, &stats);
+    dsdn_text_put(&json, "", 1);
+    fclose(out);
+    assert_string_equal(text, expected);
+    assert_non_null(strstr((const char *)json.bytes, in_json));
+    dsdn_text_free(&json);
+}
+
+static void a_month_with_costs(void **unused)
+{
+    (void)unused;
+    money_windows(&chain, 1, FIVE_CENTS);
+    earn(NODE_0, DSDN_RECEIPT_STORAGE, 3000 * TOKEN);
+    earn(NODE_0 + 1, DSDN_RECEIPT_COMPUTE, 1000 * TOKEN);
+    stats.costs[NODE_SERVER] = 100000000000;
+    stats.costs[NODE_BANDWIDTH] = 30000000000;
+    prints("Payments in 2026-12\n"
+           "  Storage               $150.00                 3000 NUSA\n"
+           "  Compute                $50.00                 1000 NUSA\n"
+           "  Subsidy                 $0.00                    0 NUSA\n"
+           "Revenue                 $200.00                 4000 NUSA\n"
+           "  Server                $100.00                 2000 NUSA\n"
+           "  Bandwidth              $30.00                  600 NUSA\n"
+           "Costs                   $130.00                 2600 NUSA\n"
+           "Profit                   $70.00                 1400 NUSA\n",
+           "\"profit\":{\"units\":\"140000000000\",\"usd\":\"70.000000000\"}");
+}
+
+static void pay_subsidy(int node, uint64_t units)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_service], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_deadline], 1, NULL), 0);
+    struct dsdn_row_service *service = dsdn_service_edit(s, dsdn_service_insert(s, key_bytes(&chain, node)));
+    service->claim = units;
+    memcpy(service->payee, key_bytes(&chain, ALICE), 32);
+    dsdn_economy_edit(s, 0)->claims_unpaid++;
+    dsdn_deadline_set(&(struct dsdn_context){.state = s}, DSDN_CLOCK_TIME, chain.time_ms, DSDN_DEADLINE_subsidy_due, service->node, 32);
+    dsdn_state_settle(s);
+    chain_apply(&chain);
+}
+
+static void one_node_with_a_loss_and_a_payment_without_a_price(void **unused)
+{
+    (void)unused;
+    stats.node = key_bytes(&chain, NODE_0);
+    stats.complete = false;
+    stats.costs[NODE_SERVER] = 100000000000;
+    chain_set(&chain, "subsidy_pool", MILLION);
+    chain_set(&chain, "reward_pool", MILLION);
+    chain_set(&chain, "issue_model", 1);
+    earn(NODE_0, DSDN_RECEIPT_STORAGE, 7 * TOKEN);
+    money_windows(&chain, 1, FIVE_CENTS);
+    earn(NODE_0 + 1, DSDN_RECEIPT_STORAGE, 1000 * TOKEN);
+    pay_subsidy(NODE_0 + 1, 100 * TOKEN);
+    pay_subsidy(NODE_0, 350 * TOKEN);
+    money_windows(&chain, 1, 2 * FIVE_CENTS);
+    prints("Payments in 2026-12 so far\n"
+           "  Storage                     ?                    7 NUSA\n"
+           "  Compute                 $0.00                    0 NUSA\n"
+           "  Subsidy                $17.50                  350 NUSA\n"
+           "Revenue                       ?                  357 NUSA\n"
+           "  Server                $100.00                 1000 NUSA\n"
+           "  Bandwidth               $0.00                    0 NUSA\n"
+           "Costs                   $100.00                 1000 NUSA\n"
+           "Profit                        ?                 -643 NUSA\n"
+           "? The network had no token price at that time.\n",
+           "\"profit\":{\"units\":\"-64300000000\",\"usd\":null}");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_month_with_costs, begin, end),
+        cmocka_unit_test_setup_teardown(one_node_with_a_loss_and_a_payment_without_a_price, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
