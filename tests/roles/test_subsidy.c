@@ -231,6 +231,33 @@ static void each_condition_has_its_own_refusal(void **unused)
     month_pays(350 * TOKEN, 350 * TOKEN, 350 * TOKEN);
 }
 
+/* A signed compute receipt expires unclaimed. */
+static void receipt_expires(int node, int payer)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL), 0);
+    struct dsdn_row_receipt *r = dsdn_receipt_edit(s, dsdn_receipt_insert(s, id_of(node)));
+    r->kind = DSDN_RECEIPT_COMPUTE;
+    r->state = DSDN_RECEIPT_READY;
+    memcpy(r->node, id_of(node), 32);
+    memcpy(r->payer, key_bytes(&chain, payer), 32);
+    dsdn_state_settle(s);
+    uint8_t subject[72] = {0};
+    memcpy(subject, id_of(node), 32);
+    dsdn_fire_receipt_end(&(struct dsdn_context){.state = s, .time_ms = chain.time_ms, .version = DSDN_PROTOCOL(4, 0, 0)}, subject);
+    dsdn_state_settle(s);
+}
+
+static void work_for_the_own_operator_costs_the_subsidy(void **unused)
+{
+    (void)unused;
+    receipt_expires(0, ALICE);
+    receipt_expires(1, BOB);
+    end_month();
+    gives(NO(SUBSIDY_FAULT), claim(0));
+    gives(OK, claim(1));
+}
+
 static void earnings_that_are_bunched_count_toward_the_next_month(void **unused)
 {
     (void)unused;
@@ -304,6 +331,7 @@ int main(void)
         cmocka_unit_test_teardown(uptime_must_reach_95_percent, end),
         cmocka_unit_test_setup_teardown(a_heartbeat_counts_across_the_end_of_a_month, begin, end),
         cmocka_unit_test_setup_teardown(each_condition_has_its_own_refusal, begin, end),
+        cmocka_unit_test_setup_teardown(work_for_the_own_operator_costs_the_subsidy, begin, end),
         cmocka_unit_test_setup_teardown(earnings_that_are_bunched_count_toward_the_next_month, begin, end),
         cmocka_unit_test_setup_teardown(it_ends_when_enough_claimants_earn_over_80_percent, begin, end),
         cmocka_unit_test_setup_teardown(an_outage_does_not_use_up_the_time_to_claim, begin, end),

@@ -239,6 +239,7 @@ static const struct dsdn_row_service *service_after(uint32_t days)
         turn();
         pot_pass(&chain, dsdn_clock_wall(chain_state(&chain), report.window_end) - chain.time_ms);
     }
+    chain.nonces[NODE_0] = dsdn_sys_nonce_at(chain_state(&chain), dsdn_sys_nonce_find(chain_state(&chain), key_bytes(&chain, NODE_0)))->highest;
     return dsdn_service_at(chain_state(&chain), 0);
 }
 
