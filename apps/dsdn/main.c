@@ -183,6 +183,9 @@ static const struct cli_option options[] = {
     {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, NODE, NULL, NULL,
      "register as a DataCenter node, which needs more stake and gets heavy workloads first", NULL},
     {"id", 0, CLI_TEXT, "NAME", AT(id), 0, 0, NODE, NULL, NULL, "the node's display name (default: its zone)", NULL},
+    {"month", 0, CLI_TEXT, "YYYY-MM", AT(month), 0, 0, NODE, NULL, NULL, "the month for `stats`, in UTC (default: this month)", NULL},
+    {"server-cost", 0, CLI_TEXT, "USD", AT(server_cost), 0, 0, NODE, NULL, NULL, "what your servers cost in that month, such as 100usd", NULL},
+    {"bandwidth-cost", 0, CLI_TEXT, "USD", AT(bandwidth_cost), 0, 0, NODE, NULL, NULL, "what their traffic cost in that month", NULL},
     {"node-key", 0, CLI_TEXT, "FILE", AT(node_key), 0, 0, NODE, NULL, "FILE",
      "the node's secret key, from `dsdn-node init` (default: your own key)", NULL},
     {"input", 0, CLI_TEXT, "FILE", AT(work_input), 0, 0, RUN | ESTIMATE, NULL, "FILE", "the program's input (default: empty)", NULL},
@@ -425,11 +428,13 @@ static const struct cli_command commands[] = {
      "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--force]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
      "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
-     "node retire [NODE] [--force | --no-wait]",
+     "node retire [NODE] [--force | --no-wait]\n"
+     "node stats [NODE] [--month YYYY-MM] [--server-cost USD] [--bandwidth-cost USD]",
      "Registers a storage node with you as its operator, changes its registration, or retires it.  `retire` moves the node's\n"
      "replicas to other nodes, deregisters it, and prints when it may be switched off.  Run it again to resume; `update --zone`\n"
      "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
-     "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.",
+     "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.\n"
+     "`stats` shows what your nodes were paid in a month, in USD and tokens, and your profit after the costs that you give.",
      command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw] [--yes | --dry-run]",
      "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"

@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/operator.h"
+#include "client/wallet/node_stats.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
@@ -14,7 +15,7 @@
 
 /* ---- node ---- */
 
-enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8 };
+enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8, STATS = 16 };
 enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64, LABEL_MAX = 64, BUNDLE_MAX = 1 << 20 };
 
 static int check(const struct options *o, const char *what, const char *name, enum subcommand command,
@@ -32,7 +33,10 @@ static int check(const struct options *o, const char *what, const char *name, en
                 {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE},
                 {"--force", o->force, RETIRE | ADOPT},
                 {"--no-wait", o->no_wait, RETIRE},
-                {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT}};
+                {"--month", o->month != NULL, STATS},
+                {"--server-cost", o->server_cost != NULL, STATS},
+                {"--bandwidth-cost", o->bandwidth_cost != NULL, STATS},
+                {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT | STATS}};
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
         if (uses[i].given && !(uses[i].commands & command))
             return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes no %s", what, uses[i].name);
@@ -122,16 +126,26 @@ static int change_node(struct session *s, enum subcommand command, const char *n
     return rc;
 }
 
+static int node_stats(const struct options *o, const char *name, struct dsdn_error *error)
+{
+    struct session s;
+    const struct node_stats_request request = {name, o->month, o->server_cost, o->bandwidth_cost};
+    int rc = session_begin(&s, o, AGENT_READS, error);
+    return session_close(&s, rc ? rc : wallet_node_stats(s.client, &request, session_report(&s), error));
+}
+
 int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
     enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : strcmp(what, "adopt") == 0 ? ADOPT : REGISTER;
+    if (strcmp(what, "stats") == 0) command = STATS;
     if (command == REGISTER && strcmp(what, "register") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
     if (command == ADOPT) return adopt_nodes(options, arguments->items + 1, arguments->cnt - 1, error);
     if (arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes only one NODE", what);
+    if (command == STATS) return node_stats(options, name, error);
     struct session s;
     rc = session_open(&s, options, error);
     return session_close(&s, rc ? rc : change_node(&s, command, name, error));

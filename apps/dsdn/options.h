@@ -12,6 +12,7 @@ struct options {
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *join;     /* a ticket, the name of a network, or a peer */
     const char *template_name;
+    const char *month, *server_cost, *bandwidth_cost;
     const char *erasure;  /* K+M; NULL: copies */
     struct cli_list with, readers, excludes;
     const char *genesis_hash, *trusted_header, *trusted_state;

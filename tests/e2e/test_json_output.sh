@@ -150,6 +150,7 @@ answers 0 '.type == "receipt" and (.story | length > 0)' dsdn why "$receipt" --j
 answers 0 '.type == "node" and .status == "active"' dsdn why "$node" --json
 answers 0 '.stakes | length == 4 and (.[0].amount | units)' dsdn stake "${operator[@]}" --json
 answers 0 '.nodes | length == 1 and .[0].node == env.node and (.[0].earned | units)' dsdn rewards "$node" --json
+answers 0 '(.revenue.units | units) and .costs.usd == "100.000000000"' dsdn node stats "$node" --server-cost 100usd "${operator[@]}" --json
 answers 0 '.claimable | type == "array"' dsdn claim "${operator[@]}" --json
 answers 2 '.convicted == []' dsdn accuse missing.journal --json
 answers 0 '.node == env.node and .capacity_gb == 9' dsdn node update "$node" --capacity-gb 9 "${operator[@]}" --json
