@@ -3,7 +3,7 @@
 
 #include "client/fee.h"
 #include "roles/dsdn.h"
-#include "statemachine/system.h"
+#include "statemachine/clock.h"
 
 static void on_ended(void *self, const struct tracker_result *result)
 {
@@ -30,9 +30,13 @@ uint64_t agent_next(const struct dsdn *a, const uint8_t author[32])
     return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
 }
 
+/* A running validator signs its reports with the same key, so the next nonces are left to it. */
 uint64_t agent_nonce(struct dsdn *a)
 {
-    uint64_t next = agent_next(a, a->key.public_key);
+    enum { LEFT_FOR_REPORTS = 16 };
+    const struct dsdn_state *s = follower_state(&a->follower);
+    bool reports = dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) && dsdn_sys_validator_find(s, a->key.public_key) != DSDN_NO_ROW;
+    uint64_t next = agent_next(a, a->key.public_key) + (reports ? LEFT_FOR_REPORTS : 0);
     a->nonce = a->nonce < next ? next : a->nonce + 1;
     return a->nonce;
 }

@@ -8,7 +8,6 @@
 #include "roles/gas/queries.h"
 
 enum {
-    SHARED_KEY_GAP = 16,
     VALID_MS = 3600000,
     VALID_MIN_MS = 60000,    /* a repetition with less time left gets a new expiry */
     REPETITION_MS = 86400000 /* later, a request without a reference is a new one */
@@ -154,18 +153,10 @@ static uint64_t renewed(const struct wallet *w, uint64_t valid_until)
     return valid_until >= agent_now(w->a) + VALID_MIN_MS ? valid_until : agent_now(w->a) + VALID_MS;
 }
 
-/* A validator or node that is running signs with the same key, and takes the next nonces.  Those that are skipped stay usable. */
-static uint64_t free_nonce(const struct wallet *w)
-{
-    const uint8_t *key = w->a->key.public_key;
-    bool shared = dsdn_sys_validator_find(state_of(w), key) != DSDN_NO_ROW || dsdn_node_find(state_of(w), key) != DSDN_NO_ROW;
-    return agent_next(w->a, key) + (shared ? SHARED_KEY_GAP : 0);
-}
-
 /* A repetition takes the nonce and expiry of its predecessor, and so usually is the very same transaction. */
 static struct terms choose_terms(const struct wallet *w, struct preview *p)
 {
-    struct terms fresh = {free_nonce(w), 0}, resumed = {0, 0};
+    struct terms fresh = {agent_nonce(w->a), 0}, resumed = {0, 0};
     for (size_t i = 0; i < w->box.cnt; i++) {
         const struct outbox_entry *e = &w->box.entries[i];
         const struct dsdn_bundle b = outbox_bundle(e);

@@ -29,12 +29,13 @@ release_batches() { stop coordinator && start_coordinator; }
 
 # v1 has most of the power, so a window counts only if v1 reported.  v2 never runs.
 stakes=(1000000 200000)
+block_ms=200
 add_account alice 10000
 add_account vesting 500,vest=1000000,cliff=900000
 add_key bob
 start_devnet
 write_genesis 2 --parameter duty_ms=500 --parameter validator_epoch_ms=1000 --parameter jail_ms=3600000 --parameter gas_price_min=8 \
-    --parameter unbonding_ms=3600000 --parameter vote_ms=3600000 --parameter price_stale_ms=3600000
+    --parameter unbonding_ms=3600000 --parameter vote_ms=3600000 --parameter price_stale_ms=3600000 --parameter uptime_min_bps=9000
 start_coordinator
 succeeds dsdn keys import alice.key
 succeeds dsdn init --genesis genesis.json --coordinator "$http" --da "$url" --token-file token.read
@@ -118,6 +119,7 @@ holds '.weight == 31' dsdn vote 1 yes --yes --json
 holds '.unbonding | tonumber >= 40000000000 - 1' dsdn undelegate "${key[v1]:0:8}" 400 --yes --json
 holds '.unbonding | length == 1 and .[0].kind == "delegation"' dsdn unbonding --json
 await slowly has '.status == "jailed"' dsdn validators v2 --json || fail "v2 is not jailed: $(cat out err)"
+stop v1
 holds '.penalty == "1000000000"' dsdn validator unstake 100 --key v2.key --yes --json
 holds '.fee == "100000000000"' dsdn unjail --key v2.key --yes --json
 holds '.unbonding[0] | .kind == "stake" and .amount == "9000000000"' dsdn unbonding --owner "${key[v2]}" --json
