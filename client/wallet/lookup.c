@@ -127,6 +127,6 @@ int wallet_search(const struct wallet_log *log, const uint8_t genesis[32], const
     int rc = scan(log, log->first, find_id, &s, error);
     if (rc) return rc;
     if (s.sequence != UINT64_MAX) return wallet_trace(log, s.sequence, tx, error);
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "transaction %s is not in batches %llu and later of the log, and this wallet did not sign it", prefix,
-                     (unsigned long long)log->first);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "this wallet did not sign transaction %s, and it is not in the log%s", prefix,
+                     log->first ? ", of which this home has only the newer part" : "");
 }

@@ -7,6 +7,7 @@
 
 #include "client/wallet/wallet.h"
 #include "roles/duty/queries.h"
+#include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
 #include "tests/support/chain_util.h"
 #include "tests/support/scratch.h"
@@ -411,6 +412,32 @@ static void invoices_have_the_prices_of_their_time(void **unused)
         assert_int_equal(statement_month(&(struct statement){.cnt = 0}, *month, 0, NULL), DSDN_E_USAGE);
 }
 
+static void a_pruned_log_starts_at_its_checkpoint(void **unused)
+{
+    const struct dsdn_genesis *g = &w.chain.log.genesis;
+    const struct path dir = sub(&w.dir, "log/checkpoints"), file = sub(&dir, "cut");
+    struct dsdn_checkpoint_info info;
+    struct dsdn_checkpoint_row row = {.sequence = 0, .verified = true, .name = "cut"};
+    struct statement m = {.type = STATEMENT_INVOICE};
+    (void)unused;
+    DOES(ALICE, PAY, address(CAROL), "1");
+    (void)mkdir(dir.text, 0700);
+    assert_int_equal(dsdn_checkpoint_write(w.chain.log.engine, (struct dsdn_view){g->bytes, g->len}, 1, &dsdn_io_system, file.text, &info, NULL), 0);
+    memcpy(row.root, info.roots.state, 32);
+    assert_int_equal(dsdn_index_put_checkpoint(dsdn_store_index(w.store), &row, NULL), 0);
+    pass(UINT64_C(31) * 24 * HOUR);
+    DOES(ALICE, PAY, address(CAROL), "1");
+    struct wallet_log log = stored_log();
+    log.first = 1;
+    memcpy(m.owner, key(ALICE), 32);
+    assert_int_equal(statement_month(&m, "1970-01", 0, NULL), 0);
+    assert_int_equal(wallet_statement(&log, &m, NULL), DSDN_E_INCOMPLETE);
+    assert_int_equal(statement_month(&m, "1970-02", 0, NULL), 0);
+    assert_int_equal(wallet_statement(&log, &m, NULL), 0);
+    assert_true(m.cnt == 1 && m.lines[0].units == w.plan.preview.gas);
+    free(m.lines);
+}
+
 /* At $0.05 the tariff's targets are 66,666,666 units for a copy of a GiB-month, and 20,000,000 for a GiB sent. */
 static void the_estimate_shows_usd_first(void **unused)
 {
@@ -442,6 +469,7 @@ int main(void)
         cmocka_unit_test_teardown(older_networks_say_why, tear_down),
         TEST(transactions_are_found),
         TEST(invoices_have_the_prices_of_their_time),
+        TEST(a_pruned_log_starts_at_its_checkpoint),
         TEST(the_estimate_shows_usd_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
