@@ -252,11 +252,12 @@ static int poisoned(const struct dsdn_journal *j, struct dsdn_error *error)
 int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, uint32_t cnt,
                         struct dsdn_error *error)
 {
-    uint8_t head[DSDN_JOURNAL_RECORD_LEN];
-    size_t len = 0;
+    uint8_t head[DSDN_JOURNAL_RECORD_LEN + 2048]; /* a small record is written with one call */
+    size_t len = 0, head_len = DSDN_JOURNAL_RECORD_LEN;
+    uint32_t i = 0;
     int rc = poisoned(j, error);
     if (rc) return rc;
-    for (uint32_t i = 0; i < cnt; i++) len += parts[i].len;
+    for (uint32_t part = 0; part < cnt; part++) len += parts[part].len;
     if (!len || len > j->payload_max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a record of %zu bytes; %s holds 1 to %u", len, j->path,
                          j->payload_max);
@@ -265,9 +266,11 @@ int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, u
     dsdn_store64(head + 8, j->durable);
     dsdn_store32(head + 16, record_crc(j, head, parts, cnt));
     uint64_t at = j->end;
-    rc = dsdn_io_write_at(j->io, j->fd, head, sizeof head, at, j->path, error);
-    at += sizeof head;
-    for (uint32_t i = 0; i < cnt && !rc; at += parts[i].len, i++)
+    for (; i < cnt && parts[i].len <= sizeof head - head_len; head_len += parts[i].len, i++)
+        if (parts[i].len) memcpy(head + head_len, parts[i].bytes, parts[i].len);
+    rc = dsdn_io_write_at(j->io, j->fd, head, head_len, at, j->path, error);
+    at += head_len;
+    for (; i < cnt && !rc; at += parts[i].len, i++)
         if (parts[i].len)
             rc = dsdn_io_write_at(j->io, j->fd, parts[i].bytes, parts[i].len, at, j->path, error);
     if (!rc)

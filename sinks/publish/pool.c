@@ -58,7 +58,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
         left->vacated = true;
         pool_entries_take(&pool->entries, left, 1);
     }
-    rc = pool_entries_add(&pool->entries, &bundle, id, payload, (uint32_t)len, error);
+    rc = pool_entries_add(&pool->entries, &bundle, id, payload, (uint32_t)len, NULL, error);
     if (!rc) pool_read_terms(pool->options.catalogue, &bundle, pool->entries.waiting.last);
     return rc;
 }
@@ -198,16 +198,12 @@ static enum dsdn_pool_answer keep(struct dsdn_pool *pool, const struct dsdn_bund
                                   const struct pool_entry *judged, struct pool_entry *old, struct dsdn_error *error)
 {
     /* The entry first: a record that is in the file without an entry could not be taken back. */
-    if (pool_entries_add(&pool->entries, bundle, id, record.bytes, (uint32_t)record.len, error)) return DSDN_POOL_UNAVAILABLE;
+    if (pool_entries_add(&pool->entries, bundle, id, record.bytes, (uint32_t)record.len, judged, error)) return DSDN_POOL_UNAVAILABLE;
     struct pool_entry *entry = pool->entries.waiting.last;
     if (dsdn_journal_append(pool->journal, &record, 1, error)) {
         pool_entries_drop(&pool->entries, entry);
         return DSDN_POOL_UNAVAILABLE;
     }
-    entry->terms = judged->terms;
-    entry->spends = judged->spends;
-    entry->proofs = judged->proofs;
-    if (pool->priced) pool_entries_rank(&pool->entries, entry, judged->rank);
     if (old) pool_drop(pool, old, "REPLACED");
     return DSDN_POOL_ACCEPTED;
 }
@@ -265,7 +261,7 @@ enum dsdn_pool_answer dsdn_pool_offer(struct dsdn_pool *pool, const struct dsdn_
         dsdn_bundle_message(pool->options.genesis, &bundle, id);
         answer = offer(pool, e, now_ms, &bundle, bytes, *used, id, &why);
     }
-    if (!why.code) dsdn_fail(&why, DSDN_E_USAGE, "%s", dsdn_pool_answer_text(answer));
+    if (answer > DSDN_POOL_KNOWN && !why.code) dsdn_fail(&why, DSDN_E_USAGE, "%s", dsdn_pool_answer_text(answer));
     if (error && answer > DSDN_POOL_KNOWN) *error = why;
     pool->answers[answer]++;
     return answer;

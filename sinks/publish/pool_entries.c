@@ -208,9 +208,17 @@ static void set_lowest(struct pool_entries *p, struct pool_author *a, struct poo
 
 static void set_highest(struct pool_entries *p, struct pool_author *a, struct pool_entry *entry)
 {
-    if (a->highest) pool_tree_remove(&p->tails, &a->highest->by_cheapness, pool_by_cheapness);
-    if (entry) pool_tree_insert(&p->tails, &entry->by_cheapness, pool_by_cheapness);
+    if (p->has_tails && a->highest) pool_tree_remove(&p->tails, &a->highest->by_cheapness, pool_by_cheapness);
+    if (p->has_tails && entry) pool_tree_insert(&p->tails, &entry->by_cheapness, pool_by_cheapness);
     a->highest = entry;
+}
+
+struct pool_node *pool_entries_tails(struct pool_entries *p)
+{
+    for (struct pool_entry *entry = p->waiting.first; entry && !p->has_tails; entry = entry->next)
+        if (entry == entry->author->highest) pool_tree_insert(&p->tails, &entry->by_cheapness, pool_by_cheapness);
+    p->has_tails = true;
+    return p->tails;
 }
 
 static void author_insert(struct pool_entries *p, struct pool_entry *entry)
@@ -278,7 +286,7 @@ static struct pool_author *author_for(struct pool_entries *p, const uint8_t key[
 }
 
 int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, const uint8_t id[32],
-                     const uint8_t *bytes, uint32_t len, struct dsdn_error *error)
+                     const uint8_t *bytes, uint32_t len, const struct pool_entry *judged, struct dsdn_error *error)
 {
     int rc = grow_slots(p, error);
     if (rc) return rc;
@@ -295,6 +303,12 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
                                  .arrival = p->arrivals++,
                                  .events = bundle->event_count,
                                  .len = len};
+    if (judged) {
+        entry->rank = judged->rank;
+        entry->terms = judged->terms;
+        entry->spends = judged->spends;
+        entry->proofs = judged->proofs;
+    }
     uint64_t priority = mix(p->seed + entry->arrival);
     entry->by_nonce.priority = entry->by_rank.priority = entry->by_cheapness.priority = entry->by_expiry.priority = priority;
     memcpy(entry->id, id, 32);

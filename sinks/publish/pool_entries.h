@@ -21,10 +21,10 @@ struct pool_entry {
     struct pool_entry *hash_next;
     struct pool_author *author;
     uint64_t nonce, valid_until;
-    uint64_t arrival; /* counts up */
     uint64_t taken;   /* the nonce is used in the state with so many batches applied; 0: it waits */
-    struct pool_node by_nonce, by_rank, by_cheapness, by_expiry; /* in the trees of the waiting ones */
+    struct pool_node by_nonce, by_expiry, by_rank, by_cheapness; /* in the trees of the waiting ones; near their keys, for the cache */
     struct pool_rank rank;
+    uint64_t arrival; /* counts up */
     struct dsdn_fee_terms terms;
     uint64_t spends;      /* the most that its events take from the author, apart from row and proof fees */
     uint64_t proofs;      /* the most proof fees that they pay */
@@ -71,7 +71,8 @@ struct pool_entries {
     struct pool_list waiting; /* by arrival */
     struct pool_list taken;   /* by `taken` */
     struct pool_node *heads[2];  /* by_rank: the lowest nonce of each author; paying bundles, duties */
-    struct pool_node *tails;     /* by_cheapness: the highest nonce of each author */
+    struct pool_node *tails;     /* by_cheapness: the highest nonce of each author; see pool_entries_tails */
+    bool has_tails;
     struct pool_node *expiry[2]; /* by_expiry: with valid_until, without */
     struct pool_entry **slots;
     struct pool_author **author_slots;
@@ -93,9 +94,12 @@ struct pool_entry *pool_entries_find(const struct pool_entries *p, const uint8_t
 struct pool_entry *pool_entries_find_id(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce, const uint8_t id[32]);
 struct pool_author *pool_entries_author(const struct pool_entries *p, const uint8_t author[32]);
 
-/* Adds a bundle that is not there yet, waiting; its bytes are copied. */
+/* Returns the tree `tails`.  Only eviction needs it, so it is built at the first call, and kept up to date from then on. */
+struct pool_node *pool_entries_tails(struct pool_entries *p);
+
+/* Adds a bundle that is not there yet, waiting; its bytes are copied.  `judged` has its rank, terms, spends and proofs, or is NULL. */
 int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, const uint8_t id[32],
-                     const uint8_t *bytes, uint32_t len, struct dsdn_error *error);
+                     const uint8_t *bytes, uint32_t len, const struct pool_entry *judged, struct dsdn_error *error);
 void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry);
 
 #define POOL_ENTRY_OF(node, member) ((struct pool_entry *)((uintptr_t)(node)-offsetof(struct pool_entry, member)))

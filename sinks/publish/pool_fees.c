@@ -139,9 +139,9 @@ enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct 
 bool pool_evict(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank, uint32_t bundles, size_t bytes)
 {
     while (pool_full(pool, bundles, bytes)) {
-        struct pool_node *node = pool_tree_after(pool->entries.tails, NULL, pool_by_cheapness);
+        struct pool_node *tails = pool_entries_tails(&pool->entries), *node = pool_tree_after(tails, NULL, pool_by_cheapness);
         if (node && dsdn_equal32(POOL_ENTRY_OF(node, by_cheapness)->author->key, author))
-            node = pool_tree_after(pool->entries.tails, node, pool_by_cheapness);
+            node = pool_tree_after(tails, node, pool_by_cheapness);
         if (!node) return false;
         struct pool_entry *cheapest = POOL_ENTRY_OF(node, by_cheapness);
         if (cheapest->rank.duty || (!rank->duty && cheapest->rank.price >= rank->price)) return false;

@@ -141,9 +141,12 @@ row_is() { # TABLE JQ_CONDITION: some row meets it
     rows "$1" 2>/dev/null | jq -es "any(.[]; $2)" >/dev/null || { nap 0.3 && false; }
 }
 
+has_final_batch() { fetch "$http/status" >status && [ "$(number settled status)" -gt 0 ]; }
+
 # Stops the programs, verifies the whole log, and exits with the result of the script.
 finish() {
     local name
+    [ -z "${pid[coordinator]:-}" ] || ! kill -0 "${pid[coordinator]}" 2>/dev/null || await has_final_batch
     for name in "${!pid[@]}"; do [ "$name" = devnet ] || stop "$name"; done
     succeeds dsdn-replay --verify "$da" --genesis genesis.json --token-file token.read
     exit "$failed"

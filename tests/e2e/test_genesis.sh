@@ -77,7 +77,6 @@ entry() { rm -f bad && succeeds sign "$@" -o bad; }
 rejects 1 "entries/1 and entries/1 are entries of the same key" entries/1
 entry other --key bob.key --name Bob && rejects 3 "was signed for the draft" bad
 entry draft --key bob.key --name "Validator 1" && rejects 1 "two validators have the name" bad
-entry draft --key alice.key --balance 1 && rejects 1 "has two balances" bad
 entry draft --key bob.key --balance rest && rejects 1 "two accounts take the rest" bad
 entry draft --key bob.key --stake 399000000 && rejects 1 "exceed it by 7" bad
 entry draft --key bob.key --name Bob && refuses 1 "max_validators is 100" dsdn-coordinator genesis assemble draft "${entries[@]}" bad -o no
@@ -88,6 +87,7 @@ head -c 200 entries/3 >bad && rejects 4 "bad" bad
 rejects 4 "4096" genesis.json
 refuses 1 "do not add up" dsdn-coordinator genesis assemble draft entries/1 -o no
 refuses 1 "below the minimum of 100000" dsdn-coordinator genesis sign draft --key bob.key --stake 99999 -o no
+refuses 1 "has two balances" dsdn-coordinator genesis sign draft --key alice.key --balance 1 -o no
 refuses 4 "not a genesis draft" dsdn-coordinator genesis sign genesis.json --key bob.key --name Bob -o no
 [ ! -e no ] || fail "a command that failed has written a file"
 

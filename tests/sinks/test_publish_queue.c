@@ -546,7 +546,7 @@ static void memory_of_authors(void **state)
     must(pool_entries_init(&entries, test_error()));
     for (uint32_t author = 0; author < AUTHORS; author++) {
         struct dsdn_bundle bundle = {.author = key(author), .nonce = 1};
-        must(pool_entries_add(&entries, &bundle, key(author), key(author), 1, test_error()));
+        must(pool_entries_add(&entries, &bundle, key(author), key(author), 1, NULL, test_error()));
         pool_entries_author(&entries, key(author))->debt_ms = author % 2 ? 1000 : 0;
         pool_entries_take(&entries, entries.waiting.first, 1);
         assert_true(entries.picked_cap > author && entries.slot_cnt > author &&
@@ -595,7 +595,7 @@ static void rewritten(void **state)
         keep(0, 1, MIB + LIVE - 20 + more);
         for (uint32_t author = 1; author <= 3; author++) keep(author, 1, LEAST);
         for (uint64_t next = 1; next <= 2; next++) fill(1, 1), dsdn_pool_took(pool, next);
-        for (unsigned at = 1; more && at <= 11; at++) { /* up to the renaming */
+        for (unsigned at = 1; more && at <= 8; at++) { /* up to the renaming */
             calls_begin(at);
             assert_int_equal(dsdn_pool_settled(pool, 1, NULL), DSDN_E_IO);
         }

@@ -277,7 +277,7 @@ static void rewriting_fails(void **state)
     for (uint64_t origin = 0; origin < 300; origin += 100)
         assert_int_equal(hold(batch_with(header_of(0, origin), 3 * MIB)), DSDN_SIGN_LOCK);
     uint64_t long_len = file_len();
-    for (unsigned at = 1; at <= 17; at++) {
+    for (unsigned at = 1; at <= 10; at++) {
         calls_begin(at);
         assert_int_equal(dsdn_signer_settled(signer, at, NULL), DSDN_E_IO);
         assert_true(file_len() >= long_len && !calls.changes);
