@@ -12,7 +12,7 @@ profile=computechain
 authors=1000
 if [ "$mode" = scenario ]; then
     ((size >= 50000)) || authors=200
-    init_options+=(--parameter batch_interval_ms=250 --parameter "batch_bundles=$((size < 50000 ? 150 : 500))")
+    init_options+=(--parameter batch_interval_ms=250 --parameter batch_bundles=100) # slow enough for a backlog
 fi
 for parameter in "${@:4}"; do init_options+=(--parameter "$parameter"); done
 for author in $(python3 "$driver" keys $authors); do init_options+=(--account "$author=1000"); done
