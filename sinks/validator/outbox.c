@@ -197,6 +197,7 @@ void dsdn_outbox_turn(struct dsdn_outbox *o, const struct dsdn_outbox_view *view
         if (used && i == DSDN_OUTBOX_COPY) p->force_ms = view->now_ms + COPY_PAUSE_MS;
         p->used_cnt += used;
         if (used || time_of(o) > p->valid_until) p->live = false;
+        if (!p->live && !p->offered) p->bundle.len = 0; /* if its duty comes back, it starts afresh */
         p->offered = false;
     }
 }

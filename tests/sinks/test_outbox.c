@@ -125,7 +125,7 @@ static void rollbacks_and_other_programs(void **unused)
     use(41);
     assert_string_equal(turn(0, NULL, 0), "");
     use(40); /* rolled back; the sequencer may still have 41 */
-    assert_string_equal(turn(1000, &d, 1), "42");
+    assert_string_equal(turn(10000, &d, 1), "42");
     use(500); /* by the operator's wallet */
     assert_string_equal(turn(0, &once, 1), "501");
     use(501);
