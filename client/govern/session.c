@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 8 };
+enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 4, NONCE_LEAD = 8 };
 
 static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
 {
@@ -218,9 +218,9 @@ static int confirm(const struct govern *g, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_INTERRUPTED, "declined; nothing was signed");
 }
 
-static void approve(struct govern *g, struct dsdn_draft *draft, const struct founders *f)
+static void approve(struct govern *g, struct dsdn_draft *draft, const struct founders *f, uint64_t lead)
 {
-    draft->nonce = agent_next(g->client, draft->author);
+    draft->nonce = agent_next(g->client, draft->author) + lead;
     for (uint32_t i = 0; i < f->key_cnt; i++) dsdn_draft_approve(draft, &f->keys[i]);
 }
 
@@ -236,12 +236,13 @@ static int write_draft(const struct govern *g, const struct dsdn_draft *draft, s
     return rc;
 }
 
-/* A running validator signs with the same key, and its transaction can take the nonce first. */
+/* A running validator signs with the same key, and its transaction can take the nonce first.  Later attempts skip the
+ * nonces that it will use next, although a coordinator then waits two seconds for the gap to be filled. */
 static int send_draft(struct govern *g, struct dsdn_draft *draft, const struct founders *f, struct dsdn_error *error)
 {
     for (int attempt = 1;; attempt++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        approve(g, draft, f);
+        approve(g, draft, f, attempt == 1 ? 0 : NONCE_LEAD);
         if (!agent_send(g->client, draft, &why)) return DSDN_OK;
         if (attempt == ATTEMPTS || g->client->sent.end != TRACKER_OVERTAKEN) return client_fail(error, &why);
     }
@@ -264,7 +265,7 @@ int govern_submit(struct govern *g, struct dsdn_proposed event, bool by_founders
     if (!rc && o->dry_run) {
         (void)fputs("This is a dry run; nothing was signed.\n", stderr);
     } else if (!rc && o->output) {
-        approve(g, &draft, &f);
+        approve(g, &draft, &f, 0);
         rc = write_draft(g, &draft, error);
     } else if (!rc) {
         rc = confirm(g, error);

@@ -10,8 +10,8 @@ bin=$(realpath "$1")
 . "$(dirname "$0")/economy.sh" "$1"
 
 V4=17179869184 V4_1=17179934720 TOKEN=100000000
-profile="" block_ms=200 stakes=(500000 50000 50000 50000 50000)
-validator_options=(--audit file)
+profile="" block_ms=250 stakes=(500000 50000 50000 50000 50000)
+validator_options=(--audit file --poll 250)
 add_account ann 10
 add_account ben 10
 add_account owner 100000
@@ -26,17 +26,17 @@ gov_refuses() { # CODE NAME COMMAND ARGUMENT...
     ! gov "${@:2}" >out 2>err </dev/null || fail "accepted: ${*:2}"
     says "$1" err
 }
-log_rejects() { # CODE NAME NUMBER: the event of this proposal, submitted without any check
-    ! send "$2" "$(gov "$2" proposals "$3" --json | jq -c .action)" >out 2>err || fail "the log accepts the event of proposal $3"
+log_rejects() { # CODE NUMBER: a user submits the event of this proposal, without any check
+    ! send owner "$(gov v1 proposals "$2" --json | jq -c .action)" >out 2>err || fail "the log accepts the event of proposal $2"
     says "$1" err
 }
 status_is() { # NUMBER PATTERN
-    gov v1 proposals "$1" --json >proposal 2>err && [[ $(text status proposal) =~ ^($2)$ ]] || { nap 0.3 && false; }
+    gov v1 proposals "$1" --json >proposal 2>err && [[ $(text status proposal) =~ ^($2)$ ]] || { nap 0.7 && false; }
 }
 reaches() { # NUMBER PATTERN
     await status_is "$1" "$2" || { fail "proposal $1 does not become $2: $(cat proposal err)" && exit 1; }
 }
-parameter_is() { row_is parameter ".name == \"$1\" and .value == \"$2\""; }
+parameter_is() { row_is parameter ".key == \"$1\" and .value == \"$2\""; }
 
 # The founders name a height in advance, which a slow machine can miss.
 decide() { # KIND ARGUMENT...
@@ -93,7 +93,7 @@ succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$
 start_node
 await row_is node '.status == 1' || fail "the node does not become active: $(tail -3 node.log)"
 head -c 100000 /dev/urandom >file
-succeeds as owner upload file --rf 1
+succeeds as owner upload file --copies 1
 stop node # its receipts would move tokens
 
 # ---- the founders activate 4.0.0, which moves no tokens ----
@@ -118,8 +118,8 @@ began=$SECONDS
 decide parameter lock_ms 1s
 vote_ms=$((3000 + 3000 * (SECONDS - began))) # long enough for this machine
 decide parameter vote_ms $vote_ms
-decide parameter duty_ms 2s
-await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 2000 || fail "the founders' changes do not take effect"
+decide parameter duty_ms 3s
+await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 3000 || fail "the founders' changes do not take effect"
 
 carry v1 v1 parameter batch_gas 50000000
 advice=$number
@@ -140,7 +140,7 @@ if gov ann veto $unwanted spam --approver "${key[ben]}" -o draft.json 2>err; the
 fi
 reaches $unwanted 'vetoed|no_quorum'
 reaches "$advice" passed
-log_rejects NOT_AUTHORISED v1 "$advice"
+log_rejects NOT_AUTHORISED "$advice"
 succeeds gov ann execute "$advice" --with ben.key
 await parameter_is batch_gas 50000000 || fail "batch_gas does not change"
 
@@ -149,7 +149,7 @@ succeeds gov ann decide mode transition --with ben.key
 gov_refuses PROPOSAL_NEEDED ann decide mode full --with ben.key
 carry v1 v1 mode full
 reaches "$number" passed
-log_rejects NOT_AUTHORISED v1 "$number"
+log_rejects NOT_AUTHORISED "$number"
 succeeds gov ann execute "$number" --with ben.key
 gov v1 proposals >out
 says "Governance is in full mode"
@@ -160,7 +160,7 @@ carry v2 v1 treasury "${key[grantee]}" 50 --title "a grant" --vest 4s --cliff 1s
 grant=$number
 carry v3 v1 parameter unbonding_ms 1h
 reaches "$number" executed
-log_rejects PROPOSAL_NEEDED v3 "$number"
+log_rejects PROPOSAL_NEEDED "$number"
 reaches "$grant" executed
 row_is account ".account == \"${key[grantee]}\" and .vest_total == \"$((50 * TOKEN))\" and .vest_len_s == \"4\"" || fail "the grant: $(rows account)"
 await as grantee transfer "${key[owner]}" 49 >out 2>err || fail "the grant does not vest: $(cat err)"
@@ -169,15 +169,17 @@ await parameter_is unbonding_ms 3600000 || fail "unbonding_ms does not change"
 carry v4 v1 parameter slash_first_bps 600
 slash=$number
 says "time lock of 60 minutes" plan
-epoch=$(gov v1 proposals --json | jq -r '.epoch | tonumber + 30')
-carry v1 "v1 v2 v3 v4 v5" upgrade 4.1.0 --epoch "$epoch"
+epoch=$(gov v1 proposals --json | jq -r '.epoch | tonumber + 1800')
+ends 0 gov v1 propose upgrade 4.1.0 --epoch "$epoch" --dry-run
+says "expected at $(date -ud "@$((2 * epoch))" '+%F %T')" err
+carry v1 "v1 v2 v3 v4 v5" upgrade 4.1.0 --delay "$((vote_ms + 5000))ms"
 upgrade=$number
 reaches "$slash" locked
 gov_refuses PROPOSAL_LOCKED v4 execute "$slash"
-log_rejects PROPOSAL_LOCKED v4 "$slash"
+log_rejects PROPOSAL_LOCKED "$slash"
 succeeds gov v1 vote "$slash" veto
 reaches "$slash" vetoed
-log_rejects PROPOSAL_NEEDED v4 "$slash"
+log_rejects PROPOSAL_NEEDED "$slash"
 
 # ---- the upgrade waits until two thirds of the power know it; v5 misses it ----
 reaches "$upgrade" passed
