@@ -35,8 +35,8 @@ jailed_and_bought_out() { # VALIDATOR
     start_validator "$@"
     await page_has "$1" /ready JAILED || fail "$1 does not say that it is in jail"
     local before
-    before=$(rows account | jq -r "select(.id == \"${key[$1]}\").balance")
+    before=$(rows account | jq -r "select(.account == \"${key[$1]}\").balance")
     succeeds as "$1" unjail --yes
-    await row_is account ".id == \"${key[$1]}\" and (.balance | tonumber) <= $((before - 900 * 100000000))" || fail "leaving jail was free"
+    await row_is account ".account == \"${key[$1]}\" and (.balance | tonumber) <= $((before - 900 * 100000000))" || fail "leaving jail was free"
     await metric_is 0 validator_jailed "$1" || fail "$1 does not become active again"
 }

@@ -53,7 +53,7 @@ stop v1 # nothing is minted from now on
 await row_is duty_window '.open_end == "0"'
 fetch "$http/metrics" >metrics
 for pair in total_supply=issued total_minted=minted total_burned=burned staked=staked delegated=delegated treasury=treasury; do
-    echo "dsdn_${pair%=*} \\(.${pair#*=})"
+    echo "dsdn_${pair%=*} \\(.${pair#*=} // 0)"
 done | paste -sd, | sed 's/^/"/; s/$/"/; s/,/","/g' >expected.jq
 rows supply | jq -rf expected.jq | grep -vxFf metrics >differ && fail "metrics differ from the state: $(cat differ)"
 for name in block_height block_time_seconds tx_count tps validator_{count,uptime,performance,power} missed_blocks jail_count epoch \
