@@ -5,6 +5,7 @@ set -u
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
 
+add_account alice 100
 start_devnet
 # Without issuance no reward changes a stake, so the files stop growing.
 write_genesis 3 --parameter issue_model=0 --parameter uptime_min_bps=0 --parameter validator_epoch_ms=1000 --parameter attest_every=10 \
@@ -18,7 +19,7 @@ metric() { fetch -f "http://127.0.0.1:${port[$1]}/metrics" | sed -n "s/^dsdn_aud
 has_records() { [ "$(grep -sc '"action":"deposited"' "$1/audit.jsonl")" = "$2" ]; } # VALIDATOR DEPOSITS
 is_mirrored() { [ "$(metric v1 mirrored)" -gt "$(jq -s 'map(select(.action == "deposited").record) | max' v1/audit.jsonl)" ]; } 2>/dev/null
 deposit() {
-    send v2 "{\"type\":\"StakeDeposited\",\"version\":1,\"payload\":{\"staker\":\"${key[v2]}\",\"beneficiary\":\"${key[v2]}\",\"role\":2,
+    send alice "{\"type\":\"StakeDeposited\",\"version\":1,\"payload\":{\"staker\":\"${key[alice]}\",\"beneficiary\":\"${key[alice]}\",\"role\":1,
         \"amount\":{\"asset\":0,\"units\":\"100\"}}}" >sent 2>&1 || fail "the deposit is refused: $(cat sent)"
 }
 
@@ -58,9 +59,10 @@ check whole v2 6 '.finding == "none" and .entries == 0'
 sed '/"action":"deposited"/,$d' whole >short
 check short v1 3 '.finding == "cut_off" and .mirrored > .matched'
 
-# v3 commits to records that do not exist.
+# v3 commits to records that do not exist.  Its last transaction may still take the nonce, so this is repeated.
+stop v3
 zeros=$(printf '%064d' 0)
-send v3 "{\"type\":\"AuditRecordPosted\",\"version\":1,\"payload\":{\"log_type\":1,\"seq\":\"0\",\"prev\":\"$zeros\",\"body_hash\":\"$zeros\",
+await send v3 "{\"type\":\"AuditRecordPosted\",\"version\":1,\"payload\":{\"log_type\":1,\"seq\":\"0\",\"prev\":\"$zeros\",\"body_hash\":\"$zeros\",
     \"ref\":\"6473646e61756431$(printf '%016x' 0 1 0)\"}}" >sent 2>&1 || fail "the entry is refused: $(cat sent)"
 start_validator v1 --audit off
 has_wrong_entry() { dsdn-replay audit whole v1/log --json 2>/dev/null | jq -e '.wrong_entries == 1' >/dev/null || { nap 0.3 && false; }; }
