@@ -208,7 +208,7 @@ done
 
 # ---- each step has one audit record ----
 steps() { jq -r "select(.type == \"governance\" and .subject == \"$1\" and .action != \"voted\" and .action != \"refused\") | .action" v5/audit.jsonl | xargs; }
-[ "$(steps "$grant")" = "submitted passed executed" ] || fail "audit records of the grant: $(steps "$grant")"
+[ "$(steps "$grant")" = "submitted passed unlocked executed" ] || fail "audit records of the grant: $(steps "$grant")"
 [ "$(steps "$slash")" = "submitted passed vetoed" ] || fail "audit records of the vetoed proposal: $(steps "$slash")"
 ends 0 dsdn-replay audit v5/audit.jsonl v5/log
 head -n -3 v5/audit.jsonl >cut.jsonl
