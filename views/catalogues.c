@@ -8,7 +8,7 @@ enum { PROOF_TABLE_AT = 8 }; /* docs/formats/proof.md */
 
 /* A new catalogue is chosen by `profile` alone.  The format of neutral logs specifies the network id instead. */
 const struct catalogue_entry catalogues[] = {
-    {.catalogue = &dsdn_catalogue, .profile = "", .pages = CATALOGUE_STORAGE | CATALOGUE_MONEY | CATALOGUE_COMPUTING},
+    {.catalogue = &dsdn_catalogue, .profile = "", .pages = CATALOGUE_STORAGE | CATALOGUE_MONEY | CATALOGUE_COMPUTING | CATALOGUE_EXPLORER},
     {.catalogue = &neutral_catalogue, .profile = "", .network_id = NEUTRAL_NETWORK},
     {.catalogue = NULL}};
 

@@ -9,7 +9,7 @@
 #include "statemachine/catalogue.h"
 
 /* Groups of tables that have a dashboard page, views and explanations of their own. */
-enum catalogue_page { CATALOGUE_STORAGE = 1, CATALOGUE_MONEY = 2, CATALOGUE_COMPUTING = 4 };
+enum catalogue_page { CATALOGUE_STORAGE = 1, CATALOGUE_MONEY = 2, CATALOGUE_COMPUTING = 4, CATALOGUE_EXPLORER = 8 };
 
 struct catalogue_entry {
     const struct dsdn_catalogue *catalogue;

@@ -7,6 +7,7 @@
 #include "net/loop.h"
 #include "services/host/pages.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 struct serve {
@@ -72,11 +73,11 @@ static const struct dsdn_route routes[] = {DASHBOARD_ROUTES(on_dashboard), {.met
 
 static int serve(struct serve *s, struct dsdn_error *error)
 {
-    const char *address = s->options->listen;
+    const char *address = s->options->listen, *scratch = getenv("TMPDIR");
     struct dashboard_options dashboard = {
         .loop = &s->loop.uv,
         .network = s->input.genesis.event.network_id,
-        .log = {.open = open_log, .close = close_log, .settled = settled, .self = s}};
+        .log = {.open = open_log, .close = close_log, .settled = settled, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
     struct dsdn_server_options server = {.loop = &s->loop.uv, .routes = routes, .self = s};
     int rc = dashboard_open(&dashboard, &s->dashboard, error);
     if (!rc) rc = page_server("--listen", address, &server, &s->server, error);

@@ -21,6 +21,8 @@ static serve_handler on_openapi;
 
 static const struct page_input dashboard_inputs[] = {
     {"at", "query", "integer"}, {"key", "query", NULL}, {"where", "query", NULL}, {NULL, NULL, NULL}};
+static const struct page_input explorer_inputs[] = {
+    {"id", "query", NULL}, {"q", "query", NULL}, {"cursor", "query", "integer"}, {NULL, NULL, NULL}};
 
 /* The basic routes come first, up to /openapi.json. */
 static const struct page pages[] = {
@@ -59,6 +61,13 @@ static const struct page pages[] = {
     {{GET("/dashboard/{part}", serve_dashboard), NAME("part"), ALWAYS},
      "getDashboardData", "The dashboard's data: state, course or events; live is a stream of server-sent events", RAW(JSON),
      .inputs = dashboard_inputs},
+    {{GET(DASHBOARD_EXPLORER_PATH, serve_dashboard), NAME("part"), ALWAYS},
+     "getExplorerData", "The explorer's data: search, batches, transactions, accounts, validators and more", RAW(JSON), .inputs = explorer_inputs},
+    {{GET("/delegator/{address}/delegations", serve_delegator), NAME("address")}, "getDelegations", "An account's delegations", RAW(JSON)},
+    {{GET("/delegator/{address}/rewards", serve_delegator), NAME("address")},
+     "getDelegatorRewards", "What an account's delegations have earned", RAW(JSON)},
+    {{GET("/delegator/{address}/unbonding", serve_delegator), NAME("address")},
+     "getUnbonding", "An account's unbonding tokens, and when they are paid", RAW(JSON)},
 
     {{GET("/openapi.json", on_openapi), ALWAYS}, "getOpenApi", "This description", RAW(JSON)},
     {{POST("/register", api_register), ADMIN},

@@ -2,6 +2,7 @@
 
 #include "services/coordinator/api.h"
 #include "services/coordinator/node_health.h"
+#include "views/explorer/http.h"
 
 /* A publisher that is not at work yet says nothing about its key; the log does. */
 static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
@@ -138,6 +139,11 @@ void serve_dashboard(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
     dashboard_answer(c->serve.dashboard, r);
+}
+
+void serve_delegator(void *self, struct dsdn_request *r)
+{
+    explorer_serve_delegator(r, host_state(self));
 }
 
 static void on_live(void *self, struct dashboard_live *l)

@@ -31,7 +31,7 @@ bool serve_refuse(struct dsdn_request *r);
 /* Handlers; self is the coordinator. */
 typedef void serve_handler(void *self, struct dsdn_request *r);
 serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_peers, serve_node_health, serve_nonce,
-    serve_events, serve_dashboard;
+    serve_events, serve_delegator, serve_dashboard;
 
 /* routes.c: copies the basic routes, and with `api` those of api.h too. */
 void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api, bool mock);

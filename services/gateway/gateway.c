@@ -43,6 +43,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = gateway_fetch_open(p, error);
     if (!rc) rc = read_denied(p, error);
+    if (!rc) rc = gateway_explorer_open(p, error);
     if (!rc) rc = gateway_listen(p, error);
     if (!rc) host_announce_url(&p->host, p->options->listen);
     return rc;
@@ -56,6 +57,7 @@ static void on_cancel(void *self)
 static void on_close(void *self)
 {
     struct gateway *p = self;
+    gateway_explorer_close(p);
     gateway_sites_close(p);
     gateway_fetch_close(p);
     free(p->denied.list);

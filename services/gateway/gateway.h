@@ -16,6 +16,7 @@ struct gateway_options {
     uint64_t memory_mib;
     bool proxy; /* dsdn_server_options.proxy */
     bool apps;  /* it runs the handlers of sites */
+    bool explorer; /* it keeps the explorer's index */
 };
 
 /* gateway_run returns when the gateway is stopped or fails. */

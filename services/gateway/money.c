@@ -68,7 +68,7 @@ void money_rewards(void *self, struct dsdn_request *r)
     end(p, r, &t);
 }
 
-void money_receipt(void *self, struct dsdn_request *r)
+void money_one_receipt(void *self, struct dsdn_request *r)
 {
     const struct gateway *p = self;
     const struct dsdn_state *s = host_state(&p->host);

@@ -12,7 +12,7 @@
 #include "sinks/handler/handlers.h"
 #include "sinks/transfer/exchange.h"
 
-enum { GATEWAY_ROUTES = 22 };
+enum { GATEWAY_ROUTES = 26 };
 
 struct gateway {
     struct host host;
@@ -28,6 +28,7 @@ struct gateway {
     struct denied denied;
     uint64_t denied_ms; /* when the deny list and the hosts were last read */
     struct dsdn_trouble denying, naming, submitting;
+    struct gateway_index *index; /* NULL without --explorer */
     struct dsdn_route routes[GATEWAY_ROUTES];
 };
 
@@ -49,9 +50,15 @@ uint32_t gateway_figures(const void *self, struct figure *out);
 /* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
 
+/* explorer.c */
+int gateway_explorer_open(struct gateway *p, struct dsdn_error *error);
+void gateway_explorer_close(struct gateway *p);
+void gateway_explorer(void *self, struct dsdn_request *r);
+void gateway_delegator(void *self, struct dsdn_request *r);
+
 /* money.c and claims.c: route handlers. */
 void money_rewards(void *self, struct dsdn_request *r);
-void money_receipt(void *self, struct dsdn_request *r);
+void money_one_receipt(void *self, struct dsdn_request *r);
 void money_lease(void *self, struct dsdn_request *r);
 void money_chain(void *self, struct dsdn_request *r);
 void claims_answer(void *self, struct dsdn_request *r);

@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL files|money|computing|log [URL PAGE]...
+//     node dashboard.js URL explorer|files|money|computing|log [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -23,11 +23,17 @@ const open = (profile) => puppeteer.launch({
     ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
 
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);
-const pages = {files: {end: '', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
+const pages = {explorer: {end: '', figures: '#view .tiles', cnt: 6}, files: {end: '#storage', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
   computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3}};
 const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */
+const accessible = async (page) => {
+  const {violations} = await page.evaluate(() => window.axe.run());
+  assert.deepEqual(violations.map((one) => `${one.id}: ${one.nodes.map((node) => node.html.slice(0, 120)).slice(0, 3).join(' ')}`), []);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), 'it is wider than the window');
+};
+
 const looks = async (page, url, name, scheme, width) => {
   await page.setViewport({width, height: width < 600 ? 780 : 1080});
   await page.emulateMediaFeatures([{name: 'prefers-color-scheme', value: scheme}]);
@@ -36,9 +42,7 @@ const looks = async (page, url, name, scheme, width) => {
   await settled(page, pages[name]);
   if (pictures) await page.screenshot({path: path.join(pictures, `${name}-${scheme}-${width}.png`), fullPage: width < 600});
   await page.evaluate(axe);
-  const {violations} = await page.evaluate(() => window.axe.run());
-  assert.deepEqual(violations.map((one) => `${one.id}: ${one.nodes.map((node) => node.html.slice(0, 120)).slice(0, 3).join(' ')}`), []);
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), 'it is wider than the window');
+  await accessible(page);
   console.log(`ok ${name}, ${scheme}, ${width} pixels`);
 };
 
@@ -57,10 +61,10 @@ const keyboard = async (page, name) => {
   const shows = (pattern) => page.waitForFunction((source) => new RegExp(source).test(document.getElementById('when').textContent), {}, pattern.source);
   await page.focus('#at');
   await page.keyboard.press('Home');
-  await shows(/batch 0 of [1-9]/);
+  await shows(/batch 0; the latest is [1-9]/);
   assert.equal(await page.$eval('#now', (node) => node.getAttribute('aria-pressed')), 'false');
   await page.keyboard.press('End');
-  await shows(/batch (\S+) of \1$/); // the log may have grown meanwhile
+  await shows(/, the latest$/);
   console.log('ok the slider by keys');
 
   assert.equal((await page.$$(pages[name].figures + ' button')).length, pages[name].cnt);
@@ -114,7 +118,7 @@ const tables = async (page) => {
   const keys = () => page.$$eval('#table-rows tbody td:first-child', (all) => all.map((one) => one.title));
   const shows = (cnt) => page.waitForFunction((n) => document.querySelectorAll('#table-rows tbody tr').length === n, {}, cnt);
   const press = (name) => page.$$eval('#table-rows button', (all, title) => all.find((one) => one.textContent === title).click(), name);
-  assert.deepEqual(await page.$$eval('nav a:not([hidden])', (all) => all.map((one) => one.textContent)), ['Log']);
+  assert.deepEqual(await page.$$eval('nav a', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.textContent)), ['Log']);
   await shows(25);
   const first = await keys();
   await press('Next');
@@ -145,12 +149,46 @@ const tables = async (page) => {
   console.log('ok the unit of time is the catalogue’s');
 };
 
+/** On a phone, from the search box through the pages of the fixture v4-users-text, whose texts have markup and bidi controls. */
+const explorer = async (page) => {
+  const shows = async (title) => {
+    await page.waitForFunction((start) => document.title.startsWith(start), {}, title);
+    assert.doesNotMatch(await page.evaluate(() => document.title + document.body.textContent), /[\u202a-\u202e\u2066-\u2069]/);
+    assert.equal(await page.$('#view img, #view script, #view a:not([href^="#"])'), null);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= window.innerWidth), title + ' is wider than the window');
+    return text(page, 'view');
+  };
+  const search = async (words) => {
+    await page.keyboard.press('/');
+    await page.keyboard.type(words + '\n');
+  };
+  const follow = (to) => page.$eval(`a[href^="#/${to}"]`, (link) => link.click());
+  assert.deepEqual(await page.$$eval('.chart', (all) => all.map((chart) => ['h3', 'figcaption small', '.y span', '.x span', '.legend li'].every(
+    (part) => chart.querySelector(part).textContent))), [true, true, true]);
+  await search('onerror');
+  assert.match(await shows('Validator <img'), /<img src=x onerror=alert\(1\)>\ufffdevil.*javascript:alert\(1\)/);
+  await accessible(page);
+  await follow('transaction/');
+  assert.match(await shows('Transaction '), /Applied/);
+  await follow('account/');
+  await shows('Account ');
+  await search('<script>');
+  assert.match(await shows('Proposal 1'), /<script>alert\(1\)<\/script>.*100 %/);
+  await follow('proposals');
+  await shows('Governance');
+  await follow('economy');
+  assert.match(await shows('Economy'), /\$0\.05/);
+  await search('nothing at all');
+  assert.match(await shows('Search'), /Nothing was found/);
+  console.log('ok the explorer finds a validator and a proposal, and their texts stay text');
+};
+
 /** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
 const tabs = async (browser, first, url) => {
   const show = async (tab) => {
     tab.setDefaultTimeout(patience);
     const listens = tab.waitForResponse((answer) => answer.url().endsWith('/live'));
-    await Promise.all([listens, tab.goto(url, {waitUntil: 'domcontentloaded'})]);
+    await Promise.all([listens, tab.goto(url + pages.files.end, {waitUntil: 'domcontentloaded'})]);
     await settled(tab, pages.files);
     await tab.waitForSelector('#course rect');
   };
@@ -178,6 +216,9 @@ const visit = async (browser, url, name) => {
   page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
   if (name === 'tabs') {
     await tabs(browser, page, url);
+  } else if (name === 'explorer') {
+    await looks(page, url, name, 'light', 360);
+    await explorer(page);
   } else {
     await looks(page, url, name, 'light', 360);
     await looks(page, url, name, 'dark', 1920);

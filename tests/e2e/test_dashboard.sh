@@ -95,7 +95,19 @@ jq -e '[.events[].type] | index("WorkloadSubmitted") and index("WorkloadAssigned
     fail "not the events of $workload: $(head -c 900 out)"
 
 get 200 /catalogue
-jq -e '. == {name: "dsdn", time_unit: null, pages: ["storage", "money", "computing", "log"]}' out >/dev/null || fail "pages: $(cat out)"
+jq -e '. == {name: "dsdn", time_unit: null, pages: ["storage", "money", "computing", "log"], explorer: true}' out >/dev/null || fail "pages: $(cat out)"
+
+# ---- the explorer: a transaction by the beginning of its ID, and a file by the ID that the commands print
+explore() { get "$1" "/../explorer/$2" "${@:3}"; }
+explore 200 'batch?id=200'
+id=$(jq -r 'first(.list[].id | values)' out)
+explore 200 "search?q=${id:0:8}"
+jq -e --arg id "$id" '.results == [{kind: "transaction", id: $id, name: ""}]' out >/dev/null || fail "not found: $(head -c 600 out)"
+explore 200 "transaction?id=$id"
+jq -e '.sequence == 200' out >/dev/null || fail "another transaction: $(head -c 600 out)"
+explore 404 'batch?id=300'
+explore 400 'batches?cursor=x'
+explore 403 overview -H 'Host: stranger.example'
 
 # ---- another catalogue: 30 nodes, one rejected event, and then more batches than one request searches
 bench_file 16000 >bench.bin
@@ -113,7 +125,7 @@ jq -e '.name == "neutral" and .pages == ["log"]' out >/dev/null || fail "pages: 
 get 200 /course
 get 200 "/events?at=40&key=$(printf '63%.0s' {1..32})"
 jq -e '[.events[].seq] == ["30"] and .more == false' out >/dev/null || fail "events of a key: $(head -c 900 out)"
-for part in /state /money /computing /payments /works '/tables?table=nothing' '/tables?after=x'; do get 400 "$part"; done
+for part in /state /money /computing /payments /works '/tables?table=nothing' '/tables?after=x' /../explorer/overview; do get 400 "$part"; done
 
 # How far one request searches does not depend on time: the result is the same if the server is paused during it.
 rejected='/events?where=outcome%20!=%20OK'
@@ -165,7 +177,10 @@ jq -e . out >/dev/null || fail "the coordinator does not answer"
 if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
     echo "no browser, or not what it needs (scripts/packages test): the page was not opened"
 else
-    succeeds node "$tests/browser/dashboard.js" "$paid/" money "$paid/" computing "$neutral/" log "$url/" files "$url/" tabs
+    coordinator=$url
+    serve dsdn-replay serve "$tests/../replay-fixtures/v4-users-text" --listen 127.0.0.1:0
+    succeeds node "$tests/browser/dashboard.js" "$url/" explorer "$paid/" money "$paid/" computing "$neutral/" log "$coordinator/" files \
+        "$coordinator/" tabs
 fi
 kill $feed 2>/dev/null
 for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done

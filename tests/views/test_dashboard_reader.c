@@ -89,6 +89,17 @@ static void expect_at_once(struct reader *r, sem_t *answered, const char *text)
     expect(r, answered, QUESTION_STATE, text);
 }
 
+static int find_batch(struct reader *r, sem_t *answered, const char *id)
+{
+    struct question q = {.kind = QUESTION_EXPLORER, .at = UINT64_MAX, .error = DSDN_ERROR_INIT};
+    dsdn_text_init(&q.text, 1 << 20, 0);
+    must(explorer_parse(&q.explorer, "batch", id, NULL, &error));
+    must(reader_ask(r, &q, &error));
+    while (!reader_poll(r)) sem_wait(answered);
+    dsdn_text_free(&q.text);
+    return q.error.code;
+}
+
 static void test_follows(void **unused)
 {
     (void)unused;
@@ -100,6 +111,8 @@ static void test_follows(void **unused)
     struct writer w;
     struct reader r;
     struct question last = {.kind = QUESTION_STATE, .error = DSDN_ERROR_INIT}, *left;
+    struct dsdn_position position;
+    char hash[65];
     sem_t answered;
     sem_init(&answered, 0, 0);
     must(dsdn_generator_genesis(9, &genesis, &error));
@@ -113,8 +126,13 @@ static void test_follows(void **unused)
     write_batches(&w, HALF, BATCHES);
     expect(&r, &answered, QUESTION_STATE, "\"newest\":59,");
     expect(&r, &answered, QUESTION_COURSE, "\"last\":59,");
+    must(dsdn_store_position(w.store, 40, &position, &error));
+    dsdn_hex_encode(position.hash, 32, hash);
+    assert_int_equal(find_batch(&r, &answered, hash), DSDN_OK);
     must(dsdn_store_cut(w.store, HALF, &error)); /* rolled back: shorter, then another way on */
     expect(&r, &answered, QUESTION_STATE, "\"newest\":29,");
+    assert_int_not_equal(find_batch(&r, &answered, hash), DSDN_OK);
+    assert_int_equal(find_batch(&r, &answered, "29"), DSDN_OK);
     write_batches(&w, HALF, BATCHES - 1);
     expect(&r, &answered, QUESTION_STATE, "\"newest\":58,");
     dsdn_text_init(&last.text, 1 << 20, 0);

@@ -64,7 +64,7 @@ const workloads = (c) => {
     stateOf(w, c),
     make('td', {class: 'wide'}, ...(w.nodes.length ? w.nodes.map(nodeLink) : [w.state === 'queued' ? 'no node yet' : 'no node'])),
     make('td', {class: 'number', 'data-name': 'steps'}, w.steps ? took(w, w.steps) : null, w.steps ? make('small', {}, size(w.output_bytes) + ' output') : w.steps_max ? make('small', {}, `at most ${took(w, w.steps_max)}`) : null),
-    make('td', {class: 'number', 'data-name': 'tokens'}, w.cost === '0' ? null : tokens(w.cost), w.fee === '0' ? null : make('small', {}, `at most ${tokens(w.fee)}`))));
+    make('td', {class: 'number', 'data-name': 'cost'}, w.cost === '0' ? null : tokens(w.cost), w.fee === '0' ? null : make('small', {}, `at most ${tokens(w.fee)}`))));
   section('workloads', 'Workloads', all.count > lines.length ? `The ${lines.length} most recently changed of ${count(all.count)}` : some(all.count, 'workload'),
     lines.length ? table(['Workload', 'Status', 'Node', '#Steps', '#Tokens'], lines, 'Workloads') : make('p', {class: 'empty'}, 'No matching workloads.'));
 };
@@ -76,7 +76,7 @@ const cell = (title, n, kind) => make('td', {class: 'number ' + (kind || ''), 'd
 const workers = (c) => {
   const lines = c.nodes.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, nodeLink(one.node), make('small', {}, one.node.zone)),
     cell('running', one.assigned), cell('done', one.done), cell('missed', one.missed, 'no'), cell('proven wrong', one.refuted, 'no'),
-    make('td', {class: 'number', 'data-name': 'tokens'}, one.units === '0' ? null : tokens(one.units))));
+    make('td', {class: 'number', 'data-name': 'cost'}, one.units === '0' ? null : tokens(one.units))));
   section('workers', 'Compute nodes', c.nodes.count > lines.length ? `${lines.length} of ${count(c.nodes.count)}, by wrong results and then by work done` : some(c.nodes.count, 'node'),
     lines.length ? table(['Node', '#Running', '#Done', '#Missed', '#Proven wrong', '#Tokens'], lines, 'Compute nodes') : make('p', {class: 'empty'}, 'No matching node has run a workload.'));
 };
@@ -113,10 +113,10 @@ const figures = (c) => {
   const queued = total(c, 'queued'), assigned = total(c, 'assigned'), open = total(c, 'open'), final = total(c, 'final'), cancelled = total(c, 'cancelled').count;
   const failed = total(c, 'missed').count + total(c, 'differed').count + total(c, 'refuted').count + total(c, 'expired').count;
   find('computing-figures', HTMLElement).replaceChildren(
-    figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)} tokens` : 'none waiting'),
-    figure('Running', leads(count(assigned.count), inState('Running', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)} tokens` : 'none running'),
+    figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)}` : 'none waiting'),
+    figure('Running', leads(count(assigned.count), inState('Running', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)}` : 'none running'),
     figure('Open to dispute', leads(count(open.count), inState('Open to dispute', 'open', 'type == ExecutionCommitted || family == game')), c.games.going_on ? some(c.games.going_on, 'open dispute') : 'no open disputes'),
-    figure('Final', leads(count(final.count), inState('Final', 'final', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)} tokens`),
+    figure('Final', leads(count(final.count), inState('Final', 'final', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)}`),
     figure('Failed', leads(count(failed), inState('Failed', 'failed', 'type == WorkloadFailed || family == game'), failed ? 'bad' : ''), `${count(cancelled)} cancelled`));
 };
 

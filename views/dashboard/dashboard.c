@@ -1,15 +1,19 @@
 #include "views/dashboard/dashboard.h"
 
 #include "net/events.h"
+#include "views/explorer/http.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
 
 enum { WAITING_MAX = 64, ANSWER_MAX = 8 << 20 };
 
-/* Made of the files beside this one by the build. */
-extern const char dashboard_html[], dashboard_css[], dashboard_js[], dashboard_parts_js[],
-    dashboard_behind_js[], dashboard_files_js[], dashboard_money_js[], dashboard_computing_js[], dashboard_log_js[];
+/* The build embeds the files beside this one. */
+#define SCRIPTS(X) X(script) X(parts) X(behind) X(files) X(money) X(computing) X(log) \
+    X(explorer) X(widgets) X(charts) X(chain) X(accounts) X(validators) X(storage) X(economy) X(governance)
+#define DECLARE(name) extern const char dashboard_##name##_js[];
+SCRIPTS(DECLARE)
+extern const char dashboard_html[], dashboard_css[];
 
 struct dashboard {
     struct dashboard_options options;
@@ -66,35 +70,51 @@ static void put_known(struct dsdn_text *t, const char *key, uint64_t number)
         dsdn_text_u64(t, number);
 }
 
-/* The state, with what is known beside the log. */
-static void add_live(struct dashboard *d, struct question *q)
+/* Opens an object with what is known beside the log. */
+static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
 {
     struct dashboard_live live = {DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN,
                                   NULL};
-    struct dsdn_text t;
     live.settled = d->reader.settled;
     if (d->options.live) d->options.live(d->options.self, &live);
-    dsdn_text_init(&t, ANSWER_MAX, 0);
-    dsdn_text_open(&t, '{');
-    dsdn_text_key(&t, "network");
-    dsdn_text_bytes(&t, d->network.bytes, d->network.len);
-    dsdn_text_key(&t, "live");
-    dsdn_text_open(&t, '{');
-    put_known(&t, "settled", live.settled);
-    put_known(&t, "height", live.height);
-    put_known(&t, "head", live.head);
-    put_known(&t, "head_age_ms", live.head_age_ms);
-    dsdn_text_key(&t, "trouble");
+    dsdn_text_init(t, ANSWER_MAX, 0);
+    dsdn_text_open(t, '{');
+    dsdn_text_key(t, "network");
+    dsdn_text_bytes(t, d->network.bytes, d->network.len);
+    dsdn_text_key(t, "live");
+    dsdn_text_open(t, '{');
+    put_known(t, "settled", live.settled);
+    put_known(t, "height", live.height);
+    put_known(t, "head", live.head);
+    put_known(t, "head_age_ms", live.head_age_ms);
+    dsdn_text_key(t, "trouble");
     if (live.trouble)
-        dsdn_text_string(&t, live.trouble);
+        dsdn_text_string(t, live.trouble);
     else
-        dsdn_text_null(&t);
-    dsdn_text_key(&t, "nodes");
-    if (d->options.nodes && q->kind == QUESTION_STATE)
-        d->options.nodes(d->options.self, &t);
+        dsdn_text_null(t);
+    dsdn_text_key(t, "nodes");
+    if (d->options.nodes && nodes)
+        d->options.nodes(d->options.self, t);
     else
-        dsdn_text_null(&t);
+        dsdn_text_null(t);
+    dsdn_text_close(t, '}');
+}
+
+static void answer_status(struct dashboard *d, struct dsdn_request *r, bool nodes)
+{
+    struct dsdn_text t;
+    open_live(d, nodes, &t);
     dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_header(r, "Cache-Control", "no-store");
+    dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+static void add_live(struct dashboard *d, struct question *q)
+{
+    struct dsdn_text t;
+    open_live(d, q->kind == QUESTION_STATE, &t);
     dsdn_text_put(&t, ",\"state\":", 9);
     dsdn_text_put(&t, q->text.bytes, q->text.len);
     dsdn_text_close(&t, '}');
@@ -109,7 +129,9 @@ static void finish(struct dashboard *d, struct question *q)
         r->gone = NULL;
         dsdn_answer_header(r, "Cache-Control", "no-store");
         dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
-        if (q->error.code) {
+        if (q->error.code && q->kind == QUESTION_EXPLORER) {
+            explorer_refuse(r, &q->error);
+        } else if (q->error.code) {
             unsigned status = q->error.code == DSDN_E_USAGE ? 400 : 503;
             dsdn_answer_error(r, status, dsdn_error_name(q->error.code), q->error.message);
         } else {
@@ -181,16 +203,18 @@ static bool read_question(struct dsdn_request *r, struct question *q)
            copy_text(q->table, sizeof q->table, dsdn_request_query(r, "table"));
 }
 
-static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind kind)
+/* query: for QUESTION_EXPLORER, otherwise NULL. */
+static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind kind, const struct explorer_query *query)
 {
     struct question *q = d->waiting < WAITING_MAX ? calloc(1, sizeof *q) : NULL;
     if (!q) {
         dsdn_answer_error(r, 503, "BUSY", "too many requests are waiting");
         return;
     }
-    *q = (struct question){.kind = kind, .error = DSDN_ERROR_INIT, .asker = r};
+    *q = (struct question){.kind = kind, .at = UINT64_MAX, .error = DSDN_ERROR_INIT, .asker = r};
     dsdn_text_init(&q->text, ANSWER_MAX, 0);
-    if (!read_question(r, q)) {
+    if (query) q->explorer = *query;
+    if (!query && !read_question(r, q)) {
         free(q);
         dsdn_answer_error(r, 400, "USAGE", "at must be a batch number, key 64 hex digits, and where an expression");
         return;
@@ -208,18 +232,12 @@ static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind 
 
 static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char *part)
 {
-#define SCRIPT "text/javascript; charset=utf-8"
+#define SCRIPT(name) {#name ".js", "text/javascript; charset=utf-8", dashboard_##name##_js, 0},
     static const struct {
         const char *part, *type, *text; /* text NULL: a question */
         enum question_kind kind;
     } parts[] = {{"style.css", "text/css; charset=utf-8", dashboard_css, 0},
-                 {"script.js", SCRIPT, dashboard_js, 0},
-                 {"parts.js", SCRIPT, dashboard_parts_js, 0},
-                 {"behind.js", SCRIPT, dashboard_behind_js, 0},
-                 {"files.js", SCRIPT, dashboard_files_js, 0},
-                 {"money.js", SCRIPT, dashboard_money_js, 0},
-                 {"computing.js", SCRIPT, dashboard_computing_js, 0},
-                 {"log.js", SCRIPT, dashboard_log_js, 0},
+                 SCRIPTS(SCRIPT)
                  {"catalogue", NULL, NULL, QUESTION_CATALOGUE},
                  {"tables", NULL, NULL, QUESTION_TABLES},
                  {"state", NULL, NULL, QUESTION_STATE},
@@ -237,8 +255,19 @@ static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char 
     if (parts[i].text)
         answer_file(r, parts[i].type, parts[i].text);
     else
-        ask(d, r, parts[i].kind);
+        ask(d, r, parts[i].kind, NULL);
     return true;
+}
+
+void dashboard_explore(struct dashboard *d, struct dsdn_request *r, const struct explorer_query *query)
+{
+    ask(d, r, QUESTION_EXPLORER, query);
+}
+
+static void answer_explorer(struct dashboard *d, struct dsdn_request *r)
+{
+    struct explorer_query query;
+    if (explorer_read_request(r, &query)) dashboard_explore(d, r, &query);
 }
 
 void dashboard_answer(struct dashboard *d, struct dsdn_request *r)
@@ -246,10 +275,14 @@ void dashboard_answer(struct dashboard *d, struct dsdn_request *r)
     const char *part = r->route->params[0].name ? r->values[0].text : "";
     if (!honest_host(dsdn_request_header(r, "Host")))
         dsdn_answer_error(r, 403, "HOST", "open this page by IP address or as localhost");
+    else if (strcmp(r->route->path, DASHBOARD_EXPLORER_PATH) == 0)
+        answer_explorer(d, r);
     else if (!*part)
         answer_file(r, "text/html; charset=utf-8", dashboard_html);
     else if (strcmp(part, "live") == 0)
         dsdn_feed_join(&d->feed, r);
+    else if (strcmp(part, "status") == 0 || strcmp(part, "health") == 0)
+        answer_status(d, r, strcmp(part, "health") == 0);
     else if (!answer_part(d, r, part))
         dsdn_answer_error(r, 404, "NOT_FOUND", "the dashboard has no such resource");
 }

@@ -15,11 +15,14 @@
 #include "views/dashboard/reader.h"
 #include "net/server.h"
 
+#define DASHBOARD_EXPLORER_PATH "/explorer/{part}"
+
 /* clang-format off */
 #define DASHBOARD_ROUTES(handler)                                                                            \
     {.method = "GET", .path = "/", .answer = (handler)},                                                     \
     {.method = "GET", .path = "/dashboard", .answer = (handler)},                                            \
-    {.method = "GET", .path = "/dashboard/{part}", .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}
+    {.method = "GET", .path = "/dashboard/{part}", .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}, \
+    {.method = "GET", .path = DASHBOARD_EXPLORER_PATH, .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}
 /* clang-format on */
 
 #define DASHBOARD_UNKNOWN UINT64_MAX
@@ -50,6 +53,9 @@ int dashboard_open(const struct dashboard_options *options, struct dashboard **d
 /* After the server: no request is left. */
 void dashboard_close(struct dashboard *d);
 
+/* dashboard_answer serves DASHBOARD_ROUTES, but only to a browser that names this host by its address or as localhost. */
 void dashboard_answer(struct dashboard *d, struct dsdn_request *r);
+/* dashboard_explore answers a query of the explorer, whoever asks. */
+void dashboard_explore(struct dashboard *d, struct dsdn_request *r, const struct explorer_query *query);
 
 #endif

@@ -51,5 +51,5 @@ static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source 
 
 struct dashboard_log directory_log(struct directory *d)
 {
-    return (struct dashboard_log){.open = open_log, .close = close_log, .self = d};
+    return (struct dashboard_log){.open = open_log, .close = close_log, .self = d, .scratch = d->path};
 }

@@ -10,8 +10,8 @@ import {brief, called, count, draw, figure, find, make, section, size, some, spa
  * @typedef {import('./behind.js').Behind} Behind
  * @typedef {{chunk: string, live: number, wanted: number, coming: number, cause: string, lost: Node | null, status: string | null,
  *   piece: boolean, decodable: boolean, since: number, from: Node | null, to: Node | null, until_ms: number | null}} Lack
- * @typedef {Lack & {file: string, owner: string, size: number, chunks: number, short: number}} File
- * @typedef {Lack & {file: string, index: number, size: number}} Copy
+ * @typedef {Lack & {file: string, id: string, owner: string, size: number, chunks: number, short: number}} File
+ * @typedef {Lack & {file: string, id: string, index: number, size: number}} Copy
  * @typedef {import('./parts.js').Place & {
  *   files: {count: number, chunks: number, copies: number, lacking: number, lacking_chunks: number, lost: number, arriving: number, list: File[]},
  *   healing: {copies: number, bytes: number, bytes_per_second: number, takes_ms: number | null, until_ms: number | null, list: Copy[]},
@@ -31,12 +31,15 @@ const copies = (l) => {
   return make('span', {class: l.live || l.decodable || l.cause === 'new' ? 'copies' : 'copies none', title: text}, make('span', {'aria-hidden': 'true'}, ...marks),
     l.piece ? ' piece missing' : ` ${l.live} of ${l.wanted}`);
 };
-/** @param {Lack} l */
-const cause = (l) => {
+/** The chunk wants more replicas than there are active nodes, and none is on its way. @param {Lack} l @param {State} s */
+const needsNodes = (l, s) => !l.coming && !l.piece && l.live >= s.nodes.active;
+/** @param {Lack} l @param {State} s */
+const cause = (l, s) => {
   if (l.cause === 'silent') return make('span', {}, nodeLink(l.lost), ' failed a storage proof');
   if (l.cause === 'status') return make('span', {}, nodeLink(l.lost), l.status === 'Closed' ? ' left the network' : ' is ' + (l.status || 'not active').toLowerCase());
   if (l.cause === 'removed') return make('span', {}, nodeLink(l.lost), ' dropped its replica');
-  return make('span', {}, l.cause === 'new' ? 'Not uploaded yet' : 'Still being replicated');
+  if (l.cause === 'filling' && needsNodes(l, s)) return make('span', {}, `It wants ${some(l.wanted, 'replica')}, but only ${some(s.nodes.active, 'node is', 'nodes are')} active`);
+  return make('span', {}, l.cause === 'new' ? 'Not uploaded yet' : l.coming ? 'Still being replicated' : 'It has never had all its replicas');
 };
 /** @param {Lack} l */
 const next = (l) => {
@@ -53,9 +56,9 @@ const unavailable = (health) => (health?.replicas_unavailable ? some(health.repl
 /** @param {State} s @param {Health | null} health */
 const files = (s, health) => {
   const f = s.files, rows = f.list.map((file) => make('tr', {},
-    make('th', {scope: 'row'}, leads(brief(file.file), chunk(file, 'File ' + file.file.slice(0, 10))), make('small', {}, size(file.size) + ', ' +
+    make('th', {scope: 'row'}, leads(brief(file.id), chunk(file, 'File ' + file.id.slice(0, 10))), make('small', {}, size(file.size) + ', ' +
       (file.short < file.chunks ? `${count(file.short)} of ${some(file.chunks, 'chunk')}` : some(file.chunks, 'chunk')))),
-    make('td', {}, copies(file)), make('td', {class: 'wide'}, cause(file), next(file)),
+    make('td', {}, copies(file)), make('td', {class: 'wide'}, cause(file, s), next(file)),
     make('td', {class: 'number wide'}, until(file.until_ms, s))));
   section('files', 'Under-replicated files', f.lacking + f.arriving > rows.length ? `The worst ${rows.length} of ${count(f.lacking + f.arriving)}` :
     `${some(f.count, 'file')} in ${some(f.chunks, 'chunk')}`,
@@ -66,11 +69,11 @@ const files = (s, health) => {
 /** @param {State} s */
 const healing = (s) => {
   const h = s.healing, rows = h.list.map((copy) => make('tr', {},
-    make('th', {scope: 'row'}, leads(brief(copy.file), chunk(copy, `Chunk ${copy.index} of ${copy.file.slice(0, 10)}`)), make('small', {}, `chunk ${copy.index}, ${size(copy.size)}`)),
+    make('th', {scope: 'row'}, leads(brief(copy.id), chunk(copy, `Chunk ${copy.index} of ${copy.id.slice(0, 10)}`)), make('small', {}, `chunk ${copy.index}, ${size(copy.size)}`)),
     make('td', {class: 'number'}, until(copy.until_ms, s)), make('td', {class: 'wide'}, (copy.decodable && copy.lost ? 'the other pieces' : copy.from ? called(copy.from) : 'the owner') + ' → ', nodeLink(copy.to))));
   const pace = h.bytes_per_second ? `${size(h.bytes_per_second)}/s recently` : 'No recent repairs';
   section('healing', 'Repairs in progress', h.copies ? `${some(h.copies, 'replica')}, ${size(h.bytes)}; ${pace}` : pace,
-    rows.length ? table(['File', '#Due', 'Source and target'], rows, 'Repairs') : make('p', {class: 'empty'}, 'No repairs are needed.'));
+    rows.length ? table(['File', '#Due', 'Source and target'], rows, 'Repairs') : make('p', {class: 'empty'}, s.files.lacking ? 'None. The missing replicas wait for a node that can take them.' : 'No repairs are needed.'));
 };
 
 /** @param {Health | null} health */
@@ -124,7 +127,7 @@ const log = (s, live) => {
   const open = live.settled === null ? null : s.sequence + 1 - live.settled, behindHead = live.head === null || live.height === null ? null : live.head - live.height;
   const final = open === null ? 'finality unknown' : open > 0 ? some(open, 'batch', 'batches') + ' not final yet' : 'final';
   const lag = behindHead === null ? '' : behindHead > 0 ? `; ${some(behindHead, 'height')} behind` : '; up to date';
-  return figure('Batches in the log', leads(count(s.sequence + 1), all('Latest events', 'seq >= 0')), final + lag);
+  return figure('Batch', leads(count(s.sequence), all('Latest events', 'seq >= 0')), final + lag);
 };
 
 /** @param {State} s @param {Live} live */
@@ -135,7 +138,7 @@ const figures = (s, live) => {
       all('Replica events', 'type =~ Replica*'), f.lacking || unavailable(live.nodes) ? 'bad' : ''),
       (unavailable(live.nodes) && unavailable(live.nodes) + '; ') + (f.lost ? `${count(f.lost)} unreadable; ` : '') + `${count(f.arriving)} uploading; ${count(f.count)} in total`),
     figure('Time to repair', leads(h.copies ? (h.takes_ms ? span(h.takes_ms) : 'unknown') : '–', all('Assigned repairs', 'type == HealAssigned')),
-      h.copies ? size(h.bytes) + ' to copy' + (h.until_ms ? `, due in ${span(Math.max(0, h.until_ms - s.time_ms))}` : '') : 'nothing to repair'),
+      h.copies ? size(h.bytes) + ' to copy' + (h.until_ms ? `, due in ${span(Math.max(0, h.until_ms - s.time_ms))}` : '') : f.lacking ? 'no repair has started' : 'nothing to repair'),
     figure('Nodes out of space', leads(count(n.full), all('Node registrations and changes', 'family == node && type != NodeHeartbeat'), n.full ? 'bad' : ''),
       (fullest && fullest.lacks ? `${called(fullest.node)} is ${size(fullest.lacks)} short; ` : '') + `${count(n.active)} active` +
       (live.nodes?.unreachable ? `, ${count(live.nodes.unreachable)} unreachable` : '') + (away ? `, ${count(away)} inactive` : '')),

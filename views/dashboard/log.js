@@ -62,9 +62,9 @@ const rows = (s, reload) => {
 export const showLog = (s, live, reload) => {
   const line = find('verdict', HTMLElement), last = s.refused.list[0], open = live.settled === null ? null : s.sequence + 1 - live.settled;
   line.className = '';
-  line.textContent = `${some(s.events, 'event')} in ${some(s.sequence + 1, 'batch', 'batches')}`;
+  line.textContent = `${some(s.events, 'event')} up to batch ${count(s.sequence)}`;
   find('log-figures', HTMLElement).replaceChildren(
-    figure('Batches', leads(count(s.sequence + 1), all(`Events of batch ${count(s.sequence)}`, `seq == ${s.sequence}`)),
+    figure('Batch', leads(count(s.sequence), all(`Events of batch ${count(s.sequence)}`, `seq == ${s.sequence}`)),
       open === null ? 'finality unknown' : open > 0 ? `${count(open)} not final yet` : 'all final'),
     figure('Events', leads(count(s.events), all('Latest events', 'seq >= 0')), 'since genesis'),
     figure('Rejected events', leads(count(s.refused.count), all('Rejected events', 'outcome != OK')), last ? `latest: ${last.code || last.outcome}` : 'none'));

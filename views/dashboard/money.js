@@ -31,7 +31,7 @@ const reason = (why) => {
 };
 
 /** @param {Receipt} r @returns {Behind} */
-const payment = (r) => ({title: 'Receipt ' + r.receipt.slice(0, 10), note: `${tokens(r.units)} tokens for ${r.kind} by ${called(r.node)}. Latest events first.`,
+const payment = (r) => ({title: 'Receipt ' + r.receipt.slice(0, 10), note: `${tokens(r.units)} for ${r.kind} by ${called(r.node)}. Latest events first.`,
   ...paid(r.receipt), command: why('receipt', r.receipt)});
 /** @param {Receipt} r */
 const receipt = (r) => make('li', {class: r.stage === 'given_back' ? 'no' : ''}, make('span', {class: 'amount'}, tokens(r.units)), make('span', {}, make('strong', {}, r.stage === 'given_back' ? 'not paid' : r.stage), ' ',
@@ -55,8 +55,8 @@ const nodes = (m) => {
       make('td', {class: 'number', 'data-name': 'pending'}, way.count ? tokens(way.units) : '–', later),
       make('td', {class: 'number' + (back.count ? ' no' : ''), 'data-name': 'not paid'}, back.count ? tokens(back.units) : '–', back.count ? make('small', {}, some(back.count, 'receipt')) : null));
   });
-  section('earned', 'Node earnings', n.count > rows.length ? `Top ${rows.length} of ${count(n.count)} nodes; ${tokens(n.earned)} tokens in total` :
-    `${some(n.count, 'node')}; ${tokens(n.earned)} tokens in total`,
+  section('earned', 'Node earnings', n.count > rows.length ? `Top ${rows.length} of ${count(n.count)} nodes; ${tokens(n.earned)} in total` :
+    `${some(n.count, 'node')}; ${tokens(n.earned)} in total`,
   rows.length ? table(['Node', '#Earned', '#Pending', '#Not paid'], rows, 'Node earnings') : make('p', {class: 'empty'}, 'No matching node has earned anything.'));
 };
 
@@ -81,7 +81,7 @@ const leases = (m) => {
   const l = m.leases, rows = l.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, leads(brief(one.owner), ownerMoney(one.owner)), make('small', {}, size(one.bytes) + ' paid for')),
     make('td', {class: 'number'}, tokens(one.left), make('small', {}, `of ${tokens(one.funds)} paid in`)),
     make('td', {class: 'number' + (one.state === 'runs' ? '' : ' no'), 'data-name': 'lasts'}, lasts(one, m))));
-  section('leases', 'Storage rent', `${some(l.count, 'owner')} with ${tokens(l.left)} tokens left; ${tokens(l.uncollected)} earned but not collected`,
+  section('leases', 'Storage rent', `${some(l.count, 'owner')} with ${tokens(l.left)} left; ${tokens(l.uncollected)} earned but not collected`,
     rows.length ? table(['Owner', '#Left', '#Lasts'], rows, 'Storage rent') : make('p', {class: 'empty'}, 'No matching owner has paid rent.'));
 };
 

@@ -15,6 +15,13 @@ static void member_node(struct dsdn_text *t, const char *key, const struct dsdn_
     node_json(t, s, node);
 }
 
+/* The key of the file's row, and the ID that the commands print. */
+static void put_file_ids(struct dsdn_text *t, const struct dsdn_row_object *o)
+{
+    dsdn_text_member_hex(t, "file", o->object, 32);
+    dsdn_text_member_hex(t, "id", dsdn_zero32(o->root) ? o->object : o->root, 32);
+}
+
 /* ---- files that lack copies ---- */
 
 struct short_file {
@@ -132,7 +139,7 @@ static void put_files(struct dsdn_text *t, const struct history *h, const struct
         const struct short_file *f = few.items[i];
         const struct dsdn_row_object *o = dsdn_object_at(s, f->file);
         dsdn_text_open(t, '{');
-        dsdn_text_member_hex(t, "file", o->object, 32);
+        put_file_ids(t, o);
         dsdn_text_member_hex(t, "owner", o->owner, 32);
         dsdn_text_member_u64(t, "size", o->size);
         dsdn_text_member_u64(t, "chunks", bucket_is_container(o->root) ? o->declared_cnt : o->chunk_count);
@@ -189,7 +196,7 @@ static void put_healing(struct dsdn_text *t, const struct history *h, const stru
         const struct lack *l = few.items[i];
         const struct part *p = history_part(h, l->span.subject);
         dsdn_text_open(t, '{');
-        dsdn_text_member_hex(t, "file", dsdn_object_at(s, p->file)->object, 32);
+        put_file_ids(t, dsdn_object_at(s, p->file));
         dsdn_text_member_u64(t, "index", p->index);
         dsdn_text_member_u64(t, "size", p->size);
         member_time(t, "until_ms", l->until_ms);

@@ -32,6 +32,22 @@ export const make = (name, attributes, ...children) => fill(document.createEleme
 /** @param {string} name @param {Record<string, string | number>} attributes @param {Element[]} children */
 export const draw = (name, attributes, ...children) => fill(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
 
+/** The server's refusal of a request. */
+export class Refusal extends Error {
+  /** @param {string} message @param {number} status */
+  constructor(message, status) {
+    super(message);
+    this.status = status;
+  }
+}
+/** Fetches JSON, or throws a Refusal. @param {string} path */
+export const request = async (path) => {
+  const silent = () => { throw new Refusal('The server is not responding', 504); };
+  const answer = await fetch(path).catch(silent), data = await answer.json().catch(silent);
+  if (!answer.ok) throw new Refusal(data.message, answer.status);
+  return data;
+};
+
 /** @param {number} n */
 export const count = (n) => n.toLocaleString('en');
 /** @param {number} n @param {string} one @param {string} [many] */
@@ -43,11 +59,15 @@ export const size = (bytes) => {
   while (bytes >= 1024 && unit < 5) { bytes /= 1024; unit++; }
   return (unit && bytes < 10 ? bytes.toFixed(1) : Math.round(bytes)) + ' ' + units[unit];
 };
-/** Base units, a string because numbers round, as tokens: the digits that matter, cut off and not rounded. @param {string} units */
+/** Base units in NUSA, with every digit that is not a trailing zero.  They are a string, because numbers would round. @param {string} units */
+export const exact = (units) => {
+  const digits = units.replace('-', '').padStart(9, '0'), rest = digits.slice(-8).replace(/0+$/, '');
+  return (units.startsWith('-') ? '\u2212' : '') + BigInt(digits.slice(0, -8)).toLocaleString('en') + (rest && '.' + rest) + ' NUSA';
+};
+/** Base units with the digits that matter, cut off and not rounded.  Less than 0.001 NUSA is easier to read in base units. @param {string} units */
 export const tokens = (units) => {
-  const digits = units.padStart(9, '0'), whole = BigInt(digits.slice(0, -8)), rest = digits.slice(-8), first = rest.search(/[1-9]/);
-  const places = whole >= 1000000n || (!whole && first < 0) ? 0 : whole ? 2 : Math.min(8, Math.max(2, first + 2));
-  return whole.toLocaleString('en') + (places ? '.' + rest.slice(0, places) : '');
+  const n = BigInt(units), cut = n >= 10n ** 14n ? 10n ** 8n : n >= 10n ** 8n ? 10n ** 6n : 10n ** 4n;
+  return n > 0n && n < 100000n ? some(Number(n), 'base unit') : exact(String(n - n % cut));
 };
 /** What the catalogue's time counts; null for Unix time. @type {string | null} */
 let timeUnit = null;

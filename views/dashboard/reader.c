@@ -14,17 +14,28 @@ enum { THREADS = 2, JOB_MS = 100, NICE = 10, FIRST_MS = 1000 };
 static void shut(struct reader *r)
 {
     history_free(r->history);
+    explorer_free(r->explorer);
     if (r->engine || r->source) r->log.close(r->log.self);
     r->history = NULL;
+    r->explorer = NULL;
     r->engine = NULL;
     r->source = NULL;
     r->looked_at = UINT64_MAX;
+}
+
+static int read_again(void *self, uint64_t sequence, const struct dsdn_prepared **batch, struct dsdn_error *error)
+{
+    struct reader *r = self;
+    *batch = &r->looked;
+    return reader_look(r, sequence, error);
 }
 
 static int begin(struct reader *r, struct dsdn_error *error)
 {
     int rc = r->log.open(r->log.self, &r->engine, &r->source, error);
     if (!rc) rc = history_new(&r->history, r->engine, error);
+    if (!rc && catalogue_has(dsdn_engine_catalogue(r->engine), CATALOGUE_EXPLORER)) /* the other pages work without it */
+        (void)explorer_new(&(struct explorer_options){r->log.scratch, read_again, r}, r->engine, &r->explorer, &r->no_explorer);
     r->moved = false;
     r->begun_ms = clock_ticks();
     return rc;
@@ -44,7 +55,7 @@ static int read_batch(struct reader *r, struct dsdn_error *error)
         rc = dsdn_prepare(&r->batch, dsdn_engine_catalogue(r->engine), dsdn_engine_seed(r->engine), record.batch,
                           record.len, error);
     if (!rc) rc = dsdn_engine_judge(r->engine, &r->batch, &dsdn_certificate_verified, error);
-    if (!rc) rc = dsdn_engine_apply(r->engine, &r->batch, error);
+    if (!rc) rc = r->explorer ? explorer_apply(r->explorer, &r->batch, error) : dsdn_engine_apply(r->engine, &r->batch, error);
     return rc ? rc : history_batch(r->history, r->engine, &r->batch, error);
 }
 
@@ -99,6 +110,15 @@ int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error)
 
 /* ---- questions ---- */
 
+static int answer_explorer(struct reader *r, struct question *q, struct dsdn_error *error)
+{
+    if (!r->explorer) return dsdn_fail(error, DSDN_E_IO, "%s", r->no_explorer.message);
+    int rc = explorer_answer(r->explorer, &q->explorer, &q->text, error);
+    if (rc != DSDN_E_NOT_FOUND || !r->more) return rc;
+    return dsdn_fail(error, DSDN_E_AGAIN, "not found up to batch %llu; the rest of the log is still being read",
+                     (unsigned long long)r->history->now.sequence);
+}
+
 static void answer(struct reader *r, struct question *q)
 {
     static const struct {
@@ -113,7 +133,8 @@ static void answer(struct reader *r, struct question *q)
                  [QUESTION_RECEIPTS] = {answer_receipts, CATALOGUE_MONEY},
                  [QUESTION_PAYMENTS] = {answer_events, CATALOGUE_MONEY},
                  [QUESTION_COMPUTING] = {answer_computing, CATALOGUE_COMPUTING},
-                 [QUESTION_WORKS] = {answer_events, CATALOGUE_COMPUTING}};
+                 [QUESTION_WORKS] = {answer_events, CATALOGUE_COMPUTING},
+                 [QUESTION_EXPLORER] = {answer_explorer, CATALOGUE_EXPLORER}};
     int rc = DSDN_OK;
     if (!r->history || !r->history->point_cnt) {
         if (r->trouble.code)

@@ -8,6 +8,7 @@
 #include "views/dashboard/history.h"
 #include "net/workers.h"
 #include "views/event.h"
+#include "views/explorer/explorer.h"
 
 /* Where the log comes from.  Called by the jobs; `open` again after a rollback. */
 struct dashboard_log {
@@ -19,6 +20,7 @@ struct dashboard_log {
     /* How many batches cannot be rolled back; UINT64_MAX: it is not known.  NULL: likewise. */
     uint64_t (*settled)(void *self);
     void *self;
+    const char *scratch; /* directory for the explorer's index */
 };
 
 enum question_kind {
@@ -31,7 +33,8 @@ enum question_kind {
     QUESTION_COMPUTING, /* what was to be computed, and what came of it, behind batch `at` */
     QUESTION_WORKS,     /* as EVENTS, those behind the workloads of `key` */
     QUESTION_CATALOGUE, /* its name, its pages and the unit of its time */
-    QUESTION_TABLES     /* the tables, and one page of the rows of `table` */
+    QUESTION_TABLES,    /* the tables, and one page of the rows of `table` */
+    QUESTION_EXPLORER   /* `explorer`, as of the newest batch */
 };
 
 #define QUESTION_WHERE_MAX 1024u
@@ -50,6 +53,7 @@ struct question {
     /* For TABLES: only rows whose key text starts with `where`, and whose key is greater than `after`. */
     char table[QUESTION_TABLE_MAX], after[QUESTION_WHERE_MAX];
     bool has_after;
+    struct explorer_query explorer;
 
     struct dsdn_error error; /* the answer: code 0 and one JSON object, or why there is none */
     struct dsdn_text text;
@@ -74,6 +78,8 @@ struct reader {
     struct dsdn_engine *engine;
     struct dsdn_source *source;
     struct history *history;
+    struct explorer *explorer;     /* NULL: the catalogue has none, or ... */
+    struct dsdn_error no_explorer; /* ... its index could not be created */
     struct dsdn_prepared batch;  /* the newest one read */
     struct dsdn_prepared looked; /* the newest one looked up ... */
     struct dsdn_buffer buffer, looked_buffer;

@@ -2,39 +2,49 @@
 // script.js: which page is shown, of which batch: the slider, and what is new.
 import {setShown} from './behind.js';
 import {showComputing} from './computing.js';
+import {explore, section, showHead} from './explorer.js';
 import {showFiles} from './files.js';
 import {chooseRows, showLog} from './log.js';
 import {showMoney} from './money.js';
-import {count, draw, find, focusKept, plain, setTimeUnit, time, timeWithZone} from './parts.js';
+import {count, draw, find, focusKept, plain, Refusal, request, setTimeUnit, some, time, timeWithZone} from './parts.js';
 
 const slider = find('at', HTMLInputElement);
 const course = /** @type {Element} */ (document.getElementById('course'));
 
 let following = true, asking = false, again = false;
 
-/** The pages, by the ids of their elements.  The end of the address names one of them, or something in it. */
+/** The pages that have the slider, by the ids of their elements.  The end of the address names one of them, or something in it. */
 const pages = {
-  storage: {question: 'state', title: 'Files', first: '#files', show: showFiles},
+  storage: {question: 'state', title: 'Storage', first: '#files', show: showFiles},
   money: {question: 'money', title: 'Money', first: '#earned', show: showMoney},
   computing: {question: 'computing', title: 'Computing', first: '#workloads', show: showComputing},
   log: {question: 'tables', title: 'Log', first: '#table-rows', show: showLog},
 };
 /** The pages that the log's catalogue has; empty until the server has named them. @type {(keyof typeof pages)[]} */
 let offered = [];
-/** @returns {keyof typeof pages} */
+let hasExplorer = false;
+/** @returns {keyof typeof pages | undefined} undefined for a page of the explorer */
 const page = () => {
   const named = document.getElementById(location.hash.slice(1));
-  return offered.find((name) => named?.closest('#' + name)) || offered[0];
+  return offered.find((name) => named?.closest('#' + name)) || (hasExplorer ? undefined : offered[0]);
 };
 
-/** @param {{first: number, spans: {last: number, lacking: number, refused: number}[]}} data */
-const drawCourse = ({first, spans}) => {
+/** @type {{first: number, spans: {last: number, lacking: number, events: number, refused: number}[]}} */
+let spansRead = {first: 0, spans: []};
+
+/** The chart above the slider: chunks that lack replicas on the Storage page, events on the others, and rejected events below. */
+const drawCourse = () => {
+  const {first, spans} = spansRead, key = page() === 'storage' ? 'lacking' : 'events';
   const last = spans.length ? spans[spans.length - 1].last : first, width = Math.max(1, last + 1 - first);
-  const most = Math.max(1, ...spans.map((one) => one.lacking)), worst = Math.max(1, ...spans.map((one) => one.refused));
+  const most = Math.max(0, ...spans.map((one) => one[key])), worst = Math.max(0, ...spans.map((one) => one.refused));
+  const each = spans.length && spans[0].last > first ? some(spans[0].last + 1 - first, 'batch', 'batches') : 'batch';
   let from = first;
+  find('course-upper', HTMLElement).textContent = key === 'lacking' ? `Under-replicated chunks (0 to ${count(most)})` : `Events per ${each} (0 to ${count(most)})`;
+  find('course-lower', HTMLElement).textContent = `Rejected events (0 to ${count(worst)})`;
+  find('course-range', HTMLElement).textContent = `Batches ${count(first)} to ${count(last)}`;
   course.setAttribute('viewBox', `0 0 ${width} 100`);
   course.replaceChildren(...spans.flatMap((one) => {
-    const at = {x: from - first, width: one.last + 1 - from}, tall = 75 * one.lacking / most, no = one.refused ? 5 + 15 * one.refused / worst : 0;
+    const at = {x: from - first, width: one.last + 1 - from}, tall = 75 * one[key] / (most || 1), no = one.refused ? 5 + 15 * one.refused / worst : 0;
     from = one.last + 1;
     return [draw('rect', {...at, y: 75 - tall, height: tall, class: 'lacking'}), draw('rect', {...at, y: 100 - no, height: no, class: 'refused'})];
   }));
@@ -47,7 +57,8 @@ const showPlace = (state) => {
   slider.max = String(state.newest);
   if (following) slider.value = String(state.newest);
   slider.setAttribute('aria-valuetext', `batch ${count(state.sequence)}, ${time(state.time_ms)}`);
-  find('when', HTMLOutputElement).textContent = `${timeWithZone(state.time_ms)} · batch ${count(state.sequence)} of ${count(state.newest)}`;
+  find('when', HTMLOutputElement).textContent = `${timeWithZone(state.time_ms)} · batch ${count(state.sequence)}` +
+    (state.sequence === state.newest ? ', the latest' : `; the latest is ${count(state.newest)}`);
   find('now', HTMLButtonElement).setAttribute('aria-pressed', String(following));
 };
 
@@ -55,7 +66,7 @@ const showPlace = (state) => {
 const show = (name, {network, state, live}) => {
   const line = find('verdict', HTMLElement), trouble = state.trouble || (following ? live.trouble : null);
   find('network', HTMLElement).textContent = plain(network);
-  document.title = `${pages[name].title}, ${plain(network)}, DSDN`;
+  document.title = `${pages[name].title}, ${plain(network)}, DSDN Explorer`;
   showPlace(state);
   pages[name].show(state, following ? live : {...live, nodes: null}, () => void ask()); // probes are about the present
   if (!trouble) return;
@@ -63,19 +74,22 @@ const show = (name, {network, state, live}) => {
   line.textContent = plain(trouble);
 };
 
-/** Throws the server's message if the request fails. @param {string} path */
-const request = async (path) => {
-  const answer = await fetch('dashboard/' + path), data = await answer.json();
-  if (!answer.ok) throw new RangeError(data.message);
-  return data;
-};
-
 const askCatalogue = async () => {
-  const catalogue = await request('catalogue');
+  const catalogue = await request('dashboard/catalogue');
   offered = catalogue.pages;
+  hasExplorer = Boolean(catalogue.explorer);
   setTimeUnit(catalogue.time_unit);
   turn();
-  void askCourse();
+};
+
+/** @param {keyof typeof pages} name */
+const askPage = async (name) => {
+  const query = new URLSearchParams(following ? {} : {at: slider.value}), search = find(name, HTMLElement).querySelector('input');
+  if (search?.value) query.set('find', search.value.trim());
+  if (name === 'log') chooseRows(query);
+  const data = await request(`dashboard/${pages[name].question}?${query}`), refocus = focusKept();
+  if (name === page()) show(name, data);
+  refocus();
 };
 
 // One request at a time.  Changes that happen meanwhile lead to one more.
@@ -84,16 +98,12 @@ const ask = async () => {
   asking = true;
   try {
     if (!offered.length) await askCatalogue();
-    const name = page(), query = new URLSearchParams(following ? {} : {at: slider.value});
-    const search = find(name, HTMLElement).querySelector('input');
-    if (search?.value) query.set('find', search.value.trim());
-    if (name === 'log') chooseRows(query);
-    const data = await request(`${pages[name].question}?${query}`), refocus = focusKept();
-    if (name === page()) show(name, data);
-    refocus();
+    const name = page();
+    await (name ? askPage(name) : explore());
   } catch (error) {
-    find('verdict', HTMLElement).textContent = error instanceof RangeError ? plain(error.message) : 'The server is not responding';
-    setTimeout(ask, error instanceof RangeError ? 500 : 5000);
+    find('verdict', HTMLElement).textContent = error instanceof Refusal ? plain(error.message) : 'The page could not be drawn';
+    setTimeout(ask, error instanceof Refusal && error.status !== 504 ? 500 : 5000);
+    if (!(error instanceof Refusal)) reportError(error);
   }
   asking = false;
   if (again) { again = false; void ask(); }
@@ -101,12 +111,18 @@ const ask = async () => {
 
 const turn = () => {
   if (!offered.length) return;
+  const current = page();
   for (const name of /** @type {(keyof typeof pages)[]} */ (Object.keys(pages))) {
     find('to-' + name, HTMLAnchorElement).hidden = !offered.includes(name);
-    find(name, HTMLElement).hidden = name !== page();
-    find('to-' + name, HTMLAnchorElement).setAttribute('aria-current', name === page() ? 'page' : 'false');
+    find(name, HTMLElement).hidden = name !== current;
   }
-  find('skip', HTMLAnchorElement).href = pages[page()].first;
+  for (const entry of document.querySelectorAll('header nav a'))
+    entry.setAttribute('aria-current', entry.getAttribute('href') === (current ? '#' + current : section()) ? 'page' : 'false');
+  find('explorer-pages', HTMLElement).hidden = find('search', HTMLElement).hidden = !hasExplorer;
+  find('verdict', HTMLElement).ariaLive = 'polite';
+  find('view', HTMLElement).hidden = Boolean(current);
+  find('time', HTMLElement).hidden = !current;
+  void askCourse();
 };
 
 /** @param {number} sequence */
@@ -116,13 +132,23 @@ const go = (sequence) => {
   void ask();
 };
 const askCourse = async () => {
+  if (!page()) return;
   const answer = await fetch('dashboard/course');
-  if (answer.ok) drawCourse(await answer.json());
+  if (!answer.ok) return;
+  spansRead = await answer.json();
+  drawCourse();
+  const head = hasExplorer && await fetch('explorer/head');
+  if (head && head.ok) showHead((await head.json()).head);
 };
 
 slider.addEventListener('input', () => go(Number(slider.value)));
 for (const search of document.querySelectorAll('.search input, .search select')) search.addEventListener('input', () => void ask());
 window.addEventListener('hashchange', () => { turn(); void ask(); });
+find('skip', HTMLAnchorElement).addEventListener('click', (e) => { // the address names the page, so it must not change
+  const name = page();
+  e.preventDefault();
+  find(name ? pages[name].first.slice(1) : 'view', HTMLElement).focus();
+});
 find('back', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) - 1));
 find('on', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) + 1));
 find('now', HTMLButtonElement).addEventListener('click', () => go(Number(slider.max)));
@@ -133,7 +159,7 @@ const told = () => {
   due = window.setTimeout(() => {
     due = 0;
     void askCourse();
-    if (following) void ask();
+    if (following || !page()) void ask();
     else slider.max = String(Math.max(Number(slider.max), Number(slider.value)));
   }, 1000);
 };
@@ -150,5 +176,5 @@ const listen = () => {
 };
 document.addEventListener('visibilitychange', listen);
 listen();
-setInterval(() => { if (following && !document.hidden) void ask(); }, 15000);
+setInterval(() => { if ((following || !page()) && !document.hidden) void ask(); }, 15000);
 void ask();

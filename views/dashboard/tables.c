@@ -31,6 +31,8 @@ int answer_catalogue(struct reader *r, struct question *q, struct dsdn_error *er
         if (catalogue_has(catalogue, pages[i].page)) dsdn_text_string(t, pages[i].name);
     dsdn_text_string(t, "log");
     dsdn_text_close(t, ']');
+    dsdn_text_key(t, "explorer");
+    dsdn_text_bool(t, catalogue_has(catalogue, CATALOGUE_EXPLORER));
     dsdn_text_close(t, '}');
     return DSDN_OK;
 }

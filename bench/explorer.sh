@@ -1,0 +1,41 @@
+#!/bin/bash
+# Measures the explorer over HTTP on a generated log: the time to index it, and the latency of searches and pages.
+# usage: bench/explorer.sh [EVENTS [DIRECTORY with dsdn-replay]]
+set -euo pipefail
+events=${1:-10000000} replay=${2:-build/release/bin}/dsdn-replay
+work=$(mktemp -d) server=''
+trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
+
+"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid -o "$work/log.dsdn" >/dev/null
+last=$(($("$replay" "$work/log.dsdn" --json | jq .batches) - 1))
+TMPDIR=$work "$replay" serve "$work/log.dsdn" --listen 127.0.0.1:0 >"$work/line" &
+server=$!
+until [ -s "$work/line" ]; do sleep 0.1; done
+url=$(jq -r .listening "$work/line")
+
+seconds=$(curl -sf -o /dev/null -w '%{time_total}' "$url/dashboard/tables?at=$last")
+index=$(for fd in "/proc/$server/fd/"*; do [[ $(readlink "$fd") != *explorer-* ]] || stat -Lc %s "$fd"; done | head -1)
+curl -sf "$url/explorer/overview" | jq -r --arg s "$seconds" --argjson bytes "$index" \
+    '"\(.events) events in \(.transactions) transactions: replayed and indexed in \($s) s; the index has \($bytes / 1048576 | floor) MiB"'
+
+# Signed transactions from 200 batches all over the log: ID and author.
+for ((i = 1; i <= 200; i++)); do
+    curl -sf "$url/explorer/batch?id=$((last * i / 200))" | jq -r 'first(.list[] | select(.id) | "\(.id) \(.author)")'
+done >"$work/sample"
+
+measure() { # NAME AWK_EXPRESSION for the route
+    awk -v url="$url" "{ print \"url = \" url \"/explorer/\" $2; print \"output = /dev/null\" }" "$work/sample" |
+        curl -sf -K - -w '%{time_total}\n' | sort -g |
+        awk -v name="$1" '{ t[NR] = $1 * 1000 } END { printf "%-34s median %6.2f ms, 99th percentile %6.2f ms\n", name, t[int((NR + 1) / 2)], t[int(NR * 0.99 + 0.5)] }'
+}
+# shellcheck disable=SC2016
+{
+    measure 'no work, for comparison' '"head"'
+    measure 'search: transaction ID' '"search?q=" $1'
+    measure 'search: 8 digits of an ID' '"search?q=" substr($1, 1, 8)'
+    measure 'search: address' '"search?q=" $2'
+    measure 'search: no result' '"search?q=" substr($1, 33) substr($1, 1, 32)'
+    measure 'transaction by ID' '"transaction?id=" $1'
+    measure 'account with 25 events of history' '"account?id=" $2'
+    measure 'charts of the whole log' '"charts"'
+}

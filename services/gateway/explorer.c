@@ -1,0 +1,57 @@
+/* explorer.c: the explorer's routes on a public gateway (docs/reference/explorer.md).
+ *
+ * Routes that need only the state are answered on the loop.  The others need a second replay of the log and an index, which a
+ * stranger's request must not be able to start, so the operator enables them with --explorer. */
+#include "services/gateway/private.h"
+#include "views/dashboard/dashboard.h"
+#include "views/dashboard/directory.h"
+#include "views/explorer/http.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct gateway_index {
+    struct dashboard *dashboard;
+    struct directory log;
+    char path[PATH_MAX];
+};
+
+int gateway_explorer_open(struct gateway *p, struct dsdn_error *error)
+{
+    if (!p->options->explorer) return DSDN_OK;
+    struct gateway_index *x = p->index = calloc(1, sizeof *x);
+    if (!x) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the explorer");
+    (void)snprintf(x->path, sizeof x->path, "%s/log", p->options->host.data);
+    x->log.path = x->path;
+    struct dashboard_options options = {
+        .loop = &p->host.loop.uv, .network = p->host.follower.genesis.event.network_id, .log = directory_log(&x->log)};
+    return dashboard_open(&options, &x->dashboard, error);
+}
+
+void gateway_explorer_close(struct gateway *p)
+{
+    if (p->index) dashboard_close(p->index->dashboard);
+    free(p->index);
+}
+
+void gateway_explorer(void *self, struct dsdn_request *r)
+{
+    const struct gateway *p = self;
+    struct explorer_query query;
+    if (!gateway_admit(p, r) || !explorer_read_request(r, &query)) return;
+    if (explorer_cost(&query) == EXPLORER_STATE)
+        explorer_serve_state(r, host_state(&p->host), &query);
+    else if (explorer_cost(&query) == EXPLORER_SCAN)
+        dsdn_answer_error(r, 501, "NOT_PUBLIC", "a gateway does not serve this list; a coordinator or `dsdn-replay serve` does");
+    else if (!p->index)
+        dsdn_answer_error(r, 501, "NO_INDEX", "this route needs the explorer's index, and the gateway was started without --explorer");
+    else
+        dashboard_explore(p->index->dashboard, r, &query);
+}
+
+void gateway_delegator(void *self, struct dsdn_request *r)
+{
+    const struct gateway *p = self;
+    if (gateway_admit(p, r)) explorer_serve_delegator(r, host_state(&p->host));
+}

@@ -1,0 +1,60 @@
+// @ts-check
+// accounts.js: the explorer's list of accounts, and one account.
+import {count, exact, some, span, tokens} from './parts.js';
+import {amount, both, card, facts, foreign, grid, heading, history, idLink, link, namedLink, note, pager, percent, share, signed, tiles, when, whole,
+  worth} from './widgets.js';
+import {status} from './validators.js';
+/** @typedef {import('./widgets.js').Page} Page */
+
+/** @type {Page} */
+export const accounts = async (visit) => {
+  const data = await visit.get('accounts', {cursor: visit.query.get('cursor')});
+  const rows = data.list.map((/** @type {any} */ a) => [count(a.rank), both(link('account', a.account.id, whole(a.address)), a.account.name ? note(foreign(a.account.name)) : null),
+    amount(a.balance), a.vesting === '0' ? '–' : amount(a.vesting), share(BigInt(a.balance) + BigInt(a.vesting), data.issued)]);
+  return {title: 'Accounts', parts: [heading('Accounts'), card('Largest first', `${some(data.count, 'account')}. Staked and delegated tokens are not counted here.`,
+    grid(['Rank', 'Address', '#Spendable', '#Vesting', '#Share of supply'], rows, 'No account holds tokens.'), pager(visit, data.next))]};
+};
+
+/** @param {any} row of the table account */
+const vesting = (row) => {
+  const after = (/** @type {string} */ seconds) => when(Number(row.vest_start) + Number(seconds) * 1000);
+  return both(exact(row.vest_total), ' over ' + span(Number(row.vest_len_s) * 1000), note('from ', after('0'), ' to ', after(row.vest_len_s),
+    ...(row.vest_cliff_s === '0' ? [] : ['; nothing before ', after(row.vest_cliff_s)])));
+};
+
+/** @param {any[]} list */
+const delegations = (list) => card('Delegations', 'Rewards are added to the delegation, and slashes are taken from it.',
+  grid(['Validator', 'Status', '#Commission', '#Value', '#Pending', '#Rewards'], list.map((d) => [namedLink('validator', {id: d.validator, name: d.name}), status(d.status),
+    percent(d.commission_bps), exact(d.amount), d.pending === '0' ? '–' : both(exact(d.pending), note('until ', when(d.pending_until_ms))), signed(d.rewards)]), ''));
+
+/** @param {any[]} list */
+const stakes = (list) => card('Stake', null, grid(['On', 'Role', '#Staked', '#Unbonding'], list.map((s) =>
+  [namedLink(s.role === 'node' ? 'search' : s.role, s.on), s.role, exact(s.amount), s.unbonding === '0' ? '–' : exact(s.unbonding)]), ''));
+
+/** @param {any[]} list */
+const unbonding = (list) => card('Unbonding', 'These tokens can be slashed until they are paid. An outage postpones the payment.',
+  grid(['From', 'Kind', '#Amount', '#Due (UTC)'], list.map((u) => [idLink('search', u.from), u.kind, exact(u.amount), when(u.due_ms)]), ''));
+
+/** @param {import('./widgets.js').Visit} visit @param {any} data */
+const rewards = (visit, data) => card('Rewards by epoch', 'The change in value of the delegations, without deposits and withdrawals.' +
+  (data.complete ? '' : ' Only 32 of the validators that this account has used are counted.'),
+grid(['Epoch began (UTC)', 'Validators', '#Value at its end', '#Reward'], data.list.map((/** @type {{epoch_ms: number, reward: string, validators: any[]}} */ epoch) =>
+  [when(epoch.epoch_ms), both(...epoch.validators.flatMap((one, i) => [i ? ', ' : '', namedLink('validator', one.validator)])),
+    exact(String(epoch.validators.reduce((sum, one) => sum + BigInt(one.value), 0n))), signed(epoch.reward)]), ''), pager(visit, data.next, 'epochs'));
+
+/** @type {Page} */
+export const account = async (visit) => {
+  const [a, earned] = await Promise.all([visit.get('account', {id: visit.id, cursor: visit.query.get('cursor')}),
+    visit.get('delegator_rewards', {id: visit.id, cursor: visit.query.get('epochs')})]);
+  const {id, name} = a.account;
+  /** @param {string} title @param {string} units @returns {[string, Element, string]} */
+  const tile = (title, units) => [title, amount(units), worth(units, a.head)];
+  return {title: 'Account ' + id.slice(0, 12), parts: [heading('Account', name ? foreign(name) : null),
+    tiles([tile('Total', a.total), tile('Spendable', a.balance), tile('Vesting', a.vesting), tile('Staked', a.staked), tile('Delegated', a.delegated),
+      tile('Unbonding', a.unbonding_total)]),
+    card('Details', null, facts([['Address', whole(a.address)], ['Key', whole(id)], ['Spendable', exact(a.balance)], a.rent === '0' ? null : ['Prepaid rent', tokens(a.rent)],
+      a.row && a.row.vest_total !== '0' ? ['Vesting schedule', vesting(a.row)] : null,
+      a.is_validator ? ['Validator', idLink('validator', id)] : null, a.is_node ? ['Node', idLink('node', id)] : null])),
+    a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,
+    earned.list.length ? rewards(visit, earned) : null, history(visit, a.history)]};
+};
