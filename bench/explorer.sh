@@ -6,7 +6,7 @@ events=${1:-10000000} replay=${2:-build/release/bin}/dsdn-replay
 work=$(mktemp -d) server=''
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 
-"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid -o "$work/log.dsdn" >/dev/null
+"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid --protocol 3.0.0 -o "$work/log.dsdn" >/dev/null
 last=$(($("$replay" "$work/log.dsdn" --json | jq .batches) - 1))
 TMPDIR=$work "$replay" serve "$work/log.dsdn" --listen 127.0.0.1:0 >"$work/line" &
 server=$!

@@ -130,6 +130,8 @@ while read -r method path envelope; do
     /events) continue ;; # has no end
     /event/* | /receipt/* | /lease/* | /nonce/*) path=${path/'{id}'/$zero} ;;
     /chain/*) path=/chain/get_stake/$zero ;;
+    /delegator/*) path=${path/'{address}'/$zero} ;;
+    /explorer/*) path=/explorer/overview ;;
     esac
     path=${path/'{id}'/node-1}
     path=${path/'{part}'/style.css}
@@ -159,7 +161,7 @@ while read -r method path; do
     *'{'*) ;;
     *) continue ;;
     esac
-    path=${path/'{address}'/$zero}
+    [[ $path == /delegator/* ]] || path=${path/'{address}'/$zero}
     ask "${method^^}" "${path/'{'*([a-z])'}'/$markup}" "$body"
     [[ $code == 40[04] ]] && grep -q '"code":"' answer && grep -qi '^content-type: application/json' head &&
         ! grep -qi '^x-more:' head || fail "$method $path, asked wrongly: $code $(head -c 300 answer)"

@@ -216,6 +216,8 @@ await has_read
 says '{"summary":{"ready":true' answer
 gets 200 /metrics
 says "dsdn_files_requests_total" answer
+gets 200 /explorer/validators
+gets 501 '/explorer/search?q=0'
 gets 200 /openapi.json
 for path in / /health /ready /status /metrics /openapi.json '/object/{hash}'; do says "\"$path\":{\"get\"" answer; done
 succeeds jq -e '.servers[0].url == "." and .paths["/claims"].post.requestBody.required and

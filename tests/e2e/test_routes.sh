@@ -40,7 +40,7 @@ succeeds dsdn-node init --data node --zone a --address "127.0.0.1:$port" --capac
 run node dsdn-node run --data node --listen "127.0.0.1:$port" --http 127.0.0.1:0
 run validator dsdn-validator --genesis genesis.json --da "$url" --token-file token.read --key validator.key --data validator \
     --listen 127.0.0.1:0 --http 127.0.0.1:0
-run gateway dsdn-ingress --data gateway --coordinator "$DSDN_COORDINATOR_URL" --rate 60 --listen 127.0.0.1:0
+run gateway dsdn-ingress --data gateway --coordinator "$DSDN_COORDINATOR_URL" --explorer --rate 60 --listen 127.0.0.1:0
 
 # asks PROGRAM METHOD PATH STATUS TEXT [curl's arguments]: the answer has this status and text, and is what it says it is.
 declare -A asked=()
@@ -103,7 +103,14 @@ asks gateway GET "/receipt/$zero" 404 RECEIPT_UNKNOWN
 asks gateway GET "/lease/$zero" 404 LEASE_UNKNOWN
 asks gateway GET "/chain/get_node_role/$node" 200 '"summary"'
 asks gateway GET "/chain/%3Cscript%3E/$node" 404 '"code"'
-for path in /object/ID '/object/ID?owner=x' /node/ID/rewards /receipt/ID /lease/ID /chain/get_stake/ID; do
+asks gateway GET "/explorer/node?id=$node" 200 "\"id\":\"$node\"" -H 'Host: gateway.example'
+asks gateway GET "/explorer/search?q=${node:0:8}" 200 "\"kind\":\"node\",\"id\":\"$node\"" -H 'Host: gateway.example'
+asks gateway GET "/explorer/history?id=$node" 200 NodeRegistered
+asks gateway GET /explorer/accounts 501 NOT_PUBLIC
+for list in delegations rewards unbonding; do
+    for name in gateway coordinator; do asks $name GET "/delegator/$zero/$list" 200 "\"$list\":[]"; done
+done
+for path in /delegator/ID/rewards '/explorer/account?id=ID' /object/ID '/object/ID?owner=x' /node/ID/rewards /receipt/ID /lease/ID /chain/get_stake/ID; do
     asks gateway GET "${path/ID/%3Cscript%3E%22%0d%0aX-More:%201}" 400 '"code"'
 done
 

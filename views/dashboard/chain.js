@@ -39,12 +39,12 @@ export const overview = async (visit) => {
     visit.get('transactions')]);
   const {head} = all, since = all.first ? `since batch ${count(all.first)}` : `${some(all.events, 'event')}`;
   return {title: 'Overview', parts: [heading('Overview', note('Protocol ' + all.protocol)), tiles([
-    ['Latest batch', batchLink(head.sequence), both(when(head.time_ms), ' UTC')],
+    ['Latest batch', batchLink(head.sequence), when(head.time_ms)],
     ['Transactions', link('transactions', undefined, count(all.transactions)), since],
     ['Stored data', link('files', undefined, size(all.stored)), 'in ' + some(all.files, 'file')],
     ['Active nodes', link('nodes', undefined, count(all.nodes_active)), `of ${count(all.nodes)} registered`],
-    ['Active validators', link('validators', undefined, count(all.validators.active)), some(all.accounts, 'account')],
-    ['Token supply', link('economy', undefined, tokens(all.issued)), head.price ? `1 NUSA is ${usd(nanoUsd(head))}` : 'no price is reported']]),
+    ['Active validators', link('validators', undefined, count(all.validators.active)), `of ${count(all.validators.count)} with stake`],
+    ['Token supply', link('economy', undefined, tokens(all.issued)), head.price ? `1 NUSA is ${usd(nanoUsd(head))}` : some(all.accounts, 'account')]]),
   ...charts, beside(
     card('Latest batches', link('batches', undefined, 'All batches'), grid(['Batch', 'Hash', '#Transactions', '#Time (UTC)'], batches.list.slice(0, LATEST).map(
       (/** @type {Batch} */ b) => [batchLink(b.sequence), short(b.hash), both(count(b.transactions), note(some(b.events, 'event'))), when(b.time_ms)]), 'No batches.')),

@@ -1,6 +1,6 @@
 // @ts-check
 // charts.js: charts over time, each with a title, axes, a unit and a legend.  Values are BigInts; only positions are floating point.
-import {count, draw, make, size, span, time, tokens} from './parts.js';
+import {count, draw, exact, make, size, span, time, tokens} from './parts.js';
 import {usd} from './widgets.js';
 /**
  * @typedef {{step_ms: number, points: Record<string, any>[]}} Series
@@ -19,7 +19,7 @@ const counted = (name) => ({name, steps: decimal, tick: compact, text: (value) =
 const bytes = {name: 'bytes', steps: [20n], tick: (value) => size(Number(value)), text: (value) => size(Number(value))};
 /** @type {Unit} */
 const nusa = {name: 'NUSA', steps: decimal, text: (value) => tokens(String(value)),
-  tick: (value) => (value % 100000000n ? tokens(String(value)).replace(' NUSA', '') : compact(value / 100000000n))};
+  tick: (value) => (value % 100000000n ? exact(String(value)).replace(' NUSA', '') : compact(value / 100000000n))};
 /** @type {Unit} */
 const dollars = {name: 'USD for 1 NUSA', steps: decimal, tick: usd, text: usd};
 

@@ -61,7 +61,7 @@ export const proposal = async (visit) => {
       p.action ? ['Event', make('code', {}, foreign(`${p.action.type} ${JSON.stringify(p.action.payload)}`))] : null])),
     beside(card('Tally', `${share(cast(votes), votes.total)} of the power has voted. ` + (p.urgent ? 'It passes at once when over two thirds vote yes.' :
       `The quorum is ${percent(p.rules.quorum_bps)}.`), tally(votes), grid(['Vote', '#Power', '#Share', '#Delegators (advisory)'], rows, '')),
-    card('Course', 'Times are in UTC. An outage postpones those in the future.', facts([['Proposer', namedLink('validator', p.validator)],
+    card('Timeline', 'Times are in UTC. An outage postpones those in the future.', facts([['Proposer', namedLink('validator', p.validator)],
       ['Submitted', when(p.created_ms), ...(submission ? [' in ', transactionLink(submission.transaction, submission.seq, submission.bundle)] : [])],
       ['End of the vote', when(p.vote_end_ms)], ['End of the time lock', when(p.lock_end_ms)], ['Closed', when(p.closed_ms)], ['Deposit held', exact(p.deposit)]]))),
     history(visit, p.history)]};

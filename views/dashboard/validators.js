@@ -17,6 +17,8 @@ const strip = (marks) => draw('svg', {class: 'windows', viewBox: `0 0 ${WINDOWS}
 ...[...marks.padStart(WINDOWS, '-')].map((mark, i) => draw('rect', {x: i, width: 0.75, y: mark === '0' ? 5 : 0, height: mark === '0' ? 5 : 10,
   class: mark === '1' ? 'reported' : mark === '0' ? 'missed' : 'unknown'})));
 
+/** @param {number} n */
+const times = (n) => (n === 1 ? 'once' : count(n) + ' times');
 /** @param {any} v */
 const uptime = (v) => share(v.windows_reported, v.windows_reported + v.windows_missed);
 /** @param {any} v */
@@ -26,7 +28,7 @@ const commission = (v) => both(percent(v.commission_bps), v.next_commission_ms ?
 export const validators = async (visit) => {
   const data = await visit.get('validators', {cursor: visit.query.get('cursor')}), all = data.validators;
   const rows = data.list.map((/** @type {any} */ v) => [count(v.rank), namedLink('validator', {id: v.validator, name: v.name}),
-    both(status(v.status), v.jailings ? note('jailed ' + some(v.jailings, 'time')) : null), both(amount(v.power), note(share(v.power, all.power))),
+    both(status(v.status), v.jailings ? note('jailed ' + times(v.jailings)) : null), both(amount(v.power), note(share(v.power, all.power))),
     both(amount(v.delegated), note(some(v.delegators, 'delegator'))), commission(v), uptime(v), strip(v.windows), amount(v.earned)]);
   return {title: 'Validators', parts: [heading('Validators'),
     tiles([['Active', count(all.active), `of ${count(all.count)} with stake`], ['Jailed', count(all.jailed)], ['Voting power', amount(all.power), 'own and delegated stake'],
@@ -49,7 +51,7 @@ export const validator = async (visit) => {
       ['Address', link('account', v.validator, whole(v.address))], ['Key', whole(v.validator)], v.website ? ['Website', foreign(v.website)] : null,
       v.description ? ['Description', foreign(v.description)] : null, ['Commission', commission(v)], v.pending === '0' ? null : ['Pending delegations', tokens(v.pending)],
       ['Last 64 windows', strip(v.windows), note('The newest is on the right. A tall mark is a report, a short one a miss, and a pale one was not judged.')],
-      ['Jail', v.jailings ? 'Jailed ' + some(v.jailings, 'time') : 'Never jailed', v.jailed_until_ms ? note('It can leave without a fee from ', when(v.jailed_until_ms), ' UTC') : null]])),
+      ['Jail', v.jailings ? 'Jailed ' + times(v.jailings) : 'Never jailed', v.jailed_until_ms ? note('It can leave without a fee from ', when(v.jailed_until_ms), ' UTC') : null]])),
     card('Rewards by epoch', 'What reporting windows paid to the validator and its delegators.', grid(['Epoch began (UTC)', '#Rewards', '#Delegated at its end', '#Commission'],
       rewards.list.map((/** @type {any} */ epoch) => [when(epoch.epoch_ms), exact(epoch.earned), exact(epoch.bonded), percent(epoch.commission_bps)]), 'No rewards yet.'),
     pager(visit, rewards.next, 'epochs')),

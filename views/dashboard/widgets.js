@@ -119,7 +119,7 @@ const field = (e, name, value, brief) => {
 /** @param {Event} e */
 export const outcome = (e) => (e.outcome === 'OK' ? badge('Applied', 'good') : make('span', {title: e.meaning}, badge(e.code || e.outcome, 'bad')));
 
-const telling = ['amount', 'to', 'validator', 'beneficiary', 'node', 'node_id', 'label', 'object', 'workload', 'proposal', 'vote', 'title', 'name', 'commission'];
+const telling = ['amount', 'to', 'validator', 'beneficiary', 'node', 'node_id', 'label', 'object', 'target', 'workload', 'proposal', 'vote', 'title', 'name', 'commission'];
 /** An event's type, with the fields that say most about it. @param {Event} e */
 export const summary = (e) => both(e.type, note(...telling.filter((name) => (e.payload?.[name] ?? '') !== '').slice(0, 3).flatMap((name, i) =>
   [(i ? ', ' : '') + (name === 'amount' ? '' : name.replace('_id', '') + ' '), field(e, name, e.payload?.[name], true)])));

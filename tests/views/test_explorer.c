@@ -1,0 +1,415 @@
+/* The explorer's routes, on the logs of fixtures: what they answer equals the state and the log. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/fixture/fixture.h"
+#include "roles/gas/queries.h"
+#include "tests/support/scratch.h"
+#include "views/account.h"
+#include "views/address.h"
+#include "views/explorer/explorer.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+
+enum { BATCHES_MAX = 512, ANSWERS_MAX = 1 << 14 };
+
+static struct dsdn_error error;
+#define must(call) must_at((call), #call, __LINE__)
+static void must_at(int rc, const char *call, int line)
+{
+    if (rc) fail_msg("line %d: %s: %s", line, call, error.message);
+}
+
+/* ---- a fixture behind an explorer ---- */
+
+static struct {
+    struct path directory;
+    struct dsdn_source *source;
+    struct dsdn_engine *engine;
+    struct explorer *explorer;
+    struct dsdn_buffer bytes[BATCHES_MAX];
+    struct dsdn_prepared batches[BATCHES_MAX];
+    uint32_t cnt;
+    json_t *answers; /* keeps every answer until the fixture is closed */
+} rig;
+
+static const struct dsdn_state *state(void)
+{
+    return dsdn_engine_state(rig.engine);
+}
+
+static int read_again(void *self, uint64_t sequence, const struct dsdn_prepared **batch, struct dsdn_error *e)
+{
+    (void)self, (void)e;
+    *batch = &rig.batches[sequence];
+    return DSDN_OK;
+}
+
+static void open_fixture(const char *name)
+{
+    char path[4096];
+    snprintf(path, sizeof path, "%s/replay-fixtures/%s", DSDN_SOURCE_DIR, name);
+    memset(&rig, 0, sizeof rig);
+    rig.directory = scratch_make();
+    rig.answers = json_array();
+    must(dsdn_fixture_source_open(&dsdn_catalogue, path, &rig.source, &error));
+    must(dsdn_engine_new(&dsdn_catalogue, NULL, &rig.engine, &error));
+    must(dsdn_engine_genesis(rig.engine, rig.source->genesis.bytes, rig.source->genesis.len, &error));
+    must(dsdn_engine_track(rig.engine, &error));
+    must(explorer_new(&(struct explorer_options){rig.directory.text, read_again, NULL}, rig.engine, &rig.explorer, &error));
+}
+
+static bool next_batch(void)
+{
+    struct dsdn_record record;
+    assert_true(rig.cnt < BATCHES_MAX);
+    if (dsdn_source_next(rig.source, &rig.bytes[rig.cnt], &record, &error) == DSDN_E_AGAIN) return false;
+    struct dsdn_prepared *p = &rig.batches[rig.cnt++];
+    must(dsdn_prepare(p, &dsdn_catalogue, dsdn_engine_seed(rig.engine), record.batch, record.len, &error));
+    must(dsdn_engine_judge(rig.engine, p, &dsdn_certificate_verified, &error));
+    must(explorer_apply(rig.explorer, p, &error));
+    dsdn_engine_seen(rig.engine);
+    return true;
+}
+
+static void play(const char *name)
+{
+    open_fixture(name);
+    while (next_batch()) {}
+}
+
+static void close_fixture(void)
+{
+    for (uint32_t i = 0; i < BATCHES_MAX; i++) {
+        dsdn_prepared_free(&rig.batches[i]);
+        dsdn_buffer_free(&rig.bytes[i]);
+    }
+    json_decref(rig.answers);
+    explorer_free(rig.explorer);
+    dsdn_engine_free(rig.engine);
+    dsdn_source_close(rig.source);
+    scratch_remove(&rig.directory);
+}
+
+/* ---- asking ---- */
+
+static int try_page(const char *route, const char *text, const json_t *cursor, json_t **answer)
+{
+    struct explorer_query query;
+    struct dsdn_text t;
+    char number[24];
+    snprintf(number, sizeof number, "%lld", (long long)json_integer_value(cursor));
+    dsdn_text_init(&t, 8 << 20, 0);
+    int rc = explorer_parse(&query, route, text, cursor ? number : NULL, &error);
+    if (!rc) /* a route that claims to need only the state gets nothing else */
+        rc = explorer_cost(&query) == EXPLORER_STATE ? explorer_answer_state(state(), &query, &t, &error)
+                                                     : explorer_answer(rig.explorer, &query, &t, &error);
+    *answer = rc ? NULL : json_loads(t.bytes, JSON_REJECT_DUPLICATES, NULL);
+    if (!rc && !*answer) fail_msg("not JSON: %s", t.bytes);
+    if (!rc) json_array_append_new(rig.answers, *answer);
+    dsdn_text_free(&t);
+    return rc;
+}
+
+static json_t *ask(const char *route, const char *text)
+{
+    json_t *answer;
+    must(try_page(route, text, NULL, &answer));
+    return answer;
+}
+
+static int refusal(const char *route, const char *text)
+{
+    json_t *answer;
+    return try_page(route, text, NULL, &answer);
+}
+
+/* The lists of all pages, joined.  `member` names the object that has the list, unless it is NULL. */
+static json_t *ask_all(const char *route, const char *text, const char *member)
+{
+    json_t *all = json_array(), *page, *cursor = NULL;
+    json_array_append_new(rig.answers, all);
+    do {
+        must(try_page(route, text, cursor, &page));
+        if (member) page = json_object_get(page, member);
+        json_array_extend(all, json_object_get(page, "list"));
+        cursor = json_object_get(page, "next");
+        assert_true(json_array_size(all) < ANSWERS_MAX);
+    } while (!json_is_null(cursor));
+    return all;
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    if (!text) fail_msg("no text \"%s\"", key);
+    return text;
+}
+
+static int64_t number_of(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_integer(value) ? json_integer_value(value) : strtoll(text_of(object, key), NULL, 10);
+}
+
+static const char *hex(const uint8_t id[32])
+{
+    static char texts[4][65];
+    static unsigned next;
+    char *text = texts[next++ % 4];
+    dsdn_hex_encode(id, 32, text);
+    return text;
+}
+
+static bool has(const json_t *list, const char *key, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(text_of(json_array_get(list, i), key), text) == 0) return true;
+    return false;
+}
+
+static bool finds(const char *kind, const char *id, const char *format, ...) __attribute__((format(printf, 3, 4)));
+static bool finds(const char *kind, const char *id, const char *format, ...)
+{
+    char text[EXPLORER_TEXT_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    const json_t *results = json_object_get(ask("search", text), "results");
+    for (size_t i = 0; i < json_array_size(results); i++)
+        if (!strcmp(text_of(json_array_get(results, i), "kind"), kind) && !strcmp(text_of(json_array_get(results, i), "id"), id)) return true;
+    return false;
+}
+
+/* ---- what holds of every log ---- */
+
+static void check_transaction(const struct dsdn_prepared *p, uint32_t number, uint64_t first_event, const json_t *listed)
+{
+    const struct dsdn_prepared_bundle *b = &p->bundles[number];
+    char place[48], ordinal[24];
+    uint8_t id[32];
+    snprintf(place, sizeof place, "%llu.%u", (unsigned long long)p->batch.header.sequence, number);
+    assert_int_equal(number_of(listed, "sequence"), p->batch.header.sequence);
+    assert_int_equal(number_of(listed, "bundle"), number);
+    const json_t *events = ask_all("transaction", place, NULL);
+    assert_int_equal(json_array_size(events), b->op_cnt);
+    for (uint32_t i = 0; i < b->op_cnt; i++)
+        assert_string_equal(text_of(json_array_get(events, i), "outcome"), dsdn_outcome_name(DSDN_OUTCOME_NUMBER(p->outcomes[b->first_op + i])));
+    assert_true(finds("transaction", place, "%s.0", place));
+    if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
+    dsdn_bundle_message(p->batch.header.genesis, &b->bundle, id);
+    assert_string_equal(text_of(listed, "id"), hex(id));
+    assert_true(finds("transaction", hex(id), "%.7s", hex(id)));
+    const json_t *found = ask("transaction", hex(id));
+    if (p->outcomes[b->first_op] == DSDN_OUTCOME_OK) assert_int_equal(number_of(found, "sequence"), p->batch.header.sequence);
+    snprintf(ordinal, sizeof ordinal, "%llu", (unsigned long long)(first_event + b->first_op));
+    assert_true(has(ask_all("history", hex(b->bundle.author), "history"), "ordinal", ordinal));
+}
+
+static void check_log(void)
+{
+    const json_t *batches = ask_all("batches", NULL, NULL), *transactions = ask_all("transactions", NULL, NULL);
+    const json_t *points = json_object_get(ask("charts", NULL), "points");
+    size_t left = json_array_size(transactions);
+    int64_t fees = 0, batch_fees = 0, events = 0, charted = 0;
+    assert_int_equal(json_array_size(batches), rig.cnt);
+    for (uint32_t i = 0; i < rig.cnt; i++) {
+        const struct dsdn_prepared *p = &rig.batches[i];
+        char sequence[24];
+        snprintf(sequence, sizeof sequence, "%u", i);
+        assert_string_equal(text_of(json_array_get(batches, rig.cnt - 1 - i), "hash"), hex(p->batch.hash));
+        assert_true(finds("batch", sequence, "#%u", i) && finds("batch", sequence, " %.12s... ", hex(p->batch.hash)));
+        assert_int_equal(json_array_size(ask_all("batch", hex(p->batch.hash), NULL)), p->bundle_cnt);
+        batch_fees += number_of(ask("batch", sequence), "gas_fees");
+        for (uint32_t number = 0; number < p->bundle_cnt; number++) {
+            check_transaction(p, number, (uint64_t)events, json_array_get(transactions, --left));
+            fees += number_of(json_array_get(transactions, left), "gas_fee");
+        }
+        events += p->op_cnt;
+    }
+    for (size_t i = 0; i < json_array_size(points); i++) charted += number_of(json_array_get(points, i), "events");
+    assert_int_equal(left, 0);
+    assert_int_equal(charted, events);
+    assert_int_equal(fees, batch_fees);
+    if (!state()->tables[dsdn_TABLE_lease].live_cnt) assert_int_equal(fees, dsdn_fee_totals(state()).fees); /* proofs pay further fees */
+}
+
+static void check_accounts(void)
+{
+    const json_t *list = ask_all("accounts", NULL, NULL);
+    int64_t previous = INT64_MAX;
+    assert_int_equal(json_array_size(list), state()->tables[dsdn_TABLE_account].live_cnt);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        const char *address = text_of(entry, "address");
+        int64_t balance = number_of(entry, "balance") + number_of(entry, "vesting"), staked = 0;
+        uint8_t key[32];
+        must(address_parse("it", address, key, &error));
+        assert_true(balance <= previous && (uint64_t)balance == dsdn_chain_balance(state(), key));
+        previous = balance;
+        assert_true(finds("account", hex(key), "%s", address) && finds("account", hex(key), "%.12s\u2026", address));
+        const struct dsdn_table *stakes = &state()->tables[dsdn_TABLE_stake];
+        for (uint32_t row = 0; row < stakes->row_end; row++)
+            if (dsdn_table_live(stakes, row) && dsdn_equal32(dsdn_stake_at(state(), row)->staker, key)) staked += (int64_t)dsdn_stake_at(state(), row)->amount;
+        assert_int_equal(number_of(ask("account", address), "staked"), staked);
+    }
+}
+
+static void check_storage(void)
+{
+    const struct dsdn_state *s = state();
+    uint64_t stored = 0, chunks = 0;
+    assert_int_equal(json_array_size(ask_all("nodes", NULL, NULL)), s->tables[dsdn_TABLE_node].live_cnt);
+    assert_int_equal(json_array_size(ask_all("files", NULL, NULL)), s->tables[dsdn_TABLE_object].live_cnt);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        stored += n->used_bytes;
+        assert_true(finds("node", hex(n->id), "%.6s", hex(n->id)));
+        assert_int_equal(number_of(json_object_get(ask("node", hex(n->id)), "node"), "used_bytes"), n->used_bytes);
+    }
+    assert_int_equal(number_of(ask("overview", NULL), "stored"), stored);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_object].row_end; row++) {
+        const struct dsdn_row_object *o = dsdn_object_at(s, row);
+        assert_true(finds("file", hex(o->object), "%.8s", hex(dsdn_zero32(o->root) ? o->object : o->root)));
+        assert_true(has(ask_all("history", hex(o->object), "history"), "type", "ObjectDeclared"));
+        chunks += json_array_size(ask_all("file", hex(o->object), NULL));
+    }
+    assert_int_equal(chunks, s->tables[dsdn_TABLE_chunk_slot].live_cnt);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_workload].row_end; row++) {
+        if (!dsdn_table_live(&s->tables[dsdn_TABLE_workload], row)) continue;
+        const uint8_t *key = dsdn_workload_at(s, row)->workload;
+        assert_true(finds("workload", hex(key), "%.8s", hex(key)));
+        assert_true(has(ask_all("workload", hex(key), "history"), "type", "WorkloadSubmitted"));
+    }
+}
+
+static void test_every_route_agrees_with_the_log(void **unused)
+{
+    (void)unused;
+    static const char *const names[] = {"v3-gas-offers", "v3-gas-forced", "nonce-window", "paid-work", "object-names", "batch-empty",
+                                        "unbonding-sixteen", "vesting", "v4-delegation", "v4-delegation-limits"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        play(names[i]);
+        check_log();
+        check_accounts();
+        check_storage();
+        close_fixture();
+    }
+}
+
+/* ---- validators and delegators ---- */
+
+/* Returns the one delegator that deposited this many tokens. */
+static const char *delegator_of(uint64_t tokens, char out[65])
+{
+    for (uint32_t row = 0; row < state()->tables[dsdn_TABLE_delegation].row_end; row++)
+        if (dsdn_delegation_at(state(), row)->deposited == tokens * 100000000) dsdn_hex_encode(dsdn_delegation_at(state(), row)->delegator, 32, out);
+    return out;
+}
+
+static void expect_rewards(const char *delegator, const char *expected)
+{
+    const json_t *epochs = ask_all("delegator_rewards", delegator, NULL);
+    char text[256] = "";
+    for (size_t i = json_array_size(epochs); i--;)
+        if (number_of(json_array_get(epochs, i), "reward"))
+            snprintf(text + strlen(text), sizeof text - strlen(text), "%s ", text_of(json_array_get(epochs, i), "reward"));
+    assert_string_equal(text, expected);
+}
+
+/* The example of docs/formats/v4-delegation.md: a reward, a full exit and a slash of 10 %. */
+static void test_rewards_by_epoch(void **unused)
+{
+    (void)unused;
+    char ada[65], bert[65];
+    open_fixture("v4-delegation");
+    assert_true(next_batch());
+    delegator_of(30000, ada);
+    delegator_of(20000, bert);
+    while (next_batch()) {
+        const json_t *epochs = ask_all("delegator_rewards", ada, NULL);
+        int64_t sum = 0;
+        for (size_t i = 0; i < json_array_size(epochs); i++) sum += number_of(json_array_get(epochs, i), "reward");
+        assert_int_equal(sum, number_of(ask("rewards", ada), "rewards_total"));
+    }
+    expect_rewards(ada, "27000000000 -302700000000 ");
+    expect_rewards(bert, "18000000000 ");
+    const json_t *delegation = json_array_get(json_object_get(ask("delegations", ada), "delegations"), 0);
+    assert_int_equal(number_of(delegation, "amount"), 2724300000000);
+    const json_t *epochs = ask_all("validator_rewards", text_of(delegation, "validator"), NULL);
+    assert_true(has(epochs, "earned", "100000000001"));
+    assert_string_equal(text_of(ask("validator", text_of(delegation, "validator")), "description"), "<b>text</b>");
+    close_fixture();
+}
+
+static void test_leaderboard(void **unused)
+{
+    (void)unused;
+    bool saw_miss = false, saw_jail = false;
+    open_fixture("v4-jail");
+    while (next_batch()) {
+        const struct dsdn_sys_row_validator *active[16];
+        const json_t *list = ask_all("validators", NULL, NULL);
+        for (uint32_t i = dsdn_chain_validators(state(), active, 16); i--;) {
+            const json_t *entry = json_array_get(list, i);
+            const struct account_validator v = account_validator(state(), active[i]->id);
+            const char *windows = text_of(entry, "windows");
+            uint64_t misses = 0;
+            assert_string_equal(text_of(entry, "validator"), hex(active[i]->id));
+            assert_int_equal(number_of(entry, "power"), active[i]->stake);
+            for (const char *mark = windows; *mark; mark++) misses = misses << 1 | (*mark == '0');
+            assert_int_equal(misses, v.standing->misses);
+            saw_miss |= misses != 0;
+            assert_true(finds("validator", hex(v.key), "%.*s", (int)v.name.len, (const char *)v.name.bytes));
+        }
+        saw_jail |= has(list, "status", "jailed");
+    }
+    assert_true(saw_miss && saw_jail);
+    close_fixture();
+}
+
+/* ---- refusals ---- */
+
+static void test_refusals(void **unused)
+{
+    (void)unused;
+    static const char nobody[] = "1111111111111111111111111111111111111111111111111111111111111111";
+    char address[ADDRESS_TEXT_LEN];
+    json_t *answer, *far = json_integer(1000000);
+    play("v3-gas-offers");
+    static const char *const by_id[] = {"batch", "transaction", "validator", "node", "file", "workload"};
+    for (size_t i = 0; i < sizeof by_id / sizeof *by_id; i++) {
+        assert_int_equal(refusal(by_id[i], nobody), DSDN_E_NOT_FOUND);
+        assert_int_equal(refusal(by_id[i], "<x>"), DSDN_E_USAGE);
+        assert_int_equal(refusal(by_id[i], NULL), DSDN_E_USAGE);
+    }
+    assert_int_equal(refusal("batch", "18446744073709551615"), DSDN_E_NOT_FOUND);
+    assert_int_equal(refusal("transaction", "0.4294967296"), DSDN_E_NOT_FOUND);
+    assert_int_equal(refusal("nothing", NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(refusal("proposals", NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(refusal("search", " .."), DSDN_E_USAGE);
+    assert_int_equal(try_page("accounts", NULL, far, &answer), DSDN_E_USAGE);
+    assert_int_equal(json_array_size(json_object_get(ask("search", nobody), "results")), 0);
+    assert_int_equal(json_array_size(json_object_get(ask("delegations", nobody), "delegations")), 0);
+    assert_int_equal(json_array_size(json_object_get(ask("unbonding", nobody), "unbonding")), 0);
+    address_text(dsdn_account_at(state(), 0)->account, address);
+    address[60] = address[60] == 'q' ? 'p' : 'q';
+    assert_int_equal(refusal("search", address), DSDN_E_USAGE);
+    json_decref(far);
+    close_fixture();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
+                                       cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_refusals)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
