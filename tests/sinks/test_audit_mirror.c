@@ -1,8 +1,9 @@
-/* When a validator posts entries for its audit log, and what they cost, with the real outbox, reducers and gas. */
+/* When a validator posts entries for its audit log and what they cost, with the real outbox, reducers and gas; and hostile text. */
 #include "tests/support/roles_util.h"
 
 #include "roles/gas/queries.h"
 #include "sinks/audit/mirror.h"
+#include "sinks/audit/records.h"
 
 enum { MINUTE_MS = 60000 };
 
@@ -120,9 +121,38 @@ static void test_restarts_leave_half_of_the_allowance(void **unused)
     rig_close(&r);
 }
 
+static int keep_line(void *self, const struct dsdn_audit_line *line, struct dsdn_error *why)
+{
+    (void)why;
+    assert_int_equal(line->type, DSDN_AUDIT_GOVERNANCE);
+    snprintf(self, 1024, "%.*s", (int)line->text.len, (const char *)line->text.bytes);
+    return DSDN_OK;
+}
+
+static void test_users_text_stays_text(void **unused)
+{
+    struct rig r;
+    struct dsdn_audit_records records;
+    struct dsdn_outgoing out;
+    char line[1024] = "";
+    const char name[] = {'"', '}', '\\', (char)0xE2, (char)0x80, (char)0xAE, 'x', 0}; /* with a right-to-left override */
+    (void)unused;
+    rig_open(&r);
+    must(dsdn_audit_records_begin(&records, r.w->engine, &(struct dsdn_audit_tip){.records = 0}, keep_line, line, &error));
+    dsdn_outbox_turn(r.outbox, &(struct dsdn_outbox_view){state(r.w), r.w->time_ms, r.w->time_ms, false});
+    dsdn_outbox_put(r.outbox, &(struct dsdn_duty){.event = dsdn_EVENT_param_changed}, &(struct dsdn_ev_param_changed){.key = text(name)});
+    assert_true(dsdn_outbox_next(r.outbox, &out));
+    must(dsdn_batch_builder_bundle(r.w->builder, out.bundle.bytes, out.bundle.len, &error));
+    batch_apply(r.w, false);
+    must(dsdn_audit_records_batch(&records, &r.w->prepared, &error));
+    assert_non_null(strstr(line, "\"key\":\"\\\"}\\\\\\u202ex\","));
+    dsdn_audit_records_free(&records);
+    rig_close(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
-                                       cmocka_unit_test(test_restarts_leave_half_of_the_allowance)};
+                                       cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
