@@ -301,10 +301,11 @@ def scenario(network, keys, count):
 # ---- throughput ----
 
 def rate(network, keys, seconds):
+    """Offers the target rate, with a lead of two batches so that the first ones are full too."""
     target = 1000 * network.batch_bundles / network.interval_ms
     start = time.time()
     while (elapsed := time.time() - start) < seconds:
-        due = [keys[i % len(keys)] for i in range(len(network.sent), network.batch_bundles + int(elapsed * target))]
+        due = [keys[i % len(keys)] for i in range(len(network.sent), 2 * network.batch_bundles + int(elapsed * target))]
         if due:
             network.post([Transaction(network, key, key.next_nonce(), 8, now_ms() + HOUR_MS) for key in due])
         time.sleep(0.1)
