@@ -77,7 +77,7 @@ static int choose_height(const struct request *r, uint64_t notice, uint64_t *hei
 {
     const struct govern_options *o = r->o;
     uint64_t now = agent_now(r->g->client), latest = dsdn_height_latest(r->s);
-    uint64_t epoch_ms = dsdn_whole(DSDN_SETTING(r->s, validator_epoch_ms));
+    uint64_t epoch_ms = (uint64_t)DSDN_SETTING(r->s, validator_epoch_ms);
     char date[REPORT_DATE_LEN];
     *height = o->height;
     if ((o->height != 0) + (o->epoch != 0) + (o->delay_ms != 0) > 1)

@@ -247,7 +247,7 @@ static void put_list(struct dsdn_text *t, const struct dsdn_state *s, const char
 static int list(const struct govern *g, struct dsdn_error *error)
 {
     const struct dsdn_state *s = govern_state(g);
-    uint64_t version = dsdn_head(s)->version, epoch = agent_now(g->client) / dsdn_whole(DSDN_SETTING(s, validator_epoch_ms));
+    uint64_t version = dsdn_head(s)->version, epoch = agent_now(g->client) / (uint64_t)DSDN_SETTING(s, validator_epoch_ms);
     char protocol[32];
     struct dsdn_text t;
     (void)snprintf(protocol, sizeof protocol, "%u.%u.%u", (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
