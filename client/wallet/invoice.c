@@ -126,7 +126,7 @@ static void note_rewards(struct collector *c, const struct dsdn_state *s, uint64
 {
     struct account_delegation list[DSDN_DELEGATIONS_MAX];
     uint32_t cnt = account_delegations(s, c->statement->owner, list);
-    uint64_t epoch_ms = time_ms - time_ms % dsdn_whole(DSDN_SETTING(s, validator_epoch_ms));
+    uint64_t length_ms = dsdn_whole(DSDN_SETTING(s, validator_epoch_ms)), epoch_ms = length_ms ? time_ms - time_ms % length_ms : time_ms;
     for (uint32_t i = 0; c->begun && i < cnt; i++) {
         const uint8_t *validator = list[i].row->validator;
         int64_t change = list[i].rewards - known_rewards(c, validator);
