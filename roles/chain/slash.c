@@ -246,25 +246,32 @@ static uint64_t slash_stake(struct dsdn_state *s, uint32_t stake, uint64_t bps)
     return units;
 }
 
-/* Completes the slash of a validator that took `own` units of its stake, and returns the total.  The holder of a closed key can
- * sign any number of conflicting batches, so its delegators are not slashed again. */
-static uint64_t slash_delegators(struct dsdn_context *c, const uint8_t validator[32], uint64_t own, uint64_t bps)
+/* Delegators must not pay for a fault that costs its author nothing.  The holder of a closed key can sign any number of
+ * conflicting batches, and so can a former validator whose stake has been paid out. */
+static bool delegators_answer(const struct dsdn_state *s, const uint8_t validator[32], uint64_t own, uint64_t own_bps)
+{
+    return !dsdn_validator_closed(s, validator) && own >= dsdn_bps_of(dsdn_whole(DSDN_SETTING(s, stake_min_validator)), own_bps) / 2;
+}
+
+/* Completes the slash of a validator that took `own` units of its stake, and returns the total. */
+static uint64_t slash_delegators(struct dsdn_context *c, const uint8_t validator[32], uint64_t own, uint64_t own_bps, uint64_t bps)
 {
     struct dsdn_state *s = c->state;
     if (!dsdn_v4(c)) return own;
-    uint64_t delegated = dsdn_validator_closed(s, validator) ? 0 : dsdn_delegators_slash(c, validator, bps);
+    uint64_t delegated = bps && delegators_answer(s, validator, own, own_bps) ? dsdn_delegators_slash(c, validator, bps) : 0;
     if (delegated && dsdn_sys_validator_find(s, validator) != DSDN_NO_ROW) dsdn_epoch_due(c);
     uint64_t units = dsdn_capped_add(own, delegated);
     dsdn_penalty_burn(s, units);
     return units;
 }
 
-/* Slashes a stake, and the delegators behind it if it is a validator's. */
-static uint64_t slash_backers(struct dsdn_context *c, uint32_t stake, uint64_t bps)
+/* Slashes a stake for evidence.  Delegators pay only for a double signature, which closes the key and so cannot be repeated. */
+static uint64_t slash_backers(struct dsdn_context *c, uint32_t stake, uint8_t kind, uint64_t bps)
 {
     const struct dsdn_row_stake *row = dsdn_stake_at(c->state, stake);
     uint64_t units = slash_stake(c->state, stake, bps);
-    return row->role == DSDN_NODE_ROLE_VALIDATOR ? slash_delegators(c, row->beneficiary, units, bps) : units;
+    if (row->role != DSDN_NODE_ROLE_VALIDATOR) return units;
+    return slash_delegators(c, row->beneficiary, units, bps, kind == DOUBLE_SIGN ? bps : 0);
 }
 
 uint64_t dsdn_validator_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t own_bps, uint64_t delegated_bps)
@@ -276,7 +283,7 @@ uint64_t dsdn_validator_slash(struct dsdn_context *c, const uint8_t validator[32
         dsdn_epoch_due_for(c, stake);
         dsdn_node_judge(c, dsdn_node_find(c->state, validator));
     }
-    return slash_delegators(c, validator, own, delegated_bps);
+    return slash_delegators(c, validator, own, own_bps, delegated_bps);
 }
 
 uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], uint64_t bps)
@@ -288,7 +295,7 @@ uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], co
 {
     uint32_t stake = dsdn_stake_row(c->state, node, operator);
     if (stake == DSDN_NO_ROW) return 0;
-    uint64_t taken = slash_backers(c, stake, bps);
+    uint64_t taken = slash_stake(c->state, stake, bps);
     dsdn_epoch_due_for(c, stake);
     return taken;
 }
@@ -365,7 +372,7 @@ dsdn_outcome dsdn_reduce_slash_evidence_submitted(struct dsdn_context *c,
         if (claim.stake != DSDN_NO_ROW && dsdn_stake_at(s, claim.stake)->amount)
             dsdn_stake_unbond(c, claim.stake, dsdn_stake_at(s, claim.stake)->amount);
     } else {
-        row->slashed = slash_backers(c, claim.stake, fault.bps);
+        row->slashed = slash_backers(c, claim.stake, e->kind, fault.bps);
         if (e->kind == DOUBLE_SIGN) dsdn_validator_close(c, e->target);
         if (claim.node != DSDN_NO_ROW) dsdn_node_fault(c, claim.node);
     }

@@ -196,7 +196,7 @@ void dsdn_committee_lied(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_dealer *d = dsdn_dealer_edit(c->state, row);
     d->state = DSDN_DEALER_OUT;
-    dsdn_stake_slash(c, d->validator_id, dsdn_whole(DSDN_SETTING(c->state, slash_ceremony_bps)));
+    dsdn_validator_slash(c, d->validator_id, dsdn_whole(DSDN_SETTING(c->state, slash_ceremony_bps)), 0);
     attempt(c);
 }
 

@@ -169,8 +169,9 @@ static dsdn_outcome accuse(struct dsdn_context *c, const struct dsdn_ev_dispute_
         dsdn_chain_charge(s, c->author, bond);
     } else if (a.seat.validator) {
         memcpy(row->validator, a.seat.validator, 32);
-        row->slashed = dsdn_stake_slash(c, a.seat.validator, dsdn_whole(bps));
-        if (a.kind == DSDN_DISPUTE_BATCHES) dsdn_validator_close(c, a.seat.validator);
+        bool closes = a.kind == DSDN_DISPUTE_BATCHES; /* a member can repeat the other faults at will, so delegators are spared */
+        row->slashed = dsdn_validator_slash(c, a.seat.validator, dsdn_whole(bps), closes ? dsdn_whole(bps) : 0);
+        if (closes) dsdn_validator_close(c, a.seat.validator);
     }
     return DSDN_RESULT(OK);
 }

@@ -114,7 +114,11 @@ static bool needs_long_lock(const struct decoded *d)
     if (parameter < 0) return d->event == dsdn_EVENT_governance_mode_changed;
     bool rises = d->parameter.new_value > d->parameter.old_value;
     switch (parameter) {
+    case DSDN_PARAMETER_clock_step_ms: /* a short step slows the clock on which stake unbonds */
+    case DSDN_PARAMETER_commission_notice_ms:
     case DSDN_PARAMETER_duty_ms:
+    case DSDN_PARAMETER_fault_window_ms:
+    case DSDN_PARAMETER_jail_ms:
     case DSDN_PARAMETER_lock_ms:
     case DSDN_PARAMETER_max_validators:
     case DSDN_PARAMETER_power_max_bps:

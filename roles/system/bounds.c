@@ -5,6 +5,8 @@
 #include "roles/system/bounds.h"
 
 #include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/governance/queries.h"
 
 struct range {
     uint64_t low, high;
@@ -63,6 +65,20 @@ static dsdn_outcome supply_refusal(const struct dsdn_state *s, uint32_t index, u
     return fits ? DSDN_RESULT(OK) : DSDN_UNMET(SUPPLY_CAP);
 }
 
+/* Where every change needs a proposal, a requirement that no validator meets could never be lowered again. */
+static dsdn_outcome proposer_refusal(const struct dsdn_state *s, uint32_t index, uint64_t value)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
+    if (dsdn_governance_mode(s) == DSDN_MODE_BOOTSTRAP || value <= dsdn_whole(dsdn_parameter(s, index))) return DSDN_RESULT(OK);
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        const struct dsdn_sys_row_validator *v = dsdn_sys_validator_at(s, row);
+        if (!dsdn_table_live(t, row) || v->status != DSDN_VALIDATOR_ACTIVE) continue;
+        uint64_t has = index == DSDN_PARAMETER_proposal_threshold ? v->stake : dsdn_stake_of(s, v->id, v->id, DSDN_NODE_ROLE_VALIDATOR);
+        if (has >= value) return DSDN_RESULT(OK);
+    }
+    return DSDN_UNMET(NO_PROPOSER);
+}
+
 dsdn_outcome dsdn_parameter_bounds(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter, int64_t value)
 {
     static const struct {
@@ -76,6 +92,8 @@ dsdn_outcome dsdn_parameter_bounds(const struct dsdn_state *s, const struct dsdn
     uint32_t index = (uint32_t)(parameter - dsdn_parameters);
     if (index == DSDN_PARAMETER_supply_cap || index == DSDN_PARAMETER_reward_pool || index == DSDN_PARAMETER_subsidy_pool)
         return supply_refusal(s, index, dsdn_whole(value));
+    if (index == DSDN_PARAMETER_proposal_deposit || index == DSDN_PARAMETER_proposal_threshold || index == DSDN_PARAMETER_stake_min_validator)
+        return proposer_refusal(s, index, dsdn_whole(value));
     for (size_t i = 0; i < sizeof tariffs / sizeof *tariffs; i++)
         if ((index == tariffs[i].min && dsdn_whole(value) > range_of(s, tariffs[i].max).low) ||
             (index == tariffs[i].max && dsdn_whole(value) < range_of(s, tariffs[i].min).high))

@@ -100,6 +100,9 @@ bool validator_jail_health(const struct validator *p, struct health *h)
     uint64_t now = dsdn_clock_latest(s), left_ms = standing->jailed_until > now ? standing->jailed_until - now : 0;
     if (standing->closed)
         health_because(h, "JAILED", "withdraw the stake, and register a new key", "this key is closed for good");
+    else if (standing->jailed_until && dsdn_next_offence_closes(s, p->key.public_key))
+        health_because(h, "JAILED", "find out why it misses reports, and then run `dsdn unjail`",
+                       "this validator is in jail for the second time, and stays there because a third time would close its key");
     else if (standing->jailed_until)
         health_because(h, "JAILED", "wait, and it leaves jail by itself; or pay the fee with `dsdn unjail`",
                        "this validator is in jail for %llu more minutes, because it missed too many reports",

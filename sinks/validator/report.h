@@ -16,7 +16,10 @@ struct dsdn_report_due {
  * and a sequencer could withhold batches until the window is over.  The local clock plays no part.  False: no report is due. */
 bool dsdn_report_due(const struct dsdn_state *s, const uint8_t validator[32], uint64_t block_ms, struct dsdn_report_due *due);
 
-/* dsdn_unjail_due: the validator is in jail, and can leave without a fee. */
+/* dsdn_next_offence_closes: the validator has two offences that still count. */
+bool dsdn_next_offence_closes(const struct dsdn_state *s, const uint8_t validator[32]);
+
+/* dsdn_unjail_due: the validator is in jail, and can leave without a fee and without risking its key. */
 bool dsdn_unjail_due(const struct dsdn_state *s, const uint8_t validator[32], struct dsdn_duty *duty);
 
 /* dsdn_report_contradicts: the validator's latest report names the batch of `own`, but another root. */

@@ -238,6 +238,23 @@ static void a_double_signature_closes_the_key_and_costs_delegators_once(void **u
     chain_close(&c);
 }
 
+static void a_former_validator_cannot_harm_its_delegators(void **unused)
+{
+    (void)unused;
+    struct chain c;
+    validators_open(&c, STAKES(50000, 50000), false, 1);
+    join(&c, ALICE, V0, 1000 * TOKEN);
+    join(&c, ALICE, V1, 1000 * TOKEN);
+    gives(OK, chain_withdraw(&c, V0, key_bytes(&c, V0), 49999 * TOKEN));
+    wait_ms(&c, UNBONDING);
+    gives(OK, chain_withdraw(&c, V1, key_bytes(&c, V1), 49999 * TOKEN));
+    gives(OK, sign_twice(&c, V0, 1));
+    gives(OK, sign_twice(&c, V1, 1));
+    assert_int_equal(worth(&c, ALICE, V0), 1000 * TOKEN);
+    assert_int_equal(worth(&c, ALICE, V1), 900 * TOKEN); /* its withdrawal was still at risk */
+    chain_close(&c);
+}
+
 static void the_power_limit(void **unused)
 {
     (void)unused;
@@ -361,6 +378,7 @@ int main(void)
         cmocka_unit_test(a_pot_survives_a_total_slash),
         cmocka_unit_test(delegators_outlast_their_validator),
         cmocka_unit_test(a_double_signature_closes_the_key_and_costs_delegators_once),
+        cmocka_unit_test(a_former_validator_cannot_harm_its_delegators),
         cmocka_unit_test(the_power_limit),
         cmocka_unit_test(commission_rises_slowly),
         cmocka_unit_test(metadata),

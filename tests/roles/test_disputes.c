@@ -169,6 +169,23 @@ static void two_batches_close_the_key_from_version_4_on(void **unused)
     chain_close(&chain);
 }
 
+/* A member can sign any number of such receipts, and each is a fault of its own. */
+static void delegators_do_not_pay_for_false_receipts(void **unused)
+{
+    (void)unused;
+    uint8_t evidence[WORD_MOST], usual = rent_version;
+    struct word_share share;
+    rent_version = 4;
+    open_seated(2);
+    rent_version = usual;
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){validators[0], {0, 100 * TOKEN}}));
+    chain_at(&chain, chain.time_ms + 10000);
+    gives(OK, open_by(BOB, WRONG_SIGNERS, evidence, receipt_word(0, 3, evidence, &share)));
+    assert_int_equal(newest()->slashed, STAKE / 200);
+    assert_int_equal(dsdn_delegation_pool_at(chain_state(&chain), 0)->bonded, 100 * TOKEN);
+    chain_close(&chain);
+}
+
 static void who_signs_two_batches_pays(void **unused)
 {
     (void)unused;
@@ -1017,6 +1034,7 @@ int main(void)
         cmocka_unit_test(who_accuses_in_vain_pays),
         cmocka_unit_test(who_signs_wrongly_pays),
         cmocka_unit_test(who_signs_for_nobody_pays),
+        cmocka_unit_test(delegators_do_not_pay_for_false_receipts),
         cmocka_unit_test(nobody_answers_unasked),
         cmocka_unit_test(journals_convict),
         cmocka_unit_test(journals_convict_nobody_else),

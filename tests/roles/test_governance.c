@@ -352,7 +352,8 @@ static void test_the_lock_of_each_change(void **unused)
                  {"slash_burn_bps", 1, LOCK_MS},       {"slash_cooldown_ms", 1, LOCK_MS},    {"uptime_min_bps", 1, UNBONDING_MS},
                  {"unbonding_ms", 1, UNBONDING_MS},    {"unbonding_ms", -1, UNBONDING_MS},   {"lock_ms", -1, UNBONDING_MS},
                  {"vote_quorum_bps", 1, UNBONDING_MS}, {"max_validators", -1, UNBONDING_MS}, {"row_fee", 1, LOCK_MS},
-                 {"deadline_budget", 1, 0},            {"deadline_budget", -1, LOCK_MS}};
+                 {"deadline_budget", 1, 0},            {"deadline_budget", -1, LOCK_MS},     {"clock_step_ms", -1, UNBONDING_MS},
+                 {"jail_ms", 1, UNBONDING_MS},         {"fault_window_ms", 1, UNBONDING_MS}, {"commission_notice_ms", -1, UNBONDING_MS}};
     OPEN(100);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct dsdn_ev_param_changed e = change(cases[i].name, 0);
@@ -423,6 +424,21 @@ static void test_scheduled_changes_cannot_break_a_bound(void **unused)
     carry(dsdn_EVENT_param_changed, &waiting);
     enact("tariff_compute_min", 50, FAR);
     gives(NO(TARIFF_BOUNDS), chain_event(c, 1, dsdn_EVENT_param_changed, &waiting));
+}
+
+static void test_no_vote_leaves_the_network_without_a_proposer(void **unused)
+{
+    (void)unused;
+    OPEN(2 * DEPOSIT, 100);
+    gives(NO(NO_PROPOSER), propose_change(1, "proposal_threshold", 2 * DEPOSIT + 1));
+    gives(NO(NO_PROPOSER), propose_change(1, "proposal_deposit", 2 * DEPOSIT + 1));
+    gives(NO(NO_PROPOSER), propose_change(1, "stake_min_validator", 2 * DEPOSIT + 1));
+    struct dsdn_ev_param_changed e = change("stake_min_validator", 2 * DEPOSIT);
+    carry(dsdn_EVENT_param_changed, &e);
+    gives(OK, chain_withdraw(c, 1, key_bytes(c, 1), 1));
+    gives(NO(NO_PROPOSER), chain_event(c, STRANGER, dsdn_EVENT_param_changed, &e));
+    gives(OK, chain_deposit(c, 1, key_bytes(c, 1), DSDN_NODE_ROLE_VALIDATOR, 1));
+    gives(OK, chain_event(c, STRANGER, dsdn_EVENT_param_changed, &e));
 }
 
 static void test_community_votes_are_advice(void **unused)
@@ -545,6 +561,7 @@ int main(void)
         TEST(test_the_lock_of_each_change),
         TEST(test_heights_move_to_give_notice),
         TEST(test_scheduled_changes_cannot_break_a_bound),
+        TEST(test_no_vote_leaves_the_network_without_a_proposer),
         TEST(test_community_votes_are_advice),
         TEST(test_limits),
         TEST(test_old_proposals_make_room),

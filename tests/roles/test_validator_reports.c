@@ -4,6 +4,7 @@
 
 #include "roles/duty/duty.h"
 #include "roles/economy/queries.h"
+#include "sinks/validator/report.h"
 
 #define BIT(validator) (1u << (validator))
 
@@ -186,6 +187,27 @@ static void old_offences_and_misses_lapse(void **unused)
         assert_int_equal(standing(&c, V1)->offences, 2);
     }
     assert_int_equal(standing(&c, V1)->jailings, 3);
+    chain_close(&c);
+}
+
+/* Otherwise a sequencer that drops the reports of a validator without a funded DA account could take its whole stake. */
+static void the_program_does_not_risk_a_third_offence(void **unused)
+{
+    (void)unused;
+    struct chain c;
+    struct dsdn_duty duty;
+    open_reporting(&c, STAKES(200000, 100000), true);
+    chain_set(&c, "jail_ms", WINDOW);
+    chain_set(&c, "fault_window_ms", 60 * WINDOW);
+    pass_windows(&c, BIT(V0), 18);
+    assert_true(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
+    return_from_jail(&c, V1);
+    pass_windows(&c, BIT(V0), 18);
+    assert_int_equal(standing(&c, V1)->offences, 2);
+    wait_ms(&c, standing(&c, V1)->earlier_offence_ms + 60 * WINDOW - c.time_ms);
+    assert_false(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
+    wait_ms(&c, 1);
+    assert_true(dsdn_unjail_due(chain_state(&c), key_bytes(&c, V1), &duty));
     chain_close(&c);
 }
 
@@ -388,6 +410,7 @@ int main(void)
         cmocka_unit_test(half_of_the_power_is_not_enough),
         cmocka_unit_test(three_offences),
         cmocka_unit_test(old_offences_and_misses_lapse),
+        cmocka_unit_test(the_program_does_not_risk_a_third_offence),
         cmocka_unit_test(leaving_jail),
         cmocka_unit_test(a_candidate_takes_the_place_of_a_jailed_validator),
         cmocka_unit_test(nobody_is_jailed_without_a_primary),
