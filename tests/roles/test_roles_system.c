@@ -99,7 +99,7 @@ static void test_every_price_needs_notice(void **unused)
 {
     (void)unused;
     struct vote v;
-    struct world *w = world_with((struct world_options){.primary = true, .version = 3});
+    struct world *w = world_with((struct world_options){.primary = true, .version = 4});
     uint32_t prices = 0;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *p = &dsdn_parameters[i];
