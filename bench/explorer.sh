@@ -6,7 +6,7 @@ events=${1:-10000000} replay=${2:-build/release/bin}/dsdn-replay
 work=$(mktemp -d) server=''
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 
-"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid --protocol 3.0.0 -o "$work/log.dsdn" >/dev/null
+"$replay" generate --seed 1 --events "$events" --events-per-batch 500 --families node,chunk,paid --protocol 2.0.0 -o "$work/log.dsdn" >/dev/null
 last=$(($("$replay" "$work/log.dsdn" --json | jq .batches) - 1))
 TMPDIR=$work "$replay" serve "$work/log.dsdn" --listen 127.0.0.1:0 >"$work/line" &
 server=$!
@@ -18,10 +18,8 @@ index=$(for fd in "/proc/$server/fd/"*; do [[ $(readlink "$fd") != *explorer-* ]
 curl -sf "$url/explorer/overview" | jq -r --arg s "$seconds" --argjson bytes "$index" \
     '"\(.events) events in \(.transactions) transactions: replayed and indexed in \($s) s; the index has \($bytes / 1048576 | floor) MiB"'
 
-# Signed transactions from 200 batches all over the log: ID and author.
-for ((i = 1; i <= 200; i++)); do
-    curl -sf "$url/explorer/batch?id=$((last * i / 200))" | jq -r 'first(.list[] | select(.id) | "\(.id) \(.author)")'
-done >"$work/sample"
+# Signed transactions from about 100 batches all over the log: ID and author.
+curl -sf "$url/explorer/batch?id=[0-$last:$((last / 100 + 1))]" | jq -r 'first(.list[] | select(.id) | "\(.id) \(.author)")' >"$work/sample"
 
 measure() { # NAME AWK_EXPRESSION for the route
     awk -v url="$url" "{ print \"url = \" url \"/explorer/\" $2; print \"output = /dev/null\" }" "$work/sample" |

@@ -171,7 +171,7 @@ const explorer = async (page) => {
   await follow('transaction/');
   assert.match(await shows('Transaction '), /Applied/);
   await follow('account/');
-  await shows('Account ');
+  assert.ok((await shows('Account ')).includes(page.url().split('/').pop())); // the page and the server write the same address
   await search('<script>');
   assert.match(await shows('Proposal 1'), /<script>alert\(1\)<\/script>.*100 %/);
   await follow('proposals');

@@ -128,6 +128,7 @@ while read -r method path envelope; do
     [ "$method" = post ] && body='{"id":"node-1","zone":"us-east","addr":"10.0.0.1:50051","hash":"abc123","size":70000000,"node_id":"node-1","cpu":1,"mem":1,"disk":1,"data":"aGVsbG8="}'
     case $path in
     /events) continue ;; # has no end
+    /faucet/*) continue ;; # this network has none
     /event/* | /receipt/* | /lease/* | /nonce/*) path=${path/'{id}'/$zero} ;;
     /chain/*) path=/chain/get_stake/$zero ;;
     /delegator/*) path=${path/'{address}'/$zero} ;;
@@ -161,7 +162,7 @@ while read -r method path; do
     *'{'*) ;;
     *) continue ;;
     esac
-    [[ $path == /delegator/* ]] || path=${path/'{address}'/$zero}
+    [[ $path == /delegator/* || $path == /faucet/* ]] || path=${path/'{address}'/$zero}
     ask "${method^^}" "${path/'{'*([a-z])'}'/$markup}" "$body"
     [[ $code == 40[04] ]] && grep -q '"code":"' answer && grep -qi '^content-type: application/json' head &&
         ! grep -qi '^x-more:' head || fail "$method $path, asked wrongly: $code $(head -c 300 answer)"

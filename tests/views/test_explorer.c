@@ -10,6 +10,7 @@
 #include "roles/dsdn.h"
 #include "roles/fixture/fixture.h"
 #include "roles/gas/queries.h"
+#include "roles/governance/queries.h"
 #include "tests/support/scratch.h"
 #include "views/account.h"
 #include "views/address.h"
@@ -210,7 +211,8 @@ static void check_transaction(const struct dsdn_prepared *p, uint32_t number, ui
     assert_true(finds("transaction", hex(id), "%.7s", hex(id)));
     const json_t *found = ask("transaction", hex(id));
     if (p->outcomes[b->first_op] == DSDN_OUTCOME_OK) assert_int_equal(number_of(found, "sequence"), p->batch.header.sequence);
-    snprintf(ordinal, sizeof ordinal, "%llu", (unsigned long long)(first_event + b->first_op));
+    snprintf(ordinal, sizeof ordinal, "%llu", (unsigned long long)(first_event + b->first_op + b->op_cnt - 1));
+    if (p->ops[b->first_op + b->op_cnt - 1].event == dsdn_EVENT_fee_offered) return; /* histories leave it out */
     assert_true(has(ask_all("history", hex(b->bundle.author), "history"), "ordinal", ordinal));
 }
 
@@ -275,6 +277,11 @@ static void check_storage(void)
         assert_true(finds("node", hex(n->id), "%.6s", hex(n->id)));
         assert_int_equal(number_of(json_object_get(ask("node", hex(n->id)), "node"), "used_bytes"), n->used_bytes);
     }
+    const json_t *services = ask_all("subsidy", NULL, NULL);
+    assert_int_equal(json_array_size(services), s->tables[dsdn_TABLE_service].live_cnt);
+    for (uint32_t row = 0; row < json_array_size(services); row++)
+        assert_int_equal(number_of(json_object_get(json_array_get(services, json_array_size(services) - 1 - row), "service"), "paid"),
+                         dsdn_service_at(s, row)->paid);
     assert_int_equal(number_of(ask("overview", NULL), "stored"), stored);
     for (uint32_t row = 0; row < s->tables[dsdn_TABLE_object].row_end; row++) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
@@ -295,7 +302,7 @@ static void test_every_route_agrees_with_the_log(void **unused)
 {
     (void)unused;
     static const char *const names[] = {"v3-gas-offers", "v3-gas-forced", "nonce-window", "paid-work", "object-names", "batch-empty",
-                                        "unbonding-sixteen", "vesting", "v4-delegation", "v4-delegation-limits"};
+                                        "unbonding-sixteen", "vesting", "v4-delegation", "v4-delegation-limits", "v4-subsidy"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         play(names[i]);
         check_log();
@@ -376,6 +383,38 @@ static void test_leaderboard(void **unused)
     close_fixture();
 }
 
+/* ---- governance ---- */
+
+static void test_proposals_are_hidden_in_bootstrap(void **unused)
+{
+    (void)unused;
+    bool saw_hidden = false, saw_vote = false;
+    open_fixture("v4-governance-modes");
+    while (next_batch()) {
+        const struct dsdn_table *proposals = &state()->tables[dsdn_TABLE_proposal];
+        bool shown = dsdn_governance_mode(state()) != DSDN_MODE_BOOTSTRAP;
+        assert_int_equal(json_is_true(json_object_get(json_object_get(ask("head", NULL), "head"), "governance")), shown);
+        assert_int_equal(finds("proposal", "1", "1"), shown && proposals->live_cnt);
+        if (!shown) {
+            assert_true(refusal("proposals", NULL) == DSDN_E_NOT_FOUND && refusal("proposal", "1") == DSDN_E_NOT_FOUND);
+            saw_hidden |= proposals->live_cnt > 0;
+            continue;
+        }
+        const json_t *list = ask_all("proposals", NULL, NULL);
+        assert_int_equal(json_array_size(list), proposals->live_cnt);
+        for (uint32_t number = 1; number <= proposals->live_cnt; number++) {
+            const struct dsdn_row_proposal *p = dsdn_proposal_of(state(), number);
+            char id[24];
+            snprintf(id, sizeof id, "%u", number);
+            assert_int_equal(number_of(json_object_get(json_array_get(list, proposals->live_cnt - number), "votes"), "yes"), p->yes);
+            assert_string_equal(text_of(json_object_get(ask("proposal", id), "submission"), "author"), hex(p->proposer));
+            if (p->yes) assert_true(saw_vote = has(ask_all("proposal", id, "history"), "type", "VoteCast"));
+        }
+    }
+    assert_true(saw_hidden && saw_vote);
+    close_fixture();
+}
+
 /* ---- refusals ---- */
 
 static void test_refusals(void **unused)
@@ -410,6 +449,7 @@ static void test_refusals(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
-                                       cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_refusals)};
+                                       cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
+                                       cmocka_unit_test(test_refusals)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

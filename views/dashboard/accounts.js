@@ -9,7 +9,7 @@ import {status} from './validators.js';
 /** @type {Page} */
 export const accounts = async (visit) => {
   const data = await visit.get('accounts', {cursor: visit.query.get('cursor')});
-  const rows = data.list.map((/** @type {any} */ a) => [count(a.rank), both(link('account', a.account.id, whole(a.address)), a.account.name ? note(foreign(a.account.name)) : null),
+  const rows = data.list.map((/** @type {any} */ a) => [count(a.rank), both(link('account', a.address, whole(a.address)), a.account.name ? note(foreign(a.account.name)) : null),
     amount(a.balance), a.vesting === '0' ? '–' : amount(a.vesting), share(BigInt(a.balance) + BigInt(a.vesting), data.issued)]);
   return {title: 'Accounts', parts: [heading('Accounts'), card('Largest first', `${some(data.count, 'account')}. Staked and delegated tokens are not counted here.`,
     grid(['Rank', 'Address', '#Spendable', '#Vesting', '#Share of supply'], rows, 'No account holds tokens.'), pager(visit, data.next))]};
@@ -49,7 +49,7 @@ export const account = async (visit) => {
   const {id, name} = a.account;
   /** @param {string} title @param {string} units @returns {[string, Element, string]} */
   const tile = (title, units) => [title, amount(units), worth(units, a.head)];
-  return {title: 'Account ' + id.slice(0, 12), parts: [heading('Account', name ? foreign(name) : null),
+  return {title: 'Account ' + a.address.slice(0, 15), parts: [heading('Account', name ? foreign(name) : null),
     tiles([tile('Total', a.total), tile('Spendable', a.balance), tile('Vesting', a.vesting), tile('Staked', a.staked), tile('Delegated', a.delegated),
       tile('Unbonding', a.unbonding_total)]),
     card('Details', null, facts([['Address', whole(a.address)], ['Key', whole(id)], ['Spendable', exact(a.balance)], a.rent === '0' ? null : ['Prepaid rent', tokens(a.rent)],

@@ -2,7 +2,7 @@
 // chain.js: the explorer's overview, search results, batches and transactions.
 import {chartsOf} from './charts.js';
 import {count, exact, make, size, some, tokens} from './parts.js';
-import {amount, badge, batchLink, beside, both, card, facts, fields, foreign, grid, heading, href, idLink, link, nanoUsd, note, outcome, pager, short,
+import {accountLink, amount, badge, batchLink, beside, both, card, facts, fields, foreign, grid, heading, href, link, nanoUsd, note, outcome, pager, short,
   signed, summary, tiles, transactionLink, usd, when, whole, worth} from './widgets.js';
 /**
  * @typedef {import('./widgets.js').Page} Page
@@ -21,7 +21,7 @@ const finality = (sequence, live) => (live.settled === null ? null : sequence < 
 const result = (t) => (!t.rejected ? badge('Applied', 'good') : t.event?.outcome !== 'OK' && t.event && t.event_count <= 2 ? outcome(t.event) :
   badge(t.rejected === t.event_count ? 'Rejected' : `${count(t.rejected)} of ${count(t.event_count)} rejected`, 'bad'));
 /** @param {Transaction} t */
-const author = (t) => (t.kind === 'sequencer' ? 'the sequencer' : idLink('account', t.author));
+const author = (t) => (t.kind === 'sequencer' ? 'the sequencer' : accountLink(t.author, true));
 /** @param {Transaction} t */
 const contents = (t) => {
   const others = t.event_count - 1 - t.event.event;
@@ -79,7 +79,7 @@ export const batch = async (visit) => {
   const step = (/** @type {string} */ text, /** @type {number} */ to) => (to < 0 || to > b.head.sequence ? null : make('a', {class: 'button', href: href('batch', to)}, text));
   return {title, parts: [heading(title, finality(b.sequence, visit.live), make('span', {class: 'pager'}, step('Previous', b.sequence - 1), step('Next', b.sequence + 1))),
     card('Header', null, facts([['Hash', whole(b.hash)], ['Time', when(b.time_ms), ' UTC'], ['DA height', count(b.height)],
-      [b.sequence ? 'Previous hash' : 'Genesis hash', whole(b.previous)], ['Sequencer', link('account', b.publisher, whole(b.publisher))],
+      [b.sequence ? 'Previous hash' : 'Genesis hash', whole(b.previous)], ['Sequencer', accountLink(b.publisher)],
       ['Committee epoch', count(b.committee_epoch)], ['Size', size(b.bytes)], ['Gas fees', exact(b.gas_fees)]])),
     card('Transactions', `${some(b.transactions, 'transaction')} with ${some(b.events, 'event')}, of which ${count(b.rejected)} ${b.rejected === 1 ? 'was' : 'were'} rejected.`,
       transactionGrid(b.list), pager(visit, b.next))]};
@@ -101,7 +101,7 @@ export const transaction = async (visit) => {
     make('p', {class: 'verdict'}, outcome(e), e.outcome === 'OK' ? null : ` Rejected: ${e.meaning}.`), fields(e)));
   return {title: 'Transaction ' + place, parts: [heading('Transaction ' + place, result(t), finality(t.sequence, visit.live)),
     card('Summary', null, facts([own ? ['ID', whole(t.id)] : null, ['Batch', batchLink(t.sequence)], ['Time', when(t.time_ms), ' UTC'],
-      ['Author', link('account', t.author, whole(t.author))], ['Route', routes[t.kind]], own ? ['Nonce', t.nonce] : null,
+      ['Author', accountLink(t.author)], ['Route', routes[t.kind]], own ? ['Nonce', t.nonce] : null,
       t.valid_until_ms ? ['Valid until', when(t.valid_until_ms), ' UTC'] : null, ['Size', `${size(t.bytes)}, ${some(t.event_count, 'event')}`],
       t.kind === 'pool' ? ['Gas fee', exact(t.gas_fee), note([t.gas_fee === '0' ? '' : worth(t.gas_fee, t.head), count(t.gas) + ' gas'].filter(Boolean).join(' for '))] : null,
       own ? ['Author’s balance', signed(t.balance_change), note('The change by the events, including their own fees but not the fee for publishing them')] : null,

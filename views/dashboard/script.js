@@ -38,9 +38,10 @@ const drawCourse = () => {
   const last = spans.length ? spans[spans.length - 1].last : first, width = Math.max(1, last + 1 - first);
   const most = Math.max(0, ...spans.map((one) => one[key])), worst = Math.max(0, ...spans.map((one) => one.refused));
   const each = spans.length && spans[0].last > first ? some(spans[0].last + 1 - first, 'batch', 'batches') : 'batch';
+  const range = (/** @type {number} */ top) => (top ? `(0 to ${count(top)})` : '(none)');
   let from = first;
-  find('course-upper', HTMLElement).textContent = key === 'lacking' ? `Under-replicated chunks (0 to ${count(most)})` : `Events per ${each} (0 to ${count(most)})`;
-  find('course-lower', HTMLElement).textContent = `Rejected events (0 to ${count(worst)})`;
+  find('course-upper', HTMLElement).textContent = key === 'lacking' ? `Under-replicated chunks ${range(most)}` : `Events per ${each} ${range(most)}`;
+  find('course-lower', HTMLElement).textContent = `Rejected events ${range(worst)}`;
   find('course-range', HTMLElement).textContent = `Batches ${count(first)} to ${count(last)}`;
   course.setAttribute('viewBox', `0 0 ${width} 100`);
   course.replaceChildren(...spans.flatMap((one) => {

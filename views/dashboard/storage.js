@@ -1,7 +1,7 @@
 // @ts-check
 // storage.js: the explorer's nodes, files and workloads.
 import {count, exact, make, size, some, span} from './parts.js';
-import {amount, badge, both, card, facts, foreign, grid, heading, history, idLink, link, namedLink, note, pager, share, short, tiles, when, whole} from './widgets.js';
+import {accountLink, amount, badge, both, card, facts, foreign, grid, heading, history, link, namedLink, note, pager, share, short, tiles, when, whole} from './widgets.js';
 /**
  * @typedef {import('./widgets.js').Page} Page
  * @typedef {import('./widgets.js').Visit} Visit
@@ -47,7 +47,7 @@ export const node = async (visit) => {
   return {title: 'Node ' + (n.label || n.id.slice(0, 12)), parts: [heading('Node', n.label ? foreign(n.label) : null, nodeStatus(n)),
     tiles([['Stored', size(Number(n.used_bytes)), `${share(n.used_bytes, capacity(n))} of ${size(capacity(n))}`], ['Replicas', count(n.replica_cnt)],
       ['Zone', foreign(n.zone)], ['Health', health(visit, n.id), visit.live.nodes ? 'as seen by this coordinator' : 'this server does not probe nodes']]),
-    card('Details', null, facts([['Key', whole(n.id)], ['Operator', link('account', n.operator, whole(n.operator))], ['Role', n.names.role],
+    card('Details', null, facts([['Key', whole(n.id)], ['Operator', accountLink(n.operator)], ['Role', n.names.role],
       ['Address', foreign(n.address)], ['Stake', exact(data.stake), note('A deposit that can be slashed, not a measure of the machine')],
       ['Registered', when(n.registered_ms)], ['Status since', when(n.status_ms), note(n.names.cause)], ['Last heartbeat', when(n.last_seen_ms)]])),
     data.service ? subsidy(data.service, data.subsidy) : null, history(visit, events.history)]};
@@ -62,7 +62,7 @@ const access = (f) => (f.deleted ? badge('Deleted', 'bad') : badge(f.public ? 'P
 export const files = async (visit) => {
   const data = await visit.get('files', {cursor: visit.query.get('cursor')});
   const rows = data.list.map((/** @type {any} */ f) => [both(link('file', f.key, short(f.bucket ? f.key : f.id)), f.bucket ? note('part of a bucket') : null),
-    idLink('account', f.owner), access(f), size(f.size), count(f.chunks), count(f.copies), when(f.declared_ms)]);
+    accountLink(f.owner, true), access(f), size(f.size), count(f.chunks), count(f.copies), when(f.declared_ms)]);
   return {title: 'Files', parts: [heading('Files'), card('Newest first', `${some(data.count, 'file')}, with the IDs that dsdn list prints. Names and contents are not in the log.`,
     grid(['File', 'Owner', 'Access', '#Size', '#Chunks', '#Copies wanted', '#Declared (UTC)'], rows, 'No file has been stored.'), pager(visit, data.next))]};
 };
@@ -74,7 +74,7 @@ export const file = async (visit) => {
     count(c.replicas.filter((one) => one.state === 'live').length), c.replicas.length ?
       both(...c.replicas.flatMap((one, i) => [i ? ', ' : '', namedLink('node', one.node), one.state === 'live' ? '' : ` (${one.state})`])) : 'none']);
   return {title: 'File ' + f.id.slice(0, 12), parts: [heading('File', access(f)),
-    card('Details', null, facts([['ID', whole(f.id)], f.key === f.id ? null : ['Key in the log', whole(f.key)], ['Owner', link('account', f.owner, whole(f.owner))],
+    card('Details', null, facts([['ID', whole(f.id)], f.key === f.id ? null : ['Key in the log', whole(f.key)], ['Owner', accountLink(f.owner)],
       ['Size', `${size(f.size)} in ${some(f.chunks, 'chunk')}`], ['Copies wanted', count(f.copies)], ['Declared', when(f.declared_ms), ' UTC']])),
     card('Chunks', null, grid(['Chunk', '#Size', '#Live replicas', 'Nodes'], chunks, 'It has no chunks.'), pager(visit, f.next, 'chunks')), history(visit, events.history)]};
 };
@@ -86,7 +86,7 @@ export const workload = async (visit) => {
   const data = await visit.get('workload', {id: visit.id, cursor: visit.query.get('cursor')}), w = data.workload;
   return {title: 'Workload ' + data.id.slice(0, 12), parts: [heading('Workload', w ? badge(w.names.state, ['', 'warn', 'good', 'bad', ''][w.state]) : null),
     card('Details', w ? null : 'The workload has ended and its row has expired. Its events remain.', facts(w ? [['ID', whole(data.id)], ['Kind', w.names.kind],
-      ['Submitter', link('account', w.submitter, whole(w.submitter))], /[^0]/.test(w.node) ? ['Node', link('node', w.node, whole(w.node))] : null,
+      ['Submitter', accountLink(w.submitter)], /[^0]/.test(w.node) ? ['Node', link('node', w.node, whole(w.node))] : null,
       ['Program', link('file', w.module, whole(w.module))], ['In escrow', exact(w.escrow)], ['Failed attempts', count(w.tries)], ['Deadline', when(w.deadline)],
       ['Completed', when(w.done_ms)]] : [['ID', whole(data.id)]])), history(visit, data.history)]};
 };

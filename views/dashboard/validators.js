@@ -48,7 +48,7 @@ export const validator = async (visit) => {
       ['Uptime', uptime(v), `${count(v.windows_missed)} of ${some(v.windows_reported + v.windows_missed, 'window')} missed`],
       ['Rewards', amount(v.earned), 'with its delegators’ part']]),
     card('Details', v.website || v.description ? 'The validator chose its name, website and description. Nobody has checked them.' : null, facts([
-      ['Address', link('account', v.validator, whole(v.address))], ['Key', whole(v.validator)], v.website ? ['Website', foreign(v.website)] : null,
+      ['Address', link('account', v.address, whole(v.address))], ['Key', whole(v.validator)], v.website ? ['Website', foreign(v.website)] : null,
       v.description ? ['Description', foreign(v.description)] : null, ['Commission', commission(v)], v.pending === '0' ? null : ['Pending delegations', tokens(v.pending)],
       ['Last 64 windows', strip(v.windows), note('The newest is on the right. A tall mark is a report, a short one a miss, and a pale one was not judged.')],
       ['Jail', v.jailings ? 'Jailed ' + times(v.jailings) : 'Never jailed', v.jailed_until_ms ? note('It can leave without a fee from ', when(v.jailed_until_ms), ' UTC') : null]])),

@@ -24,6 +24,16 @@ export const short = (id) => make('span', {class: 'hash', title: id}, id.slice(0
 export const idLink = (page, id) => link(page, id, short(id));
 /** @param {string} id */
 export const whole = (id) => make('span', {class: 'hash whole'}, id);
+/** A key as the wallet prints it: Bech32m (BIP 350) with the prefix dsdn, as in views/address.h. @param {string} key */
+const address = (key) => {
+  const bits = BigInt('0x' + key) << 4n, data = Array.from({length: 52}, (_, i) => Number(bits >> BigInt(255 - 5 * i) & 31n));
+  const prefix = [...'dsdn'].map((letter) => letter.charCodeAt(0)), generators = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
+  const sum = [...prefix.map((c) => c >> 5), 0, ...prefix.map((c) => c & 31), ...data, 0, 0, 0, 0, 0, 0].reduce((check, value) =>
+    generators.reduce((next, generator, i) => (check >> (25 + i) & 1 ? next ^ generator : next), (check & 0x1ffffff) << 5 ^ value), 1) ^ 0x2bc830a3;
+  return 'dsdn1' + [...data, ...[25, 20, 15, 10, 5, 0].map((shift) => sum >> shift & 31)].map((value) => 'qpzry9x8gf2tvdw0s3jn54khce6mua7l'[value]).join('');
+};
+/** @param {string} key @param {boolean} [brief] */
+export const accountLink = (key, brief) => link('account', address(key), brief ? make('span', {class: 'hash', title: address(key)}, address(key).slice(0, 15)) : whole(address(key)));
 /** Text that somebody else chose, isolated so that its writing direction cannot reorder what is around it. @param {string} text */
 export const foreign = (text) => make('bdi', {}, text);
 /** Names are not unique, so the key is always beside one. @param {string} page @param {Named} who */
@@ -111,7 +121,7 @@ const field = (e, name, value, brief) => {
   if (value.units !== undefined) return value.units === '18446744073709551615' ? 'all' : brief ? amount(value.units) : exact(value.units);
   if (typeof value === 'object') return make('code', {}, JSON.stringify(value));
   if (/^[0-9a-f]{64}$/.test(value) && name in fieldPages && /[^0]/.test(value) && !(e.type === 'WorkloadSubmitted' && name === 'workload'))
-    return link(fieldPages[name], value, brief ? short(value) : whole(value));
+    return fieldPages[name] === 'account' ? accountLink(value, brief) : link(fieldPages[name], value, brief ? short(value) : whole(value));
   if (/(deadline|observed|expiry|until|after|_ms)$/.test(name) && Number(value) > 1e12 && Number(value) < 1e14) return time(Number(value)) + ' UTC';
   return make('bdi', {class: /^[0-9a-f]{32,}$/.test(value) ? 'hash' : ''}, brief && String(value).length > 40 ? String(value).slice(0, 40) + '…' : value);
 };
@@ -130,5 +140,5 @@ export const fields = (e) => facts(Object.entries(e.payload || {}).map(([name, v
 /** @param {Visit} visit @param {{list: Event[], next: number | null}} data @param {string} [name] of the parameter for its position */
 export const history = (visit, data, name) => card('History', 'The events that name it, latest first.',
   grid(['Transaction', 'Event', 'Author', 'Outcome', '#Batch', '#Time (UTC)'], data.list.map((e) => [transactionLink(e.transaction, e.seq, e.bundle), summary(e),
-    e.author === 'authority' ? 'the sequencer' : idLink('account', e.author), outcome(e), batchLink(e.seq), when(e.time_ms)]), 'No events.'),
+    e.author === 'authority' ? 'the sequencer' : accountLink(e.author, true), outcome(e), batchLink(e.seq), when(e.time_ms)]), 'No events.'),
   pager(visit, data.next, name));

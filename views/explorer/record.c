@@ -144,7 +144,8 @@ static void record_bundles(struct explorer *e)
     for (const struct dsdn_prepared_bundle *b = p->bundles; b && b < p->bundles + p->bundle_cnt; b++) {
         if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) record_transaction(e, b);
         for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++) {
-            record_event(e, &p->ops[op], b->bundle.author, e->last.first_event + op);
+            bool offer = p->ops[op].event == dsdn_EVENT_fee_offered && b->op_cnt > 1; /* it would double the length of a history */
+            if (!offer) record_event(e, &p->ops[op], b->bundle.author, e->last.first_event + op);
             e->last.rejected += p->outcomes[op] != DSDN_OUTCOME_OK;
         }
     }
