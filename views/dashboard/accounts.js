@@ -39,7 +39,8 @@ const unbonding = (list) => card('Unbonding', 'These tokens can be slashed until
 const rewards = (visit, data) => card('Rewards by epoch', 'The change in value of the delegations, without deposits and withdrawals.' +
   (data.complete ? '' : ' Only 32 of the validators that this account has used are counted.'),
 grid(['Epoch began (UTC)', 'Validators', '#Value at its end', '#Reward'], data.list.map((/** @type {{epoch_ms: number, reward: string, validators: any[]}} */ epoch) =>
-  [when(epoch.epoch_ms), both(...epoch.validators.flatMap((one, i) => [i ? ', ' : '', namedLink('validator', one.validator)])),
+  [when(epoch.epoch_ms), epoch.validators.length ?
+    both(...epoch.validators.flatMap((one, i) => [i ? ', ' : '', namedLink('validator', one.validator)])) : 'still pending',
     exact(String(epoch.validators.reduce((sum, one) => sum + BigInt(one.value), 0n))), signed(epoch.reward)]), ''), pager(visit, data.next, 'epochs'));
 
 /** @type {Page} */

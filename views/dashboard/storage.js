@@ -49,7 +49,7 @@ export const node = async (visit) => {
       ['Zone', foreign(n.zone)], ['Health', health(visit, n.id), visit.live.nodes ? 'as seen by this coordinator' : 'this server does not probe nodes']]),
     card('Details', null, facts([['Key', whole(n.id)], ['Operator', accountLink(n.operator)], ['Role', n.names.role],
       ['Address', foreign(n.address)], ['Stake', exact(data.stake), note('A deposit that can be slashed, not a measure of the machine')],
-      ['Registered', when(n.registered_ms)], ['Status since', when(n.status_ms), note(n.names.cause)], ['Last heartbeat', when(n.last_seen_ms)]])),
+      ['Registered', when(n.registered_ms)], ['Status since', when(n.status_ms), note('Cause: ' + n.names.cause)], ['Last heartbeat', when(n.last_seen_ms)]])),
     data.service ? subsidy(data.service, data.subsidy) : null, history(visit, events.history)]};
 };
 

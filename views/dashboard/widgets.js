@@ -130,8 +130,10 @@ const field = (e, name, value, brief) => {
 export const outcome = (e) => (e.outcome === 'OK' ? badge('Applied', 'good') : make('span', {title: e.meaning}, badge(e.code || e.outcome, 'bad')));
 
 const telling = ['amount', 'to', 'validator', 'beneficiary', 'node', 'node_id', 'label', 'object', 'target', 'workload', 'proposal', 'vote', 'title', 'name', 'commission'];
+/** The field `workload` of a submission is a name that its author chose, and not the workload's ID. @param {Event} e @param {string} name */
+const tells = (e, name) => (e.payload?.[name] ?? '') !== '' && !(e.type === 'WorkloadSubmitted' && name === 'workload');
 /** An event's type, with the fields that say most about it. @param {Event} e */
-export const summary = (e) => both(e.type, note(...telling.filter((name) => (e.payload?.[name] ?? '') !== '').slice(0, 3).flatMap((name, i) =>
+export const summary = (e) => both(e.type, note(...telling.filter((name) => tells(e, name)).slice(0, 3).flatMap((name, i) =>
   [(i ? ', ' : '') + (name === 'amount' ? '' : name.replace('_id', '') + ' '), field(e, name, e.payload?.[name], true)])));
 
 /** All fields of an event. @param {Event} e */
