@@ -189,7 +189,7 @@ __attribute__((format(printf, 4, 5))) static bool refuse(struct dsdn_request *r,
 static bool refuse_for_cooldown(struct dsdn_request *r, uint64_t wait_ms)
 {
     char seconds[24];
-    (void)snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)(wait_ms / 1000 + 1));
+    (void)snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)wait_ms / 1000 + 1);
     dsdn_answer_header(r, "Retry-After", seconds);
     return refuse(r, 429, "COOLDOWN_ACTIVE", "the faucet has paid this address recently; ask again in %s seconds", seconds);
 }

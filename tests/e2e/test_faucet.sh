@@ -16,6 +16,7 @@ ask() { # METHOD NAME QUERY STATUS [CODE]
     [ "$status" = "$4" ] && [ "$(text code answer)" = "${5:-}" ] || fail "$1 for $2 with $3: $status $(cat answer)"
 }
 is_open() { fetch -f "$http/faucet/${key[dave]}?amount=1" >/dev/null; }
+is_idle() { fetch "$http/status" | jq -e '.publisher.next == .log.next' >/dev/null; }
 solve() { # NAME: prints the query of a proof
     fetch -f "$http/faucet/${key[$1]}?amount=1" | python3 -c '
 import hashlib, itertools, json, sys
@@ -26,7 +27,8 @@ print("time=%s&work=%d" % (answer["time"], work))'
 }
 
 start_coordinator
-refuses 2 "no coordinator of this home has a faucet" bash -c "$(declare -f as fail); http=$http url=$url; as alice faucet"
+ends 2 as alice faucet
+says "no coordinator of this home has a faucet" err
 stop coordinator
 start_coordinator "${faucet[@]}"
 client=(dsdn faucet --home home --key alice.key)
@@ -38,14 +40,21 @@ refuses 6 FAUCET_EMPTY "${client[@]}" "${key[bob]}" 500
 refuses 1 "the recipient" "${client[@]}" dsdn1nobody
 ask GET faucet amount=1 400 PARAMETER
 
+# ---- new terms ----
+faucet+=(--faucet-limit 300 --faucet-cooldown 3)
+stop coordinator
+start_coordinator "${faucet[@]}"
+await is_open || fail "the faucet does not take its new terms"
+
 # ---- a pending payment counts, also after a crash; no batch is made meanwhile ----
 stop coordinator
 start_coordinator "${faucet[@]}" --delay 600000 --idle 600000
 await is_open || fail "the faucet does not open"
+await is_idle || fail "a batch is still under way"
 proof=$(solve bob)
 ask POST bob amount=1 403 PROOF_INVALID
 ask POST carol "amount=1&$proof" 403 PROOF_INVALID
-ask POST bob "amount=30000000000&$proof" 202
+ask POST bob "$proof" 202
 ask POST bob "amount=1&$proof" 429 COOLDOWN_ACTIVE
 stop coordinator KILL
 start_coordinator "${faucet[@]}" --delay 600000 --idle 600000
@@ -53,22 +62,14 @@ await is_open || fail "the faucet does not open"
 ask POST bob "amount=1&$proof" 429 COOLDOWN_ACTIVE
 ask GET carol amount=20000000000 409 FAUCET_EMPTY
 
-# ---- new terms; a proof does not pay again after the cooldown ----
+# ---- a proof does not pay again after the cooldown ----
 stop coordinator
-start_coordinator "${faucet[@]}" --faucet-limit 5 --faucet-cooldown 3
-await is_open || fail "the faucet does not take its new terms"
-stop coordinator
-start_coordinator "${faucet[@]}" --faucet-limit 5 --faucet-cooldown 3 --delay 600000 --idle 600000
-await is_open || fail "the faucet does not open"
-proof=$(solve carol)
-ask POST carol "$proof" 202
-stop coordinator
-start_coordinator "${faucet[@]}" --faucet-limit 5 --faucet-cooldown 3
-await fetch -f "$http/faucet/${key[carol]}" >/dev/null || fail "the cooldown does not end"
-ask POST carol "$proof" 403 PROOF_EXPIRED
+start_coordinator "${faucet[@]}"
+await fetch -f "$http/faucet/${key[bob]}?amount=1" >/dev/null || fail "the cooldown does not end"
+ask POST bob "amount=1&$proof" 403 PROOF_EXPIRED
 
 stop coordinator
 dsdn-replay inspect coordinator/log --format ndjson --quiet --where "author == ${key[faucet]}" >events
-jq -es 'all(.outcome == "OK") and map(select(.type == "FaucetDispensed").payload.amount.units) == ["100000000000", "30000000000", "500000000"]
+jq -es 'all(.outcome == "OK") and map(select(.type == "FaucetDispensed").payload.amount.units) == ["100000000000", "30000000000"]
     and (map(select(.type == "FaucetOpened")) | length) == 2' events >/dev/null || fail "the faucet's events are $(cat events)"
 finish
