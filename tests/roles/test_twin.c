@@ -93,22 +93,23 @@ static void print_coverage(const struct coverage *c)
         printf("saw     %-28s %10llu\n", sights[i][0], (unsigned long long)c->sights[i]);
 }
 
-/* Protocol 3.0.0 brought this code or kind of deadline. */
-static bool is_v3(const char *name)
+/* The major version of the protocol that brought a code or kind of deadline; 2 stands for 1 too. */
+static unsigned major_of(uint16_t number, const char *name)
 {
+    if (number >= 0x0830 && number < 0x0B00) return 4;
     static const char *const names[] = {"STEP_TOO_LARGE", "NOTICE_TOO_SHORT", "OPERATOR_TAKEN", "LAST_REPLICA", "OPERATORS_SPREAD",
                                         "STRIPE_SHAPE", "STRIPE_MISMATCH", "PIECE_NOT_LOST", "RENT_POOLED", "RECEIPT_PENDING",
                                         "RECEIPT_EARLY", "RECEIPT_UNPROVEN", "OUT_OF_GAS", "FEE_TOO_LOW", "FEE_MISPLACED",
                                         "ring_salt", "retire_end", "abandon_end", "lease_review", "pot_draw", "pot_challenge",
                                         "absence_end", "seals_due"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(names[i], name) == 0) return true;
-    return false;
+        if (strcmp(names[i], name) == 0) return 3;
+    return 2;
 }
 
-/* Everything the documents name occurred; else says what did not.  With `v3`, that is every event and all that is new in
- * 3.0.0; without, all that is older. */
-static bool covered(const struct coverage *c, bool v3)
+/* Everything the documents name occurred; else says what did not.  That is every event that protocol `major` knows, and the
+ * codes, deadlines and situations that it brought. */
+static bool covered(const struct coverage *c, unsigned major)
 {
     const struct dsdn_event_table *events = dsdn_catalogue.events;
     unsigned missing = 0;
@@ -116,15 +117,18 @@ static bool covered(const struct coverage *c, bool v3)
         if (!c->outcomes[i])
             missing++, print_error("outcome %s never occurred\n", dsdn_outcome_name((uint8_t)i));
     for (unsigned i = 0; dsdn_catalogue.codes[i].name; i++)
-        if (told(dsdn_catalogue.codes[i].code) && is_v3(dsdn_catalogue.codes[i].name) == v3 && !c->codes[i])
+        if (told(dsdn_catalogue.codes[i].code) && !c->codes[i] &&
+            major_of(dsdn_catalogue.codes[i].code, dsdn_catalogue.codes[i].name) == major)
             missing++, print_error("code %s never occurred\n", dsdn_catalogue.codes[i].name);
     for (unsigned i = 0; i < events->event_cnt; i++)
         if (told(events->events[i].type) && !c->applied[i] && events->events[i].author != DSDN_AUTHOR_NONE &&
-            (v3 || events->events[i].since < DSDN_PROTOCOL(3, 0, 0)))
+            events->events[i].since <= DSDN_PROTOCOL(major, 0, 0))
             missing++, print_error("event %s was never applied\n", events->events[i].name);
     for (unsigned i = 0; dsdn_catalogue.deadlines[i].name; i++)
-        if (told(dsdn_catalogue.deadlines[i].kind) && is_v3(dsdn_catalogue.deadlines[i].name) == v3 && !c->fired[i])
+        if (told(dsdn_catalogue.deadlines[i].kind) && !c->fired[i] &&
+            major_of(dsdn_catalogue.deadlines[i].kind, dsdn_catalogue.deadlines[i].name) == major)
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
+    bool v3 = major == 3;
     unsigned end = !v3 ? FIRST_SIGHT_V3 : c->logs < RARE_FROM ? FIRST_RARE_SIGHT : SIGHTS;
     for (unsigned i = v3 ? FIRST_SIGHT_V3 : 0; i < end; i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
@@ -156,7 +160,7 @@ static void play_all(uint64_t first, uint64_t logs)
     printf("%.1f s, %.0f logs a second\n", seconds, (double)sum.logs / seconds);
     fflush(stdout);
     assert_int_equal(wrong, 0);
-    if (sum.logs >= COVERED_FROM / (v3 ? SHARE_V3 : 1)) assert_true(covered(&sum, v3));
+    if (sum.logs >= COVERED_FROM / (v3 ? SHARE_V3 : 1)) assert_true(covered(&sum, v3 ? 3 : 2));
 }
 
 static void engine_and_twin_agree(void **state)

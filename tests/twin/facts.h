@@ -9,7 +9,7 @@
 
 #include "log/base.h"
 
-enum { FACT_KEY_MAX = 96, FACT_VALUES = 40, FACT_TABLES = 64 };
+enum { FACT_KEY_MAX = 96, FACT_VALUES = 40, FACT_TABLES = 96 };
 
 /* The bytes of a key, built up piece by piece. */
 struct key {

@@ -76,6 +76,7 @@ verdict param_changed_v3(struct twin *t)
     if (v) return v;
     uint32_t len = length(t, "key");
     const struct dsdn_parameter_desc *known = dsdn_parameter_find(bytes(t, "key"), len);
+    if (known && known->since > get(head(t), "version")) known = NULL;
     if (!known && !is_operator_parameter(bytes(t, "key"), len)) return unmet("PARAMETER_UNKNOWN");
     uint64_t effective = number(t, "effective");
     if (effective < height_now(t)) return unmet("HEIGHT_PAST");

@@ -464,7 +464,7 @@ static void cover(struct player *p, const struct played_batch *b, const verdict 
     c->takeovers += b->publisher == BY_TAKEOVER;
     c->next_epochs += b->publisher == BY_NEXT;
     memcpy(c->sights, twin_sights(p->twin), sizeof c->sights); /* one log has one coverage */
-    for (uint32_t i = 0; i < 32; i++) c->fired[i] += p->invariants.fired[i];
+    for (uint32_t i = 0; i < sizeof c->fired / sizeof *c->fired; i++) c->fired[i] += p->invariants.fired[i];
     memset(p->invariants.fired, 0, sizeof p->invariants.fired);
     for (uint32_t i = 0; i < cnt; i++) {
         c->outcomes[verdicts[i] & 0xff]++;

@@ -77,7 +77,7 @@ struct coverage {
     uint64_t outcomes[OUTCOMES];
     uint64_t codes[256];   /* by place in the catalogue's list of codes */
     uint64_t applied[256]; /* events with outcome OK, by number in the catalogue */
-    uint64_t fired[32];    /* deadlines, by place in the catalogue's list of kinds */
+    uint64_t fired[64];    /* deadlines, by place in the catalogue's list of kinds */
     uint64_t takeovers, next_epochs;
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
@@ -129,7 +129,7 @@ struct invariants {
     uint64_t issued;
     struct protected_replica protected[PROTECTED_MOST];
     uint32_t protected_cnt;
-    uint64_t fired[32]; /* deadlines, by place in the catalogue's list of kinds */
+    uint64_t fired[64]; /* deadlines, by place in the catalogue's list of kinds */
     char broken[512];   /* what does not hold; empty: all does */
 };
 /* A dsdn_observer: checks after every event and deadline. */

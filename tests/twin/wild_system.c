@@ -12,10 +12,20 @@ void make_checkpoint_declared(struct wild *w, struct draft *d)
     e->root = thing(w, "root", one_in(w, 6));
 }
 
+/* A parameter that the newest protocol of the log knows.  So a later protocol does not change the logs of earlier ones. */
+static const struct dsdn_parameter_desc *some_parameter(struct wild *w)
+{
+    const struct dsdn_parameter_desc *known[DSDN_PARAMETER_CNT];
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++)
+        if (dsdn_parameters[i].since < DSDN_PROTOCOL(4, 0, 0)) known[cnt++] = &dsdn_parameters[i];
+    return known[below(w, cnt)];
+}
+
 void make_param_changed(struct wild *w, struct draft *d)
 {
     struct dsdn_ev_param_changed *e = EVENT_OF(d, param_changed);
-    const struct dsdn_parameter_desc *p = &dsdn_parameters[below(w, DSDN_PARAMETER_CNT)];
+    const struct dsdn_parameter_desc *p = some_parameter(w);
     e->approvals = founders_say(w, &d->author);
     const char *name = p->name;
     int64_t least = p->least, most = p->most;
