@@ -6,6 +6,10 @@
 #include "roles/fixture/fixture.h"
 #include "views/explorer/explorer.h"
 
+#ifndef DSDN_SOURCE_DIR /* for tools that read this file without its build flags */
+#define DSDN_SOURCE_DIR "."
+#endif
+
 enum { BATCHES_MAX = 16, INPUT_MAX = 512 };
 
 static struct dsdn_prepared batches[BATCHES_MAX];
