@@ -19,7 +19,7 @@ if [ ! -e "$dist/verifier.html" ] || ! command -v node >/dev/null; then
 fi
 
 # ---- logs
-generate() { succeeds dsdn-replay generate --seed 7 --protocol 3.0.0 --events-per-batch 50 "$@"; }
+generate() { succeeds dsdn-replay generate --seed 7 --protocol 4.0.0 --events-per-batch 50 "$@"; }
 generate --events 200 -o format-2.dsdn
 generate --events 400 -o long.dsdn
 succeeds dsdn-replay export format-2.dsdn --archive-format 1 -o format-1.dsdn
