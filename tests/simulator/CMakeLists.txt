@@ -13,7 +13,7 @@ foreach(source ${platform_sources} faults/invariants.c players/disks.c)
   endforeach()
 endforeach()
 
-file(GLOB scenario_sources CONFIGURE_DEPENDS *.c bench/*.c scenarios/*.c faults/*.c players/*.c year/*.c)
+file(GLOB scenario_sources CONFIGURE_DEPENDS *.c abuses/*.c bench/*.c scenarios/*.c faults/*.c players/*.c year/*.c)
 add_executable(dsdn-simulator ${scenario_sources})
 target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator)
 set_property(SOURCE faults/campaign.c PROPERTY COMPILE_DEFINITIONS DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
