@@ -1,7 +1,9 @@
 /* money.c: abuses of the burn, the subsidy, faucets and gas (docs/formats/v4-money.md and v3-gas.md). */
 #include "tests/simulator/abuses/stage.h"
 
-enum { MY_NODE = PLAYER + NODE, CHUNKS_A_GIB = 16, FULL_GIB = 501 }; /* a little more than earns the whole subsidy */
+static const person MY_NODE = PLAYER + NODE, OTHER_NODE = OTHER + NODE;
+
+enum { CHUNKS_A_GIB = 16, FULL_GIB = 501 }; /* a little more than earns the whole subsidy */
 
 static const struct dsdn_row_supply *supply(void)
 {
@@ -52,13 +54,13 @@ static struct run withhold_claims(bool abuse, const void *terms)
     uint64_t months = 0;
     (void)terms;
     stage_begin((struct stage_plan){.stakes = {0, POWER}, .parameters = "storage_price=137000000"});
-    for (uint32_t i = 0; i < NODES; i++) storage_add_node((i < MINE ? PLAYER : OTHER) + NODE + i, 600);
+    for (uint32_t i = 0; i < NODES; i++) storage_add_node((i < MINE ? MY_NODE : OTHER_NODE) + i, 600);
     storage_fill(OTHER + OWNER, (FULL_GIB + 2) * CHUNKS_A_GIB, 100000 * TOKEN);
     for (int month = 0; month < 2; month++) {
         storage_days(month ? 26 : 28);
         storage_collect();
         storage_days(month ? 4 : 2);
-        for (uint32_t i = abuse; i < NODES; i++) storage_claim_subsidy((i < MINE ? PLAYER : OTHER) + NODE + i);
+        for (uint32_t i = abuse; i < NODES; i++) storage_claim_subsidy((i < MINE ? MY_NODE : OTHER_NODE) + i);
         months += dsdn_economy_of(stage_state())->claimed != 0;
     }
     storage_days(7);
