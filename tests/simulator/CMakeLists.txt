@@ -30,8 +30,8 @@ foreach(source ${scenario_sources})
 endforeach()
 # Long tests start first.
 set_tests_properties(simulator_retention simulator_faults simulator_players simulator_erasure PROPERTIES COST 30)
-if(DSDN_SANITIZE) # a minute without sanitizers is too long with them; the other scenarios run the same code
-  set_tests_properties(simulator_fortnight PROPERTIES DISABLED ON)
+if(DSDN_SANITIZE) # these take too long with sanitizers; other tests run the same code
+  set_tests_properties(simulator_fortnight simulator_abuses PROPERTIES DISABLED ON)
 else()
   set_tests_properties(simulator_fortnight PROPERTIES COST 60 TIMEOUT 2400)
 endif()
