@@ -1,8 +1,8 @@
 /* test_twin.c: the engine against the naive twin (tests/twin): random logs, the same verdicts and the same
  * rows after every batch, invariants after every event.  docs/contributing/testing.md.
  *
- * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0
- * DSDN_TWIN_SEED   seed of the first (1); for 3.0.0, 2^32 is added, and from 2^32 on only such logs are played
+ * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0, and a sixth 4.0.0
+ * DSDN_TWIN_SEED   seed of the first (1); 2^32 is added for 3.0.0 and 2^33 for 4.0.0; from there on only such logs are played
  * DSDN_TWIN_PRINT  a seed: print that one log instead, event by event */
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,6 +22,7 @@ enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
 enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0 */
 enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
+enum { SHARE_V4 = 6 };
 
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
@@ -68,7 +69,7 @@ static bool told(uint16_t number)
 
 static const char *const sights[SIGHTS][2] = {
 #define X(name, doc) {#name, doc},
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X)
 #undef X
 };
 
@@ -81,6 +82,7 @@ static void print_coverage(const struct coverage *c)
            (unsigned long long)c->logs, (unsigned long long)c->begun_at_2, (unsigned long long)c->batches,
            (unsigned long long)c->invalid, (unsigned long long)c->events, (unsigned long long)c->deadlines,
            (unsigned long long)c->takeovers, (unsigned long long)c->next_epochs);
+    printf("under   %-28s %10llu\n", "4.0.0", (unsigned long long)c->events_v4);
     for (unsigned i = 0; i < OUTCOMES; i++)
         printf("outcome %-28s %10llu\n", twin_outcome_name(i), (unsigned long long)c->outcomes[i]);
     for (unsigned i = 0; dsdn_catalogue.codes[i].name; i++)
@@ -107,11 +109,12 @@ static unsigned major_of(uint16_t number, const char *name)
     return 2;
 }
 
-/* Everything the documents name occurred; else says what did not.  That is every event that protocol `major` knows, and the
- * codes, deadlines and situations that it brought. */
+/* Everything the documents name occurred; else says what did not.  That is what protocol `major` brought, and under
+ * 3.0.0 the older events too. */
 static bool covered(const struct coverage *c, unsigned major)
 {
     const struct dsdn_event_table *events = dsdn_catalogue.events;
+    uint64_t version = DSDN_PROTOCOL(major, 0, 0);
     unsigned missing = 0;
     for (unsigned i = 0; i < DSDN_OUTCOME_CNT; i++)
         if (!c->outcomes[i])
@@ -122,15 +125,15 @@ static bool covered(const struct coverage *c, unsigned major)
             missing++, print_error("code %s never occurred\n", dsdn_catalogue.codes[i].name);
     for (unsigned i = 0; i < events->event_cnt; i++)
         if (told(events->events[i].type) && !c->applied[i] && events->events[i].author != DSDN_AUTHOR_NONE &&
-            events->events[i].since <= DSDN_PROTOCOL(major, 0, 0))
+            (major == 4 ? events->events[i].since == version : events->events[i].since <= version))
             missing++, print_error("event %s was never applied\n", events->events[i].name);
     for (unsigned i = 0; dsdn_catalogue.deadlines[i].name; i++)
         if (told(dsdn_catalogue.deadlines[i].kind) && !c->fired[i] &&
             major_of(dsdn_catalogue.deadlines[i].kind, dsdn_catalogue.deadlines[i].name) == major)
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
-    bool v3 = major == 3;
-    unsigned end = !v3 ? FIRST_SIGHT_V3 : c->logs < RARE_FROM ? FIRST_RARE_SIGHT : SIGHTS;
-    for (unsigned i = v3 ? FIRST_SIGHT_V3 : 0; i < end; i++)
+    static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, SIGHTS};
+    unsigned end = major == 3 && c->logs < RARE_FROM ? FIRST_RARE_SIGHT : first_sights[major + 1];
+    for (unsigned i = first_sights[major]; i < end; i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
     if (!c->takeovers || !c->next_epochs || !c->invalid)
         missing++, print_error("no takeover, no change of epoch, or no batch that is not valid\n");
@@ -139,7 +142,7 @@ static bool covered(const struct coverage *c, unsigned major)
 
 static void play_all(uint64_t first, uint64_t logs)
 {
-    bool v3 = first >= first_seed_v3;
+    unsigned major = first >= first_seed_v4 ? 4 : first >= first_seed_v3 ? 3 : 2;
     uint64_t wrong = 0;
     struct coverage sum = {0};
     struct timespec begin, end;
@@ -160,7 +163,7 @@ static void play_all(uint64_t first, uint64_t logs)
     printf("%.1f s, %.0f logs a second\n", seconds, (double)sum.logs / seconds);
     fflush(stdout);
     assert_int_equal(wrong, 0);
-    if (sum.logs >= COVERED_FROM / (v3 ? SHARE_V3 : 1)) assert_true(covered(&sum, v3 ? 3 : 2));
+    if (sum.logs >= COVERED_FROM / (major == 4 ? SHARE_V4 : major == 3 ? SHARE_V3 : 1)) assert_true(covered(&sum, major));
 }
 
 static void engine_and_twin_agree(void **state)
@@ -174,6 +177,13 @@ static void they_agree_under_protocol_3(void **state)
     (void)state;
     uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V3;
     if (first < first_seed_v3 && logs) play_all(first_seed_v3 + first, logs);
+}
+
+static void they_agree_under_protocol_4(void **state)
+{
+    (void)state;
+    uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V4;
+    if (first < first_seed_v3 && logs) play_all(first_seed_v4 + first, logs);
 }
 
 /* The comparison sees a number, a hash, a set and a row that differ. */
@@ -267,6 +277,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(engine_and_twin_agree),
         cmocka_unit_test(they_agree_under_protocol_3),
+        cmocka_unit_test(they_agree_under_protocol_4),
         cmocka_unit_test(differences_are_seen),
         cmocka_unit_test(rows_are_missed),
         cmocka_unit_test(logs_are_shrunk),

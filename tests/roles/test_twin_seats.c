@@ -140,6 +140,7 @@ static void engine_and_twin_agree(void **state)
     struct seen seen = {0};
     uint64_t wrong = play_all(first, logs, &sum, &seen);
     wrong += play_all(first_seed_v3 + first, logs / 5, &sum, &seen);
+    wrong += play_all(first_seed_v4 + first, logs / 10, &sum, &seen);
     printf("%llu logs, %llu batches, %llu events, %llu takeovers, %llu changes of epoch\n",
            (unsigned long long)sum.logs, (unsigned long long)sum.batches, (unsigned long long)sum.events,
            (unsigned long long)sum.takeovers, (unsigned long long)sum.next_epochs);

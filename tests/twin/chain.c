@@ -1,5 +1,5 @@
 /* chain.c: reducers.md, "Accounts and stake". */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 #include <stdlib.h>
 
@@ -70,13 +70,14 @@ void settle_chain(struct twin *t)
         set(stakes->rows[i], "unbonding", unbonding_of(t, stakes->rows[i], &entries));
         set(stakes->rows[i], "unbonding_cnt", entries);
     }
+    if (v4(t)) settle_pools(t);
     set(supply(t), "balances", column_sum(t, "account", "balance"));
     set(supply(t), "staked", column_sum(t, "stake", "amount"));
     set(supply(t), "unbonding", column_sum(t, "unbonding", "amount"));
     set(supply(t), "held",
         column_sum(t, "lease", "funds") + column_sum(t, "workload", "escrow") +
             column_sum(t, "receipt", "reward") + column_sum(t, "game", "bond") + column_sum(t, "pot", "funds") +
-            get(supply(t), "shared"));
+            column_sum(t, "proposal", "deposit") + get(supply(t), "shared"));
 }
 
 void genesis_chain(struct twin *t)
@@ -116,7 +117,7 @@ void genesis_chain(struct twin *t)
 
 /* ---- accounts ---- */
 
-static uint64_t locked(const struct fact *account, uint64_t now)
+uint64_t locked(const struct fact *account, uint64_t now)
 {
     uint64_t total = get(account, "vest_total"), start = get(account, "vest_start");
     if (total == 0 || now >= product_sum(start, get(account, "vest_len_s"))) return 0;
@@ -255,6 +256,11 @@ uint64_t stake_of(struct twin *t, const uint8_t id[32], const uint8_t owner[32],
     return row && get(row, "role") == role ? get(row, "amount") : 0;
 }
 
+uint64_t own_stake(struct twin *t, const uint8_t *validator)
+{
+    return stake_of(t, validator, validator, 2);
+}
+
 static bool anything_in(const struct fact *stake)
 {
     return stake && (get(stake, "amount") > 0 || get(stake, "unbonding") > 0);
@@ -289,6 +295,10 @@ verdict stake_deposited(struct twin *t)
     bool comes = role == 2 && !validator &&
                  (stake ? get(stake, "amount") : 0) + units >= setting(t, "stake_min_validator");
     if (comes && facts_table(&t->facts, "validator")->cnt >= VALIDATORS) return LIMIT;
+    if (v4(t) && role == 2 && is_closed(t, beneficiary)) return unmet("VALIDATOR_CLOSED");
+    if (v4(t) && role == 2 && own_stake(t, beneficiary) + units > setting(t, "stake_min_validator") &&
+        !within_power_limit(t, beneficiary, units))
+        return unmet("POWER_TOO_HIGH");
     struct fact *account = account_of(t, t->author);
     set(account, "balance", get(account, "balance") - units);
     pay_fee(t, t->author, price);
@@ -297,6 +307,7 @@ verdict stake_deposited(struct twin *t)
     set(stake, "role", role);
     set(stake, "amount", get(stake, "amount") + units);
     if (comes) set(facts_make(&t->facts, "validator", &id), "since_ms", t->now);
+    if (comes && is_jailed(t, beneficiary)) set(facts_make(&t->facts, "validator", &id), "status", 2);
     if (role == 2) epoch_due(t);
     judge(t, node_of(t, beneficiary));
     return OK;
@@ -344,7 +355,12 @@ verdict stake_withdraw_requested(struct twin *t)
         later(get(node, "status_ms"), setting(t, "unbonding_ms")) > t->now && get(stake, "unbonding_cnt") != 0 &&
         get(stake, "amount") - units < minimum(t, node))
         return LIMIT;
-    unbond(t, stake, units);
+    uint64_t penalty = get(stake, "role") == 2 && is_jailed(t, beneficiary) ? basis_points(units, setting(t, "slash_jailed_bps")) : 0;
+    less(stake, "amount", penalty);
+    more(supply(t), "treasury", penalty);
+    burn_part(t, penalty);
+    if (penalty) saw(t, JAIL_PENALTY);
+    if (units > penalty) unbond(t, stake, units - penalty);
     epoch_due_if_validator(t, stake);
     judge(t, node);
     return OK;
@@ -397,15 +413,15 @@ void validator_epoch(struct twin *t, const uint8_t *subject)
     struct fact_table *validators = facts_table(&t->facts, "validator");
     uint32_t n = 0;
     (void)subject;
-    validators_share(t);
+    if (setting(t, "duty_ms") == 0) validators_share(t);
     for (uint32_t i = validators->cnt; i--;) {
         struct fact *validator = validators->rows[i];
-        const struct fact *stake = stake_row(t, validator->key.bytes, validator->key.bytes);
-        uint64_t power = stake && get(stake, "role") == 2 ? get(stake, "amount") : 0;
-        if (power < setting(t, "stake_min_validator"))
+        uint64_t own = own_stake(t, validator->key.bytes);
+        set(validator, "stake", own + get(row_of(t, "delegation_pool", validator->key.bytes), "bonded"));
+        if (own < setting(t, "stake_min_validator") || is_closed(t, validator->key.bytes))
             facts_drop(&t->facts, "validator", validator);
-        else
-            ranks[n++] = (struct rank){power, validator};
+        else if (get(validator, "status") != 2)
+            ranks[n++] = (struct rank){get(validator, "stake"), validator};
     }
     qsort(ranks, n, sizeof *ranks, rank_order);
     for (uint32_t i = 0; i < n; i++) {
@@ -413,7 +429,6 @@ void validator_epoch(struct twin *t, const uint8_t *subject)
         uint64_t status = i < setting(t, "max_validators");
         if (get(validator, "status") != status) set(validator, "since_ms", t->now);
         set(validator, "status", status);
-        set(validator, "stake", ranks[i].power);
     }
 }
 
@@ -600,13 +615,20 @@ static uint64_t slash(struct twin *t, struct fact *stake, uint64_t bps, bool onl
     return sum;
 }
 
-uint64_t slash_validator(struct twin *t, const uint8_t *validator, const char *bps)
+uint64_t validator_slashed(struct twin *t, const uint8_t *validator, uint64_t own_bps, uint64_t delegated_bps)
 {
     struct fact *stake = stake_row(t, validator, validator);
-    if (!stake) return 0;
-    uint64_t sum = slash(t, stake, setting(t, bps), false);
+    uint64_t sum = stake ? slash(t, stake, own_bps, false) : 0;
+    if (sum >= basis_points(setting(t, "stake_min_validator"), own_bps) / 2) sum += pots_slashed(t, validator, delegated_bps);
     epoch_due_if_validator(t, stake);
-    judge(t, node_of(t, validator));
+    burn_part(t, sum);
+    return sum;
+}
+
+uint64_t slash_validator(struct twin *t, const uint8_t *validator, const char *bps)
+{
+    uint64_t sum = validator_slashed(t, validator, setting(t, bps), strcmp(bps, "slash_double_sign_bps") ? 0 : setting(t, bps));
+    if (stake_row(t, validator, validator)) judge(t, node_of(t, validator));
     return sum;
 }
 
@@ -659,8 +681,11 @@ verdict slash_evidence_submitted(struct twin *t)
         if (kind == 2 && v3(t)) saw(t, CORRUPTION_SLASHED);
     }
     if (a.bps) {
-        slash(t, stake, setting(t, a.bps), false);
+        uint64_t bps = setting(t, a.bps);
+        slashed = get(stake, "role") == 2 ? validator_slashed(t, target, bps, kind == 5 ? bps : 0) : slash(t, stake, bps, false);
         if (node) fault(t, node);
+        if (kind == 5) close_key(t, target);
+        if (kind == 5 && v4(t)) saw(t, DOUBLE_SIGN_CLOSED);
     } else {
         repeated(t, node);
         if (stake && get(stake, "amount") > 0) unbond(t, stake, get(stake, "amount"));

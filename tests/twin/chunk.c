@@ -1,5 +1,5 @@
 /* chunk.c: reducers.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];
 static const uint64_t chunk_max = 1ull << 26;
@@ -190,6 +190,7 @@ verdict object_declared(struct twin *t)
     twin_object_key(t, t->author, bytes(t, "object"), k.bytes);
     row = facts_find(&t->facts, "object", &k);
     if (row && !same(get_bytes(row, "owner"), t->author)) return CONFLICT;
+    if (work_is_paid(t) && price_in_force(t, "storage_price") && price_is_missing(t)) return unmet("STALE_PRICE");
     verdict v = rent_lasts(t, size, chunks, rf);
     bool leased = v3(t) && work_is_paid(t);
     if (!v) v = pay(t, leased && !lease_of(t, t->author) ? 2 : 1);

@@ -1,5 +1,5 @@
 /* committee.c: authority, committees, hand-off, fallback: reducers.md, "System" and "Fallback". */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];
 
@@ -274,7 +274,7 @@ verdict fallback_activated(struct twin *t)
 {
     uint64_t layer = number(t, "layer");
     if (layer == 0) return unmet("FALLBACK_LAYER");
-    verdict agreed = layer == 1 ? quorum_agrees(t) : quorum_or_founders_agree(t);
+    verdict agreed = layer == 1 ? quorum_agrees(t) : quorum_or_authorised(t);
     if (agreed) return agreed;
     if (!get(head(t), "has_primary")) return unmet("NO_PRIMARY");
     struct fact *row = activation(t);
@@ -299,7 +299,7 @@ verdict fallback_activated(struct twin *t)
 
 verdict fallback_deactivated(struct twin *t)
 {
-    verdict agreed = quorum_or_founders_agree(t);
+    verdict agreed = quorum_or_authorised(t);
     if (agreed) return agreed;
     uint64_t recovery = number(t, "celestia_recovery_height"), blobs = number(t, "blobs_reconciled");
     uint64_t at = number(t, "deactivated_at");

@@ -1,5 +1,5 @@
 /* dispute.c: members of committees who break its rules: docs/formats/disputes.md. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 #include "log/batch.h"
 #include "log/frost.h"
@@ -251,6 +251,7 @@ verdict dispute_opened(struct twin *t)
         put_bytes(row, "validator", validator, 32);
         set(row, "slashed",
             slash_validator(t, validator, kind == 1 ? "slash_double_sign_bps" : "slash_ceremony_bps"));
+        if (kind == 1) close_key(t, validator);
     }
     return OK;
 }
@@ -258,7 +259,7 @@ verdict dispute_opened(struct twin *t)
 verdict dispute_resolved(struct twin *t)
 {
     if (!disputes_are_judged(t)) return DISABLED;
-    verdict v = founders_agree(t);
+    verdict v = authorised(t);
     if (v) return v;
     bool upheld = number(t, "upheld") == 1;
     struct fact *row = facts_by_id(&t->facts, "dispute", bytes(t, "dispute"));

@@ -1,5 +1,5 @@
 /* gas.c: gas fees, the allowance for duties and the sequencer's income. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 #include "roles/events.h"
 
@@ -13,12 +13,14 @@ static const char *const answers[] = {"CheckpointDeclared", "SlashEvidenceSubmit
                                       "OptimisticReceiptPublished", "ClaimSubmitted", "RentCollected", "ReplicaAdded",
                                       "ReplicaRemoved", "ReplicaHealed", "UsageProofSubmitted", "ExecutionCommitted",
                                       "RedundantResultPosted", "WorkloadFailed", "PieceRebuildFailed", "ReplicaReleased",
-                                      NULL};
+                                      "ValidatorReported", "UnjailRequested", "SubsidyMetricsSubmitted", NULL};
 static const char *const routines[] = {"AuditRecordPosted", "WormSegmentSealed", "QuorumValidatorSetDeclared",
                                        "DisputeOpened", "DisputeResolved", "FallbackActivated", "FallbackDeactivated",
                                        "NodeTlsRotated", "NodeHeartbeat", "NodeStatusSet", "ReplicaMissingReported",
                                        "WorkerDeclared", "RewardCollected", "SequencerDismissed", NULL};
-static const char *const governance[] = {"ParamChanged", "UpgradeScheduled", "UpgradeCancelled", NULL};
+static const char *const governance[] = {"ParamChanged", "UpgradeScheduled", "UpgradeCancelled", "ProposalSubmitted",
+                                         "VoteCast", "ProposalVetoed", "GovernanceModeChanged", "EmergencyActionTaken",
+                                         "TreasurySpent", "SubsidyExtended", NULL};
 
 /* ---- the events of a bundle ---- */
 
@@ -36,8 +38,7 @@ static bool is(const struct framed *e, const char *name)
 
 static bool is_among(const struct framed *e, const char *const *names)
 {
-    while (*names && !is(e, *names)) names++;
-    return *names != NULL;
+    return is_listed(e->desc->name, names);
 }
 
 static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
@@ -47,7 +48,7 @@ static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
     e->next = start;
     if (dsdn_frame_next(bundle->events, &e->next, end, &e->frame, NULL)) abort();
     e->desc = &dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, e->frame.type)];
-    e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : 5000;
+    e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : is(e, "ProposalSubmitted") ? 50000 : 5000;
     e->gas += BYTE_GAS * (uint64_t)(e->next - start);
     return true;
 }
@@ -70,7 +71,7 @@ bool is_governance(struct twin *t, const struct dsdn_bundle *bundle)
 {
     for (struct framed e = {0}; next_event(bundle, &e);)
         if (!is_among(&e, governance)) return false;
-    return bundle->kind == DSDN_BUNDLE_POOL && is_founder(t, bundle->author);
+    return bundle->kind == DSDN_BUNDLE_POOL && (is_founder(t, bundle->author) || (v4(t) && is_active_validator(t, bundle->author)));
 }
 
 verdict fee_offered(struct twin *t)
@@ -136,6 +137,10 @@ void divide_fee(struct twin *t, uint64_t fee)
     uint64_t paid = pay_sequencer(t, basis_points(fee, 5000)), shared = basis_points(fee, 4000);
     more(supply(t), "shared", shared);
     more(supply(t), "treasury", fee - paid - shared);
+    if (setting(t, "fee_model") == 1) {
+        burn(t, fee - paid - shared);
+        saw(t, FEE_BURNT);
+    }
     more(fee_total(t), "fees", fee);
     more(fee_total(t), "publisher_fees", paid);
     epoch_due(t);

@@ -16,6 +16,7 @@ static uint64_t held_by_rows(const struct dsdn_state *s, const struct dsdn_row_s
     for (EACH(s, dsdn_TABLE_receipt, row)) held += dsdn_receipt_at(s, row)->reward;
     for (EACH(s, dsdn_TABLE_game, row)) held += dsdn_game_at(s, row)->bond;
     for (EACH(s, dsdn_TABLE_pot, row)) held += dsdn_pot_at(s, row)->funds;
+    for (EACH(s, dsdn_TABLE_proposal, row)) held += dsdn_proposal_at(s, row)->deposit;
     return held;
 }
 
@@ -26,8 +27,10 @@ static bool supply_conserved(struct invariants *v, const struct dsdn_state *s)
     if (at == DSDN_NO_ROW) return true;
     const struct dsdn_row_supply *supply = dsdn_supply_at(s, at);
     uint64_t balances = 0, staked = 0, unbonding = 0, issued = supply->issued;
-    if (v->issued && v->issued != issued) return BROKEN(v, "issued changed");
-    v->issued = issued;
+    uint64_t genesis_supply = issued + supply->burned - supply->minted;
+    if (v->genesis_supply && v->genesis_supply != genesis_supply) return BROKEN(v, "issued changed without minting or burning");
+    if (!dsdn_state_v4(s) && (supply->minted || supply->burned)) return BROKEN(v, "units were minted or burnt before 4.0.0");
+    v->genesis_supply = genesis_supply;
     for (EACH(s, dsdn_TABLE_account, row)) {
         uint64_t units = dsdn_account_at(s, row)->balance;
         if (units > issued) return BROKEN(v, "a balance is above all there is");
@@ -63,7 +66,7 @@ static bool supply_conserved(struct invariants *v, const struct dsdn_state *s)
     if (balances != supply->balances || staked != supply->staked || unbonding != supply->unbonding ||
         held_by_rows(s, supply) != supply->held)
         return BROKEN(v, "supply is not the sum of the rows");
-    if (balances + staked + unbonding + supply->treasury + supply->held != issued)
+    if (balances + staked + unbonding + supply->treasury + supply->held + supply->delegated != issued)
         return BROKEN(v, "supply is not conserved");
     return true;
 }
@@ -374,11 +377,17 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     bool migrated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s) && !v->was_v3;
     v->was_v3 |= migrated;
     if (step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s)) protection_holds(v, s, step); /* the reserve may change */
+    bool activated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v4(s) && !v->was_v4;
+    v->was_v4 |= activated;
+    if (activated && v->balances && !v->charged && v->balances != digest_of_balances(s))
+        announced = BROKEN(v, "the activation of 4.0.0 moved tokens");
+    if (step->kind == DSDN_STEP_HEAD && !v->was_v4) v->balances = digest_of_balances(s);
+    migrated |= activated;
     if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
     if (announced && supply_conserved(v, s) && unbonding_has_deadlines(v, s) && replicas_fine(v, s) &&
         replicas_have_deadlines(v, s) && chunks_fine(v, s) && zones_fine(v, s) && leases_fine(v, s) &&
-        paid_work_has_deadlines(v, s) &&
+        paid_work_has_deadlines(v, s) && (!dsdn_state_v4(s) || invariants_v4(v, s, step)) &&
         (dsdn_state_v3(s) ? invariants_v3(v, s, step)
                           : step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
         return;

@@ -22,5 +22,9 @@ bool invariants_v3(struct invariants *v, const struct dsdn_state *s, const struc
 /* protection_holds checks that neither the sequencer, nor a stranger, nor any deadline but the sweep of an absent node has
  * closed a protected replica or taken its seniority, and notes which replicas are protected now. */
 bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* invariants_v4 checks what holds only under protocol 4.0.0. */
+bool invariants_v4(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* A number that changes with any balance, stake or withdrawal, and with the treasury. */
+uint64_t digest_of_balances(const struct dsdn_state *s);
 
 #endif

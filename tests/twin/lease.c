@@ -1,9 +1,9 @@
 /* lease.c: deposits, arrears and reviews of leases under protocol 3.0.0. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static uint64_t current_price(struct twin *t, const struct fact *lease)
 {
-    return get(lease, "over") ? 0 : setting(t, "storage_price");
+    return get(lease, "over") ? 0 : price_in_force(t, "storage_price");
 }
 
 void reprice(struct twin *t, struct fact *lease)
@@ -74,7 +74,7 @@ verdict rent_covers(struct twin *t, wide size)
     if (!lease) return unmet("RENT_MISSING");
     size += get(lease, "declared");
     if (size < get(lease, "bytes")) size = get(lease, "bytes");
-    return left_of(t, lease) > deposit(t, size, setting(t, "storage_price")) ? OK : unmet("RENT_MISSING");
+    return left_of(t, lease) > deposit(t, size, price_in_force(t, "storage_price")) ? OK : unmet("RENT_MISSING");
 }
 
 uint64_t spare_v3(struct twin *t, const struct fact *lease)

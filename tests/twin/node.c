@@ -1,5 +1,5 @@
 /* node.c: reducers.md, "Nodes". */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];
 static const uint64_t without_end = UINT64_MAX;
@@ -77,6 +77,7 @@ void fault(struct twin *t, struct fact *node)
     set(node, "fault3_ms", get(node, "fault2_ms"));
     set(node, "fault2_ms", get(node, "fault1_ms"));
     set(node, "fault1_ms", t->now);
+    service_counts(t, node->key.bytes, "faults", 1);
     if (get(node, "cooldown_until") > t->now)
         deadline_drop(t, CLOCK_TIME, get(node, "cooldown_until"), COOLDOWN_END, node->key.bytes, 32);
     uint64_t until = later(t->now, setting(t, "slash_cooldown_ms"));
@@ -310,6 +311,7 @@ verdict node_heartbeat(struct twin *t)
     struct fact *row = facts_make(&t->facts, "heartbeat", &k);
     set(row, "applied_seq", number(t, "applied_seq"));
     put_bytes(row, "applied_root", bytes(t, "applied_root"), 32);
+    service_heard(t, node);
     return OK;
 }
 
@@ -330,7 +332,7 @@ verdict node_status_set(struct twin *t)
     if (t->from_authority) {
         if (count(t, "approvals")) return unmet("APPROVALS_UNEXPECTED");
     } else {
-        verdict agreed = founders_agree(t);
+        verdict agreed = authorised(t);
         if (agreed) return agreed;
     }
     struct fact *node = node_of(t, bytes(t, "node_id"));

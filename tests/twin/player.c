@@ -1,6 +1,7 @@
 #include "tests/twin/player.h"
 
 #include "roles/dsdn.h"
+#include "statemachine/clock.h"
 #include "statemachine/row_json.h"
 
 #include <stdarg.h>
@@ -460,6 +461,7 @@ static void cover(struct player *p, const struct played_batch *b, const verdict 
     if (!c) return;
     c->batches++;
     c->events += cnt;
+    if (dsdn_state_v4(dsdn_engine_state(p->engine))) c->events_v4 += cnt;
     c->deadlines += twin_fired(p->twin);
     c->takeovers += b->publisher == BY_TAKEOVER;
     c->next_epochs += b->publisher == BY_NEXT;
@@ -523,6 +525,7 @@ enum played player_batch(struct player *p, const struct played_batch *b)
     p->invariants.now = b->time_ms;
     p->invariants.batch = &p->prepared;
     p->invariants.first_ordinal = get(facts_table(twin_facts(p->twin), "head")->rows[0], "event_count");
+    p->invariants.charged = b->bundle_cnt && b->bundles[0].kind == DSDN_BUNDLE_DIRECT;
     p->invariants.broken[0] = 0;
     if (dsdn_engine_apply(p->engine, &p->prepared, &error)) {
         differ(p, "the engine fails: %s", error.message);

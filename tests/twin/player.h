@@ -70,6 +70,8 @@ const struct dsdn_sign_key *person_of(const uint8_t id[32]);
 
 /* The logs of this seed and all higher ones start at protocol 3.0.0 or upgrade to it. */
 static const uint64_t first_seed_v3 = 1ull << 32;
+/* From this one on, they start at 4.0.0 or upgrade to it. */
+static const uint64_t first_seed_v4 = 1ull << 33;
 
 /* How often each thing occurred, over many logs. */
 struct coverage {
@@ -79,6 +81,7 @@ struct coverage {
     uint64_t applied[256]; /* events with outcome OK, by number in the catalogue */
     uint64_t fired[64];    /* deadlines, by place in the catalogue's list of kinds */
     uint64_t takeovers, next_epochs;
+    uint64_t events_v4;  /* of batches under 4.0.0 */
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
 };
@@ -116,7 +119,7 @@ struct protected_replica {
     uint8_t key[64], operator[32], owner[32];
     uint64_t seniority;
 };
-enum { PROTECTED_MOST = 512 };
+enum { PROTECTED_MOST = 512, PROPOSALS_WATCHED = 1024 };
 
 struct invariants {
     uint64_t now;
@@ -126,7 +129,12 @@ struct invariants {
     bool was_v3;    /* the state has been checked at the start of protocol 3.0.0 */
     uint64_t clock; /* the fair clock's reading at the previous check */
     uint64_t first_ordinal; /* of the batch */
-    uint64_t issued;
+    uint64_t genesis_supply;
+    /* for protocol 4.0.0, as they were after the step before */
+    bool was_v4;
+    uint64_t balances, rewards_minted, subsidy_minted, mode;
+    uint8_t statuses[PROPOSALS_WATCHED]; /* of proposals, by number */
+    bool charged;                        /* the batch has direct bundles, whose fees are taken before an activation */
     struct protected_replica protected[PROTECTED_MOST];
     uint32_t protected_cnt;
     uint64_t fired[64]; /* deadlines, by place in the catalogue's list of kinds */

@@ -1,5 +1,5 @@
 /* pot.c: pay for storage under protocol 3.0.0: gathering, one receipt per period, draws and fines. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 enum { IDLE, UNSIGNED, DRAWING, PROVING }; /* pot.stage */
 enum { DRAWS = 7, AT_ONCE = 256, PAGE = 4096 };
@@ -107,6 +107,9 @@ static void close_pot(struct twin *t, struct fact *pot)
     struct fact *receipt = facts_by_id(&t->facts, "receipt", get_bytes(pot, "receipt"));
     uint64_t reward = get(receipt, "reward"), dropped = get(pot, "dropped");
     uint64_t draws = get(pot, "draws"), missed = get(pot, "missed");
+    struct fact *proven = !missed && get(pot, "kept") && get(pot, "voided") < draws ? service_of(t, pot->key.bytes) : NULL;
+    if (proven) set(proven, "proven_month", get(economy(t), "month"));
+    if (missed) service_counts(t, pot->key.bytes, "faults", 1);
     uint64_t lost = dropped ? part(reward, dropped, later(dropped, get(pot, "kept"))) : 0;
     reward -= lost;
     bool late = get(receipt, "signed_ms") > later(get(pot, "collected_ms"), setting(t, "answer_ms"));
@@ -231,7 +234,7 @@ void holding_expires(struct twin *t, struct fact *holding)
 
 static void issue_receipt(struct twin *t, struct fact *pot, struct debt *debt)
 {
-    uint64_t per_draw = 16 * setting(t, "storage_price");
+    uint64_t per_draw = 16 * price_in_force(t, "storage_price");
     debt->reward = get(pot, "funds");
     uint64_t draws = per_draw ? smaller(DRAWS, (debt->reward + per_draw - 1) / per_draw) : DRAWS;
     for (uint64_t i = 0; i < draws; i++) {

@@ -1,5 +1,5 @@
 /* receipt.c: paid-work.md, "Receipts" and "The validators' part": from what is owed to what is paid. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];
 enum { OPEN, SIGNED, CLAIMABLE, CLAIMED, PAID };
@@ -249,6 +249,8 @@ static void pay_receipt(struct twin *t, struct fact *receipt)
     set(receipt, "paid", reward);
     set(receipt, "reward", 0);
     set(receipt, "paid_ms", t->now);
+    reward_counted(t, reward);
+    service_counts(t, get_bytes(receipt, "node"), "earned", own);
     more(earning, "units", own);
     more(earning, "receipts", 1);
     set(earning, "last_ms", t->now);
@@ -318,6 +320,10 @@ void receipt_end(struct twin *t, const uint8_t *subject)
 {
     struct fact *receipt = facts_by_id(&t->facts, "receipt", subject);
     if (!receipt) return;
+    const uint8_t *node = get_bytes(receipt, "node"), *payer = get_bytes(receipt, "payer");
+    const uint8_t *operator= get_bytes(node_of(t, node), "operator");
+    if (get(receipt, "state") == CLAIMABLE && !is_zero(payer) && (same(operator, payer) || affinity_of(t, operator, payer) & 1))
+        service_counts(t, node, "faults", 1);
     if (get(receipt, "state") == PAID)
         facts_drop(&t->facts, "receipt", receipt);
     else if (get(receipt, "state") == CLAIMED || (is_pooled(receipt) && get(receipt, "state") == SIGNED)) {
@@ -347,7 +353,7 @@ void validators_share(struct twin *t)
     for (uint32_t i = 0; i < validators->cnt; i++) {
         if (!takes_part(t, validators->rows[i])) continue;
         uint64_t part = (uint64_t)((wide)shared * get(validators->rows[i], "stake") / stakes);
-        more(account_of(t, validators->rows[i]->key.bytes), "balance", part);
+        pay_reward(t, validators->rows[i]->key.bytes, part);
         less(supply(t), "shared", part);
         if (part) saw(t, PART_SHARED);
     }

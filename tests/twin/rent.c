@@ -1,5 +1,5 @@
 /* rent.c: paid-work.md, "Rent": what owners pay for their data, and nodes earn by it. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 enum { CHUNK_LEAST = 262144 };
 
@@ -42,7 +42,7 @@ struct lease_now lease_now(struct twin *t, const struct fact *lease)
         .used = used_of(lease) + (wide)d * get(lease, "bytes") * price,
         .index = get(lease, "index") + d * price,
         .since_s = s,
-        .price = get(lease, "over") ? 0 : smaller(setting(t, "storage_price"), v3(t) ? price : UINT64_MAX),
+        .price = get(lease, "over") ? 0 : smaller(price_in_force(t, "storage_price"), v3(t) ? price : UINT64_MAX),
     };
 }
 
@@ -107,7 +107,7 @@ void wake(struct twin *t, struct fact *lease)
 
 verdict rent_lasts(struct twin *t, uint64_t size, uint64_t chunks, uint64_t copies)
 {
-    if (!work_is_paid(t) || setting(t, "storage_price") == 0) return OK;
+    if (!work_is_paid(t) || price_in_force(t, "storage_price") == 0) return OK;
     if (v3(t)) return rent_covers(t, (wide)paid_bytes(size, chunks) * copies);
     const struct fact *lease = lease_of(t, t->author);
     if (!lease || get(lease, "over")) return unmet("RENT_MISSING");

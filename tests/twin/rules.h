@@ -39,7 +39,9 @@ struct twin {
     uint64_t ordinal, nonce;
     uint32_t position; /* in its bundle */
     const uint8_t *author; /* zeros: the authority */
-    bool from_authority;
+    bool from_authority, forced; /* forced: its bundle is direct */
+    struct fact *proposal;       /* the one that it is under, or NULL */
+    bool early;                  /* `said` is a proposed action: its rule makes only the early checks */
     const struct dsdn_event_desc *event;
     uint8_t version;
     const uint8_t *payload;
@@ -55,6 +57,7 @@ const uint8_t *said_walk(const struct dsdn_field *fields, uint8_t version, const
 const struct said_field *said_field(const struct said *said, const char *name);
 uint64_t said_number(const struct said *said, const char *name); /* the units of an amount */
 const uint8_t *said_bytes(const struct said *said, const char *name);
+bool said_is(const struct said *said, const char *name, const char *text);
 /* The fields of item `i` of a list of records. */
 void said_item(const struct said *said, const char *name, uint32_t i, struct said *item);
 
@@ -132,6 +135,14 @@ enum deadline_kind {
     POT_DRAW = 0x0628,
     POT_CHALLENGE,
     TURN_END = 0x0701,
+    WINDOW_END = 0x0830,
+    DELEGATION_JOIN = 0x0838,
+    UNDELEGATION_END,
+    COMMISSION_RISE,
+    PROPOSAL_DUE = 0x0901,
+    BALLOTS_REMOVAL,
+    SUBSIDY_DUE = 0x0A01,
+    FAUCET_COOLDOWN_END,
     WORKLOAD_END = 0x0B01,
     WORK_DUE,
     RESULT_FINAL,
@@ -191,10 +202,15 @@ static inline uint64_t setting(struct twin *t, const char *name)
 {
     return (uint64_t)twin_parameter(t, name);
 }
+/* `names` ends with NULL. */
+static inline bool is_listed(const char *name, const char *const *names)
+{
+    while (*names && strcmp(name, *names) != 0) names++;
+    return *names != NULL;
+}
 bool embedded_verifies(struct twin *t, const char *field, const uint8_t key[32], const uint8_t signature[64]);
 verdict founders_agree(struct twin *t);
 verdict quorum_agrees(struct twin *t);
-verdict quorum_or_founders_agree(struct twin *t);
 bool is_founder(struct twin *t, const uint8_t key[32]);
 bool is_active_validator(struct twin *t, const uint8_t key[32]);
 uint32_t quorum_size(struct twin *t);

@@ -96,6 +96,12 @@ const uint8_t *said_bytes(const struct said *said, const char *name)
     return f->present ? f->at : zero;
 }
 
+bool said_is(const struct said *said, const char *name, const char *text)
+{
+    const struct said_field *f = said_field(said, name);
+    return f->len == strlen(text) && memcmp(f->at, text, f->len) == 0;
+}
+
 void said_item(const struct said *said, const char *name, uint32_t i, struct said *item)
 {
     const struct said_field *f = said_field(said, name);
@@ -354,6 +360,49 @@ static const struct {
     {2080, "OUT_OF_GAS"},
     {2081, "FEE_TOO_LOW"},
     {2082, "FEE_MISPLACED"},
+    {2096, "REPORTS_OFF"},
+    {2097, "REPORT_WINDOW"},
+    {2098, "VALIDATOR_INACTIVE"},
+    {2099, "VALIDATOR_JAILED"},
+    {2100, "VALIDATOR_CLOSED"},
+    {2101, "VALIDATOR_NOT_JAILED"},
+    {2112, "DELEGATION_TOO_SMALL"},
+    {2113, "DELEGATIONS_TOO_MANY"},
+    {2114, "DELEGATION_UNKNOWN"},
+    {2115, "DELEGATION_TOO_LOW"},
+    {2116, "POWER_TOO_HIGH"},
+    {2117, "POOL_DEPLETED"},
+    {2118, "COMMISSION_STEP"},
+    {2119, "COMMISSION_PENDING"},
+    {2305, "PROPOSAL_UNKNOWN"},
+    {2306, "PROPOSER_TOO_SMALL"},
+    {2307, "PROPOSER_BUSY"},
+    {2308, "PROPOSAL_ACTION"},
+    {2309, "VOTE_ENDED"},
+    {2310, "VOTER_UNKNOWN"},
+    {2311, "PROPOSAL_NEEDED"},
+    {2312, "PROPOSAL_LOCKED"},
+    {2313, "GOVERNANCE_MODE"},
+    {2314, "UPGRADE_NOT_KNOWN"},
+    {2315, "PAUSE_TOO_LONG"},
+    {2316, "PARAMETER_FIXED"},
+    {2317, "NO_PROPOSER"},
+    {2318, "TARIFF_BOUNDS"},
+    {2561, "TREASURY_LIMIT"},
+    {2562, "VESTING_EXISTS"},
+    {2563, "VESTING_SHAPE"},
+    {2564, "SUPPLY_CAP"},
+    {2565, "STALE_PRICE"},
+    {2566, "SUBSIDY_CLOSED"},
+    {2567, "SUBSIDY_FIGURES"},
+    {2568, "SUBSIDY_UPTIME"},
+    {2569, "FAUCET_UNKNOWN"},
+    {2570, "COOLDOWN_ACTIVE"},
+    {2571, "EXCEEDS_LIMIT"},
+    {2572, "FAUCET_EMPTY"},
+    {2573, "SUBSIDY_USAGE"},
+    {2574, "SUBSIDY_FAULT"},
+    {2575, "SUBSIDY_UNPROVEN"},
     {2817, "WORKLOAD_UNKNOWN"},
     {2818, "WORKLOAD_KIND"},
     {2819, "WORKLOAD_SHAPE"},

@@ -100,14 +100,17 @@ static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
                {"committee_epoch_ms", once_in(g, 2) ? 1000 : 10000},
                {"committee_seats", 3 + (int64_t)any(g, 3)},
                {"complaint_ms", once_in(g, 4) ? 20000 : 1000},
+               {"delegation_min", 100000000},
                {"direct_fee", 0},
                {"dispute_bond", 300},
                {"handoff_ms", once_in(g, 4) ? 20000 : 1000},
                {"liveness_timeout_ms", 31536000000},
                {"origin_lag_max", 5},
+               {"power_max_bps", 10000},
                {"receipt_min", 0},
                {"rotation", (int64_t)g->rotation},
                {"row_fee", once_in(g, 2) ? 0 : 10},
+               {"slash_burn_bps", 5000},
                {"slash_ceremony_bps", 100},
                {"stake_min_reguler", 0},
                {"stake_min_validator", 1000},
@@ -156,7 +159,7 @@ void seats_begin(struct seats *g, uint64_t seed, struct played_log *log)
     g->last_event = -1;
     for (uint32_t i = 0; i < SEATED_VALIDATORS; i++) g->habits[i] = (uint8_t)(once_in(g, 3) ? any(g, 9) : 0);
     if (seed >= first_seed_v3 && seed % 3 == 0) g->upgrade_at = 2 + (uint32_t)any(g, 50);
-    uint16_t major = seed >= first_seed_v3 && !g->upgrade_at ? 3 : 2;
+    uint16_t major = seed >= first_seed_v3 && !g->upgrade_at ? (seed >= first_seed_v4 ? 4 : 3) : 2;
     put_parameters(g, major, &parameters);
     const uint32_t rich[] = {SEATED_FOUNDER,  SEATED_NODE, SEATED_PAYER,
                              SEATED_STRANGER, SEATED_KEYS, SEATED_KEYS + 1};
@@ -164,7 +167,7 @@ void seats_begin(struct seats *g, uint64_t seed, struct played_log *log)
         const uint8_t pool[2] = {0, 0};
         put(&allocations, key_of_person(rich[i]), 32);
         put(&allocations, pool, 1);
-        put_number(&allocations, rich[i] == SEATED_KEYS ? 305 : 1000000);
+        put_number(&allocations, rich[i] == SEATED_KEYS ? 305 : seed >= first_seed_v4 ? 100000000000 : 1000000);
         for (int k = 0; k < 3; k++) put_number(&allocations, 0);
         put(&allocations, pool, 1);
     }
@@ -319,10 +322,22 @@ static void others(struct seats *g)
     }
 }
 
+/* Under 4.0.0, delegators share the slashes of a validator. */
+static void delegate(struct seats *g)
+{
+    const uint8_t *validator = key_of_person(SEATED_FIRST + (uint32_t)any(g, SEATED_VALIDATORS));
+    struct dsdn_ev_delegated in = {validator, {0, 100000000 + any(g, 100000000)}};
+    struct dsdn_ev_undelegated out = {validator, {0, UINT64_MAX}};
+    if (once_in(g, 4))
+        seats_say(g, SEATED_STRANGER, dsdn_EVENT_undelegated, &out, -1);
+    else
+        seats_say(g, SEATED_STRANGER, dsdn_EVENT_delegated, &in, -1);
+}
+
 static void upgrade(struct seats *g)
 {
     uint64_t height = seats_head(g, "has_primary") ? g->batch->origin.height : seats_head(g, "sequence");
-    struct dsdn_ev_upgrade_scheduled e = {.major = 3, .height = height + 1, .migration = key_of_person(1)};
+    struct dsdn_ev_upgrade_scheduled e = {.major = g->seed >= first_seed_v4 ? 4 : 3, .height = height + 1, .migration = key_of_person(1)};
     seats_say(g, SEATED_FOUNDER, dsdn_EVENT_upgrade_scheduled, &e, -1);
 }
 
@@ -411,6 +426,7 @@ bool seats_next(struct seats *g, struct played_batch *b)
     }
     if (g->batches == g->upgrade_at) upgrade(g);
     if (seats_head(g, "version") >= DSDN_PROTOCOL(3, 0, 0) && (g->seed % 2 || g->batches > 50) && once_in(g, 16)) dismiss(g);
+    if (seats_head(g, "version") >= DSDN_PROTOCOL(4, 0, 0) && once_in(g, 2)) delegate(g);
     for (uint64_t events = any(g, 5); events--;) {
         uint64_t what = any(g, 12);
         if (what < 6)

@@ -1,5 +1,5 @@
 /* system.c: genesis, who agrees, parameters, checkpoints, upgrades: reducers.md, "Founders" and "System". */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 #include "log/genesis.h"
 
@@ -142,11 +142,6 @@ verdict quorum_agrees(struct twin *t)
     return agree(t, is_quorum_member, needed);
 }
 
-verdict quorum_or_founders_agree(struct twin *t)
-{
-    return is_founder(t, t->author) ? founders_agree(t) : quorum_agrees(t);
-}
-
 /* ---- events ---- */
 
 verdict checkpoint_declared(struct twin *t)
@@ -209,23 +204,23 @@ static uint64_t version_said(struct twin *t)
     return number(t, "major") << 32 | number(t, "minor") << 16 | number(t, "patch");
 }
 
-static struct key upgrade_key(struct twin *t)
+static struct key upgrade_key(struct twin *t, uint64_t height)
 {
     struct key k = {.len = 0};
-    key_number(&k, number(t, "height"), 8);
+    key_number(&k, height, 8);
     key_number(&k, version_said(t), 8);
     return k;
 }
 
 verdict upgrade_scheduled(struct twin *t)
 {
-    verdict agreed = founders_agree(t);
+    verdict agreed = authorised(t);
     if (agreed) return agreed;
-    uint64_t version = version_said(t), height = number(t, "height");
+    uint64_t version = version_said(t), height = larger(number(t, "height"), under_proposal(t) ? height_now(t) + 1 : 0);
     if (version <= get(head(t), "version")) return unmet("VERSION_NOT_NEWER");
     if (height <= (get(head(t), "has_primary") ? t->origin.height : get(head(t), "sequence")))
         return unmet("HEIGHT_PAST");
-    struct key k = upgrade_key(t);
+    struct key k = upgrade_key(t, height);
     const struct fact *row = facts_find(&t->facts, "upgrade", &k);
     if (row) return same(get_bytes(row, "migration"), bytes(t, "migration")) ? NO_EFFECT : CONFLICT;
     const struct fact_table *upgrades = facts_table(&t->facts, "upgrade");
@@ -237,15 +232,17 @@ verdict upgrade_scheduled(struct twin *t)
         return unmet("UPGRADE_ORDER");
     }
     if (upgrades->cnt >= 16) return LIMIT;
+    if (t->early) return OK;
+    if (mode_of(t) != BOOTSTRAP && !version_is_known(t, version)) return unmet("UPGRADE_NOT_KNOWN");
     put_bytes(facts_make(&t->facts, "upgrade", &k), "migration", bytes(t, "migration"), 32);
     return OK;
 }
 
 verdict upgrade_cancelled(struct twin *t)
 {
-    verdict agreed = founders_agree(t);
+    verdict agreed = authorised(t);
     if (agreed) return agreed;
-    struct key k = upgrade_key(t);
+    struct key k = upgrade_key(t, number(t, "height"));
     struct fact *row = facts_find(&t->facts, "upgrade", &k);
     if (!row) return unmet("UPGRADE_UNKNOWN");
     facts_drop(&t->facts, "upgrade", row);
@@ -256,10 +253,11 @@ verdict upgrade_adopted(struct twin *t)
 {
     struct key k = {.len = 0};
     if (get(head(t), "founder_m") != 0) return NOT_AUTHORISED;
-    if (number(t, "major") != 3) return unmet("UPGRADE_UNKNOWN");
-    if (v3(t) || facts_table(&t->facts, "upgrade")->cnt) return NO_EFFECT;
+    if (number(t, "major") != 2u + t->version) return unmet("UPGRADE_UNKNOWN");
+    uint64_t version = DSDN_PROTOCOL(number(t, "major"), 0, 0);
+    if (get(head(t), "version") >= version || facts_table(&t->facts, "upgrade")->cnt) return NO_EFFECT;
     key_number(&k, height_now(t) + 1, 8);
-    key_number(&k, DSDN_PROTOCOL(3, 0, 0), 8);
+    key_number(&k, version, 8);
     facts_make(&t->facts, "upgrade", &k);
     return OK;
 }

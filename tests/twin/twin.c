@@ -1,5 +1,5 @@
 /* twin.c: what happens to a batch around its events: docs/formats/state.md, "Applying a batch". */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -78,6 +78,23 @@ static const struct {
     {"ReplicaReleased", replica_released},
     {"PieceRebuildFailed", piece_rebuild_failed},
     {"RewardCollected", reward_collected},
+    {"ValidatorReported", validator_reported},
+    {"UnjailRequested", unjail_requested},
+    {"Delegated", delegated},
+    {"Undelegated", undelegated},
+    {"CommissionChanged", commission_changed},
+    {"ValidatorMetadataUpdated", validator_metadata_updated},
+    {"ProposalSubmitted", proposal_submitted},
+    {"VoteCast", vote_cast},
+    {"CommunityVoteCast", community_vote_cast},
+    {"ProposalVetoed", proposal_vetoed},
+    {"GovernanceModeChanged", governance_mode_changed},
+    {"EmergencyActionTaken", emergency_action_taken},
+    {"TreasurySpent", treasury_spent},
+    {"FaucetOpened", faucet_opened},
+    {"FaucetDispensed", faucet_dispensed},
+    {"SubsidyMetricsSubmitted", subsidy_metrics_submitted},
+    {"SubsidyExtended", subsidy_extended},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -108,10 +125,18 @@ static effect *const effects[DEADLINE_KINDS] = {
     [POT_DRAW] = pot_draw,
     [POT_CHALLENGE] = pot_challenge,
     [SEALS_DUE] = seals_due,
+    [WINDOW_END] = window_end,
+    [DELEGATION_JOIN] = delegation_join,
+    [UNDELEGATION_END] = undelegation_end,
+    [COMMISSION_RISE] = commission_rise,
+    [PROPOSAL_DUE] = proposal_due,
+    [BALLOTS_REMOVAL] = ballots_removal,
+    [SUBSIDY_DUE] = subsidy_due,
+    [FAUCET_COOLDOWN_END] = faucet_cooldown_end,
 };
 
 static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0);
-static const uint64_t version_3 = DSDN_PROTOCOL(3, 0, 0);
+static const uint64_t version_3 = DSDN_PROTOCOL(3, 0, 0), version_4 = DSDN_PROTOCOL(4, 0, 0);
 
 struct fact *head(struct twin *t)
 {
@@ -284,7 +309,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version != version_1 && version != version_2 && version != version_3) return false;
+    if (version != version_1 && version != version_2 && version != version_3 && version != version_4) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
@@ -306,7 +331,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
     }
     if (b->time_ms < get(h, "time_ms") || b->time_ms < b->origin.time_ms) return false;
     const uint8_t *at = batch->body, *end = at + b->body_len;
-    bool others = false, governs = version == version_3;
+    bool others = false, governs = version >= version_3;
     uint64_t pool_bundles = 0, gas = 0;
     while (at < end) {
         struct dsdn_bundle bundle;
@@ -325,7 +350,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
                 return false;
         }
         governs = governs && is_governance(t, &bundle);
-        if (version == version_3 && bundle.kind == DSDN_BUNDLE_POOL) pool_bundles++, gas += gas_of(&bundle);
+        if (version >= version_3 && bundle.kind == DSDN_BUNDLE_POOL) pool_bundles++, gas += gas_of(&bundle);
     }
     if (same(b->publisher, nobody)) return true; /* a takeover ends any silence */
     struct dsdn_header unmoved = *b;
@@ -407,7 +432,7 @@ static verdict decide(struct twin *t)
     if (t->event->author == DSDN_AUTHOR_NONE) return NOT_AUTHORISED;
     if (t->event->author == DSDN_AUTHOR_AUTHORITY && !t->from_authority) return NOT_AUTHORISED;
     if (t->event->author == DSDN_AUTHOR_SIGNED && t->from_authority) return NOT_AUTHORISED;
-    if ((family == 0x08 || family == 0x0C) && get(head(t), "feature_level") < 1) return DISABLED;
+    if (((family >= 0x08 && family <= 0x0A) || family == 0x0C) && get(head(t), "feature_level") < 1) return DISABLED;
     if ((family == 0x06 || family == 0x07 || family == 0x0B) && get(head(t), "feature_level") < 2) return DISABLED;
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
         if (strcmp(rules[i].event, t->event->name) == 0) return rules[i].decide(t);
@@ -419,6 +444,7 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
 {
     const uint8_t *at = bundle->events, *end = at + bundle->events_len;
     t->from_authority = bundle->kind == DSDN_BUNDLE_AUTHORITY;
+    t->forced = bundle->kind == DSDN_BUNDLE_DIRECT;
     bool exempt = false;
     verdict refused = t->from_authority              ? OK
                       : !is_known(t, bundle->author) ? unmet("AUTHOR_UNKNOWN")
@@ -441,7 +467,9 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
         t->payload = frame.payload;
         t->len = frame.len;
         if (said_walk(t->event->fields(), frame.version, frame.payload, at, &t->said) != at) return false;
+        t->proposal = NULL;
         verdicts[*cnt] = refused ? refused : decide(t);
+        if (verdicts[*cnt] == OK && t->proposal) proposal_closed(t, t->proposal, EXECUTED);
         if (verdicts[(*cnt)++] == OK) settle(t);
     }
     if (v3(t)) allowance_update(t, bundle, first, exempt);
@@ -577,6 +605,7 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
         saw(t, version == version_1 ? FROM_1 : FROM_2);
         migrate(t);
     }
+    if (v4(t) && version < version_4) saw(t, version == version_3 ? FROM_3 : SKIPPED_3);
     if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);
         saw(t, LOG_SILENT);

@@ -183,13 +183,58 @@ enum {
     X(SLASH_POSTPONED, "a second slash for a last replica was postponed")                                    \
     X(GATHER_CONTINUED, "a collection needed another event")                                                 \
     X(DRAW_CONTINUED, "a draw needed another deadline")
+/* The same for protocol 4.0.0. */
+#define TWIN_SIGHTS_V4(X)                                                                                    \
+    X(FROM_3, "a network upgraded from 3.0.0 to 4.0.0")                                                      \
+    X(SKIPPED_3, "a network upgraded to 4.0.0 from an earlier version")                                      \
+    X(WINDOW_VOID, "a window was void")                                                                      \
+    X(WINDOW_CARRIED, "a window was opened for reports that had arrived already")                            \
+    X(MEDIAN_TIED, "a median was the mean of two figures")                                                   \
+    X(FEES_REPORTED, "a reporter got a part of the fees")                                                    \
+    X(JAILED, "a validator was jailed")                                                                      \
+    X(THIRD_OFFENCE, "a third offence closed a key")                                                         \
+    X(DOUBLE_SIGN_CLOSED, "a double signature closed a key")                                                 \
+    X(UNJAIL_PAID, "a validator paid to leave jail early")                                                   \
+    X(JAIL_PENALTY, "a jailed validator paid for a withdrawal")                                              \
+    X(SLASH_BURNT, "a part of a slash or penalty was burnt")                                                 \
+    X(JOIN_REFUSED, "pending units went back because their validator was closed or gone")                    \
+    X(DELEGATORS_PAID, "delegators got a reward without a commission")                                       \
+    X(COMMISSION_TAKEN, "delegators paid a commission")                                                      \
+    X(BONDED_SLASHED, "bonded units were slashed")                                                           \
+    X(LEAVING_SLASHED, "leaving units were slashed")                                                         \
+    X(UNDELEGATIONS_FULL, "a delegator had 16 undelegations")                                                \
+    X(EXECUTED_IN_BOOTSTRAP, "a proposal was executed in Bootstrap mode")                                    \
+    X(EXECUTED_IN_TRANSITION, "a proposal was executed in Transition mode")                                  \
+    X(EXECUTED_IN_FULL, "a proposal was executed in Full mode")                                              \
+    X(FULL_REACHED, "the mode was changed to Full")                                                          \
+    X(VOTE_LOST, "a proposal was rejected")                                                                  \
+    X(QUORUM_MISSED, "a proposal missed the quorum")                                                         \
+    X(PROPOSAL_VETOED, "a proposal was vetoed")                                                              \
+    X(VETOED_IN_LOCK, "validators vetoed a proposal during its lock")                                        \
+    X(PROPOSAL_LAPSED, "a proposal lapsed")                                                                  \
+    X(URGENT_PASSED, "an urgent proposal passed at once")                                                    \
+    X(LONG_LOCK, "a lock lasted as long as unbonding")                                                       \
+    X(ISSUED_BY_TIME, "tokens were issued under model 1")                                                    \
+    X(ISSUED_BY_POWER, "tokens were issued under model 2")                                                   \
+    X(ISSUED_IN_LATER_YEAR, "model 2 used a lower rate")                                                     \
+    X(POOL_EXHAUSTED, "the reward pool limited the issuance")                                                \
+    X(FEE_BURNT, "a part of a gas fee was burnt")                                                            \
+    X(TREASURY_BURNT, "the treasury was burnt at the end of a day")                                          \
+    X(SHADOW_STEP, "the shadow tariff stepped")                                                              \
+    X(LIVE_STEP, "the live tariff stepped")                                                                  \
+    X(RISE_HELD, "the live storage price could not rise again yet")                                          \
+    X(SUBSIDY_PAID, "a subsidy was paid in full")                                                            \
+    X(SUBSIDY_CUT, "a subsidy was cut to the budget")                                                        \
+    X(SUBSIDY_TAPERED, "a month had a subsidy below 70 %")                                                   \
+    X(SUBSIDY_POSTPONED, "a pause postponed a subsidy")
 enum sight {
 #define X(name, doc) name,
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X)
 #undef X
     SIGHTS,
     FIRST_SIGHT_V3 = FROM_1,
-    FIRST_RARE_SIGHT = GATHER_CONTINUED /* only long runs meet these */
+    FIRST_RARE_SIGHT = GATHER_CONTINUED, /* only long runs meet those of 3.0.0 from here on */
+    FIRST_SIGHT_V4 = FROM_3
 };
 
 struct twin;
@@ -217,12 +262,22 @@ const uint64_t *twin_sights(const struct twin *t);
 /* ---- for generators: questions to the state as it would be for an event at `now` ---- */
 
 int64_t twin_parameter(struct twin *t, const char *name);
-/* A parameter whose changes need notice under 3.0.0.  start is the starting value of a price, and 0 for a period. */
+/* A parameter that has at most one scheduled change since 3.0.0.  start is the highest value for which a price can leave 0. */
 struct twin_guard {
     const char *name;
+    enum { GUARD_PRICE, GUARD_PERIOD, GUARD_BOUND, GUARD_MODE, GUARD_SUPPLY } kind;
     uint64_t start;
 };
 const struct twin_guard *twin_guard(const char *name); /* NULL if it is not guarded */
+/* The governance mode, 1 to 3. */
+uint64_t twin_mode(struct twin *t);
+/* The pending units of a delegation plus the worth of its shares. */
+uint64_t twin_delegation_worth(struct twin *t, const struct fact *delegation);
+/* What a node must state to claim the subsidy. */
+struct twin_figures {
+    uint64_t windows, stored, earned;
+};
+struct twin_figures twin_figures(struct twin *t, const uint8_t node[32]);
 /* The nodes that placement chooses next for a chunk (at most 16); how many. */
 uint32_t twin_planned(struct twin *t, uint64_t now, const uint8_t chunk[32], uint8_t nodes[16][32]);
 /* The node to copy a chunk from; false when none has it. */

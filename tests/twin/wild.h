@@ -42,6 +42,10 @@ enum wild_theme {
     WILD_STRIPES,
     WILD_BACKLOG,
     WILD_TENANTS,
+    WILD_REPORTS, /* from here on, only in logs that reach protocol 4.0.0 */
+    WILD_DELEGATION,
+    WILD_GOVERNANCE,
+    WILD_SUBSIDY,
     WILD_THEMES
 };
 
@@ -64,6 +68,8 @@ enum {
     NODE_CNT = 20,
     SEATS = 48,
     SEAT_CNT = 8,
+    MORE_VALIDATORS = 56, /* only under 4.0.0 */
+    VALIDATORS_MOST = 12,
     NOBODY = -1 /* as an author: the authority */
 };
 
@@ -106,6 +112,12 @@ struct wild {
     uint64_t sleep_ms;      /* a script asks for this gap before the next batch */
     uint64_t slept_ms;      /* the gap before this batch, which is repeated if the batch is refused */
     uint32_t absentee;      /* the person whose node a script takes out of service */
+    bool reaches_4;         /* the fields down to absent are used only then (wild_v4.h) */
+    bool by_way_of_3;       /* from an earlier version it upgrades to 3.0.0 first */
+    uint32_t tuned_v4;      /* as tuned_v3 */
+    uint64_t unit;          /* scale of the allocations and stakes of the genesis */
+    uint32_t validator_cnt; /* of the genesis */
+    uint32_t absent;        /* the validator that seldom reports; 0: none */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

@@ -1,5 +1,5 @@
 /* wild_events.c: one event at a time: sensible, and then perhaps bent. */
-#include "tests/twin/wild_v3.h"
+#include "tests/twin/wild_v4.h"
 
 /* ---- choosing ---- */
 
@@ -12,7 +12,7 @@ struct making {
 };
 enum { ANY = -1 };
 enum { NODE = 1, STORE = 2, CHAIN = 4, FAULT = 8, SYSTEM = 16, SEATED = 32, FALL = 64 };
-enum { RENT = 128, WORK = 256 };
+enum { RENT = 128, WORK = 256, STAKE = 512, GOVERN = 1024, MONEY = 2048 };
 #define MAKING(name, family)                                                                                 \
     {                                                                                                        \
         dsdn_EVENT_##name, make_##name, family, NULL, ANY                                                    \
@@ -114,6 +114,36 @@ static const struct making makings_v3[] = {
 };
 enum { MAKINGS_V3 = sizeof makings_v3 / sizeof *makings_v3 };
 
+/* Only in logs that reach protocol 4.0.0. */
+static const struct making makings_v4[] = {
+    MAKING(validator_reported, STAKE),
+    MAKING(unjail_requested, STAKE),
+    MAKING(stake_deposited, STAKE),
+    MAKING(stake_withdraw_requested, STAKE),
+    MAKING(slash_evidence_submitted, 0),
+    MAKING(delegated, STAKE | GOVERN),
+    MAKING(delegated, STAKE),
+    MAKING_ABOUT(delegation, ANY, undelegated, STAKE),
+    MAKING(commission_changed, STAKE),
+    MAKING(validator_metadata_updated, 0),
+    MAKING(proposal_submitted, GOVERN | SYSTEM),
+    MAKING(proposal_submitted, GOVERN),
+    MAKING(proposal_submitted, GOVERN),
+    MAKING_ABOUT(proposal, ANY, vote_cast, GOVERN),
+    MAKING_ABOUT(proposal, ANY, community_vote_cast, GOVERN),
+    MAKING_ABOUT(proposal, ANY, proposal_vetoed, GOVERN),
+    {dsdn_EVENT_param_changed, make_execution, GOVERN, "proposal", ANY},
+    {dsdn_EVENT_param_changed, make_change_v4, GOVERN | MONEY | SYSTEM, NULL, ANY},
+    MAKING(governance_mode_changed, 0),
+    MAKING(emergency_action_taken, MONEY),
+    MAKING(treasury_spent, MONEY | GOVERN),
+    MAKING(subsidy_extended, MONEY),
+    MAKING_ABOUT(service, ANY, subsidy_metrics_submitted, MONEY),
+    MAKING(faucet_opened, MONEY | CHAIN),
+    MAKING_ABOUT(faucet, ANY, faucet_dispensed, MONEY | CHAIN),
+};
+enum { MAKINGS_V4 = sizeof makings_v4 / sizeof *makings_v4 };
+
 static const uint16_t favourites[WILD_THEMES] = {
     [WILD_MIXED] = 0,           [WILD_NODES] = NODE,
     [WILD_STORAGE] = STORE,     [WILD_CHAIN] = CHAIN,
@@ -124,6 +154,8 @@ static const uint16_t favourites[WILD_THEMES] = {
     [WILD_SWEEP] = NODE,        [WILD_FULL] = STORE,
     [WILD_RENT] = RENT | STORE, [WILD_WORK] = WORK | SEATED,
     [WILD_LEAVING] = NODE | STORE, [WILD_STRIPES] = STORE, [WILD_BACKLOG] = CHAIN, [WILD_TENANTS] = RENT,
+    [WILD_REPORTS] = STAKE | FAULT, [WILD_DELEGATION] = STAKE | CHAIN, [WILD_GOVERNANCE] = GOVERN | SYSTEM,
+    [WILD_SUBSIDY] = MONEY | RENT,
 };
 
 void wild_empty(struct wild *w, struct draft *d, int event)
@@ -205,7 +237,9 @@ void wild_draft(struct wild *w, struct draft *d)
     bool paid = w->paid && at_2(w) && !one_in(w, 3);
     const struct making *m;
     bool newest = w->reaches_3 && one_in(w, !at_3(w) ? 200 : w->theme == WILD_WORK ? 16 : 5); /* too early, it spoils its batch */
-    do m = newest ? &makings_v3[below(w, MAKINGS_V3)] : paid ? &paid_makings[below(w, PAID_MAKINGS)] : &makings[below(w, MAKINGS)];
+    bool fourth = w->reaches_4 && (!at_4(w) ? one_in(w, 200) : has_theme_v4(w) != one_in(w, 5));
+    do m = fourth ? &makings_v4[below(w, MAKINGS_V4)] : newest ? &makings_v3[below(w, MAKINGS_V3)]
+         : paid   ? &paid_makings[below(w, PAID_MAKINGS)] : &makings[below(w, MAKINGS)];
     while ((m->about && !is_there(w, m) && !one_in(w, 64)) ||
            (!(m->family & favourites[w->theme]) && favourites[w->theme] && !one_in(w, 8)) ||
            (m->event == dsdn_EVENT_authority_replaced && !one_in(w, 32))); /* only a takeover may say so */

@@ -1,12 +1,13 @@
 /* wild_events_v3.c: the events that protocol 3.0.0 brought. */
-#include "tests/twin/wild_v3.h"
+#include "tests/twin/wild_v4.h"
 
 enum { ASSIGNED, LIVE, SUSPECT };
 enum { BLOCK = 1024 };
 
 void make_upgrade_adopted(struct wild *w, struct draft *d)
 {
-    EVENT_OF(d, upgrade_adopted)->major = one_in(w, 8) ? 2 : 3;
+    d->version = w->reaches_4 && (at_3(w) || !w->by_way_of_3) && !one_in(w, 8) ? 2 : 1;
+    EVENT_OF(d, upgrade_adopted)->major = (uint16_t)(d->version + (one_in(w, 8) ? 1 : 2));
 }
 
 void make_sequencer_dismissed(struct wild *w, struct draft *d)

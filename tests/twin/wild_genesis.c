@@ -1,5 +1,5 @@
 /* wild_genesis.c: what a wild log is about, its genesis, and what founders change of it. */
-#include "tests/twin/wild_v3.h"
+#include "tests/twin/wild_v4.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -163,6 +163,7 @@ static void genesis_people(struct wild *w, struct dsdn_ev_genesis_declared *g)
         memcpy(record, id_of(whose), 32);
         record[32] = one_in(w, 12);
         dsdn_store64(record + 33, w->gas && !one_in(w, 16) ? 10000000000 : rich ? 10000000 : 1000 + below(w, 100000));
+        if (w->reaches_4 && !one_in(w, 16)) dsdn_store64(record + 33, w->unit * (10 + below(w, 22)));
         memcpy(record + 41, numbers, 24);
         record[65] = (uint8_t)i;
         append(&g->allocations, record, 66);
@@ -171,10 +172,13 @@ static void genesis_people(struct wild *w, struct dsdn_ev_genesis_declared *g)
     g->validators.items = room(w, 2048);
     uint64_t validators = below(w, 4);
     if (w->paid && one_in(w, 2)) validators = 3; /* of whom a committee may be */
+    if (w->reaches_4 && (has_theme_v4(w) || validators < 3)) validators = w->validator_cnt;
+    bool large = w->reaches_4 && !one_in(w, 4);
     for (uint32_t i = 0; i < validators; i++) {
-        memcpy(record, id_of(VALIDATORS + i), 32);
+        memcpy(record, id_of(validator_number(i)), 32);
         record[32] = one_in(w, 12);
         dsdn_store64(record + 33, one_in(w, 8) ? 0 : 4999 + below(w, 3) * 1000);
+        if (large && !one_in(w, 16)) dsdn_store64(record + 33, w->unit * (validator_number(i) == w->absent ? 1 : 2 + below(w, 3)));
         at = dsdn_varint_put(record + 41, 1);
         *at++ = (uint8_t)('a' + i);
         append(&g->validators, record, (uint32_t)(at - record));
@@ -214,7 +218,11 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
         w->course = seed % 8 < 6 ? WILD_BEGINS_AT_2 : WILD_MOVES;
     }
     w->reaches_3 = seed >= first_seed_v3;
-    if (w->reaches_3) wild_plan_v3(w);
+    w->reaches_4 = seed >= first_seed_v4;
+    if (w->reaches_4)
+        wild_plan_v4(w);
+    else if (w->reaches_3)
+        wild_plan_v3(w, seed);
     w->move_at = (uint32_t)below(w, 60);
     w->steady = one_in(w, w->theme == WILD_FAULTS || w->paid ? 2 : 8);
     w->relives = one_in(w, 2);
@@ -234,7 +242,9 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     if (w->theme == WILD_STRIPES && w->relives) w->zone_cnt = 2;
     if (w->theme == WILD_BACKLOG || w->theme == WILD_QUOTA) level = 1;
     if (w->theme == WILD_TENANTS) w->node_cnt = 1;
+    if (has_theme_v4(w)) w->node_cnt = w->theme == WILD_REPORTS ? 5 : 2, level = !one_in(w, 24);
     uint64_t founders = w->theme >= WILD_PENDING ? 1 : below(w, FOUNDER_CNT + 1);
+    if (w->theme == WILD_GOVERNANCE) founders = below(w, FOUNDER_CNT + 1);
     if (w->course == WILD_MOVES && !founders && !w->reaches_3) founders = 1;
     uint64_t quorum = below(w, 4) ? 1 + below(w, 5) : 0;
     static const uint8_t percents[] = {67, 67, 68, 75, 99, 100};

@@ -53,7 +53,7 @@ bool scene_pass(struct wild *w, struct draft *d, uint32_t i)
 
 static uint32_t script_chunks(const struct wild *w)
 {
-    return w->theme == WILD_SWEEP ? 40 : w->theme == WILD_FULL ? 17 : w->theme == WILD_CROWD ? 1 : 3;
+    return w->theme == WILD_SWEEP ? 40 : w->theme == WILD_FULL ? 17 : w->theme == WILD_SUBSIDY ? 11 : w->theme == WILD_CROWD ? 1 : 3;
 }
 
 bool scene_object(struct wild *w, struct draft *d, uint32_t i)
@@ -73,7 +73,8 @@ bool scene_chunk(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_chunk_declared);
     struct dsdn_ev_chunk_declared *e = EVENT_OF(d, chunk_declared);
-    bool large = w->theme == WILD_FULL || w->theme == WILD_RENT || w->theme == WILD_LEAVING; /* a small one costs nothing */
+    bool large = w->theme == WILD_FULL || w->theme == WILD_RENT || w->theme == WILD_LEAVING ||
+                 w->theme == WILD_SUBSIDY; /* a small one costs nothing */
     uint64_t leaves = large ? 1 : 1 + below(w, 5);
     uint8_t *root = room(w, 32);
     d->author = WALLETS;
@@ -215,7 +216,7 @@ static bool scene_upgrade(struct wild *w, struct draft *d, uint32_t i)
     wild_empty(w, d, dsdn_EVENT_upgrade_scheduled);
     struct dsdn_ev_upgrade_scheduled *e = EVENT_OF(d, upgrade_scheduled);
     d->author = FOUNDERS;
-    e->major = w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
+    e->major = w->reaches_4 ? 4 : w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
     e->minor = (uint16_t)(i + 1);
     e->height = 5000 + 3 * i;
     e->migration = thing(w, "migration", 0);

@@ -642,10 +642,16 @@ static const struct phase tenants[] = {NODES_READY,
                                        THEN(scene_prove, TENANTS),
                                        {0}};
 
+/* Protocol 4.0.0.  One round takes half a month. */
+#define PAID_ROUND THEN(scene_reward, 2), THEN(scene_sign, 2), EACH(scene_wait, 1), THEN(scene_prove, 22), THEN(scene_claim, 2)
+static const struct phase subsidy[] = {NODES_READY, STORED(22), THEN(scene_prove, 22), PAID_ROUND, PAID_ROUND, PAID_ROUND,
+                                       PAID_ROUND,  PAID_ROUND, {0}};
+
 /* The other themes have the script of the earlier versions. */
 const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
     [WILD_FAULTS] = faults,    [WILD_CROWD] = crowd,      [WILD_SWEEP] = sweep,      [WILD_FULL] = full,
     [WILD_RENT] = rent,        [WILD_WORK] = work,        [WILD_LEAVING] = leaving,  [WILD_STRIPES] = stripes,
     [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,  [WILD_OUTAGES] = outages,  [WILD_QUOTA] = quota,
+    [WILD_SUBSIDY] = subsidy,  [WILD_REPORTS] = nodes_only, [WILD_GOVERNANCE] = nodes_only,
 };

@@ -1,5 +1,5 @@
 /* wild_v3.c: the course of a wild log under protocol 3.0.0: its theme, parameters, upgrade and fee offers. */
-#include "tests/twin/wild_v3.h"
+#include "tests/twin/wild_v4.h"
 
 #include <stdlib.h>
 
@@ -26,9 +26,9 @@ static enum wild_theme theme_of(uint64_t number)
     return number % 16 < 13 ? usual[number % 16] : rare[(number / 16 * 3 + number % 16 - 13) % 12];
 }
 
-void wild_plan_v3(struct wild *w)
+void wild_plan_v3(struct wild *w, uint64_t number)
 {
-    w->theme = theme_of(w->seed);
+    w->theme = theme_of(number);
     w->paid = w->theme == WILD_RENT || w->theme == WILD_WORK || (w->theme >= WILD_STORAGE && one_in(w, 3));
     w->first_version = one_in(w, 2) ? 3 : one_in(w, 4) ? 1 : 2;
     w->gas = one_in(w, 2);
@@ -78,7 +78,7 @@ static int64_t chosen_value(struct wild *w, uint32_t i)
     return choices[i].values[below(w, 4)];
 }
 
-static uint32_t put(struct wild_setting *settings, uint32_t cnt, const char *name, int64_t value)
+uint32_t wild_put(struct wild_setting *settings, uint32_t cnt, const char *name, int64_t value)
 {
     uint32_t at = 0;
     while (at < cnt && strcmp(settings[at].name, name) != 0) at++;
@@ -93,32 +93,33 @@ static int by_name(const void *a, const void *b)
 
 uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t cnt)
 {
-    for (uint32_t i = 0; i < CHOICES && w->first_version == 3; i++) cnt = put(settings, cnt, choices[i].name, chosen_value(w, i));
+    for (uint32_t i = 0; i < CHOICES && w->first_version >= 3; i++) cnt = wild_put(settings, cnt, choices[i].name, chosen_value(w, i));
     if (w->theme == WILD_COMMITTEE && w->first_version > 1) {
-        cnt = put(settings, cnt, "rotation", one_in(w, 2));
-        cnt = put(settings, cnt, "committee_epoch_ms", 10000);
-        cnt = put(settings, cnt, "authority_timeout_ms", 1000);
+        cnt = wild_put(settings, cnt, "rotation", one_in(w, 2));
+        cnt = wild_put(settings, cnt, "committee_epoch_ms", 10000);
+        cnt = wild_put(settings, cnt, "authority_timeout_ms", 1000);
     }
-    if (w->theme == WILD_RENT && w->first_version > 1 && !one_in(w, 4)) cnt = put(settings, cnt, "answer_ms", 10000);
+    if (w->theme == WILD_RENT && w->first_version > 1 && !one_in(w, 4)) cnt = wild_put(settings, cnt, "answer_ms", 10000);
     if (w->theme == WILD_WORK && w->first_version > 1 && w->relives) { /* games outlast the withdrawals of their nodes */
-        cnt = put(settings, cnt, "challenge_max_ms", 10000);
-        cnt = put(settings, cnt, "challenge_ms", 10000);
+        cnt = wild_put(settings, cnt, "challenge_max_ms", 10000);
+        cnt = wild_put(settings, cnt, "challenge_ms", 10000);
     }
-    if (w->theme == WILD_LEAVING) cnt = put(settings, cnt, "unbonding_ms", 1000);
+    if (w->theme == WILD_LEAVING) cnt = wild_put(settings, cnt, "unbonding_ms", 1000);
     if (w->theme == WILD_OUTAGES) {
-        cnt = put(settings, cnt, "leave_ms", 1000);
-        cnt = put(settings, cnt, "unbonding_ms", w->relives ? 1000 : 100000);
+        cnt = wild_put(settings, cnt, "leave_ms", 1000);
+        cnt = wild_put(settings, cnt, "unbonding_ms", w->relives ? 1000 : 100000);
     }
     if (w->theme == WILD_BACKLOG) {
-        cnt = put(settings, cnt, "affinity_window_ms", 1000000000);
-        cnt = put(settings, cnt, "deadline_budget", 1);
+        cnt = wild_put(settings, cnt, "affinity_window_ms", 1000000000);
+        cnt = wild_put(settings, cnt, "deadline_budget", 1);
     }
     if (w->theme == WILD_TENANTS) {
-        cnt = put(settings, cnt, "row_fee", 0);
-        cnt = put(settings, cnt, "storage_price", 10000000000);
-        cnt = put(settings, cnt, "answer_ms", 5000);
-        cnt = put(settings, cnt, "claim_ms", 1000000);
+        cnt = wild_put(settings, cnt, "row_fee", 0);
+        cnt = wild_put(settings, cnt, "storage_price", 10000000000);
+        cnt = wild_put(settings, cnt, "answer_ms", 5000);
+        cnt = wild_put(settings, cnt, "claim_ms", 1000000);
     }
+    if (w->reaches_4) cnt = wild_genesis_v4(w, settings, cnt);
     qsort(settings, cnt, sizeof *settings, by_name);
     return cnt;
 }
@@ -127,10 +128,12 @@ void wild_give_notice(struct wild *w, struct dsdn_ev_param_changed *e, const cha
 {
     const struct twin_guard *guard = twin_guard(name);
     int64_t old = twin_parameter(w->twin, name);
-    if (!guard || (guard->start ? e->new_value <= old : e->new_value >= old)) return;
+    if (guard && (guard->kind == GUARD_BOUND || guard->kind == GUARD_MODE) && !one_in(w, 4))
+        e->effective = wild_height(w) + parameter(w, "price_notice") + below(w, 4) - 1;
+    if (!guard || guard->kind > GUARD_PERIOD || (guard->kind == GUARD_PRICE ? e->new_value <= old : e->new_value >= old)) return;
     int64_t step = (old ? (old + 3) / 4 : (int64_t)guard->start) + one_in(w, 8);
-    if (guard->start && e->new_value > old + step) e->new_value = old + step;
-    if (!guard->start && e->new_value < old - step) e->new_value = old - step;
+    if (guard->kind == GUARD_PRICE && e->new_value > old + step) e->new_value = old + step;
+    if (guard->kind == GUARD_PERIOD && e->new_value < old - step) e->new_value = old - step;
     e->effective = wild_height(w) + (old ? 1 : 4) * parameter(w, "price_notice") + below(w, 8) - 1;
     if (old == 0 && strcmp(name, "gas_price_min") == 0 && one_in(w, 2)) e->effective = wild_height(w) + 1;
 }
@@ -166,7 +169,7 @@ static void schedule_upgrade(struct wild *w)
 {
     struct draft d;
     bool founders = head_number(w, "founder_m") != 0;
-    uint16_t major = w->by_way_of_2 && founders && !at_2(w) ? 2 : 3;
+    uint16_t major = w->by_way_of_2 && founders && !at_2(w) ? 2 : w->reaches_4 && (at_3(w) || !w->by_way_of_3) ? 4 : 3;
     if (w->event_cnt < (major == 2 ? w->upgrade_at / 3 : w->upgrade_at) || is_scheduled(w, DSDN_PROTOCOL(major, 0, 0))) return;
     if (founders) {
         before_upgrade(w);
@@ -183,9 +186,9 @@ void wild_govern(struct wild *w)
 {
     struct draft d;
     w->room_used = 0;
-    if (!at_3(w)) schedule_upgrade(w);
+    if (w->reaches_4 ? !at_4(w) : !at_3(w)) schedule_upgrade(w);
     if (w->first_version == 1 && at_2(w) && wild_new_parameter(w, &d)) wild_say(w, &d);
-    if (w->first_version == 3 || !at_3(w) || !head_number(w, "founder_m")) return;
+    if (w->first_version >= 3 || !at_3(w) || !head_number(w, "founder_m")) return;
     for (uint32_t n = 0; n < 4 && w->tuned_v3 < CHOICES; n++, w->tuned_v3++) {
         w->room_used = 0;
         wild_tune(w, &d, choices[w->tuned_v3].name, chosen_value(w, w->tuned_v3));
@@ -203,7 +206,7 @@ static uint64_t gas_needed(const struct played_bundle *bundle)
     for (uint32_t i = 0; i < bundle->event_cnt; i++) {
         const struct played_event *e = &bundle->events[i];
         uint8_t varint[8];
-        gas += e->type == 0x080F ? 0 : e->type == 0x0207 ? 27000 : 5000;
+        gas += e->type == 0x080F ? 0 : e->type == 0x0207 ? 27000 : e->type == 0x0901 ? 50000 : 5000;
         gas += 16 * (3 + (uint64_t)(dsdn_varint_put(varint, e->len) - varint) + e->len);
     }
     return gas;

@@ -10,12 +10,14 @@ bool at_3(struct wild *w);
 /* The origin's height, or the sequence number if there is no primary. */
 uint64_t wild_height(struct wild *w);
 /* wild_plan_v3 chooses the theme, the first version and the time of the upgrade. */
-void wild_plan_v3(struct wild *w);
+void wild_plan_v3(struct wild *w, uint64_t number);
 
 struct wild_setting {
     const char *name;
     int64_t value;
 };
+/* wild_put sets or adds one, and returns their new number. */
+uint32_t wild_put(struct wild_setting *settings, uint32_t cnt, const char *name, int64_t value);
 /* wild_genesis_v3 adapts and extends the parameters of a genesis, sorts them, and returns their new number. */
 uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t cnt);
 /* wild_govern adds to the batch the upgrade, or the parameter changes that follow it. */

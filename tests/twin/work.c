@@ -1,5 +1,5 @@
 /* work.c: paid-work.md, "Work": what is to be computed, by whom, and what it used. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v4.h"
 
 static const uint8_t nobody[32];
 enum { QUEUED, ASSIGNED_TO_NODE, DONE, FAILED, CANCELLED };
@@ -50,7 +50,7 @@ static void in_vain(struct twin *t, struct fact *workload, uint64_t state)
 {
     wide cycles = (wide)get(workload, "steps_max") * get(workload, "cpu");
     if (cycles == 0 || cycles > UINT64_MAX) cycles = UINT64_MAX;
-    wide worth = cycles * setting(t, "cycle_price") / 1000000000;
+    wide worth = cycles * price_in_force(t, "cycle_price") / 1000000000;
     if (worth < least_reward(t)) worth = least_reward(t);
     worth *= get(workload, "replicas") > 1 ? get(workload, "replicas") : 1;
     if (worth > get(workload, "escrow")) worth = get(workload, "escrow");
@@ -86,6 +86,7 @@ verdict workload_submitted(struct twin *t)
     if (asset(t, "max_fee") != 0) return unmet("ASSET_UNKNOWN");
     if (fee == 0) return unmet("AMOUNT_ZERO");
     if (fee / (number(t, "replicas") > 1 ? number(t, "replicas") : 1) < least_reward(t)) return unmet("REWARD_TOO_SMALL");
+    if (price_is_missing(t)) return unmet("STALE_PRICE");
     uint64_t price = price_of(t, 1);
     if (later(fee, price) > twin_spendable(t, t->now, t->author)) return unmet("BALANCE_TOO_LOW");
     pay_fee(t, t->author, price);
@@ -442,7 +443,7 @@ verdict usage_proof_submitted(struct twin *t)
         uint64_t used = number(t, uses[i].field);
         if (counted ? used != get(execution, "instructions") : used > uses[i].most)
             return unmet("USAGE_RANGE");
-        sum += (wide)used * setting(t, uses[i].price) / uses[i].unit;
+        sum += (wide)used * price_in_force(t, uses[i].price) / uses[i].unit;
     }
     uint64_t each = get(workload, "escrow") / (get(workload, "replicas") > 1 ? get(workload, "replicas") : 1);
     if (sum < least_reward(t)) sum = least_reward(t);
