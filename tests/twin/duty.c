@@ -203,7 +203,7 @@ static void judge_validators(struct twin *t, const struct roll *roll, uint64_t o
 
 static uint64_t figure_of(struct twin *t, const struct roll *roll, uint32_t i, const char *figure)
 {
-    return roll->at[i].reported ? get(standing(t, roll->at[i].validator->key.bytes), figure) : 0;
+    return roll->at[i].reported && roll->at[i].power ? get(standing(t, roll->at[i].validator->key.bytes), figure) : 0;
 }
 
 /* The power of the reporters whose figure is above 0 and at most `most`. */
