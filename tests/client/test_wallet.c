@@ -7,6 +7,9 @@
 
 #include "client/wallet/wallet.h"
 #include "roles/duty/queries.h"
+#include "roles/fixture/fixture.h"
+#include "roles/receipts/queries.h"
+#include "roles/rent/queries.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
 #include "tests/support/chain_util.h"
@@ -412,6 +415,80 @@ static void invoices_have_the_prices_of_their_time(void **unused)
         assert_int_equal(statement_month(&(struct statement){.cnt = 0}, *month, 0, NULL), DSDN_E_USAGE);
 }
 
+/* Plays a fixture into a new store, and returns the engine. */
+static struct dsdn_engine *store_fixture(const char *path, const char *dir, struct dsdn_store **store, uint64_t *start_ms)
+{
+    const struct dsdn_store_options options = {.write = true};
+    struct dsdn_source *source;
+    struct dsdn_engine *engine;
+    struct dsdn_buffer bytes = {.len = 0};
+    struct dsdn_prepared p = {.op_cnt = 0};
+    struct dsdn_record record;
+    assert_int_equal(dsdn_fixture_source_open(&dsdn_catalogue, path, &source, NULL), 0);
+    assert_int_equal(dsdn_engine_new(&dsdn_catalogue, NULL, &engine, NULL), 0);
+    assert_int_equal(dsdn_engine_genesis(engine, source->genesis.bytes, source->genesis.len, NULL), 0);
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
+    *start_ms = head->time_ms;
+    assert_int_equal(dsdn_store_create(dir, &options, (struct dsdn_view){source->genesis.bytes, source->genesis.len}, head->genesis, NULL, NULL), 0);
+    assert_int_equal(dsdn_store_open(dir, &options, store, NULL, NULL), 0);
+    while (dsdn_source_next(source, &bytes, &record, NULL) == DSDN_OK) {
+        assert_int_equal(dsdn_prepare(&p, &dsdn_catalogue, dsdn_engine_seed(engine), record.batch, record.len, NULL), 0);
+        assert_int_equal(dsdn_engine_judge(engine, &p, &dsdn_certificate_verified, NULL), 0);
+        assert_int_equal(dsdn_engine_apply(engine, &p, NULL), 0);
+        assert_int_equal(dsdn_store_append(*store, p.batch.bytes, p.batch.len, p.batch.header.sequence, p.batch.hash, p.op_cnt, 0, NULL), 0);
+    }
+    assert_int_equal(dsdn_store_sync(*store, NULL), 0);
+    dsdn_prepared_free(&p);
+    dsdn_buffer_free(&bytes);
+    dsdn_source_close(source);
+    return engine;
+}
+
+/* Adds up the lines of all of an account's invoices by kind. */
+static void sum_invoices(const struct wallet_log *log, const uint8_t owner[32], uint64_t from_ms, uint64_t to_ms, uint64_t sums[STATEMENT_KINDS])
+{
+    while (from_ms <= to_ms) {
+        struct statement m = {.type = STATEMENT_INVOICE};
+        memcpy(m.owner, owner, 32);
+        assert_int_equal(statement_month(&m, NULL, from_ms, NULL), 0);
+        if (wallet_statement(log, &m, &w.error)) fail_msg("%s", w.error.message);
+        for (size_t i = 0; i < m.cnt; i++) sums[m.lines[i].kind] += m.lines[i].units;
+        free(m.lines);
+        from_ms = m.end_ms;
+    }
+}
+
+/* In this log one account pays for storage, another for computing, and a third is paid for both. */
+static void invoices_bill_each_cost_to_its_payer_only(void **unused)
+{
+    struct dsdn_store *store;
+    uint64_t start_ms, computing = 0, storage = 0;
+    const struct path dir = sub(&w.dir, "fixture");
+    struct dsdn_engine *engine = store_fixture(DSDN_SOURCE_DIR "/replay-fixtures/paid-work", dir.text, &store, &start_ms);
+    const struct dsdn_state *s = dsdn_engine_state(engine);
+    const struct wallet_log log = {store, dir.text, 0, dsdn_head(s)->sequence, dsdn_head(s)->sequence, NULL};
+    (void)unused;
+    for (uint32_t account = 0; account < s->tables[dsdn_TABLE_account].row_end; account++) {
+        const uint8_t *owner = dsdn_account_at(s, account)->account;
+        uint64_t sums[STATEMENT_KINDS] = {0}, paid = 0;
+        struct dsdn_lease_now lease;
+        bool rents = dsdn_rent_lease(s, owner, dsdn_head(s)->time_ms, &lease);
+        for (uint32_t row = 0; row < s->tables[dsdn_TABLE_receipt].row_end; row++) {
+            const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+            if (r->kind == DSDN_RECEIPT_COMPUTE && dsdn_equal32(r->payer, owner)) paid += r->paid;
+        }
+        sum_invoices(&log, owner, start_ms, dsdn_head(s)->time_ms, sums);
+        assert_int_equal(sums[STATEMENT_COMPUTE], paid);
+        assert_int_equal(sums[STATEMENT_RENT_PAID], rents ? 10 * TOKEN : 0);
+        assert_int_equal(sums[STATEMENT_STORAGE] - sums[STATEMENT_REFUND], rents ? 10 * TOKEN - lease.left : 0);
+        computing += sums[STATEMENT_COMPUTE] != 0;
+        storage += sums[STATEMENT_STORAGE] != 0;
+    }
+    assert_true(computing == 1 && storage == 1);
+    dsdn_store_close(store);
+    dsdn_engine_free(engine);
+}
+
 static void a_pruned_log_starts_at_its_checkpoint(void **unused)
 {
     const struct dsdn_genesis *g = &w.chain.log.genesis;
@@ -469,6 +546,7 @@ int main(void)
         cmocka_unit_test_teardown(older_networks_say_why, tear_down),
         TEST(transactions_are_found),
         TEST(invoices_have_the_prices_of_their_time),
+        TEST(invoices_bill_each_cost_to_its_payer_only),
         TEST(a_pruned_log_starts_at_its_checkpoint),
         TEST(the_estimate_shows_usd_first),
     };

@@ -1,10 +1,12 @@
 /* test_governance.c: proposals on a network without founders, which is in Full mode.  The fixtures v4-governance-* cover the founders
  * and the other modes.  tests/support/chain_util.h checks the supply after every step, and that a rejected event changes nothing. */
 #include "tests/support/chain_util.h"
+#include "tests/support/random.h"
 
+#include "roles/economy/queries.h"
 #include "roles/governance/queries.h"
 
-enum { VOTE_MS = 10000, LOCK_MS = 5000, UNBONDING_MS = 60000, NOTICE = 20, STRANGER = 15 };
+enum { VOTE_MS = 10000, LOCK_MS = 5000, UNBONDING_MS = 60000, OUTAGE_MS = 300000, NOTICE = 20, STRANGER = 15 };
 enum { YES = DSDN_VOTE_YES, AGAINST = DSDN_VOTE_NO, ABSTAIN = DSDN_VOTE_ABSTAIN, VETO = DSDN_VOTE_VETO };
 #define DEPOSIT (1000 * TOKEN)
 #define FUNDS   (10000 * TOKEN)
@@ -13,7 +15,7 @@ static struct chain chain;
 static struct chain *const c = &chain;
 
 /* Persons 1, 2, ... are validators with these powers, in base units; the list ends with 0.  The first seven have FUNDS.  `further`
- * validators of power 1 have made keys. */
+ * validators of power 1 have made keys.  The fair clock is OUTAGE_MS behind, so that a rule that uses the wrong clock fails. */
 static void open_with(const uint64_t *powers, uint32_t further)
 {
     static struct dsdn_sign_key keys[PEOPLE];
@@ -40,6 +42,8 @@ static void open_with(const uint64_t *powers, uint32_t further)
     }
     chain_open(c, &o);
     chain_set(c, "row_fee", 0);
+    dsdn_sys_head_edit(chain_state(c), 0)->outage_ms = OUTAGE_MS;
+    dsdn_state_settle(chain_state(c));
 }
 #define OPEN(...) open_with((const uint64_t[]){__VA_ARGS__, 0}, 0)
 
@@ -305,12 +309,38 @@ static void test_a_failed_execution_can_be_repeated_until_it_lapses(void **unuse
     struct dsdn_ev_treasury_spent grant = {.to = key_bytes(c, STRANGER), .amount = {0, TOKEN}, .purpose = text("")};
     carry(dsdn_EVENT_treasury_spent, &grant);
     gives(NO(TREASURY_LIMIT), chain_event(c, 1, dsdn_EVENT_treasury_spent, &grant));
-    chain_at(c, last()->lock_end + DSDN_PROPOSAL_LAPSE_MS - 1);
+    chain_at(c, last()->lock_end + OUTAGE_MS + DSDN_PROPOSAL_LAPSE_MS - 1);
     gives(NO(TREASURY_LIMIT), chain_event(c, 1, dsdn_EVENT_treasury_spent, &grant));
     pass_time(1);
     assert_int_equal(last()->status, DSDN_PROPOSAL_LAPSED);
     gives(NO(PROPOSAL_NEEDED), chain_event(c, 1, dsdn_EVENT_treasury_spent, &grant));
     assert_int_equal(chain_balance(c, 1), FUNDS);
+}
+
+/* A period begins with a grant and lasts 30 days of batch time, whatever is granted or refused within it. */
+static void test_grants_follow_their_period(void **unused)
+{
+    (void)unused;
+    const uint64_t day_ms = 86400000;
+    uint64_t random = 1, end_ms = 0, spent = 0, periods = 0, granted = 0, refused = 0;
+    OPEN(100);
+    chain_set(c, "transfer_fee", 1000 * TOKEN);
+    gives(OK, chain_transfer(c, 1, key_bytes(c, STRANGER), 1));
+    for (int i = 0; i < 40; i++) {
+        uint64_t treasury = chain_supply(c)->treasury, units = 1 + test_random(&random) % (treasury / 20);
+        struct dsdn_ev_treasury_spent grant = {.to = key_bytes(c, STRANGER), .amount = {0, units}, .purpose = text("")};
+        carry(dsdn_EVENT_treasury_spent, &grant);
+        pass_time(test_random(&random) % (10 * day_ms));
+        if (c->time_ms >= end_ms) spent = 0;
+        bool fits = spent + units <= (treasury + spent) / 10;
+        gives(fits ? OK : NO(TREASURY_LIMIT), chain_event(c, 1, dsdn_EVENT_treasury_spent, &grant));
+        if (fits && !spent) end_ms = c->time_ms + 30 * day_ms, periods++;
+        if (fits) spent += units, treasury -= units;
+        granted += fits, refused += !fits;
+        assert_int_equal(dsdn_grant_limit(chain_state(c), end_ms - 1), (treasury + spent) / 10 - spent);
+        assert_int_equal(dsdn_grant_limit(chain_state(c), end_ms), treasury / 10);
+    }
+    assert_true(periods > 2 && granted > 2 * periods && refused > 2);
 }
 
 static void test_urgent_needs_over_two_thirds(void **unused)
@@ -363,7 +393,7 @@ static void test_the_lock_of_each_change(void **unused)
     gives(OK, propose_change(1, "slash_first_bps", 51));
     gives(OK, vote(1, YES));
     pass_time(VOTE_MS + 777); /* a late count does not shorten the lock */
-    assert_int_equal(last()->lock_end, c->time_ms + UNBONDING_MS);
+    assert_int_equal(last()->lock_end, c->time_ms - OUTAGE_MS + UNBONDING_MS);
 }
 
 /* Returns after how many batches an executed change of a parameter takes effect. */
@@ -557,6 +587,7 @@ int main(void)
         TEST(test_it_executes_once_and_after_the_lock),
         TEST(test_over_a_third_vetoes_in_the_lock),
         TEST(test_a_failed_execution_can_be_repeated_until_it_lapses),
+        TEST(test_grants_follow_their_period),
         TEST(test_urgent_needs_over_two_thirds),
         TEST(test_the_lock_of_each_change),
         TEST(test_heights_move_to_give_notice),

@@ -128,6 +128,7 @@ static void skipped_days_burn_once_and_the_floor_stays(void **unused)
 static void begin_tariff(int64_t mode)
 {
     begin(MONEY_DAY_MS);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->outage_ms = 7000; /* so that a rule that uses the wrong clock fails */
     chain_set(&chain, "load_target", 1);
     chain_set(&chain, "tariff_mode", mode);
     money_windows(&chain, 1, FIVE_CENTS);

@@ -305,7 +305,7 @@ static void a_sequencer_cannot_cause_a_miss(void **unused)
 {
     (void)unused;
     struct chain c;
-    uint64_t random = 1, post_ms = T0 + WINDOW / 3;
+    uint64_t random = 1, post_ms = T0 + OUTAGE + WINDOW / 3;
     open_reporting(&c, STAKES(200000, 100000), true);
     chain_set(&c, "clock_step_ms", 2 * WINDOW);
     c.unchecked = true;
@@ -314,11 +314,11 @@ static void a_sequencer_cannot_cause_a_miss(void **unused)
         if (test_random(&random) % 3) c.origin_ms += test_random(&random) % reach, c.height++;
         uint64_t time_ms = c.origin_ms + test_random(&random) % reach;
         if (time_ms > c.time_ms) c.time_ms = time_ms;
-        for (; post_ms <= c.origin_ms; post_ms += WINDOW) add_forced_report(&c, V1, dsdn_window_end(chain_state(&c), post_ms));
+        for (; post_ms <= c.origin_ms; post_ms += WINDOW) add_forced_report(&c, V1, dsdn_window_end(chain_state(&c), post_ms - OUTAGE));
         report(&c, V0, UINT64_MAX);
     }
     assert_true(window(&c)->counted > 100);
-    assert_true(dsdn_head(chain_state(&c))->outage_ms > 20 * WINDOW);
+    assert_true(dsdn_head(chain_state(&c))->outage_ms > OUTAGE + 20 * WINDOW);
     assert_int_equal(standing(&c, V1)->missed, 0);
     chain_close(&c);
 }
@@ -337,7 +337,7 @@ static void no_time_is_paid_twice_when_duty_ms_changes(void **unused)
     pass_windows(&c, BIT(V0) | BIT(V1), 1);
     chain_set(&c, "duty_ms", 10 * WINDOW);
     pass_windows(&c, BIT(V0) | BIT(V1), 1);
-    assert_int_equal(c.time_ms, T0 + 10 * WINDOW);
+    assert_int_equal(reading(&c), T0 + 10 * WINDOW);
     assert_int_equal(chain_supply(&c)->minted, 20 * TOKEN);
 
     gives(OK, report(&c, V0, current(&c)));

@@ -13,9 +13,10 @@
 #define ALL UINT64_MAX /* as an amount to undelegate */
 
 enum { V0 = 5, V1, V2, V3, V4, V5, V6 }; /* the persons who are validators, up to PEOPLE */
-enum { EPOCH = 10000, UNBONDING = 50000, WINDOW = 1000 };
+enum { EPOCH = 10000, UNBONDING = 50000, WINDOW = 1000, OUTAGE = 30 * EPOCH };
 
-/* ALICE, BOB, CAROL and DAVE have a million tokens each.  The stakes are in tokens and end with 0. */
+/* ALICE, BOB, CAROL and DAVE have a million tokens each.  The stakes are in tokens and end with 0.
+ * The network starts after an outage, so that a rule that uses the wrong clock fails: the fair clock shows T0 at time T0 + OUTAGE. */
 static inline void validators_open(struct chain *c, const uint64_t *stakes, bool primary, uint64_t hash_seed)
 {
     struct dsdn_rec_validator_entry validators[PEOPLE];
@@ -35,7 +36,10 @@ static inline void validators_open(struct chain *c, const uint64_t *stakes, bool
         validators[o.validator_cnt++] =
             (struct dsdn_rec_validator_entry){keys[V0 + i].public_key, {0, stakes[i] * TOKEN}, {(const uint8_t *)"genesis", 7}};
     chain_open(c, &o);
-    c->origin_ms = T0;
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(chain_state(c), 0);
+    head->outage_ms = OUTAGE;
+    head->time_ms = c->time_ms = c->origin_ms = T0 + OUTAGE;
+    dsdn_state_settle(chain_state(c));
 }
 #define STAKES(...) ((const uint64_t[]){__VA_ARGS__, 0})
 
