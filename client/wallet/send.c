@@ -4,6 +4,7 @@
 #include "client/fee.h"
 #include "client/wallet/outbox.h"
 #include "roles/amount.h"
+#include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 
@@ -252,17 +253,34 @@ static int submit(struct wallet *w, struct dsdn_error *error)
     return client_fail(error, &why);
 }
 
+static uint16_t commission_of(const struct wallet *w, const uint8_t validator[32])
+{
+    const struct dsdn_row_delegation_pool *pool = dsdn_delegation_pool_of(state_of(w), validator);
+    return pool ? pool->commission : 0;
+}
+
+/* A validator without delegators needs no notice, so it can raise its commission between the preview and the delegation. */
+static void check_commission(const struct wallet *w, const struct preview *p, uint16_t previewed)
+{
+    char percent[AMOUNT_TEXT_LEN];
+    if (p->kind != PREVIEW_DELEGATE || commission_of(w, p->target) <= previewed) return;
+    agent_warn(w->a, TR(w->a, "the validator has just raised its commission to %s.  `dsdn undelegate` returns the tokens at once while they are pending"),
+               percent_text(commission_of(w, p->target), percent));
+}
+
 static int carry_out(struct wallet *w, const struct wallet_plan *plan, struct terms terms, const struct wallet_dialogue *d, struct dsdn_error *error)
 {
     struct report preview = d->report;
     preview.out = d->preview;
     report_preview(&preview, &plan->preview);
     if (d->dry_run) return DSDN_OK;
+    uint16_t commission = commission_of(w, plan->preview.target);
     int rc = d->confirm ? d->confirm(error) : DSDN_OK;
     if (!rc) rc = record(w, plan, terms, error);
     if (rc) return rc;
     rc = submit(w, error);
     if (w->tx.bytes.len) report_outcome(&d->report, &w->tx);
+    if (!rc) check_commission(w, &plan->preview, commission);
     acknowledge(w, d->report.out);
     return rc;
 }

@@ -104,6 +104,15 @@ says "$(jq -r .details.transaction.id out)" stopped
 bob_has 31.00000000 || fail "bob has $(dsdn balance --owner "$bob"), not 31"
 
 # ---- validators and delegation ----
+hold_batches # so that the commission rises between the preview and the delegation
+killed_once_pooled dsdn validator commission 100 --key v2.key --yes >/dev/null
+dsdn delegate "${key[v2]}" 100 --key v1.key --yes >out 2>overtaken </dev/null &
+delegation=$!
+await metric_is 2 mempool_size || fail "not in the pool: $(cat overtaken)"
+release_batches
+wait $delegation || fail "delegate: $(cat overtaken)"
+says "has just raised its commission to 100" overtaken
+
 start_outside
 quote price 0.05
 start_validator v1 --price-source "$outside/price#price=nusa.usd"
