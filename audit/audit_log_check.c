@@ -3,6 +3,7 @@
 
 #include "log/text/plural.h"
 #include "sinks/audit/mirror.h"
+#include "views/address.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -265,7 +266,7 @@ static int run(struct check *c, const struct audit_options *o, struct dsdn_error
     struct dsdn_audit_tip tip;
     const char *path = o->arguments.items[0];
     if (o->types) return dsdn_fail(error, DSDN_E_USAGE, "--type applies only to printing records; a file is checked whole");
-    int rc = o->validator ? options_hex32("validator", o->validator, c->validator, error) : DSDN_OK;
+    int rc = o->validator ? address_parse("--validator", o->validator, c->validator, error) : DSDN_OK;
     if (!rc) rc = dsdn_audit_reader_open(&c->reader, &dsdn_io_system, path, &c->header, &tip, error);
     if (!rc) rc = derivation_open(d, o, PLACE_CHECKPOINT, error);
     if (rc) return rc;

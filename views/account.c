@@ -1,5 +1,6 @@
 #include "views/account.h"
 
+#include "log/sign.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/queries.h"
@@ -11,6 +12,32 @@
 #include <stdlib.h>
 
 enum { UNBONDING_BY_STAKER = 1 }; /* the number of that index */
+
+/* ---- keys that a user typed ---- */
+
+static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
+{
+    return dsdn_account_find(s, key) != DSDN_NO_ROW || dsdn_sys_nonce_find(s, key) != DSDN_NO_ROW || dsdn_node_find(s, key) != DSDN_NO_ROW ||
+           dsdn_sys_validator_find(s, key) != DSDN_NO_ROW;
+}
+
+int account_check_not_secret(const struct dsdn_state *s, const uint8_t *account, const uint8_t typed[32], struct dsdn_error *error)
+{
+    struct dsdn_sign_key key;
+    if (is_known(s, typed)) return DSDN_OK;
+    dsdn_sign_key_from_seed(&key, typed);
+    bool secret = is_known(s, key.public_key) || (account && dsdn_equal32(key.public_key, account));
+    dsdn_sign_wipe(&key);
+    if (!secret) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "that is a secret key, not an address; it was not sent anywhere.  `dsdn address --key FILE` prints its address");
+}
+
+int account_check_recipient(const struct dsdn_state *s, const uint8_t account[32], const uint8_t to[32], struct dsdn_error *error)
+{
+    int rc = account_check_not_secret(s, account, to, error);
+    if (rc || dsdn_key_valid(to)) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "the recipient is not a public key, so nobody could spend the tokens; it may have a typing error, or be a secret key or a hash");
+}
 
 /* ---- queries ---- */
 

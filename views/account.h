@@ -9,6 +9,11 @@
 #include "log/json.h"
 #include "roles/delegation/queries.h"
 
+/* A secret key has 64 hex digits too.  It is refused if its public key is in the state or is `account`, the user's own (may be NULL). */
+int account_check_not_secret(const struct dsdn_state *s, const uint8_t *account, const uint8_t typed[32], struct dsdn_error *error);
+/* Every command that sends tokens to a typed key calls this first.  It also refuses bytes that are no public key. */
+int account_check_recipient(const struct dsdn_state *s, const uint8_t account[32], const uint8_t to[32], struct dsdn_error *error);
+
 struct account_totals {
     uint64_t spendable, vesting; /* together they are the account's row */
     uint64_t staked;             /* on nodes, and as a validator */

@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/faucet.h"
+#include "views/account.h"
 #include "views/address.h"
 #include "views/amounts.h"
 #include "views/tokens.h"
@@ -10,7 +11,7 @@ int command_faucet(void *options, const struct cli_arguments *arguments, struct 
 {
     struct session s;
     struct faucet_payment paid;
-    char amount[AMOUNT_TEXT_LEN], address[ADDRESS_TEXT_LEN];
+    char amount[AMOUNT_TEXT_LEN], address[ADDRESS_TEXT_LEN], id[65];
     uint8_t to[32];
     uint64_t units = 0;
     const char *last = arguments->cnt ? arguments->items[arguments->cnt - 1] : "";
@@ -20,10 +21,13 @@ int command_faucet(void *options, const struct cli_arguments *arguments, struct 
     if (rc) return rc;
     rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc && !has_address) memcpy(to, s.owner, 32);
+    if (!rc) rc = account_check_recipient(session_state(&s), s.owner, to, error);
     if (!rc) rc = client_faucet(s.client, to, has_amount ? units : 0, &paid, error);
     if (rc) return session_close(&s, rc);
     say_line(spoken("the faucet paid %s to %s"), amount_text(usd_rate_of(session_state(&s), agent_now(s.client)), paid.units, amount),
              address_text(to, address));
+    dsdn_hex_encode(paid.id, 32, id);
+    say_line(spoken("in transaction %s"), id);
     client_describe_id(answer_details(), "faucet", paid.faucet);
     client_describe_id(answer_details(), "to", to);
     client_describe_id(answer_details(), "id", paid.id);

@@ -4,6 +4,7 @@
 #include "client/rent.h"
 #include "client/space.h"
 #include "sinks/files/output.h"
+#include "views/account.h"
 #include "views/tokens.h"
 
 /* ---- notices ---- */
@@ -275,6 +276,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return rc;
     rc = session_begin(&s, o, action && action != &actions[DISMISS] ? AGENT_WRITES : AGENT_READS, error);
     if (!rc) rc = dsdn_get_rent(s.client, s.owner, NULL, error); /* fails if storage is free */
+    if (!rc && action && o->owner) rc = account_check_recipient(session_state(&s), dsdn_public_key(s.client), s.owner, error);
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/duty/queries.h"
 #include "roles/system/notice.h"
+#include "views/account.h"
 #include "views/address.h"
 
 #include <stdlib.h>
@@ -177,6 +178,7 @@ static int make_grant(const struct request *r, struct dsdn_error *error)
     if (!r->o->title) return dsdn_fail(error, DSDN_E_USAGE, "a grant needs --title, which is recorded as its purpose");
     if (r->o->cliff_ms % 1000 || r->o->vest_ms % 1000) return dsdn_fail(error, DSDN_E_USAGE, "--vest and --cliff must be whole seconds");
     int rc = address_parse("the recipient", r->words[0], to, error);
+    if (!rc) rc = account_check_recipient(r->s, r->g->client->key.public_key, to, error);
     if (!rc) rc = amount_parse(r->words[1], &amount, error);
     if (!rc) rc = amount_units(amount, usd_rate_of(r->s, agent_now(r->g->client)), &e.amount.units, error);
     return rc ? rc : encode(r, dsdn_EVENT_treasury_spent, &e, error);

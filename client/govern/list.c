@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "roles/amount.h"
 #include "roles/delegation/queries.h"
+#include "roles/economy/queries.h"
 
 enum { OUTPUT_MAX = 16 << 20 };
 
@@ -12,7 +13,7 @@ static void put_shown(struct dsdn_text *t, const uint8_t *bytes, size_t len)
 {
     char copy[DESCRIPTION_MAX];
     if (!len) return;
-    memcpy(copy, bytes, len);
+    for (size_t i = 0; i < len; i++) copy[i] = bytes[i] == '\t' ? ' ' : (char)bytes[i];
     dsdn_text_put(t, copy, dsdn_shown(copy, len));
 }
 
@@ -88,6 +89,14 @@ static bool find_description(struct dsdn *a, const struct dsdn_row_proposal *p, 
 
 /* ---- one proposal ---- */
 
+static bool exceeds_treasury(const struct dsdn_state *s, struct dsdn_proposed action)
+{
+    struct dsdn_ev_treasury_spent grant;
+    return action.type == dsdn_event_table.events[dsdn_EVENT_treasury_spent].type &&
+           dsdn_decode_treasury_spent(action.payload.bytes, action.payload.bytes + action.payload.len, action.version, &grant) &&
+           grant.amount.units > dsdn_grant_limit(s, dsdn_head(s)->time_ms);
+}
+
 /* What happens next, or when it ended. */
 static void put_progress(struct dsdn_text *t, const struct dsdn_state *s, const struct dsdn_row_proposal *p)
 {
@@ -105,9 +114,10 @@ static void put_progress(struct dsdn_text *t, const struct dsdn_state *s, const 
         dsdn_text_format(t, "until %s", report_date(NULL, dsdn_clock_wall(s, p->lock_end), date));
     } else {
         dsdn_text_format(t, "%s; it lapses at %s",
-                         p->mode != dsdn_governance_mode(s) ? "in an earlier mode, so it cannot be executed"
-                         : dsdn_proposal_executable(s, p)   ? "anybody can execute it"
-                                                            : "the founders can execute it",
+                         p->mode != dsdn_governance_mode(s)             ? "in an earlier mode, so it cannot be executed"
+                         : exceeds_treasury(s, dsdn_proposal_action(p)) ? "but the treasury cannot pay that much yet"
+                         : dsdn_proposal_executable(s, p)               ? "anybody can execute it"
+                                                                        : "the founders can execute it",
                          report_date(NULL, dsdn_clock_wall(s, dsdn_capped_add(p->lock_end, DSDN_PROPOSAL_LAPSE_MS)), date));
     }
 }

@@ -2,7 +2,6 @@
 #include "client/wallet/plan.h"
 
 #include "log/hash.h"
-#include "log/sign.h"
 #include "log/text/number.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
@@ -114,30 +113,10 @@ int wallet_needs(const struct dsdn_state *s, const char *v4, struct dsdn_error *
                      (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
 }
 
-static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
-{
-    return dsdn_account_find(s, key) != DSDN_NO_ROW || dsdn_sys_nonce_find(s, key) != DSDN_NO_ROW || dsdn_node_find(s, key) != DSDN_NO_ROW ||
-           dsdn_sys_validator_find(s, key) != DSDN_NO_ROW;
-}
-
-/* A secret key has 64 hex digits too.  It can be recognised if its public key is known.  `account` may be NULL. */
-static int check_not_secret(const struct dsdn_state *s, const uint8_t *account, const uint8_t typed[32], struct dsdn_error *error)
-{
-    struct dsdn_sign_key key;
-    if (is_known(s, typed)) return DSDN_OK;
-    dsdn_sign_key_from_seed(&key, typed);
-    bool secret = is_known(s, key.public_key) || (account && dsdn_equal32(key.public_key, account));
-    dsdn_sign_wipe(&key);
-    if (!secret) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "that is a secret key, not an address; it was not sent anywhere.  `dsdn address --key FILE` prints its address");
-}
-
-static int check_recipient(const struct dsdn_state *s, const uint8_t account[32], const uint8_t to[32], struct dsdn_error *error)
+static int check_payee(const struct dsdn_state *s, const uint8_t account[32], const uint8_t to[32], struct dsdn_error *error)
 {
     if (dsdn_equal32(to, account)) return dsdn_fail(error, DSDN_E_USAGE, "the recipient is this key's own account");
-    int rc = check_not_secret(s, account, to, error);
-    if (rc || dsdn_key_valid(to)) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE, "the recipient is not a public key, so nobody could spend the tokens; it may have a typing error, or be a secret key or a hash");
+    return account_check_recipient(s, account, to, error);
 }
 
 static int check_validator(const struct dsdn_state *s, const uint8_t key[32], struct dsdn_error *error)
@@ -145,7 +124,7 @@ static int check_validator(const struct dsdn_state *s, const uint8_t key[32], st
     if (dsdn_sys_validator_find(s, key) != DSDN_NO_ROW || dsdn_delegation_pool_of(s, key) || account_validator(s, key).status != VALIDATOR_NONE) return DSDN_OK;
     if (dsdn_node_find(s, key) != DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_USAGE, "that is the key of a node, not of a validator; `dsdn validators` lists the validators");
-    int rc = check_not_secret(s, NULL, key, error);
+    int rc = account_check_not_secret(s, NULL, key, error);
     return rc ? rc : dsdn_fail(error, DSDN_E_USAGE, "no validator has that address; `dsdn validators` lists them");
 }
 
@@ -182,10 +161,10 @@ int wallet_resolve(const struct dsdn_state *s, const uint8_t account[32], struct
     int rc = wallet_needs(s, features[order->request.kind], error);
     if (rc) return rc;
     switch (order->request.kind) {
-    case PREVIEW_PAY: return check_recipient(s, account, order->target, error);
+    case PREVIEW_PAY: return check_payee(s, account, order->target, error);
     case PREVIEW_DELEGATE:
     case PREVIEW_UNDELEGATE: return wallet_find_validator(s, order->request.target, order->target, error);
-    case PREVIEW_NODE_STAKE: return check_not_secret(s, account, order->target, error);
+    case PREVIEW_NODE_STAKE: return account_check_not_secret(s, account, order->target, error);
     case PREVIEW_NODE_UNSTAKE: return DSDN_OK;
     default: memcpy(order->target, account, 32); return DSDN_OK;
     }

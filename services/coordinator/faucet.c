@@ -210,6 +210,7 @@ static bool can_pay(const struct coordinator *c, struct dsdn_request *r, uint64_
     if (!f->enabled) return refuse(r, 404, "NO_FAUCET", "this coordinator has no faucet");
     if (!amount) return refuse(r, 400, "PARAMETER", "the amount must be more than 0");
     if (dsdn_equal32(address, f->key.public_key)) return refuse(r, 400, "PARAMETER", "that is the faucet's own address");
+    if (!dsdn_key_valid(address)) return refuse(r, 400, "PARAMETER", "the address is not a public key, so nobody could spend the tokens");
     if (amount > f->limit) return refuse(r, 400, "EXCEEDS_LIMIT", "the faucet pays at most %s tokens", cli_tokens_text(f->limit, text));
     if (c->host.phase != HOST_LIVE || !serve_takes_bundles(c))
         return refuse(r, 503, "FAUCET_BUSY", "this coordinator cannot publish a payment now");

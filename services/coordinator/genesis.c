@@ -159,6 +159,23 @@ static void choose_founders(const struct genesis_options *o, bool devnet, struct
         memcpy(f->keys[f->cnt], d->roster.members.list[f->cnt].key, 32);
 }
 
+static int check_key(const char *option, const uint8_t key[32], struct dsdn_error *error)
+{
+    char hex[65];
+    if (dsdn_key_valid(key)) return DSDN_OK;
+    dsdn_hex_encode(key, 32, hex);
+    return dsdn_fail(error, DSDN_E_USAGE, "%s: %.8s... is not a public key; it may have a typing error, or be a secret key or a hash", option, hex);
+}
+
+/* Without a profile, --account takes any 32 bytes, as it did in earlier releases. */
+static int check_keys(const struct accounts *a, bool has_profile, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint32_t i = 0; !rc && i < a->validator_cnt; i++) rc = check_key(a->validators[i].source, a->validators[i].key, error);
+    for (uint32_t i = 0; !rc && has_profile && i < a->balance_cnt; i++) rc = check_key(a->balances[i].source, a->balances[i].key, error);
+    return rc;
+}
+
 static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_da_height *start,
                   struct lists *d, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
@@ -192,7 +209,8 @@ static int encode(const struct genesis_options *o, const struct profile *profile
         put_committee(&d->roster, o->stake, &g, d->seats, d->validators);
     else
         put_validators(&g, d->validators);
-    return accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
+    int rc = check_keys(&o->accounts, profile != NULL, error);
+    return rc ? rc : accounts_declare(&o->accounts, profile, !o->draft, &g, genesis, error);
 }
 
 static int check_profile(const struct genesis_options *o, const struct profile *profile, struct dsdn_error *error)

@@ -153,8 +153,10 @@ static int find(const json_t *value, const char *path, const char **text, struct
 {
     for (size_t at = 0, len = strlen(path), step; at < len; at += step + 1) {
         step = span_to(path + at, len - at, '.');
+        bool indexed = json_is_array(value) || memchr(path + at, '[', step);
         if (!(value = child_of(value, path + at, step)))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "the response has no %.*s", (int)(at + step), path);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "the response has no %.*s%s", (int)(at + step), path,
+                             indexed ? "; the first element of an array is written as in data.0.usd" : "");
     }
     if ((*text = json_string_value(value))) return DSDN_OK;
     const char *kind = json_is_object(value) ? "an object" : json_is_array(value) ? "an array" : json_is_null(value) ? "null" : "a boolean";

@@ -51,7 +51,7 @@ last=$(tail -1 v1/audit.jsonl | jq .batch)
 dsdn-replay audit v1/log --to "seq:$last" | cmp - v1/audit.jsonl || fail "the printed records differ from the file"
 dsdn-replay audit v1/log >whole
 check() { # FILE VALIDATOR STATUS JQ_CONDITION
-    dsdn-replay audit "$1" v1/log --validator "${key[$2]}" --json >report 2>said
+    dsdn-replay audit "$1" v1/log --validator "$(dsdn address "${key[$2]}" | head -n 1)" --json >report 2>said
     if [ $? != "$3" ] || ! jq -e "$4" report >/dev/null; then fail "audit $1 for $2: $(cat report said)"; fi
 }
 check whole v1 0 '.ok and .entries >= 2 and .wrong_entries == 0'

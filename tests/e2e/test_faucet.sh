@@ -38,6 +38,10 @@ refuses 6 COOLDOWN_ACTIVE "${client[@]}"
 refuses 1 EXCEEDS_LIMIT "${client[@]}" "${key[bob]}" 1000.00000001
 refuses 6 FAUCET_EMPTY "${client[@]}" "${key[bob]}" 500
 refuses 1 "the recipient" "${client[@]}" dsdn1nobody
+refuses 1 "is a secret key" "${client[@]}" "$(cat alice.key)" 1
+key[typo]=02$(printf '%062d' 0)
+refuses 1 "not a public key" "${client[@]}" "${key[typo]}" 1
+ask GET typo amount=1 400 PARAMETER
 ask GET faucet amount=1 400 PARAMETER
 
 # ---- new terms ----

@@ -35,6 +35,8 @@ holds computechain.json '.payload | (.params | from_entries | [.batch_bundles, .
 refuses 1 "the profiles are: mainnet" "${init[@]}" --profile main -o no
 refuses 1 "399999995 of the 400000000 tokens of the pool genesis are left" "${init[@]}" --profile mainnet --account "${key[bob]}=5" -o no
 refuses 1 "exceed it by 0.00000001" "${init[@]}" --profile mainnet --account "${key[bob]}=400000000.00000001" -o no
+refuses 1 "not a public key" "${init[@]}" --profile testnet --account "02$(printf '%062d' 0)=rest" -o no
+refuses 1 "not a public key" "${init[@]}" --profile testnet --staked "02$(printf '%062d' 0)" --faucet "${key[bob]}" -o no
 refuses 1 "--faucet needs --profile testnet" "${init[@]}" --profile mainnet --faucet "${key[bob]}" -o no
 refuses 1 "must vest over at least" "${init[@]}" --profile computechain --account "${key[bob]}=5,pool=team,vest=1" -o no
 refuses 1 "has no pool" "${init[@]}" --profile testnet --account "${key[bob]}=5,pool=team" -o no

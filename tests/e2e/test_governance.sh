@@ -156,6 +156,8 @@ says "Governance is in full mode"
 
 # ---- Full mode: the running validators execute what has passed ----
 gov_refuses "checksum" v2 propose treasury dsdn1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq 50 --title grant
+gov_refuses "is a secret key" v2 propose treasury "$(cat v1.key)" 50 --title grant
+gov_refuses "not a public key" v2 propose treasury "02$(printf '%062d' 0)" 50 --title grant
 carry v2 v1 treasury "${key[grantee]}" 50 --title "a grant" --vest 4s --cliff 1s
 grant=$number
 carry v3 v1 parameter unbonding_ms 1h

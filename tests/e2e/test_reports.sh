@@ -18,6 +18,7 @@ DSDN_VALIDATOR_PRICE_SOURCES=$good ends 0 dsdn-validator price --cost-storage 12
 jq -e '.usd == "0.05" and .storage == 12000 and .sources[0].usd == "0.049"' out >/dev/null || fail "price: $(cat out)"
 refuses 2 "source 1 ($outside/...): the response has no nusa.eur" dsdn-validator price --price-source "$outside/a?key=SECRET#price=nusa.eur"
 ! grep -q SECRET out err || fail "a key is printed"
+refuses 2 "as in data.0.usd" dsdn-validator price --price-source "$outside/a#price=nusa[0].usd"
 refuses 2 "HTTP status 404" dsdn-validator price --price-source "$outside/none#price=usd"
 refuses 1 "--price-source 2: the path of the price is missing" dsdn-validator --price-source "$outside/a#price=usd" --price-source "$outside/b"
 refuses 1 "must be http://" dsdn-validator price --price-source "file:///$work/a#price=nusa.usd"
