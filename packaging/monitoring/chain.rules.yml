@@ -26,6 +26,11 @@ groups:
         for: 40m
         labels: {severity: ticket}
         annotations: {summary: "price source {{ $labels.source }} of {{ $labels.instance }} fails", runbook: "how-to/run-a-validator.md#report-a-price"}
+      - alert: DsdnAuditLogFails
+        expr: dsdn_audit_failing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot write its audit log", runbook: "how-to/keep-an-audit-log.md#turn-it-on"}
       - alert: DsdnPriceStale
         expr: max(dsdn_token_price_stale) == 1
         for: 5m

@@ -15,6 +15,8 @@ tests:
       - {series: 'dsdn_validator_root_differs{instance="b", validator="back"}', values: "1x80"}
       - {series: 'dsdn_price_source_failing{instance="a", source="1"}', values: "0x80"}
       - {series: 'dsdn_price_source_failing{instance="b", source="1"}', values: "1x80"}
+      - {series: 'dsdn_audit_failing{instance="a"}', values: "0x80"}
+      - {series: 'dsdn_audit_failing{instance="b"}', values: "1x80"}
       - {series: 'dsdn_token_price_stale{instance="b"}', values: "1x80"}
       - {series: 'dsdn_fallback_active{instance="a"}', values: "0x80"}
       - {series: 'dsdn_fallback_active{instance="b"}', values: "1x80"}
@@ -33,6 +35,7 @@ tests:
           - {labels: '{alertname="DsdnValidatorJailed", validator="jailed"}', value: 1}
           - {labels: '{alertname="DsdnFork", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnPriceSourceFails", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnAuditLogFails", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnPriceStale"}', value: 1}
           - {labels: '{alertname="DsdnFallbackActive", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnRequiredRoleMissing", instance="b"}', value: 1}

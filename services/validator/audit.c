@@ -62,7 +62,8 @@ void validator_write_audit(struct validator *p, uint64_t now_ms)
     } else if (step(p, &why)) {
         a->pause_ms = backoff_next(a->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
         a->retry_ms = now_ms + a->pause_ms;
-        dsdn_error_format(&why, text, sizeof text);
+        int len = snprintf(text, sizeof text, "the audit log cannot be written: ");
+        dsdn_error_format(&why, text + len, sizeof text - (size_t)len);
         dsdn_trouble_on(&p->host.lines, &a->trouble, "audit", text, "fix the cause; the audit log then catches up by itself");
         return;
     }
@@ -74,7 +75,7 @@ void validator_write_audit(struct validator *p, uint64_t now_ms)
 void validator_mirror_audit(struct validator *p, const struct dsdn_state *s)
 {
     if (!p->audit.writer || mode_of(p) != VALIDATOR_AUDIT_MIRROR) return;
-    dsdn_audit_mirror_offer(&p->audit.mirror, p->outbox, s, p->key.public_key, dsdn_audit_writer_progress(p->audit.writer), clock_ticks());
+    dsdn_audit_mirror_offer(&p->audit.mirror, p->outbox, s, p->key.public_key, dsdn_audit_writer_progress(p->audit.writer));
 }
 
 uint64_t validator_audit_needs(const void *self)
@@ -91,6 +92,7 @@ uint32_t validator_audit_figures(const struct validator *p, struct figure *out)
     const struct figure all[] = {
         {"audit", "next", "the audit log has the records of the batches below this number", false, file->next},
         {"audit", "records", "records in the audit log", false, file->last.tip.records},
+        {"audit", "failing", "1 while the audit log cannot be written", false, p->audit.trouble.on},
         {"audit", "mirrored", "records covered by the latest entry that was posted since the start", false, p->audit.mirror.mirrored}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all;

@@ -97,16 +97,18 @@ bool validator_jail_health(const struct validator *p, struct health *h)
     const struct dsdn_state *s = host_state(&p->host);
     const struct dsdn_row_standing *standing = dsdn_standing_of(s, p->key.public_key);
     if (!standing || dsdn_sys_validator_find(s, p->key.public_key) == DSDN_NO_ROW) return false;
-    uint64_t now = dsdn_clock_latest(s), left_ms = standing->jailed_until > now ? standing->jailed_until - now : 0;
+    uint64_t now = dsdn_clock_latest(s), minutes = standing->jailed_until > now ? (standing->jailed_until - now - 1) / 60000 + 1 : 0;
     if (standing->closed)
         health_because(h, "JAILED", "withdraw the stake, and register a new key", "this key is closed for good");
     else if (standing->jailed_until && dsdn_next_offence_closes(s, p->key.public_key))
         health_because(h, "JAILED", "find out why it misses reports, and then run `dsdn unjail`",
                        "this validator is in jail for the second time, and stays there because a third time would close its key");
+    else if (standing->jailed_until && !minutes)
+        health_because(h, "JAILED", "wait; if this lasts, check --coordinator", "this validator's time in jail is over, and it asks to be released");
     else if (standing->jailed_until)
         health_because(h, "JAILED", "wait, and it leaves jail by itself; or pay the fee with `dsdn unjail`",
-                       "this validator is in jail for %llu more minutes, because it missed too many reports",
-                       (unsigned long long)(left_ms + 59999) / 60000);
+                       "this validator is in jail for %llu more minute%s, because it missed too many reports", (unsigned long long)minutes,
+                       minutes == 1 ? "" : "s");
     return standing->closed || standing->jailed_until;
 }
 
@@ -126,5 +128,6 @@ void validator_write_warnings(const struct validator *p, struct dsdn_text *t)
         if (*p->prices.latest.problems[i]) write_warning(t, p->prices.latest.problems[i], &cnt);
     if (p->reports.missing.on) write_warning(t, p->reports.missing.message, &cnt);
     if (p->reports.other_roots.on) write_warning(t, p->reports.other_roots.message, &cnt);
+    if (p->audit.trouble.on) write_warning(t, p->audit.trouble.message, &cnt);
     if (cnt) dsdn_text_close(t, ']');
 }

@@ -241,7 +241,7 @@ static void on_close(void *self)
 static const struct service service = {.name = "validator",
                                        .ready_help = "1 when the log has been read and the key is a member of a set, or staked and not in jail",
                                        .disk_code = "DISK_FULL",
-                                       .disk_advice = "free some disk space; until then this validator signs nothing",
+                                       .disk_advice = "free some disk space; until then this validator neither signs nor reports, and can be jailed",
                                        .attests = true,
                                        .oldest_unread = validator_audit_needs,
                                        .open = on_open,

@@ -34,11 +34,13 @@ static bool has_news(const struct dsdn_audit_mirror *m, const struct dsdn_audit_
 }
 
 void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *outbox, const struct dsdn_state *s, const uint8_t key[32],
-                             const struct dsdn_audit_progress *file, uint64_t now_ms)
+                             const struct dsdn_audit_progress *file)
 {
     static const struct dsdn_row_audit_chain none;
     uint32_t row = dsdn_audit_chain_find(s, key);
     const struct dsdn_row_audit_chain *chain = row == DSDN_NO_ROW ? &none : dsdn_audit_chain_at(s, row);
+    /* Epochs begin in the same batch for all validators, so their entries share the next one. */
+    uint64_t epoch = dsdn_head(s)->time_ms / (uint64_t)DSDN_SETTING(s, validator_epoch_ms) + 1;
     bool landed = chain->next_seq >= m->entry_cnt;
     if (landed) m->mirrored = m->entry.tip.records;
     if (!dsdn_validator_active(s, key) || !dsdn_gas_to_spare(s, key)) return;
@@ -46,10 +48,10 @@ void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *ou
         offer_seal(outbox, chain);
         return;
     }
-    if (landed && (now_ms < m->next_ms || !has_news(m, file))) return;
+    if (landed && (epoch == m->epoch || !has_news(m, file))) return;
     if (landed) {
         m->entry = file->last;
-        m->next_ms = now_ms + (uint64_t)DSDN_SETTING(s, validator_epoch_ms);
+        m->epoch = epoch;
     }
     m->entry_cnt = chain->next_seq + 1; /* also after a rollback */
     offer_entry(outbox, chain, &m->entry);

@@ -12,13 +12,13 @@
 struct dsdn_audit_mirror {
     struct dsdn_audit_entry entry; /* the latest that was chosen */
     uint64_t entry_cnt;            /* the validator has this many entries once the log has that one */
-    uint64_t next_ms;              /* no other is chosen before this time */
+    uint64_t epoch;                /* the validator epoch in which it was chosen, counted from 1 */
     uint64_t mirrored;             /* records that the latest entry in the log covers */
 };
 
-/* dsdn_audit_mirror_offer offers the next entry or seal to the outbox, if one is due.  now_ms is monotonic. */
+/* dsdn_audit_mirror_offer offers the next entry or seal to the outbox, if one is due. */
 void dsdn_audit_mirror_offer(struct dsdn_audit_mirror *m, struct dsdn_outbox *outbox, const struct dsdn_state *s, const uint8_t key[32],
-                             const struct dsdn_audit_progress *file, uint64_t now_ms);
+                             const struct dsdn_audit_progress *file);
 
 /* dsdn_audit_entry_read reads an AuditRecordPosted.  False: it is about another kind of log. */
 bool dsdn_audit_entry_read(const struct dsdn_op *op, struct dsdn_audit_entry *entry);

@@ -32,9 +32,16 @@ stop v1 KILL
 printf '{"record":' >>v1/audit.jsonl
 stop v2
 rm v2/audit.jsonl
+mkdir v2/audit.jsonl # so that it cannot be written
 deposit
 start_validator v1
 start_validator v2 --audit file
+is_failing() { [ "$(metric v2 failing)" = "$1" ]; }
+await is_failing 1 || fail "no metric shows that v2 cannot write its file"
+fetch "http://127.0.0.1:${port[v2]}/health" >health
+says "the audit log cannot be written" health
+rmdir v2/audit.jsonl
+await is_failing 0 || fail "v2 does not recover: $(tail -3 v2.log)"
 await has_records v1 2 || fail "v1 does not continue its file: $(tail -3 v1.log)"
 await has_records v2 2 || fail "v2 does not derive its file again"
 await is_mirrored || fail "v1 does not mirror after its restart"

@@ -20,7 +20,7 @@ static void rig_open(struct rig *r)
     *r = (struct rig){.w = world_with((struct world_options){.level = 2, .version = 4, .parameter = {"gas_price_min", 8}}), .file.current = true};
     r->outbox = dsdn_outbox_new(&r->w->validator.key);
     state(r->w)->parameters[DSDN_PARAMETER_validator_epoch_ms] = 60 * MINUTE_MS;
-    pass(r->w, 1);
+    pass(r->w, 60 * MINUTE_MS - r->w->time_ms % (60 * MINUTE_MS)); /* an epoch begins */
 }
 
 static void rig_close(struct rig *r)
@@ -45,7 +45,7 @@ static void turn(struct rig *r, uint64_t ms)
     struct dsdn_outgoing out;
     struct dsdn_audit_entry entry;
     dsdn_outbox_turn(r->outbox, &(struct dsdn_outbox_view){state(w), w->time_ms, w->time_ms, true});
-    dsdn_audit_mirror_offer(&r->mirror, r->outbox, state(w), w->validator.key.public_key, &r->file, w->time_ms);
+    dsdn_audit_mirror_offer(&r->mirror, r->outbox, state(w), w->validator.key.public_key, &r->file);
     while (dsdn_outbox_next(r->outbox, &out)) {
         assert_false(out.forced);
         must(dsdn_batch_builder_bundle(w->builder, out.bundle.bytes, out.bundle.len, &error));
@@ -106,6 +106,21 @@ static void test_entries_do_not_cause_entries(void **unused)
     rig_close(&r);
 }
 
+/* Otherwise each validator of an idle network would cause a batch of its own in each epoch. */
+static void test_entries_follow_the_epochs_whenever_the_validator_started(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    pass(r.w, 50 * MINUTE_MS);
+    for (uint64_t minute = 50; minute < 180; minute += 10) {
+        add_records(&r, DSDN_AUDIT_STAKE, 1);
+        turn(&r, 10 * MINUTE_MS);
+        assert_int_equal(r.entries, minute / 60 + 1);
+    }
+    rig_close(&r);
+}
+
 static void test_restarts_leave_half_of_the_allowance(void **unused)
 {
     struct rig r;
@@ -153,6 +168,7 @@ static void test_users_text_stays_text(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
+                                       cmocka_unit_test(test_entries_follow_the_epochs_whenever_the_validator_started),
                                        cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
