@@ -61,6 +61,10 @@ struct node_service {
 
     struct dsdn_sign_key key;
     struct dsdn_trouble unpaid, unwatched;
+    struct {
+        uint32_t month;
+        dsdn_outcome outcome;
+    } subsidy_told; /* what was last logged about the subsidy */
     struct dsdn_chunks *store;
     struct dsdn_door *door;
     struct dsdn_holdback holdback;
