@@ -2,7 +2,7 @@
 
 #include "log/hash.h"
 
-enum { HEAD_LEN = 43, TRANSPORT_TCP = 1 };
+enum { HEAD_LEN = 43, TRANSPORT_TCP = 1, TRANSPORT_RELAY = 2, RELAY_LEN = 32 + PEER_ADDRESS_LEN };
 
 void peer_address_encode(const struct ip_port *a, uint8_t out[PEER_ADDRESS_LEN])
 {
@@ -31,15 +31,22 @@ size_t peer_record_sign(const struct peer_record *r, const struct dsdn_sign_key 
 {
     uint8_t digest[32];
     size_t len = HEAD_LEN;
+    uint32_t room = PEER_RECORD_ADDRESSES - r->relay_cnt, address_cnt = r->address_cnt < room ? r->address_cnt : room;
     memcpy(out, key->public_key, 32);
     dsdn_store64(out + 32, r->counter);
     out[40] = (uint8_t)r->role;
     out[41] = (uint8_t)r->class_;
-    out[42] = (uint8_t)r->address_cnt;
-    for (uint32_t i = 0; i < r->address_cnt; i++, len += 2 + PEER_ADDRESS_LEN) {
+    out[42] = (uint8_t)(address_cnt + r->relay_cnt);
+    for (uint32_t i = 0; i < address_cnt; i++, len += 2 + PEER_ADDRESS_LEN) {
         out[len] = TRANSPORT_TCP;
         out[len + 1] = PEER_ADDRESS_LEN;
         peer_address_encode(&r->addresses[i], out + len + 2);
+    }
+    for (uint32_t i = 0; i < r->relay_cnt; i++, len += 2 + RELAY_LEN) {
+        out[len] = TRANSPORT_RELAY;
+        out[len + 1] = RELAY_LEN;
+        memcpy(out + len + 2, r->relays[i].key, 32);
+        peer_address_encode(&r->relays[i].address, out + len + 34);
     }
     digest_of(out, len, digest);
     dsdn_sign(key, digest, out + len);
@@ -61,6 +68,11 @@ const char *peer_record_decode(struct dsdn_view bytes, struct peer_record *r)
     }
     for (size_t i = 0, at = HEAD_LEN, end = bytes.len - DSDN_SIGNATURE_LEN; i < b[42]; i++, at += 2u + b[at + 1]) {
         if (end - at < 2 || end - at - 2 < b[at + 1]) return "an address of a record is cut short";
+        if (b[at] == TRANSPORT_RELAY && b[at + 1] != RELAY_LEN) return "a relay of a record is not 50 bytes long";
+        if (b[at] == TRANSPORT_RELAY && r->relay_cnt < PEER_RECORD_RELAYS) {
+            memcpy(r->relays[r->relay_cnt].key, b + at + 2, 32);
+            r->relays[r->relay_cnt++].address = peer_address_decode(b + at + 34);
+        }
         if (b[at] != TRANSPORT_TCP) continue;
         if (b[at + 1] != PEER_ADDRESS_LEN) return "a TCP address of a record is not 18 bytes long";
         r->addresses[r->address_cnt++] = peer_address_decode(b + at + 2);

@@ -5,7 +5,13 @@
 #include "adapters/p2p/frame.h"
 #include "log/sign.h"
 
-enum { PEER_RECORD_MAX = 512, PEER_RECORD_ADDRESSES = 8, PEER_ADDRESS_LEN = 18 };
+enum { PEER_RECORD_MAX = 512, PEER_RECORD_ADDRESSES = 8 /* with the relays */, PEER_RECORD_RELAYS = 2, PEER_ADDRESS_LEN = 18 };
+
+/* A node that takes connections for a peer which cannot be dialled (docs/formats/relays.md). */
+struct peer_relay {
+    uint8_t key[32];
+    struct ip_port address;
+};
 
 struct peer_record {
     uint8_t key[32];
@@ -14,9 +20,11 @@ struct peer_record {
     enum peer_class class_;
     uint32_t address_cnt;
     struct ip_port addresses[PEER_RECORD_ADDRESSES]; /* those for TLS over TCP */
+    uint32_t relay_cnt;
+    struct peer_relay relays[PEER_RECORD_RELAYS];
 };
 
-/* peer_record_sign returns the length.  r->key is not read. */
+/* peer_record_sign returns the length.  r->key is not read.  Addresses that leave no room for the relays are left out. */
 size_t peer_record_sign(const struct peer_record *r, const struct dsdn_sign_key *key, uint8_t out[PEER_RECORD_MAX]);
 /* Returns NULL, or what is wrong with it.  It does not check the signature. */
 const char *peer_record_decode(struct dsdn_view bytes, struct peer_record *r);
