@@ -23,6 +23,8 @@ struct buffer {
 
 struct connection {
     int fd;
+    const struct connection_filter *filter;
+    void *filter_self;
     enum connection_protocol protocol;
     unsigned protocols; /* that a client may choose */
     enum { STAGE_CONNECTING, STAGE_HANDSHAKE, STAGE_OPEN, STAGE_FAILED } stage;
@@ -71,6 +73,12 @@ static void fail(struct connection *c, const char *why)
 
 static ssize_t receive(struct connection *c, uint8_t *bytes, size_t cap)
 {
+    if (c->filter) {
+        const char *why = "the other end closed the connection";
+        ssize_t len = c->filter->read(c->filter_self, c->fd, bytes, cap, &why);
+        if (len < 0) fail(c, why);
+        return len;
+    }
     ssize_t len = recv(c->fd, bytes, cap, 0);
     if (len > 0) return len;
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) return 0;
@@ -81,6 +89,13 @@ static ssize_t receive(struct connection *c, uint8_t *bytes, size_t cap)
 /* A failed write does not end reading: the other end may have said why it left. */
 static ssize_t transmit(struct connection *c, const struct iovec *parts, size_t cnt)
 {
+    if (c->filter) {
+        const char *why = "the other end closed the connection";
+        while (cnt && !parts->iov_len) parts++, cnt--;
+        ssize_t len = cnt ? c->filter->write(c->filter_self, c->fd, parts->iov_base, parts->iov_len, &why) : 0;
+        if (len < 0) note_failure(c, why);
+        return len;
+    }
     const struct msghdr message = {.msg_iov = (struct iovec *)(uintptr_t)parts, .msg_iovlen = cnt};
     ssize_t len = sendmsg(c->fd, &message, MSG_NOSIGNAL);
     if (len >= 0) return len;
@@ -297,25 +312,31 @@ static bool add_tls(struct connection *c, struct identity *identity)
     return SSL_set_app_data(c->tls, c);
 }
 
-/* Owns fd in any case. */
-static struct connection *create(int fd, const struct ip_port *address, struct identity *identity)
+void connection_stream_close(const struct connection_stream *stream)
+{
+    if (stream->filter) stream->filter->close(stream->self, stream->fd);
+    (void)close(stream->fd);
+}
+
+static struct connection *create(const struct connection_stream *stream, struct identity *identity)
 {
     struct connection *c = malloc(sizeof *c);
     int yes = 1;
     if (!c) {
-        (void)close(fd);
+        connection_stream_close(stream);
         return NULL;
     }
-    *c = (struct connection){.fd = fd, .protocol = CONNECTION_PLAIN_RPC, .remote.address = *address};
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    *c = (struct connection){
+        .fd = stream->fd, .filter = stream->filter, .filter_self = stream->self, .protocol = CONNECTION_PLAIN_RPC, .remote = stream->remote};
+    (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     if (!identity || add_tls(c, identity)) return c;
     connection_close(c);
     return NULL;
 }
 
-struct connection *connection_accept(int fd, const struct ip_port *from, struct identity *identity, unsigned protocols)
+struct connection *connection_accept(const struct connection_stream *stream, struct identity *identity, unsigned protocols)
 {
-    struct connection *c = create(fd, from, identity);
+    struct connection *c = create(stream, identity);
     if (!c) return NULL;
     c->protocols = protocols;
     c->stage = identity ? STAGE_HANDSHAKE : STAGE_OPEN;
@@ -327,6 +348,24 @@ static bool start_client(struct connection *c)
 {
     SSL_set_connect_state(c->tls);
     return SSL_set_alpn_protos(c->tls, (const uint8_t *)alpn[c->protocol], (unsigned)strlen(alpn[c->protocol])) == 0;
+}
+
+struct connection *connection_over(const struct connection_stream *stream, enum connection_protocol protocol, struct identity *identity)
+{
+    struct connection *c = create(stream, protocol == CONNECTION_PLAIN_RPC ? NULL : identity);
+    if (!c) return NULL;
+    c->protocol = protocol;
+    c->stage = c->tls ? STAGE_HANDSHAKE : STAGE_OPEN;
+    if (!c->tls || start_client(c)) return c;
+    connection_close(c);
+    return NULL;
+}
+
+struct connection *connection_proved(const struct connection_stream *stream, enum connection_protocol protocol)
+{
+    struct connection *c = connection_accept(stream, NULL, 0);
+    if (c) c->protocol = protocol;
+    return c;
 }
 
 int connection_dial_socket(const struct sockaddr *to, socklen_t to_len, enum connection_protocol protocol, struct identity *identity,
@@ -344,14 +383,13 @@ int connection_dial_socket(const struct sockaddr *to, socklen_t to_len, enum con
         errno = failed;
         return rc;
     }
-    struct connection *c = create(fd, &address, protocol == CONNECTION_PLAIN_RPC ? NULL : identity);
-    if (c) c->protocol = protocol;
-    if (!c || (c->tls && !start_client(c))) {
-        connection_close(c);
+    struct connection *c = connection_over(&(struct connection_stream){.fd = fd, .remote.address = address}, protocol, identity);
+    if (!c) {
         int rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a connection to %s", ip_format(&address, text));
         errno = ENOMEM;
         return rc;
     }
+    c->stage = STAGE_CONNECTING;
     *connection = c;
     return DSDN_OK;
 }
@@ -372,10 +410,16 @@ void connection_close(struct connection *c)
         SSL_free(c->tls);
         ERR_clear_error();
     }
-    (void)close(c->fd);
+    connection_stream_close(&(struct connection_stream){.fd = c->fd, .filter = c->filter, .self = c->filter_self});
     buffer_clear(&c->in);
     buffer_clear(&c->out);
     free(c);
+}
+
+const char *connection_way_name(enum connection_way way)
+{
+    static const char *const names[WAY_CNT] = {"tcp", "quic", "websocket", "relay"};
+    return names[way];
 }
 
 int connection_fd(const struct connection *c)

@@ -18,9 +18,16 @@ enum connection_protocol {
     CONNECTION_PLAIN_RPC /* the same messages without TLS */
 };
 
-/* The other end.  Without TLS only the address is set. */
+enum connection_way { WAY_TCP, WAY_QUIC, WAY_WEBSOCKET, WAY_RELAY, WAY_CNT };
+
+/* tcp, quic, websocket, relay */
+const char *connection_way_name(enum connection_way way);
+
+/* The other end.  Without TLS only the first three are set. */
 struct connection_remote {
-    struct ip_port address;
+    struct ip_port address; /* WAY_RELAY: of the relay if we dialled; otherwise of the caller, as the relay says */
+    enum connection_way way;
+    uint8_t relay[32]; /* WAY_RELAY: its key */
     uint8_t key[32];
     uint8_t fingerprint[32]; /* SHA-256 of its certificate */
     uint64_t not_after_ms;
@@ -34,6 +41,29 @@ enum connection_state {
 };
 
 struct connection;
+
+/* A layer between a descriptor and TLS, such as WebSocket framing.  `read` and `write` return as connection_read and
+ * connection_write do, and set *why (static text) with -1.  Neither may hold bytes back: the owner waits for the descriptor alone. */
+struct connection_filter {
+    ssize_t (*read)(void *self, int fd, uint8_t *bytes, size_t cap, const char **why);
+    ssize_t (*write)(void *self, int fd, const uint8_t *bytes, size_t len, const char **why);
+    void (*close)(void *self, int fd); /* frees self; the descriptor is closed afterwards */
+};
+
+/* A connected stream socket that does not block, and where it leads.  A function that is given one owns it, also if it fails. */
+struct connection_stream {
+    int fd;
+    struct connection_remote remote;
+    const struct connection_filter *filter; /* may be NULL */
+    void *self;                             /* the filter's */
+};
+
+void connection_stream_close(const struct connection_stream *stream);
+
+/* connection_over starts TLS as the client; connection_open completes it.  NULL: no memory. */
+struct connection *connection_over(const struct connection_stream *stream, enum connection_protocol protocol, struct identity *identity);
+/* connection_proved is open at once and adds no TLS: a lower layer encrypts, and has filled in all of `remote`.  NULL: no memory. */
+struct connection *connection_proved(const struct connection_stream *stream, enum connection_protocol protocol);
 
 /* connection_dial starts to connect; connection_open completes it.  identity may be NULL for CONNECTION_PLAIN_RPC.  IO, NO_MEMORY. */
 int connection_dial(const struct ip_port *address, enum connection_protocol protocol, struct identity *identity,

@@ -41,9 +41,8 @@ struct pending {
     struct host *host, *group; /* group: NULL unless it is a stranger's */
     enum origin origin;
     enum { PENDING_SILENT, PENDING_QUEUED /* for its turn to shake hands */, PENDING_HANDSHAKE } state;
-    int fd;
-    struct connection *connection; /* owns fd from the handshake on */
-    struct ip_port from;
+    struct connection_stream stream;
+    struct connection *connection; /* owns the stream from the handshake on */
     uint64_t since_ms;
 };
 
@@ -101,13 +100,18 @@ static void forget(struct pending *p)
     uv_close((uv_handle_t *)&p->poll, on_forgotten);
 }
 
+static void close_either(const struct connection_stream *stream, struct connection *c)
+{
+    if (c)
+        connection_close(c);
+    else
+        connection_stream_close(stream);
+}
+
 static void drop(struct pending *p)
 {
     forget(p);
-    if (p->connection)
-        connection_close(p->connection);
-    else
-        (void)close(p->fd);
+    close_either(&p->stream, p->connection);
 }
 
 static void hand_over(struct listener *l, struct connection *c)
@@ -181,7 +185,7 @@ static bool take_turn(struct pending *p)
     if (p->origin == ORIGIN_LOCAL) return true;
     if (rate_wait_ms(&p->host->handshakes, host_rate, 1, now_ms)) return false;
     if (p->group) {
-        if (ip_scope(&p->from) != IP_PRIVATE && rate_wait_ms(&p->group->handshakes, group_rate, 1, now_ms)) return false;
+        if (ip_scope(&p->stream.remote.address) != IP_PRIVATE && rate_wait_ms(&p->group->handshakes, group_rate, 1, now_ms)) return false;
         if (!rate_take(&p->listener->strangers, strangers_rate, 1, now_ms)) return false;
         rate_charge(&p->group->handshakes, group_rate, 1, now_ms);
     }
@@ -195,11 +199,19 @@ static void start_handshake(struct pending *p)
     struct listener *l = p->listener;
     if (!take_turn(p)) return;
     p->state = PENDING_HANDSHAKE;
-    p->connection = connection_accept(p->fd, &p->from, l->options.identity, tls_protocols(l));
+    if (!p->connection) p->connection = connection_accept(&p->stream, l->options.identity, tls_protocols(l));
     if (p->connection)
         shake_hands(p);
     else
         forget(p);
+}
+
+static void queue(struct pending *p)
+{
+    (void)uv_poll_stop(&p->poll);
+    p->state = PENDING_QUEUED;
+    p->host->silent_cnt--;
+    start_handshake(p);
 }
 
 /* ---- the first byte ---- */
@@ -208,20 +220,17 @@ static void read_first_byte(struct pending *p)
 {
     struct listener *l = p->listener;
     uint8_t byte = 0;
-    ssize_t len = recv(p->fd, &byte, 1, MSG_PEEK);
+    ssize_t len = recv(p->stream.fd, &byte, 1, MSG_PEEK);
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) {
         (void)uv_poll_start(&p->poll, UV_READABLE, on_pending);
     } else if (len == 1 && byte == 0x16 && tls_protocols(l)) {
-        (void)uv_poll_stop(&p->poll);
-        p->state = PENDING_QUEUED;
-        p->host->silent_cnt--;
-        start_handshake(p);
+        queue(p);
     } else if (len == 1 && byte == 0) {
         forget(p);
-        hand_over(l, connection_accept(p->fd, &p->from, NULL, 0));
+        hand_over(l, connection_accept(&p->stream, NULL, 0));
     } else if (len == 1 && byte >= 'A' && byte <= 'Z' && l->http.take) {
         forget(p);
-        serve_http(l, p->fd, &p->from);
+        serve_http(l, p->stream.fd, &p->stream.remote.address);
     } else {
         drop(p);
     }
@@ -281,13 +290,15 @@ static struct host *host_of(struct hosts *hosts, uint64_t id)
     return spare;
 }
 
-static void admit(struct listener *l, int fd, const struct ip_port *from)
+/* c: NULL, or the open connection that owns the stream. */
+static void admit(struct listener *l, const struct connection_stream *stream, struct connection *c)
 {
+    const struct ip_port *from = &stream->remote.address;
     struct pending *p = malloc(sizeof *p), **last = &l->first;
-    if (p) *p = (struct pending){.listener = l, .origin = origin_of(l, from), .fd = fd, .from = *from, .since_ms = clock_ticks()};
-    if (!p || uv_poll_init(l->options.loop, &p->poll, fd) != 0) {
+    if (p) *p = (struct pending){.listener = l, .origin = origin_of(l, from), .stream = *stream, .connection = c, .since_ms = clock_ticks()};
+    if (!p || uv_poll_init(l->options.loop, &p->poll, stream->fd) != 0) {
         free(p);
-        (void)close(fd);
+        close_either(stream, c);
         return;
     }
     struct host *host = p->host = p->origin == ORIGIN_LOCAL ? &l->local : host_of(&l->hosts, ip_host(from));
@@ -297,9 +308,25 @@ static void admit(struct listener *l, int fd, const struct ip_port *from)
     l->remote_cnt += p->origin != ORIGIN_LOCAL;
     host->pending_cnt++;
     host->silent_cnt++;
-    read_first_byte(p);
+    if (stream->remote.way == WAY_TCP && !c)
+        read_first_byte(p);
+    else
+        queue(p);
     make_room(l, host);
     if (l->first) start_ticking(l);
+}
+
+void listener_adopt(struct listener *l, const struct connection_stream *stream)
+{
+    if (tls_protocols(l))
+        admit(l, stream, NULL);
+    else
+        connection_stream_close(stream);
+}
+
+void listener_deliver(struct listener *l, struct connection *c)
+{
+    if (c) admit(l, &(struct connection_stream){.fd = connection_fd(c), .remote = *connection_remote(c)}, c);
 }
 
 static void on_acceptable(uv_poll_t *poll, int status, int events)
@@ -314,8 +341,7 @@ static void on_acceptable(uv_poll_t *poll, int status, int events)
         if (fd < 0 && errno == EAGAIN) return;
         exhausted = fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM);
         if (fd < 0) continue;
-        const struct ip_port from = ip_from_socket((struct sockaddr *)&address);
-        admit(l, fd, &from);
+        admit(l, &(struct connection_stream){.fd = fd, .remote.address = ip_from_socket((struct sockaddr *)&address)}, NULL);
     }
     if (!exhausted) return;
     l->paused = true;

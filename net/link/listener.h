@@ -44,6 +44,12 @@ struct ip_port listener_address(const struct listener *l);
 void listener_handle(struct listener *l, enum connection_protocol protocol, void (*take)(void *self, struct connection *c),
                      void *self);
 
+/* listener_adopt takes a stream that came by another way, such as a WebSocket or a relay's circuit.  The listener is its TLS server;
+ * plain RPC and HTTP are not served on it.  It counts against the limits of stream->remote.address. */
+void listener_adopt(struct listener *l, const struct connection_stream *stream);
+/* listener_deliver takes an open connection (connection_proved), which waits for its turn as a handshake does. */
+void listener_deliver(struct listener *l, struct connection *c);
+
 /* listener_handle_http does so for HTTP, of which nothing has been read.  Only connections that were made to the IP address of `at`
  * are given to `take`, or all if that is unspecified.  Any other is answered with 403. */
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),

@@ -19,8 +19,8 @@ void connection_start_up(void);
 /* connection_configure installs the checks of the handshake. */
 void connection_configure(SSL_CTX *context);
 
-/* connection_accept owns fd, also when it returns NULL (no memory).  protocols: a bit for each one that ALPN may choose.
+/* connection_accept returns NULL without memory.  protocols: a bit for each one that ALPN may choose.
  * Without an identity the connection is plain RPC. */
-struct connection *connection_accept(int fd, const struct ip_port *from, struct identity *identity, unsigned protocols);
+struct connection *connection_accept(const struct connection_stream *stream, struct identity *identity, unsigned protocols);
 
 #endif

@@ -1,0 +1,76 @@
+/* dial.h: connects to a target by racing the ways to it (docs/formats/transports.md).
+ *
+ * A route is a way (way.h) and an address.  Routes start one after another, each after a delay or as soon as all before it have
+ * failed, and the first connection that the caller accepts wins.  Like a connection, a dial belongs to no event loop:
+ *
+ *     dial_new(...);  dial_add_address(d, &address, 0);
+ *     while (dial_advance(d, &c) == CONNECTION_WANTS_READ) wait until dial_fd(d) is readable;
+ *
+ * A dial has no deadline of its own.  A dialer and its dials are used by one thread. */
+#ifndef DSDN_NET_LINK_DIAL_H
+#define DSDN_NET_LINK_DIAL_H
+
+#include "net/link/connection.h"
+
+enum {
+    DIAL_ROUTES = 32,               /* of one dial; more are ignored */
+    DIAL_DELAY_MS = 250,            /* from one route to the next */
+    DIAL_RPC_DELAY_MS = 500,        /* after the first route of a transfer, where TCP is worth waiting for */
+    DIAL_REFUSED_MS = 1000,         /* that QUIC still has after the address has refused TCP */
+    DIAL_MEMORY_MS = 5 * 60 * 1000, /* that a route which won against the usual order goes first */
+};
+
+#define WAYS_ALL ((1u << WAY_CNT) - 1)
+
+/* What the dials of one owner share: which ways are allowed, the state of those ways, and which routes have worked. */
+struct dialer;
+struct dial;
+
+/* ways: a bit (1 << way) for each one that may be used; 0: all.  NULL: no memory. */
+struct dialer *dialer_new(unsigned ways);
+/* After its dials.  NULL is fine. */
+void dialer_free(struct dialer *dialer);
+/* dialer_share sets way_request.shared before the first dial, for example to the listener's QUIC endpoint.  It stays the caller's. */
+void dialer_share(struct dialer *dialer, enum connection_way way, void *shared);
+
+struct dial_options {
+    enum connection_protocol protocol; /* peer links prefer QUIC, the others TCP; plain RPC has TCP only */
+    struct identity *identity;
+    uint8_t key[32]; /* that must answer; zero: any, and relays cannot be used */
+    unsigned ways;   /* limits the dialer's further; 0: does not */
+    /* Returns NULL, or why an open connection is of no use (static text).  NULL: the key is compared. */
+    const char *(*check)(void *self, const struct connection *c);
+    void *self;
+};
+
+/* NULL: errno says why. */
+struct dial *dial_new(struct dialer *dialer, const struct dial_options *options);
+/* Nobody may watch the descriptor any more.  NULL is fine. */
+void dial_free(struct dial *d);
+
+/* These add routes, also to a dial that is under way or has failed; call dial_advance afterwards.  A route is added only once.
+ * interface: of a link-local IPv6 address; otherwise 0. */
+void dial_add_address(struct dial *d, const struct ip_port *address, uint32_t interface);
+void dial_add_relay(struct dial *d, const uint8_t relay[32], const struct ip_port *address);
+
+int dial_fd(const struct dial *d);
+/* Returns CONNECTION_WANTS_READ, CONNECTION_FAILED, or CONNECTION_OPEN with a connection that is now the caller's. */
+enum connection_state dial_advance(struct dial *d, struct connection **connection);
+
+struct dial_result {
+    enum connection_way way;
+    struct ip_port address;
+    const char *failure; /* static text; NULL: it has not failed */
+    bool reached;        /* the other end accepted the connection */
+    bool met_plain;      /* see connection_met_plain */
+};
+
+/* The routes that were started.  NULL after the last. */
+const struct dial_result *dial_result(const struct dial *d, uint32_t index);
+/* dial_failure is the most telling reason, as static text. */
+const char *dial_failure(const struct dial *d);
+/* dial_explain writes the reason of each route, as in "quic: no answer; tcp: Connection refused", and returns out.  A single
+ * route's reason has no prefix. */
+const char *dial_explain(const struct dial *d, char *out, size_t cap);
+
+#endif

@@ -1,0 +1,36 @@
+/* ways.c: the table of ways, and TCP. */
+#include "net/link/way.h"
+
+#include <errno.h>
+
+static void *tcp_start(const struct way_request *request, const char **why)
+{
+    struct sockaddr_storage to;
+    struct connection *c;
+    socklen_t len = ip_to_socket(&request->address, &to);
+    if (to.ss_family == AF_INET6) ((struct sockaddr_in6 *)&to)->sin6_scope_id = request->interface;
+    if (connection_dial_socket((struct sockaddr *)&to, len, request->protocol, request->identity, &c, NULL)) *why = strerrordesc_np(errno);
+    return c;
+}
+
+static enum connection_state tcp_advance(void *attempt, struct way_step *step)
+{
+    step->connection = attempt;
+    return CONNECTION_OPEN;
+}
+
+static void tcp_end(void *attempt)
+{
+    (void)attempt;
+}
+
+static const struct way tcp_way = {.start = tcp_start, .advance = tcp_advance, .end = tcp_end};
+
+static const struct way *const ways[WAY_CNT] = {
+    [WAY_TCP] = &tcp_way,
+};
+
+const struct way *way_find(enum connection_way way)
+{
+    return ways[way];
+}
