@@ -21,7 +21,7 @@ static void as_handshake(const uint8_t *data, size_t size)
     int fds[2];
     if (!identity && (dsdn_sign_self_test(NULL) || identity_new(NULL, IDENTITY_NO_EXPIRY, &identity, NULL))) abort();
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) != 0) abort();
-    struct connection *c = connection_accept(fds[0], &(struct ip_port){.port = 1}, identity, 1 << CONNECTION_PEER | 1 << CONNECTION_RPC);
+    struct connection *c = connection_accept(&(struct connection_stream){.fd = fds[0]}, identity, 1 << CONNECTION_PEER | 1 << CONNECTION_RPC);
     for (size_t at = 0, len = size / 2 + 1; at < size; at += len) {
         (void)send(fds[1], data + at, len < size - at ? len : size - at, MSG_NOSIGNAL);
         if (connection_open(c) == CONNECTION_OPEN) abort(); /* a recording cannot finish a handshake */
