@@ -16,6 +16,7 @@ enum {
     KIND_FIND_NODE = 0x70,
     KIND_DHT_GET = 0x71,
     KIND_DHT_PUT = 0x72,
+    DHT_CAPABILITY = 1 << 1,
     DHT_K = 20,
     DHT_ALPHA = 3,
     DHT_SERVICES = 16,  /* of one key */
@@ -31,8 +32,8 @@ struct dht_options {
     const struct dsdn_sign_key *key; /* the swarm's; it must outlive the DHT */
     /* Our record, which is published whenever its counter changes.  One that names no way to reach us is not published. */
     const struct peer_record *(*record)(void *self);
-    /* Others can connect to us, so we serve the DHT. */
-    bool (*reachable)(void *self);
+    /* The port at which others can connect to us.  0: they cannot, so we do not serve the DHT. */
+    uint16_t (*reachable)(void *self);
     void *self;
 };
 

@@ -60,6 +60,9 @@ static void send_hello(struct link *l)
     uint8_t bytes[HELLO_MAX];
     struct hello h = {.major = P2P_MAJOR, .minor = P2P_MINOR, .role = s->claim, .port = s->options.port, .seen = l->peer.address};
     h.class_ = s->claim == ROLE_STORAGE ? s->options.class_ : CLASS_NONE;
+    for (uint32_t i = 0; i < PROTOCOLS_MAX; i++)
+        if (s->protocols[i].protocol) h.capabilities |= s->protocols[i].protocol->capabilities;
+    if (l->peer.is_short) h.capabilities |= CAPABILITY_SHORT;
     memcpy(h.genesis, s->options.genesis, 32);
     memcpy(h.name, s->name, sizeof h.name);
     (void)swarm_send(&l->peer, KIND_HELLO, (struct dsdn_view){bytes, hello_encode(&h, bytes)});
@@ -84,11 +87,12 @@ static void stop(struct link *l, enum link_state state, enum bye_reason reason, 
     if (l->state < LINK_CLOSING) {
         l->end = (struct swarm_end){
             .address = l->peer.address, .outbound = l->peer.outbound, .was_up = l->state == LINK_UP, .reason = reason, .time_ms = s->time_ms};
+        l->end.id = l->peer.id;
         memcpy(l->end.key, l->peer.key, 32);
         peer_text((struct dsdn_view){(const uint8_t *)text, text ? strlen(text) : 0}, l->end.text, sizeof l->end.text);
         if (l->state == LINK_UP) link_leave_rates(l);
-        if (l->state == LINK_UP) s->counters.disconnects[reason]++, s->up_cnt--;
-        if (l->state == LINK_GREETING && reason != BYE_PEX_COMPLETED) s->counters.handshake_failures[reason]++;
+        if (l->state == LINK_UP && !l->peer.is_short) s->counters.disconnects[reason]++, s->up_cnt--;
+        if (l->state == LINK_GREETING && reason != BYE_PEX_COMPLETED && !l->peer.is_short) s->counters.handshake_failures[reason]++;
         l->deadline_ms = s->now_ms + LINGER_MS;
     }
     if (state > l->state) l->state = state;
@@ -118,7 +122,7 @@ static void leave(struct link *l, uint32_t slot)
 {
     const struct swarm *s = l->swarm;
     const struct swarm_protocol *p = s->protocols[slot].protocol;
-    if (p && p->down && l->announced) p->down(s->protocols[slot].self, &l->peer);
+    if (link_is_heard(l, p) && p->down && l->announced) p->down(s->protocols[slot].self, &l->peer);
     free(l->states[slot]);
     l->states[slot] = NULL;
 }
@@ -144,9 +148,10 @@ static void report_end(struct link *l)
         if (l->requests[i].number) link_finish_request(l, &l->requests[i], SWARM_CLOSED, nothing);
     for (uint32_t i = 0; i < PROTOCOLS_MAX; i++) leave(l, i);
     l->announced = false;
-    remember(s, &l->end);
+    if (!l->peer.is_short || l->end.reason == BYE_BANNED) remember(s, &l->end);
     for (uint32_t i = 0; i < PROTOCOLS_MAX; i++)
-        if (s->protocols[i].protocol && s->protocols[i].protocol->ended) s->protocols[i].protocol->ended(s->protocols[i].self, &l->end);
+        if (link_is_heard(l, s->protocols[i].protocol) && s->protocols[i].protocol->ended)
+            s->protocols[i].protocol->ended(s->protocols[i].self, &l->end);
 }
 
 static void free_link(struct link *l)
@@ -176,7 +181,7 @@ static void greet(struct link *l)
     struct swarm *s = l->swarm;
     l->state = LINK_GREETING;
     l->deadline_ms = s->now_ms + HELLO_MS;
-    s->counters.handshakes++;
+    s->counters.handshakes += !l->peer.is_short;
     (void)swarm_standing(s, l->peer.key, &l->peer.standing);
     if (dsdn_equal32(l->peer.key, s->options.key))
         link_end(l, BYE_DUPLICATE, "both ends have the same key");
@@ -188,15 +193,18 @@ static void greet(struct link *l)
         send_hello(l);
 }
 
-static bool dial(struct swarm *s, const struct ip_port *address, const uint8_t *key, bool probe)
+enum dial_kind { DIAL_LASTING, DIAL_PROBE, DIAL_SHORT };
+
+static bool dial(struct swarm *s, const struct ip_port *address, const uint8_t *key, enum dial_kind kind)
 {
     const char *why = "the connection failed";
     struct link *l = add_link(s, address, key);
     if (!l) return false;
     l->peer.outbound = true;
-    l->probe = probe;
+    l->probe = kind == DIAL_PROBE;
+    l->peer.is_short = kind == DIAL_SHORT;
     l->deadline_ms = s->now_ms + s->options.connect_ms;
-    s->counters.dials++;
+    s->counters.dials += !l->peer.is_short;
     l->transport = s->transport.dial(s->transport.self, &l->peer, &why);
     if (!l->transport) swarm_closed(&l->peer, why);
     return true;
@@ -204,21 +212,26 @@ static bool dial(struct swarm *s, const struct ip_port *address, const uint8_t *
 
 bool swarm_dial(struct swarm *s, const struct ip_port *address, const uint8_t *key)
 {
-    return dial(s, address, key, false);
+    return dial(s, address, key, DIAL_LASTING);
+}
+
+uint64_t swarm_dial_short(struct swarm *s, const struct ip_port *address, const uint8_t key[32])
+{
+    return dial(s, address, key, DIAL_SHORT) ? s->last_id : 0;
 }
 
 bool swarm_probe(struct swarm *s, const struct ip_port *address, const uint8_t key[32])
 {
-    return dial(s, address, key, true);
+    return dial(s, address, key, DIAL_PROBE);
 }
 
 void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
 {
     struct link *l = link_of(peer);
     if (l->state != LINK_DIALLING) return;
-    l->swarm->counters.dials_connected++;
+    l->swarm->counters.dials_connected += !peer->is_short;
     if (!dsdn_zero32(peer->key) && !dsdn_equal32(peer->key, key)) {
-        l->swarm->counters.handshakes++;
+        l->swarm->counters.handshakes += !peer->is_short;
         l->state = LINK_GREETING;
         link_end(l, BYE_INVALID_HANDSHAKE, "another key answers at this address");
         return;
@@ -256,7 +269,7 @@ struct swarm_peer *swarm_accept(struct swarm *s, void *link, const uint8_t key[3
 static bool join(struct link *l, uint32_t slot)
 {
     const struct swarm_protocol *p = l->swarm->protocols[slot].protocol;
-    return !p || !p->peer_size || (l->states[slot] = calloc(1, p->peer_size));
+    return !link_is_heard(l, p) || !p->peer_size || (l->states[slot] = calloc(1, p->peer_size));
 }
 
 static void come_up(struct link *l)
@@ -271,13 +284,18 @@ static void come_up(struct link *l)
     l->state = LINK_UP;
     l->announced = true;
     l->peer.since_ms = s->now_ms;
-    s->up_cnt++;
-    s->counters.handshakes_succeeded++;
-    s->counters.roles_seen[l->peer.hello.role]++;
-    s->counters.classes_seen[l->peer.hello.class_ == CLASS_NONE ? 2 : l->peer.hello.class_]++;
+    if (l->peer.is_short) {
+        l->deadline_ms = s->now_ms + SWARM_SHORT_MS;
+    } else {
+        s->up_cnt++;
+        s->counters.handshakes_succeeded++;
+        s->counters.roles_seen[l->peer.hello.role]++;
+        s->counters.classes_seen[l->peer.hello.class_ == CLASS_NONE ? 2 : l->peer.hello.class_]++;
+    }
     refresh_role(l, 0);
     for (uint32_t i = 0; i < PROTOCOLS_MAX; i++)
-        if (s->protocols[i].protocol && s->protocols[i].protocol->up) s->protocols[i].protocol->up(s->protocols[i].self, &l->peer);
+        if (link_is_heard(l, s->protocols[i].protocol) && s->protocols[i].protocol->up)
+            s->protocols[i].protocol->up(s->protocols[i].self, &l->peer);
 }
 
 static void take_hello(struct link *l, struct dsdn_view body)
@@ -302,6 +320,7 @@ static void take_hello(struct link *l, struct dsdn_view body)
         refresh_role(l, 0);
     } else {
         l->peer.hello = h;
+        if (!l->peer.outbound && h.capabilities & CAPABILITY_SHORT) l->peer.is_short = true, l->swarm->counters.handshakes--;
         if (link_admit(l)) come_up(l);
     }
 }
@@ -352,6 +371,10 @@ static void watch_up(struct link *l, bool refresh)
     uint64_t now_ms = l->swarm->now_ms;
     for (uint32_t i = 0; i < SWARM_REQUESTS_MAX && l->request_cnt; i++)
         if (l->requests[i].number && now_ms >= l->requests[i].deadline_ms) link_finish_request(l, &l->requests[i], SWARM_TIMEOUT, nothing);
+    if (l->peer.is_short) {
+        if (now_ms >= l->deadline_ms) link_end(l, BYE_TIMEOUT, "a short link lasts at most 15 seconds");
+        return;
+    }
     if (now_ms - l->heard_ms >= SILENT_MS) link_end(l, BYE_TIMEOUT, "nothing was received for a minute");
     if (l->queued && now_ms - l->drained_ms >= STALLED_MS) link_end(l, BYE_TIMEOUT, "nothing was read for 30 seconds");
     uint64_t pause_ms = l->peer.rtt_ms && now_ms - l->heard_ms < PING_MS ? MEASURE_MS : PING_MS;
@@ -426,7 +449,7 @@ int swarm_add(struct swarm *s, const struct swarm_protocol *protocol, void *self
     s->protocols[slot].self = self;
     own(s, protocol->kinds, slot);
     for (struct link *l = s->links; l && protocol->up; l = l->next)
-        if (l->announced) protocol->up(self, &l->peer);
+        if (l->announced && link_is_heard(l, protocol)) protocol->up(self, &l->peer);
     return DSDN_OK;
 }
 
@@ -486,7 +509,7 @@ void swarm_free(struct swarm *s)
 struct swarm_peer *swarm_next(const struct swarm *s, const struct swarm_peer *after)
 {
     struct link *l = after ? link_of(after)->next : s->links;
-    while (l && l->state != LINK_UP) l = l->next;
+    while (l && (l->state != LINK_UP || l->peer.is_short)) l = l->next;
     return l ? &l->peer : NULL;
 }
 

@@ -20,6 +20,8 @@ enum {
     SWARM_REQUESTS_MAX = 32, /* open requests to one peer */
     SWARM_ENDS = 256,        /* ended links that are remembered */
     SWARM_TEXT_CAP = 120,
+    SWARM_SHORT_MS = 15000, /* the longest life of a short link */
+    SWARM_SHORT_INBOUND = 64,
 };
 
 struct swarm;
@@ -37,6 +39,7 @@ struct swarm_peer {
     uint8_t key[32];
     struct ip_port address; /* as dialled, or where the connection came from */
     bool outbound;
+    bool is_short;            /* see swarm_dial_short */
     struct hello hello;       /* what it claims */
     struct standing standing; /* refreshed every second */
     enum peer_role role;      /* from the log; the claim for a bootstrap node, and while there is no current state */
@@ -54,6 +57,7 @@ static inline bool swarm_is_unproven(const struct swarm_peer *peer)
 
 /* A link or an attempt that has ended. */
 struct swarm_end {
+    uint64_t id;     /* of its swarm_peer */
     uint8_t key[32]; /* zero: none was expected or proved */
     struct ip_port address;
     bool outbound;
@@ -104,6 +108,8 @@ struct swarm_kind {
 struct swarm_protocol {
     const struct swarm_kind *kinds;
     size_t peer_size; /* zeroed bytes that it gets for each peer: swarm_state */
+    uint64_t capabilities; /* bits that it adds to HELLO on later links */
+    bool short_links;      /* its callbacks are also called for short links */
     void (*up)(void *self, struct swarm_peer *peer);
     void (*down)(void *self, struct swarm_peer *peer);
     void (*message)(void *self, struct swarm_peer *peer, const struct swarm_message *m);
@@ -158,6 +164,9 @@ struct swarm_peer *swarm_find_id(const struct swarm *s, uint64_t id);
 
 /* swarm_dial ends in `up` or `ended`.  key: the one that must answer; NULL: any.  False: no memory, and neither is called. */
 bool swarm_dial(struct swarm *s, const struct ip_port *address, const uint8_t *key);
+/* swarm_dial_short opens a link for a few requests, beside any other link to that key.  At both ends only protocols with `short_links`
+ * hear of it, and swarm_next, swarm_count, swarm_find and the counters of links leave it out.  Returns its id; 0: no memory. */
+uint64_t swarm_dial_short(struct swarm *s, const struct ip_port *address, const uint8_t key[32]);
 /* swarm_probe only checks that the key answers there, and leaves a link with it alone.  It ends in `ended`, with BYE_PEX_COMPLETED
  * if the key answered. */
 bool swarm_probe(struct swarm *s, const struct ip_port *address, const uint8_t key[32]);

@@ -50,7 +50,7 @@ void swarm_clear_bans(struct swarm *s)
 
 static bool is_inbound(const struct link *l)
 {
-    return !l->peer.outbound && link_is_open(l);
+    return !l->peer.outbound && !l->peer.is_short && link_is_open(l);
 }
 
 /* The network depends on these two roles, and their number is limited by the log. */
@@ -172,9 +172,32 @@ static bool replaces(const struct link *l, const struct link *old)
     return l->peer.outbound == (memcmp(s->options.key, l->peer.key, 32) < 0);
 }
 
+/* Short links have places of their own, and a newcomer takes that of the oldest.  Strangers cannot displace registered nodes. */
+static bool admit_short(struct link *l)
+{
+    const struct ip_port *from = &l->peer.address;
+    struct link *victim = NULL;
+    uint32_t all = 0, of_host = 0, of_group = 0;
+    for (struct link *other = l->swarm->links; other; other = other->next) {
+        if (other->state != LINK_UP || other->peer.outbound || !other->peer.is_short) continue;
+        all++;
+        if (is_stranger(other) ? !victim || !is_stranger(victim) : !victim && !is_stranger(l)) victim = other;
+        if (is_stranger(other) && !is_stranger(l)) continue;
+        of_host += ip_host(&other->peer.address) == ip_host(from);
+        of_group += ip_group(&other->peer.address) == ip_group(from);
+    }
+    bool crowded = ip_scope(from) != IP_LOOPBACK && (of_host >= PER_HOST || (ip_scope(from) == IP_PUBLIC && of_group >= PER_GROUP));
+    if (crowded || (all >= SWARM_SHORT_INBOUND && !victim))
+        link_end(l, BYE_TOO_MANY_PEERS, "too many short links");
+    else if (all >= SWARM_SHORT_INBOUND)
+        link_end(victim, BYE_TOO_MANY_PEERS, "its place went to a newer peer");
+    return link_is_open(l);
+}
+
 bool link_admit(struct link *l)
 {
     struct swarm *s = l->swarm;
+    if (l->peer.is_short) return l->peer.outbound || admit_short(l);
     struct link *old = link_of(swarm_find(s, l->peer.key));
     uint32_t inbound = 0;
     if (old) link_end(replaces(l, old) ? old : l, BYE_DUPLICATE, "there is another link to this key");

@@ -13,6 +13,7 @@ enum {
     UNFINISHED_MAX = 32 << 20,  /* of messages that nobody asked for, on all links */
     HISTORY_REQUEST_MAX = 128,
     DEPARTED = 64,
+    CAPABILITY_SHORT = 1 << 5,
 };
 
 enum link_state {
@@ -117,6 +118,11 @@ static inline struct link *link_of(const struct swarm_peer *peer)
 static inline bool link_is_open(const struct link *l)
 {
     return l->state == LINK_GREETING || l->state == LINK_UP;
+}
+
+static inline bool link_is_heard(const struct link *l, const struct swarm_protocol *p)
+{
+    return p && (p->short_links || !l->peer.is_short);
 }
 
 /* ---- swarm.c ---- */

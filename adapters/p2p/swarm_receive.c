@@ -68,7 +68,7 @@ static void dispatch(struct link *l, const struct swarm_message *m)
     uint8_t owner = s->owners[m->kind];
     if (s->kinds[m->kind] && owner == PROTOCOLS_MAX)
         link_message(l, m);
-    else if (s->kinds[m->kind] && s->protocols[owner].protocol->message)
+    else if (s->kinds[m->kind] && link_is_heard(l, s->protocols[owner].protocol) && s->protocols[owner].protocol->message)
         s->protocols[owner].protocol->message(s->protocols[owner].self, &l->peer, m);
     else
         swarm_respond(&l->peer, m->kind, m->request, SWARM_UNSUPPORTED, nothing);
