@@ -78,7 +78,7 @@ static int ask(struct dsdn *a, struct adopt_node *n, struct adopter *adopter, st
         size_t len = strlen(failures);
         (void)snprintf(failures + len, sizeof failures - len, "%s%.80s: %.119s", len ? "; " : "", code->addresses[i], failure);
     }
-    return dsdn_fail(error, DSDN_E_IO, "node %s cannot be reached (%s). Open or forward its port, or give its address with --addr", n->name, failures);
+    return dsdn_fail(error, DSDN_E_IO, "node %s cannot be reached (%s). Open or forward its port, run this in its network, or give its address with --addr", n->name, failures);
 }
 
 /* ---- the plan ---- */

@@ -104,6 +104,8 @@ const struct book *discovery_book(const struct discovery *d);
 int64_t discovery_score(const struct discovery *d, const struct book_entry *e);
 /* Our own record: its addresses are those at which we believe to be reachable, public ones first. */
 const struct peer_record *discovery_record(const struct discovery *d);
+/* discovery_set_routes puts what reach.h has found into our record.  outer_port: of a port mapping that works; 0: none. */
+void discovery_set_routes(struct discovery *d, uint16_t outer_port, const struct peer_relay *relays, uint32_t relay_cnt);
 const struct discovery_counters *discovery_counters(const struct discovery *d);
 
 #endif

@@ -93,6 +93,7 @@ struct discovery {
 
     struct peer_record own;
     struct ip_port observed[OWN_KINDS];
+    uint16_t outer_port; /* of the public IPv4 address; 0: the one that we listen on */
     struct source *own_name; /* NULL: none was given */
 
     struct offer *offers;

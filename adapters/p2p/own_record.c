@@ -63,6 +63,7 @@ static void add_addresses(const struct discovery *d, struct peer_record *r)
     enum ip_scope scope = ip_scope(&bound);
     for (const struct ip_port *a = d->observed; a < d->observed + OWN_KINDS; a++)
         if (a->port && (scope == IP_INVALID || (scope == IP_PRIVATE && ip_scope(a) == IP_PUBLIC))) r->addresses[r->address_cnt++] = *a;
+    if (d->outer_port && r->address_cnt && ip_equal(&r->addresses[0], &d->observed[0])) r->addresses[0].port = d->outer_port;
     bound.port = swarm_options(d->swarm)->port;
     if (scope != IP_INVALID) r->addresses[r->address_cnt++] = bound;
 }
@@ -80,13 +81,28 @@ void own_record_outdo(struct discovery *d, uint64_t counter)
 void own_record_update(struct discovery *d)
 {
     const struct swarm_options *ours = swarm_options(d->swarm);
-    struct peer_record r = {.counter = d->own.counter, .role = ours->role, .class_ = ours->class_};
+    struct peer_record r = {.counter = d->own.counter, .role = ours->role, .class_ = ours->class_, .relay_cnt = d->own.relay_cnt};
+    memcpy(r.relays, d->own.relays, sizeof r.relays);
     memcpy(r.key, ours->key, 32);
     if (ours->port) add_addresses(d, &r);
     bool same = r.address_cnt == d->own.address_cnt;
     for (uint32_t i = 0; i < r.address_cnt; i++) same &= peer_record_names(&d->own, &r.addresses[i]);
     d->own = r;
     if (!same) own_record_outdo(d, d->book->counter);
+}
+
+void discovery_set_routes(struct discovery *d, uint16_t outer_port, const struct peer_relay *relays, uint32_t relay_cnt)
+{
+    bool same = relay_cnt == d->own.relay_cnt;
+    for (uint32_t i = 0; i < relay_cnt; i++) {
+        same &= dsdn_equal32(d->own.relays[i].key, relays[i].key) && ip_equal(&d->own.relays[i].address, &relays[i].address);
+        d->own.relays[i] = relays[i];
+    }
+    d->own.relay_cnt = relay_cnt;
+    d->outer_port = outer_port;
+    own_record_update(d);
+    if (!same) own_record_outdo(d, d->book->counter);
+    d->step_ms = 0;
 }
 
 /* A peer gets only the addresses that mean something to it. */
@@ -96,7 +112,9 @@ void own_record_send(struct discovery *d, struct swarm_peer *peer)
     if (!c->record_due) return;
     uint8_t bytes[PEER_RECORD_MAX];
     struct peer_record r = d->own;
-    r.address_cnt = 0;
+    r.address_cnt = r.relay_cnt = 0;
+    for (const struct peer_relay *relay = d->own.relays; relay < d->own.relays + d->own.relay_cnt; relay++)
+        if (peer_address_usable(&relay->address, ip_scope(&peer->address))) r.relays[r.relay_cnt++] = *relay;
     for (const struct ip_port *a = d->own.addresses; a < d->own.addresses + d->own.address_cnt; a++)
         if (peer_address_usable(a, ip_scope(&peer->address))) r.addresses[r.address_cnt++] = *a;
     if (!r.address_cnt)

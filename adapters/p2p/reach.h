@@ -12,7 +12,7 @@ enum {
     KIND_CIRCUIT = 0x7a,
     REACH_WITNESSES = 3,     /* peers that dial back in one check */
     REACH_RESERVATIONS = 32, /* that a relay holds */
-    REACH_TOKEN_LEN = 16,
+    REACH_TOKEN_LEN = 32,
 };
 
 enum reach_state {
@@ -42,11 +42,12 @@ struct reach_status {
 /* The callbacks may be NULL. */
 struct reach_options {
     uint16_t port; /* at which peers are asked to dial back; 0: the one that we listen on */
-    bool relays;   /* hold reservations for others while we are reachable */
+    /* Whether the log has this node, ours too, so that it may hold reservations. */
+    bool (*is_registered)(void *self, const uint8_t key[32]);
     /* The state, the address or the relays have changed. */
     void (*changed)(void *self, const struct reach_status *status);
     /* A caller waits at one of our relays: connect to it with the token. */
-    void (*called)(void *self, const struct ip_port *relay, const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller);
+    void (*called)(void *self, const struct peer_relay *relay, const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller);
     /* No linked peer gives us a reservation, so another link would help. */
     void (*lacks_relay)(void *self);
     void *self;

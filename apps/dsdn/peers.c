@@ -195,6 +195,7 @@ static void print_check(const json_t *reply)
             printf("ok, role %s, key %.16s, peers offered: %lld\n", role_title(TEXT(r, "role")), TEXT(r, "node_id"), number(r, "offered"));
     }
     if (!json_array_size(results)) puts("no seed or static peer is configured");
+    if (member(reply, "reach")) printf("reach: %s\n", TEXT(reply, "reach_summary"));
 }
 
 static const struct action {

@@ -1,6 +1,7 @@
 #include "net/link/listener.h"
 
 #include "net/clock.h"
+#include "net/link/circuit.h"
 #include "net/link/private.h"
 #include "net/rate.h"
 #include "net/rpc/resolve.h"
@@ -64,6 +65,10 @@ struct listener {
         void *self;
         struct ip_port at;
     } http;
+    struct {
+        void (*take)(void *self, int fd, const struct ip_port *from);
+        void *self;
+    } circuits;
     struct pending *first; /* the oldest */
     uint32_t remote_cnt;
     struct rate strangers;
@@ -225,6 +230,9 @@ static void read_first_byte(struct pending *p)
         (void)uv_poll_start(&p->poll, UV_READABLE, on_pending);
     } else if (len == 1 && byte == 0x16 && tls_protocols(l)) {
         queue(p);
+    } else if (len == 1 && byte == CIRCUIT_MARK && l->circuits.take) {
+        forget(p);
+        l->circuits.take(l->circuits.self, p->stream.fd, &p->stream.remote.address);
     } else if (len == 1 && byte == 0) {
         forget(p);
         hand_over(l, connection_accept(&p->stream, NULL, 0));
@@ -463,6 +471,12 @@ void listener_handle(struct listener *l, enum connection_protocol protocol, void
 {
     l->handlers[protocol].take = take;
     l->handlers[protocol].self = self;
+}
+
+void listener_handle_circuits(struct listener *l, void (*take)(void *self, int fd, const struct ip_port *from), void *self)
+{
+    l->circuits.take = take;
+    l->circuits.self = self;
 }
 
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),

@@ -44,6 +44,9 @@ struct ip_port listener_address(const struct listener *l);
 void listener_handle(struct listener *l, enum connection_protocol protocol, void (*take)(void *self, struct connection *c),
                      void *self);
 
+/* listener_handle_circuits gives `take` the sockets whose first byte, still unread, opens a circuit (relay.h). */
+void listener_handle_circuits(struct listener *l, void (*take)(void *self, int fd, const struct ip_port *from), void *self);
+
 /* listener_adopt takes a stream that came by another way, such as a WebSocket or a relay's circuit.  The listener is its TLS server;
  * plain RPC and HTTP are not served on it.  It counts against the limits of stream->remote.address. */
 void listener_adopt(struct listener *l, const struct connection_stream *stream);

@@ -1,6 +1,8 @@
 /* ways.c: the table of ways, and TCP. */
 #include "net/link/way.h"
 
+#include "net/link/relay.h"
+
 #include <errno.h>
 
 static void *tcp_start(const struct way_request *request, const char **why)
@@ -28,6 +30,7 @@ static const struct way tcp_way = {.start = tcp_start, .advance = tcp_advance, .
 
 static const struct way *const ways[WAY_CNT] = {
     [WAY_TCP] = &tcp_way,
+    [WAY_RELAY] = &relay_way,
 };
 
 const struct way *way_find(enum connection_way way)

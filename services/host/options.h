@@ -14,7 +14,7 @@ struct peering_options {
     const char *address;   /* HOST[:PORT] at which others reach it */
     const char *network;   /* the name that the network must have */
     uint32_t history_days; /* UINT32_MAX: all */
-    uint32_t serve_mbit, strangers_kib;
+    uint32_t serve_mbit, relay_mbit, strangers_kib;
     bool datacenter; /* a node's class */
 };
 struct control_calls;

@@ -4,6 +4,7 @@
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/control/feed.h"
+#include "services/host/p2p/reach.h"
 
 static void write_heights(const struct heights *heights, struct dsdn_text *t)
 {
@@ -44,6 +45,7 @@ void host_write_peer_members(const struct host *h, struct dsdn_text *t)
     census_write("known", &known, t);
     dsdn_text_member_u64(t, "received_bytes", counters->received);
     dsdn_text_member_u64(t, "sent_bytes", counters->sent);
+    p2p_write_reach(p, t);
     if (!p->follower) return;
     dsdn_text_key(t, "heights");
     dsdn_text_open(t, '{');
@@ -163,6 +165,27 @@ static void put_discovery(const struct discovery *d, struct dsdn_text *t)
     put(t, "bootstrap_time_to_first_required_peer_ms", "time until the first link with a required role; 0: none yet", c->first_required_ms);
 }
 
+static const char *reach_label(unsigned index)
+{
+    return reach_state_name((enum reach_state)index);
+}
+
+static void put_reach(const struct p2p *p, struct dsdn_text *t)
+{
+    static const struct label by_state = {"state", REACH_STATE_CNT, reach_label};
+    const struct reach_status *s = reach_status(p->reach);
+    const struct relay_counters *c = p2p_relay_counters(p);
+    put_bits(t, "dsdn_reach_state", "1 for the way in which others reach this process", &by_state, (uint8_t)(1u << s->state));
+    put(t, "dsdn_reach_relays", "relays at which this node has a reservation", s->relay_cnt);
+    put(t, "dsdn_reach_checks_total", "checks of its own port that peers answered", s->checks);
+    put(t, "dsdn_reach_dial_backs_total", "ports of peers that it checked", s->dial_backs);
+    put(t, "dsdn_relay_reservations", "nodes for which it relays", s->reservation_cnt);
+    put(t, "dsdn_relay_circuits", "circuits that are open or opening", c->open);
+    put(t, "dsdn_relay_circuits_total", "circuits joined", c->joined);
+    put(t, "dsdn_relay_refused_total", "circuits refused, or ended for foreign traffic", c->refused);
+    put(t, "dsdn_relay_bytes_total", "bytes relayed, in both directions", c->bytes);
+}
+
 void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
 {
     const struct partition *partition = &h->connectivity.partition;
@@ -172,6 +195,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     put_bits(t, "dsdn_partition_sign", "1 for each sign of a partition", &by_sign, partition->signs);
     put_links(h->p2p->swarm, t);
     put_discovery(h->p2p->discovery, t);
+    if (h->p2p->reach) put_reach(h->p2p, t);
     put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(h->p2p->swarm, peer));) sources += heights_claimed_by(peer) != 0;
     put(t, "bootstrap_blockchain_sync_started", "1 once a Celestia height has been read", h->log.complete != 0);

@@ -67,6 +67,22 @@ static int save_code(const struct node_service *p, const char *code, struct dsdn
     return rc || rename(temporary, path) == 0 ? rc : dsdn_fail_errno(error, errno, "renaming %s", temporary);
 }
 
+/* Until the node is registered it has no relay, but an operator behind the same router can reach it at these. */
+static void add_private_addresses(struct adoption_code *code, const struct p2p *p2p)
+{
+    const struct ip_port bound = listener_address(p2p->listener);
+    uv_interface_address_t *interfaces;
+    char text[IP_TEXT_CAP];
+    int cnt;
+    if (uv_interface_addresses(&interfaces, &cnt) != 0) return;
+    for (int i = 0; i < cnt; i++) {
+        struct ip_port a = ip_from_socket((const struct sockaddr *)&interfaces[i].address);
+        a.port = bound.port;
+        if (ip_scope(&a) == IP_PRIVATE && (ip_scope(&bound) == IP_INVALID || ip_equal(&a, &bound))) adoption_code_add(code, ip_format(&a, text));
+    }
+    uv_free_interface_addresses(interfaces, cnt);
+}
+
 int adoption_offer(struct node_service *p, const char *address, struct dsdn_error *error)
 {
     struct adoption *a = &p->adoption;
@@ -76,6 +92,7 @@ int adoption_offer(struct node_service *p, const char *address, struct dsdn_erro
     adoption_code_add(&code, address);
     if (!code.address_cnt) return dsdn_fail(error, DSDN_E_USAGE, "others cannot connect to \"%.100s\"", address);
     for (uint32_t i = 0; i < record->address_cnt; i++) adoption_code_add(&code, ip_format(&record->addresses[i], text));
+    if (record->address_cnt && ip_scope(&record->addresses[0]) == IP_PUBLIC) add_private_addresses(&code, p->host.p2p);
     int rc = a->adoptee.open ? DSDN_OK : load_or_make_secret(p, error);
     if (rc) return rc;
     memcpy(code.node, p->key.public_key, 32);

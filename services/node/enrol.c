@@ -5,6 +5,7 @@
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "services/host/p2p/reach.h"
 #include "services/host/tracker.h"
 
 #include <errno.h>
@@ -304,13 +305,15 @@ static struct ip_port corresponding_address(const struct peer_record *own, const
     return found;
 }
 
-/* Only the operator can change the registration.  A node with --address or a host name is left alone. */
+/* Only the operator can change the registration.  A node with --address or a host name is left alone, and so is one that is reached
+ * through relays, because its registered address leads nowhere in any case. */
 static void warn_of_move(struct node_service *p, const struct dsdn_row_node *row)
 {
     struct ip_port registered;
     char old[sizeof row->address + 1] = "", now[IP_TEXT_CAP], id[9], message[320];
     memcpy(old, row->address, row->address_len);
-    bool is_literal = !p->host.peering.config.address && ip_parse(old, 0, &registered);
+    bool is_relayed = p->host.p2p->reach && reach_status(p->host.p2p->reach)->relay_cnt;
+    bool is_literal = !p->host.peering.config.address && !is_relayed && ip_parse(old, 0, &registered);
     struct ip_port seen = is_literal ? corresponding_address(discovery_record(p->host.p2p->discovery), &registered) : (struct ip_port){.port = 0};
     if (!is_literal || ip_equal(&seen, &registered)) {
         dsdn_trouble_off(&p->host.lines, &p->enrol.moved, "node");

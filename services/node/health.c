@@ -1,6 +1,7 @@
 /* health.c: whether the node can do what the log assigns to it; if not, why, and what to do. */
 #include "views/events.h"
 #include "views/tokens.h"
+#include "services/host/p2p/reach.h"
 #include "services/node/private.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
@@ -20,8 +21,8 @@ static void lacks_stake(struct health *h, const struct dsdn_state *s, const stru
 /* The log tells it too, though later, once the node is quarantined for that reason. */
 static bool unreachable(const struct node_service *p, const struct dsdn_row_node *n)
 {
-    if (dsdn_repair_quarantined(n)) return p->reach.verdict != REACH_YES;
-    return n->status == DSDN_NODE_ACTIVE && p->reach.verdict == REACH_NO;
+    if (dsdn_repair_quarantined(n)) return p->probed.verdict != PROBED_YES;
+    return n->status == DSDN_NODE_ACTIVE && p->probed.verdict == PROBED_NO;
 }
 
 static void report_unreachable(struct health *h, const struct node_service *p, const struct dsdn_row_node *n)
@@ -30,7 +31,22 @@ static void report_unreachable(struct health *h, const struct node_service *p, c
                    "open or forward the port, or register the right address: dsdn node update NODE --addr HOST:PORT",
                    "the coordinator cannot reach this node at %.*s (it listens on port %u): %s", (int)n->address_len,
                    (const char *)n->address, p->port,
-                   p->reach.verdict == REACH_NO ? p->reach.reason : "it is quarantined until it passes a probe");
+                   p->probed.verdict == PROBED_NO ? p->probed.reason : "it is quarantined until it passes a probe");
+}
+
+/* The coordinator's probe overrules the peers, who try only the address that they see. */
+static bool has_no_route(const struct node_service *p, const struct dsdn_row_node *n)
+{
+    const struct p2p *p2p = p->host.p2p;
+    bool serves = n->status == DSDN_NODE_ACTIVE || dsdn_repair_quarantined(n);
+    return serves && p2p && p2p->reach && reach_status(p2p->reach)->state == REACH_UNREACHABLE && p->probed.verdict != PROBED_YES;
+}
+
+static void report_no_route(struct health *h, const struct node_service *p)
+{
+    char text[REACH_TEXT_CAP];
+    health_because(h, "UNREACHABLE", "open or forward the port, or allow port mapping on the router; the node keeps looking for relays",
+                   "this node is %s", p2p_reach_text(p->host.p2p, text));
 }
 
 static void report_absences(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
@@ -56,8 +72,10 @@ static void judge_row(struct health *h, const struct node_service *p)
     else if (dsdn_isolation_quarantined(dsdn_node_at(s, row)))
         health_because(h, "NOT_ACTIVE", "keep all chunks on this node's own disk, and check its speed; otherwise retire the node",
                        "this node is Quarantined: it did not return blocks while the other holders held them back");
-    else if (p->reach.verdict != REACH_NO && dsdn_repair_return_ms(s, dsdn_node_at(s, row)) > dsdn_head(s)->time_ms)
+    else if (p->probed.verdict != PROBED_NO && dsdn_repair_return_ms(s, dsdn_node_at(s, row)) > dsdn_head(s)->time_ms)
         report_absences(h, s, dsdn_node_at(s, row));
+    else if (has_no_route(p, dsdn_node_at(s, row)))
+        report_no_route(h, p);
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (status == DSDN_NODE_CLOSED)

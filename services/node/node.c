@@ -108,7 +108,7 @@ static int on_tick(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
     if (p->host.has_state && dsdn_node_find(host_state(&p->host), p->key.public_key) != DSDN_NO_ROW)
-        reach_step(&p->reach, &p->host.post.coordinators, p->key.public_key, clock_ticks());
+        probed_step(&p->probed, &p->host.post.coordinators, p->key.public_key, clock_ticks());
     relays_step(&p->relays, &p->host, clock_ticks());
     upkeep_step(p);
     /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
@@ -250,7 +250,7 @@ static void on_close(void *self)
     node_transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);
-    reach_close(&p->reach, &p->host.post.coordinators);
+    probed_close(&p->probed, &p->host.post.coordinators);
     relays_close(&p->relays);
     adoption_close(p);
     enrol_close(&p->enrol);

@@ -8,7 +8,7 @@
 #include "services/node/adoption.h"
 #include "services/node/enrol.h"
 #include "services/node/node.h"
-#include "services/node/reach.h"
+#include "services/node/probed.h"
 #include "services/host/relays.h"
 #include "sinks/node/door.h"
 #include "sinks/node/holdback.h"
@@ -71,7 +71,7 @@ struct node_service {
     struct dsdn_node *node;
     struct enrol enrol;
     struct adoption adoption;
-    struct reach reach;
+    struct probed probed;
     struct relays relays;
     struct {
         uint64_t next, settled, generation; /* of the log */

@@ -152,6 +152,8 @@ static void check_name(struct checker *c, const char *kind, const char *text, co
 int peers_check(const json_t *sources, struct dsdn_text *t, uint32_t *failed, struct dsdn_error *error)
 {
     const json_t *list = json_object_get(sources, "sources"), *own = json_object_get(sources, "address");
+    const json_t *reach = json_object_get(sources, "reach");
+    const char *state = json_string_value(json_object_get(reach, "state")), *summary = json_string_value(json_object_get(reach, "summary"));
     struct p2p_options options = {.class_ = CLASS_NONE, .without_parts = true};
     struct checker c = {.t = t};
     struct dsdn_lines lines;
@@ -166,8 +168,15 @@ int peers_check(const json_t *sources, struct dsdn_text *t, uint32_t *failed, st
         const json_t *source = json_array_get(list, i);
         check_name(&c, json_is_true(json_object_get(source, "seed")) ? "seed" : "static peer", json_string_value(json_object_get(source, "name")), NULL);
     }
-    if (!rc && own) check_name(&c, "own port", json_string_value(own), json_object_get(sources, "node_id"));
+    /* Behind a router, a connection from this host to its public address says nothing about connections from outside. */
+    bool is_untested = !state || strcmp(state, "unknown") == 0, is_direct = !is_untested && strcmp(state, "direct") == 0;
+    if (!rc && own && (is_untested || is_direct)) check_name(&c, "own port", json_string_value(own), json_object_get(sources, "node_id"));
     dsdn_text_close(t, ']');
+    if (!is_untested) {
+        dsdn_text_member_string(t, "reach", state);
+        dsdn_text_member_string(t, "reach_summary", summary ? summary : "");
+        c.failed += strcmp(state, "unreachable") == 0;
+    }
     dsdn_text_close(t, '}');
     p2p_close(c.p2p);
     *failed = c.failed;

@@ -2,6 +2,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "services/host/p2p/peers_file.h"
+#include "services/host/p2p/reach.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -235,6 +236,7 @@ static int answer_sources(const struct subject *s, const struct request *r, stru
     dsdn_text_member_hex(s->t, "genesis", o->genesis, 32);
     if (s->host) dsdn_text_member_hex(s->t, "node_id", o->key->public_key, 32);
     if (s->host && peers_own_address(s->host, address)) dsdn_text_member_string(s->t, "address", address);
+    if (s->host) p2p_write_reach(s->host->p2p, s->t);
     open_member(s->t, "sources", '[');
     for (uint32_t i = 0; s->host && (source = discovery_source(s->discovery, i)); i++) write_source(source->text, source->is_seed, s->t);
     for (size_t i = 0; !s->host && o->dns_seeds && o->dns_seeds[i]; i++) write_source(o->dns_seeds[i], true, s->t);

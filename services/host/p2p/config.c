@@ -52,6 +52,7 @@ static const struct key {
     {"peers", "address", SETTINGS, TEXT, AT(address), TICKET_ADDRESS_CAP - 1, NULL, NULL},
     {"peers", "history", SETTINGS, DAYS, AT(history_days), CONFIG_DAYS_MAX, "a number of days from 1 to 36500, or \"all\"", NULL},
     {"peers", "serve_mbit", SETTINGS, NUMBER, AT(serve_mbit), CONFIG_RATE_MAX, NULL, "50"},
+    {"peers", "relay_mbit", SETTINGS, NUMBER, AT(relay_mbit), CONFIG_RATE_MAX, NULL, "20"},
     {"peers", "strangers", SETTINGS, NUMBER, AT(strangers_kib), CONFIG_RATE_MAX, NULL, "16"},
     {"node", "zone", SETTINGS, TEXT, AT(zone), 255, NULL, NULL},
     {"node", "label", SETTINGS, TEXT, AT(label), 255, NULL, NULL},

@@ -30,7 +30,7 @@ struct config {
     struct config_list validators; /* keys in hex */
     /* [peers] */
     char *host, *address;
-    uint32_t history_days, serve_mbit, strangers_kib;
+    uint32_t history_days, serve_mbit, relay_mbit, strangers_kib;
     /* [node] */
     char *zone, *label;
     uint32_t capacity_gb;

@@ -27,7 +27,7 @@ static void note_known(struct p2p *p)
             p->known[dsdn_load32(peer->key) % P2P_KNOWN] = (struct p2p_known){ip_host(&peer->address), p->ticked_ms + KNOWN_MS};
 }
 
-static bool is_known(void *self, const struct ip_port *from)
+bool p2p_is_known(void *self, const struct ip_port *from)
 {
     const struct p2p *p = self;
     uint64_t host = ip_host(from);
@@ -115,7 +115,7 @@ int p2p_watch(struct p2p *p, uv_loop_t *loop, struct dsdn_error *error)
 static int open_listener(struct p2p *p, struct dsdn_error *error)
 {
     const struct listener_options options = {
-        .loop = &p->loop, .address = p->options.listen, .identity = p->identity, .is_known = is_known, .self = p};
+        .loop = &p->loop, .address = p->options.listen, .identity = p->identity, .is_known = p2p_is_known, .self = p};
     int rc = listener_open(&options, &p->listener, error);
     if (rc == DSDN_E_IO && error && strstr(error->message, strerrordesc_np(EADDRINUSE))) {
         size_t len = strlen(error->message);

@@ -35,7 +35,7 @@ struct p2p_options {
 
     bool without_parts; /* only the swarm, for a tool that adds its own protocol */
 
-    uint32_t serve_mbit;
+    uint32_t serve_mbit, relay_mbit;
     uint32_t history_days;  /* of proofs that are kept for peers; P2P_HISTORY_ALL; P2P_HISTORY_NONE */
     uint32_t strangers_kib; /* a minute, for transactions whose authors have nothing at stake */
 };
@@ -63,6 +63,8 @@ struct p2p {
     /* The parts (parts.c). */
     struct discovery *discovery; /* adapters/p2p/discovery.h */
     struct discovery_part *discovery_part;
+    struct reach *reach; /* adapters/p2p/reach.h; NULL: it does not listen */
+    struct reach_part *reach_part;
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
@@ -90,6 +92,9 @@ int p2p_watch(struct p2p *p, uv_loop_t *loop, struct dsdn_error *error);
 /* p2p_turn sends, receives and runs the protocols, waiting at most wait_ms for input.  Call it ten times a second or more.
  * True: input is left, so call it again without waiting. */
 bool p2p_turn(struct p2p *p, uint32_t wait_ms);
+
+/* Whether a registered participant had a link from this address lately; self is the p2p. */
+bool p2p_is_known(void *self, const struct ip_port *from);
 
 /* ---- standing.c ---- */
 

@@ -4,11 +4,13 @@
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/p2p/reach.h"
 #include "services/host/p2p/snapshots.h"
 
 /* Opened in this order, and closed in reverse. */
 static const struct p2p_part *const parts[] = {
     &discovery_part,
+    &reach_part,
     &genesis_part,
     &heights_part,
     &snapshots_part,

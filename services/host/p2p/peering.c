@@ -169,6 +169,7 @@ static int take_options(struct peering *g, const struct peering_options *o, stru
         return dsdn_fail(error, DSDN_E_USAGE, "the public address must be HOST[:PORT], as others can connect to it, not \"%.100s\"", c->address);
     if (o->history_days) c->history_days = o->history_days;
     if (o->serve_mbit) c->serve_mbit = o->serve_mbit;
+    if (o->relay_mbit) c->relay_mbit = o->relay_mbit;
     if (o->strangers_kib) c->strangers_kib = o->strangers_kib;
     return g->program == PEERING_CLIENT ? DSDN_OK : take_listen(g, o->listen, error);
 }
@@ -228,6 +229,7 @@ struct p2p_options peering_p2p_options(const struct peering *g, const struct dsd
                             .dns_ms = 1000 * c->dns_s,
                             .connect_ms = 1000 * c->connect_s,
                             .serve_mbit = c->serve_mbit,
+                            .relay_mbit = c->relay_mbit,
                             .history_days = c->history_days ? c->history_days : programs[g->program].history_days,
                             .strangers_kib = c->strangers_kib};
     memcpy(o.genesis, c->genesis, 32);

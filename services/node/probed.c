@@ -1,4 +1,4 @@
-#include "services/node/reach.h"
+#include "services/node/probed.h"
 
 #include "log/json_value.h"
 
@@ -7,14 +7,14 @@
 enum { SOON_MS = 3000, POLL_MS = 15000, TIMEOUT_MS = 10000, RESPONSE_MAX = 4096 };
 
 /* False if this is not a health report. */
-static bool read_report(struct reach *r, struct dsdn_view body)
+static bool read_report(struct probed *r, struct dsdn_view body)
 {
     struct dsdn_json_document document;
     if (dsdn_json_load(&document, body.bytes, body.len, NULL)) return false;
     const json_t *reachable = json_object_get(document.root, "reachable");
     const char *reason = json_string_value(json_object_get(document.root, "reason"));
     bool report = reachable != NULL;
-    if (json_is_boolean(reachable)) r->verdict = json_is_true(reachable) ? REACH_YES : REACH_NO;
+    if (json_is_boolean(reachable)) r->verdict = json_is_true(reachable) ? PROBED_YES : PROBED_NO;
     snprintf(r->reason, sizeof r->reason, "%s", reason ? reason : "");
     for (char *c = r->reason; *c; c++)
         if (*c < ' ' || *c > '~') *c = '?';
@@ -22,15 +22,15 @@ static bool read_report(struct reach *r, struct dsdn_view body)
     return report;
 }
 
-void reach_step(struct reach *r, struct coordinators *c, const uint8_t node[32], uint64_t now_ms)
+void probed_step(struct probed *r, struct coordinators *c, const uint8_t node[32], uint64_t now_ms)
 {
     struct dsdn_http_answer a;
     if (r->call && dsdn_http_done(r->call, &a)) {
-        r->verdict = REACH_UNKNOWN;
+        r->verdict = PROBED_UNKNOWN;
         bool report = a.end == DSDN_HTTP_ANSWERED && a.status == 200 && read_report(r, a.body);
-        r->skipped += r->verdict == REACH_UNKNOWN;
-        r->due_ms = now_ms + (report && r->verdict != REACH_YES ? SOON_MS : POLL_MS);
-        reach_close(r, c);
+        r->skipped += r->verdict == PROBED_UNKNOWN;
+        r->due_ms = now_ms + (report && r->verdict != PROBED_YES ? SOON_MS : POLL_MS);
+        probed_close(r, c);
     }
     if (r->call || !c->cnt || now_ms < r->due_ms) return;
     char url[COORDINATOR_URL_CAP + 96];
@@ -41,7 +41,7 @@ void reach_step(struct reach *r, struct coordinators *c, const uint8_t node[32],
     if (dsdn_http_start(c->http, &request, &r->call, NULL)) r->due_ms = now_ms + POLL_MS;
 }
 
-void reach_close(struct reach *r, struct coordinators *c)
+void probed_close(struct probed *r, struct coordinators *c)
 {
     if (r->call) dsdn_http_end_call(c->http, r->call);
     r->call = NULL;
