@@ -185,6 +185,8 @@ void swarm_useful(struct swarm_peer *peer);
 
 /* swarm_send sends a notification.  False: it was dropped, because the peer is not up or has 512 KiB waiting. */
 bool swarm_send(struct swarm_peer *peer, uint8_t kind, struct dsdn_view body);
+/* The bytes that wait in one lane of its link. */
+size_t swarm_queued(const struct swarm_peer *peer, enum lane lane);
 /* False, and no response follows: for the same reasons, or SWARM_REQUESTS_MAX are open. */
 bool swarm_request(struct swarm_peer *peer, uint8_t kind, struct dsdn_view body, uint32_t timeout_ms, uint64_t tag);
 void swarm_respond(struct swarm_peer *peer, uint8_t kind, uint32_t request, enum swarm_status status, struct dsdn_view body);

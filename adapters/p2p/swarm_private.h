@@ -65,7 +65,7 @@ struct link {
     void *states[PROTOCOLS_MAX];
 
     struct outgoing_message *first[LANE_CNT], *last[LANE_CNT];
-    size_t queued;
+    size_t queued, lane_queued[LANE_CNT];
     bool owes_bye;
     struct open_request requests[SWARM_REQUESTS_MAX];
     uint32_t request_cnt, last_number;

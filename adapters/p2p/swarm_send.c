@@ -23,6 +23,7 @@ static bool enqueue(struct link *l, struct frame frame, const uint8_t *status, s
     l->last[frame.lane] = m;
     if (!l->queued) l->drained_ms = l->swarm->now_ms;
     l->queued += sizeof *m + len;
+    l->lane_queued[frame.lane] += sizeof *m + len;
     l->swarm->transport.flush(l->swarm->transport.self, l->transport);
     return true;
 }
@@ -39,6 +40,11 @@ static bool start_message(struct link *l, uint8_t kind, uint32_t request, struct
 bool swarm_send(struct swarm_peer *peer, uint8_t kind, struct dsdn_view body)
 {
     return start_message(link_of(peer), kind, 0, body);
+}
+
+size_t swarm_queued(const struct swarm_peer *peer, enum lane lane)
+{
+    return link_of(peer)->lane_queued[lane];
 }
 
 bool swarm_request(struct swarm_peer *peer, uint8_t kind, struct dsdn_view body, uint32_t timeout_ms, uint64_t tag)
@@ -122,6 +128,7 @@ static size_t output_frame(struct link *l, enum lane lane, uint8_t *out, size_t 
     if (!m->frame.more) {
         l->first[lane] = m->next;
         l->queued -= sizeof *m + m->len;
+        l->lane_queued[lane] -= sizeof *m + m->len;
         free(m);
     }
     return FRAME_HEAD_LEN + body_len;
@@ -156,4 +163,5 @@ void link_drop_output(struct link *l)
     for (enum lane lane = LANE_CONTROL; lane < LANE_CNT; lane++)
         for (struct outgoing_message *m; (m = l->first[lane]); free(m)) l->first[lane] = m->next;
     l->queued = 0;
+    memset(l->lane_queued, 0, sizeof l->lane_queued);
 }

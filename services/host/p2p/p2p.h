@@ -73,6 +73,7 @@ struct p2p {
     struct checkpoint_exchange *checkpoints;
     struct p2p_certified *certified;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
+    struct gossip *gossip;   /* adapters/p2p/gossip.h */
     struct routing *routing; /* adapters/p2p/routing.h */
 
     uv_timer_t timer;

@@ -1,4 +1,5 @@
 /* parts.c: the protocols that every peer runs. */
+#include "adapters/p2p/gossip.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/genesis.h"
@@ -6,6 +7,18 @@
 #include "services/host/p2p/p2p.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/p2p/snapshots.h"
+
+static int open_gossip(struct p2p *p, struct dsdn_error *error)
+{
+    return gossip_open(p->swarm, &p->gossip, error);
+}
+
+static void close_gossip(struct p2p *p)
+{
+    gossip_close(p->gossip);
+}
+
+static const struct p2p_part gossip_part = {open_gossip, close_gossip};
 
 /* Opened in this order, and closed in reverse. */
 static const struct p2p_part *const parts[] = {
@@ -15,6 +28,7 @@ static const struct p2p_part *const parts[] = {
     &heights_part,
     &snapshots_part,
     &certified_part,
+    &gossip_part,
     &transactions_part,
     NULL,
 };
