@@ -357,4 +357,5 @@ static const struct swarm_kind kinds[] = {{KIND_CERTIFIED, LANE_CONTROL, RUN_LEN
                                           {KIND_BATCH, LANE_BULK, REQUEST_LEN, 4 + CERTIFIED_PIECE, true},
                                           {0, LANE_CONTROL, 0, 0, false}};
 
-const struct swarm_protocol certified_protocol = {kinds, sizeof(struct certified_peer), on_up, on_down, on_message, on_response, NULL, on_tick};
+const struct swarm_protocol certified_protocol = {
+    .kinds = kinds, .peer_size = sizeof(struct certified_peer), .up = on_up, .down = on_down, .message = on_message, .response = on_response, .tick = on_tick};

@@ -229,7 +229,7 @@ static void each_bad_handshake_has_its_reason(void **state)
     expect_end(a, BYE_DUPLICATE, "same key");
     assert_int_equal(talkers[0].ups, 0);
 
-    h = plain, h.minor = 7, h.capabilities = UINT64_MAX, h.genesis[0] = 0;
+    h = plain, h.minor = 7, h.capabilities = UINT64_MAX << 8, h.genesis[0] = 0;
     write_hello(silent_stranger(a, 6, "12.6.0.1"), h);
     assert_int_equal(swarm_count(a->swarm), 1);
 }
