@@ -3,7 +3,7 @@
 #define DSDN_SERVICES_HOST_P2P_REACH_H
 
 #include "adapters/p2p/reach.h"
-#include "log/text.h"
+#include "log/json.h"
 #include "net/link/relay.h"
 #include "services/host/p2p/p2p.h"
 
