@@ -298,7 +298,7 @@ int agent_open_transfers_as(struct dsdn *a, const struct dsdn_sign_key *key, boo
     uint8_t seed[32];
     if (a->transfers.client) return DSDN_OK;
     if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed) return dsdn_fail_errno(error, errno, "reading random bytes");
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = refusals}, &carrier, error);
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = refusals, .dialer = p2p_dialer(a->peers.p2p)}, &carrier, error);
     if (rc) return rc;
     struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = key, .seed = seed};
     a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a, find_pin};

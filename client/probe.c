@@ -43,6 +43,7 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, uint6
                                          .random = random,
                                          .address = r->address,
                                          .pin = pin_of(follower_state(&a->follower), p->node),
+                                         .dialer = p2p_dialer(a->peers.p2p),
                                          .chunk = {.chunk = no_chunk, .leaf_root = no_chunk, .nodes = p->node, .node_cnt = 1}};
     r->probe = p;
     return dsdn_check_begin(&r->check, &options, now_ms, error);

@@ -201,7 +201,7 @@ static bool dial(struct swarm *s, const struct ip_port *address, const uint8_t *
     struct link *l = add_link(s, address, key);
     if (!l) return false;
     l->peer.outbound = true;
-    l->probe = kind == DIAL_PROBE;
+    l->peer.is_probe = kind == DIAL_PROBE;
     l->peer.is_short = kind == DIAL_SHORT;
     l->deadline_ms = s->now_ms + s->options.connect_ms;
     s->counters.dials += !l->peer.is_short;
@@ -236,7 +236,7 @@ void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
         link_end(l, BYE_INVALID_HANDSHAKE, "another key answers at this address");
         return;
     }
-    if (l->probe) {
+    if (l->peer.is_probe) {
         l->state = LINK_GREETING;
         link_end(l, BYE_PEX_COMPLETED, "the address was checked");
         return;
@@ -382,6 +382,13 @@ static void watch_up(struct link *l, bool refresh)
     if (refresh && l->state == LINK_UP) refresh_role(l, REFRESH_MS);
 }
 
+static const char *explain_timeout(const struct link *l)
+{
+    const struct swarm_transport *t = &l->swarm->transport;
+    const char *why = t->explain && l->transport ? t->explain(t->self, l->transport) : NULL;
+    return why ? why : "the connection timed out";
+}
+
 static void watch(struct link *l, bool refresh)
 {
     if (l->state == LINK_UP) watch_up(l, refresh);
@@ -389,7 +396,7 @@ static void watch(struct link *l, bool refresh)
         if (l->state == LINK_GREETING)
             link_end(l, BYE_TIMEOUT, "no HELLO within 5 seconds");
         else
-            stop(l, LINK_CLOSED, BYE_UNREACHABLE, "the connection timed out");
+            stop(l, LINK_CLOSED, BYE_UNREACHABLE, explain_timeout(l));
     }
     if (l->state >= LINK_CLOSING && !l->reported) report_end(l);
 }

@@ -40,6 +40,7 @@ struct swarm_peer {
     struct ip_port address; /* as dialled, or where the connection came from */
     bool outbound;
     bool is_short;            /* see swarm_dial_short */
+    bool is_probe;            /* it ends once the key is proved */
     struct hello hello;       /* what it claims */
     struct standing standing; /* refreshed every second */
     enum peer_role role;      /* from the log; the claim for a bootstrap node, and while there is no current state */

@@ -58,7 +58,6 @@ struct link {
     void *transport;
     enum link_state state;
     bool announced; /* the protocols have seen `up` and not yet `down` */
-    bool probe; /* it ends once the key is proved */
     bool reported;  /* they have seen `ended` */
     uint64_t deadline_ms, heard_ms, ping_ms, drained_ms, false_role_ms;
     struct swarm_end end;

@@ -12,6 +12,8 @@ struct swarm_transport {
     void (*flush)(void *self, void *link);
     /* The peer is gone: forget it.  Called once for each link, also after swarm_closed. */
     void (*close)(void *self, void *link);
+    /* Says what a dial has met with when its time is over, or returns NULL.  May be NULL. */
+    const char *(*explain)(void *self, void *link);
     /* See swarm_wait.  May be NULL. */
     void (*wait)(void *self, uint32_t wait_ms);
     void *self;

@@ -62,15 +62,16 @@ static void print_list(const json_t *reply)
         int len = (int)json_string_length(member(json_array_get(peers, i), "ip"));
         if (len > width) width = len;
     }
-    printf("%-*s  %-5s  %-15s  %-10s  %-16s  %-9s  %s\n", width, "IP", "PORT", "ROLE", "CLASS", "NODE_ID", "CONNECTED", "SCORE");
+    printf("%-*s  %-5s  %-15s  %-10s  %-16s  %-9s  %-5s  %s\n", width, "IP", "PORT", "ROLE", "CLASS", "NODE_ID", "CONNECTED", "SCORE", "LINK");
     for (size_t i = 0; i < json_array_size(peers); i++) {
         const json_t *p = json_array_get(peers, i);
         printf("%-*s  %-5lld  %-15s  %-10s  %-16.16s  %-9s  ", width, TEXT(p, "ip"), number(p, "port"), TEXT(p, "role"), TEXT(p, "class"),
                TEXT(p, "node_id"), is_true(p, "connected") ? "yes" : "no");
         if (member(p, "score"))
-            printf("%lld\n", number(p, "score"));
+            printf("%-5lld  ", number(p, "score"));
         else
-            puts("-");
+            printf("%-5s  ", "-");
+        puts(member(p, "multiaddr") ? TEXT(p, "multiaddr") : "-");
     }
 }
 

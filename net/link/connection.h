@@ -42,6 +42,11 @@ enum connection_state {
 
 struct connection;
 
+enum { CONNECTION_MULTIADDR_CAP = 96 };
+
+/* connection_multiaddr writes the way and the address, as in /ip4/192.0.2.7/udp/45831/quic-v1, and returns out. */
+const char *connection_multiaddr(const struct connection_remote *remote, char out[CONNECTION_MULTIADDR_CAP]);
+
 /* A layer between a descriptor and TLS, such as WebSocket framing.  `read` and `write` return as connection_read and
  * connection_write do, and set *why (static text) with -1.  Neither may hold bytes back: the owner waits for the descriptor alone. */
 struct connection_filter {

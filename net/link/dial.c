@@ -11,7 +11,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum { MEMORIES = 256 };
+enum { MEMORIES = 256, FIND_MS = 50 };
 
 /* The route that won the last race for a target. */
 struct memory {
@@ -23,8 +23,10 @@ struct memory {
 };
 
 struct dialer {
-    unsigned ways, borrowed;
+    unsigned owner_cnt, ways, borrowed;
     void *shared[WAY_CNT];
+    dial_finder *find;
+    void *finder;
     struct memory memories[MEMORIES];
 };
 
@@ -42,8 +44,11 @@ struct dial {
     struct dialer *dialer;
     struct dial_options options;
     int fd, timer_fd;
-    uint64_t next_ms; /* when the next route starts */
+    uint64_t next_ms;    /* when the next route starts */
     struct route *first; /* that was started */
+    enum { FIND_KNOWN, FIND_LATER, FIND_SEARCHING, FIND_OVER } finding;
+    uint64_t find_ms, search_end_ms;
+    bool in_finder, has_relay;
     uint32_t cnt;
     struct route *routes[DIAL_ROUTES];
 };
@@ -55,13 +60,21 @@ static const char no_answer[] = "no answer";
 struct dialer *dialer_new(unsigned ways)
 {
     struct dialer *dialer = calloc(1, sizeof *dialer);
-    if (dialer) dialer->ways = ways ? ways : WAYS_ALL;
+    if (!dialer) return NULL;
+    dialer->ways = ways ? ways : WAYS_ALL;
+    return dialer_hold(dialer);
+}
+
+struct dialer *dialer_hold(struct dialer *dialer)
+{
+    dialer->owner_cnt++;
     return dialer;
 }
 
 void dialer_free(struct dialer *dialer)
 {
-    for (unsigned way = 0; dialer && way < WAY_CNT; way++)
+    if (!dialer || --dialer->owner_cnt) return;
+    for (unsigned way = 0; way < WAY_CNT; way++)
         if (dialer->shared[way] && !(dialer->borrowed >> way & 1) && way_find(way)->release) way_find(way)->release(dialer->shared[way]);
     free(dialer);
 }
@@ -70,6 +83,12 @@ void dialer_share(struct dialer *dialer, enum connection_way way, void *shared)
 {
     dialer->shared[way] = shared;
     dialer->borrowed = shared ? dialer->borrowed | 1u << way : dialer->borrowed & ~(1u << way);
+}
+
+void dialer_set_finder(struct dialer *dialer, dial_finder *find, void *self)
+{
+    dialer->find = find;
+    dialer->finder = self;
 }
 
 static bool has_key(const struct dial *d)
@@ -117,11 +136,12 @@ static void add_route(struct dial *d, enum connection_way way, const struct ip_p
         if (d->routes[i]->result.way == way && ip_equal(&d->routes[i]->result.address, address)) return;
     struct route *r = allows(d, way) && d->cnt < DIAL_ROUTES ? malloc(sizeof *r) : NULL;
     if (!r) return;
-    *r = (struct route){.result = {.way = way, .address = *address}, .fd = -1};
+    *r = (struct route){.result = {.way = way, .address = *address, .found = d->in_finder}, .fd = -1};
     r->request = (struct way_request){.address = *address, .interface = interface, .protocol = d->options.protocol,
                                       .identity = d->options.identity, .dialer = d->dialer, .shared = &d->dialer->shared[way]};
     memcpy(r->request.key, d->options.key, 32);
     if (relay) memcpy(r->request.relay, relay, 32);
+    d->has_relay |= way == WAY_RELAY;
     d->routes[d->cnt++] = r;
 }
 
@@ -139,11 +159,13 @@ void dial_add_relay(struct dial *d, const uint8_t relay[32], const struct ip_por
     if (has_key(d)) add_route(d, WAY_RELAY, address, 0, relay);
 }
 
-/* Lower goes first. */
+/* Lower goes first.  A node names relays only if it cannot be reached otherwise, so a transfer tries them early. */
 static unsigned rank(const struct dial *d, const struct memory *m, const struct route *r)
 {
+    static const unsigned links[WAY_CNT] = {[WAY_QUIC] = 1, [WAY_TCP] = 2, [WAY_WEBSOCKET] = 3, [WAY_RELAY] = 4};
+    static const unsigned transfers[WAY_CNT] = {[WAY_TCP] = 1, [WAY_RELAY] = 2, [WAY_QUIC] = 3, [WAY_WEBSOCKET] = 4};
     if (m && m->way == r->result.way && ip_equal(&m->address, &r->result.address) && clock_ticks() < m->until_ms) return 0;
-    return r->result.way == WAY_QUIC && d->options.protocol == CONNECTION_PEER ? 1 : 2 + (unsigned)r->result.way;
+    return (d->options.protocol == CONNECTION_PEER ? links : transfers)[r->result.way];
 }
 
 static struct route *next_route(const struct dial *d)
@@ -212,7 +234,7 @@ static enum connection_state step_route(struct route *r, struct way_step *step)
         r->connection = step->connection;
     }
     enum connection_state state = connection_open(r->connection);
-    r->result.reached |= state == CONNECTION_WANTS_READ || state == CONNECTION_OPEN;
+    r->result.reached |= (state == CONNECTION_WANTS_READ && r->result.way != WAY_RELAY) || state == CONNECTION_OPEN;
     r->result.met_plain = r->result.way == WAY_TCP && connection_met_plain(r->connection);
     r->result.reached |= r->result.met_plain;
     *step = (struct way_step){.fd = connection_fd(r->connection), .why = connection_failure(r->connection)};
@@ -242,7 +264,8 @@ static bool advance_route(struct dial *d, struct route *r)
 static bool start_route(struct dial *d, struct route *r)
 {
     const char *why = "out of memory";
-    d->next_ms = clock_ticks() + (!d->first && d->options.protocol == CONNECTION_RPC ? DIAL_RPC_DELAY_MS : DIAL_DELAY_MS);
+    bool preferred = !d->first && !d->has_relay && d->options.protocol == CONNECTION_RPC;
+    d->next_ms = clock_ticks() + (preferred ? DIAL_RPC_DELAY_MS : DIAL_DELAY_MS);
     if (!d->first) d->first = r;
     r->state = ROUTE_RUNNING;
     r->attempt = way_find(r->result.way)->start(&r->request, &why);
@@ -261,6 +284,25 @@ static bool is_running(const struct dial *d)
     return false;
 }
 
+static void find_routes(struct dial *d)
+{
+    uint64_t now_ms = clock_ticks();
+    bool search = d->finding != FIND_KNOWN;
+    if (d->finding == FIND_LATER) d->search_end_ms = now_ms + DIAL_SEARCH_MS;
+    d->in_finder = true;
+    bool due = d->dialer->find && d->dialer->find(d->dialer->finder, d->options.key, search, d);
+    d->in_finder = false;
+    d->finding = !search ? FIND_LATER : due && (now_ms < d->search_end_ms || is_running(d)) ? FIND_SEARCHING : FIND_OVER;
+    d->find_ms = now_ms + (search ? FIND_MS : DIAL_SEARCH_AFTER_MS);
+}
+
+static struct route *start_routes(struct dial *d)
+{
+    for (struct route *r; (r = next_route(d)) && (clock_ticks() >= d->next_ms || !is_running(d));)
+        if (start_route(d, r)) return r;
+    return NULL;
+}
+
 static struct route *race(struct dial *d)
 {
     struct epoll_event events[DIAL_ROUTES + 1];
@@ -273,15 +315,17 @@ static struct route *race(struct dial *d)
         struct route *r = d->routes[i];
         if (r->state == ROUTE_RUNNING && r->deadline_ms && clock_ticks() >= r->deadline_ms) fail_route(d, r, no_answer);
     }
-    for (struct route *r; (r = next_route(d)) && (clock_ticks() >= d->next_ms || !is_running(d));)
-        if (start_route(d, r)) return r;
-    return NULL;
+    if (d->finding != FIND_OVER && clock_ticks() >= d->find_ms) find_routes(d);
+    struct route *winner = start_routes(d);
+    if (winner || is_running(d) || d->finding != FIND_LATER) return winner;
+    find_routes(d);
+    return start_routes(d);
 }
 
 /* Setting the timer also clears it. */
 static void set_timer(const struct dial *d)
 {
-    uint64_t due_ms = UINT64_MAX, now_ms = clock_ticks();
+    uint64_t due_ms = d->finding == FIND_OVER ? UINT64_MAX : d->find_ms, now_ms = clock_ticks();
     struct itimerspec when = {.it_value.tv_sec = 0};
     for (uint32_t i = 0; i < d->cnt; i++) {
         const struct route *r = d->routes[i];
@@ -299,7 +343,7 @@ enum connection_state dial_advance(struct dial *d, struct connection **connectio
     *connection = NULL;
     if (!winner) {
         set_timer(d);
-        return is_running(d) ? CONNECTION_WANTS_READ : CONNECTION_FAILED;
+        return is_running(d) || d->finding != FIND_OVER ? CONNECTION_WANTS_READ : CONNECTION_FAILED;
     }
     remember(d, winner);
     *connection = winner->connection;
@@ -313,6 +357,7 @@ struct dial *dial_new(struct dialer *dialer, const struct dial_options *options)
     if (!d) return NULL;
     *d = (struct dial){.dialer = dialer, .options = *options, .fd = epoll_create1(EPOLL_CLOEXEC)};
     if (!d->options.ways) d->options.ways = WAYS_ALL;
+    if (!options->finds || !dialer->find || !has_key(d)) d->finding = FIND_OVER;
     d->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (d->fd >= 0 && d->timer_fd >= 0 && epoll_ctl(d->fd, EPOLL_CTL_ADD, d->timer_fd, &(struct epoll_event){.events = EPOLLIN}) == 0) return d;
     int failed = d->fd < 0 ? EMFILE : errno;
@@ -347,22 +392,29 @@ const struct dial_result *dial_result(const struct dial *d, uint32_t index)
     return NULL;
 }
 
-const char *dial_failure(const struct dial *d)
+/* The most telling result of the ways in the mask.  NULL: none of them was tried. */
+static const struct dial_result *best_result(const struct dial *d, unsigned ways)
 {
     const struct dial_result *best = NULL, *r;
     for (uint32_t i = 0; (r = dial_result(d, i)); i++)
-        if (r->failure && (!best || r->reached > best->reached)) best = r;
-    return best ? best->failure : d->cnt ? no_answer : "no allowed transport leads there";
+        if (ways >> r->way & 1 && (!best || (r->failure && (!best->failure || r->reached > best->reached)))) best = r;
+    return best;
+}
+
+const char *dial_failure(const struct dial *d)
+{
+    const struct dial_result *r = best_result(d, WAYS_ALL);
+    return !r ? "no allowed transport leads there" : r->failure ? r->failure : no_answer;
 }
 
 const char *dial_explain(const struct dial *d, char *out, size_t cap)
 {
-    const struct dial_result *r;
     size_t len = 0;
-    if (!dial_result(d, 1))
-        (void)snprintf(out, cap, "%s", dial_failure(d));
-    else
-        for (uint32_t i = 0; len < cap && (r = dial_result(d, i)); i++)
-            len += (size_t)snprintf(out + len, cap - len, "%s%s: %s", i ? "; " : "", connection_way_name(r->way), r->failure ? r->failure : no_answer);
+    (void)snprintf(out, cap, "%s", dial_failure(d));
+    if (!d->first || !best_result(d, ~(1u << d->first->result.way))) return out;
+    for (unsigned way = 0; way < WAY_CNT && len < cap; way++) {
+        const struct dial_result *r = best_result(d, 1u << way);
+        if (r) len += (size_t)snprintf(out + len, cap - len, "%s%s: %s", len ? "; " : "", connection_way_name(way), r->failure ? r->failure : no_answer);
+    }
     return out;
 }

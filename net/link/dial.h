@@ -17,6 +17,8 @@ enum {
     DIAL_DELAY_MS = 250,            /* from one route to the next */
     DIAL_RPC_DELAY_MS = 500,        /* after the first route of a transfer, where TCP is worth waiting for */
     DIAL_REFUSED_MS = 1000,         /* that QUIC still has after the address has refused TCP */
+    DIAL_SEARCH_AFTER_MS = 500,     /* without a connection, before the network is asked for routes */
+    DIAL_SEARCH_MS = 3000,          /* that a dial whose routes have all failed waits for the answer */
     DIAL_MEMORY_MS = 5 * 60 * 1000, /* that a route which won against the usual order goes first */
 };
 
@@ -28,16 +30,25 @@ struct dial;
 
 /* ways: a bit (1 << way) for each one that may be used; 0: all.  NULL: no memory. */
 struct dialer *dialer_new(unsigned ways);
-/* After its dials.  NULL is fine. */
+/* dialer_hold adds an owner, and returns the dialer. */
+struct dialer *dialer_hold(struct dialer *dialer);
+/* Each owner calls it, after freeing its dials.  NULL is fine. */
 void dialer_free(struct dialer *dialer);
 /* dialer_share sets way_request.shared before the first dial, for example to the listener's QUIC endpoint.  It stays the caller's. */
 void dialer_share(struct dialer *dialer, enum connection_way way, void *shared);
+
+/* Adds the routes that are known for a key to the dial.  With `search` it also asks the network, and returns true while an answer is
+ * due; it is then called again every 50 ms. */
+typedef bool dial_finder(void *self, const uint8_t key[32], bool search, struct dial *d);
+/* NULL: there is none. */
+void dialer_set_finder(struct dialer *dialer, dial_finder *find, void *self);
 
 struct dial_options {
     enum connection_protocol protocol; /* peer links prefer QUIC, the others TCP; plain RPC has TCP only */
     struct identity *identity;
     uint8_t key[32]; /* that must answer; zero: any, and relays cannot be used */
     unsigned ways;   /* limits the dialer's further; 0: does not */
+    bool finds;      /* the dialer's finder adds routes after the caller's */
     /* Returns NULL, or why an open connection is of no use (static text).  NULL: the key is compared. */
     const char *(*check)(void *self, const struct connection *c);
     void *self;
@@ -61,6 +72,7 @@ struct dial_result {
     enum connection_way way;
     struct ip_port address;
     const char *failure; /* static text; NULL: it has not failed */
+    bool found;          /* by the finder */
     bool reached;        /* the other end accepted the connection */
     bool met_plain;      /* see connection_met_plain */
 };
@@ -69,8 +81,8 @@ struct dial_result {
 const struct dial_result *dial_result(const struct dial *d, uint32_t index);
 /* dial_failure is the most telling reason, as static text. */
 const char *dial_failure(const struct dial *d);
-/* dial_explain writes the reason of each route, as in "quic: no answer; tcp: Connection refused", and returns out.  A single
- * route's reason has no prefix. */
+/* dial_explain writes the reason of each way, as in "tcp: Connection refused; quic: no answer", and returns out.  If only one
+ * way was tried, its reason has no prefix. */
 const char *dial_explain(const struct dial *d, char *out, size_t cap);
 
 #endif

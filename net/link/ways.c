@@ -1,9 +1,10 @@
-/* ways.c: the table of ways, and TCP. */
+/* ways.c: the table of ways, their notation, and TCP. */
 #include "net/link/way.h"
 
 #include "net/link/relay.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 static void *tcp_start(const struct way_request *request, const char **why)
 {
@@ -36,4 +37,15 @@ static const struct way *const ways[WAY_CNT] = {
 const struct way *way_find(enum connection_way way)
 {
     return ways[way];
+}
+
+const char *connection_multiaddr(const struct connection_remote *remote, char out[CONNECTION_MULTIADDR_CAP])
+{
+    static const char *const endings[WAY_CNT] = {[WAY_TCP] = "", [WAY_QUIC] = "/quic-v1", [WAY_WEBSOCKET] = "/ws", [WAY_RELAY] = "/p2p-circuit"};
+    char ip[IP_TEXT_CAP];
+    bool v6 = *ip_format(&remote->address, ip) == '[';
+    *(strrchr(ip, ':') - v6) = 0;
+    (void)snprintf(out, CONNECTION_MULTIADDR_CAP, "/ip%d/%s/%s/%u%s", v6 ? 6 : 4, ip + v6, remote->way == WAY_QUIC ? "udp" : "tcp",
+                   remote->address.port, endings[remote->way]);
+    return out;
 }

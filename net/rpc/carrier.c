@@ -179,6 +179,7 @@ int dsdn_carry_new(const struct dsdn_carry_options *options, struct dsdn_carry *
         return dsdn_fail_errno(error, failed, "a carrier");
     }
     c->options = *options;
+    if (options->dialer) (void)dialer_hold(options->dialer);
     if (!c->options.idle_ms) c->options.idle_ms = DSDN_CARRY_IDLE_MS;
     if (!c->options.message_max) c->options.message_max = DSDN_CARRY_MESSAGE_MAX;
     if (!c->options.requests) c->options.requests = DSDN_CARRY_REQUESTS;
@@ -208,6 +209,7 @@ void dsdn_carry_free(struct dsdn_carry *c)
     (void)uv_run(&c->loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&c->loop);
     (void)close(c->alarm_fd);
+    dialer_free(c->options.dialer);
     identity_free(c->own_identity);
     free(c);
 }

@@ -39,6 +39,7 @@
     (DSDN_CARRY_REQUESTS / 2) /* of one connection: more than an honest one has contexts */
 
 struct dsdn_carry;
+struct dialer;   /* net/link/dial.h */
 struct identity; /* net/link/identity.h */
 struct listener; /* net/link/listener.h */
 
@@ -53,6 +54,8 @@ struct dsdn_carry_options {
 
     struct identity *identity; /* must outlive the carrier; NULL: a random one, made when it is first needed */
     bool refuse_plain;         /* it takes requests only over TLS */
+    /* With a dialer that has a finder, it reaches an expected key also where the address does not lead to it.  NULL: its own. */
+    struct dialer *dialer;
 };
 
 /* Who must answer at an address.  An expired certificate is refused in any case. */
@@ -107,7 +110,7 @@ struct dsdn_carry_in {
     uint32_t slot;          /* below `requests`; free again once it is replied to */
     uint64_t from;          /* who asks: dsdn_address_network */
     struct dsdn_view bytes; /* valid until release; may be read by any thread until then */
-    const char *why;        /* static text */
+    const char *why;        /* valid until the next call of dsdn_carry_next */
     void *message;          /* the carrier's */
 };
 

@@ -13,6 +13,7 @@ enum {
     HANDSHAKE_MS = 2 * LISTENER_HANDSHAKE_MS,
     RECONNECT_MS = 50,
     RECONNECT_MAX_MS = 2000,
+    SILENT_MS = 4000, /* see is_dead */
     PLAIN_MS = 60000, /* until a listener without TLS is offered it again */
 };
 
@@ -22,6 +23,7 @@ struct call {
     enum { CALL_FREE, CALL_ASKED, CALL_QUEUED /* its event is */ } state;
     bool cancelled;
     uint32_t number;
+    uint64_t asked_ms;
 };
 
 enum outbound_state { OUTBOUND_DOWN, OUTBOUND_RESOLVING, OUTBOUND_CONNECTING, OUTBOUND_HANDSHAKE, OUTBOUND_UP };
@@ -34,10 +36,11 @@ struct outbound {
     enum outbound_state state;
     struct carrier_watch watch;
     struct dsdn_resolve *resolve;
-    const struct addrinfo *candidate;
-    struct connection *opening; /* the wire gets it only when it meets the expectation */
-    const char *rejection;      /* why a listener that this attempt reached was of no use */
-    uint64_t since_ms, retry_ms, used_ms, plain_until_ms;
+    const struct addrinfo *addresses;
+    const char *unresolved; /* why there are none */
+    struct dial *dial;      /* the wire gets a connection only when it meets the expectation */
+    char why[160];
+    uint64_t since_ms, retry_ms, used_ms, heard_ms, plain_until_ms;
     uint32_t pause_ms, call_cnt, numbers;
     struct call calls[DSDN_CARRY_CONTEXTS];
     struct dsdn_wire wire;
@@ -68,20 +71,19 @@ bool outbound_finish(struct carrier_event *event)
 
 /* ---- going down ---- */
 
-static void close_opening(struct outbound *o)
+static void close_dial(struct outbound *o)
 {
     carrier_unwatch(&o->watch);
-    connection_close(o->opening);
-    o->opening = NULL;
+    dial_free(o->dial);
+    o->dial = NULL;
 }
 
 /* Requests that wait for a connection keep waiting. */
 static void stop(struct outbound *o)
 {
-    close_opening(o);
+    close_dial(o);
     dsdn_resolve_free(o->resolve);
     o->resolve = NULL;
-    o->rejection = NULL;
     set_state(o, OUTBOUND_DOWN);
 }
 
@@ -99,11 +101,12 @@ static void broke(struct outbound *o)
     lose_calls(o, "the connection broke");
 }
 
-static void attempt_failed(struct outbound *o, const char *why)
+/* rejected: a listener was reached, and was of no use. */
+static void attempt_failed(struct outbound *o, const char *why, bool rejected)
 {
     o->plain_until_ms = 0;
-    if (o->rejection) {
-        lose_calls(o, o->rejection);
+    if (rejected) {
+        lose_calls(o, why);
         o->retry_ms = clock_ticks() + RECONNECT_MS; /* a caller that asks again at once must not spin on handshakes */
     } else if (o->carrier->options.refusals) {
         lose_calls(o, why);
@@ -121,6 +124,7 @@ static bool read_answers(struct outbound *o)
     struct dsdn_message *m;
     while (dsdn_wire_read(&o->wire, &m)) {
         if (!m) return true;
+        o->heard_ms = clock_ticks();
         struct call *call = &o->calls[m->number % DSDN_CARRY_CONTEXTS];
         if (call->state == CALL_ASKED && call->number == m->number)
             end_call(call, m, NULL);
@@ -159,70 +163,95 @@ static const char *mismatch(const struct dsdn_carry_expect *expect, const struct
     return remote->not_after_ms < clock_time() ? "its TLS certificate has expired" : NULL;
 }
 
-/* Tries the addresses from o->candidate on.  why: the failure of the one before. */
-static void connect_next(struct outbound *o, const char *why)
+static const char *check(void *self, const struct connection *c)
 {
-    enum connection_protocol protocol = clock_ticks() < o->plain_until_ms ? CONNECTION_PLAIN_RPC : CONNECTION_RPC;
-    for (; o->candidate; o->candidate = o->candidate->ai_next) {
-        close_opening(o);
-        if (!connection_dial_socket(o->candidate->ai_addr, o->candidate->ai_addrlen, protocol, o->carrier->options.identity, &o->opening, NULL) &&
-            carrier_watch(&o->watch, connection_fd(o->opening), UV_WRITABLE)) {
-            set_state(o, OUTBOUND_CONNECTING);
-            return;
-        }
-        why = strerrordesc_np(errno);
-    }
-    attempt_failed(o, why);
+    return mismatch(&((const struct outbound *)self)->expect, c);
 }
 
-static void skip_candidate(struct outbound *o, const char *why, bool reached)
+static void opened(struct outbound *o, struct connection *c)
 {
-    if (reached) o->rejection = why;
-    o->candidate = o->candidate->ai_next;
-    connect_next(o, why);
-}
-
-static void opened(struct outbound *o)
-{
-    const char *why = mismatch(&o->expect, o->opening);
-    if (why) {
-        skip_candidate(o, why, true);
-        return;
-    }
+    stop(o);
     set_state(o, OUTBOUND_UP);
     o->pause_ms = 0;
-    o->rejection = NULL;
-    o->wire.connection = o->opening;
-    o->opening = NULL;
+    o->wire.connection = c;
+    o->heard_ms = o->since_ms;
     exchange(o, true);
+}
+
+/* What the routes of a dial have met with so far. */
+struct findings {
+    bool met_plain;        /* at the address that was given */
+    bool shaking_hands;    /* a listener has accepted a connection */
+    const char *rejection; /* why a listener was of no use */
+};
+
+static struct findings findings_of(const struct dial *d)
+{
+    struct findings f = {.met_plain = false};
+    const struct dial_result *r;
+    for (uint32_t i = 0; (r = dial_result(d, i)); i++) {
+        f.met_plain |= r->met_plain && !r->found;
+        f.shaking_hands |= r->reached && !r->failure;
+        if (r->reached && r->failure && (!f.rejection || !r->found))
+            f.rejection = r->met_plain ? "it does not speak TLS, which is required of it" : r->failure;
+    }
+    return f;
+}
+
+/* why: the reason if only one way was tried. */
+static void dial_failed(struct outbound *o, const char *why)
+{
+    const char *rejection = findings_of(o->dial).rejection;
+    if (strcmp(dial_explain(o->dial, o->why, sizeof o->why), dial_failure(o->dial)) != 0) why = o->why;
+    attempt_failed(o, rejection ? rejection : o->unresolved ? o->unresolved : why, rejection);
+}
+
+static bool start_dial(struct outbound *o)
+{
+    bool plain = clock_ticks() < o->plain_until_ms;
+    struct dial_options options = {
+        .protocol = plain ? CONNECTION_PLAIN_RPC : CONNECTION_RPC, .identity = o->carrier->options.identity, .finds = !plain, .check = check, .self = o};
+    memcpy(options.key, o->expect.key, 32);
+    close_dial(o);
+    if (!(o->dial = dial_new(o->carrier->options.dialer, &options)) || !carrier_watch(&o->watch, dial_fd(o->dial), UV_READABLE)) {
+        attempt_failed(o, strerrordesc_np(errno), false);
+        return false;
+    }
+    for (const struct addrinfo *a = o->addresses; a; a = a->ai_next) {
+        const struct ip_port address = ip_from_socket(a->ai_addr);
+        dial_add_address(o->dial, &address, a->ai_family == AF_INET6 ? ((const struct sockaddr_in6 *)(const void *)a->ai_addr)->sin6_scope_id : 0);
+    }
+    set_state(o, OUTBOUND_CONNECTING);
+    return true;
 }
 
 static void advance(struct outbound *o)
 {
-    enum connection_state state = connection_open(o->opening);
-    bool met_plain = connection_met_plain(o->opening);
+    struct connection *c;
+    enum connection_state state = dial_advance(o->dial, &c);
+    const struct findings f = findings_of(o->dial);
     if (state == CONNECTION_OPEN) {
-        opened(o);
-    } else if (met_plain && o->expect.plain) {
+        opened(o, c);
+    } else if (f.met_plain && o->expect.plain) {
         o->plain_until_ms = clock_ticks() + PLAIN_MS;
-        connect_next(o, NULL);
-    } else if (met_plain) {
-        skip_candidate(o, "it does not speak TLS, which is required of it", true);
+        if (start_dial(o)) advance(o);
     } else if (state == CONNECTION_FAILED) {
-        skip_candidate(o, connection_failure(o->opening), o->state == OUTBOUND_HANDSHAKE);
-    } else {
-        if (state == CONNECTION_WANTS_READ && o->state == OUTBOUND_CONNECTING) set_state(o, OUTBOUND_HANDSHAKE);
-        (void)carrier_watch(&o->watch, connection_fd(o->opening), state == CONNECTION_WANTS_READ ? UV_READABLE : UV_WRITABLE);
+        dial_failed(o, dial_failure(o->dial));
+    } else if (f.shaking_hands != (o->state == OUTBOUND_HANDSHAKE)) {
+        set_state(o, f.shaking_hands ? OUTBOUND_HANDSHAKE : OUTBOUND_CONNECTING);
     }
 }
 
+/* A name that does not resolve leaves the routes that the finder knows. */
 static void check_resolved(struct outbound *o)
 {
-    const char *why;
-    if (dsdn_resolve_over(o->resolve, &o->candidate, &why))
-        connect_next(o, why);
-    else if (!carrier_watch(&o->watch, dsdn_resolve_fd(o->resolve), UV_READABLE))
-        attempt_failed(o, "out of memory");
+    const char *why = NULL;
+    if (dsdn_resolve_over(o->resolve, &o->addresses, &why)) {
+        o->unresolved = o->addresses ? NULL : why;
+        if (start_dial(o)) advance(o);
+    } else if (!carrier_watch(&o->watch, dsdn_resolve_fd(o->resolve), UV_READABLE)) {
+        attempt_failed(o, "out of memory", false);
+    }
 }
 
 static void dial(struct outbound *o)
@@ -230,7 +259,7 @@ static void dial(struct outbound *o)
     int rc = dsdn_resolve_new(o->address, &o->resolve, NULL);
     set_state(o, OUTBOUND_RESOLVING);
     if (rc)
-        attempt_failed(o, dsdn_error_text(rc));
+        attempt_failed(o, dsdn_error_text(rc), false);
     else
         check_resolved(o);
 }
@@ -263,7 +292,8 @@ static int find_or_add(struct dsdn_carry *c, const char *address, const struct d
         return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is not a valid HOST:PORT", address);
     int rc = carrier_need_identity(c, error);
     if (rc) return rc;
-    struct outbound *o = calloc(1, sizeof *o);
+    if (!c->options.dialer) c->options.dialer = dialer_new(0);
+    struct outbound *o = c->options.dialer ? calloc(1, sizeof *o) : NULL;
     if (!o) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a connection");
     o->carrier = c;
     o->expect = *expect;
@@ -285,7 +315,7 @@ static int add_call(struct outbound *o, uint64_t tag, struct dsdn_view head, str
     uint32_t number = (o->numbers++ * DSDN_CARRY_CONTEXTS + i) | 1u << 31;
     if (!dsdn_wire_say(&o->wire, number, head, bytes))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a message of %zu bytes", head.len + bytes.len);
-    o->calls[i] = (struct call){.outbound = o, .state = CALL_ASKED, .number = number, .event.in.tag = tag};
+    o->calls[i] = (struct call){.outbound = o, .state = CALL_ASKED, .number = number, .asked_ms = clock_ticks(), .event.in.tag = tag};
     o->call_cnt++;
     o->used_ms = clock_ticks();
     if (o->state == OUTBOUND_DOWN && o->used_ms >= o->retry_ms)
@@ -313,6 +343,14 @@ int dsdn_carry_ask(struct dsdn_carry *c, const char *address, uint64_t tag, stru
     return dsdn_carry_ask_expecting(c, address, NULL, tag, head, bytes, error);
 }
 
+/* A connection ends without a word when an address changes or a relay loses power.  The sign is that the caller gives up a request
+ * after a long time in which nothing at all was answered.  The next request then looks for a new route. */
+static bool is_dead(const struct outbound *o, const struct call *given_up)
+{
+    uint64_t since_ms = given_up->asked_ms > o->heard_ms ? given_up->asked_ms : o->heard_ms;
+    return o->state == OUTBOUND_UP && clock_ticks() - since_ms >= SILENT_MS && ip_scope(&connection_remote(o->wire.connection)->address) != IP_LOOPBACK;
+}
+
 void dsdn_carry_cancel(struct dsdn_carry *c, uint64_t tag)
 {
     for (struct outbound *o = c->outbounds; o; o = o->next)
@@ -323,6 +361,7 @@ void dsdn_carry_cancel(struct dsdn_carry *c, uint64_t tag)
             if (call->state == CALL_QUEUED) continue;
             dsdn_wire_drop(&o->wire, call->number, 0);
             (void)outbound_finish(&call->event); /* a late answer does not have the number of the next call here */
+            if (is_dead(o, call)) lose_calls(o, "the connection went silent");
         }
 }
 
@@ -338,8 +377,10 @@ static void check_deadlines(struct outbound *o, uint64_t now_ms)
     } else if (now_ms >= o->since_ms + (o->state == OUTBOUND_HANDSHAKE ? HANDSHAKE_MS : CONNECT_MS)) {
         if (o->state == OUTBOUND_HANDSHAKE)
             stop(o); /* the listener is there but busy: the caller's deadline decides */
+        else if (o->dial)
+            dial_failed(o, strerrordesc_np(ETIMEDOUT));
         else
-            attempt_failed(o, strerrordesc_np(ETIMEDOUT));
+            attempt_failed(o, strerrordesc_np(ETIMEDOUT), false);
     }
 }
 

@@ -3,6 +3,7 @@
 #ifndef DSDN_NET_RPC_PRIVATE_H
 #define DSDN_NET_RPC_PRIVATE_H
 
+#include "net/link/dial.h"
 #include "net/link/listener.h"
 #include "net/rpc/carrier.h"
 #include "net/rpc/wire.h"

@@ -115,6 +115,7 @@ static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t
                                          .random = slot->random,
                                          .address = probe->address,
                                          .pin = pin_of(host_state(&c->host), probe->node),
+                                         .dialer = p2p_dialer(c->host.p2p),
                                          .chunk = {.chunk = probe->chunk,
                                                    .leaf_root = probe->leaf_root,
                                                    .size = probe->size,

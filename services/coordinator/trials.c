@@ -79,6 +79,7 @@ struct trial *trial_begin(struct coordinator *c, struct dsdn_probe *probe, const
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, held);
     const uint8_t *block = planned == DSDN_TRIAL_CONTROL ? draw.block : random;
     *t = (struct trial){.begun_ms = now_ms, .hold.leaf = leaf_drawn(block, k->chunk, probe->node, k->size)};
+    t->hold.dialer = p2p_dialer(c->host.p2p);
     name_holders(t, s, held, probe->node);
     drop_absent(t, &c->prober.liveness);
     const struct dsdn_client_options client = {

@@ -38,7 +38,7 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
         return dsdn_fail(error, DSDN_E_IO, "cannot get random bytes from the system");
     dsdn_sign_key_from_seed(&p->key, seeds[0]);
-    struct dsdn_carry_options carry = {.refusals = true};
+    struct dsdn_carry_options carry = {.refusals = true, .dialer = p2p_dialer(p->host.p2p)};
     int rc = dsdn_carry_new(&carry, &p->exchange.carrier, error);
     if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->exchange.carrier), error);
     if (rc) return rc;

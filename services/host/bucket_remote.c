@@ -222,7 +222,7 @@ static int open_exchange(struct remote *r, struct dsdn_error *error)
     r->exchange = (struct dsdn_exchange){dsdn_client_new(&client), NULL, find_address, take_output, r, find_pin};
     r->options.transfers = r->exchange.client;
     if (!r->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true}, &r->exchange.carrier, error);
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .dialer = p2p_dialer(r->host->p2p)}, &r->exchange.carrier, error);
     return rc ? rc : loop_watch(&r->host->loop, dsdn_carry_fd(r->exchange.carrier), error);
 }
 

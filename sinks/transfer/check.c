@@ -17,7 +17,7 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
     c->client = dsdn_client_new(&client);
     if (!c->client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to check a node");
     if (!c->wants_block) chunk.size = 1; /* this request only starts the handshake and is never sent */
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1}, &c->carrier,
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1, .dialer = o->dialer}, &c->carrier,
                             error);
     return rc ? rc : dsdn_client_challenge(c->client, &chunk, o->random + 32, now_ms, &id, error);
 }

@@ -12,6 +12,7 @@ struct dsdn_check_options {
     const uint8_t *random;           /* 64 fresh random bytes */
     const char *address;             /* HOST:PORT; outlives the check */
     struct pin pin;
+    struct dialer *dialer;           /* as in dsdn_carry_options */
     struct dsdn_fetch chunk;         /* as for dsdn_client_challenge; size 0: only authenticate the node */
 };
 

@@ -37,7 +37,8 @@ int dsdn_hold_begin(struct dsdn_hold *h, const struct dsdn_client_options *clien
 {
     h->exchange = (struct dsdn_exchange){.client = dsdn_client_new(client), .address = address_of, .take = take, .self = h, .pin = find_pin};
     if (!h->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to ask for a hold");
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1}, &h->exchange.carrier, error);
+    const struct dsdn_carry_options options = {.refusals = true, .requests = 1, .pipes = 1, .dialer = h->dialer};
+    int rc = dsdn_carry_new(&options, &h->exchange.carrier, error);
     for (uint32_t i = 0; !rc && i < h->cnt; i++) rc = ask(h, &h->nodes[i], DSDN_HOLD_MAX_MS, now_ms, error);
     return rc;
 }

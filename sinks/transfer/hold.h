@@ -15,10 +15,11 @@ struct dsdn_hold_node {
     dsdn_transfer_id transfer; /* of the request that is under way; 0: none */
 };
 
-/* Zeroed, and then the first three members are set by the caller.  It must not move until dsdn_hold_end. */
+/* Zeroed, and then the first four members are set by the caller.  It must not move until dsdn_hold_end. */
 struct dsdn_hold {
     struct dsdn_hold_node nodes[DSDN_HOLD_NODES];
     uint32_t cnt, leaf;
+    struct dialer *dialer; /* as in dsdn_carry_options */
     struct dsdn_exchange exchange;
 };
 

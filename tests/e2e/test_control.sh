@@ -104,7 +104,7 @@ launch gateway dsdn-ingress --join "$ticket" --peers 127.0.0.1:0 --listen 127.0.
 gateway=$(text listening gateway.out)
 await fetch -f "$gateway/ready" >answer || fail "the gateway does not get ready: $(cat gateway.err)"
 # A peer claims no role while it is a block behind.  ./ingress is found without --data.
-row="^127.0.0.1 +$peers +coordinator +none +$(dsdn key key | cut -c1-16) +yes +-?[0-9]+$"
+row="^127.0.0.1 +$peers +coordinator +none +$(dsdn key key | cut -c1-16) +yes +-?[0-9]+ +/ip4/127.0.0.1/tcp/$peers$"
 is_listed() { dsdn-agent peers list --role coordinator >out 2>err && grep -Eq "$row" out; }
 await is_listed || fail "list: $(cat out err)"
 ends 0 dsdn peers list --role validator --json
@@ -155,10 +155,10 @@ json.dump(book, sys.stdout)
 END
 lists() { # ROWS OPTION...: the score, which depends on the time, is left out
     ends 0 dsdn peers list "${@:2}"
-    sed -n "1p;${1}p" table | cmp -s - <(sed -E 's/  +-?[0-9]+$//' out) || fail "list ${*:2}: $(cat out)"
+    sed -n "1p;${1}p" table | cmp -s - <(sed -E 's/  +-?[0-9]+ +-$//' out) || fail "list ${*:2}: $(cat out)"
 }
 cat >table <<'END'
-IP               PORT   ROLE             CLASS       NODE_ID           CONNECTED  SCORE
+IP               PORT   ROLE             CLASS       NODE_ID           CONNECTED  SCORE  LINK
 10.1.0.1         45831  storage-compute  reguler     0101010101010101  no
 fd00::2          7      storage-compute  datacenter  0202020202020202  no
 10.3.0.1         45831  validator        none        0303030303030303  no

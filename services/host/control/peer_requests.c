@@ -3,6 +3,7 @@
 #include "adapters/p2p/discovery.h"
 #include "services/host/p2p/peers_file.h"
 #include "services/host/p2p/reach.h"
+#include "services/host/p2p/pipes.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -85,6 +86,9 @@ static void write_known(const struct subject *s, struct known k)
         dsdn_text_member_u64(t, "last_connected_ms", 1000 * (uint64_t)k.entry->connected_s);
     }
     if (k.peer) {
+        char multiaddr[CONNECTION_MULTIADDR_CAP];
+        const struct connection_remote *remote = pipes_remote(s->host->p2p->pipes, k.peer);
+        if (remote) dsdn_text_member_string(t, "multiaddr", connection_multiaddr(remote, multiaddr));
         put_bool(t, "outbound", k.peer->outbound);
         dsdn_text_member_u64(t, "connected_for_ms", swarm_now(s->swarm) - k.peer->since_ms);
         dsdn_text_member_u64(t, "rtt_ms", k.peer->rtt_ms);

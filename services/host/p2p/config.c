@@ -16,7 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-enum kind { TEXT, WORD, NUMBER, LIST, KEYS, DAYS, HASH, HEADER, TIME, CHECKPOINT };
+enum kind { TEXT, WORD, NUMBER, LIST, WORDS, KEYS, DAYS, HASH, HEADER, TIME, CHECKPOINT };
 
 enum { SETTINGS = CONFIG_SETTINGS, SHARED = CONFIG_SETTINGS | CONFIG_NETWORK, ALL = SHARED | CONFIG_ADDED };
 
@@ -50,6 +50,8 @@ static const struct key {
     {"network", "validators", SHARED, KEYS, AT(validators), 0, "an array of public keys, each a string of 64 hex digits", NULL},
     {"peers", "host", SETTINGS, TEXT, AT(host), 255, NULL, "\"*\""},
     {"peers", "address", SETTINGS, TEXT, AT(address), TICKET_ADDRESS_CAP - 1, NULL, NULL},
+    {"peers", "transports", SETTINGS, WORDS, AT(transports), 0, "an array of \"tcp\", \"quic\", \"websocket\" or \"relay\"",
+     "[\"tcp\", \"quic\", \"websocket\", \"relay\"]"},
     {"peers", "history", SETTINGS, DAYS, AT(history_days), CONFIG_DAYS_MAX, "a number of days from 1 to 36500, or \"all\"", NULL},
     {"peers", "serve_mbit", SETTINGS, NUMBER, AT(serve_mbit), CONFIG_RATE_MAX, NULL, "50"},
     {"peers", "relay_mbit", SETTINGS, NUMBER, AT(relay_mbit), CONFIG_RATE_MAX, NULL, "20"},
@@ -89,7 +91,7 @@ void config_free(struct config *c)
         void *field = (char *)c + k->offset;
         struct config_list *list = field;
         if (k->kind == TEXT || k->kind == WORD) free(*(char **)field);
-        if (k->kind != LIST && k->kind != KEYS) continue;
+        if (k->kind != LIST && k->kind != WORDS && k->kind != KEYS) continue;
         while (list->cnt) free(list->items[--list->cnt]);
         free(list->items);
     }
@@ -171,6 +173,7 @@ static bool read_value(const struct key *k, const struct toml_item *item, void *
     case TEXT: return string && is_text(item->string, k->most);
     case WORD: return string && is_among(item->string, k->expected);
     case LIST: return item->is_element ? string && is_text(item->string, CONFIG_MAX) : item->type == TOML_IS_ARRAY;
+    case WORDS: return item->is_element ? string && is_among(item->string, k->expected) : item->type == TOML_IS_ARRAY;
     case KEYS: return item->is_element ? string && read_hash(item->string, key) : item->type == TOML_IS_ARRAY;
     case HASH: return string && read_hash(item->string, field);
     case HEADER: return string && dsdn_primary_read_pin(item->string, &header->height, header->hash) && header->height;
@@ -275,6 +278,7 @@ static bool is_set(const struct key *k, const struct config *c)
     case TEXT:
     case WORD: return *(char *const *)field;
     case LIST:
+    case WORDS:
     case KEYS: return ((const struct config_list *)field)->cnt;
     case HASH: return !dsdn_zero32(field);
     case HEADER: return c->header.height;
@@ -291,6 +295,7 @@ static void write_value(FILE *out, const struct key *k, const struct config *c)
     case TEXT:
     case WORD: write_string(out, *(char *const *)field); break;
     case LIST:
+    case WORDS:
     case KEYS: write_list(out, field); break;
     case HASH: write_hash(out, NULL, field); break;
     case HEADER: write_hash(out, &c->header.height, c->header.hash); break;

@@ -31,6 +31,7 @@ struct config {
     /* [peers] */
     char *host, *address;
     uint32_t history_days, serve_mbit, relay_mbit, strangers_kib;
+    struct config_list transports;
     /* [node] */
     char *zone, *label;
     uint32_t capacity_gb;

@@ -160,7 +160,8 @@ int p2p_open(const struct p2p_options *options, const struct dsdn_lines *lines, 
     p->lines = lines;
     (void)uv_timer_init(&p->loop, &p->timer);
     p->pipes = pipes_new();
-    if (!p->pipes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for peer links");
+    p->dialer = dialer_new(options->ways);
+    if (!p->pipes || !p->dialer) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for peer links");
     int rc = identity_new(options->key, IDENTITY_NO_EXPIRY, &p->identity, error);
     if (!rc) p->options.key = identity_key(p->identity);
     if (!rc && options->listen) rc = open_listener(p, error);
@@ -189,6 +190,7 @@ void p2p_close(struct p2p *p)
     (void)uv_run(&p->loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&p->loop);
     pipes_free(p->pipes);
+    dialer_free(p->dialer);
     identity_free(p->identity);
     free(p);
 }

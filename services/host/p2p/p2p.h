@@ -8,6 +8,7 @@
 
 #include "adapters/p2p/swarm.h"
 #include "net/lines.h"
+#include "net/link/dial.h"
 #include "net/link/listener.h"
 
 struct discovery;
@@ -32,6 +33,7 @@ struct p2p_options {
     const char *peers_file;          /* relative to dir; NULL: peers.dat */
     uint32_t outbound_max, inbound_max;
     uint32_t dns_ms, connect_ms;
+    unsigned ways; /* that it dials, as for dialer_new */
 
     bool without_parts; /* only the swarm, for a tool that adds its own protocol */
 
@@ -56,6 +58,7 @@ struct p2p {
     uv_loop_t loop;
     struct identity *identity;
     struct listener *listener; /* NULL: it does not listen */
+    struct dialer *dialer;     /* of the links, and of the program's carriers */
     struct pipes *pipes;
     struct swarm *swarm;
     struct follower *follower; /* set by follower_open; NULL: there is no log */
@@ -65,6 +68,7 @@ struct p2p {
     struct discovery_part *discovery_part;
     struct reach *reach; /* adapters/p2p/reach.h; NULL: it does not listen */
     struct reach_part *reach_part;
+    struct p2p_routes *routes;
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
@@ -96,6 +100,11 @@ bool p2p_turn(struct p2p *p, uint32_t wait_ms);
 
 /* Whether a registered participant had a link from this address lately; self is the p2p. */
 bool p2p_is_known(void *self, const struct ip_port *from);
+/* p2p_dialer is for dsdn_carry_options.  p may be NULL. */
+static inline struct dialer *p2p_dialer(const struct p2p *p)
+{
+    return p ? p->dialer : NULL;
+}
 
 /* ---- standing.c ---- */
 

@@ -6,6 +6,7 @@
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
 #include "services/host/p2p/reach.h"
+#include "services/host/p2p/routes.h"
 #include "services/host/p2p/snapshots.h"
 
 static int open_gossip(struct p2p *p, struct dsdn_error *error)
@@ -30,6 +31,7 @@ static const struct p2p_part *const parts[] = {
     &certified_part,
     &gossip_part,
     &transactions_part,
+    &routes_part,
     NULL,
 };
 

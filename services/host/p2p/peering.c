@@ -210,6 +210,14 @@ void peering_free(struct peering *g)
     memset(g, 0, sizeof *g);
 }
 
+static unsigned ways_of(const struct config_list *names)
+{
+    unsigned ways = 0;
+    for (uint32_t i = 0; i < names->cnt; i++)
+        for (unsigned way = 0; way < WAY_CNT; way++) ways |= strcmp(names->items[i], connection_way_name(way)) == 0 ? 1u << way : 0;
+    return ways;
+}
+
 struct p2p_options peering_p2p_options(const struct peering *g, const struct dsdn_sign_key *key)
 {
     const struct config *c = &g->config;
@@ -228,6 +236,7 @@ struct p2p_options peering_p2p_options(const struct peering *g, const struct dsd
                             .inbound_max = c->inbound_max,
                             .dns_ms = 1000 * c->dns_s,
                             .connect_ms = 1000 * c->connect_s,
+                            .ways = ways_of(&c->transports),
                             .serve_mbit = c->serve_mbit,
                             .relay_mbit = c->relay_mbit,
                             .history_days = c->history_days ? c->history_days : programs[g->program].history_days,

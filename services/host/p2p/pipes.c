@@ -1,13 +1,20 @@
 #include "services/host/p2p/pipes.h"
 
+#include "net/clock.h"
+#include "services/host/p2p/routes.h"
+
 #include <stdlib.h>
 
 enum { BUFFER_LEN = 4 * FRAME_MAX, ROUNDS = 16 /* reads or writes for one link before the next has its turn */ };
+enum { RELAYS_AFTER_MS = 1500 };
 
 struct pipe {
-    uv_poll_t poll;
+    uv_poll_t *poll; /* of the dial, and then of the connection */
+    struct p2p *p2p;
     struct pipe *next;
     struct swarm_peer *peer;
+    struct dial *dial;
+    uint64_t relays_ms; /* when the dial may turn to relays; UINT64_MAX: never */
     struct connection *connection;
     enum { PIPE_OPENING, PIPE_OPEN, PIPE_FAILED } state;
     int events;               /* that are watched */
@@ -20,6 +27,7 @@ struct pipe {
 struct pipes {
     struct pipe *first;
     uint8_t buffer[BUFFER_LEN];
+    char why[SWARM_TEXT_CAP];
 };
 
 struct pipes *pipes_new(void)
@@ -34,7 +42,7 @@ void pipes_free(struct pipes *pipes)
 
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
-    struct pipe *pipe = (struct pipe *)poll;
+    struct pipe *pipe = poll->data;
     if (status) pipe->events = 0; /* libuv has stopped watching */
     pipe->readable |= status || events & UV_READABLE;
     pipe->writable |= status || events & UV_WRITABLE;
@@ -42,8 +50,33 @@ static void on_ready(uv_poll_t *poll, int status, int events)
 
 static void watch(struct pipe *pipe, int events)
 {
-    if (events != pipe->events) (void)uv_poll_start(&pipe->poll, events, on_ready);
+    if (pipe->poll && events != pipe->events) (void)uv_poll_start(pipe->poll, events, on_ready);
     pipe->events = events;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void end_poll(struct pipe *pipe)
+{
+    if (pipe->poll) uv_close((uv_handle_t *)pipe->poll, on_closed);
+    pipe->poll = NULL;
+    pipe->events = 0;
+}
+
+static bool begin_poll(struct pipe *pipe, int fd)
+{
+    uv_poll_t *poll = malloc(sizeof *poll);
+    if (!poll || uv_poll_init(&pipe->p2p->loop, poll, fd) != 0) {
+        free(poll);
+        return false;
+    }
+    poll->data = pipe;
+    pipe->poll = poll;
+    pipe->readable = pipe->writable = true;
+    return true;
 }
 
 static void fail(struct pipe *pipe, const char *why)
@@ -55,29 +88,52 @@ static void fail(struct pipe *pipe, const char *why)
 
 /* ---- the swarm's side ---- */
 
-/* Takes the connection in any case. */
-static struct pipe *add(struct p2p *p, struct connection *c)
+static struct pipe *add(struct p2p *p, int fd)
 {
     struct pipe *pipe = calloc(1, sizeof *pipe);
-    if (!pipe || uv_poll_init(&p->loop, &pipe->poll, connection_fd(c)) != 0) {
+    if (pipe) pipe->p2p = p;
+    if (!pipe || !begin_poll(pipe, fd)) {
         free(pipe);
-        connection_close(c);
         return NULL;
     }
-    pipe->connection = c;
-    pipe->readable = pipe->writable = true;
     pipe->next = p->pipes->first;
     return p->pipes->first = pipe;
 }
 
+/* The swarm judges who answers at an address.  A relay that leads to another key says nothing about the address. */
+static const char *check_key(void *self, const struct connection *c)
+{
+    const struct swarm_peer *peer = self;
+    const struct connection_remote *remote = connection_remote(c);
+    return remote->way == WAY_RELAY && !dsdn_equal32(remote->key, peer->key) ? "it leads to another key" : NULL;
+}
+
+/* A probe asks whether anybody can connect.  UDP cannot tell, because it may pass a router on the way that our link has opened. */
 static void *dial(void *self, struct swarm_peer *peer, const char **why)
 {
     struct p2p *p = self;
-    struct connection *c;
-    *why = "no route, or no free socket";
-    struct pipe *pipe = connection_dial(&peer->address, CONNECTION_PEER, p->identity, &c, NULL) ? NULL : add(p, c);
-    if (pipe) pipe->peer = peer;
+    struct dial_options options = {
+        .protocol = CONNECTION_PEER, .identity = p->identity, .ways = peer->is_probe ? 1u << WAY_TCP : 0, .check = check_key, .self = peer};
+    memcpy(options.key, peer->key, 32);
+    struct dial *d = dial_new(p->dialer, &options);
+    struct pipe *pipe = d ? add(p, dial_fd(d)) : NULL;
+    if (!pipe) {
+        *why = "no memory, or no free descriptor";
+        dial_free(d);
+        return NULL;
+    }
+    dial_add_address(d, &peer->address, 0);
+    pipe->dial = d;
+    pipe->peer = peer;
+    pipe->relays_ms = peer->is_probe || peer->is_short ? UINT64_MAX : clock_ticks() + RELAYS_AFTER_MS;
     return pipe;
+}
+
+static const char *explain(void *self, void *link)
+{
+    struct p2p *p = self;
+    const struct pipe *pipe = link;
+    return pipe->dial && dial_result(pipe->dial, 1) ? dial_explain(pipe->dial, p->pipes->why, sizeof p->pipes->why) : NULL;
 }
 
 static void flush(void *self, void *link)
@@ -86,51 +142,79 @@ static void flush(void *self, void *link)
     ((struct pipe *)link)->has_output = true;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 static void close_pipe(void *self, void *link)
 {
     struct p2p *p = self;
     struct pipe *pipe = link, **at = &p->pipes->first;
     while (*at != pipe) at = &(*at)->next;
     *at = pipe->next;
-    uv_close((uv_handle_t *)&pipe->poll, on_closed);
+    end_poll(pipe);
+    dial_free(pipe->dial);
     connection_close(pipe->connection);
     free(pipe->unsent);
+    free(pipe);
 }
 
 struct swarm_transport pipes_transport(struct p2p *p)
 {
-    return (struct swarm_transport){.dial = dial, .flush = flush, .close = close_pipe, .self = p};
+    return (struct swarm_transport){.dial = dial, .flush = flush, .close = close_pipe, .explain = explain, .self = p};
 }
 
 void pipes_accept(void *self, struct connection *c)
 {
     struct p2p *p = self;
-    struct pipe *pipe = add(p, c);
-    if (!pipe) return;
+    struct pipe *pipe = add(p, connection_fd(c));
+    if (!pipe) {
+        connection_close(c);
+        return;
+    }
+    pipe->connection = c;
     pipe->state = PIPE_OPEN;
     pipe->peer = swarm_accept(p->swarm, pipe, connection_remote(c)->key, &connection_remote(c)->address);
     if (!pipe->peer) close_pipe(p, pipe);
 }
 
+const struct connection_remote *pipes_remote(const struct pipes *pipes, const struct swarm_peer *peer)
+{
+    const struct pipe *pipe = pipes->first;
+    while (pipe && pipe->peer != peer) pipe = pipe->next;
+    return pipe && pipe->connection ? connection_remote(pipe->connection) : NULL;
+}
+
 /* ---- moving bytes ---- */
 
-static void handshake(struct pipe *pipe)
+/* Relays are scarce and transfers need them, so a link takes one only if there is no other link. */
+static bool turn_to_relays(struct pipe *pipe)
 {
-    enum connection_state state = connection_open(pipe->connection);
-    pipe->readable = pipe->writable = state == CONNECTION_OPEN;
-    if (state == CONNECTION_FAILED) {
-        fail(pipe, connection_failure(pipe->connection));
-    } else if (state == CONNECTION_OPEN) {
-        pipe->state = PIPE_OPEN;
-        swarm_connected(pipe->peer, connection_remote(pipe->connection)->key);
-    } else {
-        watch(pipe, state == CONNECTION_WANTS_READ ? UV_READABLE : UV_WRITABLE);
+    if (pipe->relays_ms == UINT64_MAX) return false;
+    pipe->relays_ms = UINT64_MAX;
+    if (swarm_count(pipe->p2p->swarm)) return false;
+    routes_add_relays(pipe->p2p, pipe->peer->key, pipe->dial);
+    return true;
+}
+
+static void advance_dial(struct pipe *pipe)
+{
+    struct pipes *pipes = pipe->p2p->pipes;
+    bool widened = clock_ticks() >= pipe->relays_ms && turn_to_relays(pipe);
+    if (!pipe->readable && !widened) return;
+    enum connection_state state = dial_advance(pipe->dial, &pipe->connection);
+    if (state == CONNECTION_FAILED && turn_to_relays(pipe)) state = dial_advance(pipe->dial, &pipe->connection);
+    pipe->readable = pipe->writable = false;
+    if (state == CONNECTION_WANTS_READ) {
+        watch(pipe, UV_READABLE);
+        return;
     }
+    const char *why = state == CONNECTION_FAILED ? dial_explain(pipe->dial, pipes->why, sizeof pipes->why) : "out of memory";
+    end_poll(pipe);
+    dial_free(pipe->dial);
+    pipe->dial = NULL;
+    if (state == CONNECTION_FAILED || !begin_poll(pipe, connection_fd(pipe->connection))) {
+        fail(pipe, why);
+        return;
+    }
+    pipe->state = PIPE_OPEN;
+    swarm_connected(pipe->peer, connection_remote(pipe->connection)->key);
 }
 
 static void receive(struct pipe *pipe, uint8_t buffer[BUFFER_LEN])
@@ -182,7 +266,7 @@ bool pipes_move(struct pipes *pipes)
 {
     bool more = false;
     for (struct pipe *pipe = pipes->first; pipe; pipe = pipe->next) {
-        if (pipe->state == PIPE_OPENING && (pipe->readable || pipe->writable)) handshake(pipe);
+        if (pipe->state == PIPE_OPENING) advance_dial(pipe);
         if (pipe->state == PIPE_OPEN) receive(pipe, pipes->buffer);
     }
     for (struct pipe *pipe = pipes->first; pipe; pipe = pipe->next) {

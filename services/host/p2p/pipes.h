@@ -15,6 +15,9 @@ struct swarm_transport pipes_transport(struct p2p *p);
 /* pipes_accept takes a connection from the listener; self is the p2p. */
 void pipes_accept(void *self, struct connection *c);
 
+/* pipes_remote says which way a peer's link has taken.  NULL: it is not connected. */
+const struct connection_remote *pipes_remote(const struct pipes *pipes, const struct swarm_peer *peer);
+
 /* pipes_move reads and writes what the loop has found ready, a bounded amount for each link.  True: there is more. */
 bool pipes_move(struct pipes *pipes);
 
