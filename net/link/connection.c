@@ -1,6 +1,7 @@
 /* connection.c: OpenSSL reads from and writes to two buffers, so that one system call moves several records.  The buffers
  * exist only while they hold bytes. */
 #include "net/link/private.h"
+#include "net/link/quic/endpoint.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -29,6 +30,7 @@ struct connection {
     unsigned protocols; /* that a client may choose */
     enum { STAGE_CONNECTING, STAGE_HANDSHAKE, STAGE_OPEN, STAGE_FAILED } stage;
     SSL *tls;
+    struct quic *quic; /* whose thread encrypts instead */
     struct buffer in, out;
     bool may_receive; /* one system call for each call of ours, whatever the other end sends */
     bool heard;       /* any byte */
@@ -39,7 +41,13 @@ struct connection {
     struct connection_remote remote;
 };
 
-static const char *const alpn[] = {[CONNECTION_PEER] = "\x06" "dsdn/1", [CONNECTION_RPC] = "\x09" "dsdn-sp/1"};
+static const char *const alpn[] = {[CONNECTION_PEER] = "\x06" "dsdn/1", [CONNECTION_RPC] = "\x09" "dsdn-sp/1",
+                                   [CONNECTION_PUNCH] = "\x0c" "dsdn-punch/1"};
+
+const char *connection_alpn(enum connection_protocol protocol)
+{
+    return alpn[protocol] + 1;
+}
 
 static void buffer_clear(struct buffer *b)
 {
@@ -279,6 +287,24 @@ static void advance_handshake(struct connection *c)
         finish_handshake(c);
 }
 
+/* The thread writes the outcome in one piece. */
+static void advance_quic(struct connection *c)
+{
+    struct quic_outcome outcome;
+    ssize_t len = receive(c, (uint8_t *)&outcome, sizeof outcome);
+    if (len <= 0) return;
+    const char *why = len == sizeof outcome ? outcome.failure : "the other end closed the connection";
+    if (!why) why = certificate_read(outcome.certificate, outcome.certificate_len, &c->remote);
+    if (why) {
+        fail(c, why);
+        return;
+    }
+    c->protocol = outcome.protocol;
+    c->stage = STAGE_OPEN;
+    if (c->protocol != CONNECTION_PUNCH)
+        (void)setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &(int){c->protocol == CONNECTION_PEER ? PEER_UNSENT_MAX : QUIC_BULK_PAIR_LEN}, sizeof(int));
+}
+
 static void advance_connect(struct connection *c)
 {
     struct sockaddr_storage address;
@@ -294,7 +320,7 @@ static void advance_connect(struct connection *c)
 enum connection_state connection_open(struct connection *c)
 {
     if (c->stage == STAGE_CONNECTING) advance_connect(c);
-    if (c->stage == STAGE_HANDSHAKE) advance_handshake(c);
+    if (c->stage == STAGE_HANDSHAKE) (c->quic ? advance_quic : advance_handshake)(c);
     if (c->stage == STAGE_OPEN) return CONNECTION_OPEN;
     if (c->stage == STAGE_FAILED) return CONNECTION_FAILED;
     return c->stage == STAGE_CONNECTING || c->out.bytes ? CONNECTION_WANTS_WRITE : CONNECTION_WANTS_READ;
@@ -336,6 +362,10 @@ static struct connection *create(const struct connection_stream *stream, struct 
 
 struct connection *connection_accept(const struct connection_stream *stream, struct identity *identity, unsigned protocols)
 {
+    if (stream->remote.way == WAY_QUIC) {
+        (void)send(stream->fd, &(uint8_t){(uint8_t)protocols}, 1, MSG_NOSIGNAL);
+        return connection_over_quic(stream->fd, &stream->remote.address, *identity_quic(identity));
+    }
     struct connection *c = create(stream, identity);
     if (!c) return NULL;
     c->protocols = protocols;
@@ -361,10 +391,12 @@ struct connection *connection_over(const struct connection_stream *stream, enum 
     return NULL;
 }
 
-struct connection *connection_proved(const struct connection_stream *stream, enum connection_protocol protocol)
+struct connection *connection_over_quic(int fd, const struct ip_port *address, struct quic *q)
 {
-    struct connection *c = connection_accept(stream, NULL, 0);
-    if (c) c->protocol = protocol;
+    struct connection *c = create(&(struct connection_stream){.fd = fd, .remote = {.address = *address, .way = WAY_QUIC}}, NULL);
+    if (!c) return NULL;
+    c->quic = quic_hold(q);
+    c->stage = STAGE_HANDSHAKE;
     return c;
 }
 
@@ -411,6 +443,7 @@ void connection_close(struct connection *c)
         ERR_clear_error();
     }
     connection_stream_close(&(struct connection_stream){.fd = c->fd, .filter = c->filter, .self = c->filter_self});
+    quic_release(c->quic);
     buffer_clear(&c->in);
     buffer_clear(&c->out);
     free(c);

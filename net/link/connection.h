@@ -15,7 +15,8 @@
 enum connection_protocol {
     CONNECTION_PEER,     /* TLS, ALPN dsdn/1: a peer link */
     CONNECTION_RPC,      /* TLS, ALPN dsdn-sp/1: the messages of net/rpc/wire.h */
-    CONNECTION_PLAIN_RPC /* the same messages without TLS */
+    CONNECTION_PUNCH,    /* QUIC only, ALPN dsdn-punch/1: punch.h */
+    CONNECTION_PLAIN_RPC /* the messages of net/rpc/wire.h without TLS */
 };
 
 enum connection_way { WAY_TCP, WAY_QUIC, WAY_WEBSOCKET, WAY_RELAY, WAY_CNT };
@@ -67,8 +68,6 @@ void connection_stream_close(const struct connection_stream *stream);
 
 /* connection_over starts TLS as the client; connection_open completes it.  NULL: no memory. */
 struct connection *connection_over(const struct connection_stream *stream, enum connection_protocol protocol, struct identity *identity);
-/* connection_proved is open at once and adds no TLS: a lower layer encrypts, and has filled in all of `remote`.  NULL: no memory. */
-struct connection *connection_proved(const struct connection_stream *stream, enum connection_protocol protocol);
 
 /* connection_dial starts to connect; connection_open completes it.  identity may be NULL for CONNECTION_PLAIN_RPC.  IO, NO_MEMORY. */
 int connection_dial(const struct ip_port *address, enum connection_protocol protocol, struct identity *identity,

@@ -1,4 +1,4 @@
-#include "net/link/private.h"
+#include "net/link/quic/endpoint.h"
 
 #include <openssl/err.h>
 #include <pthread.h>
@@ -6,7 +6,9 @@
 
 struct identity {
     struct dsdn_sign_key key;
+    uint64_t not_after_ms;
     SSL_CTX *context;
+    _Atomic(struct quic *) quic;
 };
 
 /* A library context of our own does not load the providers and properties of the system's openssl.cnf. */
@@ -69,6 +71,7 @@ int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct 
         made->key = *key;
     else
         (void)crypto_sign_keypair(made->key.public_key, made->key.secret);
+    made->not_after_ms = not_after_ms;
     int rc = open_context(made, not_after_ms, error);
     if (rc)
         identity_free(made);
@@ -80,6 +83,7 @@ int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct 
 void identity_free(struct identity *identity)
 {
     if (!identity) return;
+    quic_release(identity->quic);
     SSL_CTX_free(identity->context); /* its connections hold references */
     dsdn_sign_wipe(&identity->key);
     free(identity);
@@ -93,4 +97,25 @@ const struct dsdn_sign_key *identity_key(const struct identity *identity)
 SSL_CTX *identity_context(const struct identity *identity)
 {
     return identity->context;
+}
+
+void identity_certificate(const struct identity *identity, uint8_t der[CERTIFICATE_LEN])
+{
+    certificate_make(&identity->key, identity->not_after_ms, der);
+}
+
+_Atomic(struct quic *) *identity_quic(struct identity *identity)
+{
+    return &identity->quic;
+}
+
+const char *certificate_read(const uint8_t *der, size_t len, struct connection_remote *remote)
+{
+    const uint8_t *at = der;
+    X509 *certificate = X509_new_ex(library, NULL);
+    bool is_whole = certificate && d2i_X509(&certificate, &at, (long)len) && at == der + len;
+    const char *why = is_whole ? certificate_check(certificate, remote) : "its certificate is malformed";
+    X509_free(certificate);
+    ERR_clear_error();
+    return why;
 }

@@ -3,6 +3,7 @@
 #include "net/clock.h"
 #include "net/link/circuit.h"
 #include "net/link/private.h"
+#include "net/link/quic/endpoint.h"
 #include "net/rate.h"
 #include "net/rpc/resolve.h"
 
@@ -52,6 +53,8 @@ struct listener {
     int fd;
     struct ip_port address;
     uv_poll_t poll;
+    int quic_fd; /* tells of arrivals; -1: no QUIC */
+    uv_poll_t quic_poll;
     uv_timer_t timer;
     int handle_cnt;
     bool paused; /* there were no descriptors */
@@ -105,18 +108,13 @@ static void forget(struct pending *p)
     uv_close((uv_handle_t *)&p->poll, on_forgotten);
 }
 
-static void close_either(const struct connection_stream *stream, struct connection *c)
-{
-    if (c)
-        connection_close(c);
-    else
-        connection_stream_close(stream);
-}
-
 static void drop(struct pending *p)
 {
     forget(p);
-    close_either(&p->stream, p->connection);
+    if (p->connection)
+        connection_close(p->connection);
+    else
+        connection_stream_close(&p->stream);
 }
 
 static void hand_over(struct listener *l, struct connection *c)
@@ -167,7 +165,7 @@ static void serve_http(struct listener *l, int fd, const struct ip_port *from)
 static unsigned tls_protocols(const struct listener *l)
 {
     unsigned protocols = 0;
-    for (unsigned i = CONNECTION_PEER; i <= CONNECTION_RPC; i++) protocols |= l->handlers[i].take ? 1u << i : 0;
+    for (unsigned i = CONNECTION_PEER; i < CONNECTION_PLAIN_RPC; i++) protocols |= l->handlers[i].take ? 1u << i : 0;
     return l->options.identity ? protocols : 0;
 }
 
@@ -204,7 +202,7 @@ static void start_handshake(struct pending *p)
     struct listener *l = p->listener;
     if (!take_turn(p)) return;
     p->state = PENDING_HANDSHAKE;
-    if (!p->connection) p->connection = connection_accept(&p->stream, l->options.identity, tls_protocols(l));
+    p->connection = connection_accept(&p->stream, l->options.identity, tls_protocols(l));
     if (p->connection)
         shake_hands(p);
     else
@@ -298,15 +296,14 @@ static struct host *host_of(struct hosts *hosts, uint64_t id)
     return spare;
 }
 
-/* c: NULL, or the open connection that owns the stream. */
-static void admit(struct listener *l, const struct connection_stream *stream, struct connection *c)
+static void admit(struct listener *l, const struct connection_stream *stream)
 {
     const struct ip_port *from = &stream->remote.address;
     struct pending *p = malloc(sizeof *p), **last = &l->first;
-    if (p) *p = (struct pending){.listener = l, .origin = origin_of(l, from), .stream = *stream, .connection = c, .since_ms = clock_ticks()};
+    if (p) *p = (struct pending){.listener = l, .origin = origin_of(l, from), .stream = *stream, .since_ms = clock_ticks()};
     if (!p || uv_poll_init(l->options.loop, &p->poll, stream->fd) != 0) {
         free(p);
-        close_either(stream, c);
+        connection_stream_close(stream);
         return;
     }
     struct host *host = p->host = p->origin == ORIGIN_LOCAL ? &l->local : host_of(&l->hosts, ip_host(from));
@@ -316,7 +313,7 @@ static void admit(struct listener *l, const struct connection_stream *stream, st
     l->remote_cnt += p->origin != ORIGIN_LOCAL;
     host->pending_cnt++;
     host->silent_cnt++;
-    if (stream->remote.way == WAY_TCP && !c)
+    if (stream->remote.way == WAY_TCP)
         read_first_byte(p);
     else
         queue(p);
@@ -327,14 +324,20 @@ static void admit(struct listener *l, const struct connection_stream *stream, st
 void listener_adopt(struct listener *l, const struct connection_stream *stream)
 {
     if (tls_protocols(l))
-        admit(l, stream, NULL);
+        admit(l, stream);
     else
         connection_stream_close(stream);
 }
 
-void listener_deliver(struct listener *l, struct connection *c)
+static void on_quic_arrivals(uv_poll_t *poll, int status, int events)
 {
-    if (c) admit(l, &(struct connection_stream){.fd = connection_fd(c), .remote = *connection_remote(c)}, c);
+    struct listener *l = poll->data;
+    struct quic_arrival a;
+    ssize_t len = -1;
+    (void)status, (void)events;
+    for (int i = 0; i < ACCEPTS && !l->closed && (len = recv(l->quic_fd, &a, sizeof a, 0)) == sizeof a; i++)
+        listener_adopt(l, &(struct connection_stream){.fd = a.fd, .remote = {.address = a.from, .way = WAY_QUIC}});
+    if (len == 0) (void)uv_poll_stop(poll);
 }
 
 static void on_acceptable(uv_poll_t *poll, int status, int events)
@@ -349,7 +352,7 @@ static void on_acceptable(uv_poll_t *poll, int status, int events)
         if (fd < 0 && errno == EAGAIN) return;
         exhausted = fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM);
         if (fd < 0) continue;
-        admit(l, &(struct connection_stream){.fd = fd, .remote.address = ip_from_socket((struct sockaddr *)&address)}, NULL);
+        admit(l, &(struct connection_stream){.fd = fd, .remote.address = ip_from_socket((struct sockaddr *)&address)});
     }
     if (!exhausted) return;
     l->paused = true;
@@ -436,6 +439,7 @@ int listener_open(const struct listener_options *options, struct listener **list
     }
     l->options = *options;
     l->fd = fd;
+    l->quic_fd = -1;
     l->address = local_address(fd);
     (void)uv_timer_init(options->loop, &l->timer);
     l->poll.data = l->timer.data = l;
@@ -451,11 +455,36 @@ static void on_closed(uv_handle_t *handle)
     if (--l->handle_cnt == 0) free(l);
 }
 
+int listener_add_quic(struct listener *l, struct dsdn_error *error)
+{
+    char text[IP_TEXT_CAP];
+    int fd = quic_listen(l->options.identity, &l->address), failed = fd < 0 ? fd : uv_poll_init(l->options.loop, &l->quic_poll, fd);
+    if (failed) {
+        if (fd >= 0) (void)close(fd);
+        return dsdn_fail(error, DSDN_E_IO, "cannot listen for QUIC at UDP %s: %s", ip_format(&l->address, text), strerrordesc_np(-failed));
+    }
+    l->quic_fd = fd;
+    l->quic_poll.data = l;
+    l->handle_cnt++;
+    (void)uv_poll_start(&l->quic_poll, UV_READABLE, on_quic_arrivals);
+    return DSDN_OK;
+}
+
+/* After the shutdown the thread can announce no more, so no descriptor is lost. */
+static void close_quic(struct listener *l)
+{
+    (void)shutdown(l->quic_fd, SHUT_RD);
+    for (struct quic_arrival a; recv(l->quic_fd, &a, sizeof a, 0) == sizeof a;) (void)close(a.fd);
+    uv_close((uv_handle_t *)&l->quic_poll, on_closed);
+    (void)close(l->quic_fd);
+}
+
 void listener_close(struct listener *l)
 {
     if (!l) return;
     l->closed = true;
     while (l->first) drop(l->first);
+    if (l->quic_fd >= 0) close_quic(l);
     uv_close((uv_handle_t *)&l->poll, on_closed);
     uv_close((uv_handle_t *)&l->timer, on_closed);
     (void)close(l->fd);

@@ -50,8 +50,10 @@ void listener_handle_circuits(struct listener *l, void (*take)(void *self, int f
 /* listener_adopt takes a stream that came by another way, such as a WebSocket or a relay's circuit.  The listener is its TLS server;
  * plain RPC and HTTP are not served on it.  It counts against the limits of stream->remote.address. */
 void listener_adopt(struct listener *l, const struct connection_stream *stream);
-/* listener_deliver takes an open connection (connection_proved), which waits for its turn as a handshake does. */
-void listener_deliver(struct listener *l, struct connection *c);
+
+/* listener_add_quic also serves QUIC, on the UDP port with the same address and number, under the same limits and with the same
+ * handlers.  The port stays open until the identity and its connections are gone.  IO. */
+int listener_add_quic(struct listener *l, struct dsdn_error *error);
 
 /* listener_handle_http does so for HTTP, of which nothing has been read.  Only connections that were made to the IP address of `at`
  * are given to `take`, or all if that is unspecified.  Any other is answered with 403. */

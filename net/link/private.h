@@ -12,7 +12,20 @@ void certificate_make(const struct dsdn_sign_key *key, uint64_t not_after_ms, ui
 /* certificate_check sets key, fingerprint and expiry time.  It returns NULL, or why the certificate is refused. */
 const char *certificate_check(X509 *certificate, struct connection_remote *remote);
 
+/* certificate_read is certificate_check for DER. */
+const char *certificate_read(const uint8_t *der, size_t len, struct connection_remote *remote);
+
+struct quic;
+
 SSL_CTX *identity_context(const struct identity *identity);
+void identity_certificate(const struct identity *identity, uint8_t der[CERTIFICATE_LEN]);
+/* Where the identity keeps its QUIC thread (quic/endpoint.h), if it has one. */
+_Atomic(struct quic *) *identity_quic(struct identity *identity);
+
+/* The ALPN name of any protocol but plain RPC. */
+const char *connection_alpn(enum connection_protocol protocol);
+/* connection_over_quic takes the owner's end of a socket pair of q.  connection_open waits for the handshake.  NULL: no memory. */
+struct connection *connection_over_quic(int fd, const struct ip_port *address, struct quic *q);
 
 /* connection_start_up is called once in a process, before its first identity is made. */
 void connection_start_up(void);

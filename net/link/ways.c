@@ -1,6 +1,9 @@
 /* ways.c: the table of ways, their notation, and TCP. */
 #include "net/link/way.h"
 
+#include "net/link/punch.h"
+#include "net/link/quic.h"
+
 #include "net/link/relay.h"
 
 #include <errno.h>
@@ -31,12 +34,13 @@ static const struct way tcp_way = {.start = tcp_start, .advance = tcp_advance, .
 
 static const struct way *const ways[WAY_CNT] = {
     [WAY_TCP] = &tcp_way,
+    [WAY_QUIC] = &quic_way,
     [WAY_RELAY] = &relay_way,
 };
 
 const struct way *way_find(enum connection_way way)
 {
-    return ways[way];
+    return way != WAY_QUIC || quic_is_built() ? ways[way] : NULL;
 }
 
 const char *connection_multiaddr(const struct connection_remote *remote, char out[CONNECTION_MULTIADDR_CAP])

@@ -15,9 +15,9 @@ set(allowed_audit ${allowed_services} services)
 set(allowed_sdks ${allowed_client} client)
 set(allowed_verifier ${allowed_audit} audit)
 set(allowed_apps ${allowed_services} services client audit)
-# The job pool, the resolver, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
+# The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
 # the engine's fork-join; the chunk store, the sandbox, and the syncing of packs; the thread of an SDK handle.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|http|service)\\.c|log/|statemachine/|verifier/include/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|log/|statemachine/|verifier/include/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(apps_lines_max 12000)
