@@ -1,15 +1,15 @@
 #include "adapters/p2p/punching.h"
 
-enum { PUNCH_LEN = REACH_TOKEN_LEN + PEER_ADDRESS_LEN };
+enum { PUNCH_LEN = PUNCHING_TOKEN_LEN + PEER_ADDRESS_LEN };
 
 static const struct rate_limit call_rate = {PUNCHING_RATE, 1000, PUNCHING_BURST};
 
-bool punching_call(struct punching *p, const uint8_t key[32], const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller)
+bool punching_call(struct punching *p, const uint8_t key[32], const uint8_t token[PUNCHING_TOKEN_LEN], const struct ip_port *caller)
 {
     uint8_t body[PUNCH_LEN];
     struct swarm_peer *peer = reach_reserved(p->reach, key);
-    memcpy(body, token, REACH_TOKEN_LEN);
-    peer_address_encode(caller, body + REACH_TOKEN_LEN);
+    memcpy(body, token, PUNCHING_TOKEN_LEN);
+    peer_address_encode(caller, body + PUNCHING_TOKEN_LEN);
     return peer && swarm_send(peer, KIND_PUNCH, (struct dsdn_view){body, sizeof body});
 }
 
@@ -21,7 +21,7 @@ static void on_message(void *self, struct swarm_peer *peer, const struct swarm_m
     if (m->request) swarm_respond(peer, m->kind, m->request, SWARM_REFUSED, (struct dsdn_view){NULL, 0});
     while (relay < end && !dsdn_equal32(relay->key, peer->key)) relay++;
     if (relay == end || m->request || m->body.len != PUNCH_LEN) return;
-    const struct ip_port caller = peer_address_decode(m->body.bytes + REACH_TOKEN_LEN);
+    const struct ip_port caller = peer_address_decode(m->body.bytes + PUNCHING_TOKEN_LEN);
     if (rate_take(swarm_state(peer, &punching_protocol), call_rate, 1, swarm_now(p->swarm))) p->called(p->self, &relay->address, m->body.bytes, &caller);
 }
 

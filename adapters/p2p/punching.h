@@ -7,6 +7,7 @@
 
 enum {
     KIND_PUNCH = 0x80,
+    PUNCHING_TOKEN_LEN = 16,
     PUNCHING_RATE = 4, /* calls a second that a node follows for one relay */
     PUNCHING_BURST = 16,
 };
@@ -16,7 +17,7 @@ struct punching {
     struct swarm *swarm;
     struct reach *reach;
     /* One of our relays has seen a caller at this address. */
-    void (*called)(void *self, const struct ip_port *relay, const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller);
+    void (*called)(void *self, const struct ip_port *relay, const uint8_t token[PUNCHING_TOKEN_LEN], const struct ip_port *caller);
     void (*tick)(void *self);
     void *self;
 };
@@ -24,6 +25,6 @@ struct punching {
 extern const struct swarm_protocol punching_protocol;
 
 /* punching_call is the relay's side.  False: that key has no reservation here, or its node does not read its link. */
-bool punching_call(struct punching *p, const uint8_t key[32], const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller);
+bool punching_call(struct punching *p, const uint8_t key[32], const uint8_t token[PUNCHING_TOKEN_LEN], const struct ip_port *caller);
 
 #endif

@@ -69,6 +69,7 @@ struct p2p {
     struct reach *reach; /* adapters/p2p/reach.h; NULL: it does not listen */
     struct reach_part *reach_part;
     struct p2p_routes *routes;
+    struct p2p_quic *quic;
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-_Static_assert((int)PUNCH_TOKEN_LEN == REACH_TOKEN_LEN, "one token passes through both");
+_Static_assert((int)PUNCH_TOKEN_LEN == PUNCHING_TOKEN_LEN, "one token passes through both");
 
 struct p2p_quic {
     struct punching punching;
