@@ -136,7 +136,8 @@ static inline void peer_net_wait(void *self, uint32_t wait_ms)
 /* Starts a host that is down, with a new secret. */
 static inline void peer_host_start(struct peer_host *h)
 {
-    const struct swarm_transport transport = {peer_net_dial, peer_net_flush, peer_net_close, peer_net_wait, h};
+    const struct swarm_transport transport = {
+        .dial = peer_net_dial, .flush = peer_net_flush, .close = peer_net_close, .wait = peer_net_wait, .self = h};
     memcpy(h->options.secret, h->key.public_key, 16);
     dsdn_store64(h->options.secret, ++h->starts);
     if (swarm_new(&h->options, &transport, h->net->now_ms, h->net->epoch_ms + h->net->now_ms, &h->swarm, NULL)) abort();
