@@ -2,6 +2,7 @@
 #include "net/link/dial.h"
 
 #include "net/clock.h"
+#include "net/link/punch.h"
 #include "net/link/way.h"
 
 #include <errno.h>
@@ -33,6 +34,7 @@ struct dialer {
 struct route {
     struct dial_result result;
     struct way_request request;
+    bool punches; /* QUIC, with the help of a relay.  It goes just before that relay's circuit. */
     enum { ROUTE_WAITING, ROUTE_RUNNING, ROUTE_FAILED, ROUTE_SKIPPED } state;
     void *attempt;                 /* the way's part */
     struct connection *connection; /* then the handshake */
@@ -136,7 +138,7 @@ static void add_route(struct dial *d, enum connection_way way, const struct ip_p
         if (d->routes[i]->result.way == way && ip_equal(&d->routes[i]->result.address, address)) return;
     struct route *r = allows(d, way) && d->cnt < DIAL_ROUTES ? malloc(sizeof *r) : NULL;
     if (!r) return;
-    *r = (struct route){.result = {.way = way, .address = *address, .found = d->in_finder}, .fd = -1};
+    *r = (struct route){.result = {.way = way, .address = *address, .found = d->in_finder}, .punches = relay && way == WAY_QUIC, .fd = -1};
     r->request = (struct way_request){.address = *address, .interface = interface, .protocol = d->options.protocol,
                                       .identity = d->options.identity, .dialer = d->dialer, .shared = &d->dialer->shared[way]};
     memcpy(r->request.key, d->options.key, 32);
@@ -156,7 +158,9 @@ void dial_add_address(struct dial *d, const struct ip_port *address, uint32_t in
 
 void dial_add_relay(struct dial *d, const uint8_t relay[32], const struct ip_port *address)
 {
-    if (has_key(d)) add_route(d, WAY_RELAY, address, 0, relay);
+    if (!has_key(d)) return;
+    if (punch_is_due(d->dialer->shared[WAY_QUIC], d->options.key)) add_route(d, WAY_QUIC, address, 0, relay);
+    add_route(d, WAY_RELAY, address, 0, relay);
 }
 
 /* Lower goes first.  A node names relays only if it cannot be reached otherwise, so a transfer tries them early. */
@@ -165,7 +169,7 @@ static unsigned rank(const struct dial *d, const struct memory *m, const struct 
     static const unsigned links[WAY_CNT] = {[WAY_QUIC] = 1, [WAY_TCP] = 2, [WAY_WEBSOCKET] = 3, [WAY_RELAY] = 4};
     static const unsigned transfers[WAY_CNT] = {[WAY_TCP] = 1, [WAY_RELAY] = 2, [WAY_QUIC] = 3, [WAY_WEBSOCKET] = 4};
     if (m && m->way == r->result.way && ip_equal(&m->address, &r->result.address) && clock_ticks() < m->until_ms) return 0;
-    return (d->options.protocol == CONNECTION_PEER ? links : transfers)[r->result.way];
+    return (d->options.protocol == CONNECTION_PEER ? links : transfers)[r->punches ? WAY_RELAY : r->result.way];
 }
 
 static struct route *next_route(const struct dial *d)
@@ -264,7 +268,7 @@ static bool advance_route(struct dial *d, struct route *r)
 static bool start_route(struct dial *d, struct route *r)
 {
     const char *why = "out of memory";
-    bool preferred = !d->first && !d->has_relay && d->options.protocol == CONNECTION_RPC;
+    bool preferred = r->punches || (!d->first && !d->has_relay && d->options.protocol == CONNECTION_RPC);
     d->next_ms = clock_ticks() + (preferred ? DIAL_RPC_DELAY_MS : DIAL_DELAY_MS);
     if (!d->first) d->first = r;
     r->state = ROUTE_RUNNING;

@@ -15,7 +15,7 @@
 enum {
     DIAL_ROUTES = 32,               /* of one dial; more are ignored */
     DIAL_DELAY_MS = 250,            /* from one route to the next */
-    DIAL_RPC_DELAY_MS = 500,        /* after the first route of a transfer, where TCP is worth waiting for */
+    DIAL_RPC_DELAY_MS = 500,        /* after the first route of a transfer, where TCP is worth waiting for, and after a punch */
     DIAL_REFUSED_MS = 1000,         /* that QUIC still has after the address has refused TCP */
     DIAL_SEARCH_AFTER_MS = 500,     /* without a connection, before the network is asked for routes */
     DIAL_SEARCH_MS = 3000,          /* that a dial whose routes have all failed waits for the answer */

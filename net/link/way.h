@@ -8,9 +8,9 @@ struct dialer;
 
 /* It lives as long as the attempt. */
 struct way_request {
-    struct ip_port address; /* of the target; for WAY_RELAY, of the relay */
+    struct ip_port address; /* of the target; of the relay if there is one */
     uint32_t interface;     /* of a link-local IPv6 address; otherwise 0 */
-    uint8_t relay[32];      /* WAY_RELAY: the relay's key */
+    uint8_t relay[32];      /* WAY_RELAY, and WAY_QUIC with hole punching: the relay's key */
     uint8_t key[32];        /* of the target; zero: any.  The dialer checks it. */
     enum connection_protocol protocol;
     struct identity *identity;

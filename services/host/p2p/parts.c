@@ -5,6 +5,7 @@
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/p2p/quic.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/p2p/routes.h"
 #include "services/host/p2p/snapshots.h"
@@ -25,6 +26,7 @@ static const struct p2p_part gossip_part = {open_gossip, close_gossip};
 static const struct p2p_part *const parts[] = {
     &discovery_part,
     &reach_part,
+    &quic_part,
     &genesis_part,
     &heights_part,
     &snapshots_part,
