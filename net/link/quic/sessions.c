@@ -99,7 +99,7 @@ static void destroy(struct sessions *all, struct session *s)
     wire_close(s->wire, all->now);
     (void)epoll_ctl(all->epoll_fd, EPOLL_CTL_DEL, s->stream.fd, NULL); /* a forked child may hold the descriptor open */
     (void)shutdown(s->stream.fd, SHUT_RDWR);
-    stream_close(&s->stream);
+    quic_stream_close(&s->stream);
     free(s);
 }
 

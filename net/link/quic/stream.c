@@ -66,7 +66,7 @@ void stream_start(struct stream *s, struct stream_budget *budget)
     budget->stream_cnt++;
 }
 
-void stream_close(struct stream *s)
+void quic_stream_close(struct stream *s)
 {
     if (s->budget) {
         s->budget->stream_cnt--;

@@ -37,7 +37,7 @@ struct stream {
 };
 
 void stream_start(struct stream *s, struct stream_budget *budget);
-void stream_close(struct stream *s);
+void quic_stream_close(struct stream *s);
 
 /* stream_unsent reads from the pair if little is waiting, and describes the next bytes to send.  Returns the number of parts. */
 size_t stream_unsent(struct stream *s, struct iovec parts[2]);
