@@ -502,6 +502,15 @@ void beacons_status(const struct beacons *b, struct beacon_status *out)
     memcpy(out->hash, b->newest->beacon + AT_HASH, 32);
 }
 
+bool beacons_newest(const struct beacons *b, uint8_t out[BEACON_SIGNED_LEN])
+{
+    _Static_assert(BEACON_SIGNED_LEN == 32 + COORDINATOR_LEN - AT_ROLE, "a key and a beacon");
+    if (age_of(b, b->newest) > BEACON_FRESH_MS) return false;
+    memcpy(out, b->newest->who.key, 32);
+    memcpy(out + 32, b->newest->beacon + AT_ROLE, COORDINATOR_LEN - AT_ROLE);
+    return true;
+}
+
 uint64_t beacons_rank(const struct beacons *b, const struct swarm_peer *peer)
 {
     const struct signer *s = peer->standing.roles >> ROLE_COORDINATOR & 1 ? find(b, ROLE_COORDINATOR, peer->key, 32) : NULL;

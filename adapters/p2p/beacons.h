@@ -18,6 +18,7 @@ enum {
     BEACON_SKEW_MS = 600000, /* by which two clocks may differ */
     BEACON_HEAD_MS = 600000, /* for which a beacon's head is recent */
     BEACON_SIGNERS_MAX = 2048,
+    BEACON_SIGNED_LEN = 161, /* see beacons_newest */
 };
 
 struct beacons;
@@ -57,6 +58,8 @@ int beacons_new(struct swarm *swarm, const struct beacon_log *log, struct beacon
 void beacons_free(struct beacons *b);
 
 void beacons_status(const struct beacons *b, struct beacon_status *out);
+/* beacons_newest writes the signer's key and the newest coordinator beacon without its age.  False: none is fresh. */
+bool beacons_newest(const struct beacons *b, uint8_t out[BEACON_SIGNED_LEN]);
 /* beacons_rank is higher for a better route: a coordinator itself, then by who brought the newest beacon first.  0: it brought none. */
 uint64_t beacons_rank(const struct beacons *b, const struct swarm_peer *peer);
 bool beacons_is_recent_head(const struct beacons *b, const uint8_t hash[32]);

@@ -25,6 +25,12 @@ struct unsynced {
 
 static const struct swarm_protocol protocol;
 
+struct swarm_peer *routing_sender(const struct routing *r, uint64_t link)
+{
+    const struct swarm *s = link & GUEST_LINK ? r->guests : r->swarm;
+    return s ? swarm_find_id(s, link & ~GUEST_LINK) : NULL;
+}
+
 void routing_refuse(struct swarm_peer *peer, uint32_t request, enum gate_refusal refusal)
 {
     uint8_t body[ANSWER_TEXT_CAP] = {(uint8_t)refusal};
@@ -48,11 +54,11 @@ void answer_digest(const struct attempt *a, struct dsdn_view code_and_text, uint
     dsdn_sha256_final(&h, out);
 }
 
-static enum gate_refusal offer(struct routing *r, const struct swarm_peer *peer, uint32_t request, const struct attempt *a, struct dsdn_view bundle)
+static enum gate_refusal offer(struct routing *r, uint64_t link, uint32_t request, const struct attempt *a, struct dsdn_view bundle)
 {
     struct unsynced *u = malloc(sizeof *u);
     if (!u) return REFUSAL_BUSY;
-    *u = (struct unsynced){.next = r->unsynced, .link = peer->id, .request = request, .attempt = *a};
+    *u = (struct unsynced){.next = r->unsynced, .link = link, .request = request, .attempt = *a};
     r->unsynced = u;
     r->pool.offer(r->pool.self, bundle, &u->answer);
     return REFUSAL_NONE;
@@ -76,7 +82,7 @@ static void answer_all(struct routing *r)
     const struct dsdn_sign_key *key = routing_pool_key(r);
     bool durable = key && r->pool.sync(r->pool.self);
     for (struct unsynced *u; (u = r->unsynced); free(u)) {
-        struct swarm_peer *peer = swarm_find_id(r->swarm, u->link);
+        struct swarm_peer *peer = routing_sender(r, u->link);
         r->unsynced = u->next;
         if (peer && durable) send_answer(peer, u, key);
         if (peer && !durable) routing_refuse(peer, u->request, REFUSAL_BUSY);
@@ -92,8 +98,7 @@ static bool has_passed_here(const struct routing *r, const struct attempt *a)
     return false;
 }
 
-static enum gate_refusal take_transaction(struct routing *r, const struct swarm_peer *peer, uint32_t request, struct attempt *a,
-                                     struct dsdn_view bundle)
+static enum gate_refusal take_transaction(struct routing *r, uint64_t link, uint32_t request, struct attempt *a, struct dsdn_view bundle)
 {
     struct gate_transaction t;
     bool has_pool = routing_pool_key(r) != NULL;
@@ -104,9 +109,9 @@ static enum gate_refusal take_transaction(struct routing *r, const struct swarm_
     memcpy(a->genesis, t.facts.genesis, 32);
     if (has_passed_here(r, a)) return REFUSAL_LOOP;
     if ((refusal = gate_admit(&r->gate, &t, &a->work))) return refusal;
-    if (has_pool) return offer(r, peer, request, a, bundle);
+    if (has_pool) return offer(r, link, request, a, bundle);
     a->hops--;
-    const struct forward plan = {.attempt = *a, .author = routing_author(r, t.bundle.author), .from_link = peer->id, .from_request = request};
+    const struct forward plan = {.attempt = *a, .author = routing_author(r, t.bundle.author), .from_link = link, .from_request = request};
     return forward_start(r, &plan, bundle);
 }
 
@@ -149,12 +154,12 @@ static enum gate_refusal take_piece(struct routing *r, struct swarm_peer *peer, 
         swarm_respond(peer, KIND_SUBMIT, request, SWARM_OK, (struct dsdn_view){NULL, 0});
         return REFUSAL_NONE;
     }
-    enum gate_refusal refusal = take_transaction(r, peer, request, a, (struct dsdn_view){m->bytes.bytes, m->bytes.len});
+    enum gate_refusal refusal = take_transaction(r, peer->id, request, a, (struct dsdn_view){m->bytes.bytes, m->bytes.len});
     drop(r, m);
     return refusal;
 }
 
-static enum gate_refusal take_request(struct routing *r, struct swarm_peer *peer, const struct swarm_message *m)
+static enum gate_refusal take_request(struct routing *r, struct swarm_peer *peer, uint64_t link, const struct swarm_message *m)
 {
     const uint8_t *head = m->body.bytes;
     if (m->body.len <= SUBMIT_HEAD_LEN) return REFUSAL_MALFORMED;
@@ -163,20 +168,27 @@ static enum gate_refusal take_request(struct routing *r, struct swarm_peer *peer
     uint32_t total = dsdn_load32(head + 9), offset = dsdn_load32(head + 13);
     memcpy(a.work.head, head + 17, 32);
     if (!a.hops || a.hops > SUBMIT_HOPS) return REFUSAL_HOPS;
-    if (total > DSDN_BATCH_LIMIT) return REFUSAL_TOO_LARGE;
+    if (total > (link & GUEST_LINK ? SUBMIT_PIECE_MAX : DSDN_BATCH_LIMIT)) return REFUSAL_TOO_LARGE;
     if (offset >= total || piece.len != (total - offset < SUBMIT_PIECE_MAX ? total - offset : SUBMIT_PIECE_MAX)) return REFUSAL_MALFORMED;
-    return piece.len == total ? take_transaction(r, peer, m->request, &a, piece) : take_piece(r, peer, m->request, &a, offset, total, piece);
+    return piece.len == total ? take_transaction(r, link, m->request, &a, piece) : take_piece(r, peer, m->request, &a, offset, total, piece);
 }
 
 /* ---- the protocol ---- */
 
 static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
 {
-    enum gate_refusal refusal = m->request ? take_request(self, peer, m) : REFUSAL_NONE;
+    enum gate_refusal refusal = m->request ? take_request(self, peer, peer->id, m) : REFUSAL_NONE;
     if (refusal == REFUSAL_BAD_SIGNATURE)
         swarm_ban(peer, "it sent a transaction with a false signature");
     else if (refusal)
         routing_refuse(peer, m->request, refusal);
+}
+
+/* A guest is not banned for a false signature, because any page could then lock its visitor out. */
+void routing_take_from_guest(struct routing *r, struct swarm_peer *guest, const struct swarm_message *m)
+{
+    enum gate_refusal refusal = take_request(r, guest, GUEST_LINK | guest->id, m);
+    if (refusal) routing_refuse(guest, m->request, refusal);
 }
 
 static void on_down(void *self, struct swarm_peer *peer)
@@ -236,6 +248,11 @@ void routing_set_pool(struct routing *r, const struct routing_pool *pool)
     r->pool = (struct routing_pool){.key = NULL};
     answer_all(r);
     if (pool) r->pool = *pool;
+}
+
+void routing_set_guests(struct routing *r, struct swarm *guests)
+{
+    r->guests = guests;
 }
 
 const struct dsdn_sign_key *routing_pool_key(const struct routing *r)

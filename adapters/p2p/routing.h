@@ -13,6 +13,7 @@ enum {
     SUBMIT_PIECE_MAX = 256 << 10,
     SUBMIT_HOPS = 16,
     SUBMIT_RETRY_MS = 2000,
+    SUBMIT_GUEST_FORWARDS = 8, /* of all guests, that wait for their answers on one link */
     ANSWER_TEXT_CAP = 256,
     ANSWER_KNOWN = 1, /* the higher of the two codes that mean acceptance */
 };
@@ -42,6 +43,11 @@ void routing_free(struct routing *r);
 /* routing_set_pool copies *pool; NULL: there is none any more. */
 void routing_set_pool(struct routing *r, const struct routing_pool *pool);
 const struct dsdn_sign_key *routing_pool_key(const struct routing *r);
+
+/* routing_set_guests names the swarm of the guests (guests.h); NULL: there is none any more.  routing_take_from_guest responds to
+ * a SUBMIT request from there, now or later. */
+void routing_set_guests(struct routing *r, struct swarm *guests);
+void routing_take_from_guest(struct routing *r, struct swarm_peer *guest, const struct swarm_message *m);
 
 /* ---- submitting ---- */
 

@@ -12,6 +12,8 @@ enum {
     HELD_MAX = 16 << 20,     /* bytes of long transactions that are being received; as many may be being sent */
 };
 
+#define GUEST_LINK (UINT64_C(1) << 63) /* added to the id of a guest */
+
 /* One attempt to deliver a transaction. */
 struct attempt {
     uint64_t number; /* random, and the same at every hop */
@@ -33,7 +35,7 @@ struct forward {
 };
 
 struct routing {
-    struct swarm *swarm;
+    struct swarm *swarm, *guests;
     const struct beacons *beacons;
     struct gate gate;
     struct routing_pool pool;
@@ -49,6 +51,8 @@ struct routing {
 
 /* ---- routing.c ---- */
 
+/* The neighbour or guest that has sent a request; NULL: it has left. */
+struct swarm_peer *routing_sender(const struct routing *r, uint64_t link);
 void routing_refuse(struct swarm_peer *peer, uint32_t request, enum gate_refusal refusal);
 void answer_digest(const struct attempt *a, struct dsdn_view code_and_text, uint8_t out[32]);
 

@@ -124,8 +124,9 @@ static bool has_room(const struct routing *r, uint64_t link, const struct forwar
         if (is_long && f->bytes) return false;
         all++;
         of_author += f->author == plan->author;
-        of_sender += f->from_link == plan->from_link;
+        of_sender += f->from_link == plan->from_link || f->from_link & plan->from_link & GUEST_LINK; /* all guests are one sender */
     }
+    if (plan->from_link & GUEST_LINK && of_sender >= SUBMIT_GUEST_FORWARDS) return false;
     return all < (of_sender < FEW_FORWARDS ? LINK_FORWARDS : SHARED_FORWARDS) && of_author < AUTHOR_FORWARDS &&
            (!is_long || r->sending + len <= HELD_MAX);
 }
@@ -202,7 +203,7 @@ static enum gate_refusal verify(const struct routing *r, struct swarm_peer *peer
 
 static void finish(struct routing *r, struct forward *f, enum gate_refusal refusal, struct dsdn_view answer)
 {
-    struct swarm_peer *from = swarm_find_id(r->swarm, f->from_link);
+    struct swarm_peer *from = routing_sender(r, f->from_link);
     routing_mark(r, f->author, f->link, refusal != REFUSAL_NONE);
     if (!refusal) gate_spend(&r->gate, f->attempt.id, &f->attempt.work);
     if (from && refusal) routing_refuse(from, f->from_request, refusal);

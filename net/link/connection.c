@@ -133,7 +133,7 @@ static void refill(struct connection *c)
     if (len <= 0) return;
     c->in.end = (size_t)len;
     if (!c->heard && c->in.bytes[0] == 0) {
-        c->met_plain = true;
+        c->met_plain = c->remote.way == WAY_TCP;
         fail(c, "it does not speak TLS");
     }
     c->heard = true;

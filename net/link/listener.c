@@ -4,6 +4,7 @@
 #include "net/link/circuit.h"
 #include "net/link/private.h"
 #include "net/link/quic/endpoint.h"
+#include "net/link/websocket.h"
 #include "net/rate.h"
 #include "net/rpc/resolve.h"
 
@@ -45,6 +46,7 @@ struct pending {
     enum { PENDING_SILENT, PENDING_QUEUED /* for its turn to shake hands */, PENDING_HANDSHAKE } state;
     struct connection_stream stream;
     struct connection *connection; /* owns the stream from the handshake on */
+    bool undecided;                /* too little of its HTTP request has arrived, so the timer looks again */
     uint64_t since_ms;
 };
 
@@ -62,7 +64,7 @@ struct listener {
     struct {
         void (*take)(void *self, struct connection *c);
         void *self;
-    } handlers[CONNECTION_PLAIN_RPC + 1];
+    } handlers[CONNECTION_PLAIN_RPC + 1], guests;
     struct {
         void (*take)(void *self, int fd, const struct ip_port *from);
         void *self;
@@ -217,6 +219,68 @@ static void queue(struct pending *p)
     start_handshake(p);
 }
 
+/* ---- WebSocket ---- */
+
+/* Anybody can be behind a reverse proxy or a browser on this machine, so no WebSocket counts as coming from loopback.  It has the
+ * address that the proxy reports, or else the unspecified one. */
+static struct ip_port sender_of(const struct connection_stream *stream)
+{
+    struct ip_port sender = websocket_request(stream)->forwarded;
+    if (ip_scope(&stream->remote.address) != IP_LOOPBACK) return stream->remote.address;
+    if (ip_scope(&sender) == IP_INVALID || ip_scope(&sender) == IP_LOOPBACK) sender = (struct ip_port){.port = 0};
+    sender.port = stream->remote.address.port;
+    return sender;
+}
+
+static void take_websocket(struct listener *l, struct connection_stream stream)
+{
+    stream.remote.address = sender_of(&stream);
+    if (websocket_request(&stream)->protocol == UPGRADE_TLS) {
+        listener_adopt(l, &stream);
+        return;
+    }
+    struct connection *c = connection_accept(&stream, NULL, 0);
+    if (c && l->guests.take)
+        l->guests.take(l->guests.self, c);
+    else
+        connection_close(c);
+}
+
+static void upgrade(struct pending *p)
+{
+    const char *why;
+    enum connection_state state = websocket_open(&p->stream, &why);
+    if (state == CONNECTION_FAILED) {
+        drop(p);
+    } else if (state == CONNECTION_OPEN) {
+        forget(p);
+        take_websocket(p->listener, p->stream);
+    } else {
+        (void)uv_poll_start(&p->poll, UV_READABLE, on_pending);
+    }
+}
+
+/* Unread bytes keep the descriptor readable, so it cannot be watched for more. */
+static void read_request_line(struct pending *p)
+{
+    struct listener *l = p->listener;
+    uint8_t first[UPGRADE_PEEK_LEN];
+    ssize_t len = recv(p->stream.fd, first, sizeof first, MSG_PEEK);
+    bool matches = len > 0 && upgrade_matches((struct dsdn_view){first, (size_t)len});
+    unsigned protocols = (tls_protocols(l) ? 1u << UPGRADE_TLS : 0) | (l->guests.take ? 1u << UPGRADE_GUEST : 0);
+    p->undecided = matches && len < UPGRADE_PEEK_LEN;
+    if (p->undecided) {
+        (void)uv_poll_stop(&p->poll);
+    } else if (matches && websocket_server(&p->stream, protocols)) {
+        upgrade(p);
+    } else if (!matches && l->http.take) {
+        forget(p);
+        serve_http(l, p->stream.fd, &p->stream.remote.address);
+    } else {
+        drop(p);
+    }
+}
+
 /* ---- the first byte ---- */
 
 static void read_first_byte(struct pending *p)
@@ -234,9 +298,8 @@ static void read_first_byte(struct pending *p)
     } else if (len == 1 && byte == 0) {
         forget(p);
         hand_over(l, connection_accept(&p->stream, NULL, 0));
-    } else if (len == 1 && byte >= 'A' && byte <= 'Z' && l->http.take) {
-        forget(p);
-        serve_http(l, p->stream.fd, &p->stream.remote.address);
+    } else if (len == 1 && byte >= 'A' && byte <= 'Z') {
+        read_request_line(p);
     } else {
         drop(p);
     }
@@ -246,7 +309,9 @@ static void on_pending(uv_poll_t *poll, int status, int events)
 {
     struct pending *p = (struct pending *)poll;
     (void)status, (void)events; /* the next read reports an error */
-    if (p->state == PENDING_SILENT)
+    if (p->state == PENDING_SILENT && p->stream.remote.way == WAY_WEBSOCKET)
+        upgrade(p);
+    else if (p->state == PENDING_SILENT)
         read_first_byte(p);
     else
         shake_hands(p);
@@ -374,8 +439,11 @@ static void on_tick(uv_timer_t *timer)
     if (l->paused) (void)uv_poll_start(&l->poll, UV_READABLE, on_acceptable);
     l->paused = false;
     for (struct pending *p = l->first; p && !l->closed; p = p->next) {
+        if (uv_is_closing((uv_handle_t *)&p->poll)) continue; /* it made room for an earlier one's WebSocket */
         if (now_ms >= p->since_ms + LISTENER_HANDSHAKE_MS)
             expire(p);
+        else if (p->undecided)
+            read_request_line(p);
         else if (p->state == PENDING_QUEUED)
             start_handshake(p);
     }
@@ -506,6 +574,12 @@ void listener_handle_circuits(struct listener *l, void (*take)(void *self, int f
 {
     l->circuits.take = take;
     l->circuits.self = self;
+}
+
+void listener_handle_guests(struct listener *l, void (*take)(void *self, struct connection *c), void *self)
+{
+    l->guests.take = take;
+    l->guests.self = self;
 }
 
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),

@@ -1,5 +1,6 @@
 /* listener.h: one TCP port for several protocols.  The first byte decides: 0x16 is TLS, where ALPN names the protocol; 0x00 is
- * plain RPC; a capital letter is HTTP.  A connection without a handler is closed.
+ * plain RPC; a capital letter is HTTP.  A connection without a handler is closed.  GET /p2p opens a WebSocket for anybody,
+ * which carries TLS or a guest (docs/formats/transports.md).
  *
  * Until a connection is handed over, it has LISTENER_HANDSHAKE_MS, and counts against the limits on pending connections and on
  * the rate of handshakes (docs/reference/peers.md).  One thread. */
@@ -47,6 +48,9 @@ void listener_handle(struct listener *l, enum connection_protocol protocol, void
 /* listener_handle_circuits gives `take` the sockets whose first byte, still unread, opens a circuit (relay.h). */
 void listener_handle_circuits(struct listener *l, void (*take)(void *self, int fd, const struct ip_port *from), void *self);
 
+/* listener_handle_guests does so for browsers.  Their connections prove no key. */
+void listener_handle_guests(struct listener *l, void (*take)(void *self, struct connection *c), void *self);
+
 /* listener_adopt takes a stream that came by another way, such as a WebSocket or a relay's circuit.  The listener is its TLS server;
  * plain RPC and HTTP are not served on it.  It counts against the limits of stream->remote.address. */
 void listener_adopt(struct listener *l, const struct connection_stream *stream);
@@ -55,8 +59,8 @@ void listener_adopt(struct listener *l, const struct connection_stream *stream);
  * handlers.  The port stays open until the identity and its connections are gone.  IO. */
 int listener_add_quic(struct listener *l, struct dsdn_error *error);
 
-/* listener_handle_http does so for HTTP, of which nothing has been read.  Only connections that were made to the IP address of `at`
- * are given to `take`, or all if that is unspecified.  Any other is answered with 403. */
+/* listener_handle_http does so for all other HTTP, of which nothing has been read.  Only connections that were made to the IP address
+ * of `at` are given to `take`, or all if that is unspecified.  Any other is answered with 403. */
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),
                           void *self);
 

@@ -5,6 +5,7 @@
 #include "net/link/quic.h"
 
 #include "net/link/relay.h"
+#include "net/link/websocket.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -36,6 +37,7 @@ static const struct way *const ways[WAY_CNT] = {
     [WAY_TCP] = &tcp_way,
     [WAY_QUIC] = &quic_way,
     [WAY_RELAY] = &relay_way,
+    [WAY_WEBSOCKET] = &websocket_way,
 };
 
 const struct way *way_find(enum connection_way way)

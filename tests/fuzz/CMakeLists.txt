@@ -51,6 +51,7 @@ target_compile_definitions(fuzz-explorer PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOUR
 set_property(SOURCE ../../views/explorer/answer.c ../../views/explorer/log.c ../../views/explorer/search.c
              TARGET_DIRECTORY dsdn_views APPEND PROPERTY COMPILE_OPTIONS ${feedback})
 target_link_libraries(fuzz-link PRIVATE dsdn_net OpenSSL::SSL)
+target_link_libraries(fuzz-websocket PRIVATE dsdn_net)
 target_sources(fuzz-signed_report PRIVATE ../../client/signed_report.c)
 target_sources(fuzz-nats_position PRIVATE ../../sinks/nats/position.c)
 target_sources(fuzz-unzstd PRIVATE ../../verifier/portable/unzstd.c)

@@ -1,6 +1,7 @@
 #include "services/host/p2p/p2p.h"
 
 #include "net/clock.h"
+#include "services/host/p2p/guests.h"
 #include "services/host/p2p/pipes.h"
 
 #include <errno.h>
@@ -84,6 +85,7 @@ bool p2p_turn(struct p2p *p, uint32_t wait_ms)
     if (swarm_now(p->swarm) - p->ticked_ms < TICK_MS) return more || has_new_watch(p);
     p->ticked_ms = swarm_now(p->swarm);
     swarm_tick(p->swarm);
+    p2p_tick_guests(p);
     if (p->listener) note_known(p);
     return pipes_move(p->pipes) || has_new_watch(p);
 }

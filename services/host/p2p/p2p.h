@@ -80,6 +80,7 @@ struct p2p {
     struct beacons *beacons; /* adapters/p2p/beacons.h */
     struct gossip *gossip;   /* adapters/p2p/gossip.h */
     struct routing *routing; /* adapters/p2p/routing.h */
+    struct guests *guests;   /* adapters/p2p/guests.h; NULL: it does not listen */
 
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */

@@ -3,6 +3,7 @@
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/genesis.h"
+#include "services/host/p2p/guests.h"
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
 #include "services/host/p2p/quic.h"
@@ -34,6 +35,7 @@ static const struct p2p_part *const parts[] = {
     &gossip_part,
     &transactions_part,
     &routes_part,
+    &guests_part,
     NULL,
 };
 

@@ -1,5 +1,6 @@
 #include "services/host/p2p/pipes.h"
 
+#include "adapters/p2p/guests.h"
 #include "net/clock.h"
 #include "services/host/p2p/routes.h"
 

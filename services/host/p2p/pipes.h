@@ -14,6 +14,7 @@ void pipes_free(struct pipes *pipes);
 struct swarm_transport pipes_transport(struct p2p *p);
 /* pipes_accept takes a connection from the listener; self is the p2p. */
 void pipes_accept(void *self, struct connection *c);
+void pipes_accept_guest(void *self, struct connection *c);
 
 /* pipes_remote says which way a peer's link has taken.  NULL: it is not connected. */
 const struct connection_remote *pipes_remote(const struct pipes *pipes, const struct swarm_peer *peer);
