@@ -313,17 +313,17 @@ static void the_first_byte_decides(void **state)
     char text[200] = "";
     struct ip_port other;
     listen_on("*:0", false);
-    int fds[5] = {say_from(1, "\0SP", 3), say_from(1, "?", 1), say_from(1, "GET /", 5)};
+    int fds[5] = {say_from(1, "\0SP", 3), say_from(1, "?", 1), say_from(1, "GET / ", 6)};
     UNTIL(taken && is_closed(fds[1]) && is_closed(fds[2]));
     assert_int_equal(connection_protocol(taken), CONNECTION_PLAIN_RPC);
     assert_int_equal(connection_read(taken, (uint8_t *)text, sizeof text), 3);
 
     listener_handle_http(listener, &address, take_http, NULL);
-    fds[3] = say_from(1, "GET /", 5);
+    fds[3] = say_from(1, "GET / ", 6);
     UNTIL(http_cnt == 1);
     assert_true(ip_parse("127.0.0.2", 0, &other));
     listener_handle_http(listener, &other, take_http, NULL);
-    fds[4] = say_from(2, "GET /", 5);
+    fds[4] = say_from(2, "GET / ", 6);
     UNTIL(is_closed(fds[4]));
     assert_true(read(fds[4], text, sizeof text - 1) > 0);
     assert_memory_equal(text, "HTTP/1.1 403", 12);

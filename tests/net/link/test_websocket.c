@@ -115,7 +115,7 @@ static void pump(struct connection *from, struct connection *to)
     int room = 32 << 10;
     randombytes_buf_deterministic(out, LEN, (const uint8_t[32]){1});
     assert_int_equal(setsockopt(connection_fd(from), SOL_SOCKET, SO_SNDBUF, &room, sizeof room), 0);
-    UNTIL(received == LEN) {
+    for (time_t end = time(NULL) + 60; received < LEN; assert_true(time(NULL) < end)) {
         ssize_t len = 0;
         while (sent < LEN && (len = connection_write(from, out + sent, LEN - sent)) > 0) sent += (size_t)len;
         assert_true(len >= 0);
