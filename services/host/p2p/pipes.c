@@ -161,9 +161,9 @@ struct swarm_transport pipes_transport(struct p2p *p)
     return (struct swarm_transport){.dial = dial, .flush = flush, .close = close_pipe, .explain = explain, .self = p};
 }
 
-void pipes_accept(void *self, struct connection *c)
+static void accept_pipe(struct p2p *p, struct connection *c, bool is_guest)
 {
-    struct p2p *p = self;
+    const struct connection_remote *from = connection_remote(c);
     struct pipe *pipe = add(p, connection_fd(c));
     if (!pipe) {
         connection_close(c);
@@ -171,8 +171,18 @@ void pipes_accept(void *self, struct connection *c)
     }
     pipe->connection = c;
     pipe->state = PIPE_OPEN;
-    pipe->peer = swarm_accept(p->swarm, pipe, connection_remote(c)->key, &connection_remote(c)->address);
+    pipe->peer = is_guest ? guests_accept(p->guests, pipe, &from->address) : swarm_accept(p->swarm, pipe, from->key, &from->address);
     if (!pipe->peer) close_pipe(p, pipe);
+}
+
+void pipes_accept(void *self, struct connection *c)
+{
+    accept_pipe(self, c, false);
+}
+
+void pipes_accept_guest(void *self, struct connection *c)
+{
+    accept_pipe(self, c, true);
 }
 
 const struct connection_remote *pipes_remote(const struct pipes *pipes, const struct swarm_peer *peer)
