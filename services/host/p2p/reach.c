@@ -52,7 +52,7 @@ static void on_changed(void *self, const struct reach_status *s)
     char text[REACH_TEXT_CAP];
     discovery_set_routes(p->discovery, s->state == REACH_MAPPED ? s->address.port : 0, s->relays, s->relay_cnt);
     bool is_fault = s->state == REACH_UNREACHABLE && is_registered(p, p->options.key->public_key);
-    dsdn_line(p->lines, is_fault ? DSDN_WARN : DSDN_INFO, "reach", "%s", p2p_reach_text(p, text));
+    if (s->state != REACH_UNKNOWN) dsdn_line(p->lines, is_fault ? DSDN_WARN : DSDN_INFO, "reach", "%s", p2p_reach_text(p, text));
 }
 
 static void on_called(void *self, const struct peer_relay *relay, const uint8_t token[REACH_TOKEN_LEN], const struct ip_port *caller)
