@@ -7,6 +7,7 @@
 #include "client/log_copy.h"
 #include "client/outage.h"
 #include "client/peers.h"
+#include "client/soft.h"
 #include "net/clock.h"
 #include "services/host/follower.h"
 #include "services/host/tracker.h"
@@ -34,6 +35,7 @@ struct dsdn {
     struct dsdn_sign_key key;
     struct coordinators coordinators; /* may be empty in a home that has joined a peer network */
     struct client_peers peers;
+    struct client_soft soft;
 
     struct follower follower;
     struct log_copy copy; /* the follower's directory */
@@ -145,8 +147,8 @@ uint64_t agent_nonce(struct dsdn *a);
 /* agent_submit offers a fee for a bundle of our key, starts to submit it and does not wait.  AGAIN: too many are unconfirmed. */
 int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);
 
-/* These submit a transaction and wait for its end, which is then in a->sent.  They fail unless it was applied.  A draft's nonce is
- * from agent_nonce.  Only agent_send_signed offers no fee. */
+/* These submit a transaction and wait for its end, which is then in a->sent.  They fail unless it was applied, or is soft
+ * and that suffices (soft.h).  A draft's nonce is from agent_nonce.  Only agent_send_signed offers no fee. */
 int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error);
 int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error);
 int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error);

@@ -37,6 +37,7 @@ uint64_t agent_nonce(struct dsdn *a)
     const struct dsdn_state *s = follower_state(&a->follower);
     bool reports = dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) && dsdn_sys_validator_find(s, a->key.public_key) != DSDN_NO_ROW;
     uint64_t next = agent_next(a, a->key.public_key) + (reports ? LEFT_FOR_REPORTS : 0);
+    if (!a->nonce) a->nonce = client_soft_nonce(a);
     a->nonce = a->nonce < next ? next : a->nonce + 1;
     return a->nonce;
 }
@@ -46,13 +47,18 @@ static int track(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *err
     return tracker_submit(&a->tracker, bundle, clock_ticks() + a->timeout_ms, &a->sent, error);
 }
 
+static int offer_fee(struct dsdn *a, struct dsdn_batch_builder *builder, struct dsdn_view *bundle, struct dsdn_error *error)
+{
+    const struct payer payer = client_payer(a);
+    return payer_offer(&payer, builder, bundle, error);
+}
+
 int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error)
 {
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_view offered = {bundle, len};
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    const struct payer payer = client_payer(a);
-    int rc = payer_offer(&payer, builder, &offered, error);
+    int rc = offer_fee(a, builder, &offered, error);
     if (!rc) rc = track(a, offered, error);
     dsdn_batch_builder_free(builder);
     return rc;
@@ -61,9 +67,17 @@ int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_
 static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, struct dsdn_error *error)
 {
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
-    int rc = own ? agent_submit(a, bundle.bytes, bundle.len, error) : track(a, bundle, error);
-    while (!rc && a->sent.end == TRACKER_PENDING) rc = agent_turn(a, 1000, error);
-    return rc || a->sent.end == TRACKER_APPLIED ? rc : client_fail(error, &a->sent.error);
+    a->soft.promise.held = false;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    int rc = own ? offer_fee(a, builder, &bundle, error) : DSDN_OK;
+    if (!rc) rc = track(a, bundle, error);
+    while (!rc && a->sent.end == TRACKER_PENDING && !a->soft.promise.held) {
+        rc = agent_turn(a, 1000, error);
+        if (!rc && a->soft.suffices && a->sent.end == TRACKER_PENDING) rc = client_soft_check(a, bundle, error);
+    }
+    dsdn_batch_builder_free(builder);
+    return rc || a->sent.end == TRACKER_APPLIED || a->soft.promise.held ? rc : client_fail(error, &a->sent.error);
 }
 
 int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)

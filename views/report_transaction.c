@@ -49,6 +49,16 @@ static void write_event(const struct report *r, const struct transaction *tx, co
     (void)dsdn_json_write_event(r->json, desc, frame->version, frame->payload, frame->len, NULL);
 }
 
+void report_write_promise(const struct report *r, const struct transaction_promise *promise)
+{
+    if (!promise->held) return;
+    dsdn_text_key(r->json, "soft");
+    dsdn_text_open(r->json, '{');
+    dsdn_text_member_u64(r->json, "sequence", promise->sequence);
+    dsdn_text_member_hex(r->json, "hash", promise->hash, 32);
+    dsdn_text_close(r->json, '}');
+}
+
 static void write_transaction(const struct report *r, const struct transaction *tx)
 {
     static const char *const names[] = {"pending", "refused", "expired", "applied", "failed", "replaced"};
@@ -59,6 +69,7 @@ static void write_transaction(const struct report *r, const struct transaction *
     dsdn_text_member_string(t, "status", names[tx->status]);
     dsdn_text_key(t, "final");
     dsdn_text_bool(t, tx->final);
+    report_write_promise(r, &tx->promise);
     dsdn_text_member_hex(t, "author", tx->bundle.author, 32);
     dsdn_text_member_decimal(t, "nonce", tx->bundle.nonce);
     if (tx->bundle.valid_until) dsdn_text_member_u64(t, "valid_until_ms", tx->bundle.valid_until);
@@ -85,7 +96,10 @@ static void print_status(const struct report *r, const struct transaction *tx)
     char text[65];
     switch (tx->status) {
     case TRANSACTION_PENDING:
-        report_field(r, label, TR(r, "pending; it can be applied until %s"), report_date(r->words, tx->bundle.valid_until, text));
+        if (tx->bundle.valid_until)
+            report_field(r, label, TR(r, "pending; it can be applied until %s"), report_date(r->words, tx->bundle.valid_until, text));
+        else
+            report_field(r, label, "%s", TR(r, "pending"));
         break;
     case TRANSACTION_REFUSED:
         report_field(r, label, TR(r, "refused; whoever has a copy can still submit it until %s"), report_date(r->words, tx->bundle.valid_until, text));
@@ -109,6 +123,13 @@ static void print_status(const struct report *r, const struct transaction *tx)
     }
 }
 
+void report_promise(const struct report *r, const struct transaction_promise *promise)
+{
+    if (!promise->held) return;
+    report_field(r, TR(r, "soft"), TR(r, "the sequencer has promised it a place in batch %llu"), (unsigned long long)promise->sequence);
+    report_line(r, "%s", TR(r, "It is not applied yet.  The log may still reject it, and the promise may be withdrawn."));
+}
+
 void report_outcome(const struct report *r, const struct transaction *tx)
 {
     char id[65];
@@ -116,6 +137,7 @@ void report_outcome(const struct report *r, const struct transaction *tx)
     dsdn_hex_encode(tx->id, 32, id);
     report_field(r, TR(r, "transaction"), "%s", id);
     print_status(r, tx);
+    report_promise(r, &tx->promise);
 }
 
 static void print_payload(const struct report *r, const struct dsdn_event_desc *desc, const struct dsdn_frame *frame)

@@ -15,11 +15,19 @@ enum transaction_status {
     TRANSACTION_REPLACED /* another transaction used its nonce */
 };
 
+/* The soft batch that contains a pending transaction. */
+struct transaction_promise {
+    bool held; /* false: there is none */
+    uint64_t sequence;
+    uint8_t hash[32];
+};
+
 struct transaction {
     uint8_t id[32]; /* the message that its author signed, as in GET /events and the explorer */
     struct dsdn_buffer bytes;
     struct dsdn_bundle bundle; /* points into `bytes` */
     enum transaction_status status;
+    struct transaction_promise promise;
 
     /* From TRANSACTION_APPLIED on.  time_ms is 0 if the batch is not known. */
     uint64_t sequence, time_ms;
@@ -40,5 +48,9 @@ bool transaction_id_begins(const uint8_t id[32], const char *prefix);
 /* Both print it, unless r->out is NULL, and add the member "transaction" to r->json.  report_outcome prints only the ID and status. */
 void report_transaction(const struct report *r, const struct transaction *tx);
 void report_outcome(const struct report *r, const struct transaction *tx);
+
+/* report_promise prints what soft means.  report_write_promise adds the member "soft".  Both do nothing unless it is held. */
+void report_promise(const struct report *r, const struct transaction_promise *promise);
+void report_write_promise(const struct report *r, const struct transaction_promise *promise);
 
 #endif

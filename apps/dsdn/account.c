@@ -62,7 +62,10 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) rc = dsdn_typed_read(&dsdn_io_system, path, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    if (!rc) printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
+    bool is_soft = !rc && s.client->soft.promise.held;
+    if (!rc) printf("%s: %s, nonce %llu\n", is_soft ? "sent" : "in the log", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
+    if (is_soft) report_promise(session_report(&s), &s.client->soft.promise);
+    if (is_soft) report_write_promise(session_report(&s), &s.client->soft.promise);
     if (sent.event_cnt) client_describe_submitted(answer_details(), &sent);
     free(text);
     return session_close(&s, rc);

@@ -173,6 +173,8 @@ static const struct cli_option options[] = {
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "download only this many bytes", NULL},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000, ONLINE, NULL, NULL,
      "fail after this long without progress (600)", NULL},
+    {"wait", 0, CLI_TEXT, "soft|applied", AT(wait), 0, 0, PAYS_GAS & ~ESTIMATE, NULL, "soft applied",
+     "soft: `send` and wallet commands return when the sequencer promises the transaction, without its outcome (applied)", NULL},
     {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, PAYS_GAS, NULL, NULL,
      "base units to offer per gas; a higher price is served first (default: the network's minimum)", NULL},
     {"zone", 0, CLI_TEXT, "NAME", AT(zone), 0, 0, NODE, NULL, NULL,
@@ -486,8 +488,8 @@ static const struct cli_command commands[] = {
      "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.",
      command_peers},
     {"watch", WATCH, 0, 0, "watch [--data DIR] [--from NUMBER] [--count N] [--json]",
-     "Prints a daemon's feed: batches that are applied, rolled back and settled, its number of peers, and partitions.  Without a\n"
-     "daemon it follows the log itself.",
+     "Prints a daemon's feed: batches that are soft, withdrawn, applied, rolled back and settled, its number of peers, and\n"
+     "partitions.  Without a daemon it follows the log itself.",
      command_watch},
     {"dev", DEV, 1, CLI_ARGUMENTS_MAX, "dev start|status|stop|clean\ndev deploy [FOLDER]\ndev logs [NAME]\ndev shell [-- COMMAND...]",
      "Runs a whole network on this machine, with a playground and a user who has test tokens.  Its data is in ~/.dsdn-dev (DSDN_DEV)\n"
@@ -583,6 +585,10 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     int rc = answer_begin(command->name, o->json, o->level, error);
     if (command->bit & (CHANGES_FILES | ASKS)) client_describe_bool(answer_details(), "dry_run", o->dry_run);
     if (!rc && o->encrypt && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "--encrypt and --public contradict each other; give only one");
+    bool soft = o->wait && strcmp(o->wait, "applied") != 0;
+    if (!rc && soft && strcmp(o->wait, "soft") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--wait must be soft or applied");
+    if (!rc && soft && !(command->bit & (SEND | ASKS)))
+        return dsdn_fail(error, DSDN_E_USAGE, "`%s` needs the outcome of its transactions, and a soft batch has none; leave out --wait", command->name);
     return !rc && command->bit & ONLINE & ~WATCH ? dev_choose_home(o, error) : rc;
 }
 

@@ -41,6 +41,7 @@ struct options {
         uint64_t start_s;
     } wasi;
     const char *at;
+    const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
     uint32_t port;
     const char *reference, *website, *description;

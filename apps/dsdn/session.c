@@ -107,6 +107,7 @@ int session_open(struct session *s, const struct options *o, struct dsdn_error *
     int rc = session_options(s, o, &options, error);
     if (!rc) rc = dsdn_open(&options, &s->client, error);
     if (rc) return rc;
+    if (o->wait && strcmp(o->wait, "soft") == 0 && (rc = client_soft_allow(s->client, error))) return rc;
     s->client->trail = answer_trail();
     s->owner = o->owner ? s->owner_key : dsdn_public_key(s->client);
     return o->owner ? address_parse("--owner", o->owner, s->owner_key, error) : DSDN_OK;

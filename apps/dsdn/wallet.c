@@ -36,9 +36,9 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     if ((rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error))) return session_close(&s, rc);
     struct wallet_dialogue d = {session_account(&s), .dry_run = o->dry_run, .confirm = o->yes || (older && !can_ask()) ? NULL : ask};
     d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
-    if (older) d.report.out = o->quiet ? NULL : stderr;
+    if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
     rc = wallet_send(s.client, &order, &d, &done, error);
-    if (rc || o->dry_run) return session_close(&s, rc);
+    if (rc || o->dry_run || s.client->soft.promise.held) return session_close(&s, rc);
     if (older && request.kind != PREVIEW_PAY) return session_close(&s, report_stakes(session_report(&s), error));
     uint64_t left = account_totals(session_state(&s), s.owner, agent_now(s.client)).spendable;
     dsdn_text_member_decimal(answer_details(), "balance", left);

@@ -132,6 +132,7 @@ static int watch_log(struct printer *p, struct dsdn_error *error)
     if (!own_feed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the feed");
     int rc = session_begin(&s, p->options, AGENT_READS, error);
     if (!rc) s.client->follower.options.event = on_event;
+    if (!rc && s.client->peers.p2p) feed_follow_soft(own_feed, s.client->peers.p2p->soft);
     while (!rc && print_own_feed(p, &next)) rc = agent_turn(s.client, 100, error);
     rc = session_close(&s, rc);
     feed_free(own_feed);

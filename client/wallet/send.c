@@ -235,7 +235,8 @@ static int submit(struct wallet *w, struct dsdn_error *error)
     int rc = agent_send_signed(a, (struct dsdn_view){w->tx.bytes.bytes, w->tx.bytes.len}, &why);
     a->applied = NULL;
     if (!rc) {
-        w->tx.status = TRANSACTION_APPLIED;
+        w->tx.promise = a->soft.promise;
+        w->tx.status = w->tx.promise.held ? TRANSACTION_PENDING : TRANSACTION_APPLIED;
         return DSDN_OK;
     }
     if (a->sent.end == TRACKER_REJECTED && !is_spent(w, entry_with(w, w->tx.id))) {
@@ -374,15 +375,29 @@ int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_
     return close_wallet(&w, DSDN_OK);
 }
 
+/* In the outbox, or else in the log. */
+static int find_transaction(struct wallet *w, const char *id, struct dsdn_error *error)
+{
+    struct wallet_log log;
+    const struct outbox_entry *entry = NULL;
+    int rc = find_entry(w, id, &entry, error);
+    if (!rc) rc = entry ? look_up(w, entry, error) : wallet_log_open(w->a, &log, error);
+    return rc || entry ? rc : wallet_search(&log, w->a->follower.genesis.hash, id, &w->tx, error);
+}
+
 int wallet_show(struct dsdn *a, const char *id, const struct report *r, struct dsdn_error *error)
 {
     struct wallet w;
-    struct wallet_log log;
-    const struct outbox_entry *entry = NULL;
-    int rc = open_wallet(&w, a, error);
-    if (!rc) rc = find_entry(&w, id, &entry, error);
-    if (!rc) rc = entry ? look_up(&w, entry, error) : wallet_log_open(a, &log, error);
-    if (!rc && !entry) rc = wallet_search(&log, a->follower.genesis.hash, id, &w.tx, error);
-    if (!rc) report_transaction(r, &w.tx);
+    struct report now = *r;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = open_wallet(&w, a, &why);
+    if (!rc) rc = find_transaction(&w, id, &why);
+    if (a->peers.p2p && (rc == DSDN_E_NOT_FOUND || (!rc && w.tx.status == TRANSACTION_PENDING))) {
+        rc = client_soft_search(a, id, &w.tx, &why);
+        if (!rc && !w.tx.promise.held) rc = find_transaction(&w, id, &why); /* the log has moved meanwhile */
+    }
+    if (rc) return close_wallet(&w, client_fail(error, &why));
+    now.state = state_of(&w);
+    report_transaction(&now, &w.tx);
     return close_wallet(&w, rc);
 }

@@ -299,7 +299,9 @@ static int take_signature(struct committee *m, const struct dsdn_lead_end *end, 
     dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "signed %llu %.16s origin %llu: %zu bytes, in %llu ms%s",
               (unsigned long long)batch.header.sequence, hash, (unsigned long long)batch.header.origin.height,
               batch.len, (unsigned long long)end->ms, end->attempts > 1 ? ", after retries" : "");
-    return dsdn_publisher_signed(m->c->publisher, &batch, error);
+    rc = dsdn_publisher_signed(m->c->publisher, &batch, error);
+    if (!rc) publish_promises(m->c);
+    return rc;
 }
 
 static int sign_on(struct committee *m, uint64_t now, struct dsdn_error *error)

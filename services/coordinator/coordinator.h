@@ -73,6 +73,8 @@ void publish_saw(struct coordinator *c, const struct dsdn_da_height *height);
 /* publish_turn makes the batches that are due and submits them.  It is called in every phase: the publisher keeps its journals
  * in step with the log, and signs nothing while it is catching up. */
 int publish_turn(struct coordinator *c, struct dsdn_error *error);
+/* publish_promises gossips a promise for each batch that was signed here and is not applied yet. */
+void publish_promises(struct coordinator *c);
 /* Whether the publisher waits for heights or for certified batches that are applied again. */
 bool publish_lags(const struct coordinator *c);
 /* Whether everything that was accepted is in the log. */

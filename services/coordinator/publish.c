@@ -1,7 +1,9 @@
 /* publish.c: from the pool to Celestia: drives the publisher and the submitter. */
 #include "services/coordinator/coordinator.h"
 
+#include "adapters/p2p/soft.h"
 #include "log/text/plural.h"
+#include "services/coordinator/committee_private.h"
 
 enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */ };
 
@@ -44,6 +46,34 @@ void publish_saw(struct coordinator *c, const struct dsdn_da_height *height)
     note_first_head(c);
     dsdn_submitter_saw(c->submitter, height);
     backfill_saw(&c->backfill, height);
+}
+
+/* ---- promising ---- */
+
+/* A failure costs only the early notice, and the next turn tries again. */
+static void promise(struct coordinator *c, struct dsdn_view bytes, const struct dsdn_sign_key *key)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_batch batch;
+    if (bytes.len && (dsdn_batch_decode(bytes.bytes, bytes.len, &batch, &why) || soft_promise(c->host.p2p->soft, &batch, key, &why)))
+        dsdn_line(c->lines, DSDN_DEBUG, "publisher", "cannot promise a batch: %s", why.message);
+}
+
+void publish_promises(struct coordinator *c)
+{
+    struct dsdn_publisher_status status;
+    struct dsdn_follow_status log;
+    if (!c->host.p2p) return;
+    if (c->committee) { /* its promise can be posted, which is harmless only if the parent is on Celestia */
+        dsdn_follow_status(c->follow, &log);
+        if (log.included == log.next) promise(c, dsdn_publisher_first(c->publisher), &c->committee->key);
+        return;
+    }
+    dsdn_publisher_status(c->publisher, &status);
+    for (uint64_t sequence = status.next - status.flight; sequence < status.next; sequence++) {
+        const struct dsdn_signed *lock = dsdn_signer_find(c->signer, sequence);
+        if (lock && lock->bytes) promise(c, (struct dsdn_view){lock->bytes, lock->len}, &c->key);
+    }
 }
 
 /* ---- publishing ---- */
@@ -116,6 +146,7 @@ int publish_turn(struct coordinator *c, struct dsdn_error *error)
     committee_look(c);
     int rc = step_publisher(c, error);
     if (rc) return rc;
+    publish_promises(c);
     drills_turn(c);
     rc = outage_offer(c, error);
     note_origin_lag(c);

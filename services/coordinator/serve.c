@@ -1,5 +1,6 @@
 #include "services/coordinator/serve.h"
 
+#include "adapters/p2p/soft.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/node_health.h"
 #include "views/explorer/http.h"
@@ -159,6 +160,9 @@ static void on_live(void *self, struct dashboard_live *l)
         l->head_age_ms = clock_ticks() - health->head_ms;
     }
     if (health->code) l->trouble = health->message;
+    if (!c->host.p2p) return;
+    l->soft = l->soft_transactions = 0;
+    for (const struct soft_batch *b; (b = soft_at(c->host.p2p->soft, (uint32_t)l->soft)); l->soft++) l->soft_transactions += b->transactions;
 }
 
 static void on_nodes(void *self, struct dsdn_text *t)

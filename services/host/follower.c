@@ -4,6 +4,7 @@
 #include "roles/tables.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
+#include "services/host/p2p/promises.h"
 #include "services/host/p2p/proof_gaps.h"
 #include "statemachine/state_dir.h"
 #include "views/catalogues.h"
@@ -151,14 +152,17 @@ void follower_close(struct follower *f)
 static int tell_events(struct follower *f, struct dsdn_error *error)
 {
     struct dsdn_follow_event e;
+    struct p2p *p = f->options.p2p;
     int rc = DSDN_OK;
     while (dsdn_follow_event(f->follow, &e)) {
         f->unsynced = true;
+        if (p && e.kind == DSDN_FOLLOW_APPLIED) soft_applied(p->soft, e.sequence, e.hash);
         if (f->options.event) f->options.event(f->options.self, &e);
         if (e.kind != DSDN_FOLLOW_HALTED || rc) continue;
         rc = e.error.code ? e.error.code : DSDN_E_UPGRADE_REQUIRED;
         if (error) *error = e.error;
     }
+    if (p) p2p_update_soft(p, f);
     return rc;
 }
 

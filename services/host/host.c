@@ -120,6 +120,7 @@ struct follower_options host_follower_options(struct host *h)
 int host_open_p2p(struct host *h, const struct p2p_options *options, struct dsdn_error *error)
 {
     int rc = p2p_open(options, &h->lines, &h->p2p, error);
+    if (!rc && h->p2p->soft) feed_follow_soft(h->feed, h->p2p->soft);
     return rc ? rc : p2p_watch(h->p2p, &h->loop.uv, error);
 }
 

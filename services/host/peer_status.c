@@ -3,6 +3,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
+#include "adapters/p2p/soft.h"
 #include "services/host/control/feed.h"
 #include "services/host/p2p/reach.h"
 
@@ -28,6 +29,24 @@ static void write_heights(const struct heights *heights, struct dsdn_text *t)
     dsdn_text_member_u64(t, "not_stored", status.not_stored);
 }
 
+static void write_soft(const struct soft *soft, struct dsdn_text *t)
+{
+    const struct soft_batch *batch;
+    dsdn_text_key(t, "soft");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; (batch = soft_at(soft, i)); i++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "sequence", batch->sequence);
+        dsdn_text_member_hex(t, "hash", batch->hash, 32);
+        dsdn_text_member_hex(t, "signer", batch->signer, 32);
+        dsdn_text_member_u64(t, "transactions", batch->transactions);
+        dsdn_text_member_u64(t, "bytes", DSDN_BATCH_FIXED_LEN + batch->body.len);
+        dsdn_text_member_u64(t, "received_ms", batch->since_ms);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
 void host_write_peer_members(const struct host *h, struct dsdn_text *t)
 {
     const struct p2p *p = h->p2p;
@@ -47,6 +66,7 @@ void host_write_peer_members(const struct host *h, struct dsdn_text *t)
     dsdn_text_member_u64(t, "sent_bytes", counters->sent);
     p2p_write_reach(p, t);
     if (!p->follower) return;
+    write_soft(p->soft, t);
     dsdn_text_key(t, "heights");
     dsdn_text_open(t, '{');
     write_heights(p->heights, t);
@@ -186,6 +206,23 @@ static void put_reach(const struct p2p *p, struct dsdn_text *t)
     put(t, "dsdn_relay_bytes_total", "bytes relayed, in both directions", c->bytes);
 }
 
+static const char *withdrawal_label(unsigned index)
+{
+    return soft_reason_name((enum soft_reason)index);
+}
+
+static void put_soft(const struct soft *soft, struct dsdn_text *t)
+{
+    static const struct label by_withdrawal = {"reason", SOFT_REASON_CNT, withdrawal_label};
+    const struct soft_counters *c = soft_counters(soft);
+    put(t, "dsdn_soft_batches", "batches that are promised and not applied yet", soft_count(soft));
+    put(t, "dsdn_soft_promised_total", "promises that this process has signed", c->promised);
+    put(t, "dsdn_soft_confirmed_total", "batches that became soft", c->confirmed);
+    put(t, "dsdn_soft_applied_total", "soft batches that were then applied", c->applied);
+    put_each(t, "dsdn_soft_withdrawn_total", "soft batches whose promise was withdrawn", &by_withdrawal, c->withdrawn);
+    put(t, "dsdn_soft_discredited_total", "signers that promised a false body", c->discredited);
+}
+
 void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
 {
     const struct partition *partition = &h->connectivity.partition;
@@ -194,6 +231,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     if (!h->p2p) return;
     put_bits(t, "dsdn_partition_sign", "1 for each sign of a partition", &by_sign, partition->signs);
     put_links(h->p2p->swarm, t);
+    put_soft(h->p2p->soft, t);
     put_discovery(h->p2p->discovery, t);
     if (h->p2p->reach) put_reach(h->p2p, t);
     put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);

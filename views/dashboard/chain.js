@@ -63,10 +63,15 @@ export const search = async (visit) => {
     grid(['Kind', 'ID', 'Name'], rows, 'Nothing was found. Enter a batch or proposal number, a name, or at least four digits of an address, hash or ID.'))]};
 };
 
+/** @param {import('./parts.js').Live} live */
+const softBatches = (live) => (!live.soft ? null : card('Soft', null, make('p', {}, badge('Soft', 'warn'),
+  ` The sequencer has promised ${some(live.soft, 'more batch', 'more batches')} with ${some(live.soft_transactions ?? 0, 'transaction', 'transactions')}.`,
+  ' A soft batch is not applied, has no outcomes, and may be withdrawn.')));
+
 /** @type {Page} */
 export const batches = async (visit) => {
   const data = await visit.get('batches', {cursor: visit.query.get('cursor')});
-  return {title: 'Batches', parts: [heading('Batches'), card('Latest first', `This server has the batches ${count(data.first)} to ${count(data.head.sequence)}.`,
+  return {title: 'Batches', parts: [heading('Batches'), softBatches(visit.live), card('Latest first', `This server has the batches ${count(data.first)} to ${count(data.head.sequence)}.`,
     grid(['Batch', 'Hash', '#Transactions', '#Events', '#Rejected', '#Size', '#Gas fees', '#DA height', '#Time (UTC)'], data.list.map((/** @type {Batch} */ b) =>
       [both(batchLink(b.sequence), ' ', visit.live.settled !== null && b.sequence >= visit.live.settled ? finality(b.sequence, visit.live) : null), short(b.hash),
         count(b.transactions), count(b.events), b.rejected ? count(b.rejected) : '–', size(b.bytes), b.gas_fees === '0' ? '–' : amount(b.gas_fees), count(b.height),

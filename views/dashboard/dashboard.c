@@ -23,6 +23,7 @@ struct dashboard {
     uv_timer_t follow; /* runs from the first request on */
     struct dsdn_feed feed;
     uint64_t told; /* batches that clients know of */
+    uint64_t told_soft;
     uint32_t waiting;
     uint32_t handles; /* that are not closed yet */
 };
@@ -74,7 +75,7 @@ static void put_known(struct dsdn_text *t, const char *key, uint64_t number)
 static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
 {
     struct dashboard_live live = {DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN,
-                                  NULL};
+                                  NULL, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN};
     live.settled = d->reader.settled;
     if (d->options.live) d->options.live(d->options.self, &live);
     dsdn_text_init(t, ANSWER_MAX, 0);
@@ -87,6 +88,8 @@ static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
     put_known(t, "height", live.height);
     put_known(t, "head", live.head);
     put_known(t, "head_age_ms", live.head_age_ms);
+    put_known(t, "soft", live.soft);
+    put_known(t, "soft_transactions", live.soft_transactions);
     dsdn_text_key(t, "trouble");
     if (live.trouble)
         dsdn_text_string(t, live.trouble);
@@ -166,7 +169,14 @@ static void on_wake(uv_async_t *wake)
 static void on_follow(uv_timer_t *timer)
 {
     struct dashboard *d = timer->data;
+    struct dashboard_live live = {.soft = 0};
+    char line[64];
     reader_follow(&d->reader);
+    if (d->options.live) d->options.live(d->options.self, &live);
+    if (live.soft == d->told_soft) return;
+    d->told_soft = live.soft;
+    int len = snprintf(line, sizeof line, "{\"soft\":%llu}", (unsigned long long)live.soft);
+    dsdn_feed_tell(&d->feed, "soft", line, (size_t)len);
 }
 
 /* On the job's thread. */

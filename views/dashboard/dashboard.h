@@ -34,6 +34,7 @@ struct dashboard_live {
     uint64_t head_age_ms;  /* since that was heard of */
     const char
         *trouble; /* why what is handed in now would not be published soon; NULL: it would, or nobody asks */
+    uint64_t soft, soft_transactions; /* batches that are promised and not applied yet, and their transactions */
 };
 
 struct dashboard_options {

@@ -63,7 +63,8 @@ export const explore = async () => {
     showHead(data.head);
     line.className = live.trouble ? 'bad' : '';
     line.ariaLive = live.trouble ? 'polite' : 'off'; // a screen reader should not announce every batch
-    line.textContent = live.trouble ? plain(live.trouble) : `As of batch ${count(data.head.sequence)}, ${timeWithZone(data.head.time_ms)}`;
+    line.textContent = live.trouble ? plain(live.trouble) : `As of batch ${count(data.head.sequence)}, ${timeWithZone(data.head.time_ms)}` +
+      (live.soft ? `; ${count(live.soft)} more soft` : '');
     return data;
   };
   const missing = (/** @type {string} */ why) => ({title: 'Not found', parts: [heading('Not found'), card('Reason', null, make('p', {}, why[0].toUpperCase() + why.slice(1) + '.'))]});

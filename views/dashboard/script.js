@@ -173,6 +173,7 @@ const listen = () => {
   if (document.hidden) return;
   feed = new EventSource('dashboard/live');
   feed.addEventListener('batch', told);
+  feed.addEventListener('soft', told);
   feed.addEventListener('open', told); // what came before it was there
 };
 document.addEventListener('visibilitychange', listen);

@@ -1,5 +1,6 @@
 #include "services/host/control/control.h"
 
+#include "adapters/p2p/soft.h"
 #include "net/channel.h"
 #include "services/host/control/feed.h"
 #include "services/host/control/reply.h"
@@ -51,6 +52,7 @@ static void close_control(struct host *h)
     for (size_t i = 0; c && i < CHANNEL_CNT; i++) channel_close(c->channels[i]);
     if (c && c->dir >= 0) close(c->dir);
     free(c);
+    if (h->p2p && h->p2p->soft) soft_listen(h->p2p->soft, NULL);
     feed_free(h->feed);
     h->control = NULL;
     h->feed = NULL;

@@ -1,10 +1,12 @@
 #include "services/host/control/feed.h"
 
+#include "adapters/p2p/soft.h"
+
 #include <stdlib.h>
 
-enum topic { TOPIC_APPLIED, TOPIC_ROLLED_BACK, TOPIC_SETTLED, TOPIC_SWITCHED, TOPIC_PEERS, TOPIC_PARTITION };
+enum topic { TOPIC_APPLIED, TOPIC_ROLLED_BACK, TOPIC_SETTLED, TOPIC_SWITCHED, TOPIC_PEERS, TOPIC_PARTITION, TOPIC_SOFT, TOPIC_WITHDRAWN };
 
-static const char *const topics[] = {"applied", "rolled_back", "settled", "switched", "peers", "partition"};
+static const char *const topics[] = {"applied", "rolled_back", "settled", "switched", "peers", "partition", "soft", "withdrawn"};
 
 struct message {
     enum topic topic;
@@ -15,6 +17,12 @@ struct message {
             uint8_t hash[32];
             bool provisional;
         } log;
+        struct {
+            uint64_t sequence, time_ms, since_ms;
+            uint32_t transactions;
+            enum soft_reason reason;
+            uint8_t hash[32];
+        } soft;
         uint32_t connected[ROLE_CNT];
         struct {
             enum partition_state state;
@@ -64,6 +72,35 @@ void feed_add_event(struct feed *f, const struct dsdn_follow_event *e)
     m->log.transactions = e->bundles;
     m->log.provisional = e->provisional;
     memcpy(m->log.hash, e->hash, 32);
+}
+
+static struct message *add_soft(struct feed *f, enum topic topic, const struct soft_batch *batch)
+{
+    struct message *m = add(f, topic);
+    m->soft.sequence = batch->sequence;
+    m->soft.time_ms = batch->time_ms;
+    m->soft.since_ms = batch->since_ms;
+    m->soft.transactions = batch->transactions;
+    memcpy(m->soft.hash, batch->hash, 32);
+    return m;
+}
+
+static void on_confirmed(void *self, const struct soft_batch *batch)
+{
+    (void)add_soft(self, TOPIC_SOFT, batch);
+}
+
+static void on_withdrawn(void *self, const struct soft_batch *batch, enum soft_reason reason)
+{
+    add_soft(self, TOPIC_WITHDRAWN, batch)->soft.reason = reason;
+}
+
+void feed_follow_soft(struct feed *f, struct soft *soft)
+{
+    const struct soft_batch *batch;
+    if (!f) return;
+    for (uint32_t i = 0; (batch = soft_at(soft, i)); i++) on_confirmed(f, batch);
+    soft_listen(soft, &(struct soft_listener){on_confirmed, on_withdrawn, f});
 }
 
 void feed_add_switch(struct feed *f)
@@ -124,6 +161,18 @@ static void write_details(const struct message *m, struct dsdn_text *t)
     case TOPIC_SETTLED:
         dsdn_text_member_u64(t, "first", m->log.from);
         dsdn_text_member_u64(t, "last", m->log.sequence - 1);
+        break;
+    case TOPIC_SOFT:
+        dsdn_text_member_u64(t, "sequence", m->soft.sequence);
+        dsdn_text_member_hex(t, "hash", m->soft.hash, 32);
+        dsdn_text_member_u64(t, "time_ms", m->soft.time_ms);
+        dsdn_text_member_u64(t, "transactions", m->soft.transactions);
+        dsdn_text_member_u64(t, "received_ms", m->soft.since_ms);
+        break;
+    case TOPIC_WITHDRAWN:
+        dsdn_text_member_u64(t, "sequence", m->soft.sequence);
+        dsdn_text_member_hex(t, "hash", m->soft.hash, 32);
+        dsdn_text_member_string(t, "reason", soft_reason_name(m->soft.reason));
         break;
     case TOPIC_SWITCHED: break;
     case TOPIC_PEERS:

@@ -10,12 +10,14 @@
 enum { FEED_KEPT = 4096, FEED_PAGE = 512 /* messages in one reply */ };
 
 struct feed;
+struct soft;
 
 /* run tells this feed from those of earlier starts.  NULL: no memory. */
 struct feed *feed_new(uint64_t run);
 void feed_free(struct feed *f);
 
-/* These four accept NULL for the feed. */
+/* These five accept NULL for the feed.  After feed_follow_soft, the feed must outlive the swarm's last turn. */
+void feed_follow_soft(struct feed *f, struct soft *soft);
 void feed_add_event(struct feed *f, const struct dsdn_follow_event *e);
 void feed_add_switch(struct feed *f);
 /* Nothing is added unless a number differs from the last time. */

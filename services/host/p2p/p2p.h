@@ -81,6 +81,7 @@ struct p2p {
     struct gossip *gossip;   /* adapters/p2p/gossip.h */
     struct routing *routing; /* adapters/p2p/routing.h */
     struct guests *guests;   /* adapters/p2p/guests.h; NULL: it does not listen */
+    struct soft *soft;       /* adapters/p2p/soft.h */
 
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */

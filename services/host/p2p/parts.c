@@ -7,6 +7,7 @@
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
 #include "services/host/p2p/quic.h"
+#include "services/host/p2p/promises.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/p2p/routes.h"
 #include "services/host/p2p/snapshots.h"
@@ -36,6 +37,7 @@ static const struct p2p_part *const parts[] = {
     &transactions_part,
     &routes_part,
     &guests_part,
+    &promises_part,
     NULL,
 };
 
