@@ -60,5 +60,8 @@ for m in 1 2 3 4; do
 done
 until_says "a committee is the sequencer now" log.0
 kill_first
+dsdn watch --home .dsdn >feed 2>/dev/null &
+pid[watch]=$!
 ends 0 send user.key gift.json
+until_says " soft sequence=" feed # the committee promises its batches
 exit $failed
