@@ -25,19 +25,22 @@ lose_submissions() {
 }
 
 start_devnet --blocks every=500
-make_genesis --parameter "$no_missed_challenges" --parameter origin_lag_max=$lag --account "$(dsdn key user.key)=1000" \
-    --account "$(dsdn key bulk.key)=1000000"
+make_genesis --feature-level 1 --parameter "$no_missed_challenges" --parameter origin_lag_max=$lag --account "$(dsdn key user.key)=1000" \
+    --account "$(dsdn key bulk.key)=1000000" --account "$(dsdn key operator.key)=100000"
 start_coordinator --batch-events 100000
 becomes_ready co
 start_node n1 --join "${ip[co]}"
-becomes_ready n1
+until_says "node adopt" n1.log
 for name in "${nodes[@]:1}"; do start_node "$name" --join "${ip[n1]}"; done
+until_says "node adopt" "$last.log"
+ends 0 on user dsdn init --join "${ip[$last]}"
 for name in "${nodes[@]}"; do
-    until_says "registered at" "$name.log"
+    until_says "node adopt" "$name.log"
+    ends 0 user node adopt "$(<"$name/adoption.code")" --key operator.key --force
     dsdn watch --data "$name" --from 1 --json >"$name.feed" 2>/dev/null &
     pids[watch.$name]=$!
 done
-ends 0 on user dsdn init --join "${ip[$last]}"
+becomes_ready "${nodes[@]}"
 passed "$node_cnt nodes and a user have joined"
 
 # ---- commands return at the promise, and use a new nonce each time
@@ -57,7 +60,7 @@ says '"status":"pending","final":false,"soft":{'
 id=${BASH_REMATCH[1]} third=${BASH_REMATCH[2]} third_hash=${BASH_REMATCH[3]}
 ends 0 user tx "$id" --key payee.key
 says "promised it a place in batch $third"
-refuses 1 "a soft batch has none" user upload gift.json --wait soft
+refuses 1 "a soft batch has none" dsdn upload gift.json --wait soft
 tells "$last" soft "$third_hash"
 get "$last" /status | grep -qF "\"hash\":\"$third_hash\"" || fail "/status does not list the batch"
 [ "$(metric "$last" soft_batches)" -ge 3 ] || fail "the metric does not count the soft batches"
@@ -76,7 +79,8 @@ done
 [ "$(metric "$last" log_next)" -le "$first" ] || fail "a soft batch was applied"
 call devnet.Clear '[0]' >/dev/null
 tells "$last" applied "\"sequence\":$first,"
-ends 0 user send gift.json --key payee.key --wait applied
+ends 0 user send gift.json --key user.key --wait applied
+says "in the log: 1 event, nonce 4"
 ends 0 user tx "$id" --key user.key --json
 says '"status":"applied"'
 ! grep -h '"topic":"applied"' ./*.feed | grep -e "$first_hash" -e "$third_hash" || fail "a withdrawn batch was applied"
