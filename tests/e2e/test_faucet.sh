@@ -32,7 +32,7 @@ says "no coordinator of this home has a faucet" err
 stop coordinator
 start_coordinator "${faucet[@]}"
 client=(dsdn faucet --home home --key alice.key)
-ends 0 "${client[@]}" --json
+ends 0 dsdn faucet --home home --key alice.key --json
 jq -e ".details | .amount == \"100000000000\" and .to == \"${key[alice]}\"" out >/dev/null || fail "no payment: $(cat out)"
 refuses 6 COOLDOWN_ACTIVE "${client[@]}"
 refuses 1 EXCEEDS_LIMIT "${client[@]}" "${key[bob]}" 1000.00000001
