@@ -225,7 +225,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
         same = NULL;
     }
     if (same && !lapsed && dsdn_equal32(same->id, id)) return DSDN_POOL_KNOWN;
-    if (same && (same->taken || !priced)) return DSDN_POOL_NONCE_TAKEN;
+    if (same && (same->taken || !priced || (pool->unsure && !lapsed))) return DSDN_POOL_NONCE_TAKEN;
     if (pool_expired(bundle->valid_until, now_ms) || (priced && pool_expired(bundle->valid_until, dsdn_head(s)->time_ms)))
         return DSDN_POOL_EXPIRED;
     if (author_unknown(pool, s, bundle->author)) return DSDN_POOL_AUTHOR_UNKNOWN;

@@ -159,6 +159,11 @@ void dsdn_pool_applied(struct dsdn_pool *pool, const struct dsdn_engine *e, cons
  * they go on waiting. */
 void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next);
 
+/* After a restart the pool does not know which of its bundles are in signed batches.  While it is `unsure`, it replaces none.
+ * dsdn_pool_resumed reports such a batch; e has the state after it. */
+void dsdn_pool_set_unsure(struct dsdn_pool *pool, bool unsure);
+void dsdn_pool_resumed(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_prepared *batch);
+
 /* dsdn_pool_refused: so many bytes of events of this author were refused in a batch of time_ms, after which
  * the state is that of e. */
 void dsdn_pool_refused(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t author[32],

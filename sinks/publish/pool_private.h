@@ -18,6 +18,7 @@ struct dsdn_pool {
     size_t held_bytes;
     uint32_t held_events;
     bool priced;      /* it has seen a state of protocol 3.0.0, and follows those rules from then on */
+    bool unsure;      /* see dsdn_pool_set_unsure */
     uint64_t least;   /* the minimum gas price by which its bundles are ranked */
     uint64_t applied; /* the follower's next batch, as dsdn_pool_applied last saw it */
     uint64_t shared_us; /* batch time at which the shared rate limit has paid off what was published */

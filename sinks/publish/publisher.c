@@ -44,6 +44,7 @@ int dsdn_publisher_new(const struct dsdn_publisher_options *options, struct dsdn
     p->fresh_lock = options->fresh_lock;
     p->waiting_ms = UINT64_MAX;
     p->state = DSDN_PUBLISHER_CATCHING_UP;
+    dsdn_pool_set_unsure(options->pool, !options->group && dsdn_signer_end(options->signer) > dsdn_signer_floor(options->signer));
     *out = p;
     return DSDN_OK;
 }
@@ -113,6 +114,7 @@ static int take_up(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
         if (!rc) rc = dsdn_engine_apply(p->ahead, &p->prepared, error);
         if (rc) return rc;
         publisher_flight_add(p, &lock->header, lock->lock.hash, lock->len);
+        dsdn_pool_resumed(p->options.pool, p->ahead, &p->prepared);
         p->resumed++;
         tell(p, &p->prepared, DSDN_BATCH_NOT_DUE, true);
     }
@@ -146,6 +148,7 @@ static int copy_state(struct dsdn_publisher *p, const struct dsdn_publisher_view
     memcpy(p->base_hash, head->batch_hash, 32);
     rc = take_up(p, view, error);
     if (rc) forget_ahead(p);
+    else dsdn_pool_set_unsure(o->pool, false);
     uint64_t again = p->resumed - resumed;
     p->abandoned -= again < p->abandoned ? again : p->abandoned;
     return rc;

@@ -390,6 +390,24 @@ static void replacement(void **state)
     OFFER(ACCEPTED, POOR, 1, 3 * PRICE); /* the old fee is not counted as well */
 }
 
+static void a_restart_replaces_nothing_that_is_signed(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 100);
+    struct fate *signed_one = last;
+    assert_string_equal(publish(100), "3.1");
+    OFFER(ACCEPTED, BERT, 1, 100);
+    restart();
+    dsdn_pool_set_unsure(pool, true);
+    OFFER(NONCE_TAKEN, ADA, 1, 200);
+    dsdn_pool_resumed(pool, ahead.engine, &ahead.prepared);
+    dsdn_pool_set_unsure(pool, false);
+    OFFER(NONCE_TAKEN, ADA, 1, 200);
+    OFFER(ACCEPTED, BERT, 1, 200);
+    settle();
+    assert_ended(signed_one, DSDN_POOL_CONFIRMED, "");
+}
+
 static void eviction(void **state)
 {
     (void)state;
@@ -549,6 +567,7 @@ int main(void)
                                        CASE(allowance_runs_out),
                                        CASE(authors_without_stake_share_a_limit_while_gas_is_off),
                                        CASE(replacement),
+                                       CASE(a_restart_replaces_nothing_that_is_signed),
                                        CASE(eviction),
                                        CASE(expiry),
                                        CASE(dropped_after_an_hour),
