@@ -8,6 +8,9 @@ set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 if(DSDN_PROGRAMS)
   set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
   install(TARGETS ${programs} RUNTIME COMPONENT programs)
+  if(TARGET dsdn-lan) # services/host/p2p/lan_child.c looks for it here
+    install(TARGETS dsdn-lan RUNTIME DESTINATION libexec/dsdn COMPONENT programs)
+  endif()
   # Each program prints what makes a shell complete it.  Of the two folders for zsh one is Debian's.
   set(links dsdn-agent storage-cli)
   set(bin $<TARGET_FILE_DIR:dsdn>)

@@ -7,7 +7,7 @@ enum { NEW_PER_SOURCE = 8, TRIED_PER_GROUP = 2, PER_HOST = 4, KEPT_S = 30 * DAY_
 
 const char *book_source_name(enum book_source source)
 {
-    static const char *const names[SOURCE_CNT] = {"dns_seed", "static_config", "peer_exchange", "inbound", "log"};
+    static const char *const names[SOURCE_CNT] = {"dns_seed", "static_config", "peer_exchange", "inbound", "log", "mdns"};
     return names[source];
 }
 

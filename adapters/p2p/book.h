@@ -20,9 +20,9 @@ enum {
     DAY_S = 24 * HOUR_S,
 };
 
-enum book_source { SOURCE_DNS_SEED, SOURCE_STATIC, SOURCE_EXCHANGE, SOURCE_INBOUND, SOURCE_LOG, SOURCE_CNT };
+enum book_source { SOURCE_DNS_SEED, SOURCE_STATIC, SOURCE_EXCHANGE, SOURCE_INBOUND, SOURCE_LOG, SOURCE_MDNS, SOURCE_CNT };
 
-/* dns_seed, static_config, peer_exchange, inbound, log */
+/* dns_seed, static_config, peer_exchange, inbound, log, mdns */
 const char *book_source_name(enum book_source source);
 
 struct book_entry {

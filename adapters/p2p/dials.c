@@ -114,6 +114,25 @@ void dials_probe(struct discovery *d, const struct swarm_peer *peer, const struc
     (void)dials_start(d, address, peer->key, PURPOSE_PROBE);
 }
 
+static uint32_t nearby_places(const struct discovery *d)
+{
+    uint32_t cnt = 0;
+    for (const struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p))
+        cnt += contact_of(p)->purpose >= PURPOSE_SEED && ip_scope(&p->address) != IP_PUBLIC;
+    for (const struct dial *dial = d->dials; dial; dial = dial->next) cnt += dial->purpose == PURPOSE_NEARBY;
+    return cnt;
+}
+
+/* The dial expects no key, so that a false hint cannot count as a failure of that key's entry. */
+void discovery_nearby(struct discovery *d, const uint8_t key[32], const struct ip_port *address)
+{
+    if (!peer_address_usable(address, IP_LOOPBACK) || ip_scope(address) == IP_PUBLIC) return;
+    if (dsdn_equal32(key, d->own.key) || swarm_find(d->swarm, key) || swarm_is_banned(d->swarm, key, address)) return;
+    if (has_answered(book_find(d->book, key), address) || is_recent(d, address)) return;
+    if (2 * nearby_places(d) >= d->options.outbound_max || !dials_allowed(d) || !remember(d, address)) return;
+    if (dials_start(d, address, NULL, PURPOSE_NEARBY)) rate_charge(&d->dial_budget, dial_rate, 1, swarm_now(d->swarm));
+}
+
 /* ---- results ---- */
 
 /* Takes the dial of that address off the list.  Its purpose is NONE if somebody else dialled. */
@@ -150,7 +169,8 @@ static struct book_entry *store_inbound(struct discovery *d, const struct swarm_
 static struct book_entry *store_outbound(struct discovery *d, const struct swarm_peer *peer)
 {
     const struct dial dial = finish(d, &peer->address);
-    const struct book_entry added = entry_at(peer->key, &peer->address, dial.purpose == PURPOSE_SEED ? SOURCE_DNS_SEED : SOURCE_STATIC);
+    enum book_source source = dial.purpose == PURPOSE_SEED ? SOURCE_DNS_SEED : dial.purpose == PURPOSE_NEARBY ? SOURCE_MDNS : SOURCE_STATIC;
+    const struct book_entry added = entry_at(peer->key, &peer->address, source);
     contact_of(peer)->purpose = dial.purpose;
     if (dial.source) source_up(d, dial.source, peer);
     return peer_address_usable(&peer->address, IP_LOOPBACK) ? book_connected(d->book, &added, true, discovery_seconds(d)) : NULL;

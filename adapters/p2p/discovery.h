@@ -80,6 +80,10 @@ const struct discovery_source *discovery_source(const struct discovery *d, uint3
 /* Ports are ignored.  failure: why there is no address. */
 void discovery_resolved(struct discovery *d, uint32_t lookup, const struct ip_port *addresses, uint32_t cnt, const char *failure);
 
+/* discovery_nearby dials a private or loopback address that mDNS has named for this key, within the dialer's budget and while such
+ * addresses have less than half of the outbound places.  The book learns of it only if it answers. */
+void discovery_nearby(struct discovery *d, const uint8_t key[32], const struct ip_port *address);
+
 /* discovery_retry tries the book, the static peers and all seeds at once, whatever their backoff.  Calls within 5 seconds of the
  * last one do nothing. */
 void discovery_retry(struct discovery *d);

@@ -30,6 +30,7 @@ enum purpose {
     PURPOSE_STATIC,
     /* These take outbound places. */
     PURPOSE_SEED,
+    PURPOSE_NEARBY,
     PURPOSE_SCORE,
     PURPOSE_DRAW,
 };

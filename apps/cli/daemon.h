@@ -34,11 +34,15 @@ void daemon_announce(const char *line);
 /* The peer network.  `prefix` begins the names of the variables that differ between the programs on one machine. */
 #define DAEMON_PEER_OPTIONS(commands, prefix)                                                                                 \
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", HOST_AT(peering.join), 0, 0, commands, "DSDN_JOIN", NULL,                       \
-     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]; saved if there is no dsdn.toml", NULL},       \
+     "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan; saved if there is no dsdn.toml", NULL},       \
         {"peers", 0, CLI_TEXT, "HOST:PORT", HOST_AT(peering.listen), 0, 0, commands, prefix "_PEERS", NULL,                   \
          "address to listen on for peers; without --join, open a new peer network (*:45831 once joined)", NULL},              \
         {"address", 0, CLI_TEXT, "HOST[:PORT]", HOST_AT(peering.address), 0, 0, commands, prefix "_ADDRESS", NULL,            \
          "public address at which others reach --peers (default: the one that peers see)", NULL},                             \
+        {"mdns", 0, CLI_TEXT, "auto|on|off", HOST_AT(peering.mdns), 0, 0, commands, "DSDN_MDNS", "auto on off",               \
+         "find peers on the local network, and be found by them (auto: with a private address)", NULL},                       \
+        {"port-mapping", 0, CLI_TEXT, "auto|on|off", HOST_AT(peering.port_mapping), 0, 0, commands, "DSDN_PORT_MAPPING",      \
+         "auto on off", "ask the home router to forward the peer port (auto: once a public peer is known)", NULL},            \
         {"history", 0, CLI_READ, "DAYS|all", 0, 0, 0, commands, prefix "_HISTORY", "all",                                     \
          "days of Celestia proofs to keep for peers (30; coordinators and validators: all)", daemon_read_history},            \
         {"serve-mbit", 0, CLI_SMALL, "MBIT", HOST_AT(peering.serve_mbit), 1, 1000000, commands, prefix "_SERVE_MBIT", NULL,   \

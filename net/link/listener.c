@@ -582,6 +582,11 @@ void listener_handle_guests(struct listener *l, void (*take)(void *self, struct 
     l->guests.self = self;
 }
 
+bool listener_serves_http_to_others(const struct listener *l)
+{
+    return l->http.take && ip_scope(&l->http.at) != IP_LOOPBACK;
+}
+
 void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),
                           void *self)
 {

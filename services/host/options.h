@@ -12,6 +12,7 @@ struct peering_options {
     const char *join;      /* a ticket, the name of a network, or a peer */
     const char *listen;    /* HOST:PORT */
     const char *address;   /* HOST[:PORT] at which others reach it */
+    const char *mdns, *port_mapping; /* auto, on or off */
     const char *network;   /* the name that the network must have */
     uint32_t history_days; /* UINT32_MAX: all */
     uint32_t serve_mbit, relay_mbit, strangers_kib;

@@ -22,6 +22,7 @@ static void warn_of_unused_options(const struct host *h)
     const struct peering_options *o = &h->options->peering;
     const char *name = o->address ? "address" : o->history_days ? "history" : o->serve_mbit ? "serve-mbit" : o->strangers_kib ? "strangers" : NULL;
     if (!name && o->relay_mbit) name = "relay-mbit";
+    if (!name) name = o->mdns ? "mdns" : o->port_mapping ? "port-mapping" : NULL;
     if (name) dsdn_line(&h->lines, DSDN_WARN, "peers", "--%s has no effect without --join or --peers", name);
 }
 

@@ -52,6 +52,8 @@ static const struct key {
     {"peers", "address", SETTINGS, TEXT, AT(address), TICKET_ADDRESS_CAP - 1, NULL, NULL},
     {"peers", "transports", SETTINGS, WORDS, AT(transports), 0, "an array of \"tcp\", \"quic\", \"websocket\" or \"relay\"",
      "[\"tcp\", \"quic\", \"websocket\", \"relay\"]"},
+    {"peers", "mdns", SETTINGS, WORD, AT(mdns), 0, "\"auto\", \"on\" or \"off\"", "\"auto\""},
+    {"peers", "port_mapping", SETTINGS, WORD, AT(port_mapping), 0, "\"auto\", \"on\" or \"off\"", "\"auto\""},
     {"peers", "history", SETTINGS, DAYS, AT(history_days), CONFIG_DAYS_MAX, "a number of days from 1 to 36500, or \"all\"", NULL},
     {"peers", "serve_mbit", SETTINGS, NUMBER, AT(serve_mbit), CONFIG_RATE_MAX, NULL, "50"},
     {"peers", "relay_mbit", SETTINGS, NUMBER, AT(relay_mbit), CONFIG_RATE_MAX, NULL, "20"},

@@ -30,6 +30,7 @@ struct config {
     struct config_list validators; /* keys in hex */
     /* [peers] */
     char *host, *address;
+    char *mdns, *port_mapping;
     uint32_t history_days, serve_mbit, relay_mbit, strangers_kib;
     struct config_list transports;
     /* [node] */

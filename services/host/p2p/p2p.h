@@ -17,6 +17,8 @@ struct dsdn_state;
 struct follower;
 struct pipes;
 
+enum p2p_switch { P2P_OFF, P2P_AUTO, P2P_ON };
+
 /* Strings must outlive the p2p.  A number that is 0 has its default. */
 struct p2p_options {
     const char *dir;     /* the data directory, which exists */
@@ -34,6 +36,7 @@ struct p2p_options {
     uint32_t outbound_max, inbound_max;
     uint32_t dns_ms, connect_ms;
     unsigned ways; /* that it dials, as for dialer_new */
+    enum p2p_switch mdns, port_mapping; /* only if it listens */
 
     bool without_parts; /* only the swarm, for a tool that adds its own protocol */
 
@@ -71,6 +74,7 @@ struct p2p {
     struct p2p_routes *routes;
     struct p2p_quic *quic;
     struct p2p_genesis *genesis;
+    struct p2p_lan *lan;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
     struct proof_gaps *proof_gaps;
@@ -125,6 +129,7 @@ struct p2p_part {
     void (*close)(struct p2p *p); /* also if `open` failed or was not called */
 };
 
+extern const struct p2p_part lan_part;
 extern const struct p2p_part transactions_part;
 
 int p2p_open_parts(struct p2p *p, struct dsdn_error *error);

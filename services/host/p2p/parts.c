@@ -30,6 +30,7 @@ static const struct p2p_part *const parts[] = {
     &reach_part,
     &quic_part,
     &genesis_part,
+    &lan_part,
     &heights_part,
     &snapshots_part,
     &certified_part,

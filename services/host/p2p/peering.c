@@ -3,6 +3,7 @@
 #include "log/text/number.h"
 #include "net/clock.h"
 #include "services/host/p2p/genesis.h"
+#include "services/host/p2p/lan_search.h"
 #include "services/host/p2p/networks.h"
 
 #include <errno.h>
@@ -93,6 +94,8 @@ static int add_network(struct peering *g, const char *source, struct config *net
 static int take_join(struct peering *g, const char *join, struct dsdn_error *error)
 {
     struct config network = {.role = NULL};
+    /* A service that keeps the option must be able to restart while its neighbours are down. */
+    if (strcmp(join, "lan") == 0) return !g->is_first && g->config.static_peers.cnt ? DSDN_OK : lan_search(&g->config, error);
     int rc = networks_read_join(join, &network, error);
     if (!rc) rc = add_network(g, "--join", &network, error);
     config_free(&network);
@@ -141,6 +144,7 @@ static const char *foreign_key(const struct peering *g)
                 {"label", c->label, is_node},               {"capacity_gib", c->capacity_gb, is_node},
                 {"port", c->port, listens},                 {"host", c->host, listens},
                 {"address", c->address, listens},           {"max_inbound_connections", c->inbound_max, listens},
+                {"mdns", c->mdns, listens},                 {"port_mapping", c->port_mapping, listens},
                 {"history", c->history_days, follows},      {"strangers", c->strangers_kib, follows}};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (keys[i].is_set && !keys[i].is_used) return keys[i].name;
@@ -155,6 +159,18 @@ static int take_role(struct peering *g, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml has role = \"%s\", but this program's role is \"%s\"", g->dir, c->role, role);
     if (key) return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml sets %s, which does not apply to this program (role \"%s\")", g->dir, key, role);
     return config_set(&c->role, role) ? DSDN_OK : no_memory(error);
+}
+
+static enum p2p_switch switch_of(const char *word)
+{
+    return !word || strcmp(word, "auto") == 0 ? P2P_AUTO : strcmp(word, "on") == 0 ? P2P_ON : P2P_OFF;
+}
+
+static int take_switch(char **field, const char *option, const char *word, struct dsdn_error *error)
+{
+    if (switch_of(word) == P2P_OFF && strcmp(word, "off") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "--%s expects auto, on or off, not \"%.40s\"", option, word);
+    return config_set(field, word) ? DSDN_OK : no_memory(error);
 }
 
 static int take_options(struct peering *g, const struct peering_options *o, struct dsdn_error *error)
@@ -193,6 +209,8 @@ int peering_resolve(struct peering *g, const struct peering_options *o, enum pee
     int rc = load_if_there(dir, "dsdn.toml", CONFIG_SETTINGS, &g->config, error);
     if (!rc) rc = take_role(g, error);
     if (!rc) rc = take_options(g, o, error);
+    if (!rc) rc = take_switch(&g->config.mdns, "mdns", o->mdns, error);
+    if (!rc) rc = take_switch(&g->config.port_mapping, "port-mapping", o->port_mapping, error);
     if (!rc && o->join) rc = take_join(g, o->join, error);
     if (!rc && g->config.network_id) rc = take_network_file(g, error);
     if (!rc) rc = decode_validators(g, error);
@@ -232,6 +250,8 @@ struct p2p_options peering_p2p_options(const struct peering *g, const struct dsd
                             .static_peers = (const char *const *)g->dialed.static_peers.items,
                             .dns_seeds = (const char *const *)g->dialed.dns_seeds.items,
                             .peers_file = c->peers_file,
+                            .mdns = switch_of(c->mdns),
+                            .port_mapping = switch_of(c->port_mapping),
                             .outbound_max = c->outbound_max,
                             .inbound_max = c->inbound_max,
                             .dns_ms = 1000 * c->dns_s,
