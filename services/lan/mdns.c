@@ -95,13 +95,13 @@ static void on_resolved(AvahiSServiceResolver *resolver, AvahiIfIndex interface,
 static void on_browsed(AvahiSServiceBrowser *browser, AvahiIfIndex interface, AvahiProtocol protocol, AvahiBrowserEvent event, const char *name,
                        const char *type, const char *domain, AvahiLookupResultFlags flags, void *self)
 {
-    (void)browser, (void)self;
+    (void)browser, (void)flags, (void)self;
     mdns.failed |= event == AVAHI_BROWSER_FAILURE;
     for (struct service *s = mdns.services; s < mdns.services + SERVICES_MAX; s++) {
         if (event == AVAHI_BROWSER_REMOVE && s->resolver && s->interface == interface && strncmp(s->name, name, NAME_CAP - 1) == 0) {
             avahi_s_service_resolver_free(s->resolver);
             *s = (struct service){.resolver = NULL};
-        } else if (event == AVAHI_BROWSER_NEW && !s->resolver && !(flags & AVAHI_LOOKUP_RESULT_LOCAL)) {
+        } else if (event == AVAHI_BROWSER_NEW && !s->resolver) {
             s->interface = interface;
             (void)snprintf(s->name, sizeof s->name, "%s", name);
             s->resolver = avahi_s_service_resolver_new(mdns.server, interface, protocol, name, type, domain, AVAHI_PROTO_INET,

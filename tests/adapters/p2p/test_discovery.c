@@ -423,6 +423,32 @@ static void the_log_names_a_node_when_nothing_else_does(void **state)
     assert_int_equal(entry_of(node, world.hinted)->source, SOURCE_LOG);
 }
 
+static void mdns_hints_are_dialled_within_limits(void **state)
+{
+    struct member *node = member_add("10.0.0.1", ROLE_STORAGE, NULL), *near = member_add("10.0.0.2", ROLE_STORAGE, NULL);
+    const uint64_t *dials = &swarm_counters(node->host->swarm)->dials;
+    const uint8_t key[32] = {1};
+    struct ip_port address;
+    (void)state;
+    assert_true(ip_parse("11.0.0.1", P2P_PORT, &address));
+    discovery_nearby(node->discovery, key, &address);
+    assert_int_equal(*dials, 0);
+    assert_true(ip_parse("10.0.1.1", P2P_PORT, &address));
+    for (; address.ip[15] < 100; address.ip[15]++) discovery_nearby(node->discovery, key, &address);
+    assert_int_equal(*dials, DISCOVERY_OUTBOUND / 2);
+    run(20000);
+    address.ip[15] = 1;
+    discovery_nearby(node->discovery, key, &address);
+    assert_int_equal(*dials, DISCOVERY_OUTBOUND / 2);
+    assert_int_equal(node->book.cnt, 0);
+
+    assert_true(ip_parse("10.0.0.2", P2P_PORT, &address));
+    discovery_nearby(node->discovery, discovery_record(near->discovery)->key, &address);
+    run(1000);
+    assert_non_null(linked(node, near));
+    assert_int_equal(entry_of(node, near)->source, SOURCE_MDNS);
+}
+
 static void retry_and_reset_act_at_once(void **state)
 {
     struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *known = in_group(1, ROLE_STORAGE), *hub = member_new("11.2.0.1", ROLE_STORAGE);
@@ -521,6 +547,7 @@ int main(void)
         WORLD_TEST(links_rotate),
         WORLD_TEST(looking_further_reaches_every_peer_and_keeps_the_anchors),
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
+        WORLD_TEST(mdns_hints_are_dialled_within_limits),
         WORLD_TEST(retry_and_reset_act_at_once),
         WORLD_TEST(a_node_that_moves_is_found_again),
         WORLD_TEST(links_are_expected_until_dials_end_or_are_slow),
