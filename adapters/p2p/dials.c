@@ -123,14 +123,17 @@ static uint32_t nearby_places(const struct discovery *d)
     return cnt;
 }
 
-/* The dial expects no key, so that a false hint cannot count as a failure of that key's entry. */
+/* The dial expects no key, so that a false hint cannot count as a failure of that key's entry.  A neighbour that is linked by way of
+ * the internet is only probed, so that the book has the shorter way for transfers and for the next link. */
 void discovery_nearby(struct discovery *d, const uint8_t key[32], const struct ip_port *address)
 {
     if (!peer_address_usable(address, IP_LOOPBACK) || ip_scope(address) == IP_PUBLIC) return;
-    if (dsdn_equal32(key, d->own.key) || swarm_find(d->swarm, key) || swarm_is_banned(d->swarm, key, address)) return;
+    const struct swarm_peer *link = swarm_find(d->swarm, key);
+    if (link ? ip_scope(&link->address) != IP_PUBLIC : 2 * nearby_places(d) >= d->options.outbound_max) return;
+    if (dsdn_equal32(key, d->own.key) || swarm_is_banned(d->swarm, key, address)) return;
     if (has_answered(book_find(d->book, key), address) || is_recent(d, address)) return;
-    if (2 * nearby_places(d) >= d->options.outbound_max || !dials_allowed(d) || !remember(d, address)) return;
-    if (dials_start(d, address, NULL, PURPOSE_NEARBY)) rate_charge(&d->dial_budget, dial_rate, 1, swarm_now(d->swarm));
+    if (!dials_allowed(d) || !remember(d, address)) return;
+    if (dials_start(d, address, NULL, link ? PURPOSE_PROBE : PURPOSE_NEARBY)) rate_charge(&d->dial_budget, dial_rate, 1, swarm_now(d->swarm));
 }
 
 /* ---- results ---- */

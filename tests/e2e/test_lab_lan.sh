@@ -16,7 +16,7 @@ for name in a b c d e; do ip[$name]=$("$lab" address $name); done
 child_of() { [[ $(cat "/proc/${pids[$1]}"/task/*/children) =~ [0-9]+ ]] && echo "${BASH_REMATCH[0]}"; } # HOST
 has_ended() { [ ! -e "/proc/$1/fd/1" ]; }                                                                # PID
 lists() { dsdn peers list --data "$1" --json >out 2>err && grep -q "$2" out; }                           # HOST PATTERN
-are_linked() { lists a "${ip[b]}:45831[^}]*\"connected\":true"; }
+are_linked() { lists a "\"ip\":\"${ip[b]}\"[^}]*\"connected\":true"; }
 met_by_mdns() { lists a '"source":"mdns"' || lists b '"source":"mdns"'; }
 is_mapped() { [[ $(get "$1" /status) = *'"mapped"'* ]]; }
 has_mappings() { [ "$("$lab" mappings "$1" | xargs)" = "$2" ]; }
@@ -56,8 +56,8 @@ says $'Seccomp:\t2' "/proc/$child/status"
 ! readlink "/proc/$child"/fd/* | grep '^/' | grep -vx /dev/null || fail "the child has a file open"
 ! grep -E 'avahi|natpmp|miniupnp' "/proc/${pids[a]}/maps" || fail "the daemon has loaded the child's libraries"
 
-# The coordinator passes on no private address, and the router does not loop its own public one back.
-start_node b --join "${ip[co]}" --port-mapping off
+# b is told of no peer.
+start_node b --genesis genesis.json --peers '*:45831' --port-mapping off
 await met_by_mdns && await are_linked || fail "a and b have not met: $(cat out) $(tail -n 3 a.log b.log)"
 becomes_ready a b
 maps first 45831 a
