@@ -57,7 +57,7 @@ says $'Seccomp:\t2' "/proc/$child/status"
 ! grep -E 'avahi|natpmp|miniupnp' "/proc/${pids[a]}/maps" || fail "the daemon has loaded the child's libraries"
 
 # b is told of no peer.
-start_node b --genesis genesis.json --peers '*:45831' --port-mapping off
+start b dsdn-node run --data b --http "${ip[b]}:$http_port" --genesis genesis.json --peers '*:45831' --port-mapping off
 await met_by_mdns && await are_linked || fail "a and b have not met: $(cat out) $(tail -n 3 a.log b.log)"
 becomes_ready a b
 maps first 45831 a
@@ -90,6 +90,14 @@ shut_down user
 ! wait $nobody || fail "--join lan succeeds without a peer"
 says "no peer has answered on the local network" nobody.out
 passed "--join lan with one, two and no networks"
+
+# Two processes on one host, which listen only on loopback.
+start far dsdn-lan --mdns --listen 127.0.0.1:1 --genesis "$other" --key "$other" --network first
+start d "$lab" on far dsdn-lan --mdns --listen 127.0.0.1:2 --genesis "$other" --key "$genesis" --network second
+until_says "peer 127.0.0.1:2 $other $genesis second" far.out
+until_says "peer 127.0.0.1:1 $other $other first" d.out
+for name in far d; do shut_down $name; done
+passed "mDNS on loopback"
 
 # NAT-PMP announces a change.  For UPnP, SIGHUP saves the test from waiting for the next check.
 for home in first second; do "$lab" restart $home; done
@@ -125,7 +133,7 @@ passed "the mapping ends with the daemon"
 mkdir alone && cp "$1/dsdn-node" alone
 start c alone/dsdn-node run --data c --mdns auto --http "${ip[c]}:$http_port"
 until_says "no mDNS or port mapping: the program dsdn-lan is not installed" c.log
-becomes_ready c
+await lists c '"role":"coordinator"[^}]*"connected":true' || fail "c does not work without dsdn-lan: $(tail -3 c.log)"
 [ "$(grep -c 'not installed' c.log)" = 1 ] || fail "the warning is repeated"
 refuses 1 "--mdns expects auto, on or off" dsdn-node run --data b --mdns yes
 no_bans

@@ -1,0 +1,52 @@
+/* What dsdn-lan can still do once it has confined itself.  It belongs to no library, so its source is included. */
+#define DSDN_SANITIZED
+#include "services/lan/confine.c" /* NOLINT(bugprone-suspicious-include) */
+
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <sys/wait.h>
+
+#include <cmocka.h>
+
+static bool is_refused(long result)
+{
+    return result == -1 && errno == ENOSYS;
+}
+
+/* Returns the number of the first check that fails, or 0. */
+static long check_confined(void)
+{
+    pid_t own = getpid();
+    if (!confine()) return 1;
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    const bool checks[] = {fd >= 0,
+                           socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE) >= 0,
+                           fcntl(fd, F_SETFL, O_NONBLOCK) == 0,
+                           is_refused(fcntl(fd, F_SETOWN, own)),
+                           is_refused(open("/dev/null", O_RDONLY)),
+                           is_refused(socket(AF_UNIX, SOCK_STREAM, 0)),
+                           is_refused(socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC)),
+                           is_refused(kill(own, 0)),
+                           is_refused(syscall(SYS_execve, "", NULL, NULL)),
+                           is_refused(syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0))};
+    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
+        if (!checks[i]) return (long)i + 2;
+    return 0;
+}
+
+static void it_keeps_the_network_and_loses_files_and_processes(void **state)
+{
+    int status;
+    pid_t child = fork();
+    (void)state;
+    if (child == 0) (void)syscall(SYS_exit_group, check_confined());
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(it_keeps_the_network_and_loses_files_and_processes)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
