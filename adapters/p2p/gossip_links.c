@@ -12,6 +12,8 @@ enum {
     BACKLOG_MAX = 256 << 10,
     BACKLOG_RETRY_MS = 100,
     STRANGERS_BURST_MS = 100,
+    CONTENDED_MS = 500, /* after a piece was requested on a link with a registered peer, */
+    CONTENDED_COST = 8, /* strangers get that much less */
 };
 
 /* The first stays below what a swarm accepts on one link. */
@@ -43,6 +45,11 @@ void neighbour_ban(struct gossip *g, struct neighbour *n, const char *why)
     swarm_ban(n->peer, why);
 }
 
+static void note_request(struct gossip *g, const struct neighbour *n, uint8_t kind)
+{
+    if (kind == KIND_WANT && n->peer->standing.role != ROLE_NONE) g->contended_until_ms = swarm_now(g->swarm) + CONTENDED_MS;
+}
+
 /* ---- sending ---- */
 
 void neighbour_tell(struct gossip *g, struct neighbour *n, uint8_t kind, struct dsdn_view body)
@@ -56,8 +63,9 @@ uint32_t neighbour_take_room(struct gossip *g, struct neighbour *n, size_t len)
     if (!swarm_is_unproven(n->peer)) return 0;
     uint64_t bytes = (uint64_t)swarm_options(g->swarm)->serve_mbit * 125000;
     const struct rate_limit limit = {bytes, 1000, bytes * STRANGERS_BURST_MS / 1000};
+    uint64_t cost = swarm_now(g->swarm) < g->contended_until_ms ? CONTENDED_COST * len : len;
     uint64_t wait_ms = rate_wait_ms(&g->strangers, limit, 0, swarm_now(g->swarm));
-    if (!wait_ms) rate_charge(&g->strangers, limit, len, swarm_now(g->swarm));
+    if (!wait_ms) rate_charge(&g->strangers, limit, cost, swarm_now(g->swarm));
     return (uint32_t)wait_ms;
 }
 
@@ -74,6 +82,7 @@ bool neighbour_serve(struct gossip *g, struct neighbour *n, const struct swarm_m
         return false;
     }
     n->allowance -= bytes.len;
+    note_request(g, n, request->kind);
     swarm_respond(n->peer, request->kind, request->request, SWARM_OK, bytes);
     return true;
 }
@@ -142,6 +151,7 @@ bool pending_start(struct gossip *g, struct neighbour *n, uint8_t kind, const st
         .kind = kind, .name = *name, .piece = (uint16_t)piece, .reliable = neighbour_is_reliable(g, n), .due_ms = now_ms + patience_ms(n)};
     ++*(kind == KIND_WANT ? &n->want_cnt : &n->graft_cnt);
     mark_asked(g, &n->pending[slot], true);
+    note_request(g, n, kind);
     return true;
 }
 

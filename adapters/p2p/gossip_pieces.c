@@ -5,7 +5,7 @@
 enum {
     WANTS_MIN = 2, /* open on one link */
     WANTS_MAX = 8,
-    WANTS_IN_ALL = 16, /* a peer with few links opens more on each */
+    WANTS_IN_ALL = 16, /* a peer with few reliable neighbours opens more on each */
     DOUBTFUL_MAX = 4,
     NO_PIECE = GOSSIP_PIECES_MAX,
 };
@@ -101,7 +101,10 @@ static uint32_t choose(struct gossip *g, const struct message *m, const struct b
 static bool may_ask(const struct gossip *g, const struct neighbour *n)
 {
     if (swarm_now(g->swarm) < n->busy_until_ms || (g->doubtful_cnt >= DOUBTFUL_MAX && !neighbour_is_reliable(g, n))) return false;
-    return n->want_cnt < WANTS_MIN || (n->want_cnt < WANTS_MAX && n->want_cnt * swarm_count(g->swarm) < WANTS_IN_ALL);
+    uint32_t wants = 0;
+    for (const struct neighbour *other = g->neighbours; other && wants < WANTS_IN_ALL; other = other->next)
+        if (neighbour_is_reliable(g, other)) wants += n->want_cnt;
+    return n->want_cnt < WANTS_MIN || (n->want_cnt < WANTS_MAX && wants < WANTS_IN_ALL);
 }
 
 void pieces_ask(struct gossip *g, struct neighbour *n)

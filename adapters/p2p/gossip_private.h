@@ -94,7 +94,7 @@ struct gossip {
     struct neighbour *neighbours;
     struct message *messages; /* oldest first */
     struct early *early;      /* oldest first */
-    uint64_t rechecked_ms;
+    uint64_t rechecked_ms, contended_until_ms;
     uint32_t doubtful_cnt; /* pieces that are under way from doubtful neighbours */
     struct rate strangers;
     struct forgotten {

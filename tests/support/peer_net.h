@@ -55,6 +55,7 @@ struct peer_end {
     struct peer_packet *first, **last; /* on the way to this end */
     size_t in_flight;
     int64_t credit; /* bytes that it may send, if its host is fair */
+    void *path;     /* state of peer_net.send; freed with the stream */
 };
 
 struct peer_stream {
@@ -73,6 +74,7 @@ struct peer_net {
     /* Settings. */
     uint32_t latency_ms, step_ms, tick_ms; /* 10, 10 and 100 */
     uint64_t epoch_ms;                     /* the Unix time at now_ms 0 */
+    void (*send)(struct peer_net *net, struct peer_end *e); /* another model of links (wide_net.h); may be NULL */
 };
 
 static inline void peer_net_run(struct peer_net *net, uint64_t ms);
@@ -256,6 +258,7 @@ static inline void peer_stream_free(struct peer_stream *s)
 {
     for (int i = 0; i < 2; i++)
         while (s->ends[i].first) peer_end_pop(&s->ends[i]);
+    for (int i = 0; i < 2; i++) free(s->ends[i].path);
     free(s);
 }
 
@@ -307,7 +310,7 @@ static inline void peer_net_step(struct peer_net *net)
             if (e->peer && e->has_output) e->host->senders++;
     for (uint32_t at = net->stream_cnt; (s = peer_net_next_busy(net, &at));) {
         for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
-            if (e->peer && e->has_output && !e->connecting) peer_end_send(net, e);
+            if (e->peer && e->has_output && !e->connecting) (net->send ? net->send : peer_end_send)(net, e);
         bool ended = s->ends[0].closed && s->ends[1].closed;
         net->busy[at] = !ended && (peer_end_is_busy(&s->ends[0]) || peer_end_is_busy(&s->ends[1]));
         if (!ended) continue;
