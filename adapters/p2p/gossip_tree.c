@@ -95,12 +95,18 @@ static bool split(struct dsdn_view push, struct dsdn_view *head, struct dsdn_vie
     return true;
 }
 
+static bool is_early(const struct gossip *g, const struct name *name)
+{
+    const struct early *e = g->early;
+    while (e && !same_name(&e->name, name)) e = e->next;
+    return e != NULL;
+}
+
 static bool keep_early(struct gossip *g, struct neighbour *from, const struct name *name, struct dsdn_view push)
 {
     struct early **end = &g->early;
     uint32_t alike = 0, own = 0;
     for (; *end; end = &(*end)->next) {
-        if (same_name(&(*end)->name, name)) return false;
         alike += swarm_is_unproven((*end)->from->peer) == swarm_is_unproven(from->peer);
         own += (*end)->from == from;
     }
@@ -147,6 +153,8 @@ static void take_push(struct gossip *g, struct neighbour *n, struct dsdn_view pu
         if (g->topics[topic_of(&name)].parent != n) prune(g, n, topic_of(&name));
     } else if (!message_is_wanted(g, &name)) {
         offer_remove(n, offer_find(n, &name));
+    } else if (is_early(g, &name)) {
+        (void)offer_note(g, n, &name); /* the copy that waits may have a false body */
     } else {
         enum gossip_verdict verdict = message_admit(g, n, &name, head, body);
         struct offer *o = verdict == GOSSIP_LATER && !keep_early(g, n, &name, push) ? offer_note(g, n, &name) : NULL;
@@ -167,8 +175,7 @@ void tree_response(struct gossip *g, struct neighbour *n, const struct pending *
 static bool is_under_way(const struct gossip *g, const struct neighbour *to, const struct name *name)
 {
     bool reliable = neighbour_is_reliable(g, to);
-    for (const struct early *e = g->early; e; e = e->next)
-        if (same_name(&e->name, name)) return true;
+    if (is_early(g, name)) return true;
     for (const struct neighbour *n = g->neighbours; n; n = n->next)
         for (const struct pending *p = n->pending; p < n->pending + PENDING_MAX && n->graft_cnt; p++)
             if (p->kind == KIND_GRAFT && (n == to || (!p->late && p->reliable >= reliable)) && same_name(&p->name, name)) return true;

@@ -2,6 +2,7 @@
 #include "services/host/host.h"
 
 #include "adapters/p2p/discovery.h"
+#include "adapters/p2p/gossip.h"
 #include "adapters/p2p/heights.h"
 #include "adapters/p2p/soft.h"
 #include "services/host/control/feed.h"
@@ -206,6 +207,21 @@ static void put_reach(const struct p2p *p, struct dsdn_text *t)
     put(t, "dsdn_relay_bytes_total", "bytes relayed, in both directions", c->bytes);
 }
 
+static void put_gossip(const struct gossip_counters *c, struct dsdn_text *t)
+{
+    put(t, "dsdn_gossip_live_messages", "messages that are kept for neighbours", c->live);
+    put(t, "dsdn_gossip_live_bytes", "size of the messages that are kept for neighbours", c->live_bytes);
+    put(t, "dsdn_gossip_accepted_total", "messages whose head was accepted", c->accepted);
+    put(t, "dsdn_gossip_delivered_total", "messages whose body is complete", c->delivered);
+    put(t, "dsdn_gossip_ignored_total", "messages that were late or of no use", c->ignored);
+    put(t, "dsdn_gossip_refused_total", "false messages and pieces", c->refused);
+    put(t, "dsdn_gossip_body_bytes_total", "bytes of bodies received for the first time", c->body_bytes);
+    put(t, "dsdn_gossip_duplicate_bytes_total", "bytes of bodies received again", c->duplicate_bytes);
+    put(t, "dsdn_gossip_grafts_total", "GRAFT messages sent", c->grafts);
+    put(t, "dsdn_gossip_prunes_total", "PRUNE messages sent", c->prunes);
+    put(t, "dsdn_gossip_timeouts_total", "requests that a neighbour did not answer in time", c->timeouts);
+}
+
 static const char *withdrawal_label(unsigned index)
 {
     return soft_reason_name((enum soft_reason)index);
@@ -231,6 +247,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     if (!h->p2p) return;
     put_bits(t, "dsdn_partition_sign", "1 for each sign of a partition", &by_sign, partition->signs);
     put_links(h->p2p->swarm, t);
+    put_gossip(gossip_counters(h->p2p->gossip), t);
     put_soft(h->p2p->soft, t);
     put_discovery(h->p2p->discovery, t);
     if (h->p2p->reach) put_reach(h->p2p, t);
