@@ -63,7 +63,7 @@ foreach(source ${unit_tests})
 endforeach()
 
 # These spend much of their time in their own loops.
-foreach(name archive checkpoint download failed_sync index placement thousand twin upload)
+foreach(name archive checkpoint dht dht_crowd download failed_sync index placement thousand twin upload)
   target_compile_options(test_${name} PRIVATE -O1)
 endforeach()
 

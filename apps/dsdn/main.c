@@ -482,10 +482,11 @@ static const struct cli_command commands[] = {
      command_s3},
     {"peers", PEERS, 1, 2,
      "peers list [--role ROLE] [--class CLASS]\npeers stats|roles|invite|check|dump|reset\npeers add [KEY@]HOST[:PORT]\n"
-     "peers add-seed NAME[:PORT]\npeers why [KEY|IP]",
+     "peers add-seed NAME[:PORT]\npeers why [KEY|IP]\npeers find KEY\npeers services [NAME]\npeers holders HASH",
      "Shows and changes the peers of a daemon, or of the home.  `invite` prints a ticket for --join.  `check` connects to each seed\n"
      "and static peer, and to the daemon's own port.  `why` shows why links and attempts ended.  `dump` prints the address book as\n"
-     "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.",
+     "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.  `find` looks up the addresses\n"
+     "and relays of a key in the DHT, and `services` who offers a service.  `holders` lists the nodes that store a public file.",
      command_peers},
     {"watch", WATCH, 0, 0, "watch [--data DIR] [--from NUMBER] [--count N] [--json]",
      "Prints a daemon's feed: batches that are soft, withdrawn, applied, rolled back and settled, its number of peers, and\n"

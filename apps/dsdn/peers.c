@@ -199,6 +199,31 @@ static void print_check(const json_t *reply)
     if (member(reply, "reach")) printf("reach: %s\n", TEXT(reply, "reach_summary"));
 }
 
+static void print_record(const json_t *reply)
+{
+    const json_t *relays = member(reply, "relays");
+    printf("key: %s\nclaimed role: %s\n", TEXT(reply, "node_id"), role_title(TEXT(reply, "role")));
+    print_strings(stdout, "addresses: ", member(reply, "addresses"));
+    for (size_t i = 0; i < json_array_size(relays); i++)
+        printf("relay: %s@%s\n", TEXT(json_array_get(relays, i), "node_id"), TEXT(json_array_get(relays, i), "address"));
+}
+
+static void print_providers(const json_t *reply)
+{
+    const json_t *providers = member(reply, "providers"), *p;
+    printf("%-10s  %-64s  %-10s  %s\n", "SERVICE", "NODE_ID", "REGISTERED", "ADDRESS");
+    for (size_t i = 0; (p = json_array_get(providers, i)); i++)
+        printf("%-10s  %-64s  %-10s  %s\n", TEXT(p, "service"), TEXT(p, "node_id"), is_true(p, "registered") ? "yes" : "no", TEXT(p, "address"));
+}
+
+static void print_holders(const json_t *reply)
+{
+    const json_t *holders = member(reply, "holders"), *h;
+    printf("%-64s  %-6s  %-16s  %s\n", "NODE_ID", "CHUNKS", "ZONE", "ADDRESS");
+    for (size_t i = 0; (h = json_array_get(holders, i)); i++)
+        printf("%-64s  %-6lld  %-16s  %s\n", TEXT(h, "node_id"), number(h, "chunks"), TEXT(h, "zone"), TEXT(h, "address"));
+}
+
 static const struct action {
     const char *name;
     void (*print)(const json_t *reply);
@@ -206,14 +231,15 @@ static const struct action {
 } actions[] = {{"list", print_list, false},  {"stats", print_stats, false},       {"roles", print_roles, false},
                {"add", print_added, true},   {"add-seed", print_added, true},     {"reset", print_reset, false},
                {"dump", print_dump, false},  {"invite", print_invitation, false}, {"check", print_check, false},
-               {"why", print_why, true}};
+               {"why", print_why, true},     {"find", print_record, true},        {"services", print_providers, true},
+               {"holders", print_holders, true}};
 
 static int ask(const struct options *o, const char *request, struct dsdn_text *reply, struct dsdn_error *error)
 {
     char home[4096];
     const char *dir = options_daemon_dir(o);
     if (!dir && !options_home(o, "", home, sizeof home)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    int rc = dir ? control_ask(dir, request, reply, error) : DSDN_E_NOT_FOUND;
+    int rc = dir ? control_await(dir, request, reply, error) : DSDN_E_NOT_FOUND;
     if (rc != DSDN_E_NOT_FOUND) return rc;
     reply_from_files(dir ? dir : home, (struct dsdn_view){(const uint8_t *)request, strlen(request)}, reply);
     return DSDN_OK;
@@ -265,7 +291,7 @@ int command_peers(void *options, const struct cli_arguments *arguments, struct d
     for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
         if (strcmp(arguments->items[0], actions[i].name) == 0) action = &actions[i];
     if (!action)
-        return dsdn_fail(error, DSDN_E_USAGE, "`peers` needs list, stats, roles, add, add-seed, reset, dump, invite, check or why, not \"%.40s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "`peers` needs list, stats, roles, add, add-seed, reset, dump, invite, check, why, find, services or holders, not \"%.40s\"",
                          arguments->items[0]);
     if (arguments->cnt > 1 && !action->takes_argument) return dsdn_fail(error, DSDN_E_USAGE, "`peers %s` takes no argument", action->name);
     bool checks = action->print == print_check;

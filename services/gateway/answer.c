@@ -270,5 +270,7 @@ int gateway_listen(struct gateway *p, struct dsdn_error *error)
     _Static_assert(SITE_ROUTES + sizeof pages / sizeof *pages <= GATEWAY_ROUTES, "every route fits");
     memcpy(p->routes, site_routes, sizeof site_routes);
     for (size_t i = 0; pages[i].route.method; i++) p->routes[SITE_ROUTES + i] = pages[i].route;
-    return host_listen(&p->host, "--listen", p->options->listen, p->routes, p->options->proxy, error);
+    int rc = host_listen(&p->host, "--listen", p->options->listen, p->routes, p->options->proxy, error);
+    if (!rc) host_offer(&p->host, "gateway", p->options->listen);
+    return rc;
 }

@@ -178,6 +178,8 @@ void host_call(struct host *host, void (*step)(void *self));
  * already, the server shares its port, and answers only the connections that were made to `address`. */
 int host_listen(struct host *host, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
                 struct dsdn_error *error);
+/* host_offer follows host_listen, and announces that server in the DHT under this name if the daemon has joined a peer network. */
+void host_offer(struct host *h, const char *name, const char *address);
 /* host_listen_again follows host_listen, and starts second_server with the same certificate, on a port of its own. */
 int host_listen_again(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
                       struct dsdn_error *error);

@@ -1,9 +1,11 @@
 /* listen.c: a daemon's HTTP server and RPC listener, each on its own port or on that of the peer network. */
 #include "services/host/host.h"
 
+#include "adapters/p2p/dht.h"
 #include "net/link/covers.h"
 #include "net/networks.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 static bool is_shared(const struct host *h, const char *address, struct ip_port *at)
@@ -74,6 +76,18 @@ int host_listen(struct host *h, const char *option, const char *address, const s
     int rc = page_server(option, address, &options, &h->server, error);
     if (!rc && options.adopts_at) listener_handle_http(h->p2p->listener, &h->http_at, take_http, h);
     return rc;
+}
+
+/* A listener that was given by name is not announced, because the name may mean loopback. */
+void host_offer(struct host *h, const char *name, const char *address)
+{
+    struct ip_port at = {.port = 0};
+    char host[IP_TEXT_CAP];
+    const char *colon = strrchr(address, ':');
+    (void)snprintf(host, sizeof host, "%.*s", colon ? (int)(colon - address) : 0, address);
+    if (!h->p2p || !h->p2p->dht || (strcmp(host, "*") != 0 && !ip_parse(host, 0, &at))) return;
+    at.port = dsdn_server_port(h->server);
+    (void)dht_announce(h->p2p->dht, name, &at);
 }
 
 int host_listen_again(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,

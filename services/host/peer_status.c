@@ -1,6 +1,7 @@
 /* peer_status.c: the peer network in /status and /metrics (docs/reference/metrics.md). */
 #include "services/host/host.h"
 
+#include "adapters/p2p/dht.h"
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/gossip.h"
 #include "adapters/p2p/heights.h"
@@ -239,6 +240,22 @@ static void put_soft(const struct soft *soft, struct dsdn_text *t)
     put(t, "dsdn_soft_discredited_total", "signers that promised a false body", c->discredited);
 }
 
+static void put_dht(const struct dht *d, struct dsdn_text *t)
+{
+    const struct dht_counters c = dht_counters(d);
+    put(t, "dsdn_dht_serving", "1 while this process is a server of the DHT", c.serving);
+    put(t, "dsdn_dht_contacts", "servers in its buckets", c.contacts);
+    put(t, "dsdn_dht_records", "peer records held for others", c.records);
+    put(t, "dsdn_dht_service_records", "service records held for others", c.services);
+    put(t, "dsdn_dht_lookups_total", "lookups of records and services", c.lookups);
+    put(t, "dsdn_dht_lookups_found_total", "lookups that found something", c.lookups_found);
+    put(t, "dsdn_dht_published_total", "publications that at least one server took", c.published);
+    put(t, "dsdn_dht_dials_total", "short links dialled", c.dials);
+    put(t, "dsdn_dht_requests_total", "requests served", c.served);
+    put(t, "dsdn_dht_busy_total", "requests refused for their rate", c.busy);
+    put(t, "dsdn_dht_false_records_total", "records with a false signature", c.false_records);
+}
+
 void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
 {
     const struct partition *partition = &h->connectivity.partition;
@@ -250,6 +267,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     put_gossip(gossip_counters(h->p2p->gossip), t);
     put_soft(h->p2p->soft, t);
     put_discovery(h->p2p->discovery, t);
+    put_dht(h->p2p->dht, t);
     if (h->p2p->reach) put_reach(h->p2p, t);
     put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(h->p2p->swarm, peer));) sources += heights_claimed_by(peer) != 0;

@@ -214,5 +214,6 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
     int rc = open_keys(d, error);
     if (!rc) rc = s3_api_new(&api, &d->api, error);
     if (!rc) rc = host_listen(&d->host, "--listen", o->listen, d->routes, o->proxy, error);
+    if (!rc) host_offer(&d->host, "s3", o->listen);
     return rc || !o->registry ? rc : host_listen_again(&d->host, "--registry", o->registry, d->routes, o->proxy, error);
 }

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -70,6 +71,19 @@ static const char *text_of(const json_t *object, const char *key)
 static uint64_t number_of(const json_t *object, const char *key)
 {
     return (uint64_t)json_integer_value(json_object_get(object, key));
+}
+
+int control_await(const char *dir, const char *request, struct dsdn_text *reply, struct dsdn_error *error)
+{
+    for (;; (void)nanosleep(&(struct timespec){.tv_nsec = 50 * 1000 * 1000}, NULL)) {
+        struct dsdn_json_document document;
+        int rc = control_ask(dir, request, reply, error);
+        if (rc || control_read_reply(reply, &document, NULL)) return rc;
+        bool pending = json_is_false(json_object_get(document.root, "done"));
+        dsdn_json_unload(&document);
+        if (!pending) return DSDN_OK;
+        dsdn_text_clear(reply);
+    }
 }
 
 int control_read_reply(const struct dsdn_text *reply, struct dsdn_json_document *document, struct dsdn_error *error)

@@ -7,6 +7,8 @@
 
 /* control_ask sends a request (request.h) to the daemon in `dir`.  NOT_FOUND, and nothing else: no daemon runs there. */
 int control_ask(const char *dir, const char *request, struct dsdn_text *reply, struct dsdn_error *error);
+/* control_await repeats the request while the reply has the member "done" and that is false. */
+int control_await(const char *dir, const char *request, struct dsdn_text *reply, struct dsdn_error *error);
 /* control_read_reply loads a reply, or fails with the error that it reports. */
 int control_read_reply(const struct dsdn_text *reply, struct dsdn_json_document *document, struct dsdn_error *error);
 

@@ -1,6 +1,7 @@
 #include "services/host/control/peer_requests.h"
 
 #include "adapters/p2p/discovery.h"
+#include "services/host/control/dht_requests.h"
 #include "services/host/p2p/peers_file.h"
 #include "services/host/p2p/reach.h"
 #include "services/host/p2p/pipes.h"
@@ -306,6 +307,16 @@ static int answer_invite(const struct subject *s, const struct request *r, struc
     return peers_write_invitation(s->host, s->t, error);
 }
 
+static int answer_lookup(const struct subject *s, const struct request *r, struct dsdn_error *error)
+{
+    return s->host ? dht_requests_look_up(s->host->p2p, r, s->t, error) : dht_requests_join(s->options, r, s->t, error);
+}
+
+static int answer_holders(const struct subject *s, const struct request *r, struct dsdn_error *error)
+{
+    return dht_requests_holders(s->host ? p2p_state(s->host->p2p) : NULL, r, s->t, error);
+}
+
 static const struct command {
     const char *name, *arguments;
     uint32_t least, most;
@@ -320,6 +331,9 @@ static const struct command {
                 {"add-seed", " NAME[:PORT]", 1, 1, false, answer_add},
                 {"reset", "", 0, 0, false, answer_reset},
                 {"dump", "", 0, 0, true, answer_dump},
+                {"find", " KEY", 1, 1, false, answer_lookup},
+                {"services", " [NAME]", 0, 1, false, answer_lookup},
+                {"holders", " HASH", 1, 1, false, answer_holders},
                 {"invite", "", 0, 0, false, answer_invite}};
 
 static const struct command *find_command(const struct request *r, struct dsdn_error *error)

@@ -73,6 +73,8 @@ struct p2p {
     struct reach_part *reach_part;
     struct p2p_routes *routes;
     struct p2p_quic *quic;
+    struct dht *dht; /* adapters/p2p/dht.h */
+    struct dht_part *dht_part;
     struct p2p_genesis *genesis;
     struct p2p_lan *lan;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */

@@ -1,6 +1,7 @@
 /* parts.c: the protocols that every peer runs. */
 #include "adapters/p2p/gossip.h"
 #include "services/host/p2p/certified.h"
+#include "services/host/p2p/dht.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/guests.h"
@@ -29,6 +30,7 @@ static const struct p2p_part *const parts[] = {
     &discovery_part,
     &reach_part,
     &quic_part,
+    &dht_part,
     &genesis_part,
     &lan_part,
     &heights_part,
