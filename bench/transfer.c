@@ -1,6 +1,6 @@
 /* transfer.c: how fast one node brings chunks to another, from memory to memory, on one core each.
  *
- *     bench-transfer [--mib N] [--rounds N]
+ *     bench-transfer [--quic] [--mib N] [--rounds N]
  *
  * A server process holds a chunk of 64 MiB and checks each leaf when it reads it, as a store does; a client
  * process fetches it again and again, through handshake, TLS on 127.0.0.1, mac and leaf hashes.  Beside
@@ -11,9 +11,12 @@
  * together, which hardly changes when the machine has other work.  Each end hashes and encrypts once.  So by
  * the processor the limit is 1 / (1/I + 2/S + 2/G), and by the clock, where the ends work at the same time,
  * 1 / (1/I + 1/S + 1/G).  Medians of all rounds; exit 3 when either ratio misses the target, 2 when a peer
- * program is not there. */
+ * program is not there.
+ *
+ * With --quic, gtlsclient fetching from gtlsserver (bench/gtls) takes the place of I and G, and the target is 0.8. */
 #include "bench/workload.h"
-#include "net/link/identity.h"
+#include "net/link/dial.h"
+#include "net/link/listener.h"
 #include "net/memory.h"
 #include "sinks/transfer/exchange.h"
 #include "sinks/transfer/server.h"
@@ -32,6 +35,7 @@ enum { SIZE = DSDN_CHUNK_MAX, LEAVES = SIZE / DSDN_LEAF_BYTES, PARALLEL = 4, ROU
 
 static const uint8_t genesis[32] = {1}, node_seed[32] = {2}, user_seed[32] = {3}, chunk_key[32] = {4};
 static uint8_t *bytes, hashes[LEAVES][32], root[32];
+static bool over_quic;
 
 static uint64_t now(void)
 {
@@ -81,6 +85,16 @@ static int store_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_
     return dsdn_equal32(hash, hashes[leaf]) ? 0 : DSDN_E_CHECKSUM;
 }
 
+static uint16_t listen_for_quic(uv_loop_t *loop, struct identity *identity, struct dsdn_carry *carrier)
+{
+    struct listener *listener;
+    struct dsdn_error error;
+    must(listener_open(&(struct listener_options){.loop = loop, .address = "127.0.0.1:0", .identity = identity}, &listener, &error), &error);
+    must(listener_add_quic(listener, &error), &error);
+    must(dsdn_carry_serve(carrier, listener, &error), &error);
+    return listener_address(listener).port;
+}
+
 static void serve(int port_fd)
 {
     static struct dsdn_job jobs[DSDN_CARRY_REQUESTS];
@@ -96,9 +110,14 @@ static void serve(int port_fd)
     struct identity *identity;
     must(identity_new(&key, IDENTITY_NO_EXPIRY, &identity, &error), &error);
     must(dsdn_carry_new(&(struct dsdn_carry_options){.identity = identity}, &carrier, &error), &error);
-    must(dsdn_carry_listen(carrier, "127.0.0.1:0", &port, &error), &error);
+    uv_loop_t *loop = uv_default_loop();
+    if (over_quic)
+        port = listen_for_quic(loop, identity, carrier);
+    else
+        must(dsdn_carry_listen(carrier, "127.0.0.1:0", &port, &error), &error);
     if (write(port_fd, &port, sizeof port) != sizeof port) exit(1);
     for (;;) {
+        if (over_quic) (void)uv_run(loop, UV_RUN_NOWAIT);
         while (dsdn_carry_next(carrier, &in)) {
             struct dsdn_job *job = &jobs[in.slot];
             dsdn_serve_take(server, in.bytes.bytes, in.bytes.len, in.from, now(), job);
@@ -107,7 +126,7 @@ static void serve(int port_fd)
             dsdn_carry_release(carrier, &in);
             dsdn_carry_reply(carrier, in.slot, len);
         }
-        wait_on(dsdn_carry_fd(carrier), UINT64_MAX);
+        (void)poll((struct pollfd[]){{dsdn_carry_fd(carrier), POLLIN, 0}, {uv_backend_fd(loop), POLLIN, 0}}, 2, over_quic ? 10 : 1000);
     }
 }
 
@@ -189,6 +208,11 @@ static struct speed iperf(void)
         " /\"(host|remote)_total\"/ {c += $2} END {print b, c ? b * 100 / c : 0}'");
 }
 
+static struct speed gtls(void)
+{
+    return measure("'" DSDN_SOURCE_DIR "/bench/gtls' 256");
+}
+
 /* openssl counts the processor's time. */
 static struct speed openssl(const char *algorithm, int len)
 {
@@ -234,12 +258,14 @@ int main(int argc, char **argv)
     uint32_t chunks = 1024 / 64;
     dsdn_memory_tune();
     int rounds = 5, ports[2];
+    over_quic = argc > 1 && !strcmp(argv[1], "--quic");
+    argc -= over_quic, argv += over_quic;
     for (int i = 1; i + 1 < argc; i += 2) {
         if (!strcmp(argv[i], "--mib")) chunks = (uint32_t)(atoi(argv[i + 1]) + 63) / 64;
         if (!strcmp(argv[i], "--rounds")) rounds = atoi(argv[i + 1]);
     }
     if (rounds < 1 || rounds > ROUNDS_MAX || !chunks || argc % 2 == 0) {
-        fprintf(stderr, "usage: bench-transfer [--mib N] [--rounds 1..64]\n");
+        fprintf(stderr, "usage: bench-transfer [--quic] [--mib N] [--rounds 1..64]\n");
         return 1;
     }
     static struct fetching f;
@@ -271,7 +297,8 @@ int main(int argc, char **argv)
                                  .address = address_of,
                                  .take = take,
                                  .self = &f};
-    must(dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &f.x.carrier, &error),
+    struct dialer *dialer = dialer_new(1u << (over_quic ? WAY_QUIC : WAY_TCP));
+    must(dsdn_carry_new(&(struct dsdn_carry_options){.dialer = dialer}, &f.x.carrier, &error),
          &error);
     fetch_all(&f, 1);
     if (memcmp(f.got, bytes, SIZE) != 0) return 1;
@@ -282,27 +309,29 @@ int main(int argc, char **argv)
         theirs = used(server) - theirs;
         speed.processor = (double)chunks * SIZE / (mine + theirs);
         speeds_add(&ours, speed);
-        speeds_add(&streams, iperf());
+        speeds_add(&streams, over_quic ? gtls() : iperf());
         speeds_add(&sums, openssl("sha256", DSDN_LEAF_BYTES));
         speeds_add(&ciphers, openssl("aes-128-gcm", 16384));
     }
     dsdn_carry_free(f.x.carrier);
+    dialer_free(dialer);
     dsdn_client_free(f.x.client);
     kill(server, SIGTERM);
     waitpid(server, NULL, 0);
     struct speed we = median(&ours), i = median(&streams), s = median(&sums), g = median(&ciphers);
     if (i.clock <= 0 || i.processor <= 0 || s.clock <= 0 || g.clock <= 0) {
-        fprintf(stderr, "bench-transfer: needs iperf3, openssl, awk and taskset\n");
+        fprintf(stderr, "bench-transfer: needs %s, openssl, awk and taskset\n", over_quic ? "gtlsclient, gtlsserver" : "iperf3");
         return 2;
     }
-    struct speed bound = {1 / (1 / i.clock + 1 / s.clock + 1 / g.clock), 1 / (1 / i.processor + 2 / s.processor + 2 / g.processor)};
+    double cipher_s = over_quic ? 0 : 1 / g.clock, target = over_quic ? 0.8 : 0.7; /* gtlsclient's rate includes the cipher */
+    struct speed bound = {1 / (1 / i.clock + 1 / s.clock + cipher_s), 1 / (1 / i.processor + 2 / s.processor + 2 * cipher_s)};
     struct speed ratio = {we.clock / bound.clock, we.processor / bound.processor};
     printf("%-24s %8s %8s\n", "", "clock", "processor");
     row("node to node", we);
-    row("iperf3 -P1", i);
+    row(over_quic ? "gtlsclient" : "iperf3 -P1", i);
     row("openssl sha256", s);
     row("openssl aes-128-gcm", g);
     row("limit", bound);
-    printf("%-24s %8.2f %8.2f  target 0.70\n", "ratio", ratio.clock, ratio.processor);
-    return ratio.clock < 0.7 || ratio.processor < 0.7 ? 3 : 0;
+    printf("%-24s %8.2f %8.2f  target %.2f\n", "ratio", ratio.clock, ratio.processor, target);
+    return ratio.clock < target || ratio.processor < target ? 3 : 0;
 }

@@ -155,7 +155,7 @@ static void await_handshake(struct sessions *all, struct session *s)
         (void)atomic_fetch_add(s->is_server ? &all->accepted : &all->dialled, 1);
         if (s->is_server && was_punched(all, wire_remote(s->wire))) all->punched++;
         if (outcome.protocol == CONNECTION_RPC) (void)setsockopt(s->stream.fd, SOL_SOCKET, SO_SNDBUF, &(int){QUIC_BULK_PAIR_LEN}, sizeof(int));
-        stream_start(&s->stream, &all->budgets[outcome.protocol]);
+        quic_stream_start(&s->stream, &all->budgets[outcome.protocol]);
     }
     report(s, &outcome);
 }
@@ -163,9 +163,9 @@ static void await_handshake(struct sessions *all, struct session *s)
 static void move_bytes(struct sessions *all, struct session *s)
 {
     struct iovec parts[2];
-    wire_grant(s->wire, stream_deliver(&s->stream));
+    wire_grant(s->wire, quic_stream_deliver(&s->stream));
     s->due = wire_send(s->wire, all->burst, all->now);
-    if (s->linger_until) (void)stream_unsent(&s->stream, parts); /* finds the end even if the other side never opened the stream */
+    if (s->linger_until) (void)quic_stream_unsent(&s->stream, parts); /* finds the end even if the other side never opened the stream */
     if (s->linger_until && s->linger_until < s->due) s->due = s->linger_until;
     if (wire_failure(s->wire)) {
         wire_close(s->wire, all->now);
@@ -185,7 +185,7 @@ static void advance(struct sessions *all, struct session *s)
     if (s->state == SESSION_HANDSHAKE) s->due = wire_send(s->wire, all->burst, all->now);
     if (s->state == SESSION_OPEN) move_bytes(all, s);
     if (s->state != SESSION_DRAINING) return;
-    (void)stream_deliver(&s->stream);
+    (void)quic_stream_deliver(&s->stream);
     s->due = UINT64_MAX;
     if (!s->stream.in.len) s->state = SESSION_OVER;
 }

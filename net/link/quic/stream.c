@@ -59,7 +59,7 @@ static size_t allowance(const struct stream *s, size_t used)
     return used >= STREAM_BUDGET ? STREAM_BASE : smaller(STREAM_BASE + STREAM_BUDGET / s->budget->stream_cnt, STREAM_MAX);
 }
 
-void stream_start(struct stream *s, struct stream_budget *budget)
+void quic_stream_start(struct stream *s, struct stream_budget *budget)
 {
     s->budget = budget;
     s->window = STREAM_BASE;
@@ -100,13 +100,13 @@ static void read_pair(struct stream *s)
     s->budget->held += (size_t)len;
 }
 
-size_t stream_unsent(struct stream *s, struct iovec parts[2])
+size_t quic_stream_unsent(struct stream *s, struct iovec parts[2])
 {
     while (s->readable && !s->at_end && s->unsent_len < UNSENT_LOW && s->out.len < allowance(s, s->budget->held)) read_pair(s);
     return s->unsent_len ? describe(s->unsent_block, s->unsent_at, parts, 2) : 0;
 }
 
-void stream_sent(struct stream *s, size_t len)
+void quic_stream_sent(struct stream *s, size_t len)
 {
     s->unsent_len -= len;
     s->unsent_at += len;
@@ -115,7 +115,7 @@ void stream_sent(struct stream *s, size_t len)
     s->unsent_block = s->unsent_block->next;
 }
 
-void stream_acknowledged(struct stream *s, size_t len)
+void quic_stream_acknowledged(struct stream *s, size_t len)
 {
     queue_drop(&s->out, len);
     s->budget->held -= len;
@@ -123,7 +123,7 @@ void stream_acknowledged(struct stream *s, size_t len)
 
 /* ---- to the owner ---- */
 
-bool stream_received(struct stream *s, const uint8_t *bytes, size_t len)
+bool quic_stream_received(struct stream *s, const uint8_t *bytes, size_t len)
 {
     while (len) {
         struct byte_block *b = queue_room(&s->in);
@@ -148,7 +148,7 @@ static size_t credit_for(struct stream *s, size_t delivered)
     return delivered + s->window - old;
 }
 
-size_t stream_deliver(struct stream *s)
+size_t quic_stream_deliver(struct stream *s)
 {
     size_t delivered = 0;
     while (s->in.len && s->writable && !s->discards) {

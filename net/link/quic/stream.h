@@ -28,7 +28,7 @@ struct stream {
     bool readable, writable; /* the pair is worth trying */
     bool at_end;             /* the owner has closed its end, and all that it wrote has been read */
     bool discards;           /* nobody reads what arrives */
-    struct stream_budget *budget; /* NULL before stream_start */
+    struct stream_budget *budget; /* NULL before quic_stream_start */
     struct byte_queue in, out;
     size_t window;     /* what the other end may send beyond what the owner has been given */
     size_t unsent_len; /* the end of `out` */
@@ -36,17 +36,17 @@ struct stream {
     size_t unsent_at;
 };
 
-void stream_start(struct stream *s, struct stream_budget *budget);
+void quic_stream_start(struct stream *s, struct stream_budget *budget);
 void quic_stream_close(struct stream *s);
 
-/* stream_unsent reads from the pair if little is waiting, and describes the next bytes to send.  Returns the number of parts. */
-size_t stream_unsent(struct stream *s, struct iovec parts[2]);
-void stream_sent(struct stream *s, size_t len);
-void stream_acknowledged(struct stream *s, size_t len);
+/* quic_stream_unsent reads from the pair if little is waiting, and describes the next bytes to send.  Returns the number of parts. */
+size_t quic_stream_unsent(struct stream *s, struct iovec parts[2]);
+void quic_stream_sent(struct stream *s, size_t len);
+void quic_stream_acknowledged(struct stream *s, size_t len);
 
 /* False: no memory. */
-bool stream_received(struct stream *s, const uint8_t *bytes, size_t len);
-/* stream_deliver writes to the pair, and returns how many more bytes the other end may now send. */
-size_t stream_deliver(struct stream *s);
+bool quic_stream_received(struct stream *s, const uint8_t *bytes, size_t len);
+/* quic_stream_deliver writes to the pair, and returns how many more bytes the other end may now send. */
+size_t quic_stream_deliver(struct stream *s);
 
 #endif

@@ -212,13 +212,13 @@ static int on_stream_data(ngtcp2_conn *conn, uint32_t flags, int64_t id, uint64_
     struct wire *w = self;
     (void)conn, (void)id, (void)offset, (void)unused;
     if (flags & NGTCP2_STREAM_DATA_FLAG_FIN) fail(w, "the other end closed the connection");
-    return stream_received(w->options.stream, bytes, len) ? 0 : NGTCP2_ERR_CALLBACK_FAILURE;
+    return quic_stream_received(w->options.stream, bytes, len) ? 0 : NGTCP2_ERR_CALLBACK_FAILURE;
 }
 
 static int on_acknowledged(ngtcp2_conn *conn, int64_t id, uint64_t offset, uint64_t len, void *self, void *unused)
 {
     (void)conn, (void)id, (void)offset, (void)unused;
-    if (len) stream_acknowledged(((struct wire *)self)->options.stream, len);
+    if (len) quic_stream_acknowledged(((struct wire *)self)->options.stream, len);
     return 0;
 }
 
@@ -385,7 +385,7 @@ static size_t write_packet(struct wire *w, uint8_t *out, struct udp_path *to, ui
         ngtcp2_vec vectors[2];
         ngtcp2_path_storage path;
         ngtcp2_ssize taken = -1;
-        size_t cnt = w->has_stream && !w->blocked ? stream_unsent(w->options.stream, parts) : 0;
+        size_t cnt = w->has_stream && !w->blocked ? quic_stream_unsent(w->options.stream, parts) : 0;
         for (size_t i = 0; i < cnt; i++) vectors[i] = (ngtcp2_vec){parts[i].iov_base, parts[i].iov_len};
         ngtcp2_path_storage_zero(&path);
         ngtcp2_ssize len = ngtcp2_conn_writev_stream(w->conn, &path.path, NULL, out, WIRE_PACKET_MAX, &taken, 0,
@@ -397,7 +397,7 @@ static size_t write_packet(struct wire *w, uint8_t *out, struct udp_path *to, ui
         if (len < 0) check(w, (int)len);
         if (len <= 0) return 0;
         if (taken >= 0) w->must_announce = false;
-        if (taken > 0) stream_sent(w->options.stream, (size_t)taken);
+        if (taken > 0) quic_stream_sent(w->options.stream, (size_t)taken);
         *to = from_path(&path.path);
         return (size_t)len;
     }
