@@ -166,10 +166,10 @@ static unsigned count_entries(const char *path)
     return cnt;
 }
 
-static int udp_socket(struct ip_port *address)
+static int udp_socket(const char *host, struct ip_port *address)
 {
     struct sockaddr_storage at;
-    assert_true(ip_parse("127.0.0.1", 0, address));
+    assert_true(ip_parse(host, 0, address));
     socklen_t len = ip_to_socket(address, &at);
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&at, len), 0);
@@ -222,7 +222,7 @@ static void failures_name_their_cause(void **state)
 {
     struct ip_port closed;
     (void)state;
-    close(udp_socket(&closed));
+    close(udp_socket("127.0.0.1", &closed));
     fails(&closed, CONNECTION_PEER, "Connection refused");
     listen_at(&server, "127.0.0.1:0", false);
     fails(&server.address, CONNECTION_PUNCH, "it uses QUIC for another protocol");
@@ -294,7 +294,7 @@ static void stray_packets_get_shorter_answers(void **state)
     ssize_t len;
     (void)state;
     listen_at(&server, "127.0.0.1:0", false);
-    int fd = udp_socket(&from);
+    int fd = udp_socket("127.0.0.1", &from);
     send_to(fd, &server.address, other_version, sizeof other_version - 1);
     send_to(fd, &server.address, unknown, 0);
     send_to(fd, &server.address, unknown, sizeof unknown);
@@ -315,7 +315,7 @@ static void loss_is_repaired_and_a_restart_is_noticed(void **state)
     char at[IP_TEXT_CAP];
     (void)state;
     listen_at(&server, "127.0.0.1:0", false);
-    int fd = udp_socket(&middle);
+    int fd = udp_socket("127.0.0.1", &middle);
     struct connection *c = begin(&middle, CONNECTION_RPC);
     for (time_t end = time(NULL) + 60; connection_open(c) != CONNECTION_FAILED; turn()) {
         uint8_t bytes[1500];
@@ -341,6 +341,46 @@ static void loss_is_repaired_and_a_restart_is_noticed(void **state)
     assert_int_equal(read, len);
     connection_close(c);
     close(fd);
+}
+
+/* A NAT between the client and the server. */
+struct nat {
+    int inner, outer;
+    struct ip_port client;
+};
+
+static bool translate(struct nat *n)
+{
+    uint8_t bytes[1500];
+    struct sockaddr_storage from;
+    for (ssize_t len; (len = recvfrom(n->inner, bytes, sizeof bytes, 0, (struct sockaddr *)&from, &(socklen_t){sizeof from})) > 0;) {
+        n->client = ip_from_socket((struct sockaddr *)&from);
+        send_to(n->outer, &server.address, bytes, (size_t)len);
+    }
+    for (ssize_t len; (len = recv(n->outer, bytes, sizeof bytes, 0)) > 0;) send_to(n->inner, &n->client, bytes, (size_t)len);
+    return true;
+}
+
+static void a_new_port_is_followed_and_a_new_address_is_not(void **state)
+{
+    struct ip_port inner, outer;
+    struct nat n = {.inner = udp_socket("127.0.0.1", &inner)};
+    int outers[] = {udp_socket("127.0.0.1", &outer), udp_socket("127.0.0.1", &outer), udp_socket("127.0.0.2", &outer)};
+    uint8_t byte = 0;
+    (void)state;
+    listen_at(&server, "127.0.0.1:0", false);
+    struct connection *c = begin(&inner, CONNECTION_PEER);
+    for (int i = 0; i < 3; i++) {
+        n.outer = outers[i];
+        UNTIL(translate(&n) && connection_open(c) == CONNECTION_OPEN && server.taken);
+        assert_int_equal(connection_write(c, &byte, 1), 1);
+        UNTIL(translate(&n) && connection_read(server.taken, &byte, 1) == 1);
+        (void)connection_write(server.taken, &byte, 1);
+        UNTIL(translate(&n) && (i < 2 ? connection_read(c, &byte, 1) == 1 : connection_read(c, &byte, 1) < 0));
+    }
+    connection_close(c);
+    close(n.inner);
+    for (int i = 0; i < 3; i++) close(outers[i]);
 }
 
 static void a_forked_child_leaves_the_parent_alone(void **state)
@@ -468,6 +508,7 @@ int main(void)
         TEST(handshakes_beyond_the_burst_wait_for_their_turn),
         TEST(stray_packets_get_shorter_answers),
         TEST(loss_is_repaired_and_a_restart_is_noticed),
+        TEST(a_new_port_is_followed_and_a_new_address_is_not),
         TEST(a_forked_child_leaves_the_parent_alone),
         TEST(a_relay_introduces_the_two_by_their_proved_addresses),
         TEST(punching_backs_off_where_it_fails),

@@ -443,7 +443,10 @@ uint64_t wire_send(struct wire *w, uint8_t burst[UDP_BURST_MAX], uint64_t now)
     bool more = send_burst(w, &b, now);
     flush(w, &b);
     ngtcp2_conn_update_pkt_tx_time(w->conn, now);
-    w->options.path = from_path(ngtcp2_conn_get_path(w->conn));
+    const struct udp_path path = from_path(ngtcp2_conn_get_path(w->conn));
+    /* Limits, bans and dial-backs go by the address that a connection began with.  Only the port may change, as a NAT's does. */
+    if (memcmp(path.remote.ip, w->options.path.remote.ip, sizeof path.remote.ip) != 0) fail(w, "its address has changed");
+    w->options.path = path;
     return more || w->failure ? now : ngtcp2_conn_get_expiry(w->conn);
 }
 
