@@ -1,5 +1,7 @@
 #include "adapters/p2p/soft.h"
 
+#include "adapters/p2p/guests.h"
+
 #include <stdlib.h>
 
 _Static_assert((int)PROMISE_PIECE == (int)GOSSIP_PIECE_LEN && (int)PROMISE_MAX <= (int)GOSSIP_HEAD_MAX, "a promise is a gossip head");
@@ -98,6 +100,7 @@ static void withdraw(struct soft *s, struct entry *e, enum soft_reason reason)
     if (reason != SOFT_RIVAL) stop_serving(s, e);
     if (!was_soft) return;
     s->counters.withdrawn[reason]++;
+    guests_withdraw(s->options.guests, e->batch.sequence, e->batch.hash, soft_reason_name(reason));
     if (s->listener.withdrawn) s->listener.withdrawn(s->listener.self, &e->batch, reason);
 }
 
@@ -108,6 +111,7 @@ static void confirm(struct soft *s, struct entry *e)
     e->stage = STAGE_SOFT;
     e->batch.since_ms = swarm_time(s->swarm);
     s->counters.confirmed++;
+    if (e->message) guests_promise(s->options.guests, e->message->head);
     if (s->listener.confirmed) s->listener.confirmed(s->listener.self, &e->batch);
 }
 

@@ -14,6 +14,7 @@ enum {
     SOFT_DISCREDIT_MS = 24 * 3600 * 1000,
 };
 
+struct guests;
 struct soft;
 
 struct soft_head {
@@ -29,6 +30,7 @@ struct soft_options {
     /* The signer has promised a body that is not its header's.  May be NULL. */
     void (*discredited)(void *self, const struct promise *p);
     void *self;
+    struct guests *guests; /* that hear of soft batches and withdrawals (guests.h); may be NULL */
 };
 
 enum soft_reason { SOFT_LOST, SOFT_EXPIRED, SOFT_RIVAL, SOFT_PARENT, SOFT_REASON_CNT };

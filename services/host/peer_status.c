@@ -4,6 +4,7 @@
 #include "adapters/p2p/dht.h"
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/gossip.h"
+#include "adapters/p2p/guests.h"
 #include "adapters/p2p/heights.h"
 #include "adapters/p2p/soft.h"
 #include "services/host/control/feed.h"
@@ -269,6 +270,7 @@ void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
     put_discovery(h->p2p->discovery, t);
     put_dht(h->p2p->dht, t);
     if (h->p2p->reach) put_reach(h->p2p, t);
+    if (h->p2p->guests) put(t, "dsdn_guests", "browsers that are connected as guests", guests_count(h->p2p->guests));
     put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(h->p2p->swarm, peer));) sources += heights_claimed_by(peer) != 0;
     put(t, "bootstrap_blockchain_sync_started", "1 once a Celestia height has been read", h->log.complete != 0);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Scenario 10: Chromium follows the head as a guest.  A user and a page reach the network only through nginx, which forwards only /p2p.
+# Scenario 10: Chromium follows the head as a guest.  A node and a page reach the network only through nginx, which forwards only /p2p.
 # usage: test_guests.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -46,9 +46,13 @@ says "/p2p is a WebSocket"
 ! fetch -f "http://$plain/status" >out || fail "the proxy passes on /status"
 
 # ---- a native peer inside the WebSocket ----
-mkdir networks
-printf '[bootstrap]\nstatic_peers = ["%s"]\n[network]\ngenesis = "%s"\n[peers]\ntransports = ["websocket"]\n' "$plain" "$genesis" >networks/lab.toml
-DSDN_NETWORKS=$work/networks ends 0 dsdn init --join lab
+mkdir far
+printf '[peers]\ntransports = ["websocket"]\n' >far/dsdn.toml
+start far dsdn-node --data far --join "$plain" --peers 127.0.0.1:0
+until_says "registered at" far.log
+kill "${pid[far]}"
+wait "${pid[far]}"
+unset "pid[far]"
 until_says '"GET /p2p HTTP/1.1" 101' access.log
 
 # ---- a guest ----

@@ -38,9 +38,9 @@ static const struct p2p_part *const parts[] = {
     &certified_part,
     &gossip_part,
     &transactions_part,
-    &routes_part,
     &guests_part,
     &promises_part,
+    &routes_part,
     NULL,
 };
 

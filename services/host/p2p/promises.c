@@ -39,7 +39,7 @@ void p2p_update_soft(struct p2p *p, const struct follower *f)
 
 static int open_part(struct p2p *p, struct dsdn_error *error)
 {
-    return soft_open(p->swarm, p->gossip, &(struct soft_options){may_sign, discredited, p}, &p->soft, error);
+    return soft_open(p->swarm, p->gossip, &(struct soft_options){may_sign, discredited, p, p->guests}, &p->soft, error);
 }
 
 static void close_part(struct p2p *p)
