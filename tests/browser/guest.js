@@ -15,7 +15,7 @@ const puppeteer = require('puppeteer-core');
 
 const [direct, proxied, genesis, signer, bundleFile] = process.argv.slice(2);
 const browserPath = process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim();
-const patience = Number(process.env.PATIENCE_MS || 300000);
+const patience = 1000 * Number(process.env.DSDN_PATIENCE || 300);
 const bundle = fs.readFileSync(bundleFile);
 
 const listen = async (server) => {
@@ -106,8 +106,9 @@ const checkFollowing = async (page) => {
   await fill(page, 'submit', {transaction: bundle.toString('hex')});
   await shows(page, 'answer', 'ACCEPTED');
 
-  const promise = await report(page, 'main', {type: 'promise', signer});
-  await report(page, 'main', {type: 'height', batches: promise.sequence + 1, hash: promise.hash});
+  await report(page, 'main', {type: 'promise', signer});
+  await page.waitForFunction(() => window.seen.main.some((promise) => promise.type === 'promise' &&
+    window.seen.main.some((one) => one.type === 'height' && one.batches === promise.sequence + 1 && one.hash === promise.hash)), {polling: 50});
   await shows(page, 'promise', 'may never reach Celestia');
   assert.match((await report(page, 'fooled', {type: 'disconnected'})).reason, /promise with a false signature/);
   assert.equal(await page.$('img'), null);

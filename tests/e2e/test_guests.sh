@@ -23,7 +23,7 @@ da="celestia:$(text url devnet.line)?namespace=$(printf '%038d' 0)6473646e2d6775
 ends 0 dsdn-coordinator init --network '<img src=x>' --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
 genesis=$(text genesis out)
 start coordinator dsdn-coordinator --data coordinator --genesis genesis.json --key key --da "$da" --token-file token.write --delay 50 --poll 50 \
-    --peers 127.0.0.1:0
+    --idle 1000 --peers 127.0.0.1:0
 peer=127.0.0.1:$(free_port)
 start node dsdn-node --data node --join "127.0.0.1:$(number peers coordinator.line)" --peers "$peer"
 until_says "registered at" node.log
