@@ -40,14 +40,18 @@ static void end(struct visit *v)
     connection_close(v->connection);
 }
 
+static bool waits_for(const struct visit *v, const uint8_t key[32], const uint8_t token[PUNCH_TOKEN_LEN])
+{
+    return v->state == VISIT_WAITING && dsdn_equal32(v->request + 1, key) && memcmp(v->token, token, PUNCH_TOKEN_LEN) == 0;
+}
+
 /* The answer counts only from the key that the caller asked for. */
 static void introduce(const struct visit *answer)
 {
     const struct connection_remote *node = connection_remote(answer->connection);
     uint8_t address[PUNCH_ADDRESS_LEN] = {[16] = (uint8_t)node->address.port, (uint8_t)(node->address.port >> 8)};
     struct visit *v = answer->desk->first;
-    while (v && (v->state != VISIT_WAITING || memcmp(v->request + 1, node->key, 32) || memcmp(v->token, answer->request + 1, PUNCH_TOKEN_LEN)))
-        v = v->next;
+    while (v && !waits_for(v, node->key, answer->request + 1)) v = v->next;
     if (!v) return;
     memcpy(address, node->address.ip, 16);
     (void)connection_write(v->connection, address, sizeof address);
