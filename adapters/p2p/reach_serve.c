@@ -18,7 +18,8 @@ static struct dial_back *free_place(struct reach *r, bool registered)
 /* The request names only a port.  While we have relays, a link may have come through one, and its address is then hearsay. */
 void reach_serve_dial_back(struct reach *r, struct swarm_peer *peer, const struct swarm_message *m)
 {
-    if (m->body.len < 2 || !dsdn_load16(m->body.bytes) || (!peer->outbound && r->status.relay_cnt)) {
+    bool has_address = ip_scope(&peer->address) != IP_INVALID; /* a proxy can hide it, and the unspecified one leads to this machine */
+    if (m->body.len < 2 || !dsdn_load16(m->body.bytes) || !has_address || (!peer->outbound && r->status.relay_cnt)) {
         swarm_respond(peer, m->kind, m->request, SWARM_REFUSED, nothing);
         return;
     }

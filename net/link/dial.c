@@ -147,9 +147,11 @@ static void add_route(struct dial *d, enum connection_way way, const struct ip_p
     d->routes[d->cnt++] = r;
 }
 
-/* Nothing filters loopback, so TCP alone gives the answer there. */
+/* Nothing filters loopback, so TCP alone gives the answer there.  "::" stands for a caller whose address a proxy has hidden, and
+ * would lead to this machine. */
 void dial_add_address(struct dial *d, const struct ip_port *address, uint32_t interface)
 {
+    if (memcmp(address->ip, &in6addr_any, sizeof address->ip) == 0) return;
     add_route(d, WAY_TCP, address, interface, NULL);
     if (ip_scope(address) == IP_LOOPBACK && allows(d, WAY_TCP)) return;
     add_route(d, WAY_QUIC, address, interface, NULL);

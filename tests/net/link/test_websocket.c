@@ -258,6 +258,20 @@ static void no_websocket_counts_as_loopback(void **state)
     }
 }
 
+static void a_hidden_address_is_never_dialled(void **state)
+{
+    struct dialer *dialer = dialer_new(0);
+    struct dial *d = dial_new(dialer, &(struct dial_options){.protocol = CONNECTION_PEER, .identity = client});
+    struct connection *c;
+    (void)state;
+    dial_add_address(d, &(struct ip_port){.port = address.port}, 0);
+    assert_int_equal(dial_advance(d, &c), CONNECTION_FAILED);
+    assert_null(dial_result(d, 0));
+    assert_non_null(dial_failure(d));
+    dial_free(d);
+    dialer_free(dialer);
+}
+
 static void expect_close(int fd, unsigned code, const char *why)
 {
     uint8_t bytes[2048];
@@ -353,7 +367,7 @@ int main(void)
         cmocka_unit_test(wrong_requests_are_told_why),           cmocka_unit_test(a_request_is_limited_in_size_and_time),
         cmocka_unit_test(bytes_may_arrive_one_by_one),           cmocka_unit_test(no_websocket_counts_as_loopback),
         cmocka_unit_test(wrong_frames_are_told_why),             cmocka_unit_test(frames_without_data_are_limited),
-        cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
+        cmocka_unit_test(a_hidden_address_is_never_dialled),     cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
