@@ -49,7 +49,7 @@ umask 022
 [ "$(stat -c %a "$data"/{control,feed}.sock | xargs)" = "600 600" ] || fail "modes: $(ls -l "$data")"
 
 # ---- the feed ----
-ends 0 timeout "$patience" dsdn watch --data "$data" --from 1 --count 5
+ends 0 timeout "$patience" dsdn watch --data "$data" --from 1 --count 40 # up to 32 batches are soft before the first is applied
 says " applied sequence=0 hash="
 ends 0 timeout "$patience" nngcat --sub --dial "tcp://127.0.0.1:$feed" --subscribe applied --count 1 --raw
 says 'applied {"topic":"applied","run":"'

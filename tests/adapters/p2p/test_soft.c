@@ -111,7 +111,7 @@ static struct dsdn_batch sign(struct dsdn_header h, uint32_t payload_len)
 {
     static const uint8_t payload[BATCH_MAX];
     struct dsdn_batch_builder *b = builders[builder_cnt++] = dsdn_batch_builder_new();
-    struct dsdn_batch batch;
+    struct dsdn_batch batch = {.len = 0};
     struct dsdn_view bytes;
     h.time_ms = builder_cnt;
     if (payload_len)
