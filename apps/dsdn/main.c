@@ -105,7 +105,7 @@ static const struct cli_option options[] = {
     {"genesis", 0, CLI_TEXT, "FILE|URL", AT(genesis), 0, 0, INIT, NULL, "FILE",
      "the network's genesis (default: from the coordinator)", NULL},
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(join), 0, 0, INIT, "DSDN_JOIN", NULL,
-     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]", NULL},
+     "join a peer network: a ticket, a network's name, a peer as HOST[:PORT], or lan", NULL},
     {"template", 0, CLI_TEXT, "NAME", AT(template_name), 0, 0, INIT, NULL, TEMPLATE_NAMES,
      "create a project instead: web-app, ai-inference, data-pipeline or storage-only", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},

@@ -11,7 +11,7 @@ fi
 hosts far
 "$lab" home first natpmp && "$lab" home second upnp && "$lab" home inner=100.64.0.1 maps && "$lab" behind first a b user &&
     "$lab" behind second c d && "$lab" behind inner e || fail "cannot add the home routers"
-for name in a b c d e; do ip[$name]=$("$lab" address $name); done
+for name in a b c d e user; do ip[$name]=$("$lab" address $name); done
 
 child_of() { [[ $(cat "/proc/${pids[$1]}"/task/*/children) =~ [0-9]+ ]] && echo "${BASH_REMATCH[0]}"; } # HOST
 has_ended() { [ ! -e "/proc/$1/fd/1" ]; }                                                                # PID
@@ -74,18 +74,23 @@ done
 are_linked && is_mapped a && [ "$(links)" = "$before" ] || fail "killing the children has disturbed the nodes: $(tail -n 3 a.log b.log)"
 passed "killing the child disturbs neither"
 
-ends 0 on user dsdn init --join lan --home user
-says "$genesis" user/dsdn.toml
-says "@192.168.1." user/dsdn.toml
+ends 0 on user dsdn init --join lan --home home
+says "$genesis" home/dsdn.toml
+says "@192.168.1." home/dsdn.toml
+start_node user --join lan --port-mapping off
+becomes_ready user
+says "compare its hash with the published one: $genesis" user.log
+shut_down user
 other=$(printf 'ab%.0s' {1..32})
-start user dsdn-lan --mdns --listen 0.0.0.0:45831 --genesis "$other" --key "$other" --network $'two\e words'
+start user dsdn-lan --mdns --listen 0.0.0.0:7 --genesis "$other" --key "$other" --network $'two\e words'
 until_says "peer ${ip[a]}:45831 $genesis" user.out
-sees_several() { ! on b dsdn-node --data "new$((++tries))" --join lan --da nonsense 2>err && file_has "several networks have answered" err; }
+sees_several() { ! on b dsdn init --join lan --home "new$((++tries))" >out 2>err && file_has "several networks have answered" err; }
 tries=0
 await sees_several || fail "--join lan does not refuse two networks: $(cat err)"
-says '"two??words" (genesis abababab) at 192.168.1.4:45831' err
+says '"two??words" (genesis abababab) at 192.168.1.4:7' err
 says "\"$network\" (genesis ${genesis:0:8})" err
-! lists a 192.168.1.4 || fail "a has dialled a peer of another network"
+ends 0 dsdn peers why --data a
+! file_has 192.168.1.4:7 out || fail "a has dialled a peer of another network"
 shut_down user
 ! wait $nobody || fail "--join lan succeeds without a peer"
 says "no peer has answered on the local network" nobody.out
@@ -113,7 +118,6 @@ passed "a restart of the router, and a new address"
 start d dsdn-lan --map --listen 0.0.0.0:45831
 start user dsdn-lan --map --listen 0.0.0.0:45831
 start e dsdn-lan --map --listen 0.0.0.0:45831
-ip[user]=$("$lab" address user)
 maps first 45831 a 45832 user
 maps second 45831 c 45832 d
 until_says "problem no-public-address" e.out

@@ -6,8 +6,10 @@
 #include <stdio.h>
 
 enum {
-    SEARCH_MS = 8000, /* the question is sent after 0, 1, 3 and 7 seconds */
-    LINGER_MS = 1500, /* after the first answer, for those of other networks */
+    /* The question is sent after 0, 1, 3 and 7 seconds.  A peer that has just answered somebody else ignores it, so even a search
+     * that has an answer waits for three rounds, or it could miss a second network. */
+    SEARCH_MS = 8000,
+    LEAST_MS = 4000,
     STEP_MS = 100,
     PEERS_KEPT = 4,
     NETWORKS_SHOWN = 3,
@@ -15,7 +17,6 @@ enum {
 
 struct search {
     const struct config *config;
-    uint64_t end_ms;
     const char *problem;
     struct lan_hint peers[PEERS_KEPT]; /* of the first network */
     struct lan_hint networks[NETWORKS_SHOWN]; /* a peer of each */
@@ -42,7 +43,6 @@ static void take(void *self, const struct lan_hint *h)
     uint32_t network = 0, peer = 0;
     if (h->kind == LAN_PROBLEM) s->problem = lan_problem_text(h->problem);
     if (!is_wanted(s->config, h)) return;
-    if (!s->network_cnt) s->end_ms = clock_ticks() + LINGER_MS;
     while (network < s->network_cnt && !dsdn_equal32(s->networks[network].genesis, h->genesis)) network++;
     if (network == s->network_cnt && network < NETWORKS_SHOWN) s->networks[s->network_cnt++] = *h;
     while (peer < s->peer_cnt && !ip_equal(&s->peers[peer].address, &h->address)) peer++;
@@ -76,11 +76,11 @@ int lan_search(struct config *c, struct dsdn_error *error)
 {
     static const char *const arguments[] = {"dsdn-lan", "--mdns", NULL};
     static const char otherwise[] = "--join also takes a ticket, or a peer as HOST:PORT";
-    struct search s = {.config = c, .end_ms = clock_ticks() + SEARCH_MS};
+    struct search s = {.config = c};
     struct lan_child child;
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (lan_child_start(&child, arguments, &why)) return dsdn_fail(error, DSDN_E_IO, "--join lan: %s. %s", why.message, otherwise);
-    while (!s.problem && clock_ticks() < s.end_ms)
+    for (uint64_t begun_ms = clock_ticks(); !s.problem && clock_ticks() - begun_ms < (s.network_cnt ? LEAST_MS : SEARCH_MS);)
         if (!lan_child_read(&child, STEP_MS, take, &s)) s.problem = "dsdn-lan has ended unexpectedly";
     (void)lan_child_stop(&child);
     if (s.problem) return dsdn_fail(error, DSDN_E_IO, "--join lan: %s. %s", s.problem, otherwise);

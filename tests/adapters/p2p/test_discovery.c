@@ -449,6 +449,22 @@ static void mdns_hints_are_dialled_within_limits(void **state)
     assert_int_equal(entry_of(node, near)->source, SOURCE_MDNS);
 }
 
+static void a_false_mdns_hint_does_not_harm_the_key_that_it_names(void **state)
+{
+    struct member *far = member_add("11.1.0.1", ROLE_STORAGE, NULL), *node = member_add("11.0.0.1", ROLE_STORAGE, "11.1.0.1");
+    struct member *near = member_add("10.0.0.2", ROLE_STORAGE, NULL);
+    struct ip_port address;
+    (void)state;
+    run(1000);
+    assert_true(ip_parse("10.0.0.2", P2P_PORT, &address));
+    discovery_nearby(node->discovery, discovery_record(far->discovery)->key, &address); /* a false hint */
+    run(500);
+    assert_true(ip_equal(&entry_of(node, near)->address, &address));
+    assert_int_equal(ip_scope(&entry_of(node, far)->address), IP_PUBLIC);
+    assert_int_equal(entry_of(node, far)->failures, 0);
+    assert_non_null(linked(node, far));
+}
+
 static void retry_and_reset_act_at_once(void **state)
 {
     struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *known = in_group(1, ROLE_STORAGE), *hub = member_new("11.2.0.1", ROLE_STORAGE);
@@ -548,6 +564,7 @@ int main(void)
         WORLD_TEST(looking_further_reaches_every_peer_and_keeps_the_anchors),
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
         WORLD_TEST(mdns_hints_are_dialled_within_limits),
+        WORLD_TEST(a_false_mdns_hint_does_not_harm_the_key_that_it_names),
         WORLD_TEST(retry_and_reset_act_at_once),
         WORLD_TEST(a_node_that_moves_is_found_again),
         WORLD_TEST(links_are_expected_until_dials_end_or_are_slow),
