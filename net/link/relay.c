@@ -266,7 +266,7 @@ static enum progress read_opening(struct circuit *c)
 }
 
 /* An answer arrives in one piece, so it does not count against the limits of its address. */
-void relay_take(void *self, int fd, const struct ip_port *from)
+void relay_accept(void *self, int fd, const struct ip_port *from)
 {
     struct relay *r = self;
     struct circuit *c = calloc(1, sizeof *c);

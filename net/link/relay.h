@@ -39,8 +39,8 @@ struct relay_counters {
 struct relay *relay_new(const struct relay_options *options);
 /* The loop must run once more afterwards.  NULL is fine. */
 void relay_free(struct relay *r);
-/* relay_take is for listener_handle_circuits; self is the relay. */
-void relay_take(void *self, int fd, const struct ip_port *from);
+/* relay_accept is for listener_handle_circuits; self is the relay. */
+void relay_accept(void *self, int fd, const struct ip_port *from);
 const struct relay_counters *relay_counters(const struct relay *r);
 
 /* ---- the caller ---- */

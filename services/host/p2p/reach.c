@@ -132,7 +132,7 @@ static int open_reach(struct p2p *p, struct dsdn_error *error)
     if (!part || !(part->relay = relay_new(&relay))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the relay");
     part->answers = (struct relay_answers){.loop = &p->loop, .listener = p->listener};
     int rc = reach_open(p->swarm, &reach, &p->reach, error);
-    if (!rc) listener_handle_circuits(p->listener, relay_take, part->relay);
+    if (!rc) listener_handle_circuits(p->listener, relay_accept, part->relay);
     return rc;
 }
 

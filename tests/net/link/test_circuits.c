@@ -54,7 +54,7 @@ static bool is_known(void *self, const struct ip_port *address)
 static void take_circuit(void *self, int fd, const struct ip_port *loopback)
 {
     (void)self, (void)loopback;
-    relay_take(relay, fd, &from);
+    relay_accept(relay, fd, &from);
 }
 
 static void take(void *self, struct connection *c)
