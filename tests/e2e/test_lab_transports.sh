@@ -1,5 +1,5 @@
 #!/bin/bash
-# Three nodes are on networks that pass only UDP, only TCP and only HTTP.  Each joins, stores a chunk and serves it.  One is then found at a new address.
+# Three nodes are on networks that pass only UDP, only TCP and only HTTP.  Each joins, stores a chunk and serves it.  One then moves to a new address.
 # usage: test_lab_transports.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/lab.sh
@@ -44,13 +44,22 @@ fetches() { # NODE: while the user cannot reach the other two
 }
 for name in "${nodes[@]}"; do fetches "$name"; done
 
-# The log keeps the old address, so only the node's record leads to it.
-stop tcp
+# The connection of a download falls silent, and the log keeps the old address.  Only the node's new record leads to it.
+sent() { sed -n 's/^ *v-tcp: *\([0-9]*\).*/\1/p' /proc/net/dev; }
+has_sent() { (($(sent) >= $1)); }
+stop udp http
+"$lab" limit tcp 1
+rm copy
+midway=$(($(sent) + 100000))
+on user dsdn get file -o copy --timeout "$patience" >get.out 2>&1 &
+downloader=$!
+await has_sent $midway || fail "the download does not begin: $(<get.out)"
 "$lab" move tcp || fail "cannot move tcp"
+stop tcp
 ip[tcp]=$("$lab" address tcp)
 start_node tcp
-becomes_ready tcp
-fetches tcp
+wait $downloader && cmp file copy || fail "the download does not outlive the address: $(<get.out)"
+passed "an address changes during a download"
 
 sed -i 's/^# transports = .*/transports = ["websocket"]/' tcp/dsdn.toml
 stop tcp
