@@ -24,7 +24,7 @@ for name in "${nodes[@]}"; do
     until_says "registered at ${ip[$name]}:45831" "$name.log"
     await links_by "$name" "${way[$name]}" || fail "$name took another way: $(cat out)"
 done
-becomes_ready "${nodes[@]}"
+becomes_ready tcp http # a dial-back does not use UDP, and no relay can be reached by UDP here
 passed "three nodes have joined"
 
 ends 0 on user dsdn init --join "${ip[co]}"

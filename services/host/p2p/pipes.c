@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum { BUFFER_LEN = 4 * FRAME_MAX, ROUNDS = 16 /* reads or writes for one link before the next has its turn */ };
-enum { RELAYS_AFTER_MS = 1500 };
+enum { RELAYS_AFTER_MS = 1500, PROBE_WAYS = 1 << WAY_TCP | 1 << WAY_WEBSOCKET };
 
 struct pipe {
     uv_poll_t *poll; /* of the dial, and then of the connection */
@@ -114,7 +114,7 @@ static void *dial(void *self, struct swarm_peer *peer, const char **why)
 {
     struct p2p *p = self;
     struct dial_options options = {
-        .protocol = CONNECTION_PEER, .identity = p->identity, .ways = peer->is_probe ? 1u << WAY_TCP : 0, .check = check_key, .self = peer};
+        .protocol = CONNECTION_PEER, .identity = p->identity, .ways = peer->is_probe ? PROBE_WAYS : 0, .check = check_key, .self = peer};
     memcpy(options.key, peer->key, 32);
     struct dial *d = dial_new(p->dialer, &options);
     struct pipe *pipe = d ? add(p, dial_fd(d)) : NULL;
