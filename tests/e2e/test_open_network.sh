@@ -148,3 +148,15 @@ node1=$(text node node1.log)
 ends 0 on laptop dsdn node update "$node1" --addr 11.98.0.1:45831
 until_says "dsdn node update ${node1:0:8} --addr $("$lab" address node1):45831" node1.log
 must
+
+# ---- a node behind a router, adopted from the same home ----
+
+"$lab" home box randomises && "$lab" behind box attic desk && mkdir attic || exit 1
+ln -s laptop desk # the laptop has come home
+start attic dsdn-node --join "$TICKET"
+until_says 'dsdn node adopt' attic.log
+until_says 'relays serve only registered nodes' attic.log
+ends 0 on desk dsdn node adopt "$(code_of attic)"
+says "address $("$lab" address box):45831" out
+until_says 'reach: relayed through' attic.log
+must
