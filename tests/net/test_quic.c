@@ -370,14 +370,18 @@ static void a_new_port_is_followed_and_a_new_address_is_not(void **state)
     (void)state;
     listen_at(&server, "127.0.0.1:0", false);
     struct connection *c = begin(&inner, CONNECTION_PEER);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 2; i++) {
         n.outer = outers[i];
         UNTIL(translate(&n) && connection_open(c) == CONNECTION_OPEN && server.taken);
         assert_int_equal(connection_write(c, &byte, 1), 1);
         UNTIL(translate(&n) && connection_read(server.taken, &byte, 1) == 1);
         (void)connection_write(server.taken, &byte, 1);
-        UNTIL(translate(&n) && (i < 2 ? connection_read(c, &byte, 1) == 1 : connection_read(c, &byte, 1) < 0));
+        UNTIL(translate(&n) && connection_read(c, &byte, 1) == 1);
     }
+    n.outer = outers[2];
+    (void)connection_write(c, &byte, 1);
+    UNTIL(translate(&n) && connection_read(server.taken, &byte, 1) < 0);
+    UNTIL(translate(&n) && connection_read(c, &byte, 1) < 0);
     connection_close(c);
     close(n.inner);
     for (int i = 0; i < 3; i++) close(outers[i]);
