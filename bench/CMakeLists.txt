@@ -20,6 +20,7 @@ foreach(bench bench-contestant bench-stages bench-core bench-memory bench-signat
   target_link_libraries(${bench} PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
 
+add_executable(bench-wire wire.c)
 add_executable(bench-s3-fill s3_fill.c)
 target_link_libraries(bench-s3-fill PRIVATE PkgConfig::SODIUM)
 

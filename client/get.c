@@ -241,6 +241,7 @@ static int run(struct getting *g, struct dsdn_error *error)
     g->agent->self = g;
     while (!rc && next != DSDN_DOWNLOAD_DONE) {
         rc = agent_turn(g->agent, next == DSDN_DOWNLOAD_WAIT ? 1000 : 0, error);
+        if (!rc && dsdn_client_is_far(g->agent->transfers.client)) dsdn_download_widen(g->download);
         if (!rc) rc = dsdn_download_step(g->download, &next, error);
         if (!rc) show(g, next == DSDN_DOWNLOAD_DONE);
         if (next != DSDN_DOWNLOAD_WAIT) g->heard_ms = clock_ticks(); /* a slow reader of the output is not the nodes' silence */

@@ -484,6 +484,7 @@ static int run(struct sending *s, struct dsdn_error *error)
     while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
         rc = agent_turn(s->agent, next == DSDN_UPLOAD_WAIT ? 1000 : 0, error);
         if (s->agent->refused.code) dsdn_upload_refused(s->upload, &s->agent->refused);
+        if (s->agent->transfers.client && dsdn_client_is_far(s->agent->transfers.client)) dsdn_upload_widen(s->upload);
         if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &next, error);
         dsdn_upload_status(s->upload, &now);
         if (!rc) rc = compare_versions(s, &now, error);

@@ -7,6 +7,7 @@ enum {
     GREETING = 8,
     TOGETHER = 16,      /* messages that go out in one call */
     RECORD = 16384,     /* what TLS may have taken from the socket without giving it to us */
+    WIDE = 2 << 20,     /* receive buffer for long messages */
     LONG_READ = 1 << 16 /* after one, more has probably arrived */
 };
 
@@ -62,11 +63,21 @@ static bool begin(struct dsdn_wire *w)
     return true;
 }
 
+/* While a new connection's receive window grows, a sender with BBR takes it for the speed of the link, and needs seconds to recover.
+ * A high low-water mark enlarges the buffer at once.  SO_RCVBUF would be capped at about 200 KiB, and would end autotuning. */
+static void widen(struct dsdn_wire *w)
+{
+    int low = WIDE;
+    w->widened = true;
+    if (setsockopt(connection_fd(w->connection), SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) == 0) w->low = low;
+}
+
 /* A long message is told of when it is there, not with each of its packets. */
 static void wait_for(struct dsdn_wire *w, size_t len)
 {
     len = len > RECORD ? len - RECORD : 0;
     int low = len > DSDN_WIRE_AHEAD ? (int)(len < 1 << 18 ? len : 1 << 18) : 1;
+    if (low > 1 && !w->widened) widen(w);
     if (low != w->low && setsockopt(connection_fd(w->connection), SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) == 0) w->low = low;
 }
 

@@ -42,6 +42,7 @@ struct dsdn_wire {
     uint32_t greeted_cnt; /* bytes of our greeting that went out */
     bool greeted;         /* theirs came */
     bool dry;             /* the last read took all there was */
+    bool widened;         /* its receive buffer was enlarged */
     int low;              /* bytes that the socket waits for before it tells of them */
     struct dsdn_message *in, *out;
     uint32_t ahead_at, ahead_end;

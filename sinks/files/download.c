@@ -353,8 +353,8 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     d->o = *o;
     d->o.path = NULL;
     if (!d->o.attempts) d->o.attempts = 8;
-    d->slot_cnt = !o->parallel ? 4 : o->parallel < 16 ? o->parallel : 16;
-    d->slot = calloc(d->slot_cnt, sizeof *d->slot);
+    d->slot_cnt = !o->parallel ? 4 : o->parallel < DSDN_FILE_PARALLEL_MAX ? o->parallel : DSDN_FILE_PARALLEL_MAX;
+    d->slot = calloc(DSDN_FILE_PARALLEL_MAX, sizeof *d->slot);
     bool folder = len && o->path[len - 1] == '/';
     if (folder) d->folder = strdup(o->path);
     int rc = !d->slot || (folder && !d->folder)
@@ -367,6 +367,11 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     else
         *out = d;
     return rc;
+}
+
+void dsdn_download_widen(struct dsdn_download *d)
+{
+    if (d->known) d->slot_cnt = dsdn_file_parallel(&d->file, d->slot_cnt);
 }
 
 void dsdn_download_free(struct dsdn_download *d)

@@ -96,6 +96,9 @@ uint32_t dsdn_download_reader_cnt(const struct dsdn_download *download);
  * world->write. */
 const char *dsdn_download_path(const struct dsdn_download *download);
 
+/* dsdn_download_widen raises `parallel` for a long link (dsdn_file_parallel). */
+void dsdn_download_widen(struct dsdn_download *download);
+
 /* dsdn_download_written: bytes of the file or range that were written, and how many there will be. */
 void dsdn_download_written(const struct dsdn_download *download, uint64_t *written, uint64_t *total);
 

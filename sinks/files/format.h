@@ -86,6 +86,14 @@ struct dsdn_file_piece dsdn_file_piece(const struct dsdn_file *file, uint32_t in
 /* dsdn_file_chunk_after: the chunk that continues the file after the data chunk `index`. */
 uint32_t dsdn_file_chunk_after(const struct dsdn_file *file, uint32_t index);
 
+/* dsdn_file_parallel: how many chunks a transfer keeps in memory on a long link, if it would otherwise keep `usual`. */
+enum { DSDN_FILE_PARALLEL_MAX = 16, DSDN_FILE_PARALLEL_BYTES = 128 << 20 };
+static inline uint32_t dsdn_file_parallel(const struct dsdn_file *file, uint32_t usual)
+{
+    uint32_t fit = file->chunk_bytes ? DSDN_FILE_PARALLEL_BYTES / file->chunk_bytes : 0;
+    return fit < usual ? usual : fit < DSDN_FILE_PARALLEL_MAX ? fit : DSDN_FILE_PARALLEL_MAX;
+}
+
 /* dsdn_file_chunks: how many chunks the object has, the manifest among them. */
 uint32_t dsdn_file_chunks(const struct dsdn_file *file);
 

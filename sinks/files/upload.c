@@ -547,8 +547,8 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     u->make = (struct dsdn_make){.world = &u->world, .r = &u->r, .text = malloc(DSDN_LEAF_BYTES)};
     memcpy(u->readers, o->key->public_key, 32);
     if (o->reader_cnt) memcpy(u->readers + 32, o->readers, (size_t)o->reader_cnt * 32);
-    u->slot_cnt = !o->parallel ? 4 : o->parallel < 16 ? o->parallel : 16;
-    u->slot = calloc(u->slot_cnt, sizeof *u->slot);
+    u->slot_cnt = !o->parallel ? 4 : o->parallel < DSDN_FILE_PARALLEL_MAX ? o->parallel : DSDN_FILE_PARALLEL_MAX;
+    u->slot = calloc(DSDN_FILE_PARALLEL_MAX, sizeof *u->slot);
     u->journal = strdup(o->journal);
     u->builder = dsdn_batch_builder_new();
     rc = u->slot && u->journal && u->builder && u->make.text
@@ -566,6 +566,11 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     }
     *out = u;
     return DSDN_OK;
+}
+
+void dsdn_upload_widen(struct dsdn_upload *u)
+{
+    u->slot_cnt = dsdn_file_parallel(&u->r.file, u->slot_cnt);
 }
 
 void dsdn_upload_free(struct dsdn_upload *u)

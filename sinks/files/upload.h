@@ -131,6 +131,9 @@ bool dsdn_upload_make(struct dsdn_upload *upload, const struct dsdn_file_chunk *
 /* dsdn_upload_restart abandons what was done, as if the file had changed: a private file gets a new object. */
 void dsdn_upload_restart(struct dsdn_upload *upload);
 
+/* dsdn_upload_widen raises `parallel` for a long link (dsdn_file_parallel). */
+void dsdn_upload_widen(struct dsdn_upload *upload);
+
 /* dsdn_upload_refused: the authority or the log refused a bundle for good (BALANCE_TOO_LOW, say).  The next
  * step returns this. */
 void dsdn_upload_refused(struct dsdn_upload *upload, const struct dsdn_error *why);

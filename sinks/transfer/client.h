@@ -156,6 +156,9 @@ uint64_t dsdn_client_due(const struct dsdn_client *client);
 
 /* ---- what it is doing ---- */
 
+/* dsdn_client_is_far: the latest leaf came over a link that is fast but long.  Transfers to more nodes at once then add speed. */
+bool dsdn_client_is_far(const struct dsdn_client *client);
+
 struct dsdn_transfer_status {
     uint32_t leaves, there; /* wanted in this transfer, and arrived (push: taken by the node) */
     uint32_t under_way;     /* requests that wait for an answer */

@@ -120,8 +120,16 @@ static void sample(struct dsdn_client *c, uint32_t ms)
     c->hedge_ms = top[rank] + 1 > HEDGE_LEAST_MS ? top[rank] + 1 : HEDGE_LEAST_MS;
 }
 
+/* Times for one leaf. */
+enum {
+    RETRANSMIT_MS = 400, /* the longest delay that is attributed to lost packets */
+    FAR_MS = 50,
+    SLOW_MS = 1000,
+};
+
 /* The window grows while the round trip stays near its shortest: then what is sent more does not wait in a
- * queue of the line or the node. */
+ * queue of the line or the node.  On a lossy link most leaves also wait a few round trips for a retransmission, which is not a
+ * sign of a queue. */
 void dsdn_client_good(struct dsdn_client *c, const struct request *r)
 {
     struct holder *h = holder_of(r);
@@ -136,13 +144,21 @@ void dsdn_client_good(struct dsdn_client *c, const struct request *r)
     p->best_ms = !p->round_ms || ms < p->best_ms ? ms : p->best_ms;
     p->round_ms = p->round_ms ? p->round_ms - p->round_ms / 8 + ms : ms * 8 + 1;
     uint32_t round = p->round_ms / 8;
+    uint32_t slack = p->best_ms < RETRANSMIT_MS / 4 ? 4 * p->best_ms : RETRANSMIT_MS;
     p->answered++;
-    if (round <= 2 * p->best_ms + 5) {
+    if (round <= 2 * p->best_ms + 5 + slack) {
         bool full = p->under_way + 1 >= p->window; /* with the one that ended */
         if (full && p->window < DSDN_CLIENT_WINDOW_MAX) p->window++;
         p->answered = 0;
-    } else if (round > 4 * p->best_ms + 20 && p->answered >= p->window) {
+    } else if (round > 4 * p->best_ms + 20 + slack && p->answered >= p->window) {
         if (p->window > 1) p->window--;
         p->answered = 0;
     }
+}
+
+bool dsdn_client_is_far(const struct dsdn_client *c)
+{
+    if (c->leaf_peer >= c->peer_cnt) return false;
+    uint32_t best_ms = c->peers[c->leaf_peer].best_ms;
+    return best_ms >= FAR_MS && best_ms < SLOW_MS;
 }

@@ -1,0 +1,72 @@
+/* bench-wire: a slow and lossy link for kernels without netem.  Packets that are routed to its tun device come back from it later,
+ * or are lost.  It prints a line when the device exists.
+ *
+ * usage: bench-wire DEVICE DELAY_MS LOSS_PERCENT */
+#include <fcntl.h>
+#include <linux/if.h>
+#include <linux/if_tun.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { PACKETS = 16384, MTU = 1500, BURST = 64 };
+
+static struct packet {
+    uint64_t due_us;
+    size_t len;
+    uint8_t bytes[MTU];
+} queue[PACKETS];
+static uint64_t head, tail;
+
+static uint64_t now_us(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+static void take(int fd, uint64_t due_us, double loss)
+{
+    for (int i = 0; i < BURST && tail - head < PACKETS; i++) {
+        struct packet *p = &queue[tail % PACKETS];
+        ssize_t len = read(fd, p->bytes, MTU);
+        if (len <= 0) return;
+        p->len = (size_t)len;
+        p->due_us = due_us;
+        tail += drand48() >= loss;
+    }
+}
+
+static void deliver(int fd, uint64_t now)
+{
+    for (; head < tail && queue[head % PACKETS].due_us <= now; head++)
+        if (write(fd, queue[head % PACKETS].bytes, queue[head % PACKETS].len) < 0) perror("bench-wire: write");
+}
+
+int main(int argc, char **argv)
+{
+    if (argc != 4) {
+        (void)fputs("usage: bench-wire DEVICE DELAY_MS LOSS_PERCENT\n", stderr);
+        return 1;
+    }
+    uint64_t delay_us = 1000 * strtoull(argv[2], NULL, 10);
+    double loss = strtod(argv[3], NULL) / 100;
+    struct ifreq device = {.ifr_flags = IFF_TUN | IFF_NO_PI};
+    (void)snprintf(device.ifr_name, sizeof device.ifr_name, "%s", argv[1]);
+    int fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK);
+    if (fd < 0 || ioctl(fd, TUNSETIFF, &device) < 0) {
+        perror("bench-wire: cannot create the tun device");
+        return 2;
+    }
+    puts("ready");
+    (void)fflush(stdout);
+    for (;;) {
+        poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, head < tail ? 1 : -1);
+        take(fd, now_us() + delay_us, loss);
+        deliver(fd, now_us());
+    }
+}
