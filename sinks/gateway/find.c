@@ -1,7 +1,9 @@
 #include "sinks/gateway/find.h"
 
 #include "log/bucket_objects.h"
+#include "roles/chain/queries.h"
 #include "roles/duties/former.h"
+#include "roles/registry/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
@@ -68,38 +70,76 @@ bool dsdn_find_site(const struct dsdn_state *s, const uint8_t key[32], struct bu
 
 /* ---- holders ---- */
 
+enum { STAKE_WEIGHT_MAX = 8, CLASS_DATACENTER = 1 };
+
+#define ZONE_REPEATED (UINT64_C(1) << 55)
+
 static const char *zone_of(const struct dsdn_state *s, uint32_t node)
 {
     return (const char *)dsdn_zone_at(s, dsdn_node_at(s, node)->zone)->name;
 }
 
-/* Lower is asked sooner: 1 bit live, 7 bits how much of the zones' names differs, the rest draws. */
+/* 1 for the minimum stake of its class and 1 more for each doubling, up to 8; twice that for a data center. */
+static uint32_t weight_of(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    uint64_t least = dsdn_stake_minimum(s, n->role, n->node_class), stake = dsdn_stake_of(s, n->id, dsdn_node_owner(n), n->role);
+    uint32_t weight = 1;
+    while (least && weight < STAKE_WEIGHT_MAX && stake >> weight >= least) weight++;
+    return n->node_class == CLASS_DATACENTER ? 2 * weight : weight;
+}
+
+/* A node has one ticket for each unit of weight, and the lowest ticket wins, so its chance is proportional to its weight. */
+static uint64_t draw(const uint8_t chunk[32], const uint8_t node[32], uint32_t weight)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (uint64_t i = 1; i <= weight; i++) {
+        uint64_t x = (dsdn_load64(chunk) ^ dsdn_load64(node)) + i * 0x9e3779b97f4a7c15u;
+        x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
+        x = (x ^ x >> 27) * 0x94d049bb133111ebu;
+        if (x < lowest) lowest = x;
+    }
+    return lowest;
+}
+
+/* Lower is asked sooner.  From the top: 1 bit not live, 1 bit related to the file's owner, 6 bits how much of the zones' names
+ * differs, 1 bit for ZONE_REPEATED, and the draw. */
 static uint64_t rank(const struct dsdn_state *s, uint32_t chunk, uint32_t node, const char *zone)
 {
     const char *theirs = zone_of(s, node);
-    const uint8_t *key = dsdn_chunk_at(s, chunk)->chunk, *id = dsdn_node_at(s, node)->id;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    const uint8_t *owner = dsdn_object_at(s, k->object)->owner;
     uint32_t replica = dsdn_query_replica(s, chunk, node), alike = 0;
     bool live = replica != DSDN_NO_ROW && dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE;
+    bool related = dsdn_chain_affinity(s, owner, dsdn_node_owner(n)) || dsdn_chain_affinity(s, owner, n->id);
     while (zone && alike < 32 && zone[alike] && zone[alike] == theirs[alike]) alike++;
     if (zone && alike < 32 && !zone[alike] && !theirs[alike]) alike = 33; /* the same zone */
-    return (uint64_t)!live << 63 | (uint64_t)(33 - alike) << 56 | (dsdn_load64(key) ^ dsdn_load64(id)) >> 8;
+    return (uint64_t)!live << 63 | (uint64_t)related << 62 | (uint64_t)(33 - alike) << 56 | draw(k->chunk, n->id, weight_of(s, n)) >> 9;
+}
+
+static void sort_holders(const struct dsdn_state *s, uint32_t chunk, const char *zone, uint32_t *rows, uint32_t cnt)
+{
+    uint64_t ranks[DSDN_REPLICAS_MAX];
+    for (uint32_t i = 0; i < cnt; i++) ranks[i] = rank(s, chunk, rows[i], zone);
+    for (uint32_t at = 0; at < cnt; at++) {
+        uint32_t best = at;
+        for (uint32_t i = at + 1; i < cnt; i++)
+            if (ranks[i] != ranks[best] ? ranks[i] < ranks[best] : memcmp(dsdn_node_at(s, rows[i])->id, dsdn_node_at(s, rows[best])->id, 32) < 0)
+                best = i;
+        uint32_t row = rows[best];
+        rows[best] = rows[at];
+        ranks[best] = ranks[at];
+        rows[at] = row;
+        for (uint32_t i = at + 1; i < cnt; i++)
+            if (dsdn_node_at(s, rows[i])->zone == dsdn_node_at(s, row)->zone) ranks[i] |= ZONE_REPEATED;
+    }
 }
 
 uint32_t dsdn_find_holders(const struct dsdn_state *s, uint32_t chunk, const char *zone,
                            uint8_t nodes[DSDN_CLIENT_HOLDERS][32])
 {
     uint32_t rows[DSDN_REPLICAS_MAX], cnt = dsdn_query_replicas(s, chunk, rows);
-    uint64_t ranks[DSDN_REPLICAS_MAX];
-    for (uint32_t i = 0; i < cnt; i++) {
-        uint32_t row = rows[i], at = i;
-        uint64_t one = rank(s, chunk, row, zone);
-        for (; at && ranks[at - 1] > one; at--) {
-            ranks[at] = ranks[at - 1];
-            rows[at] = rows[at - 1];
-        }
-        ranks[at] = one;
-        rows[at] = row;
-    }
+    sort_holders(s, chunk, zone, rows, cnt);
     if (cnt > DSDN_CLIENT_HOLDERS) cnt = DSDN_CLIENT_HOLDERS;
     if (dsdn_chunk_lost(s, chunk)) cnt += dsdn_former_holders(s, chunk, rows + cnt, DSDN_CLIENT_HOLDERS - cnt);
     for (uint32_t i = 0; i < cnt; i++) memcpy(nodes[i], dsdn_node_at(s, rows[i])->id, 32);

@@ -18,8 +18,8 @@ enum dsdn_found dsdn_find_file(const struct dsdn_state *s, const uint8_t name[32
 /* dsdn_find_site is true if the row with this key is the head of a public bucket. */
 bool dsdn_find_site(const struct dsdn_state *s, const uint8_t key[32], struct bucket_id *bucket);
 
-/* dsdn_find_holders lists who may have a chunk (a row), live and near ones first, and returns how many.
- * Equally near ones come in another order for each chunk.  `zone` as in struct dsdn_gateway_options. */
+/* dsdn_find_holders lists who may have a chunk (a row), in the order in which to ask them, and returns how many.  The order
+ * depends only on the state and the zone (docs/reference/dht.md, "Holders").  `zone` as in struct dsdn_gateway_options. */
 uint32_t dsdn_find_holders(const struct dsdn_state *s, uint32_t chunk, const char *zone,
                            uint8_t nodes[DSDN_CLIENT_HOLDERS][32]);
 

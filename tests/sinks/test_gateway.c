@@ -2,6 +2,7 @@
  * request is answered.  Client and servers are the real ones; frames go from one to the other in memory. */
 #include "tests/support/placement_world.h"
 
+#include "roles/chain/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
 #include "sinks/gateway/find.h"
@@ -560,6 +561,65 @@ static void holders_in_order(void **unused)
     dsdn_state_free(&s);
 }
 
+enum { CHOICES = 800, CHOSEN = 4 };
+
+/* Nodes 0 and 1 share a zone.  Node 1 has four times the minimum stake, and node 2 is a data center.  reversed: the rows are numbered
+ * the other way round, as they may be after a start from a checkpoint. */
+static void choose_in_world(bool reversed, const char *zone, bool own_node, uint8_t order[CHOICES][CHOSEN])
+{
+    static struct dsdn_state s;
+    uint32_t rows[CHOSEN];
+    world_begin(&s, 5);
+    for (uint32_t n = 0; n < CHOSEN; n++) {
+        uint32_t i = reversed ? CHOSEN - 1 - n : n;
+        const struct spot spot = spot_of(i, i ? i : 1);
+        uint8_t key[64] = {[32] = (uint8_t)(i + 1)};
+        struct dsdn_row_node *node = dsdn_node_edit_indexed(&s, rows[i] = world_node(&s, &spot));
+        node->node_class = i == 2;
+        node->operator[0] = key[32];
+        memcpy(key, spot.id, 32);
+        room(&s, dsdn_TABLE_stake);
+        struct dsdn_row_stake *stake = dsdn_stake_edit(&s, dsdn_stake_insert(&s, key));
+        stake->role = DSDN_NODE_ROLE_STORAGE;
+        stake->amount = dsdn_stake_minimum(&s, DSDN_NODE_ROLE_STORAGE, i == 2) * (i == 1 ? 4 : 1);
+        assert_int_not_equal(stake->amount, 0);
+        dsdn_state_settle(&s);
+    }
+    for (uint32_t c = 0; c < CHOICES; c++) {
+        uint8_t key[32], holders[DSDN_CLIENT_HOLDERS][32];
+        id_of(100u + c, key);
+        uint32_t chunk = world_chunk(&s, key, key, CHOSEN);
+        dsdn_object_edit_indexed(&s, dsdn_chunk_at(&s, chunk)->object)->owner[0] = own_node ? 3 : 99;
+        for (uint32_t n = 0; n < CHOSEN; n++) world_replica(&s, chunk, rows[reversed ? CHOSEN - 1 - n : n], DSDN_REPLICA_LIVE);
+        assert_int_equal(dsdn_find_holders(&s, chunk, zone, holders), CHOSEN);
+        for (uint32_t at = 0; at < CHOSEN; at++)
+            for (uint8_t i = 0; i < CHOSEN; i++)
+                if (dsdn_equal32(holders[at], dsdn_node_at(&s, rows[i])->id)) order[c][at] = i;
+    }
+    dsdn_state_free(&s);
+}
+
+static void two_gateways_choose_alike(void **unused)
+{
+    (void)unused;
+    static uint8_t one[CHOICES][CHOSEN], other[CHOICES][CHOSEN];
+    static const uint32_t weights[CHOSEN] = {1, 3, 2, 1};
+    uint32_t first[CHOSEN] = {0};
+    choose_in_world(false, NULL, false, one);
+    choose_in_world(true, NULL, false, other);
+    assert_memory_equal(one, other, sizeof one);
+    for (uint32_t c = 0; c < CHOICES; c++) {
+        first[one[c][0]]++;
+        assert_in_range(one[c][3], 0, 1); /* each zone comes once before one comes again */
+    }
+    for (uint32_t i = 0; i < CHOSEN; i++) assert_in_range(first[i], CHOICES * weights[i] / 7 - 35, CHOICES * weights[i] / 7 + 35);
+
+    /* The nearest node comes first, unless it belongs to the file's owner. */
+    choose_in_world(false, "zone-2", false, one);
+    choose_in_world(false, "zone-2", true, other);
+    for (uint32_t c = 0; c < CHOICES; c++) assert_true(one[c][0] == 2 && other[c][3] == 2);
+}
+
 /* ---- nodes that fail ---- */
 
 static void one_node_is_enough(void **unused)
@@ -910,6 +970,7 @@ int main(void)
                                        cmocka_unit_test(whole_files_have_their_hash),
                                        cmocka_unit_test(other_chunks_are_found_out),
                                        cmocka_unit_test(near_ones_first),
+                                       cmocka_unit_test(two_gateways_choose_alike),
                                        cmocka_unit_test(a_hundred_in_a_minute),
                                        cmocka_unit_test(memory), cmocka_unit_test(a_greedy_address),
                                        cmocka_unit_test(types),
