@@ -32,7 +32,7 @@ struct dialer {
 };
 
 struct route {
-    struct dial_result result;
+    struct dial_result result; /* first, for tells_more */
     struct way_request request;
     bool punches; /* QUIC, with the help of a relay.  It goes just before that relay's circuit. */
     enum { ROUTE_WAITING, ROUTE_RUNNING, ROUTE_FAILED, ROUTE_SKIPPED } state;
@@ -398,12 +398,19 @@ const struct dial_result *dial_result(const struct dial *d, uint32_t index)
     return NULL;
 }
 
+/* A punch is only a shortcut, so the circuit that follows it has the better reason. */
+static bool tells_more(const struct dial_result *r, const struct dial_result *best)
+{
+    if (!r->failure || !best->failure) return r->failure != NULL;
+    return r->reached != best->reached ? r->reached : ((const struct route *)best)->punches;
+}
+
 /* The most telling result of the ways in the mask.  NULL: none of them was tried. */
 static const struct dial_result *best_result(const struct dial *d, unsigned ways)
 {
     const struct dial_result *best = NULL, *r;
     for (uint32_t i = 0; (r = dial_result(d, i)); i++)
-        if (ways >> r->way & 1 && (!best || (r->failure && (!best->failure || r->reached > best->reached)))) best = r;
+        if (ways >> r->way & 1 && (!best || tells_more(r, best))) best = r;
     return best;
 }
 
