@@ -458,6 +458,17 @@ static void a_relay_introduces_the_two_by_their_proved_addresses(void **state)
     dialer_free(dialer);
 }
 
+static void another_key_at_the_address_of_the_relay_is_asked_nothing(void **state)
+{
+    struct dialer *dialer = dialer_new(1u << WAY_QUIC);
+    (void)state;
+    open_desks();
+    relay.key.public_key[0] ^= 1; /* the one that the dialer expects */
+    assert_null(punch(dialer, server.key.public_key));
+    assert_int_equal(call_cnt, 0);
+    dialer_free(dialer);
+}
+
 static void punching_backs_off_where_it_fails(void **state)
 {
     static const uint8_t absent[32] = {0xff};
@@ -515,6 +526,7 @@ int main(void)
         TEST(a_new_port_is_followed_and_a_new_address_is_not),
         TEST(a_forked_child_leaves_the_parent_alone),
         TEST(a_relay_introduces_the_two_by_their_proved_addresses),
+        TEST(another_key_at_the_address_of_the_relay_is_asked_nothing),
         TEST(punching_backs_off_where_it_fails),
         TEST(the_oldest_visit_of_an_address_makes_room),
         TEST(a_public_relay_cannot_name_a_private_address),

@@ -337,11 +337,99 @@ static void files(void **unused)
     net_free(n);
 }
 
+/* ---- widening ---- */
+
+static void step_until_waiting(struct dsdn_download *d)
+{
+    enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
+    while (next == DSDN_DOWNLOAD_WORK) must(dsdn_download_step(d, &next, &error));
+    assert_int_equal(next, DSDN_DOWNLOAD_WAIT);
+}
+
+static void widened_midway(void **unused)
+{
+    (void)unused;
+    struct net *n = net_new(3, 30 * PART + 5, 1);
+    const struct dsdn_download_world world = download_world(n);
+    struct dsdn_download_options o = {.io = &dsdn_io_system, .reader = &n->w->owner[0].key, .len = UINT64_MAX};
+    struct dsdn_download *d;
+    upload_all(n, folder.text, DSDN_FILE_XCHACHA);
+    memcpy(o.object, n->object, 32);
+    must(dsdn_download_open(&o, &world, &d, &error));
+    dsdn_download_widen(d); /* no effect before the manifest gives the chunk size */
+    step_until_waiting(d);
+    while (!n->got_len) {
+        net_serve(n, d);
+        step_until_waiting(d);
+        assert_int_equal(n->want_cnt, 4);
+    }
+    dsdn_download_widen(d);
+    step_until_waiting(d);
+    assert_int_equal(n->want_cnt, DSDN_FILE_PARALLEL_MAX);
+    n->lie = flips;
+    must(download_drive(n, d));
+    assert_int_equal(n->got_len, n->size);
+    assert_memory_equal(n->got, n->file, n->size);
+    dsdn_download_free(d);
+    net_free(n);
+}
+
+/* A large public file of which only the manifest ever arrives. */
+struct large {
+    struct forged manifest; /* first, for the functions of struct forged */
+    struct dsdn_file file;
+    uint64_t asked_bytes;
+};
+
+static int large_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, uint8_t key[32], struct dsdn_error *e)
+{
+    const struct large *l = self;
+    int rc = forged_chunk(self, 0, chunk, key, e);
+    if (index) *chunk = (struct dsdn_file_chunk){.index = index, .size = l->file.chunk_bytes};
+    return rc;
+}
+
+static int large_fetch(void *self, const struct dsdn_download_want *w, struct dsdn_error *e)
+{
+    if (!w->chunk.index) return forged_fetch(self, w, e);
+    ((struct large *)self)->asked_bytes += (uint64_t)w->leaf_cnt * DSDN_LEAF_BYTES;
+    return 0;
+}
+
+static void widening_keeps_to_the_memory_limit(void **unused)
+{
+    (void)unused;
+    static uint8_t head[DSDN_FILE_HEAD_MAX], manifest[DSDN_FILE_MANIFEST_MAX];
+    const struct dsdn_download_options o = {.io = &dsdn_io_system, .len = UINT64_MAX};
+    uint32_t head_len = dsdn_file_head(DSDN_FILE_PLAIN, o.object, o.object, o.object, 0, head);
+    for (uint32_t chunk_bytes = 16 << 20; chunk_bytes <= DSDN_CHUNK_MAX; chunk_bytes *= 2) {
+        struct large l = {.file = {.size = 20 * (uint64_t)chunk_bytes, .chunk_bytes = chunk_bytes, .name = "n"}};
+        const struct dsdn_download_world world = {&l, forged_object, large_chunk, large_fetch, forged_write};
+        struct dsdn_download *d;
+        uint32_t len = dsdn_file_manifest(&l.file, head, head_len, NULL, NULL, manifest);
+        forged_put(&l.manifest, 0, manifest, len);
+        l.manifest.cnt = dsdn_file_chunks(&l.file);
+        must(dsdn_download_open(&o, &world, &d, &error));
+        step_until_waiting(d);
+        memcpy(l.manifest.want[0].bytes, manifest, len);
+        dsdn_leaf_hash(manifest, len, l.manifest.want[0].hashes);
+        dsdn_download_got(d, 0, 0);
+        for (int i = 0; i < 3; i++) {
+            step_until_waiting(d);
+            dsdn_download_widen(d);
+        }
+        assert_int_equal(l.asked_bytes, chunk_bytes == DSDN_CHUNK_MAX ? 4 * chunk_bytes : DSDN_FILE_PARALLEL_BYTES); /* it never narrows */
+        dsdn_download_free(d);
+        free(l.manifest.bytes[0]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ranges), cmocka_unit_test(readers), cmocka_unit_test(liars),
-        cmocka_unit_test(owners), cmocka_unit_test(files),
+        cmocka_unit_test(owners), cmocka_unit_test(files), cmocka_unit_test(widened_midway),
+        cmocka_unit_test(widening_keeps_to_the_memory_limit),
     };
     folder = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -311,6 +311,54 @@ static void slow_line(void **state)
     }
 }
 
+static void far_means_fast_but_long(void **state)
+{
+    static const struct {
+        uint32_t round_trip_ms;
+        bool far;
+    } cases[] = {{2, false}, {48, false}, {50, true}, {998, true}, {1000, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world *w = world_new(i, 1000);
+        world_start(w);
+        sim_links(w->s, (struct sim_link){.delay_ms = cases[i].round_trip_ms / 2});
+        assert_false(dsdn_client_is_far(w->user.client));
+        fetch_from(w, 1, 0, 0, NULL);
+        assert_false(dsdn_client_is_far(w->user.client));
+        run(w, 10000);
+        assert_fetched(w);
+        assert_int_equal(dsdn_client_is_far(w->user.client), cases[i].far);
+        world_free(w);
+    }
+}
+
+/* The first round trip takes 60 ms, and all later ones `later_ms`.  Returns the most leaves that were under way together. */
+static uint32_t widest_window(uint32_t later_ms)
+{
+    struct world *w = world_new(1, POOL);
+    struct dsdn_transfer_status status;
+    uint32_t widest = 0;
+    world_start(w);
+    sim_links(w->s, (struct sim_link){.delay_ms = 30});
+    for (int i = 0; i < 3; i++) {
+        w->task.done = false;
+        fetch_from(w, 1, 0, i ? 0 : 1, NULL);
+        for (uint64_t ms = w->s->now_ms; !sim_run(w->s, ms += 10, task_done, &w->task); assert_true(ms < 60000))
+            if (dsdn_client_status(w->user.client, w->id, &status) && status.under_way > widest) widest = status.under_way;
+        assert_int_equal(w->task.code, 0);
+        sim_links(w->s, (struct sim_link){.delay_ms = later_ms / 2});
+    }
+    world_free(w);
+    return widest;
+}
+
+static void the_window_grows_despite_retransmissions_but_not_in_a_queue(void **state)
+{
+    (void)state;
+    assert_in_range(widest_window(340), 2 * DSDN_CLIENT_WINDOW_FIRST, LEAVES);
+    assert_in_range(widest_window(2000), DSDN_CLIENT_WINDOW_FIRST, DSDN_CLIENT_WINDOW_FIRST + 1);
+}
+
 /* A user's program that was killed asks for what it has not got. */
 static void resume(void **state)
 {
@@ -718,6 +766,8 @@ int main(void)
         cmocka_unit_test(dies_half_way),
         cmocka_unit_test(slow_holder),
         cmocka_unit_test(slow_line),
+        cmocka_unit_test(far_means_fast_but_long),
+        cmocka_unit_test(the_window_grows_despite_retransmissions_but_not_in_a_queue),
         cmocka_unit_test(resume),
         cmocka_unit_test(push),
         cmocka_unit_test(push_through_restart),

@@ -3,6 +3,8 @@
 #include "tests/support/files_util.h"
 #include "tests/support/scale.h"
 
+#include "sinks/files/upload_private.h"
+
 static struct path folder;
 
 static const char *journal_path(void)
@@ -513,6 +515,55 @@ static void refused(void **unused)
     net_free(n);
 }
 
+static void widened_midway(void **unused)
+{
+    (void)unused;
+    for (uint8_t enc = DSDN_FILE_PLAIN; enc <= DSDN_FILE_XCHACHA; enc++) {
+        struct net *n = net_new(3, 30 * PART + 5, enc);
+        struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), enc);
+        const struct dsdn_upload_world world = upload_world(n);
+        struct dsdn_upload_status status;
+        struct dsdn_upload *u;
+        enum dsdn_upload_next next;
+        must(dsdn_upload_open(&o, &world, &u, &error));
+        for (int i = 0; i < 20 && (!n->sent || n->parcel_cnt < 4); i++) must(upload_drive(n, u, 1, &next));
+        assert_int_equal(n->parcel_cnt, 4);
+        dsdn_upload_widen(u);
+        must(upload_drive(n, u, 0, &next));
+        assert_int_equal(n->parcel_cnt, DSDN_FILE_PARALLEL_MAX);
+        n->failures = 6;
+        must(upload_drive(n, u, 400, &next));
+        assert_int_equal(next, DSDN_UPLOAD_DONE);
+        dsdn_upload_status(u, &status);
+        assert_int_equal(n->sent, status.chunks);
+        memcpy(n->object, status.object, 32);
+        dsdn_upload_free(u);
+        check_whole(n);
+        net_free(n);
+    }
+}
+
+/* It counts the slots, because filling them would take hundreds of MiB. */
+static void widening_keeps_to_the_memory_limit(void **unused)
+{
+    (void)unused;
+    struct net *n = net_new(3, DSDN_FILE_INSIDE + 1, 1);
+    const struct dsdn_upload_world world = upload_world(n);
+    for (uint32_t chunk_bytes = 8 << 20; chunk_bytes <= DSDN_CHUNK_MAX; chunk_bytes *= 2) {
+        struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_PLAIN);
+        struct dsdn_upload *u;
+        enum dsdn_upload_next next;
+        o.chunk_bytes = chunk_bytes;
+        must(dsdn_upload_open(&o, &world, &u, &error));
+        must(dsdn_upload_step(u, n->now_ms, &next, &error));
+        for (int i = 0; i < 2; i++) dsdn_upload_widen(u);
+        assert_int_equal(u->slot_cnt, chunk_bytes == DSDN_CHUNK_MAX ? 4 : DSDN_FILE_PARALLEL_BYTES / chunk_bytes); /* it never narrows */
+        dsdn_upload_free(u);
+        unlink(journal_path());
+    }
+    net_free(n);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -522,7 +573,8 @@ int main(void)
         cmocka_unit_test(changes_after_power_loss),
         cmocka_unit_test(changes_after_everything_was_sent),
         cmocka_unit_test(kills),          cmocka_unit_test(kills_between), cmocka_unit_test(journals),
-        cmocka_unit_test(deleted),        cmocka_unit_test(refused),
+        cmocka_unit_test(deleted),        cmocka_unit_test(refused),       cmocka_unit_test(widened_midway),
+        cmocka_unit_test(widening_keeps_to_the_memory_limit),
     };
     folder = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
