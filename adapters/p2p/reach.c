@@ -10,6 +10,9 @@ enum {
     CHECK_MS = 5 * 60000,
     REFUSED_MS = 1000, /* doubles up to RESERVATION_MS */
     LACKING_MS = 30000,
+    TEST_MS = 60000,
+    RETEST_MS = 5000,
+    FAILURES_MAX = 3,
 };
 
 static const struct rate_limit call_rate = {100, 1000, 100};
@@ -142,6 +145,7 @@ static void reserve(struct reach *r, struct swarm_peer *peer)
 static void take_reservation(struct reach *r, struct swarm_peer *peer, const struct swarm_response *response)
 {
     struct reach_link *link = reach_link_of(peer);
+    if (!link->is_reserving) return;
     link->is_reserving = false;
     link->is_relay = response->status == SWARM_OK;
     if (link->is_relay) {
@@ -153,12 +157,43 @@ static void take_reservation(struct reach *r, struct swarm_peer *peer, const str
     link->ask_ms = swarm_now(r->swarm) + (may_change ? (uint64_t)REFUSED_MS << link->refusals++ : RESERVATION_MS);
 }
 
-/* Storage nodes come first, to spare the few validators and coordinators; then other registered peers; then the nearest. */
+static void give_up(struct swarm_peer *relay)
+{
+    reach_link_of(relay)->is_relay = false;
+    (void)swarm_send(relay, KIND_RESERVE, nothing);
+}
+
+/* A reservation does not show that calls get through, so we call ourselves. */
+static void test_relay(struct reach *r, const struct swarm_peer *relay)
+{
+    struct reach_link *link = reach_link_of(relay);
+    if (!r->options.tests_relays || link->is_testing || swarm_now(r->swarm) < link->test_ms) return;
+    link->is_testing = swarm_probe(r->swarm, &relay->address, swarm_options(r->swarm)->key);
+}
+
+static void take_test(struct reach *r, const struct swarm_end *end)
+{
+    uint64_t now_ms = swarm_now(r->swarm);
+    for (struct swarm_peer *p = NULL; (p = swarm_next(r->swarm, p));) {
+        struct reach_link *link = reach_link_of(p);
+        if (!link->is_testing || !ip_equal(&p->address, &end->address)) continue;
+        link->is_testing = false;
+        link->failures = end->reason == BYE_PEX_COMPLETED ? 0 : link->failures + 1;
+        link->test_ms = now_ms + (link->failures ? RETEST_MS : TEST_MS);
+        if (link->failures < FAILURES_MAX) continue;
+        give_up(p);
+        link->is_reserving = false; /* the response to a renewal no longer counts */
+        link->ask_ms = now_ms + (link->failures == FAILURES_MAX ? RESERVATION_MS : 2 * CHECK_MS);
+    }
+}
+
+/* Storage nodes come first, to spare the few validators and coordinators; then other registered peers; then the nearest.  A peer that
+ * has dropped our calls comes after all others. */
 static uint64_t relay_rank(const struct reach *r, const struct swarm_peer *p)
 {
     uint64_t role = p->standing.role == ROLE_STORAGE ? 2 : p->standing.role != ROLE_NONE;
     bool new_group = !r->status.relay_cnt || ip_group(&r->status.relays[0].address) != ip_group(&p->address);
-    return role << 34 | (uint64_t)new_group << 33 | ((UINT64_C(1) << 32) - p->rtt_ms);
+    return (uint64_t)(reach_link_of(p)->failures < FAILURES_MAX) << 36 | role << 34 | (uint64_t)new_group << 33 | ((UINT64_C(1) << 32) - p->rtt_ms);
 }
 
 /* Returns whether a request for a new reservation is open. */
@@ -172,15 +207,13 @@ static bool keep_reservations(struct reach *r, bool wanted)
     memset(r->status.relays, 0, sizeof r->status.relays);
     for (struct swarm_peer *p = NULL; (p = swarm_next(r->swarm, p));) {
         struct reach_link *link = reach_link_of(p);
-        if (link->is_relay && (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS)) {
-            link->is_relay = false;
-            (void)swarm_send(p, KIND_RESERVE, nothing);
-        }
+        if (link->is_relay && (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS)) give_up(p);
         asking += link->is_reserving && !link->is_relay;
         if (!link->is_relay) continue;
         memcpy(r->status.relays[r->status.relay_cnt].key, p->key, 32);
         r->status.relays[r->status.relay_cnt++].address = p->address;
         if (!link->is_reserving && now_ms >= link->ask_ms) reserve(r, p);
+        test_relay(r, p);
     }
     if (!wanted || r->status.relay_cnt + asking >= PEER_RECORD_RELAYS) return asking;
     for (struct swarm_peer *p = NULL; (p = swarm_next(r->swarm, p));) {
@@ -273,6 +306,15 @@ static void on_response(void *self, struct swarm_peer *peer, const struct swarm_
         take_reservation(self, peer, response);
 }
 
+static void on_ended(void *self, const struct swarm_end *end)
+{
+    struct reach *r = self;
+    if (end->outbound && dsdn_equal32(end->key, swarm_options(r->swarm)->key))
+        take_test(r, end);
+    else
+        reach_serve_ended(r, end);
+}
+
 static const struct swarm_kind kinds[] = {{KIND_DIAL_BACK, LANE_CONTROL, 64, 64, false},
                                           {KIND_RESERVE, LANE_CONTROL, 64, 64, false},
                                           {KIND_CIRCUIT, LANE_CONTROL, 128, 0, false},
@@ -283,7 +325,7 @@ const struct swarm_protocol reach_protocol = {.kinds = kinds,
                                               .up = on_up,
                                               .message = on_message,
                                               .response = on_response,
-                                              .ended = reach_serve_ended,
+                                              .ended = on_ended,
                                               .tick = on_tick};
 
 int reach_open(struct swarm *s, const struct reach_options *options, struct reach **reach, struct dsdn_error *error)

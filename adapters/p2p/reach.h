@@ -42,6 +42,8 @@ struct reach_status {
 /* The callbacks may be NULL. */
 struct reach_options {
     uint16_t port; /* at which peers are asked to dial back; 0: the one that we listen on */
+    bool refuses_reservations;
+    bool tests_relays; /* the transport takes a probe of our own key at a relay's address as a call through that relay */
     /* Whether the log has this node, ours too, so that it may hold reservations. */
     bool (*is_registered)(void *self, const uint8_t key[32]);
     /* The state, the address or the relays have changed. */

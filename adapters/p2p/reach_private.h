@@ -22,6 +22,9 @@ struct reach_link {
     uint64_t ask_ms;    /* the next RESERVE */
     uint32_t refusals;  /* in a row */
     struct rate calls;  /* that it announces */
+    bool is_testing;    /* our call to ourselves through it is open */
+    uint32_t failures;  /* of such calls, in a row */
+    uint64_t test_ms;   /* the next one */
 
     uint64_t reserved_ms; /* its reservation here lasts until then; 0: it has none */
     struct rate dial_backs;

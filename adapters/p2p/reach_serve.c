@@ -71,7 +71,7 @@ void reach_serve_reserve(struct reach *r, struct swarm_peer *peer, const struct 
     link->reserved_ms = 0;
     if (!m->request) return;
     bool is_open = r->verdict == VERDICT_DIRECT || r->verdict == VERDICT_MAPPED;
-    if (!is_open || !reach_is_registered(r, peer->key)) {
+    if (!is_open || r->options.refuses_reservations || !reach_is_registered(r, peer->key)) {
         swarm_respond(peer, m->kind, m->request, SWARM_REFUSED, nothing);
     } else if (reach_serve_count(r) >= REACH_RESERVATIONS) {
         swarm_respond_busy(peer, m->kind, m->request, RESERVATION_MS);

@@ -20,12 +20,17 @@ static uint64_t host_hash(const struct swarm *s, const struct ip_port *address)
     return swarm_hash(s, &host, sizeof host) | 1;
 }
 
+void swarm_relayed(struct swarm_peer *peer)
+{
+    link_of(peer)->is_relayed = true;
+}
+
 void swarm_ban(struct swarm_peer *peer, const char *why)
 {
     struct link *l = link_of(peer);
     struct swarm *s = l->swarm;
     if (!swarm_is_banned(s, peer->key, NULL)) {
-        bans_add(&s->bans, key_hash(s, peer->key), host_hash(s, &peer->address), s->now_ms);
+        bans_add(&s->bans, key_hash(s, peer->key), l->is_relayed ? 0 : host_hash(s, &peer->address), s->now_ms);
         s->counters.bans++;
         if (s->options.banned) s->options.banned(s->options.self, peer, why);
     }

@@ -59,6 +59,7 @@ struct link {
     enum link_state state;
     bool announced; /* the protocols have seen `up` and not yet `down` */
     bool reported;  /* they have seen `ended` */
+    bool is_relayed;
     uint64_t deadline_ms, heard_ms, ping_ms, drained_ms, false_role_ms;
     struct swarm_end end;
     void *states[PROTOCOLS_MAX];

@@ -31,6 +31,8 @@ void swarm_tick(struct swarm *s);
 /* swarm_accept takes an inbound link whose key is proved.  NULL: close it. */
 struct swarm_peer *swarm_accept(struct swarm *s, void *link, const uint8_t key[32], const struct ip_port *from);
 void swarm_connected(struct swarm_peer *peer, const uint8_t key[32]);
+/* swarm_relayed: the link runs through a relay, so its address is not proved, and a ban covers only its key. */
+void swarm_relayed(struct swarm_peer *peer);
 void swarm_closed(struct swarm_peer *peer, const char *why);
 
 void swarm_input(struct swarm_peer *peer, struct dsdn_view bytes);

@@ -19,6 +19,15 @@ bool daemon_read_history(void *options, const char *text)
     return true;
 }
 
+bool daemon_read_relay(void *options, const char *text)
+{
+    struct host_options *o = options;
+    uint64_t mbit = UINT32_MAX;
+    if (strcmp(text, "off") != 0 && (!cli_number(text, &mbit) || mbit < 1 || mbit > 1000000)) return false;
+    o->peering.relay_mbit = (uint32_t)mbit;
+    return true;
+}
+
 bool daemon_read_plain(void *options, const char *text)
 {
     struct host_options *o = options;

@@ -10,6 +10,7 @@
 
 bool daemon_read_trusted_header(void *options, const char *text);
 bool daemon_read_history(void *options, const char *text);
+bool daemon_read_relay(void *options, const char *text);
 bool daemon_read_plain(void *options, const char *text);
 /* daemon_announce prints the line that scripts wait for. */
 void daemon_announce(const char *line);
@@ -47,8 +48,8 @@ void daemon_announce(const char *line);
          "days of Celestia proofs to keep for peers (30; coordinators and validators: all)", daemon_read_history},            \
         {"serve-mbit", 0, CLI_SMALL, "MBIT", HOST_AT(peering.serve_mbit), 1, 1000000, commands, prefix "_SERVE_MBIT", NULL,   \
          "bandwidth for sending history to unregistered peers, in Mbit/s (50)", NULL},                                        \
-        {"relay-mbit", 0, CLI_SMALL, "MBIT", HOST_AT(peering.relay_mbit), 1, 1000000, commands, prefix "_RELAY_MBIT", NULL,   \
-         "bandwidth for relaying to nodes that cannot be dialled, in Mbit/s (20)", NULL},                                     \
+        {"relay-mbit", 0, CLI_READ, "MBIT|off", 0, 0, 0, commands, prefix "_RELAY_MBIT", "off",                               \
+         "bandwidth for relaying to nodes that cannot be dialled, in Mbit/s (20)", daemon_read_relay},                        \
         {"strangers", 0, CLI_SMALL, "KIB", HOST_AT(peering.strangers_kib), 1, 1000000, commands, prefix "_STRANGERS", NULL,   \
          "KiB per minute of transactions from peers whose authors have no stake, balance or node (16)", NULL}
 #define DAEMON_KEEP_LOG(commands)                                                                                             \

@@ -24,7 +24,7 @@ struct memory {
 };
 
 struct dialer {
-    unsigned owner_cnt, ways, borrowed;
+    unsigned owner_cnt, ways;
     void *shared[WAY_CNT];
     dial_finder *find;
     void *finder;
@@ -77,14 +77,8 @@ void dialer_free(struct dialer *dialer)
 {
     if (!dialer || --dialer->owner_cnt) return;
     for (unsigned way = 0; way < WAY_CNT; way++)
-        if (dialer->shared[way] && !(dialer->borrowed >> way & 1) && way_find(way)->release) way_find(way)->release(dialer->shared[way]);
+        if (dialer->shared[way] && way_find(way)->release) way_find(way)->release(dialer->shared[way]);
     free(dialer);
-}
-
-void dialer_share(struct dialer *dialer, enum connection_way way, void *shared)
-{
-    dialer->shared[way] = shared;
-    dialer->borrowed = shared ? dialer->borrowed | 1u << way : dialer->borrowed & ~(1u << way);
 }
 
 void dialer_set_finder(struct dialer *dialer, dial_finder *find, void *self)

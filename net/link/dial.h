@@ -34,8 +34,6 @@ struct dialer *dialer_new(unsigned ways);
 struct dialer *dialer_hold(struct dialer *dialer);
 /* Each owner calls it, after freeing its dials.  NULL is fine. */
 void dialer_free(struct dialer *dialer);
-/* dialer_share sets way_request.shared before the first dial, for example to the listener's QUIC endpoint.  It stays the caller's. */
-void dialer_share(struct dialer *dialer, enum connection_way way, void *shared);
 
 /* Adds the routes that are known for a key to the dial.  With `search` it also asks the network, and returns true while an answer is
  * due; it is then called again every 50 ms. */

@@ -20,10 +20,12 @@ enum {
     QUANTUM_MAX = 256 << 10,
     ROUNDS = 16,        /* before other work has its turn */
     CLOSING_MS = 10000, /* without traffic, once one direction has ended */
-    CALLERS = 1024,     /* rates, by a keyed hash of the address */
+    CALLERS = 1024,     /* rates, by a keyed hash of the address or the key */
 };
 
 static const struct rate_limit call_rate = {RELAY_CALL_RATE, 1000, RELAY_CALL_RATE};
+/* Less than a node answers, so that strangers leave room for the coordinator's probes. */
+static const struct rate_limit ring_rate = {RELAY_RING_RATE, 1000, RELAY_RING_RATE};
 
 /* One socket, and the direction that reads from it. */
 struct end {
@@ -55,7 +57,7 @@ struct relay {
     struct relay_counters counters;
     struct circuit *first;
     struct rate_limit limit;
-    struct rate budget, callers[CALLERS];
+    struct rate budget, callers[CALLERS], callees[CALLERS];
     uint64_t secret, turn;
     size_t quantum;
     uint8_t buffer[QUANTUM_MAX];
@@ -215,12 +217,20 @@ static bool admits_caller(const struct circuit *c)
     return (c->known || rate_take(&r->callers[slot], call_rate, 1, clock_ticks())) && (r->counters.open <= RELAY_CIRCUITS || evict(c, false));
 }
 
+static bool may_ring(const struct circuit *c)
+{
+    struct relay *r = c->relay;
+    uint64_t node;
+    memcpy(&node, c->opening + 2, sizeof node);
+    return c->known || rate_take(&r->callees[(node * r->secret >> 54) % CALLERS], ring_rate, 1, clock_ticks());
+}
+
 static void ring(struct circuit *c)
 {
     const struct relay_options *o = &c->relay->options;
     uint32_t cnt = 0;
     for (const struct circuit *other = c->relay->first; other; other = other->next) cnt += same_node(other, c);
-    if ((cnt >= RELAY_NODE_CIRCUITS && !evict(c, true)) || RAND_bytes(c->token, sizeof c->token) != 1)
+    if (!may_ring(c) || (cnt >= RELAY_NODE_CIRCUITS && !evict(c, true)) || RAND_bytes(c->token, sizeof c->token) != 1)
         refuse(c, CIRCUIT_BUSY);
     else if (!o->call(o->self, c->opening + 2, c->token, &c->from))
         refuse(c, CIRCUIT_NO_RESERVATION);

@@ -12,6 +12,7 @@ enum {
     RELAY_KNOWN_CIRCUITS = 64,   /* of an address at which a registered participant was seen */
     RELAY_NODE_CIRCUITS = 64,    /* to one node */
     RELAY_CALL_RATE = 20,        /* a second, of one address */
+    RELAY_RING_RATE = 80,        /* calls a second to one node, of all strangers */
     RELAY_OPEN_MS = 5000,
     RELAY_IDLE_MS = 120000,
 };

@@ -15,7 +15,7 @@ struct way_request {
     enum connection_protocol protocol;
     struct identity *identity;
     struct dialer *dialer; /* for a way that dials in its turn */
-    void **shared;         /* the way's own state in this dialer: NULL at first, or what dialer_share gave */
+    void **shared;         /* the way's own state in this dialer: NULL at first */
 };
 
 /* What an attempt waits for, or how it ended. */

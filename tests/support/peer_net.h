@@ -35,6 +35,7 @@ struct peer_host {
     uint32_t uplink_mbit; /* 0: unlimited */
     bool fair;            /* its streams get equal shares of the uplink, as with TCP; otherwise the newest goes first */
     bool deaf;            /* it reads nothing */
+    bool drops_calls;     /* as a relay */
 };
 
 struct peer_packet {
@@ -201,6 +202,10 @@ static inline void peer_end_connect(struct peer_net *net, struct peer_end *e)
     e->connecting = false;
     if (!to->swarm) {
         swarm_closed(e->peer, "Connection refused");
+        return;
+    }
+    if (e->peer->is_probe && dsdn_equal32(e->peer->key, e->host->key.public_key)) { /* a call to itself through that relay */
+        if (!to->drops_calls) swarm_connected(e->peer, e->peer->key);
         return;
     }
     struct ip_port from = e->host->address;

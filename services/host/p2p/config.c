@@ -16,7 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-enum kind { TEXT, WORD, NUMBER, LIST, WORDS, KEYS, DAYS, HASH, HEADER, TIME, CHECKPOINT };
+enum kind { TEXT, WORD, NUMBER, LIST, WORDS, KEYS, DAYS, RATE, HASH, HEADER, TIME, CHECKPOINT };
 
 enum { SETTINGS = CONFIG_SETTINGS, SHARED = CONFIG_SETTINGS | CONFIG_NETWORK, ALL = SHARED | CONFIG_ADDED };
 
@@ -56,7 +56,7 @@ static const struct key {
     {"peers", "port_mapping", SETTINGS, WORD, AT(port_mapping), 0, "\"auto\", \"on\" or \"off\"", "\"auto\""},
     {"peers", "history", SETTINGS, DAYS, AT(history_days), CONFIG_DAYS_MAX, "a number of days from 1 to 36500, or \"all\"", NULL},
     {"peers", "serve_mbit", SETTINGS, NUMBER, AT(serve_mbit), CONFIG_RATE_MAX, NULL, "50"},
-    {"peers", "relay_mbit", SETTINGS, NUMBER, AT(relay_mbit), CONFIG_RATE_MAX, NULL, "20"},
+    {"peers", "relay_mbit", SETTINGS, RATE, AT(relay_mbit), CONFIG_RATE_MAX, "a number from 1 to 1000000, or \"off\"", "20"},
     {"peers", "strangers", SETTINGS, NUMBER, AT(strangers_kib), CONFIG_RATE_MAX, NULL, "16"},
     {"node", "zone", SETTINGS, TEXT, AT(zone), 255, NULL, NULL},
     {"node", "label", SETTINGS, TEXT, AT(label), 255, NULL, NULL},
@@ -171,6 +171,7 @@ static bool read_value(const struct key *k, const struct toml_item *item, void *
     struct ticket_header *header = field;
     bool string = item->type == TOML_IS_STRING, positive = item->type == TOML_IS_INTEGER && item->integer > 0;
     if (k->kind == DAYS && string && strcmp(item->string, "all") == 0) return *(uint32_t *)field = P2P_HISTORY_ALL, true;
+    if (k->kind == RATE && string && strcmp(item->string, "off") == 0) return *(uint32_t *)field = CONFIG_RATE_OFF, true;
     switch (k->kind) {
     case TEXT: return string && is_text(item->string, k->most);
     case WORD: return string && is_among(item->string, k->expected);
@@ -304,7 +305,9 @@ static void write_value(FILE *out, const struct key *k, const struct config *c)
     case CHECKPOINT: write_hash(out, &c->checkpoint.sequence, c->checkpoint.root); break;
     case TIME: (void)fprintf(out, "%llu", (unsigned long long)c->header.time_ms); break;
     default:
-        if (k->kind == DAYS && c->history_days == P2P_HISTORY_ALL)
+        if (k->kind == RATE && *(const uint32_t *)field == CONFIG_RATE_OFF)
+            write_string(out, "off");
+        else if (k->kind == DAYS && c->history_days == P2P_HISTORY_ALL)
             write_string(out, "all");
         else
             (void)fprintf(out, "%u", *(const uint32_t *)field);

@@ -10,6 +10,8 @@
 
 enum { CONFIG_MAX = 64 << 10, CONFIG_PATH_CAP = 4096, CONFIG_DAYS_MAX = 36500, CONFIG_RATE_MAX = 1000000 };
 
+#define CONFIG_RATE_OFF UINT32_MAX
+
 enum config_file { CONFIG_SETTINGS = 1, CONFIG_ADDED = 2, CONFIG_NETWORK = 4 };
 
 struct config_list {

@@ -109,12 +109,20 @@ static const char *check_key(void *self, const struct connection *c)
     return remote->way == WAY_RELAY && !dsdn_equal32(remote->key, peer->key) ? "it leads to another key" : NULL;
 }
 
-/* A probe asks whether anybody can connect.  UDP cannot tell, because it may pass a router on the way that our link has opened. */
+static bool is_own(const struct p2p *p, const uint8_t key[32])
+{
+    return dsdn_equal32(key, swarm_options(p->swarm)->key);
+}
+
+/* A probe asks whether anybody can connect.  UDP cannot tell, because it may pass a router on the way that our link has opened.
+ * A probe of our own key tests the relay at that address. */
 static void *dial(void *self, struct swarm_peer *peer, const char **why)
 {
     struct p2p *p = self;
     struct dial_options options = {
         .protocol = CONNECTION_PEER, .identity = p->identity, .ways = peer->is_probe ? PROBE_WAYS : 0, .check = check_key, .self = peer};
+    bool tests_relay = peer->is_probe && is_own(p, peer->key);
+    if (tests_relay) options.ways = 1 << WAY_RELAY;
     memcpy(options.key, peer->key, 32);
     struct dial *d = dial_new(p->dialer, &options);
     struct pipe *pipe = d ? add(p, dial_fd(d)) : NULL;
@@ -123,7 +131,10 @@ static void *dial(void *self, struct swarm_peer *peer, const char **why)
         dial_free(d);
         return NULL;
     }
-    dial_add_address(d, &peer->address, 0);
+    if (tests_relay)
+        dial_add_relay(d, (const uint8_t[32]){0}, &peer->address);
+    else
+        dial_add_address(d, &peer->address, 0);
     pipe->dial = d;
     pipe->peer = peer;
     pipe->relays_ms = peer->is_probe || peer->is_short ? UINT64_MAX : clock_ticks() + RELAYS_AFTER_MS;
@@ -164,7 +175,8 @@ struct swarm_transport pipes_transport(struct p2p *p)
 static void accept_pipe(struct p2p *p, struct connection *c, bool is_guest)
 {
     const struct connection_remote *from = connection_remote(c);
-    struct pipe *pipe = add(p, connection_fd(c));
+    bool is_relayed = from->way == WAY_RELAY;
+    struct pipe *pipe = is_relayed && is_own(p, from->key) ? NULL : add(p, connection_fd(c));
     if (!pipe) {
         connection_close(c);
         return;
@@ -172,7 +184,10 @@ static void accept_pipe(struct p2p *p, struct connection *c, bool is_guest)
     pipe->connection = c;
     pipe->state = PIPE_OPEN;
     pipe->peer = is_guest ? guests_accept(p->guests, pipe, &from->address) : swarm_accept(p->swarm, pipe, from->key, &from->address);
-    if (!pipe->peer) close_pipe(p, pipe);
+    if (!pipe->peer)
+        close_pipe(p, pipe);
+    else if (is_relayed)
+        swarm_relayed(pipe->peer);
 }
 
 void pipes_accept(void *self, struct connection *c)
@@ -225,6 +240,7 @@ static void advance_dial(struct pipe *pipe)
         return;
     }
     pipe->state = PIPE_OPEN;
+    if (connection_remote(pipe->connection)->way == WAY_RELAY) swarm_relayed(pipe->peer);
     swarm_connected(pipe->peer, connection_remote(pipe->connection)->key);
 }
 

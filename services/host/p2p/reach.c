@@ -4,6 +4,7 @@
 #include "roles/authority/repair.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "services/host/p2p/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -120,8 +121,11 @@ static uint16_t announced_port(const char *address)
 
 static int open_reach(struct p2p *p, struct dsdn_error *error)
 {
-    const struct relay_options relay = {.loop = &p->loop, .mbit = p->options.relay_mbit, .call = call, .is_known = p2p_is_known, .self = p};
+    bool is_off = p->options.relay_mbit == CONFIG_RATE_OFF;
+    const struct relay_options relay = {.loop = &p->loop, .mbit = is_off ? 0 : p->options.relay_mbit, .call = call, .is_known = p2p_is_known, .self = p};
     const struct reach_options reach = {.port = announced_port(p->options.address),
+                                        .refuses_reservations = is_off,
+                                        .tests_relays = !p->options.ways || p->options.ways >> WAY_RELAY & 1,
                                         .is_registered = is_registered,
                                         .changed = on_changed,
                                         .called = on_called,

@@ -11,6 +11,7 @@ static struct peer_net *net;
 static struct reach *reaches[HOSTS];
 static const struct peer_host *unregistered;
 static uint32_t calls, lacks;
+static bool refusing;
 static struct ip_port last_caller;
 static const uint8_t token[REACH_TOKEN_LEN] = {7};
 
@@ -36,7 +37,8 @@ static void on_lacks(void *self)
 
 static struct peer_host *add_at(const char *address)
 {
-    const struct reach_options options = {.is_registered = is_registered, .called = on_called, .lacks_relay = on_lacks};
+    const struct reach_options options = {
+        .refuses_reservations = refusing, .tests_relays = true, .is_registered = is_registered, .called = on_called, .lacks_relay = on_lacks};
     struct peer_host *h = peer_net_add(net, address, NULL);
     assert_int_equal(reach_open(h->swarm, &options, &reaches[net->host_cnt - 1], NULL), 0);
     h->user = reaches[net->host_cnt - 1];
@@ -112,6 +114,44 @@ static void a_closed_port_gets_two_relays_and_replaces_them(void **unused)
     reach_punched(h->user);
     peer_net_run(net, 200);
     assert_int_equal(status(h)->state, REACH_PUNCHED);
+}
+
+static void a_relay_that_drops_calls_is_replaced(void **unused)
+{
+    (void)unused;
+    const struct peer_host *h = add(true, PUBLIC_HOSTS);
+    peer_net_run(net, 15000);
+    struct peer_host *selfish = relay_of(h, 0), *honest = relay_of(h, 1);
+    selfish->drops_calls = true;
+    for (int i = 0; i < 3; i++) {
+        peer_net_run(net, 90000);
+        assert_true(status(h)->relay_cnt == 2 && relay_of(h, 0) == honest && relay_of(h, 1) != selfish);
+        assert_null(reach_reserved(selfish->user, h->key.public_key));
+    }
+}
+
+static void the_only_relay_gets_another_chance(void **unused)
+{
+    (void)unused;
+    const struct peer_host *h = add(true, 1);
+    net->hosts[0]->drops_calls = true;
+    peer_net_run(net, 75000);
+    assert_true(status(h)->state == REACH_UNREACHABLE && lacks > 0);
+    net->hosts[0]->drops_calls = false;
+    peer_net_run(net, 45000);
+    assert_int_equal(status(h)->state, REACH_RELAYED);
+}
+
+static void relaying_can_be_turned_off(void **unused)
+{
+    (void)unused;
+    refusing = true;
+    struct peer_host *off = add(false, PUBLIC_HOSTS);
+    refusing = false;
+    struct peer_host *h = add(true, 0);
+    assert_non_null(peer_net_link(h, off));
+    peer_net_run(net, 60000);
+    assert_true(status(off)->state == REACH_DIRECT && !status(off)->reservation_cnt && status(h)->state == REACH_UNREACHABLE);
 }
 
 static void a_mapping_counts_once_peers_have_used_it(void **unused)
@@ -232,6 +272,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {WITH_NET(three_peers_confirm_an_open_port_again_and_again),
                                        WITH_NET(a_closed_port_gets_two_relays_and_replaces_them),
+                                       WITH_NET(a_relay_that_drops_calls_is_replaced),
+                                       WITH_NET(the_only_relay_gets_another_chance),
+                                       WITH_NET(relaying_can_be_turned_off),
                                        WITH_NET(a_mapping_counts_once_peers_have_used_it),
                                        WITH_NET(a_new_address_is_checked_at_once),
                                        WITH_NET(a_neighbour_at_home_is_no_witness),

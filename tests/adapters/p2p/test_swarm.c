@@ -473,6 +473,18 @@ static void both_ends_keep_the_same_link(void **state)
     assert_true(peer_net_link(a_is_lower ? b : a, a_is_lower ? a : b)->outbound);
 }
 
+static void a_ban_spares_the_address_that_a_relay_reports(void **state)
+{
+    struct peer_host *a = host("11.1.0.1"), *b = host("11.2.0.1"), *neighbour = host("11.2.0.1:2");
+    struct swarm_peer *peer = peer_net_link(a, b);
+    (void)state;
+    swarm_relayed(peer);
+    swarm_ban(peer, "a false proof");
+    expect_end(b, BYE_BANNED, "a false proof");
+    assert_null(peer_net_link(b, a));
+    assert_non_null(peer_net_link(neighbour, a));
+}
+
 static void bans_cover_key_and_address_for_a_day(void **state)
 {
     struct peer_host *a = host("11.1.0.1"), *b = host("11.2.0.1"), *neighbour = host("11.2.0.1:2");
@@ -562,6 +574,7 @@ int main(void)
                                        TEST(strangers_share_the_history_budget_in_turns),
                                        TEST(both_ends_keep_the_same_link),
                                        TEST(bans_cover_key_and_address_for_a_day),
+                                       TEST(a_ban_spares_the_address_that_a_relay_reports),
                                        TEST(the_log_overrides_claims)};
     for (size_t i = 0; i < sizeof filler; i++) filler[i] = (uint8_t)(1 + i * 7 + i / 251);
     if (dsdn_sign_self_test(NULL)) return 1;

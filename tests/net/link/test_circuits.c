@@ -83,7 +83,7 @@ static int open_all(void **mbit)
         assert_int_equal(listener_open(&options, &n->answers.listener, NULL), 0);
         listener_handle(n->answers.listener, CONNECTION_RPC, take, NULL);
     }
-    dialer = dialer_new(0);
+    dialer = dialer_new(1 << WAY_RELAY);
     end_cnt[0] = end_cnt[1] = rings = 0;
     known = false;
     assert_true(ip_parse("11.1.0.1:4000", 0, &from));
@@ -208,6 +208,22 @@ static void strangers_cannot_lock_a_node(void **unused)
     for (uint64_t begun_ms = clock_ticks(); connection_read(ends[0][0], block, sizeof block) == 0;) turn(begun_ms);
 }
 
+static void strangers_leave_a_node_room_for_known_callers(void **unused)
+{
+    const uint8_t absent_node[32] = {5};
+    uint64_t begun_ms = clock_ticks();
+    (void)unused;
+    for (int i = 0; i < 2 * RELAY_RING_RATE; i++, from.ip[15]++) {
+        int fd = call_with(absent_node, "dsdn/1");
+        assert_true(receive(fd) == 2 && close(fd) == 0);
+    }
+    uint32_t of_strangers = rings;
+    assert_in_range(of_strangers, RELAY_RING_RATE, RELAY_RING_RATE + 1 + (clock_ticks() - begun_ms) * RELAY_RING_RATE / 1000);
+    known = true;
+    assert_string_equal(connect_to(absent_node), "the node has no reservation at this relay");
+    assert_int_equal(rings, of_strangers + 1);
+}
+
 static void carries_nothing_foreign(void **unused)
 {
     static const char http[] = "GET / HTTP/1.1\r\n\r\n";
@@ -250,6 +266,7 @@ static void shares_its_rate_between_nodes(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {AT(100000, carries_every_byte_between_the_two_keys), AT(20, says_why_there_is_no_circuit),
-                                       AT(20, strangers_cannot_lock_a_node), AT(20, carries_nothing_foreign), AT(4, shares_its_rate_between_nodes)};
+                                       AT(20, strangers_cannot_lock_a_node), AT(20, strangers_leave_a_node_room_for_known_callers),
+                                       AT(20, carries_nothing_foreign), AT(4, shares_its_rate_between_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

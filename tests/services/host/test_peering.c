@@ -77,7 +77,8 @@ static void every_key_has_an_effect(void **unused)
                      "dns_seeds = ['seed.example.org']\r\nstatic_peers = ['10.0.0.1', # a comment\r\n'10.0.0.2:7']\r\npeers_file = 'book'\r\n"
                      "max_outbound_connections = 3\r\nmax_inbound_connections = 4\r\ndns_resolve_timeout_secs = 5\r\npeer_connect_timeout_secs = 6\r\n"
                      "[network]\ngenesis = '" ONES "'\ntrusted_header = '9:" TWOS "'\ncheckpoint = '8:" ONES "'\nvalidators = ['" TWOS "']\n"
-                     "[peers]\nhost = '10.0.0.9'\naddress = 'me.example.org'\nhistory = 'all'\nserve_mbit = 7\nstrangers = 8\n");
+                     "[peers]\nhost = '10.0.0.9'\naddress = 'me.example.org'\nhistory = 'all'\nserve_mbit = 7\nstrangers = 8\n"
+                     "relay_mbit = 'off'\n");
     assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.join = NULL}), 0);
     struct p2p_options o = peering_p2p_options(&g, NULL);
     assert_true(g.joined && o.role == ROLE_STORAGE && o.class_ == CLASS_DATACENTER && o.genesis[31] == 0x11);
@@ -88,7 +89,7 @@ static void every_key_has_an_effect(void **unused)
     assert_string_equal(o.static_peers[1], "10.0.0.2:7");
     assert_string_equal(o.peers_file, "book");
     assert_true(!o.dns_seeds[1] && !o.static_peers[2] && o.outbound_max == 3 && o.inbound_max == 4 && o.dns_ms == 5000 && o.connect_ms == 6000);
-    assert_true(o.history_days == P2P_HISTORY_ALL && o.serve_mbit == 7 && o.strangers_kib == 8);
+    assert_true(o.history_days == P2P_HISTORY_ALL && o.serve_mbit == 7 && o.strangers_kib == 8 && o.relay_mbit == CONFIG_RATE_OFF);
     struct follower_options f = trust((struct follower_options){.url = NULL});
     assert_true(f.pin_height == 9 && f.pin_hash[0] == 0x22 && f.start.pinned.sequence == 8 && f.start.pinned.root[0] == 0x11);
     assert_true(f.start.validator_cnt == 1 && f.start.validators[0][31] == 0x22 && f.start.whole_history);
