@@ -260,8 +260,12 @@ static void on_tick(void *self)
     uint64_t now_ms = swarm_now(r->swarm);
     if (!r->check.open && now_ms >= r->check_ms) start_check(r);
     bool wanted = r->verdict == VERDICT_CLOSED && reach_is_registered(r, swarm_options(r->swarm)->key);
-    r->status.state = state_of(r, keep_reservations(r, wanted));
-    r->status.why = r->status.state != REACH_UNREACHABLE ? NULL : wanted ? "no peer has agreed to relay" : "relays serve only registered nodes";
+    bool asking = keep_reservations(r, wanted);
+    r->status.state = state_of(r, asking);
+    if (r->status.state != REACH_UNREACHABLE)
+        r->status.why = NULL;
+    else if (!asking || !r->status.why) /* A node that has just been registered waits for the answers before it reports a fault. */
+        r->status.why = wanted ? "no peer has agreed to relay" : "relays serve only registered nodes";
     (void)reach_serve_count(r);
     if (!wanted || r->status.relay_cnt == PEER_RECORD_RELAYS) {
         r->lacking_ms = now_ms;

@@ -484,7 +484,7 @@ static const struct cli_command commands[] = {
      "peers list [--role ROLE] [--class CLASS]\npeers stats|roles|invite|check|dump|reset\npeers add [KEY@]HOST[:PORT]\n"
      "peers add-seed NAME[:PORT]\npeers why [KEY|IP]\npeers find KEY\npeers services [NAME]\npeers holders HASH",
      "Shows and changes the peers of a daemon, or of the home.  `invite` prints a ticket for --join.  `check` connects to each seed\n"
-     "and static peer, and to the daemon's own port.  `why` shows why links and attempts ended.  `dump` prints the address book as\n"
+     "and static peer, and says how the daemon is reached.  `why` shows why links and attempts ended.  `dump` prints the address book as\n"
      "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.  `find` looks up the addresses\n"
      "and relays of a key in the DHT, and `services` who offers a service.  `holders` lists the nodes that store a public file.",
      command_peers},

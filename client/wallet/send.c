@@ -368,8 +368,10 @@ int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_
     dsdn_text_key(d->report.json, "repeated");
     dsdn_text_bool(d->report.json, repeated);
     if (!repeated) return close_wallet(&w, carry_out(&w, &plan, terms, d, error));
-    agent_warn(a, "%s", order->request.reference ? TR(a, "a payment with this reference was made already; nothing more was sent")
-                                                 : TR(a, "an interrupted command has done this already; nothing more was sent.  Run it once more to do it again"));
+    if (order->request.reference)
+        agent_warn(a, "%s", TR(a, "a payment with this reference was made already; nothing more was sent"));
+    else
+        agent_warn(a, "%s", TR(a, "an earlier command (interrupted, or with --wait soft) has done this already; nothing more was sent.  Run it once more to do it again"));
     report_outcome(&d->report, &w.tx);
     if (!d->dry_run) acknowledge(&w, d->report.out);
     return close_wallet(&w, DSDN_OK);

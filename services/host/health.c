@@ -10,6 +10,7 @@ enum {
     SILENT_POLLS = 5,     /* ... for so many questions, is away */
     STILL_INTERVALS = 10, /* a chain without a block for so many times the usual is standing still, but ... */
     STILL_LEAST_MS = 15000,   /* ... not before */
+    STILL_PEERS_MS = 30000,   /* the same for peers, which announce empty blocks only about every 18 s */
     STILL_UNKNOWN_MS = 90000, /* when no two blocks were seen yet */
     PASSING_MS = 3000,        /* what is over sooner is not told: a lock after a restart */
     CLOCK_SECONDS = 60,       /* that clocks may differ */
@@ -63,10 +64,10 @@ void health_because(struct health *h, const char *code, const char *advice, cons
     va_end(args);
 }
 
-static uint64_t still_after(const struct health *h)
+static uint64_t still_after(const struct health *h, bool from_peers)
 {
-    uint64_t usual = STILL_INTERVALS * h->interval_ms;
-    return !usual ? STILL_UNKNOWN_MS : usual < STILL_LEAST_MS ? STILL_LEAST_MS : usual;
+    uint64_t usual = STILL_INTERVALS * h->interval_ms, least = from_peers ? STILL_PEERS_MS : STILL_LEAST_MS;
+    return !usual ? STILL_UNKNOWN_MS : usual < least ? least : usual;
 }
 
 void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_da *da)
@@ -122,7 +123,7 @@ bool health_reads(struct health *h, const struct health_view *v)
     else if (h->head && h->head < v->read)
         health_because(h, "NODE_BEHIND", t->still_advice, "%s %llu, but this log has been read up to %llu", t->behind,
                        (unsigned long long)h->head, (unsigned long long)v->read);
-    else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
+    else if (h->head && near && v->now_ms - h->head_ms > still_after(h, v->da->from_peers))
         health_because(h, "NO_NEW_BLOCKS", t->still_advice, "%s no block above %llu for %llu s", t->still,
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up || !near)

@@ -206,7 +206,10 @@ static void only_registered_nodes_get_a_relay(void **unused)
     peer_net_run(net, 200);
     assert_null(reach_reserved(net->hosts[0]->user, h->key.public_key));
     unregistered = NULL;
-    peer_net_run(net, 2000);
+    for (uint32_t ms = 0; ms < 2000; ms += 5) {
+        peer_net_run(net, 5);
+        if (status(h)->why) assert_string_equal(status(h)->why, "relays serve only registered nodes");
+    }
     assert_int_equal(status(h)->state, REACH_RELAYED);
 }
 
