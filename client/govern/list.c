@@ -13,7 +13,7 @@ static void put_shown(struct dsdn_text *t, const uint8_t *bytes, size_t len)
 {
     char copy[DESCRIPTION_MAX];
     if (!len) return;
-    for (size_t i = 0; i < len; i++) copy[i] = bytes[i] == '\t' ? ' ' : (char)bytes[i];
+    for (size_t i = 0; i < len; i++) copy[i] = (char)(bytes[i] == '\t' ? ' ' : bytes[i]);
     dsdn_text_put(t, copy, dsdn_shown(copy, len));
 }
 

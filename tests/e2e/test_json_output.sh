@@ -131,10 +131,11 @@ clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -
 answers 0 '.steps_max > 0 and (.run_cost_max | units)' dsdn estimate words.wasm --json
 answers 0 '.output == "3 words, 3 in all\n" and .exit_code == 0 and .succeeded' dsdn run words.wasm --local --input text --json
 answers 6 '.exit_code == null and .failure.code == "INCOMPLETE"' dsdn run words.wasm --local --steps 10 --json
-answers 0 '.workload.state == "done" and .workload.steps == .steps and .output_file == "counted" and [$a.audit.subjects[].table] == ["workload", "receipt"]' \
+answers 0 '.workload.state == "done" and .workload.steps == .steps and .output_file == "counted" and [$a.audit.subjects[].table] == ["workload", (select(.workload.receipt) | "receipt")]' \
     dsdn run words.wasm --input text -o counted --json
 workload=$(detail .workload.id)
-receipt=$(detail .workload.receipt)
+billed() { receipt=$(dsdn status "$workload" --json | jq -er .details.receipt); } # the node may report its usage in a later batch
+await billed || fail "the workload has no receipt"
 answers 0 '.output == "3 words, 3 in all\n"' dsdn result "$workload" --json
 answers 0 '(.log | type) == "string" and (.workload.id | hex)' dsdn logs "$workload" --json
 answers 0 '.workloads | length == 1 and .[0].program == "words.wasm"' dsdn status --json

@@ -67,7 +67,10 @@ s3 files -X PUT
 s3 files/file -T file
 copy 0 oci:image docker://s3.lab:45876/team/app:v1
 await on office curl -sf -o ready -m "$patience" --cacert tls/cert.pem https://s3.lab:45875/ready || fail "not ready: $(tail -3 s3.log)"
-[ "$(on s3 ss -Hltun | awk '{ print $5 }' | sort | xargs)" = "0.0.0.0:45875 0.0.0.0:45876" ] || fail "it listens on: $(on s3 ss -Hltun)"
+[ "$(on s3 ss -Hltn | awk '{ print $4 }' | sort | xargs)" = "0.0.0.0:45875 0.0.0.0:45876" ] || fail "it listens on: $(on s3 ss -Hltn)"
+# Outgoing QUIC connections share one UDP socket, on a port that the kernel chooses.
+read -r lowest _ < <(on s3 cat /proc/sys/net/ipv4/ip_local_port_range)
+on s3 ss -Hlun | awk -v lowest="$lowest" '{ sub(/.*:/, "", $4) } NR > 1 || $4 + 0 < lowest { exit 1 }' || fail "it has bound: $(on s3 ss -Hlun)"
 ends 28 on node curl -s --connect-timeout 0.3 --cacert tls/cert.pem https://10.0.0.2:45876/v2/
 ends 0 on s3 nft list table inet dsdn_closed
 ! file_has "counter packets 0 " out || fail "the firewall has dropped nothing"

@@ -161,7 +161,7 @@ static void routine_duties_leave_forced_inclusion(void **unused)
 static void a_transaction_fits_one_free_step(void **unused)
 {
     struct dsdn_duty d = duty(1, false);
-    struct dsdn_outgoing out;
+    struct dsdn_outgoing out = {0};
     (void)unused;
     open_with(NULL, 0);
     dsdn_outbox_turn(box, &view);

@@ -113,11 +113,12 @@ static void start_up(void)
 /* The thread takes no signals. */
 static bool start_thread(struct quic *q)
 {
-    sigset_t every, old;
+    sigset_t every;
+    pthread_attr_t attributes;
     (void)sigfillset(&every);
-    (void)pthread_sigmask(SIG_SETMASK, &every, &old);
-    int failed = pthread_create(&q->thread, NULL, run, q);
-    (void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (pthread_attr_init(&attributes)) return false;
+    bool failed = pthread_attr_setsigmask_np(&attributes, &every) || pthread_create(&q->thread, &attributes, run, q);
+    (void)pthread_attr_destroy(&attributes);
     return !failed;
 }
 
