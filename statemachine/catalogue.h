@@ -254,6 +254,12 @@ static inline bool dsdn_v4(const struct dsdn_context *c)
     return c->version >= DSDN_PROTOCOL(4, 0, 0);
 }
 
+/* dsdn_v5: the same for version 5.0.0. */
+static inline bool dsdn_v5(const struct dsdn_context *c)
+{
+    return c->version >= DSDN_PROTOCOL(5, 0, 0);
+}
+
 /* dsdn_parameter returns the value of a governable parameter, or its default (log/parameters.def): in force for this
  * batch. DSDN_SETTING(s, attest_every) spells it short. */
 static inline int64_t dsdn_parameter(const struct dsdn_state *s, uint32_t index)

@@ -5,7 +5,7 @@
 #include "statemachine/table.h"
 
 #define DSDN_STATE_TABLES_MAX     255u /* numbers of tables are u8 where memory counts */
-#define DSDN_STATE_PARAMETERS_MAX 128u
+#define DSDN_STATE_PARAMETERS_MAX 192u
 
 struct dsdn_state {
     struct dsdn_table tables[DSDN_STATE_TABLES_MAX];

@@ -97,7 +97,7 @@ dsdn_outcome dsdn_reduce_upgrade_adopted(struct dsdn_context *c, const struct ds
     struct dsdn_state *s = c->state;
     uint64_t version = DSDN_PROTOCOL(e->major, 0, 0);
     if (dsdn_head(s)->founder_m) return DSDN_RESULT(NOT_AUTHORISED);
-    if (e->major != (c->event_version == 1 ? 3 : 4)) return DSDN_UNMET(UPGRADE_UNKNOWN);
+    if (e->major != c->event_version + 2) return DSDN_UNMET(UPGRADE_UNKNOWN);
     if (c->version >= version || s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return DSDN_RESULT(NO_EFFECT);
 
     uint8_t key[16];
