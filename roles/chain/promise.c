@@ -80,5 +80,9 @@ bool dsdn_units_promised(const struct dsdn_state *s, uint64_t *sum)
         if (dsdn_table_live(games, i) && !add(sum, dsdn_game_at(s, i)->bond)) return false;
     for (uint32_t i = 0; i < s->tables[dsdn_TABLE_proposal].row_end; i++)
         if (dsdn_table_live(&s->tables[dsdn_TABLE_proposal], i) && !add(sum, dsdn_proposal_at(s, i)->deposit)) return false;
+    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_quote].row_end; i++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_quote], i) && !add(sum, dsdn_quote_at(s, i)->escrow)) return false;
+    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_contract].row_end; i++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_contract], i) && !add(sum, dsdn_contract_at(s, i)->escrow)) return false;
     return true;
 }

@@ -2,6 +2,8 @@
  * feature level 0 nothing is staked, so a registered node is Pending until NodeStatusSet lets it in. */
 #include "roles/economy/effects.h"
 #include "roles/registry/queries.h"
+#include "roles/book/effects.h"
+#include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/effects.h"
@@ -242,7 +244,8 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     if (there == DSDN_UNMET(NODE_BANNED) && dsdn_v3(c) && dsdn_node_at(s, row)->replica_cnt) there = DSDN_RESULT(OK);
     if (there) return there;
     uint64_t last = dsdn_node_at(s, row)->last_seen_ms;
-    if (last && c->time_ms - last < (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms))
+    if (last && c->time_ms - last < (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms) &&
+        !dsdn_book_awaits_heartbeat(s, e->node_id, dsdn_clock(c)))
         return DSDN_RESULT(LIMIT);
 
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
@@ -257,6 +260,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     h->applied_seq = e->applied_seq;
     memcpy(h->applied_root, e->applied_root, 32);
     if (dsdn_v4(c)) dsdn_service_heartbeat(s, row);
+    if (dsdn_v5(c)) dsdn_book_heartbeat(c, e->node_id);
     return DSDN_RESULT(OK);
 }
 

@@ -25,7 +25,8 @@ static dsdn_outcome form_refusal(const struct dsdn_state *s, const struct dsdn_e
 {
     const struct dsdn_parameter_desc *rule = dsdn_parameter_rule(e->key.bytes, e->key.len);
     if (!rule || rule->since > dsdn_head(s)->version) return DSDN_UNMET(PARAMETER_UNKNOWN);
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_day_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_governance_start])
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_day_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_governance_start] ||
+        rule == &dsdn_parameters[DSDN_PARAMETER_contract_hour_ms])
         return DSDN_UNMET(PARAMETER_FIXED);
     if (e->effective < height) return DSDN_UNMET(HEIGHT_PAST);
     return e->new_value < rule->least || e->new_value > rule->most ? DSDN_UNMET(PARAMETER_RANGE) : DSDN_RESULT(OK);

@@ -1,0 +1,53 @@
+/* book.h: what the files of the order book share. */
+#ifndef DSDN_ROLES_BOOK_BOOK_H
+#define DSDN_ROLES_BOOK_BOOK_H
+
+#include "roles/amount.h"
+#include "roles/book/queries.h"
+#include "roles/reducers.h"
+
+static inline uint64_t dsdn_book_least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- match.c ---- */
+
+/* The rows that a new offer or order meets, best first.  Each is filled or removed, so none can stand in the way twice. */
+struct dsdn_matches {
+    struct {
+        uint32_t row;
+        uint8_t slots; /* 0: the row can no longer trade, and is removed */
+    } list[DSDN_BOOK_ROWS];
+    uint32_t cnt;
+    bool more; /* slots are left, and another row would match */
+};
+
+/* dsdn_quote_sort sets the columns shelf and rank from the others. */
+void dsdn_quote_sort(struct dsdn_row_quote *q);
+
+/* dsdn_book_match finds the rows for a quote that is not in the book.  `node` is zero, or the only node whose offers count. */
+void dsdn_book_match(const struct dsdn_state *s, const struct dsdn_row_quote *q, const uint8_t node[32], uint64_t time_ms,
+                     struct dsdn_matches *out);
+
+/* dsdn_seller_refusal: why this node cannot sell now, or OK. */
+dsdn_outcome dsdn_seller_refusal(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
+
+/* ---- contract.c ---- */
+
+/* dsdn_seller_add adds to the counts of a node that has a row `seller`, and erases the row when nothing is offered or sold. */
+void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], bool programs, int offered, int sold);
+
+/* dsdn_contract_begin moves slots of an offer and an order into a new contract, with its price from the order's escrow.  Needs room
+ * for 1 contract and 1 deadline. */
+void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, struct dsdn_row_quote *order, uint8_t slots, uint64_t price);
+
+/* ---- service.c ---- */
+
+/* dsdn_tier_allowed: how many windows of a contract of this length may fail. */
+uint16_t dsdn_tier_allowed(uint8_t tier, uint16_t hours);
+
+/* dsdn_contract_elapsed: the number of its windows that are over at a reading. */
+uint32_t dsdn_contract_elapsed(const struct dsdn_row_contract *k, uint64_t reading);
+
+#endif

@@ -1,0 +1,137 @@
+/* contract.c: a contract from the match to its last payment (docs/formats/v5-book.md, "Contracts"). */
+#include "log/hash.h"
+#include "roles/book/book.h"
+#include "roles/book/effects.h"
+#include "roles/chain/effects.h"
+#include "roles/receipts/effects.h"
+
+enum { BY_NODE, BY_BUYER };
+
+void dsdn_contracts_of_node(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t node[32])
+{
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_contract], BY_NODE, node, 32);
+}
+
+void dsdn_contracts_of_buyer(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t buyer[32])
+{
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_contract], BY_BUYER, buyer, 32);
+}
+
+uint64_t dsdn_contract_ends(const struct dsdn_row_contract *k)
+{
+    return dsdn_capped_add(k->begun_ms, dsdn_capped_mul(k->window_ms, DSDN_CONTRACT_WINDOWS * k->hours));
+}
+
+void dsdn_seller_add(struct dsdn_state *s, const uint8_t node[32], bool programs, int offered, int sold)
+{
+    uint32_t row = dsdn_seller_find(s, node);
+    if (row == DSDN_NO_ROW) return; /* a checkpoint made up the offer or the contract */
+    struct dsdn_row_seller *seller = dsdn_seller_edit(s, row);
+    seller->offered = (uint8_t)(seller->offered + offered);
+    seller->sold = (uint8_t)(seller->sold + sold);
+    if (programs) seller->programs = (uint8_t)(seller->programs + offered + sold);
+    if (!seller->offered && !seller->sold) dsdn_seller_erase(s, row);
+}
+
+static uint64_t price_of_hours(const struct dsdn_row_contract *k, uint32_t hours)
+{
+    return dsdn_capped_mul((uint64_t)k->slots * hours, k->price);
+}
+
+void dsdn_contract_begin(struct dsdn_context *c, struct dsdn_row_quote *offer, struct dsdn_row_quote *order, uint8_t slots, uint64_t price)
+{
+    struct dsdn_state *s = c->state;
+    uint8_t message[72], key[32];
+    memcpy(message, offer->quote, 32);
+    memcpy(message + 32, order->quote, 32);
+    dsdn_store64(message + 64, c->ordinal);
+    dsdn_tagged("dsdn/contract/5", message, sizeof message, key);
+    if (dsdn_contract_find(s, key) != DSDN_NO_ROW) return; /* a checkpoint made it up */
+
+    struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, dsdn_contract_insert(s, key));
+    memcpy(k->node, offer->owner, 32);
+    memcpy(k->buyer, order->owner, 32);
+    memcpy(k->order_key, order->quote, 32);
+    k->programs = order->programs;
+    k->tier = order->tier;
+    k->slots = slots;
+    k->hours = order->hours;
+    k->allowed = dsdn_tier_allowed(k->tier, k->hours);
+    k->price = price;
+    k->window_ms = dsdn_whole(DSDN_SETTING(s, contract_hour_ms)) / DSDN_CONTRACT_WINDOWS;
+    k->begun_ms = dsdn_clock(c);
+    k->escrow = dsdn_book_least(price_of_hours(k, k->hours), order->escrow);
+    order->escrow -= k->escrow;
+    order->slots -= slots;
+    offer->slots -= slots;
+    dsdn_seller_add(s, k->node, k->programs, -slots, slots);
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, key, 32);
+}
+
+dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct dsdn_ev_contract_collected *e)
+{
+    struct dsdn_state *s = c->state;
+    struct dsdn_receipt_place place;
+    uint32_t row = dsdn_contract_find_hashed(s, e->contract, c->hash[0]);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
+    const struct dsdn_row_contract *known = dsdn_contract_at(s, row);
+    if (!dsdn_equal32(c->author, known->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    const struct dsdn_contract_standing standing = dsdn_contract_standing(known, dsdn_clock(c));
+    if (!standing.due) return DSDN_RESULT(NO_EFFECT);
+    dsdn_receipt_place(c, known->contract, known->node, &place);
+    if (!dsdn_receipt_free(s, &place)) return DSDN_RESULT(LIMIT);
+
+    struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
+    const struct dsdn_receipt_made made = {.kind = DSDN_RECEIPT_COMPUTE,
+                                           .workload = k->contract,
+                                           .node = k->node,
+                                           .payer = k->buyer,
+                                           .reward = standing.due,
+                                           .since_ms = c->time_ms};
+    dsdn_receipt_make(c, &place, &made, &k->escrow);
+    k->collected += standing.due;
+    k->billed = (uint16_t)(standing.windows / DSDN_CONTRACT_WINDOWS);
+    return DSDN_RESULT(OK);
+}
+
+/* Column allowed stays as it is: otherwise a buyer could turn the failures so far into a breach. */
+dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct dsdn_ev_contract_cancelled *e)
+{
+    struct dsdn_state *s = c->state;
+    uint32_t row = dsdn_contract_find_hashed(s, e->contract, c->hash[0]);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
+    const struct dsdn_row_contract *known = dsdn_contract_at(s, row);
+    if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
+    uint32_t hours = dsdn_contract_elapsed(known, dsdn_clock(c)) / DSDN_CONTRACT_WINDOWS + 1;
+    if (hours >= known->hours) return DSDN_RESULT(NO_EFFECT);
+
+    struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
+    dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
+    dsdn_units_free(s, &k->escrow, k->buyer, dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow));
+    k->hours = (uint16_t)hours;
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
+    return DSDN_RESULT(OK);
+}
+
+void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
+{
+    struct dsdn_state *s = c->state;
+    uint32_t row = dsdn_contract_find(s, subject);
+    if (row == DSDN_NO_ROW || dsdn_contract_at(s, row)->state != DSDN_CONTRACT_RUNNING) return;
+    dsdn_contract_busy(s, subject, -dsdn_contract_at(s, row)->busy);
+    struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, row);
+    k->state = dsdn_contract_standing(k, UINT64_MAX).breached ? DSDN_CONTRACT_BREACHED : DSDN_CONTRACT_FULFILLED;
+    dsdn_units_free(s, &k->escrow, k->buyer, k->escrow - dsdn_contract_standing(k, UINT64_MAX).due);
+    dsdn_seller_add(s, k->node, k->programs, 0, -k->slots);
+    dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)), DSDN_DEADLINE_contract_gone, subject, 32);
+}
+
+void dsdn_fire_contract_gone(struct dsdn_context *c, const uint8_t subject[72])
+{
+    uint32_t row = dsdn_contract_find(c->state, subject);
+    if (row == DSDN_NO_ROW) return;
+    struct dsdn_row_contract *k = dsdn_contract_edit(c->state, row);
+    dsdn_units_free(c->state, &k->escrow, k->buyer, k->escrow);
+    dsdn_contract_erase(c->state, row);
+}

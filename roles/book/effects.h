@@ -1,0 +1,17 @@
+/* effects.h: what heartbeats and workloads do to contracts.  None of these needs room for a row, and none does anything to a
+ * contract that is not running. */
+#ifndef DSDN_ROLES_BOOK_EFFECTS_H
+#define DSDN_ROLES_BOOK_EFFECTS_H
+
+#include "roles/reducers.h"
+
+/* dsdn_book_heartbeat counts for the current window of each contract of a node that takes work. */
+void dsdn_book_heartbeat(struct dsdn_context *c, const uint8_t node[32]);
+
+/* A workload of a contract takes one of its slots (1), or leaves it (-1). */
+void dsdn_contract_busy(struct dsdn_state *s, const uint8_t contract[32], int more);
+
+/* dsdn_contract_missed fails the current window: the node let a workload become due without a word. */
+void dsdn_contract_missed(struct dsdn_context *c, const uint8_t contract[32]);
+
+#endif

@@ -1,0 +1,140 @@
+/* match.c: finds the rows of the book that a new offer or order meets (docs/formats/v5-book.md, "Matching").
+ *
+ * The index has a shelf for each side, class, tier and term.  Every row on the shelves that a quote looks at suits it in all but the
+ * price, so nobody can hide the book behind rows that cannot be filled. */
+#include "roles/book/book.h"
+#include "roles/chain/queries.h"
+#include "roles/registry/queries.h"
+
+enum { BY_PRIORITY, BY_OWNER };
+enum { TERMS = 4, SHELF_SIDE = 128, SHELF_PROGRAMS = 16, SHELF_TIER = 4 };
+
+static const uint16_t term_hours[TERMS] = {1, 24, 168, DSDN_BOOK_HOURS_MAX};
+
+static uint32_t term_of(uint16_t hours)
+{
+    uint32_t term = 0;
+    while (term < TERMS - 1 && hours > term_hours[term]) term++;
+    return term;
+}
+
+uint16_t dsdn_book_term(uint16_t hours)
+{
+    return term_hours[term_of(hours)];
+}
+
+static uint8_t shelf_of(const struct dsdn_row_quote *q, bool order, uint32_t term)
+{
+    return (uint8_t)(SHELF_SIDE * order + SHELF_PROGRAMS * q->programs + SHELF_TIER * q->tier + term);
+}
+
+void dsdn_quote_sort(struct dsdn_row_quote *q)
+{
+    q->shelf = shelf_of(q, q->side, term_of(q->hours));
+    q->rank = q->side == DSDN_QUOTE_ORDER ? UINT64_MAX - q->price : q->price;
+}
+
+void dsdn_quotes_of_side(struct dsdn_walk *w, const struct dsdn_state *s, enum dsdn_quote_side side, bool programs, enum dsdn_tier tier,
+                         uint16_t hours)
+{
+    const struct dsdn_row_quote like = {.programs = programs, .tier = (uint8_t)tier};
+    uint8_t shelf = shelf_of(&like, side == DSDN_QUOTE_ORDER, term_of(hours));
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_quote], BY_PRIORITY, &shelf, 1);
+}
+
+void dsdn_quotes_of_owner(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t owner[32])
+{
+    dsdn_walk_begin(w, &s->tables[dsdn_TABLE_quote], BY_OWNER, owner, 32);
+}
+
+dsdn_outcome dsdn_seller_refusal(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+{
+    uint32_t row = dsdn_node_find(s, node);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (n->status != DSDN_NODE_ACTIVE || n->retiring) return DSDN_UNMET(NODE_STATUS);
+    dsdn_outcome papers = dsdn_gate_papers(n->tls_not_after, n->binding_expiry, time_ms);
+    if (papers) return papers;
+    return dsdn_market_admits(s, n->operator) ? DSDN_RESULT(OK) : DSDN_UNMET(MARKET_UNLISTED);
+}
+
+/* Only a relation that both wallets have signed counts.  Anybody can create the others, and could clear the book so. */
+static bool can_trade(const struct dsdn_state *s, const uint8_t node[32], const uint8_t buyer[32], uint64_t time_ms)
+{
+    if (dsdn_seller_refusal(s, node, time_ms) || !dsdn_market_admits(s, buyer)) return false;
+    return !(dsdn_chain_affinity(s, dsdn_node_at(s, dsdn_node_find(s, node))->operator, buyer) & DSDN_AFFINE_SAME_OWNER);
+}
+
+/* The first row of each of some lists that are in order of priority.  A node has at most 16 offers, and each is a list of its own. */
+struct heads {
+    uint32_t rows[DSDN_BOOK_ROWS], cnt;
+    struct dsdn_walk walks[TERMS];
+    bool walking;
+};
+
+/* An offer suits the orders of its term and of shorter ones. */
+static void heads_of_shelves(struct heads *h, const struct dsdn_state *s, const struct dsdn_row_quote *q)
+{
+    bool order = q->side == DSDN_QUOTE_ORDER;
+    uint32_t own = term_of(q->hours);
+    h->walking = true;
+    h->cnt = 0;
+    for (uint32_t term = order ? own : 0; term <= (order ? TERMS - 1 : own); term++, h->cnt++) {
+        uint8_t shelf = shelf_of(q, !order, term);
+        dsdn_walk_begin(&h->walks[h->cnt], &s->tables[dsdn_TABLE_quote], BY_PRIORITY, &shelf, 1);
+        dsdn_walk_fetch(&h->walks[h->cnt], 4);
+        h->rows[h->cnt] = dsdn_walk_next(&h->walks[h->cnt]);
+    }
+}
+
+static void heads_of_node(struct heads *h, const struct dsdn_state *s, const struct dsdn_row_quote *q, const uint8_t node[32])
+{
+    uint8_t prefix[33] = {[32] = DSDN_QUOTE_OFFER};
+    memcpy(prefix, node, 32);
+    dsdn_walk_begin(h->walks, &s->tables[dsdn_TABLE_quote], BY_OWNER, prefix, sizeof prefix);
+    h->walking = false;
+    h->cnt = 0;
+    for (uint32_t row; h->cnt < DSDN_BOOK_ROWS && (row = dsdn_walk_next(h->walks)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_quote *offer = dsdn_quote_at(s, row);
+        if (offer->programs == q->programs && offer->tier == q->tier && offer->hours >= q->hours) h->rows[h->cnt++] = row;
+    }
+}
+
+static bool precedes(const struct dsdn_row_quote *a, const struct dsdn_row_quote *b)
+{
+    return a->rank != b->rank ? a->rank < b->rank : a->ordinal < b->ordinal;
+}
+
+static uint32_t take_best(struct heads *h, const struct dsdn_state *s)
+{
+    uint32_t best = DSDN_NO_ROW, at = 0;
+    for (uint32_t i = 0; i < h->cnt; i++)
+        if (h->rows[i] != DSDN_NO_ROW && (best == DSDN_NO_ROW || precedes(dsdn_quote_at(s, h->rows[i]), dsdn_quote_at(s, best))))
+            best = h->rows[at = i];
+    if (best != DSDN_NO_ROW) h->rows[at] = h->walking ? dsdn_walk_next(&h->walks[at]) : DSDN_NO_ROW;
+    return best;
+}
+
+void dsdn_book_match(const struct dsdn_state *s, const struct dsdn_row_quote *q, const uint8_t node[32], uint64_t time_ms,
+                     struct dsdn_matches *out)
+{
+    struct heads heads;
+    if (dsdn_zero32(node))
+        heads_of_shelves(&heads, s, q);
+    else
+        heads_of_node(&heads, s, q, node);
+    out->cnt = 0;
+    out->more = false;
+    for (uint32_t left = q->slots, row; left && (row = take_best(&heads, s)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_quote *rests = dsdn_quote_at(s, row);
+        const struct dsdn_row_quote *order = q->side == DSDN_QUOTE_ORDER ? q : rests, *offer = order == q ? rests : q;
+        if (offer->price > order->price) return;
+        out->more = out->cnt == DSDN_BOOK_ROWS;
+        if (out->more) return;
+        bool trades = rests->expiry > time_ms && can_trade(s, offer->owner, order->owner, time_ms);
+        uint8_t slots = trades ? (uint8_t)dsdn_book_least(left, rests->slots) : 0;
+        out->list[out->cnt].row = row;
+        out->list[out->cnt++].slots = slots;
+        left -= slots;
+    }
+}
