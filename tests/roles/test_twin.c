@@ -98,6 +98,7 @@ static void print_coverage(const struct coverage *c)
 /* The major version of the protocol that brought a code or kind of deadline; 2 stands for 1 too. */
 static unsigned major_of(uint16_t number, const char *name)
 {
+    if (number >> 8 == 0x0E || (number >= 0x0238 && number < 0x0300) || (number >= 0x0B30 && number < 0x0B38)) return 5;
     if (number >= 0x0830 && number < 0x0B00) return 4;
     static const char *const names[] = {"STEP_TOO_LARGE", "NOTICE_TOO_SHORT", "OPERATOR_TAKEN", "LAST_REPLICA", "OPERATORS_SPREAD",
                                         "STRIPE_SHAPE", "STRIPE_MISMATCH", "PIECE_NOT_LOST", "RENT_POOLED", "RECEIPT_PENDING",

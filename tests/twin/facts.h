@@ -9,7 +9,7 @@
 
 #include "log/base.h"
 
-enum { FACT_KEY_MAX = 96, FACT_VALUES = 40, FACT_TABLES = 96 };
+enum { FACT_KEY_MAX = 96, FACT_VALUES = 48, FACT_TABLES = 128 };
 
 /* The bytes of a key, built up piece by piece. */
 struct key {

@@ -72,16 +72,19 @@ const struct dsdn_sign_key *person_of(const uint8_t id[32]);
 static const uint64_t first_seed_v3 = 1ull << 32;
 /* From this one on, they start at 4.0.0 or upgrade to it. */
 static const uint64_t first_seed_v4 = 1ull << 33;
+/* And from this one on, 5.0.0. */
+static const uint64_t first_seed_v5 = 1ull << 34;
 
 /* How often each thing occurred, over many logs. */
 struct coverage {
     uint64_t logs, batches, invalid, events, deadlines;
     uint64_t outcomes[OUTCOMES];
-    uint64_t codes[256];   /* by place in the catalogue's list of codes */
+    uint64_t codes[512];   /* by place in the catalogue's list of codes */
     uint64_t applied[256]; /* events with outcome OK, by number in the catalogue */
     uint64_t fired[64];    /* deadlines, by place in the catalogue's list of kinds */
     uint64_t takeovers, next_epochs;
-    uint64_t events_v4;  /* of batches under 4.0.0 */
+    uint64_t events_v4;  /* of batches under 4.0.0 or later */
+    uint64_t events_v5;  /* under 5.0.0 */
     uint64_t begun_at_2; /* logs */
     uint64_t sights[SIGHTS];
 };

@@ -137,6 +137,7 @@ static effect *const effects[DEADLINE_KINDS] = {
 
 static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0);
 static const uint64_t version_3 = DSDN_PROTOCOL(3, 0, 0), version_4 = DSDN_PROTOCOL(4, 0, 0);
+static const uint64_t version_5 = DSDN_PROTOCOL(5, 0, 0);
 
 struct fact *head(struct twin *t)
 {
@@ -309,7 +310,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version != version_1 && version != version_2 && version != version_3 && version != version_4) return false;
+    if (version != version_1 && version != version_2 && version != version_3 && version != version_4 && version != version_5) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
@@ -433,7 +434,7 @@ static verdict decide(struct twin *t)
     if (t->event->author == DSDN_AUTHOR_AUTHORITY && !t->from_authority) return NOT_AUTHORISED;
     if (t->event->author == DSDN_AUTHOR_SIGNED && t->from_authority) return NOT_AUTHORISED;
     if (((family >= 0x08 && family <= 0x0A) || family == 0x0C) && get(head(t), "feature_level") < 1) return DISABLED;
-    if ((family == 0x06 || family == 0x07 || family == 0x0B) && get(head(t), "feature_level") < 2) return DISABLED;
+    if ((family == 0x06 || family == 0x07 || family == 0x0B || family == 0x0E) && get(head(t), "feature_level") < 2) return DISABLED;
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
         if (strcmp(rules[i].event, t->event->name) == 0) return rules[i].decide(t);
     return DISABLED;

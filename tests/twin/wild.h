@@ -118,6 +118,7 @@ struct wild {
     uint64_t unit;          /* scale of the allocations and stakes of the genesis */
     uint32_t validator_cnt; /* of the genesis */
     uint32_t absent;        /* the validator that seldom reports; 0: none */
+    bool reaches_5;         /* wild_v5.h */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

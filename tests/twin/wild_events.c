@@ -182,9 +182,11 @@ void wild_bend(struct wild *w, struct draft *d)
         [DSDN_K_u8] = 1,  [DSDN_K_choice] = 1, [DSDN_K_u16] = 2,  [DSDN_K_u32] = 4,
         [DSDN_K_u64] = 8, [DSDN_K_i64] = 8,    [DSDN_K_time] = 8, [DSDN_K_height] = 8,
     };
-    const struct dsdn_field *fields = dsdn_event_table.events[d->event].fields(), *f;
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[d->event];
+    const struct dsdn_field *fields = desc->fields(), *f;
     uint32_t cnt = 0;
-    while (fields[cnt].name) cnt++;
+    /* The fields that 5.0.0 added do not change the logs of earlier protocols. */
+    while (fields[cnt].name && (w->reaches_5 || fields[cnt].since <= dsdn_event_newest(desc, DSDN_PROTOCOL(4, 0, 0)))) cnt++;
     f = &fields[below(w, cnt)];
     uint8_t *at = d->d.bytes + f->offset;
     if (widths[f->kind]) {
