@@ -14,6 +14,8 @@ struct decoded {
         struct dsdn_ev_governance_mode_changed mode;
         struct dsdn_ev_emergency_action_taken pause;
         struct dsdn_ev_treasury_spent grant;
+        struct dsdn_ev_pointer_blocked block;
+        struct dsdn_ev_pointer_unblocked unblock;
         uint8_t any[DSDN_EVENT_STRUCT_MAX];
     };
 };
@@ -32,6 +34,8 @@ static enum class class_of(int event)
     case dsdn_EVENT_emergency_action_taken:
     case dsdn_EVENT_upgrade_cancelled:
     case dsdn_EVENT_node_status_set:
+    case dsdn_EVENT_pointer_blocked:
+    case dsdn_EVENT_pointer_unblocked:
     case dsdn_EVENT_fallback_activated:
     case dsdn_EVENT_fallback_deactivated: return URGENT;
     default: return NOT_GOVERNED;
@@ -85,6 +89,8 @@ dsdn_outcome dsdn_action_refusal(const struct dsdn_state *s, struct dsdn_propose
     case dsdn_EVENT_upgrade_scheduled: return dsdn_upgrade_refusal(s, &d.upgrade, height);
     case dsdn_EVENT_governance_mode_changed: return dsdn_mode_refusal(s, &d.mode);
     case dsdn_EVENT_emergency_action_taken: return dsdn_pause_refusal(&d.pause);
+    case dsdn_EVENT_pointer_blocked: return d.block.entries.count ? DSDN_RESULT(OK) : DSDN_UNMET(PROPOSAL_ACTION);
+    case dsdn_EVENT_pointer_unblocked: return d.unblock.entries.count ? DSDN_RESULT(OK) : DSDN_UNMET(PROPOSAL_ACTION);
     case dsdn_EVENT_treasury_spent:
         if (d.grant.amount.asset || !d.grant.amount.units) return DSDN_UNMET(PROPOSAL_ACTION);
         return d.grant.vest_cliff_s > d.grant.vest_len_s ? DSDN_UNMET(VESTING_SHAPE) : DSDN_RESULT(OK);
