@@ -5,6 +5,7 @@
 #include "roles/receipts/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
+#include "roles/work/score.h"
 #include "roles/work/work.h"
 
 /* Can it be the result of this workload? */
@@ -86,6 +87,7 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     dsdn_work_not_due(c, w);
     w->state = DSDN_WORK_DONE;
     w->done_ms = c->time_ms;
+    dsdn_downgrade_done(c, w);
     dsdn_work_ends_later(c, w);
     return DSDN_RESULT(OK);
 }

@@ -1,9 +1,12 @@
 /* schedule.c: which node computes what.  Like placement it follows from the state, so nobody chooses who earns. */
 #include "log/hash.h"
 #include "roles/amount.h"
+#include "roles/attestation/queries.h"
+#include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
+#include "roles/work/score.h"
 #include "statemachine/ring.h"
 
 void dsdn_work_key(const uint8_t submitter[32], const uint8_t workload[32], uint8_t key[32])
@@ -18,7 +21,7 @@ enum {
     PLACES = DSDN_WORK_PLACES,
     QUEUE = DSDN_WORK_QUEUE,
     LIGHT_MB = 512,
-    DATACENTER = 1 /* column node_class */
+    CANDIDATES_MAX = 8 /* of the parameter schedule_candidates */
 };
 #define LIGHT_NS 60000000000ull
 
@@ -60,27 +63,72 @@ static void ring_from(struct dsdn_ring_walk *walk, const struct dsdn_state *s, c
 /* What speaks against a node, the worst in the highest bit. */
 enum { SMALL = 1, FULL = 2, BEHIND = 4, NOBODY = 8 };
 
+/* The first suitable workers of the best rank that a walk has met. */
+struct candidates {
+    struct {
+        uint32_t worker, node; /* rows */
+        uint32_t idle;         /* slots */
+    } list[CANDIDATES_MAX];
+    uint32_t cnt, most, rank;
+};
+
+static bool has_room_for(const struct candidates *k, uint32_t worker, uint32_t rank)
+{
+    for (uint32_t i = 0; i < k->cnt; i++)
+        if (k->list[i].worker == worker) return false;
+    return rank < k->rank || (rank == k->rank && k->cnt < k->most);
+}
+
+static void consider(struct candidates *k, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, uint32_t row,
+                     uint32_t given)
+{
+    const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+    struct dsdn_open_slots open = dsdn_book_open_slots(s, worker);
+    uint32_t busy = open.busy + given, rank = (worker->behind_ms > time_ms ? BEHIND : 0u) | (busy >= open.slots ? FULL : 0u);
+    if (!has_room_for(k, row, rank) || busy >= QUEUE * open.slots || !dsdn_worker_fits(worker, w)) return;
+    uint32_t node = dsdn_node_find(s, worker->node);
+    if (node == DSDN_NO_ROW) return; /* a checkpoint made the worker up */
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    if (dsdn_work_heavy(w) && !dsdn_work_datacenter(s, n, time_ms)) rank |= SMALL;
+    if (!has_room_for(k, row, rank) || !suits(s, w, n, time_ms)) return;
+    if (w->kind >= DSDN_WORK_GPU && dsdn_attestation_refusal(s, n->id, time_ms)) return;
+    if (rank < k->rank) k->cnt = 0;
+    k->rank = rank;
+    k->list[k->cnt].worker = row;
+    k->list[k->cnt].node = node;
+    k->list[k->cnt++].idle = busy < open.slots ? open.slots - busy : 0;
+}
+
+static uint32_t best_of(const struct candidates *k, const struct dsdn_state *s, uint64_t time_ms)
+{
+    uint32_t best = k->cnt ? k->list[0].worker : DSDN_NO_ROW;
+    int64_t highest = INT64_MIN;
+    for (uint32_t i = 0; k->cnt > 1 && i < k->cnt; i++) {
+        int64_t score = dsdn_work_score(s, dsdn_worker_at(s, k->list[i].worker), dsdn_node_at(s, k->list[i].node), k->list[i].idle, time_ms);
+        if (score <= highest) continue;
+        highest = score;
+        best = k->list[i].worker;
+    }
+    return best;
+}
+
+/* Only a few workers are compared, so that no score, however high, attracts more than a few times a node's share of the ring. */
+static uint32_t candidates_wanted(const struct dsdn_state *s)
+{
+    int64_t wanted = dsdn_state_v5(s) ? DSDN_SETTING(s, schedule_candidates) : 1;
+    return wanted >= 1 && wanted <= CANDIDATES_MAX ? (uint32_t)wanted : 1;
+}
+
 uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const uint16_t *given)
 {
-    uint32_t best = DSDN_NO_ROW, least = NOBODY;
-    bool heavy = dsdn_work_heavy(w);
+    struct candidates k = {.most = candidates_wanted(s), .rank = NOBODY};
     struct dsdn_ring_walk walk;
     uint32_t crew[DSDN_WORK_SEATS];
     if (dsdn_work_drawn(s, w)) return dsdn_work_crew(s, w, time_ms, crew) ? crew[0] : DSDN_NO_ROW;
     ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
-    for (uint32_t i = 0, row; least && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
-        const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
-        uint32_t busy = worker->busy + (given ? given[row] : 0u);
-        uint32_t rank = (worker->behind_ms > time_ms ? BEHIND : 0u) | (busy >= worker->slots ? FULL : 0u);
-        if (rank >= least || busy >= QUEUE * (uint32_t)worker->slots || !dsdn_worker_fits(worker, w)) continue;
-        uint32_t node = dsdn_node_find(s, worker->node);
-        if (node == DSDN_NO_ROW) continue; /* a checkpoint made the worker up */
-        if (heavy && dsdn_node_at(s, node)->node_class != DATACENTER) rank |= SMALL;
-        if (rank >= least || !suits(s, w, dsdn_node_at(s, node), time_ms)) continue;
-        best = row;
-        least = rank;
-    }
-    return best;
+    for (uint32_t i = 0, row; (k.rank || k.cnt < k.most) && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++)
+        consider(&k, s, w, time_ms, row, given ? given[row] : 0u);
+    return best_of(&k, s, time_ms);
 }
 
 uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms)

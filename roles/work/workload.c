@@ -6,6 +6,7 @@
 #include "roles/receipts/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/work/effects.h"
+#include "roles/work/score.h"
 #include "roles/work/work.h"
 
 /* ---- submitting ---- */
@@ -136,6 +137,7 @@ void dsdn_work_again(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
+    dsdn_downgrade_failed(c, w);
     w->state = DSDN_WORK_QUEUED;
     if (dsdn_work_drawn(c->state, w)) dsdn_crew_forget_results(w);
     if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms) in_vain(c->state, w, DSDN_WORK_FAILED);
