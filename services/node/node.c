@@ -98,6 +98,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     if (dsdn_node_look(p->node, &view, NULL)) p->looked.next = 0; /* no memory: again */
     pay_tell(p);
     tell_worker(p);
+    offer_tell(p);
     tell_pin(p);
     p->looked.ms = clock_ticks();
     p->looked.took_ms = p->looked.ms - view.now_ms;
@@ -226,6 +227,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .compute_mb = (uint32_t)p->options->compute_mb,
         .programs = runs_programs(p),
         .watches = p->options->watches,
+        .offer = p->offer,
         .recall = node_recall,
         .self = p,
         .direct = !has_route,
@@ -297,6 +299,7 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
     p->options = &p->resolved;
     p->lacks = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = resolve_options(p, error);
+    if (!rc) rc = offer_policy(p->options, &p->offer, error);
     if (!rc) rc = host_run(&service, &p->host, &p->resolved.host, error);
     free(p->computer); /* the loop held on to its processes until it was closed */
     free(p);

@@ -22,6 +22,10 @@ struct node_options {
     uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */
     bool programs;                 /* workloads may be Linux programs */
     const char *cgroup;            /* parent cgroup for Linux programs; may be NULL */
+    const char *offer_price;       /* NUSA for a slot and an hour in the order book; NULL: nothing is offered */
+    const char *offer_tier;        /* NULL: bronze */
+    uint64_t offer_slots, offer_hours; /* 0: all slots; 24 hours */
+    bool offer_programs;
     uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
 
     /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */

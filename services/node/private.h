@@ -92,6 +92,9 @@ struct node_service {
     struct computer *computer;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
     struct dsdn_row_worker told; /* what the operator heard last of node_worker */
+    struct dsdn_node_offer offer;
+    struct dsdn_row_seller told_seller;
+    bool told_no_offer;
 };
 
 struct dsdn_node_view node_view(const struct node_service *p);
@@ -133,6 +136,10 @@ uint64_t node_oldest_needed(const struct dsdn_state *s);
 void pay_tell(struct node_service *p);
 /* pay_every is dsdn_node_options.collect_ms. */
 uint64_t pay_every(const struct node_options *o);
+
+/* offer.c.  offer_policy checks the --offer options: USAGE.  offer_tell logs changes, after a look. */
+int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error);
+void offer_tell(struct node_service *p);
 
 /* health.c */
 void node_health(void *self, struct health *h, bool reading);

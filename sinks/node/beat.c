@@ -1,10 +1,18 @@
 /* beat.c: heartbeats, and what they say about another program with this node's key: a copy of its folder that runs, too. */
 #include "sinks/node/private.h"
 
+#include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
 
 enum { BEATS_A_TIMEOUT = 8 /* heartbeats in the time after which a node counts as gone */ };
+
+/* A contract needs a heartbeat in each of its windows.  It is sent in the middle, so that one serves several contracts. */
+static bool contract_needs_beat(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+{
+    uint64_t reading = dsdn_clock_at(s, time_ms);
+    return dsdn_book_heartbeat_due(s, node, reading) <= reading;
+}
 
 bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
 {
@@ -22,7 +30,9 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
     if (dsdn_state_v3(s) && me->status != DSDN_NODE_ACTIVE && protection < pause) pause = protection;
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
+    if (contract_needs_beat(s, me->id, log_ms)) return true;
     if (n->beats.made_ms && v->now_ms < n->beats.made_ms + least) return false; /* our clock may be ahead */
+    if (contract_needs_beat(s, me->id, time_ms)) return true;
     /* A quarantine for not following the log is lifted when the node is heard from. */
     bool unheard = me->status == DSDN_NODE_QUARANTINED && me->cause == DSDN_CAUSE_DECISION && me->last_seen_ms < me->status_ms;
     return time_ms >= me->last_seen_ms + (n->beats.soon || unheard || pause < least ? least : pause);

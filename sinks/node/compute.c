@@ -3,6 +3,7 @@
 #include "sinks/node/private.h"
 
 #include "log/hash.h"
+#include "roles/book/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
@@ -65,9 +66,11 @@ static struct dsdn_ev_worker_declared offer(const struct dsdn_node *n)
     return e;
 }
 
+/* The log refuses a declaration of less than what is offered and sold, so that waits until the contracts have ended. */
 static bool offer_known(const struct dsdn_node *n, const struct dsdn_state *s)
 {
     const struct dsdn_ev_worker_declared e = offer(n);
+    if (!dsdn_book_covered(s, &e)) return true;
     uint32_t node = dsdn_node_find(s, e.node_id);
     return !dsdn_rent_known(s) || node == DSDN_NO_ROW ||
            dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE || dsdn_worker_said(s, &e);

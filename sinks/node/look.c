@@ -367,6 +367,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     node_retire_look(n, v);
     node_certificate_look(n, v);
     node_subsidy_look(n, v);
+    node_offer_look(n, v);
     node_pay_look(n, v, heard);
     node_compute_look(n, v, heard);
     node_beat_look(n, v);

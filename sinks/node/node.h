@@ -55,6 +55,15 @@
 /* What the node does about its pin in the log (sinks/transfer/pin.h). */
 enum dsdn_node_pin { DSDN_NODE_PIN_LEAVE, DSDN_NODE_PIN_ON, DSDN_NODE_PIN_OFF };
 
+/* What the node offers in the order book (offer.c). */
+struct dsdn_node_offer {
+    uint64_t price; /* base units for a slot and an hour; 0: nothing is offered */
+    uint16_t hours; /* longest contract */
+    uint8_t slots;  /* the most that are offered or sold; 0: all */
+    uint8_t tier;   /* enum dsdn_tier */
+    bool programs;
+};
+
 struct dsdn_node_options {
     const uint8_t *genesis;          /* 32 bytes, copied */
     const struct dsdn_sign_key *key; /* the node's; outlives the node */
@@ -74,6 +83,7 @@ struct dsdn_node_options {
     void *self;
     bool direct;         /* bundles are posted to the primary, for direct_fee: nothing is collected for less */
     enum dsdn_node_pin pin;
+    struct dsdn_node_offer offer;
 };
 
 #define DSDN_NODE_ASKED UINT64_MAX
@@ -219,6 +229,9 @@ void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enu
 
 /* dsdn_node_rests: while it is true the node takes no more workloads, and tells the log so. */
 void dsdn_node_rests(struct dsdn_node *n, bool rests);
+
+/* dsdn_node_offer_refusal: why the log would not take the node's offer, by the newest look; or OK. */
+dsdn_outcome dsdn_node_offer_refusal(const struct dsdn_node *n);
 
 /* ---- work ---- */
 

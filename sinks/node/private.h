@@ -137,6 +137,18 @@ struct subsidy {
     struct dsdn_subsidy_claim claim;
 };
 
+/* What the newest look found about the node's offers and contracts (offer.c). */
+enum { CONTRACTS_AT_ONCE = 16 };
+struct offers {
+    bool cancels, posts;
+    uint8_t cancelled[32], id[32];
+    struct dsdn_ev_offer_posted offer;
+    dsdn_outcome refusal;
+    uint8_t due[CONTRACTS_AT_ONCE][32]; /* contracts to collect from */
+    uint32_t due_cnt;
+    uint32_t sold; /* slots that are kept free for contracts */
+};
+
 /* What the newest look found about the node's retirement (retire.c). */
 struct retirement {
     uint64_t not_after; /* the end of the certificate to submit; 0: none */
@@ -286,6 +298,7 @@ struct dsdn_node {
     } evidence;
     struct pay pay;
     struct subsidy subsidy;
+    struct offers offers;
     struct retirement retirement;
     struct node_certificate certificate;
     struct compute compute;
@@ -348,6 +361,11 @@ void node_beat_said(struct dsdn_node *n);
 /* The subsidy (subsidy.c), in the same way.  _look comes before node_pay_look. */
 void node_subsidy_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_subsidy_put(struct dsdn_node *n, struct saying *s);
+
+/* Offers and contracts (offer.c), in the same way.  _presses: there is an event to send. */
+void node_offer_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+bool node_offer_presses(const struct dsdn_node *n);
+uint32_t node_offer_put(struct dsdn_node *n, struct saying *s);
 
 /* Retirement (retire.c), in the same way.  _releases: the node's live replica of this chunk is to be released now. */
 void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v);

@@ -1,0 +1,44 @@
+/* offer.c: the operator's options for selling slots in the order book, and what the node says about it. */
+#include "services/node/private.h"
+
+#include "roles/book/queries.h"
+#include "roles/codes.h"
+#include "views/amounts.h"
+
+int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error)
+{
+    struct amount price;
+    *out = (struct dsdn_node_offer){
+        .slots = (uint8_t)o->offer_slots, .hours = o->offer_hours ? (uint16_t)o->offer_hours : 24, .programs = o->offer_programs};
+    if (!o->offer_price) {
+        bool given = o->offer_slots || o->offer_hours || o->offer_tier || o->offer_programs;
+        return given ? dsdn_fail(error, DSDN_E_USAGE, "the other --offer options need --offer-price") : DSDN_OK;
+    }
+    int rc = amount_parse(o->offer_price, &price, error);
+    if (rc) return rc;
+    if (price.unit != AMOUNT_TOKENS || price.value > DSDN_BOOK_PRICE_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "--offer-price must be in NUSA, and at most 2814749");
+    out->price = price.value;
+    while (o->offer_tier && out->tier < DSDN_TIER_CNT && strcmp(o->offer_tier, dsdn_tier_name(out->tier)) != 0) out->tier++;
+    if (out->tier == DSDN_TIER_CNT) return dsdn_fail(error, DSDN_E_USAGE, "--offer-tier must be bronze, silver or gold");
+    if (out->hours != dsdn_book_term(out->hours)) return dsdn_fail(error, DSDN_E_USAGE, "--offer-hours must be 1, 24, 168 or 720");
+    if (!o->computes || o->offer_slots > o->computes || o->compute_mb < DSDN_BOOK_MEMORY_MB)
+        return dsdn_fail(error, DSDN_E_USAGE, "--offer-price needs --compute with at least the offered slots, and a --compute-memory of at least %u",
+                         DSDN_BOOK_MEMORY_MB);
+    return o->offer_programs && !o->programs ? dsdn_fail(error, DSDN_E_USAGE, "--offer-linux needs --compute-linux") : DSDN_OK;
+}
+
+void offer_tell(struct node_service *p)
+{
+    const struct dsdn_row_seller *seller = dsdn_seller_of(host_state(&p->host), p->key.public_key);
+    const struct dsdn_row_seller now = seller ? *seller : (struct dsdn_row_seller){.sold = 0};
+    if (now.offered != p->told_seller.offered || now.sold != p->told_seller.sold)
+        dsdn_line(&p->host.lines, DSDN_INFO, "offer", "slots on offer: %u; in contracts: %u", now.offered, now.sold);
+    p->told_seller = now;
+    bool unlisted = dsdn_node_offer_refusal(p->node) == DSDN_PRECONDITION(DSDN_CODE_MARKET_UNLISTED);
+    bool closed = p->options->offer_price && !dsdn_state_v5(host_state(&p->host));
+    if ((unlisted || closed) && !p->told_no_offer)
+        dsdn_line(&p->host.lines, DSDN_WARN, "offer", "no slots are offered: %s",
+                  closed ? "this network has no order book before protocol 5.0.0" : "only listed operators can trade on this network");
+    p->told_no_offer = unlisted || closed;
+}

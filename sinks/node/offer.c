@@ -1,0 +1,110 @@
+/* offer.c: the node offers slots in the order book, and collects what its contracts have earned (docs/formats/v5-book.md).
+ *
+ * It keeps one offer for the slots that are not sold, and replaces it when the terms differ or it has expired.  All of that follows
+ * from the state, so nothing is kept across a restart. */
+#include "sinks/node/private.h"
+
+#include "log/hash.h"
+#include "roles/book/queries.h"
+#include "roles/dsdn.h"
+#include "roles/gas/queries.h"
+
+enum {
+    OFFER_MS = 3600000, /* so long the offer of a node that has died stays in the book */
+    CLAIM_PARTS = 2     /* an offer lasts at most half of claim_ms, so that our clock may be ahead */
+};
+
+/* The slots that the policy would offer now. */
+static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    const struct dsdn_node_options *o = &n->options;
+    const struct dsdn_row_seller *seller = dsdn_seller_of(s, o->key->public_key);
+    uint32_t most = o->offer.slots && o->offer.slots < o->computes ? o->offer.slots : o->computes, sold = seller ? seller->sold : 0;
+    bool offers = o->offer.price && !o->direct && !n->compute.rests && (o->programs || !o->offer.programs);
+    return offers && most > sold ? (uint8_t)(most - sold) : 0;
+}
+
+static bool has_terms(const struct dsdn_row_quote *q, const struct dsdn_ev_offer_posted *e)
+{
+    return q->slots == e->slots && q->price == e->price.units && q->hours == e->hours && q->tier == e->tier && q->programs == e->programs;
+}
+
+static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    const struct dsdn_state *s = v->state;
+    const struct dsdn_node_offer *policy = &n->options.offer;
+    const uint8_t *me = n->options.key->public_key;
+    struct offers *o = &n->offers;
+    uint64_t time_ms = node_time(v), least = dsdn_book_least_price(s), life_ms = (uint64_t)DSDN_SETTING(s, claim_ms) / CLAIM_PARTS;
+    uint8_t nonce[8];
+    dsdn_store64(nonce, node_next_nonce(n, s));
+    dsdn_tagged("dsdn/offer-id/5", nonce, sizeof nonce, o->id);
+    o->offer = (struct dsdn_ev_offer_posted){.id = o->id,
+                                             .programs = policy->programs,
+                                             .tier = policy->tier,
+                                             .slots = slots_to_offer(n, s),
+                                             .hours = policy->hours,
+                                             .price = {0, policy->price > least ? policy->price : least},
+                                             .expiry = time_ms + (life_ms < OFFER_MS ? life_ms : OFFER_MS)};
+    struct dsdn_walk walk;
+    bool stands = false;
+    dsdn_quotes_of_owner(&walk, s, me);
+    for (uint32_t row; !o->cancels && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_quote *q = dsdn_quote_at(s, row);
+        if (q->side != DSDN_QUOTE_OFFER) break;
+        o->cancels = stands || !has_terms(q, &o->offer);
+        memcpy(o->cancelled, q->quote, 32);
+        stands = true;
+    }
+    if (stands || !o->offer.slots) return;
+    o->refusal = dsdn_offer_refusal(s, me, &o->offer, time_ms);
+    o->posts = !o->refusal && dsdn_gas_to_spare(s, me);
+}
+
+static void look_at_contracts(struct dsdn_node *n, const struct dsdn_state *s)
+{
+    struct offers *o = &n->offers;
+    struct dsdn_walk walk;
+    uint64_t fee = n->options.direct ? (uint64_t)DSDN_SETTING(s, direct_fee) : 0;
+    dsdn_contracts_of_node(&walk, s, n->options.key->public_key);
+    for (uint32_t row; o->due_cnt < CONTRACTS_AT_ONCE && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_contract *k = dsdn_contract_at(s, row);
+        if (dsdn_contract_standing(k, dsdn_clock_latest(s)).due > fee) memcpy(o->due[o->due_cnt++], k->contract, 32);
+    }
+}
+
+void node_offer_look(struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    struct offers *o = &n->offers;
+    if (!dsdn_state_v5(v->state)) return;
+    const struct dsdn_row_seller *seller = dsdn_seller_of(v->state, n->options.key->public_key);
+    o->sold = seller ? seller->sold : 0;
+    o->cancels = o->posts = false;
+    o->due_cnt = 0;
+    if (n->bundle) return; /* it may contain these events */
+    o->refusal = DSDN_OUTCOME(DSDN_OUTCOME_OK, 0);
+    look_at_offers(n, v);
+    look_at_contracts(n, v->state);
+}
+
+bool node_offer_presses(const struct dsdn_node *n)
+{
+    return n->offers.cancels || n->offers.posts || n->offers.due_cnt;
+}
+
+uint32_t node_offer_put(struct dsdn_node *n, struct saying *s)
+{
+    struct offers *o = &n->offers;
+    uint32_t events = (uint32_t)o->cancels + o->posts + o->due_cnt;
+    if (o->cancels) node_put(s, dsdn_EVENT_quote_cancelled, &(struct dsdn_ev_quote_cancelled){o->cancelled});
+    if (o->posts) node_put(s, dsdn_EVENT_offer_posted, &o->offer);
+    for (uint32_t i = 0; i < o->due_cnt; i++) node_put(s, dsdn_EVENT_contract_collected, &(struct dsdn_ev_contract_collected){o->due[i]});
+    o->cancels = o->posts = false;
+    o->due_cnt = 0;
+    return events;
+}
+
+dsdn_outcome dsdn_node_offer_refusal(const struct dsdn_node *n)
+{
+    return n->offers.refusal;
+}
