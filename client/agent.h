@@ -73,6 +73,8 @@ int client_setting(const char *home, const char *name, char **value, struct dsdn
 
 /* client_make_key gives a home a key unless it has one, and writes the public key.  A new one is noted in HOME/key.new. */
 int client_make_key(const char *home, char hex[65], struct dsdn_error *error);
+/* client_key_is_unused: the key at `path`, which is written to `hex`, is such a new one, and no command has written with it. */
+bool client_key_is_unused(const char *home, const char *path, char hex[65]);
 
 /* client_copy_in copies a caller's struct that begins with struct_size, which may be of another version.  USAGE. */
 int client_copy_in(void *ours, size_t size, const void *theirs, struct dsdn_error *error);

@@ -6,6 +6,7 @@
 #include "services/host/keep_log.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { TIMEOUT_S = 600, SETTINGS_MAX = 1 << 16, STRUCT_SIZE_MAX = 4096 };
 
@@ -169,6 +170,25 @@ int client_make_key(const char *home, char hex[65], struct dsdn_error *error)
     if (!rc) dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
     return !rc && made ? dsdn_io_write_file(&dsdn_io_system, mark, hex, strlen(hex), error) : rc;
+}
+
+/* "key.new" holds the public key that init made.  The first command that writes makes "lock". */
+bool client_key_is_unused(const char *home, const char *path, char hex[65])
+{
+    char mark[AGENT_PATH_LEN], lock[AGENT_PATH_LEN], writer[AGENT_PATH_LEN];
+    struct dsdn_sign_key key;
+    uint8_t *marked = NULL;
+    size_t len = 0;
+    if (client_path(home, "key.new", mark, NULL) || client_path(home, "lock", lock, NULL) ||
+        client_path(home, "writer", writer, NULL) || access(lock, F_OK) == 0 || access(writer, F_OK) == 0 ||
+        dsdn_key_file_load(path, &key, NULL))
+        return false;
+    dsdn_hex_encode(key.public_key, 32, hex);
+    dsdn_sign_wipe(&key);
+    bool same = !dsdn_io_read_file(&dsdn_io_system, mark, AGENT_PATH_LEN, &marked, &len, NULL) && len == strlen(hex) &&
+                memcmp(marked, hex, len) == 0;
+    free(marked);
+    return same;
 }
 
 static int load_key(struct dsdn *a, const char *in_home, struct dsdn_error *error)

@@ -25,4 +25,7 @@ int client_rent_dismiss_loss(const struct dsdn *a, struct dsdn_error *error);
 /* client_rent_check_object fails with NOT_FOUND if the object (a row, or DSDN_NO_ROW) was deleted for lack of rent. */
 int client_rent_check_object(const struct dsdn *a, uint32_t row, struct dsdn_error *error);
 
+/* client_rent_write_metrics replaces a file with the metrics of an owner and, for our own key, of its spaces. */
+int client_rent_write_metrics(const struct dsdn *a, const uint8_t owner[32], const char *path, struct dsdn_error *error);
+
 #endif

@@ -1,12 +1,12 @@
 #include "apps/cli/cli.h"
 
-#include "apps/cli/env_file.h"
 #include "apps/cli/scope.h"
 #include "log/cpu.h"
 #include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
 #include "log/text/number.h"
+#include "net/env_file.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/session.h"
 
-#include "apps/cli/env_file.h"
 #include "client/dev/dev.h"
 #include "client/playground/playground.h"
 #include "log/typed.h"
+#include "net/env_file.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,11 +1,10 @@
 /* home.c: where the program remembers its network. */
 #include "apps/dsdn/session.h"
-#include "apps/dsdn/template.h"
 
 #include "adapters/primary.h"
+#include "client/deploy/template.h"
 #include "services/host/follower.h"
 #include "services/host/offer.h"
-#include "log/key_file.h"
 #include "log/typed.h"
 
 #include <errno.h>
@@ -71,30 +70,11 @@ static int make_key(const struct options *o, char hex[65], struct dsdn_error *er
     return options_home(o, "", home, sizeof home) ? client_make_key(home, hex, error) : too_long(error);
 }
 
-/* "key.new" holds the public key that init made.  The first command that writes makes "lock". */
-static bool is_unused(const struct options *o, const char *path, char hex[65])
-{
-    char mark[PATH_LEN], lock[PATH_LEN], writer[PATH_LEN];
-    struct dsdn_sign_key key;
-    uint8_t *marked = NULL;
-    size_t len = 0;
-    if (!options_home(o, "key.new", mark, sizeof mark) || !options_home(o, "lock", lock, sizeof lock) ||
-        !options_home(o, "writer", writer, sizeof writer) || access(lock, F_OK) == 0 || access(writer, F_OK) == 0 ||
-        dsdn_key_file_load(path, &key, NULL))
-        return false;
-    dsdn_hex_encode(key.public_key, 32, hex);
-    dsdn_sign_wipe(&key);
-    bool same = !dsdn_io_read_file(&dsdn_io_system, mark, PATH_LEN, &marked, &len, NULL) && len == strlen(hex) &&
-                memcmp(marked, hex, len) == 0;
-    free(marked);
-    return same;
-}
-
 /* It is kept, because somebody may have sent tokens to it or shared a file with it. */
 int home_retire_unused_key(const struct options *o, struct dsdn_error *error)
 {
-    char path[PATH_LEN], retired[PATH_LEN + 32], hex[65];
-    if (!options_home(o, "key", path, sizeof path) || !is_unused(o, path, hex)) return DSDN_OK;
+    char home[PATH_LEN], path[PATH_LEN], retired[PATH_LEN + 32], hex[65];
+    if (!options_home(o, "", home, sizeof home) || !options_home(o, "key", path, sizeof path) || !client_key_is_unused(home, path, hex)) return DSDN_OK;
     snprintf(retired, sizeof retired, "%s.%.16s", path, hex);
     if (rename(path, retired) != 0) return dsdn_fail_errno(error, errno, "renaming %s", path);
     tell_line(spoken("the unused key that init made is now %s"), retired);
@@ -332,13 +312,32 @@ static int join(struct init *i, const char *settings, struct dsdn_error *error)
     return rc;
 }
 
+static int note_created(char *path, const char *text, struct dsdn_error *error)
+{
+    (void)text, (void)error;
+    client_describe_name(answer_item("files"), "path", path);
+    return DSDN_OK;
+}
+
+static int create_project(const char *name, const char *dir, struct dsdn_error *error)
+{
+    char shown[256];
+    int rc = template_write(name, dir, note_created, error);
+    if (rc) return rc;
+    dsdn_text_member_string(answer_details(), "template", name);
+    client_describe_name(answer_details(), "folder", dir);
+    snprintf(shown, sizeof shown, "%s", dir);
+    say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), (int)dsdn_shown(shown, strlen(shown)), shown);
+    return DSDN_OK;
+}
+
 int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct init i;
     struct options *o = &i.o;
     char dir[PATH_LEN], settings[PATH_LEN];
     *o = *(const struct options *)options;
-    if (o->template_name) return template_write(o->template_name, arguments->cnt ? arguments->items[0] : NULL, error);
+    if (o->template_name) return create_project(o->template_name, arguments->cnt ? arguments->items[0] : o->template_name, error);
     if (arguments->cnt) o->coordinator = arguments->items[0];
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->coordinator && !o->join && !peering_has_settings(dir))

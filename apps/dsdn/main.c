@@ -3,8 +3,8 @@
 #include "apps/dsdn/options.h"
 
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/template.h"
 
+#include "client/deploy/template.h"
 #include "log/io.h"
 #include "log/key_file.h"
 #include "log/typed.h"

@@ -3,7 +3,6 @@
 
 #include "client/rent.h"
 #include "client/space.h"
-#include "sinks/files/output.h"
 #include "views/account.h"
 #include "views/tokens.h"
 
@@ -86,8 +85,6 @@ struct visit {
     struct dsdn_error *error;
     int rc;
     uint64_t limit, paid; /* of a renewal; limit 0: none */
-    struct dsdn_text *metrics;
-    int metric;
 };
 
 static struct dsdn_error *error_of(const struct visit *v)
@@ -147,49 +144,6 @@ static void check_space_days(void *self, uint32_t number, const uint8_t key[32])
     else if (outlook.deletion_ms < agent_now(a) + days * DSDN_DAY_MS)
         v->rc = dsdn_fail(v->error, DSDN_E_INCOMPLETE, "the rent of space %u runs out on %s, which is less than --min-days %" PRIu64 " from now",
                           number, report_date(NULL, outlook.deletion_ms, date), days);
-}
-
-/* ---- metrics ---- */
-
-enum { DELETION, EXPIRED, DEBT, METRICS };
-
-static const struct {
-    const char *name, *help;
-} metrics[METRICS] = {[DELETION] = {"dsdn_rent_deletion_timestamp_seconds", "When the rent runs out and all files are deleted."},
-                      [EXPIRED] = {"dsdn_rent_expired_files", "Files that were deleted because the rent ran out."},
-                      [DEBT] = {"dsdn_rent_debt_units", "Base units that must be paid to end the grace period; 0 outside it."}};
-
-static void put_metric(void *self, uint32_t number, const uint8_t owner[32])
-{
-    const struct visit *v = self;
-    const struct dsdn *a = v->session->client;
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
-    bool dismissed = dsdn_equal32(v->session->owner, a->key.public_key) && !client_rent_loss_pending(a, owner);
-    const uint64_t values[METRICS] = {outlook.deletion_ms / 1000, dismissed ? 0 : outlook.lost_cnt, outlook.debt};
-    char hex[65];
-    (void)number;
-    dsdn_hex_encode(owner, 32, hex);
-    if (v->metric == DELETION && outlook.deletion_ms == UINT64_MAX)
-        dsdn_text_format(v->metrics, "%s{owner=\"%s\"} +Inf\n", metrics[v->metric].name, hex);
-    else
-        dsdn_text_format(v->metrics, "%s{owner=\"%s\"} %" PRIu64 "\n", metrics[v->metric].name, hex, values[v->metric]);
-}
-
-static int write_metrics(const struct session *s, const char *path, struct dsdn_error *error)
-{
-    struct dsdn_text text;
-    struct visit v = {.session = s, .metrics = &text};
-    dsdn_text_init(&text, 1 << 26, 0);
-    for (; v.metric < METRICS; v.metric++) {
-        const char *name = metrics[v.metric].name;
-        dsdn_text_format(&text, "# HELP %s %s\n# TYPE %s gauge\n", name, metrics[v.metric].help, name);
-        put_metric(&v, 0, s->owner);
-        (void)visit_spaces(&v, put_metric);
-    }
-    int rc = dsdn_text_status(&text, error);
-    if (!rc) rc = dsdn_output_write_file(path, text.bytes, text.len, error);
-    dsdn_text_free(&text);
-    return rc;
 }
 
 /* ---- the command ---- */
@@ -280,7 +234,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
-    int unwritten = o->metrics ? write_metrics(&s, o->metrics, rc ? NULL : error) : DSDN_OK;
+    int unwritten = o->metrics ? client_rent_write_metrics(s.client, s.owner, o->metrics, rc ? NULL : error) : DSDN_OK;
     if (!rc) rc = unwritten ? unwritten : check_min_days(&s, error);
     if (!rc) rc = visit_spaces(&(struct visit){.session = &s, .error = error}, check_space_days);
     return session_close(&s, rc);

@@ -1,4 +1,4 @@
-#include "apps/cli/env_file.h"
+#include "net/env_file.h"
 
 #include "log/typed.h"
 

@@ -1,6 +1,6 @@
 /* template.h: `dsdn init --template`.  The templates are folders of examples/, which the build compiles into the program. */
-#ifndef DSDN_APPS_DSDN_TEMPLATE_H
-#define DSDN_APPS_DSDN_TEMPLATE_H
+#ifndef DSDN_CLIENT_DEPLOY_TEMPLATE_H
+#define DSDN_CLIENT_DEPLOY_TEMPLATE_H
 
 #include "log/error.h"
 
@@ -12,7 +12,9 @@ struct template_file {
 };
 extern const struct template_file template_files[];
 
-/* template_write creates a project in `dir`, or if that is NULL, in a folder with the template's name.  It replaces no file. */
-int template_write(const char *name, const char *dir, struct dsdn_error *error);
+typedef int template_file_fn(char *path, const char *text, struct dsdn_error *error);
+
+/* template_write creates a project in `dir`, and calls `created` for each of its files.  It replaces no file. */
+int template_write(const char *name, const char *dir, template_file_fn *created, struct dsdn_error *error);
 
 #endif

@@ -1,9 +1,9 @@
-#include "apps/coordinator/request.h"
+#include "services/coordinator/request.h"
 
-#include "apps/coordinator/stream.h"
 #include "log/typed.h"
 #include "net/clock.h"
 #include "net/http.h"
+#include "sinks/files/stream.h"
 
 #include <errno.h>
 

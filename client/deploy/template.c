@@ -1,19 +1,16 @@
-#include "apps/dsdn/template.h"
+#include "client/deploy/template.h"
 
-#include "apps/dsdn/answer.h"
-#include "apps/dsdn/language.h"
 #include "log/io.h"
-#include "log/typed.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-typedef int file_fn(char *path, const char *text, struct dsdn_error *error);
-
-static int for_each_file(const char *name, const char *dir, file_fn *each, struct dsdn_error *error)
+static int for_each_file(const char *name, const char *dir, template_file_fn *each, struct dsdn_error *error)
 {
     size_t len = strlen(name);
     bool found = false;
@@ -53,20 +50,13 @@ static int create(char *path, const char *text, struct dsdn_error *error)
     if (rc || (rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_EXCL, 0666, &fd, error))) return rc;
     rc = dsdn_io_write_at(&dsdn_io_system, fd, text, strlen(text), 0, path, error);
     if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "%s", path);
-    if (!rc) client_describe_name(answer_item("files"), "path", path);
     return rc;
 }
 
-int template_write(const char *name, const char *dir, struct dsdn_error *error)
+int template_write(const char *name, const char *dir, template_file_fn *created, struct dsdn_error *error)
 {
-    if (!dir) dir = name;
     if (!*dir) return dsdn_fail(error, DSDN_E_USAGE, "the name of the project's folder is empty");
     int rc = for_each_file(name, dir, check_absent, error);
-    if (rc || (rc = for_each_file(name, dir, create, error))) return rc;
-    dsdn_text_member_string(answer_details(), "template", name);
-    client_describe_name(answer_details(), "folder", dir);
-    char shown[256];
-    snprintf(shown, sizeof shown, "%s", dir);
-    say_line(spoken("Created the project in %.*s.  Read its README.md, and run `dsdn deploy .` there."), (int)dsdn_shown(shown, strlen(shown)), shown);
-    return DSDN_OK;
+    if (!rc) rc = for_each_file(name, dir, create, error);
+    return rc ? rc : for_each_file(name, dir, created, error);
 }

@@ -1,4 +1,4 @@
-#include "apps/coordinator/stream.h"
+#include "sinks/files/stream.h"
 
 #include <errno.h>
 #include <unistd.h>
