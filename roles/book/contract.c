@@ -86,6 +86,7 @@ dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct
                                            .workload = k->contract,
                                            .node = k->node,
                                            .payer = k->buyer,
+                                           .commitment = k->contract,
                                            .reward = standing.due,
                                            .since_ms = c->time_ms};
     dsdn_receipt_make(c, &place, &made, &k->escrow);

@@ -259,6 +259,7 @@ void story_collect_all(struct generator *g);
 void story_claim_all(struct generator *g);
 void story_receipts(struct generator *g);
 void story_work(struct generator *g);
+void story_book(struct generator *g);
 void story_games(struct generator *g);
 
 void story_audit(struct generator *g);
