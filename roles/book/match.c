@@ -25,7 +25,7 @@ uint16_t dsdn_book_term(uint16_t hours)
 
 static uint8_t shelf_of(const struct dsdn_row_quote *q, bool order, uint32_t term)
 {
-    return (uint8_t)(SHELF_SIDE * order + SHELF_PROGRAMS * q->programs + SHELF_TIER * q->tier + term);
+    return (uint8_t)(SHELF_SIDE * order + SHELF_PROGRAMS * q->programs + SHELF_TIER * q->tier + (int)term);
 }
 
 void dsdn_quote_sort(struct dsdn_row_quote *q)
