@@ -66,6 +66,8 @@
 #define INVOICE  (1ull << 52)
 #define HOLDINGS (1ull << 53)
 #define ADDRESS  (1ull << 54)
+#define MANIFEST (1ull << 61)
+#define BLOCKED  (1ull << 62)
 
 #define ASKS (TRANSFER | STAKE | SIGNS | OWN_KEY) /* they show a preview and ask */
 #define UPLOADS (UPLOAD | PUT)
@@ -73,10 +75,10 @@
 #define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
 #define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR | DEPLOY)
 #define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
-#define PAYS_GAS (UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
+#define PAYS_GAS (MANIFEST | UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | CERTIFY)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -426,6 +428,8 @@ static const struct cli_command commands[] = {
      "Lists what a month's storage, workloads and fees cost, at the token prices of that time.  It depends only on the log.", command_invoice},
     {"faucet", FAUCET, 0, 2, "faucet [ADDRESS] [TOKENS]",
      "Asks a test network's faucet for tokens: by default for your own account, and as many as it gives.", command_faucet},
+    {"manifest", MANIFEST, 2, 66, "manifest NAME HASH... [HOST]", "Declares an application's files, sites and host name, unless one is blocked.", command_manifest},
+    {"blocked", BLOCKED, 1, 64, "blocked HASH|HOST...", "Says whether gateways hide these targets.  This is not compliance-grade evidence.", command_blocked},
     {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
      "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--force]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"

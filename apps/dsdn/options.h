@@ -96,6 +96,7 @@ command_fn command_balance, command_nonce, command_send;                        
 command_fn command_pay, command_transfer, command_delegate, command_undelegate, command_vote, command_validator, command_unjail, command_bump,
     command_stake, command_address, command_validators, command_delegations, command_unbonding, command_tx, command_invoice; /* wallet.c */
 command_fn command_faucet;                                                            /* faucet.c */
+command_fn command_manifest, command_blocked;                                         /* manifest.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
 command_fn command_dev;                                                               /* dev.c */
 command_fn command_deploy, command_open, command_exec;                                /* deploy.c */

@@ -183,19 +183,20 @@ static const struct cli_command commands[] = {
      "Collects the current members' signatures for a quorum set that their operators approved, and writes the\n"
      "transaction. Submit it to a coordinator within minutes, before it expires.",
      command_declare},
-    {"propose", PROPOSE, 1, 3,
+    {"propose", PROPOSE, 1, 8,
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
      "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
-     "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose text --title TEXT\npropose event FILE",
+     "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose block|unblock TARGET...\n"
+     "propose text --title TEXT\npropose event FILE",
      "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
      "and --coordinator, or else the one that `dsdn init` set up.",
      command_propose},
     {"vote", VOTE, 2, 2, "vote NUMBER yes|no|abstain|veto [--community]",
      "Casts or changes a vote. In Full mode, over a third of the power can still veto during the time lock.", command_vote},
     {"proposals", PROPOSALS, 0, 1, "proposals [NUMBER] [--json]", "Lists the proposals, or shows one with its description and ballots.", command_proposals},
-    {"decide", DECIDE, 1, 3, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]",
+    {"decide", DECIDE, 1, 8, "decide KIND ARGUMENT... [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits an event as the founders, without a vote. It takes the kinds of `propose`. That is possible in Bootstrap mode, and\n"
-     "for urgent events in Transition mode.",
+     "for urgent events in Transition mode. In Bootstrap mode one validator can simulate `block` and `unblock`.",
      command_decide},
     {"execute", EXECUTE, 1, 1, "execute NUMBER [--with FILE ...] [--approver KEY ... -o FILE]",
      "Submits the event of a proposal whose time lock has ended. Before Full mode that needs the founders; in Full mode running\n"

@@ -1,6 +1,7 @@
 /* action.c: turns the words of a command, such as `parameter row_fee 120`, into a governed event. */
 #include "client/govern/private.h"
 
+#include "client/manifest.h"
 #include "log/typed.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
@@ -23,6 +24,7 @@ struct request {
     const struct govern_options *o;
     const struct dsdn_state *s;
     const char *const *words; /* after the kind */
+    uint32_t word_cnt;
     bool by_founders;
     struct action *action;
 };
@@ -210,6 +212,32 @@ static int make_pause(const struct request *r, struct dsdn_error *error)
     return encode(r, dsdn_EVENT_emergency_action_taken, &e, error);
 }
 
+/* Only the entries are signed, so that the log does not name the targets. */
+static int make_blocklist_event(const struct request *r, uint32_t event, struct dsdn_error *error)
+{
+    uint8_t entries[DSDN_BLOCK_ENTRIES_PROPOSED][32];
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < r->word_cnt; i++) {
+        struct client_target target;
+        int rc = client_target_parse(r->words[i], &target, error);
+        if (rc) return rc;
+        cnt = client_set_add(entries, cnt, target.entry);
+    }
+    const struct dsdn_list list = {(const uint8_t *)entries, cnt, 32 * cnt};
+    return event == dsdn_EVENT_pointer_blocked ? encode(r, event, &(struct dsdn_ev_pointer_blocked){.entries = list}, error)
+                                               : encode(r, event, &(struct dsdn_ev_pointer_unblocked){.entries = list}, error);
+}
+
+static int make_block(const struct request *r, struct dsdn_error *error)
+{
+    return make_blocklist_event(r, dsdn_EVENT_pointer_blocked, error);
+}
+
+static int make_unblock(const struct request *r, struct dsdn_error *error)
+{
+    return make_blocklist_event(r, dsdn_EVENT_pointer_unblocked, error);
+}
+
 static int make_text(const struct request *r, struct dsdn_error *error)
 {
     r->action->event = (struct dsdn_proposed){.payload = {r->action->payload, 0}};
@@ -236,7 +264,7 @@ static int read_event(const struct request *r, struct dsdn_error *error)
     return rc;
 }
 
-enum { WHEN = 1, MIGRATION = 2, VESTING = 4 }; /* options that only some kinds take */
+enum { WHEN = 1, MIGRATION = 2, VESTING = 4, TARGETS = 8 }; /* what only some kinds take */
 
 static const struct kind {
     const char *name, *arguments;
@@ -250,6 +278,8 @@ static const struct kind {
     {"subsidy", " PERCENT LAST_MONTH", 2, 0, make_subsidy},
     {"mode", " transition|full", 1, 0, make_mode},
     {"pause", " issuance|tariff DURATION", 2, 0, make_pause},
+    {"block", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_block},
+    {"unblock", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_unblock},
     {"text", "", 0, 0, make_text},
     {"event", " FILE", 1, 0, read_event},
 };
@@ -264,18 +294,20 @@ static const char *unused_option(const struct govern_options *o, const struct ki
 int govern_action(const struct govern *g, const char *const *words, uint32_t cnt, bool by_founders, struct action *action,
                   struct dsdn_error *error)
 {
-    const struct request r = {g, g->options, govern_state(g), words + 1, by_founders, action};
+    const struct request r = {g, g->options, govern_state(g), words + 1, cnt - 1, by_founders, action};
     const char *title = g->options->title;
     if (title && (strlen(title) > TITLE_MAX || !dsdn_text_valid((const uint8_t *)title, strlen(title))))
         return dsdn_fail(error, DSDN_E_USAGE, "--title must be UTF-8 text of at most %d bytes", TITLE_MAX);
     for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {
         if (strcmp(k->name, words[0]) != 0) continue;
-        if (cnt - 1 != k->cnt) return dsdn_fail(error, DSDN_E_USAGE, "the form is `%s%s`", k->name, k->arguments);
+        if (k->takes & TARGETS ? cnt == 1 || cnt - 1 > k->cnt : cnt - 1 != k->cnt)
+            return dsdn_fail(error, DSDN_E_USAGE, "the form is `%s%s`", k->name, k->arguments);
         const char *unused = unused_option(g->options, k);
         return unused ? dsdn_fail(error, DSDN_E_USAGE, "`%s` does not take %s", k->name, unused) : k->make(&r, error);
     }
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, text or event", words[0]);
+                     "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, text or event",
+                     words[0]);
 }
 
 static void warn_of_upgrade(const struct dsdn_state *s, uint64_t version)

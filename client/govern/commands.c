@@ -199,6 +199,13 @@ static int print_decision(const struct govern *g, struct dsdn_proposed event, st
     return govern_print(&t, error);
 }
 
+/* In Bootstrap mode a change of the blocklist is simulated, and one validator can make it. */
+static bool is_simulation(const struct govern *g, struct dsdn_proposed event)
+{
+    int index = dsdn_event_find(&dsdn_event_table, event.type);
+    return (index == dsdn_EVENT_pointer_blocked || index == dsdn_EVENT_pointer_unblocked) && dsdn_governance_mode(govern_state(g)) == DSDN_MODE_BOOTSTRAP;
+}
+
 static int decide(struct govern *g, const char *const *words, uint32_t cnt, struct dsdn_error *error)
 {
     const struct dsdn_state *s = govern_state(g);
@@ -217,7 +224,10 @@ static int decide(struct govern *g, const char *const *words, uint32_t cnt, stru
     if (dsdn_state_v3(s) || outcome == DSDN_PRECONDITION(DSDN_CODE_PROPOSAL_ACTION)) rc = govern_refused(outcome, error);
     if (rc) return rc;
     tell_action(g, action.event);
-    rc = govern_submit(g, action.event, true, &applied, error);
+    bool simulated = is_simulation(g, action.event);
+    if (simulated) govern_tell("Effect", "none: in bootstrap mode blocks are simulated; each target that is added costs row_fee");
+    bool by_founders = !simulated || dsdn_sys_validator_find(s, g->client->key.public_key) == DSDN_NO_ROW || g->options->with.cnt || g->options->output;
+    rc = govern_submit(g, action.event, by_founders, &applied, error);
     return rc || !applied ? rc : print_decision(g, action.event, error);
 }
 

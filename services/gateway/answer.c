@@ -68,6 +68,8 @@ static void on_site(void *self, struct dsdn_request *r)
     uint8_t key[32];
     if (!gateway_site_of(p, r, key)) /* --sites has changed since the request began */
         dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
+    else if (gateway_site_blocked(p, r, key))
+        dsdn_answer_error(r, 451, "UNLAWFUL", "this gateway may not serve the site");
     else if (r->route->applies == is_for_handler)
         handlers_serve(p->handlers, r, key, r->values[0].text);
     else

@@ -43,6 +43,8 @@ int gateway_sites_open(struct gateway *p, uint64_t seed, struct dsdn_error *erro
 void gateway_sites_close(struct gateway *p);
 /* False: the request's Host is not that of a site. */
 bool gateway_site_of(const struct gateway *p, const struct dsdn_request *r, uint8_t key[32]);
+/* Is that site, or the request's Host, on the blocklist? */
+bool gateway_site_blocked(const struct gateway *p, const struct dsdn_request *r, const uint8_t key[32]);
 
 /* answer.c: the route table, files and status. */
 int gateway_listen(struct gateway *p, struct dsdn_error *error);

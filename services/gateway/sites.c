@@ -1,12 +1,14 @@
 /* sites.c: which requests are for sites, and what the log says about them. */
 #include "services/gateway/private.h"
 
+#include "roles/blocklist/queries.h"
 #include "sinks/gateway/find.h"
 
 static enum site_standing find_site(void *self, const uint8_t key[32], struct bucket_id *bucket)
 {
     const struct gateway *p = self;
     const struct dsdn_gateway_denied *denied = dsdn_gateway_denied(p->gateway, key);
+    if (dsdn_hash_blocked(host_state(&p->host), key)) return SITE_UNLAWFUL;
     if (denied) return denied->law ? SITE_UNLAWFUL : SITE_DENIED;
     return dsdn_find_site(host_state(&p->host), key, bucket) ? SITE_PUBLIC : SITE_UNKNOWN;
 }
@@ -64,4 +66,13 @@ bool gateway_site_of(const struct gateway *p, const struct dsdn_request *r, uint
     if (strcspn(name, ".") != SITE_LABEL_LEN || !name[SITE_LABEL_LEN] || strcmp(name + SITE_LABEL_LEN + 1, p->site_domain) != 0) return false;
     if (!site_key_parse(name, SITE_LABEL_LEN, key)) memset(key, 0, 32); /* a mistyped label gets 404, not the gateway's routes */
     return true;
+}
+
+bool gateway_site_blocked(const struct gateway *p, const struct dsdn_request *r, const uint8_t key[32])
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    const char *header = dsdn_request_header(r, "Host");
+    char name[SITE_HOST_CAP];
+    return dsdn_hash_blocked(s, key) ||
+           (header && site_host_parse(header, name) && dsdn_host_blocked(s, (struct dsdn_view){(const uint8_t *)name, strlen(name)}));
 }

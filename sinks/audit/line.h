@@ -13,7 +13,7 @@
 
 #define DSDN_AUDIT_LINE_MAX ((size_t)4 << 20)
 
-/* The values of AuditRecordPosted.log_type.  Nothing produces MANIFEST yet: the protocol has no manifests. */
+/* The values of AuditRecordPosted.log_type. */
 enum dsdn_audit_type {
     DSDN_AUDIT_SLASH = 1,
     DSDN_AUDIT_STAKE,

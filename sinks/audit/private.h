@@ -39,6 +39,9 @@ int audit_record_stakes(const struct audit_cause *c);
 /* What the cause slashed from the stake on this node or validator, in base units. */
 uint64_t audit_record_slashed(const struct audit_cause *c, const uint8_t subject[32]);
 
+/* manifest.c */
+int audit_record_manifests(const struct audit_cause *c);
+
 /* governance.c */
 int audit_record_governance(const struct audit_cause *c);
 

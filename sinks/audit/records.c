@@ -175,6 +175,7 @@ static int record_cause(const struct audit_cause *c)
     int rc = audit_record_stakes(c);
     if (!rc) rc = record_events(c);
     if (!rc) rc = audit_record_governance(c);
+    if (!rc) rc = audit_record_manifests(c);
     if (!rc) rc = record_rows(c, dsdn_sys_TABLE_head);
     return rc ? rc : record_rows(c, dsdn_TABLE_game);
 }
@@ -206,7 +207,8 @@ int dsdn_audit_records_begin(struct dsdn_audit_records *r, struct dsdn_engine *e
                              dsdn_audit_take *take, void *self, struct dsdn_error *error)
 {
     static const uint32_t tables[] = {dsdn_sys_TABLE_head,        dsdn_sys_TABLE_validator, dsdn_TABLE_stake,
-                                      dsdn_TABLE_delegation_pool, dsdn_TABLE_proposal,      dsdn_TABLE_game};
+                                      dsdn_TABLE_delegation_pool, dsdn_TABLE_proposal,      dsdn_TABLE_game,
+                                      dsdn_TABLE_manifest,        dsdn_TABLE_block};
     if (dsdn_engine_catalogue(engine) != &dsdn_catalogue)
         return dsdn_fail(error, DSDN_E_USAGE, "only logs of a DSDN network have an audit log, and this one has the catalogue \"%s\"",
                          dsdn_engine_catalogue(engine)->name);

@@ -1,6 +1,7 @@
 #include "sinks/gateway/private.h"
 
 #include "net/address.h"
+#include "roles/blocklist/queries.h"
 #include "roles/storage/queries.h"
 
 #include <stdio.h>
@@ -181,12 +182,14 @@ static enum refusal look(struct dsdn_get *get)
     const struct dsdn_state *s = g->o.state(g->o.self);
     const struct dsdn_gateway_denied *no = dsdn_gateway_denied(g, get->ask.name);
     uint32_t row = DSDN_NO_ROW;
+    if (dsdn_hash_blocked(s, get->ask.name)) return REFUSED_LAW;
     enum dsdn_found found = no ? DSDN_FOUND_NOTHING : dsdn_find_file(s, get->ask.name, get->ask.owner, &row);
     if (found == DSDN_FOUND_FILE) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
         memcpy(get->object, o->object, 32);
         const struct dsdn_row_chunk *first = dsdn_chunk_at(s, dsdn_query_chunk(s, row, 0));
         memcpy(get->content, dsdn_chunk_content(first), 32);
+        if (dsdn_hash_blocked(s, get->content) || dsdn_hash_blocked(s, o->object) || dsdn_hash_blocked(s, o->root)) return REFUSED_LAW;
         get->life = o->life;
         get->chunks = o->chunk_count;
         get->promised = o->size < DSDN_FILE_MANIFEST_MAX ? o->size : DSDN_LEAF_BYTES;

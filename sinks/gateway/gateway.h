@@ -18,7 +18,7 @@
  *     a private file                              403 PRIVATE_OBJECT
  *     nobody declared it                          404
  *     deleted; or denied here                     410
- *     denied here by law                          451
+ *     denied here by law; or on the blocklist     451
  *     too many requests of its address            429   and when to come again
  *     no holder gives it                          502   ... and in which zones they are
  *     holders are too slow                        504   ...
