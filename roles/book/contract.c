@@ -88,7 +88,8 @@ dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct
                                            .payer = k->buyer,
                                            .commitment = k->contract,
                                            .reward = standing.due,
-                                           .since_ms = c->time_ms};
+                                           .since_ms = c->time_ms,
+                                           .market = true};
     dsdn_receipt_make(c, &place, &made, &k->escrow);
     k->collected += standing.due;
     k->billed = (uint16_t)(standing.windows / DSDN_CONTRACT_WINDOWS);

@@ -84,5 +84,9 @@ bool dsdn_units_promised(const struct dsdn_state *s, uint64_t *sum)
         if (dsdn_table_live(&s->tables[dsdn_TABLE_quote], i) && !add(sum, dsdn_quote_at(s, i)->escrow)) return false;
     for (uint32_t i = 0; i < s->tables[dsdn_TABLE_contract].row_end; i++)
         if (dsdn_table_live(&s->tables[dsdn_TABLE_contract], i) && !add(sum, dsdn_contract_at(s, i)->escrow)) return false;
+    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_auction].row_end; i++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_auction], i) && !add(sum, dsdn_auction_at(s, i)->bond)) return false;
+    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_task_dispute].row_end; i++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_task_dispute], i) && !add(sum, dsdn_task_dispute_at(s, i)->bond)) return false;
     return true;
 }

@@ -192,6 +192,7 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
              work = dsdn_workload_find(s, e->workload);
     if (execution == DSDN_NO_ROW || work == DSDN_NO_ROW || !dsdn_execution_at(s, execution)->until_ms)
         return DSDN_UNMET(RESULT_FINAL);
+    if (dsdn_workload_at(s, work)->kind != DSDN_WORK_WASM) return DSDN_UNMET(WORKLOAD_KIND);
     if (e->bond.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     if (e->bond.units != dsdn_whole(DSDN_SETTING(s, challenge_bond))) return DSDN_UNMET(GAME_BOND);
     if (e->bond.units > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);

@@ -4,6 +4,8 @@
 #include "roles/chain/queries.h"
 #include "roles/economy/effects.h"
 #include "roles/game/queries.h"
+#include "roles/market/effects.h"
+#include "roles/matrix/queries.h"
 #include "roles/receipts/receipts.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/queries.h"
@@ -60,7 +62,8 @@ static void pay(struct dsdn_context *c, uint32_t receipt)
     r->state = DSDN_RECEIPT_PAID;
     r->paid = r->reward;
     r->paid_ms = c->time_ms;
-    uint64_t earned = dsdn_units_reward(c, &r->reward, r->payee);
+    uint64_t earned = r->market ? dsdn_market_pay(c, r) : dsdn_units_reward(c, &r->reward, r->payee);
+    if (dsdn_v5(c) && r->kind == DSDN_RECEIPT_COMPUTE) dsdn_model_pay(c, r);
     if (dsdn_v4(c)) dsdn_service_paid(s, r->node, r->paid, earned);
     earning->units = dsdn_capped_add(earning->units, earned);
     earning->receipts++;
@@ -109,7 +112,14 @@ void dsdn_fire_claim_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     uint32_t row = dsdn_receipt_find(c->state, subject);
     if (row == DSDN_NO_ROW || dsdn_receipt_at(c->state, row)->state != DSDN_RECEIPT_CLAIMED) return;
-    if (dsdn_game_about(c->state, dsdn_receipt_at(c->state, row)->workload)) {
+    const uint8_t *workload = dsdn_receipt_at(c->state, row)->workload;
+    uint64_t until = dsdn_v5(c) ? dsdn_work_until(c->state, workload) : 0;
+    /* The challenge period has grown since the claim, or ends at this very reading and may yet void the result. */
+    if (until > dsdn_clock(c) || (until && (dsdn_task_disputed(c->state, workload) || dsdn_matrix_unheld(c->state, workload)))) {
+        waits_until(c, dsdn_receipt_edit(c->state, row), until > dsdn_clock(c) ? until : dsdn_time_after(dsdn_clock(c), 1));
+        return;
+    }
+    if (dsdn_game_about(c->state, workload)) {
         waits_until(c, dsdn_receipt_edit(c->state, row), dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, turn_ms)));
         return;
     }

@@ -12,6 +12,7 @@ struct dsdn_receipt_made {
     const uint8_t *commitment;              /* 32 bytes, or NULL */
     uint64_t reward, since_ms;
     bool agreed; /* several nodes had the same result */
+    bool market; /* of an auction or a contract */
 };
 
 /* Where a receipt goes. */

@@ -41,6 +41,7 @@ void dsdn_receipt_make(struct dsdn_context *c, const struct dsdn_receipt_place *
     if (made->commitment) memcpy(r->commitment, made->commitment, 32);
     r->since_ms = made->since_ms;
     r->agreed = made->agreed;
+    r->market = made->market;
     r->made_ms = c->time_ms;
     r->made_outage_ms = dsdn_head(c->state)->outage_ms;
     r->reward = made->reward;

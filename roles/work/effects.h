@@ -6,8 +6,17 @@
 #include "statemachine/catalogue.h"
 
 /* dsdn_work_refuted: the result of a workload is false.  It goes, its receipt too, and who pays has all his
- * money again. */
+ * money again.  An auction that is not of WebAssembly opens again instead, if it can.  Needs room for 1 deadline. */
 void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32]);
+
+/* dsdn_work_final ends the challenge period of a result. */
+void dsdn_work_final(struct dsdn_context *c, const uint8_t workload[32]);
+
+/* dsdn_work_assign gives a queued workload (a row) to a node until due_ms, and returns the row.  Needs room for 1 deadline. */
+struct dsdn_row_workload *dsdn_work_assign(struct dsdn_context *c, uint32_t row, const uint8_t node[32], uint64_t due_ms);
+
+/* dsdn_work_fail ends a queued workload (a row) and refunds it. */
+void dsdn_work_fail(struct dsdn_context *c, uint32_t row);
 
 /* dsdn_work_void makes a workload fail and refunds its submitter, but keeps the result open to disputes about stake. */
 void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32]);

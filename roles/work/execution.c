@@ -2,6 +2,9 @@
 #include "log/hash.h"
 #include "roles/chain/effects.h"
 #include "roles/economy/queries.h"
+#include "roles/market/effects.h"
+#include "roles/matrix/effects.h"
+#include "roles/matrix/queries.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/wasm/machine.h"
@@ -52,7 +55,8 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
         return dsdn_equal32(commitment, dsdn_execution_at(s, before)->commitment) ? DSDN_RESULT(NO_EFFECT)
                                                                                   : DSDN_RESULT(CONFLICT);
     if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET(WORKLOAD_STATE);
-    if (!fits(known, e)) return DSDN_UNMET(COMMITMENT_SHAPE);
+    if (!fits(known, e) || (known->kind == DSDN_WORK_MATRIX && !dsdn_matrix_fits(s, e->workload, e)))
+        return DSDN_UNMET(COMMITMENT_SHAPE);
     uint32_t node = dsdn_node_find(s, known->node);
     dsdn_outcome outcome = node == DSDN_NO_ROW ? DSDN_UNMET(NODE_UNKNOWN) : dsdn_gate_node_stake(s, dsdn_node_at(s, node));
     if (outcome) return outcome;
@@ -83,6 +87,9 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     x->instructions = e->instructions;
     if (drawn) x->agreeing = dsdn_work_agreeing(known, &found);
     if (judged && (drawn || consent != DSDN_WORK_AGREES)) open_to_challenges(c, known, x, challenged_until(c, e));
+    if (dsdn_work_voted_on(known)) open_to_challenges(c, known, x, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, challenge_ms)));
+    if (known->kind == DSDN_WORK_MATRIX) dsdn_matrix_committed(c, e->workload);
+    dsdn_auction_delivered(c, known);
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     dsdn_work_not_due(c, w);
     w->state = DSDN_WORK_DONE;
@@ -161,9 +168,11 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
         if (lines[i].used > lines[i].most) return DSDN_UNMET(USAGE_RANGE);
     for (uint32_t i = 0; i < sizeof lines / sizeof *lines; i++)
         *reward = dsdn_capped_add(*reward, priced(lines[i].used, lines[i].price, lines[i].per));
-    uint64_t most = w->replicas > 1 ? w->escrow / w->replicas : w->escrow; /* each node gets as much */
-    uint64_t least = dsdn_work_least(s);                                   /* however short the run was */
+    uint64_t funds = dsdn_capped_sub(w->escrow, dsdn_model_royalty(s, w->model));
+    uint64_t most = w->replicas > 1 ? funds / w->replicas : funds; /* each node gets as much */
+    uint64_t least = dsdn_work_least(s);                           /* however short the run was */
     if (*reward < least) *reward = least;
+    if (w->pricing == DSDN_PRICING_AUCTION) *reward = w->price;
     if (*reward > most) *reward = most;
     return !*reward || (*reward < least && !dsdn_state_v3(s)) ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
 }
@@ -205,9 +214,11 @@ dsdn_outcome dsdn_reduce_usage_proof_submitted(struct dsdn_context *c, const str
             .reward = reward,
             .since_ms = e->period_start,
             .agreed = agreed,
+            .market = w->pricing == DSDN_PRICING_AUCTION,
         };
         dsdn_receipt_make(c, &places[i], &made, &w->escrow);
     }
-    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    /* An auction keeps its escrow for another round until the result is final. */
+    if (w->pricing != DSDN_PRICING_AUCTION || !x->until_ms) dsdn_work_refund_surplus(s, w);
     return DSDN_RESULT(OK);
 }

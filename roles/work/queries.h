@@ -15,7 +15,8 @@ enum dsdn_work_state {
     DSDN_WORK_FAILED = 3,
     DSDN_WORK_CANCELLED = 4,
 };
-enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3 };
+enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3, DSDN_WORK_MATRIX = 4 };
+enum dsdn_work_pricing { DSDN_PRICING_TARIFF = 0, DSDN_PRICING_AUCTION = 1, DSDN_PRICING_CONTRACT = 2 };
 
 #define DSDN_WORK_TRIES       3u            /* nodes that may fail */
 #define DSDN_WORK_QUEUE       4u            /* workloads that a node is given for each of its slots */
@@ -112,6 +113,15 @@ uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_
 
 /* dsdn_work_until: until when the result of a workload can be challenged, on the fair clock; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
+
+/* dsdn_work_voted_on: is a dispute about its result decided by the validators' vote? */
+static inline bool dsdn_work_voted_on(const struct dsdn_row_workload *w)
+{
+    return w->pricing == DSDN_PRICING_AUCTION && (w->kind == DSDN_WORK_VM || w->kind == DSDN_WORK_GPU);
+}
+
+/* dsdn_work_inputs_gone: is the object of its program, input or store gone? */
+bool dsdn_work_inputs_gone(const struct dsdn_state *s, const struct dsdn_row_workload *w);
 
 /* dsdn_work_depends_on: has this node sealed or committed a result of the workload that it may yet have to defend? */
 bool dsdn_work_depends_on(const struct dsdn_state *s, const struct dsdn_row_workload *w, const uint8_t node[32]);

@@ -3,6 +3,7 @@
 #include "roles/amount.h"
 #include "roles/attestation/queries.h"
 #include "roles/book/queries.h"
+#include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
@@ -124,6 +125,8 @@ uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_worklo
     struct candidates k = {.most = candidates_wanted(s), .rank = NOBODY};
     struct dsdn_ring_walk walk;
     uint32_t crew[DSDN_WORK_SEATS];
+    if (w->pricing == DSDN_PRICING_AUCTION) return DSDN_NO_ROW;
+    if (w->pricing == DSDN_PRICING_CONTRACT) return dsdn_contract_plan(s, w->contract, w, time_ms);
     if (dsdn_work_drawn(s, w)) return dsdn_work_crew(s, w, time_ms, crew) ? crew[0] : DSDN_NO_ROW;
     ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
     for (uint32_t i = 0, row; (k.rank || k.cnt < k.most) && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++)

@@ -12,6 +12,9 @@ void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w);
 /* dsdn_work_not_due: an assigned workload is not waited for any more, and its node has room for another. */
 void dsdn_work_not_due(struct dsdn_context *c, struct dsdn_row_workload *w);
 
+/* dsdn_work_refund_surplus returns the escrow of a finished workload, except for what a receipt or a royalty has yet to take. */
+void dsdn_work_refund_surplus(struct dsdn_state *s, struct dsdn_row_workload *w);
+
 /* dsdn_work_again has an assigned workload planned anew, three times at most and as long as there is time. */
 void dsdn_work_again(struct dsdn_context *c, uint32_t row);
 

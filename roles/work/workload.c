@@ -1,8 +1,13 @@
 /* workload.c: from the order to the node that has it (docs/formats/paid-work.md, "Work"). */
+#include "roles/book/effects.h"
+#include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/queries.h"
 #include "roles/game/queries.h"
+#include "roles/market/effects.h"
+#include "roles/matrix/effects.h"
+#include "roles/matrix/queries.h"
 #include "roles/receipts/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/work/effects.h"
@@ -17,24 +22,51 @@ static bool object_there(const struct dsdn_state *s, const uint8_t key[32])
     return row != DSDN_NO_ROW && !dsdn_object_gone(s, dsdn_object_at(s, row));
 }
 
+static bool inputs_there(const struct dsdn_state *s, const uint8_t module[32], const uint8_t input[32], const uint8_t store[32])
+{
+    return object_there(s, module) && (dsdn_zero32(input) || object_there(s, input)) && (dsdn_zero32(store) || object_there(s, store));
+}
+
+bool dsdn_work_inputs_gone(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return !inputs_there(s, w->module, w->input, w->store) || dsdn_matrix_inputs_gone(s, w->workload);
+}
+
 static dsdn_outcome shape(const struct dsdn_context *c, const struct dsdn_ev_workload_submitted *e)
 {
     const struct dsdn_state *s = c->state;
     bool wasm = e->kind == DSDN_WORK_WASM;
-    if (e->kind < DSDN_WORK_WASM || e->kind > DSDN_WORK_GPU) return DSDN_UNMET(WORKLOAD_KIND);
-    if (!object_there(s, e->module) || (!dsdn_zero32(e->input) && !object_there(s, e->input)) ||
-        (!dsdn_zero32(e->store) && !object_there(s, e->store)))
-        return DSDN_UNMET(OBJECT_UNKNOWN);
+    if (e->kind < DSDN_WORK_WASM || e->kind > (dsdn_v5(c) ? DSDN_WORK_MATRIX : DSDN_WORK_GPU)) return DSDN_UNMET(WORKLOAD_KIND);
+    if (!inputs_there(s, e->module, e->input, e->store)) return DSDN_UNMET(OBJECT_UNKNOWN);
     if (wasm == dsdn_zero32(e->program) || (wasm && (!e->steps_max || e->steps_max > 1ull << 35)) || !e->cpu ||
         !e->memory_mb || (e->gpu != 0) != (e->kind == DSDN_WORK_GPU))
         return DSDN_UNMET(WORKLOAD_SHAPE);
-    if (e->deadline <= c->time_ms || e->deadline > dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)))
+    bool auction = e->pricing == DSDN_PRICING_AUCTION, contract = e->pricing == DSDN_PRICING_CONTRACT;
+    if (contract != (e->contract != NULL) || (contract && e->model) || (auction && e->replicas > 1) ||
+        (e->kind != DSDN_WORK_MATRIX && (e->rows || e->inner || e->columns)))
+        return DSDN_UNMET(WORKLOAD_SHAPE);
+    uint64_t start_ms = auction ? dsdn_time_after(c->time_ms, DSDN_SETTING(s, bid_ms)) : c->time_ms;
+    if (e->deadline <= start_ms || e->deadline > dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)))
         return DSDN_UNMET(WORKLOAD_DEADLINE);
+    return e->kind == DSDN_WORK_MATRIX ? dsdn_matrix_refusal(s, e) : DSDN_RESULT(OK);
+}
+
+static dsdn_outcome terms(const struct dsdn_context *c, const struct dsdn_ev_workload_submitted *e)
+{
+    const struct dsdn_state *s = c->state;
     if (e->max_fee.asset) return DSDN_UNMET(ASSET_UNKNOWN);
+    if (e->pricing == DSDN_PRICING_CONTRACT) return dsdn_contract_refusal(s, e->contract, c->author, e, dsdn_clock(c));
     if (!e->max_fee.units) return DSDN_UNMET(AMOUNT_ZERO);
+    if (e->model) {
+        uint32_t model = dsdn_model_find(s, e->model);
+        if (model == DSDN_NO_ROW || !dsdn_equal32(dsdn_model_at(s, model)->module, e->module)) return DSDN_UNMET(MODEL_UNKNOWN);
+    }
+    uint64_t funds = dsdn_capped_sub(e->max_fee.units, dsdn_model_royalty(s, e->model));
     /* Less makes no receipt: somebody would work for nothing. */
-    uint64_t each = e->replicas > 1 ? e->max_fee.units / e->replicas : e->max_fee.units;
-    return each < dsdn_work_least(s) ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
+    uint64_t each = e->replicas > 1 ? funds / e->replicas : funds;
+    if (!funds || each < dsdn_work_least(s)) return DSDN_UNMET(REWARD_TOO_SMALL);
+    if (e->pricing == DSDN_PRICING_TARIFF) return dsdn_tariff_refusal(s, c->time_ms);
+    return dsdn_market_admits(s, c->author) ? DSDN_RESULT(OK) : DSDN_UNMET(MARKET_UNLISTED);
 }
 
 static void workload_write(struct dsdn_row_workload *w, const struct dsdn_ev_workload_submitted *e)
@@ -54,6 +86,10 @@ static void workload_write(struct dsdn_row_workload *w, const struct dsdn_ev_wor
     memcpy(w->program, e->program, 32);
     memcpy(w->input_hash, e->input_hash, 32);
     memcpy(w->state_root_before, e->state_root_before, 32);
+    w->pricing = e->pricing;
+    w->task_template = e->task_template;
+    if (e->contract) memcpy(w->contract, e->contract, 32);
+    if (e->model) memcpy(w->model, e->model, 32);
 }
 
 dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct dsdn_ev_workload_submitted *e)
@@ -63,7 +99,7 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     dsdn_work_key(c->author, e->workload, key);
     if (dsdn_workload_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
     dsdn_outcome outcome = shape(c, e);
-    if (!outcome) outcome = dsdn_tariff_refusal(s, c->time_ms);
+    if (!outcome) outcome = terms(c, e);
     if (outcome) return outcome;
     if (dsdn_capped_add(e->max_fee.units, dsdn_price_of(c, 1)) > dsdn_chain_spendable(s, c->author, c->time_ms))
         return DSDN_UNMET(BALANCE_TOO_LOW);
@@ -75,6 +111,8 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units);
     dsdn_work_ends_later(c, w);
     if (dsdn_work_drawn(s, w)) w->submitted_ms = c->time_ms;
+    dsdn_auction_submitted(c, w);
+    if (e->kind == DSDN_WORK_MATRIX) dsdn_matrix_submitted(c, key, e);
     return DSDN_RESULT(OK);
 }
 
@@ -98,6 +136,21 @@ static uint32_t planned(const struct dsdn_context *c, const struct dsdn_row_work
     return workers[0] != DSDN_NO_ROW;
 }
 
+struct dsdn_row_workload *dsdn_work_assign(struct dsdn_context *c, uint32_t row, const uint8_t node[32], uint64_t due_ms)
+{
+    struct dsdn_state *s = c->state;
+    struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, row);
+    w->state = DSDN_WORK_ASSIGNED;
+    memcpy(w->node, node, 32);
+    w->assigned_ms = c->time_ms;
+    w->due_ms = due_ms;
+    if (dsdn_v3(c)) w->begun_ms = dsdn_clock(c);
+    dsdn_worker_begins(s, w->node);
+    if (w->pricing == DSDN_PRICING_CONTRACT) dsdn_contract_busy(s, w->contract, 1);
+    dsdn_deadline_set(c, due_clock(c), dsdn_work_due(s, w), DSDN_DEADLINE_work_due, w->workload, 32);
+    return w;
+}
+
 dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct dsdn_ev_workload_assigned *e)
 {
     struct dsdn_state *s = c->state;
@@ -111,26 +164,26 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
     uint32_t workers[DSDN_WORK_SEATS], cnt = planned(c, known, workers);
     if (!cnt || !dsdn_equal32(dsdn_worker_at(s, workers[0])->node, e->node)) return DSDN_UNMET(NOT_PLANNED);
 
-    struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, row);
-    w->state = DSDN_WORK_ASSIGNED;
-    memcpy(w->node, e->node, 32);
-    w->assigned_ms = c->time_ms;
-    w->due_ms = e->deadline;
-    if (dsdn_v3(c)) w->begun_ms = dsdn_clock(c);
-    dsdn_worker_begins(s, w->node);
-    dsdn_deadline_set(c, due_clock(c), dsdn_work_due(s, w), DSDN_DEADLINE_work_due, w->workload, 32);
+    struct dsdn_row_workload *w = dsdn_work_assign(c, row, e->node, e->deadline);
     if (cnt > 1) dsdn_crew_begin(c, w, workers, cnt);
     return DSDN_RESULT(OK);
 }
 
 /* It ends without a result.  WebAssembly always has one, so that is its nodes' fault.  Another program may be made to have none, and
  * to have nodes work for nothing: each try costs a third of its worth.  Not for the nodes, which would then fail on purpose. */
-static void in_vain(struct dsdn_state *s, struct dsdn_row_workload *w, enum dsdn_work_state state)
+static void in_vain(struct dsdn_context *c, struct dsdn_row_workload *w, enum dsdn_work_state state)
 {
-    uint64_t worth = w->kind == DSDN_WORK_WASM ? 0 : dsdn_work_worth(s, w);
+    struct dsdn_state *s = c->state;
+    dsdn_auction_end(c, w);
+    uint64_t worth = w->kind == DSDN_WORK_WASM || w->kind == DSDN_WORK_MATRIX ? 0 : dsdn_work_worth(s, w);
     dsdn_units_forfeit(s, &w->escrow, dsdn_part_of(worth < w->escrow ? worth : w->escrow, w->tries, DSDN_WORK_TRIES));
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
     w->state = (uint8_t)state;
+}
+
+void dsdn_work_fail(struct dsdn_context *c, uint32_t row)
+{
+    in_vain(c, dsdn_workload_edit(c->state, row), DSDN_WORK_FAILED);
 }
 
 void dsdn_work_again(struct dsdn_context *c, uint32_t row)
@@ -138,9 +191,10 @@ void dsdn_work_again(struct dsdn_context *c, uint32_t row)
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
     dsdn_downgrade_failed(c, w);
+    dsdn_auction_defaulted(c, w);
     w->state = DSDN_WORK_QUEUED;
     if (dsdn_work_drawn(c->state, w)) dsdn_crew_forget_results(w);
-    if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms) in_vain(c->state, w, DSDN_WORK_FAILED);
+    if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms || !dsdn_auction_reopen(c, w)) in_vain(c, w, DSDN_WORK_FAILED);
 }
 
 dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct dsdn_ev_workload_failed *e)
@@ -153,7 +207,7 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     bool late = known->state == DSDN_WORK_QUEUED && known->deadline <= c->time_ms;
     if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
     if (late)
-        in_vain(c->state, dsdn_workload_edit(c->state, row), DSDN_WORK_FAILED);
+        dsdn_work_fail(c, row);
     else if (dsdn_work_drawn(c->state, known) && !dsdn_from_authority(c))
         dsdn_crew_decline(c, row);
     else
@@ -167,9 +221,10 @@ dsdn_outcome dsdn_reduce_workload_cancelled(struct dsdn_context *c, const struct
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
     if (!dsdn_equal32(c->author, known->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->state != DSDN_WORK_QUEUED) return DSDN_UNMET(WORKLOAD_STATE);
+    const struct dsdn_row_auction *auction = dsdn_auction_of(c->state, e->workload);
+    if (known->state != DSDN_WORK_QUEUED || (auction && auction->bids)) return DSDN_UNMET(WORKLOAD_STATE);
 
-    in_vain(c->state, dsdn_workload_edit(c->state, row), DSDN_WORK_CANCELLED);
+    in_vain(c, dsdn_workload_edit(c->state, row), DSDN_WORK_CANCELLED);
     return DSDN_RESULT(OK);
 }
 
@@ -205,10 +260,26 @@ bool dsdn_work_depends_on(const struct dsdn_state *s, const struct dsdn_row_work
     return x && x->until_ms > dsdn_clock_latest(s) && dsdn_work_liable(x) >> seat & 1;
 }
 
+void dsdn_work_refund_surplus(struct dsdn_state *s, struct dsdn_row_workload *w)
+{
+    uint64_t owed = dsdn_capped_add(dsdn_model_royalty(s, w->model), dsdn_zero32(w->receipt) ? w->price : 0);
+    dsdn_units_free(s, &w->escrow, w->submitter, dsdn_capped_sub(w->escrow, owed));
+}
+
+void dsdn_work_final(struct dsdn_context *c, const uint8_t workload[32])
+{
+    struct dsdn_state *s = c->state;
+    uint32_t execution = dsdn_execution_find(s, workload), row = dsdn_v5(c) ? dsdn_workload_find(s, workload) : DSDN_NO_ROW;
+    if (execution != DSDN_NO_ROW) dsdn_execution_edit(s, execution)->until_ms = 0;
+    if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->pricing != DSDN_PRICING_AUCTION) return;
+    struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
+    dsdn_auction_end(c, w);
+    dsdn_work_refund_surplus(s, w);
+}
+
 void dsdn_fire_result_final(struct dsdn_context *c, const uint8_t subject[72])
 {
-    uint32_t row = dsdn_execution_find(c->state, subject);
-    if (row != DSDN_NO_ROW) dsdn_execution_edit(c->state, row)->until_ms = 0;
+    dsdn_work_final(c, subject);
 }
 
 void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32])
@@ -223,17 +294,36 @@ void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32])
         dsdn_receipt_cancel(c, receipts[i]);
         memset(receipts[i], 0, 32);
     }
+    if (w->state == DSDN_WORK_DONE) dsdn_auction_defaulted(c, w);
+    dsdn_auction_end(c, w);
     w->state = DSDN_WORK_FAILED;
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+}
+
+/* Opens the auction of a refuted result again, with its whole escrow.  Not for WebAssembly, whose other disputes may go on. */
+static bool auction_again(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_state *s = c->state;
+    const struct dsdn_row_workload *known = dsdn_workload_at(s, row);
+    if (known->kind == DSDN_WORK_WASM || !dsdn_auction_of(s, known->workload)) return false;
+    struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
+    uint64_t balance = dsdn_chain_balance(s, w->submitter);
+    dsdn_receipt_cancel(c, w->receipt);
+    dsdn_units_hold(s, w->submitter, &w->escrow, dsdn_chain_balance(s, w->submitter) - balance);
+    memset(w->receipt, 0, 32);
+    dsdn_auction_defaulted(c, w);
+    w->state = DSDN_WORK_QUEUED;
+    w->done_ms = 0;
+    return ++w->tries < DSDN_WORK_TRIES && dsdn_auction_reopen(c, w);
 }
 
 void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32])
 {
     struct dsdn_state *s = c->state;
-    uint32_t execution = dsdn_execution_find(s, workload);
-    if (dsdn_workload_find(s, workload) == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
+    uint32_t row = dsdn_workload_find(s, workload), execution = dsdn_execution_find(s, workload);
+    if (row == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
     uint64_t until = dsdn_execution_at(s, execution)->until_ms;
-    dsdn_work_void(c, workload);
+    if (!auction_again(c, row)) dsdn_work_void(c, workload);
     if (until) dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, until, DSDN_DEADLINE_result_final, workload, 32);
     dsdn_execution_erase(s, execution);
 }
@@ -262,6 +352,7 @@ void dsdn_work_not_due(struct dsdn_context *c, struct dsdn_row_workload *w)
     if (w->state != DSDN_WORK_ASSIGNED) return;
     dsdn_deadline_clear(c, due_clock(c), dsdn_work_due(c->state, w), DSDN_DEADLINE_work_due, w->workload, 32);
     dsdn_worker_ends(c->state, w->node);
+    if (w->pricing == DSDN_PRICING_CONTRACT) dsdn_contract_busy(c->state, w->contract, -1);
     if (dsdn_work_drawn(c->state, w)) dsdn_crew_end(c, w);
 }
 
@@ -276,8 +367,10 @@ void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])
         return;
     }
     dsdn_work_not_due(c, w);
-    if (w->state != DSDN_WORK_DONE) in_vain(s, w, DSDN_WORK_FAILED);
+    if (w->state != DSDN_WORK_DONE) in_vain(c, w, DSDN_WORK_FAILED);
+    dsdn_auction_end(c, w);
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    if (w->kind == DSDN_WORK_MATRIX) dsdn_matrix_forget(c, subject);
     dsdn_workload_erase(s, row);
     if (execution != DSDN_NO_ROW) dsdn_execution_erase(s, execution);
 }
