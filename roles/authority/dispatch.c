@@ -1,6 +1,7 @@
 #include "roles/authority/dispatch.h"
 
 #include "roles/amount.h"
+#include "roles/book/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
 
@@ -16,16 +17,16 @@ enum {
 
 int dsdn_dispatch_begin(struct dsdn_dispatch *d, const struct dsdn_state *s, struct dsdn_error *error)
 {
-    uint32_t workers = s->tables[dsdn_TABLE_worker].row_end;
+    uint32_t workers = s->tables[dsdn_TABLE_worker].row_end, rows = workers + s->tables[dsdn_TABLE_contract].row_end;
     for (int i = 0; i < DSDN_DISPATCH_LINES; i++) d->lines[i].left = 0;
-    if (d->cap < workers) {
-        uint16_t *grown = realloc(d->given, workers * sizeof *grown);
+    if (d->cap < rows) {
+        uint16_t *grown = realloc(d->given, rows * sizeof *grown);
         if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u workers", workers);
         d->given = grown;
-        d->cap = workers;
+        d->cap = rows;
     }
     if (!workers) return DSDN_OK;
-    memset(d->given, 0, workers * sizeof *d->given);
+    memset(d->given, 0, rows * sizeof *d->given);
     for (int i = 0; i < DSDN_DISPATCH_LINES; i++) {
         d->lines[i].left = s->tables[dsdn_TABLE_workload].row_end;
         d->lines[i].plans = PLANS_IN_VAIN;
@@ -55,6 +56,21 @@ static uint64_t allowed_ms(const struct dsdn_state *s, const struct dsdn_row_wor
     return dsdn_capped_mul(ms, (uint64_t)turns << (w->tries + (w->replicas > 1)));
 }
 
+/* How many workloads this look has given to the running contract of a workload. */
+static uint16_t *given_to_contract(const struct dsdn_dispatch *d, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return &d->given[s->tables[dsdn_TABLE_worker].row_end + dsdn_contract_find(s, w->contract)];
+}
+
+/* A buyer can queue many workloads for nothing, so those that wait for a slot must not use up the plans of a look. */
+static bool waits_for_slot(const struct dsdn_dispatch *d, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms)
+{
+    if (w->pricing != DSDN_PRICING_CONTRACT) return false;
+    if (dsdn_contract_plan(s, w->contract, w, time_ms) == DSDN_NO_ROW) return true;
+    const struct dsdn_row_contract *k = dsdn_contract_running(s, w->contract);
+    return k->busy + *given_to_contract(d, s, w) >= k->slots;
+}
+
 /* The next one that waits in a line, or NULL. */
 static const struct dsdn_row_workload *next_in(struct dsdn_dispatch *d, int which, const struct dsdn_state *s,
                                                uint64_t time_ms)
@@ -67,17 +83,21 @@ static const struct dsdn_row_workload *next_in(struct dsdn_dispatch *d, int whic
         line->left--;
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         if (dsdn_table_live(t, row) && w->state == DSDN_WORK_QUEUED && w->deadline > time_ms &&
-            is_new(s, w, time_ms) == (which == DSDN_DISPATCH_NEW))
+            is_new(s, w, time_ms) == (which == DSDN_DISPATCH_NEW) && !waits_for_slot(d, s, w, time_ms))
             return w;
     }
     return NULL;
 }
 
 /* Gives the workload to a worker and returns how many workloads each of its slots then has. */
-static uint32_t give(struct dsdn_dispatch *d, const struct dsdn_state *s, uint32_t row)
+static uint32_t give(struct dsdn_dispatch *d, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint32_t row)
 {
-    const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
-    return 1u + (uint32_t)(worker->busy + d->given[row]++) / worker->slots;
+    if (w->pricing == DSDN_PRICING_CONTRACT) {
+        ++*given_to_contract(d, s, w);
+        return 1;
+    }
+    const struct dsdn_open_slots open = dsdn_book_open_slots(s, dsdn_worker_at(s, row));
+    return 1u + (open.busy + d->given[row]++) / (open.slots ? open.slots : 1);
 }
 
 /* The draw ignores load, which anybody could create in order to steer it.  So the assignment waits for room at the drawn nodes,
@@ -110,7 +130,7 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
             uint32_t workers[DSDN_WORK_SEATS], cnt = plan(d, s, w, time_ms, workers), turns = 0;
             if (!cnt) continue;
             for (uint32_t i = 0; i < cnt; i++) {
-                uint32_t of_one = give(d, s, workers[i]);
+                uint32_t of_one = give(d, s, w, workers[i]);
                 if (of_one > turns) turns = of_one;
             }
             const struct dsdn_row_worker *worker = dsdn_worker_at(s, workers[0]);
@@ -126,7 +146,7 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
 /* Its time is over, or its node is out. */
 static bool is_orphan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms)
 {
-    if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && w->deadline <= time_ms;
+    if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && (w->deadline <= time_ms || dsdn_contract_lapsed(s, w));
     uint32_t node = dsdn_node_find(s, w->node);
     return (dsdn_state_v3(s) || w->due_ms > time_ms) && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
 }

@@ -17,7 +17,7 @@ enum { DSDN_DISPATCH_OLD, DSDN_DISPATCH_NEW, DSDN_DISPATCH_LINES };
 
 /* Zeros are a beginning. */
 struct dsdn_dispatch {
-    uint16_t *given; /* in this look, by rows `worker`; from malloc, and the caller's to free */
+    uint16_t *given; /* in this look, by rows `worker` and then `contract`; from malloc, and the caller's to free */
     uint32_t cap;
     struct dsdn_dispatch_line {
         uint32_t at;    /* the row `workload` that is next, also for the next look */

@@ -3,6 +3,7 @@
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/chain/effects.h"
+#include "roles/market/effects.h"
 #include "roles/receipts/effects.h"
 
 enum { BY_NODE, BY_BUYER };
@@ -123,7 +124,9 @@ void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
     if (row == DSDN_NO_ROW || dsdn_contract_at(s, row)->state != DSDN_CONTRACT_RUNNING) return;
     dsdn_contract_busy(s, subject, -dsdn_contract_at(s, row)->busy);
     struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, row);
-    k->state = dsdn_contract_standing(k, UINT64_MAX).breached ? DSDN_CONTRACT_BREACHED : DSDN_CONTRACT_FULFILLED;
+    const struct dsdn_contract_standing standing = dsdn_contract_standing(k, UINT64_MAX);
+    k->state = standing.breached ? DSDN_CONTRACT_BREACHED : DSDN_CONTRACT_FULFILLED;
+    if (standing.breached) dsdn_reputation_failed(c, k->node, price_of_hours(k, standing.failed) / DSDN_CONTRACT_WINDOWS);
     dsdn_units_free(s, &k->escrow, k->buyer, k->escrow - dsdn_contract_standing(k, UINT64_MAX).due);
     dsdn_seller_add(s, k->node, k->programs, 0, -k->slots);
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, DSDN_SETTING(s, claim_ms)), DSDN_DEADLINE_contract_gone, subject, 32);

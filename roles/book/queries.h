@@ -111,6 +111,9 @@ dsdn_outcome dsdn_contract_refusal(const struct dsdn_state *s, const uint8_t con
 /* dsdn_contract_running returns NULL if there is no such contract, or it has ended. */
 const struct dsdn_row_contract *dsdn_contract_running(const struct dsdn_state *s, const uint8_t contract[32]);
 
+/* dsdn_contract_lapsed: the workload belongs to a contract that has ended. */
+bool dsdn_contract_lapsed(const struct dsdn_state *s, const struct dsdn_row_workload *w);
+
 /* dsdn_contract_plan: the row `worker` that is to run a workload of this contract, or DSDN_NO_ROW: no slot is free, or the node
  * takes no work now. */
 uint32_t dsdn_contract_plan(const struct dsdn_state *s, const uint8_t contract[32], const struct dsdn_row_workload *w, uint64_t time_ms);

@@ -3,6 +3,7 @@
 #include "roles/book/book.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/market/effects.h"
 #include "roles/work/queries.h"
 
 enum { SLOTS_MAX = 16 };
@@ -136,6 +137,7 @@ dsdn_outcome dsdn_reduce_offer_posted(struct dsdn_context *c, const struct dsdn_
     dsdn_book_match(s, &q, any, c->time_ms, &matches);
     if (!matches.cnt && !q.expiry) return DSDN_RESULT(NO_EFFECT);
 
+    dsdn_reputation_begin(c, c->author); /* a breach is found by a deadline, which cannot make the row */
     if (!dsdn_seller_of(s, c->author)) dsdn_seller_insert(s, c->author);
     dsdn_seller_add(s, c->author, q.programs, q.slots, 0);
     trade(c, &q, &matches);

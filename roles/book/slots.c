@@ -1,4 +1,5 @@
 /* slots.c: the workloads that run in the slots of a contract (docs/formats/v5-book.md, "Workloads"). */
+#include "roles/attestation/queries.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/registry/queries.h"
@@ -8,6 +9,11 @@ const struct dsdn_row_contract *dsdn_contract_running(const struct dsdn_state *s
 {
     uint32_t row = dsdn_contract_find(s, contract);
     return row == DSDN_NO_ROW || dsdn_contract_at(s, row)->state != DSDN_CONTRACT_RUNNING ? NULL : dsdn_contract_at(s, row);
+}
+
+bool dsdn_contract_lapsed(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return w->pricing == DSDN_PRICING_CONTRACT && !dsdn_contract_running(s, w->contract);
 }
 
 dsdn_outcome dsdn_contract_refusal(const struct dsdn_state *s, const uint8_t contract[32], const uint8_t submitter[32],
@@ -28,6 +34,7 @@ uint32_t dsdn_contract_plan(const struct dsdn_state *s, const uint8_t contract[3
     if (!k || k->busy >= k->slots) return DSDN_NO_ROW;
     uint32_t worker = dsdn_worker_find(s, k->node), node = dsdn_node_find(s, k->node);
     if (worker == DSDN_NO_ROW || node == DSDN_NO_ROW || !dsdn_worker_fits(dsdn_worker_at(s, worker), w)) return DSDN_NO_ROW;
+    if (w->kind == DSDN_WORK_MATRIX && dsdn_attestation_refusal(s, k->node, time_ms)) return DSDN_NO_ROW;
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
     return dsdn_gate_papers(n->tls_not_after, n->binding_expiry, time_ms) || w->disk_gb > n->capacity_gb ? DSDN_NO_ROW : worker;
 }

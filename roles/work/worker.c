@@ -2,6 +2,8 @@
  * "Workers").
  *
  * They have a ring of their own, so that a few of them are found among many that only store. */
+#include "roles/book/effects.h"
+#include "roles/book/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/effects.h"
 #include "roles/work/work.h"
@@ -32,6 +34,7 @@ dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct ds
     if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     if (dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET(NODE_ROLE);
     if (dsdn_worker_said(s, e)) return DSDN_RESULT(NO_EFFECT);
+    if (!dsdn_book_covered(s, e)) return DSDN_UNMET(SLOTS_COMMITTED);
 
     uint32_t row = dsdn_worker_find_hashed(s, e->node_id, c->hash[1]);
     if (row == DSDN_NO_ROW) row = dsdn_worker_insert_hashed(s, e->node_id, c->hash[1]);
@@ -91,6 +94,7 @@ void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *
     int64_t answer_ms = DSDN_SETTING(c->state, answer_ms);
     if (w->due_ms - w->assigned_ms < dsdn_whole(answer_ms) / 30) return;
     if (!dsdn_v3(c) && dsdn_head(c->state)->resumed_ms > w->assigned_ms) return; /* nobody could be heard */
+    if (w->pricing == DSDN_PRICING_CONTRACT) dsdn_contract_missed(c, w->contract);
     struct dsdn_row_worker *worker = worker_of(c->state, node);
     if (worker) worker->behind_ms = dsdn_time_after(c->time_ms, answer_ms);
 }

@@ -204,7 +204,7 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
     if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, known->node) && !dsdn_work_awaits(known, c->author))
         return DSDN_RESULT(NOT_AUTHORISED);
-    bool late = known->state == DSDN_WORK_QUEUED && known->deadline <= c->time_ms;
+    bool late = known->state == DSDN_WORK_QUEUED && (known->deadline <= c->time_ms || dsdn_contract_lapsed(c->state, known));
     if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
     if (late)
         dsdn_work_fail(c, row);

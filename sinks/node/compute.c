@@ -82,6 +82,7 @@ bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s,
     const struct dsdn_ev_worker_declared e = offer(n);
     const struct dsdn_row_worker we = {
         .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
+    if (w->pricing == DSDN_PRICING_CONTRACT) return dsdn_worker_fits(&we, w); /* the contract pays */
     return dsdn_worker_fits(&we, w) && w->escrow >= dsdn_work_worth(s, w); /* at today's prices */
 }
 
@@ -201,6 +202,14 @@ void node_errand_mind(struct errand *e, const struct dsdn_node_view *v, uint64_t
     e->until_ms = at_most(e->until_ms, v->now_ms + (last_ms > log_ms ? last_ms - log_ms : 0));
 }
 
+/* A contract's workload has a slot of its own, and is given up when the contract has ended. */
+static void mind_contract(struct errand *e, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    e->reserved = w->pricing == DSDN_PRICING_CONTRACT;
+    e->promised = e->reserved && w->due_ms - w->assigned_ms >= (uint64_t)DSDN_SETTING(s, answer_ms) / 30;
+    if (dsdn_contract_lapsed(s, w)) e->until_ms = 0;
+}
+
 static uint64_t gives_up_at(const struct errand *e)
 {
     bool done = e->step == STEP_SAID || (e->step == STEP_READY && !e->alone);
@@ -228,6 +237,7 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             if (anew && !out) begin(n, e, s, w);
             if (anew) e->until_ms = UINT64_MAX, e->gave_up = false, e->enough_ms = 0;
             if (w->state == DSDN_WORK_ASSIGNED) node_errand_mind(e, v, dsdn_work_due(s, w), w->due_ms - w->assigned_ms);
+            if (w->state == DSDN_WORK_ASSIGNED) mind_contract(e, s, w);
             e->alone = !dsdn_work_drawn(s, w) && node_further_lacks(w);
             e->due = true;
             if (!heard || e->step != STEP_SAID || anew) continue;
@@ -261,7 +271,10 @@ static int urgency(const struct errand *e)
 static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
 {
     struct compute *c = &n->compute;
-    uint32_t games = 0, others = 0;
+    uint32_t games = 0, others = 0, unreserved = 0;
+    uint32_t open = n->options.computes > n->offers.sold ? n->options.computes - n->offers.sold : 1; /* draws ignore what is sold */
+    for (uint32_t i = 0; i < c->cnt; i++)
+        unreserved += c->errands[i].step == STEP_WORK && c->errands[i].purpose != ERRAND_PLAY && !c->errands[i].reserved;
     for (uint32_t i = 0; i < c->cnt; i++)
         if (c->errands[i].step == STEP_WORK) *(c->errands[i].purpose == ERRAND_PLAY ? &games : &others) += 1;
     for (int purpose = 0; purpose < ERRAND_PURPOSES; purpose++) {
@@ -271,6 +284,7 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
         struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
         for (uint32_t i = 0; i < c->cnt && room; i++) {
             struct errand *e = &c->errands[i];
+            if (purpose != ERRAND_PLAY && !e->reserved && unreserved >= open) continue;
             if (urgency(e) == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
                 (!first || e->due_ms < first->due_ms) && !running(n, e->workload))
                 first = e;
@@ -381,6 +395,7 @@ static bool put(struct errand *e, const struct dsdn_node_view *v, struct saying 
 static void withhold_answer(struct errand *e, uint64_t now_ms)
 {
     if (e->purpose != ERRAND_FURTHER && (e->purpose != ERRAND_OWN || e->state != DSDN_WORK_ASSIGNED)) return;
+    if (e->promised) return; /* there is time to answer, and silence would fail a window of the contract */
     e->gave_up |= gives_up_at(e) <= now_ms;
     if (e->step == STEP_READY && e->next_ms <= now_ms) e->next_ms = now_ms + ERRAND_REFUSED_MS;
 }

@@ -195,6 +195,7 @@ struct errand {
     uint64_t due_ms;                    /* ... which is lost then, by the log's time ... */
     uint8_t moves;                      /* ... at this move ... */
     struct states *states;              /* ... and the answer; else NULL */
+    bool reserved, promised; /* OWN: it is in a contract; and leaving it due would count against the service level */
     uint8_t state; /* of its row, enum dsdn_work_state */
     uint8_t step;  /* REST: to be run; WORK: it runs; READY, SAID: its event */
     bool due;      /* the state says so still */
