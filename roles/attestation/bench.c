@@ -1,0 +1,151 @@
+/* bench.c: the steps of a benchmark: challenge, result, draw and opening (docs/formats/v5-attestation.md). */
+#include "roles/attestation/bench.h"
+
+#include "log/hash.h"
+#include "roles/amount.h"
+#include "roles/attestation/effects.h"
+#include "roles/attestation/queries.h"
+#include "statemachine/clock.h"
+
+enum { LISTED_TIME_FACTOR = 10 };
+enum ending { PASSED, FAILED, MISSED };
+
+static void stage_end(struct dsdn_context *c, struct dsdn_row_attestation *a)
+{
+    dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, a->step_ms, DSDN_DEADLINE_bench_step, a->node, 32);
+    a->stage = DSDN_BENCH_NONE;
+    a->step_ms = 0;
+}
+
+static void stage_begin(struct dsdn_context *c, struct dsdn_row_attestation *a, enum dsdn_bench_stage stage, int64_t ms)
+{
+    stage_end(c, a);
+    a->stage = (uint8_t)stage;
+    a->step_ms = dsdn_time_after(dsdn_clock(c), ms);
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, a->step_ms, DSDN_DEADLINE_bench_step, a->node, 32);
+}
+
+/* A failure keeps the next_ms that the challenge set. */
+static void conclude(struct dsdn_context *c, uint32_t row, enum ending ending)
+{
+    struct dsdn_state *s = c->state;
+    struct dsdn_row_attestation *a = dsdn_attestation_edit_indexed(s, row);
+    stage_end(c, a);
+    a->history = (uint8_t)(a->history << 1 | (ending == PASSED));
+    a->missed = (uint8_t)(a->missed << 1 | (ending == MISSED));
+    if (ending != PASSED) {
+        a->passed_until_ms = 0;
+        dsdn_miner_stop(s, a->node);
+        return;
+    }
+    uint64_t change = a->elapsed_ms > a->duration_ms ? a->elapsed_ms - a->duration_ms : a->duration_ms - a->elapsed_ms;
+    uint64_t regular_ms = dsdn_time_after(a->issued_ms, DSDN_SETTING(s, bench_every_ms));
+    a->flagged = a->passed_side == a->side && change > a->duration_ms / 10;
+    a->passed_side = a->side;
+    a->duration_ms = a->elapsed_ms;
+    if (a->next_ms < regular_ms) a->next_ms = regular_ms;
+    a->passed_until_ms = dsdn_time_after(a->next_ms, DSDN_SETTING(s, bench_retry_ms));
+}
+
+/* ---- challenge ---- */
+
+bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_attestation *a, uint64_t time_ms)
+{
+    if (a->stage != DSDN_BENCH_NONE || a->next_ms > time_ms) return false;
+    uint32_t worker = dsdn_worker_find(s, a->node);
+    return worker != DSDN_NO_ROW && dsdn_worker_at(s, worker)->on_ring;
+}
+
+void dsdn_bench_spot_check(struct dsdn_state *s, const uint8_t node[32])
+{
+    uint32_t row = dsdn_attestation_find(s, node);
+    if (row == DSDN_NO_ROW) return;
+    uint64_t earliest_ms = dsdn_time_after(dsdn_attestation_at(s, row)->issued_ms, DSDN_SETTING(s, bench_retry_ms));
+    if (earliest_ms < dsdn_attestation_at(s, row)->next_ms) dsdn_attestation_edit_indexed(s, row)->next_ms = earliest_ms;
+}
+
+dsdn_outcome dsdn_reduce_bench_challenge_issued(struct dsdn_context *c, const struct dsdn_ev_bench_challenge_issued *e)
+{
+    struct dsdn_state *s = c->state;
+    uint32_t row = dsdn_attestation_find_hashed(s, e->node, c->hash[0]);
+    if (row == DSDN_NO_ROW || !dsdn_bench_due(s, dsdn_attestation_at(s, row), c->time_ms)) return DSDN_UNMET(BENCH_STAGE);
+
+    struct dsdn_row_attestation *a = dsdn_attestation_edit_indexed(s, row);
+    uint8_t message[72];
+    memcpy(message, c->origin.hash, 32);
+    memcpy(message + 32, a->node, 32);
+    dsdn_store64(message + 64, c->time_ms);
+    dsdn_tagged("dsdn/bench/5", message, sizeof message, a->seed);
+    memset(a->root, 0, 32);
+    memset(a->draw, 0, 32);
+    a->side = (uint32_t)DSDN_SETTING(s, bench_side);
+    a->issued_ms = c->time_ms;
+    a->elapsed_ms = 0;
+    a->next_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(s, bench_retry_ms));
+    stage_begin(c, a, DSDN_BENCH_ISSUED, DSDN_SETTING(s, bench_ms));
+    return DSDN_RESULT(OK);
+}
+
+/* ---- answers ---- */
+
+static uint32_t row_at_stage(const struct dsdn_context *c, const uint8_t seed[32], enum dsdn_bench_stage stage)
+{
+    uint32_t row = dsdn_attestation_find(c->state, c->author);
+    if (row == DSDN_NO_ROW) return row;
+    const struct dsdn_row_attestation *a = dsdn_attestation_at(c->state, row);
+    return a->stage == stage && dsdn_equal32(a->seed, seed) ? row : DSDN_NO_ROW;
+}
+
+static bool too_slow(const struct dsdn_state *s, const struct dsdn_row_attestation *a)
+{
+    const struct dsdn_row_listed_device *device = dsdn_attestation_listed(s, a->pci_device);
+    return a->elapsed_ms > dsdn_whole(DSDN_SETTING(s, bench_ms)) ||
+           (device && device->bench_ms && a->elapsed_ms > (uint64_t)LISTED_TIME_FACTOR * device->bench_ms);
+}
+
+/* The duration is batch time, because a worker goes on computing during an outage. */
+dsdn_outcome dsdn_reduce_bench_result_submitted(struct dsdn_context *c, const struct dsdn_ev_bench_result_submitted *e)
+{
+    struct dsdn_state *s = c->state;
+    uint32_t row = row_at_stage(c, e->seed, DSDN_BENCH_ISSUED);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(BENCH_STAGE);
+
+    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, row);
+    memcpy(a->root, e->root, 32);
+    a->elapsed_ms = dsdn_capped_sub(c->time_ms, a->issued_ms);
+    if (too_slow(s, a))
+        conclude(c, row, FAILED);
+    else
+        stage_begin(c, a, DSDN_BENCH_DRAWING, DSDN_SETTING(s, draw_wait_ms));
+    return DSDN_RESULT(OK);
+}
+
+/* The root is not part of the draw, so a worker gains nothing by trying many roots. */
+void dsdn_fire_bench_step(struct dsdn_context *c, const uint8_t subject[72])
+{
+    struct dsdn_state *s = c->state;
+    uint32_t row = dsdn_attestation_find(s, subject);
+    if (row == DSDN_NO_ROW || dsdn_attestation_at(s, row)->stage == DSDN_BENCH_NONE) return;
+    if (dsdn_attestation_at(s, row)->stage != DSDN_BENCH_DRAWING) {
+        conclude(c, row, MISSED);
+        return;
+    }
+    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, row);
+    uint8_t message[64];
+    memcpy(message, c->origin.hash, 32);
+    memcpy(message + 32, a->seed, 32);
+    dsdn_tagged("dsdn/bench-draw/5", message, sizeof message, a->draw);
+    stage_begin(c, a, DSDN_BENCH_DRAWN, DSDN_SETTING(s, answer_ms));
+}
+
+dsdn_outcome dsdn_reduce_bench_opened(struct dsdn_context *c, const struct dsdn_ev_bench_opened *e)
+{
+    uint32_t row = row_at_stage(c, e->seed, DSDN_BENCH_DRAWN);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(BENCH_STAGE);
+    const struct dsdn_row_attestation *a = dsdn_attestation_at(c->state, row);
+    enum dsdn_entry_verdict verdict = dsdn_bench_opening_judge(a->seed, a->draw, a->side, a->root, e->proof);
+    if (verdict == DSDN_ENTRY_UNPROVEN) return DSDN_UNMET(PROOF_PATH);
+
+    conclude(c, row, verdict == DSDN_ENTRY_CORRECT ? PASSED : FAILED);
+    return DSDN_RESULT(OK);
+}
