@@ -28,6 +28,9 @@ bool dsdn_attestation_wanted(const struct dsdn_state *s);
 /* dsdn_attestation_said: does the log already have this description of the node? */
 bool dsdn_attestation_said(const struct dsdn_state *s, const uint8_t node[32], const struct dsdn_ev_attestation_submitted *e);
 
+/* dsdn_attestation_listed returns the listed model with these PCI IDs, or NULL. */
+const struct dsdn_row_listed_device *dsdn_attestation_listed(const struct dsdn_state *s, uint32_t pci);
+
 /* dsdn_attestation_score returns 0 to 100 points. */
 uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
 

@@ -1,5 +1,6 @@
 #include "roles/authority/authority.h"
 
+#include "roles/attestation/queries.h"
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
@@ -425,6 +426,14 @@ static void assign_work(struct dsdn_authority *a, const struct dsdn_state *s, ui
         say(a, dsdn_EVENT_workload_failed, &failed);
 }
 
+static void issue_benchmarks(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t most)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_attestation];
+    for (uint32_t row = 0; a->said_cnt < most && row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && dsdn_bench_due(s, dsdn_attestation_at(s, row), time_ms))
+            say(a, dsdn_EVENT_bench_challenge_issued, &(struct dsdn_ev_bench_challenge_issued){dsdn_attestation_at(s, row)->node});
+}
+
 /* A node waits for its money, and for what it has to show. */
 static void sign_receipts(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t most)
 {
@@ -491,6 +500,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     if (a->options.admit && !head->feature_level) admit_nodes(a, s);
     if (dsdn_rent_known(s)) { /* three quarters of what is said at most: copies that are missing come as well */
         if (a->options.sign) sign_receipts(a, s, time_ms, a->options.events_max / 4 + 1);
+        issue_benchmarks(a, s, time_ms, a->options.events_max / 3 + 1);
         assign_work(a, s, time_ms, a->options.events_max / 2 + 1);
         remove_gone(a, s, time_ms, a->options.events_max / 4 * 3 + 1);
     }

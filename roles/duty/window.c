@@ -1,4 +1,5 @@
 /* window.c: the end of a reporting window: pay, liveness and prices (docs/formats/v4-reports.md). */
+#include "roles/attestation/effects.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/delegation/effects.h"
@@ -74,6 +75,7 @@ static void pay_reporters(struct dsdn_context *c, const struct roll *roll, uint6
 
 static void count_window(struct dsdn_context *c, const struct roll *roll, uint64_t start, uint64_t end)
 {
+    dsdn_miners_share(c->state, dsdn_miners_issuance(c, roll->all_power, dsdn_capped_sub(end, start)));
     pay_reporters(c, roll, dsdn_capped_sub(end, start));
     for (uint32_t i = 0; i < roll->cnt; i++)
         if (dsdn_clock_at(c->state, roll->validator[i]->since_ms) <= start)

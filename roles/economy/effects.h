@@ -18,6 +18,10 @@ void dsdn_economy_open(struct dsdn_context *c);
 /* dsdn_issuance returns the most that validators with this total power can be minted for a window of this length. */
 uint64_t dsdn_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms);
 
+/* dsdn_miners_issuance returns the miners' part for the same window.  dsdn_miners_mint mints of it what reward_pool still allows. */
+uint64_t dsdn_miners_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms);
+void dsdn_miners_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units);
+
 /* dsdn_rewards_mint mints units of reward_pool into a promise.  They are within what dsdn_issuance allowed. */
 void dsdn_rewards_mint(struct dsdn_context *c, uint64_t *promise, uint64_t units);
 

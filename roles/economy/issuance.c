@@ -23,14 +23,31 @@ static uint64_t by_model(const struct dsdn_context *c, uint64_t power, uint64_t 
     }
 }
 
-uint64_t dsdn_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms)
+/* For validators and miners together. */
+static uint64_t whole_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms)
 {
     const struct dsdn_state *s = c->state;
     if (dsdn_paused(s, DSDN_PAUSE_ISSUANCE, c->time_ms)) return 0;
     uint64_t pool = dsdn_whole(DSDN_SETTING(s, reward_pool)), years = dsdn_whole(DSDN_SETTING(s, reward_years));
     uint64_t units = dsdn_smaller(by_model(c, power, window_ms), dsdn_capped_sub(pool, dsdn_economy_of(s)->rewards_minted));
     if (years) units = dsdn_smaller(units, dsdn_mul_div(pool, window_ms, dsdn_days_ms(s, dsdn_capped_mul(years, DSDN_YEAR_DAYS))));
-    return units - dsdn_bps_of(units, dsdn_whole(DSDN_SETTING(s, miner_bps)));
+    return units;
+}
+
+uint64_t dsdn_miners_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms)
+{
+    return dsdn_bps_of(whole_issuance(c, power, window_ms), dsdn_whole(DSDN_SETTING(c->state, miner_bps)));
+}
+
+uint64_t dsdn_issuance(const struct dsdn_context *c, uint64_t power, uint64_t window_ms)
+{
+    return whole_issuance(c, power, window_ms) - dsdn_miners_issuance(c, power, window_ms);
+}
+
+void dsdn_miners_mint(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+{
+    uint64_t left = dsdn_capped_sub(dsdn_whole(DSDN_SETTING(s, reward_pool)), dsdn_economy_of(s)->rewards_minted);
+    dsdn_rewards_mint(&(struct dsdn_context){.state = s}, promise, dsdn_smaller(units, left));
 }
 
 void dsdn_rewards_mint(struct dsdn_context *c, uint64_t *promise, uint64_t units)

@@ -30,6 +30,7 @@ static enum class class_of(int event)
     case dsdn_EVENT_dispute_resolved:
     case dsdn_EVENT_treasury_spent:
     case dsdn_EVENT_subsidy_extended:
+    case dsdn_EVENT_whitelist_updated:
     case dsdn_EVENT_governance_mode_changed: return ORDINARY;
     case dsdn_EVENT_emergency_action_taken:
     case dsdn_EVENT_upgrade_cancelled:

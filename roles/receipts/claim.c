@@ -102,7 +102,8 @@ dsdn_outcome dsdn_reduce_claim_submitted(struct dsdn_context *c, const struct ds
         pay(c, row);
         return DSDN_RESULT(OK);
     }
-    uint64_t due = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, challenge_ms)), until = dsdn_work_until(s, r->workload);
+    uint64_t due = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, challenge_ms));
+    uint64_t until = dsdn_matrix_unheld(s, r->workload) ? 0 : dsdn_work_until(s, r->workload);
     r->state = DSDN_RECEIPT_CLAIMED;
     waits_until(c, r, due > until ? due : until);
     return DSDN_RESULT(OK);
@@ -114,8 +115,9 @@ void dsdn_fire_claim_end(struct dsdn_context *c, const uint8_t subject[72])
     if (row == DSDN_NO_ROW || dsdn_receipt_at(c->state, row)->state != DSDN_RECEIPT_CLAIMED) return;
     const uint8_t *workload = dsdn_receipt_at(c->state, row)->workload;
     uint64_t until = dsdn_v5(c) ? dsdn_work_until(c->state, workload) : 0;
+    if (dsdn_matrix_unheld(c->state, workload)) until = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, challenge_ms));
     /* The challenge period has grown since the claim, or ends at this very reading and may yet void the result. */
-    if (until > dsdn_clock(c) || (until && (dsdn_task_disputed(c->state, workload) || dsdn_matrix_unheld(c->state, workload)))) {
+    if (until > dsdn_clock(c) || (until && dsdn_task_disputed(c->state, workload))) {
         waits_until(c, dsdn_receipt_edit(c->state, row), until > dsdn_clock(c) ? until : dsdn_time_after(dsdn_clock(c), 1));
         return;
     }

@@ -18,6 +18,9 @@ struct dsdn_row_workload *dsdn_work_assign(struct dsdn_context *c, uint32_t row,
 /* dsdn_work_fail ends a queued workload (a row) and refunds it. */
 void dsdn_work_fail(struct dsdn_context *c, uint32_t row);
 
+/* dsdn_work_contestable keeps a result open, and its operator's stake liable, until a reading of the fair clock.  It sets no deadline. */
+void dsdn_work_contestable(struct dsdn_state *s, const uint8_t workload[32], uint64_t until_ms);
+
 /* dsdn_work_void makes a workload fail and refunds its submitter, but keeps the result open to disputes about stake. */
 void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32]);
 

@@ -2,8 +2,10 @@
  * "Workers").
  *
  * They have a ring of their own, so that a few of them are found among many that only store. */
+#include "roles/attestation/effects.h"
 #include "roles/book/effects.h"
 #include "roles/book/queries.h"
+#include "roles/chain/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/work/effects.h"
 #include "roles/work/work.h"
@@ -15,6 +17,7 @@ void dsdn_worker_ring(struct dsdn_state *s, const struct dsdn_row_node *node)
     const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
     bool on = worker->slots && node->status == DSDN_NODE_ACTIVE && node->role == DSDN_NODE_ROLE_STORAGE && !node->retiring;
     if (on != (worker->on_ring != 0)) dsdn_worker_edit_indexed(s, row)->on_ring = on;
+    if (!on) dsdn_miner_stop(s, node->id);
 }
 
 bool dsdn_worker_said(const struct dsdn_state *s, const struct dsdn_ev_worker_declared *e)
@@ -97,4 +100,13 @@ void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *
     if (w->pricing == DSDN_PRICING_CONTRACT) dsdn_contract_missed(c, w->contract);
     struct dsdn_row_worker *worker = worker_of(c->state, node);
     if (worker) worker->behind_ms = dsdn_time_after(c->time_ms, answer_ms);
+}
+
+void dsdn_work_contestable(struct dsdn_state *s, const uint8_t workload[32], uint64_t until_ms)
+{
+    uint32_t work = dsdn_workload_find(s, workload), execution = dsdn_execution_find(s, workload);
+    if (work == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
+    struct dsdn_row_execution *x = dsdn_execution_edit(s, execution);
+    x->until_ms = until_ms;
+    dsdn_stake_answers(s, dsdn_workload_at(s, work)->node, x->operator, until_ms);
 }

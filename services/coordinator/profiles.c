@@ -15,6 +15,7 @@ static const struct profile_setting mainnet[] = {
     SET(issue_model, 2), SET(reward_years, 20),
     SET(duty_ms, 900000), SET(uptime_min_bps, 7500),
     SET(slash_first_bps, 50), SET(slash_second_bps, 100), SET(slash_third_bps, 500),
+    SET(worker_score_min, 70), SET(worker_vram_mb_min, 16384),
     SET(governance_start, 1), SET(tariff_mode, 1), END};
 
 static const struct profile_setting pilot[] = {SET(subsidy_pool, 0), SET(tariff_mode, 0), SET(gate_pilot, 1), END};
@@ -30,10 +31,12 @@ static const struct profile_setting computechain[] = {
 static const struct profile_setting testnet[] = {
     SET(slash_first_bps, 500), SET(slash_second_bps, 1000), SET(slash_third_bps, 10000),
     SET(stake_min_validator, TOKENS(100000)), SET(max_validators, 100),
+    SET(worker_score_min, 60), SET(worker_vram_mb_min, 12288),
     SET(validator_epoch_ms, 3600000), SET(vote_ms, 86400000), END};
 
 /* The other times are those of the column `devnet` in log/parameters.def. */
 static const struct profile_setting devnet[] = {
+    SET(worker_score_min, 0), SET(worker_vram_mb_min, 0),
     SET(duty_ms, 5000), SET(day_ms, 60000), SET(validator_epoch_ms, 10000), SET(vote_ms, 20000), END};
 
 enum { MAINNET, PILOT, COMPUTECHAIN, TESTNET, DEVNET, PROFILE_CNT };

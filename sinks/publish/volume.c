@@ -14,6 +14,10 @@ static size_t weight_of(uint16_t event)
     case dsdn_EVENT_replica_healed:
     case dsdn_EVENT_replica_removed:
     case dsdn_EVENT_execution_committed:
+    case dsdn_EVENT_result_held:
+    case dsdn_EVENT_entry_refuted:
+    case dsdn_EVENT_bench_result_submitted:
+    case dsdn_EVENT_bench_opened:
     case dsdn_EVENT_redundant_result_posted:
     case dsdn_EVENT_usage_proof_submitted:
     case dsdn_EVENT_bisection_move:
