@@ -1,7 +1,7 @@
 /* effects.h: what rows cost (docs/formats/reducers.md, "Price"), money that is promised, and slashes.
  *
  * Promised is what stands in one of these columns: lease.funds, pot.funds, workload.escrow, receipt.reward, game.bond,
- * proposal.deposit, supply.shared.  Their sum is supply.held, so moving units from one to another needs nothing more; the functions here move them in and out. */
+ * auction.bond, task_dispute.bond, proposal.deposit, supply.shared.  Their sum is supply.held, so moving units from one to another needs nothing more; the functions here move them in and out. */
 #ifndef DSDN_ROLES_CHAIN_EFFECTS_H
 #define DSDN_ROLES_CHAIN_EFFECTS_H
 

@@ -201,6 +201,7 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
     memcpy(g->workload, e->workload, 32);
     memcpy(g->challenger, c->author, 32);
     dsdn_units_hold(s, c->author, &g->bond, e->bond.units);
+    if (dsdn_workload_at(s, work)->pricing == DSDN_PRICING_AUCTION) dsdn_workload_edit(s, work)->challenged = 1;
     defence_begins(c, g, dsdn_workload_at(s, work), dsdn_execution_at(s, execution));
     return DSDN_RESULT(OK);
 }

@@ -192,6 +192,7 @@ void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w)
 {
     struct dsdn_state *s = c->state;
     if (w->pricing != DSDN_PRICING_AUCTION) return;
+    if (w->state == DSDN_WORK_DONE) w->challenged = 1;
     bool excused = w->state != DSDN_WORK_DONE && dsdn_work_inputs_gone(s, w);
     if (!excused) dsdn_reputation_failed(c, w->node, w->price);
     uint32_t row = auction_row(s, w);

@@ -26,20 +26,27 @@ static bool same(const struct dsdn_row_model *m, const struct dsdn_ev_model_publ
            (!e->name.len || memcmp(m->name, e->name.bytes, e->name.len) == 0);
 }
 
-dsdn_outcome dsdn_reduce_model_published(struct dsdn_context *c, const struct dsdn_ev_model_published *e)
+dsdn_outcome dsdn_model_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_model_published *e)
 {
-    struct dsdn_state *s = c->state;
     uint8_t key[32];
-    dsdn_model_key(c->author, e->id, key);
+    dsdn_model_key(author, e->id, key);
     if (e->royalty.asset) return DSDN_UNMET(ASSET_UNKNOWN);
     uint32_t row = dsdn_model_find(s, key), object = dsdn_object_find(s, e->module);
     if (row != DSDN_NO_ROW) return same(dsdn_model_at(s, row), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
-    if (!dsdn_market_admits(s, c->author)) return DSDN_UNMET(MARKET_UNLISTED);
+    if (!dsdn_market_admits(s, author)) return DSDN_UNMET(MARKET_UNLISTED);
     if (object == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, object))) return DSDN_UNMET(OBJECT_UNKNOWN);
-    if (!dsdn_equal32(dsdn_object_at(s, object)->owner, c->author)) return DSDN_RESULT(NOT_AUTHORISED);
-    dsdn_outcome outcome = dsdn_price(c, 1);
+    return dsdn_equal32(dsdn_object_at(s, object)->owner, author) ? DSDN_RESULT(OK) : DSDN_RESULT(NOT_AUTHORISED);
+}
+
+dsdn_outcome dsdn_reduce_model_published(struct dsdn_context *c, const struct dsdn_ev_model_published *e)
+{
+    struct dsdn_state *s = c->state;
+    dsdn_outcome outcome = dsdn_model_refusal(s, c->author, e);
+    if (!outcome) outcome = dsdn_price(c, 1);
     if (outcome) return outcome;
 
+    uint8_t key[32];
+    dsdn_model_key(c->author, e->id, key);
     struct dsdn_row_model *m = dsdn_model_edit(s, dsdn_model_insert(s, key));
     memcpy(m->publisher, c->author, 32);
     memcpy(m->module, e->module, 32);

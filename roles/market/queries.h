@@ -47,6 +47,9 @@ dsdn_outcome dsdn_bid_refusal(const struct dsdn_state *s, const uint8_t node[32]
 /* dsdn_model_key: the key of the model that `publisher` calls `id`. */
 void dsdn_model_key(const uint8_t publisher[32], const uint8_t id[32], uint8_t key[32]);
 
+/* dsdn_model_refusal returns the outcome that this event would have, apart from its row fee. */
+dsdn_outcome dsdn_model_refusal(const struct dsdn_state *s, const uint8_t author[32], const struct dsdn_ev_model_published *e);
+
 /* dsdn_model_royalty returns 0 if `model` is NULL, zero or unknown. */
 uint64_t dsdn_model_royalty(const struct dsdn_state *s, const uint8_t model[32]);
 
@@ -56,6 +59,9 @@ static inline bool dsdn_task_disputed(const struct dsdn_state *s, const uint8_t 
 {
     return dsdn_task_dispute_find(s, workload) != DSDN_NO_ROW;
 }
+
+/* dsdn_task_challenge_refusal returns the outcome that TaskChallenged by this author would have. */
+dsdn_outcome dsdn_task_challenge_refusal(const struct dsdn_state *s, const uint8_t author[32], const uint8_t workload[32], uint64_t time_ms);
 
 /* dsdn_task_vote_refusal returns OK if the validator may vote about the workload, and CONFLICT if it has voted. */
 dsdn_outcome dsdn_task_vote_refusal(const struct dsdn_state *s, const uint8_t validator[32], const uint8_t workload[32]);

@@ -21,21 +21,29 @@ static uint64_t voting_power(const struct dsdn_state *s, uint64_t time_ms)
     return power;
 }
 
+dsdn_outcome dsdn_task_challenge_refusal(const struct dsdn_state *s, const uint8_t author[32], const uint8_t workload[32], uint64_t time_ms)
+{
+    uint32_t row = dsdn_workload_find(s, workload);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+    if (!dsdn_equal32(author, w->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_work_voted_on(w)) return DSDN_UNMET(WORKLOAD_KIND);
+    if (dsdn_task_disputed(s, workload)) return DSDN_RESULT(NO_EFFECT);
+    if (!dsdn_work_until(s, workload)) return DSDN_UNMET(RESULT_FINAL);
+    uint64_t bond = dsdn_whole(DSDN_SETTING(s, challenge_bond));
+    return bond > dsdn_chain_spendable(s, author, time_ms) ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
+}
+
 dsdn_outcome dsdn_reduce_task_challenged(struct dsdn_context *c, const struct dsdn_ev_task_challenged *e)
 {
     struct dsdn_state *s = c->state;
-    uint32_t row = dsdn_workload_find_hashed(s, e->workload, c->hash[0]);
-    if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-    if (!dsdn_equal32(c->author, w->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (!dsdn_work_voted_on(w)) return DSDN_UNMET(WORKLOAD_KIND);
-    if (dsdn_task_disputed(s, e->workload)) return DSDN_RESULT(NO_EFFECT);
-    if (!dsdn_work_until(s, e->workload)) return DSDN_UNMET(RESULT_FINAL);
-    uint64_t bond = dsdn_whole(DSDN_SETTING(s, challenge_bond));
-    if (bond > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
+    dsdn_outcome outcome = dsdn_task_challenge_refusal(s, c->author, e->workload, c->time_ms);
+    if (outcome) return outcome;
 
+    struct dsdn_row_workload *w = dsdn_workload_edit(s, dsdn_workload_find_hashed(s, e->workload, c->hash[0]));
+    w->challenged = 1;
     struct dsdn_row_task_dispute *d = dsdn_task_dispute_edit(s, dsdn_task_dispute_insert(s, e->workload));
-    dsdn_units_hold(s, c->author, &d->bond, bond);
+    dsdn_units_hold(s, c->author, &d->bond, dsdn_whole(DSDN_SETTING(s, challenge_bond)));
     d->power = voting_power(s, c->time_ms);
     d->opened_ms = c->time_ms;
     d->closes_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, task_vote_ms));

@@ -110,7 +110,7 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     workload_write(w, e);
     dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units);
     dsdn_work_ends_later(c, w);
-    if (dsdn_work_drawn(s, w)) w->submitted_ms = c->time_ms;
+    if (dsdn_work_drawn(s, w) || w->pricing == DSDN_PRICING_AUCTION) w->submitted_ms = c->time_ms;
     dsdn_auction_submitted(c, w);
     if (e->kind == DSDN_WORK_MATRIX) dsdn_matrix_submitted(c, key, e);
     return DSDN_RESULT(OK);
