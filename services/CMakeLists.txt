@@ -16,6 +16,7 @@ target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapte
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
+target_link_libraries(dsdn_service_validator PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)
 target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror dsdn_nats)
 target_link_libraries(dsdn_service_s3 PRIVATE OpenSSL::Crypto)

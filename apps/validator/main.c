@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8, PROPOSE = 16, VOTE = 32, PROPOSALS = 64, DECIDE = 128, EXECUTE = 256, VETO = 512, PRICE = 1024 };
+enum { RUN = 1, TAKEOVER = 2, AGREE = 4, DECLARE = 8, PROPOSE = 16, VOTE = 32, PROPOSALS = 64, DECIDE = 128, EXECUTE = 256, VETO = 512, PRICE = 1024, RERUN = 2048 };
 #define FOLLOWS (RUN | TAKEOVER | DECLARE)
 #define FOUNDERS (DECIDE | EXECUTE | VETO)
 #define SIGNS    (PROPOSE | VOTE | FOUNDERS)
@@ -48,7 +48,7 @@ static const struct cli_option rows[] = {
     CLI_CA_FILE(FOLLOWS | GOVERNS | PRICE),
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN | GOVERNS, "DSDN_VALIDATOR_KEY", "FILE",
      "secret key of the validator or founder, or of a member of the quorum set or the emergency set", NULL},
-    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL & ~(uint64_t)PRICE, "DSDN_VALIDATOR_DATA", "DIR",
+    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL & ~(uint64_t)(PRICE | RERUN), "DSDN_VALIDATOR_DATA", "DIR",
      "directory for the log and the signing record; never run from a copy or backup of it (./validator)", NULL},
     {"moved", 0, CLI_FLAG, NULL, AT(moved), 0, 0, RUN, NULL, NULL,
      "confirm that --data was moved here and its old location is no longer in use", NULL},
@@ -66,6 +66,8 @@ static const struct cli_option rows[] = {
      "coordinators, separated by commas; without one, reports and state roots are posted to Celestia for a fee", NULL},
     {"relay-budget", 0, CLI_NUMBER, "UNITS", AT(relay_budget), 0, 100000, RUN, "DSDN_VALIDATOR_RELAY_BUDGET", NULL,
      "daily limit on what is posted to Celestia for censored nodes, in units of 16 KiB; 0: nothing (4000)", NULL},
+    {"rerun-memory", 0, CLI_NUMBER, "MIB", AT(rerun_mb), 0, 1 << 20, RUN, "DSDN_VALIDATOR_RERUN_MEMORY", NULL,
+     "memory limit for running a challenged Linux program again; 0: run none, and abstain (512)", NULL},
     {"price-source", 0, CLI_READ, "SOURCE", 0, 0, 0, RUN | PRICE, "DSDN_VALIDATOR_PRICE_SOURCES", NULL,
      "JSON with the token's price in USD: URL#price=PATH[,time=PATH][,exponent=PATH]; up to 8", read_price_source},
     {"cost-electricity", 0, CLI_SMALL, "BPS", AT(electricity), 0, 20000, RUN | PRICE, "DSDN_VALIDATOR_COST_ELECTRICITY", NULL,
@@ -132,6 +134,12 @@ static int command_price(void *options, const struct cli_arguments *arguments, s
     return validator_price(options, stdout, error);
 }
 
+static int command_rerun(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)options;
+    return validator_rerun(arguments->items[0], error);
+}
+
 static int command_agree(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     (void)arguments;
@@ -167,6 +175,7 @@ static const struct cli_command commands[] = {
      command_run},
     {"price", PRICE, 0, 0, "price --price-source SOURCE [--price-source SOURCE ...]",
      "Asks the price sources once, and prints as JSON what the validator would report. Fails if a source gives no price.", command_price},
+    {"rerun", RERUN, 1, 1, "rerun DIR", "Runs a challenged Linux program in the sandbox. The running validator starts this command.", command_rerun},
     {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
      "Replaces a sequencer that has been silent for authority_timeout_ms. The members whose operators approved the new\n"
      "key certify the failover batch, which is then posted to Celestia.",
@@ -214,6 +223,6 @@ int main(int argc, char **argv)
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,
                                    .options = rows};
-    static struct options o = {.validator = {.host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET}};
+    static struct options o = {.validator = {.host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET, .rerun_mb = VALIDATOR_RERUN_MB}};
     return cli_main(&cli, argc, argv, &o);
 }

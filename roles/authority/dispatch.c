@@ -82,7 +82,7 @@ static const struct dsdn_row_workload *next_in(struct dsdn_dispatch *d, int whic
         line->at = row + 1;
         line->left--;
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        if (dsdn_table_live(t, row) && w->state == DSDN_WORK_QUEUED && w->deadline > time_ms &&
+        if (dsdn_table_live(t, row) && w->state == DSDN_WORK_QUEUED && w->pricing != DSDN_PRICING_AUCTION && w->deadline > time_ms &&
             is_new(s, w, time_ms) == (which == DSDN_DISPATCH_NEW) && !waits_for_slot(d, s, w, time_ms))
             return w;
     }

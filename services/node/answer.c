@@ -27,6 +27,7 @@ uint32_t node_figures(const void *self, struct figure *out)
     struct dsdn_chunks_usage disk = {.stored_cnt = 0};
     const struct upkeep *u = &p->upkeep;
     struct dsdn_row_worker worker = node_worker(p);
+    struct dsdn_node_bids bids = dsdn_node_bids(p->node);
     dsdn_node_counts(p->node, &node);
     dsdn_serve_counts(p->serve, &serve);
     (void)dsdn_chunks_usage(p->store, &disk, NULL);
@@ -70,6 +71,11 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"worker", "memory_mb", "memory limit of a workload, as registered in the log", false, worker.memory_mb},
         {"worker", "busy", "workloads assigned to this node", false, worker.busy},
         {"worker", "behind_ms", "time until which other nodes are preferred, after a missed workload", false, worker.behind_ms},
+        {"bids", "open", "auctions that take bids", false, bids.open},
+        {"bids", "leading", "auctions in which this node has the best bid", false, bids.leading},
+        {"bids", "bonds", "base units that this node has in bonds", false, bids.bonds},
+        {"bids", "placed", "bids submitted", true, bids.placed},
+        {"bids", "held_back", "1 when --bid is set and /status gives a reason for not bidding", false, bids.hold > DSDN_BID_OFF},
         {"said", "bundles", "transactions created", true, node.bundles},
         {"said", "accepted", "transactions accepted by a coordinator", true, p->host.post.posted + p->host.aside.posted},
         {"said", "direct", "transactions posted directly to Celestia", true, p->host.post.direct + p->host.aside.direct},
@@ -93,6 +99,7 @@ static void on_status(void *self, struct dsdn_request *r)
     health_write(&p->host.health, clock_ticks(), &t);
     host_write_peers(&p->host, &t);
     page_figures(f, cnt, &t);
+    bid_write_status(p, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);

@@ -99,6 +99,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     pay_tell(p);
     tell_worker(p);
     offer_tell(p);
+    bid_tell(p);
     tell_pin(p);
     p->looked.ms = clock_ticks();
     p->looked.took_ms = p->looked.ms - view.now_ms;
@@ -228,6 +229,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .programs = runs_programs(p),
         .watches = p->options->watches,
         .offer = p->offer,
+        .bid = p->bid,
         .recall = node_recall,
         .self = p,
         .direct = !has_route,
@@ -300,6 +302,7 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
     p->lacks = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = resolve_options(p, error);
     if (!rc) rc = offer_policy(p->options, &p->offer, error);
+    if (!rc) rc = bid_policy(p->options, &p->bid, error);
     if (!rc) rc = host_run(&service, &p->host, &p->resolved.host, error);
     free(p->computer); /* the loop held on to its processes until it was closed */
     free(p);

@@ -26,6 +26,9 @@ struct node_options {
     const char *offer_tier;        /* NULL: bronze */
     uint64_t offer_slots, offer_hours; /* 0: all slots; 24 hours */
     bool offer_programs;
+    uint64_t bid_percent;  /* its price in auctions, as a share of the tariff; 0: it does not bid */
+    const char *bid_bonds; /* NUSA; NULL: the default */
+    bool bid_programs;
     uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
 
     /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */

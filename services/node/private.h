@@ -95,6 +95,8 @@ struct node_service {
     struct dsdn_node_offer offer;
     struct dsdn_row_seller told_seller;
     bool told_no_offer;
+    struct dsdn_node_bid_policy bid;
+    uint64_t bid_quiet_ms[DSDN_BID_HOLDS]; /* until when each reason is not logged again */
 };
 
 struct dsdn_node_view node_view(const struct node_service *p);
@@ -140,6 +142,11 @@ uint64_t pay_every(const struct node_options *o);
 /* offer.c.  offer_policy checks the --offer options: USAGE.  offer_tell logs changes, after a look. */
 int offer_policy(const struct node_options *o, struct dsdn_node_offer *out, struct dsdn_error *error);
 void offer_tell(struct node_service *p);
+
+/* bid.c, likewise.  bid_write_status writes the member "not_bidding" into an open object. */
+int bid_policy(const struct node_options *o, struct dsdn_node_bid_policy *out, struct dsdn_error *error);
+void bid_tell(struct node_service *p);
+void bid_write_status(const struct node_service *p, struct dsdn_text *t);
 
 /* health.c */
 void node_health(void *self, struct health *h, bool reading);

@@ -24,6 +24,7 @@ static void (*const duties[])(struct validator *p, const struct dsdn_state *s) =
     validator_report,
     validator_unjail,
     declare_root,
+    disputes_vote,
     validator_execute,
     validator_mirror_audit,
 };

@@ -5,6 +5,7 @@
 #include "net/rpc/carrier.h"
 #include "services/host/host.h"
 #include "services/host/relays.h"
+#include "services/validator/disputes.h"
 #include "services/validator/prices.h"
 #include "services/validator/relay.h"
 #include "services/validator/validator.h"
@@ -35,6 +36,7 @@ struct validator {
     struct validator_audit_log audit;
     uint64_t duties_next, duties_ms; /* the next batch and the time at the last turn of the outbox */
     struct prices prices;
+    struct disputes disputes;
     struct {
         uint64_t priced_window, wait_until_ms; /* the window for which the sources were asked, and how long its report waits */
         uint64_t made;

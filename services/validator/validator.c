@@ -62,6 +62,11 @@ static int on_io(void *self, struct dsdn_error *error)
     struct dsdn_carry_in in;
     int rc = DSDN_OK;
     while (!rc && dsdn_carry_next(p->carrier, &in)) {
+        if (in.what != DSDN_CARRY_REQUEST) {
+            dsdn_exchange_take(&p->disputes.exchange, &in, clock_ticks());
+            dsdn_carry_release(p->carrier, &in);
+            continue;
+        }
         rc = validator_answer(p, in.from, in.bytes, error);
         dsdn_carry_release(p->carrier, &in);
         if (rc)
@@ -69,6 +74,7 @@ static int on_io(void *self, struct dsdn_error *error)
         else
             dsdn_carry_answer(p->carrier, in.slot, (struct dsdn_view){p->answer.bytes, p->answer.len});
     }
+    disputes_step(p);
     if (rc || !p->failed.code) return rc;
     *error = p->failed;
     return error->code;
@@ -203,6 +209,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45861";
     if (!rc) rc = post_open_beside(&p->urgent, &p->host.post, error);
     if (!rc) rc = open_sockets(p, error);
+    if (!rc) rc = disputes_open(p, error);
     if (rc) return rc;
     dsdn_hex_encode(p->key.public_key, 32, id);
     host_announce(&p->host, "\"validator\":\"%s\",\"port\":%u,\"http\":%u", id, p->port, dsdn_server_port(p->host.server));
@@ -225,6 +232,7 @@ static void on_cancel(void *self)
 static void on_close(void *self)
 {
     struct validator *p = self;
+    disputes_close(p);
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
     relay_close(&p->relay);

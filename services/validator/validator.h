@@ -11,6 +11,7 @@
 #define VALIDATOR_MEMBERS 255u /* the largest quorum set */
 
 enum { VALIDATOR_RELAY_BUDGET = 4000 }; /* an author's share of it covers the free allowance of a public network */
+enum { VALIDATOR_RERUN_MB = 512 };
 enum { VALIDATOR_PRICE_OPTIONS = 9 };    /* one more than is allowed, so that too many are noticed */
 
 /* AUTO: MIRROR on a network whose validators report (duty_ms), otherwise OFF. */
@@ -23,6 +24,7 @@ struct validator_options {
     const char *http;         /* HOST:PORT for health, and for requests over HTTP */
     bool proxy;               /* dsdn_server_options.proxy */
     uint64_t relay_budget;    /* units of forced inclusion a day for others (services/host/budget.h) */
+    uint64_t rerun_mb;        /* the most memory that a challenged program may ask for; 0: none is run */
     enum validator_audit audit;
     bool moved;               /* the data directory was moved here, not copied */
     const char *price_sources[VALIDATOR_PRICE_OPTIONS]; /* each has one or more, separated by white space (sinks/validator/quote.h) */
@@ -39,6 +41,9 @@ bool validator_read_audit(void *options, const char *text);
 
 /* validator_run returns when the validator is stopped or fails. */
 int validator_run(const struct validator_options *options, struct dsdn_error *error);
+
+/* validator_rerun runs the challenged program in `dir`, and writes its finding there (rerun.h). */
+int validator_rerun(const char *dir, struct dsdn_error *error);
 
 /* validator_price asks the price sources once, and prints what would be reported as JSON.  IO: a source gave no price. */
 int validator_price(const struct validator_options *options, FILE *out, struct dsdn_error *error);

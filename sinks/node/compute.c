@@ -76,14 +76,18 @@ static bool offer_known(const struct dsdn_node *n, const struct dsdn_state *s)
            dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE || dsdn_worker_said(s, &e);
 }
 
-bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s,
-                        const struct dsdn_row_workload *w)
+bool node_compute_fits(const struct dsdn_node *n, const struct dsdn_row_workload *w)
 {
     const struct dsdn_ev_worker_declared e = offer(n);
     const struct dsdn_row_worker we = {
         .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
-    if (w->pricing == DSDN_PRICING_CONTRACT) return dsdn_worker_fits(&we, w); /* the contract pays */
-    return dsdn_worker_fits(&we, w) && w->escrow >= dsdn_work_worth(s, w); /* at today's prices */
+    return dsdn_worker_fits(&we, w);
+}
+
+/* In an auction or a contract the node has agreed to the price. */
+bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return node_compute_fits(n, w) && (w->pricing != DSDN_PRICING_TARIFF || w->escrow >= dsdn_work_worth(s, w));
 }
 
 void dsdn_node_rests(struct dsdn_node *n, bool rests)

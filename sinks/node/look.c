@@ -370,6 +370,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     node_offer_look(n, v);
     node_pay_look(n, v, heard);
     node_compute_look(n, v, heard);
+    node_bid_look(n, v);
     node_beat_look(n, v);
     node_handover_look(n, v);
 

@@ -64,6 +64,13 @@ struct dsdn_node_offer {
     bool programs;
 };
 
+/* How the node bids in auctions (bid.c). */
+struct dsdn_node_bid_policy {
+    uint32_t percent; /* its price, as a share of the tariff; 0: it does not bid */
+    uint64_t bonds;   /* base units that it may have in bonds at a time */
+    bool programs;    /* it also bids for Linux programs */
+};
+
 struct dsdn_node_options {
     const uint8_t *genesis;          /* 32 bytes, copied */
     const struct dsdn_sign_key *key; /* the node's; outlives the node */
@@ -84,6 +91,7 @@ struct dsdn_node_options {
     bool direct;         /* bundles are posted to the primary, for direct_fee: nothing is collected for less */
     enum dsdn_node_pin pin;
     struct dsdn_node_offer offer;
+    struct dsdn_node_bid_policy bid;
 };
 
 #define DSDN_NODE_ASKED UINT64_MAX
@@ -232,6 +240,34 @@ void dsdn_node_rests(struct dsdn_node *n, bool rests);
 
 /* dsdn_node_offer_refusal: why the log would not take the node's offer, by the newest look; or OK. */
 dsdn_outcome dsdn_node_offer_refusal(const struct dsdn_node *n);
+
+/* Why the node does not bid.  If auctions have different reasons, the last one in this list is reported. */
+enum dsdn_bid_hold {
+    DSDN_BID_NO_HOLD,
+    DSDN_BID_OFF,
+    DSDN_BID_NO_MARKET,
+    DSDN_BID_NO_SLOTS,
+    DSDN_BID_ALLOWANCE,
+    DSDN_BID_CANNOT_RUN,
+    DSDN_BID_LINUX,
+    DSDN_BID_TOO_CHEAP,
+    DSDN_BID_NO_TIME,
+    DSDN_BID_REFUSED,
+    DSDN_BID_BUSY,
+    DSDN_BID_BONDS,
+    DSDN_BID_FUNDS,
+    DSDN_BID_HOLDS
+};
+
+/* The auctions as the newest look found them. */
+struct dsdn_node_bids {
+    enum dsdn_bid_hold hold;
+    dsdn_outcome refusal; /* with DSDN_BID_REFUSED */
+    uint32_t open, leading;
+    uint64_t bonds;  /* base units that the node has in bonds */
+    uint64_t placed; /* bids since the start */
+};
+struct dsdn_node_bids dsdn_node_bids(const struct dsdn_node *n);
 
 /* ---- work ---- */
 

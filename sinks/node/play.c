@@ -98,6 +98,7 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
     uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+    if (w->kind != DSDN_WORK_WASM) return; /* there are games only about WebAssembly */
     uint32_t seat = dsdn_equal32(w->second, me) ? 1 : dsdn_equal32(w->third, me) ? 2 : 0;
     if (seat && x->agreeing >> seat & 1) return;
     bool outvoted = seat && x->agreeing; /* it has run the workload, and found something else */

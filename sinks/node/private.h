@@ -149,6 +149,19 @@ struct offers {
     uint32_t sold; /* slots that are kept free for contracts */
 };
 
+struct bid {
+    uint8_t workload[32];
+    uint64_t price, needed_ms, bond;
+    uint64_t rank; /* the lowest is preferred */
+};
+
+/* The bids that the newest look chose (bid.c). */
+struct bidding {
+    struct bid bids[DSDN_NODE_COMPUTES_MAX + 1];
+    uint32_t cnt;
+    struct dsdn_node_bids seen;
+};
+
 /* What the newest look found about the node's retirement (retire.c). */
 struct retirement {
     uint64_t not_after; /* the end of the certificate to submit; 0: none */
@@ -300,6 +313,7 @@ struct dsdn_node {
     struct pay pay;
     struct subsidy subsidy;
     struct offers offers;
+    struct bidding bidding;
     struct retirement retirement;
     struct node_certificate certificate;
     struct compute compute;
@@ -368,6 +382,10 @@ void node_offer_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_offer_presses(const struct dsdn_node *n);
 uint32_t node_offer_put(struct dsdn_node *n, struct saying *s);
 
+/* Bids (bid.c), in the same way. */
+void node_bid_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+uint32_t node_bid_put(struct dsdn_node *n, struct saying *s);
+
 /* Retirement (retire.c), in the same way.  _releases: the node's live replica of this chunk is to be released now. */
 void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_retire_releases(struct dsdn_node *n, const struct dsdn_state *s, uint32_t chunk);
@@ -397,7 +415,8 @@ uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_v
 void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_handover_put(struct dsdn_node *n, struct saying *s);
 
-/* Would this node run it, if it were asked? */
+/* Can this node run it?  _takes: and would it, for what the workload pays? */
+bool node_compute_fits(const struct dsdn_node *n, const struct dsdn_row_workload *w);
 bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w);
 
 /* Workloads of several nodes (further.c).  _awaited: others are still to say their results. */

@@ -263,6 +263,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     events += node_offer_put(n, &s);
     events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
+    events += node_bid_put(n, &s);
     uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms, last || n->expired);
     uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
     bool pays = !n->squeezed || !(events + tasks); /* claims must not make a small bundle large */
@@ -286,7 +287,7 @@ static uint64_t gathered(const struct dsdn_node *n)
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
     if (n->handover.due || n->subsidy.due || node_certificate_presses(n)) return 0;
-    if (node_offer_presses(n)) return 0;
+    if (node_offer_presses(n) || n->bidding.cnt) return 0;
     bool more = false;
     if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {
