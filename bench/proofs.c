@@ -1,0 +1,98 @@
+/* proofs.c: how long the reducers of EntryRefuted and BenchOpened take for matrices of the largest size.  usage: bench-proofs
+ *
+ * Each event goes through its reducer without a signature.  Times are medians. */
+#include "tests/support/matrix_util.h"
+
+#include <stdio.h>
+#include <time.h>
+
+enum { RUNS = 201, SIDE = DSDN_MATRIX_SIDE_MAX };
+
+static uint64_t now_ns(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
+}
+
+static int by_value(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+static void report(const char *event, size_t bytes, uint64_t ns[RUNS], double target_ms)
+{
+    qsort(ns, RUNS, sizeof *ns, by_value);
+    printf("%-12s  %6zu bytes  %7.3f ms  target %.1f ms\n", event, bytes, (double)ns[RUNS / 2] / 1e6, target_ms);
+}
+
+/* With an inner side of 4,095, rows span five blocks.  The product is all zeros, and so is wrong. */
+static void measure_refutation(void)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    struct product p = product_new(SIDE, SIDE - 1, SIDE);
+    uint8_t key[32];
+    uint64_t ns[RUNS];
+    product_store(&p);
+    gives(OK, product_commit(product_start(&p, key), key, p.c, product_len(&p)));
+    const struct dsdn_ev_entry_refuted e = product_refutation(&p, key, 1, 1);
+    const struct dsdn_row_execution committed = *dsdn_execution_at(s, dsdn_execution_find(s, key));
+    for (uint32_t i = 0; i < RUNS; i++) {
+        uint64_t begun = now_ns();
+        gives(OK, refutation_reduce(&e));
+        ns[i] = now_ns() - begun;
+        assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_execution], 1, NULL), 0);
+        *dsdn_execution_edit(s, dsdn_execution_insert(s, key)) = committed;
+    }
+    report("EntryRefuted", e.proof.len, ns, 0.2);
+    product_free(&p);
+}
+
+/* Computes only the blocks that the opening shows, which it finds by opening a product whose entries are their own indexes. */
+static void compute_drawn_blocks(struct product *p, const uint8_t draw[32])
+{
+    static uint8_t proof[DSDN_BENCH_OPENING_MAX];
+    for (uint32_t entry = 0; entry < SIDE * SIDE; entry++) dsdn_store32(p->c + 4 * (size_t)entry, entry);
+    uint32_t len = dsdn_bench_opening_build(draw, SIDE, p->c, proof);
+    for (uint32_t at = 0; at < len; at += 4) {
+        size_t entry = dsdn_load32(proof + at);
+        if (entry < SIDE * SIDE)
+            dsdn_store32(p->c + 4 * entry, (uint32_t)dsdn_matrix_entry(p->a + entry / SIDE * SIDE, p->bt + entry % SIDE * SIDE, SIDE));
+    }
+}
+
+static void measure_opening(void)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    struct product p = product_new(SIDE, SIDE, SIDE);
+    struct dsdn_context c = {.state = s, .time_ms = chain.time_ms, .version = dsdn_head(s)->version, .author = key_bytes(&chain, NODE_0)};
+    uint64_t ns[RUNS];
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_attestation_submitted, &(struct dsdn_ev_attestation_submitted){.device = {zero32, 0}, .driver = zero32}));
+    gives(OK, bench_issue(NODE_0));
+    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, dsdn_attestation_find(s, c.author));
+    dsdn_bench_matrices(a->seed, SIDE, p.a, p.bt);
+    compute_drawn_blocks(&p, a->draw);
+    dsdn_matrix_root(p.c, product_len(&p), a->root);
+    const struct dsdn_ev_bench_opened e = bench_opening(NODE_0, &p);
+    for (uint32_t i = 0; i < RUNS; i++) {
+        a->stage = DSDN_BENCH_DRAWN;
+        uint64_t begun = now_ns();
+        gives(OK, dsdn_reduce_bench_opened(&c, &e));
+        dsdn_state_settle(s);
+        ns[i] = now_ns() - begun;
+    }
+    assert_int_equal(a->history, 0xFF);
+    report("BenchOpened", e.proof.len, ns, 5);
+    product_free(&p);
+}
+
+int main(void)
+{
+    matrix_open();
+    measure_refutation();
+    chain_close(&chain);
+    matrix_open();
+    measure_opening();
+    chain_close(&chain);
+    return 0;
+}
