@@ -125,7 +125,8 @@ void story_games(struct generator *g)
     const struct dsdn_table *results = &world(g)->tables[dsdn_TABLE_execution],
                             *games = &world(g)->tables[dsdn_TABLE_game];
     for (uint32_t row = 0, end = results->row_end; row < end && games->live_cnt < 4; row++)
-        if (dsdn_table_live(results, row) && dsdn_execution_at(world(g), row)->until_ms && below(g, 4) == 0 &&
+        if (dsdn_table_live(results, row) && dsdn_execution_at(world(g), row)->until_ms &&
+            !dsdn_zero32(dsdn_execution_at(world(g), row)->trace_root) && below(g, 4) == 0 &&
             !doubt(g, dsdn_execution_at(world(g), row)->workload))
             return;
     world(g);

@@ -260,6 +260,8 @@ void story_claim_all(struct generator *g);
 void story_receipts(struct generator *g);
 void story_work(struct generator *g);
 void story_book(struct generator *g);
+void story_matrix(struct generator *g);
+void story_attestation(struct generator *g);
 void story_games(struct generator *g);
 
 void story_audit(struct generator *g);

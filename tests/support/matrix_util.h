@@ -112,7 +112,7 @@ static inline dsdn_outcome product_submit(const struct product *p, uint8_t key[3
     struct dsdn_ev_workload_submitted e = {.workload = name, .kind = DSDN_WORK_MATRIX, .module = p->a_object, .input = p->b_object,
                                            .store = zero32, .program = zero32, .input_hash = zero32, .state_root_before = zero32,
                                            .cpu = 1, .memory_mb = 64, .deadline = chain.time_ms + 3600000, .max_fee = {0, MATRIX_FEE},
-                                           .rows = p->sides.m, .inner = p->sides.k, .columns = p->sides.n};
+                                           .rows = (uint16_t)p->sides.m, .inner = (uint16_t)p->sides.k, .columns = (uint16_t)p->sides.n};
     return chain_event(&chain, BOB, dsdn_EVENT_workload_submitted, &e);
 }
 
