@@ -155,6 +155,13 @@ int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error
 int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error);
 int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error);
 
+enum { AGENT_EVENTS_MAX = 64 };
+struct agent_event {
+    uint32_t event;
+    const void *fields;
+};
+int agent_do_all(struct dsdn *a, const struct agent_event *events, uint32_t cnt, struct dsdn_error *error);
+
 /* agent_decided: the log has decided the last transaction, so the state shows whether it or an equivalent one took effect. */
 bool agent_decided(const struct dsdn *a);
 

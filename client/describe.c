@@ -277,7 +277,11 @@ bool client_describe_workload(struct dsdn_text *t, const struct dsdn *client, co
     const uint8_t *nodes[3] = {w->node};
     uint32_t node_cnt = execution != DSDN_NO_ROW ? dsdn_work_finders(w, dsdn_execution_at(s, execution), nodes) : w->state == DSDN_WORK_ASSIGNED;
     dsdn_text_member_string(t, "state", states[w->state]);
-    dsdn_text_member_string(t, "kind", w->kind == DSDN_WORK_WASM ? "wasm" : w->kind == DSDN_WORK_VM ? "linux" : "gpu");
+    dsdn_text_member_string(t, "kind", report_workload_kind(w));
+    dsdn_text_member_string(t, "pricing", w->pricing == DSDN_PRICING_AUCTION ? "auction" : w->pricing == DSDN_PRICING_CONTRACT ? "contract" : "tariff");
+    if (w->price) dsdn_text_member_decimal(t, "winning_bid", w->price);
+    if (!dsdn_zero32(w->contract)) client_describe_id(t, "contract", w->contract);
+    if (!dsdn_zero32(w->model)) client_describe_id(t, "model", w->model);
     client_describe_id(t, "submitter", w->submitter);
     dsdn_text_member_u64(t, "attempts", w->tries);
     dsdn_text_key(t, "nodes");

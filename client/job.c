@@ -249,6 +249,8 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
             "WebAssembly needs %u MiB, and no node offers more than %u.  Operators raise that with `dsdn-node run "
             "--compute-memory`",
             asks->memory_mb, t.memory_mb);
+    if (!t.fit && asks->kind == DSDN_WORK_MATRIX)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "this product needs %u MiB, and no node offers more than %u", asks->memory_mb, t.memory_mb);
     if (!t.fit)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

@@ -3,7 +3,7 @@
 #ifndef DSDN_CLIENT_JOB_H
 #define DSDN_CLIENT_JOB_H
 
-#include "client/agent.h"
+#include "client/terms.h"
 
 #include "roles/tables.h"
 #include "sinks/exec/program.h"
@@ -64,6 +64,13 @@ int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error
 /* client_run_workload is dsdn_run_workload.  Without the trial, the workload asks for all the steps of its options. */
 int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error);
 
+/* client_run_on_terms is dsdn_run_workload by auction, in a contract, or with a model's program instead of that of the options. */
+int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
+                        struct dsdn_error *error);
+
+/* client_job_await_workers is client_job_allowed and client_job_taken, with a short wait for nodes that are starting. */
+int client_job_await_workers(const struct job *j, struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error);
+
 /* client_job_allowed: the network's protocol version permits a program of this size.  Otherwise TOO_LARGE. */
 int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
 
@@ -78,6 +85,9 @@ struct job_bill {
     uint64_t spendable;   /* what we have */
 };
 int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
+
+/* client_job_confirm states the price, or fails with INCOMPLETE if the balance does not cover it. */
+int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error);
 
 /* dsdn_run_local runs a workload on this machine, with the result that nodes would have, including the store.  It needs no key or
  * network and publishes nothing.  Of `client`, which may be NULL, it uses only the callbacks.  The shared library does not export it,

@@ -3,7 +3,18 @@
 #define DSDN_CLIENT_RESULT_H
 
 #include "client/dsdn.h"
+#include "roles/matrix/proof.h"
 #include "sinks/exec/answer.h"
+#include "sinks/exec/matrix/matrix.h"
+
+struct product_result {
+    uint32_t rows, columns; /* 0: the workload is not a matrix product */
+    bool checked;
+    uint8_t workload[32];
+    struct dsdn_wrong_entry wrong;
+    uint32_t proof_len; /* 0: no entry was found to be wrong */
+    uint8_t proof[DSDN_REFUTATION_MAX];
+};
 
 struct work_result {
     struct dsdn_result result; /* first: the caller gets its address */
@@ -12,6 +23,7 @@ struct work_result {
     bool has_store;
     uint8_t store_before[32];
     uint64_t steps, steps_max;
+    struct product_result product;
 };
 
 /* client_result_describe fills r->result from the other members. */

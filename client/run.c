@@ -10,22 +10,22 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
-enum {
-    DEADLINE_MS = 3 * 3600000, /* room for three tries of the longest workload */
-    NEWS_MS = 15000 /* in which a node that has just begun tells the log what it computes */
-};
+enum { NEWS_MS = 15000 }; /* in which a node that has just begun tells the log what it computes */
 
 struct running {
     struct job job;
     uint8_t objects[JOB_PARTS][32]; /* zeros: none */
     uint64_t fee;
+    struct work_terms terms;
+    struct dsdn_buffer model; /* its program */
 };
 
-static int await_workers(const struct job *j, struct dsdn *a, struct dsdn_error *error)
+int client_job_await_workers(const struct job *j, struct dsdn *a, const struct work_terms *terms, struct dsdn_error *error)
 {
     uint64_t begun = clock_ticks(), ms = a->timeout_ms;
     struct dsdn_error lacks = DSDN_ERROR_INIT;
     int rc = client_job_allowed(j, a, error);
+    if (!rc && terms->contract) return client_terms_check_node(a, terms, &j->asks, error);
     if (ms > NEWS_MS) ms = NEWS_MS;
     for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
         if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);
@@ -35,27 +35,30 @@ static int await_workers(const struct job *j, struct dsdn *a, struct dsdn_error 
     return rc;
 }
 
-static int check_money(struct running *r, const struct dsdn *a, struct dsdn_error *error)
+int client_job_confirm(const struct dsdn *a, uint64_t fee, const struct job_bill *bill, struct dsdn_error *error)
 {
-    char all[CLI_TOKENS_LEN], fee[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
-    struct job_bill bill;
-    int rc = client_job_bill(&r->job, a, &bill, error);
-    if (rc) return rc;
-    if (!r->fee) r->fee = bill.most;
-    if (r->fee < bill.least)
-        return dsdn_fail(error, DSDN_E_USAGE, "--fee must be at least %s for a workload with these limits",
-                         cli_tokens_text(bill.least, fee));
-    uint64_t needed = r->fee < UINT64_MAX - bill.files ? r->fee + bill.files : UINT64_MAX;
-    if (needed <= bill.spendable) {
-        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(r->fee, fee), cli_tokens_text(bill.files, all));
-        return agent_confirm(a, &(struct dsdn_price){needed, bill.spendable, bill.days}, error);
+    char all[CLI_TOKENS_LEN], run[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
+    uint64_t needed = fee < UINT64_MAX - bill->files ? fee + bill->files : UINT64_MAX;
+    if (needed <= bill->spendable) {
+        agent_info(a, TR(a, "at most %s tokens for the run, and about %s to store its files"), cli_tokens_text(fee, run), cli_tokens_text(bill->files, all));
+        return agent_confirm(a, &(struct dsdn_price){needed, bill->spendable, bill->days}, error);
     }
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "
                      "paid.  Send tokens to the account %s",
-                     cli_tokens_text(needed, all), cli_tokens_text(r->fee, fee), cli_tokens_text(bill.spendable, there),
-                     cli_tokens_text(needed - bill.spendable, lacks), key);
+                     cli_tokens_text(needed, all), cli_tokens_text(fee, run), cli_tokens_text(bill->spendable, there),
+                     cli_tokens_text(needed - bill->spendable, lacks), key);
+}
+
+static int check_money(struct running *r, const struct dsdn *a, struct dsdn_error *error)
+{
+    char royalty[CLI_TOKENS_LEN];
+    struct job_bill bill;
+    int rc = client_job_bill(&r->job, a, &bill, error);
+    if (!rc) rc = client_terms_escrow(a, &r->terms, bill.least, bill.most, &r->fee, error);
+    if (!rc && r->terms.royalty) agent_info(a, TR(a, "the fee includes the model's royalty of %s tokens"), cli_tokens_text(r->terms.royalty, royalty));
+    return rc ? rc : client_job_confirm(a, r->fee, &bill, error);
 }
 
 /* Before anything is paid: is there a network that computes it, and is there enough for all of it? */
@@ -67,7 +70,7 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "this network does not run workloads: its feature level is %u",
                        dsdn_head(follower_state(&a->follower))->feature_level);
-    if (!rc) rc = await_workers(&r->job, a, error);
+    if (!rc) rc = client_job_await_workers(&r->job, a, &r->terms, error);
     if (!rc) rc = check_money(r, a, error);
     return agent_end(a, rc);
 }
@@ -95,6 +98,7 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, r->objects, sizeof r->objects);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
+    if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
     dsdn_sha256_final(&all, name);
 }
 
@@ -108,7 +112,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
-    uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, now = agent_now(a);
+    uint64_t now = agent_now(a);
     name_of(r, a, name);
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
@@ -117,21 +121,21 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
                 return dsdn_fail(error, DSDN_E_NOT_FOUND, "a file of the workload was deleted after its upload");
             memcpy(rows[i], dsdn_object_at(s, row)->object, 32);
         }
-    const struct dsdn_ev_workload_submitted e = {.workload = name,
-                                                 .kind = r->job.asks.kind,
-                                                 .module = rows[0],
-                                                 .input = rows[1],
-                                                 .store = rows[2],
-                                                 .program = r->job.ids.program,
-                                                 .input_hash = r->job.ids.input_hash,
-                                                 .state_root_before = r->job.ids.state_root,
-                                                 .steps_max = r->job.asks.steps_max,
-                                                 .cpu = r->job.asks.cpu,
-                                                 .memory_mb = r->job.asks.memory_mb,
-                                                 .deadline = now + (most < DEADLINE_MS ? most : DEADLINE_MS),
-                                                 .max_fee = {0, r->fee},
-                                                 .replicas =
-                                                     (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
+    struct dsdn_ev_workload_submitted e = {.workload = name,
+                                           .kind = r->job.asks.kind,
+                                           .module = rows[0],
+                                           .input = rows[1],
+                                           .store = rows[2],
+                                           .program = r->job.ids.program,
+                                           .input_hash = r->job.ids.input_hash,
+                                           .state_root_before = r->job.ids.state_root,
+                                           .steps_max = r->job.asks.steps_max,
+                                           .cpu = r->job.asks.cpu,
+                                           .memory_mb = r->job.asks.memory_mb,
+                                           .max_fee = {0, r->fee},
+                                           .replicas =
+                                               (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
+    client_terms_apply(a, &r->terms, &e);
     struct dsdn_row_workload w = r->job.asks;
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
@@ -144,19 +148,49 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     return rc;
 }
 
+/* Finds the contract or the model, and adapts the options to them. */
+static int take_terms(struct running *r, struct dsdn *a, struct dsdn_run_options *o, struct dsdn_error *error)
+{
+    struct work_terms *t = &r->terms;
+    if (!t->auction && !t->contract && !t->model) return DSDN_OK;
+    if ((t->auction || t->contract) && o->nodes > 1) return dsdn_fail(error, DSDN_E_USAGE, "an auction or a contract has one node; leave out --nodes");
+    if (t->auction || t->contract) o->nodes = 1;
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    rc = client_terms_resolve(a, t, error);
+    if (!rc && t->model) rc = client_terms_load_model(a, t->module, &r->model, o, error);
+    return agent_end(a, rc);
+}
+
+static int run(struct running *r, struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
+{
+    struct dsdn_run_options o;
+    memset(workload, 0, 32);
+    int rc = client_copy_in(&o, sizeof o, options, error);
+    o.struct_size = sizeof o;
+    if (!rc) rc = take_terms(r, client, &o, error);
+    if (!rc) rc = client_job_load(&r->job, &client->options, &o, false, error);
+    r->fee = r->job.options.max_fee;
+    if (!rc && with_trial && r->job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r->job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (r->terms.model) r->job.parts[JOB_PROGRAM].bytes.len = 0; /* its publisher stores it */
+    if (!rc) rc = check(r, client, error);
+    if (!rc) rc = upload(r, client, error);
+    if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
+    if (!rc) rc = agent_end(client, submit(r, client, workload, error));
+    client_job_close(&r->job);
+    dsdn_buffer_free(&r->model);
+    return rc;
+}
+
 int client_run_workload(struct dsdn *client, const struct dsdn_run_options *options, bool with_trial, uint8_t workload[32], struct dsdn_error *error)
 {
-    struct running r = {.fee = 0};
-    memset(workload, 0, 32);
-    int rc = client_job_load(&r.job, &client->options, options, false, error);
-    r.fee = r.job.options.max_fee;
-    if (!rc && with_trial && r.job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r.job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
-    if (!rc) rc = check(&r, client, error);
-    if (!rc) rc = upload(&r, client, error);
-    if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
-    if (!rc) rc = agent_end(client, submit(&r, client, workload, error));
-    client_job_close(&r.job);
-    return rc;
+    return run(&(struct running){.fee = 0}, client, options, with_trial, workload, error);
+}
+
+int client_run_on_terms(struct dsdn *client, const struct dsdn_run_options *options, const struct work_terms *terms, uint8_t workload[32],
+                        struct dsdn_error *error)
+{
+    return run(&(struct running){.terms = *terms}, client, options, true, workload, error);
 }
 
 int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)

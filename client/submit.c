@@ -101,24 +101,33 @@ int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error
     return rc;
 }
 
-int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error)
+static int add_event(const struct dsdn *a, struct dsdn_batch_builder *b, const struct agent_event *e, struct dsdn_error *error)
 {
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version),
-            payload[65536];
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[e->event];
+    uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version), payload[65536];
+    uint32_t len;
+    int rc = dsdn_event_encode(desc, version, e->fields, payload, sizeof payload, &len, error);
+    return rc ? rc : dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
+}
+
+int agent_do_all(struct dsdn *a, const struct agent_event *events, uint32_t cnt, struct dsdn_error *error)
+{
     struct dsdn_header header = {.sequence = 0};
     struct dsdn_view batch;
-    uint32_t len;
     struct dsdn_batch_builder *b = dsdn_batch_builder_new();
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
-    if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
-    if (!rc) rc = dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
+    int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
+    for (uint32_t i = 0; i < cnt && !rc; i++) rc = add_event(a, b, &events[i], error);
     if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
     if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, &batch, error);
     if (!rc) rc = send_and_wait(a, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, true, error);
     dsdn_batch_builder_free(b);
     return rc;
+}
+
+int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error)
+{
+    return agent_do_all(a, &(struct agent_event){event, fields}, 1, error);
 }
 
 /* ---- the public functions ---- */

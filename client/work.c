@@ -3,53 +3,24 @@
 
 #include "client/draw.h"
 #include "client/probe.h"
-#include "client/result.h"
+#include "client/product.h"
+#include "client/raw.h"
 #include "roles/dsdn.h"
+#include "roles/matrix/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-struct fetching {
-    uint8_t *bytes;
-    bool ended;
-    int code;
-    struct dsdn_error error;
-};
-
-static void on_out(void *self, const struct dsdn_client_out *out)
-{
-    struct fetching *f = self;
-    if (out->what == DSDN_CLIENT_LEAF) memcpy(f->bytes + out->offset, out->bytes.bytes, out->bytes.len);
-    if (out->what != DSDN_CLIENT_DONE) return;
-    f->ended = true;
-    f->code = out->code;
-    if (out->code && out->error) f->error = *out->error;
-}
-
 /* Nobody but the node knows the leaves of a result: the whole is checked against what it committed to. */
 static int fetch(struct dsdn *a, const uint8_t node[32], const uint8_t key[32], uint64_t size,
                  uint8_t **bytes, struct dsdn_error *error)
 {
-    dsdn_transfer_id id;
-    struct fetching f = {.bytes = size <= DSDN_CHUNK_MAX ? malloc(size) : NULL, .error = DSDN_ERROR_INIT};
-    struct dsdn_fetch ask = {.chunk = key, .size = (uint32_t)size, .nodes = node, .node_cnt = 1};
-    *bytes = f.bytes;
-    if (!f.bytes)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result of %" PRIu64 " bytes", size);
+    if (size > DSDN_CHUNK_MAX) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result of %" PRIu64 " bytes", size);
     if (client_probe_refuses(a, node))
         return dsdn_fail(error, DSDN_E_IO, "the node that has the result is unreachable; try again later");
-    a->out = on_out;
-    a->self = &f;
-    int rc = agent_open_transfers(a, error);
-    if (!rc) rc = dsdn_client_fetch(a->transfers.client, &ask, clock_ticks(), &id, error);
-    bool begun = !rc;
-    while (!rc && !f.ended) rc = agent_turn(a, 1000, error);
-    a->out = NULL;
-    if (begun && !f.ended) dsdn_client_stop(a->transfers.client, id); /* nothing of it comes into the next one */
-    if (rc || !f.code) return rc;
-    return dsdn_fail(error, f.code, "the result: %s", f.error.message);
+    return client_raw_transfer(a, &(struct dsdn_fetch){.chunk = key, .size = (uint32_t)size, .nodes = node, .node_cnt = 1}, "the result", bytes, error);
 }
 
 static int get_from(struct dsdn *a, const uint8_t node[32], const struct dsdn_row_execution *x, bool store,
@@ -154,13 +125,17 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
     if (!rc) {
         rc = client_workloads_wait(client, workload, error);
         if (!rc) rc = confirm(client, workload, &doubt, error);
-        rc = agent_end(client, rc ? rc : download_released(client, workload, with_store, r, error));
+        if (!rc && dsdn_matrix_task_of(follower_state(&client->follower), workload))
+            rc = client_product_download(client, workload, r, error);
+        else if (!rc)
+            rc = download_released(client, workload, with_store, r, error);
+        rc = agent_end(client, rc);
     }
     if (rc) {
         dsdn_free_result(&r->result);
         return rc;
     }
-    client_result_describe(r);
+    if (!r->product.rows) client_result_describe(r);
     if (doubt.code) add_doubt(&r->result.failure, &doubt);
     *result = &r->result;
     return DSDN_OK;

@@ -6,6 +6,7 @@
 
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "roles/market/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/work/queries.h"
 
@@ -121,7 +122,8 @@ int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsd
         bool queued = w->state == DSDN_WORK_QUEUED;
         if (w->state == DSDN_WORK_DONE) return DSDN_OK;
         if (w->state > DSDN_WORK_DONE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", report_workload_failure(NULL, w));
-        if (told != w->state) agent_info(a, "%s", queued ? TR(a, "waiting for a node") : TR(a, "running on a node"));
+        const char *awaited = w->pricing == DSDN_PRICING_AUCTION ? TR(a, "waiting for bids") : TR(a, "waiting for a node");
+        if (told != w->state) agent_info(a, "%s", queued ? awaited : TR(a, "running on a node"));
         told = w->state;
         if (clock_ticks() - begun > a->timeout_ms)
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "no result yet: %s; fetch it later with `dsdn result`",
@@ -141,6 +143,8 @@ static int check_queued(const struct dsdn *a, const uint8_t workload[32], struct
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     if (!dsdn_equal32(w->submitter, a->key.public_key))
         return dsdn_fail(error, DSDN_E_USAGE, "only its submitter can cancel a workload");
+    const struct dsdn_row_auction *auction = dsdn_auction_of(s, workload);
+    if (w->state == DSDN_WORK_QUEUED && auction && auction->bids) return dsdn_fail(error, DSDN_E_INCOMPLETE, "an auction cannot be cancelled once it has a bid");
     if (w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_CANCELLED) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "only a workload that is waiting for a node can be cancelled, and %s",
                      w->state == DSDN_WORK_ASSIGNED ? "this one is running" : "this one has ended");

@@ -16,7 +16,20 @@ enum preview_kind {
     PREVIEW_COMMISSION,
     PREVIEW_DESCRIBE,
     PREVIEW_VOTE,
-    PREVIEW_BUMP
+    PREVIEW_BUMP,
+    PREVIEW_TRADE
+};
+
+/* A transaction on the market.  The preview's amount is what it puts in escrow. */
+struct trade {
+    enum trade_action { TRADE_ORDER, TRADE_OFFER, TRADE_CANCEL, TRADE_END /* of a contract */, TRADE_CHALLENGE, TRADE_PUBLISH } action;
+    bool programs;
+    uint8_t tier, slots;
+    uint16_t hours;
+    uint64_t price;         /* of a slot for an hour, or a royalty */
+    uint64_t expiry_ms;     /* 0: it does not wait in the book */
+    uint32_t matched_slots; /* in the present book */
+    uint64_t matched_value;
 };
 
 struct preview {
@@ -35,6 +48,7 @@ struct preview {
     uint64_t proposal, weight;
     uint8_t vote;
     uint64_t gas_price;
+    struct trade trade;
 
     /* Earlier transactions of this wallet; zero: none. */
     uint8_t resumed[32]; /* of the same request, not in the log; at most one of the two counts */
@@ -45,5 +59,12 @@ struct preview {
 
 /* report_preview prints it, unless r->out is NULL, and adds the same facts to r->json. */
 void report_preview(const struct report *r, const struct preview *p);
+
+/* report_note states a consequence, as a line of text and as an item of the JSON array `notes`.  Scripts test its code. */
+void report_note(const struct report *r, const char *code, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* report_trade.c: the two parts of report_preview that are about a trade. */
+void report_trade_request(const struct report *r, const struct preview *p);
+void report_trade_effects(const struct report *r, const struct preview *p);
 
 #endif

@@ -70,6 +70,7 @@ int report_stakes(const struct report *r, struct dsdn_error *error);
 struct dsdn_row_workload;
 /* report_workload: `program` and `input` are file names, or "" if unknown. */
 void report_workload(const struct report *r, const struct dsdn_row_workload *w, const char *program, const char *input);
+const char *report_workload_kind(const struct dsdn_row_workload *w); /* "wasm", "linux", "gpu" or "matrix" */
 /* report_workload_time is when a workload ended, or else when it was submitted. */
 uint64_t report_workload_time(const struct dsdn_state *s, const struct dsdn_row_workload *w);
 /* report_workload_failure says why an ended workload has no result, and what it cost. */

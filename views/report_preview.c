@@ -14,8 +14,7 @@ enum { NOTE_MAX = 768 };
 
 #define SETTING(r, name) dsdn_whole(DSDN_SETTING((r)->state, name))
 
-/* A consequence, as a line of text and as an item of the JSON array `notes`.  Scripts test its code. */
-__attribute__((format(printf, 3, 4))) static void note(const struct report *r, const char *code, const char *format, ...)
+void report_note(const struct report *r, const char *code, const char *format, ...)
 {
     char text[NOTE_MAX];
     va_list args;
@@ -75,6 +74,7 @@ static void print_request(const struct report *r, const struct preview *p)
         report_field(r, TR(r, "node"), "%s", HEX(p->target));
         dsdn_text_member_hex(r->json, "node", p->target, 32);
         return;
+    case PREVIEW_TRADE: report_trade_request(r, p); return;
     case PREVIEW_VOTE: print_vote(r, p); return;
     case PREVIEW_BUMP:
         report_field(r, TR(r, "replace"), "%s", HEX(p->target));
@@ -104,41 +104,41 @@ static void note_payment(const struct report *r, const struct preview *p)
 {
     const struct dsdn_state *s = r->state;
     if (dsdn_sys_validator_find(s, p->target) != DSDN_NO_ROW)
-        note(r, "validator_recipient", "%s", TR(r, "The recipient is a validator.  This gives it the tokens; `dsdn delegate` keeps them yours."));
+        report_note(r, "validator_recipient", "%s", TR(r, "The recipient is a validator.  This gives it the tokens; `dsdn delegate` keeps them yours."));
     else if (dsdn_node_find(s, p->target) != DSDN_NO_ROW && !dsdn_equal32(dsdn_node_at(s, dsdn_node_find(s, p->target))->operator, p->target))
-        note(r, "node_recipient", "%s", TR(r, "The recipient is a node's own key, not its operator.  This is not a stake."));
+        report_note(r, "node_recipient", "%s", TR(r, "The recipient is a node's own key, not its operator.  This is not a stake."));
     else if (dsdn_account_find(s, p->target) == DSDN_NO_ROW && dsdn_sys_nonce_find(s, p->target) == DSDN_NO_ROW)
-        note(r, "new_recipient", "%s", TR(r, "The network has never seen this recipient.  Check the address, or send a small amount first."));
+        report_note(r, "new_recipient", "%s", TR(r, "The network has never seen this recipient.  Check the address, or send a small amount first."));
     if (p->relates) {
-        note(r, "related", TR(r, "From %s on, a payment links the two wallets: for %s either side or the sequencer can mark them as related."),
-             AMOUNT(r, SETTING(r, affinity_transfer_min)), DURATION(r, SETTING(r, affinity_window_ms)));
-        note(r, "related_effect", "%s", TR(r, "The mark is permanent: the nodes of one then get no workloads of the other, and their nodes never check each other."));
+        report_note(r, "related", TR(r, "From %s on, a payment links the two wallets: for %s either side or the sequencer can mark them as related."),
+                    AMOUNT(r, SETTING(r, affinity_transfer_min)), DURATION(r, SETTING(r, affinity_window_ms)));
+        report_note(r, "related_effect", "%s", TR(r, "The mark is permanent: the nodes of one then get no workloads of the other, and their nodes never check each other."));
     }
-    note(r, "irreversible", "%s", TR(r, "A payment cannot be undone."));
+    report_note(r, "irreversible", "%s", TR(r, "A payment cannot be undone."));
 }
 
 static void note_delegation(const struct report *r, const struct preview *p)
 {
     const struct dsdn_row_delegation *d = dsdn_delegation_of(r->state, r->user, p->target);
-    note(r, "pending", TR(r, "The tokens are pending until %s, without rewards or risk.  Then rewards are added by themselves."), DATE(r, p->due_ms));
-    if (d && d->pending) note(r, "pending_restarts", TR(r, "The %s that are pending already wait until then too."), AMOUNT(r, d->pending));
-    note(r, "slash_risk", TR(r, "You lose %s each time the validator is jailed for being offline, and %s if it signs twice."),
-         PERCENT(SETTING(r, slash_liveness_bps)), PERCENT(SETTING(r, slash_double_sign_bps)));
-    note(r, "commission_notice", TR(r, "It can raise its commission by 1 %% at a time, with a notice of %s."), DURATION(r, SETTING(r, commission_notice_ms)));
-    note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
-    note(r, "rounding", "%s", TR(r, "The tokens buy whole shares of a pool, so rounding can cost 0.00000001 NUSA."));
+    report_note(r, "pending", TR(r, "The tokens are pending until %s, without rewards or risk.  Then rewards are added by themselves."), DATE(r, p->due_ms));
+    if (d && d->pending) report_note(r, "pending_restarts", TR(r, "The %s that are pending already wait until then too."), AMOUNT(r, d->pending));
+    report_note(r, "slash_risk", TR(r, "You lose %s each time the validator is jailed for being offline, and %s if it signs twice."),
+                PERCENT(SETTING(r, slash_liveness_bps)), PERCENT(SETTING(r, slash_double_sign_bps)));
+    report_note(r, "commission_notice", TR(r, "It can raise its commission by 1 %% at a time, with a notice of %s."), DURATION(r, SETTING(r, commission_notice_ms)));
+    report_note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
+    report_note(r, "rounding", "%s", TR(r, "The tokens buy whole shares of a pool, so rounding can cost 0.00000001 NUSA."));
 }
 
 static void note_withdrawal(const struct report *r, const struct preview *p)
 {
-    if (p->returned) note(r, "returned", TR(r, "%s are still pending, and return at once."), AMOUNT(r, p->returned));
+    if (p->returned) report_note(r, "returned", TR(r, "%s are still pending, and return at once."), AMOUNT(r, p->returned));
     if (p->penalty)
-        note(r, "jail_penalty", TR(r, "The validator is in jail, so %s of the amount is lost: %s.  `dsdn unjail` first avoids that."),
-             PERCENT(SETTING(r, slash_jailed_bps)), AMOUNT(r, p->penalty));
+        report_note(r, "jail_penalty", TR(r, "The validator is in jail, so %s of the amount is lost: %s.  `dsdn unjail` first avoids that."),
+                    PERCENT(SETTING(r, slash_jailed_bps)), AMOUNT(r, p->penalty));
     if (p->unbonding)
-        note(r, "unbonding", TR(r, "%s return on %s or later.  Until then they earn nothing and can be slashed; this cannot be cancelled."),
-             AMOUNT(r, p->unbonding), DATE(r, p->due_ms));
-    if (p->rounding) note(r, "rounding", TR(r, "Rounding to whole shares leaves %s with the other delegators."), AMOUNT(r, p->rounding));
+        report_note(r, "unbonding", TR(r, "%s return on %s or later.  Until then they earn nothing and can be slashed; this cannot be cancelled."),
+                    AMOUNT(r, p->unbonding), DATE(r, p->due_ms));
+    if (p->rounding) report_note(r, "rounding", TR(r, "Rounding to whole shares leaves %s with the other delegators."), AMOUNT(r, p->rounding));
 }
 
 static void note_node(const struct report *r, const struct preview *p)
@@ -149,14 +149,14 @@ static void note_node(const struct report *r, const struct preview *p)
     if (p->kind == PREVIEW_NODE_UNSTAKE) {
         uint64_t least = n && dsdn_equal32(n->operator, r->user) ? dsdn_stake_minimum(s, n->role, n->node_class) : 0;
         if (least && n->status != DSDN_NODE_CLOSED && dsdn_chain_stake(s, p->target, r->user)->amount - p->amount < least)
-            note(r, "below_minimum", TR(r, "Below a stake of %s the node gets no work and no rewards."), AMOUNT(r, least));
+            report_note(r, "below_minimum", TR(r, "Below a stake of %s the node gets no work and no rewards."), AMOUNT(r, least));
         return;
     }
-    if (!n) note(r, "new_node", "%s", TR(r, "No node with this ID is registered yet.  Check the ID."));
+    if (!n) report_note(r, "new_node", "%s", TR(r, "No node with this ID is registered yet.  Check the ID."));
     if (n && !dsdn_equal32(n->operator, r->user))
-        note(r, "not_operator", "%s", TR(r, "You do not operate this node, so your stake does not count for it and earns nothing."));
-    note(r, "slash_risk", "%s", TR(r, "The stake is slashed if the node misbehaves or loses the last copy of a chunk."));
-    note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
+        report_note(r, "not_operator", "%s", TR(r, "You do not operate this node, so your stake does not count for it and earns nothing."));
+    report_note(r, "slash_risk", "%s", TR(r, "The stake is slashed if the node misbehaves or loses the last copy of a chunk."));
+    report_note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
 }
 
 static void note_own_stake(const struct report *r, const struct preview *p)
@@ -164,26 +164,26 @@ static void note_own_stake(const struct report *r, const struct preview *p)
     const struct account_validator v = account_validator(r->state, r->user);
     uint64_t least = SETTING(r, stake_min_validator), after = p->kind == PREVIEW_STAKE ? v.own + p->amount : v.own - p->amount;
     if (after < least)
-        note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."), AMOUNT(r, least));
+        report_note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."), AMOUNT(r, least));
     if (p->kind != PREVIEW_STAKE) return;
     if (after >= least && v.status == VALIDATOR_NONE)
-        note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
+        report_note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
     if (dsdn_state_v4(r->state) && SETTING(r, duty_ms) && SETTING(r, uptime_min_bps))
-        note(r, "jail_risk", TR(r, "Missing too many reports means jail, and costs %s, %s and %s of the stake.  The third time closes the key for good."),
-             PERCENT(SETTING(r, slash_first_bps)), PERCENT(SETTING(r, slash_second_bps)), PERCENT(SETTING(r, slash_third_bps)));
-    note(r, "slash_risk", TR(r, "Signing twice costs %s of the stake."), PERCENT(SETTING(r, slash_double_sign_bps)));
-    note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
+        report_note(r, "jail_risk", TR(r, "Missing too many reports means jail, and costs %s, %s and %s of the stake.  The third time closes the key for good."),
+                    PERCENT(SETTING(r, slash_first_bps)), PERCENT(SETTING(r, slash_second_bps)), PERCENT(SETTING(r, slash_third_bps)));
+    report_note(r, "slash_risk", TR(r, "Signing twice costs %s of the stake."), PERCENT(SETTING(r, slash_double_sign_bps)));
+    report_note(r, "unbonding_period", TR(r, "Getting the tokens back takes %s."), DURATION(r, SETTING(r, unbonding_ms)));
 }
 
 static void note_unjail(const struct report *r, const struct preview *p)
 {
     const struct account_validator v = account_validator(r->state, r->user);
-    if (p->fee) note(r, "early_release", TR(r, "Leaving jail is free from %s."), DATE(r, dsdn_clock_wall(r->state, v.standing->jailed_until)));
+    if (p->fee) report_note(r, "early_release", TR(r, "Leaving jail is free from %s."), DATE(r, dsdn_clock_wall(r->state, v.standing->jailed_until)));
     if (v.own < SETTING(r, stake_min_validator))
-        note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."),
-             AMOUNT(r, SETTING(r, stake_min_validator)));
+        report_note(r, "below_minimum", TR(r, "Below an own stake of %s this key is no validator, and its delegators earn nothing."),
+                    AMOUNT(r, SETTING(r, stake_min_validator)));
     else
-        note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
+        report_note(r, "candidate", "%s", TR(r, "This key becomes a candidate, and can be active from the next epoch.  Run dsdn-validator with it by then."));
 }
 
 static void note_effects(const struct report *r, const struct preview *p)
@@ -192,17 +192,18 @@ static void note_effects(const struct report *r, const struct preview *p)
     case PREVIEW_PAY: note_payment(r, p); break;
     case PREVIEW_DELEGATE: note_delegation(r, p); break;
     case PREVIEW_UNDELEGATE: break;
+    case PREVIEW_TRADE: report_trade_effects(r, p); return;
     case PREVIEW_NODE_STAKE:
     case PREVIEW_NODE_UNSTAKE: note_node(r, p); break;
     case PREVIEW_STAKE:
     case PREVIEW_UNSTAKE: note_own_stake(r, p); break;
     case PREVIEW_UNJAIL: note_unjail(r, p); break;
     case PREVIEW_COMMISSION:
-        if (p->due_ms) note(r, "commission_notice", TR(r, "The rise is announced now, and takes effect on %s."), DATE(r, p->due_ms));
+        if (p->due_ms) report_note(r, "commission_notice", TR(r, "The rise is announced now, and takes effect on %s."), DATE(r, p->due_ms));
         break;
-    case PREVIEW_DESCRIBE: note(r, "public", "%s", TR(r, "The texts stay in the public log for good.")); break;
-    case PREVIEW_VOTE: note(r, "advisory", "%s", TR(r, "The vote is public and only advice: the validators decide.")); break;
-    case PREVIEW_BUMP: note(r, "replacement", "%s", TR(r, "Both transactions have the same nonce, so at most one of them is applied.")); break;
+    case PREVIEW_DESCRIBE: report_note(r, "public", "%s", TR(r, "The texts stay in the public log for good.")); break;
+    case PREVIEW_VOTE: report_note(r, "advisory", "%s", TR(r, "The vote is public and only advice: the validators decide.")); break;
+    case PREVIEW_BUMP: report_note(r, "replacement", "%s", TR(r, "Both transactions have the same nonce, so at most one of them is applied.")); break;
     }
     note_withdrawal(r, p);
 }
@@ -210,11 +211,11 @@ static void note_effects(const struct report *r, const struct preview *p)
 static void note_history(const struct report *r, const struct preview *p)
 {
     if (!dsdn_zero32(p->resumed))
-        note(r, "resumed", TR(r, "This repeats transaction %.16s, which is not in the log.  At most one of the two is applied."), HEX(p->resumed));
+        report_note(r, "resumed", TR(r, "This repeats transaction %.16s, which is not in the log.  At most one of the two is applied."), HEX(p->resumed));
     else if (!dsdn_zero32(p->similar))
-        note(r, "similar", TR(r, "You signed the same on %s, as transaction %.16s.  This is a further one."), DATE(r, p->similar_ms), HEX(p->similar));
+        report_note(r, "similar", TR(r, "You signed the same on %s, as transaction %.16s.  This is a further one."), DATE(r, p->similar_ms), HEX(p->similar));
     if (!dsdn_zero32(p->pending))
-        note(r, "other_pending", TR(r, "Transaction %.16s is still pending.  The balance above does not include it."), HEX(p->pending));
+        report_note(r, "other_pending", TR(r, "Transaction %.16s is still pending.  The balance above does not include it."), HEX(p->pending));
 }
 
 void report_preview(const struct report *r, const struct preview *p)
@@ -237,6 +238,6 @@ void report_preview(const struct report *r, const struct preview *p)
     report_open_list(r, "notes");
     note_history(r, p);
     note_effects(r, p);
-    if (locks && p->after < p->gas) note(r, "no_gas_left", "%s", TR(r, "What remains does not cover the gas for getting the tokens back."));
+    if (locks && p->after < p->gas) report_note(r, "no_gas_left", "%s", TR(r, "What remains does not cover the gas for getting the tokens back."));
     dsdn_text_close(r->json, ']');
 }

@@ -7,6 +7,11 @@
 
 enum { NODES_LEN = 64 /* three IDs of 16 digits, with commas */ };
 
+const char *report_workload_kind(const struct dsdn_row_workload *w)
+{
+    return w->kind == DSDN_WORK_WASM ? "wasm" : w->kind == DSDN_WORK_VM ? "linux" : w->kind == DSDN_WORK_GPU ? "gpu" : "matrix";
+}
+
 /* Those that came to the result, each of which is paid; returns how many. */
 static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
                            char out[NODES_LEN])
@@ -50,11 +55,12 @@ static void tell_done(const struct report *r, const struct dsdn_row_workload *w,
 const char *report_workload_failure(report_words *words, const struct dsdn_row_workload *w)
 {
     const struct report *r = &(struct report){.words = words};
-    bool costs = w->kind != DSDN_WORK_WASM && w->tries;
+    bool costs = w->kind != DSDN_WORK_WASM && w->kind != DSDN_WORK_MATRIX && w->tries;
     if (w->state == DSDN_WORK_CANCELLED)
         return costs ? TR(r, "cancelled; each attempt cost a third of its price") : TR(r, "cancelled; the fee was refunded");
     if (w->done_ms && w->begun_ms) return TR(r, "its result was proven false or was not defended in time; the fee was refunded");
     if (w->done_ms) return TR(r, "its result was proven false; the fee was refunded");
+    if (!w->tries && w->pricing == DSDN_PRICING_AUCTION) return TR(r, "no node bid for it; the fee was refunded, and a higher --fee may find a bidder");
     if (!w->tries) return TR(r, "no node had capacity for it in time; the fee was refunded");
     if (costs && w->replicas > 1)
         return TR(r, "too few nodes agreed on the result; each attempt cost a third of its price");
@@ -74,7 +80,9 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
     char id[65], node[17], date[REPORT_DATE_LEN];
     dsdn_hex_encode(w->workload, 32, id);
     dsdn_hex_encode(w->node, 8, node);
-    if (w->state == DSDN_WORK_QUEUED && w->tries)
+    if (w->state == DSDN_WORK_QUEUED && w->pricing == DSDN_PRICING_AUCTION)
+        report_line(r, "%s  %s", id, TR(r, "waiting for bids"));
+    else if (w->state == DSDN_WORK_QUEUED && w->tries)
         report_line(r, TR(r, "%s  waiting for another node, attempt %u of %u"), id, w->tries + 1u, DSDN_WORK_TRIES);
     else if (w->state == DSDN_WORK_QUEUED)
         report_line(r, "%s  %s", id, TR(r, "waiting for a node"));

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define OPTIONS_MAX 128u /* of one program */
+#define OPTIONS_MAX 256u /* of one program */
 
 struct parse {
     const struct cli *cli;

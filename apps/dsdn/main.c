@@ -61,6 +61,8 @@
 #define DEV      (1ull << 41)
 #define CERTIFY  (1ull << 42)
 #define FAUCET   (1ull << 43)
+#define MULTIPLY (1ull << 44)
+#define MARKET   (1ull << 45)
 #define SIGNS    (1ull << 50)
 #define OWN_KEY  (1ull << 51)
 #define INVOICE  (1ull << 52)
@@ -69,15 +71,16 @@
 #define MANIFEST (1ull << 61)
 #define BLOCKED  (1ull << 62)
 
-#define ASKS (TRANSFER | STAKE | SIGNS | OWN_KEY) /* they show a preview and ask */
+#define ASKS (TRANSFER | STAKE | SIGNS | OWN_KEY | MARKET) /* they show a preview and ask */
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
+#define SUBMITS (RUN | MULTIPLY)
 #define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
 #define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR | DEPLOY)
 #define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
-#define PAYS_GAS (MANIFEST | UPLOADS | RUN | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
+#define PAYS_GAS (MANIFEST | UPLOADS | SUBMITS | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
-    (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
+    (UPLOADS | RESULTS | MULTIPLY | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
      ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
@@ -129,7 +132,7 @@ static const struct cli_option options[] = {
      "the Celestia node's auth token (default: DA_AUTH_TOKEN)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, APPROVE | SIGN | KEYS | ADDRESS | ONLINE, NULL, "FILE",
      "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)", NULL},
-    {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN | BUCKET | SYNC, NULL, NULL,
+    {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | SUBMITS | BUCKET | SYNC, NULL, NULL,
      "number of nodes that store the data (3)", NULL},
     {"cipher", 0, CLI_TEXT, "NAME", AT(cipher), 0, 0, UPLOADS | ESTIMATE | BUCKET | SYNC, NULL, "xchacha20-poly1305 aes-256-gcm",
      "xchacha20-poly1305 (the default) or aes-256-gcm", NULL},
@@ -145,7 +148,7 @@ static const struct cli_option options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
-    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT | SYNC | DEPLOY | EXEC, NULL, NULL,
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | SUBMITS | RENT | SYNC | DEPLOY | EXEC, NULL, NULL,
      "prepay rent so that all your files last this long (30; rent renew: 60)", NULL},
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
      "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
@@ -216,13 +219,28 @@ static const struct cli_option options[] = {
      "Linux program: limit on concurrent processes and threads (1)", NULL},
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mb), 8, 1 << 20, RUN | ESTIMATE, NULL, NULL,
      "Linux program: memory limit for all processes (256)", NULL},
-    {"fee", 0, CLI_TEXT, "TOKENS", AT(fee), 0, 0, RUN, NULL, NULL,
+    {"fee", 0, CLI_TEXT, "TOKENS", AT(fee), 0, 0, SUBMITS, NULL, NULL,
      "maximum fee; the unused part is refunded (default: the cost of running up to the limits)", NULL},
     {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3, RUN | ESTIMATE, NULL, NULL,
      "number of nodes that run it and must agree; each is paid (1; Linux program: 2)", NULL},
-    {"local", 0, CLI_FLAG, NULL, AT(local), 0, 0, RUN, NULL, NULL, "run on this machine, with the same result", NULL},
-    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN | NODE, NULL, NULL,
-     "run: print the workload ID once it is in the log, and exit; node retire: only start the retirement", NULL},
+    {"auction", 0, CLI_FLAG, NULL, AT(market.auction), 0, 0, SUBMITS, NULL, NULL, "let nodes bid for it; --fee is the highest price", NULL},
+    {"contract", 0, CLI_TEXT, "ID", AT(market.contract), 0, 0, SUBMITS, NULL, NULL, "run it without a fee in the slots of this contract", NULL},
+    {"model", 0, CLI_TEXT, "ID", AT(market.model), 0, 0, RUN, NULL, NULL, "run this published model instead of a PROGRAM, and pay its royalty", NULL},
+    {"refute", 0, CLI_FLAG, NULL, AT(refute), 0, 0, RESULT | MULTIPLY, NULL, NULL, "if a matrix product is wrong, prove that to the log", NULL},
+    {"hours", 0, CLI_NUMBER, "N", AT(market.hours), 1, 720, MARKET, NULL, NULL, "length of the contracts; of an offer, the longest: 1, 24, 168 or 720 (24)", NULL},
+    {"price", 0, CLI_TEXT, "AMOUNT", AT(market.price), 0, 0, MARKET, NULL, NULL, "for one slot and one hour: an order's highest, or an offer's lowest", NULL},
+    {"tier", 0, CLI_TEXT, "TIER", AT(market.tier), 0, 0, MARKET, NULL, "bronze silver gold", "service level: bronze (the default), silver or gold", NULL},
+    {"linux", 0, CLI_FLAG, NULL, AT(market.programs), 0, 0, MARKET, NULL, NULL, "slots that also run Linux programs", NULL},
+    {"node", 0, CLI_TEXT, "ID", AT(market.node), 0, 0, MARKET, NULL, NULL, "buy only from this node", NULL},
+    {"expires", 0, CLI_NUMBER, "SECONDS", AT(market.expires_s), 1, 31536000, MARKET, NULL, NULL,
+     "how long slots without a match wait in the book (an order: not at all; an offer: a day)", NULL},
+    {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, MARKET, NULL, NULL, "the model's name, up to 64 bytes", NULL},
+    {"royalty", 0, CLI_TEXT, "AMOUNT", AT(market.royalty), 0, 0, MARKET, NULL, NULL, "what each run of the model pays you (0)", NULL},
+    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, MARKET, NULL, NULL, "list only the entries of this account or node", NULL},
+    {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, MARKET, NULL, NULL, "list everybody's contracts, not only yours", NULL},
+    {"local", 0, CLI_FLAG, NULL, AT(local), 0, 0, SUBMITS, NULL, NULL, "run on this machine, with the same result", NULL},
+    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, SUBMITS | NODE, NULL, NULL,
+     "run, multiply: print the workload ID once it is in the log, and exit; node retire: only start the retirement", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | MOVE | INIT | NODE, NULL, NULL,
      "overwrite existing files or settings; node adopt: do not ask; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "print no progress, only errors and warnings", NULL},
@@ -262,7 +280,7 @@ static const struct cli_option options[] = {
      "expiry of the transaction, in milliseconds since 1970 (0: never)", NULL},
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, DRAFT | APPROVE | SIGN, NULL, NULL,
      "encode events for this protocol version (default: that of the genesis)", read_protocol},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, KEY | KEYS | DRAFT | APPROVE | SIGN | GET | CLAIM | RESULTS, NULL, "FILE",
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, KEY | KEYS | DRAFT | APPROVE | SIGN | GET | CLAIM | RESULTS | MULTIPLY, NULL, "FILE",
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
      "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
@@ -331,14 +349,31 @@ static const struct cli_command commands[] = {
      "Lists every version of your files, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
      "The state is current, old, unfinished, expired, other (not a file) or unknown.",
      command_list},
-    {"run", RUN, 1, CLI_ARGUMENTS_MAX,
+    {"run", RUN, 0, CLI_ARGUMENTS_MAX,
      "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\n"
-     "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\nrun PROGRAM --local",
+     "run PROGRAM [--input FILE] [--dir DIR] [--data DIR] [--env NAME=VALUE] [-- ARGUMENT...]\nrun PROGRAM --local\n"
+     "run PROGRAM --auction | --contract ID\nrun --model ID [--auction] [--input FILE] [-- ARGUMENT...]",
      "Runs a program on the network, waits, and writes its output.  PROGRAM is a WebAssembly module, a static Linux binary, or a\n"
      "tar archive with a program /main.  A WASI program (wasm32-wasip1) gets --input as its standard input, and nothing of this\n"
      "machine that you do not name.  The program, input, store, folders, arguments and variables are public: they are uploaded\n"
      "unencrypted, so that others can check the result.  The workload ID is printed to standard error.",
      command_run},
+    {"multiply", MULTIPLY, 2, CLI_ARGUMENTS_MAX,
+     "multiply A B [-o FILE] [--auction | --contract ID] [--fee TOKENS] [--refute]\nmultiply A B... --no-wait\nmultiply A B --local",
+     "Has a node multiply two matrices, and checks the product.  A and B are NumPy .npy files, or text with a row on each line.  They\n"
+     "have up to 4096 rows and columns of whole numbers from -128 to 127, and become public.  The product is text, or what the name\n"
+     "of FILE says: .npy or .csv.  With --no-wait it submits A times each B, and prints the workload IDs.",
+     command_multiply},
+    {"market", MARKET, 0, 2,
+     "market\nmarket book|auctions|contracts|workers|models [--owner KEY]\n"
+     "market order SLOTS --hours N --price AMOUNT [--tier TIER] [--linux] [--node ID | --expires SECONDS]\n"
+     "market offer SLOTS --price AMOUNT --key FILE [--hours N] [--tier TIER] [--linux]\nmarket cancel ID\nmarket challenge WORKLOAD\n"
+     "market publish FILE --name NAME [--royalty AMOUNT]",
+     "Shows the figures of the compute market, or one of its lists.  `order` rents slots by the hour, and `offer` sells those of the\n"
+     "node whose key is --key.  `cancel` withdraws either, or ends a contract with its current hour.  `challenge` has validators vote on\n"
+     "the result of an auctioned Linux program.  `publish` lists a program that you uploaded with --public as a model.  These five show\n"
+     "the consequences and ask; without a terminal they need --yes.",
+     command_market},
     {"deploy", DEPLOY, 0, 1, "deploy [FOLDER] [--public] [--name NAME]\ndeploy --rollback NAME [--at WHEN]",
      "Builds a project and deploys it: a static site, a web app, or a program, which then runs once.  The type is detected, or read from\n"
      "dsdn.yaml.  Only changed files are sent, and one commit replaces the old deployment.  It is private unless --public, dsdn.yaml or\n"
@@ -354,9 +389,9 @@ static const struct cli_command commands[] = {
      "Links a WASI preview 1 program into the module that nodes run.  `run` does this itself; use `link` to check a program, or\n"
      "to keep the exact module.  It needs no network.",
      command_link},
-    {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR]",
+    {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE] [--data DIR] [--refute]",
      "Waits for a workload, downloads its output and verifies it against the log.  WORKLOAD is its ID, or a unique prefix of one\n"
-     "of yours.",
+     "of yours.  A matrix product is also checked against its factors; if it is wrong, nothing is written and the status is 3.",
      command_result},
     {"cancel", CANCEL, 1, 1, "cancel WORKLOAD",
      "Cancels a workload that is still waiting for a node, and refunds its fee.", command_cancel},
@@ -545,8 +580,13 @@ static const struct cli_scope scopes[] = {
     {UPLOADS | ESTIMATE, "--reader", NULL, "--public"},
     {DEPLOY, "--public --name", NULL, "--rollback"},
     {UPLOADS | ESTIMATE, "--copies", NULL, "--erasure"},
-    {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
-    {RUN, "--output --store-after", NULL, "--no-wait"},
+    {SUBMITS, "--fee --nodes --no-wait --copies --days --auction --contract --refute", NULL, "--local"},
+    {SUBMITS, "--output --store-after --refute", NULL, "--no-wait"},
+    {MARKET, "--hours --price --tier --linux --expires", "order offer", NULL},
+    {MARKET, "--node", "order", NULL},
+    {MARKET, "--name --royalty", "publish", NULL},
+    {MARKET, "--all", "contracts", "--owner"},
+    {MARKET, "--yes --dry-run --gas-price --wait", "order offer cancel challenge publish", NULL},
     {INIT, "--join --genesis --genesis-hash --da --coordinator --fallback --token-file --trusted-header --trusted-state --force", NULL, "--template"},
     {PEERS, "--role --class", "list", NULL},
     {BUCKET, "--copies --cipher --keep --public", "create set", NULL},

@@ -40,6 +40,12 @@ struct options {
         const char *data, *seed;
         uint64_t start_s;
     } wasi;
+    struct {
+        const char *contract, *model, *price, *royalty, *tier, *node;
+        uint64_t hours, expires_s; /* 0: not given */
+        bool auction, programs;
+    } market;
+    bool refute;
     const char *at;
     const char *wait; /* "soft" or "applied"; NULL: the latter */
     const char *ingress; /* URL; NULL: a gateway on this machine */
@@ -98,6 +104,8 @@ command_fn command_pay, command_transfer, command_delegate, command_undelegate, 
 command_fn command_faucet;                                                            /* faucet.c */
 command_fn command_manifest, command_blocked;                                         /* manifest.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
+command_fn command_multiply;                                                          /* multiply.c */
+command_fn command_market;                                                            /* market.c */
 command_fn command_dev;                                                               /* dev.c */
 command_fn command_deploy, command_open, command_exec;                                /* deploy.c */
 command_fn command_peers;                                                             /* peers.c */

@@ -2,6 +2,7 @@
 #include "apps/dsdn/deploy.h"
 
 #include "client/job.h"
+#include "client/product.h"
 #include "client/workloads.h"
 #include "log/typed.h"
 #include "roles/work/queries.h"
@@ -99,7 +100,7 @@ static int fetch_result(const struct session *s, const uint8_t workload[32], str
     int rc = dsdn_get_result(s->client, workload, s->options->store_after || s->options->wasi.data, &result, error);
     note_workload(s, workload);
     if (!rc && result->has_stderr && !s->options->quiet) (void)print_bytes((struct dsdn_view){result->log, result->log_len}, stderr, NULL);
-    if (!rc) rc = write_result(s->options, result, error);
+    if (!rc) rc = client_product_of(result) ? write_product(s->options, s->client, result, error) : write_result(s->options, result, error);
     dsdn_free_result(result);
     return rc;
 }
@@ -138,21 +139,28 @@ static int run_locally(const struct options *o, const struct dsdn_run_options *r
 
 /* ---- on the network ---- */
 
+int await_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
+{
+    char hex[65];
+    dsdn_hex_encode(workload, 32, hex);
+    agent_info(s->client, spoken("workload %s"), hex);
+    int rc = fetch_result(s, workload, error);
+    if (rc != DSDN_E_INTERRUPTED) return rc;
+    return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
+}
+
 static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
 {
     uint8_t workload[32];
     char hex[65];
-    int rc = dsdn_run_workload(s->client, run, workload, error);
+    const struct work_terms terms = {.auction = s->options->market.auction, .contract = s->options->market.contract, .model = s->options->market.model};
+    int rc = client_run_on_terms(s->client, run, &terms, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc ? !dsdn_zero32(workload) : s->options->no_wait) note_workload(s, workload);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
         return dsdn_fail(error, rc, "stopped; the workload may have been submitted: check with `dsdn status %s`", hex);
     if (!rc && s->options->no_wait) puts(hex);
-    if (rc || s->options->no_wait) return rc;
-    agent_info(s->client, spoken("workload %s"), hex);
-    rc = fetch_result(s, workload, error);
-    if (rc != DSDN_E_INTERRUPTED) return rc;
-    return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
+    return rc || s->options->no_wait ? rc : await_result(s, workload, error);
 }
 
 /* Without a usable network, a program that no node could run is still the more useful error. */
@@ -162,7 +170,7 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
     struct dsdn_options client;
     struct session s;
     struct job j;
-    if (session_options(&s, o, &client, NULL)) return rc;
+    if (!run->program || session_options(&s, o, &client, NULL)) return rc;
     int loaded = client_job_load(&j, &client, run, false, &why);
     client_job_close(&j);
     return loaded ? client_fail(error, &why) : rc;
@@ -172,8 +180,9 @@ static int blame_program(const struct options *o, const struct dsdn_run_options 
 
 struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments)
 {
+    bool named = !o->market.model; /* the first argument is the program */
     return (struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options),
-                                     .program = arguments->items[0],
+                                     .program = named ? arguments->items[0] : NULL,
                                      .input = o->work_input,
                                      .store = o->store,
                                      .steps = o->steps,
@@ -184,8 +193,8 @@ struct dsdn_run_options options_for_run(const struct options *o, const struct cl
                                      .store_wanted = o->store_after != NULL,
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days,
-                                     .arguments = arguments->items + 1,
-                                     .argument_cnt = arguments->cnt - 1,
+                                     .arguments = arguments->items + named,
+                                     .argument_cnt = arguments->cnt - named,
                                      .environment = o->wasi.variables,
                                      .environment_cnt = o->wasi.variable_cnt,
                                      .folders = o->wasi.folders.items,
@@ -196,13 +205,19 @@ struct dsdn_run_options options_for_run(const struct options *o, const struct cl
                                      .reserve_mb = (size_t)o->reserve_mb};
 }
 
+int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error *error)
+{
+    if (o->fee && !cli_tokens(o->fee, fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee must be a positive number of tokens, such as 5 or 0.25");
+    return check_outputs(o, error);
+}
+
 int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
+    if (o->market.model ? o->local : !arguments->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`run` needs a PROGRAM, or --model without --local; see `dsdn help run`");
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
-    if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee must be a positive number of tokens, such as 5 or 0.25");
-    int rc = check_outputs(o, error);
+    int rc = check_run_options(o, &run.max_fee, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));

@@ -45,6 +45,13 @@ struct report session_account(struct session *s);
 int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,
                     struct dsdn_error *error);
 struct dsdn_run_options options_for_run(const struct options *o, const struct cli_arguments *arguments);
+/* check_run_options reads --fee, and checks that the outputs can be written.  await_result also writes them. */
+int check_run_options(const struct options *o, uint64_t *fee, struct dsdn_error *error);
+int await_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error);
+/* multiply.c.  `client` is NULL for a local product. */
+int write_product(const struct options *o, struct dsdn *client, const struct dsdn_result *result, struct dsdn_error *error);
+/* wallet.c: the preview and the question of a command that signs.  `older` commands ask only on a terminal. */
+struct wallet_dialogue session_dialogue(struct session *s, bool older);
 /* print_bytes replaces control characters if `to` is a terminal. */
 int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error);
 

@@ -24,6 +24,14 @@ static int ask(struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was signed");
 }
 
+struct wallet_dialogue session_dialogue(struct session *s, bool older)
+{
+    const struct options *o = s->options;
+    struct wallet_dialogue d = {session_account(s), .dry_run = o->dry_run, .confirm = o->yes || (older && !can_ask()) ? NULL : ask};
+    d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
+    return d;
+}
+
 /* `transfer` and `stake` are older than the wallet.  They ask only if they can, and keep their standard output and exit statuses. */
 static int send_order(const struct options *o, struct wallet_request request, bool older, struct dsdn_error *error)
 {
@@ -34,8 +42,7 @@ static int send_order(const struct options *o, struct wallet_request request, bo
     int rc = wallet_read(&request, &order, error);
     if (rc) return rc;
     if ((rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error))) return session_close(&s, rc);
-    struct wallet_dialogue d = {session_account(&s), .dry_run = o->dry_run, .confirm = o->yes || (older && !can_ask()) ? NULL : ask};
-    d.preview = o->dry_run && !o->json ? stdout : o->quiet && !d.confirm ? NULL : stderr;
+    struct wallet_dialogue d = session_dialogue(&s, older);
     if (older && !s.client->soft.suffices) d.report.out = o->quiet ? NULL : stderr;
     rc = wallet_send(s.client, &order, &d, &done, error);
     if (rc || o->dry_run || s.client->soft.promise.held) return session_close(&s, rc);

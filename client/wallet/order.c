@@ -40,7 +40,7 @@ static int read_vote(const struct wallet_request *r, struct wallet_order *order,
     return dsdn_fail(error, DSDN_E_USAGE, "give the number of a proposal, and then yes, no or abstain");
 }
 
-static int check_text(const char *option, const char *text, size_t most, struct dsdn_error *error)
+int wallet_check_text(const char *option, const char *text, size_t most, struct dsdn_error *error)
 {
     char shown[256];
     size_t len = text ? strlen(text) : 0;
@@ -54,9 +54,9 @@ static int check_text(const char *option, const char *text, size_t most, struct 
 static int read_description(const struct wallet_request *r, struct dsdn_error *error)
 {
     if (!r->name && !r->website && !r->description) return dsdn_fail(error, DSDN_E_USAGE, "give --name, --website or --description");
-    int rc = check_text("--name", r->name, 64, error);
-    if (!rc) rc = check_text("--website", r->website, 128, error);
-    return rc ? rc : check_text("--description", r->description, 255, error);
+    int rc = wallet_check_text("--name", r->name, 64, error);
+    if (!rc) rc = wallet_check_text("--website", r->website, 128, error);
+    return rc ? rc : wallet_check_text("--description", r->description, 255, error);
 }
 
 /* `dsdn stake` was released with the laxer grammar of cli_tokens. */

@@ -30,10 +30,10 @@ struct job {
 #define TOKENS(units)    amount_text((struct usd_rate){0}, (units), (char[AMOUNT_TEXT_LEN]){0})
 #define REFUSE(j, ...)   dsdn_fail((j)->error, DSDN_E_USAGE, __VA_ARGS__)
 
-static int refuse_for(const struct job *j, dsdn_outcome outcome)
+int wallet_refuse(dsdn_outcome outcome, struct dsdn_error *error)
 {
     const struct reason why = reason_of(outcome);
-    return REFUSE(j, "the log would reject it: %s: %s%s%s", why.code, why.meaning, why.advice ? "; " : "", why.advice ? why.advice : "");
+    return dsdn_fail(error, DSDN_E_USAGE, "the log would reject it: %s: %s%s%s", why.code, why.meaning, why.advice ? "; " : "", why.advice ? why.advice : "");
 }
 
 /* ---- fees and the balance ---- */
@@ -82,12 +82,17 @@ static int encode(const struct job *j, uint32_t event, const void *fields)
     return dsdn_event_encode(desc, plan->version, fields, plan->payload, sizeof plan->payload, &plan->len, j->error);
 }
 
+int wallet_finish(const struct wallet_account *a, struct wallet_plan *plan, uint32_t event, const void *fields, uint64_t spent, struct dsdn_error *error)
+{
+    plan->cost = dsdn_capped_add(spent, plan->preview.fee);
+    int rc = encode(&(struct job){.s = a->state, .plan = plan, .error = error}, event, fields);
+    return rc ? rc : wallet_charge(a, plan, error);
+}
+
 /* `spent` is what leaves the balance besides fees. */
 static int finish(const struct job *j, uint32_t event, const void *fields, uint64_t spent)
 {
-    j->plan->cost = dsdn_capped_add(spent, j->p->fee);
-    int rc = encode(j, event, fields);
-    return rc ? rc : wallet_charge(j->account, j->plan, j->error);
+    return wallet_finish(j->account, j->plan, event, fields, spent, j->error);
 }
 
 /* `all` is what "all" stands for; 0: the command does not take it. */
@@ -158,7 +163,7 @@ static int plan_delegation(const struct job *j)
     p->due_ms = after(j, SETTING(j, validator_epoch_ms));
     rc = finish(j, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){.validator = p->target, .amount = {0, p->amount}}, p->amount);
     if (rc || !refusal) return rc;
-    return refusal == DSDN_UNMET(POWER_TOO_HIGH) ? refuse_power(j) : refuse_for(j, refusal);
+    return refusal == DSDN_UNMET(POWER_TOO_HIGH) ? refuse_power(j) : wallet_refuse(refusal, j->error);
 }
 
 static uint32_t undelegations(const struct job *j, const struct dsdn_row_delegation *d)
@@ -216,12 +221,12 @@ static int plan_stake(const struct job *j)
     uint8_t role = p->kind == PREVIEW_STAKE ? DSDN_NODE_ROLE_VALIDATOR : node == DSDN_NO_ROW ? DSDN_NODE_ROLE_STORAGE : dsdn_node_at(j->s, node)->role;
     int rc = take_amount(j, 0);
     if (rc) return rc;
-    if (stake && (stake->amount | stake->unbonding) && stake->role != role) return refuse_for(j, DSDN_UNMET(STAKE_ROLE));
+    if (stake && (stake->amount | stake->unbonding) && stake->role != role) return wallet_refuse(DSDN_UNMET(STAKE_ROLE), j->error);
     p->fee = row_fees(j, !stake);
     rc = finish(j, dsdn_EVENT_stake_deposited, &(struct dsdn_ev_stake_deposited){.staker = key, .beneficiary = p->target, .role = role, .amount = {0, p->amount}},
                 p->amount);
     if (rc || role != DSDN_NODE_ROLE_VALIDATOR) return rc;
-    if (dsdn_validator_closed(j->s, p->target)) return refuse_for(j, DSDN_UNMET(VALIDATOR_CLOSED));
+    if (dsdn_validator_closed(j->s, p->target)) return wallet_refuse(DSDN_UNMET(VALIDATOR_CLOSED), j->error);
     bool above_minimum = (stake ? stake->amount : 0) + p->amount > SETTING(j, stake_min_validator);
     return above_minimum && p->amount > dsdn_power_room(j->s, p->target) ? refuse_power(j) : DSDN_OK;
 }
@@ -248,7 +253,7 @@ static int plan_unstake(const struct job *j)
 static int plan_unjail(const struct job *j)
 {
     const uint8_t *key = j->account->key;
-    if (dsdn_validator_closed(j->s, key)) return refuse_for(j, DSDN_UNMET(VALIDATOR_CLOSED));
+    if (dsdn_validator_closed(j->s, key)) return wallet_refuse(DSDN_UNMET(VALIDATOR_CLOSED), j->error);
     if (!dsdn_validator_jailed(j->s, key)) return REFUSE(j, "this key is not in jail; give the validator's key with --key");
     j->p->fee = dsdn_unjail_fee(j->s, dsdn_standing_of(j->s, key), dsdn_clock_latest(j->s));
     return finish(j, dsdn_EVENT_unjail_requested, &(struct dsdn_ev_unjail_requested){.max_fee = {0, j->p->fee}}, 0);
@@ -258,7 +263,7 @@ static int check_validator(const struct job *j)
 {
     const uint8_t *key = j->account->key;
     j->p->fee = row_fees(j, !dsdn_delegation_pool_of(j->s, key));
-    if (dsdn_validator_closed(j->s, key)) return refuse_for(j, DSDN_UNMET(VALIDATOR_CLOSED));
+    if (dsdn_validator_closed(j->s, key)) return wallet_refuse(DSDN_UNMET(VALIDATOR_CLOSED), j->error);
     if (dsdn_sys_validator_find(j->s, key) != DSDN_NO_ROW) return DSDN_OK;
     return REFUSE(j, "this key is not a validator; give the validator's key with --key, or become one with `dsdn validator stake`");
 }
@@ -272,7 +277,7 @@ static int plan_commission(const struct job *j)
     int rc = check_validator(j);
     if (rc) return rc;
     if (wanted == (pool->next_commission_due ? pool->next_commission : pool->commission)) return REFUSE(j, "that commission is set or announced already");
-    if (needs_notice && pool->next_commission_due) return refuse_for(j, DSDN_UNMET(COMMISSION_PENDING));
+    if (needs_notice && pool->next_commission_due) return wallet_refuse(DSDN_UNMET(COMMISSION_PENDING), j->error);
     if (needs_notice && wanted - pool->commission > COMMISSION_STEP_BPS)
         return REFUSE(j, "a validator with delegators can raise its commission by 1 %% at a time, so to at most %s",
                       percent_text((uint64_t)pool->commission + COMMISSION_STEP_BPS, most));
@@ -317,7 +322,7 @@ static int plan_vote(const struct job *j)
     if (refusal == DSDN_RESULT(NO_EFFECT)) return REFUSE(j, "this key has cast that vote already");
     if (refusal == DSDN_UNMET(VOTER_UNKNOWN))
         return REFUSE(j, "only delegations from before the proposal give an advisory vote; validators vote with `dsdn-validator vote`");
-    if (refusal) return refuse_for(j, refusal);
+    if (refusal) return wallet_refuse(refusal, j->error);
     dsdn_store64_be(key, p->proposal);
     memcpy(key + 8, j->account->key, 32);
     uint32_t row = dsdn_community_vote_find(j->s, key);

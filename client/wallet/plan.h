@@ -2,6 +2,7 @@
 #ifndef DSDN_CLIENT_WALLET_PLAN_H
 #define DSDN_CLIENT_WALLET_PLAN_H
 
+#include "statemachine/catalogue.h"
 #include "views/preview.h"
 
 /* ---- order.c ---- */
@@ -29,6 +30,8 @@ struct wallet_order {
 int wallet_read(const struct wallet_request *request, struct wallet_order *order, struct dsdn_error *error);
 /* wallet_read_id reads at least 8 digits of a transaction's ID. */
 int wallet_read_id(const char *text, char id[65], struct dsdn_error *error);
+/* wallet_check_text: the value of an option, which may be NULL, is one printable line of at most `most` bytes, up to 255. */
+int wallet_check_text(const char *option, const char *text, size_t most, struct dsdn_error *error);
 
 /* wallet_resolve checks that the network supports the order, and finds and checks its target. */
 int wallet_resolve(const struct dsdn_state *s, const uint8_t account[32], struct wallet_order *order, struct dsdn_error *error);
@@ -68,5 +71,11 @@ int wallet_plan(const struct wallet_account *account, const struct wallet_order 
 
 /* wallet_charge adds the gas and the balances to a plan that has its event and cost. */
 int wallet_charge(const struct wallet_account *account, struct wallet_plan *plan, struct dsdn_error *error);
+
+/* wallet_finish also sets the event, and the cost from the preview's fee and what else leaves the balance. */
+int wallet_finish(const struct wallet_account *account, struct wallet_plan *plan, uint32_t event, const void *fields, uint64_t spent, struct dsdn_error *error);
+
+/* wallet_refuse fails with USAGE and the meaning of an outcome. */
+int wallet_refuse(dsdn_outcome outcome, struct dsdn_error *error);
 
 #endif

@@ -355,6 +355,21 @@ static int plan_order(struct wallet *w, struct wallet_order *order, struct walle
     return rc;
 }
 
+static int conclude(struct wallet *w, const struct wallet_plan *plan, struct terms terms, bool repeated, const struct wallet_dialogue *d, struct dsdn_error *error)
+{
+    const struct dsdn *a = w->a;
+    dsdn_text_key(d->report.json, "repeated");
+    dsdn_text_bool(d->report.json, repeated);
+    if (!repeated) return carry_out(w, plan, terms, d, error);
+    if (!dsdn_zero32(w->reference))
+        agent_warn(a, "%s", TR(a, "a payment with this reference was made already; nothing more was sent"));
+    else
+        agent_warn(a, "%s", TR(a, "an earlier command (interrupted, or with --wait soft) has done this already; nothing more was sent.  Run it once more to do it again"));
+    report_outcome(&d->report, &w->tx);
+    if (!d->dry_run) acknowledge(w, d->report.out);
+    return DSDN_OK;
+}
+
 int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_dialogue *d, struct preview *done, struct dsdn_error *error)
 {
     struct wallet w;
@@ -364,17 +379,19 @@ int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_
     int rc = open_wallet(&w, a, error);
     if (!rc) rc = order->request.kind == PREVIEW_BUMP ? plan_bump(&w, order->id, &plan, &terms, error) : plan_order(&w, order, &plan, &terms, &repeated, error);
     *done = plan.preview;
+    return close_wallet(&w, rc ? rc : conclude(&w, &plan, terms, repeated, d, error));
+}
+
+int wallet_send_plan(struct dsdn *a, struct wallet_plan *plan, const uint8_t intent[32], const struct wallet_dialogue *d, bool *repeated, struct dsdn_error *error)
+{
+    struct wallet w;
+    int rc = open_wallet(&w, a, error);
+    memcpy(w.intent, intent, 32);
+    *repeated = false;
+    if (!rc) rc = find_done(&w, repeated, error);
     if (rc) return close_wallet(&w, rc);
-    dsdn_text_key(d->report.json, "repeated");
-    dsdn_text_bool(d->report.json, repeated);
-    if (!repeated) return close_wallet(&w, carry_out(&w, &plan, terms, d, error));
-    if (order->request.reference)
-        agent_warn(a, "%s", TR(a, "a payment with this reference was made already; nothing more was sent"));
-    else
-        agent_warn(a, "%s", TR(a, "an earlier command (interrupted, or with --wait soft) has done this already; nothing more was sent.  Run it once more to do it again"));
-    report_outcome(&d->report, &w.tx);
-    if (!d->dry_run) acknowledge(&w, d->report.out);
-    return close_wallet(&w, DSDN_OK);
+    const struct terms terms = *repeated ? (struct terms){0, 0} : choose_terms(&w, &plan->preview);
+    return close_wallet(&w, conclude(&w, plan, terms, *repeated, d, error));
 }
 
 /* In the outbox, or else in the log. */

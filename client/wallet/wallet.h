@@ -19,6 +19,11 @@ struct wallet_dialogue {
 /* wallet_send needs a call that writes.  *done is the preview; its amount is 0 if an earlier command has done the work. */
 int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_dialogue *dialogue, struct preview *done, struct dsdn_error *error);
 
+/* wallet_send_plan is the same for a plan that the caller has made.  Plans with the same intent count as one request.  *repeated: an
+ * earlier command has done the work. */
+int wallet_send_plan(struct dsdn *a, struct wallet_plan *plan, const uint8_t intent[32], const struct wallet_dialogue *dialogue, bool *repeated,
+                     struct dsdn_error *error);
+
 /* wallet_show prints a transaction, of this wallet or from the log.  `id` is from wallet_read_id. */
 int wallet_show(struct dsdn *a, const char *id, const struct report *r, struct dsdn_error *error);
 

@@ -98,6 +98,12 @@ enum { SITE_ROUTES = sizeof site_routes / sizeof *site_routes };
 
 /* ---- how it is ---- */
 
+static uint64_t market_rows(const struct gateway *p, uint32_t table)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    return DSDN_SETTING(s, market_listed) ? 0 : s->tables[table].live_cnt;
+}
+
 uint32_t gateway_figures(const void *self, struct figure *out)
 {
     const struct gateway *p = self;
@@ -122,6 +128,11 @@ uint32_t gateway_figures(const void *self, struct figure *out)
         {"apps", "runs", "runs of handlers", true, apps.runs},
         {"apps", "failed", "runs of handlers that gave no valid response", true, apps.failed},
         {"apps", "refused", "requests for handlers refused by a limit", true, apps.refused},
+        {"market", "quotes", "offers and orders in the book", false, market_rows(p, dsdn_TABLE_quote)},
+        {"market", "auctions", "auctions whose result is not final", false, market_rows(p, dsdn_TABLE_auction)},
+        {"market", "contracts", "contracts that run or have ended lately", false, market_rows(p, dsdn_TABLE_contract)},
+        {"market", "disputes", "results on which validators are voting", false, market_rows(p, dsdn_TABLE_task_dispute)},
+        {"market", "models", "published models", false, market_rows(p, dsdn_TABLE_model)},
         {"http", "connections", "open connections", false, http.connections},
         {"http", "requests", "requests of any kind", true, http.requests}};
     memcpy(out, all, sizeof all);
@@ -231,9 +242,9 @@ static const struct page pages[] = {
      .inputs = NULL},
     {{PUBLIC("GET", "/explorer/{part}", gateway_explorer), .params = {{"part", DSDN_PARAM_TEXT}}},
      "getExplorerData",
-     "The explorer's data: search, transactions, validators, subsidy and more",
+     "The explorer's data: search, transactions, validators, subsidy, the market and more",
      JSON,
-     "200 400 404 429 501 503",
+     "200 400 403 404 429 501 503",
      .inputs = explorer_inputs},
     {{PUBLIC("GET", "/delegator/{address}/delegations", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getDelegations",

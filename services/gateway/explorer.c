@@ -40,7 +40,9 @@ void gateway_explorer(void *self, struct dsdn_request *r)
     const struct gateway *p = self;
     struct explorer_query query;
     if (!gateway_admit(p, r) || !explorer_read_request(r, &query)) return;
-    if (explorer_cost(&query) == EXPLORER_STATE)
+    if (explorer_is_market(&query) && DSDN_SETTING(host_state(&p->host), market_listed))
+        dsdn_answer_error(r, 403, "MARKET_UNLISTED", "this network's market is for listed accounts, which read it with `dsdn market` or their own dashboard");
+    else if (explorer_cost(&query) == EXPLORER_STATE)
         explorer_serve_state(r, host_state(&p->host), &query);
     else if (explorer_cost(&query) == EXPLORER_SCAN)
         dsdn_answer_error(r, 501, "NOT_PUBLIC", "a gateway does not serve this list; a coordinator or `dsdn-replay serve` does");

@@ -102,6 +102,14 @@ static int record_event(const struct audit_cause *c, enum dsdn_audit_type type, 
     return audit_record_close(c->records, c->error);
 }
 
+/* The payload is left out, because its proof has up to 14 KiB. */
+static int record_refutation(const struct audit_cause *c)
+{
+    dsdn_text_member_hex(audit_record_open(c->records, DSDN_AUDIT_COMPUTE_CHALLENGE, "refuted"), "subject", c->op->payload, 32);
+    audit_record_cause(c);
+    return audit_record_close(c->records, c->error);
+}
+
 /* The subject of an accepted event is the first field of its payload. */
 static int record_events(const struct audit_cause *c)
 {
@@ -112,6 +120,7 @@ static int record_events(const struct audit_cause *c)
     case dsdn_EVENT_delete_requested: return record_event(c, DSDN_AUDIT_USER_DELETE, "requested", c->op->payload);
     case dsdn_EVENT_fallback_activated: return record_event(c, DSDN_AUDIT_FALLBACK, "activated", c->op->payload);
     case dsdn_EVENT_fallback_deactivated: return record_event(c, DSDN_AUDIT_FALLBACK, "deactivated", c->op->payload);
+    case dsdn_EVENT_entry_refuted: return record_refutation(c);
     default: return DSDN_OK;
     }
 }
@@ -145,13 +154,29 @@ static int record_game(const struct audit_cause *c, const struct dsdn_row_game *
     return audit_record_close(c->records, c->error);
 }
 
+static int record_vote(const struct audit_cause *c, const struct dsdn_row_task_dispute *before, const struct dsdn_row_task_dispute *after)
+{
+    if (before && after) return DSDN_OK;
+    const struct dsdn_row_task_dispute *d = before ? before : after;
+    struct dsdn_text *t = audit_record_open(c->records, DSDN_AUDIT_COMPUTE_CHALLENGE, before ? "vote_closed" : "vote_opened");
+    dsdn_text_member_hex(t, "subject", d->workload, 32);
+    audit_record_cause(c);
+    dsdn_text_member_decimal(t, "bond", d->bond);
+    dsdn_text_member_decimal(t, "power", d->power);
+    dsdn_text_member_decimal(t, "wrong", d->wrong);
+    dsdn_text_member_decimal(t, "right", d->right);
+    return audit_record_close(c->records, c->error);
+}
+
 static int record_rows(const struct audit_cause *c, uint32_t table)
 {
     int rc = DSDN_OK;
     for (size_t i = 0; !rc && i < c->change_cnt; i++) {
         const struct dsdn_watch_change *row = &c->changes[i];
         if (row->table != table) continue;
-        rc = table == dsdn_TABLE_game ? record_game(c, row->before, row->after) : record_rotation(c, row->before, row->after);
+        rc = table == dsdn_TABLE_game           ? record_game(c, row->before, row->after)
+             : table == dsdn_TABLE_task_dispute ? record_vote(c, row->before, row->after)
+                                                : record_rotation(c, row->before, row->after);
     }
     return rc;
 }
@@ -177,6 +202,7 @@ static int record_cause(const struct audit_cause *c)
     if (!rc) rc = audit_record_governance(c);
     if (!rc) rc = audit_record_manifests(c);
     if (!rc) rc = record_rows(c, dsdn_sys_TABLE_head);
+    if (!rc) rc = record_rows(c, dsdn_TABLE_task_dispute);
     return rc ? rc : record_rows(c, dsdn_TABLE_game);
 }
 
@@ -208,7 +234,7 @@ int dsdn_audit_records_begin(struct dsdn_audit_records *r, struct dsdn_engine *e
 {
     static const uint32_t tables[] = {dsdn_sys_TABLE_head,        dsdn_sys_TABLE_validator, dsdn_TABLE_stake,
                                       dsdn_TABLE_delegation_pool, dsdn_TABLE_proposal,      dsdn_TABLE_game,
-                                      dsdn_TABLE_manifest,        dsdn_TABLE_block};
+                                      dsdn_TABLE_manifest,        dsdn_TABLE_block,         dsdn_TABLE_task_dispute};
     if (dsdn_engine_catalogue(engine) != &dsdn_catalogue)
         return dsdn_fail(error, DSDN_E_USAGE, "only logs of a DSDN network have an audit log, and this one has the catalogue \"%s\"",
                          dsdn_engine_catalogue(engine)->name);

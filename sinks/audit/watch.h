@@ -7,7 +7,7 @@
 
 #include "statemachine/engine.h"
 
-#define DSDN_WATCH_TABLES 8u
+#define DSDN_WATCH_TABLES 12u
 
 struct dsdn_watch_change {
     uint32_t step; /* index in dsdn_watch.steps */

@@ -4,6 +4,7 @@ import {account, accounts} from './accounts.js';
 import {batch, batches, overview, search, transaction, transactions} from './chain.js';
 import {economy} from './economy.js';
 import {proposal, proposals} from './governance.js';
+import {market} from './market.js';
 import {count, find, make, plain, Refusal, request, timeWithZone} from './parts.js';
 import {file, files, node, nodes, workload} from './storage.js';
 import {validator, validators} from './validators.js';
@@ -14,7 +15,7 @@ const pages = new Map([['', [overview, '']], ['search', [search, 'search']], ['b
   ['transactions', [transactions, 'transactions']], ['transaction', [transaction, 'transactions']], ['accounts', [accounts, 'accounts']], ['account', [account, 'accounts']],
   ['validators', [validators, 'validators']], ['validator', [validator, 'validators']], ['nodes', [nodes, 'nodes']], ['node', [node, 'nodes']],
   ['files', [files, 'files']], ['file', [file, 'files']], ['workload', [workload, 'workload']], ['economy', [economy, 'economy']],
-  ['proposals', [proposals, 'proposals']], ['proposal', [proposal, 'proposals']]]);
+  ['market', [market, 'market']], ['proposals', [proposals, 'proposals']], ['proposal', [proposal, 'proposals']]]);
 
 const view = find('view', HTMLElement), box = find('query', HTMLInputElement);
 
@@ -32,7 +33,10 @@ const parse = (hash) => {
 export const section = () => href(pages.get(parse(location.hash).name)?.[1] ?? 'none');
 
 /** @param {import('./widgets.js').Head} head */
-export const showHead = (head) => { find('to-proposals', HTMLAnchorElement).hidden = !head.governance; };
+export const showHead = (head) => {
+  find('to-proposals', HTMLAnchorElement).hidden = !head.governance;
+  find('to-market', HTMLAnchorElement).hidden = !head.market;
+};
 
 /** Replaces only the parts that changed, and none in which text is selected, so that a live page can be read and copied from.
  * @param {Element[]} parts */

@@ -5,7 +5,7 @@ import {count, exact, make, time, tokens} from './parts.js';
  * The data is described in docs/reference/explorer.md.
  * @typedef {import('./parts.js').Child} Child
  * @typedef {{id: string, name: string}} Named
- * @typedef {{sequence: number, time_ms: number, governance: boolean, price: {usd: string, source: string} | null}} Head
+ * @typedef {{sequence: number, time_ms: number, governance: boolean, market: boolean, price: {usd: string, source: string} | null}} Head
  * @typedef {{seq: string, bundle: number, event: number, time_ms: string, type: string, author: string, outcome: string, code: string | null,
  *   meaning: string, description?: string, transaction?: string | null, payload?: Record<string, any>, names?: Record<string, string>}} Event
  * What a page is given: the ID and the parameters in the address, a function that fetches a route, and what is not in the log.
@@ -112,7 +112,8 @@ export const pager = (visit, next, name = 'cursor') => {
 
 /** The pages that the IDs in these fields of a payload lead to. @type {Record<string, string>} */
 const fieldPages = {to: 'account', owner: 'account', operator: 'account', staker: 'account', submitter: 'account', node: 'node', node_id: 'node',
-  validator: 'validator', object: 'file', module: 'file', beneficiary: 'search', target: 'search', chunk: 'search', workload: 'search'};
+  validator: 'validator', object: 'file', module: 'file', beneficiary: 'search', target: 'search', chunk: 'search', workload: 'search', quote: 'market',
+  contract: 'market', model: 'market'};
 
 /** @param {Event} e @param {string} name @param {any} value @param {boolean} brief @returns {Child} */
 const field = (e, name, value, brief) => {

@@ -18,7 +18,7 @@ static int route_head(struct reply *r)
     return DSDN_OK;
 }
 
-enum route_input { TAKES_NOTHING, TAKES_TEXT, TAKES_ID };
+enum route_input { TAKES_NOTHING, TAKES_TEXT, TAKES_ID, MAY_TAKE_ID };
 
 static const struct explorer_route {
     const char *name;
@@ -37,6 +37,12 @@ static const struct explorer_route {
     {"node", route_node, EXPLORER_STATE, TAKES_ID},
     {"subsidy", route_subsidy, EXPLORER_STATE, TAKES_NOTHING},
     {"proposals", route_proposals, EXPLORER_STATE, TAKES_NOTHING},
+    {"book", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
+    {"auctions", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
+    {"contracts", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
+    {"workers", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
+    {"models", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
+    {"market", route_market, EXPLORER_INDEX, TAKES_NOTHING},
     {"overview", route_overview, EXPLORER_INDEX, TAKES_NOTHING},
     {"charts", route_charts, EXPLORER_INDEX, TAKES_TEXT},
     {"search", route_search, EXPLORER_INDEX, TAKES_TEXT},
@@ -73,7 +79,8 @@ int explorer_parse(struct explorer_query *query, const char *route, const char *
     if (cursor && !parse_number(cursor, &query->cursor))
         return dsdn_fail(error, DSDN_E_USAGE, "cursor must be the member \"next\" of the previous page");
     if (len >= sizeof query->text) return dsdn_fail(error, DSDN_E_USAGE, "the query is longer than %d bytes", EXPLORER_TEXT_MAX - 1);
-    if (query->route->input == TAKES_ID && address_parse("id", len ? text : "", query->id, error)) return DSDN_E_USAGE;
+    bool names_id = query->route->input == TAKES_ID || (query->route->input == MAY_TAKE_ID && len);
+    if (names_id && address_parse("id", len ? text : "", query->id, error)) return DSDN_E_USAGE;
     if (query->route->input == TAKES_NOTHING && len) return dsdn_fail(error, DSDN_E_USAGE, "this route takes neither id nor q");
     if (len) memcpy(query->text, text, len);
     return DSDN_OK;
@@ -82,6 +89,16 @@ int explorer_parse(struct explorer_query *query, const char *route, const char *
 enum explorer_cost explorer_cost(const struct explorer_query *query)
 {
     return query->route->cost;
+}
+
+bool explorer_is_market(const struct explorer_query *query)
+{
+    return query->route->answer == route_market || query->route->answer == route_market_list;
+}
+
+const char *explorer_route_name(const struct explorer_query *query)
+{
+    return query->route->name;
 }
 
 static int answer(struct reply *r)
@@ -93,6 +110,7 @@ static int answer(struct reply *r)
     put_optional(r->t, "sequence", head->sequence > 0, head->sequence - 1);
     dsdn_text_member_u64(r->t, "time_ms", head->time_ms);
     put_flag(r->t, "governance", governance_shown(r->s));
+    put_flag(r->t, "market", market_exists(r->s));
     usd_rate_write(r->t, usd_rate_of(r->s, head->time_ms));
     dsdn_text_close(r->t, '}');
     int rc = r->query->route->answer(r);

@@ -46,6 +46,8 @@ struct explorer_query {
 /* explorer_parse checks a request; text and cursor may be NULL.  NOT_FOUND: there is no such route.  USAGE. */
 int explorer_parse(struct explorer_query *query, const char *route, const char *text, const char *cursor, struct dsdn_error *error);
 enum explorer_cost explorer_cost(const struct explorer_query *query);
+/* explorer_is_market: a public server refuses it while `market_listed` is 1. */
+bool explorer_is_market(const struct explorer_query *query);
 
 /* These write one JSON object, or fail with USAGE, NOT_FOUND or an error of the index or the log.  explorer_answer_state is for
  * routes of cost EXPLORER_STATE. */

@@ -7,6 +7,7 @@
 #include "statemachine/clock.h"
 #include "views/explorer/explorer.h"
 #include "views/explorer/index.h"
+#include "views/market/market.h"
 
 enum { PAGE_ITEMS = 25 };
 
@@ -37,6 +38,8 @@ struct explorer {
     uint32_t accounts, files; /* rows that are indexed */
     struct dsdn_buffer nodes; /* a struct node_seen for each row of table node */
     uint64_t epoch_ms;        /* start of the current validator epoch */
+    struct market_figures figures;
+    uint64_t counted; /* the head's sequence at those figures; 0: there are none */
 
     /* while a batch is applied */
     const struct dsdn_prepared *batch;
@@ -89,6 +92,7 @@ route_handler route_validators, route_validator;                                
 route_handler route_delegator_rewards, route_validator_rewards;                             /* rewards.c */
 route_handler route_overview, route_economy, route_charts;                                  /* economy.c */
 route_handler route_proposals, route_proposal;                                              /* governance.c */
+route_handler route_market, route_market_list;                                              /* market.c */
 
 /* ---- log.c ---- */
 
@@ -108,6 +112,8 @@ void put_validator_totals(const struct reply *r);
 bool governance_shown(const struct dsdn_state *s);
 
 /* ---- answer.c ---- */
+
+const char *explorer_route_name(const struct explorer_query *query);
 
 void open_member(struct dsdn_text *t, const char *key, char bracket);
 void put_flag(struct dsdn_text *t, const char *key, bool value);

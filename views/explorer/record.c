@@ -2,9 +2,11 @@
 #include "views/explorer/private.h"
 
 #include "log/kind.h"
+#include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/economy/queries.h"
 #include "roles/gas/queries.h"
+#include "roles/market/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
@@ -91,7 +93,15 @@ static void record_hash(struct explorer *e, const struct dsdn_op *op, const char
 {
     const uint8_t *author = op->author;
     uint8_t key[32];
-    if (strcmp(field, "workload") != 0) {
+    if (strcmp(field, "quote") == 0 || strcmp(field, "contract") == 0 || strcmp(field, "model") == 0) {
+        index_add(e->index, INDEX_EVENTS, hash, ordinal);
+    } else if (op->event == dsdn_EVENT_model_published && strcmp(field, "id") == 0) {
+        dsdn_model_key(author, hash, key);
+        index_add(e->index, INDEX_EVENTS, key, ordinal);
+    } else if (op->event == dsdn_EVENT_offer_posted || op->event == dsdn_EVENT_order_posted) {
+        dsdn_quote_key(author, hash, key);
+        index_add(e->index, INDEX_EVENTS, key, ordinal);
+    } else if (strcmp(field, "workload") != 0) {
         uint32_t object = object_named(e->state, field, author, hash);
         if (object != DSDN_NO_ROW) index_add(e->index, INDEX_EVENTS, dsdn_object_at(e->state, object)->object, ordinal);
     } else if (op->event != dsdn_EVENT_workload_submitted) {
@@ -103,7 +113,7 @@ static void record_hash(struct explorer *e, const struct dsdn_op *op, const char
     }
 }
 
-/* An event is indexed under its author, and under each key, file, workload and proposal that a field of its payload names. */
+/* An event is indexed under its author, and under each key, file, workload, proposal and entry of the market that a field of its payload names. */
 static void record_event(struct explorer *e, const struct dsdn_op *op, const uint8_t author[32], uint64_t ordinal)
 {
     const struct dsdn_event_desc *desc = &dsdn_engine_catalogue(e->engine)->events->events[op->event];
@@ -117,7 +127,7 @@ static void record_event(struct explorer *e, const struct dsdn_op *op, const uin
         if (f->kind == DSDN_K_id || f->kind == DSDN_K_addr || f->kind == DSDN_K_opt_id) {
             const uint8_t *id = dsdn_field_pointer(f, &event);
             if (id && !dsdn_zero32(id) && !dsdn_equal32(id, author)) index_add(e->index, INDEX_EVENTS, id, ordinal);
-        } else if (f->kind == DSDN_K_hash) {
+        } else if (f->kind == DSDN_K_hash || (f->kind == DSDN_K_opt_hash && op->event == dsdn_EVENT_workload_submitted && dsdn_field_pointer(f, &event))) {
             record_hash(e, op, f->name, dsdn_field_pointer(f, &event), ordinal);
         } else if (f->kind == DSDN_K_u64 && strcmp(f->name, "proposal") == 0 && dsdn_field_number(f, &event, &number)) {
             proposal_subject(number, subject);

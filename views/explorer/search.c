@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 enum { HITS_MAX = 10, DIGITS_MIN = 4 }; /* of each kind; of a prefix */
+enum { MARKET_ROWS_MAX = 20000 };
 
 struct search {
     struct reply *r;
@@ -158,6 +159,19 @@ static void find_nodes(struct search *f)
     }
 }
 
+/* Anybody can add to these tables, so only their first rows are searched. */
+static void find_in_market(struct search *f, uint32_t table)
+{
+    const struct dsdn_state *s = f->r->s;
+    const struct dsdn_table *t = &s->tables[table];
+    for (uint32_t row = 0, before = f->found; row < t->row_end && row < MARKET_ROWS_MAX && f->found - before < HITS_MAX; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        const uint8_t *key = dsdn_row_at(t, row, t->row_size);
+        struct dsdn_view name = table == dsdn_TABLE_model ? (struct dsdn_view){dsdn_model_at(s, row)->name, dsdn_model_at(s, row)->name_len} : no_name;
+        if (id_matches(f, key) || name_matches(f, name)) put_key(f, "market", key, NULL, name);
+    }
+}
+
 static void put_file(struct search *f, uint32_t row)
 {
     const struct dsdn_row_object *o = dsdn_object_at(f->r->s, row);
@@ -199,6 +213,11 @@ int route_search(struct reply *r)
     if (governance_shown(r->s)) find_proposals(&f);
     find_validators(&f);
     find_nodes(&f);
+    if (market_exists(r->s) && !DSDN_SETTING(r->s, market_listed)) {
+        find_in_market(&f, dsdn_TABLE_model);
+        find_in_market(&f, dsdn_TABLE_contract);
+        find_in_market(&f, dsdn_TABLE_quote);
+    }
     if (f.is_id) {
         find_indexed(&f, INDEX_ACCOUNT, "account");
         find_indexed(&f, INDEX_TRANSACTION, "transaction");

@@ -1,0 +1,55 @@
+/* multiply.c: `multiply`, and the result of a matrix product. */
+#include "apps/dsdn/session.h"
+
+#include "client/matrix_file.h"
+#include "client/product.h"
+
+#include <stdlib.h>
+
+int write_product(const struct options *o, struct dsdn *client, const struct dsdn_result *r, struct dsdn_error *error)
+{
+    const struct product_result *p = client_product_of(r);
+    uint8_t *file;
+    size_t len;
+    client_product_describe(answer_details(), p);
+    if (p->proof_len) return client_product_reject(client, p, o->refute, answer_details(), error);
+    int rc = client_matrix_format(o->output, p->rows, p->columns, r->output, &file, &len, error);
+    if (!rc) rc = answer_output("output", o->output, file, len, error);
+    free(file);
+    return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
+}
+
+static int multiply_remotely(const struct session *s, const struct multiply_options *m, struct dsdn_error *error)
+{
+    static uint8_t workloads[CLI_ARGUMENTS_MAX][32];
+    char hex[65];
+    uint32_t cnt;
+    int rc = client_multiply(s->client, m, workloads, &cnt, error);
+    if (!rc && !s->options->no_wait) return await_result(s, workloads[0], error);
+    for (uint32_t i = 0; i < cnt; i++) {
+        dsdn_hex_encode(workloads[i], 32, hex);
+        puts(hex);
+        (void)client_describe_workload(answer_item("workloads"), s->client, workloads[i]);
+    }
+    return rc;
+}
+
+int command_multiply(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    struct multiply_options m = {arguments->items, arguments->cnt, {.auction = o->market.auction, .contract = o->market.contract},
+                                 .copies = (uint32_t)o->copies, .days = (uint32_t)o->days};
+    struct dsdn_result *result;
+    struct session s;
+    if (arguments->cnt > 2 && (!o->no_wait || o->local)) return dsdn_fail(error, DSDN_E_USAGE, "several products need --no-wait; `dsdn result` fetches each");
+    int rc = check_run_options(o, &m.max_fee, error);
+    if (rc) return rc;
+    if (!o->local) {
+        rc = session_open(&s, o, error);
+        return session_close(&s, rc ? rc : multiply_remotely(&s, &m, error));
+    }
+    rc = client_multiply_local(&m, &result, error);
+    if (!rc) rc = write_product(o, NULL, result, error);
+    dsdn_free_result(result);
+    return rc;
+}
