@@ -5,10 +5,11 @@
 #include "roles/attestation/queries.h"
 #include "roles/book/queries.h"
 #include "roles/market/queries.h"
-#include "roles/registry/queries.h"
 #include "roles/work/queries.h"
 
 #include <stdlib.h>
+
+enum { CLASS_DATACENTER = 1 };
 
 #define EACH_ROW(s, name)                                                       \
     for (uint32_t row = 0; row < (s)->tables[dsdn_TABLE_##name].row_end; row++) \
@@ -75,7 +76,7 @@ static void count_worker(struct census *c, const struct dsdn_row_worker *w, uint
     if (!w->on_ring || node == DSDN_NO_ROW) return;
     c->f->workers++;
     c->f->attested_workers += a && a->passed_until_ms > now_ms;
-    c->f->datacenter_workers += dsdn_node_at(c->s, node)->node_class == DSDN_CLASS_DATACENTER;
+    c->f->datacenter_workers += dsdn_node_at(c->s, node)->node_class == CLASS_DATACENTER;
 }
 
 static int by_buyer(const void *a, const void *b)

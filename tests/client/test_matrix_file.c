@@ -1,0 +1,125 @@
+/* Matrix files.  Those in tests/corpus/matrix_file that end in .npy were written by numpy.save, and savetxt by numpy.savetxt. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "client/matrix_file.h"
+#include "log/io.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CORPUS DSDN_SOURCE_DIR "/tests/corpus/matrix_file/"
+
+static const int8_t example[] = {1, -2, 3, 127, 0, -128};
+
+static void assert_example(struct matrix *m)
+{
+    assert_int_equal(m->rows, 2);
+    assert_int_equal(m->columns, 3);
+    assert_memory_equal(m->entries, example, sizeof example);
+    free(m->entries);
+}
+
+static struct dsdn_view view_of(const char *text)
+{
+    return (struct dsdn_view){(const uint8_t *)text, strlen(text)};
+}
+
+static void assert_refused(int rc, const struct dsdn_error *error, const char *message)
+{
+    if (!rc || !strstr(error->message, message)) fail_msg("\"%s\" instead of \"%s\"", error->message, message);
+}
+
+static void test_every_form_reads_the_same(void **state)
+{
+    static const char *const files[] = {CORPUS "int8.npy",    CORPUS "int64.npy",   CORPUS "big-endian.npy", CORPUS "fortran.npy", CORPUS "float16.npy",
+                                        CORPUS "float32.npy", CORPUS "float64.npy", CORPUS "version2.npy",   CORPUS "savetxt"};
+    static const char *const texts[] = {"1 -2 3\n127 0 -128", "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n", "# two rows\n+1\t-2. .3e1 # first\n12.7E+1 0.0 -128\n"};
+    struct matrix m;
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        assert_int_equal(client_matrix_load(files[i], &m, NULL), 0);
+        assert_example(&m);
+    }
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        assert_int_equal(client_matrix_parse("m", view_of(texts[i]), &m, NULL), 0);
+        assert_example(&m);
+    }
+    assert_int_equal(client_matrix_parse("m", view_of("1 127\n-2 0\n3 -128"), &m, NULL), 0);
+    assert_int_equal(client_matrix_transpose(&m, NULL), 0);
+    assert_example(&m);
+}
+
+static void test_errors_name_the_entry_and_the_cause(void **state)
+{
+    static const char *const texts[][2] = {{"1 2\n\n3 128", "m: line 3, entry 2, \"128\", is outside the range"},
+                                           {"1 2.5", "entry 2, \"2.5\", is not a whole number"},
+                                           {"x,y\n1,2", "line 1, entry 1, \"x\", is not a number"},
+                                           {"1e 2", "\"1e\", is not a number"},
+                                           {"1 \33[0m", "\"?[0m\", is not a number"},
+                                           {"1,,2", "entry 2, \"\", is empty"},
+                                           {"1,2,", "entry 3, \"\", is empty"},
+                                           {"1 2\n3", "line 2 has a row of length 1, and the rows before it have length 2"},
+                                           {"# nothing\n", "has no entries"},
+                                           {"PK\3\4", "such as .npz"},
+                                           {"\377\3761", "UTF-16"},
+                                           {"\x93NUMPY\1", "ends within its .npy header"}};
+    static const char *const files[][2] = {{CORPUS "uint8.npy", "uint8.npy: entry [0, 1], 254, is outside the range"},
+                                           {CORPUS "nan.npy", "entry [1, 0], nan, is not a number"},
+                                           {CORPUS "vector.npy", "this array has 1"},
+                                           {CORPUS "complex.npy", "astype(numpy.int8)"},
+                                           {CORPUS "short.npy", "2 x 3 entries need 6 bytes after the header, and the file has 5"}};
+    struct matrix m;
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        assert_refused(client_matrix_parse("m", view_of(texts[i][0]), &m, &error), &error, texts[i][1]);
+    }
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        assert_refused(client_matrix_load(files[i][0], &m, &error), &error, files[i][1]);
+    }
+}
+
+static void test_sides_end_at_4096(void **state)
+{
+    static uint8_t text[2 * 4097];
+    struct matrix m;
+    (void)state;
+    for (const char *separator = " \n"; *separator; separator++) {
+        for (size_t i = 0; i < sizeof text; i++) text[i] = i % 2 ? (uint8_t)*separator : '7';
+        assert_int_equal(client_matrix_parse("m", (struct dsdn_view){text, sizeof text}, &m, NULL), DSDN_E_TOO_LARGE);
+        assert_int_equal(client_matrix_parse("m", (struct dsdn_view){text, sizeof text - 2}, &m, NULL), 0);
+        assert_int_equal(m.rows * m.columns, 4096);
+        free(m.entries);
+    }
+}
+
+static void test_products_are_written_as_numpy_does(void **state)
+{
+    static const int32_t values[] = {1, -2, 3, INT32_MAX, 0, INT32_MIN};
+    uint8_t product[sizeof values], *file, *expected;
+    size_t len, expected_len;
+    (void)state;
+    for (size_t i = 0; i < 6; i++) dsdn_store32(product + 4 * i, (uint32_t)values[i]);
+    assert_int_equal(dsdn_io_read_file(&dsdn_io_system, CORPUS "product.npy", 1024, &expected, &expected_len, NULL), 0);
+    assert_int_equal(client_matrix_format("C.NPY", 2, 3, product, &file, &len, NULL), 0);
+    assert_int_equal(len, expected_len);
+    assert_memory_equal(file, expected, len);
+    free(file);
+    free(expected);
+    assert_int_equal(client_matrix_format("c.csv", 2, 3, product, &file, &len, NULL), 0);
+    assert_string_equal((char *)file, "1,-2,3\n2147483647,0,-2147483648\n");
+    free(file);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_form_reads_the_same), cmocka_unit_test(test_errors_name_the_entry_and_the_cause),
+                                       cmocka_unit_test(test_sides_end_at_4096), cmocka_unit_test(test_products_are_written_as_numpy_does)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,127 @@
+#!/usr/bin/env bash
+# test_market.sh BIN: a buyer's commands, and the market's routes on a gateway.  There is one node, so nobody but the buyer checks a product.
+# shellcheck disable=SC2016 # $ in single quotes is jq's
+set -u
+wasm=$(realpath "$(dirname "$0")/../wasm")
+# shellcheck source=tests/e2e/economy.sh
+. "$(dirname "$0")/economy.sh" "$1"
+export DSDN_HOME=$work/home LC_ALL=C
+
+# holds FILTER COMMAND...: `dsdn COMMAND --json` succeeds, and the jq filter is true of its details.  `has` only asks.
+has() { dsdn "${@:2}" --json >out 2>err </dev/null && jq -e ".details | $1" out >/dev/null; }
+holds() { has "$@" || fail "${*:2}: not $1: $(head -c 1500 out) $(cat err)"; }
+eventually() { await slowly has "$@" || holds "$@"; }
+slowly() { "$@" || { nap 0.5 && false; }; }
+detail() { jq -r ".details.$1" out; }
+route_has() { fetch "$gateway/explorer/$1" >out && jq -e "$2" out >/dev/null; }
+serves() { await route_has "$@" || fail "/explorer/$1: not $2: $(head -c 1000 out)"; }
+
+add_account buyer 1000
+add_account operator 2000
+install -d -m 700 node
+key[node]=$(dsdn key node/key)
+init_options+=(--account "${key[node]}=50")
+start_network 0 --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter contract_hour_ms=3600000 --parameter challenge_ms=3600000 \
+    --parameter challenge_max_ms=3600000 --parameter task_vote_ms=3600000 --parameter answer_ms=3600000 --parameter bid_ms=5000
+succeeds dsdn keys import buyer.key
+succeeds dsdn init --genesis genesis.json --coordinator "$http" --da "$url" --token-file token.read
+address=127.0.0.1:$(free_port) gateway=http://127.0.0.1:$(free_port)
+start_node() {
+    launch node "$1" run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 50 --listen "$address" --http 127.0.0.1:0 \
+        --compute 4 --compute-linux --bid 100 --bid-linux
+}
+succeeds as operator stake "${key[node]}" 1000
+succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1 --operator-key operator.key --nonce 2 \
+    --coordinator "$http" --post
+start_node dsdn-node
+launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --listen "${gateway#http://}" --explorer --rate 100000
+eventually '.list[0] | .slots == 4 and .status == "active" and .reputation == 5000 and .attestation == null' market workers
+
+# ---- malformed matrices cost nothing ----
+printf '1 2 3\n4 5 -128\n' >a.txt
+printf '1,0\r\n0,1\r\n127,-1\r\n' >b.csv
+printf '1 2\n3 0.5\n' >half.txt
+product='382 -1\n-16252 133\n'
+refuses 4 'half.txt: line 2, entry 2, "0.5", is not a whole number' dsdn multiply a.txt half.txt
+refuses 4 "a.txt is 2 x 3 and a.txt is 2 x 3" dsdn multiply a.txt a.txt
+refuses 1 "need --no-wait" dsdn multiply a.txt b.csv b.csv
+refuses 6 "Nothing was paid" dsdn multiply a.txt b.csv --fee 5000
+[ "$(dsdn balance)" = 1000.00000000 ] || fail "a refusal has cost tokens"
+
+# ---- products: here, at the tariff and by auction ----
+holds ".output == \"$product\"" multiply a.txt b.csv --local
+holds '.matrix == {rows: 2, columns: 2, checked: true} and .workload.kind == "matrix" and .workload.pricing == "tariff"' multiply a.txt b.csv --copies 1 -o c.npy
+succeeds dsdn multiply a.txt b.csv --local -o expected.npy
+cmp -s c.npy expected.npy || fail "the product differs"
+holds '.workloads | length == 2 and all(.pricing == "auction")' multiply a.txt b.csv b.csv --auction --fee 1 --no-wait
+first=$(detail 'workloads[0].id')
+holds '[.list[].kind] == ["matrix", "matrix"]' market auctions
+await has ".output == \"$product\" and .workload.winning_bid == \"1000000\"" result "$first" ||
+    fail "the auction has no result: $(cat out err)"
+
+# ---- the book and a contract ----
+refuses 6 "no gold offer" dsdn market order 1 --hours 3 --price 1 --tier gold --yes
+refuses 1 "a node signs its offers" dsdn market offer 1 --price 0.5 --yes
+holds '.transaction.status == "applied"' market offer 1 --price 0.5 --tier gold --key node/key --yes
+holds '[.list[] | [.side, .tier, .slots, .hours, .price]] == [["offer", "gold", 1, 24, "50000000"]]' market book
+order=(market order 2 --hours 3 --price 1 --tier gold --expires 3000)
+refuses 1 "no terminal to ask on" dsdn "${order[@]}"
+holds '.amount == "600000000" and .matched_value == "150000000" and ([.notes[].code] | index("waits"))' "${order[@]}" --dry-run
+holds '[.list[] | [.slots, .price, .escrow]] == [[1, "50000000", "150000000"]]' "${order[@]}" --yes
+waiting=$(detail id) contract=$(detail 'list[0].id') after=$(detail balance_after)
+holds ".balance == \"$after\"" balance
+holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply a.txt b.csv --contract "${contract:0:8}"
+serves "book?id=${key[buyer]}" "[.list[].id] == [\"$waiting\"] and .next == null"
+for id in "$waiting" "$contract"; do
+    holds '.transaction.status == "applied"' market cancel "$id" --yes
+    holds ".balance == \"$(detail balance_after)\"" balance
+done
+holds '[.list[] | [.state, .hours]] == [["running", 1]]' market contracts
+holds '.list == []' market contracts --key reserve.key
+
+# ---- a model ----
+succeeds wat2wasm "$wasm/wasi_echo.wat" -o echo.wasm
+succeeds dsdn link echo.wasm -o linked.wasm
+for file in echo.wasm linked.wasm; do succeeds as reserve upload $file --public --copies 1; done
+refuses 4 'must go through `dsdn link`' dsdn market publish echo.wasm --name echo --key reserve.key --yes
+holds '.transaction.status == "applied"' market publish linked.wasm --name '<b>echo</b>' --royalty 0.25 --key reserve.key --yes
+model=$(detail id)
+holds '[.list[] | [.name, .royalty, .stored]] == [["<b>echo</b>", "25000000", true]]' market models
+refuses 1 "and the model's royalty" dsdn run --model "$model" --fee 0.2
+holds ".output == \"1 2 3\n4 5 -128\n\" and .workload.model == \"$model\"" run --model "${model:0:12}" --input a.txt --copies 1
+
+# ---- a challenge ----
+refuses 1 "needs no vote" dsdn market challenge "$first" --yes
+if file_has "cannot sandbox" node.log; then
+    echo "[  SKIPPED ] a challenge: this machine cannot sandbox programs"
+else
+    echo 'int main(void) { return 0; }' | cc -xc -static -s -o tool - || fail "compiling"
+    await has '.succeeded' run tool --auction --fee 1 --memory 64 --copies 1 || fail "the program does not run by auction: $(cat out err)"
+    holds '.amount == "10000000000" and .transaction.status == "applied"' market challenge "$(detail workload.id)" --yes
+    holds 'any(.list[]; .stage == "disputed")' market auctions
+fi
+
+# ---- the figures, as text and on the gateway ----
+holds '.figures | .contracts_running == 1 and .auctions_completed >= 1 and .customers == 1 and .repeat_customers == 1 and .models == 1' market
+for list in '' book auctions contracts workers models; do dsdn market $list; done >text 2>&1
+says "1 running, 0 fulfilled" text
+says "${model:0:12}  ${key[reserve]:0:12}" text
+serves market '.head.market and .figures.recent_inferences == 1'
+serves "workers?id=${key[node]}" '.list[0].results >= 1 and .list[0].open_slots == 3'
+serves "search?q=echo" ".results == [{kind: \"market\", id: \"$model\", name: \"<b>echo</b>\"}]"
+serves "history?id=$model" '[.history.list[].type] == ["WorkloadSubmitted", "ModelPublished"]'
+fetch "$gateway/metrics" >out
+says "dsdn_market_models 1"
+
+# ---- the node begins to lie ----
+stop node
+start_node node_liar
+holds '.workloads[0].id' multiply a.txt b.csv --no-wait
+wrong=$(detail 'workloads[0].id')
+refuses 3 "instead of 133.  \`dsdn result ${wrong:0:16} --refute\`" dsdn result "$wrong" -o wrong.txt
+[ ! -e wrong.txt ] || fail "a wrong product was written"
+ends 3 dsdn result "$wrong" --refute --json
+jq -e '.details | .refuted and .matrix.wrong_row == 1 and .matrix.wrong_column == 1' out >/dev/null || fail "not refuted: $(cat out)"
+refuses 6 "proven false" dsdn result "$wrong"
+[ -z "${KEEP_LOG:-}" ] || cp -r coordinator/log "$KEEP_LOG"
+finish
