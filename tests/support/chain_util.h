@@ -230,7 +230,7 @@ static inline void chain_add(struct chain *c, int person, uint32_t event, const 
         log_bundle(&c->log, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0);
     else
         log_bundle(&c->log, DSDN_BUNDLE_POOL, &c->keys[person], ++c->nonces[person], 0);
-    log_event(&c->log, event, dsdn_event_table.events[event].version, fields);
+    log_event(&c->log, event, dsdn_event_newest(&dsdn_event_table.events[event], dsdn_head(chain_state(c))->version), fields);
     log_end(&c->log);
 }
 
