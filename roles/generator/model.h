@@ -259,6 +259,7 @@ void story_collect_all(struct generator *g);
 void story_claim_all(struct generator *g);
 void story_receipts(struct generator *g);
 void story_work(struct generator *g);
+void story_market(struct generator *g);
 void story_book(struct generator *g);
 void story_matrix(struct generator *g);
 void story_attestation(struct generator *g);

@@ -127,7 +127,7 @@ static bool go_on(struct generator *g, uint32_t row)
     struct dsdn_ev_workload_cancelled cancelled = {w.workload};
     switch (w.state) {
     case DSDN_WORK_QUEUED:
-        for (uint32_t i = 0, tired = below(g, 32) == 0; tired && i < OWNER_CNT; i++)
+        for (uint32_t i = 0, tired = below(g, 32) == 0 && !w.pricing; tired && i < OWNER_CNT; i++)
             if (dsdn_equal32(g->owners[i].key.public_key, w.submitter))
                 return put(g, &g->owners[i], dsdn_EVENT_workload_cancelled, &cancelled);
         return assign(g, &w, dsdn_work_planned(world(g), row, g->time_ms));

@@ -18,6 +18,14 @@ void run_observe(struct run *run, const struct dsdn_state *s, enum side (*side_o
     EACH_ROW(s, stake, i) owned[side_of(dsdn_stake_at(s, i)->staker)] += dsdn_stake_at(s, i)->amount + dsdn_stake_at(s, i)->unbonding;
     EACH_ROW(s, lease, i) owned[side_of(dsdn_lease_at(s, i)->owner)] += dsdn_lease_at(s, i)->funds;
     EACH_ROW(s, proposal, i) owned[side_of(dsdn_proposal_at(s, i)->proposer)] += dsdn_proposal_at(s, i)->deposit;
+    EACH_ROW(s, workload, i) owned[side_of(dsdn_workload_at(s, i)->submitter)] += dsdn_workload_at(s, i)->escrow;
+    EACH_ROW(s, auction, i) owned[side_of(dsdn_auction_at(s, i)->bidder)] += dsdn_auction_at(s, i)->bond;
+    EACH_ROW(s, receipt, i) owned[side_of(dsdn_receipt_at(s, i)->payer)] += dsdn_receipt_at(s, i)->market ? dsdn_receipt_at(s, i)->reward : 0;
+    EACH_ROW(s, task_dispute, i)
+    {
+        const struct dsdn_row_task_dispute *d = dsdn_task_dispute_at(s, i);
+        owned[side_of(dsdn_workload_at(s, dsdn_workload_find(s, d->workload))->submitter)] += d->bond;
+    }
     EACH_ROW(s, undelegation, i) owned[side_of(dsdn_undelegation_at(s, i)->delegator)] += dsdn_undelegation_value(s, dsdn_undelegation_at(s, i));
     EACH_ROW(s, delegation, i)
     {
@@ -99,6 +107,7 @@ static void report(uint64_t seed, bool complete)
     section(seed, "BURN, SUBSIDY, FAUCET AND GAS", abuse_money);
     if (complete) section(seed, "THE EARLY END OF THE SUBSIDY", abuse_subsidy_end);
     section(seed, "PRICES, WITH A LIVE TARIFF", abuse_prices);
+    section(seed, "THE COMPUTE MARKET", abuse_market);
     heading("PARTITIONS, WITH RUNNING PROGRAMS");
     abuse_partitions(seed);
 }

@@ -20,7 +20,7 @@ struct run {
     bool begun;
 };
 
-/* run_observe adds up each side's balances, stakes, delegations, rent and proposal deposits, and books the change since the last call. */
+/* run_observe adds up each side's balances, stakes, delegations, rent, deposits, escrow and bonds, and books the change since the last call. */
 void run_observe(struct run *run, const struct dsdn_state *s, enum side (*side_of)(const uint8_t key[32]));
 
 struct row {
@@ -66,6 +66,7 @@ void abuse_delegation(void);
 void abuse_money(void);
 void abuse_subsidy_end(void);
 void abuse_prices(void);
+void abuse_market(void);
 void abuse_partitions(uint64_t seed);
 
 #endif

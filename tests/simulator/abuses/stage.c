@@ -19,7 +19,7 @@ static struct {
     struct dsdn_sign_key sequencer, author;
     bool by_sequencer;
     uint64_t nonce; /* of the newest transaction */
-    uint64_t now_ms, height, windows;
+    uint64_t protocol, now_ms, height, windows;
     struct reporter reporters[STAGE_VALIDATORS];
     uint32_t reporter_cnt;
     struct run run;
@@ -106,11 +106,11 @@ static void make_genesis(const struct stage_plan *plan)
                                                   .da_namespace = ns,
                                                   .da_start = DA_START,
                                                   .da_start_hash = start,
-                                                  .version_major = 4,
+                                                  .version_major = plan->market ? 5 : 4,
                                                   .chain_profile = (uint8_t)profile->chain_profile,
                                                   .feature_level = 2,
                                                   .genesis_time = SIM_EPOCH_MS,
-                                                  .params = parameters_list(&parameters, profile, PROFILE_PROTOCOL, false),
+                                                  .params = parameters_list(&parameters, profile, stage.protocol, false),
                                                   .founder_keys = {stage.sequencer.public_key, 1, 32},
                                                   .founder_m = 1,
                                                   .coordinator = stage.sequencer.public_key,
@@ -125,6 +125,7 @@ void stage_begin(struct stage_plan plan)
     stage.sequencer = sign_key_of((plan.player_sequences ? PLAYER : OTHER) + SEQUENCER);
     stage.now_ms = SIM_EPOCH_MS;
     stage.height = DA_START + 1;
+    stage.protocol = plan.market ? DSDN_PROTOCOL(5, 0, 0) : PROFILE_PROTOCOL;
     make_genesis(&plan);
     MUST(dsdn_engine_new(&dsdn_catalogue, &(struct dsdn_engine_options){.hash_seed = sim.seed}, &stage.engine, &error));
     MUST(dsdn_engine_genesis(stage.engine, stage.genesis.bytes, stage.genesis.len, &error));
@@ -176,7 +177,7 @@ static void sign_embedded(const struct dsdn_event_desc *desc, uint8_t version, c
 void stage_event(uint32_t event, const void *fields)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    uint8_t payload[4096], version = dsdn_event_newest(desc, PROFILE_PROTOCOL);
+    uint8_t payload[8192], version = dsdn_event_newest(desc, stage.protocol);
     uint32_t len;
     MUST(dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, &error));
     if (event == dsdn_EVENT_node_registered)
@@ -306,7 +307,7 @@ void stage_windows(uint64_t cnt)
         for (const struct reporter *r = stage.reporters; r < stage.reporters + stage.reporter_cnt; r++) {
             if (r->silent || !dsdn_validator_active(stage_state(), key_of(r->who))) continue;
             stage_open(r->who);
-            ADD(validator_reported, .window_end = end_ms, .root = root, .version = PROFILE_PROTOCOL, .price = r->price);
+            ADD(validator_reported, .window_end = end_ms, .root = root, .version = stage.protocol, .price = r->price);
             stage_close();
         }
         apply_at(end_ms - WINDOW / 2);
