@@ -362,7 +362,9 @@ void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_workload_find(s, subject), execution = dsdn_execution_find(s, subject);
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
-    if (dsdn_work_until(s, subject) || dsdn_game_about(s, subject)) { /* games need both rows */
+    /* Games need both rows, and the winner of an auction must not escape its own deadline. */
+    bool awarded = w->pricing == DSDN_PRICING_AUCTION && w->state == DSDN_WORK_ASSIGNED;
+    if (awarded || dsdn_work_until(s, subject) || dsdn_game_about(s, subject)) {
         dsdn_work_ends_later(c, w);
         return;
     }

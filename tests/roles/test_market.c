@@ -288,6 +288,21 @@ static void three_defaults_cost_three_bonds_and_refund_the_task(void **unused)
     for (int node = NODE_0; node <= NODE_2; node++) assert_int_equal(record(node).bad, 1000);
 }
 
+static void a_winner_cannot_outlast_the_row_of_its_task(void **unused)
+{
+    (void)unused;
+    struct dsdn_ev_workload_submitted e = task(DSDN_WORK_WASM);
+    e.deadline = chain.time_ms + MONTH_MS;
+    gives(OK, submit(e));
+    gives(OK, bid_for(NODE_0, 1000, MONTH_MS - BID_MS));
+    pass(BID_MS + 1);
+    chain_at(&chain, e.deadline);
+    pass(1);
+    assert_int_equal(work()->state, DSDN_WORK_FAILED);
+    assert_int_equal(chain_balance(&chain, NODE_0), FUNDS - BOND);
+    assert_int_equal(spent(), 0);
+}
+
 static void an_auction_that_is_not_awarded_returns_everything(void **unused)
 {
     (void)unused;
@@ -469,6 +484,7 @@ int main(void)
         TEST(a_receipt_of_1001_splits_into_850_100_and_51),
         TEST(a_late_result_is_paid_but_counts_against_the_node),
         TEST(three_defaults_cost_three_bonds_and_refund_the_task),
+        TEST(a_winner_cannot_outlast_the_row_of_its_task),
         TEST(an_auction_that_is_not_awarded_returns_everything),
         TEST(a_submitter_cannot_rescue_its_shill),
         TEST(reputation_halves_each_month),
