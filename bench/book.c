@@ -64,7 +64,7 @@ static void measure(uint8_t slots)
     reserve(dsdn_sys_TABLE_deadline, ORDERS * slots);
     for (uint32_t i = 0; i < ORDERS; i++) {
         uint8_t id[32];
-        made_key(ORDER_KEYS + ORDERS * slots + i, id);
+        made_key(ORDER_KEYS + ORDERS * (uint32_t)slots + i, id);
         const struct dsdn_ev_order_posted e = {.id = id, .slots = slots, .hours = 1, .price = {0, 2000000}, .node = any};
         uint64_t begun = now_ns();
         dsdn_outcome outcome = dsdn_reduce_order_posted(&c, &e);
