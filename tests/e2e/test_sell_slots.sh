@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# test_book.sh BIN: a node offers a slot and an order meets it.  A workload runs in the contract, the node collects, is killed, and
+# test_sell_slots.sh BIN: a node offers a slot and an order meets it.  A workload runs in the contract, the node collects, is killed, and
 # breaches Gold.  An hour of the contract takes four seconds.
 set -u
 guest=$(realpath "$(dirname "$0")/../../docs/examples/guest/words.c")
@@ -30,7 +30,7 @@ contract=$(rows contract | jq -r .contract)
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$guest"
 echo "one two three" >text
 dsdn run words.wasm --here --input text >expected 2>/dev/null
-as buyer run words.wasm --input text --contract "$contract" >answer 2>err || fail "the workload does not run: $(cat err)"
+as buyer run words.wasm --input text --contract "$contract" --copies 1 >answer 2>err || fail "the workload does not run: $(cat err)"
 cmp -s expected answer || fail "the answer differs: $(cat answer)"
 row_is workload ".contract == \"$contract\" and .state == 2 and .escrow == \"0\"" || fail "not in the contract: $(rows workload)"
 
