@@ -46,6 +46,8 @@ if(TARGET dsdn_sinks)
   target_link_libraries(bench-committee PRIVATE dsdn_sinks dsdn_log)
   add_executable(bench-chunks chunks.c workload.c)
   target_link_libraries(bench-chunks PRIVATE dsdn_sinks)
+  add_executable(bench-matrix matrix.c workload.c)
+  target_link_libraries(bench-matrix PRIVATE dsdn_exec)
 endif()
 
 if(TARGET dsdn_service_coordinator)

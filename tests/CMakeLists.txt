@@ -108,6 +108,8 @@ target_link_libraries(test_sdk_handle PRIVATE dsdn_sdk_objects)
 target_link_libraries(test_wallet PRIVATE dsdn_wallet)
 target_link_libraries(test_project PRIVATE dsdn_deploy)
 target_link_libraries(test_handler PRIVATE dsdn_handler)
+target_link_libraries(test_matrix_kernels PRIVATE dsdn_exec)
+set_tests_properties(test_matrix_kernels PROPERTIES ENVIRONMENT POCL_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/opencl-cache)
 target_link_libraries(test_folders PRIVATE dsdn_folders)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
 

@@ -72,6 +72,10 @@ static const struct cli_option rows[] = {
     {"offer-tier", 0, CLI_TEXT, "TIER", AT(offer_tier), 0, 0, RUN, "DSDN_NODE_OFFER_TIER", "bronze silver gold",
      "service level to promise: bronze, silver or gold (bronze)", NULL},
     {"offer-linux", 0, CLI_FLAG, NULL, AT(offer_programs), 0, 0, RUN, "DSDN_NODE_OFFER_LINUX", NULL, "sell slots that also run Linux programs", NULL},
+    {"matrix-kernel", 0, CLI_TEXT, "NAME", AT(kernel), 0, 0, RUN, "DSDN_NODE_COMPUTE_KERNEL", "cpu portable opencl",
+     "how to multiply matrices: cpu, portable or opencl (cpu)", NULL},
+    {"attest", 0, CLI_FLAG, NULL, AT(attests), 0, 0, RUN, "DSDN_NODE_COMPUTE_ATTEST", NULL,
+     "describe the GPU and take benchmarks even if the network does not ask for them", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
      "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
     DAEMON_KEEP_LOG(RUN),
@@ -212,7 +216,7 @@ static const struct cli_command commands[] = {
     {.name = NULL}};
 
 static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute --watch", NULL},
-                                          {RUN, "--compute-linux", "--compute", NULL},
+                                          {RUN, "--compute-linux --matrix-kernel --attest", "--compute", NULL},
                                           {RUN, "--compute-cgroup", "--compute-linux", NULL},
                                           {RUN, "--bid-bonds --bid-linux", "--bid", NULL},
                                           {RUN, "--network", "--mode", NULL},

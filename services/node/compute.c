@@ -2,7 +2,10 @@
  * told (sinks/node/compute.c decides what and when). */
 #include "services/node/compute.h"
 
+#include "services/node/matrix_fetch.h"
 #include "services/node/private.h"
+#include "roles/attestation/bench.h"
+#include "roles/attestation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -21,7 +24,7 @@ enum {
     ROOM_BYTES = 256 << 20, /* for the parts and results of a workload or two */
     PLAIN_EXTRA = 2 << 20, /* what a file may have around it: its manifest */
     PLACES =
-        DSDN_NODE_COMPUTES_MAX + 8 /* runs for games, and processes that are ending, have some of their own */
+        DSDN_NODE_COMPUTES_MAX + 12 /* runs for games, checks, benchmarks, and processes that are ending, have some of their own */
 };
 
 #define KEPT_BYTES ((uint64_t)8 << 30)
@@ -41,6 +44,7 @@ struct computing {
     struct dsdn_download *download;
     const struct dsdn_download_want *want;
     dsdn_transfer_id transfer;
+    struct matrix_fetch matrix;
     uv_process_t process;
     struct node_service *program;
 };
@@ -143,6 +147,10 @@ bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
     if ((uintptr_t)c < (uintptr_t)list || (uintptr_t)c >= (uintptr_t)(list + PLACES)) return false;
     const struct dsdn_download_want *want = c->want;
     if (!c->used || !c->fetches) return true;
+    if (c->matrix.is_open) {
+        c->fetches = !matrix_fetch_take(&c->matrix, out);
+        return true;
+    }
     if (out->what == DSDN_CLIENT_LEAVES) memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
     if (out->what == DSDN_CLIENT_LEAF)
         memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
@@ -170,6 +178,7 @@ static void over(struct computing *c, bool failed)
 {
     static const char *const results[] = {"answer", "after", "trace"};
     if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->transfer);
+    matrix_fetch_abandon(&c->matrix);
     dsdn_download_free(c->download);
     c->download = NULL;
     c->used = c->fetches = false;
@@ -212,6 +221,21 @@ static bool has_parts(const struct computing *c)
     return true;
 }
 
+static void hand_over_proof(struct computing *c)
+{
+    char path[4096], hex[65];
+    uint8_t *bytes;
+    size_t len;
+    compute_path(c->folder, COMPUTE_PROOF, path);
+    if (dsdn_io_read_file(&dsdn_io_system, path, DSDN_BENCH_OPENING_MAX, &bytes, &len, NULL)) return;
+    dsdn_hex_encode(c->workload, 32, hex);
+    if (c->order.kind == COMPUTE_CHECK && len > 8)
+        dsdn_line(&c->program->host.lines, DSDN_WARN, "compute", "workload %.16s: the entry in row %u, column %u is wrong; refuting it", hex,
+                  dsdn_load32(bytes), dsdn_load32(bytes + 4));
+    if (len) dsdn_node_proved(c->program->node, c->workload, (struct dsdn_view){bytes, len});
+    free(bytes);
+}
+
 /* Is there a word already?  Then nothing is run again. */
 static bool told(struct computing *c)
 {
@@ -222,6 +246,8 @@ static bool told(struct computing *c)
     if (c->ours && !result.failed && !compute_size(c->folder, "answer"))
         return false; /* it ran for others, who ask for nothing */
     if (may_play(c) && !has_parts(c)) return false; /* they went when no game was in sight */
+    if (c->order.kind == COMPUTE_CHECK && result.failed) compute_remove(c->folder, (const char *const[]){"said"}, 1); /* it is tried again */
+    if (compute_is_matrix(c->order.kind)) hand_over_proof(c);
     over(c, false);
     dsdn_node_computed(c->program->node, &result, clock_ticks());
     return true;
@@ -308,6 +334,28 @@ static int open_part(struct computing *c, struct dsdn_error *error)
     return dsdn_download_open(&options, &ours, &c->download, error);
 }
 
+/* A check fetches the product first, and goes on without a factor: a keeper must hold the product in any case. */
+static void step_matrix(struct computing *c)
+{
+    static const enum compute_part sequence[COMPUTE_PARTS] = {COMPUTE_STORE, COMPUTE_MODULE, COMPUTE_INPUT};
+    struct dsdn_error error = c->matrix.error;
+    bool checks = c->order.kind == COMPUTE_CHECK;
+    if (!checks && !c->part) c->part = c->order.kind == COMPUTE_BENCHMARK ? COMPUTE_PARTS : 1;
+    while (!c->fetches) {
+        if (error.code && (!checks || c->part == 1)) {
+            fail(c, DSDN_NODE_UNREADABLE, &error);
+            return;
+        }
+        if (c->part == COMPUTE_PARTS) {
+            run(c);
+            return;
+        }
+        error = (struct dsdn_error)DSDN_ERROR_INIT;
+        c->fetches = !matrix_fetch_begin(&c->matrix, c->program, c->workload, c->folder, sequence[c->part++], c, &error);
+    }
+    c->transfer = c->matrix.transfer;
+}
+
 /* One piece of work for each turn: others wait for this thread. */
 static void step(struct computing *c)
 {
@@ -349,7 +397,7 @@ static void forget_another(const struct computing *c)
     const struct compute_order *o = &c->order;
     if (compute_order_read(c->folder, &was, NULL)) return;
     if (was.kind != o->kind || was.steps_max != o->steps_max || was.processes != o->processes ||
-        was.memory_mb != o->memory_mb || !dsdn_equal32(was.program, o->program) ||
+        memcmp(&was.sides, &o->sides, sizeof was.sides) != 0 || was.memory_mb != o->memory_mb || !dsdn_equal32(was.program, o->program) ||
         !dsdn_equal32(was.input_hash, o->input_hash) || !dsdn_equal32(was.state_root, o->state_root))
         compute_remove_folder(c->folder);
 }
@@ -367,38 +415,72 @@ static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
     return rc ? rc : compute_order_write(c->folder, &c->order, error);
 }
 
-void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
+static void order_program(struct computing *c, const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
-    const uint8_t *workload = out->workload;
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    const struct dsdn_state *s = host_state(&p->host);
-    uint32_t row = dsdn_workload_find(s, workload);
-    struct computing *c = p->computer->list, *end = c + PLACES;
-    while (c < end && (c->used || c->runs)) c++;
-    if (c == end || row == DSDN_NO_ROW) {
-        dsdn_node_not_computed(p->node, workload, DSDN_NODE_BROKEN, clock_ticks());
-        return;
-    }
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-    *c = (struct computing){.used = true,
-                            .program = p,
-                            .order = {.kind = w->kind,
+    const struct node_service *p = c->program;
+    c->order = (struct compute_order){.kind = w->kind,
                                       .steps_max = w->steps_max,
                                       .processes = w->cpu,
                                       .processors = (uint32_t)p->options->computes,
-                                      .memory_mb = w->memory_mb},
-                            .question = out->question,
-                            .ours = dsdn_equal32(w->node, p->key.public_key)};
+                                      .memory_mb = w->memory_mb};
+    c->ours = dsdn_equal32(w->node, p->key.public_key);
     c->withheld = dsdn_work_drawn(s, w) && w->state == DSDN_WORK_ASSIGNED;
     c->ours |= dsdn_work_awaits(w, p->key.public_key);
     c->served = c->ours || w->replicas > 1;
-    memcpy(c->workload, workload, 32);
     memcpy(c->order.program, w->program, 32);
     memcpy(c->order.input_hash, w->input_hash, 32);
     memcpy(c->order.state_root, w->state_root_before, 32);
     memcpy(c->objects[COMPUTE_MODULE], w->module, 32);
     memcpy(c->objects[COMPUTE_INPUT], w->input, 32);
     memcpy(c->objects[COMPUTE_STORE], w->store, 32);
+}
+
+static void order_matrix(struct computing *c, const struct dsdn_state *s, const struct dsdn_row_workload *w,
+                         const struct dsdn_row_matrix_task *task)
+{
+    const uint8_t *me = c->program->key.public_key;
+    uint32_t x = dsdn_execution_find(s, w->workload);
+    bool checks = x != DSDN_NO_ROW && !dsdn_equal32(w->node, me);
+    c->order = (struct compute_order){.kind = checks ? COMPUTE_CHECK : DSDN_WORK_MATRIX,
+                                      .kernel = checks ? DSDN_KERNEL_CPU : (uint8_t)c->program->kernel,
+                                      .sides = dsdn_matrix_task_sides(task)};
+    memcpy(c->order.program, task->a_root, 32);
+    memcpy(c->order.input_hash, task->b_root, 32);
+    if (checks) memcpy(c->order.state_root, dsdn_execution_at(s, x)->output_hash, 32);
+    c->served = c->ours = !checks || dsdn_matrix_keeper_due(task, me) || dsdn_matrix_keeps(s, task, me);
+}
+
+/* False: the log has no workload or benchmark with this key. */
+static bool make_order(struct computing *c, const struct dsdn_state *s)
+{
+    const struct dsdn_row_matrix_task *task = dsdn_matrix_task_of(s, c->workload);
+    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, c->program->key.public_key);
+    uint32_t row = dsdn_workload_find(s, c->workload);
+    if (row != DSDN_NO_ROW && task) order_matrix(c, s, dsdn_workload_at(s, row), task);
+    if (row != DSDN_NO_ROW && !task) order_program(c, s, dsdn_workload_at(s, row));
+    if (row != DSDN_NO_ROW) return true;
+    if (!a || (!dsdn_equal32(a->seed, c->workload) && !dsdn_equal32(a->draw, c->workload))) return false;
+    c->order = (struct compute_order){.kind = COMPUTE_BENCHMARK, .kernel = (uint8_t)c->program->kernel, .sides = {a->side, a->side, a->side}};
+    memcpy(c->order.program, a->seed, 32);
+    if (dsdn_equal32(a->draw, c->workload)) memcpy(c->order.state_root, a->draw, 32);
+    return true;
+}
+
+void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
+{
+    const uint8_t *workload = out->workload;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct computing *c = p->computer->list, *end = c + PLACES;
+    while (c < end && (c->used || c->runs)) c++;
+    if (c < end) {
+        *c = (struct computing){.program = p, .question = out->question};
+        memcpy(c->workload, workload, 32);
+        c->used = make_order(c, host_state(&p->host));
+    }
+    if (c == end || !c->used) {
+        dsdn_node_not_computed(p->node, workload, DSDN_NODE_BROKEN, clock_ticks());
+        return;
+    }
     compute_keep_folder(&p->computer->keep, workload, c->folder);
     bool suspect = compute_keep_take(&p->computer->keep, workload);
     forget_another(c);
@@ -432,7 +514,7 @@ void compute_step(struct node_service *p)
     struct computer *all = p->computer;
     for (uint32_t i = 0; i < PLACES; i++) {
         struct computing *c = &all->list[i];
-        if (c->used && !c->runs && !c->fetches) step(c);
+        if (c->used && !c->runs && !c->fetches) (compute_is_matrix(c->order.kind) ? step_matrix : step)(c);
     }
     if (!p->host.has_state) return;
     compute_keep_release(&all->keep, host_state(&p->host));
@@ -468,6 +550,7 @@ void compute_close(struct node_service *p)
             if (!uv_is_closing((uv_handle_t *)&c->process)) uv_close((uv_handle_t *)&c->process, NULL);
         }
         if (c->used) {
+            matrix_fetch_abandon(&c->matrix);
             dsdn_download_free(c->download);
             c->download = NULL;
         }

@@ -7,19 +7,38 @@
  *     answer, after         what came of it (sinks/node/results.h)
  *     trace                 of WebAssembly: the states S_0, S_N, ... S_T, 32 bytes each
  *     said                  what the node stands by: written last, and never changed
- *     states                of a run for a game: what was asked, and the answer */
+ *     states                of a run for a game: what was asked, and the answer
+ *     proof                 see dsdn_node_proved
+ *
+ * For matrices, module is A, input is the transpose of B, and store is the product that is checked. */
 #ifndef DSDN_SERVICES_NODE_COMPUTE_H
 #define DSDN_SERVICES_NODE_COMPUTE_H
 
 #include "log/io.h"
+#include "roles/matrix/proof.h"
+#include "roles/work/queries.h"
 #include "sinks/node/node.h"
 
 /* Parts of a workload, in the order in which they are fetched. */
 enum compute_part { COMPUTE_MODULE, COMPUTE_INPUT, COMPUTE_STORE, COMPUTE_PARTS };
 extern const char *const compute_files[COMPUTE_PARTS];
 
+#define COMPUTE_PROOF "proof"
+
+/* Kinds of order that are not workloads of this node. */
+enum { COMPUTE_CHECK = 254, COMPUTE_BENCHMARK = 255 };
+
+static inline bool compute_is_matrix(uint8_t kind)
+{
+    return kind == DSDN_WORK_MATRIX || kind == COMPUTE_CHECK || kind == COMPUTE_BENCHMARK;
+}
+
+/* For matrices, the three hashes are the roots of A, of the transpose of B and of the product that is checked.  For a benchmark,
+ * program is the seed, and state_root is the draw or zero. */
 struct compute_order {
-    uint8_t kind; /* enum dsdn_work_kind */
+    uint8_t kind;   /* enum dsdn_work_kind, or one of the above */
+    uint8_t kernel; /* enum dsdn_kernel */
+    struct dsdn_matrix_sides sides;
     uint8_t program[32], input_hash[32], state_root[32];
     uint64_t steps_max;
     uint32_t processes, processors, memory_mb; /* of a Linux program (sinks/exec/program.h) */
@@ -43,6 +62,10 @@ int compute_say(const char *folder, const struct dsdn_node_computed *result, str
 int compute_states(const char *folder, const struct dsdn_node_question *question,
                    struct dsdn_node_states *states, uint8_t **bytes, struct dsdn_error *error);
 int compute_states_write(const char *folder, const struct dsdn_node_states *states, struct dsdn_error *error);
+
+/* compute_matrix carries out an order about matrices in this process (matrix_run.c). */
+int compute_matrix(const char *folder, const struct compute_order *order, const struct dsdn_view parts[COMPUTE_PARTS],
+                   struct dsdn_node_computed *said, struct dsdn_error *error);
 
 /* ---- what is left (compute_keep.c) ---- */
 

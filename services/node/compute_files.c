@@ -16,6 +16,7 @@ uint64_t compute_most(uint8_t kind, enum compute_part part)
 {
     static const uint64_t most[][COMPUTE_PARTS] = {{DSDN_WASM_MODULE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX},
                                                    {DSDN_PROGRAM_IMAGE_MAX, DSDN_PROGRAM_INPUT_MAX, 0}};
+    if (compute_is_matrix(kind)) return (uint64_t)DSDN_MATRIX_SIDE_MAX * DSDN_MATRIX_SIDE_MAX * (part == COMPUTE_STORE ? 4 : 1);
     return most[kind == DSDN_WORK_VM][part];
 }
 
@@ -58,6 +59,10 @@ int compute_order_write(const char *folder, const struct compute_order *order, s
     dsdn_store64(bytes + 112, order->processes);
     dsdn_store64(bytes + 120, order->processors);
     dsdn_store64(bytes + 128, order->memory_mb);
+    bytes[105] = order->kernel; /* these bytes are zero in the orders of older releases */
+    dsdn_store32(bytes + 116, order->sides.m);
+    dsdn_store32(bytes + 124, order->sides.k);
+    dsdn_store32(bytes + 132, order->sides.n);
     return write_all(folder, "order", bytes, sizeof bytes, error);
 }
 
@@ -71,6 +76,8 @@ int compute_order_read(const char *folder, struct compute_order *order, struct d
     memcpy(order->state_root, bytes + 64, 32);
     order->steps_max = dsdn_load64(bytes + 96);
     order->kind = bytes[104];
+    order->kernel = bytes[105];
+    order->sides = (struct dsdn_matrix_sides){dsdn_load32(bytes + 116), dsdn_load32(bytes + 124), dsdn_load32(bytes + 132)};
     order->processes = dsdn_load32(bytes + 112);
     order->processors = dsdn_load32(bytes + 120);
     order->memory_mb = dsdn_load32(bytes + 128);

@@ -6,6 +6,7 @@
 #include "services/node/node.h"
 #include "roles/duties/game.h"
 #include "roles/work/queries.h"
+#include "sinks/exec/matrix/matrix.h"
 #include "sinks/exec/program.h"
 #include "sinks/node/results.h"
 
@@ -32,11 +33,13 @@ enum { FILE_ROOM = 128 << 20, NICE = 10 };
 /* A Linux program has limits of its own, and this process only watches it. */
 static int confine(const struct compute_order *order, struct dsdn_error *error)
 {
-    static const struct {
+    /* An OpenCL driver reserves far more address space than it uses, and opens many devices. */
+    bool has_driver = order->kernel == DSDN_KERNEL_OPENCL;
+    const struct {
         int what;
         rlim_t most;
-    } limits[] = {{RLIMIT_AS, ROOM}, {RLIMIT_FSIZE, FILE_ROOM}, {RLIMIT_CORE, 0}, {RLIMIT_NOFILE, 32}};
-    for (size_t i = 0; i < sizeof limits / sizeof *limits && order->kind == DSDN_WORK_WASM; i++) {
+    } limits[] = {{has_driver ? RLIMIT_DATA : RLIMIT_AS, ROOM}, {RLIMIT_FSIZE, FILE_ROOM}, {RLIMIT_CORE, 0}, {RLIMIT_NOFILE, has_driver ? 256 : 32}};
+    for (size_t i = 0; i < sizeof limits / sizeof *limits && (order->kind == DSDN_WORK_WASM || compute_is_matrix(order->kind)); i++) {
         struct rlimit now;
         if (getrlimit(limits[i].what, &now) != 0)
             return dsdn_fail_errno(error, errno, "setting a resource limit");
@@ -44,7 +47,7 @@ static int confine(const struct compute_order *order, struct dsdn_error *error)
         if (setrlimit(limits[i].what, &(struct rlimit){most, most}) != 0)
             return dsdn_fail_errno(error, errno, "setting a resource limit");
     }
-    (void)setpriority(PRIO_PROCESS, 0, NICE);
+    if (order->kind != COMPUTE_BENCHMARK) (void)setpriority(PRIO_PROCESS, 0, NICE);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
         return dsdn_fail_errno(error, errno, "sandboxing this process");
     return DSDN_OK;
@@ -246,6 +249,8 @@ int node_compute(const struct node_options *options, const char *folder, const u
         rc = read_part(folder, order.kind, (enum compute_part)i, &bytes[i], parts[i], error);
     if (!rc && order.kind == DSDN_WORK_WASM) {
         rc = run_module(folder, &order, &w, &question, &said, error);
+    } else if (!rc && compute_is_matrix(order.kind)) {
+        rc = compute_matrix(folder, &order, (const struct dsdn_view[]){w.module, w.input, w.store}, &said, error);
     } else if (!rc) {
         program.image = w.module;
         program.input = w.input;

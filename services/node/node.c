@@ -202,6 +202,14 @@ static bool runs_programs(struct node_service *p)
     return false;
 }
 
+static struct dsdn_gpu find_gpu(struct node_service *p)
+{
+    struct dsdn_gpu gpu = {.memory_mb = 0};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (p->options->computes && dsdn_gpu_find(&gpu, &why)) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "%s", why.message);
+    return gpu;
+}
+
 static int on_open(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
@@ -227,6 +235,8 @@ static int on_open(void *self, struct dsdn_error *error)
         .computes = (uint32_t)p->options->computes,
         .compute_mb = (uint32_t)p->options->compute_mb,
         .programs = runs_programs(p),
+        .attests = p->options->attests,
+        .gpu = find_gpu(p),
         .watches = p->options->watches,
         .offer = p->offer,
         .bid = p->bid,
@@ -301,6 +311,7 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
     p->options = &p->resolved;
     p->lacks = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = resolve_options(p, error);
+    if (!rc) rc = dsdn_kernel_parse(options->kernel, &p->kernel, error);
     if (!rc) rc = offer_policy(p->options, &p->offer, error);
     if (!rc) rc = bid_policy(p->options, &p->bid, error);
     if (!rc) rc = host_run(&service, &p->host, &p->resolved.host, error);

@@ -29,6 +29,8 @@ struct node_options {
     uint64_t bid_percent;  /* its price in auctions, as a share of the tariff; 0: it does not bid */
     const char *bid_bonds; /* NUSA; NULL: the default */
     bool bid_programs;
+    const char *kernel;            /* for matrix products; NULL: "cpu" */
+    bool attests;                  /* take benchmarks even if the network does not ask for them */
     uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
 
     /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */

@@ -10,6 +10,7 @@
 #include "services/node/node.h"
 #include "services/node/probed.h"
 #include "services/host/relays.h"
+#include "sinks/exec/matrix/matrix.h"
 #include "sinks/node/door.h"
 #include "sinks/node/holdback.h"
 #include "sinks/node/node.h"
@@ -90,6 +91,7 @@ struct node_service {
 
     struct upkeep upkeep;
     struct computer *computer;
+    enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
     struct dsdn_row_worker told; /* what the operator heard last of node_worker */
     struct dsdn_node_offer offer;

@@ -18,6 +18,7 @@ enum {
     PAUSE_MS = 2000, /* doubled by each failure */
     LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
+    CHECKS = 2,      /* likewise for benchmarks and for matrix products of others, which lapse without their keepers */
     STEPS_A_SECOND = 1000000000
 };
 
@@ -107,16 +108,23 @@ struct errand *node_errand(struct dsdn_node *n, enum purpose purpose, const uint
     return NULL;
 }
 
+uint32_t node_errand_count(const struct dsdn_node *n, enum purpose purpose)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < n->compute.cnt; i++) cnt += n->compute.errands[i].purpose == purpose;
+    return cnt;
+}
+
 struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32])
 {
     static const uint32_t places[ERRAND_PURPOSES] = {[ERRAND_PLAY] = ERRANDS_PLAY,
+                                                     [ERRAND_BENCH] = ERRANDS_BENCH,
+                                                     [ERRAND_CHECK] = ERRANDS_CHECK,
                                                      [ERRAND_OWN] = ERRANDS_OWN,
                                                      [ERRAND_FURTHER] = ERRANDS_FURTHER,
                                                      [ERRAND_WATCH] = ERRANDS_OTHERS};
     struct compute *c = &n->compute;
-    uint32_t taken = 0;
-    for (uint32_t i = 0; i < c->cnt; i++) taken += c->errands[i].purpose == purpose;
-    if (taken == places[purpose]) return NULL;
+    if (node_errand_count(n, purpose) == places[purpose]) return NULL;
     struct errand *e = &c->errands[c->cnt++];
     *e = (struct errand){.purpose = (uint8_t)purpose, .step = STEP_REST, .until_ms = UINT64_MAX};
     memcpy(e->key, key, 32);
@@ -151,6 +159,8 @@ void node_errand_forget(struct errand *e)
 {
     free(e->states);
     e->states = NULL;
+    free(e->proof);
+    e->proof = NULL;
 }
 
 /* What runs now: one run of a workload at a time, so this names it. */
@@ -249,9 +259,11 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             e->next_ms = v->now_ms + ERRAND_REFUSED_MS;
         }
         node_play_look(n, v, heard);
+        node_attest_look(n, v, heard);
         if ((n->options.computes || n->options.watches) && room_to_pass(c, s)) {
             node_further_look(n, v, heard);
             node_watch_look(n, v);
+            node_matrix_look(n, v, heard);
         }
     }
     for (uint32_t i = 0; i < c->cnt; i++)
@@ -275,15 +287,16 @@ static int urgency(const struct errand *e)
 static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
 {
     struct compute *c = &n->compute;
-    uint32_t games = 0, others = 0, unreserved = 0;
+    uint32_t runs[ERRAND_PURPOSES] = {0};
+    for (uint32_t i = 0; i < c->cnt; i++) runs[c->errands[i].purpose] += c->errands[i].step == STEP_WORK;
+    uint32_t others = runs[ERRAND_OWN] + runs[ERRAND_FURTHER] + runs[ERRAND_WATCH];
+    uint32_t unreserved = 0;
     uint32_t open = n->options.computes > n->offers.sold ? n->options.computes - n->offers.sold : 1; /* draws ignore what is sold */
     for (uint32_t i = 0; i < c->cnt; i++)
-        unreserved += c->errands[i].step == STEP_WORK && c->errands[i].purpose != ERRAND_PLAY && !c->errands[i].reserved;
-    for (uint32_t i = 0; i < c->cnt; i++)
-        if (c->errands[i].step == STEP_WORK) *(c->errands[i].purpose == ERRAND_PLAY ? &games : &others) += 1;
+        unreserved += c->errands[i].step == STEP_WORK && c->errands[i].purpose >= ERRAND_OWN && !c->errands[i].reserved;
     for (int purpose = 0; purpose < ERRAND_PURPOSES; purpose++) {
-        bool room = purpose == ERRAND_PLAY
-                        ? games < PLAYS
+        bool room = purpose < ERRAND_OWN
+                        ? runs[purpose] < (purpose == ERRAND_PLAY ? PLAYS : CHECKS)
                         : others < (n->options.computes ? n->options.computes : n->options.watches != 0);
         struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
         for (uint32_t i = 0; i < c->cnt && room; i++) {
@@ -351,7 +364,7 @@ void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enu
 
 uint64_t node_compute_since(const struct dsdn_node *n)
 {
-    uint64_t first = n->compute.other ? 0 : UINT64_MAX;
+    uint64_t first = n->compute.other || n->compute.attest.describes || n->compute.attest.weighs ? 0 : UINT64_MAX;
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         const struct errand *e = &n->compute.errands[i];
         if (e->purpose == ERRAND_WATCH) continue;
@@ -394,11 +407,23 @@ static bool put(struct errand *e, const struct dsdn_node_view *v, struct saying 
     return true;
 }
 
+static bool put_errand(struct dsdn_node *n, struct errand *e, struct saying *saying)
+{
+    switch (e->purpose) {
+    case ERRAND_BENCH: return node_bench_put(n, e, saying);
+    case ERRAND_CHECK: return node_matrix_put(n, e, saying);
+    case ERRAND_OWN: return put(e, saying->v, saying);
+    case ERRAND_FURTHER: return node_further_put(n, e, saying);
+    default: return false;
+    }
+}
+
 /* A submitter can arrange that answers about its workloads come too late, and rejected duties use up the node's allowance.  So the
  * second half of it is kept for proofs, heartbeats and disputes, where silence costs money. */
 static void withhold_answer(struct errand *e, uint64_t now_ms)
 {
-    if (e->purpose != ERRAND_FURTHER && (e->purpose != ERRAND_OWN || e->state != DSDN_WORK_ASSIGNED)) return;
+    bool answers = e->purpose == ERRAND_FURTHER || (e->purpose == ERRAND_CHECK && !e->proof);
+    if (!answers && (e->purpose != ERRAND_OWN || e->state != DSDN_WORK_ASSIGNED)) return;
     if (e->promised) return; /* there is time to answer, and silence would fail a window of the contract */
     e->gave_up |= gives_up_at(e) <= now_ms;
     if (e->step == STEP_READY && e->next_ms <= now_ms) e->next_ms = now_ms + ERRAND_REFUSED_MS;
@@ -411,6 +436,7 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
     const struct dsdn_ev_worker_declared offered = offer(n);
     bool spare = dsdn_gas_to_spare(v->state, n->options.key->public_key);
     if (n->compute.other) node_put(saying, dsdn_EVENT_worker_declared, &offered);
+    events += node_attest_put(n, saying);
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         struct errand *e = &n->compute.errands[i];
         if (!spare) withhold_answer(e, v->now_ms);
@@ -421,7 +447,7 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
         bool ready = e->step == STEP_READY && e->due && e->next_ms <= v->now_ms && !e->gives_up && !e->gave_up,
              plays = e->purpose == ERRAND_PLAY;
         if (ready && plays && (!move || e->due_ms < move->due_ms)) move = e;
-        e->put = ready && (e->purpose == ERRAND_OWN ? put(e, v, saying) : e->purpose == ERRAND_FURTHER && node_further_put(n, e, saying));
+        e->put = ready && put_errand(n, e, saying);
         events += e->put || e->gives_up;
     }
     if (move) events += move->put = node_play_put(n, move, v, saying);

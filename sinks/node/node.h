@@ -44,6 +44,7 @@
 #include "log/sign.h"
 #include "roles/storage/queries.h"
 #include "sinks/chunks/chunks.h"
+#include "sinks/node/gpu.h"
 #include "sinks/transfer/stripe.h"
 
 #define DSDN_NODE_SOURCES     16u    /* nodes that one fetch names */
@@ -84,6 +85,8 @@ struct dsdn_node_options {
     uint32_t computes;   /* workloads at the same time; 0: none */
     uint32_t compute_mb; /* the most memory that one may ask for */
     bool programs;       /* Linux programs, too */
+    bool attests;        /* it describes its GPU and is benchmarked, even if the network does not ask for that */
+    struct dsdn_gpu gpu;
     uint64_t watches;    /* of so many results of others one is run again, and challenged when it is false; 0: none */
     /* Reads the payload of event number `ordinal` of the log; false: not now.  May be NULL: then nobody is challenged. */
     bool (*recall)(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
@@ -147,7 +150,8 @@ enum dsdn_node_what {
     DSDN_NODE_FETCH, /* chunk, size, leaf_root, have, sources, stripe */
     DSDN_NODE_STOP,  /* chunk: it is not wanted any more; nothing needs to be said about it */
     DSDN_NODE_WORK,  /* job */
-    DSDN_NODE_COMPUTE, /* workload: run it, or say what came of it when it ran before */
+    DSDN_NODE_COMPUTE, /* workload: run it, or say what came of it when it ran before.  Also the check of another node's
+                          matrix product, and a benchmark, which is named by its seed or its draw */
     DSDN_NODE_REPLAY,  /* workload, question: run it again, for some of its states; then dsdn_node_replayed */
     DSDN_NODE_CEASE,   /* workload: nobody waits for it any more, and nothing needs to be said about it */
     DSDN_NODE_SAY    /* bundle, of kind 1 */
@@ -231,6 +235,9 @@ struct dsdn_node_states {
 };
 void dsdn_node_replayed(struct dsdn_node *n, const struct dsdn_node_states *states, uint64_t now_ms);
 
+/* dsdn_node_proved comes before dsdn_node_computed if the run made a proof: the opening of a benchmark, or for a wrong matrix
+ * product its row (u32), its column (u32) and the refutation. */
+void dsdn_node_proved(struct dsdn_node *n, const uint8_t workload[32], struct dsdn_view proof);
 void dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *result, uint64_t now_ms);
 /* dsdn_node_not_computed: this machine failed.  COMPUTE comes again after a pause, three times in all. */
 void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enum dsdn_node_failed why, uint64_t now_ms);

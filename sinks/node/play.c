@@ -96,6 +96,7 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     uint32_t row = dsdn_workload_find(s, x->workload);
     uint8_t game[32];
     if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
+    if (dsdn_workload_at(s, row)->kind == DSDN_WORK_MATRIX) return; /* matrix.c checks those */
     uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     if (w->kind != DSDN_WORK_WASM) return; /* there are games only about WebAssembly */

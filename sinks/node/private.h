@@ -186,6 +186,8 @@ struct states {
 
 enum purpose {
     ERRAND_PLAY,  /* a game in which it is our turn (play.c) */
+    ERRAND_BENCH, /* a benchmark of this node (attest.c) */
+    ERRAND_CHECK, /* a matrix product of another node (matrix.c) */
     ERRAND_OWN,   /* a workload of this node: assigned, or done and without a receipt (compute.c) */
     ERRAND_FURTHER, /* a workload that this node computes beside another one (further.c) */
     ERRAND_WATCH,   /* a result of another node (play.c) */
@@ -209,6 +211,8 @@ struct errand {
     uint8_t moves;                      /* ... at this move ... */
     struct states *states;              /* ... and the answer; else NULL */
     bool reserved, promised; /* OWN: it is in a contract; and leaving it due would count against the service level */
+    uint8_t *proof;                     /* BENCH and CHECK: from dsdn_node_proved, or NULL */
+    uint32_t proof_len;
     uint8_t state; /* of its row, enum dsdn_work_state */
     uint8_t step;  /* REST: to be run; WORK: it runs; READY, SAID: its event */
     bool due;      /* the state says so still */
@@ -226,7 +230,9 @@ enum {
     ERRANDS_OWN = 2 * 4 * DSDN_NODE_COMPUTES_MAX,   /* all that the log gives it, and as many that are done */
     ERRANDS_FURTHER = 4 * DSDN_NODE_COMPUTES_MAX,   /* all that the log gives it */
     ERRANDS_OTHERS = 32,                            /* WATCH */
-    ERRANDS = ERRANDS_PLAY + ERRANDS_OWN + ERRANDS_FURTHER + ERRANDS_OTHERS,
+    ERRANDS_BENCH = 2,
+    ERRANDS_CHECK = 64,
+    ERRANDS = ERRANDS_BENCH + ERRANDS_CHECK + ERRANDS_PLAY + ERRANDS_OWN + ERRANDS_FURTHER + ERRANDS_OTHERS,
     ERRAND_REFUSED_MS = 20000 /* after the log rejected what was said */
 };
 
@@ -235,7 +241,14 @@ struct passed {
     uint64_t further, watched;
 };
 
+/* What the next bundle says about this node's GPU and its mining weight (attest.c). */
+struct attest {
+    bool describes, weighs;
+    uint64_t weight, next_ms;
+};
+
 struct compute {
+    struct attest attest;
     struct errand errands[ERRANDS];
     uint32_t cnt;
     uint8_t told[32];
@@ -363,6 +376,7 @@ struct saying {
     struct dsdn_node *n;
     const struct dsdn_node_view *v;
     int rc;
+    bool large; /* it has a refutation or an opening; a bundle takes one */
 };
 uint32_t node_pay_put(struct dsdn_node *n, struct saying *s);
 void node_pay_said(struct dsdn_node *n);
@@ -404,6 +418,7 @@ void node_compute_free(struct dsdn_node *n);
 /* Errands: NULL, there is none, or no room. */
 struct errand *node_errand(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32]);
 struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32]);
+uint32_t node_errand_count(const struct dsdn_node *n, enum purpose purpose);
 void node_errand_forget(struct errand *e); /* frees what it holds */
 /* node_mark: a number for something that no other node can foresee, the same after a restart. */
 uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number);
@@ -431,6 +446,13 @@ bool node_further_lacks(const struct dsdn_row_workload *w); /* the log would ref
 void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
 void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_play_put(const struct dsdn_node *n, struct errand *e, const struct dsdn_node_view *v, struct saying *s);
+
+/* Matrix products of others (matrix.c), benchmarks and attestation (attest.c), in the same way. */
+void node_matrix_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
+bool node_matrix_put(struct dsdn_node *n, struct errand *e, struct saying *s);
+void node_attest_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
+uint32_t node_attest_put(struct dsdn_node *n, struct saying *s);
+bool node_bench_put(const struct dsdn_node *n, struct errand *e, struct saying *s);
 
 /* challenge.c.  _look comes after node_watch_look.  _pace: no bundle with duties is made before this time. */
 void node_challenge_look(struct dsdn_node *n, const struct dsdn_node_view *v);

@@ -120,7 +120,7 @@ bool node_affords(const struct dsdn_node *n, const struct task *t, const struct 
 
 void node_put(struct saying *s, int event, const void *fields)
 {
-    uint8_t payload[4096];
+    uint8_t payload[50 << 10]; /* for BenchOpened */
     uint32_t len;
     const struct dsdn_event_desc *desc = &dsdn_catalogue.events->events[event];
     uint8_t version = dsdn_event_newest(desc, dsdn_head(s->v->state)->version);
@@ -264,7 +264,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
     events += node_bid_put(n, &s);
-    uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms, last || n->expired);
+    uint32_t chosen[EVENTS_MAX], most = s.large ? STEP_EVENTS : events_max(n, v->state, time_ms, last || n->expired);
     uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
     bool pays = !n->squeezed || !(events + tasks); /* claims must not make a small bundle large */
     if (n->squeezed && pays) events += node_pay_put(n, &s);

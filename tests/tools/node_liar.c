@@ -1,13 +1,23 @@
 /* node_liar.c: for test_compute.sh: dsdn-node, but for one bit in the output of each workload.  It sticks to
  * that: all states that it names in a game are those of a machine that ended so.  And to who gets the result it
- * says that there is no store. */
+ * says that there is no store.  In each matrix product it alters the last entry. */
 #include "sinks/exec/answer.h"
+#include "sinks/exec/matrix/matrix.h"
 #include "sinks/exec/wasm/machine.h"
 
 bool __real_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly);
 bool __wrap_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly);
 void __real_dsdn_answer_head(const struct dsdn_answer *answer, uint8_t out[DSDN_ANSWER_HEAD]);
 void __wrap_dsdn_answer_head(const struct dsdn_answer *answer, uint8_t out[DSDN_ANSWER_HEAD]);
+int __wrap_dsdn_product_check(const struct dsdn_product *p, struct dsdn_view c, struct dsdn_wrong_entry *wrong, struct dsdn_error *error);
+
+/* The node checks each product before it commits to it.  This one alters it instead, and so never refutes anybody either. */
+int __wrap_dsdn_product_check(const struct dsdn_product *p, struct dsdn_view c, struct dsdn_wrong_entry *wrong, struct dsdn_error *error)
+{
+    (void)p, (void)wrong, (void)error;
+    ((uint8_t *)c.bytes)[c.len - 4] ^= 1;
+    return DSDN_OK;
+}
 
 bool __wrap_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly)
 {

@@ -1,0 +1,58 @@
+/* The description of a GPU.  All inputs are hand-written: none was recorded from a real device. */
+#include "log/hash.h"
+#include "sinks/node/gpu.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static const char line[] = "NVIDIA GeForce RTX 4090, 24564, 8.9, 0x268410DE, 00000000:0A:00.0, 550.54.14\n";
+
+static void a_line_of_nvidia_smi_is_read(void **unused)
+{
+    (void)unused;
+    struct dsdn_gpu gpu;
+    assert_int_equal(dsdn_gpu_parse(line, &gpu, NULL), DSDN_OK);
+    assert_string_equal(gpu.name, "NVIDIA GeForce RTX 4090");
+    assert_string_equal(gpu.bus_address, "0000:0a:00.0");
+    assert_string_equal(gpu.driver_version, "550.54.14");
+    assert_true(gpu.memory_mb == 24564 && gpu.capability == 89 && gpu.pci_by_driver == 0x10DE2684);
+}
+
+static void other_lines_are_refused(void **unused)
+{
+    (void)unused;
+    static const char *const lines[] = {"", "No devices were found\n", "A, [N/A], 8.9, 0x268410DE, 0:0A:00.0, 550",
+                                        "A\033[2J, 1, 8.9, 0x268410DE, 0:0A:00.0, 550", "A, 1, 8.9, 0x268410DE, 0:../x, 550",
+                                        "A, 99999999999, 8.9, 0x268410DE, 0:0A:00.0, 550"};
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        struct dsdn_gpu gpu;
+        assert_int_equal(dsdn_gpu_parse(lines[i], &gpu, NULL), DSDN_E_MALFORMED);
+        assert_string_equal(gpu.name, "");
+    }
+}
+
+/* The same line is believed on a machine without the device, but neither the bus nor a driver confirms it. */
+static void the_bus_and_the_driver_are_read_separately(void **unused)
+{
+    (void)unused;
+    static const char library[] = "Hand-written for test_gpu.c; not a driver.\n";
+    struct dsdn_gpu gpu;
+    uint8_t hash[32];
+    assert_int_equal(dsdn_gpu_parse(line, &gpu, NULL), DSDN_OK);
+    dsdn_gpu_inspect(DSDN_SOURCE_DIR "/tests/sinks", &gpu);
+    assert_true(gpu.pci_by_bus == 0 && dsdn_zero32(gpu.driver));
+    strcpy(gpu.bus_address, "slot"); /* colons in file names do not survive every checkout */
+    dsdn_gpu_inspect(DSDN_SOURCE_DIR "/tests/sinks/gpu_machine", &gpu);
+    dsdn_sha256(library, sizeof library - 1, hash);
+    assert_int_equal(gpu.pci_by_bus, 0x10DE2684);
+    assert_memory_equal(gpu.driver, hash, 32);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_line_of_nvidia_smi_is_read), cmocka_unit_test(other_lines_are_refused),
+                                       cmocka_unit_test(the_bus_and_the_driver_are_read_separately)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
