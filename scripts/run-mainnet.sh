@@ -91,6 +91,7 @@ declare -A given=() kind=(
     [DSDN_ADMIN_FROM]=text [DSDN_NODE_UNPIN]=flag [DSDN_PLAIN]="on off" [DSDN_TLS_CERT]=file [DSDN_TLS_KEY]=secret
     [DSDN_MDNS]="auto on off" [DSDN_PORT_MAPPING]="auto on off"
     [DSDN_STATE_DIR]=text
+    [DSDN_NODE_COMPUTE_KERNEL]="cpu portable opencl" [DSDN_NODE_COMPUTE_ATTEST]=flag
     [DSDN_NODE_OFFER_PRICE]=text [DSDN_NODE_OFFER_SLOTS]=1-16 [DSDN_NODE_OFFER_HOURS]="1 24 168 720"
     [DSDN_NODE_OFFER_TIER]="bronze silver gold" [DSDN_NODE_OFFER_LINUX]=flag
     [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)

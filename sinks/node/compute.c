@@ -301,7 +301,7 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
         struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
         for (uint32_t i = 0; i < c->cnt && room; i++) {
             struct errand *e = &c->errands[i];
-            if (purpose != ERRAND_PLAY && !e->reserved && unreserved >= open) continue;
+            if (purpose >= ERRAND_OWN && !e->reserved && unreserved >= open) continue;
             if (urgency(e) == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
                 (!first || e->due_ms < first->due_ms) && !running(n, e->workload))
                 first = e;

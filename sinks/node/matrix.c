@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { RETRY_MS = 60000, POSITION_LEN = 8 };
+enum { DOUBLINGS = 10, POSITION_LEN = 8 };
 
 void dsdn_node_proved(struct dsdn_node *n, const uint8_t workload[32], struct dsdn_view proof)
 {
@@ -22,11 +22,13 @@ void dsdn_node_proved(struct dsdn_node *n, const uint8_t workload[32], struct ds
     }
 }
 
-static void start_again(struct errand *e, uint64_t at_ms)
+/* A matrix could not be fetched.  Each round copies the product again, so the pauses grow. */
+static void start_again(struct errand *e, uint64_t now_ms)
 {
     node_errand_forget(e);
     e->step = STEP_REST;
-    e->next_ms = at_ms;
+    e->next_ms = now_ms + ((uint64_t)ERRAND_REFUSED_MS << e->rounds);
+    e->rounds += e->rounds < DOUBLINGS;
     e->tries = 0;
 }
 
@@ -44,6 +46,7 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     if (!confirms && n->compute.passed[row].watched == mark) return;
 
     struct errand *e = node_errand(n, ERRAND_CHECK, task->workload);
+    if (!confirms && !(e && e->proof) && dsdn_matrix_inputs_gone(s, task->workload)) return;
     if (!e && !(e = node_errand_add(n, ERRAND_CHECK, task->workload))) return;
     e->due = true;
     e->due_ms = confirms ? task->due_ms : UINT64_MAX;
@@ -53,7 +56,7 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     }
     if (e->step != STEP_READY) return;
     if (!dsdn_equal32(e->result.output_hash, x->output_hash) || (e->result.failed && !confirms)) {
-        start_again(e, v->now_ms + (confirms ? ERRAND_REFUSED_MS : RETRY_MS)); /* a matrix could not be fetched */
+        start_again(e, v->now_ms);
     } else if (!confirms && !e->proof) {
         n->compute.passed[row].watched = mark;
         n->counts.watched++;

@@ -213,6 +213,7 @@ struct errand {
     bool reserved, promised; /* OWN: it is in a contract; and leaving it due would count against the service level */
     uint8_t *proof;                     /* BENCH and CHECK: from dsdn_node_proved, or NULL */
     uint32_t proof_len;
+    uint32_t rounds; /* CHECK: how often it was started again */
     uint8_t state; /* of its row, enum dsdn_work_state */
     uint8_t step;  /* REST: to be run; WORK: it runs; READY, SAID: its event */
     bool due;      /* the state says so still */

@@ -1,0 +1,67 @@
+#!/bin/bash
+# Matrix products on a network with real processes: nodes attest and pass their benchmarks, multiply (one through OpenCL, if it is
+# installed) and keep each other's results; then they refute a node that alters one entry.  Nobody tells them to.
+# usage: test_matrix.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and node_liar
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(in_memory)
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export DSDN_OPERATORS=4 DSDN_S3=0 DSDN_IDLE_MS=1000 DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_ATTEST=1
+export DSDN_PARAMETERS="$no_missed_challenges challenge_ms=600000 challenge_max_ms=600000 bench_ms=600000 miner_bps=1000"
+trap '"$run" stop; rm -rf "$work"' EXIT
+cd "$work" || exit 1
+
+fail() {
+    echo "FAIL: $*"
+    for log in network/node-*.log; do tail -n 3 "$log"; done
+    exit 1
+}
+ROWS
+# count TABLE CONDITION N: at least N rows meet the condition
+count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ]; }
+restart() { "$run" kill "$1" && "$run" again "$1" >out 2>err || fail "restarting node $1: $(cat err)"; }
+
+"$run" start >out 2>err || fail "start: $(cat err)"
+await count attestation '.history == 1 and .device == ""' 4 || fail "benchmarks: $(rows attestation)"
+await count miner '.submitted_ms != "0"' 4 || fail "mining weights: $(rows miner)"
+
+printf '1 2 3\n-128 127 0\n' >a.txt
+printf '1 -128\n2 -128\n3 127\n' >b.txt
+product=$'14 -3\n126 128'
+# until_assigned N: submits products until node N has committed to one, and sets $workload to its ID
+until_assigned() {
+    local node try
+    node=$(dsdn key "network/node-$1/key")
+    for try in 1 2 3 4 5 6 7 8; do
+        dsdn multiply a.txt b.txt b.txt b.txt b.txt --no-wait >ids 2>err || fail "submitting, round $try: $(cat err)"
+        await none_waits || fail "products are not computed: $(rows workload)"
+        workload=$(rows workload | jq -r --arg node "$node" 'select(.node == $node) | .workload' | grep -Ff ids | head -n 1)
+        [ -z "$workload" ] || return 0
+    done
+    fail "node $1 gets no workload"
+}
+none_waits() { [ "$(rows workload | jq -r 'select(.state >= 2) | .workload' | grep -cFf ids)" = 4 ]; }
+
+DSDN_NODE_COMPUTE_KERNEL=opencl restart 2
+until_assigned 2
+dsdn result "$workload" -q >out 2>err && [ "$(cat out)" = "$product" ] || fail "the product: $(cat out err)"
+if grep -q "OpenCL is not installed\|OpenCL found no device" network/node-2.log; then
+    echo "[  SKIPPED ] matrix_opencl: OpenCL is not installed (scripts/packages test)"
+else
+    ! grep "opencl kernel failed" network/node-2.log && [ -d network/node-2/work/cache ] || fail "OpenCL was not used"
+fi
+await count matrix_task ".workload == \"$workload\" and .stage == 3" 1 || fail "keepers: $(rows matrix_task)"
+[ "$(find network/node-[134]/work/"$workload" -name answer 2>/dev/null | wc -l)" -ge 2 ] || fail "the keepers have no copy"
+! grep "refuting it" network/node-*.log || fail "a correct product was doubted"
+
+mkdir liars
+ln -s "$bin"/* liars
+ln -sf "$bin/node_liar" liars/dsdn-node
+DSDN_BIN=$work/liars restart 1
+until_assigned 1
+await count workload ".workload == \"$workload\" and .state == 3" 1 || fail "nobody refutes it: $(rows workload)"
+grep -q "workload ${workload:0:16}: the entry in row 1, column 1 is wrong" network/node-[234].log || fail "no node names the entry"
+echo "ok"
