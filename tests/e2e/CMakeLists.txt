@@ -2,7 +2,7 @@
 file(GLOB scripts CONFIGURE_DEPENDS test_*.sh)
 # Sanitized libraries are not installed.  The other scripts named here start many processes whose parts have sanitized unit tests.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  list(FILTER scripts EXCLUDE REGEX "test_(wasi|bucket|deploy|examples|json|dev.sh|s3_clients|certificate|fees|install|join|peer_history|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|peer_heights|peer_submit|handoff|ingress|routes|contract|audit|begin|upgrade|released_upgrade|mainnet|monitoring|mirror|big_files|erasure|dashboard|bad_layers|open_network|verifier|tutorials)")
+  list(FILTER scripts EXCLUDE REGEX "test_(wasi|bucket|deploy|examples|json|dev.sh|s3_clients|certificate|fees|install|join|peer_history|names|client|compute|matrix|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|peer_heights|peer_submit|handoff|ingress|routes|contract|audit|begin|upgrade|released_upgrade|mainnet|monitoring|mirror|big_files|erasure|dashboard|bad_layers|open_network|verifier|tutorials)")
   list(FILTER scripts EXCLUDE REGEX "test_lab_(bootstrap|closed|foreign|home|liars|partition|pins|pruned|transports)")
   list(FILTER scripts EXCLUDE REGEX "test_lab_lan")
   list(FILTER scripts EXCLUDE REGEX "test_sdk(_library|s)")

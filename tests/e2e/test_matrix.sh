@@ -1,7 +1,7 @@
 #!/bin/bash
 # Matrix products on a network with real processes: nodes attest and pass their benchmarks, multiply (one through OpenCL, if it is
 # installed) and keep each other's results; then they refute a node that alters one entry.  Nobody tells them to.
-# usage: test_matrix.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and node_liar
+# usage: test_matrix.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-replay and node_liar
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -19,7 +19,7 @@ fail() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }
-ROWS
+rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
 # count TABLE CONDITION N: at least N rows meet the condition
 count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ]; }
 restart() { "$run" kill "$1" && "$run" again "$1" >out 2>err || fail "restarting node $1: $(cat err)"; }
