@@ -93,6 +93,8 @@ static void tell_chain_story(struct generator *g)
         story_fault(g);
     else if (dice >= 50 && dice < 60 && g->options.protocol >= DSDN_PROTOCOL(4, 0, 0))
         story_governance(g);
+    else if (dice >= 46 && dice < 50 && g->options.protocol >= DSDN_PROTOCOL(5, 0, 0))
+        story_blocklist(g);
     else if (dice < 6)
         story_affinity(g);
     else if (dice < 12 && g->options.protocol >= DSDN_PROTOCOL(3, 0, 0))

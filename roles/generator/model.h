@@ -271,6 +271,7 @@ void story_committee(struct generator *g);
 void story_checkpoint(struct generator *g);
 void story_upgrade(struct generator *g);
 void story_governance(struct generator *g);
+void story_blocklist(struct generator *g);
 void story_wrong(struct generator *g);
 
 /* Pieces that stories share. */

@@ -192,6 +192,8 @@ static bool finds(const char *kind, const char *id, const char *format, ...)
 
 /* ---- what holds of every log ---- */
 
+static bool found_by_id_and_address[DSDN_EVENTS_MAX];
+
 static void check_transaction(const struct dsdn_prepared *p, uint32_t number, uint64_t first_event, const json_t *listed)
 {
     const struct dsdn_prepared_bundle *b = &p->bundles[number];
@@ -214,6 +216,7 @@ static void check_transaction(const struct dsdn_prepared *p, uint32_t number, ui
     snprintf(ordinal, sizeof ordinal, "%llu", (unsigned long long)(first_event + b->first_op + b->op_cnt - 1));
     if (p->ops[b->first_op + b->op_cnt - 1].event == dsdn_EVENT_fee_offered) return; /* histories leave it out */
     assert_true(has(ask_all("history", hex(b->bundle.author), "history"), "ordinal", ordinal));
+    for (uint32_t i = b->first_op; i < b->first_op + b->op_cnt; i++) found_by_id_and_address[p->ops[i].event] |= p->outcomes[i] == DSDN_OUTCOME_OK;
 }
 
 static void check_log(void)
@@ -302,7 +305,7 @@ static void test_every_route_agrees_with_the_log(void **unused)
 {
     (void)unused;
     static const char *const names[] = {"v3-gas-offers", "v3-gas-forced", "nonce-window", "paid-work", "object-names", "batch-empty",
-                                        "unbonding-sixteen", "vesting", "v4-delegation", "v4-delegation-limits", "v4-subsidy"};
+                                        "unbonding-sixteen", "vesting", "v4-delegation", "v4-delegation-limits", "v4-subsidy", "v4-jail"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         play(names[i]);
         check_log();
@@ -310,6 +313,9 @@ static void test_every_route_agrees_with_the_log(void **unused)
         check_storage();
         close_fixture();
     }
+    static const uint32_t kinds[] = {dsdn_EVENT_transfer,    dsdn_EVENT_stake_deposited,  dsdn_EVENT_stake_withdraw_requested, dsdn_EVENT_delegated,
+                                     dsdn_EVENT_undelegated, dsdn_EVENT_unjail_requested, dsdn_EVENT_execution_committed};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) assert_true(found_by_id_and_address[kinds[i]]);
 }
 
 /* ---- validators and delegators ---- */

@@ -1,0 +1,104 @@
+#!/bin/bash
+# A blocked manifest is refused, and its file and site answer 451 while objects, replicas and leases stay.
+# usage: test_blocklist.sh DIRECTORY with the programs
+# shellcheck disable=SC2317
+set -u
+# shellcheck source=tests/e2e/economy.sh
+. "$(dirname "$0")/economy.sh" "$1"
+
+profile="" block_ms=200 stakes=(50000)
+validator_options=(--audit file)
+add_account ann 10
+add_account owner 100000
+start_network 1 --founder "${key[ann]}" --parameter "$no_missed_challenges"
+
+gov() { # NAME COMMAND ARGUMENT...
+    dsdn-validator "${@:2}" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"
+}
+status_is() { # STATUS HOST PATH [CURL-OPTION...]
+    got=$(curl -s -m "$patience" -o answer -w '%{http_code}' -H "Host: $2" "${@:4}" "$gate$3")
+    [ "$got" = "$1" ]
+}
+gets() { status_is "$@" || fail "${*:2}: $got, not $1"; }
+comes() { await status_is "$@" || fail "${*:2}: stays $got, not $1"; }
+listed_as() { # STATUS TARGET
+    succeeds as owner blocked "$2" --json
+    says "\"status\":\"$1\"" out
+}
+stored() { rows object && rows replica | jq -c '[.chunk, .node, .state]' && rows lease | jq -c '[.owner, .generation]'; }
+audited() { jq -r 'select(.type == "manifest") | .action' v1/audit.jsonl | uniq | paste -sd ' ' >actions && [ "$(<actions)" = "$1" ]; }
+
+# ---- a file and a site ----
+address=127.0.0.1:$(free_port)
+node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1)
+succeeds "${node_init[@]}" --operator "${key[reserve]}"
+succeeds as reserve stake "$(dsdn key node/key)" 500
+succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
+launch node dsdn-node run --data node --da "$url" --token-file token.read --coordinator "$http" --poll 100 --listen "$address" --http 127.0.0.1:0
+await row_is node '.status == 1' || fail "the node does not become active: $(tail -3 node.log)"
+head -c 100000 /dev/urandom >file
+mkdir site
+echo hello >site/index.html
+succeeds as owner upload --open file --copies 1
+read -r file _ <out
+succeeds as owner upload --open site --copies 1
+read -r site _ <out
+printf '%s %s\n' shop.example.org "$site" other.example.org "$site" >hosts
+launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --poll 100 --rate 0 --sites hosts \
+    --listen 127.0.0.1:0
+gate=$(text listening gateway.line)
+comes 200 gateway "/object/$file"
+comes 200 shop.example.org /
+alias=$(rows object | jq -r "select(.root == \"$file\") | .object")
+gets 200 gateway "/object/$alias"
+
+# ---- malformed manifests are not sent ----
+refuses 1 "the name of a manifest" as owner manifest Shop "$file"
+refuses 1 "is not a hash" as owner manifest shop "${file:1}"
+refuses 1 "needs 1 to 64 hashes" as owner manifest shop shop.example.org
+refuses 1 "at most one host name" as owner manifest shop "$file" a.example b.example
+succeeds as owner manifest shop "$file" "$site" Shop.example.org --json
+says '"flagged":false' out
+succeeds as owner manifest shop "$site" "$file" shop.example.org
+
+# ---- Bootstrap: a validator simulates a block ----
+succeeds gov v1 decide block "$file"
+listed_as simulated "$file"
+succeeds as owner manifest shop "$file" --json
+says '"flagged":true' out
+gets 200 gateway "/object/$file"
+
+# ---- Transition: an urgent proposal blocks ----
+succeeds gov ann decide mode transition
+gets 200 gateway "/object/$file"
+stored >before
+succeeds gov v1 propose block "$file" shop.example.org
+succeeds gov v1 vote 1 yes
+comes 451 gateway "/object/$file"
+gets 451 gateway "/object/$file" -r 0-9
+gets 451 gateway "/object/$file" -I
+gets 451 gateway "/object/$file" -H "If-None-Match: \"$file\""
+gets 451 gateway "/object/$alias"
+gets 451 SHOP.example.org.:80 /
+gets 200 other.example.org /
+listed_as blocked "$file"
+listed_as allowed "$site"
+! as owner manifest shop "$file" >out 2>err || fail "a blocked manifest is accepted"
+says TARGET_BLOCKED err
+succeeds gov ann decide block "$site"
+comes 451 other.example.org /
+gets 451 gateway "/object/$site/index.html"
+stored >after
+[ -s before ] || fail "nothing is stored"
+cmp -s before after || fail "a block changes what is stored: $(diff before after)"
+! rows block | grep -q "$file" || fail "the blocklist names its target"
+succeeds as owner get "$file" -o copy
+cmp -s file copy || fail "the nodes no longer have the file"
+
+# ---- unblocking ----
+succeeds gov ann decide unblock "$file" "$site" shop.example.org
+comes 200 gateway "/object/$file"
+cmp -s file answer || fail "another file"
+gets 200 shop.example.org /
+await audited "accepted simulated flagged blocked refused blocked unblocked" || fail "the audit log has: $(<actions)"
+finish
