@@ -7,10 +7,8 @@
 #include "roles/attestation/bench.h"
 #include "roles/attestation/queries.h"
 #include "roles/dsdn.h"
-#include "roles/storage/placement.h"
-#include "roles/storage/queries.h"
 #include "roles/work/queries.h"
-#include "sinks/files/download.h"
+#include "sinks/files/object_fetch.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -22,7 +20,6 @@
 enum {
     TIDY_MS = 10000,
     ROOM_BYTES = 256 << 20, /* for the parts and results of a workload or two */
-    PLAIN_EXTRA = 2 << 20, /* what a file may have around it: its manifest */
     PLACES =
         DSDN_NODE_COMPUTES_MAX + 12 /* runs for games, checks, benchmarks, and processes that are ending, have some of their own */
 };
@@ -30,7 +27,8 @@ enum {
 #define KEPT_BYTES ((uint64_t)8 << 30)
 
 struct computing {
-    bool used, runs, fetches;
+    bool used, runs;
+    bool fetches; /* a matrix */
     uint8_t workload[32];
     char folder[4096];
     struct compute_order order;
@@ -41,9 +39,7 @@ struct computing {
     bool at_hand;                       /* its parts are those that were kept */
     uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
     int part;
-    struct dsdn_download *download;
-    const struct dsdn_download_want *want;
-    dsdn_transfer_id transfer;
+    struct dsdn_object_fetch object;
     struct matrix_fetch matrix;
     uv_process_t process;
     struct node_service *program;
@@ -56,108 +52,18 @@ struct computer {
     struct computing list[PLACES];
 };
 
-/* ---- parts ---- */
-
-static uint32_t object_row(const struct computing *c)
-{
-    const struct dsdn_state *s = host_state(&c->program->host);
-    uint32_t row = dsdn_object_find(s, c->objects[c->part]);
-    return row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted ? DSDN_NO_ROW : row;
-}
-
-/* Who declared more than a part may have gets nothing fetched. */
-static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
-{
-    const struct computing *c = self;
-    const struct dsdn_state *s = host_state(&c->program->host);
-    uint32_t row = object_row(c);
-    uint64_t size = 0, most = compute_most(c->order.kind, (enum compute_part)c->part) + PLAIN_EXTRA;
-    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the object no longer exists");
-    *chunk_cnt = dsdn_object_at(s, row)->chunk_count;
-    for (uint32_t i = 0; i < *chunk_cnt && size <= most; i++) {
-        uint32_t chunk = dsdn_query_chunk(s, row, i);
-        if (chunk == DSDN_NO_ROW)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", i);
-        size += dsdn_chunk_at(s, chunk)->size;
-    }
-    return size <= most ? DSDN_OK
-                        : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", compute_files[c->part]);
-}
-
-static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, uint8_t key[32],
-                     struct dsdn_error *error)
-{
-    const struct computing *c = self;
-    const struct dsdn_state *s = host_state(&c->program->host);
-    uint32_t object = object_row(c),
-             row = object == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, object, index);
-    if (row == DSDN_NO_ROW)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", index);
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
-    *chunk = (struct dsdn_file_chunk){.index = index, .size = k->size};
-    memcpy(chunk->content, dsdn_chunk_content(k), 32);
-    memcpy(chunk->leaf_root, k->leaf_root, 32);
-    memcpy(key, k->chunk, 32);
-    return DSDN_OK;
-}
-
-/* Live holders; this node itself only when there is no other. */
-static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
-{
-    struct computing *c = self;
-    struct node_service *p = c->program;
-    const struct dsdn_state *s = host_state(&p->host);
-    uint32_t rows[DSDN_REPLICAS_MAX], chunk = dsdn_chunk_find(s, want->key), found = 0;
-    uint32_t cnt = chunk == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, chunk, rows);
-    uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
-    for (int own = 0; own < 2; own++)
-        for (uint32_t i = 0; i < cnt && found < DSDN_CLIENT_HOLDERS; i++) {
-            uint32_t row = rows[(i + want->attempt) % cnt];
-            const uint8_t *id = dsdn_node_at(s, row)->id;
-            if (dsdn_replica_at(s, dsdn_query_replica(s, chunk, row))->state == DSDN_REPLICA_LIVE &&
-                dsdn_equal32(id, p->key.public_key) == (own == 1))
-                memcpy(nodes[found++], id, 32);
-        }
-    struct dsdn_stripe_sources sources;
-    const struct dsdn_stripe_sources *stripe = dsdn_stripe_sources(s, chunk, &sources);
-    if (!found && !stripe)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of its %s", want->chunk.index,
-                         compute_files[c->part]);
-    uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
-    uint32_t offset = want->first * DSDN_LEAF_BYTES;
-    const struct dsdn_fetch ask = {.chunk = want->key,
-                                   .leaf_root = want->chunk.leaf_root,
-                                   .size = want->chunk.size,
-                                   .offset = offset,
-                                   .len =
-                                       (uint32_t)(end < want->chunk.size ? end : want->chunk.size) - offset,
-                                   .nodes = nodes[0],
-                                   .node_cnt = found,
-                                   .user = c,
-                                   .stripe = stripe};
-    int rc = dsdn_client_fetch(p->exchange.client, &ask, clock_ticks(), &c->transfer, error);
-    c->want = want;
-    c->fetches = !rc;
-    return rc;
-}
-
 bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
 {
-    struct computing *c = out->user, *list = p->computer->list;
-    if ((uintptr_t)c < (uintptr_t)list || (uintptr_t)c >= (uintptr_t)(list + PLACES)) return false;
-    const struct dsdn_download_want *want = c->want;
-    if (!c->used || !c->fetches) return true;
-    if (c->matrix.is_open) {
-        c->fetches = !matrix_fetch_take(&c->matrix, out);
+    for (struct computing *c = p->computer->list; c < p->computer->list + PLACES; c++) {
+        if (out->user == &c->object)
+            dsdn_object_fetch_take(&c->object, out);
+        else if (out->user != c)
+            continue;
+        else if (c->fetches)
+            c->fetches = !matrix_fetch_take(&c->matrix, out);
         return true;
     }
-    if (out->what == DSDN_CLIENT_LEAVES) memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
-    if (out->what == DSDN_CLIENT_LEAF)
-        memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
-    if (out->what != DSDN_CLIENT_DONE) return true;
-    c->fetches = false;
-    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(c->download, want->chunk.index, out->code);
-    return true;
+    return false;
 }
 
 /* ---- the process ---- */
@@ -177,10 +83,9 @@ static bool may_play(const struct computing *c)
 static void over(struct computing *c, bool failed)
 {
     static const char *const results[] = {"answer", "after", "trace"};
-    if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->transfer);
+    if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->matrix.transfer);
     matrix_fetch_abandon(&c->matrix);
-    dsdn_download_free(c->download);
-    c->download = NULL;
+    dsdn_object_fetch_close(&c->object);
     c->used = c->fetches = false;
     if (!may_play(c)) compute_remove_parts(c->folder);
     if (!c->served) compute_remove(c->folder, results, sizeof results / sizeof *results);
@@ -304,34 +209,17 @@ static void run(struct computing *c)
 
 /* ---- from the log to the process ---- */
 
-/* The process waits for the disk, before it says anything. */
-static int no_sync(void *self, int fd)
-{
-    (void)self, (void)fd;
-    return 0;
-}
-
-static int no_sync_dir(void *self, const char *path)
-{
-    (void)self, (void)path;
-    return 0;
-}
-
 static int open_part(struct computing *c, struct dsdn_error *error)
 {
-    static struct dsdn_io io;
-    io = dsdn_io_system;
-    io.fsync = no_sync;
-    io.sync_dir = no_sync_dir;
-    static const struct dsdn_download_world world = {
-        .object = see_object, .chunk = see_chunk, .fetch = fetch};
-    struct dsdn_download_world ours = world;
     char path[4096];
-    ours.self = c;
     compute_path(c->folder, compute_files[c->part], path);
-    struct dsdn_download_options options = {
-        .io = &io, .path = path, .replace = true, .len = UINT64_MAX, .parallel = 1};
-    return dsdn_download_open(&options, &ours, &c->download, error);
+    const struct dsdn_object_fetch_options options = {.client = c->program->exchange.client,
+                                                      .object = c->objects[c->part],
+                                                      .self = c->program->key.public_key,
+                                                      .name = compute_files[c->part],
+                                                      .path = path,
+                                                      .most = compute_most(c->order.kind, (enum compute_part)c->part)};
+    return dsdn_object_fetch_open(&c->object, &options, error);
 }
 
 /* A check fetches the product first, and goes on without a factor: a keeper must hold the product in any case. */
@@ -353,27 +241,25 @@ static void step_matrix(struct computing *c)
         error = (struct dsdn_error)DSDN_ERROR_INIT;
         c->fetches = !matrix_fetch_begin(&c->matrix, c->program, c->workload, c->folder, sequence[c->part++], c, &error);
     }
-    c->transfer = c->matrix.transfer;
 }
 
 /* One piece of work for each turn: others wait for this thread. */
 static void step(struct computing *c)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
+    bool done = false;
     int rc = DSDN_OK;
-    while (!c->download && c->part < COMPUTE_PARTS && dsdn_zero32(c->objects[c->part])) c->part++;
+    while (!c->object.download && c->part < COMPUTE_PARTS && dsdn_zero32(c->objects[c->part])) c->part++;
     if (c->part == COMPUTE_PARTS) {
         run(c);
         return;
     }
-    if (!c->download) rc = open_part(c, &error);
-    if (!rc) rc = dsdn_download_step(c->download, &next, &error);
+    if (!c->object.download) rc = open_part(c, &error);
+    if (!rc) rc = dsdn_object_fetch_step(&c->object, host_state(&c->program->host), clock_ticks(), &done, &error);
     if (rc) {
         fail(c, DSDN_NODE_UNREADABLE, &error);
-    } else if (next == DSDN_DOWNLOAD_DONE) {
-        dsdn_download_free(c->download);
-        c->download = NULL;
+    } else if (done) {
+        dsdn_object_fetch_close(&c->object);
         c->part++;
     }
 }
@@ -551,8 +437,7 @@ void compute_close(struct node_service *p)
         }
         if (c->used) {
             matrix_fetch_abandon(&c->matrix);
-            dsdn_download_free(c->download);
-            c->download = NULL;
+            dsdn_object_fetch_close(&c->object);
         }
     }
     if (p->computer) free(p->computer->keep.list);

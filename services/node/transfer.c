@@ -256,8 +256,8 @@ void node_transfer_close(struct node_service *p)
 {
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
+    compute_close(p); /* it stops its transfers, so it needs the client */
     if (p->exchange.client) dsdn_client_free(p->exchange.client);
-    compute_close(p); /* transfers end before the memory that they write */
     if (p->serve) dsdn_serve_free(p->serve);
     dsdn_door_free(p->door);
 }
