@@ -92,7 +92,7 @@ static void count_auctions(const struct dsdn_state *s, const uint8_t me[32], str
     }
 }
 
-/* Below half of its allowance the node sends no results, and would lose its bonds.  So bids stop well before that. */
+/* Below half of its allowance the node withholds its other results and confirmations.  So bids stop well before that. */
 static bool has_gas(const struct dsdn_state *s, const uint8_t me[32])
 {
     return dsdn_gas_left(s, me) >= dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 * 3;

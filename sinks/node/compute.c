@@ -220,7 +220,7 @@ void node_errand_mind(struct errand *e, const struct dsdn_node_view *v, uint64_t
 static void mind_contract(struct errand *e, const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     e->reserved = w->pricing == DSDN_PRICING_CONTRACT;
-    e->promised = e->reserved && w->due_ms - w->assigned_ms >= (uint64_t)DSDN_SETTING(s, answer_ms) / 30;
+    e->promised = (e->reserved || w->pricing == DSDN_PRICING_AUCTION) && w->due_ms - w->assigned_ms >= (uint64_t)DSDN_SETTING(s, answer_ms) / 30;
     if (dsdn_contract_lapsed(s, w)) e->until_ms = 0;
 }
 
@@ -424,7 +424,7 @@ static void withhold_answer(struct errand *e, uint64_t now_ms)
 {
     bool answers = e->purpose == ERRAND_FURTHER || (e->purpose == ERRAND_CHECK && !e->proof);
     if (!answers && (e->purpose != ERRAND_OWN || e->state != DSDN_WORK_ASSIGNED)) return;
-    if (e->promised) return; /* there is time to answer, and silence would fail a window of the contract */
+    if (e->promised) return; /* there is time to answer, and silence would fail a window of the contract or lose a bond */
     e->gave_up |= gives_up_at(e) <= now_ms;
     if (e->step == STEP_READY && e->next_ms <= now_ms) e->next_ms = now_ms + ERRAND_REFUSED_MS;
 }

@@ -210,7 +210,7 @@ struct errand {
     uint64_t due_ms;                    /* ... which is lost then, by the log's time ... */
     uint8_t moves;                      /* ... at this move ... */
     struct states *states;              /* ... and the answer; else NULL */
-    bool reserved, promised; /* OWN: it is in a contract; and leaving it due would count against the service level */
+    bool reserved, promised; /* OWN: it is in a contract; leaving it due would count against the service level, or lose a bond */
     uint8_t *proof;                     /* BENCH and CHECK: from dsdn_node_proved, or NULL */
     uint32_t proof_len;
     uint32_t rounds; /* CHECK: how often it was started again */

@@ -3,6 +3,7 @@
  * says that there is no store.  In each matrix product it alters the last entry. */
 #include "sinks/exec/answer.h"
 #include "sinks/exec/matrix/matrix.h"
+#include "sinks/exec/vm.h"
 #include "sinks/exec/wasm/machine.h"
 
 bool __real_wasm_run(struct wasm_machine *m, uint64_t until, bool exactly);
@@ -34,4 +35,15 @@ void __wrap_dsdn_answer_head(const struct dsdn_answer *answer, uint8_t out[DSDN_
     struct dsdn_answer less = *answer;
     less.store_len = 0;
     __real_dsdn_answer_head(&less, out);
+}
+
+__typeof__(dsdn_vm_commit) __real_dsdn_vm_commit, __wrap_dsdn_vm_commit;
+
+/* For test_auctions.sh: it commits to a false output of a Linux program whose input begins with "lie". */
+int __wrap_dsdn_vm_commit(struct dsdn_view image, struct dsdn_view input, const struct dsdn_vm_result *result, struct dsdn_vm_commitment *out,
+                          struct dsdn_answer *answer, struct dsdn_error *error)
+{
+    int rc = __real_dsdn_vm_commit(image, input, result, out, answer, error);
+    if (!rc && input.len >= 3 && memcmp(input.bytes, "lie", 3) == 0) out->output_hash[0] ^= 1;
+    return rc;
 }
