@@ -11,6 +11,7 @@ int write_product(const struct options *o, struct dsdn *client, const struct dsd
     const struct product_result *p = client_product_of(r);
     uint8_t *file;
     size_t len;
+    if (o->store_after || o->wasi.data) return dsdn_fail(error, DSDN_E_USAGE, "--store-after and --data are for WebAssembly; this is a matrix product");
     client_product_describe(answer_details(), p);
     if (p->proof_len) return client_product_reject(client, p, o->refute, answer_details(), error);
     int rc = client_matrix_format(o->output, p->rows, p->columns, r->output, &file, &len, error);

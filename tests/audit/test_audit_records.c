@@ -48,6 +48,9 @@ static void test_each_type(void **state)
          "paid_out/unbonding_end slashed/SlashEvidenceSubmitted/4499999999 paid_out/unbonding_end "
          "slashed/SlashEvidenceSubmitted/3324999999 paid_out/unbonding_end"},
         {"result-challenged", "slash,compute_challenge", "opened/ChallengeOpened slashed/turn_end/5000000000 closed/turn_end"},
+        {"v5-task-vote", "compute_challenge",
+         "vote_opened/TaskChallenged vote_closed/task_vote_end vote_opened/TaskChallenged vote_closed/task_vote_end"},
+        {"v5-matrix", "compute_challenge", "refuted/EntryRefuted"},
         {"paid-work", "self_dealing", "refused/ClaimSubmitted"},
         {"delete-request", "user_delete", "requested/DeleteRequested requested/DeleteRequested"},
         {"checkpoint-declared", "da_sync", "reached/batch reached/batch"},

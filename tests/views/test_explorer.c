@@ -15,6 +15,7 @@
 #include "views/account.h"
 #include "views/address.h"
 #include "views/explorer/explorer.h"
+#include "views/market/market.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -452,10 +453,82 @@ static void test_refusals(void **unused)
     close_fixture();
 }
 
+/* ---- the market ---- */
+
+static void assert_members(const json_t *object, const char *expected)
+{
+    json_t *members = json_loads(expected, 0, NULL), *value;
+    const char *key;
+    assert_non_null(members);
+    json_object_foreach(members, key, value)
+        if (!json_equal(json_object_get(object, key), value)) fail_msg("%s is wrong in %s", key, json_dumps(object, 0));
+    json_decref(members);
+}
+
+static void test_market_figures_of_auctions(void **unused)
+{
+    (void)unused;
+    play("v5-auction"); /* the first winner stalls; the second is paid 10 tokens */
+    assert_members(json_object_get(ask("market", NULL), "figures"),
+                   "{\"auctions\": 1, \"auctions_open\": 0, \"auctions_awarded\": 1, \"auctions_completed\": 1, \"dispute_bps\": 0, "
+                   "\"volume\": \"1000000000\", \"customers\": 1, \"repeat_customers\": 0, \"models\": 1, \"inferences\": 0, \"workers\": 2}");
+    json_t *workers = ask_all("workers", NULL, NULL), *best = json_array_get(workers, 0);
+    assert_members(best, "{\"reputation\": 5238, \"results\": 1, \"success_bps\": 10000, \"attestation\": null}"); /* 110 / 210 */
+    assert_members(json_array_get(workers, 1), "{\"reputation\": 4173, \"results\": 0, \"success_bps\": 0}");        /* 100 / 239.6 */
+    assert_int_equal(json_array_size(ask_all("workers", text_of(best, "operator"), NULL)), 1);
+    assert_members(json_array_get(json_object_get(ask("search", "DIGITS"), "results"), 0), "{\"kind\": \"market\", \"name\": \"digits\"}");
+    close_fixture();
+
+    play("v5-task-vote");
+    assert_members(json_object_get(ask("market", NULL), "figures"), "{\"auctions_disputed\": 1, \"dispute_bps\": 10000}");
+    close_fixture();
+}
+
+static void test_market_lists(void **unused)
+{
+    (void)unused;
+    open_fixture("v5-book");
+    assert_true(next_batch());
+    assert_members(json_array_get(ask_all("book", NULL, NULL), 0), "{\"side\": \"offer\", \"tier\": \"gold\", \"slots\": 1, \"price\": \"100000000\"}");
+    assert_members(json_object_get(ask("market", NULL), "figures"), "{\"offers\": 1, \"offered_slots\": 1, \"orders\": 0, \"contracts_running\": 1}");
+    while (next_batch()) {}
+    assert_members(json_array_get(ask_all("contracts", NULL, NULL), 0), "{\"state\": \"breached\", \"windows\": 8, \"failed\": 5, \"earned\": \"56250000\"}");
+    assert_members(json_object_get(ask("market", NULL), "figures"), "{\"offers\": 0, \"contracts_breached\": 1, \"volume\": \"56250000\"}");
+    assert_int_equal(refusal("book", "<x>"), DSDN_E_USAGE);
+    close_fixture();
+
+    play("v3-gas-offers");
+    assert_int_equal(refusal("market", NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(refusal("workers", NULL), DSDN_E_NOT_FOUND);
+    close_fixture();
+}
+
+static void test_market_pages_follow_each_other(void **unused)
+{
+    (void)unused;
+    play("v5-auction");
+    json_t *all = ask_all("workers", NULL, NULL);
+    for (uint64_t cursor = 0; cursor < 3; cursor++) {
+        struct dsdn_text t;
+        dsdn_text_init(&t, 1 << 16, 0);
+        dsdn_text_open(&t, '{');
+        must(market_put_list(&t, &(struct market_query){state(), dsdn_head(state())->time_ms, MARKET_WORKERS, .cursor = cursor, .page = 1}, &error));
+        dsdn_text_close(&t, '}');
+        json_t *page = json_loads(t.bytes, 0, NULL), *list = json_object_get(page, "list");
+        assert_int_equal(json_array_size(list), cursor < 2);
+        assert_true(cursor == 2 || json_equal(json_array_get(list, 0), json_array_get(all, cursor)));
+        assert_members(page, cursor ? "{\"next\": null}" : "{\"next\": 1}");
+        json_decref(page);
+        dsdn_text_free(&t);
+    }
+    close_fixture();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
                                        cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
-                                       cmocka_unit_test(test_refusals)};
+                                       cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
+                                       cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
