@@ -21,7 +21,8 @@ add_account operator 2000
 install -d -m 700 node
 key[node]=$(dsdn key node/key)
 init_options+=(--account "${key[node]}=50")
-start_network 0 --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter contract_hour_ms=3600000 --parameter challenge_ms=3600000 \
+add_account founder 10
+start_network 0 --founder "${key[founder]}" --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter contract_hour_ms=3600000 --parameter challenge_ms=3600000 \
     --parameter challenge_max_ms=3600000 --parameter task_vote_ms=3600000 --parameter answer_ms=3600000 --parameter bid_ms=5000
 succeeds dsdn keys import buyer.key
 succeeds dsdn init --genesis genesis.json --coordinator "$http" --da "$url" --token-file token.read
@@ -123,5 +124,14 @@ refuses 3 "instead of 133.  \`dsdn result ${wrong:0:16} --refute\`" dsdn result 
 ends 3 dsdn result "$wrong" --refute --json
 jq -e '.details | .refuted and .matrix.wrong_row == 1 and .matrix.wrong_column == 1' out >/dev/null || fail "not refuted: $(cat out)"
 refuses 6 "proven false" dsdn result "$wrong"
-[ -z "${KEEP_LOG:-}" ] || cp -r coordinator/log "$KEEP_LOG"
+
+# ---- a market for listed accounts ----
+list_only() {
+    local height
+    height=$(fetch "$http/metrics" | sed -n 's/^dsdn_log_head //p')
+    send founder '[{"type":"ParamChanged","version":1,"payload":{"key":"market_listed","old_value":"0","new_value":"1","effective":"'$((height + 30))'"}}]' >out 2>&1
+}
+await list_only || fail "the parameter does not change: $(cat out)"
+serves workers '.code == "MARKET_UNLISTED"'
+refuses 1 "MARKET_UNLISTED" dsdn market order 1 --hours 1 --price 1 --expires 60 --yes
 finish
