@@ -123,8 +123,9 @@ static double float_of(uint64_t bits, uint32_t width)
 
 static double value_at(const struct npy *npy, const uint8_t *bytes)
 {
-    uint64_t bits = 0, sign = UINT64_C(1) << (8 * npy->width - 1);
+    uint64_t bits = 0, sign = 0x80;
     for (uint32_t i = 0; i < npy->width; i++) bits = bits << 8 | bytes[npy->big_endian ? i : npy->width - 1 - i];
+    for (uint32_t i = 1; i < npy->width; i++) sign <<= 8;
     if (npy->type == 'f') return float_of(bits, npy->width);
     return npy->type == 'i' ? (double)(int64_t)((bits ^ sign) - sign) : (double)bits;
 }
@@ -182,7 +183,7 @@ static int read_row(const struct reader *r, size_t line, const uint8_t *at, cons
         if ((at == end || *at == '#') && !expected) return DSDN_OK;
         if (*cnt == SIDE_MAX) return too_large(r, "columns");
         for (; at < end && !is_blank(*at) && *at != ',' && *at != '#'; at++, len++)
-            if (len < NUMBER_MAX) text[len] = *at > ' ' && *at <= '~' ? (char)*at : '?';
+            if (len < NUMBER_MAX) text[len] = (char)(*at > ' ' && *at <= '~' ? *at : '?');
         text[len < NUMBER_MAX ? len : NUMBER_MAX] = 0;
         const char *flaw = !len ? "is empty" : len > NUMBER_MAX ? "is too long" : read_entry(text, &row[*cnt]);
         if (flaw) return MALFORMED(r, "line %zu, entry %u, \"%s\", %s", line, *cnt + 1, text, flaw);
