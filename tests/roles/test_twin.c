@@ -1,8 +1,9 @@
 /* test_twin.c: the engine against the naive twin (tests/twin): random logs, the same verdicts and the same
  * rows after every batch, invariants after every event.  docs/contributing/testing.md.
  *
- * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0, and a sixth 4.0.0
- * DSDN_TWIN_SEED   seed of the first (1); 2^32 is added for 3.0.0 and 2^33 for 4.0.0; from there on only such logs are played
+ * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0, a sixth 4.0.0, and
+ *                  a twenty-fifth 5.0.0
+ * DSDN_TWIN_SEED   seed of the first (1); 2^32, 2^33 and 2^34 are added for 3.0.0 to 5.0.0; from there on only such logs are played
  * DSDN_TWIN_PRINT  a seed: print that one log instead, event by event */
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,7 @@ enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
 enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0 */
 enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
-enum { SHARE_V4 = 6 };
+enum { SHARE_V4 = 6, SHARE_V5 = 25 };
 
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
@@ -69,7 +70,7 @@ static bool told(uint16_t number)
 
 static const char *const sights[SIGHTS][2] = {
 #define X(name, doc) {#name, doc},
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X)
 #undef X
 };
 
@@ -83,6 +84,7 @@ static void print_coverage(const struct coverage *c)
            (unsigned long long)c->invalid, (unsigned long long)c->events, (unsigned long long)c->deadlines,
            (unsigned long long)c->takeovers, (unsigned long long)c->next_epochs);
     printf("under   %-28s %10llu\n", "4.0.0", (unsigned long long)c->events_v4);
+    printf("under   %-28s %10llu\n", "5.0.0", (unsigned long long)c->events_v5);
     for (unsigned i = 0; i < OUTCOMES; i++)
         printf("outcome %-28s %10llu\n", twin_outcome_name(i), (unsigned long long)c->outcomes[i]);
     for (unsigned i = 0; dsdn_catalogue.codes[i].name; i++)
@@ -126,13 +128,13 @@ static bool covered(const struct coverage *c, unsigned major)
             missing++, print_error("code %s never occurred\n", dsdn_catalogue.codes[i].name);
     for (unsigned i = 0; i < events->event_cnt; i++)
         if (told(events->events[i].type) && !c->applied[i] && events->events[i].author != DSDN_AUTHOR_NONE &&
-            (major == 4 ? events->events[i].since == version : events->events[i].since <= version))
+            (major >= 4 ? events->events[i].since == version : events->events[i].since <= version))
             missing++, print_error("event %s was never applied\n", events->events[i].name);
     for (unsigned i = 0; dsdn_catalogue.deadlines[i].name; i++)
         if (told(dsdn_catalogue.deadlines[i].kind) && !c->fired[i] &&
             major_of(dsdn_catalogue.deadlines[i].kind, dsdn_catalogue.deadlines[i].name) == major)
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
-    static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, SIGHTS};
+    static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, FIRST_SIGHT_V5, SIGHTS};
     unsigned end = major == 3 && c->logs < RARE_FROM ? FIRST_RARE_SIGHT : first_sights[major + 1];
     for (unsigned i = first_sights[major]; i < end; i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
@@ -143,7 +145,8 @@ static bool covered(const struct coverage *c, unsigned major)
 
 static void play_all(uint64_t first, uint64_t logs)
 {
-    unsigned major = first >= first_seed_v4 ? 4 : first >= first_seed_v3 ? 3 : 2;
+    unsigned major = first >= first_seed_v5 ? 5 : first >= first_seed_v4 ? 4 : first >= first_seed_v3 ? 3 : 2;
+    static const unsigned shares[] = {[2] = 1, SHARE_V3, SHARE_V4, SHARE_V5};
     uint64_t wrong = 0;
     struct coverage sum = {0};
     struct timespec begin, end;
@@ -164,7 +167,7 @@ static void play_all(uint64_t first, uint64_t logs)
     printf("%.1f s, %.0f logs a second\n", seconds, (double)sum.logs / seconds);
     fflush(stdout);
     assert_int_equal(wrong, 0);
-    if (sum.logs >= COVERED_FROM / (major == 4 ? SHARE_V4 : major == 3 ? SHARE_V3 : 1)) assert_true(covered(&sum, major));
+    if (sum.logs >= COVERED_FROM / shares[major]) assert_true(covered(&sum, major));
 }
 
 static void engine_and_twin_agree(void **state)
@@ -185,6 +188,13 @@ static void they_agree_under_protocol_4(void **state)
     (void)state;
     uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V4;
     if (first < first_seed_v3 && logs) play_all(first_seed_v4 + first, logs);
+}
+
+static void they_agree_under_protocol_5(void **state)
+{
+    (void)state;
+    uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V5;
+    if (first < first_seed_v3 && logs) play_all(first_seed_v5 + first, logs);
 }
 
 /* The comparison sees a number, a hash, a set and a row that differ. */
@@ -279,6 +289,7 @@ int main(void)
         cmocka_unit_test(engine_and_twin_agree),
         cmocka_unit_test(they_agree_under_protocol_3),
         cmocka_unit_test(they_agree_under_protocol_4),
+        cmocka_unit_test(they_agree_under_protocol_5),
         cmocka_unit_test(differences_are_seen),
         cmocka_unit_test(rows_are_missed),
         cmocka_unit_test(logs_are_shrunk),

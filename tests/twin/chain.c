@@ -77,7 +77,8 @@ void settle_chain(struct twin *t)
     set(supply(t), "held",
         column_sum(t, "lease", "funds") + column_sum(t, "workload", "escrow") +
             column_sum(t, "receipt", "reward") + column_sum(t, "game", "bond") + column_sum(t, "pot", "funds") +
-            column_sum(t, "proposal", "deposit") + get(supply(t), "shared"));
+            column_sum(t, "proposal", "deposit") + column_sum(t, "quote", "escrow") + column_sum(t, "contract", "escrow") +
+            column_sum(t, "auction", "bond") + column_sum(t, "task_dispute", "bond") + get(supply(t), "shared"));
 }
 
 void genesis_chain(struct twin *t)

@@ -1,5 +1,5 @@
 /* chunk.c: reducers.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];
 static const uint64_t chunk_max = 1ull << 26;
@@ -62,6 +62,11 @@ void settle(struct twin *t)
     settle_rent(t);
     if (v3(t)) settle_declared(t);
     if (v3(t)) settle_pots(t);
+    if (v5(t)) {
+        settle_sellers(t);
+        settle_leads(t);
+        settle_miners(t);
+    }
     settle_chain(t);
 }
 

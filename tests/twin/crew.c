@@ -1,5 +1,5 @@
 /* crew.c: the nodes of a redundant workload under protocol 3.0.0: their draw, their seals and their seats. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v5.h"
 
 enum { ASSIGNED_TO_NODE = 1, WEB_ASSEMBLY = 1, VIRTUAL_MACHINE };
 enum { DEMOTED_BYTES = 192 };
@@ -38,7 +38,7 @@ static uint64_t demotions(const struct fact *workload, const struct fact *node)
     return n;
 }
 
-static bool have_same_owner(struct twin *t, const uint8_t *a, const uint8_t *b)
+bool have_same_owner(struct twin *t, const uint8_t *a, const uint8_t *b)
 {
     return same(a, b) || affinity_of(t, a, b) & 1;
 }

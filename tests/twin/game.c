@@ -1,5 +1,5 @@
 /* game.c: games.md: results that somebody doubts, and workloads that several nodes compute. */
-#include "tests/twin/rules_v3.h"
+#include "tests/twin/rules_v5.h"
 
 #include <stdlib.h>
 
@@ -307,6 +307,8 @@ verdict challenge_opened(struct twin *t)
     const struct fact *execution = facts_by_id(&t->facts, "execution", bytes(t, "workload"));
     uint64_t bond = number(t, "bond");
     if (!execution || get(execution, "until_ms") == 0) return unmet("RESULT_FINAL");
+    struct fact *workload = facts_by_id(&t->facts, "workload", bytes(t, "workload"));
+    if (get(workload, "kind") != WEB_ASSEMBLY) return unmet("WORKLOAD_KIND");
     if (asset(t, "bond") != 0) return unmet("ASSET_UNKNOWN");
     if (bond != setting(t, "challenge_bond")) return unmet("GAME_BOND");
     if (bond > twin_spendable(t, t->now, t->author)) return unmet("BALANCE_TOO_LOW");
@@ -314,6 +316,7 @@ verdict challenge_opened(struct twin *t)
     put_bytes(game, "workload", bytes(t, "workload"), 32);
     put_bytes(game, "challenger", t->author, 32);
     set(game, "bond", bond);
+    if (get(workload, "pricing") == BY_AUCTION) set(workload, "challenged", 1);
     less(account_of(t, t->author), "balance", bond);
     defence_begins(t, game);
     return OK;

@@ -13,14 +13,18 @@ static const char *const answers[] = {"CheckpointDeclared", "SlashEvidenceSubmit
                                       "OptimisticReceiptPublished", "ClaimSubmitted", "RentCollected", "ReplicaAdded",
                                       "ReplicaRemoved", "ReplicaHealed", "UsageProofSubmitted", "ExecutionCommitted",
                                       "RedundantResultPosted", "WorkloadFailed", "PieceRebuildFailed", "ReplicaReleased",
-                                      "ValidatorReported", "UnjailRequested", "SubsidyMetricsSubmitted", NULL};
+                                      "ValidatorReported", "UnjailRequested", "SubsidyMetricsSubmitted", "ContractCollected",
+                                      "DisputeVoteCast", "EntryRefuted", "ResultHeld", "BenchResultSubmitted", "BenchOpened", NULL};
 static const char *const routines[] = {"AuditRecordPosted", "WormSegmentSealed", "QuorumValidatorSetDeclared",
                                        "DisputeOpened", "DisputeResolved", "FallbackActivated", "FallbackDeactivated",
                                        "NodeTlsRotated", "NodeHeartbeat", "NodeStatusSet", "ReplicaMissingReported",
-                                       "WorkerDeclared", "RewardCollected", "SequencerDismissed", NULL};
+                                       "WorkerDeclared", "RewardCollected", "SequencerDismissed", "OfferPosted", "QuoteCancelled",
+                                       "BidPlaced", "AttestationSubmitted", "MinerWeightSubmitted", NULL};
 static const char *const governance[] = {"ParamChanged", "UpgradeScheduled", "UpgradeCancelled", "ProposalSubmitted",
                                          "VoteCast", "ProposalVetoed", "GovernanceModeChanged", "EmergencyActionTaken",
-                                         "TreasurySpent", "SubsidyExtended", NULL};
+                                         "TreasurySpent", "SubsidyExtended", "PointerBlocked", "PointerUnblocked", "WhitelistUpdated", NULL};
+static const char *const costly[] = {"OfferPosted", "OrderPosted", "ManifestDeclared", "PointerBlocked", "PointerUnblocked",
+                                     "EntryRefuted", NULL};
 
 /* ---- the events of a bundle ---- */
 
@@ -49,6 +53,8 @@ static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
     if (dsdn_frame_next(bundle->events, &e->next, end, &e->frame, NULL)) abort();
     e->desc = &dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, e->frame.type)];
     e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : is(e, "ProposalSubmitted") ? 50000 : 5000;
+    if (is_among(e, costly)) e->gas = 20000;
+    if (is(e, "TaskChallenged") || is(e, "BenchOpened")) e->gas = 200000;
     e->gas += BYTE_GAS * (uint64_t)(e->next - start);
     return true;
 }

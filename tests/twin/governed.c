@@ -19,9 +19,11 @@ uint64_t twin_mode(struct twin *t)
 enum governed_class class_of(const char *event, const struct said *said)
 {
     static const char *const ordinary[] = {"ParamChanged",  "UpgradeScheduled", "DisputeResolved",
-                                           "TreasurySpent", "SubsidyExtended",  "GovernanceModeChanged", NULL};
+                                           "TreasurySpent", "SubsidyExtended",  "GovernanceModeChanged",
+                                           "WhitelistUpdated", NULL};
     static const char *const urgent[] = {"EmergencyActionTaken", "UpgradeCancelled",    "NodeStatusSet",
-                                         "FallbackActivated",    "FallbackDeactivated", NULL};
+                                         "FallbackActivated",    "FallbackDeactivated", "PointerBlocked",
+                                         "PointerUnblocked",     NULL};
     if (strcmp(event, "ParamChanged") == 0 && said_is(said, "key", "deadline_budget") &&
         (int64_t)said_number(said, "new_value") > (int64_t)said_number(said, "old_value"))
         return URGENT;
@@ -95,6 +97,7 @@ verdict early_checks(struct twin *t, const struct dsdn_event_desc *event, const 
                   {"GovernanceModeChanged", governance_mode_changed},
                   {"EmergencyActionTaken", emergency_action_taken},
                   {"TreasurySpent", treasury_spent}};
+    if (strncmp(event->name, "Pointer", 7) == 0 && said_field(action, "entries")->count == 0) return unmet("PROPOSAL_ACTION");
     struct said own = t->said;
     verdict v = OK;
     t->said = *action;

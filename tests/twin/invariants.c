@@ -10,7 +10,7 @@ __extension__ typedef unsigned __int128 wide;
 /* What is promised and not paid yet. */
 static uint64_t held_by_rows(const struct dsdn_state *s, const struct dsdn_row_supply *supply)
 {
-    uint64_t held = supply->shared;
+    uint64_t held = supply->shared + held_by_market(s);
     for (EACH(s, dsdn_TABLE_lease, row)) held += dsdn_lease_at(s, row)->funds;
     for (EACH(s, dsdn_TABLE_workload, row)) held += dsdn_workload_at(s, row)->escrow;
     for (EACH(s, dsdn_TABLE_receipt, row)) held += dsdn_receipt_at(s, row)->reward;
@@ -377,17 +377,18 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     bool migrated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s) && !v->was_v3;
     v->was_v3 |= migrated;
     if (step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s)) protection_holds(v, s, step); /* the reserve may change */
-    bool activated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v4(s) && !v->was_v4;
-    v->was_v4 |= activated;
+    bool activated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v4(s) && v->version != dsdn_head(s)->version;
+    if (step->kind == DSDN_STEP_SCHEDULE) v->version = dsdn_head(s)->version;
     if (activated && v->balances && !v->charged && v->balances != digest_of_balances(s))
-        announced = BROKEN(v, "the activation of 4.0.0 moved tokens");
-    if (step->kind == DSDN_STEP_HEAD && !v->was_v4) v->balances = digest_of_balances(s);
+        announced = BROKEN(v, "the activation of 4.0.0 or 5.0.0 moved tokens");
+    if (step->kind == DSDN_STEP_HEAD && !dsdn_state_v5(s)) v->balances = digest_of_balances(s);
     migrated |= activated;
     if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
     if (announced && supply_conserved(v, s) && unbonding_has_deadlines(v, s) && replicas_fine(v, s) &&
         replicas_have_deadlines(v, s) && chunks_fine(v, s) && zones_fine(v, s) && leases_fine(v, s) &&
         paid_work_has_deadlines(v, s) && (!dsdn_state_v4(s) || invariants_v4(v, s, step)) &&
+        (!dsdn_state_v5(s) || invariants_v5(v, s, step)) &&
         (dsdn_state_v3(s) ? invariants_v3(v, s, step)
                           : step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
         return;

@@ -24,6 +24,10 @@ bool invariants_v3(struct invariants *v, const struct dsdn_state *s, const struc
 bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
 /* invariants_v4 checks what holds only under protocol 4.0.0. */
 bool invariants_v4(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* invariants_v5 checks what holds only under protocol 5.0.0. */
+bool invariants_v5(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* The escrow and bonds in the tables that 5.0.0 brought. */
+uint64_t held_by_market(const struct dsdn_state *s);
 /* A number that changes with any balance, stake or withdrawal, and with the treasury. */
 uint64_t digest_of_balances(const struct dsdn_state *s);
 

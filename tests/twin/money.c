@@ -1,5 +1,5 @@
 /* money.c: v4-money.md: supply, issuance, days, the treasury and faucets. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 enum { MONTH_DAYS = 30, YEAR_DAYS = 365 };
 
@@ -53,6 +53,7 @@ uint64_t issuance(struct twin *t, uint64_t power, uint64_t length_ms)
     if (pool && units > left) saw(t, POOL_EXHAUSTED);
     units = smaller(units, left);
     if (units) saw(t, model == 1 ? ISSUED_BY_TIME : years ? ISSUED_IN_LATER_YEAR : ISSUED_BY_POWER);
+    miners_earn(t, basis_points(units, setting(t, "miner_bps")));
     return units - basis_points(units, setting(t, "miner_bps"));
 }
 

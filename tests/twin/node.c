@@ -1,5 +1,5 @@
 /* node.c: reducers.md, "Nodes". */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];
 static const uint64_t without_end = UINT64_MAX;
@@ -303,7 +303,7 @@ verdict node_heartbeat(struct twin *t)
     if (v && !excused) return v;
     if (excused) saw(t, BANNED_HEARD);
     uint64_t last = get(node, "last_seen_ms");
-    if (last != 0 && t->now - last < setting(t, "heartbeat_min_interval_ms")) return LIMIT;
+    if (last != 0 && t->now - last < setting(t, "heartbeat_min_interval_ms") && !unheard_contract(t, t->author)) return LIMIT;
     set(node, "last_seen_ms", t->now);
     set(node, "heard_outage_ms", get(head(t), "outage_ms"));
     set(node, "last_seen_height", t->origin.height);
@@ -312,6 +312,7 @@ verdict node_heartbeat(struct twin *t)
     set(row, "applied_seq", number(t, "applied_seq"));
     put_bytes(row, "applied_root", bytes(t, "applied_root"), 32);
     service_heard(t, node);
+    contracts_heard(t, node->key.bytes);
     return OK;
 }
 

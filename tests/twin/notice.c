@@ -144,7 +144,8 @@ verdict param_changed_v3(struct twin *t)
     if (!known && !is_operator_parameter(bytes(t, "key"), len)) return unmet("PARAMETER_UNKNOWN");
     char name[49] = {0};
     memcpy(name, bytes(t, "key"), len);
-    if (strcmp(name, "day_ms") == 0 || strcmp(name, "governance_start") == 0) return unmet("PARAMETER_FIXED");
+    if (strcmp(name, "day_ms") == 0 || strcmp(name, "governance_start") == 0 || strcmp(name, "contract_hour_ms") == 0)
+        return unmet("PARAMETER_FIXED");
     uint64_t effective = number(t, "effective");
     int64_t value = (int64_t)number(t, "new_value");
     if (under_proposal(t)) effective = larger(effective, height_now(t) + (is_waived(t, name) ? 0 : notice_of(t, name, (uint64_t)value)));

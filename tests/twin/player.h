@@ -134,10 +134,11 @@ struct invariants {
     uint64_t first_ordinal; /* of the batch */
     uint64_t genesis_supply;
     /* for protocol 4.0.0, as they were after the step before */
-    bool was_v4;
+    uint64_t version;
     uint64_t balances, rewards_minted, subsidy_minted, mode;
     uint8_t statuses[PROPOSALS_WATCHED]; /* of proposals, by number */
     bool charged;                        /* the batch has direct bundles, whose fees are taken before an activation */
+    uint64_t storage;                    /* under 5.0.0, a digest of objects, chunks, replicas and leases */
     struct protected_replica protected[PROTECTED_MOST];
     uint32_t protected_cnt;
     uint64_t fired[64]; /* deadlines, by place in the catalogue's list of kinds */

@@ -1,5 +1,5 @@
 /* receipt.c: paid-work.md, "Receipts" and "The validators' part": from what is owed to what is paid. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];
 enum { OPEN, SIGNED, CLAIMABLE, CLAIMED, PAID };
@@ -239,11 +239,18 @@ static bool shown(struct twin *t, const struct fact *receipt)
 static void pay_receipt(struct twin *t, struct fact *receipt)
 {
     uint64_t reward = get(receipt, "reward");
-    uint64_t own = (uint64_t)((wide)reward * 7 / 10), shared = (uint64_t)((wide)reward * 2 / 10);
+    bool market = get(receipt, "market");
+    uint64_t own = scaled(reward, market ? 85 : 70, 100), shared = scaled(reward, market ? 10 : 20, 100);
     struct fact *earning = facts_by_id(&t->facts, "earning", get_bytes(receipt, "node"));
     more(account_of(t, get_bytes(receipt, "payee")), "balance", own);
     more(supply(t), "shared", shared);
-    more(supply(t), "treasury", reward - own - shared - sequencer_rewarded(t, reward));
+    more(supply(t), "treasury", reward - own - shared - (market ? 0 : sequencer_rewarded(t, reward)));
+    if (market) {
+        burn(t, reward - own - shared);
+        reputation_adds(t, get_bytes(receipt, "node"), "good", reward);
+        saw(t, MARKET_PAID);
+    }
+    royalty_paid(t, receipt);
     if (is_pooled(receipt)) saw(t, POT_PAID);
     set(receipt, "state", PAID);
     set(receipt, "paid", reward);
@@ -287,6 +294,7 @@ verdict claim_submitted(struct twin *t)
     if (get(receipt, "kind") == STORAGE) saw(t, same(get_bytes(receipt, "chunk"), nobody) ? NOTHING_DRAWN : BLOCK_SHOWN);
     const struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(receipt, "workload"));
     uint64_t due = clock_after(t, "challenge_ms"), until = execution ? get(execution, "until_ms") : 0;
+    if (awaits_keepers(t, get_bytes(receipt, "workload"))) until = 0;
     bool disputable = v3(t) && (until || game_about(t, get_bytes(receipt, "workload")));
     if (get(receipt, "kind") == STORAGE || (get(receipt, "agreed") && !disputable)) {
         pay_receipt(t, receipt);
@@ -301,7 +309,18 @@ void claim_end(struct twin *t, const uint8_t *subject)
 {
     struct fact *receipt = facts_by_id(&t->facts, "receipt", subject);
     if (!receipt || get(receipt, "state") != CLAIMED) return;
-    if (game_about(t, get_bytes(receipt, "workload"))) {
+    const struct fact *vote = facts_by_id(&t->facts, "task_dispute", get_bytes(receipt, "workload"));
+    if (vote) {
+        claim_waits(t, receipt, larger(get(vote, "closes_ms"), clock_now(t) + 1));
+        return;
+    }
+    const uint8_t *workload = get_bytes(receipt, "workload");
+    uint64_t until = get(row_of(t, "execution", workload), "until_ms");
+    if (awaits_keepers(t, workload) || (facts_by_id(&t->facts, "matrix_task", workload) && until > clock_now(t))) {
+        claim_waits(t, receipt, awaits_keepers(t, workload) ? clock_after(t, "challenge_ms") : until);
+        return;
+    }
+    if (game_about(t, workload)) {
         saw(t, CLAIM_HELD);
         claim_waits(t, receipt, clock_after(t, "turn_ms"));
         return;

@@ -126,6 +126,7 @@ enum deadline_kind {
     ABSENCE_END = 0x0128,
     ANSWER_END = 0x0201,
     ABANDON_END = 0x0220,
+    BLOCK_END = 0x0238,
     CEREMONY_END = 0x0503,
     RECEIPT_DRAW = 0x0601,
     LEASE_LOOK,
@@ -147,6 +148,15 @@ enum deadline_kind {
     WORK_DUE,
     RESULT_FINAL,
     SEALS_DUE = 0x0B21,
+    AUCTION_CLOSE = 0x0E20,
+    TASK_VOTE_END,
+    QUOTE_END = 0x0E28,
+    CONTRACT_END,
+    CONTRACT_GONE,
+    KEEPERS_DRAW = 0x0E30,
+    KEEPERS_DUE,
+    BENCH_STEP = 0x0E38,
+    MINER_LAPSE,
     DEADLINE_KINDS
 };
 typedef void effect(struct twin *t, const uint8_t *subject);

@@ -1,5 +1,5 @@
 /* twin.c: what happens to a batch around its events: docs/formats/state.md, "Applying a batch". */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -95,6 +95,26 @@ static const struct {
     {"FaucetDispensed", faucet_dispensed},
     {"SubsidyMetricsSubmitted", subsidy_metrics_submitted},
     {"SubsidyExtended", subsidy_extended},
+    {"BidPlaced", bid_placed},
+    {"ModelPublished", model_published},
+    {"TaskChallenged", task_challenged},
+    {"DisputeVoteCast", dispute_vote_cast},
+    {"ResultHeld", result_held},
+    {"EntryRefuted", entry_refuted},
+    {"AttestationSubmitted", attestation_submitted},
+    {"WhitelistUpdated", whitelist_updated},
+    {"BenchChallengeIssued", bench_challenge_issued},
+    {"BenchResultSubmitted", bench_result_submitted},
+    {"BenchOpened", bench_opened},
+    {"MinerWeightSubmitted", miner_weight_submitted},
+    {"OfferPosted", offer_posted},
+    {"OrderPosted", order_posted},
+    {"QuoteCancelled", quote_cancelled},
+    {"ContractCollected", contract_collected},
+    {"ContractCancelled", contract_cancelled},
+    {"ManifestDeclared", manifest_declared},
+    {"PointerBlocked", pointer_blocked},
+    {"PointerUnblocked", pointer_unblocked},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -133,6 +153,16 @@ static effect *const effects[DEADLINE_KINDS] = {
     [BALLOTS_REMOVAL] = ballots_removal,
     [SUBSIDY_DUE] = subsidy_due,
     [FAUCET_COOLDOWN_END] = faucet_cooldown_end,
+    [AUCTION_CLOSE] = auction_close,
+    [TASK_VOTE_END] = task_vote_end,
+    [KEEPERS_DRAW] = keepers_draw,
+    [KEEPERS_DUE] = keepers_due,
+    [BENCH_STEP] = bench_step,
+    [MINER_LAPSE] = miner_lapse,
+    [QUOTE_END] = quote_end,
+    [CONTRACT_END] = contract_end,
+    [CONTRACT_GONE] = contract_gone,
+    [BLOCK_END] = block_end,
 };
 
 static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0);
@@ -607,6 +637,7 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
         migrate(t);
     }
     if (v4(t) && version < version_4) saw(t, version == version_3 ? FROM_3 : SKIPPED_3);
+    if (v5(t) && version < version_5) saw(t, FROM_4);
     if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);
         saw(t, LOG_SILENT);

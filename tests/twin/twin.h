@@ -227,14 +227,46 @@ enum {
     X(SUBSIDY_CUT, "a subsidy was cut to the budget")                                                        \
     X(SUBSIDY_TAPERED, "a month had a subsidy below 70 %")                                                   \
     X(SUBSIDY_POSTPONED, "a pause postponed a subsidy")
+/* The same for protocol 5.0.0. */
+#define TWIN_SIGHTS_V5(X)                                                                                    \
+    X(FROM_4, "a network upgraded to 5.0.0")                                                                 \
+    X(OUTBID, "a bid replaced another")                                                                      \
+    X(DELIVERED_LATE, "a winner needed longer than it bid")                                                  \
+    X(AUCTION_REOPENED, "an auction had another round")                                                      \
+    X(WINNER_EXCUSED, "a winner was excused because an input was gone")                                      \
+    X(MARKET_PAID, "a receipt was paid with the market's split")                                             \
+    X(ROYALTY_PAID, "a model earned a royalty")                                                              \
+    X(REPUTATION_AGED, "a reputation was halved")                                                            \
+    X(VOTED_WRONG, "validators voted that a result is wrong")                                                \
+    X(VOTED_RIGHT, "validators voted that a result is right")                                                \
+    X(VOTE_TIED, "a vote about a result was tied")                                                           \
+    X(VOTE_UNATTENDED, "a vote about a result had no quorum")                                                \
+    X(LEFT_DUE, "a workload of a contract was left due")                                                     \
+    X(SCORE_DECIDED, "the score passed over the first candidate")                                            \
+    X(DOWNGRADED, "a node was downgraded")                                                                   \
+    X(HELD_BY_KEEPERS, "keepers confirmed a matrix result")                                                  \
+    X(HELD_BY_SUBMITTER, "the submitter confirmed a matrix result")                                          \
+    X(REFUTED_THRICE, "a refutation banned a node")                                                          \
+    X(BENCH_PASSED, "a benchmark was passed")                                                                \
+    X(BENCH_WRONG, "a benchmark had a wrong entry")                                                          \
+    X(BENCH_SLOW, "a benchmark took too long")                                                               \
+    X(BENCH_MISSED, "a benchmark was not answered")                                                          \
+    X(MINER_PAID, "tokens were minted for a miner")                                                          \
+    X(OFFER_MATCHED, "an offer met a waiting order")                                                         \
+    X(ORDER_MATCHED, "an order met a waiting offer")                                                         \
+    X(QUOTE_REMOVED, "a waiting offer or order could not trade, and was removed")                            \
+    X(CONTRACT_FULFILLED, "a contract was fulfilled")                                                        \
+    X(CONTRACT_BREACHED, "a contract was breached")                                                          \
+    X(MANIFEST_FLAGGED, "a manifest named a target whose block was simulated")
 enum sight {
 #define X(name, doc) name,
-    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X)
 #undef X
     SIGHTS,
     FIRST_SIGHT_V3 = FROM_1,
     FIRST_RARE_SIGHT = GATHER_CONTINUED, /* only long runs meet those of 3.0.0 from here on */
-    FIRST_SIGHT_V4 = FROM_3
+    FIRST_SIGHT_V4 = FROM_3,
+    FIRST_SIGHT_V5 = FROM_4
 };
 
 struct twin;
@@ -278,6 +310,8 @@ struct twin_figures {
     uint64_t windows, stored, earned;
 };
 struct twin_figures twin_figures(struct twin *t, const uint8_t node[32]);
+/* The weight that a miner must submit. */
+uint64_t twin_weight(struct twin *t, uint64_t now, const uint8_t node[32]);
 /* The nodes that placement chooses next for a chunk (at most 16); how many. */
 uint32_t twin_planned(struct twin *t, uint64_t now, const uint8_t chunk[32], uint8_t nodes[16][32]);
 /* The node to copy a chunk from; false when none has it. */

@@ -1,5 +1,5 @@
 /* wild.c: batches and bundles of wild logs. */
-#include "tests/twin/wild_v4.h"
+#include "tests/twin/wild_v5.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -388,7 +388,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     w->batch = b;
     w->room_used = 0;
     /* The scripts of 3.0.0 need a fair clock that runs: small steps of time, and an origin that keeps up. */
-    bool prompt = w->reaches_3 && (w->event_target == UINT32_MAX || (has_theme_v4(w) && !one_in(w, 6))) &&
+    bool prompt = w->reaches_3 && (w->event_target == UINT32_MAX || ((has_theme_v4(w) || w->reaches_5) && !one_in(w, 6))) &&
                   (w->theme == WILD_TENANTS || !one_in(w, 12));
     b->time_ms = w->now = next_time(w, prompt);
     if (head_number(w, "has_primary")) next_origin(w, b, prompt);
@@ -411,17 +411,18 @@ bool wild_next(struct wild *w, struct played_batch *b)
         return true;
     }
     if (takeover(w, b)) return true;
-    uint64_t events = one_in(w, 12) ? 0 : 2 + below(w, 9);
+    uint64_t events = one_in(w, 12) ? 0 : w->reaches_5 ? below(w, 4) : 2 + below(w, 9);
     move(w);
     change_terms(w);
     if (at_4(w)) wild_act(w);
+    if (at_5(w) && w->event_target != UINT32_MAX) wild_trade(w);
     if (one_in(w, parameter(w, "gas_price_min") ? 150 : 300)) say_much(w);
     for (uint32_t i = 0; i < (scripted ? 24 : events); i++) {
         w->room_used = 0;
         scripted = scripted && wild_script(w, &d, i == 0, &apart);
         if (!scripted && w->event_target == UINT32_MAX)
             w->event_target = w->event_cnt + 40 + (uint32_t)below(w, 70) + (w->paid && !w->reaches_3 ? 60 : 0) +
-                              (has_theme_v4(w) && w->theme != WILD_SUBSIDY ? 400 : 0);
+                              (w->reaches_5 || (has_theme_v4(w) && w->theme != WILD_SUBSIDY) ? 400 : 0);
         if (scripted && apart && i) break; /* the next batch begins with it */
         if (!scripted && one_in(w, 8)) {
             say_again(w);

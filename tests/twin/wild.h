@@ -46,6 +46,12 @@ enum wild_theme {
     WILD_DELEGATION,
     WILD_GOVERNANCE,
     WILD_SUBSIDY,
+    WILD_AUCTIONS, /* from here on, only in logs that reach protocol 5.0.0 */
+    WILD_BOOK,
+    WILD_MATRIX,
+    WILD_SCORES,
+    WILD_BLOCKLIST,
+    WILD_BENCHES,
     WILD_THEMES
 };
 
@@ -119,6 +125,7 @@ struct wild {
     uint32_t validator_cnt; /* of the genesis */
     uint32_t absent;        /* the validator that seldom reports; 0: none */
     bool reaches_5;         /* wild_v5.h */
+    uint32_t tuned_v5;      /* as tuned_v3 */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

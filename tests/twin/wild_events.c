@@ -156,6 +156,8 @@ static const uint16_t favourites[WILD_THEMES] = {
     [WILD_LEAVING] = NODE | STORE, [WILD_STRIPES] = STORE, [WILD_BACKLOG] = CHAIN, [WILD_TENANTS] = RENT,
     [WILD_REPORTS] = STAKE | FAULT, [WILD_DELEGATION] = STAKE | CHAIN, [WILD_GOVERNANCE] = GOVERN | SYSTEM,
     [WILD_SUBSIDY] = MONEY | RENT,
+    [WILD_AUCTIONS] = WORK, [WILD_BOOK] = NODE | CHAIN, [WILD_MATRIX] = WORK, [WILD_SCORES] = WORK | CHAIN,
+    [WILD_BLOCKLIST] = GOVERN | STORE, [WILD_BENCHES] = NODE,
 };
 
 void wild_empty(struct wild *w, struct draft *d, int event)
@@ -239,7 +241,7 @@ void wild_draft(struct wild *w, struct draft *d)
     bool paid = w->paid && at_2(w) && !one_in(w, 3);
     const struct making *m;
     bool newest = w->reaches_3 && one_in(w, !at_3(w) ? 200 : w->theme == WILD_WORK ? 16 : 5); /* too early, it spoils its batch */
-    bool fourth = w->reaches_4 && (!at_4(w) ? one_in(w, 200) : has_theme_v4(w) != one_in(w, 5));
+    bool fourth = w->reaches_4 && (!at_4(w) ? one_in(w, 200) : (has_theme_v4(w) || w->theme == WILD_BLOCKLIST) != one_in(w, 5));
     do m = fourth ? &makings_v4[below(w, MAKINGS_V4)] : newest ? &makings_v3[below(w, MAKINGS_V3)]
          : paid   ? &paid_makings[below(w, PAID_MAKINGS)] : &makings[below(w, MAKINGS)];
     while ((m->about && !is_there(w, m) && !one_in(w, 64)) ||

@@ -1,5 +1,5 @@
 /* wild_governance.c: proposals, votes and the events that they authorise. */
-#include "tests/twin/wild_v4.h"
+#include "tests/twin/wild_v5.h"
 
 enum { ACTION_MOST = 255 };
 
@@ -35,7 +35,7 @@ static void make_dispute_resolved(struct wild *w, struct draft *d)
 static void draft_action(struct wild *w, struct draft *d)
 {
 #define ACTION(event, make) {dsdn_EVENT_##event, make_##make}
-    static const struct {
+    static const struct action {
         int event;
         maker *make;
     } actions[] = {ACTION(param_changed, change_v4),
@@ -56,10 +56,13 @@ static void draft_action(struct wild *w, struct draft *d)
                    ACTION(fallback_activated, fallback_activated),
                    ACTION(fallback_deactivated, fallback_deactivated),
                    ACTION(transfer, transfer)};
+    static const struct action actions_v5[] = {ACTION(pointer_blocked, pointer_blocked), ACTION(pointer_blocked, pointer_blocked),
+                                               ACTION(pointer_unblocked, pointer_unblocked), ACTION(whitelist_updated, whitelist_updated)};
 #undef ACTION
     uint64_t i = below(w, sizeof actions / sizeof *actions);
-    wild_empty(w, d, actions[i].event);
-    actions[i].make(w, d);
+    const struct action *action = w->reaches_5 && !one_in(w, 4) ? &actions_v5[i % 4] : &actions[i];
+    wild_empty(w, d, action->event);
+    action->make(w, d);
     if (d->event == dsdn_EVENT_param_changed && one_in(w, 2)) EVENT_OF(d, param_changed)->effective = 0;
     if (one_in(w, 12)) wild_bend(w, d);
     if (!one_in(w, 24)) set_approvals(d, (struct dsdn_list){room(w, 1), 0, 0});

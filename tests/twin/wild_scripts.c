@@ -12,6 +12,7 @@ bool scene_fund(struct wild *w, struct draft *d, uint32_t i)
     e->beneficiary = id_of(NODES + i);
     e->role = i == 4 ? 2 : 1;
     e->amount.units = w->theme == WILD_UNBONDING ? 50000 : i == 4 ? 5000 : 2000;
+    if (w->reaches_5) e->amount.units += below(w, 20000);
     return head_number(w, "feature_level") != 0;
 }
 

@@ -1,7 +1,7 @@
 /* wild_scripts_v3.c: the scripts of logs that reach protocol 3.0.0.
  *
  * The upgrade may come at any point of a script, so every scene also plays under the earlier versions, or is silent there. */
-#include "tests/twin/wild_v3.h"
+#include "tests/twin/wild_v5.h"
 
 enum { ASSIGNED, LIVE, SUSPECT };
 
@@ -647,6 +647,10 @@ static const struct phase tenants[] = {NODES_READY,
 static const struct phase subsidy[] = {NODES_READY, STORED(22), THEN(scene_prove, 22), PAID_ROUND, PAID_ROUND, PAID_ROUND,
                                        PAID_ROUND,  PAID_ROUND, {0}};
 
+/* Protocol 5.0.0. */
+static const struct phase market[] = {NODES_READY,           THEN(scene_object, 1), ALSO(scene_factor, 4), ALSO(scene_offer, 12),
+                                      ALSO(scene_endow, 0), THEN(scene_refill, 2), THEN(scene_prove, 4),  {0}};
+
 /* The other themes have the script of the earlier versions. */
 const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
@@ -654,4 +658,6 @@ const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_RENT] = rent,        [WILD_WORK] = work,        [WILD_LEAVING] = leaving,  [WILD_STRIPES] = stripes,
     [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,  [WILD_OUTAGES] = outages,  [WILD_QUOTA] = quota,
     [WILD_SUBSIDY] = subsidy,  [WILD_REPORTS] = nodes_only, [WILD_GOVERNANCE] = nodes_only,
+    [WILD_AUCTIONS] = market,  [WILD_BOOK] = market,      [WILD_MATRIX] = market,    [WILD_SCORES] = market,
+    [WILD_BENCHES] = market,   [WILD_BLOCKLIST] = storage,
 };

@@ -181,7 +181,7 @@ static void act(struct wild *w, int event, maker *make)
 static void founders_tune(struct wild *w)
 {
     struct draft d;
-    if (w->first_version == 4 || !head_number(w, "founder_m")) return;
+    if (w->first_version >= 4 || !head_number(w, "founder_m")) return;
     for (uint32_t n = 0; n < 8 && w->tuned_v4 < CHOICES; n++, w->tuned_v4++) {
         w->room_used = 0;
         wild_tune(w, &d, choices[w->tuned_v4].name, choices[w->tuned_v4].values[below(w, 4)]);

@@ -12,7 +12,7 @@
 bool at_4(struct wild *w);
 static inline bool has_theme_v4(const struct wild *w)
 {
-    return w->theme >= WILD_REPORTS;
+    return w->theme >= WILD_REPORTS && w->theme <= WILD_SUBSIDY;
 }
 void wild_plan_v4(struct wild *w);
 /* wild_genesis_v4 adapts and extends the parameters of a genesis, and returns their new number. */

@@ -1,5 +1,5 @@
 /* wild_work.c: events of workloads. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v5.h"
 
 enum { QUEUED, ASSIGNED, DONE };
 
@@ -96,6 +96,8 @@ void make_worker_declared(struct wild *w, struct draft *d)
     e->cpu = one_in(w, 16) ? (uint16_t)below(w, 5) : UINT16_MAX;
     e->memory_mb = one_in(w, 16) ? 1u << below(w, 14) : UINT32_MAX;
     e->gpu = one_in(w, 16) ? (uint8_t)below(w, 3) : 3;
+    if (w->theme == WILD_BOOK && e->slots) e->slots *= 3;
+    if (w->theme == WILD_SCORES) e->cpu = (uint16_t)(1 + below(w, 24)), e->memory_mb = 1u << (10 + below(w, 8));
 }
 
 bool scene_offer(struct wild *w, struct draft *d, uint32_t i)
@@ -122,6 +124,7 @@ static void fill_result(struct wild *w, struct draft *d, const struct fact *work
     struct dsdn_ev_execution_committed *e = EVENT_OF(d, execution_committed);
     if (!by_its_node(w, d, workload, &e->workload)) return;
     wild_result(w, workload, e);
+    if (get(workload, "kind") == 4) fill_product(w, e);
     if (one_in(w, 24)) e->trace_root = get(workload, "kind") == 1 ? thing(w, "trace", 11) : thing(w, "trace", 0);
 }
 

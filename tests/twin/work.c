@@ -1,9 +1,7 @@
 /* work.c: paid-work.md, "Work": what is to be computed, by whom, and what it used. */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 static const uint8_t nobody[32];
-enum { QUEUED, ASSIGNED_TO_NODE, DONE, FAILED, CANCELLED };
-enum { WEB_ASSEMBLY = 1, VIRTUAL_MACHINE, GPU };
 enum { TRIES = 3 };
 static const uint64_t most_steps = 1ull << 35;
 
@@ -27,14 +25,14 @@ static bool shape_fits(struct twin *t)
 {
     uint64_t kind = number(t, "kind"), steps = number(t, "steps_max");
     bool program = !same(bytes(t, "program"), nobody);
-    if (kind == WEB_ASSEMBLY ? steps < 1 || steps > most_steps || !program : program)
+    if (kind == KIND_WASM ? steps < 1 || steps > most_steps || !program : program)
         return false;
     if (number(t, "cpu") == 0 || number(t, "memory_mb") == 0) return false;
-    return (number(t, "gpu") != 0) == (kind == GPU);
+    return (number(t, "gpu") != 0) == (kind == KIND_GPU);
 }
 
 /* The money that is left goes back to who put it there. */
-static void escrow_goes_back(struct twin *t, struct fact *workload)
+void escrow_goes_back(struct twin *t, struct fact *workload)
 {
     more(account_of(t, get_bytes(workload, "submitter")), "balance", get(workload, "escrow"));
     set(workload, "escrow", 0);
@@ -46,7 +44,7 @@ uint64_t least_reward(struct twin *t)
 }
 
 /* It ends without a result. */
-static void in_vain(struct twin *t, struct fact *workload, uint64_t state)
+void in_vain(struct twin *t, struct fact *workload, uint64_t state)
 {
     wide cycles = (wide)get(workload, "steps_max") * get(workload, "cpu");
     if (cycles == 0 || cycles > UINT64_MAX) cycles = UINT64_MAX;
@@ -54,7 +52,8 @@ static void in_vain(struct twin *t, struct fact *workload, uint64_t state)
     if (worth < least_reward(t)) worth = least_reward(t);
     worth *= get(workload, "replicas") > 1 ? get(workload, "replicas") : 1;
     if (worth > get(workload, "escrow")) worth = get(workload, "escrow");
-    uint64_t lost = get(workload, "kind") == WEB_ASSEMBLY ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
+    auction_ends(t, workload);
+    uint64_t lost = get(workload, "kind") == KIND_WASM || get(workload, "kind") == KIND_MATRIX ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
     less(workload, "escrow", lost);
     more(supply(t), "treasury", lost);
     set(workload, "state", state);
@@ -67,26 +66,47 @@ static void lasts_anew(struct twin *t, struct fact *workload)
     deadline_set(t, CLOCK_TIME, get(workload, "end_ms"), WORKLOAD_END, workload->key.bytes, 32);
 }
 
+static bool pricing_fits(struct twin *t)
+{
+    uint64_t pricing = number(t, "pricing");
+    if (given(t, "contract") != (pricing == BY_CONTRACT) || (pricing == BY_CONTRACT && given(t, "model"))) return false;
+    if (pricing == BY_AUCTION && number(t, "replicas") > 1) return false;
+    return number(t, "kind") == KIND_MATRIX || (number(t, "rows") | number(t, "inner") | number(t, "columns")) == 0;
+}
+
+/* The checks of a workload outside a contract. */
+static verdict fee_suffices(struct twin *t)
+{
+    const struct fact *model = given(t, "model") ? facts_by_id(&t->facts, "model", bytes(t, "model")) : NULL;
+    uint64_t fee = minus(number(t, "max_fee"), get(or_zeros(model), "royalty"));
+    if (number(t, "max_fee") == 0) return unmet("AMOUNT_ZERO");
+    if (given(t, "model") && (!model || !same(get_bytes(model, "module"), bytes(t, "module")))) return unmet("MODEL_UNKNOWN");
+    if (fee == 0 || fee / larger(number(t, "replicas"), 1) < least_reward(t)) return unmet("REWARD_TOO_SMALL");
+    if (number(t, "pricing") == BY_AUCTION) return is_admitted(t, t->author) ? OK : unmet("MARKET_UNLISTED");
+    return price_is_missing(t) ? unmet("STALE_PRICE") : OK;
+}
+
 verdict workload_submitted(struct twin *t)
 {
     static const char *const hashes[] = {"module",  "input",      "store",
-                                         "program", "input_hash", "state_root_before"};
+                                         "program", "input_hash", "state_root_before", "contract", "model"};
     static const char *const numbers[] = {"kind",     "gpu",       "cpu",      "memory_mb", "disk_gb",
-                                          "deadline", "steps_max", "replicas", "consensus"};
+                                          "deadline", "steps_max", "replicas", "consensus", "pricing",   "task_template"};
     uint64_t kind = number(t, "kind"), deadline = number(t, "deadline"), fee = number(t, "max_fee");
     struct key name = key_pair(t->author, bytes(t, "workload")), k = {.len = 32};
     dsdn_tagged("dsdn/workload/2", name.bytes, name.len, k.bytes);
     if (facts_find(&t->facts, "workload", &k)) return CONFLICT;
-    if (kind < WEB_ASSEMBLY || kind > GPU) return unmet("WORKLOAD_KIND");
+    if (kind < KIND_WASM || kind > (v5(t) ? KIND_MATRIX : KIND_GPU)) return unmet("WORKLOAD_KIND");
     if (!object_there(t, "module") || !zero_or_there(t, "input") || !zero_or_there(t, "store"))
         return unmet("OBJECT_UNKNOWN");
-    if (!shape_fits(t)) return unmet("WORKLOAD_SHAPE");
-    if (deadline <= t->now || deadline > later(t->now, setting(t, "claim_ms")))
+    if (!shape_fits(t) || !pricing_fits(t)) return unmet("WORKLOAD_SHAPE");
+    bool auctioned = number(t, "pricing") == BY_AUCTION;
+    if (deadline <= t->now + (auctioned ? setting(t, "bid_ms") : 0) || deadline > later(t->now, setting(t, "claim_ms")))
         return unmet("WORKLOAD_DEADLINE");
+    verdict v = kind == KIND_MATRIX ? factors_fit(t) : OK;
+    if (v) return v;
     if (asset(t, "max_fee") != 0) return unmet("ASSET_UNKNOWN");
-    if (fee == 0) return unmet("AMOUNT_ZERO");
-    if (fee / (number(t, "replicas") > 1 ? number(t, "replicas") : 1) < least_reward(t)) return unmet("REWARD_TOO_SMALL");
-    if (price_is_missing(t)) return unmet("STALE_PRICE");
+    if ((v = number(t, "pricing") == BY_CONTRACT ? contract_covers(t) : fee_suffices(t))) return v;
     uint64_t price = price_of(t, 1);
     if (later(fee, price) > twin_spendable(t, t->now, t->author)) return unmet("BALANCE_TOO_LOW");
     pay_fee(t, t->author, price);
@@ -98,7 +118,9 @@ verdict workload_submitted(struct twin *t)
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         set(workload, numbers[i], number(t, numbers[i]));
     set(workload, "escrow", fee);
-    if (has_crew(t, workload)) set(workload, "submitted_ms", t->now);
+    if (has_crew(t, workload) || auctioned) set(workload, "submitted_ms", t->now);
+    if (auctioned) round_begins(t, workload);
+    if (kind == KIND_MATRIX) matrix_submitted(t, workload);
     lasts_anew(t, workload);
     return OK;
 }
@@ -111,18 +133,22 @@ bool are_apart(struct twin *t, const struct fact *a, const struct fact *b)
     return !same(one, other) && affinity_of(t, one, other) == 0;
 }
 
-bool can_compute(struct twin *t, const struct fact *node, const struct fact *workload)
+bool is_fit(struct twin *t, const struct fact *node, const struct fact *workload)
 {
-    const uint8_t *operator= get_bytes(node, "operator"), *submitter = get_bytes(workload, "submitter");
     const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
-    if (get(workload, "kind") == VIRTUAL_MACHINE && !get(worker, "programs")) return false;
+    if (get(workload, "kind") == KIND_LINUX && !get(worker, "programs")) return false;
     if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "gpu") > get(worker, "gpu") ||
         get(workload, "memory_mb") > get(worker, "memory_mb") || get(workload, "disk_gb") > get(node, "capacity_gb"))
         return false;
+    return get(node, "tls_not_after") > t->now && get(node, "binding_expiry") > t->now;
+}
+
+bool can_compute(struct twin *t, const struct fact *node, const struct fact *workload)
+{
+    const uint8_t *operator= get_bytes(node, "operator"), *submitter = get_bytes(workload, "submitter");
     const struct fact *second = node_of(t, get_bytes(workload, "second")), *third = node_of(t, get_bytes(workload, "third"));
     if ((second && !are_apart(t, node, second)) || (third && !are_apart(t, node, third))) return false;
-    return get(node, "tls_not_after") > t->now && get(node, "binding_expiry") > t->now &&
-           !same(node->key.bytes, get_bytes(workload, "node")) && !same(operator, submitter) &&
+    return is_fit(t, node, workload) && !same(node->key.bytes, get_bytes(workload, "node")) && !same(operator, submitter) &&
            affinity_of(t, operator, submitter) == 0;
 }
 
@@ -135,6 +161,7 @@ verdict worker_declared(struct twin *t)
     if (!node) return unmet("NODE_UNKNOWN");
     if (get(node, "role") != 1) return unmet("NODE_ROLE");
     if (!worker && number(t, "slots") == 0) return NO_EFFECT;
+    if (!declaration_covers(t)) return unmet("SLOTS_COMMITTED");
     if (!worker) worker = facts_make(&t->facts, "worker", &node->key);
     if (v3(t) && get(worker, "slots") == 0 && number(t, "slots")) set(worker, "joined_ms", t->now);
     for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
@@ -152,7 +179,7 @@ void settle_workers(struct twin *t)
         const struct fact *node = node_of(t, worker->key.bytes);
         uint64_t busy = 0;
         for (uint32_t k = 0; k < workloads->cnt; k++)
-            busy += get(workloads->rows[k], "state") == ASSIGNED_TO_NODE &&
+            busy += get(workloads->rows[k], "state") == WORK_ASSIGNED &&
                     (same(get_bytes(workloads->rows[k], "node"), worker->key.bytes) || is_awaited(workloads->rows[k], worker->key.bytes));
         set(worker, "pledges", pledges_of(t, worker->key.bytes));
         set(worker, "busy", busy);
@@ -164,33 +191,59 @@ void settle_workers(struct twin *t)
 static bool is_heavy(const struct fact *workload)
 {
     uint64_t steps = get(workload, "steps_max");
-    if (get(workload, "kind") == WEB_ASSEMBLY) return steps > 1ull << 32;
-    return get(workload, "kind") == GPU || get(workload, "memory_mb") > 512 || steps == 0 ||
+    if (get(workload, "kind") == KIND_WASM) return steps > 1ull << 32;
+    return get(workload, "kind") == KIND_GPU || get(workload, "memory_mb") > 512 || steps == 0 ||
            (wide)steps * get(workload, "cpu") > 60000000000;
 }
 
+/* Its failures can lead to a downgrade. */
+static bool is_watched(struct twin *t, const struct fact *workload)
+{
+    return v5(t) && get(workload, "pricing") == BY_TARIFF && !has_crew(t, workload) && is_heavy(workload);
+}
+
 static unsigned rank_wanted;
+/* The workers of that rank that the walk has met. */
+static const struct fact *candidates[8];
+static uint32_t candidate_cnt;
 
 static bool has_rank(struct twin *t, const struct fact *node, const struct fact *workload)
 {
     const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
     unsigned rank = 0;
     if (get(worker, "behind_ms") > t->now) rank += 4;
-    if (get(worker, "busy") >= get(worker, "slots")) rank += 2;
-    if (is_heavy(workload) && get(node, "node_class") != 1) rank += 1;
-    return rank == rank_wanted && get(worker, "busy") < 4 * get(worker, "slots") && can_compute(t, node, workload);
+    if (open_busy(t, worker) >= open_slots(t, worker)) rank += 2;
+    if (is_heavy(workload) && (get(node, "node_class") != 1 || is_downgraded(t, node->key.bytes))) rank += 1;
+    return rank == rank_wanted && open_busy(t, worker) < 4 * open_slots(t, worker) && can_compute(t, node, workload) &&
+           is_attested_for(t, node->key.bytes, workload);
+}
+
+/* Notes a candidate, and ends the walk when there are enough. */
+static bool is_last_candidate(struct twin *t, const struct fact *node, const struct fact *workload)
+{
+    for (uint32_t i = 0; i < candidate_cnt; i++)
+        if (candidates[i] == node) return false;
+    if (has_rank(t, node, workload)) candidates[candidate_cnt++] = node;
+    return candidate_cnt == (v5(t) ? setting(t, "schedule_candidates") : 1);
 }
 
 static const struct fact *planned(struct twin *t, const struct fact *workload)
 {
     const struct fact *node = NULL, *crew[3];
     uint8_t text[33], hash[32];
+    if (get(workload, "pricing") != BY_TARIFF) return contract_plans(t, workload);
     if (has_crew(t, workload)) return crew_of(t, workload, crew) ? crew[0] : NULL;
     memcpy(text, workload->key.bytes, 32);
     text[32] = (uint8_t)get(workload, "tries");
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
-    for (rank_wanted = 0; rank_wanted < 8; rank_wanted++)
-        if ((node = first_worker(t, dsdn_load64_be(hash), has_rank, workload))) break;
+    candidate_cnt = 0;
+    for (rank_wanted = 0; rank_wanted < 8; rank_wanted++) {
+        first_worker(t, dsdn_load64_be(hash), is_last_candidate, workload);
+        if (candidate_cnt) break;
+    }
+    for (uint32_t i = 0; i < candidate_cnt; i++)
+        if (!node || score_of(t, candidates[i]) > score_of(t, node)) node = candidates[i];
+    if (node && node != candidates[0]) saw(t, SCORE_DECIDED);
     return node;
 }
 
@@ -208,27 +261,32 @@ verdict workload_assigned(struct twin *t)
     const uint8_t *node = bytes(t, "node");
     uint64_t deadline = number(t, "deadline");
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
-    if (get(workload, "state") == ASSIGNED_TO_NODE && same(get_bytes(workload, "node"), node) &&
+    if (get(workload, "state") == WORK_ASSIGNED && same(get_bytes(workload, "node"), node) &&
         get(workload, "due_ms") == deadline)
         return NO_EFFECT;
-    if (get(workload, "state") != QUEUED) return unmet("WORKLOAD_STATE");
+    if (get(workload, "state") != WORK_QUEUED) return unmet("WORKLOAD_STATE");
     if (deadline <= t->now || deadline > get(workload, "deadline")) return unmet("DEADLINE_PAST");
     const struct fact *next = planned(t, workload);
     if (!next || !same(next->key.bytes, node)) return unmet("NOT_PLANNED");
     if (rank_wanted & 2) saw(t, WORKER_FULL);
     if (is_heavy(workload) && !(rank_wanted & 1)) saw(t, HEAVY_WORK);
-    set(workload, "state", ASSIGNED_TO_NODE);
+    attempt_begins(t, workload, node, deadline);
+    return OK;
+}
+
+void attempt_begins(struct twin *t, struct fact *workload, const uint8_t *node, uint64_t due_ms)
+{
+    set(workload, "state", WORK_ASSIGNED);
     put_bytes(workload, "node", node, 32);
     set(workload, "assigned_ms", t->now);
-    set(workload, "due_ms", deadline);
+    set(workload, "due_ms", due_ms);
     if (!v3(t)) {
-        deadline_set(t, CLOCK_TIME, deadline, WORK_DUE, workload->key.bytes, 32);
-        return OK;
+        deadline_set(t, CLOCK_TIME, due_ms, WORK_DUE, workload->key.bytes, 32);
+        return;
     }
     set(workload, "begun_ms", clock_now(t));
     deadline_set(t, CLOCK_OBJECTION, attempt_due(workload), WORK_DUE, workload->key.bytes, 32);
     if (has_crew(t, workload)) crew_assigned(t, workload);
-    return OK;
 }
 
 static void not_due(struct twin *t, struct fact *workload)
@@ -244,12 +302,17 @@ static void not_due(struct twin *t, struct fact *workload)
 void try_again(struct twin *t, struct fact *workload)
 {
     not_due(t, workload);
+    if (get(workload, "pricing") == BY_AUCTION) {
+        winner_defaults(t, workload);
+        return;
+    }
     if (has_crew(t, workload)) seals_forgotten(workload);
+    if (is_watched(t, workload)) demote(t, workload, get_bytes(workload, "node"));
     more(workload, "tries", 1);
-    set(workload, "state", QUEUED);
+    set(workload, "state", WORK_QUEUED);
     if (get(workload, "tries") < TRIES && get(workload, "deadline") > t->now) return;
     if (get(workload, "tries") == TRIES) saw(t, THIRD_FAILURE);
-    in_vain(t, workload, FAILED);
+    in_vain(t, workload, WORK_FAILED);
 }
 
 verdict workload_failed(struct twin *t)
@@ -258,11 +321,12 @@ verdict workload_failed(struct twin *t)
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     if (!t->from_authority && !same(t->author, get_bytes(workload, "node")) && !is_awaited(workload, t->author))
         return NOT_AUTHORISED;
-    if (get(workload, "state") == QUEUED && get(workload, "deadline") <= t->now) {
-        in_vain(t, workload, FAILED);
+    bool stranded = get(workload, "pricing") == BY_CONTRACT && !running_contract(t, workload);
+    if (get(workload, "state") == WORK_QUEUED && (get(workload, "deadline") <= t->now || stranded)) {
+        in_vain(t, workload, WORK_FAILED);
         return OK;
     }
-    if (get(workload, "state") != ASSIGNED_TO_NODE) return unmet("WORKLOAD_STATE");
+    if (get(workload, "state") != WORK_ASSIGNED) return unmet("WORKLOAD_STATE");
     if (has_crew(t, workload) && !t->from_authority)
         crew_member_declines(t, workload);
     else
@@ -275,8 +339,8 @@ verdict workload_cancelled(struct twin *t)
     struct fact *workload = workload_said(t);
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     if (!same(t->author, get_bytes(workload, "submitter"))) return NOT_AUTHORISED;
-    if (get(workload, "state") != QUEUED) return unmet("WORKLOAD_STATE");
-    in_vain(t, workload, CANCELLED);
+    if (get(workload, "state") != WORK_QUEUED || get(row_of(t, "auction", workload->key.bytes), "bids")) return unmet("WORKLOAD_STATE");
+    in_vain(t, workload, WORK_CANCELLED);
     return OK;
 }
 
@@ -287,7 +351,9 @@ static bool result_fits(struct twin *t, const struct fact *workload)
     uint64_t steps = number(t, "instructions");
     bool trace = !same(bytes(t, "trace_root"), nobody);
     if (same(bytes(t, "output_hash"), nobody)) return false;
-    if (get(workload, "kind") != WEB_ASSEMBLY) return !trace;
+    const struct fact *task = facts_by_id(&t->facts, "matrix_task", workload->key.bytes);
+    if (task && number(t, "output_bytes") != 4 * get(task, "m") * get(task, "n")) return false;
+    if (get(workload, "kind") != KIND_WASM) return !trace;
     return same(bytes(t, "input_hash"), get_bytes(workload, "input_hash")) &&
            same(bytes(t, "state_root_before"), get_bytes(workload, "state_root_before")) && steps >= 2 &&
            steps <= get(workload, "steps_max") + 1 && trace;
@@ -314,7 +380,7 @@ static void open_result(struct twin *t, const struct fact *workload, struct fact
     wide window = (wide)setting(t, "challenge_ms") + get(execution, "instructions") / 4000 +
                   (((wide)get(execution, "output_bytes") * setting(t, "challenge_mb_ms")) >> 20);
     if (window > setting(t, "challenge_max_ms")) window = setting(t, "challenge_max_ms");
-    uint64_t until = later(clock_now(t), (uint64_t)window);
+    uint64_t until = later(clock_now(t), is_put_to_vote(workload) ? setting(t, "challenge_ms") : (uint64_t)window);
     set(execution, "until_ms", until);
     deadline_set(t, CLOCK_OBJECTION, until, RESULT_FINAL, workload->key.bytes, 32);
     for (unsigned seat = 0; seat < 3; seat++)
@@ -324,7 +390,12 @@ static void open_result(struct twin *t, const struct fact *workload, struct fact
 void result_final(struct twin *t, const uint8_t *subject)
 {
     struct fact *execution = facts_by_id(&t->facts, "execution", subject);
-    if (execution) set(execution, "until_ms", 0);
+    struct fact *workload = facts_by_id(&t->facts, "workload", subject);
+    if (!execution) return;
+    set(execution, "until_ms", 0);
+    if (get(workload, "pricing") != BY_AUCTION) return;
+    auction_ends(t, workload);
+    surplus_returns(t, workload);
 }
 
 static void receipt_void(struct twin *t, struct fact *row, const char *column)
@@ -338,10 +409,14 @@ void result_void(struct twin *t, const uint8_t *key)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", key);
     struct fact *execution = facts_by_id(&t->facts, "execution", key);
+    if (get(workload, "pricing") == BY_AUCTION) {
+        auction_voided(t, workload);
+        return;
+    }
     receipt_void(t, workload, "receipt");
     receipt_void(t, execution, "receipt2");
     receipt_void(t, execution, "receipt3");
-    set(workload, "state", FAILED);
+    set(workload, "state", WORK_FAILED);
     escrow_goes_back(t, workload);
 }
 
@@ -362,12 +437,12 @@ verdict execution_committed(struct twin *t)
     dsdn_tagged("dsdn/commitment/2", t->payload, t->len, commitment);
     struct fact *execution = facts_by_id(&t->facts, "execution", workload->key.bytes);
     if (execution) return same(get_bytes(execution, "commitment"), commitment) ? NO_EFFECT : CONFLICT;
-    if (get(workload, "state") != ASSIGNED_TO_NODE) return unmet("WORKLOAD_STATE");
+    if (get(workload, "state") != WORK_ASSIGNED) return unmet("WORKLOAD_STATE");
     if (!result_fits(t, workload)) return unmet("COMMITMENT_SHAPE");
     const struct fact *node = node_of(t, t->author);
     uint64_t stake = stake_of(t, node->key.bytes, owner_of(node), get(node, "role"));
     if (stake < minimum(t, node)) return unmet(stake == 0 ? "STAKE_MISSING" : "STAKE_BELOW_MINIMUM");
-    bool has_judge = get(workload, "kind") == WEB_ASSEMBLY;
+    bool has_judge = get(workload, "kind") == KIND_WASM;
     uint8_t seal[32];
     enum consent consent = consent_said(t, workload, seal);
     if (consent == AGREES) saw(t, v3(t) ? CREW_AGREED : NODES_AGREED);
@@ -401,8 +476,11 @@ verdict execution_committed(struct twin *t)
     set(execution, "instructions", number(t, "instructions"));
     if (has_crew(t, workload))
         set(execution, "agreeing", 2u * has_same_result(workload, execution, false) + 4u * has_same_result(workload, execution, true));
-    if (has_judge && (v3(t) || consent != AGREES)) open_result(t, workload, execution);
-    set(workload, "state", DONE);
+    if ((has_judge && (v3(t) || consent != AGREES)) || is_put_to_vote(workload)) open_result(t, workload, execution);
+    if (get(workload, "kind") == KIND_MATRIX) matrix_committed(t, workload, execution);
+    if (get(workload, "pricing") == BY_AUCTION) auction_delivered(t, workload);
+    if (is_watched(t, workload)) heavy_work_done(t, workload);
+    set(workload, "state", WORK_DONE);
     set(workload, "done_ms", t->now);
     not_due(t, workload);
     deadline_drop(t, CLOCK_TIME, get(workload, "end_ms"), WORKLOAD_END, workload->key.bytes, 32);
@@ -424,7 +502,7 @@ verdict usage_proof_submitted(struct twin *t)
     uint64_t start = number(t, "period_start"), end = number(t, "period_end");
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     if (!same(t->author, get_bytes(workload, "node"))) return NOT_AUTHORISED;
-    if (get(workload, "state") != DONE) return unmet("WORKLOAD_STATE");
+    if (get(workload, "state") != WORK_DONE) return unmet("WORKLOAD_STATE");
     if (!same(get_bytes(workload, "receipt"), nobody)) return unmet("USAGE_KNOWN");
     if (start < get(workload, "assigned_ms") || end <= start || end > get(workload, "done_ms"))
         return unmet("USAGE_PERIOD");
@@ -439,14 +517,16 @@ verdict usage_proof_submitted(struct twin *t)
         {"gpu_cycles", "gpu_price", ms * get(workload, "gpu") * 100000000, 1000000000},
     };
     for (unsigned i = 0; i < 4; i++) {
-        bool counted = i == 0 && get(workload, "kind") == WEB_ASSEMBLY;
+        bool counted = i == 0 && get(workload, "kind") == KIND_WASM;
         uint64_t used = number(t, uses[i].field);
         if (counted ? used != get(execution, "instructions") : used > uses[i].most)
             return unmet("USAGE_RANGE");
         sum += (wide)used * price_in_force(t, uses[i].price) / uses[i].unit;
     }
-    uint64_t each = get(workload, "escrow") / (get(workload, "replicas") > 1 ? get(workload, "replicas") : 1);
+    uint64_t each = minus(get(workload, "escrow"), royalty_of(t, workload)) / (get(workload, "replicas") > 1 ? get(workload, "replicas") : 1);
     if (sum < least_reward(t)) sum = least_reward(t);
+    bool auctioned = get(workload, "pricing") == BY_AUCTION;
+    if (auctioned) sum = get(workload, "price");
     uint64_t reward = sum > each ? each : (uint64_t)sum;
     bool agrees = consent_to(workload, execution) == AGREES;
     const uint8_t *const nodes[] = {t->author, get_bytes(workload, "second"), get_bytes(workload, "third")};
@@ -467,11 +547,12 @@ verdict usage_proof_submitted(struct twin *t)
             receipts[i] = receipt_new(t, &debt);
             put_bytes(receipts[i], "commitment", get_bytes(execution, "commitment"), 32);
             set(receipts[i], "agreed", agrees);
+            set(receipts[i], "market", auctioned);
         }
     put_bytes(workload, "receipt", receipts[0]->key.bytes, 32);
     for (int i = 1; i < 3 && get(execution, "agreeing"); i++)
         if (receipts[i]) put_bytes(execution, i == 2 && receipts[1] ? "receipt3" : "receipt2", receipts[i]->key.bytes, 32);
-    escrow_goes_back(t, workload);
+    if (!auctioned || get(execution, "until_ms") == 0) surplus_returns(t, workload);
     return OK;
 }
 
@@ -480,10 +561,11 @@ verdict usage_proof_submitted(struct twin *t)
 void work_due(struct twin *t, const uint8_t *subject)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", subject);
-    if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
+    if (!workload || get(workload, "state") != WORK_ASSIGNED) return;
     if ((v3(t) ? attempt_due(workload) : get(workload, "due_ms")) > clock_now(t)) return;
     if (v3(t)) {
         mark_silent(t, workload);
+        contract_missed(t, workload);
     } else if (get(workload, "due_ms") >= get(workload, "assigned_ms") + setting(t, "answer_ms") / 30 &&
         get(head(t), "resumed_ms") <= get(workload, "assigned_ms")) {
         set(facts_by_id(&t->facts, "worker", get_bytes(workload, "node")), "behind_ms", later(t->now, setting(t, "answer_ms")));
@@ -497,13 +579,15 @@ void workload_end(struct twin *t, const uint8_t *subject)
     struct fact *workload = facts_by_id(&t->facts, "workload", subject);
     struct fact *execution = facts_by_id(&t->facts, "execution", subject);
     if (!workload) return;
-    if ((execution && get(execution, "until_ms")) || game_about(t, subject)) {
+    bool awarded = get(workload, "pricing") == BY_AUCTION && get(workload, "state") == WORK_ASSIGNED;
+    if ((execution && get(execution, "until_ms")) || game_about(t, subject) || awarded) {
         lasts_anew(t, workload);
         return;
     }
     not_due(t, workload);
-    if (get(workload, "state") != DONE) in_vain(t, workload, FAILED);
+    if (get(workload, "state") != WORK_DONE) in_vain(t, workload, WORK_FAILED);
     escrow_goes_back(t, workload);
+    matrix_forgotten(t, subject);
     facts_drop(&t->facts, "workload", workload);
     if (execution) facts_drop(&t->facts, "execution", execution);
 }
