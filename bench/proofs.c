@@ -69,7 +69,7 @@ static void measure_opening(void)
     uint64_t ns[RUNS];
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_attestation_submitted, &(struct dsdn_ev_attestation_submitted){.device = {zero32, 0}, .driver = zero32}));
     gives(OK, bench_issue(NODE_0));
-    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, dsdn_attestation_find(s, c.author));
+    struct dsdn_row_device *a = dsdn_device_edit(s, dsdn_device_find(s, c.author));
     dsdn_bench_matrices(a->seed, SIDE, p.a, p.bt);
     compute_drawn_blocks(&p, a->draw);
     dsdn_matrix_root(p.c, product_len(&p), a->root);

@@ -72,7 +72,7 @@ dsdn_outcome dsdn_reduce_whitelist_updated(struct dsdn_context *c, const struct 
 
 bool dsdn_attestation_said(const struct dsdn_state *s, const uint8_t node[32], const struct dsdn_ev_attestation_submitted *e)
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     return a && a->device_len == e->device.len && (!a->device_len || memcmp(a->device, e->device.bytes, a->device_len) == 0) &&
            a->vram_mb == e->vram_mb && a->capability == e->capability && dsdn_equal32(a->driver, e->driver) &&
            a->pci_device == e->pci_device && a->pci_bus == e->pci_bus;
@@ -83,17 +83,17 @@ dsdn_outcome dsdn_reduce_attestation_submitted(struct dsdn_context *c, const str
     struct dsdn_state *s = c->state;
     if (dsdn_worker_find(s, c->author) == DSDN_NO_ROW) return DSDN_RESULT(NOT_AUTHORISED);
     if (dsdn_attestation_said(s, c->author, e)) return DSDN_RESULT(NO_EFFECT);
-    uint32_t row = dsdn_attestation_find(s, c->author);
-    bool other_model = row != DSDN_NO_ROW && dsdn_attestation_at(s, row)->pci_device != e->pci_device;
-    if (other_model && dsdn_attestation_at(s, row)->stage != DSDN_BENCH_NONE) return DSDN_UNMET(BENCH_STAGE);
+    uint32_t row = dsdn_device_find(s, c->author);
+    bool other_model = row != DSDN_NO_ROW && dsdn_device_at(s, row)->pci_device != e->pci_device;
+    if (other_model && dsdn_device_at(s, row)->stage != DSDN_BENCH_NONE) return DSDN_UNMET(BENCH_STAGE);
 
     /* A pass was judged against the listed time of the model, so it does not carry over to another one. */
     if (other_model) {
-        dsdn_attestation_edit(s, row)->passed_until_ms = 0;
+        dsdn_device_edit(s, row)->passed_until_ms = 0;
         dsdn_bench_spot_check(s, c->author);
         dsdn_miner_stop(s, c->author);
     }
-    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, row == DSDN_NO_ROW ? dsdn_attestation_insert(s, c->author) : row);
+    struct dsdn_row_device *a = dsdn_device_edit(s, row == DSDN_NO_ROW ? dsdn_device_insert(s, c->author) : row);
     memset(a->device, 0, sizeof a->device);
     if (e->device.len) memcpy(a->device, e->device.bytes, e->device.len);
     a->device_len = (uint8_t)e->device.len;
@@ -112,7 +112,7 @@ bool dsdn_attestation_wanted(const struct dsdn_state *s)
 
 uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     if (!a) return 0;
     uint32_t points = POINTS_SIGNATURE;
     if (a->device_len && a->vram_mb) points += POINTS_DEVICE;
@@ -122,7 +122,7 @@ uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[3
     return points;
 }
 
-uint64_t dsdn_attestation_mflops(const struct dsdn_row_attestation *a)
+uint64_t dsdn_attestation_mflops(const struct dsdn_row_device *a)
 {
     uint64_t side = a->passed_side;
     return 2 * side * side * side / 1000 / (a->duration_ms ? a->duration_ms : 1);
@@ -131,7 +131,7 @@ uint64_t dsdn_attestation_mflops(const struct dsdn_row_attestation *a)
 dsdn_outcome dsdn_attestation_refusal(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
     if (!dsdn_attestation_required(s)) return DSDN_RESULT(OK);
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     bool enough = a && a->passed_until_ms > time_ms && a->vram_mb >= DSDN_SETTING(s, worker_vram_mb_min) &&
                   dsdn_attestation_mflops(a) >= dsdn_whole(DSDN_SETTING(s, worker_mflops_min)) &&
                   dsdn_attestation_score(s, node, time_ms) >= DSDN_SETTING(s, worker_score_min);

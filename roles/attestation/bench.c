@@ -10,14 +10,14 @@
 enum { LISTED_TIME_FACTOR = 10 };
 enum ending { PASSED, FAILED, MISSED };
 
-static void stage_end(struct dsdn_context *c, struct dsdn_row_attestation *a)
+static void stage_end(struct dsdn_context *c, struct dsdn_row_device *a)
 {
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, a->step_ms, DSDN_DEADLINE_bench_step, a->node, 32);
     a->stage = DSDN_BENCH_NONE;
     a->step_ms = 0;
 }
 
-static void stage_begin(struct dsdn_context *c, struct dsdn_row_attestation *a, enum dsdn_bench_stage stage, int64_t ms)
+static void stage_begin(struct dsdn_context *c, struct dsdn_row_device *a, enum dsdn_bench_stage stage, int64_t ms)
 {
     stage_end(c, a);
     a->stage = (uint8_t)stage;
@@ -29,7 +29,7 @@ static void stage_begin(struct dsdn_context *c, struct dsdn_row_attestation *a, 
 static void conclude(struct dsdn_context *c, uint32_t row, enum ending ending)
 {
     struct dsdn_state *s = c->state;
-    struct dsdn_row_attestation *a = dsdn_attestation_edit_indexed(s, row);
+    struct dsdn_row_device *a = dsdn_device_edit_indexed(s, row);
     stage_end(c, a);
     a->history = (uint8_t)(a->history << 1 | (ending == PASSED));
     a->missed = (uint8_t)(a->missed << 1 | (ending == MISSED));
@@ -49,7 +49,7 @@ static void conclude(struct dsdn_context *c, uint32_t row, enum ending ending)
 
 /* ---- challenge ---- */
 
-bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_attestation *a, uint64_t time_ms)
+bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms)
 {
     if (a->stage != DSDN_BENCH_NONE || a->next_ms > time_ms) return false;
     uint32_t worker = dsdn_worker_find(s, a->node);
@@ -58,19 +58,19 @@ bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_attestatio
 
 void dsdn_bench_spot_check(struct dsdn_state *s, const uint8_t node[32])
 {
-    uint32_t row = dsdn_attestation_find(s, node);
+    uint32_t row = dsdn_device_find(s, node);
     if (row == DSDN_NO_ROW) return;
-    uint64_t earliest_ms = dsdn_time_after(dsdn_attestation_at(s, row)->issued_ms, DSDN_SETTING(s, bench_retry_ms));
-    if (earliest_ms < dsdn_attestation_at(s, row)->next_ms) dsdn_attestation_edit_indexed(s, row)->next_ms = earliest_ms;
+    uint64_t earliest_ms = dsdn_time_after(dsdn_device_at(s, row)->issued_ms, DSDN_SETTING(s, bench_retry_ms));
+    if (earliest_ms < dsdn_device_at(s, row)->next_ms) dsdn_device_edit_indexed(s, row)->next_ms = earliest_ms;
 }
 
 dsdn_outcome dsdn_reduce_bench_challenge_issued(struct dsdn_context *c, const struct dsdn_ev_bench_challenge_issued *e)
 {
     struct dsdn_state *s = c->state;
-    uint32_t row = dsdn_attestation_find_hashed(s, e->node, c->hash[0]);
-    if (row == DSDN_NO_ROW || !dsdn_bench_due(s, dsdn_attestation_at(s, row), c->time_ms)) return DSDN_UNMET(BENCH_STAGE);
+    uint32_t row = dsdn_device_find_hashed(s, e->node, c->hash[0]);
+    if (row == DSDN_NO_ROW || !dsdn_bench_due(s, dsdn_device_at(s, row), c->time_ms)) return DSDN_UNMET(BENCH_STAGE);
 
-    struct dsdn_row_attestation *a = dsdn_attestation_edit_indexed(s, row);
+    struct dsdn_row_device *a = dsdn_device_edit_indexed(s, row);
     uint8_t message[72];
     memcpy(message, c->origin.hash, 32);
     memcpy(message + 32, a->node, 32);
@@ -90,13 +90,13 @@ dsdn_outcome dsdn_reduce_bench_challenge_issued(struct dsdn_context *c, const st
 
 static uint32_t row_at_stage(const struct dsdn_context *c, const uint8_t seed[32], enum dsdn_bench_stage stage)
 {
-    uint32_t row = dsdn_attestation_find(c->state, c->author);
+    uint32_t row = dsdn_device_find(c->state, c->author);
     if (row == DSDN_NO_ROW) return row;
-    const struct dsdn_row_attestation *a = dsdn_attestation_at(c->state, row);
+    const struct dsdn_row_device *a = dsdn_device_at(c->state, row);
     return a->stage == stage && dsdn_equal32(a->seed, seed) ? row : DSDN_NO_ROW;
 }
 
-static bool too_slow(const struct dsdn_state *s, const struct dsdn_row_attestation *a)
+static bool too_slow(const struct dsdn_state *s, const struct dsdn_row_device *a)
 {
     const struct dsdn_row_listed_device *device = dsdn_attestation_listed(s, a->pci_device);
     return a->elapsed_ms > dsdn_whole(DSDN_SETTING(s, bench_ms)) ||
@@ -110,7 +110,7 @@ dsdn_outcome dsdn_reduce_bench_result_submitted(struct dsdn_context *c, const st
     uint32_t row = row_at_stage(c, e->seed, DSDN_BENCH_ISSUED);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(BENCH_STAGE);
 
-    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, row);
+    struct dsdn_row_device *a = dsdn_device_edit(s, row);
     memcpy(a->root, e->root, 32);
     a->elapsed_ms = dsdn_capped_sub(c->time_ms, a->issued_ms);
     if (too_slow(s, a))
@@ -124,13 +124,13 @@ dsdn_outcome dsdn_reduce_bench_result_submitted(struct dsdn_context *c, const st
 void dsdn_fire_bench_step(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_state *s = c->state;
-    uint32_t row = dsdn_attestation_find(s, subject);
-    if (row == DSDN_NO_ROW || dsdn_attestation_at(s, row)->stage == DSDN_BENCH_NONE) return;
-    if (dsdn_attestation_at(s, row)->stage != DSDN_BENCH_DRAWING) {
+    uint32_t row = dsdn_device_find(s, subject);
+    if (row == DSDN_NO_ROW || dsdn_device_at(s, row)->stage == DSDN_BENCH_NONE) return;
+    if (dsdn_device_at(s, row)->stage != DSDN_BENCH_DRAWING) {
         conclude(c, row, MISSED);
         return;
     }
-    struct dsdn_row_attestation *a = dsdn_attestation_edit(s, row);
+    struct dsdn_row_device *a = dsdn_device_edit(s, row);
     uint8_t message[64];
     memcpy(message, c->origin.hash, 32);
     memcpy(message + 32, a->seed, 32);
@@ -142,7 +142,7 @@ dsdn_outcome dsdn_reduce_bench_opened(struct dsdn_context *c, const struct dsdn_
 {
     uint32_t row = row_at_stage(c, e->seed, DSDN_BENCH_DRAWN);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(BENCH_STAGE);
-    const struct dsdn_row_attestation *a = dsdn_attestation_at(c->state, row);
+    const struct dsdn_row_device *a = dsdn_device_at(c->state, row);
     enum dsdn_entry_verdict verdict = dsdn_bench_opening_judge(a->seed, a->draw, a->side, a->root, e->proof);
     if (verdict == DSDN_ENTRY_UNPROVEN) return DSDN_UNMET(PROOF_PATH);
 

@@ -33,7 +33,7 @@ static uint64_t tier_of(const struct dsdn_state *s, uint64_t duration_ms)
 
 uint64_t dsdn_miner_weight(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, node);
     uint32_t worker = dsdn_worker_find(s, node);
     if (!a || a->passed_until_ms <= time_ms || worker == DSDN_NO_ROW || !dsdn_worker_at(s, worker)->on_ring ||
         dsdn_attestation_refusal(s, node, time_ms))

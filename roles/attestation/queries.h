@@ -10,10 +10,10 @@
 enum dsdn_bench_stage { DSDN_BENCH_NONE, DSDN_BENCH_ISSUED, DSDN_BENCH_DRAWING, DSDN_BENCH_DRAWN };
 
 /* dsdn_attestation_of returns NULL for a node that has never sent AttestationSubmitted. */
-static inline const struct dsdn_row_attestation *dsdn_attestation_of(const struct dsdn_state *s, const uint8_t node[32])
+static inline const struct dsdn_row_device *dsdn_attestation_of(const struct dsdn_state *s, const uint8_t node[32])
 {
-    uint32_t row = dsdn_attestation_find(s, node);
-    return row == DSDN_NO_ROW ? NULL : dsdn_attestation_at(s, row);
+    uint32_t row = dsdn_device_find(s, node);
+    return row == DSDN_NO_ROW ? NULL : dsdn_device_at(s, row);
 }
 
 /* dsdn_attestation_required: does the network set a minimum for the workers of GPU and matrix workloads? */
@@ -35,13 +35,13 @@ const struct dsdn_row_listed_device *dsdn_attestation_listed(const struct dsdn_s
 uint32_t dsdn_attestation_score(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
 
 /* dsdn_attestation_mflops returns the speed of the latest benchmark that was passed, or 0. */
-uint64_t dsdn_attestation_mflops(const struct dsdn_row_attestation *a);
+uint64_t dsdn_attestation_mflops(const struct dsdn_row_device *a);
 
 /* dsdn_attestation_refusal returns OK if the node may take GPU and matrix workloads, and otherwise NOT_ATTESTED. */
 dsdn_outcome dsdn_attestation_refusal(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
 
 /* dsdn_bench_due: would BenchChallengeIssued be accepted for this node? */
-bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_attestation *a, uint64_t time_ms);
+bool dsdn_bench_due(const struct dsdn_state *s, const struct dsdn_row_device *a, uint64_t time_ms);
 
 /* dsdn_miner_weight returns the weight that MinerWeightSubmitted must have. */
 uint64_t dsdn_miner_weight(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);

@@ -10,7 +10,7 @@ static const uint8_t driver[32] = {1};
 static bool attest(struct generator *g)
 {
     struct node *n = active_node(g);
-    if (!n || world(g)->tables[dsdn_TABLE_attestation].live_cnt >= ATTESTED_MAX) return true;
+    if (!n || world(g)->tables[dsdn_TABLE_device].live_cnt >= ATTESTED_MAX) return true;
     const uint8_t *id = n->author.key.public_key;
     if (dsdn_worker_find(world(g), id) == DSDN_NO_ROW || dsdn_attestation_of(world(g), id)) return true;
     struct dsdn_ev_attestation_submitted e = {{(const uint8_t *)"RTX 4090", 8}, 24564, 89, driver, RTX_4090, below(g, 4) ? RTX_4090 : 0};
@@ -18,7 +18,7 @@ static bool attest(struct generator *g)
 }
 
 /* One product in four is left at zero. */
-static void product_of(const struct dsdn_row_attestation *a, uint8_t c[4 * SIDE_MAX * SIDE_MAX])
+static void product_of(const struct dsdn_row_device *a, uint8_t c[4 * SIDE_MAX * SIDE_MAX])
 {
     uint8_t left[SIDE_MAX * SIDE_MAX], right[SIDE_MAX * SIDE_MAX];
     uint32_t side = a->side;
@@ -28,7 +28,7 @@ static void product_of(const struct dsdn_row_attestation *a, uint8_t c[4 * SIDE_
 }
 
 /* A benchmark that is too large to compute here is missed. */
-static bool go_on(struct generator *g, const struct dsdn_row_attestation *a)
+static bool go_on(struct generator *g, const struct dsdn_row_device *a)
 {
     struct author *node = &g->nodes[dsdn_node_find(world(g), a->node)].author;
     uint8_t c[4 * SIDE_MAX * SIDE_MAX], root[32], proof[DSDN_BENCH_OPENING_MAX];
@@ -49,9 +49,9 @@ static bool go_on(struct generator *g, const struct dsdn_row_attestation *a)
 void story_attestation(struct generator *g)
 {
     if (!attest(g)) return;
-    for (uint32_t row = 0; row < world(g)->tables[dsdn_TABLE_attestation].row_end; row++)
+    for (uint32_t row = 0; row < world(g)->tables[dsdn_TABLE_device].row_end; row++)
         for (uint32_t step = 0; step < 2; step++) {
-            const struct dsdn_row_attestation a = *dsdn_attestation_at(world(g), row);
+            const struct dsdn_row_device a = *dsdn_device_at(world(g), row);
             if (!go_on(g, &a)) return;
         }
 }

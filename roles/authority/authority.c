@@ -428,10 +428,10 @@ static void assign_work(struct dsdn_authority *a, const struct dsdn_state *s, ui
 
 static void issue_benchmarks(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t most)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_attestation];
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_device];
     for (uint32_t row = 0; a->said_cnt < most && row < t->row_end; row++)
-        if (dsdn_table_live(t, row) && dsdn_bench_due(s, dsdn_attestation_at(s, row), time_ms))
-            say(a, dsdn_EVENT_bench_challenge_issued, &(struct dsdn_ev_bench_challenge_issued){dsdn_attestation_at(s, row)->node});
+        if (dsdn_table_live(t, row) && dsdn_bench_due(s, dsdn_device_at(s, row), time_ms))
+            say(a, dsdn_EVENT_bench_challenge_issued, &(struct dsdn_ev_bench_challenge_issued){dsdn_device_at(s, row)->node});
 }
 
 /* A node waits for its money, and for what it has to show. */

@@ -340,7 +340,7 @@ static void order_matrix(struct computing *c, const struct dsdn_state *s, const 
 static bool make_order(struct computing *c, const struct dsdn_state *s)
 {
     const struct dsdn_row_matrix_task *task = dsdn_matrix_task_of(s, c->workload);
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, c->program->key.public_key);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, c->program->key.public_key);
     uint32_t row = dsdn_workload_find(s, c->workload);
     if (row != DSDN_NO_ROW && task) order_matrix(c, s, dsdn_workload_at(s, row), task);
     if (row != DSDN_NO_ROW && !task) order_program(c, s, dsdn_workload_at(s, row));

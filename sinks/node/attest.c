@@ -19,7 +19,7 @@ static struct dsdn_ev_attestation_submitted description(const struct dsdn_node *
                                                   .pci_bus = gpu->pci_by_bus};
 }
 
-static void look_at_benchmark(struct dsdn_node *n, const struct dsdn_node_view *v, const struct dsdn_row_attestation *a, bool heard)
+static void look_at_benchmark(struct dsdn_node *n, const struct dsdn_node_view *v, const struct dsdn_row_device *a, bool heard)
 {
     if (a->stage != DSDN_BENCH_ISSUED && a->stage != DSDN_BENCH_DRAWN) return;
     const uint8_t *key = a->stage == DSDN_BENCH_ISSUED ? a->seed : a->draw;
@@ -38,7 +38,7 @@ void node_attest_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool 
     struct attest *t = &n->compute.attest;
     t->describes = t->weighs = false;
     if (!dsdn_state_v5(s) || !n->options.computes || n->options.direct || dsdn_worker_find(s, me) == DSDN_NO_ROW) return;
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s, me);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s, me);
     if (a) look_at_benchmark(n, v, a, heard);
     if (n->bundle || v->now_ms < t->next_ms || !dsdn_gas_to_spare(s, me)) return;
     const struct dsdn_ev_attestation_submitted e = description(n);
@@ -62,7 +62,7 @@ uint32_t node_attest_put(struct dsdn_node *n, struct saying *s)
 
 bool node_bench_put(const struct dsdn_node *n, struct errand *e, struct saying *s)
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(s->v->state, n->options.key->public_key);
+    const struct dsdn_row_device *a = dsdn_attestation_of(s->v->state, n->options.key->public_key);
     if (a && !e->result.failed && a->stage == DSDN_BENCH_ISSUED && dsdn_equal32(a->seed, e->key)) {
         node_put(s, dsdn_EVENT_bench_result_submitted, &(struct dsdn_ev_bench_result_submitted){a->seed, e->result.output_hash});
         return true;

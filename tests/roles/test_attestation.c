@@ -195,7 +195,7 @@ static void weights_1_2_and_4_share_540_tokens(void **unused)
         const uint8_t *id = key_bytes(&chain, NODE_0 + i);
         gives(OK, attest(NODE_0 + i, 0, 0, 0));
         benchmark(NODE_0 + i, durations[i], true);
-        dsdn_attestation_edit(s, dsdn_attestation_find(s, id))->passed_side = 1024;
+        dsdn_device_edit(s, dsdn_device_find(s, id))->passed_side = 1024;
         chain_set(&chain, "miner_bps", 0);
         assert_false(dsdn_miner_weight_due(s, id, chain.time_ms, &weight));
         chain_set(&chain, "miner_bps", 3000);

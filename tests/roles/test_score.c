@@ -119,8 +119,8 @@ static void golden_scores(void **unused)
     stake(NODE_0 + 2, 45);
     node(NODE_0 + 2)->node_class = 1;
     assert_int_equal(score(NODE_0 + 2, 4), 1900 * ONE);
-    assert_int_equal(dsdn_table_reserve(&state()->tables[dsdn_TABLE_attestation], 1, NULL), 0);
-    struct dsdn_row_attestation *a = dsdn_attestation_edit(state(), dsdn_attestation_insert(state(), key_bytes(&chain, NODE_0 + 2)));
+    assert_int_equal(dsdn_table_reserve(&state()->tables[dsdn_TABLE_device], 1, NULL), 0);
+    struct dsdn_row_device *a = dsdn_device_edit(state(), dsdn_device_insert(state(), key_bytes(&chain, NODE_0 + 2)));
     a->duration_ms = 4000;
     assert_int_equal(score(NODE_0 + 2, 4), 1900 * ONE);
     a->passed_until_ms = UINT64_MAX;

@@ -158,7 +158,7 @@ static inline dsdn_outcome refutation_reduce(const struct dsdn_ev_entry_refuted 
 
 /* ---- benchmarks ---- */
 
-static inline const struct dsdn_row_attestation *attested(int node)
+static inline const struct dsdn_row_device *attested(int node)
 {
     return dsdn_attestation_of(chain_state(&chain), key_bytes(&chain, node));
 }
@@ -179,7 +179,7 @@ static inline dsdn_outcome bench_commit(int node, const struct product *p)
 static inline struct dsdn_ev_bench_opened bench_opening(int node, const struct product *p)
 {
     static uint8_t proof[DSDN_BENCH_OPENING_MAX];
-    const struct dsdn_row_attestation *a = attested(node);
+    const struct dsdn_row_device *a = attested(node);
     return (struct dsdn_ev_bench_opened){a->seed, {proof, dsdn_bench_opening_build(a->draw, a->side, p->c, proof)}};
 }
 

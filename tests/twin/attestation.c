@@ -6,7 +6,7 @@ enum { ENTRIES = 32 };
 
 static struct fact *attestation_of(struct twin *t, const uint8_t *node)
 {
-    return facts_by_id(&t->facts, "attestation", node);
+    return facts_by_id(&t->facts, "device", node);
 }
 
 static struct key device_key(uint64_t pci)
@@ -24,7 +24,7 @@ static struct fact *listed_device(struct twin *t, uint64_t pci)
 
 static bool is_eligible(struct twin *t, const uint8_t *node)
 {
-    const struct fact *a = row_of(t, "attestation", node);
+    const struct fact *a = row_of(t, "device", node);
     uint64_t side = get(a, "passed_side"), mflops = 2 * side * side * side / 1000 / larger(get(a, "duration_ms"), 1), points = 40;
     if (get_len(a, "device") && get(a, "vram_mb")) points += 10;
     if (facts_by_id(&t->facts, "listed_driver", get_bytes(a, "driver"))) points += 20;
@@ -101,7 +101,7 @@ void miner_lapse(struct twin *t, const uint8_t *subject)
 
 uint64_t twin_weight(struct twin *t, uint64_t now, const uint8_t node[32])
 {
-    const struct fact *a = row_of(t, "attestation", node);
+    const struct fact *a = row_of(t, "device", node);
     uint64_t side = get(a, "passed_side"), tier = 1;
     t->now = now;
     if (get(a, "passed_until_ms") <= now || !get(row_of(t, "worker", node), "on_ring") || !is_eligible(t, node)) return 0;
@@ -112,7 +112,7 @@ uint64_t twin_weight(struct twin *t, uint64_t now, const uint8_t node[32])
 
 verdict miner_weight_submitted(struct twin *t)
 {
-    uint64_t weight = twin_weight(t, t->now, t->author), until = get(row_of(t, "attestation", t->author), "passed_until_ms");
+    uint64_t weight = twin_weight(t, t->now, t->author), until = get(row_of(t, "device", t->author), "passed_until_ms");
     const struct fact *old = row_of(t, "miner", t->author);
     if (weight == 0) return unmet("NOT_ATTESTED");
     if (number(t, "weight") != weight) return CONFLICT;
@@ -149,7 +149,7 @@ verdict attestation_submitted(struct twin *t)
         spot_check(t, t->author);
         stops_mining(t, t->author);
     }
-    a = row_made(t, "attestation", t->author);
+    a = row_made(t, "device", t->author);
     put_text(t, "device", a);
     put_bytes(a, "driver", bytes(t, "driver"), 32);
     for (const char *const *name = numbers; *name; name++) set(a, *name, number(t, *name));

@@ -23,7 +23,7 @@ static uint64_t logarithm(uint64_t a, uint64_t b)
 
 wide score_of(struct twin *t, const struct fact *node)
 {
-    const struct fact *worker = row_of(t, "worker", node->key.bytes), *attestation = row_of(t, "attestation", node->key.bytes);
+    const struct fact *worker = row_of(t, "worker", node->key.bytes), *attestation = row_of(t, "device", node->key.bytes);
     uint64_t stake = stake_of(t, node->key.bytes, get_bytes(node, "operator"), 1), least = setting(t, "stake_min_reguler");
     bool downgraded = is_downgraded(t, node->key.bytes);
     uint64_t units = downgraded ? 0 : least ? smaller(16, stake / least) : 16;

@@ -152,7 +152,7 @@ void make_whitelist_updated(struct wild *w, struct draft *d)
 
 void make_bench_challenge_issued(struct wild *w, struct draft *d)
 {
-    const struct fact *a = some_with(w, "attestation", "stage", 0);
+    const struct fact *a = some_with(w, "device", "stage", 0);
     EVENT_OF(d, bench_challenge_issued)->node = a ? row_id(w, a->key.bytes) : some_node(w);
 }
 
@@ -160,7 +160,7 @@ void make_bench_challenge_issued(struct wild *w, struct draft *d)
 static const uint8_t *bench_product(struct wild *w, struct draft *d, uint64_t stage, const struct fact **row)
 {
     static uint8_t a[BYTES_MOST], bt[BYTES_MOST], c[BYTES_MOST];
-    *row = some_with(w, "attestation", "stage", stage);
+    *row = some_with(w, "device", "stage", stage);
     d->author = who(*row ? (*row)->key.bytes : some_node(w));
     uint32_t side = *row ? (uint32_t)get(*row, "side") : 0;
     if (side == 0 || side > BENCH_SIDE_MOST) return NULL;

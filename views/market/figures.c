@@ -71,7 +71,7 @@ static void count_model(struct market_figures *f, const struct dsdn_row_model *m
 
 static void count_worker(struct census *c, const struct dsdn_row_worker *w, uint64_t now_ms)
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(c->s, w->node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(c->s, w->node);
     uint32_t node = dsdn_node_find(c->s, w->node);
     if (!w->on_ring || node == DSDN_NO_ROW) return;
     c->f->workers++;

@@ -165,7 +165,7 @@ static bool worker_is_wanted(const struct market_query *q, uint32_t row)
 
 static void put_attestation(struct dsdn_text *t, const struct market_query *q, const uint8_t node[32])
 {
-    const struct dsdn_row_attestation *a = dsdn_attestation_of(q->state, node);
+    const struct dsdn_row_device *a = dsdn_attestation_of(q->state, node);
     dsdn_text_key(t, "attestation");
     if (!a) {
         dsdn_text_null(t);

@@ -186,7 +186,7 @@ static void run_benchmark(person node, uint32_t rows)
     uint8_t a[ENTRIES], bt[ENTRIES], product[4 * ENTRIES] = {0}, root[32];
     DO(node, attestation_submitted, .driver = zero);
     DO(0, bench_challenge_issued, key_of(node));
-    struct dsdn_row_attestation asked = *dsdn_attestation_of(stage_state(), key_of(node));
+    struct dsdn_row_device asked = *dsdn_attestation_of(stage_state(), key_of(node));
     dsdn_bench_matrices(asked.seed, SIDE, a, bt);
     for (uint32_t i = 0; i < rows * SIDE; i++)
         dsdn_store32(product + 4 * i, (uint32_t)dsdn_matrix_entry(a + i / SIDE * SIDE, bt + i % SIDE * SIDE, SIDE));
