@@ -209,6 +209,12 @@ struct dsdn_catalogue {
     void (*deadlines_ahead)(const struct dsdn_state *s, const struct dsdn_due *due, uint32_t cnt);
     const struct dsdn_migration *migrations; /* in the order in which they run, ended by version 0; NULL: none */
     const struct dsdn_fees *fees;            /* NULL: bundles are free */
+    /* No batch has a publisher.  Each needs a certificate of the quorum set that the state before it names. */
+    bool certified;
+    /* What can be checked of a canonical event without the state.  It runs on any thread, wherever signatures are verified.
+     * A failure makes the batch invalid, and is never an outcome.  NULL: nothing. */
+    int (*check)(const uint8_t genesis[32], uint16_t type, uint8_t version, const uint8_t *payload, uint32_t len,
+                 struct dsdn_error *error);
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -41,6 +41,7 @@ struct dsdn_prepared {
     uint64_t signatures;                          /* signatures verified */
     uint32_t checked;                             /* DSDN_CHECK_* done */
     dsdn_outcome *outcomes;                       /* op_cnt, filled by the engine */
+    const struct dsdn_catalogue *catalogue;       /* the one that dsdn_prepare was given */
 };
 
 void dsdn_prepared_free(struct dsdn_prepared *p);

@@ -1,0 +1,22 @@
+# Phantom: a UTXO ledger that a DAG orders (docs/explanation/phantom.md).  Only this folder uses libsecp256k1 and RandomX.
+add_library(phantom_libraries INTERFACE)
+
+# part(FOLDER LIBRARY...) makes the library phantom_FOLDER.
+function(part name)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.c)
+  if(sources)
+    add_library(phantom_${name} STATIC ${sources})
+    target_link_libraries(phantom_${name} PUBLIC dsdn_build ${ARGN})
+  else()
+    add_library(phantom_${name} INTERFACE)
+    target_link_libraries(phantom_${name} INTERFACE dsdn_build ${ARGN})
+  endif()
+  target_link_libraries(phantom_libraries INTERFACE phantom_${name})
+endfunction()
+
+part(crypto dsdn_log PkgConfig::SECP256K1 PkgConfig::SODIUM ${RANDOMX_LIBRARY})
+part(dag)
+part(rules phantom_crypto dsdn_statemachine)
+part(seat phantom_dag phantom_rules)
+part(duties phantom_seat)
+part(wallet phantom_rules PkgConfig::JANSSON)
