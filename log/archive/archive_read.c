@@ -7,6 +7,11 @@
 
 #define NO_FRAME UINT64_MAX
 
+struct certificate_place {
+    uint64_t sequence, offset;
+    uint32_t stored_len;
+};
+
 struct archive {
     struct dsdn_source source; /* first */
     struct dsdn_archive_info info;
@@ -21,9 +26,13 @@ struct archive {
     uint64_t next;        /* sequence that `next` hands out */
     uint64_t at_sequence; /* the batch of this sequence is at content[at] */
     size_t at;
+    uint64_t group_end;        /* of `frame`; 0: not known yet */
+    struct dsdn_buffer places; /* struct certificate_place, sorted; made when the first certificate is needed */
+    uint64_t indexed;          /* `places` covers the sections below this offset */
 };
 
 static const struct dsdn_source_ops archive_ops;
+static int blob_find(struct archive *a, uint64_t *at, unsigned kinds, struct dsdn_archive_section *s, struct dsdn_error *error);
 
 static struct dsdn_archive_entry entry_of(const struct archive *a, uint64_t frame)
 {
@@ -89,6 +98,7 @@ static bool frame_pass(struct archive *a, uint64_t frame)
     a->content = w->content;
     w->content = content;
     a->frame = frame;
+    a->group_end = 0;
     a->at_sequence = e.first;
     a->at = 0;
     return true;
@@ -123,19 +133,55 @@ static int frame_load(struct archive *a, uint64_t frame, struct dsdn_error *erro
     return DSDN_OK;
 }
 
+static int blob_read(struct archive *a, uint64_t offset, uint32_t stored_len, struct dsdn_buffer *buffer, struct dsdn_error *error)
+{
+    struct dsdn_archive_section s;
+    int rc = section_read(a, offset, stored_len, &s, error);
+    return rc ? rc : dsdn_archive_section_content(a->dctx, a->stored.bytes, &s, buffer, a->path, offset, error);
+}
+
+static int place_order(const void *left, const void *right)
+{
+    const struct certificate_place *a = left, *b = right;
+    if (a->sequence != b->sequence) return a->sequence < b->sequence ? -1 : 1;
+    return a->offset < b->offset ? -1 : a->offset > b->offset;
+}
+
+/* Lists the certificates of the whole file.  Damage ends the list, and is an error only below the offset `needed`. */
+static int certificates_index(struct archive *a, uint64_t needed, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_archive_section s;
+    int rc;
+    while (!(rc = blob_find(a, &a->indexed, 1u << DSDN_ARCHIVE_CERTIFICATE, &s, &why))) {
+        struct certificate_place place = {s.key, a->indexed, s.stored_len};
+        if ((rc = dsdn_buffer_add(&a->places, (const uint8_t *)&place, sizeof place, &why))) break;
+        a->indexed += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len;
+    }
+    if (a->places.len)
+        qsort(a->places.bytes, a->places.len / sizeof(struct certificate_place), sizeof(struct certificate_place), place_order);
+    if (rc == DSDN_E_AGAIN || a->indexed >= needed) return DSDN_OK;
+    if (error) *error = why;
+    return rc;
+}
+
 /* Puts the certificates of a sequence behind the batch in buffer: from all that was given before the end of
  * its frame. */
 static int certificates_add(struct archive *a, uint64_t sequence, struct dsdn_buffer *buffer,
                             struct dsdn_error *error)
 {
-    uint64_t cursor = 0, end = 0;
-    struct dsdn_archive_blob blob;
-    int rc = dsdn_archive_group_end(&a->source, entry_of(a, a->frame).offset, &end, error);
-    while (!rc) {
-        rc = dsdn_archive_blob_next(&a->source, &cursor, 1u << DSDN_ARCHIVE_CERTIFICATE, &a->certificate,
-                                    &blob, error);
-        if (rc == DSDN_E_AGAIN || (!rc && blob.offset >= end)) return DSDN_OK;
-        if (!rc && blob.key == sequence) rc = dsdn_buffer_add(buffer, blob.bytes, blob.len, error);
+    int rc = a->group_end ? DSDN_OK : dsdn_archive_group_end(&a->source, entry_of(a, a->frame).offset, &a->group_end, error);
+    if (!rc && a->indexed < a->group_end) rc = certificates_index(a, a->group_end, error);
+    const struct certificate_place *places = (const void *)a->places.bytes;
+    size_t cnt = a->places.len / sizeof *places, at = 0;
+    for (size_t end = cnt; at < end;) {
+        size_t middle = at + (end - at) / 2;
+        if (places[middle].sequence < sequence) at = middle + 1;
+        else end = middle;
+    }
+    for (; !rc && at < cnt && places[at].sequence == sequence && places[at].offset < a->group_end; at++) {
+        rc = blob_read(a, places[at].offset, places[at].stored_len, &a->certificate, error);
+        if (!rc) rc = dsdn_buffer_add(buffer, a->certificate.bytes, a->certificate.len, error);
     }
     return rc;
 }
@@ -199,6 +245,7 @@ static void archive_close(struct dsdn_source *source)
     dsdn_buffer_free(&a->stored);
     dsdn_buffer_free(&a->content);
     dsdn_buffer_free(&a->certificate);
+    dsdn_buffer_free(&a->places);
     dsdn_archive_walk_free(&a->walk);
     ZSTD_freeDCtx(a->dctx);
     free(a->path);
@@ -409,6 +456,25 @@ static int blob_head(struct archive *a, uint64_t at, struct dsdn_archive_section
     return DSDN_OK;
 }
 
+/* Moves *at (0: the start) to the first blob of one of these kinds, and reads its header.  AGAIN when there is none. */
+static int blob_find(struct archive *a, uint64_t *at, unsigned kinds, struct dsdn_archive_section *s, struct dsdn_error *error)
+{
+    if (!*at) *at = a->header.len;
+    while (*at < a->end) {
+        if (a->info.frames) {
+            struct dsdn_archive_entry e = entry_of(a, frame_find(a, *at, true));
+            if (e.offset == *at) { /* stepped over by the seek table's length, which its checksum covers */
+                *at += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)e.stored_len;
+                continue;
+            }
+        }
+        int rc = blob_head(a, *at, s, error);
+        if (rc || kinds >> s->kind & 1) return rc;
+        *at += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s->stored_len;
+    }
+    return dsdn_fail(error, DSDN_E_AGAIN, "no more blobs"), DSDN_E_AGAIN;
+}
+
 int dsdn_archive_group_end(struct dsdn_source *source, uint64_t offset, uint64_t *end,
                            struct dsdn_error *error)
 {
@@ -437,31 +503,15 @@ int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigne
     if (source->ops != &archive_ops)
         return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
     struct archive *a = (struct archive *)source;
-    uint64_t at = *cursor ? *cursor : a->header.len;
-    while (at < a->end) {
-        struct dsdn_archive_section s;
-        if (a->info.frames) {
-            struct dsdn_archive_entry e = entry_of(a, frame_find(a, at, true));
-            if (e.offset == at) { /* stepped over by the seek table's length, which its checksum covers */
-                at += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)e.stored_len;
-                continue;
-            }
-        }
-        int rc = blob_head(a, at, &s, error);
-        if (rc) return rc;
-        uint64_t offset = at;
-        at += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len;
-        if (!(kinds >> s.kind & 1)) continue;
-        rc = section_read(a, offset, s.stored_len, &s, error);
-        if (rc) return rc;
-        rc = dsdn_archive_section_content(a->dctx, a->stored.bytes, &s, buffer, a->path, offset, error);
-        if (rc) return rc;
-        *blob = (struct dsdn_archive_blob){s.kind, s.key, buffer->bytes, buffer->len, offset};
-        *cursor = at;
-        return DSDN_OK;
-    }
-    *cursor = at;
-    return dsdn_fail(error, DSDN_E_AGAIN, "no more blobs");
+    struct dsdn_archive_section s;
+    uint64_t at = *cursor;
+    int rc = blob_find(a, &at, kinds, &s, error);
+    if (rc == DSDN_E_AGAIN) *cursor = at;
+    if (!rc) rc = blob_read(a, at, s.stored_len, buffer, error);
+    if (rc) return rc;
+    *blob = (struct dsdn_archive_blob){s.kind, s.key, buffer->bytes, buffer->len, at};
+    *cursor = at + DSDN_ARCHIVE_SECTION_LEN + s.stored_len;
+    return DSDN_OK;
 }
 
 const struct dsdn_archive_info *dsdn_archive_info(const struct dsdn_source *source)

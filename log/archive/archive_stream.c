@@ -90,6 +90,20 @@ static int waiting_add(struct stream *s, struct dsdn_error *error)
     return rc;
 }
 
+/* Forgets the certificates of past batches: a certified log has one for each. */
+static void waiting_prune(struct stream *s)
+{
+    size_t kept = 0;
+    for (size_t at = 0, len; at < s->waiting.len; at += len) {
+        const uint8_t *p = s->waiting.bytes + at;
+        len = waiting_len(p);
+        if (dsdn_load64(p) < s->next) continue;
+        memmove(s->waiting.bytes + kept, p, len);
+        kept += len;
+    }
+    s->waiting.len = kept;
+}
+
 /* Puts the certificates of batch s->next behind it in buffer. */
 static int certificates_add(const struct stream *s, struct dsdn_buffer *buffer, struct dsdn_error *error)
 {
@@ -112,6 +126,7 @@ static int stream_step(struct stream *s, struct dsdn_error *error)
     if (s->walk.section.kind == DSDN_ARCHIVE_CERTIFICATE && s->walk.section.key >= s->next)
         return waiting_add(s, error);
     if (s->walk.section.kind != DSDN_ARCHIVE_FRAME) return DSDN_OK;
+    waiting_prune(s);
     struct dsdn_buffer used = s->frame;
     s->frame = s->walk.content;
     s->walk.content = used;

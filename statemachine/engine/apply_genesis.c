@@ -90,6 +90,13 @@ static void put_head(struct dsdn_state *s, const struct dsdn_genesis *genesis)
     memcpy(head->transcript, genesis->hash, 32);
 }
 
+static int check_certified(const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
+{
+    if (g->da_chain_id.len) return dsdn_fail(error, DSDN_E_MALFORMED, "the genesis of a certified log must not name a DA layer");
+    if (!g->quorum_members.count) return dsdn_fail(error, DSDN_E_MALFORMED, "the genesis of a certified log needs quorum_members");
+    return DSDN_OK;
+}
+
 static int reserve_all(struct dsdn_engine *e, const struct dsdn_ev_genesis_declared *g,
                        struct dsdn_error *error)
 {
@@ -115,7 +122,8 @@ int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len,
         return dsdn_fail(error, DSDN_E_USAGE, "the engine already has a genesis");
     int rc = dsdn_genesis_decode(&genesis, bytes, len, error);
     if (rc) return rc;
-    rc = reserve_all(e, &genesis.event, error);
+    if (e->catalogue->certified) rc = check_certified(&genesis.event, error);
+    if (!rc) rc = reserve_all(e, &genesis.event, error);
     if (!rc) {
         put_head(s, &genesis);
         put_parameters(s, &genesis.event.params);

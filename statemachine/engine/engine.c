@@ -323,7 +323,8 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
         fixed = admit(r, &b->bundle, ops, &exempt);
-    } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch) {
+    } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch &&
+               !r->e->catalogue->certified) {
         fixed = DSDN_OUTCOME_NOT_AUTHORISED; /* dismissed earlier in this batch: it must not appoint its successor */
     }
     if (r->e->observer) run_observed(r, b, fixed);

@@ -3,6 +3,7 @@
 #include "statemachine/engine/engine_internal.h"
 
 #include "statemachine/gas.h"
+#include "statemachine/quorum.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -63,12 +64,45 @@ static int judge_publisher(const struct dsdn_engine *e, const struct dsdn_header
     }
 }
 
+static int judge_certificate(const struct dsdn_engine *e, const struct dsdn_prepared *p,
+                             const struct dsdn_certificate *certificate, struct dsdn_error *error)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(&e->state);
+    const struct dsdn_header *h = &p->batch.header;
+    if (certificate == &dsdn_certificate_verified) return DSDN_OK;
+    if (certificate->set_id != head->quorum_set)
+        return refuse(error, h->sequence, DSDN_E_AUTHORITY,
+                      "the certificate is from set %u, but the current quorum is set %u", certificate->set_id,
+                      head->quorum_set);
+    uint8_t members[DSDN_QUORUM_MEMBER_MAX * 32];
+    uint32_t n = dsdn_quorum_members(&e->state, members, DSDN_QUORUM_MEMBER_MAX);
+    int rc = dsdn_certificate_verify(certificate, members, n, head->quorum_pct, h->genesis, h->sequence,
+                                     p->batch.hash, e->keys, error);
+    return rc ? (dsdn_error_in(error, h->sequence), rc) : DSDN_OK;
+}
+
+/* Rule 7 for a certified catalogue. */
+static int judge_certified(const struct dsdn_engine *e, const struct dsdn_prepared *p,
+                           const struct dsdn_certificate *certificate, struct dsdn_error *error)
+{
+    const struct dsdn_header *h = &p->batch.header;
+    uint64_t epoch = dsdn_head(&e->state)->authority_epoch;
+    if (!dsdn_zero32(h->publisher) || !dsdn_zero32(p->batch.signature) || !dsdn_zero32(p->batch.signature + 32))
+        return refuse(error, h->sequence, DSDN_E_AUTHORITY, "the publisher and the signature must be zero in a certified log");
+    if (h->committee_epoch != epoch)
+        return refuse(error, h->sequence, DSDN_E_AUTHORITY, "the batch is for epoch %llu, but the current epoch is %llu",
+                      (unsigned long long)h->committee_epoch, (unsigned long long)epoch);
+    if (!certificate) return refuse(error, h->sequence, DSDN_E_AUTHORITY, "a batch of a certified log needs a quorum certificate");
+    return judge_certificate(e, p, certificate, error);
+}
+
 static int judge_authority(const struct dsdn_engine *e, const struct dsdn_prepared *p,
                            const struct dsdn_certificate *certificate, struct dsdn_error *error)
 {
     const struct dsdn_state *s = &e->state;
     const struct dsdn_sys_row_head *head = dsdn_head(s);
     const struct dsdn_header *h = &p->batch.header;
+    if (e->catalogue->certified) return judge_certified(e, p, certificate, error);
     if (!dsdn_zero32(h->publisher)) {
         if (p->takeover_cnt)
             return refuse(error, h->sequence, DSDN_E_AUTHORITY,
@@ -90,21 +124,7 @@ static int judge_authority(const struct dsdn_engine *e, const struct dsdn_prepar
                       "a failover batch must not change da_cursor");
     if (!certificate)
         return refuse(error, h->sequence, DSDN_E_AUTHORITY, "a failover batch needs a quorum certificate");
-    if (certificate == &dsdn_certificate_verified) return DSDN_OK;
-    if (certificate->set_id != head->quorum_set)
-        return refuse(error, h->sequence, DSDN_E_AUTHORITY,
-                      "the certificate is from set %u, but the current quorum is set %u", certificate->set_id,
-                      head->quorum_set);
-    uint8_t members[DSDN_QUORUM_MEMBER_MAX * 32], prefix[4];
-    uint32_t n = 0;
-    dsdn_store32(prefix, __builtin_bswap32(head->quorum_set));
-    struct dsdn_walk w;
-    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_quorum_member], 0, prefix, 4);
-    for (uint32_t row; n < DSDN_QUORUM_MEMBER_MAX && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; n++)
-        memcpy(members + 32 * n, dsdn_sys_quorum_member_at(s, row)->member, 32);
-    int rc = dsdn_certificate_verify(certificate, members, n, head->quorum_pct, h->genesis, h->sequence,
-                                     p->batch.hash, NULL, error);
-    return rc ? (dsdn_error_in(error, h->sequence), rc) : DSDN_OK;
+    return judge_certificate(e, p, certificate, error);
 }
 
 /* The first event that `version` does not have, or NULL.  A network without founders has no other way to a later version than

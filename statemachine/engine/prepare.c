@@ -134,6 +134,7 @@ int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64
     rc = reserve_bundles(p, p->batch.header.bundle_count, error);
     if (rc) return rc;
     p->bundle_cnt = p->op_cnt = p->embedded_cnt = p->signed_cnt = p->takeover_cnt = p->checked = 0;
+    p->catalogue = c;
     p->unknown_type = false;
     p->signatures = 0;
     p->since = 0;
@@ -316,6 +317,7 @@ static void gather(struct together *t, struct dsdn_prepared *p, const struct dsd
 {
     struct dsdn_signature *item = &t->items[t->cnt];
     if (number == 0) {
+        if (p->catalogue->certified) return;
         dsdn_batch_message(p->batch.bytes, t->digests[t->cnt]);
         *item =
             (struct dsdn_signature){p->batch.header.publisher, p->batch.signature, t->digests[t->cnt], 32};
@@ -355,6 +357,22 @@ static int settle(struct together *t, struct dsdn_prepared *p, struct dsdn_key_c
     return dsdn_error_in(error, p->batch.header.sequence), DSDN_E_SIGNATURE;
 }
 
+/* Runs the catalogue's check on the events of the bundles whose signatures have the numbers [from, to). */
+static int check_bundles(const struct dsdn_prepared *p, uint32_t from, uint32_t to, struct dsdn_error *error)
+{
+    const struct dsdn_catalogue *c = p->catalogue;
+    if (!c->check || p->unknown_type) return DSDN_OK; /* dsdn_engine_judge refuses unknown types */
+    for (uint32_t number = from ? from : 1; number < to && number <= p->bundle_cnt; number++) {
+        const struct dsdn_prepared_bundle *b = &p->bundles[number - 1];
+        for (uint32_t i = 0; i < b->op_cnt; i++) {
+            const struct dsdn_op *op = &p->ops[b->first_op + i];
+            int rc = c->check(p->batch.header.genesis, c->events->events[op->event].type, op->version, op->payload, op->len, error);
+            if (rc) return located(error, p, number - 1, i), rc;
+        }
+    }
+    return DSDN_OK;
+}
+
 uint32_t dsdn_prepared_signatures(const struct dsdn_prepared *p)
 {
     return 1 + p->bundle_cnt + p->embedded_cnt;
@@ -372,7 +390,8 @@ int dsdn_prepare_verify(struct dsdn_prepared *p, const struct dsdn_catalogue *c,
         gather(&t, p, c, i);
         if (t.cnt == TOGETHER) rc = settle(&t, p, cache, error);
     }
-    return rc ? rc : settle(&t, p, cache, error);
+    if (!rc) rc = settle(&t, p, cache, error);
+    return rc ? rc : check_bundles(p, from, to, error);
 }
 
 int dsdn_prepare_signatures(struct dsdn_prepared *p, bool batch, uint32_t from, uint32_t to,

@@ -18,6 +18,7 @@ struct slot {
     struct dsdn_record record;
     struct dsdn_prepared prepared;
     uint32_t sign_first;           /* the first signature to verify; fixed before portions are handed out */
+    uint32_t portion_len;          /* signature numbers in one portion */
     uint32_t portions;             /* of its signatures */
     uint32_t sign_next, sign_left; /* next portion to hand out; portions not finished */
     int rc;
@@ -149,17 +150,25 @@ static uint32_t first_signature(const struct ring *r, const struct slot *s)
     return dsdn_zero32(s->prepared.batch.header.publisher) ? 1 : 0;
 }
 
+/* A catalogue's check costs about a signature for each event, so a portion then has about PORTION events. */
+static uint32_t portion_len(const struct ring *r, const struct slot *s)
+{
+    const struct dsdn_prepared *p = &s->prepared;
+    if (!wants_signatures(r, s) || !p->catalogue->check || !p->op_cnt) return PORTION;
+    return (uint32_t)(((uint64_t)PORTION * p->bundle_cnt + p->op_cnt - 1) / p->op_cnt);
+}
+
 static uint32_t portions(const struct slot *s)
 {
     if (s->rc) return 0;
-    return (dsdn_prepared_signatures(&s->prepared) - s->sign_first + PORTION - 1) / PORTION;
+    return (dsdn_prepared_signatures(&s->prepared) - s->sign_first + s->portion_len - 1) / s->portion_len;
 }
 
 static int verify_portion(const struct ring *r, struct slot *s, uint32_t portion,
                           struct dsdn_key_cache *cache, struct dsdn_error *error)
 {
-    uint32_t from = s->sign_first + portion * PORTION;
-    int rc = dsdn_prepare_verify(&s->prepared, dsdn_engine_catalogue(r->engine), from, from + PORTION, cache,
+    uint32_t from = s->sign_first + portion * s->portion_len;
+    int rc = dsdn_prepare_verify(&s->prepared, dsdn_engine_catalogue(r->engine), from, from + s->portion_len, cache,
                                  error);
     if (rc) locate(error, &s->record);
     return rc;
@@ -213,6 +222,7 @@ static bool work(struct ring *r, struct dsdn_key_cache *cache)
         struct slot *s = slot_at(r, first + i);
         s->sign_next = 0;
         s->sign_first = first_signature(r, s);
+        s->portion_len = portion_len(r, s);
         s->portions = s->sign_left = portions(s);
         s->state = s->portions ? SIGNING : READY;
     }
@@ -242,7 +252,8 @@ static int judge_certificate(const struct ring *r, const struct slot *s, struct 
     int rc = DSDN_E_INCOMPLETE;
     if (!rest.len && o->uncertified) return o->uncertified(o->self, s->record.sequence, error);
     if (!rest.len)
-        dsdn_fail(&why, rc, "the source does not have the quorum certificate of this failover batch");
+        dsdn_fail(&why, rc, "the source does not have the quorum certificate of this %sbatch",
+                  s->prepared.catalogue->certified ? "" : "failover ");
     while (rc && rest.len) { /* one is enough: anybody may have posted others */
         struct dsdn_certificate certificate;
         rc = dsdn_certificate_decode(rest.bytes, rest.len, &certificate, &why);
