@@ -3,6 +3,7 @@
 
 #include "roles/amount.h"
 #include "roles/book/book.h"
+#include "roles/market/queries.h"
 #include "views/wallet.h"
 
 #define SETTING(r, name) dsdn_whole(DSDN_SETTING((r)->state, name))
@@ -69,8 +70,10 @@ static void note_challenge(const struct report *r, const struct preview *p)
 {
     report_note(r, "vote", TR(r, "Validators run the program again, and vote for %s."), DURATION(r, SETTING(r, task_vote_ms)));
     report_note(r, "if_wrong", "%s", TR(r, "If they find the result wrong, the worker is slashed and not paid, and the bond returns."));
-    report_note(r, "if_right", TR(r, "If they find it right, you lose %s of the bond: %s.  After a tie or without a quorum the result stands and the bond returns."),
+    report_note(r, "if_right", TR(r, "If they find it right, you lose %s of the bond: %s.  After a tie or without a quorum the result stands."),
                 PERCENT(SETTING(r, slash_accusation_bps)), AMOUNT(r, dsdn_bps_of(p->amount, SETTING(r, slash_accusation_bps))));
+    report_note(r, "vote_fee", TR(r, "Unless they find it wrong, the validators also keep %s of the bond for their work."),
+                AMOUNT(r, dsdn_book_least(dsdn_task_vote_fee(r->state, r->now_ms), p->amount)));
 }
 
 void report_trade_effects(const struct report *r, const struct preview *p)

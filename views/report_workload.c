@@ -56,6 +56,8 @@ const char *report_workload_failure(report_words *words, const struct dsdn_row_w
 {
     const struct report *r = &(struct report){.words = words};
     bool costs = w->kind != DSDN_WORK_WASM && w->kind != DSDN_WORK_MATRIX && w->tries;
+    if (w->pricing == DSDN_PRICING_AUCTION && w->tries && !w->done_ms)
+        return TR(r, "no winning bidder delivered; the fee was refunded, less the cost of the failed rounds");
     if (w->state == DSDN_WORK_CANCELLED)
         return costs ? TR(r, "cancelled; each attempt cost a third of its price") : TR(r, "cancelled; the fee was refunded");
     if (w->done_ms && w->begun_ms) return TR(r, "its result was proven false or was not defended in time; the fee was refunded");

@@ -5,6 +5,7 @@
 #include "roles/chain/effects.h"
 #include "roles/market/effects.h"
 #include "roles/receipts/effects.h"
+#include "roles/work/queries.h"
 
 enum { BY_NODE, BY_BUYER };
 
@@ -97,24 +98,40 @@ dsdn_outcome dsdn_reduce_contract_collected(struct dsdn_context *c, const struct
     return DSDN_RESULT(OK);
 }
 
-/* Column allowed stays as it is: otherwise a buyer could turn the failures so far into a breach. */
-dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct dsdn_ev_contract_cancelled *e)
+/* Makes the current hour the last one, and returns false if it is already.  Column allowed stays as it is: otherwise a buyer could
+ * turn the failures so far into a breach. */
+static bool shorten(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_state *s = c->state;
-    uint32_t row = dsdn_contract_find_hashed(s, e->contract, c->hash[0]);
-    if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
-    const struct dsdn_row_contract *known = dsdn_contract_at(s, row);
-    if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
-    uint32_t hours = dsdn_contract_elapsed(known, dsdn_clock(c)) / DSDN_CONTRACT_WINDOWS + 1;
-    if (hours >= known->hours) return DSDN_RESULT(NO_EFFECT);
+    uint32_t hours = dsdn_contract_elapsed(dsdn_contract_at(s, row), dsdn_clock(c)) / DSDN_CONTRACT_WINDOWS + 1;
+    if (hours >= dsdn_contract_at(s, row)->hours) return false;
 
     struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
     dsdn_units_free(s, &k->escrow, k->buyer, dsdn_book_least(price_of_hours(k, k->hours - hours), k->escrow));
     k->hours = (uint16_t)hours;
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_contract_ends(k), DSDN_DEADLINE_contract_end, k->contract, 32);
-    return DSDN_RESULT(OK);
+    return true;
+}
+
+dsdn_outcome dsdn_reduce_contract_cancelled(struct dsdn_context *c, const struct dsdn_ev_contract_cancelled *e)
+{
+    uint32_t row = dsdn_contract_find_hashed(c->state, e->contract, c->hash[0]);
+    if (row == DSDN_NO_ROW) return DSDN_UNMET(CONTRACT_UNKNOWN);
+    const struct dsdn_row_contract *known = dsdn_contract_at(c->state, row);
+    if (!dsdn_equal32(c->author, known->buyer)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (known->state != DSDN_CONTRACT_RUNNING) return DSDN_UNMET(CONTRACT_ENDED);
+    return shorten(c, row) ? DSDN_RESULT(OK) : DSDN_RESULT(NO_EFFECT);
+}
+
+/* The log cannot tell a node that refuses work from a workload that cannot be done.  So no window fails, and the buyer gets only what
+ * it could have had by cancelling.  A Linux program may fail by itself, and so may any workload without inputs or time. */
+void dsdn_contract_unserved(struct dsdn_context *c, const struct dsdn_row_workload *w)
+{
+    const struct dsdn_state *s = c->state;
+    if (w->pricing != DSDN_PRICING_CONTRACT || !dsdn_contract_running(s, w->contract)) return;
+    bool had_time = w->due_ms - w->assigned_ms >= dsdn_whole(DSDN_SETTING(s, answer_ms)) / 30;
+    if (w->kind != DSDN_WORK_VM && had_time && !dsdn_work_inputs_gone(s, w)) shorten(c, dsdn_contract_find(s, w->contract));
 }
 
 void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])

@@ -1,5 +1,4 @@
-/* effects.h: what heartbeats and workloads do to contracts.  None of these needs room for a row, and none does anything to a
- * contract that is not running. */
+/* effects.h: what heartbeats and workloads do to contracts.  None of these does anything to a contract that is not running. */
 #ifndef DSDN_ROLES_BOOK_EFFECTS_H
 #define DSDN_ROLES_BOOK_EFFECTS_H
 
@@ -13,5 +12,9 @@ void dsdn_contract_busy(struct dsdn_state *s, const uint8_t contract[32], int mo
 
 /* dsdn_contract_missed fails the current window: the node let a workload become due without a word. */
 void dsdn_contract_missed(struct dsdn_context *c, const uint8_t contract[32]);
+
+/* dsdn_contract_unserved is called when the last try of a workload fails or its result lapses.  If the workload is in a contract and
+ * should have had a result, the contract ends with the current hour.  Needs room for 1 deadline. */
+void dsdn_contract_unserved(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
 #endif

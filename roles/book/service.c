@@ -3,6 +3,7 @@
  * A window has no timer.  A contract counts its good windows as they happen, and all others have failed. */
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
+#include "roles/registry/queries.h"
 
 enum { CONTRACTS_MAX = 16 }; /* that run at one node: each has a slot */
 
@@ -93,6 +94,14 @@ uint64_t dsdn_book_heartbeat_due(const struct dsdn_state *s, const uint8_t node[
     return due;
 }
 
+/* A node stays on the ring when its certificate or binding expires, but no workload is assigned to it. */
+static bool has_papers(const struct dsdn_context *c, const uint8_t node[32])
+{
+    uint32_t row = dsdn_node_find(c->state, node);
+    const struct dsdn_row_node *n = row == DSDN_NO_ROW ? NULL : dsdn_node_at(c->state, row);
+    return n && !dsdn_gate_papers(n->tls_not_after, n->binding_expiry, c->time_ms);
+}
+
 void dsdn_book_heartbeat(struct dsdn_context *c, const uint8_t node[32])
 {
     uint32_t rows[CONTRACTS_MAX], cnt = served_contracts(c->state, node, rows);
@@ -101,6 +110,7 @@ void dsdn_book_heartbeat(struct dsdn_context *c, const uint8_t node[32])
         if (window <= dsdn_contract_at(c->state, rows[i])->heard) continue;
         struct dsdn_row_contract *k = dsdn_contract_edit(c->state, rows[i]);
         k->heard = window;
+        if (!has_papers(c, node)) k->missed = window;
         if (k->missed != window) k->served++;
     }
 }

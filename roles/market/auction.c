@@ -187,8 +187,9 @@ void dsdn_auction_delivered(struct dsdn_context *c, const struct dsdn_row_worklo
         record->bad = dsdn_capped_add(record->bad, w->price);
 }
 
-/* A submitter that removes the inputs pays the bond in the winner's place.  If that were free, it could rescue its own shill. */
-void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w)
+/* A submitter that removes the inputs pays the bond in the winner's place.  If that were free, it could rescue its own shill.  Where
+ * the log cannot tell who is to blame, both pay it, so that neither can cost the other more than it pays. */
+void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w, enum dsdn_blame blame)
 {
     struct dsdn_state *s = c->state;
     if (w->pricing != DSDN_PRICING_AUCTION) return;
@@ -198,12 +199,11 @@ void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w)
     uint32_t row = auction_row(s, w);
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_auction *a = dsdn_auction_edit(s, row);
-    if (excused) {
-        dsdn_units_forfeit(s, &w->escrow, a->bond < w->escrow ? a->bond : w->escrow);
+    if (excused || blame == DSDN_BLAME_EITHER) dsdn_units_forfeit(s, &w->escrow, a->bond < w->escrow ? a->bond : w->escrow);
+    if (excused)
         dsdn_units_free(s, &a->bond, a->bidder, a->bond);
-    } else {
+    else
         dsdn_units_forfeit(s, &a->bond, a->bond);
-    }
 }
 
 void dsdn_auction_end(struct dsdn_context *c, const struct dsdn_row_workload *w)

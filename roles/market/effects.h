@@ -28,8 +28,11 @@ void dsdn_auction_submitted(struct dsdn_context *c, const struct dsdn_row_worklo
 /* dsdn_auction_delivered counts the result that the winner has just committed. */
 void dsdn_auction_delivered(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
-/* dsdn_auction_defaulted penalises a winner that gave no result or a false one. */
-void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w);
+/* Who can have caused a default.  A submitter can make an honest winner give up, or its result lapse. */
+enum dsdn_blame { DSDN_BLAME_WINNER, DSDN_BLAME_EITHER };
+
+/* dsdn_auction_defaulted penalises a winner that gave no result or a false one, and the submitter if it may be to blame. */
+void dsdn_auction_defaulted(struct dsdn_context *c, struct dsdn_row_workload *w, enum dsdn_blame blame);
 
 /* dsdn_auction_reopen starts another round after a default, and returns false if that is not possible.  It returns true for other
  * pricings.  Needs room for 1 deadline. */

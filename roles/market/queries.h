@@ -63,6 +63,12 @@ static inline bool dsdn_task_disputed(const struct dsdn_state *s, const uint8_t 
 /* dsdn_task_challenge_refusal returns the outcome that TaskChallenged by this author would have. */
 dsdn_outcome dsdn_task_challenge_refusal(const struct dsdn_state *s, const uint8_t author[32], const uint8_t workload[32], uint64_t time_ms);
 
+/* dsdn_task_vote_fee returns what the validators get of the bond of a challenge at this time, unless the result is voted wrong. */
+uint64_t dsdn_task_vote_fee(const struct dsdn_state *s, uint64_t opened_ms);
+
+/* dsdn_task_dispute_precedes: should a validator run the program of `a` before that of `b`? */
+bool dsdn_task_dispute_precedes(const struct dsdn_state *s, const struct dsdn_row_task_dispute *a, const struct dsdn_row_task_dispute *b);
+
 /* dsdn_task_vote_refusal returns OK if the validator may vote about the workload, and CONFLICT if it has voted. */
 dsdn_outcome dsdn_task_vote_refusal(const struct dsdn_state *s, const uint8_t validator[32], const uint8_t workload[32]);
 

@@ -11,14 +11,40 @@ static bool may_vote(const struct dsdn_sys_row_validator *v, uint64_t opened_ms)
     return v->status == DSDN_VALIDATOR_ACTIVE && v->since_ms < opened_ms;
 }
 
-static uint64_t voting_power(const struct dsdn_state *s, uint64_t time_ms)
+struct voters {
+    uint64_t cnt, power;
+};
+
+static struct voters voters_of(const struct dsdn_state *s, uint64_t opened_ms)
 {
     const struct dsdn_table *t = &s->tables[dsdn_sys_TABLE_validator];
-    uint64_t power = 0;
-    for (uint32_t i = 0; i < t->row_end; i++)
-        if (dsdn_table_live(t, i) && may_vote(dsdn_sys_validator_at(s, i), time_ms))
-            power = dsdn_capped_add(power, dsdn_sys_validator_at(s, i)->stake);
-    return power;
+    struct voters voters = {0, 0};
+    for (uint32_t i = 0; i < t->row_end; i++) {
+        if (!dsdn_table_live(t, i) || !may_vote(dsdn_sys_validator_at(s, i), opened_ms)) continue;
+        voters.cnt++;
+        voters.power = dsdn_capped_add(voters.power, dsdn_sys_validator_at(s, i)->stake);
+    }
+    return voters;
+}
+
+/* Without it, a buyer and its own node could have every validator run any program for nothing. */
+uint64_t dsdn_task_vote_fee(const struct dsdn_state *s, uint64_t opened_ms)
+{
+    enum { RUNS = 2 };
+    return dsdn_capped_mul(dsdn_work_least(s), RUNS * voters_of(s, opened_ms).cnt);
+}
+
+static uint64_t price_at_stake(const struct dsdn_state *s, const struct dsdn_row_task_dispute *d)
+{
+    uint32_t row = dsdn_workload_find(s, d->workload);
+    return row == DSDN_NO_ROW ? 0 : dsdn_workload_at(s, row)->price;
+}
+
+/* A worker that wants to keep the validators from its false result must pay for dearer tasks, and not just for earlier ones. */
+bool dsdn_task_dispute_precedes(const struct dsdn_state *s, const struct dsdn_row_task_dispute *a, const struct dsdn_row_task_dispute *b)
+{
+    uint64_t of_a = price_at_stake(s, a), of_b = price_at_stake(s, b);
+    return of_a != of_b ? of_a > of_b : a->closes_ms < b->closes_ms;
 }
 
 dsdn_outcome dsdn_task_challenge_refusal(const struct dsdn_state *s, const uint8_t author[32], const uint8_t workload[32], uint64_t time_ms)
@@ -44,7 +70,7 @@ dsdn_outcome dsdn_reduce_task_challenged(struct dsdn_context *c, const struct ds
     w->challenged = 1;
     struct dsdn_row_task_dispute *d = dsdn_task_dispute_edit(s, dsdn_task_dispute_insert(s, e->workload));
     dsdn_units_hold(s, c->author, &d->bond, dsdn_whole(DSDN_SETTING(s, challenge_bond)));
-    d->power = voting_power(s, c->time_ms);
+    d->power = voters_of(s, c->time_ms).power;
     d->opened_ms = c->time_ms;
     d->closes_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, task_vote_ms));
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, d->closes_ms, DSDN_DEADLINE_task_vote_end, e->workload, 32);
@@ -115,6 +141,8 @@ void dsdn_fire_task_vote_end(struct dsdn_context *c, const uint8_t subject[72])
 
     if (quorum && d->right > d->wrong)
         dsdn_units_free(s, &d->bond, operator, dsdn_bps_of(d->bond, dsdn_whole(DSDN_SETTING(s, slash_accusation_bps))));
+    uint64_t fee = refuted ? 0 : dsdn_task_vote_fee(s, d->opened_ms);
+    if (fee && d->bond) dsdn_units_share(c, &d->bond, fee < d->bond ? fee : d->bond);
     dsdn_units_free(s, &d->bond, w->submitter, d->bond);
     dsdn_task_dispute_erase(s, row);
     erase_votes(s, subject);

@@ -153,5 +153,5 @@ void dsdn_fire_keepers_due(struct dsdn_context *c, const uint8_t subject[72])
 {
     if (!dsdn_matrix_unheld(c->state, subject)) return;
     dsdn_matrix_keepers_reset(c, dsdn_matrix_task_edit(c->state, dsdn_matrix_task_find(c->state, subject)));
-    dsdn_work_refuted(c, subject);
+    dsdn_work_lapsed(c, subject);
 }

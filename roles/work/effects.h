@@ -9,6 +9,10 @@
  * money again.  An auction that is not of WebAssembly opens again instead, if it can.  Needs room for 1 deadline. */
 void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32]);
 
+/* dsdn_work_lapsed drops a result that nobody has confirmed to hold.  It is like dsdn_work_refuted, but the submitter of an auction
+ * shares the loss.  Needs room for 1 deadline. */
+void dsdn_work_lapsed(struct dsdn_context *c, const uint8_t workload[32]);
+
 /* dsdn_work_final ends the challenge period of a result. */
 void dsdn_work_final(struct dsdn_context *c, const uint8_t workload[32]);
 

@@ -186,15 +186,21 @@ void dsdn_work_fail(struct dsdn_context *c, uint32_t row)
     in_vain(c, dsdn_workload_edit(c->state, row), DSDN_WORK_FAILED);
 }
 
-void dsdn_work_again(struct dsdn_context *c, uint32_t row)
+static void try_again(struct dsdn_context *c, uint32_t row, enum dsdn_blame blame)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
     dsdn_downgrade_failed(c, w);
-    dsdn_auction_defaulted(c, w);
+    dsdn_auction_defaulted(c, w, blame);
+    if (w->tries + 1u >= DSDN_WORK_TRIES) dsdn_contract_unserved(c, w);
     w->state = DSDN_WORK_QUEUED;
     if (dsdn_work_drawn(c->state, w)) dsdn_crew_forget_results(w);
     if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms || !dsdn_auction_reopen(c, w)) in_vain(c, w, DSDN_WORK_FAILED);
+}
+
+void dsdn_work_again(struct dsdn_context *c, uint32_t row)
+{
+    try_again(c, row, DSDN_BLAME_WINNER);
 }
 
 dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct dsdn_ev_workload_failed *e)
@@ -211,7 +217,7 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     else if (dsdn_work_drawn(c->state, known) && !dsdn_from_authority(c))
         dsdn_crew_decline(c, row);
     else
-        dsdn_work_again(c, row);
+        try_again(c, row, dsdn_from_authority(c) ? DSDN_BLAME_WINNER : DSDN_BLAME_EITHER);
     return DSDN_RESULT(OK);
 }
 
@@ -294,14 +300,14 @@ void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32])
         dsdn_receipt_cancel(c, receipts[i]);
         memset(receipts[i], 0, 32);
     }
-    if (w->state == DSDN_WORK_DONE) dsdn_auction_defaulted(c, w);
+    if (w->state == DSDN_WORK_DONE) dsdn_auction_defaulted(c, w, DSDN_BLAME_WINNER);
     dsdn_auction_end(c, w);
     w->state = DSDN_WORK_FAILED;
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
 }
 
-/* Opens the auction of a refuted result again, with its whole escrow.  Not for WebAssembly, whose other disputes may go on. */
-static bool auction_again(struct dsdn_context *c, uint32_t row)
+/* Opens the auction of a void result again.  Not for WebAssembly, whose other disputes may go on. */
+static bool auction_again(struct dsdn_context *c, uint32_t row, enum dsdn_blame blame)
 {
     struct dsdn_state *s = c->state;
     const struct dsdn_row_workload *known = dsdn_workload_at(s, row);
@@ -311,21 +317,33 @@ static bool auction_again(struct dsdn_context *c, uint32_t row)
     dsdn_receipt_cancel(c, w->receipt);
     dsdn_units_hold(s, w->submitter, &w->escrow, dsdn_chain_balance(s, w->submitter) - balance);
     memset(w->receipt, 0, 32);
-    dsdn_auction_defaulted(c, w);
+    dsdn_auction_defaulted(c, w, blame);
     w->state = DSDN_WORK_QUEUED;
     w->done_ms = 0;
     return ++w->tries < DSDN_WORK_TRIES && dsdn_auction_reopen(c, w);
 }
 
-void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32])
+static void drop_result(struct dsdn_context *c, const uint8_t workload[32], enum dsdn_blame blame)
 {
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_workload_find(s, workload), execution = dsdn_execution_find(s, workload);
     if (row == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
     uint64_t until = dsdn_execution_at(s, execution)->until_ms;
-    if (!auction_again(c, row)) dsdn_work_void(c, workload);
+    if (!auction_again(c, row, blame)) dsdn_work_void(c, workload);
     if (until) dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, until, DSDN_DEADLINE_result_final, workload, 32);
     dsdn_execution_erase(s, execution);
+}
+
+void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32])
+{
+    drop_result(c, workload, DSDN_BLAME_WINNER);
+}
+
+void dsdn_work_lapsed(struct dsdn_context *c, const uint8_t workload[32])
+{
+    uint32_t row = dsdn_workload_find(c->state, workload);
+    if (row != DSDN_NO_ROW) dsdn_contract_unserved(c, dsdn_workload_at(c->state, row));
+    drop_result(c, workload, DSDN_BLAME_EITHER);
 }
 
 void dsdn_work_lost(struct dsdn_context *c, const uint8_t workload[32], uint32_t seat)

@@ -183,7 +183,7 @@ void disputes_vote(struct validator *p, const struct dsdn_state *s)
 {
     struct disputes *d = &p->disputes;
     const struct dsdn_table *table = &s->tables[dsdn_TABLE_task_dispute];
-    struct dispute_case *first = NULL;
+    const struct dsdn_row_task_dispute *first = NULL;
     bool open[DISPUTE_CASES] = {false};
     for (uint32_t row = 0; row < table->row_end; row++) {
         const struct dsdn_row_task_dispute *r = dsdn_task_dispute_at(s, row);
@@ -191,7 +191,7 @@ void disputes_vote(struct validator *p, const struct dsdn_state *s)
         struct dispute_case *c = case_of(d, r->workload, r->closes_ms);
         if (!c) continue;
         open[c - d->cases] = true;
-        if (c->stage == CASE_WAITING && c->next_ms <= clock_ticks() && (!first || c->end_ms < first->end_ms)) first = c;
+        if (c->stage == CASE_WAITING && c->next_ms <= clock_ticks() && (!first || dsdn_task_dispute_precedes(s, r, first))) first = r;
         if (c->stage != CASE_RIGHT && c->stage != CASE_WRONG) continue;
         const struct dsdn_duty duty = {
             .event = dsdn_EVENT_dispute_vote_cast, .subject = dsdn_load64(c->workload), .force_after_ms = DSDN_DUTY_FORCE_MS};
@@ -202,8 +202,10 @@ void disputes_vote(struct validator *p, const struct dsdn_state *s)
         if (d->current == &d->cases[i]) end_current(d);
         d->cases[i].stage = CASE_FREE;
     }
-    const char *why = first && !d->current && !d->running ? begin(p, s, first) : NULL;
-    if (why) abstain(p, first, why);
+    if (!first || d->current || d->running) return;
+    struct dispute_case *next = case_of(d, first->workload, first->closes_ms);
+    const char *why = begin(p, s, next);
+    if (why) abstain(p, next, why);
 }
 
 /* ---- transfers ---- */

@@ -5,7 +5,7 @@
 #include "roles/work/queries.h"
 
 enum { NODE_1 = NODE_0 + 1, NODE_2 = NODE_0 + 2, VOTER_0 = 8, VOTERS = 6 };
-enum { BID_MS = 60000, NEEDED_MS = 10000, HOUR_MS = 3600000, ESCROW = 2000, BOND = 150, FUNDS = 10000 };
+enum { BID_MS = 60000, NEEDED_MS = 10000, HOUR_MS = 3600000, ESCROW = 2000, BOND = 150, FUNDS = 10000, VOTE_FEE = 2 * VOTERS * 10 };
 #define STAKE          (100 * TOKEN)
 #define CHALLENGE_BOND (100 * TOKEN)
 #define MONTH_MS       (720ull * HOUR_MS)
@@ -278,7 +278,7 @@ static void three_defaults_cost_three_bonds_and_refund_the_task(void **unused)
     pass(2 * NEEDED_MS);
     gives(NO(BIDDER_UNSUITED), bid(NODE_0, 1000));
     win(NODE_1, 1000);
-    gives(OK, chain_event(&chain, NODE_1, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){key, 1}));
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){key, 1}));
     win(NODE_2, 1000);
     pass(2 * NEEDED_MS);
     assert_int_equal(work()->state, DSDN_WORK_FAILED);
@@ -286,6 +286,21 @@ static void three_defaults_cost_three_bonds_and_refund_the_task(void **unused)
     assert_int_equal(spent(), 0);
     assert_int_equal(chain_supply(&chain)->treasury - treasury, 3 * BOND);
     for (int node = NODE_0; node <= NODE_2; node++) assert_int_equal(record(node).bad, 1000);
+}
+
+static void an_impossible_task_costs_its_submitter_as_much_as_the_winners(void **unused)
+{
+    (void)unused;
+    uint64_t lost = 0;
+    gives(OK, submit(task(DSDN_WORK_WASM)));
+    for (int node = NODE_0; node <= NODE_2; node++) {
+        win(node, 10);
+        gives(OK, chain_event(&chain, node, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){key, 1}));
+        lost += FUNDS - chain_balance(&chain, node);
+    }
+    assert_int_equal(work()->state, DSDN_WORK_FAILED);
+    assert_int_equal(lost, BOND + 138 + 128); /* the escrow shrinks */
+    assert_int_equal(spent(), lost);
 }
 
 static void a_winner_cannot_outlast_the_row_of_its_task(void **unused)
@@ -438,16 +453,16 @@ static void a_false_challenge_costs_a_twentieth_of_the_bond(void **unused)
 {
     (void)unused;
     dispute(1, 2);
-    assert_int_equal(spent(), 1000 + CHALLENGE_BOND / 20);
+    assert_int_equal(spent(), 1000 + CHALLENGE_BOND / 20 + VOTE_FEE);
     assert_int_equal(earned(), 850 + CHALLENGE_BOND / 20);
     assert_int_equal(chain_balance(&chain, NODE_0), FUNDS);
 }
 
-static void a_tie_pays_the_node_and_returns_the_bond(void **unused)
+static void a_tie_pays_the_node_and_costs_only_the_fee(void **unused)
 {
     (void)unused;
     dispute(3, 3);
-    assert_int_equal(spent(), 1000);
+    assert_int_equal(spent(), 1000 + VOTE_FEE);
     assert_int_equal(earned(), 850);
 }
 
@@ -455,8 +470,24 @@ static void so_does_a_vote_without_a_quorum(void **unused)
 {
     (void)unused;
     dispute(1, 0);
-    assert_int_equal(spent(), 1000);
+    assert_int_equal(spent(), 1000 + VOTE_FEE);
     assert_int_equal(earned(), 850);
+}
+
+static void validators_run_the_dearest_task_first_and_then_the_oldest(void **unused)
+{
+    (void)unused;
+    const struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_row_task_dispute d[3];
+    for (int i = 0; i < 3; i++) {
+        gives(OK, submit(task(DSDN_WORK_VM)));
+        win(NODE_0, i < 2 ? 10 : 1000);
+        deliver(NODE_0, 1);
+        gives(OK, challenge(CAROL));
+        d[i] = *dsdn_task_dispute_at(s, dsdn_task_dispute_find(s, key));
+    }
+    assert_true(dsdn_task_dispute_precedes(s, &d[2], &d[0]) && !dsdn_task_dispute_precedes(s, &d[0], &d[2]));
+    assert_true(dsdn_task_dispute_precedes(s, &d[0], &d[1]) && !dsdn_task_dispute_precedes(s, &d[1], &d[0]));
 }
 
 static void each_kind_has_one_way_of_dispute(void **unused)
@@ -484,6 +515,7 @@ int main(void)
         TEST(a_receipt_of_1001_splits_into_850_100_and_51),
         TEST(a_late_result_is_paid_but_counts_against_the_node),
         TEST(three_defaults_cost_three_bonds_and_refund_the_task),
+        TEST(an_impossible_task_costs_its_submitter_as_much_as_the_winners),
         TEST(a_winner_cannot_outlast_the_row_of_its_task),
         TEST(an_auction_that_is_not_awarded_returns_everything),
         TEST(a_submitter_cannot_rescue_its_shill),
@@ -491,8 +523,9 @@ int main(void)
         TEST(a_model_earns_only_from_paid_inferences),
         TEST(a_third_of_the_power_refutes_a_result),
         TEST(a_false_challenge_costs_a_twentieth_of_the_bond),
-        TEST(a_tie_pays_the_node_and_returns_the_bond),
+        TEST(a_tie_pays_the_node_and_costs_only_the_fee),
         TEST(so_does_a_vote_without_a_quorum),
+        TEST(validators_run_the_dearest_task_first_and_then_the_oldest),
         TEST(each_kind_has_one_way_of_dispute),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,8 @@
 /* Matrix workloads: submission, keepers and refutation (docs/formats/v5-matrix.md). */
 #include "tests/support/matrix_util.h"
 
+#include "roles/book/queries.h"
+
 enum { MINUTE = 60000, HOUR = 60 * MINUTE };
 
 static struct product product;
@@ -236,6 +238,71 @@ static void a_result_that_nobody_holds_is_refunded(void **unused)
     gives(NO(RESULT_FINAL), hold(BOB));
 }
 
+/* The submitter could have confirmed it, and may have kept the keepers from it.  The whole escrow is in the receipt by then. */
+static void a_lapse_in_an_auction_costs_both_sides_the_bond(void **unused)
+{
+    (void)unused;
+    enum { BOND = MATRIX_FEE * 75 / 1000 };
+    uint64_t balance = chain_balance(&chain, BOB);
+    gives(OK, chain_transfer(&chain, DAVE, key_bytes(&chain, NODE_0), BOND));
+    product.pricing = DSDN_PRICING_AUCTION;
+    gives(OK, product_submit(&product, key));
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_bid_placed, &(struct dsdn_ev_bid_placed){key, {0, MATRIX_FEE}, MINUTE}));
+    matrix_pass(MINUTE);
+    matrix_pass(1000);
+    gives(OK, product_commit(NODE_0, key, product.c, product_len(&product)));
+    claim(NODE_0);
+    matrix_pass(HOUR + MINUTE);
+    assert_int_equal(work()->state, DSDN_WORK_FAILED);
+    assert_int_equal(chain_balance(&chain, NODE_0), 0);
+    assert_int_equal(chain_balance(&chain, BOB), balance - BOND);
+}
+
+/* BOB rents a slot of NODE_0 for a month, and his products run in it. */
+static const struct dsdn_row_contract *rent_slot(void)
+{
+    const struct dsdn_ev_offer_posted offer = {zero32, 0, 0, 1, 720, {0, TOKEN}, chain.time_ms + HOUR};
+    const struct dsdn_ev_order_posted order = {zero32, 0, 0, 1, 720, {0, TOKEN}, 0, zero32};
+    static uint8_t contract[32];
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_offer_posted, &offer));
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_order_posted, &order));
+    product.pricing = DSDN_PRICING_CONTRACT;
+    product.contract = memcpy(contract, dsdn_contract_at(chain_state(&chain), 0)->contract, 32);
+    return dsdn_contract_at(chain_state(&chain), 0);
+}
+
+static uint32_t hours_after_three_refusals(uint64_t allowed_ms)
+{
+    gives(OK, product_submit(&product, key));
+    for (uint32_t i = 0; i < DSDN_WORK_TRIES; i++) {
+        const struct dsdn_ev_workload_assigned e = {key, key_bytes(&chain, NODE_0), chain.time_ms + allowed_ms};
+        assert_int_equal(dsdn_contract_at(chain_state(&chain), 0)->hours, 720);
+        gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_assigned, &e));
+        gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_workload_failed, &(struct dsdn_ev_workload_failed){key, 1}));
+    }
+    return dsdn_contract_at(chain_state(&chain), 0)->hours;
+}
+
+static void a_seller_that_gives_up_a_product_loses_its_contract(void **unused)
+{
+    (void)unused;
+    uint64_t balance = chain_balance(&chain, BOB);
+    assert_int_equal(rent_slot()->escrow, 720 * TOKEN);
+    assert_int_equal(hours_after_three_refusals(2 * MINUTE - 1), 720);
+    assert_int_equal(hours_after_three_refusals(2 * MINUTE), 1);
+    assert_int_equal(chain_balance(&chain, BOB), balance - TOKEN);
+    assert_int_equal(dsdn_contract_at(chain_state(&chain), 0)->missed, 0);
+}
+
+static void so_does_one_that_withholds_it(void **unused)
+{
+    (void)unused;
+    rent_slot();
+    compute();
+    matrix_pass(HOUR + MINUTE);
+    assert_int_equal(dsdn_contract_at(chain_state(&chain), 0)->hours, 2);
+}
+
 static void two_of_three_keepers_or_the_submitter_must_confirm(void **unused)
 {
     (void)unused;
@@ -270,6 +337,9 @@ int main(void)
         TEST(the_third_refutation_bans),
         TEST(the_time_for_challenges_starts_when_a_keeper_holds_the_result),
         TEST(a_result_that_nobody_holds_is_refunded),
+        TEST(a_lapse_in_an_auction_costs_both_sides_the_bond),
+        TEST(a_seller_that_gives_up_a_product_loses_its_contract),
+        TEST(so_does_one_that_withholds_it),
         TEST(two_of_three_keepers_or_the_submitter_must_confirm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -223,6 +223,18 @@ static void a_window_can_always_get_its_heartbeat(void **unused)
     assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS * 3 / 2);
 }
 
+static void a_seller_whose_certificate_has_expired_earns_nothing(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0)))->tls_not_after = chain.time_ms + WINDOW_MS / 2;
+    gives(OK, offer(NODE_0, 1, 1, TOKEN));
+    gives(OK, order(BOB, terms(1, 1, TOKEN)));
+    windows(4, true);
+    assert_int_equal(contract_at(NODE_0)->served, 1);
+    assert_int_equal(contract_at(NODE_0)->state, DSDN_CONTRACT_BREACHED);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -236,6 +248,7 @@ int main(void)
         TEST(two_failures_keep_the_holdback),
         TEST(the_third_breaches_and_what_is_not_collected_returns),
         TEST(a_window_can_always_get_its_heartbeat),
+        TEST(a_seller_whose_certificate_has_expired_earns_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

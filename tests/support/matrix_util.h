@@ -46,6 +46,8 @@ struct product {
     struct dsdn_matrix_sides sides;
     uint8_t *a, *bt, *c;
     uint8_t a_object[32], b_object[32];
+    uint8_t pricing;
+    const uint8_t *contract;
 };
 
 static inline size_t product_len(const struct product *p)
@@ -111,7 +113,8 @@ static inline dsdn_outcome product_submit(const struct product *p, uint8_t key[3
     dsdn_work_key(key_bytes(&chain, BOB), name, key);
     struct dsdn_ev_workload_submitted e = {.workload = name, .kind = DSDN_WORK_MATRIX, .module = p->a_object, .input = p->b_object,
                                            .store = zero32, .program = zero32, .input_hash = zero32, .state_root_before = zero32,
-                                           .cpu = 1, .memory_mb = 64, .deadline = chain.time_ms + 3600000, .max_fee = {0, MATRIX_FEE},
+                                           .cpu = 1, .memory_mb = 64, .deadline = chain.time_ms + 3600000, .max_fee = {0, p->contract ? 0 : MATRIX_FEE},
+                                           .pricing = p->pricing, .contract = p->contract,
                                            .rows = (uint16_t)p->sides.m, .inner = (uint16_t)p->sides.k, .columns = (uint16_t)p->sides.n};
     return chain_event(&chain, BOB, dsdn_EVENT_workload_submitted, &e);
 }

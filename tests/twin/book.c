@@ -148,6 +148,8 @@ void contracts_heard(struct twin *t, const uint8_t *node)
 {
     for (struct fact *contract; (contract = unheard_contract(t, node));) {
         set(contract, "heard", window_of(t, contract));
+        if (smaller(get(node_of(t, node), "tls_not_after"), get(node_of(t, node), "binding_expiry")) <= t->now)
+            set(contract, "missed", window_of(t, contract));
         more(contract, "served", get(contract, "heard") != get(contract, "missed"));
     }
 }
@@ -211,12 +213,8 @@ verdict contract_collected(struct twin *t)
     return OK;
 }
 
-verdict contract_cancelled(struct twin *t)
+static verdict ends_this_hour(struct twin *t, struct fact *contract)
 {
-    struct fact *contract = facts_by_id(&t->facts, "contract", bytes(t, "contract"));
-    if (!contract) return unmet("CONTRACT_UNKNOWN");
-    if (!same(t->author, get_bytes(contract, "buyer"))) return NOT_AUTHORISED;
-    if (get(contract, "state") != RUNNING) return unmet("CONTRACT_ENDED");
     uint64_t hours = windows_over(t, contract) / WINDOWS + 1;
     if (hours >= get(contract, "hours")) return NO_EFFECT;
     deadline_drop(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, contract->key.bytes, 32);
@@ -224,6 +222,22 @@ verdict contract_cancelled(struct twin *t)
     set(contract, "hours", hours);
     deadline_set(t, CLOCK_OBJECTION, end_of(contract), CONTRACT_END, contract->key.bytes, 32);
     return OK;
+}
+
+verdict contract_cancelled(struct twin *t)
+{
+    struct fact *contract = facts_by_id(&t->facts, "contract", bytes(t, "contract"));
+    if (!contract) return unmet("CONTRACT_UNKNOWN");
+    if (!same(t->author, get_bytes(contract, "buyer"))) return NOT_AUTHORISED;
+    if (get(contract, "state") != RUNNING) return unmet("CONTRACT_ENDED");
+    return ends_this_hour(t, contract);
+}
+
+void contract_unserved(struct twin *t, const struct fact *workload)
+{
+    if (!running_contract(t, workload) || get(workload, "kind") == KIND_LINUX || input_is_gone(t, workload)) return;
+    if (get(workload, "due_ms") - get(workload, "assigned_ms") < setting(t, "answer_ms") / 30) return;
+    ends_this_hour(t, facts_by_id(&t->facts, "contract", get_bytes(workload, "contract")));
 }
 
 void contract_end(struct twin *t, const uint8_t *subject)

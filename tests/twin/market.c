@@ -162,7 +162,7 @@ void auction_delivered(struct twin *t, const struct fact *workload)
 
 /* ---- defaults ---- */
 
-static bool input_is_gone(struct twin *t, const struct fact *workload)
+bool input_is_gone(struct twin *t, const struct fact *workload)
 {
     static const char *const columns[] = {"module", "input", "store"};
     for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) {
@@ -192,12 +192,27 @@ static bool reopens(struct twin *t, struct fact *workload)
     return true;
 }
 
+static void reward_returns(struct twin *t, struct fact *workload)
+{
+    struct fact *receipt = facts_by_id(&t->facts, "receipt", get_bytes(workload, "receipt"));
+    if (!receipt || !get(receipt, "reward")) return;
+    more(workload, "escrow", get(receipt, "reward"));
+    facts_drop(&t->facts, "receipt", receipt);
+}
+
+void submitter_fined(struct twin *t, struct fact *workload)
+{
+    if (!auction_of(t, workload)) return;
+    reward_returns(t, workload);
+    uint64_t fine = smaller(get(auction_of(t, workload), "bond"), get(workload, "escrow"));
+    less(workload, "escrow", fine);
+    more(supply(t), "treasury", fine);
+}
+
 void winner_defaults(struct twin *t, struct fact *workload)
 {
     if (input_is_gone(t, workload)) {
-        uint64_t fine = smaller(get(auction_of(t, workload), "bond"), get(workload, "escrow"));
-        less(workload, "escrow", fine);
-        more(supply(t), "treasury", fine);
+        submitter_fined(t, workload);
         saw(t, WINNER_EXCUSED);
     } else
         bond_forfeited(t, workload);
@@ -206,13 +221,9 @@ void winner_defaults(struct twin *t, struct fact *workload)
 
 void auction_voided(struct twin *t, struct fact *workload)
 {
-    struct fact *receipt = facts_by_id(&t->facts, "receipt", get_bytes(workload, "receipt"));
     if (auction_of(t, workload)) bond_forfeited(t, workload);
     set(workload, "challenged", 1);
-    if (receipt && get(receipt, "reward")) {
-        more(workload, "escrow", get(receipt, "reward"));
-        facts_drop(&t->facts, "receipt", receipt);
-    }
+    reward_returns(t, workload);
     put_zero(workload, "receipt");
     if (get(workload, "kind") != KIND_WASM) set(workload, "done_ms", 0);
     if (get(workload, "kind") != KIND_WASM && reopens(t, workload)) return;
@@ -331,12 +342,18 @@ void task_vote_end(struct twin *t, const uint8_t *subject)
     uint64_t wrong = get(dispute, "wrong"), right = get(dispute, "right"), bond = get(dispute, "bond");
     enum sight ending = 3 * (wrong + right) < get(dispute, "power") ? VOTE_UNATTENDED : wrong > right ? VOTED_WRONG : wrong < right ? VOTED_RIGHT : VOTE_TIED;
     uint64_t costs = ending == VOTED_RIGHT ? basis_points(bond, setting(t, "slash_accusation_bps")) : 0;
+    const struct fact_table *validators = facts_table(&t->facts, "validator");
+    uint64_t fee = 0;
+    for (uint32_t i = 0; i < validators->cnt && ending != VOTED_WRONG; i++)
+        if (may_vote(validators->rows[i], dispute)) fee = smaller(fee + 2 * least_reward(t), bond - costs);
+    more(supply(t), "shared", fee);
+    if (fee) epoch_due(t);
     saw(t, ending);
     facts_drop(&t->facts, "task_dispute", dispute);
     for (uint32_t i = votes->cnt; i--;)
         if (same(votes->rows[i]->key.bytes, subject)) facts_drop(&t->facts, "task_vote", votes->rows[i]);
     credit(t, operator, costs);
-    credit(t, get_bytes(workload, "submitter"), bond - costs);
+    credit(t, get_bytes(workload, "submitter"), bond - costs - fee);
     if (ending == VOTED_WRONG) operator_slashed(t, get_bytes(workload, "node"), operator, setting(t, "slash_vote_bps"));
     (ending == VOTED_WRONG ? result_refuted : result_final)(t, subject);
 }

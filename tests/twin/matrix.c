@@ -176,6 +176,9 @@ void keepers_draw(struct twin *t, const uint8_t *subject)
 
 void keepers_due(struct twin *t, const uint8_t *subject)
 {
+    struct fact *workload = facts_by_id(&t->facts, "workload", subject);
+    submitter_fined(t, workload);
+    contract_unserved(t, workload);
     result_dropped(t, task_of(t, subject));
 }
 

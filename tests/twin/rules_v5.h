@@ -43,6 +43,8 @@ void reputation_adds(struct twin *t, const uint8_t *node, const char *column, ui
 void settle_leads(struct twin *t);
 void round_begins(struct twin *t, const struct fact *workload);
 void auction_delivered(struct twin *t, const struct fact *workload);
+bool input_is_gone(struct twin *t, const struct fact *workload);
+void submitter_fined(struct twin *t, struct fact *workload);
 void winner_defaults(struct twin *t, struct fact *workload);
 void auction_voided(struct twin *t, struct fact *workload);
 /* It does nothing if the workload has no row `auction`. */
@@ -74,6 +76,7 @@ verdict contract_covers(struct twin *t);
 const struct fact *running_contract(struct twin *t, const struct fact *workload);
 /* The node of the workload's contract; NULL if it has none, or the node cannot take it now. */
 const struct fact *contract_plans(struct twin *t, const struct fact *workload);
+void contract_unserved(struct twin *t, const struct fact *workload);
 void contract_missed(struct twin *t, const struct fact *workload);
 
 /* ---- matrix products (matrix.c) ---- */

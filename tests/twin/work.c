@@ -312,6 +312,7 @@ void try_again(struct twin *t, struct fact *workload)
     set(workload, "state", WORK_QUEUED);
     if (get(workload, "tries") < TRIES && get(workload, "deadline") > t->now) return;
     if (get(workload, "tries") == TRIES) saw(t, THIRD_FAILURE);
+    if (get(workload, "tries") == TRIES) contract_unserved(t, workload);
     in_vain(t, workload, WORK_FAILED);
 }
 
@@ -327,6 +328,7 @@ verdict workload_failed(struct twin *t)
         return OK;
     }
     if (get(workload, "state") != WORK_ASSIGNED) return unmet("WORKLOAD_STATE");
+    if (!t->from_authority && !input_is_gone(t, workload)) submitter_fined(t, workload);
     if (has_crew(t, workload) && !t->from_authority)
         crew_member_declines(t, workload);
     else
