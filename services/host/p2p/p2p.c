@@ -16,6 +16,7 @@ enum { TICK_MS = 50, KNOWN_MS = 3600 * 1000 };
 static bool standing(void *self, const uint8_t key[32], struct standing *out)
 {
     const struct p2p *p = self;
+    if (p->options.standing) return p->options.standing(p->options.self, key, out);
     if (p->follower) p2p_standing(p2p_state(p), key, out);
     return p2p_is_current(p);
 }

@@ -39,6 +39,9 @@ struct p2p_options {
     enum p2p_switch mdns, port_mapping; /* only if it listens */
 
     bool without_parts; /* only the swarm, for a tool that adds its own protocol */
+    /* As swarm_options.standing, for a program that has no follower.  May be NULL. */
+    bool (*standing)(void *self, const uint8_t key[32], struct standing *out);
+    void *self;
 
     uint32_t serve_mbit, relay_mbit;
     uint32_t history_days;  /* of proofs that are kept for peers; P2P_HISTORY_ALL; P2P_HISTORY_NONE */
