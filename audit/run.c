@@ -36,7 +36,8 @@ enum assurance run_assurance(const struct run *run)
         return da->start <= da->da_start ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
     }
     if (!(run->checks & DSDN_CHECK_BODY)) return ASSURANCE_NONE;
-    return run->checks & DSDN_CHECK_SIGNATURES ? ASSURANCE_AUTHORISED : ASSURANCE_CONSISTENT;
+    if (!(run->checks & DSDN_CHECK_SIGNATURES)) return ASSURANCE_CONSISTENT;
+    return run->input.derived ? ASSURANCE_CANONICAL : ASSURANCE_AUTHORISED;
 }
 
 bool run_proved(const struct run *run)
@@ -246,8 +247,11 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
 
 static int uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
 {
+    struct run *run = self;
     (void)error;
-    run_gap(self, sequence, sequence, "the source lacks the quorum certificate for this sequencer failover");
+    if (!run->input.derived)
+        run_gap(run, sequence, sequence, "the source lacks the quorum certificate for this %s",
+                run->input.catalogue->certified ? "batch" : "sequencer failover");
     return DSDN_OK;
 }
 

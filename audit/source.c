@@ -41,6 +41,27 @@ static int open_log(struct input *in, bool quiet, struct dsdn_error *error)
     return dsdn_store_source(in->store, &in->source, error);
 }
 
+static struct {
+    const char *prefix;
+    input_derivation *derive;
+} derivation;
+
+void input_add_derivation(const char *prefix, input_derivation *derive)
+{
+    derivation.prefix = prefix;
+    derivation.derive = derive;
+}
+
+static int open_derived(struct input *in, struct dsdn_error *error)
+{
+    in->kind = INPUT_LOG;
+    int rc = temporary_directory(in->dir, sizeof in->dir, error);
+    in->temporary = in->derived = !rc;
+    if (!rc) rc = derivation.derive(in->name + strlen(derivation.prefix), in->dir, error);
+    if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
+    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+}
+
 static bool is_fixture(const char *directory)
 {
     char path[4096];
@@ -51,7 +72,8 @@ static bool is_fixture(const char *directory)
 static int open_fixture(struct input *in, struct dsdn_error *error)
 {
     in->kind = INPUT_FIXTURE;
-    return dsdn_fixture_source_open(catalogue_default(), in->name, &in->source, error);
+    in->catalogue = catalogue_of_story(in->name);
+    return dsdn_fixture_source_open(in->catalogue, in->name, &in->source, error);
 }
 
 /* Files that are meant for other arguments: say which. */
@@ -108,6 +130,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     int reason = errno;
     if (celestia_named(in->name)) return celestia_open(in, options, error);
     if (witnesses_named(in->name)) return witnesses_open(in, options, error);
+    if (derivation.prefix && strncmp(in->name, derivation.prefix, strlen(derivation.prefix)) == 0) return open_derived(in, error);
     int rc = reason == ENOENT ? no_such_source(in->name, error) : DSDN_OK;
     if (!rc) rc = dsdn_fail_errno(error, reason, "cannot open the source");
     return dsdn_error_at(error, in->name, DSDN_NO_OFFSET), rc;
@@ -143,7 +166,7 @@ int input_open(struct input *in, const char *argument, const struct audit_option
     *in = (struct input){.options = options, .name = argument, .fd = -1};
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
-    if (!rc) in->catalogue = catalogue_of_genesis(&in->genesis);
+    if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
     bool untouched = in->untouched;
     if (rc) input_close(in);
     in->untouched = untouched;

@@ -25,12 +25,18 @@ struct input {
     struct dsdn_store *store; /* of a LOG, or the one that a DA layer led to, */
     char dir[INPUT_DIR_MAX];  /* and its directory; "": neither */
     bool temporary;           /* which goes when the input is closed */
+    bool derived;             /* the log was made here by a derivation (input_add_derivation) */
     struct da_facts *da;      /* what a DA layer shows about the log (celestia.h); NULL: nothing */
     int fd;                   /* of a pipe that was opened here; -1 otherwise */
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
 };
+
+/* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in `directory`, which is
+ * empty; the batches need no certificates.  input_add_derivation makes PREFIX + argument a source, whose assurance is canonical. */
+typedef int input_derivation(const char *argument, const char *directory, struct dsdn_error *error);
+void input_add_derivation(const char *prefix, input_derivation *derive);
 
 /* input_open opens what `argument` names: - (an archive on standard input), a log or fixture directory, an
  * archive file or a pipe with one, or celestia:URL, which is followed to its end here.  --genesis is a

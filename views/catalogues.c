@@ -1,16 +1,19 @@
 #include "views/catalogues.h"
 
 #include "roles/dsdn.h"
+#include "roles/fixture/fixture.h"
 #include "roles/neutral/bench_file.h"
 #include "roles/neutral/neutral.h"
 
+enum { CATALOGUES_MAX = 8 };
 enum { PROOF_TABLE_AT = 8 }; /* docs/formats/proof.md */
 
 /* A new catalogue is chosen by `profile` alone.  The format of neutral logs specifies the network id instead. */
-const struct catalogue_entry catalogues[] = {
+static struct catalogue_entry known[CATALOGUES_MAX + 1] = {
     {.catalogue = &dsdn_catalogue, .profile = "", .pages = CATALOGUE_STORAGE | CATALOGUE_MONEY | CATALOGUE_COMPUTING | CATALOGUE_EXPLORER},
     {.catalogue = &neutral_catalogue, .profile = "", .network_id = NEUTRAL_NETWORK},
     {.catalogue = NULL}};
+const struct catalogue_entry *const catalogues = known;
 
 const struct dsdn_catalogue *catalogue_default(void)
 {
@@ -53,12 +56,28 @@ const struct dsdn_catalogue *catalogue_of_proof(const uint8_t *proof, size_t len
     return catalogue_default();
 }
 
+const struct dsdn_catalogue *catalogue_of_story(const char *directory)
+{
+    char name[DSDN_FIXTURE_NAME_MAX];
+    dsdn_fixture_catalogue(directory, name);
+    for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++)
+        if (strcmp(entry->catalogue->name, name) == 0) return entry->catalogue;
+    return catalogue_default();
+}
+
 /* Returns the row that ends the list if there is none. */
 static const struct catalogue_entry *entry_of(const struct dsdn_catalogue *catalogue)
 {
     const struct catalogue_entry *entry = catalogues;
     while (entry->catalogue && entry->catalogue != catalogue) entry++;
     return entry;
+}
+
+bool catalogue_add(const struct catalogue_entry *entry)
+{
+    ptrdiff_t at = entry_of(entry->catalogue) - known;
+    if (at < CATALOGUES_MAX) known[at] = *entry;
+    return at < CATALOGUES_MAX;
 }
 
 bool catalogue_has(const struct dsdn_catalogue *catalogue, enum catalogue_page page)
@@ -69,4 +88,9 @@ bool catalogue_has(const struct dsdn_catalogue *catalogue, enum catalogue_page p
 const char *catalogue_time_unit(const struct dsdn_catalogue *catalogue)
 {
     return entry_of(catalogue)->time_unit;
+}
+
+const struct catalogue_view *catalogue_view(const struct dsdn_catalogue *catalogue)
+{
+    return entry_of(catalogue)->view;
 }

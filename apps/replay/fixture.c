@@ -20,7 +20,7 @@ static int check(const char *directory, const struct options *o, struct dsdn_err
     struct dsdn_fixture_result result = {0};
     struct dsdn_text report;
     dsdn_text_init(&report, REPORT_MAX, 0);
-    int rc = dsdn_fixture_check(catalogue_default(), directory, &report, &result, error);
+    int rc = dsdn_fixture_check(catalogue_of_story(directory), directory, &report, &result, error);
     if (report.len) fwrite(report.bytes, 1, report.len, stdout);
     if (rc)
         printf("FAIL %s\n", base_name(directory));
@@ -35,7 +35,7 @@ static int check(const char *directory, const struct options *o, struct dsdn_err
 static int write_expected(const char *directory, bool replace, const struct options *o,
                           struct dsdn_error *error)
 {
-    int rc = dsdn_fixture_record(catalogue_default(), directory, replace, error);
+    int rc = dsdn_fixture_record(catalogue_of_story(directory), directory, replace, error);
     if (!rc && !o->quiet) printf("wrote %s/" DSDN_FIXTURE_EXPECT "\n", directory);
     return rc;
 }
@@ -56,7 +56,7 @@ static int minimize(const char *directory, const struct options *o, struct dsdn_
     struct dsdn_text story;
     (void)o;
     dsdn_text_init(&story, REPORT_MAX, 0);
-    int rc = dsdn_fixture_minimize(catalogue_default(), directory, &story, error);
+    int rc = dsdn_fixture_minimize(catalogue_of_story(directory), directory, &story, error);
     if (!rc) fwrite(story.bytes, 1, story.len, stdout);
     dsdn_text_free(&story);
     return rc;

@@ -139,7 +139,7 @@ static void finish(struct dashboard *d, struct question *q)
             dsdn_answer_error(r, status, dsdn_error_name(q->error.code), q->error.message);
         } else {
             if (q->kind == QUESTION_STATE || q->kind == QUESTION_MONEY || q->kind == QUESTION_COMPUTING ||
-                q->kind == QUESTION_TABLES)
+                q->kind == QUESTION_TABLES || q->kind == QUESTION_ROWS)
                 add_live(d, q);
             dsdn_text_line(&q->text);
             dsdn_answer_text(r, 200, "application/json", &q->text);
@@ -240,6 +240,17 @@ static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind 
 
 /* ---- routes ---- */
 
+static bool answer_view(struct dsdn_request *r, const char *part)
+{
+    for (const struct catalogue_entry *entry = catalogues; entry->catalogue; entry++) {
+        size_t len = entry->view ? strlen(entry->view->name) : 0;
+        if (!len || strncmp(part, entry->view->name, len) != 0 || strcmp(part + len, ".js") != 0) continue;
+        answer_file(r, "text/javascript; charset=utf-8", entry->view->script);
+        return true;
+    }
+    return false;
+}
+
 static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char *part)
 {
 #define SCRIPT(name) {#name ".js", "text/javascript; charset=utf-8", dashboard_##name##_js, 0},
@@ -250,6 +261,7 @@ static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char 
                  SCRIPTS(SCRIPT)
                  {"catalogue", NULL, NULL, QUESTION_CATALOGUE},
                  {"tables", NULL, NULL, QUESTION_TABLES},
+                 {"rows", NULL, NULL, QUESTION_ROWS},
                  {"state", NULL, NULL, QUESTION_STATE},
                  {"course", NULL, NULL, QUESTION_COURSE},
                  {"events", NULL, NULL, QUESTION_EVENTS},
@@ -261,7 +273,7 @@ static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char 
 #undef SCRIPT
     size_t i = 0, cnt = sizeof parts / sizeof *parts;
     while (i < cnt && strcmp(parts[i].part, part) != 0) i++;
-    if (i == cnt) return false;
+    if (i == cnt) return answer_view(r, part);
     if (parts[i].text)
         answer_file(r, parts[i].type, parts[i].text);
     else

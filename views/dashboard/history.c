@@ -40,7 +40,8 @@ int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_err
     h->zones.size = sizeof(struct zone_room);
     computing_init(&h->computing);
     money_init(&h->money);
-    return dsdn_engine_track(e, error);
+    int rc = row_history_begin(&h->rows, e, catalogue_view(dsdn_engine_catalogue(e)), error);
+    return rc ? rc : dsdn_engine_track(e, error);
 }
 
 void history_free(struct history *h)
@@ -54,6 +55,7 @@ void history_free(struct history *h)
     spans_free(&h->zones);
     computing_free(&h->computing);
     money_free(&h->money);
+    row_history_free(&h->rows);
     free(h);
 }
 
@@ -106,6 +108,7 @@ static void halve(struct history *h)
     spans_halve(&h->money.leases);
     spans_halve(&h->computing.stages);
     spans_halve(&h->computing.turns);
+    for (uint32_t i = 0; i < h->rows.cnt; i++) spans_halve(&h->rows.spans[i]);
 }
 
 static size_t taken(const struct history *h)
@@ -114,6 +117,7 @@ static size_t taken(const struct history *h)
         &h->lacks, &h->full, &h->zones, &h->money.leases, &h->computing.stages, &h->computing.turns};
     size_t bytes = (size_t)h->point_cnt * sizeof(struct point);
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) bytes += (size_t)all[i]->cnt * all[i]->size;
+    for (uint32_t i = 0; i < h->rows.cnt; i++) bytes += (size_t)h->rows.spans[i].cnt * h->rows.spans[i].size;
     return bytes;
 }
 
@@ -138,6 +142,7 @@ int history_batch(struct history *h, struct dsdn_engine *e, const struct dsdn_pr
                              error); /* first: receipts name workloads */
     if (!rc && catalogue_has(catalogue, CATALOGUE_MONEY))
         rc = money_batch(&h->money, &h->computing, s, order, number, error);
+    if (!rc) rc = row_history_batch(&h->rows, s, number, error);
     dsdn_engine_seen(e);
     h->now.supply = h->money.now;
     h->now.refused = h->refused_cnt;

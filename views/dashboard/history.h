@@ -13,6 +13,7 @@
 #define DSDN_VIEWS_DASHBOARD_HISTORY_H
 
 #include "views/dashboard/money.h"
+#include "views/dashboard/rows.h"
 #include "views/dashboard/spans.h"
 #include "roles/tables.h"
 #include "statemachine/engine.h"
@@ -91,6 +92,7 @@ struct history {
     struct spans lacks, full, zones;
     struct computing computing;
     struct money money;
+    struct row_history rows;
     struct dsdn_pages points, refusals, parts, part_of, files, nodes, used;
     uint32_t point_cnt, part_cnt;
     size_t refused_cnt;

@@ -128,6 +128,7 @@ static void answer(struct reader *r, struct question *q)
                  [QUESTION_COURSE] = {answer_course, 0},
                  [QUESTION_EVENTS] = {answer_events, 0},
                  [QUESTION_TABLES] = {answer_tables, 0},
+                 [QUESTION_ROWS] = {answer_rows, 0},
                  [QUESTION_STATE] = {answer_state, CATALOGUE_STORAGE},
                  [QUESTION_MONEY] = {answer_money, CATALOGUE_MONEY},
                  [QUESTION_RECEIPTS] = {answer_receipts, CATALOGUE_MONEY},

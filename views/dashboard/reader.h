@@ -34,6 +34,7 @@ enum question_kind {
     QUESTION_WORKS,     /* as EVENTS, those behind the workloads of `key` */
     QUESTION_CATALOGUE, /* its name, its pages and the unit of its time */
     QUESTION_TABLES,    /* the tables, and one page of the rows of `table` */
+    QUESTION_ROWS,      /* the rows that a catalogue's own page shows, behind batch `at` */
     QUESTION_EXPLORER   /* `explorer`, as of the newest batch */
 };
 
@@ -122,6 +123,8 @@ int answer_receipts(struct reader *r, struct question *q, struct dsdn_error *err
 /* tables.c */
 int answer_catalogue(struct reader *r, struct question *q, struct dsdn_error *error);
 int answer_tables(struct reader *r, struct question *q, struct dsdn_error *error);
+/* rows.c */
+int answer_rows(struct reader *r, struct question *q, struct dsdn_error *error);
 /* workloads.c */
 int answer_computing(struct reader *r, struct question *q, struct dsdn_error *error);
 

@@ -1,11 +1,12 @@
 // @ts-check
 // script.js: which page is shown, of which batch: the slider, and what is new.
-import {setShown} from './behind.js';
+import * as behind from './behind.js';
 import {showComputing} from './computing.js';
 import {explore, section, showHead} from './explorer.js';
 import {showFiles} from './files.js';
 import {chooseRows, showLog} from './log.js';
 import {showMoney} from './money.js';
+import * as parts from './parts.js';
 import {count, draw, find, focusKept, plain, Refusal, request, setTimeUnit, some, time, timeWithZone} from './parts.js';
 
 const slider = find('at', HTMLInputElement);
@@ -13,11 +14,16 @@ const course = /** @type {Element} */ (document.getElementById('course'));
 
 let following = true, asking = false, again = false;
 
+/** The page that a catalogue brings along, once it is loaded.
+ * @type {{title: string, show: (root: HTMLElement, state: any, kit: typeof parts & typeof behind) => void} | undefined} */
+let view;
+
 /** The pages that have the slider, by the ids of their elements.  The end of the address names one of them, or something in it. */
 const pages = {
   storage: {question: 'state', title: 'Storage', first: '#files', show: showFiles},
   money: {question: 'money', title: 'Money', first: '#earned', show: showMoney},
   computing: {question: 'computing', title: 'Computing', first: '#workloads', show: showComputing},
+  state: {question: 'rows', title: '', first: '#state', show: (/** @type {any} */ state) => view?.show(find('state', HTMLElement), state, {...parts, ...behind})},
   log: {question: 'tables', title: 'Log', first: '#table-rows', show: showLog},
 };
 /** The pages that the log's catalogue has; empty until the server has named them. @type {(keyof typeof pages)[]} */
@@ -53,7 +59,7 @@ const drawCourse = () => {
 
 /** @param {import('./parts.js').Place} state */
 const showPlace = (state) => {
-  setShown(state.sequence);
+  behind.setShown(state.sequence);
   slider.min = String(state.first);
   slider.max = String(state.newest);
   if (following) slider.value = String(state.newest);
@@ -77,6 +83,8 @@ const show = (name, {network, state, live}) => {
 
 const askCatalogue = async () => {
   const catalogue = await request('dashboard/catalogue');
+  if (catalogue.view) view = await import(`./${catalogue.view}.js`);
+  find('to-state', HTMLAnchorElement).textContent = pages.state.title = view?.title || '';
   offered = catalogue.pages;
   hasExplorer = Boolean(catalogue.explorer);
   setTimeUnit(catalogue.time_unit);

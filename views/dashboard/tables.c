@@ -15,6 +15,7 @@ int answer_catalogue(struct reader *r, struct question *q, struct dsdn_error *er
         const char *name;
     } pages[] = {{CATALOGUE_STORAGE, "storage"}, {CATALOGUE_MONEY, "money"}, {CATALOGUE_COMPUTING, "computing"}};
     const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(r->engine);
+    const struct catalogue_view *view = catalogue_view(catalogue);
     const char *unit = catalogue_time_unit(catalogue);
     struct dsdn_text *t = &q->text;
     (void)error;
@@ -29,8 +30,10 @@ int answer_catalogue(struct reader *r, struct question *q, struct dsdn_error *er
     dsdn_text_open(t, '[');
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++)
         if (catalogue_has(catalogue, pages[i].page)) dsdn_text_string(t, pages[i].name);
+    if (view) dsdn_text_string(t, "state");
     dsdn_text_string(t, "log");
     dsdn_text_close(t, ']');
+    if (view) dsdn_text_member_string(t, "view", view->name);
     dsdn_text_key(t, "explorer");
     dsdn_text_bool(t, catalogue_has(catalogue, CATALOGUE_EXPLORER));
     dsdn_text_close(t, '}');
