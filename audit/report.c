@@ -142,6 +142,8 @@ static const char *not_proven(const struct run *run)
         [ASSURANCE_INCLUDED] = "that the state before the first batch is correct, or that nothing was left out",
         [ASSURANCE_CANONICAL] = NULL,
     };
+    if (run_assurance(run) == ASSURANCE_AUTHORISED && run->input.catalogue->certified)
+        return "that the certifiers kept to the agreed order, or that the log is complete";
     return missing[run_assurance(run)];
 }
 

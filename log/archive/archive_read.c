@@ -26,7 +26,7 @@ struct archive {
     uint64_t next;        /* sequence that `next` hands out */
     uint64_t at_sequence; /* the batch of this sequence is at content[at] */
     size_t at;
-    uint64_t group_end;        /* of `frame`; 0: not known yet */
+    uint64_t group, group_end; /* offsets of the frame that last needed a certificate, and of the end of its group */
     struct dsdn_buffer places; /* struct certificate_place, sorted; made when the first certificate is needed */
     uint64_t indexed;          /* `places` covers the sections below this offset */
 };
@@ -98,7 +98,6 @@ static bool frame_pass(struct archive *a, uint64_t frame)
     a->content = w->content;
     w->content = content;
     a->frame = frame;
-    a->group_end = 0;
     a->at_sequence = e.first;
     a->at = 0;
     return true;
@@ -170,7 +169,9 @@ static int certificates_index(struct archive *a, uint64_t needed, struct dsdn_er
 static int certificates_add(struct archive *a, uint64_t sequence, struct dsdn_buffer *buffer,
                             struct dsdn_error *error)
 {
-    int rc = a->group_end ? DSDN_OK : dsdn_archive_group_end(&a->source, entry_of(a, a->frame).offset, &a->group_end, error);
+    uint64_t offset = entry_of(a, a->frame).offset;
+    int rc = offset == a->group ? DSDN_OK : dsdn_archive_group_end(&a->source, offset, &a->group_end, error);
+    if (!rc) a->group = offset;
     if (!rc && a->indexed < a->group_end) rc = certificates_index(a, a->group_end, error);
     const struct certificate_place *places = (const void *)a->places.bytes;
     size_t cnt = a->places.len / sizeof *places, at = 0;

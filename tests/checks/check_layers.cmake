@@ -15,9 +15,22 @@ set(allowed_audit ${allowed_services} services)
 set(allowed_sdks ${allowed_client} client)
 set(allowed_verifier ${allowed_audit} audit)
 set(allowed_apps ${allowed_services} services client audit)
+# A part of phantom/ may include the parts before it.  Only those that do I/O for others may use more of DSDN than the engine.
+set(phantom_parts crypto dag rules seat duties wallet views node apps)
+set(phantom_crypto log)
+set(phantom_dag log)
+foreach(part rules seat duties wallet)
+  set(phantom_${part} log statemachine)
+endforeach()
+set(phantom_views ${allowed_views} views)
+set(phantom_node ${allowed_services} services)
+set(phantom_apps ${phantom_node} apps)
+# The only files outside phantom/ that may include it, when it is built.
+set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 # The job pool, the resolver, the QUIC thread, the start-up of libcurl and OpenSSL, the start-up timer, and closing an nng socket;
-# the engine's fork-join; the chunk store, the sandbox, and the syncing of packs; the thread of an SDK handle.
-set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|log/|statemachine/|verifier/include/|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
+# the engine's fork-join; the chunk store, the sandbox, and the syncing of packs; the thread of an SDK handle;
+# Phantom's proof of work and its miner.
+set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(apps_lines_max 12000)
@@ -28,13 +41,17 @@ string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${featu
 set(bad "")
 set(count 0)
 set(apps_lines 0)
-foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps)
+foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps phantom)
   file(GLOB_RECURSE sources RELATIVE ${SOURCE_DIR} ${SOURCE_DIR}/${folder}/*.c ${SOURCE_DIR}/${folder}/*.h ${SOURCE_DIR}/${folder}/*.def)
   if(folder STREQUAL "sdks") # the bindings and the examples use only dsdn_sdk.h
     list(FILTER sources INCLUDE REGEX "^sdks/c/[^/]*$")
   endif()
   foreach(source ${sources})
     get_filename_component(room ${source} DIRECTORY)
+    if(source MATCHES "^phantom/([a-z]+)/")
+      set(allowed_phantom ${phantom_${CMAKE_MATCH_1}})
+      list(FIND phantom_parts ${CMAKE_MATCH_1} rank)
+    endif()
     file(STRINGS ${SOURCE_DIR}/${source} includes REGEX "^[ \t]*#[ \t]*include[ \t]+\"|^[ \t]*#[ \t]*define[ \t]+DSDN_[A-Z]+_DEF[ \t]+\"")
     file(STRINGS ${SOURCE_DIR}/${source} threaded REGEX "pthread_|<threads.h>|uv_(thread|mutex|rwlock|queue_work)")
     if(threaded AND NOT source MATCHES "${threads}")
@@ -51,7 +68,13 @@ foreach(folder log net adapters statemachine roles sinks views services client s
       string(REGEX REPLACE "^[^\"]*\"([^\"]*)\".*$" "\\1" path "${line}")
       string(REGEX REPLACE "/.*$" "" target "${path}")
       get_filename_component(target_room ${path} DIRECTORY)
-      if(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
+      if(folder STREQUAL "phantom" AND path MATCHES "^phantom/([a-z]+)/")
+        list(FIND phantom_parts ${CMAKE_MATCH_1} target_rank)
+        if(target_rank GREATER rank OR target_rank LESS 0 OR (room STREQUAL "phantom/dag" AND NOT target_room STREQUAL room))
+          list(APPEND bad "${source}: includes ${path}, against the arrows")
+        endif()
+      elseif(target STREQUAL "phantom" AND source MATCHES "${phantom_users}")
+      elseif(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
         list(APPEND bad "${source}: includes ${path}, against the arrows")
       elseif(target STREQUAL "services" AND NOT folder STREQUAL "apps" AND NOT target_room STREQUAL room
              AND NOT target_room MATCHES "^services/host(/|$)")
