@@ -188,3 +188,10 @@ bool phantom_sum_get(const struct phantom_sum *sum, uint8_t point[33])
         memset(point, 0, 33);
     return sum->finite;
 }
+
+bool phantom_point_tweak(uint8_t tweaked[33], const uint8_t point[33], const uint8_t tweak[32])
+{
+    struct phantom_sum sum = {0};
+    phantom_sum_add_base(&sum, tweak);
+    return phantom_sum_add(&sum, point, NULL) && phantom_sum_get(&sum, tweaked);
+}

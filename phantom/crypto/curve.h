@@ -38,6 +38,9 @@ bool phantom_point_shared(uint8_t point[33], const uint8_t secret[32], const uin
 /* phantom_point_valid returns true for a point on the curve other than infinity. */
 bool phantom_point_valid(const uint8_t point[33]);
 
+/* phantom_point_tweak computes point + tweak * G.  It returns false for an invalid point or result. */
+bool phantom_point_tweak(uint8_t tweaked[33], const uint8_t point[33], const uint8_t tweak[32]);
+
 /* A running sum of public points; {0} is infinity.  Not constant-time. */
 struct phantom_sum {
     bool finite;

@@ -70,10 +70,7 @@ bool phantom_musig_tweak(struct phantom_musig_group *group, const uint8_t tweak[
     uint8_t point[33];
     memcpy(point, group->point, 33);
     if (negate) point[0] = 2;
-    struct phantom_sum q = {0};
-    phantom_sum_add(&q, point, NULL);
-    phantom_sum_add_base(&q, tweak);
-    if (!phantom_sum_get(&q, point)) return false;
+    if (!phantom_point_tweak(point, point, tweak)) return false;
 
     memcpy(group->point, point, 33);
     group->negated ^= negate;

@@ -1,24 +1,12 @@
 #include "phantom/wallet/address.h"
 
+#include "log/typed.h"
 #include "phantom/crypto/curve.h"
 #include "phantom/wallet/bech32m.h"
 
 #define PLAIN_LEN  34
 #define SILENT_LEN 67
 #define SHARD_MAX  63
-
-static bool blank(char character)
-{
-    return character == ' ' || character == '\t' || character == '\r' || character == '\n';
-}
-
-struct dsdn_view phantom_trim(const char *text, size_t len)
-{
-    if (len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) text += 3, len -= 3;
-    while (len && blank(*text)) text++, len--;
-    while (len && blank(text[len - 1])) len--;
-    return (struct dsdn_view){(const uint8_t *)text, len};
-}
 
 /* Returns what is wrong with the decoded address, or NULL. */
 static const char *unpack(struct phantom_address *address, const struct phantom_bech32m *code)
@@ -49,11 +37,12 @@ static const char *unpack(struct phantom_address *address, const struct phantom_
 
 int phantom_address_parse(struct phantom_address *address, const char *text, struct dsdn_error *error)
 {
-    struct dsdn_view trimmed = phantom_trim(text, strlen(text));
+    size_t len = strlen(text);
+    dsdn_typed_value(&text, &len);
     struct phantom_bech32m code;
     struct dsdn_error cause;
     const char *problem =
-        phantom_bech32m_decode(&code, (const char *)trimmed.bytes, trimmed.len, PHANTOM_ADDRESS_CAP - 1, &cause)
+        phantom_bech32m_decode(&code, text, len, PHANTOM_ADDRESS_CAP - 1, &cause)
             ? cause.message
             : unpack(address, &code);
     return problem ? dsdn_fail(error, DSDN_E_USAGE, "invalid Phantom address: %s", problem) : 0;

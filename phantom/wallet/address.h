@@ -23,7 +23,4 @@ int phantom_address_parse(struct phantom_address *address, const char *text, str
 
 void phantom_address_format(const struct phantom_address *address, char text[PHANTOM_ADDRESS_CAP]);
 
-/* phantom_trim returns the text without a leading byte order mark and without white space at both ends. */
-struct dsdn_view phantom_trim(const char *text, size_t len);
-
 #endif
