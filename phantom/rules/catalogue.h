@@ -25,6 +25,18 @@ enum {
 #define EVENT(type, version, id, title, family, author, author_doc, since, doc)                              \
     dsdn_outcome phantom_reduce_##id(struct dsdn_context *c, const struct phantom_ev_##id *e);
 #include "log/each_event.h"
+
+/* phantom_next_input(&list) and its relatives remove the first record from a decoded list that is not empty. */
+#define RECORD(name, doc)                                                                                    \
+    static inline struct phantom_rec_##name phantom_next_##name(struct dsdn_list *list)                      \
+    {                                                                                                        \
+        struct phantom_rec_##name item;                                                                      \
+        const uint8_t *end = list->items + list->len, *rest = phantom_get_##name(list->items, end, &item);   \
+        if (!rest) __builtin_trap();                                                                         \
+        *list = (struct dsdn_list){rest, list->count - 1, (uint32_t)(end - rest)};                           \
+        return item;                                                                                         \
+    }
+#include "log/each_event.h"
 #undef DSDN_EVENTS_DEF
 #undef DSDN_EVENTS_PREFIX
 

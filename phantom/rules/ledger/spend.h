@@ -2,6 +2,7 @@
 #ifndef PHANTOM_RULES_LEDGER_SPEND_H
 #define PHANTOM_RULES_LEDGER_SPEND_H
 
+#include "phantom/crypto/blake3.h"
 #include "phantom/rules/ledger/tx.h"
 
 struct phantom_spend {
@@ -16,6 +17,8 @@ struct phantom_spend {
 
 /* Equal to phantom_tx_id. */
 void phantom_spend_id(const struct phantom_spend *spend, const uint8_t genesis[32], uint8_t id[32]);
+/* Starts that hash.  The payload up to the witnesses follows. */
+void phantom_spend_id_init(struct phantom_blake3 *h, uint16_t type, const uint8_t genesis[32]);
 
 /* The stateless check: size, order and witnesses.  MALFORMED or SIGNATURE. */
 int phantom_spend_check(const struct phantom_spend *spend, const uint8_t genesis[32], struct dsdn_error *error);

@@ -1,0 +1,37 @@
+/* schnorr.c: BIP-340 through libsecp256k1. */
+#include "phantom/crypto/schnorr.h"
+
+#include "phantom/crypto/curve.h"
+
+#include <secp256k1_schnorrsig.h>
+#include <sodium.h>
+
+bool phantom_schnorr_public(const uint8_t secret[32], uint8_t key[32])
+{
+    uint8_t point[33];
+    if (!phantom_point_of(point, secret)) return false;
+    memcpy(key, point + 1, 32);
+    return true;
+}
+
+bool phantom_schnorr_sign(const uint8_t secret[32], const uint8_t message[32], const uint8_t *aux, uint8_t signature[64])
+{
+    secp256k1_keypair pair;
+    bool done = secp256k1_keypair_create(phantom_curve(), &pair, secret) &&
+                secp256k1_schnorrsig_sign32(phantom_curve(), signature, message, &pair, aux);
+    sodium_memzero(&pair, sizeof pair);
+    return done;
+}
+
+bool phantom_schnorr_key_valid(const uint8_t key[32])
+{
+    secp256k1_xonly_pubkey point;
+    return secp256k1_xonly_pubkey_parse(phantom_curve(), &point, key);
+}
+
+bool phantom_schnorr_verify(const uint8_t key[32], const uint8_t message[32], const uint8_t signature[64])
+{
+    secp256k1_xonly_pubkey point;
+    return secp256k1_xonly_pubkey_parse(phantom_curve(), &point, key) &&
+           secp256k1_schnorrsig_verify(phantom_curve(), signature, message, 32, &point);
+}
