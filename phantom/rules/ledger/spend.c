@@ -103,8 +103,7 @@ static dsdn_outcome judge_inputs(const struct dsdn_state *s, uint64_t index, str
     return DSDN_OUTCOME_OK;
 }
 
-/* `available` is the value of the inputs, which bounds what the transaction can add to any route. */
-static dsdn_outcome judge_outputs(const struct dsdn_state *s, struct dsdn_list outputs, bool local, wide available, wide *sum)
+static dsdn_outcome judge_outputs(const struct dsdn_state *s, struct dsdn_list outputs, bool local, wide *sum)
 {
     const struct phantom_row_profile *profile = phantom_profile(s);
     while (outputs.count) {
@@ -114,8 +113,6 @@ static dsdn_outcome judge_outputs(const struct dsdn_state *s, struct dsdn_list o
         if (output.shard == profile->shard) continue;
         if (local) return PHANTOM_REFUSE(IMMATURE);
         if (output.shard >= phantom_ledger(s)->shards_open) return PHANTOM_REFUSE(SHARD_CLOSED);
-        const struct phantom_row_route *route = phantom_route(s, (uint32_t)profile->shard, output.shard);
-        if (route && available + route->total > UINT64_MAX) return PHANTOM_REFUSE(ROUTE_FULL);
     }
     return DSDN_OUTCOME_OK;
 }
@@ -129,7 +126,7 @@ dsdn_outcome phantom_spend_judge(const struct dsdn_state *s, uint64_t index, con
     if (outcome) return outcome;
     if (plan->mature_at && !immature) return PHANTOM_REFUSE(IMMATURE);
     if (spend->not_before > index) return PHANTOM_REFUSE(TOO_EARLY);
-    outcome = judge_outputs(s, spend->outputs, plan->mature_at != 0, in, &out);
+    outcome = judge_outputs(s, spend->outputs, plan->mature_at != 0, &out);
     if (outcome) return outcome;
     if (out > in) return PHANTOM_REFUSE(OVERSPENT);
     plan->fee = (uint64_t)(in - out);

@@ -8,8 +8,11 @@
 /* In the hub: the row of an open shard, or NULL. */
 const struct phantom_row_shard *phantom_shard(const struct dsdn_state *hub, uint32_t number);
 
+/* The same for editing.  The shard must be open. */
+struct phantom_row_shard *phantom_shard_row(struct dsdn_state *hub, uint32_t number);
+
 /* In the hub: opens shard number ledger.shards_open with its first committee, which belongs to the hub's `epoch`.
- * `hub_members` is the hub's committee of that epoch.  The caller has INSERTS(shard, n). */
+ * `hub_members` is the hub's committee of that epoch.  It is called from AnchorFinalized, which reserves the rows. */
 void phantom_shard_open(struct dsdn_context *c, uint64_t epoch, const struct phantom_members *members,
                         const struct phantom_members *hub_members);
 
@@ -18,9 +21,13 @@ int phantom_shard_genesis(const struct dsdn_state *hub, uint32_t number, struct 
 
 /* The row of a route, or NULL while nothing was sent on it. */
 const struct phantom_row_route *phantom_route(const struct dsdn_state *s, uint32_t source, uint32_t destination);
+/* The same for editing; the row is made if it is missing. */
+struct phantom_row_route *phantom_route_row(struct dsdn_state *s, uint32_t source, uint32_t destination);
 /* Advances the hash chain of a route by one output.  A chain starts with 32 zero bytes. */
 void phantom_route_chain(uint8_t chain[32], const struct phantom_rec_output *output);
 /* Sends an output to another shard. */
 void phantom_route_export(struct dsdn_state *s, const struct phantom_rec_output *output);
+
+void phantom_shards_genesis(struct dsdn_context *c);
 
 #endif
