@@ -22,7 +22,7 @@ status_is() { # STATUS HOST PATH [CURL-OPTION...]
 gets() { status_is "$@" || fail "${*:2}: $got, not $1"; }
 comes() { await status_is "$@" || fail "${*:2}: stays $got, not $1"; }
 listed_as() { # STATUS TARGET
-    succeeds as owner blocked "$2" --json
+    ends 0 as owner blocked "$2" --json
     says "\"status\":\"$1\"" out
 }
 stored() { rows object && rows replica | jq -c '[.chunk, .node, .state]' && rows lease | jq -c '[.owner, .generation]'; }
@@ -39,9 +39,9 @@ await row_is node '.status == 1' || fail "the node does not become active: $(tai
 head -c 100000 /dev/urandom >file
 mkdir site
 echo hello >site/index.html
-succeeds as owner upload --open file --copies 1
+ends 0 as owner upload --open file --copies 1
 read -r file _ <out
-succeeds as owner upload --open site --copies 1
+ends 0 as owner upload --open site --copies 1
 read -r site _ <out
 printf '%s %s\n' shop.example.org "$site" other.example.org "$site" >hosts
 launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --poll 100 --rate 0 --sites hosts \
@@ -53,18 +53,19 @@ alias=$(rows object | jq -r "select(.root == \"$file\") | .object")
 gets 200 gateway "/object/$alias"
 
 # ---- malformed manifests are not sent ----
-refuses 1 "the name of a manifest" as owner manifest Shop "$file"
-refuses 1 "is not a hash" as owner manifest shop "${file:1}"
-refuses 1 "needs 1 to 64 hashes" as owner manifest shop shop.example.org
-refuses 1 "at most one host name" as owner manifest shop "$file" a.example b.example
-succeeds as owner manifest shop "$file" "$site" Shop.example.org --json
+manifest=(dsdn manifest --home home --key owner.key)
+refuses 1 "the name of a manifest" "${manifest[@]}" Shop "$file"
+refuses 1 "is not a hash" "${manifest[@]}" shop "${file:1}"
+refuses 1 "needs 1 to 64 hashes" "${manifest[@]}" shop shop.example.org
+refuses 1 "at most one host name" "${manifest[@]}" shop "$file" a.example b.example
+ends 0 as owner manifest shop "$file" "$site" Shop.example.org --json
 says '"flagged":false' out
-succeeds as owner manifest shop "$site" "$file" shop.example.org
+ends 0 as owner manifest shop "$site" "$file" shop.example.org
 
 # ---- Bootstrap: a validator simulates a block ----
 succeeds gov v1 decide block "$file"
 listed_as simulated "$file"
-succeeds as owner manifest shop "$file" --json
+ends 0 as owner manifest shop "$file" --json
 says '"flagged":true' out
 gets 200 gateway "/object/$file"
 

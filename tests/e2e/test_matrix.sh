@@ -25,7 +25,7 @@ count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ]; }
 restart() { "$run" kill "$1" && "$run" again "$1" >out 2>err || fail "restarting node $1: $(cat err)"; }
 
 "$run" start >out 2>err || fail "start: $(cat err)"
-await count attestation '.history == 1 and .device == ""' 4 || fail "benchmarks: $(rows attestation)"
+await count device '.history == 1 and .device == ""' 4 || fail "benchmarks: $(rows device)"
 await count miner '.submitted_ms != "0"' 4 || fail "mining weights: $(rows miner)"
 
 printf '1 2 3\n-128 127 0\n' >a.txt

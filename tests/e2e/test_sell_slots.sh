@@ -16,7 +16,7 @@ node_run=(dsdn-node run --data node --da "$url" --token-file token.read --coordi
 succeeds "${node_init[@]}" --operator "${key[reserve]}"
 succeeds as reserve stake "$(dsdn key node/key)" 500
 succeeds "${node_init[@]}" --operator-key reserve.key --nonce 2 --coordinator "$http" --post
-refuses 2 "needs --compute" "${node_run[@]}" --offer-price 0.5
+refuses 1 "needs --compute" "${node_run[@]}" --offer-price 0.5
 launch node "${node_run[@]}" --compute 2 --offer-price 0.5 --offer-slots 1 --offer-tier gold --offer-hours 720
 await file_has "slots on offer: 1; in contracts: 0" node.log || fail "the node does not offer: $(tail -3 node.log)"
 
