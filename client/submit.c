@@ -30,13 +30,14 @@ uint64_t agent_next(const struct dsdn *a, const uint8_t author[32])
     return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
 }
 
-/* A running validator signs its reports with the same key, so the next nonces are left to it. */
+/* A running validator or node signs its duties with the same key, so the next nonces are left to it. */
 uint64_t agent_nonce(struct dsdn *a)
 {
-    enum { LEFT_FOR_REPORTS = 16 };
+    enum { LEFT_FOR_DUTIES = 16 };
     const struct dsdn_state *s = follower_state(&a->follower);
     bool reports = dsdn_state_v4(s) && DSDN_SETTING(s, duty_ms) && dsdn_sys_validator_find(s, a->key.public_key) != DSDN_NO_ROW;
-    uint64_t next = agent_next(a, a->key.public_key) + (reports ? LEFT_FOR_REPORTS : 0);
+    bool is_node = dsdn_node_find(s, a->key.public_key) != DSDN_NO_ROW;
+    uint64_t next = agent_next(a, a->key.public_key) + (reports || is_node ? LEFT_FOR_DUTIES : 0);
     if (!a->nonce) a->nonce = client_soft_nonce(a);
     a->nonce = a->nonce < next ? next : a->nonce + 1;
     return a->nonce;

@@ -1,7 +1,8 @@
 /* offer.c: the node offers slots in the order book, and collects what its contracts have earned (docs/formats/v5-book.md).
  *
- * It keeps one offer for the slots that are not sold, and replaces it when the terms differ or it has expired.  All of that follows
- * from the state, so nothing is kept across a restart. */
+ * It keeps one offer for the slots that are not sold, and replaces it when the terms differ or it has expired.  Offers that the operator
+ * made with `dsdn market offer` stay as long as the node takes workloads.  All of that follows from the state, so nothing is kept
+ * across a restart. */
 #include "sinks/node/private.h"
 
 #include "log/hash.h"
@@ -14,14 +15,39 @@ enum {
     CLAIM_PARTS = 2     /* an offer lasts at most half of claim_ms, so that our clock may be ahead */
 };
 
+static bool takes_workloads(const struct dsdn_node *n)
+{
+    return n->options.computes && !n->options.direct && !n->compute.rests;
+}
+
+/* The ID of the node's own offer follows from its expiry, which tells it apart from those of the operator. */
+static void offer_id(uint64_t expiry, uint8_t id[32])
+{
+    uint8_t bytes[8];
+    dsdn_store64(bytes, expiry);
+    dsdn_tagged("dsdn/offer-id/5", bytes, sizeof bytes, id);
+}
+
+static bool is_manual(const struct dsdn_row_quote *q)
+{
+    uint8_t id[32], key[32];
+    offer_id(q->expiry, id);
+    dsdn_quote_key(q->owner, id, key);
+    return !dsdn_equal32(key, q->quote);
+}
+
 /* The slots that the policy would offer now. */
 static uint8_t slots_to_offer(const struct dsdn_node *n, const struct dsdn_state *s)
 {
     const struct dsdn_node_options *o = &n->options;
     const struct dsdn_row_seller *seller = dsdn_seller_of(s, o->key->public_key);
-    uint32_t most = o->offer.slots && o->offer.slots < o->computes ? o->offer.slots : o->computes, sold = seller ? seller->sold : 0;
-    bool offers = o->offer.price && !o->direct && !n->compute.rests && (o->programs || !o->offer.programs);
-    return offers && most > sold ? (uint8_t)(most - sold) : 0;
+    if (!o->offer.price || !takes_workloads(n) || (o->offer.programs && !o->programs)) return 0;
+    uint32_t most = o->offer.slots && o->offer.slots < o->computes ? o->offer.slots : o->computes, taken = seller ? seller->sold : 0;
+    struct dsdn_walk walk;
+    dsdn_quotes_of_owner(&walk, s, o->key->public_key);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW && dsdn_quote_at(s, row)->side == DSDN_QUOTE_OFFER;)
+        if (is_manual(dsdn_quote_at(s, row))) taken += dsdn_quote_at(s, row)->slots;
+    return most > taken ? (uint8_t)(most - taken) : 0;
 }
 
 static bool has_terms(const struct dsdn_row_quote *q, const struct dsdn_ev_offer_posted *e)
@@ -36,9 +62,6 @@ static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
     const uint8_t *me = n->options.key->public_key;
     struct offers *o = &n->offers;
     uint64_t time_ms = node_time(v), least = dsdn_book_least_price(s), life_ms = (uint64_t)DSDN_SETTING(s, claim_ms) / CLAIM_PARTS;
-    uint8_t nonce[8];
-    dsdn_store64(nonce, node_next_nonce(n, s));
-    dsdn_tagged("dsdn/offer-id/5", nonce, sizeof nonce, o->id);
     o->offer = (struct dsdn_ev_offer_posted){.id = o->id,
                                              .programs = policy->programs,
                                              .tier = policy->tier,
@@ -46,12 +69,14 @@ static void look_at_offers(struct dsdn_node *n, const struct dsdn_node_view *v)
                                              .hours = policy->hours,
                                              .price = {0, policy->price > least ? policy->price : least},
                                              .expiry = time_ms + (life_ms < OFFER_MS ? life_ms : OFFER_MS)};
+    offer_id(o->offer.expiry, o->id);
     struct dsdn_walk walk;
     bool stands = false;
     dsdn_quotes_of_owner(&walk, s, me);
     for (uint32_t row; !o->cancels && (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
         const struct dsdn_row_quote *q = dsdn_quote_at(s, row);
         if (q->side != DSDN_QUOTE_OFFER) break;
+        if (takes_workloads(n) && is_manual(q)) continue;
         o->cancels = stands || !has_terms(q, &o->offer);
         memcpy(o->cancelled, q->quote, 32);
         stands = true;
