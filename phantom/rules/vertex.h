@@ -3,8 +3,8 @@
  * The header, little-endian:
  *     0 genesis[32]   32 epoch u64   40 seat key[32]   72 number u64   80 root[32]   112 event_count u16
  *   114 coins u8     115 parent_count u8   116 parents[parent_count][32], the self-parent first; then signature[64]
- * The payload follows it: event_count event frames (log/batch.h).  The id is BLAKE3("phantom/vertex/1" || the header before
- * its signature), and the seat signs the id with Ed25519.  The root is the RFC 6962 tree hash of the frames. */
+ * The payload follows it: event_count event frames (log/batch.h).  The id is the BLAKE3 hash, tagged "phantom/vertex/1", of
+ * the header before its signature.  The seat signs the id with Ed25519.  The root is the RFC 6962 tree hash of the frames. */
 #ifndef PHANTOM_RULES_VERTEX_H
 #define PHANTOM_RULES_VERTEX_H
 

@@ -14,8 +14,9 @@
 #include "phantom/rules/vertex.h"
 #include "statemachine/engine.h"
 
-#define PHANTOM_PEERS_MAX   256u                       /* the caller numbers its peers from 0 */
-#define PHANTOM_MESSAGE_MAX (DSDN_BATCH_LIMIT + 8192u) /* no message is longer */
+#define PHANTOM_PEERS_MAX   256u                        /* the caller numbers its peers from 0 */
+#define PHANTOM_BATCH_MAX   786432u                     /* an anchor is cut into batches of at most this size */
+#define PHANTOM_MESSAGE_MAX (PHANTOM_BATCH_MAX + 8192u) /* no message is longer */
 
 /* The seat stores values under keys of a fixed length: the epoch (big-endian u64), a kind, and 32 bytes.  To prune, delete
  * all keys of an epoch that has ended and whose batches are all in the log. */
