@@ -11,14 +11,13 @@
 #define SCAN_ACCOUNT 3u      /* hardened, because watch-only wallets hold its secret */
 
 const char *const phantom_role_names[PHANTOM_ROLE_CNT] = {"wallet", "bond", "payout"};
-const char *const phantom_chain_names[PHANTOM_CHAIN_CNT] = {"receive", "change", "payout",
-                                                            "bond",    "shared", "silent"};
+const char *const phantom_chain_names[PHANTOM_CHAIN_CNT] = {"receive", "change", "payout",  "bond",
+                                                            "shared",  "silent", "operator"};
 
 enum phantom_role phantom_chain_role(enum phantom_chain chain)
 {
-    return chain == PHANTOM_CHAIN_BOND     ? PHANTOM_ROLE_BOND
-           : chain == PHANTOM_CHAIN_PAYOUT ? PHANTOM_ROLE_PAYOUT
-                                           : PHANTOM_ROLE_WALLET;
+    if (chain == PHANTOM_CHAIN_BOND || chain == PHANTOM_CHAIN_OPERATOR) return PHANTOM_ROLE_BOND;
+    return chain == PHANTOM_CHAIN_PAYOUT ? PHANTOM_ROLE_PAYOUT : PHANTOM_ROLE_WALLET;
 }
 
 void phantom_seed_format(const uint8_t seed[32], char text[PHANTOM_SEED_TEXT_CAP])

@@ -11,6 +11,8 @@
 
 #define PHANTOM_SEED_TEXT_CAP 68u
 #define PHANTOM_SHARED_KEYS   100u /* keys of a wallet that policies may name */
+/* A draft cannot pass off as change a key that its owner could never find by searching. */
+#define PHANTOM_INDEX_MAX 9999999u
 
 enum phantom_role { PHANTOM_ROLE_WALLET, PHANTOM_ROLE_BOND, PHANTOM_ROLE_PAYOUT, PHANTOM_ROLE_CNT };
 #define PHANTOM_ALL_ROLES 7u /* a set has bit 1 << role for each member */
@@ -23,12 +25,13 @@ enum phantom_chain {
     PHANTOM_CHAIN_BOND,
     PHANTOM_CHAIN_SHARED, /* members of MuSig2 groups and leaves of predicates */
     PHANTOM_CHAIN_SILENT, /* key 0 is the spend key; a coin's key is that plus a tweak */
+    PHANTOM_CHAIN_OPERATOR,
     PHANTOM_CHAIN_CNT
 };
 
 struct phantom_path {
     enum phantom_chain chain;
-    uint32_t index;    /* below 2^31 */
+    uint32_t index;    /* at most PHANTOM_INDEX_MAX */
     uint8_t tweak[32]; /* zero outside the silent chain */
 };
 

@@ -10,6 +10,16 @@ void phantom_silent_input(struct phantom_silent_inputs *inputs, const uint8_t ou
     if (key) phantom_sum_add(&inputs->keys, key, NULL);
 }
 
+void phantom_silent_coin(struct phantom_silent_inputs *inputs, const uint8_t id[32], uint32_t index,
+                         const uint8_t *key)
+{
+    uint8_t outpoint[36], point[33] = {2};
+    memcpy(outpoint, id, 32);
+    dsdn_store32(outpoint + 32, index);
+    if (key) memcpy(point + 1, key, 32);
+    phantom_silent_input(inputs, outpoint, key ? point : NULL);
+}
+
 bool phantom_silent_share(uint8_t shared[33], const struct phantom_silent_inputs *inputs,
                           const uint8_t secret[32], const uint8_t *scan_key)
 {

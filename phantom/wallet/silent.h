@@ -17,6 +17,10 @@ struct phantom_silent_inputs {
 /* phantom_silent_input adds an input.  `key` is NULL if the input is not locked by a key. */
 void phantom_silent_input(struct phantom_silent_inputs *inputs, const uint8_t outpoint[36], const uint8_t *key);
 
+/* phantom_silent_coin is the same for an output of Phantom, whose key is x-only. */
+void phantom_silent_coin(struct phantom_silent_inputs *inputs, const uint8_t id[32], uint32_t index,
+                         const uint8_t *key);
+
 /* phantom_silent_share computes the shared secret.  The sender passes the sum of the inputs' secrets and the
  * scan key; the receiver passes the scan secret and NULL.  It returns false if the inputs have no keys or
  * their keys cancel out. */
