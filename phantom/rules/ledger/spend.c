@@ -3,7 +3,8 @@
 
 #include "phantom/crypto/schnorr.h"
 #include "phantom/rules/ledger/predicate.h"
-#include "phantom/rules/shards/shard.h"
+#include "phantom/rules/profile.h"
+#include "phantom/rules/shards/route.h"
 
 __extension__ typedef unsigned __int128 wide;
 

@@ -1,8 +1,5 @@
-/* shard.c: the hub's list of shards, and exports. */
+/* shard.c: the hub's list of shards. */
 #include "phantom/rules/shards/shard.h"
-
-#include "phantom/crypto/blake3.h"
-#include "phantom/rules/ledger/tx.h"
 
 const struct phantom_row_shard *phantom_shard(const struct dsdn_state *hub, uint32_t number)
 {
@@ -13,6 +10,12 @@ const struct phantom_row_shard *phantom_shard(const struct dsdn_state *hub, uint
 struct phantom_row_shard *phantom_shard_row(struct dsdn_state *hub, uint32_t number)
 {
     return phantom_shard_edit(hub, phantom_shard_find(hub, (uint8_t[1]){(uint8_t)number}));
+}
+
+void phantom_shard_transfer(struct dsdn_state *hub, uint32_t from, uint32_t to, uint64_t units)
+{
+    phantom_shard_row(hub, from)->balance -= units;
+    phantom_shard_row(hub, to)->balance += units;
 }
 
 static struct phantom_row_profile profile_of(const struct dsdn_state *hub, const struct phantom_row_shard *shard)
@@ -37,7 +40,7 @@ void phantom_shard_open(struct dsdn_context *c, uint64_t epoch, const struct pha
 {
     struct dsdn_state *s = c->state;
     struct phantom_row_shard *shard = add_shard(s);
-    shard->first_epoch = epoch;
+    shard->first_epoch = shard->hub_epoch = epoch;
     phantom_members_hash(hub_members, shard->hub_committee);
     for (uint32_t i = 0; i < members->cnt; i++) {
         uint8_t key[2] = {shard->number[0], (uint8_t)i};
@@ -61,38 +64,10 @@ int phantom_shard_genesis(const struct dsdn_state *hub, uint32_t number, struct 
 void phantom_shards_genesis(struct dsdn_context *c)
 {
     struct dsdn_state *s = c->state;
+    const struct phantom_row_profile *profile = phantom_profile(s);
+    struct phantom_row_linking *linking = phantom_linking_edit(s, phantom_linking_insert(s, (uint8_t[1]){0}));
+    linking->hub_epoch = profile->first_epoch;
+    memcpy(linking->hub_committee, profile->hub_committee, 32);
     if (phantom_is_hub(s)) memcpy(add_shard(s)->genesis, c->genesis, 32);
-    else phantom_ledger_edit(s, 0)->shards_open = (uint8_t)(phantom_profile(s)->shard + 1);
-}
-
-const struct phantom_row_route *phantom_route(const struct dsdn_state *s, uint32_t source, uint32_t destination)
-{
-    uint32_t row = phantom_route_find(s, (uint8_t[2]){(uint8_t)source, (uint8_t)destination});
-    return row == DSDN_NO_ROW ? NULL : phantom_route_at(s, row);
-}
-
-struct phantom_row_route *phantom_route_row(struct dsdn_state *s, uint32_t source, uint32_t destination)
-{
-    uint8_t key[2] = {(uint8_t)source, (uint8_t)destination};
-    uint32_t row = phantom_route_find(s, key);
-    return phantom_route_edit(s, row == DSDN_NO_ROW ? phantom_route_insert(s, key) : row);
-}
-
-void phantom_route_chain(uint8_t chain[32], const struct phantom_rec_output *output)
-{
-    uint8_t bytes[32 + PHANTOM_OUTPUT_MAX];
-    memcpy(bytes, chain, 32);
-    phantom_blake3_tagged("phantom/route/1", bytes, (size_t)(phantom_output_put(output, bytes + 32) - bytes), chain);
-}
-
-void phantom_route_export(struct dsdn_state *s, const struct phantom_rec_output *output)
-{
-    struct phantom_row_route *route = phantom_route_row(s, (uint32_t)phantom_profile(s)->shard, output->shard);
-    route->count++;
-    route->total += output->value;
-    phantom_route_chain(route->chain, output);
-    phantom_ledger_edit(s, 0)->exported += output->value;
-    if (!phantom_is_hub(s)) return;
-    phantom_shard_row(s, PHANTOM_HUB)->balance -= output->value;
-    phantom_shard_row(s, output->shard)->balance += output->value;
+    else phantom_ledger_edit(s, 0)->shards_open = (uint8_t)(profile->shard + 1);
 }

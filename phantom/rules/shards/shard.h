@@ -1,4 +1,4 @@
-/* shard.h: opening shards, and the routes between them (docs/formats/phantom-shards.md). */
+/* shard.h: the hub's list of shards (docs/formats/phantom-shards.md). */
 #ifndef PHANTOM_RULES_SHARDS_SHARD_H
 #define PHANTOM_RULES_SHARDS_SHARD_H
 
@@ -11,6 +11,9 @@ const struct phantom_row_shard *phantom_shard(const struct dsdn_state *hub, uint
 /* The same for editing.  The shard must be open. */
 struct phantom_row_shard *phantom_shard_row(struct dsdn_state *hub, uint32_t number);
 
+/* In the hub: moves units from the balance of one open shard to that of another. */
+void phantom_shard_transfer(struct dsdn_state *hub, uint32_t from, uint32_t to, uint64_t units);
+
 /* In the hub: opens shard number ledger.shards_open with its first committee, which belongs to the hub's `epoch`.
  * `hub_members` is the hub's committee of that epoch.  It is called from AnchorFinalized, which reserves the rows. */
 void phantom_shard_open(struct dsdn_context *c, uint64_t epoch, const struct phantom_members *members,
@@ -18,15 +21,6 @@ void phantom_shard_open(struct dsdn_context *c, uint64_t epoch, const struct pha
 
 /* Makes the genesis of an open shard from the state of the hub.  NOT_FOUND if it is not open. */
 int phantom_shard_genesis(const struct dsdn_state *hub, uint32_t number, struct dsdn_genesis *genesis, struct dsdn_error *error);
-
-/* The row of a route, or NULL while nothing was sent on it. */
-const struct phantom_row_route *phantom_route(const struct dsdn_state *s, uint32_t source, uint32_t destination);
-/* The same for editing; the row is made if it is missing. */
-struct phantom_row_route *phantom_route_row(struct dsdn_state *s, uint32_t source, uint32_t destination);
-/* Advances the hash chain of a route by one output.  A chain starts with 32 zero bytes. */
-void phantom_route_chain(uint8_t chain[32], const struct phantom_rec_output *output);
-/* Sends an output to another shard. */
-void phantom_route_export(struct dsdn_state *s, const struct phantom_rec_output *output);
 
 void phantom_shards_genesis(struct dsdn_context *c);
 
