@@ -11,6 +11,9 @@
 
 #include "phantom/rules/ledger/mint.h"
 #include "phantom/rules/ledger/spend.h"
+#include "phantom/rules/seats/hooks.h"
+#include "phantom/rules/shards/link.h"
+#include "phantom/rules/shards/route.h"
 #include "phantom/rules/shards/shard.h"
 
 /* One set of names for the system's tables and Phantom's, for INSERTS and TOUCH lines. */
@@ -37,11 +40,12 @@ static const struct dsdn_code_name codes[] = {
     {0, NULL, NULL},
 };
 
-/* No table has more rows at genesis than a committee has seats. */
 static void genesis_rows(const struct dsdn_ev_genesis_declared *genesis, uint32_t *rows)
 {
     (void)genesis;
-    for (uint32_t table = DSDN_SYSTEM_TABLES; table < phantom_TABLE_END; table++) rows[table] += PHANTOM_SEATS_MAX;
+    rows[phantom_TABLE_profile] = rows[phantom_TABLE_ledger] = rows[phantom_TABLE_mint] = 1;
+    rows[phantom_TABLE_shard] = rows[phantom_TABLE_linking] = 1;
+    phantom_seats_genesis_rows(rows);
 }
 
 static int apply_genesis(struct dsdn_context *c, const struct dsdn_ev_genesis_declared *genesis, struct dsdn_error *error)
@@ -54,6 +58,7 @@ static int apply_genesis(struct dsdn_context *c, const struct dsdn_ev_genesis_de
     phantom_ledger_insert(c->state, only_row);
     if (phantom_is_hub(c->state)) phantom_mint_genesis(c);
     phantom_shards_genesis(c);
+    phantom_seats_genesis(c);
     return DSDN_OK;
 }
 
@@ -61,6 +66,11 @@ static int apply_genesis(struct dsdn_context *c, const struct dsdn_ev_genesis_de
 union event {
     struct phantom_ev_utxo_tx_submitted tx;
     struct phantom_ev_mint_submitted mint;
+    struct phantom_ev_link_signed signature;
+    struct phantom_ev_shard_linked shard_link;
+    struct phantom_ev_hub_linked hub_link;
+    struct phantom_ev_hub_committee_announced announcement;
+    struct phantom_ev_outputs_imported import;
     _Alignas(16) uint8_t any[DSDN_EVENT_STRUCT_MAX];
 };
 
@@ -81,7 +91,11 @@ int phantom_check(const uint8_t genesis[32], uint16_t type, uint8_t version, con
     switch (type) {
     case PHANTOM_TYPE_utxo_tx_submitted: return phantom_spend_check(&PHANTOM_SPEND(type, &e.tx, payload, len), genesis, error);
     case PHANTOM_TYPE_mint_submitted: return phantom_mint_check(&e.mint, genesis, error);
-    default: return DSDN_OK;
+    case PHANTOM_TYPE_link_signed: return phantom_link_signed_check(&e.signature, genesis, error);
+    case PHANTOM_TYPE_shard_linked: return phantom_shard_linked_check(&e.shard_link, payload, error);
+    case PHANTOM_TYPE_hub_linked: return phantom_hub_linked_check(&e.hub_link, payload, error);
+    case PHANTOM_TYPE_hub_committee_announced: return phantom_announcement_check(&e.announcement, error);
+    default: return phantom_seats_event(type) ? phantom_seats_check(genesis, type, payload, len, error) : DSDN_OK;
     }
 }
 
@@ -95,7 +109,12 @@ dsdn_outcome phantom_preview(const struct dsdn_state *s, uint16_t type, const ui
     case PHANTOM_TYPE_utxo_tx_submitted:
         return phantom_spend_judge(s, phantom_ledger(s)->index, &PHANTOM_SPEND(type, &e.tx, payload, len), 0, false, &plan);
     case PHANTOM_TYPE_mint_submitted: return phantom_mint_judge(s, &e.mint);
-    default: return DSDN_OUTCOME_OK;
+    case PHANTOM_TYPE_link_signed: return phantom_link_signed_judge(s, &e.signature);
+    case PHANTOM_TYPE_shard_linked: return phantom_shard_linked_judge(s, &e.shard_link);
+    case PHANTOM_TYPE_hub_linked: return phantom_hub_linked_judge(s, &e.hub_link);
+    case PHANTOM_TYPE_hub_committee_announced: return phantom_announcement_judge(s, &e.announcement);
+    case PHANTOM_TYPE_outputs_imported: return phantom_import_judge(s, &e.import);
+    default: return phantom_seats_preview(s, type, payload, len);
     }
 }
 
@@ -120,6 +139,7 @@ const struct dsdn_catalogue phantom_catalogue = {
     .reducers = phantom_reducers,
     .tables = phantom_tables,
     .table_cnt = phantom_TABLE_END - DSDN_SYSTEM_TABLES,
+    .deadlines = phantom_seats_deadlines,
     .codes = codes,
     .version = DSDN_PROTOCOL(2, 0, 0),
     .genesis = apply_genesis,

@@ -68,8 +68,8 @@ static inline bool phantom_event_derived(uint16_t type)
     return type == PHANTOM_TYPE_vertex_ordered || type == PHANTOM_TYPE_anchor_finalized;
 }
 
-/* The outcome that an event would have in the next batch, as far as the ledger and the links can tell without applying
- * it.  A node calls this before phantom_check, and drops what is not OK. */
+/* The outcome that an event would have in the next batch if it passes phantom_check.  Nothing is changed.
+ * A node calls this before phantom_check, and drops what is not OK. */
 dsdn_outcome phantom_preview(const struct dsdn_state *s, uint16_t type, const uint8_t *payload, uint32_t len);
 
 /* Describes an outcome in one phrase. */

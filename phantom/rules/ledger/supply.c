@@ -1,6 +1,7 @@
 /* supply.c: the supply invariant. */
 #include "phantom/rules/ledger/supply.h"
 
+#include "phantom/rules/seats/queries.h"
 #include "phantom/rules/shards/shard.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@ int phantom_supply_check(const struct dsdn_state *s, struct phantom_supply *supp
     const struct phantom_row_ledger *ledger = phantom_ledger(s);
     const struct dsdn_table *outputs = &s->tables[phantom_TABLE_output];
     *supply = (struct phantom_supply){.output_cnt = outputs->live_cnt,
-                                      .held = ledger->fees,
+                                      .held = ledger->fees + phantom_seats_held(s),
                                       .minted = ledger->minted,
                                       .imported = ledger->imported,
                                       .exported = ledger->exported};
