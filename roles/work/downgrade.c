@@ -23,7 +23,7 @@ bool dsdn_work_datacenter(const struct dsdn_state *s, const struct dsdn_row_node
 
 static bool counts(const struct dsdn_context *c, const struct dsdn_row_workload *w)
 {
-    return dsdn_v5(c) && w->replicas <= 1 && dsdn_work_heavy(w);
+    return dsdn_v5(c) && w->pricing == DSDN_PRICING_TARIFF && w->replicas <= 1 && dsdn_work_heavy(w);
 }
 
 void dsdn_downgrade_failed(struct dsdn_context *c, struct dsdn_row_workload *w)

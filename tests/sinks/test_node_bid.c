@@ -10,6 +10,7 @@ static void open_market(void)
     rent_version = 5;
     begin();
     chain_set(&chain, "bid_ms", BID_MS);
+    chain_set(&chain, "work_min", 1);
 }
 
 static void open_bidder(struct host *h, int node, uint32_t slots, struct dsdn_node_bid_policy policy)
