@@ -47,7 +47,12 @@ void phantom_roster_hash(const struct phantom_roster *roster, uint8_t out[32]);
 /* The position of a seat in a committee, or -1. */
 int phantom_member_find(const struct dsdn_state *s, uint32_t shard, uint64_t epoch, const uint8_t seat[32]);
 
-/* The attestors of a link, in the order of the map.  Returns their number. */
+static inline bool phantom_map_has(uint64_t map_low, uint64_t map_high, uint32_t attestor)
+{
+    return (attestor < 64 ? map_low : map_high) >> attestor % 64 & 1;
+}
+
+/* The attestors of a link, in the order of the map.  Returns their number, which is 0 once their time is over. */
 uint32_t phantom_attestors(const struct dsdn_state *hub, const struct phantom_row_attested_link *link,
                            const struct phantom_row_ticket *out[PHANTOM_ATTESTORS_MAX]);
 
