@@ -147,17 +147,16 @@ bool phantom_seats_anchor(struct dsdn_context *c, const struct phantom_ev_anchor
     struct dsdn_state *s = c->state;
     const bool hub = phantom_is_hub(s);
     const uint32_t shard = (uint32_t)phantom_profile(s)->shard;
-    const uint64_t epoch = phantom_epoch(s), length = phantom_profile(s)->epoch_anchors;
+    const uint64_t epoch = phantom_epoch(s), now = phantom_ledger(s)->index;
     phantom_fees_split(c, e);
-    uint64_t anchors = ++phantom_committee_change(s, shard, epoch)->anchors;
+    phantom_committee_change(s, shard, epoch)->anchors++;
     const struct phantom_row_shard_committee *next = phantom_committee(s, shard, epoch + 1);
-    if (!next || (hub ? anchors < length : phantom_ledger(s)->index < next->start)) return false;
+    if (!next || now < next->start) return false;
 
-    const uint64_t now = hub ? next->start : phantom_ledger(s)->index;
     phantom_fees_pay(c);
     end_committee(s, shard, epoch, absentees(s, shard, epoch), now);
     if (hub && epoch >= PHANTOM_DRAW_AHEAD) phantom_attestors_pay(c, epoch - PHANTOM_DRAW_AHEAD);
-    if (hub) phantom_draw(c, epoch, now + length);
+    if (hub) phantom_draw(c, epoch, next->start + phantom_profile(s)->epoch_anchors);
     erase_old_rows(s, now);
 
     struct phantom_roster roster;

@@ -6,6 +6,7 @@
 
 #include "phantom/crypto/blake3.h"
 #include "phantom/rules/shards/shard.h"
+#include "phantom/rules/shards/signatures.h"
 
 enum fault_kind { EQUIVOCATION = 0, INVALID_VOTE = 1, CONFLICTING_DA = 2 };
 

@@ -31,8 +31,8 @@ void phantom_seats_genesis(struct dsdn_context *c);
 void phantom_seats_vertex(struct dsdn_context *c, uint32_t position);
 /* AnchorFinalized, whose mask and distances the caller has validated.  Distributes ledger.fees and sets it to zero.  Returns true
  * if the epoch ended: the quorum set is then the next committee, and in the hub phantom_seating(s)->seed is the new seed.
- * An epoch of the hub ends after epoch_anchors anchors; that of another shard when ledger.index has reached the start of the next
- * committee.  The hub calls phantom_shard_open and phantom_mint_on_epoch itself. */
+ * An epoch ends when ledger.index, which the caller has advanced, reaches the start of the next committee.
+ * The hub calls phantom_shard_open and phantom_mint_on_epoch itself. */
 bool phantom_seats_anchor(struct dsdn_context *c, const struct phantom_ev_anchor_finalized *e);
 
 /* In a shard other than the hub: records a committee of this shard that the hub has drawn, with INSERTS(shard_committee, 1) and
