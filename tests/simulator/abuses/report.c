@@ -20,6 +20,7 @@ void run_observe(struct run *run, const struct dsdn_state *s, enum side (*side_o
     EACH_ROW(s, proposal, i) owned[side_of(dsdn_proposal_at(s, i)->proposer)] += dsdn_proposal_at(s, i)->deposit;
     EACH_ROW(s, workload, i) owned[side_of(dsdn_workload_at(s, i)->submitter)] += dsdn_workload_at(s, i)->escrow;
     EACH_ROW(s, auction, i) owned[side_of(dsdn_auction_at(s, i)->bidder)] += dsdn_auction_at(s, i)->bond;
+    EACH_ROW(s, contract, i) owned[side_of(dsdn_contract_at(s, i)->buyer)] += dsdn_contract_at(s, i)->escrow;
     EACH_ROW(s, receipt, i) owned[side_of(dsdn_receipt_at(s, i)->payer)] += dsdn_receipt_at(s, i)->market ? dsdn_receipt_at(s, i)->reward : 0;
     EACH_ROW(s, task_dispute, i)
     {
@@ -108,6 +109,7 @@ static void report(uint64_t seed, bool complete)
     if (complete) section(seed, "THE EARLY END OF THE SUBSIDY", abuse_subsidy_end);
     section(seed, "PRICES, WITH A LIVE TARIFF", abuse_prices);
     section(seed, "THE COMPUTE MARKET", abuse_market);
+    section(seed, "BENCHMARKS, ATTESTATION AND MINING", abuse_benchmarks);
     heading("PARTITIONS, WITH RUNNING PROGRAMS");
     abuse_partitions(seed);
 }

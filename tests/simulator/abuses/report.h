@@ -67,6 +67,7 @@ void abuse_money(void);
 void abuse_subsidy_end(void);
 void abuse_prices(void);
 void abuse_market(void);
+void abuse_benchmarks(void);
 void abuse_partitions(uint64_t seed);
 
 #endif
