@@ -175,7 +175,7 @@ static void the_ceiling_is_the_highest_price_that_leads(void **unused)
         int node = NODE_0 + turn % 2;
         uint32_t reputation = dsdn_reputation(chain_state(&chain), key_bytes(&chain, node), chain.time_ms);
         uint64_t ceiling = dsdn_bid_ceiling(chain_state(&chain), auction(), reputation);
-        gives(turn ? NO(BID_BEATEN) : NO(BID_RANGE), bid(node, ceiling + 1));
+        gives(ceiling < ESCROW ? NO(BID_BEATEN) : NO(BID_RANGE), bid(node, ceiling + 1));
         gives(OK, bid(node, ceiling));
     }
 }
@@ -344,7 +344,7 @@ static void a_submitter_cannot_rescue_its_shill(void **unused)
     gives(OK, submit(task(DSDN_WORK_WASM)));
     gives(OK, bid(NODE_0, 1000));
     gives(NO(WORKLOAD_STATE), chain_event(&chain, CAROL, dsdn_EVENT_workload_cancelled, &(struct dsdn_ev_workload_cancelled){key}));
-    gives(OK, file_delete(&chain, &program));
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = program.id}));
     pass(BID_MS);
     pass(2 * NEEDED_MS);
     assert_int_equal(work()->state, DSDN_WORK_FAILED);
@@ -431,7 +431,8 @@ static void dispute(int wrong, int right)
     pass(HOUR_MS - 1);
     assert_int_equal(spent(), ESCROW + CHALLENGE_BOND);
     assert_int_equal(earned(), 0);
-    pass(2);
+    pass(1);
+    pass(1); /* the claim waits until the votes are counted */
     assert_int_equal(rows(dsdn_TABLE_task_dispute) + rows(dsdn_TABLE_task_vote), 0);
     gives(NO(RESULT_FINAL), challenge(CAROL));
 }
