@@ -176,6 +176,7 @@ static void bond_forfeited(struct twin *t, const struct fact *workload)
 {
     struct fact *auction = auction_of(t, workload);
     reputation_adds(t, get_bytes(workload, "node"), "bad", get(workload, "price"));
+    if (!auction) return; /* a game has outlasted the challenge period */
     more(supply(t), "treasury", get(auction, "bond"));
     set(auction, "bond", 0);
 }
@@ -221,7 +222,7 @@ void winner_defaults(struct twin *t, struct fact *workload)
 
 void auction_voided(struct twin *t, struct fact *workload)
 {
-    if (auction_of(t, workload)) bond_forfeited(t, workload);
+    if (get(workload, "state") == WORK_DONE) bond_forfeited(t, workload);
     set(workload, "challenged", 1);
     reward_returns(t, workload);
     put_zero(workload, "receipt");
