@@ -18,6 +18,11 @@ void phantom_attest_request(struct dsdn_context *c, uint32_t shard, uint64_t epo
     link->map_low = link->map_high = 0;
 }
 
+bool phantom_attestable(const struct dsdn_state *hub, const struct phantom_row_attested_link *link)
+{
+    return phantom_epoch(hub) <= link->draw + PHANTOM_DRAW_AHEAD;
+}
+
 uint32_t phantom_attestors(const struct dsdn_state *hub, const struct phantom_row_attested_link *link,
                            const struct phantom_row_ticket *out[PHANTOM_ATTESTORS_MAX])
 {
@@ -25,7 +30,6 @@ uint32_t phantom_attestors(const struct dsdn_state *hub, const struct phantom_ro
     uint8_t ranks[PHANTOM_ATTESTORS_MAX][32];
     uint32_t cnt = 0;
     struct dsdn_walk walk;
-    if (phantom_epoch(hub) > link->draw + PHANTOM_DRAW_AHEAD) return 0; /* they have been paid */
     phantom_tickets_begin(&walk, hub, link->draw);
     for (const struct phantom_row_ticket *t; (t = phantom_tickets_next(&walk));) {
         uint8_t text[33], rank[32];
@@ -72,7 +76,8 @@ static dsdn_outcome judge(const struct phantom_seats_input *in, const struct pha
                           const struct phantom_row_ticket *attestors[PHANTOM_ATTESTORS_MAX])
 {
     const struct phantom_row_attested_link *link = phantom_attested_link(in->state, e->shard);
-    if (!link || link->sequence != e->sequence || link->draw != e->draw || !dsdn_equal32(link->data_root, e->data_root))
+    if (!link || !phantom_attestable(in->state, link) || link->sequence != e->sequence || link->draw != e->draw ||
+        !dsdn_equal32(link->data_root, e->data_root))
         return PHANTOM_REFUSE(NO_LINK);
     uint32_t signers = count_bits(e->map_low, e->map_high);
     if (!signers || 2 * count_bits(e->map_low & ~link->map_low, e->map_high & ~link->map_high) < signers)
@@ -80,7 +85,6 @@ static dsdn_outcome judge(const struct phantom_seats_input *in, const struct pha
 
     uint8_t keys[PHANTOM_ATTESTORS_MAX][32], message[32];
     uint32_t cnt = phantom_attestors(in->state, link, attestors), key_cnt = 0;
-    if (!cnt) return PHANTOM_REFUSE(NO_LINK);
     for (uint32_t i = 0; i < cnt; i++)
         if (phantom_map_has(e->map_low, e->map_high, i)) memcpy(keys[key_cnt++], attestors[i]->attest_key, 32);
     if (key_cnt != signers) return PHANTOM_REFUSE(BAD_MAP);

@@ -52,7 +52,9 @@ static inline bool phantom_map_has(uint64_t map_low, uint64_t map_high, uint32_t
     return (attestor < 64 ? map_low : map_high) >> attestor % 64 & 1;
 }
 
-/* The attestors of a link, in the order of the map.  Returns their number, which is 0 once their time is over. */
+/* False once the attestors of the link's draw have been paid. */
+bool phantom_attestable(const struct dsdn_state *hub, const struct phantom_row_attested_link *link);
+/* The attestors of a link, in the order of the map.  Returns their number. */
 uint32_t phantom_attestors(const struct dsdn_state *hub, const struct phantom_row_attested_link *link,
                            const struct phantom_row_ticket *out[PHANTOM_ATTESTORS_MAX]);
 
