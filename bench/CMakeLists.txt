@@ -95,3 +95,8 @@ if(TARGET dsdn_exec AND CLANG AND WASM_LD)
     add_dependencies(bench-disputes bench-wasm) # the kernels
   endif()
 endif()
+
+if(TARGET phantom_libraries)
+  add_executable(bench-phantom-replay phantom_replay.c)
+  target_link_libraries(bench-phantom-replay PRIVATE phantom_rules)
+endif()
