@@ -14,12 +14,14 @@ static struct member_key member_key(uint32_t set, uint32_t position)
 
 uint32_t dsdn_quorum_members(const struct dsdn_state *s, uint8_t *members, uint32_t cap)
 {
-    struct member_key first = member_key(dsdn_head(s)->quorum_set, 0);
-    struct dsdn_walk w;
     uint32_t cnt = 0;
-    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_quorum_member], 0, first.bytes, sizeof(uint32_t));
-    for (uint32_t row; cnt < cap && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; cnt++)
+    /* By key, because the ordered index lacks the rows of the current event or genesis. */
+    for (; cnt < cap; cnt++) {
+        struct member_key key = member_key(dsdn_head(s)->quorum_set, cnt);
+        uint32_t row = dsdn_sys_quorum_member_find(s, key.bytes);
+        if (row == DSDN_NO_ROW) break;
         memcpy(members + 32 * (size_t)cnt, dsdn_sys_quorum_member_at(s, row)->member, 32);
+    }
     return cnt;
 }
 
