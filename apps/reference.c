@@ -10,6 +10,9 @@
 #include "log/kind.h"
 #include "statemachine/system.h"
 #include "views/catalogues.h"
+#ifdef DSDN_PHANTOM
+#include "phantom/rules/catalogue.h"
+#endif
 
 #include <errno.h>
 #include <inttypes.h>
@@ -326,6 +329,15 @@ static void print_troubleshooting(void)
     print_explanations(EXPLAIN_ENGLISH);
 }
 
+static void code_rows(const struct dsdn_catalogue *c)
+{
+    for (const struct dsdn_code_name *code = c->codes; code && code->name; code++) {
+        printf("| %u | %s | ", code->code, code->name);
+        text(code->doc);
+        puts(" |");
+    }
+}
+
 static void print_outcomes(void)
 {
     title(
@@ -343,11 +355,7 @@ static void print_outcomes(void)
                "other outcome has "
                "code 0.\n\n| code | name | meaning |\n| --- | --- | --- |\n",
                catalogues[c].catalogue->name, DSDN_OUTCOME_PRECONDITION);
-        for (const struct dsdn_code_name *code = catalogues[c].catalogue->codes; code && code->name; code++) {
-            printf("| %u | %s | ", code->code, code->name);
-            text(code->doc);
-            puts(" |");
-        }
+        code_rows(catalogues[c].catalogue);
         if (!catalogues[c].catalogue->deadlines) continue;
         printf("\n## Deadlines of catalogue %s\n\n| kind | name | what happens |\n| --- | --- | --- |\n",
                catalogues[c].catalogue->name);
@@ -378,6 +386,22 @@ static void print_parameters(void)
     }
 }
 
+#ifdef DSDN_PHANTOM
+/* A page of its own, so that the others are the same with and without Phantom. */
+static void print_phantom(void)
+{
+    const struct dsdn_catalogue *c = &phantom_catalogue;
+    title("The catalogue of Phantom", "The events, tables and precondition codes of [Phantom](../explanation/phantom.md).");
+    puts("\n## Events");
+    for (uint32_t i = 0; i < c->events->event_cnt; i++) event(&c->events->events[i]);
+    records(c->events);
+    puts("\n## Tables");
+    for (uint32_t i = 0; i < c->table_cnt; i++) table(c, &c->tables[i]);
+    puts("\n## Precondition codes\n\n| code | name | meaning |\n| --- | --- | --- |");
+    code_rows(c);
+}
+#endif
+
 /* ---- the program ----------------------------------------------------------------------------- */
 
 int main(int argc, char **argv)
@@ -390,6 +414,9 @@ int main(int argc, char **argv)
                      {"errors", print_errors},
                      {"troubleshooting", print_troubleshooting},
                      {"outcomes", print_outcomes},
+#ifdef DSDN_PHANTOM
+                     {"phantom-catalogue", print_phantom},
+#endif
                      {"parameters", print_parameters}};
     bool is_indonesian = argc == 3 && strcmp(argv[1], "troubleshooting") == 0 && strcmp(argv[2], "id") == 0;
     bool found = argc == 1 || is_indonesian;

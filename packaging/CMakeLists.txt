@@ -7,6 +7,14 @@ set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 
 if(DSDN_PROGRAMS)
   set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
+  set(not_installed "")
+  foreach(program dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer) # Phantom is optional
+    if(TARGET ${program})
+      list(APPEND programs ${program})
+    else()
+      list(APPEND not_installed PATTERN ${program}.1 EXCLUDE)
+    endif()
+  endforeach()
   install(TARGETS ${programs} RUNTIME COMPONENT programs)
   if(TARGET dsdn-lan) # services/host/p2p/lan_child.c looks for it here
     install(TARGETS dsdn-lan RUNTIME DESTINATION libexec/dsdn COMPONENT programs)
@@ -34,7 +42,7 @@ if(DSDN_PROGRAMS)
     install(FILES ${made}/${program}.fish DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/fish/vendor_completions.d COMPONENT programs)
   endforeach()
   add_custom_target(completions ALL DEPENDS ${completions})
-  install(DIRECTORY ${root}/docs/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT programs)
+  install(DIRECTORY ${root}/docs/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT programs ${not_installed})
   install(DIRECTORY systemd/ DESTINATION lib/systemd/system COMPONENT programs)
   # Alarms and a dashboard; the script that starts programs from one env file, and that file.
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN *.test.yml EXCLUDE)

@@ -1,6 +1,9 @@
 /* main.c: dsdn-mirror: its options. */
 #include "apps/cli/daemon.h"
 #include "services/mirror/mirror.h"
+#ifdef DSDN_PHANTOM
+#include "phantom/views/register.h"
+#endif
 
 #include <string.h>
 
@@ -78,5 +81,8 @@ int main(int argc, char **argv)
                                    .scopes = scopes,
                                    .options = rows};
     static struct mirror_options o = {.host = DAEMON_DEFAULTS("mirror"), .nats = {.name = "dsdn"}, .schema = "dsdn", .listen = "127.0.0.1:45855"};
+#ifdef DSDN_PHANTOM
+    phantom_register();
+#endif
     return cli_main(&cli, argc, argv, &o);
 }

@@ -7,6 +7,9 @@
 #include "log/genesis.h"
 #include "log/typed.h"
 #include "statemachine/state_dir.h"
+#ifdef DSDN_PHANTOM
+#include "phantom/views/register.h"
+#endif
 
 #include <errno.h>
 #include <poll.h>
@@ -176,6 +179,9 @@ int main(int argc, char **argv)
         .audit = {AUDIT_DEFAULTS, .stop = &interrupted, .problem = on_problem, .self = &options, .command_line = command_line},
         .listen = "127.0.0.1:45832"};
     struct dsdn_error error = DSDN_ERROR_INIT;
+#ifdef DSDN_PHANTOM
+    phantom_register();
+#endif
     options_command_line(argc, argv, command_line, sizeof command_line);
     options.audit.out = stdout;
     options.audit.err = stderr;

@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL explorer|files|money|computing|log [URL PAGE]...
+//     node dashboard.js URL explorer|files|money|computing|log|phantom [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -24,7 +24,8 @@ const open = (profile) => puppeteer.launch({
 
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);
 const pages = {explorer: {end: '', figures: '#view .tiles', cnt: 6}, files: {end: '#storage', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
-  computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3}};
+  computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3},
+  phantom: {end: '#state', figures: '#state-figures', cnt: 5}};
 const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */

@@ -66,12 +66,20 @@ void row_history_free(struct row_history *h)
 struct selection {
     const uint8_t *rows[ROWS_SHOWN];
     uint32_t cnt, total, key_len;
+    uint64_t sums[DSDN_CELLS_MAX]; /* over all rows, by column */
 };
 
-static void select_row(struct selection *s, const uint8_t *row)
+static bool is_summed(const struct dsdn_column *column)
+{
+    return column->kind == DSDN_COLUMN_u64 && !column->key;
+}
+
+static void select_row(struct selection *s, const struct dsdn_column *columns, const uint8_t *row)
 {
     uint32_t at = s->cnt;
     s->total++;
+    for (uint32_t i = 0; i < DSDN_CELLS_MAX && columns[i].name; i++)
+        if (is_summed(&columns[i])) s->sums[i] += dsdn_load64(row + columns[i].offset);
     while (at && memcmp(row, s->rows[at - 1], s->key_len) < 0) at--;
     if (at == ROWS_SHOWN) return;
     if (s->cnt < ROWS_SHOWN) s->cnt++;
@@ -84,13 +92,19 @@ static int put_table(const struct reader *r, uint32_t number, uint32_t point, st
     const struct row_history *h = &r->history->rows;
     uint32_t table_cnt, table = h->tables[number], at = 0;
     const struct dsdn_table_desc *const *tables = dsdn_engine_tables(r->engine, &table_cnt);
+    const struct dsdn_column *columns = tables[table]->columns();
     struct selection shown = {.key_len = tables[table]->key_len};
     int rc = DSDN_OK;
     for (const struct span *span; (span = spans_next(&h->spans[number], point, &at));)
-        select_row(&shown, (const uint8_t *)span + ROW_HISTORY_AT);
+        select_row(&shown, columns, (const uint8_t *)span + ROW_HISTORY_AT);
     dsdn_text_key(t, tables[table]->name);
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "count", shown.total);
+    dsdn_text_key(t, "sums");
+    dsdn_text_open(t, '{');
+    for (uint32_t i = 0; i < DSDN_CELLS_MAX && columns[i].name; i++)
+        if (is_summed(&columns[i])) dsdn_text_member_decimal(t, columns[i].name, shown.sums[i]);
+    dsdn_text_close(t, '}');
     dsdn_text_key(t, "list");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; !rc && i < shown.cnt; i++) {
