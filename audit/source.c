@@ -160,6 +160,17 @@ static int open_genesis(struct input *in, const char *path, struct dsdn_error *e
     return rc;
 }
 
+/* Otherwise the default catalogue would report a sound log as invalid. */
+static int check_known(const struct input *in, struct dsdn_error *error)
+{
+    static const char phantom[] = "phantom1";
+    struct dsdn_view profile = in->genesis.event.profile;
+    if (in->catalogue != catalogue_default() || profile.len < strlen(phantom) || memcmp(profile.bytes, phantom, strlen(phantom)) != 0)
+        return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_UPGRADE_REQUIRED, in->name, DSDN_NO_OFFSET,
+                        "this is a Phantom log, and this program was built without Phantom");
+}
+
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error)
 {
@@ -167,6 +178,7 @@ int input_open(struct input *in, const char *argument, const struct audit_option
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
     if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
+    if (!rc) rc = check_known(in, error);
     bool untouched = in->untouched;
     if (rc) input_close(in);
     in->untouched = untouched;

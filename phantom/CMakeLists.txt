@@ -20,3 +20,12 @@ part(rules phantom_crypto dsdn_statemachine)
 part(seat phantom_dag phantom_rules)
 part(duties phantom_seat)
 part(wallet phantom_rules PkgConfig::JANSSON)
+
+# The programs that read any log know Phantom's catalogue.
+add_library(phantom_views STATIC views/register.c)
+target_link_libraries(phantom_views PUBLIC phantom_rules dsdn_views)
+dsdn_embed(phantom_views views/page.js phantom_page_js)
+foreach(program dsdn-replay dsdn-mirror dsdn-reference)
+  target_link_libraries(${program} PRIVATE phantom_views)
+  target_compile_definitions(${program} PRIVATE DSDN_PHANTOM)
+endforeach()

@@ -8,6 +8,12 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
                                      -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+  if(TARGET phantom_libraries)
+    set(objects "$<TARGET_OBJECTS:phantom_rules>")
+    add_test(NAME check_purity_phantom COMMAND ${CMAKE_COMMAND} "-DOBJECTS=${objects}" -DNM=${CMAKE_NM}
+                                               "-DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt;${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols_phantom.txt"
+                                               -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+  endif()
   add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
   add_test(NAME check_sdk_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_sdk_symbols.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:dsdn_sdk>)

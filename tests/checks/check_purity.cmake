@@ -1,7 +1,10 @@
 cmake_minimum_required(VERSION 3.22)
 # Reads the object files of the reducers: every undefined symbol must be in the short list of what a pure function may call,
 # and no writable data may exist.
-file(STRINGS ${ALLOWED} allowed REGEX "^[A-Za-z_]")
+foreach(list_file ${ALLOWED})
+  file(STRINGS ${list_file} patterns REGEX "^[A-Za-z_]")
+  list(APPEND allowed ${patterns})
+endforeach()
 set(bad "")
 set(objects 0)
 foreach(object ${OBJECTS})
