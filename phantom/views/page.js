@@ -70,7 +70,7 @@ const figures = (s, place) => {
 const anchors = (s) => kit.section('anchors', 'Anchors', 'The latest batches. An anchor is one batch, unless it was too large.',
   grid('Anchors', ['Batch', '#Index', '#Events', '#Rejected'], s.recent.map((p) => {
     const name = p.first < p.sequence ? `${kit.count(p.first)} to ${kit.count(p.sequence)}` : kit.count(p.sequence);
-    return [kit.leads(name, kit.all('Batch ' + name, `seq >= ${p.first} and seq <= ${p.sequence}`)), kit.count(p.time_ms), kit.count(p.events), kit.count(p.refused)];
+    return [kit.leads(name, kit.all('Batch ' + name, `seq >= ${p.first} && seq <= ${p.sequence}`)), kit.count(p.time_ms), kit.count(p.events), kit.count(p.refused)];
   })));
 
 /** @param {State} s */
