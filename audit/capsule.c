@@ -1,6 +1,7 @@
 /* capsule.c: `capsule`: one HTML file with a report, its archive and the browser verifier (verifier/page/capsule.html). */
 #include "audit/audit.h"
 #include "audit/celestia.h"
+#include "audit/source.h"
 #include "views/output.h"
 #include "views/picture.h"
 
