@@ -18,3 +18,14 @@ if(NOT DSDN_SANITIZE)
     set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 200)
   endforeach()
 endif()
+
+# Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
+set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)
+add_test(NAME fixture_phantom COMMAND dsdn-replay fixture check ${fixtures})
+add_executable(phantom-record-story record_story.c)
+target_link_libraries(phantom-record-story PRIVATE phantom_rules dsdn_roles)
+target_compile_options(phantom-record-story PRIVATE -O0)
+add_custom_target(phantom-fixtures
+                  COMMAND phantom-record-story >${fixtures}/mine-bond-and-pay/story.txt
+                  COMMAND dsdn-replay fixture bless ${fixtures}
+                  COMMAND dsdn-reference phantom-catalogue >${PROJECT_SOURCE_DIR}/docs/reference/phantom-catalogue.md)
