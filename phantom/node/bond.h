@@ -1,0 +1,18 @@
+/* bond.h: how a devnet gives a node its seat: it mints, and locks the new coins as the node's bond. */
+#ifndef PHANTOM_NODE_BOND_H
+#define PHANTOM_NODE_BOND_H
+
+#include "phantom/node/client.h"
+#include "phantom/node/home.h"
+
+struct phantom_funder {
+    struct phantom_client *client;
+    const uint8_t *network;
+    const struct phantom_row_profile *profile;
+    const struct phantom_home_key *key; /* receives the mints and the change */
+};
+
+/* Bonds the running node in `dir`, unless it has a bond.  Its bond, payout and operator keys are made in that directory. */
+int phantom_funder_bond(const struct phantom_funder *f, const char *dir, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,135 @@
+#include "phantom/node/routes.h"
+
+#include "services/host/pages.h"
+
+#include <inttypes.h>
+
+enum { RESPONSE_MAX = 64 << 20, BODY_MAX = 1 << 20, MINT_BODY_MAX = 4 << 10 };
+
+struct phantom_replica *phantom_route_replica(struct phantom_node *n, struct dsdn_request *r)
+{
+    uint64_t shard = r->values[0].number;
+    if (shard < PHANTOM_SHARDS_MAX && n->replicas[shard]) return n->replicas[shard];
+    dsdn_answer_error(r, 404, "NO_SUCH_SHARD", "this shard is not open, or the node does not follow it");
+    return NULL;
+}
+
+void phantom_route_begin(struct dsdn_text *t)
+{
+    dsdn_text_init(t, RESPONSE_MAX, 0);
+    dsdn_text_open(t, '{');
+}
+
+void phantom_route_finish(struct dsdn_request *r, unsigned status, struct dsdn_text *t)
+{
+    dsdn_text_close(t, '}');
+    dsdn_text_line(t);
+    dsdn_answer_text(r, status, "application/json", t);
+}
+
+static void write_shard(struct phantom_replica *replica, struct dsdn_text *t)
+{
+    const struct dsdn_state *s = phantom_replica_state(replica);
+    struct phantom_seat_status status;
+    struct dsdn_roots roots;
+    phantom_seat_status(replica->seat, &status);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "shard", replica->shard);
+    dsdn_text_member_hex(t, "genesis", dsdn_head(s)->genesis, 32);
+    dsdn_text_member_decimal(t, "sequence", dsdn_head(s)->sequence);
+    dsdn_text_member_decimal(t, "certified", replica->log.durable);
+    dsdn_text_member_decimal(t, "index", phantom_ledger(s)->index);
+    dsdn_text_member_decimal(t, "epoch", status.epoch);
+    if (!dsdn_engine_root(replica->log.engine, 1, &roots, NULL)) dsdn_text_member_hex(t, "state_root", roots.state, 32);
+    dsdn_text_member_u64(t, "seats", status.seat_cnt);
+    dsdn_text_key(t, "seated");
+    dsdn_text_bool(t, status.position >= 0);
+    dsdn_text_close(t, '}');
+}
+
+static void route_status(void *self, struct dsdn_request *r)
+{
+    struct phantom_node *n = self;
+    struct dsdn_text t;
+    phantom_route_begin(&t);
+    dsdn_text_member_hex(&t, "network", n->genesis.hash, 32);
+    dsdn_text_member_hex(&t, "profile", n->genesis.event.profile.bytes, n->genesis.event.profile.len);
+    dsdn_text_member_hex(&t, "seat_key", n->keys.seat.public_key, 32);
+    dsdn_text_member_hex(&t, "attest_key", n->keys.attest.public_key, 32);
+    if (n->address[0]) dsdn_text_member_string(&t, "address", n->address);
+    dsdn_text_member_u64(&t, "peers", phantom_peers_count(n->peers));
+    dsdn_text_key(&t, "shards");
+    dsdn_text_open(&t, '[');
+    for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++)
+        if (n->replicas[i]) write_shard(n->replicas[i], &t);
+    dsdn_text_close(&t, ']');
+    phantom_route_finish(r, 200, &t);
+}
+
+static void route_genesis(void *self, struct dsdn_request *r)
+{
+    const struct phantom_node *n = self;
+    struct dsdn_text t;
+    dsdn_text_init(&t, DSDN_GENESIS_MAX, 2);
+    (void)dsdn_genesis_write(&n->genesis, &t, NULL); /* a failure stays with the text */
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+static void write_metric(struct dsdn_text *t, const char *name, bool is_counter, const char *help, double value)
+{
+    dsdn_text_format(t, "# TYPE pc_node_%s %s\n# HELP pc_node_%s %s\npc_node_%s%s %.15g\n", name, is_counter ? "counter" : "gauge", name, help,
+                     name, is_counter ? "_total" : "", value);
+}
+
+static void route_metrics(void *self, struct dsdn_request *r)
+{
+    const struct phantom_node *n = self;
+    uint64_t pending = 0, unordered = 0, waiting = 0, forkers = 0;
+    struct dsdn_text t;
+    for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++) {
+        struct phantom_seat_status status;
+        if (!n->replicas[i]) continue;
+        phantom_seat_status(n->replicas[i]->seat, &status);
+        pending += status.pool_events;
+        unordered += status.unordered_vertices;
+        waiting += status.waiting_vertices;
+        forkers += (uint64_t)__builtin_popcountll(status.forkers);
+    }
+    dsdn_text_init(&t, RESPONSE_MAX, 0);
+    write_metric(&t, "events", true, "Submitted events in certified batches.", (double)n->events);
+    write_metric(&t, "anchors", true, "Anchors in certified batches.", (double)n->anchors);
+    write_metric(&t, "pending_events", false, "Events that wait to be ordered.", (double)pending);
+    write_metric(&t, "unordered_vertices", false, "Vertices that no anchor has received yet.", (double)unordered);
+    write_metric(&t, "waiting_vertices", false, "Vertices that wait for their parents.", (double)waiting);
+    write_metric(&t, "forking_seats", false, "Seats that are known to have forked in the current epochs.", (double)forkers);
+    write_metric(&t, "peers", false, "Connected peers.", phantom_peers_count(n->peers));
+    write_metric(&t, "verify_seconds", true, "Time spent in stateless checks.", (double)phantom_replica_check_ns() / 1e9);
+    phantom_histogram_write(&n->finality, "pc_node_finality_seconds", "Time from a submission at this node to its certificate.", &t);
+    phantom_store_write_metrics(&n->reads, &t);
+    dsdn_text_format(&t, "# EOF\n");
+    dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
+}
+
+#define SHARD {"shard", DSDN_PARAM_U64}
+#define WAIT  {"wait", DSDN_PARAM_U64}
+
+const struct dsdn_route phantom_routes[] = {
+    {.method = "GET", .path = "/health", .answer = page_health},
+    {.method = "GET", .path = "/status", .answer = route_status},
+    {.method = "GET", .path = "/genesis", .answer = route_genesis},
+    {.method = "GET", .path = "/metrics", .answer = route_metrics},
+    {.method = "POST", .path = "/shards/{shard}/events", .answer = phantom_route_submit, .params = {SHARD, WAIT, {"type", DSDN_PARAM_TEXT}},
+     .body_max = BODY_MAX},
+    {.method = "POST", .path = "/shards/{shard}/frames", .answer = phantom_route_submit_frames, .params = {SHARD},
+     .body_max = PHANTOM_VERTEX_PAYLOAD_MAX},
+    {.method = "GET", .path = "/shards/{shard}/events/{id}", .answer = phantom_route_outcome, .params = {SHARD, WAIT, {"id", DSDN_PARAM_ID}}},
+    {.method = "GET", .path = "/shards/{shard}/outputs", .answer = phantom_route_outputs, .params = {SHARD, {"lock", DSDN_PARAM_TEXT}}},
+    {.method = "GET", .path = "/shards/{shard}/transactions", .answer = phantom_route_transactions, .params = {SHARD, {"since", DSDN_PARAM_U64}}},
+    {.method = "GET", .path = "/shards/{shard}/tables/{table}", .answer = phantom_route_table, .params = {SHARD, {"table", DSDN_PARAM_TEXT}}},
+    {.method = "GET", .path = "/seats", .answer = phantom_route_seats},
+    {.method = "GET", .path = "/payouts", .answer = phantom_route_payouts, .params = {SHARD, {"lock", DSDN_PARAM_ID}}},
+    {.method = "GET", .path = "/get_mint_template", .answer = phantom_route_mint_template},
+    {.method = "POST", .path = "/submit_mint_solution", .answer = phantom_route_submit_mint, .body_max = MINT_BODY_MAX},
+    {.method = "GET", .path = "/mint_status", .answer = phantom_route_mint_status},
+    {.method = NULL}};

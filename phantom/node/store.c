@@ -1,0 +1,258 @@
+#include "phantom/node/store.h"
+
+#include "log/io.h"
+#include "phantom/node/cache.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <lmdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#define MAP_BYTES ((size_t)256 << 30) /* of address space; the file grows as needed */
+
+enum { PRUNE_KEYS = 1024 };
+enum table { VERTICES, EPOCHS, APPLIED, TABLE_CNT };
+
+struct phantom_store {
+    struct phantom_store_options options;
+    char path[PATH_MAX];
+    MDB_env *env;
+    MDB_txn *txn; /* NULL after a sync */
+    MDB_dbi tables[TABLE_CNT];
+    struct phantom_cache headers, payloads;
+};
+
+static int result(const struct phantom_store *s, int status, struct dsdn_error *error)
+{
+    if (!status) return DSDN_OK;
+    int code = status == MDB_NOTFOUND || status == ENOENT  ? DSDN_E_NOT_FOUND
+               : status == ENOSPC || status == MDB_MAP_FULL ? DSDN_E_NO_SPACE
+                                                            : DSDN_E_IO;
+    return dsdn_fail_at(error, code, s->path, DSDN_NO_OFFSET, "cannot use the vertex store: %s", mdb_strerror(status));
+}
+
+static int begin(struct phantom_store *s)
+{
+    return s->txn ? 0 : mdb_txn_begin(s->env, NULL, s->options.write ? 0 : MDB_RDONLY, &s->txn);
+}
+
+static MDB_val value_of(const void *bytes, size_t len)
+{
+    return (MDB_val){len, (void *)(uintptr_t)bytes};
+}
+
+static int put(struct phantom_store *s, enum table table, MDB_val key, MDB_val value, struct dsdn_error *error)
+{
+    int status = begin(s);
+    return result(s, status ? status : mdb_put(s->txn, s->tables[table], &key, &value, 0), error);
+}
+
+/* Finds the first row at or after a key that begins with this number. */
+static int seek(struct phantom_store *s, enum table table, uint64_t number, MDB_val *key, MDB_val *value)
+{
+    uint8_t prefix[8];
+    MDB_cursor *cursor;
+    int status = begin(s);
+    if (!status) status = mdb_cursor_open(s->txn, s->tables[table], &cursor);
+    if (status) return status;
+    dsdn_store64_be(prefix, number);
+    MDB_val found = value_of(prefix, sizeof prefix);
+    status = mdb_cursor_get(cursor, &found, value, MDB_SET_RANGE);
+    if (!status) *key = found;
+    mdb_cursor_close(cursor);
+    return !status && key->mv_size < sizeof prefix ? MDB_CORRUPTED : status;
+}
+
+static int open_tables(struct phantom_store *s)
+{
+    static const char *const names[TABLE_CNT] = {"vertices", "epochs", "applied"};
+    bool write = s->options.write;
+    int dead_readers, status = write && mkdir(s->path, 0777) != 0 && errno != EEXIST ? errno : mdb_env_create(&s->env);
+    if (!status) status = mdb_env_set_maxdbs(s->env, TABLE_CNT);
+    if (!status) status = mdb_env_set_mapsize(s->env, MAP_BYTES);
+    if (!status) status = mdb_env_open(s->env, s->path, MDB_NOTLS | (write ? 0 : MDB_RDONLY), 0666);
+    if (!status && write) status = mdb_reader_check(s->env, &dead_readers);
+    if (!status) status = begin(s);
+    for (size_t i = 0; i < TABLE_CNT && !status; i++) status = mdb_dbi_open(s->txn, names[i], write ? MDB_CREATE : 0, &s->tables[i]);
+    return status;
+}
+
+int phantom_store_open(const char *log_dir, const struct phantom_store_options *options, struct phantom_store **store,
+                       struct dsdn_error *error)
+{
+    struct phantom_store *s = calloc(1, sizeof *s);
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the vertex store");
+    s->options = *options;
+    (void)snprintf(s->path, sizeof s->path, "%.4000s/vertices", log_dir);
+    bool has_caches = phantom_cache_init(&s->headers, options->header_cache) && phantom_cache_init(&s->payloads, options->payload_cache);
+    int rc = result(s, has_caches ? open_tables(s) : ENOMEM, error);
+    if (!rc && options->write) rc = phantom_store_sync(s, error);
+    if (!rc && options->write) rc = dsdn_io_sync_dir(&dsdn_io_system, s->path, error);
+    if (!rc && options->write) rc = dsdn_io_sync_dir(&dsdn_io_system, log_dir, error);
+    if (rc) phantom_store_close(s);
+    *store = rc ? NULL : s;
+    return rc;
+}
+
+void phantom_store_close(struct phantom_store *s)
+{
+    if (!s) return;
+    if (s->txn) mdb_txn_abort(s->txn);
+    if (s->env) mdb_env_close(s->env);
+    phantom_cache_free(&s->headers);
+    phantom_cache_free(&s->payloads);
+    free(s);
+}
+
+int phantom_store_sync(struct phantom_store *s, struct dsdn_error *error)
+{
+    int status = s->txn ? mdb_txn_commit(s->txn) : 0;
+    s->txn = NULL;
+    return result(s, status, error);
+}
+
+/* ---- vertices ---- */
+
+static struct phantom_cache *cache_of(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
+{
+    uint8_t kind = key[PHANTOM_STORE_AT_KIND];
+    return kind == PHANTOM_STORE_HEADER ? &s->headers : kind == PHANTOM_STORE_PAYLOAD ? &s->payloads : NULL;
+}
+
+static void forget(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
+{
+    struct phantom_cache *cache = cache_of(s, key);
+    if (cache) phantom_cache_drop(cache, key);
+}
+
+int phantom_store_put(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view value, struct dsdn_error *error)
+{
+    int rc = put(s, VERTICES, value_of(key, PHANTOM_STORE_KEY_LEN), value_of(value.bytes, value.len), error);
+    forget(s, key);
+    return rc;
+}
+
+static int read_vertex(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
+{
+    MDB_val name = value_of(key, PHANTOM_STORE_KEY_LEN), found = {0};
+    int status = begin(s);
+    if (!status) status = mdb_get(s->txn, s->tables[VERTICES], &name, &found);
+    *value = (struct dsdn_view){found.mv_data, found.mv_size};
+    return result(s, status, error);
+}
+
+int phantom_store_get(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
+{
+    struct phantom_cache *cache = cache_of(s, key);
+    if (!cache) return read_vertex(s, key, value, error);
+    uint64_t start_ns = phantom_clock_ns();
+    bool hit = phantom_cache_get(cache, key, value);
+    int rc = hit ? DSDN_OK : read_vertex(s, key, value, error);
+    if (rc) return rc;
+    if (!hit) phantom_cache_put(cache, key, *value);
+    if (!s->options.stats) return DSDN_OK;
+    struct phantom_reads *reads = cache == &s->headers ? &s->options.stats->headers : &s->options.stats->payloads;
+    reads->hits += hit;
+    reads->misses += !hit;
+    phantom_histogram_add(&reads->time, phantom_clock_ns() - start_ns);
+    return DSDN_OK;
+}
+
+int phantom_store_list(struct phantom_store *s, enum phantom_store_kind kind, size_t most, struct dsdn_buffer *keys, struct dsdn_error *error)
+{
+    MDB_cursor *cursor;
+    MDB_val key, value;
+    int rc = DSDN_OK, status = begin(s);
+    if (!status) status = mdb_cursor_open(s->txn, s->tables[VERTICES], &cursor);
+    if (status) return result(s, status, error);
+    while (!rc && most && !(status = mdb_cursor_get(cursor, &key, &value, MDB_PREV))) {
+        const uint8_t *bytes = key.mv_data;
+        if (key.mv_size != PHANTOM_STORE_KEY_LEN || bytes[PHANTOM_STORE_AT_KIND] != kind) continue;
+        rc = dsdn_buffer_add(keys, bytes, key.mv_size, error);
+        most--;
+    }
+    mdb_cursor_close(cursor);
+    return rc || status == MDB_NOTFOUND ? rc : result(s, status, error);
+}
+
+/* ---- epochs ---- */
+
+int phantom_store_end_epoch(struct phantom_store *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+{
+    uint8_t key[8];
+    dsdn_store64_be(key, epoch);
+    return put(s, EPOCHS, value_of(key, sizeof key), value_of(&index, sizeof index), error);
+}
+
+/* Deletes the first key if it is of this epoch or an earlier one; otherwise MDB_NOTFOUND. */
+static int delete_oldest(struct phantom_store *s, uint64_t epoch)
+{
+    uint8_t copy[PHANTOM_STORE_KEY_LEN];
+    MDB_val key, value;
+    int status = seek(s, VERTICES, 0, &key, &value);
+    if (status) return status;
+    if (key.mv_size != sizeof copy) return MDB_CORRUPTED;
+    if (dsdn_load64_be(key.mv_data) > epoch) return MDB_NOTFOUND;
+    key.mv_data = memcpy(copy, key.mv_data, sizeof copy);
+    forget(s, copy);
+    return mdb_del(s->txn, s->tables[VERTICES], &key, NULL);
+}
+
+int phantom_store_prune(struct phantom_store *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+{
+    uint8_t oldest[8];
+    MDB_val key, value;
+    int status = seek(s, EPOCHS, 0, &key, &value);
+    if (status) return result(s, status == MDB_NOTFOUND ? 0 : status, error);
+    if (value.mv_size != 8) return result(s, MDB_CORRUPTED, error);
+    key = value_of(memcpy(oldest, key.mv_data, sizeof oldest), sizeof oldest);
+    if (dsdn_load64_be(oldest) >= epoch || dsdn_load64(value.mv_data) >= index) return DSDN_OK;
+    for (size_t i = 0; i < PRUNE_KEYS && !status; i++) status = delete_oldest(s, dsdn_load64_be(oldest));
+    return result(s, status == MDB_NOTFOUND ? mdb_del(s->txn, s->tables[EPOCHS], &key, NULL) : status, error);
+}
+
+/* ---- applied events ---- */
+
+int phantom_store_put_applied(struct phantom_store *s, uint64_t sequence, struct dsdn_view bitmap, struct dsdn_error *error)
+{
+    uint8_t key[8];
+    dsdn_store64_be(key, sequence);
+    return put(s, APPLIED, value_of(key, sizeof key), value_of(bitmap.bytes, bitmap.len), error);
+}
+
+int phantom_store_next_applied(struct phantom_store *s, uint64_t *sequence, struct dsdn_view *bitmap, struct dsdn_error *error)
+{
+    MDB_val key, value;
+    int status = seek(s, APPLIED, *sequence, &key, &value);
+    if (status) return result(s, status, error);
+    *sequence = dsdn_load64_be(key.mv_data);
+    *bitmap = (struct dsdn_view){value.mv_data, value.mv_size};
+    return DSDN_OK;
+}
+
+/* ---- metrics ---- */
+
+static void write_count(const char *kind, const char *what, uint64_t count, struct dsdn_text *t)
+{
+    char name[64];
+    (void)snprintf(name, sizeof name, "pc_node_cache_%s_%s", kind, what);
+    dsdn_text_format(t, "# TYPE %s counter\n# HELP %s The %s of the %s cache.\n%s_total %" PRIu64 "\n", name, name, what, kind, name, count);
+}
+
+static void write_reads(const struct phantom_reads *reads, const char *kind, struct dsdn_text *t)
+{
+    char name[64];
+    write_count(kind, "hits", reads->hits, t);
+    write_count(kind, "misses", reads->misses, t);
+    (void)snprintf(name, sizeof name, "pc_node_store_%s_read_seconds", kind);
+    phantom_histogram_write(&reads->time, name, "Time of a read, with or without the cache.", t);
+}
+
+void phantom_store_write_metrics(const struct phantom_store_stats *stats, struct dsdn_text *t)
+{
+    write_reads(&stats->headers, "header", t);
+    write_reads(&stats->payloads, "payload", t);
+}

@@ -1,0 +1,170 @@
+/* The parts of a node that need no network: packets, outcomes, the vertex store and its caches. */
+#include "phantom/node/outcomes.h"
+#include "phantom/node/peers.h"
+#include "phantom/node/pieces.h"
+#include "phantom/node/store.h"
+
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+static uint8_t large[PHANTOM_MESSAGE_MAX];
+
+struct inbox {
+    size_t cnt, lens[4];
+    uint8_t shards[4];
+};
+
+static void take(void *self, uint8_t shard, struct dsdn_view message)
+{
+    struct inbox *in = self;
+    assert_true(in->cnt < 4 && memcmp(message.bytes, large, message.len) == 0);
+    in->shards[in->cnt] = shard;
+    in->lens[in->cnt++] = message.len;
+}
+
+/* Sends a short, the longest and another short message, and loses packet number `lost`. */
+static struct inbox transfer(size_t lost)
+{
+    struct phantom_pieces sender = {0}, receiver = {0};
+    struct inbox in = {0};
+    for (size_t i = 0; i < sizeof large; i += 997) large[i] = (uint8_t)(i / 997);
+    phantom_pieces_add(&sender, 1, (struct dsdn_view){large, 10});
+    phantom_pieces_add(&sender, 2, (struct dsdn_view){large, sizeof large});
+    phantom_pieces_add(&sender, 9, (struct dsdn_view){large, 30}); /* the queue is full */
+    for (size_t number = 0; sender.queue.len; number++) {
+        struct dsdn_view packet = phantom_pieces_packet(&sender);
+        assert_in_range(packet.len, 1, PHANTOM_PACKET_MAX);
+        if (number != lost) assert_true(phantom_pieces_receive(&receiver, packet, take, &in));
+        phantom_pieces_sent(&sender, packet.len);
+        if (number == 18) phantom_pieces_add(&sender, 3, (struct dsdn_view){large, 100000});
+    }
+    phantom_pieces_free(&sender);
+    phantom_pieces_free(&receiver);
+    return in;
+}
+
+static void messages_arrive_whole_or_not_at_all(void **state)
+{
+    (void)state;
+    struct inbox in = transfer(SIZE_MAX);
+    assert_int_equal(in.cnt, 3);
+    assert_memory_equal(in.shards, "\1\2\3", 3);
+    assert_int_equal(in.lens[1], sizeof large);
+    in = transfer(5);
+    assert_int_equal(in.cnt, 2);
+    assert_memory_equal(in.shards, "\1\3", 2);
+}
+
+static void malformed_packets_are_refused(void **state)
+{
+    static const uint32_t heads[][3] = {{4, 0, 5}, {4, 0, 0}, {4, 1, 4}, {4, UINT32_MAX, 4}, {PHANTOM_MESSAGE_MAX + 1, 0, 4}};
+    uint8_t packet[PHANTOM_PIECE_HEAD_LEN + 4] = {0};
+    struct phantom_pieces p = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+        memcpy(packet + 1, heads[i], sizeof heads[i]);
+        assert_false(phantom_pieces_receive(&p, (struct dsdn_view){packet, sizeof packet}, NULL, NULL));
+    }
+    assert_false(phantom_pieces_receive(&p, (struct dsdn_view){packet, PHANTOM_PIECE_HEAD_LEN - 1}, NULL, NULL));
+}
+
+static void the_oldest_outcome_makes_room(void **state)
+{
+    struct phantom_outcomes *o = phantom_outcomes_new(16);
+    (void)state;
+    for (uint8_t newest = 0; newest < 100; newest++) {
+        phantom_outcomes_add(o, (uint8_t[32]){newest})->sequence = newest;
+        for (uint8_t i = 0; i <= newest; i++) {
+            const struct phantom_outcome *found = phantom_outcomes_find(o, (uint8_t[32]){i});
+            assert_true(newest - i < 16 ? found && found->sequence == i : !found);
+        }
+    }
+    phantom_outcomes_free(o);
+}
+
+static void peer_addresses_are_checked(void **state)
+{
+    static const char *const good[] = {"node.example", "node.example:1", "192.0.2.7:45841", "[2001:db8::1]:9"};
+    static const char *const bad[] = {"", ":9", "a:", "a:0", "a:65536", "a:9x", "a b", "a\033[2J", "http://a"};
+    (void)state;
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) assert_true(phantom_peers_address_valid(good[i]));
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_false(phantom_peers_address_valid(bad[i]));
+}
+
+static const uint8_t *key_of(uint64_t epoch, uint32_t number)
+{
+    static uint8_t key[PHANTOM_STORE_KEY_LEN];
+    dsdn_store64_be(key, epoch);
+    key[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_HEADER;
+    dsdn_store32(key + PHANTOM_STORE_AT_KIND + 1, number);
+    return key;
+}
+
+static void put(struct phantom_store *s, uint64_t epoch, uint32_t number, uint8_t value)
+{
+    assert_int_equal(phantom_store_put(s, key_of(epoch, number), (struct dsdn_view){&value, 1}, NULL), DSDN_OK);
+}
+
+static int get(struct phantom_store *s, uint64_t epoch, uint32_t number)
+{
+    struct dsdn_view value;
+    return phantom_store_get(s, key_of(epoch, number), &value, NULL) ? -1 : value.bytes[0];
+}
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    (void)st, (void)type, (void)at;
+    return remove(path);
+}
+
+static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
+{
+    char dir[] = "/tmp/phantom-node-XXXXXX";
+    struct phantom_store_stats stats = {0};
+    const struct phantom_store_options options = {.write = true, .header_cache = 4, .stats = &stats};
+    struct phantom_store *s;
+    (void)state;
+    assert_int_equal(phantom_store_open(mkdtemp(dir), &options, &s, NULL), DSDN_OK);
+    for (uint32_t i = 0; i < 3 * 1500; i++) put(s, i / 1500, i % 1500, 7);
+
+    static const uint32_t reads[] = {0, 1, 2, 3, 0, 4, 0, 1}; /* 4 replaces 1, the least recently used */
+    for (size_t i = 0; i < sizeof reads / sizeof *reads; i++) assert_int_equal(get(s, 0, reads[i]), 7);
+    assert_int_equal(stats.headers.hits, 2);
+    assert_int_equal(stats.headers.misses, 6);
+    assert_int_equal(stats.headers.time.count, 8);
+    put(s, 0, 1, 8);
+    assert_int_equal(get(s, 0, 1), 8);
+
+    assert_int_equal(phantom_store_end_epoch(s, 0, 10, NULL), DSDN_OK);
+    assert_int_equal(phantom_store_end_epoch(s, 1, 20, NULL), DSDN_OK);
+    assert_int_equal(phantom_store_prune(s, 0, 100, NULL), DSDN_OK);
+    assert_int_equal(get(s, 0, 0), 7);
+    for (int i = 0; i < 10; i++) assert_int_equal(phantom_store_prune(s, 2, 20, NULL), DSDN_OK);
+    for (uint32_t i = 0; i < 3 * 1500; i++) assert_int_equal(get(s, i / 1500, i % 1500), i < 1500 ? -1 : 7);
+
+    assert_int_equal(phantom_store_sync(s, NULL), DSDN_OK);
+    put(s, 3, 0, 9);
+    phantom_store_close(s);
+    assert_int_equal(phantom_store_open(dir, &(struct phantom_store_options){0}, &s, NULL), DSDN_OK);
+    assert_int_equal(get(s, 2, 0), 7);
+    assert_int_equal(get(s, 3, 0), -1);
+    phantom_store_close(s);
+    assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(messages_arrive_whole_or_not_at_all),
+        cmocka_unit_test(malformed_packets_are_refused),
+        cmocka_unit_test(the_oldest_outcome_makes_room),
+        cmocka_unit_test(peer_addresses_are_checked),
+        cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
