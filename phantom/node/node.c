@@ -168,7 +168,9 @@ static int open_duties(struct phantom_node *n, struct dsdn_error *error)
     const struct phantom_duties_host host = {
         .self = n, .state = duty_state, .submit = duty_submit, .send = duty_send, .batch_hash = duty_batch_hash, .random = duty_random};
     const struct phantom_duties_options options = {.key = &n->keys.seat, .attest_secret = n->keys.attest.secret};
-    return phantom_duties_new(&host, &options, &n->duties, error);
+    const struct phantom_links_host links = {.self = n, .state = duty_state, .submit = duty_submit};
+    int rc = phantom_duties_new(&host, &options, &n->duties, error);
+    return rc ? rc : phantom_links_new(&links, &n->keys.seat, 0, &n->links, error);
 }
 
 /* ---- start and end ---- */
@@ -244,6 +246,7 @@ static void close_node(struct phantom_node *n)
     phantom_peers_close(n->peers);
     for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++) phantom_replica_close(n->replicas[i]);
     if (n->duties) phantom_duties_free(n->duties);
+    if (n->links) phantom_links_free(n->links);
     loop_close(&n->loop);
     dsdn_genesis_free(&n->genesis);
     sodium_memzero(&n->keys, sizeof n->keys);
@@ -280,7 +283,10 @@ static int serve(struct phantom_node *n, struct dsdn_error *error)
             want_peers(n);
         }
         if (!is_due(&tick_ms, TICK_MS)) continue;
-        if (is_due(&duties_ms, DUTIES_MS) && !is_catching_up(n, &applied)) phantom_duties_tick(n->duties, clock_ticks());
+        if (is_due(&duties_ms, DUTIES_MS) && !is_catching_up(n, &applied)) {
+            phantom_duties_tick(n->duties, clock_ticks());
+            phantom_links_tick(n->links, clock_ticks());
+        }
         for (size_t i = 0; !rc && i < PHANTOM_SHARDS_MAX; i++)
             if (n->replicas[i]) rc = phantom_replica_tick(n->replicas[i], error);
         phantom_routes_wake(n);

@@ -7,6 +7,7 @@
 #include "net/rate.h"
 #include "net/server.h"
 #include "phantom/duties/duties.h"
+#include "phantom/duties/links.h"
 #include "phantom/node/home.h"
 #include "phantom/node/peers.h"
 #include "phantom/node/replica.h"
@@ -33,6 +34,7 @@ struct phantom_node {
     struct loop loop;
     struct phantom_peers *peers;
     struct phantom_duties *duties;
+    struct phantom_links *links;
     struct dsdn_server *server;
 
     struct phantom_replica *replicas[PHANTOM_SHARDS_MAX]; /* NULL: it does not follow that shard */

@@ -4,14 +4,15 @@
 #include "net/clock.h"
 #include "net/link/dns.h"
 #include "phantom/node/histogram.h"
-#include "phantom/node/pieces.h"
-#include "phantom/seat/seat.h"
+#include "phantom/node/packets.h"
 #include "services/host/p2p/p2p.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { KIND_PACKET = 200, PACKET_MS = 8, WANTED_MS = 30000, REDIAL_FIRST_MS = 200, REDIAL_MAX_MS = 10000, DIAL_MS = 20000 };
+
+_Static_assert((size_t)PHANTOM_PACKET_MAX <= BULK_MAX, "a packet fits into one message of the peer layer");
 
 /* A little less than the peer layer accepts from one link. */
 static const struct rate_limit byte_rate = {1900 << 10, 1000, 2 << 20};
@@ -21,7 +22,7 @@ static const struct rate_limit waste_rate = {20000, 1000, 2000000};
 struct slot {
     struct phantom_peers *peers;
     struct swarm_peer *peer; /* NULL: the number is free */
-    struct phantom_pieces pieces;
+    struct dsdn_buffer queue;
     struct rate bytes, waste;
     uint64_t sent_ms;
 };
@@ -166,7 +167,7 @@ static void on_down(void *self, struct swarm_peer *peer)
     struct slot *slot = *slot_of(peer);
     if (!slot) return;
     slot->peer = NULL;
-    phantom_pieces_free(&slot->pieces);
+    dsdn_buffer_free(&slot->queue);
     p->options.changed(p->options.self, number_of(slot), false);
 }
 
@@ -180,9 +181,8 @@ static void on_ended(void *self, const struct swarm_end *end)
     }
 }
 
-static void deliver(void *self, uint8_t shard, struct dsdn_view message)
+static void deliver(struct slot *slot, uint8_t shard, struct dsdn_view message)
 {
-    struct slot *slot = self;
     const struct phantom_peers_options *o = &slot->peers->options;
     uint64_t start_ns = phantom_clock_ns(), now_ms = clock_ticks();
     if (slot->peer->standing.role == ROLE_NONE && rate_wait_ms(&slot->waste, waste_rate, 0, now_ms)) return;
@@ -193,8 +193,11 @@ static void deliver(void *self, uint8_t shard, struct dsdn_view message)
 static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
 {
     struct slot *slot = *slot_of(peer);
+    struct dsdn_view packet = m->body, message;
     (void)self;
-    if (slot && (m->request || !phantom_pieces_receive(&slot->pieces, m->body, deliver, slot))) swarm_ban(peer, "it sent a malformed packet");
+    if (!slot) return;
+    for (uint8_t shard; phantom_packet_take(&packet, &shard, &message);) deliver(slot, shard, message);
+    if (packet.len || m->request) swarm_ban(peer, "it sent a malformed packet");
 }
 
 static void on_tick(void *self)
@@ -253,10 +256,10 @@ void phantom_peers_close(struct phantom_peers *p)
 static void flush(struct slot *slot, uint64_t now_ms)
 {
     if (!slot->peer || now_ms - slot->sent_ms < PACKET_MS) return;
-    struct dsdn_view packet = phantom_pieces_packet(&slot->pieces);
+    struct dsdn_view packet = phantom_packet_next(&slot->queue);
     if (!packet.len || rate_wait_ms(&slot->bytes, byte_rate, packet.len, now_ms) || !swarm_send(slot->peer, KIND_PACKET, packet)) return;
     rate_charge(&slot->bytes, byte_rate, packet.len, now_ms);
-    phantom_pieces_sent(&slot->pieces, packet.len);
+    phantom_packet_sent(&slot->queue, packet.len);
     slot->sent_ms = now_ms;
 }
 
@@ -269,7 +272,7 @@ bool phantom_peers_turn(struct phantom_peers *p)
 
 void phantom_peers_send(struct phantom_peers *p, uint32_t peer, uint8_t shard, struct dsdn_view message)
 {
-    if (p->slots[peer].peer) phantom_pieces_add(&p->slots[peer].pieces, shard, message);
+    if (p->slots[peer].peer) phantom_packet_add(&p->slots[peer].queue, shard, message);
 }
 
 int phantom_peers_find(const struct phantom_peers *p, const uint8_t key[32])

@@ -84,6 +84,7 @@ static int on_applied(void *self, const struct dsdn_prepared *batch, struct dsdn
     uint64_t ended = r->epoch;
     if (r->shard == PHANTOM_HUB) phantom_mint_restrict(s);
     int rc = record_batch(r, batch, error);
+    if (!rc) rc = phantom_links_applied(r->node->links, r->log.engine, error);
     r->epoch = dsdn_head(s)->quorum_set;
     if (rc || r->epoch == ended) return rc;
     dsdn_line(&r->node->options->lines, DSDN_DEBUG, "shards", "shard %u begins epoch %" PRIu64 " at batch %" PRIu64, r->shard, r->epoch,
@@ -189,9 +190,22 @@ static void on_invalid(void *self, const struct phantom_vertex *vertex, const st
     phantom_duties_invalid(r->node->duties, r->shard, vertex, payload, index);
 }
 
+/* An event that was submitted here and is no longer admitted leaves the pool, so this is its outcome. */
 static bool on_admit(void *self, const struct dsdn_frame *event)
 {
-    return phantom_preview(phantom_replica_state(self), event->type, event->payload, event->len) == DSDN_OUTCOME_OK;
+    struct phantom_replica *r = self;
+    const struct dsdn_state *s = phantom_replica_state(r);
+    dsdn_outcome refusal = phantom_preview(s, event->type, event->payload, event->len);
+    uint8_t id[32];
+    if (refusal == DSDN_OUTCOME_OK) return true;
+    phantom_event_id(event->type, (struct dsdn_view){event->payload, event->len}, id);
+    struct phantom_outcome *o = phantom_outcomes_find(r->outcomes, id);
+    if (!o || !o->pending) return false;
+    o->pending = false;
+    o->outcome = refusal;
+    o->sequence = dsdn_head(s)->sequence - 1;
+    o->index = phantom_ledger(s)->index;
+    return false;
 }
 
 /* ---- the node's side ---- */

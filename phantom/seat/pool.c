@@ -156,6 +156,14 @@ static void forward(struct phantom_seat *seat, uint32_t peer, struct phantom_lis
     }
 }
 
+/* An event that no seat admits any more, such as the loser of a double spend, would be sent for ever. */
+static bool is_admitted(const struct phantom_seat *seat, const struct event *event)
+{
+    const uint8_t *p = event->frame;
+    struct dsdn_frame frame;
+    return !seat->host.admit || dsdn_frame_next(p, &p, p + event->len, &frame, NULL) || seat->host.admit(seat->host.self, &frame);
+}
+
 void phantom_pool_tick(struct phantom_seat *seat)
 {
     struct pool *pool = &seat->pool;
@@ -163,7 +171,8 @@ void phantom_pool_tick(struct phantom_seat *seat)
         struct event *event = EVENT_OF(pool->sent.next, list);
         if (event->due_anchor > phantom_ledger(seat->state)->anchors) break;
         event->attempts++;
-        move(seat, event, &pool->fresh);
+        if (is_admitted(seat, event)) move(seat, event, &pool->fresh);
+        else erase(seat, event);
     }
     if (phantom_list_empty(&pool->fresh)) return;
 

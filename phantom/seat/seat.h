@@ -64,7 +64,8 @@ struct phantom_host {
     void (*equivocated)(void *self, const struct phantom_equivocation *evidence);
     /* A seat signed a vertex whose event `index` fails the catalogue's `check`. */
     void (*invalid)(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index);
-    /* Whether to accept an event that a peer forwards.  It is asked before the event is checked. */
+    /* Whether to accept an event that a peer forwards.  It is asked before the event is checked, and again for any event
+     * that 8 anchors have not ordered; one that is refused then is dropped. */
     bool (*admit)(void *self, const struct dsdn_frame *event);
     /* A submitted event was applied as op number `op` of the batch, `waited_ms` after it was submitted. */
     void (*ordered)(void *self, const struct dsdn_prepared *batch, uint32_t op, uint64_t waited_ms);

@@ -1,7 +1,7 @@
 /* The parts of a node that need no network: packets, outcomes, the vertex store and its caches. */
 #include "phantom/node/outcomes.h"
+#include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
-#include "phantom/node/pieces.h"
 #include "phantom/node/store.h"
 
 #include <ftw.h>
@@ -12,65 +12,37 @@
 
 #include <cmocka.h>
 
-static uint8_t large[PHANTOM_MESSAGE_MAX];
-
-struct inbox {
-    size_t cnt, lens[4];
-    uint8_t shards[4];
-};
-
-static void take(void *self, uint8_t shard, struct dsdn_view message)
+static void messages_share_packets_until_the_queue_is_full(void **state)
 {
-    struct inbox *in = self;
-    assert_true(in->cnt < 4 && memcmp(message.bytes, large, message.len) == 0);
-    in->shards[in->cnt] = shard;
-    in->lens[in->cnt++] = message.len;
-}
-
-/* Sends a short, the longest and another short message, and loses packet number `lost`. */
-static struct inbox transfer(size_t lost)
-{
-    struct phantom_pieces sender = {0}, receiver = {0};
-    struct inbox in = {0};
-    for (size_t i = 0; i < sizeof large; i += 997) large[i] = (uint8_t)(i / 997);
-    phantom_pieces_add(&sender, 1, (struct dsdn_view){large, 10});
-    phantom_pieces_add(&sender, 2, (struct dsdn_view){large, sizeof large});
-    phantom_pieces_add(&sender, 9, (struct dsdn_view){large, 30}); /* the queue is full */
-    for (size_t number = 0; sender.queue.len; number++) {
-        struct dsdn_view packet = phantom_pieces_packet(&sender);
-        assert_in_range(packet.len, 1, PHANTOM_PACKET_MAX);
-        if (number != lost) assert_true(phantom_pieces_receive(&receiver, packet, take, &in));
-        phantom_pieces_sent(&sender, packet.len);
-        if (number == 18) phantom_pieces_add(&sender, 3, (struct dsdn_view){large, 100000});
-    }
-    phantom_pieces_free(&sender);
-    phantom_pieces_free(&receiver);
-    return in;
-}
-
-static void messages_arrive_whole_or_not_at_all(void **state)
-{
+    static const uint8_t bytes[PHANTOM_MESSAGE_MAX];
+    static const size_t lens[] = {10, 20, PHANTOM_MESSAGE_MAX, PHANTOM_MESSAGE_MAX, 30}, packet_of[] = {0, 0, 1, 2};
+    struct dsdn_buffer queue = {0};
+    uint8_t shard, received = 0;
     (void)state;
-    struct inbox in = transfer(SIZE_MAX);
-    assert_int_equal(in.cnt, 3);
-    assert_memory_equal(in.shards, "\1\2\3", 3);
-    assert_int_equal(in.lens[1], sizeof large);
-    in = transfer(5);
-    assert_int_equal(in.cnt, 2);
-    assert_memory_equal(in.shards, "\1\3", 2);
+    for (uint8_t i = 0; i < 5; i++) phantom_packet_add(&queue, i, (struct dsdn_view){bytes, lens[i]});
+    for (size_t number = 0; queue.len; number++) {
+        struct dsdn_view packet = phantom_packet_next(&queue), rest = packet, message;
+        assert_in_range(packet.len, 1, PHANTOM_PACKET_MAX);
+        for (; phantom_packet_take(&rest, &shard, &message); received++)
+            assert_true(received < 4 && shard == received && message.len == lens[received] && number == packet_of[received]);
+        assert_int_equal(rest.len, 0);
+        phantom_packet_sent(&queue, packet.len);
+    }
+    assert_int_equal(received, 4);
+    dsdn_buffer_free(&queue);
 }
 
 static void malformed_packets_are_refused(void **state)
 {
-    static const uint32_t heads[][3] = {{4, 0, 5}, {4, 0, 0}, {4, 1, 4}, {4, UINT32_MAX, 4}, {PHANTOM_MESSAGE_MAX + 1, 0, 4}};
-    uint8_t packet[PHANTOM_PIECE_HEAD_LEN + 4] = {0};
-    struct phantom_pieces p = {0};
+    static const uint32_t lens[] = {0, 5, UINT32_MAX};
+    uint8_t bytes[PHANTOM_PACKET_HEAD_LEN + 4] = {0}, shard;
+    struct dsdn_view message;
     (void)state;
-    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
-        memcpy(packet + 1, heads[i], sizeof heads[i]);
-        assert_false(phantom_pieces_receive(&p, (struct dsdn_view){packet, sizeof packet}, NULL, NULL));
+    for (size_t i = 0; i < sizeof lens / sizeof *lens; i++) {
+        dsdn_store32(bytes + 1, lens[i]);
+        assert_false(phantom_packet_take(&(struct dsdn_view){bytes, sizeof bytes}, &shard, &message));
     }
-    assert_false(phantom_pieces_receive(&p, (struct dsdn_view){packet, PHANTOM_PIECE_HEAD_LEN - 1}, NULL, NULL));
+    assert_false(phantom_packet_take(&(struct dsdn_view){bytes, PHANTOM_PACKET_HEAD_LEN - 1}, &shard, &message));
 }
 
 static void the_oldest_outcome_makes_room(void **state)
@@ -160,7 +132,7 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_arrive_whole_or_not_at_all),
+        cmocka_unit_test(messages_share_packets_until_the_queue_is_full),
         cmocka_unit_test(malformed_packets_are_refused),
         cmocka_unit_test(the_oldest_outcome_makes_room),
         cmocka_unit_test(peer_addresses_are_checked),
