@@ -2,6 +2,7 @@
  *
  * usage: bench-phantom-network [RATE [SECONDS]]
  * It starts a devnet with the timer of a shard in the working directory, and offers each node a quarter of the payments. */
+#include "log/source.h"
 #include "net/clock.h"
 #include "phantom/crypto/schnorr.h"
 #include "phantom/node/home.h"

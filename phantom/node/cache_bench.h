@@ -2,7 +2,7 @@
 #ifndef PHANTOM_NODE_CACHE_BENCH_H
 #define PHANTOM_NODE_CACHE_BENCH_H
 
-#include "phantom/node/store.h"
+#include "phantom/node/vertices.h"
 
 struct phantom_cache_bench {
     const char *log_dir;

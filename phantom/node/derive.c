@@ -2,7 +2,7 @@
 
 #include "phantom/node/home.h"
 #include "phantom/node/log.h"
-#include "phantom/node/store.h"
+#include "phantom/node/vertices.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,14 +11,14 @@ struct derivation {
     struct dsdn_store *original;
     struct dsdn_buffer buffer;
     struct dsdn_genesis genesis;
-    struct phantom_store *vertices;
+    struct phantom_vertices *vertices;
     struct phantom_log derived;
     struct phantom_seat *seat;
 };
 
 static int get(void *self, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
 {
-    return phantom_store_get(self, key, value, error);
+    return phantom_vertices_get(self, key, value, error);
 }
 
 /* A running node syncs vertices before batches, so the log is opened first. */
@@ -30,7 +30,7 @@ static int open_all(struct derivation *d, const char *dir, const char *directory
     struct dsdn_view genesis = dsdn_store_genesis(d->original);
     rc = dsdn_genesis_decode(&d->genesis, genesis.bytes, genesis.len, error);
     if (!rc) rc = phantom_profile_decode(&d->genesis.event, &profile, error);
-    if (!rc) rc = phantom_store_open(dir, &(struct phantom_store_options){0}, &d->vertices, error);
+    if (!rc) rc = phantom_vertices_open(dir, &(struct phantom_vertices_options){0}, &d->vertices, error);
     if (!rc) rc = phantom_log_open(&d->derived, directory, &d->genesis, error);
     if (!rc) rc = phantom_log_restore(&d->derived, &phantom_catalogue, error);
     const struct phantom_host host = {.self = d->vertices, .get = get};
@@ -65,7 +65,7 @@ int phantom_derive_log(const char *from, const char *directory, struct dsdn_erro
     if (rc) dsdn_error_at(error, from, DSDN_NO_OFFSET);
     if (d.seat) phantom_seat_free(d.seat);
     phantom_log_close(&d.derived);
-    phantom_store_close(d.vertices);
+    phantom_vertices_close(d.vertices);
     dsdn_genesis_free(&d.genesis);
     dsdn_buffer_free(&d.buffer);
     if (d.original) dsdn_store_close(d.original);

@@ -45,7 +45,7 @@ struct phantom_node {
 
     uint64_t events, anchors;
     struct phantom_histogram finality;
-    struct phantom_store_stats reads;
+    struct phantom_vertices_stats reads;
 };
 
 /* Runs until a signal stops it.  `announce` gets the URL once the node listens. */

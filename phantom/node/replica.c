@@ -73,7 +73,7 @@ static int record_batch(struct phantom_replica *r, const struct dsdn_prepared *p
         r->bitmap.bytes[op / 8] |= (uint8_t)(1u << op % 8);
         any_applied = true;
     }
-    if (!rc && any_applied) rc = phantom_store_put_applied(r->store, totals.sequence, (struct dsdn_view){r->bitmap.bytes, bitmap_len}, error);
+    if (!rc && any_applied) rc = phantom_vertices_put_applied(r->store, totals.sequence, (struct dsdn_view){r->bitmap.bytes, bitmap_len}, error);
     return rc ? rc : remember(r, totals, error);
 }
 
@@ -89,7 +89,7 @@ static int on_applied(void *self, const struct dsdn_prepared *batch, struct dsdn
     if (rc || r->epoch == ended) return rc;
     dsdn_line(&r->node->options->lines, DSDN_DEBUG, "shards", "shard %u begins epoch %" PRIu64 " at batch %" PRIu64, r->shard, r->epoch,
               dsdn_head(s)->sequence);
-    return phantom_store_end_epoch(r->store, ended, phantom_ledger(s)->index, error);
+    return phantom_vertices_end_epoch(r->store, ended, phantom_ledger(s)->index, error);
 }
 
 static int on_replayed(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_record *record,
@@ -118,7 +118,7 @@ static void count_finished(struct phantom_replica *r)
 static int sync_log(struct phantom_replica *r, struct dsdn_error *error)
 {
     if (r->log.durable == r->log.next) return DSDN_OK;
-    int rc = phantom_store_sync(r->store, error);
+    int rc = phantom_vertices_sync(r->store, error);
     if (!rc) rc = phantom_log_sync(&r->log, error);
     count_finished(r);
     return rc;
@@ -135,19 +135,19 @@ static void on_send(void *self, uint32_t peer, const uint8_t *message, size_t le
 static int on_put(void *self, const uint8_t key[PHANTOM_STORE_KEY_LEN], const uint8_t *value, size_t len, struct dsdn_error *error)
 {
     struct phantom_replica *r = self;
-    return phantom_store_put(r->store, key, (struct dsdn_view){value, len}, error);
+    return phantom_vertices_put(r->store, key, (struct dsdn_view){value, len}, error);
 }
 
 static int on_get(void *self, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
 {
     struct phantom_replica *r = self;
-    return phantom_store_get(r->store, key, value, error);
+    return phantom_vertices_get(r->store, key, value, error);
 }
 
 static int on_sync(void *self, struct dsdn_error *error)
 {
     struct phantom_replica *r = self;
-    return phantom_store_sync(r->store, error);
+    return phantom_vertices_sync(r->store, error);
 }
 
 static int on_certified(void *self, uint64_t sequence, struct dsdn_view batch, struct dsdn_view certificate, struct dsdn_error *error)
@@ -213,7 +213,7 @@ static bool on_admit(void *self, const struct dsdn_frame *event)
 static int open_files(struct phantom_replica *r, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     const struct phantom_node_options *o = r->node->options;
-    const struct phantom_store_options store = {
+    const struct phantom_vertices_options store = {
         .write = true, .header_cache = o->header_cache, .payload_cache = o->payload_cache, .stats = &r->node->reads};
     const struct dsdn_replay_options replay = {.trust_checked = true, .end = UINT64_MAX, .applied = on_replayed, .self = r};
     char name[32], dir[PATH_MAX];
@@ -221,7 +221,7 @@ static int open_files(struct phantom_replica *r, const struct dsdn_genesis *gene
     int rc = phantom_log_open(&r->log, phantom_home_path(o->dir, name, dir), genesis, error);
     if (!rc && r->log.next && !phantom_home_has(dir, "vertices/data.mdb"))
         dsdn_line(&o->lines, DSDN_WARN, "shards", "the vertices of shard %u are missing; a seat that has lost them can equivocate", r->shard);
-    if (!rc) rc = phantom_store_open(dir, &store, &r->store, error);
+    if (!rc) rc = phantom_vertices_open(dir, &store, &r->store, error);
     if (!rc) rc = phantom_log_restore(&r->log, &r->catalogue, error);
     if (rc) return rc;
     r->epoch = dsdn_head(phantom_replica_state(r))->quorum_set;
@@ -276,7 +276,7 @@ void phantom_replica_close(struct phantom_replica *r)
 {
     if (!r) return;
     if (r->seat) phantom_seat_free(r->seat);
-    phantom_store_close(r->store);
+    phantom_vertices_close(r->store);
     phantom_log_close(&r->log);
     phantom_outcomes_free(r->outcomes);
     dsdn_buffer_free(&r->bitmap);
@@ -291,7 +291,7 @@ static int prune(struct phantom_replica *r, uint64_t now_ms, struct dsdn_error *
     uint64_t index = phantom_ledger(s)->index, evidence_anchors = phantom_profile(s)->unbonding_anchors;
     if (r->node->options->keep_vertices || now_ms - r->pruned_ms < PRUNE_MS || index < evidence_anchors || r->epoch < 2) return DSDN_OK;
     r->pruned_ms = now_ms;
-    return phantom_store_prune(r->store, r->epoch - 2, index - evidence_anchors, error);
+    return phantom_vertices_prune(r->store, r->epoch - 2, index - evidence_anchors, error);
 }
 
 int phantom_replica_tick(struct phantom_replica *r, struct dsdn_error *error)

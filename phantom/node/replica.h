@@ -4,7 +4,7 @@
 
 #include "phantom/node/log.h"
 #include "phantom/node/outcomes.h"
-#include "phantom/node/store.h"
+#include "phantom/node/vertices.h"
 
 struct phantom_node;
 
@@ -13,7 +13,7 @@ struct phantom_replica {
     uint8_t shard;
     struct dsdn_catalogue catalogue; /* Phantom's, with a `check` that is timed */
     struct phantom_log log;
-    struct phantom_store *store;
+    struct phantom_vertices *store;
     struct phantom_seat *seat;
     struct phantom_outcomes *outcomes;
 

@@ -106,7 +106,7 @@ static void route_metrics(void *self, struct dsdn_request *r)
     write_metric(&t, "peers", false, "Connected peers.", phantom_peers_count(n->peers));
     write_metric(&t, "verify_seconds", true, "Time spent in stateless checks.", (double)phantom_replica_check_ns() / 1e9);
     phantom_histogram_write(&n->finality, "pc_node_finality_seconds", "Time from a submission at this node to its certificate.", &t);
-    phantom_store_write_metrics(&n->reads, &t);
+    phantom_vertices_write_metrics(&n->reads, &t);
     dsdn_text_format(&t, "# EOF\n");
     dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
 }

@@ -144,7 +144,7 @@ static int scan(struct phantom_replica *replica, uint64_t *next, struct dsdn_tex
     for (size_t i = 0; !rc && i < SCAN_BATCHES && bytes < SCAN_BYTES; i++) {
         struct dsdn_record record;
         struct dsdn_view bitmap;
-        rc = phantom_store_next_applied(replica->store, next, &bitmap, error);
+        rc = phantom_vertices_next_applied(replica->store, next, &bitmap, error);
         if (rc == DSDN_E_NOT_FOUND || (!rc && *next >= replica->log.durable)) {
             *next = replica->log.durable;
             rc = DSDN_OK;

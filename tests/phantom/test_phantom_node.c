@@ -2,7 +2,7 @@
 #include "phantom/node/outcomes.h"
 #include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
-#include "phantom/node/store.h"
+#include "phantom/node/vertices.h"
 
 #include <ftw.h>
 #include <setjmp.h>
@@ -77,15 +77,15 @@ static const uint8_t *key_of(uint64_t epoch, uint32_t number)
     return key;
 }
 
-static void put(struct phantom_store *s, uint64_t epoch, uint32_t number, uint8_t value)
+static void put(struct phantom_vertices *s, uint64_t epoch, uint32_t number, uint8_t value)
 {
-    assert_int_equal(phantom_store_put(s, key_of(epoch, number), (struct dsdn_view){&value, 1}, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_put(s, key_of(epoch, number), (struct dsdn_view){&value, 1}, NULL), DSDN_OK);
 }
 
-static int get(struct phantom_store *s, uint64_t epoch, uint32_t number)
+static int get(struct phantom_vertices *s, uint64_t epoch, uint32_t number)
 {
     struct dsdn_view value;
-    return phantom_store_get(s, key_of(epoch, number), &value, NULL) ? -1 : value.bytes[0];
+    return phantom_vertices_get(s, key_of(epoch, number), &value, NULL) ? -1 : value.bytes[0];
 }
 
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
@@ -97,11 +97,11 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
 static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
 {
     char dir[] = "/tmp/phantom-node-XXXXXX";
-    struct phantom_store_stats stats = {0};
-    const struct phantom_store_options options = {.write = true, .header_cache = 4, .stats = &stats};
-    struct phantom_store *s;
+    struct phantom_vertices_stats stats = {0};
+    const struct phantom_vertices_options options = {.write = true, .header_cache = 4, .stats = &stats};
+    struct phantom_vertices *s;
     (void)state;
-    assert_int_equal(phantom_store_open(mkdtemp(dir), &options, &s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_open(mkdtemp(dir), &options, &s, NULL), DSDN_OK);
     for (uint32_t i = 0; i < 3 * 1500; i++) put(s, i / 1500, i % 1500, 7);
 
     static const uint32_t reads[] = {0, 1, 2, 3, 0, 4, 0, 1}; /* 4 replaces 1, the least recently used */
@@ -112,20 +112,20 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
     put(s, 0, 1, 8);
     assert_int_equal(get(s, 0, 1), 8);
 
-    assert_int_equal(phantom_store_end_epoch(s, 0, 10, NULL), DSDN_OK);
-    assert_int_equal(phantom_store_end_epoch(s, 1, 20, NULL), DSDN_OK);
-    assert_int_equal(phantom_store_prune(s, 0, 100, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_end_epoch(s, 0, 10, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_end_epoch(s, 1, 20, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_prune(s, 0, 100, NULL), DSDN_OK);
     assert_int_equal(get(s, 0, 0), 7);
-    for (int i = 0; i < 10; i++) assert_int_equal(phantom_store_prune(s, 2, 20, NULL), DSDN_OK);
+    for (int i = 0; i < 10; i++) assert_int_equal(phantom_vertices_prune(s, 2, 20, NULL), DSDN_OK);
     for (uint32_t i = 0; i < 3 * 1500; i++) assert_int_equal(get(s, i / 1500, i % 1500), i < 1500 ? -1 : 7);
 
-    assert_int_equal(phantom_store_sync(s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
     put(s, 3, 0, 9);
-    phantom_store_close(s);
-    assert_int_equal(phantom_store_open(dir, &(struct phantom_store_options){0}, &s, NULL), DSDN_OK);
+    phantom_vertices_close(s);
+    assert_int_equal(phantom_vertices_open(dir, &(struct phantom_vertices_options){0}, &s, NULL), DSDN_OK);
     assert_int_equal(get(s, 2, 0), 7);
     assert_int_equal(get(s, 3, 0), -1);
-    phantom_store_close(s);
+    phantom_vertices_close(s);
     assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 

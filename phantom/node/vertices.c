@@ -1,4 +1,4 @@
-#include "phantom/node/store.h"
+#include "phantom/node/vertices.h"
 
 #include "log/io.h"
 #include "phantom/node/cache.h"
@@ -16,8 +16,8 @@
 enum { PRUNE_KEYS = 1024 };
 enum table { VERTICES, EPOCHS, APPLIED, TABLE_CNT };
 
-struct phantom_store {
-    struct phantom_store_options options;
+struct phantom_vertices {
+    struct phantom_vertices_options options;
     char path[PATH_MAX];
     MDB_env *env;
     MDB_txn *txn; /* NULL after a sync */
@@ -25,7 +25,7 @@ struct phantom_store {
     struct phantom_cache headers, payloads;
 };
 
-static int result(const struct phantom_store *s, int status, struct dsdn_error *error)
+static int result(const struct phantom_vertices *s, int status, struct dsdn_error *error)
 {
     if (!status) return DSDN_OK;
     int code = status == MDB_NOTFOUND || status == ENOENT  ? DSDN_E_NOT_FOUND
@@ -34,7 +34,7 @@ static int result(const struct phantom_store *s, int status, struct dsdn_error *
     return dsdn_fail_at(error, code, s->path, DSDN_NO_OFFSET, "cannot use the vertex store: %s", mdb_strerror(status));
 }
 
-static int begin(struct phantom_store *s)
+static int begin(struct phantom_vertices *s)
 {
     return s->txn ? 0 : mdb_txn_begin(s->env, NULL, s->options.write ? 0 : MDB_RDONLY, &s->txn);
 }
@@ -44,14 +44,14 @@ static MDB_val value_of(const void *bytes, size_t len)
     return (MDB_val){len, (void *)(uintptr_t)bytes};
 }
 
-static int put(struct phantom_store *s, enum table table, MDB_val key, MDB_val value, struct dsdn_error *error)
+static int put(struct phantom_vertices *s, enum table table, MDB_val key, MDB_val value, struct dsdn_error *error)
 {
     int status = begin(s);
     return result(s, status ? status : mdb_put(s->txn, s->tables[table], &key, &value, 0), error);
 }
 
 /* Finds the first row at or after a key that begins with this number. */
-static int seek(struct phantom_store *s, enum table table, uint64_t number, MDB_val *key, MDB_val *value)
+static int seek(struct phantom_vertices *s, enum table table, uint64_t number, MDB_val *key, MDB_val *value)
 {
     uint8_t prefix[8];
     MDB_cursor *cursor;
@@ -66,7 +66,7 @@ static int seek(struct phantom_store *s, enum table table, uint64_t number, MDB_
     return !status && key->mv_size < sizeof prefix ? MDB_CORRUPTED : status;
 }
 
-static int open_tables(struct phantom_store *s)
+static int open_tables(struct phantom_vertices *s)
 {
     static const char *const names[TABLE_CNT] = {"vertices", "epochs", "applied"};
     bool write = s->options.write;
@@ -80,24 +80,24 @@ static int open_tables(struct phantom_store *s)
     return status;
 }
 
-int phantom_store_open(const char *log_dir, const struct phantom_store_options *options, struct phantom_store **store,
+int phantom_vertices_open(const char *log_dir, const struct phantom_vertices_options *options, struct phantom_vertices **store,
                        struct dsdn_error *error)
 {
-    struct phantom_store *s = calloc(1, sizeof *s);
+    struct phantom_vertices *s = calloc(1, sizeof *s);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the vertex store");
     s->options = *options;
     (void)snprintf(s->path, sizeof s->path, "%.4000s/vertices", log_dir);
     bool has_caches = phantom_cache_init(&s->headers, options->header_cache) && phantom_cache_init(&s->payloads, options->payload_cache);
     int rc = result(s, has_caches ? open_tables(s) : ENOMEM, error);
-    if (!rc && options->write) rc = phantom_store_sync(s, error);
+    if (!rc && options->write) rc = phantom_vertices_sync(s, error);
     if (!rc && options->write) rc = dsdn_io_sync_dir(&dsdn_io_system, s->path, error);
     if (!rc && options->write) rc = dsdn_io_sync_dir(&dsdn_io_system, log_dir, error);
-    if (rc) phantom_store_close(s);
+    if (rc) phantom_vertices_close(s);
     *store = rc ? NULL : s;
     return rc;
 }
 
-void phantom_store_close(struct phantom_store *s)
+void phantom_vertices_close(struct phantom_vertices *s)
 {
     if (!s) return;
     if (s->txn) mdb_txn_abort(s->txn);
@@ -107,7 +107,7 @@ void phantom_store_close(struct phantom_store *s)
     free(s);
 }
 
-int phantom_store_sync(struct phantom_store *s, struct dsdn_error *error)
+int phantom_vertices_sync(struct phantom_vertices *s, struct dsdn_error *error)
 {
     int status = s->txn ? mdb_txn_commit(s->txn) : 0;
     s->txn = NULL;
@@ -116,26 +116,26 @@ int phantom_store_sync(struct phantom_store *s, struct dsdn_error *error)
 
 /* ---- vertices ---- */
 
-static struct phantom_cache *cache_of(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
+static struct phantom_cache *cache_of(struct phantom_vertices *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
 {
     uint8_t kind = key[PHANTOM_STORE_AT_KIND];
     return kind == PHANTOM_STORE_HEADER ? &s->headers : kind == PHANTOM_STORE_PAYLOAD ? &s->payloads : NULL;
 }
 
-static void forget(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
+static void forget(struct phantom_vertices *s, const uint8_t key[PHANTOM_STORE_KEY_LEN])
 {
     struct phantom_cache *cache = cache_of(s, key);
     if (cache) phantom_cache_drop(cache, key);
 }
 
-int phantom_store_put(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view value, struct dsdn_error *error)
+int phantom_vertices_put(struct phantom_vertices *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view value, struct dsdn_error *error)
 {
     int rc = put(s, VERTICES, value_of(key, PHANTOM_STORE_KEY_LEN), value_of(value.bytes, value.len), error);
     forget(s, key);
     return rc;
 }
 
-static int read_vertex(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
+static int read_vertex(struct phantom_vertices *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
 {
     MDB_val name = value_of(key, PHANTOM_STORE_KEY_LEN), found = {0};
     int status = begin(s);
@@ -144,7 +144,7 @@ static int read_vertex(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_
     return result(s, status, error);
 }
 
-int phantom_store_get(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
+int phantom_vertices_get(struct phantom_vertices *s, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct dsdn_view *value, struct dsdn_error *error)
 {
     struct phantom_cache *cache = cache_of(s, key);
     if (!cache) return read_vertex(s, key, value, error);
@@ -161,7 +161,7 @@ int phantom_store_get(struct phantom_store *s, const uint8_t key[PHANTOM_STORE_K
     return DSDN_OK;
 }
 
-int phantom_store_list(struct phantom_store *s, enum phantom_store_kind kind, size_t most, struct dsdn_buffer *keys, struct dsdn_error *error)
+int phantom_vertices_list(struct phantom_vertices *s, enum phantom_store_kind kind, size_t most, struct dsdn_buffer *keys, struct dsdn_error *error)
 {
     MDB_cursor *cursor;
     MDB_val key, value;
@@ -180,7 +180,7 @@ int phantom_store_list(struct phantom_store *s, enum phantom_store_kind kind, si
 
 /* ---- epochs ---- */
 
-int phantom_store_end_epoch(struct phantom_store *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
 {
     uint8_t key[8];
     dsdn_store64_be(key, epoch);
@@ -188,7 +188,7 @@ int phantom_store_end_epoch(struct phantom_store *s, uint64_t epoch, uint64_t in
 }
 
 /* Deletes the first key if it is of this epoch or an earlier one; otherwise MDB_NOTFOUND. */
-static int delete_oldest(struct phantom_store *s, uint64_t epoch)
+static int delete_oldest(struct phantom_vertices *s, uint64_t epoch)
 {
     uint8_t copy[PHANTOM_STORE_KEY_LEN];
     MDB_val key, value;
@@ -201,7 +201,7 @@ static int delete_oldest(struct phantom_store *s, uint64_t epoch)
     return mdb_del(s->txn, s->tables[VERTICES], &key, NULL);
 }
 
-int phantom_store_prune(struct phantom_store *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+int phantom_vertices_prune(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
 {
     uint8_t oldest[8];
     MDB_val key, value;
@@ -216,14 +216,14 @@ int phantom_store_prune(struct phantom_store *s, uint64_t epoch, uint64_t index,
 
 /* ---- applied events ---- */
 
-int phantom_store_put_applied(struct phantom_store *s, uint64_t sequence, struct dsdn_view bitmap, struct dsdn_error *error)
+int phantom_vertices_put_applied(struct phantom_vertices *s, uint64_t sequence, struct dsdn_view bitmap, struct dsdn_error *error)
 {
     uint8_t key[8];
     dsdn_store64_be(key, sequence);
     return put(s, APPLIED, value_of(key, sizeof key), value_of(bitmap.bytes, bitmap.len), error);
 }
 
-int phantom_store_next_applied(struct phantom_store *s, uint64_t *sequence, struct dsdn_view *bitmap, struct dsdn_error *error)
+int phantom_vertices_next_applied(struct phantom_vertices *s, uint64_t *sequence, struct dsdn_view *bitmap, struct dsdn_error *error)
 {
     MDB_val key, value;
     int status = seek(s, APPLIED, *sequence, &key, &value);
@@ -251,7 +251,7 @@ static void write_reads(const struct phantom_reads *reads, const char *kind, str
     phantom_histogram_write(&reads->time, name, "Time of a read, with or without the cache.", t);
 }
 
-void phantom_store_write_metrics(const struct phantom_store_stats *stats, struct dsdn_text *t)
+void phantom_vertices_write_metrics(const struct phantom_vertices_stats *stats, struct dsdn_text *t)
 {
     write_reads(&stats->headers, "header", t);
     write_reads(&stats->payloads, "payload", t);
