@@ -141,7 +141,7 @@ static struct finality read_finality(void)
         char url[600], *text;
         struct dsdn_http_call *call;
         struct dsdn_http_answer answer;
-        (void)snprintf(url, sizeof url, "%s/metrics", c->url);
+        (void)snprintf(url, sizeof url, "%.512s/metrics", c->url);
         must(!dsdn_http_start(c->http, &(struct dsdn_http_request){.url = url, .get = true, .timeout_ms = PATIENCE_MS}, &call, &error));
         while (!dsdn_http_done(call, &answer)) must(!dsdn_http_run(c->http, 100, &error));
         must(answer.end == DSDN_HTTP_ANSWERED && (text = strndup((const char *)answer.body.bytes, answer.body.len)));

@@ -174,9 +174,10 @@ static int spawn(struct devnet *d, uint32_t node, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int node_ended(const struct devnet *d, uint32_t node, struct dsdn_error *error)
+static int node_ended(const struct devnet *d, uint32_t node, int status, struct dsdn_error *error)
 {
     char dir[PATH_MAX];
+    if (WIFSIGNALED(status)) return dsdn_fail(error, DSDN_E_IO, "node %u ended with signal %d", node, WTERMSIG(status));
     if (!node) return dsdn_fail(error, DSDN_E_IO, "the first node has stopped");
     return dsdn_fail(error, DSDN_E_IO, "node %u has stopped; see %.200s/log", node, node_dir(d, node, dir));
 }
@@ -189,7 +190,7 @@ static int reap(struct devnet *d, bool restart, struct dsdn_error *error)
         int status;
         if (!d->pids[i] || waitpid(d->pids[i], &status, WNOHANG) <= 0) continue;
         d->pids[i] = 0;
-        if (!restart || !WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL) return node_ended(d, i, error);
+        if (!restart || !WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL) return node_ended(d, i, status, error);
         dsdn_line(&d->options->lines, DSDN_WARN, "devnet", "node %u was killed; starting it again", i);
         rc = spawn(d, i, error);
     }

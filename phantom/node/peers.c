@@ -100,8 +100,8 @@ static void on_resolved(void *self, const struct ip_port *addresses, uint32_t cn
 static void keep_link(struct target *t, uint64_t now_ms)
 {
     char host[PHANTOM_HOST_CAP];
-    const struct dns_options options = {.loop = t->peers->options.loop, .name = host, .done = on_resolved, .self = t};
     if (now_ms >= t->wanted_until_ms || now_ms < t->dial_ms || t->lookup || swarm_find(t->peers->p2p->swarm, t->key)) return;
+    const struct dns_options options = {.loop = t->peers->options.loop, .name = host, .done = on_resolved, .self = t};
     t->dial_ms = now_ms + DIAL_MS;
     if (ip_parse(t->address, PHANTOM_PEER_PORT, &t->dialled))
         dial(t);
