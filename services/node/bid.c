@@ -6,7 +6,10 @@
 
 #include <stdio.h>
 
-enum { REPEAT_MS = 600000 }; /* between two log lines with the same reason */
+enum {
+    REPEAT_MS = 600000, /* between two log lines with the same reason */
+    REGISTER_MS = 60000 /* that a node which has just started may take to register its slots */
+};
 
 #define DEFAULT_BONDS (10 * 100000000ull)
 
@@ -50,6 +53,7 @@ void bid_tell(struct node_service *p)
     const struct dsdn_node_bids b = dsdn_node_bids(p->node);
     char text[384];
     uint64_t now_ms = clock_ticks();
+    if (!p->bid_quiet_ms[DSDN_BID_NO_SLOTS]) p->bid_quiet_ms[DSDN_BID_NO_SLOTS] = now_ms + REGISTER_MS;
     if (b.hold <= DSDN_BID_OFF || now_ms < p->bid_quiet_ms[b.hold]) return;
     p->bid_quiet_ms[b.hold] = now_ms + REPEAT_MS;
     dsdn_line(&p->host.lines, DSDN_INFO, "market", "not bidding: %s", explain(&b, text));

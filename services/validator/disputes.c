@@ -200,6 +200,7 @@ void disputes_vote(struct validator *p, const struct dsdn_state *s)
     for (uint32_t i = 0; i < DISPUTE_CASES; i++) {
         if (open[i]) continue;
         if (d->current == &d->cases[i]) end_current(d);
+        if (d->cases[i].stage == CASE_WAITING) abstain(p, &d->cases[i], "the program has not finished in the time for voting");
         d->cases[i].stage = CASE_FREE;
     }
     if (!first || d->current || d->running) return;
