@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL explorer|files|money|computing|log|phantom [URL PAGE]...
+//     node dashboard.js URL explorer|market|files|money|computing|log|phantom [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -25,7 +25,7 @@ const open = (profile) => puppeteer.launch({
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);
 const pages = {explorer: {end: '', figures: '#view .tiles', cnt: 6}, files: {end: '#storage', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
   computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3},
-  phantom: {end: '#state', figures: '#state-figures', cnt: 5}};
+  market: {end: '#/market', figures: '#view .tiles', cnt: 6}, phantom: {end: '#state', figures: '#state-figures', cnt: 5}};
 const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */
@@ -184,6 +184,16 @@ const explorer = async (page) => {
   console.log('ok the explorer finds a validator and a proposal, and their texts stay text');
 };
 
+/** The fixture v5-auction ends with two workers and a model. */
+const market = async (page) => {
+  const rows = (title) => page.$$eval(`section[aria-label="${title}"] tbody tr`, (all) => all.length);
+  assert.deepEqual([await rows('Workers'), await rows('Models')], [2, 1]);
+  await page.$eval('section[aria-label="Models"] a[href^="#/market/"]', (link) => link.click());
+  await page.waitForSelector('section[aria-label="History"]');
+  assert.match(await text(page, 'view'), /ModelPublished/);
+  console.log('ok the market lists workers and models, and a model leads to its events');
+};
+
 /** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
 const tabs = async (browser, first, url) => {
   const show = async (tab) => {
@@ -217,9 +227,9 @@ const visit = async (browser, url, name) => {
   page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
   if (name === 'tabs') {
     await tabs(browser, page, url);
-  } else if (name === 'explorer') {
+  } else if (name === 'explorer' || name === 'market') {
     await looks(page, url, name, 'light', 360);
-    await explorer(page);
+    await {explorer, market}[name](page);
   } else {
     await looks(page, url, name, 'light', 360);
     await looks(page, url, name, 'dark', 1920);

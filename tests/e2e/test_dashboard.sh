@@ -178,9 +178,11 @@ if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}
     echo "no browser, or not what it needs (scripts/packages test): the page was not opened"
 else
     coordinator=$url
+    serve dsdn-replay serve "$tests/../replay-fixtures/v5-auction" --listen 127.0.0.1:0
+    market=$url
     serve dsdn-replay serve "$tests/../replay-fixtures/v4-users-text" --listen 127.0.0.1:0
     succeeds node "$tests/browser/dashboard.js" "$url/" explorer "$paid/" money "$paid/" computing "$neutral/" log "$coordinator/" files \
-        "$coordinator/" tabs
+        "$market/" market "$coordinator/" tabs
 fi
 kill $feed 2>/dev/null
 for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done

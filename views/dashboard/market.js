@@ -5,7 +5,7 @@ import {accountLink, amount, badge, both, card, foreign, grid, heading, history,
   worth} from './widgets.js';
 
 /** @type {Record<string, string>} */
-const moods = {open: 'warn', awarded: 'warn', delivered: 'good', disputed: 'bad', running: 'warn', fulfilled: 'good', breached: 'bad', active: 'good', banned: 'bad'};
+const moods = {open: 'warn', awarded: 'warn', delivered: 'good', disputed: 'bad', running: 'good', fulfilled: 'good', breached: 'bad', active: 'good', banned: 'bad'};
 /** @type {Record<string, string>} */
 const kinds = {wasm: 'WebAssembly', linux: 'Linux', gpu: 'GPU', matrix: 'Matrix product'};
 
@@ -37,9 +37,9 @@ const lists = [
       both(`${count(k.failed)} of ${count(k.windows)}`, note(count(k.allowed) + ' allowed')), when(k.ends_ms)]},
   {route: 'workers', title: 'Workers', remark: 'Ranked by reputation, from 0 to 10,000; a new worker has 5,000. Most of an attestation score is the worker’s own word, and it proves no GPU.',
     empty: 'No node computes.', heads: ['Node', 'Status', '#Slots', '#Reputation', '#Success', '#Results', '#Attestation'],
-    row: (w) => [namedLink('node', w), state(w.status), both(count(w.slots), note(count(w.open_slots) + ' unsold')), count(w.reputation),
+    row: (w) => [namedLink('node', w), state(w.status), both(count(w.slots), note(count(w.open_slots) + ' open')), count(w.reputation),
       w.success_bps === null ? '–' : percent(w.success_bps), both(count(w.results), note(count(w.timely) + ' on time')), attestation(w.attestation)]},
-  {route: 'models', title: 'Models', remark: 'Publishers choose the names, and nobody has checked them. Run one with dsdn run --model ID.',
+  {route: 'models', title: 'Models', remark: 'Publishers choose the names, and nobody has checked them. Run one with “dsdn run --model ID”.',
     empty: 'No model has been published.', heads: ['ID', 'Name', 'Publisher', 'Program', '#Royalty', '#Paid runs', '#Earned'],
     row: (m) => [idLink('market', m.id), foreign(m.name), accountLink(m.publisher, true), m.stored ? idLink('file', m.module) : badge('Deleted', 'bad'), amount(m.royalty),
       count(m.inferences), amount(m.earned)]}];
@@ -47,10 +47,10 @@ const lists = [
 /** @param {any} data */
 const figures = ({figures: f, head}) => [tiles([
   ['Workers', count(f.workers), `${count(f.attested_workers)} with a valid benchmark`],
-  ['Slots on offer', count(f.offered_slots), `${count(f.ordered_slots)} wanted by ${some(f.orders, 'order')}`],
-  ['Contracts', count(f.contracts_running), `running; ${count(f.contracts_fulfilled)} fulfilled, ${count(f.contracts_breached)} breached`],
+  ['Slots on offer', count(f.offered_slots), f.orders ? `${count(f.ordered_slots)} wanted by ${some(f.orders, 'order')}` : 'no order is waiting'],
+  ['Running contracts', count(f.contracts_running), `${count(f.contracts_fulfilled)} fulfilled, ${count(f.contracts_breached)} breached`],
   ['Auctions awarded', count(f.auctions_awarded), `of ${count(f.auctions)}` + (f.auctions_awarded ? `; ${percent(f.dispute_bps)} disputed` : '')],
-  ['Customers', count(f.customers), `${count(f.repeat_customers)} more than once`], ['Volume', amount(f.volume), worth(f.volume, head)]]),
+  ['Customers', count(f.customers), `${count(f.repeat_customers)} bought more than once`], ['Volume', amount(f.volume), worth(f.volume, head)]]),
 make('p', {class: 'soft'}, `Contracts, auctions, customers and volume cover what is running or ended within ${span(f.period_ms)}.`)];
 
 /** @type {import('./widgets.js').Page} */
