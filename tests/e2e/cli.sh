@@ -11,7 +11,7 @@ export DSDN_S3=0               # scripts/dev-run.sh starts no S3 gateway, unless
 no_missed_challenges=answer_ms=3600000
 # For tests that are not about rent: a devnet otherwise pays and proves a few base units every few seconds.
 # shellcheck disable=SC2034
-no_storage_receipts=receipt_min=1000000
+no_storage_receipts=collect_ms=3600000
 
 fail() {
     echo "FAIL: $*"

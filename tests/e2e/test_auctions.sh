@@ -64,7 +64,7 @@ challenge() { # WAY
     dsdn result "$id" "${user[@]}" # this fails for the lie
     dsdn market challenge "$id" --yes "${user[@]}" || return
     echo "$id" >>"$1.ids"
-    [ "$1" = tie ] && await file_has "workload ${id:0:16}" v1.log || return
+    [ "$1" = tie ] && await file_has "workload ${id:0:16}" v1.log && file_has "${id:0:16}: voting" v1.log || return
     send v2 '[{"type":"DisputeVoteCast","payload":{"workload":"'"$id"'","wrong":1}}]'
 }
 ended_so() { # WAY

@@ -6,11 +6,12 @@ set -u
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
 
-profile="" block_ms=200 stakes=(50000)
+profile="" block_ms=100 stakes=(50000)
 validator_options=(--audit file)
 add_account ann 10
 add_account owner 100000
-start_network 1 --founder "${key[ann]}" --parameter "$no_missed_challenges" --parameter "$no_storage_receipts"
+start_network 1 --founder "${key[ann]}" --parameter "$no_missed_challenges" --parameter "$no_storage_receipts" \
+    --parameter vote_ms=3600000 --parameter duty_ms=0
 
 gov() { # NAME COMMAND ARGUMENT...
     dsdn-validator "${@:2}" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"

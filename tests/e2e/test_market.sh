@@ -24,7 +24,7 @@ init_options+=(--account "${key[node]}=50")
 add_account founder 10
 start_network 0 --founder "${key[founder]}" --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter contract_hour_ms=3600000 --parameter challenge_ms=3600000 \
     --parameter challenge_max_ms=3600000 --parameter task_vote_ms=3600000 --parameter answer_ms=3600000 --parameter claim_ms=86400000 \
-    --parameter "$no_storage_receipts"
+    --parameter bid_ms=2000 --parameter "$no_storage_receipts"
 succeeds dsdn keys import buyer.key
 succeeds dsdn init --genesis genesis.json --coordinator "$http" --da "$url" --token-file token.read
 address=127.0.0.1:$(free_port) gateway=http://127.0.0.1:$(free_port)
@@ -55,16 +55,19 @@ holds ".output == \"$product\"" multiply a.txt b.csv --local
 holds '.matrix == {rows: 2, columns: 2, checked: true} and .workload.kind == "matrix" and .workload.pricing == "tariff"' multiply a.txt b.csv --copies 1 -o c.npy
 succeeds dsdn multiply a.txt b.csv --local -o expected.npy
 cmp -s c.npy expected.npy || fail "the product differs"
-holds '.workloads | length == 2 and all(.pricing == "auction")' multiply a.txt b.csv b.csv --auction --fee 1 --no-wait
-first=$(detail 'workloads[0].id')
-holds '[.list[].kind] == ["matrix", "matrix"]' market auctions
-await has ".output == \"$product\" and .workload.winning_bid == \"1000000\"" result "$first" ||
-    fail "the auction has no result: $(cat out err)"
+by_auction() { # it fails if the bid comes too late
+    holds '.workloads | length == 2 and all(.pricing == "auction")' multiply a.txt b.csv b.csv --auction --fee 1 --no-wait
+    first=$(detail 'workloads[0].id')
+    has ".output == \"$product\" and .workload.winning_bid == \"1000000\"" result "$first"
+}
+await by_auction || fail "the auction has no result: $(cat out err)"
+holds "any(.list[]; .id == \"$first\" and .kind == \"matrix\" and .stage == \"delivered\")" market auctions
 
 # ---- the book and a contract ----
 refuses 6 "no gold offer" dsdn market order 1 --hours 3 --price 1 --tier gold --yes
 refuses 1 "a node signs its offers" dsdn market offer 1 --price 0.5 --yes
 holds '.transaction.status == "applied"' market offer 1 --price 0.5 --tier gold --key node/key --yes
+until_says "slots on offer: 1" node.log
 holds '[.list[] | [.side, .tier, .slots, .hours, .price]] == [["offer", "gold", 1, 24, "50000000"]]' market book
 order=(market order 2 --hours 3 --price 1 --tier gold --expires 3000)
 refuses 1 "no terminal to ask on" dsdn "${order[@]}"

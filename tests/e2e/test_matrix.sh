@@ -1,6 +1,6 @@
 #!/bin/bash
-# Matrix products on a network with real processes: nodes attest and pass their benchmarks, multiply (one through OpenCL, if it is
-# installed) and keep each other's results; then they refute a node that alters one entry.  Nobody tells them to.
+# Matrix products on a network with real processes: nodes attest and pass their benchmarks, multiply and keep each other's
+# results; then they refute a node that alters one entry.  Nobody tells them to.  test_auctions.sh has a worker that uses OpenCL.
 # usage: test_matrix.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-replay and node_liar
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -10,7 +10,7 @@ run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_OPERATORS=4 DSDN_S3=0 DSDN_IDLE_MS=1000 DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_ATTEST=1
-export DSDN_PARAMETERS="$no_missed_challenges challenge_ms=600000 challenge_max_ms=600000 bench_ms=600000 miner_bps=1000"
+export DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts challenge_ms=600000 challenge_max_ms=600000 bench_ms=600000 miner_bps=1000"
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -21,7 +21,7 @@ fail() {
 }
 rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
 # count TABLE CONDITION N: at least N rows meet the condition
-count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ]; }
+count() { [ "$(rows "$1" | jq -s "map(select($2)) | length")" -ge "$3" ] || { nap 0.5 && false; }; }
 restart() { "$run" kill "$1" && "$run" again "$1" >out 2>err || fail "restarting node $1: $(cat err)"; }
 
 "$run" start >out 2>err || fail "start: $(cat err)"
@@ -43,18 +43,12 @@ until_assigned() {
     done
     fail "node $1 gets no workload"
 }
-none_waits() { [ "$(rows workload | jq -r 'select(.state >= 2) | .workload' | grep -cFf ids)" = 4 ]; }
+none_waits() { [ "$(rows workload | jq -r 'select(.state >= 2) | .workload' | grep -cFf ids)" = 4 ] || { nap 0.5 && false; }; }
 
-DSDN_NODE_COMPUTE_KERNEL=opencl restart 2
-until_assigned 2
-dsdn result "$workload" -q >out 2>err && [ "$(cat out)" = "$product" ] || fail "the product: $(cat out err)"
-if grep -q "OpenCL is not installed\|OpenCL found no device" network/node-2.log; then
-    echo "[  SKIPPED ] matrix_opencl: OpenCL is not installed (scripts/packages test)"
-else
-    ! grep "opencl kernel failed" network/node-2.log && [ -d network/node-2/work/cache ] || fail "OpenCL was not used"
-fi
+dsdn multiply a.txt b.txt --json >out 2>err && [ "$(jq -r .details.output out)" = "$product" ] || fail "the product: $(cat out err)"
+workload=$(jq -r .details.workload.id out)
 await count matrix_task ".workload == \"$workload\" and .stage == 3" 1 || fail "keepers: $(rows matrix_task)"
-[ "$(find network/node-[134]/work/"$workload" -name answer 2>/dev/null | wc -l)" -ge 2 ] || fail "the keepers have no copy"
+[ "$(find network/node-?/work/"$workload" -name answer 2>/dev/null | wc -l)" -ge 3 ] || fail "the keepers have no copy"
 ! grep "refuting it" network/node-*.log || fail "a correct product was doubted"
 
 mkdir liars

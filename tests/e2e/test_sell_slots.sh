@@ -8,7 +8,7 @@ guest=$(realpath "$(dirname "$0")/../../docs/examples/guest/words.c")
 
 zero=$(printf '%064d' 0)
 add_account buyer 1000
-start_network 0 --parameter contract_hour_ms=4000 --parameter ring_wait_ms=0
+start_network 0 --parameter contract_hour_ms=4000 --parameter ring_wait_ms=0 --parameter "$no_storage_receipts" --parameter "$no_missed_challenges"
 
 address=127.0.0.1:$(free_port)
 node_init=(dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1)
