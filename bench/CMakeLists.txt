@@ -97,6 +97,8 @@ if(TARGET dsdn_exec AND CLANG AND WASM_LD)
 endif()
 
 if(TARGET phantom_libraries)
+  add_executable(bench-phantom-commit phantom_commit.c)
+  target_link_libraries(bench-phantom-commit PRIVATE phantom_dag)
   add_executable(bench-phantom-replay phantom_replay.c)
   target_link_libraries(bench-phantom-replay PRIVATE phantom_rules)
   add_executable(bench-phantom-network phantom_network.c)

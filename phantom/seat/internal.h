@@ -98,7 +98,7 @@ struct pool {
 
 struct waiting {
     struct phantom_map by_id, by_parent;
-    struct phantom_list all, ready;
+    struct phantom_list all, ready, absent;
     size_t bytes;
 };
 

@@ -131,7 +131,8 @@ int phantom_seat_new(struct dsdn_engine *engine, const struct phantom_host *host
     }
     memcpy(seat->genesis, dsdn_head(seat->state)->genesis, 32);
     seat->certified = seat_applied(seat);
-    struct phantom_list *lists[] = {&seat->pool.fresh, &seat->pool.queued, &seat->pool.sent, &seat->waiting.all, &seat->waiting.ready};
+    struct phantom_list *lists[] = {&seat->pool.fresh, &seat->pool.queued, &seat->pool.sent,
+                                    &seat->waiting.all, &seat->waiting.ready, &seat->waiting.absent};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) phantom_list_init(lists[i]);
 
     uint64_t seed = dsdn_engine_seed(engine);

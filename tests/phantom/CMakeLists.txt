@@ -1,9 +1,11 @@
 # Every test_*.c is one program.  Every test_*.sh runs real processes, and gets the directory of the programs.
+add_library(phantom_sim STATIC sim/disk.c sim/sim.c)
+target_link_libraries(phantom_sim PUBLIC phantom_seat)
 file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
-  target_link_libraries(${name} PRIVATE phantom_libraries PkgConfig::CMOCKA PkgConfig::JANSSON)
+  target_link_libraries(${name} PRIVATE phantom_sim phantom_libraries PkgConfig::CMOCKA PkgConfig::JANSSON)
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE -O0)
   add_test(NAME ${name} COMMAND ${name})
