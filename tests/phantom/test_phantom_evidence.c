@@ -1,0 +1,197 @@
+/* The three kinds of evidence, their ladders, and the payout of what they take (scenario 4, without processes). */
+#include "tests/phantom/seats.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define BOND (1000 * PHANTOM_COIN)
+enum { SEATS = 8, OFFENDER = 8 };
+
+static struct chain *hub;
+static struct chain_coin coin;
+
+static int setup(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.epoch_anchors = 20;
+    hub = seats_hub(&p, SEATS, &coin);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    chain_free(hub);
+    return 0;
+}
+
+static void wait_until(uint64_t index)
+{
+    chain_wait(hub, index - phantom_ledger(hub->s)->index);
+}
+
+static struct seats_event claim_of(uint32_t n, uint64_t payout)
+{
+    struct seats_claims claims = seats_claims(hub, payout, chain_seat(n).public_key, false);
+    struct seats_event e = {.type = PHANTOM_TYPE_payout_claimed, .len = claims.len};
+    assert_int_equal(claims.cnt, 1);
+    memcpy(e.payload, claims.last, claims.len);
+    return e;
+}
+
+/* What the evidence takes from the offender, whose bond is then topped up. */
+static uint64_t taken_by(struct seats_event evidence)
+{
+    assert_int_equal(seats_apply(hub, evidence), DSDN_OUTCOME_OK);
+    const uint64_t taken = BOND - seats_row(hub, OFFENDER)->bond;
+    assert_false(phantom_seat_eligible(hub->s, seats_row(hub, OFFENDER)));
+    seats_add_bond(hub, &coin, OFFENDER);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+    assert_true(phantom_seat_eligible(hub->s, seats_row(hub, OFFENDER)));
+    assert_int_equal(seats_apply(hub, evidence), PHANTOM_REFUSE(PUNISHED));
+    return taken;
+}
+
+static void test_an_equivocation_costs_the_bond_and_every_other_seat_claims_once(void **state)
+{
+    (void)state;
+    const uint64_t pot = phantom_seating(hub->s)->pot;
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 2, 5)), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_row(hub, OFFENDER)->bond, 0);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 2, 6)), PHANTOM_REFUSE(PUNISHED));
+    const uint64_t payout = phantom_seating(hub->s)->payouts;
+    assert_int_equal(seats_claims(hub, payout, chain_seat(OFFENDER).public_key, false).cnt, 0);
+
+    uint64_t claimed = 0;
+    for (uint32_t n = 1; n < SEATS; n++) {
+        const struct seats_event claim = claim_of(n, payout);
+        for (uint32_t at = 8; at < claim.len; at += 11) {
+            struct seats_event changed = claim;
+            changed.payload[at] ^= 8;
+            assert_int_not_equal(phantom_preview(hub->s, changed.type, changed.payload, changed.len), DSDN_OUTCOME_OK);
+        }
+        assert_int_equal(seats_apply(hub, claim), DSDN_OUTCOME_OK);
+        assert_int_equal(seats_apply(hub, claim), PHANTOM_REFUSE(CLAIMED));
+        assert_int_equal(chain_balance(hub, SEATS_PAYOUT + n, NULL), BOND / 7);
+        claimed += BOND / 7;
+    }
+    assert_int_equal(claimed + phantom_seating(hub->s)->pot - pot, BOND);
+}
+
+static void test_a_late_claim_is_refused_and_its_value_joins_the_pot(void **state)
+{
+    (void)state;
+    const uint64_t expires = phantom_ledger(hub->s)->index + 60;
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 2, 0)), DSDN_OUTCOME_OK);
+    const uint64_t payout = phantom_seating(hub->s)->payouts;
+
+    /* A second offender keeps its part of the first slash, and the first has none in the second. */
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, 7, 2, 0)), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_claims(hub, payout + 1, NULL, true).sum, BOND / 6 * 6);
+    wait_until(expires - 1);
+    const struct seats_event in_time = claim_of(7, payout), late = claim_of(2, payout);
+    assert_int_equal(seats_apply(hub, in_time), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_apply(hub, late), PHANTOM_REFUSE(NO_PAYOUT));
+    seats_epoch(hub, 0);
+    assert_int_equal(phantom_seating(hub->s)->pot, SEATS * CHAIN_FEE + BOND - BOND / 7 + BOND % 6);
+    assert_int_equal(hub->s->tables[phantom_TABLE_payout].live_cnt + hub->s->tables[phantom_TABLE_claimed].live_cnt, 0);
+}
+
+static void test_batches_and_links_count_and_nothing_else_does(void **state)
+{
+    (void)state;
+    assert_int_equal(taken_by(seats_two_statements(hub, OFFENDER, PHANTOM_TWO_BATCHES, PHANTOM_TWO_BATCHES)), BOND);
+    assert_int_equal(taken_by(seats_two_statements(hub, OFFENDER, PHANTOM_TWO_LINKS, PHANTOM_TWO_LINKS)), BOND);
+    assert_int_equal(seats_check(hub, seats_two_statements(hub, 1, PHANTOM_TWO_LINKS, PHANTOM_TWO_BATCHES)), DSDN_E_SIGNATURE);
+
+    static const uint8_t elsewhere[32] = {1};
+    const uint8_t *genesis = hub->genesis.hash;
+    const struct phantom_vertex v = seats_vertex(genesis, 1, 2, 5, 1);
+    const struct phantom_vertex innocent[] = {v, seats_vertex(genesis, 1, 2, 6, 2), seats_vertex(genesis, 1, 3, 5, 2),
+                                              seats_vertex(genesis, 2, 2, 5, 2), seats_vertex(elsewhere, 1, 2, 5, 2)};
+    for (int i = 0; i < 5; i++) assert_int_equal(seats_check(hub, seats_two_vertices(v, innocent[i])), DSDN_E_MALFORMED);
+    struct phantom_vertex forged = v;
+    forged.root[0] ^= 4;
+    assert_int_equal(seats_check(hub, seats_two_vertices(v, forged)), DSDN_E_SIGNATURE);
+    assert_int_equal(seats_apply(hub, seats_two_vertices(seats_vertex(elsewhere, 1, 2, 5, 1), innocent[4])), PHANTOM_REFUSE(WRONG_SHARD));
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, 1, 1, 0)), PHANTOM_REFUSE(NOT_A_MEMBER));
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, 0, 1, 0)), PHANTOM_REFUSE(NO_SEAT));
+}
+
+static void test_evidence_counts_until_an_unlocked_bond_could_be_paid(void **state)
+{
+    (void)state;
+    seats_add_unlock(hub, OFFENDER, SEATS_BOND + OFFENDER, 9);
+    seats_add_unlock(hub, 7, SEATS_BOND + 7, 10);
+    for (int i = 0; i < 3; i++) seats_epoch(hub, 4);
+    wait_until(80 + 25 - 1);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 3, 0)), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, 1, 3, 0)), PHANTOM_REFUSE(EVIDENCE_LATE));
+    assert_int_equal(chain_balance(hub, 9, NULL), 0);
+    assert_int_equal(chain_balance(hub, 10, NULL), BOND);
+    assert_null(seats_row(hub, OFFENDER));
+}
+
+static void test_invalid_votes_cost_half_and_then_all(void **state)
+{
+    (void)state;
+    const struct seats_event invalid = seats_heartbeat(hub, 1, false), truncated = {PHANTOM_TYPE_utxo_tx_submitted, 1, {1}};
+    assert_int_equal(taken_by(seats_invalid_vote(hub, OFFENDER, OFFENDER, 1, invalid)), BOND / 2);
+    assert_int_equal(taken_by(seats_invalid_vote(hub, 3, OFFENDER, 1, truncated)), BOND);
+    assert_int_equal(seats_row(hub, 3)->bond, BOND);
+
+    /* Offences are forgotten after their time. */
+    for (int i = 0; i < 4; i++) seats_epoch(hub, SEATS);
+    assert_int_equal(taken_by(seats_invalid_vote(hub, OFFENDER, OFFENDER, 1, invalid)), BOND / 2);
+
+    assert_int_equal(seats_check(hub, seats_invalid_vote(hub, 1, 1, 1, seats_heartbeat(hub, 1, true))), DSDN_E_MALFORMED);
+    assert_string_equal(chain_error.message, "the event is valid");
+    const uint16_t excluded[] = {PHANTOM_TYPE_mint_submitted, PHANTOM_TYPE_invalid_vote_evidence, 0x0F3F};
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(seats_check(hub, seats_invalid_vote(hub, 1, 1, 1, (struct seats_event){excluded[i], 1, {1}})), DSDN_E_MALFORMED);
+}
+
+static void test_conflicting_attestations_cost_a_quarter_half_and_all(void **state)
+{
+    (void)state;
+    assert_int_equal(taken_by(seats_invalid_vote(hub, 3, OFFENDER, 1, seats_heartbeat(hub, 1, false))), BOND / 2);
+    assert_int_equal(taken_by(seats_conflict(hub, OFFENDER, OFFENDER, 1, 16)), BOND / 4);
+    assert_int_equal(taken_by(seats_conflict(hub, OFFENDER, OFFENDER, 1, 32)), BOND / 2);
+    assert_int_equal(taken_by(seats_conflict(hub, OFFENDER, OFFENDER, 1, 48)), BOND);
+
+    assert_int_equal(seats_check(hub, seats_conflict(hub, OFFENDER, 1, 1, 64)), DSDN_E_MALFORMED);
+    struct seats_event other_seat = seats_conflict(hub, OFFENDER, OFFENDER, 1, 64);
+    memcpy(other_seat.payload, chain_seat(3).public_key, 32);
+    assert_int_equal(seats_apply(hub, other_seat), PHANTOM_REFUSE(SEAT_DIFFERS));
+    assert_int_equal(seats_apply(hub, seats_conflict(hub, OFFENDER, OFFENDER, 9, 64)), PHANTOM_REFUSE(NOT_A_MEMBER));
+}
+
+static void test_no_changed_evidence_is_accepted(void **state)
+{
+    (void)state;
+    const struct seats_event evidence[] = {seats_equivocation(hub, OFFENDER, 2, 5), seats_conflict(hub, OFFENDER, OFFENDER, 1, 16),
+                                           seats_invalid_vote(hub, OFFENDER, OFFENDER, 1, seats_heartbeat(hub, 1, false))};
+    for (int i = 0; i < 3; i++)
+        for (uint32_t at = 0; at < evidence[i].len; at += 3) {
+            struct seats_event e = evidence[i];
+            e.payload[at] ^= 1;
+            assert_true(phantom_preview(hub->s, e.type, e.payload, e.len) || seats_check(hub, e));
+        }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_an_equivocation_costs_the_bond_and_every_other_seat_claims_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_late_claim_is_refused_and_its_value_joins_the_pot, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_batches_and_links_count_and_nothing_else_does, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_evidence_counts_until_an_unlocked_bond_could_be_paid, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_invalid_votes_cost_half_and_then_all, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_conflicting_attestations_cost_a_quarter_half_and_all, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_changed_evidence_is_accepted, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

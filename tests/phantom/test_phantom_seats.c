@@ -1,0 +1,401 @@
+/* Bonds, draws, epochs and fees.  An argument sets the number of anchors of the random run. */
+#include "tests/phantom/seats.h"
+
+#include "statemachine/quorum.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define BOND (1000 * PHANTOM_COIN)
+enum { OWNER = 7 };
+
+static struct chain *hub;
+static struct chain_coin coin;
+static uint64_t random_anchors = 800;
+
+static int teardown(void **state)
+{
+    (void)state;
+    chain_free(hub);
+    return 0;
+}
+
+static uint64_t now(void)
+{
+    return phantom_ledger(hub->s)->index;
+}
+
+static int position(uint32_t n, uint32_t shard, uint64_t epoch)
+{
+    return phantom_member_find(hub->s, shard, epoch, chain_seat(n).public_key);
+}
+
+static uint32_t size(uint32_t shard, uint64_t epoch)
+{
+    const struct phantom_row_shard_committee *committee = phantom_committee(hub->s, shard, epoch);
+    return committee ? committee->size : 0;
+}
+
+static uint64_t pay(uint32_t at)
+{
+    return phantom_member(hub->s, PHANTOM_HUB, phantom_epoch(hub->s), at)->pay;
+}
+
+static void add_fee(uint64_t fee)
+{
+    const struct chain_coin spent = coin;
+    struct phantom_tx tx = {
+        .input_cnt = 1, .inputs = {chain_input(&spent)}, .output_cnt = 1, .outputs = {{.value = spent.value - fee, .lock = spent.owner.key}}};
+    chain_add_tx(hub, &tx, &spent.owner, coin.id);
+    coin.value -= fee;
+    coin.index = 0;
+}
+
+static void test_the_example_of_the_fee_split_holds_to_the_unit(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    hub = chain_new(&p, 21);
+    coin = chain_mine(hub, 1);
+    chain_wait(hub, 3);
+    for (int i = 0; i < 19; i++) hub->distances[i] = i < 10 ? 1 : i < 16 ? 2 : 3;
+    hub->absent = 3u << 19;
+    chain_vertex(hub, 20);
+    add_fee(1000003);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+    for (uint32_t i = 0; i < 19; i++) assert_int_equal(pay(i), 26315 + (i < 10 ? 9889 : i < 16 ? 6428 : 4178));
+    assert_int_equal(pay(19), 0);
+    assert_int_equal(pay(20), 150000);
+    assert_int_equal(phantom_seating(hub->s)->pot, 200026);
+
+    /* Each vertex pays its own seat.  Three vertices beyond the credit cost 3,000 units, but never more than the pay. */
+    chain_vertex(hub, 19);
+    add_fee(10000);
+    chain_vertex(hub, 20);
+    add_fee(20000);
+    for (int i = 0; i < 2 * 66; i++) chain_vertex(hub, (uint8_t)(19 + i % 2));
+    chain_anchor(hub);
+    assert_int_equal(pay(19), 0);
+    assert_int_equal(pay(20), 150000 + 3000 - 3000);
+
+    /* The seats of the genesis are paid to the founder. */
+    seats_epoch(hub, 0);
+    struct seats_claims claims = seats_claims(hub, 0, NULL, true);
+    chain_anchor(hub);
+    assert_int_equal(claims.cnt, 20);
+    assert_int_equal(chain_balance(hub, 0, NULL), claims.sum);
+    assert_int_equal(claims.sum + phantom_seating(hub->s)->pot, 1030003);
+}
+
+static void test_a_bond_needs_four_keys_two_signatures_and_the_exact_amount(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    hub = seats_hub(&p, 1, &coin);
+    const struct phantom_enrolment good = seats_enrolment(hub, 2, 2);
+    struct phantom_enrolment bad[5] = {good, good, good, good, good};
+    static const char *const reasons[] = {"bond key and the payout key must differ", "attest key is not a valid", "seat key has not signed",
+                                          "operator key has not signed", "seat key has not signed"};
+    memcpy(bad[0].payout_key, good.bond_key, 32);
+    memset(bad[1].attest_key, 0xff, 32);
+    bad[2].seat_signature[0] ^= 1;
+    bad[3].operator_signature[0] ^= 1;
+    bad[4].address[0] = 'x';
+    for (int i = 0; i < 5; i++) {
+        seats_add_lock(hub, coin, &bad[i], BOND, CHAIN_FEE);
+        assert_int_not_equal(chain_try_anchor(hub), 0);
+        assert_non_null(strstr(chain_error.message, reasons[i]));
+    }
+    struct phantom_enrolment again = seats_enrolment(hub, 1, 1), other = seats_enrolment(hub, 1, 5);
+    seats_add_lock(hub, coin, &good, BOND - 1, CHAIN_FEE);
+    seats_add_lock(hub, coin, &good, 2 * BOND, CHAIN_FEE);
+    seats_add_lock(hub, coin, &again, BOND, CHAIN_FEE);
+    seats_add_lock(hub, coin, &other, BOND, CHAIN_FEE);
+    seats_add_lock(hub, coin, &good, BOND, CHAIN_FEE);
+    chain_anchor(hub);
+    const dsdn_outcome expected[] = {PHANTOM_REFUSE(WRONG_AMOUNT), PHANTOM_REFUSE(WRONG_AMOUNT), PHANTOM_REFUSE(WRONG_AMOUNT),
+                                     PHANTOM_REFUSE(SEAT_DIFFERS), DSDN_OUTCOME_OK};
+    assert_memory_equal(hub->outcomes, expected, sizeof expected);
+    chain_supply(hub);
+}
+
+static void test_only_the_bond_key_unlocks_and_the_time_counts_from_the_last_committee(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    hub = seats_hub(&p, 5, &coin);
+    seats_add_unlock(hub, 5, SEATS_PAYOUT + 5, OWNER);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_NOT_AUTHORISED);
+
+    /* The same signature, presented as that of the bond key. */
+    const struct phantom_row_seat seat = *seats_row(hub, 5);
+    const struct chain_account payout = chain_account(SEATS_PAYOUT + 5);
+    uint8_t message[32], signature[64];
+    struct phantom_ev_bond_unlocked e = {seat.key, seat.bond_id, seat.bond_key, 0, payout.key, signature};
+    phantom_unlock_message(&e, hub->genesis.hash, message);
+    assert_true(phantom_schnorr_sign(payout.secret, message, NULL, signature));
+    assert_int_equal(seats_check(hub, seats_encode(PHANTOM_TYPE_bond_unlocked, &e)), DSDN_E_SIGNATURE);
+
+    seats_add_unlock(hub, 5, SEATS_BOND + 5, OWNER);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+    seats_add_unlock(hub, 5, SEATS_BOND + 5, OWNER + 1);
+    assert_int_equal(chain_anchor(hub), PHANTOM_REFUSE(LEAVING));
+    assert_int_equal(seats_apply(hub, seats_heartbeat(hub, 5, true)), PHANTOM_REFUSE(NOT_ELIGIBLE));
+
+    /* It was drawn for epoch 3, which ends at index 40. */
+    while (phantom_epoch(hub->s) < 6) seats_epoch(hub, 4);
+    assert_int_equal(position(5, PHANTOM_HUB, 4), -1);
+    chain_wait(hub, 40 + 25 - now());
+    assert_int_equal(chain_balance(hub, OWNER, NULL), 0);
+    chain_anchor(hub);
+    assert_int_equal(chain_balance(hub, OWNER, NULL), BOND);
+    assert_null(seats_row(hub, 5));
+
+    /* A request for the old bond does not unlock a new one. */
+    assert_true(phantom_schnorr_sign(chain_account(SEATS_BOND + 5).secret, message, NULL, signature));
+    seats_add_bond(hub, &coin, 5);
+    chain_anchor(hub);
+    assert_int_equal(seats_apply(hub, seats_encode(PHANTOM_TYPE_bond_unlocked, &e)), PHANTOM_REFUSE(SEAT_DIFFERS));
+}
+
+static void test_nothing_that_comes_out_of_an_immature_bond_is_mature(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.maturity = 150;
+    hub = seats_hub(&p, 8, &coin);
+    assert_int_equal(chain_output(hub, &coin)->mature_at, 150);
+    const struct phantom_enrolment enrolment = seats_enrolment(hub, 9, 9);
+    seats_add_lock(hub, coin, &enrolment, BOND, PHANTOM_COIN);
+    assert_int_equal(chain_anchor(hub), PHANTOM_REFUSE(FEE_TOO_HIGH));
+
+    /* The remainder of a slash, and what nobody claims, reach the pot only at maturity. */
+    const uint64_t fees = 8 * CHAIN_FEE;
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, 8, 2, 0)), DSDN_OUTCOME_OK);
+    seats_claims(hub, phantom_seating(hub->s)->payouts, chain_seat(1).public_key, true);
+    seats_add_unlock(hub, 7, SEATS_BOND + 7, OWNER);
+    while (now() < 140) seats_epoch(hub, 4);
+    assert_int_equal(phantom_seating(hub->s)->pot, fees);
+    struct chain_coin out;
+    assert_int_equal(chain_balance(hub, SEATS_PAYOUT + 1, &out), BOND / 7);
+    assert_int_equal(chain_output(hub, &out)->mature_at, 150);
+    assert_int_equal(chain_balance(hub, OWNER, &out), BOND);
+    assert_int_equal(chain_output(hub, &out)->mature_at, 150);
+    seats_epoch(hub, 4);
+    assert_int_equal(phantom_seating(hub->s)->pot, fees + BOND - BOND / 7);
+}
+
+static void test_four_active_seats_take_over_and_absent_ones_cool_down(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.activation_epochs = 2;
+    hub = seats_hub(&p, 5, &coin);
+    assert_int_equal(hub->s->tables[phantom_TABLE_ticket].live_cnt, 0);
+    assert_int_equal(seats_apply(hub, seats_heartbeat(hub, 6, true)), PHANTOM_REFUSE(NO_SEAT));
+    assert_int_equal(seats_check(hub, seats_heartbeat(hub, 1, false)), DSDN_E_SIGNATURE);
+    const struct seats_event heartbeat = seats_heartbeat(hub, 1, true);
+    assert_int_equal(seats_apply(hub, heartbeat), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_apply(hub, heartbeat), DSDN_OUTCOME_NO_EFFECT);
+    seats_epoch(hub, 3);
+    assert_int_equal(seats_apply(hub, heartbeat), PHANTOM_REFUSE(WRONG_SEED));
+    assert_int_equal(position(0, PHANTOM_HUB, 4), 0);
+    seats_epoch(hub, 5);
+    seats_epoch(hub, 5);
+
+    struct phantom_roster roster;
+    uint8_t quorum[PHANTOM_SEATS_MAX][32];
+    assert_int_equal(phantom_epoch(hub->s), 5);
+    assert_true(phantom_roster(hub->s, PHANTOM_HUB, 5, &roster));
+    assert_int_equal(dsdn_quorum_members(hub->s, (uint8_t *)quorum, PHANTOM_SEATS_MAX), 5);
+    assert_memory_equal(quorum, roster.seats, 5 * 32);
+    assert_int_equal(position(0, PHANTOM_HUB, 5), -1);
+
+    /* Seat 1 is judge in exactly half of the anchors, and seat 2 in one fewer. */
+    hub->absent = 1u << position(1, PHANTOM_HUB, 5) | 1u << position(2, PHANTOM_HUB, 5);
+    chain_wait(hub, 5);
+    hub->absent = 1u << position(2, PHANTOM_HUB, 5);
+    chain_wait(hub, 1);
+    hub->absent = 0;
+    for (uint64_t epoch = 7; epoch <= 9; epoch++) {
+        seats_epoch(hub, 5);
+        assert_true(position(1, PHANTOM_HUB, epoch) >= 0);
+        assert_int_equal(position(2, PHANTOM_HUB, epoch) >= 0, epoch == 9);
+    }
+}
+
+static void test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.shards = 3;
+    p.hub_seats = 8;
+    p.seats = 6;
+    hub = seats_hub(&p, 13, &coin);
+    assert_int_equal(size(1, 0), 0);
+    for (uint32_t n = 14; n <= 21; n++) seats_add_bond(hub, &coin, n);
+    seats_epoch(hub, 21);
+    assert_int_equal(phantom_ledger(hub->s)->shards_open, 1);
+    assert_true(size(0, 4) == 8 && size(1, 0) == 6 && size(2, 0) == 6);
+    for (uint32_t n = 1; n <= 21; n++) {
+        /* The hub has the lowest tickets, and no seat is in two committees. */
+        const uint8_t *ticket = phantom_ticket(hub->s, 2, chain_seat(n).public_key)->ticket;
+        uint32_t rank = 0;
+        for (uint32_t m = 1; m <= 21; m++) rank += memcmp(phantom_ticket(hub->s, 2, chain_seat(m).public_key)->ticket, ticket, 32) < 0;
+        assert_int_equal(position(n, 0, 4) >= 0, rank < 8);
+        assert_int_equal((position(n, 0, 4) >= 0) + (position(n, 1, 0) >= 0) + (position(n, 2, 0) >= 0), rank < 20);
+    }
+    seats_epoch(hub, 15);
+    assert_int_equal(phantom_ledger(hub->s)->shards_open, 3);
+    assert_true(size(0, 5) == 7 && size(1, 1) == 4 && size(2, 1) == 4);
+
+    struct phantom_roster old, kept;
+    seats_epoch(hub, 9);
+    assert_int_equal(size(0, 6), 8);
+    assert_true(phantom_roster(hub->s, 1, 1, &old) && phantom_roster(hub->s, 1, 2, &kept));
+    assert_memory_equal(old.seats, kept.seats, 4 * 32);
+
+    /* Neither shard links.  They get no fifth committee, and their members' bonds stay locked. */
+    uint32_t member = 1;
+    while (position(member, 1, 0) < 0) member++;
+    seats_add_unlock(hub, member, SEATS_BOND + member, OWNER);
+    for (int i = 0; i < 8; i++) seats_epoch(hub, 21);
+    assert_true(size(1, 3) == 6 && size(1, 4) == 0);
+    assert_int_equal(seats_row(hub, member)->bond, BOND);
+}
+
+static void test_a_committee_has_one_seat_of_an_operator(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.shards = 4;
+    p.hub_seats = p.seats = 4;
+    hub = seats_hub(&p, 3, &coin);
+    for (uint32_t n = 4; n <= 16; n++) {
+        const struct phantom_enrolment enrolment = seats_enrolment(hub, n, 4);
+        coin = seats_add_lock(hub, coin, &enrolment, BOND, CHAIN_FEE);
+    }
+    seats_epoch(hub, 16);
+    assert_true(size(0, 4) == 4 && size(1, 0) == 0);
+    for (uint32_t n = 1; n <= 3; n++) assert_true(position(n, 0, 4) >= 0);
+}
+
+static void test_the_full_network_is_drawn_and_the_example_of_a_slash_holds(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.shards = 64;
+    hub = chain_new(&p, 1);
+    hub->unchecked = true;
+    coin = chain_mine(hub, 1);
+    chain_wait(hub, 3);
+    struct phantom_enrolment enrolment = {.payout_key = {1}};
+    for (uint32_t n = 1; n <= 1387; n++) {
+        memcpy(enrolment.seat, chain_seat(n).public_key, 32);
+        dsdn_store32(enrolment.operator_key, n);
+        coin = seats_add_lock(hub, coin, &enrolment, BOND, CHAIN_FEE);
+    }
+    seats_epoch(hub, 1387);
+    for (uint32_t shard = 0; shard < 64; shard++) assert_int_equal(size(shard, shard ? 0 : 2), shard ? 21 : 64);
+
+    uint32_t offender = 1;
+    while (position(offender, PHANTOM_HUB, 2) < 0) offender++;
+    uint64_t pot = phantom_seating(hub->s)->pot;
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, offender, 2, 0)), DSDN_OUTCOME_OK);
+    const uint64_t number = phantom_seating(hub->s)->payouts;
+    assert_int_equal(phantom_payout(hub->s, number)->leaves, 1386);
+    assert_int_equal(phantom_seating(hub->s)->pot - pot, 208);
+    for (uint32_t n = offender + 1; n <= 1387; n += 97) {
+        assert_int_equal(seats_claims(hub, number, chain_seat(n).public_key, true).sum, 72150072);
+        assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+    }
+    seats_epoch(hub, 0);
+    assert_int_equal(phantom_ledger(hub->s)->shards_open, 64);
+}
+
+static uint32_t random_below(uint32_t n)
+{
+    static uint64_t x = 33;
+    x = x * 6364136223846793005u + 1442695040888963407u;
+    return (uint32_t)(x >> 33) % n;
+}
+
+static void add_random_event(uint32_t n, bool *funded)
+{
+    const struct phantom_row_seat *seat = seats_row(hub, n);
+    const uint64_t epoch = phantom_epoch(hub->s);
+    struct seats_event evidence = {0};
+    const uint32_t choice = random_below(100);
+    if (choice < 25 && !*funded && (!seat || (seat->bond < BOND && !seat->leaving))) {
+        /* Evidence in the same anchor could refuse it, so the coin is looked up again afterwards. */
+        seats_add_bond(hub, &coin, n);
+        *funded = true;
+    } else if (choice < 40 && !*funded) add_fee(CHAIN_FEE + random_below(100000000));
+    else if (choice < 80) seats_add_heartbeat(hub, n);
+    else if (choice < 90) seats_claims(hub, 0, chain_seat(n).public_key, true);
+    else if (choice == 90 && seat) seats_add_unlock(hub, n, SEATS_BOND + n, OWNER);
+    else if (choice == 91) evidence = seats_equivocation(hub, n, epoch - random_below(3), random_below(2));
+    else if (choice == 92) evidence = seats_invalid_vote(hub, 1, n, random_below(3), seats_heartbeat(hub, 1, false));
+    else if (choice == 93) evidence = seats_conflict(hub, n, n, epoch - random_below(3), random_below(3));
+    if (evidence.type) chain_add_payload(hub, evidence.type, evidence.payload, evidence.len);
+}
+
+static void test_the_supply_is_exact_and_the_state_bounded_in_a_random_run(void **state)
+{
+    (void)state;
+    enum { SEATS = 10 };
+    struct phantom_row_profile p = seats_profile();
+    p.hub_seats = 6;
+    p.vertex_credit = 1;
+    hub = seats_hub(&p, SEATS, &coin);
+    hub->unchecked = true;
+    uint64_t applied[phantom_EVENT_CNT] = {0};
+    for (uint64_t i = 0; i < random_anchors; i++) {
+        const uint32_t members = size(PHANTOM_HUB, phantom_epoch(hub->s));
+        bool funded = false;
+        hub->absent = random_below(1u << members) & random_below(1u << members) & ~(1u << random_below(members));
+        for (uint32_t m = 0; m < members; m++) hub->distances[m] = (uint8_t)(1 + random_below(8));
+        for (uint32_t events = random_below(6); events > 0; events--) {
+            chain_vertex(hub, (uint8_t)random_below(members));
+            add_random_event(1 + random_below(SEATS), &funded);
+        }
+        chain_anchor(hub);
+        chain_supply(hub);
+        chain_balance(hub, 1, &coin);
+        if (coin.value < 10 * BOND) {
+            coin = chain_mine(hub, 1);
+            chain_wait(hub, 3);
+        }
+        for (uint32_t op = 0; op < hub->prepared.op_cnt; op++) {
+            dsdn_outcome outcome = hub->prepared.outcomes[op];
+            applied[hub->prepared.ops[op].event] += !outcome;
+            assert_int_not_equal(outcome, PHANTOM_REFUSE(BAD_PATH));
+        }
+        const struct dsdn_table *tables = hub->s->tables;
+        assert_true(tables[phantom_TABLE_ticket].live_cnt <= 10 * SEATS && tables[phantom_TABLE_shard_committee].live_cnt <= 9);
+        assert_true(tables[phantom_TABLE_claimed].live_cnt <= tables[phantom_TABLE_payout].live_cnt);
+        assert_true(tables[phantom_TABLE_payout].live_cnt <= 30 && tables[phantom_TABLE_fault].live_cnt <= 30);
+    }
+    for (int event = phantom_EVENT_bond_locked; event <= phantom_EVENT_conflicting_da_evidence; event++)
+        assert_true(applied[event] > 0 || event == phantom_EVENT_attestor_aggregate_posted);
+    assert_true(chain_balance(hub, OWNER, NULL) > 0);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1) random_anchors = strtoull(argv[1], NULL, 10);
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_the_example_of_the_fee_split_holds_to_the_unit, teardown),
+        cmocka_unit_test_teardown(test_a_bond_needs_four_keys_two_signatures_and_the_exact_amount, teardown),
+        cmocka_unit_test_teardown(test_only_the_bond_key_unlocks_and_the_time_counts_from_the_last_committee, teardown),
+        cmocka_unit_test_teardown(test_nothing_that_comes_out_of_an_immature_bond_is_mature, teardown),
+        cmocka_unit_test_teardown(test_four_active_seats_take_over_and_absent_ones_cool_down, teardown),
+        cmocka_unit_test_teardown(test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats, teardown),
+        cmocka_unit_test_teardown(test_a_committee_has_one_seat_of_an_operator, teardown),
+        cmocka_unit_test_teardown(test_the_full_network_is_drawn_and_the_example_of_a_slash_holds, teardown),
+        cmocka_unit_test_teardown(test_the_supply_is_exact_and_the_state_bounded_in_a_random_run, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
