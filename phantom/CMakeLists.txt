@@ -29,7 +29,9 @@ foreach(program dsdn-replay dsdn-mirror dsdn-reference)
   target_link_libraries(${program} PRIVATE phantom_views)
   target_compile_definitions(${program} PRIVATE DSDN_PHANTOM)
 endforeach()
+
 part(node phantom_duties phantom_wallet dsdn_service_host PkgConfig::LMDB)
+target_link_libraries(dsdn-replay PRIVATE phantom_node) # for the source dag:DIR
 
 add_executable(dsdn-dag-node apps/node/main.c)
 target_link_libraries(dsdn-dag-node PRIVATE phantom_node dsdn_cli)

@@ -8,6 +8,8 @@
 #include "log/typed.h"
 #include "statemachine/state_dir.h"
 #ifdef DSDN_PHANTOM
+#include "audit/source.h"
+#include "phantom/node/derive.h"
 #include "phantom/views/register.h"
 #endif
 
@@ -181,6 +183,7 @@ int main(int argc, char **argv)
     struct dsdn_error error = DSDN_ERROR_INIT;
 #ifdef DSDN_PHANTOM
     phantom_register();
+    input_add_derivation("dag:", phantom_derive_log);
 #endif
     options_command_line(argc, argv, command_line, sizeof command_line);
     options.audit.out = stdout;

@@ -143,9 +143,11 @@ static void list_peers(const struct devnet *d, uint32_t node, char *list, size_t
 
 static void exec_node(const char *const *argv, const char *log, pid_t parent)
 {
+    char program[PATH_MAX];
     int null = open("/dev/null", O_RDWR | O_CLOEXEC), err = log ? open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666) : STDERR_FILENO;
     if (null < 0 || err < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0 || dup2(err, STDERR_FILENO) < 0) _exit(2);
-    if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent) execv("/proc/self/exe", (char *const *)(uintptr_t)argv);
+    if (setpgid(0, 0) != 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(2);
+    execv(realpath("/proc/self/exe", program) ? program : "/proc/self/exe", (char *const *)(uintptr_t)argv);
     _exit(2);
 }
 
@@ -237,7 +239,7 @@ static bool is_complete(const struct devnet *d, const json_t *status)
         if (!dsdn_json_decimal(json_object_get(shard, "certified"), false, &certified) || !certified) return false;
         seats += (uint64_t)json_integer_value(json_object_get(shard, "seats"));
     }
-    return json_array_size(shards) == d->profile.shards && seats >= d->node_cnt;
+    return (!d->bonds || json_array_size(shards) == d->profile.shards) && seats >= d->node_cnt;
 }
 
 static int seat_nodes(struct devnet *d, struct dsdn_error *error)

@@ -28,6 +28,7 @@ start_devnet() { # OPTION...: returns when the first node listens
     pids+=("$devnet")
     await has_url || fail "the first node does not listen"
     url=$(<net/url)
+    export DSDN_PHANTOM_NODE=$url
 }
 
 await_committees() {
@@ -37,6 +38,19 @@ await_committees() {
 stop_devnet() {
     kill "$devnet"
     wait "$devnet" || fail "the devnet ended with status $?"
+}
+
+wallet() { # NAME ARGUMENT...: it must succeed
+    ends 0 dsdn-wallet "${@:2}" --wallet "$1"
+}
+
+new_wallet() { # NAME [OPTION...]: prints an address of it
+    dsdn-wallet init --wallet "$1" >/dev/null 2>&1 && dsdn-wallet address --wallet "$@"
+}
+
+# rows SHARD TABLE FILTER: prints what jq makes of the rows.
+rows() {
+    get "/shards/$1/tables/$2" && jq -r ".rows | $3" got
 }
 
 # get PATH [URL]: the response goes to ./got.
@@ -58,7 +72,7 @@ reaches() {
 
 root_of() { # ARGUMENT...: of dsdn-replay --verify
     ends 0 dsdn-replay --verify --json "$@"
-    root=$(text state_root out)
+    root=$(text root out)
     [ ${#root} = 64 ] || fail "no root from dsdn-replay $*: $(<out)"
 }
 
@@ -76,14 +90,15 @@ verify_log() {
 # verify_network: stops the devnet and verifies every log of the first node.  Each other log must be valid, and agree with that one as
 # far as both go.
 verify_network() {
-    local log last own
+    local log last cnt own
     for log in net/shards/*; do await reaches "${log##*/}" certified 30 || fail "$log has too few batches"; done
     stop_devnet
     for log in net/shards/*; do verify_log "$log"; done
     for log in net/nodes/*/shards/*; do
         [ -d "$log" ] || continue
         own=net/shards/${log##*/}
-        last=$(($(batches "$log") < $(batches "$own") ? $(batches "$log") : $(batches "$own")))
+        last=$(batches "$log") && cnt=$(batches "$own") || fail "$log does not replay: $(<replayed)"
+        last=$((last < cnt ? last : cnt))
         [ "$last" -gt 0 ] || continue
         root_of "$log" --from genesis --to "seq:$((last - 1))"
         ends 0 dsdn-replay "$own" --to "seq:$((last - 1))" --expect-root "$root"
@@ -91,5 +106,5 @@ verify_network() {
 }
 
 batches() { # DIR
-    dsdn-replay inspect "$1" --json >inspected && text batches inspected
+    dsdn-replay "$1" --from genesis --json >replayed && number batches replayed
 }
