@@ -2,11 +2,9 @@
 #ifndef TESTS_PHANTOM_LINKED_H
 #define TESTS_PHANTOM_LINKED_H
 
-#include "tests/phantom/chain.h"
+#include "tests/phantom/seats.h"
 
 #include "phantom/duties/links.h"
-#include "phantom/rules/seats/build.h"
-#include "phantom/rules/seats/queries.h"
 #include "phantom/rules/shards/link.h"
 #include "phantom/rules/shards/route.h"
 
@@ -99,30 +97,8 @@ static inline void linked_run(struct linked *net, uint32_t steps)
     while (steps--) linked_step(net);
 }
 
-static inline void linked_bond(struct chain *hub, struct chain_coin *coin, const struct linked_node *node)
-{
-    struct phantom_enrolment enrolment = {.address = "seat"};
-    struct chain_account operator = chain_account(1000 + node->number);
-    uint8_t message[32], prefix[PHANTOM_BOND_PREFIX_MAX], id[32];
-    memcpy(enrolment.seat, node->key.public_key, 32);
-    memcpy(enrolment.operator_key, operator.key, 32);
-    memcpy(enrolment.attest_key, chain_account(2000 + node->number).key, 32);
-    memcpy(enrolment.bond_key, chain_account(3000 + node->number).key, 32);
-    memcpy(enrolment.payout_key, chain_account(4000 + node->number).key, 32);
-    phantom_enrolment_message(&enrolment, hub->genesis.hash, message);
-    dsdn_sign(&node->key, message, enrolment.seat_signature);
-    CHAIN_MUST(!phantom_schnorr_sign(operator.secret, message, NULL, enrolment.operator_signature));
-
-    uint64_t bond = phantom_profile(hub->s)->bond, change = coin->value - bond - CHAIN_FEE;
-    struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(coin)}, .output_cnt = 1, .outputs = {{.value = change, .lock = coin->owner.key}}};
-    CHAIN_MUST(phantom_bond_begin(&tx, &enrolment, bond, prefix, &chain_error));
-    chain_add_tx(hub, &tx, &coin->owner, id);
-    memcpy(coin->id, id, 32);
-    coin->value = change;
-}
-
-/* Runs a network until all its shards are open and know of each other.  A link takes 4 steps, and an epoch 16. */
-static inline struct linked *linked_new(uint32_t shards, uint32_t seats, uint32_t relayers)
+/* A link takes 4 steps, and an epoch 16. */
+static inline struct phantom_row_profile linked_profile(uint32_t shards, uint32_t seats)
 {
     struct phantom_row_profile p = chain_profile();
     p.shards = shards;
@@ -131,6 +107,13 @@ static inline struct linked *linked_new(uint32_t shards, uint32_t seats, uint32_
     p.link_anchors = 4;
     p.activation_epochs = 0;
     p.bond = PHANTOM_COIN / 2;
+    return p;
+}
+
+/* Runs a network until all its shards are open and know of each other. */
+static inline struct linked *linked_of(struct phantom_row_profile p, uint32_t relayers)
+{
+    const uint32_t shards = (uint32_t)p.shards, seats = (uint32_t)p.seats;
     struct linked *net = calloc(1, sizeof *net);
     CHAIN_MUST(!net || shards * seats >= LINKED_NODES_MAX);
     struct chain *hub = chain_new(&p, 1);
@@ -139,13 +122,18 @@ static inline struct linked *linked_new(uint32_t shards, uint32_t seats, uint32_
     linked_restart(net);
     net->rich = chain_mine(hub, LINKED_RICH);
     chain_wait(hub, p.maturity);
-    for (uint32_t i = 1; i < net->node_cnt; i++) linked_bond(hub, &net->rich, &net->nodes[i]);
+    for (uint32_t i = 1; i < net->node_cnt; i++) seats_add_bond(hub, &net->rich, i);
     CHAIN_MUST((int)chain_anchor(hub));
     while (net->shard_cnt < shards || !phantom_linking(net->shards[shards - 1]->s)->hub_sequence) {
         CHAIN_MUST(phantom_epoch(hub->s) > 5);
         linked_step(net);
     }
     return net;
+}
+
+static inline struct linked *linked_new(uint32_t shards, uint32_t seats, uint32_t relayers)
+{
+    return linked_of(linked_profile(shards, seats), relayers);
 }
 
 /* True if nothing is on its way: each shard holds exactly its balance in the hub, and has forgotten its exports. */

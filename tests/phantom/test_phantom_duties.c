@@ -1,0 +1,342 @@
+/* The duties of twelve seats in a hub and two shards: heartbeats, claims, evidence and attestation sessions. */
+#include "tests/phantom/linked.h"
+
+#include "phantom/duties/duties.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { SEATS = 12, ATTESTORS = 6, ALL = (1 << ATTESTORS) - 1, RETRY_MS = 1000, MESSAGES_MAX = 4096, BATCHES_MAX = 1024 };
+enum { OFFER, CHALLENGE, PARTIAL, AT_SHARD = 1, AT_SENDER = 18, AT_NONCE = 19 };
+
+struct message {
+    uint32_t to;
+    size_t len;
+    uint8_t bytes[256];
+};
+
+static struct linked *net;
+static struct chain *hub;
+static struct test {
+    struct phantom_duties *duties[SEATS + 1];
+    struct message messages[MESSAGES_MAX];
+    uint32_t sent, delivered;
+    uint8_t hashes[BATCHES_MAX][32]; /* of the batches of shard 1; nobody has those of shard 2 */
+    uint32_t without_data;           /* a seat that has none */
+    bool (*lose)(const struct message *message);
+    bool lose_events;
+    uint32_t submitted[0x20], applied[phantom_EVENT_CNT];
+    uint64_t random;
+} t;
+
+static const struct dsdn_state *on_state(void *self, uint32_t shard)
+{
+    (void)self;
+    return shard < net->shard_cnt ? net->shards[shard]->s : NULL;
+}
+
+static void on_submit(void *self, uint32_t shard, uint16_t type, const uint8_t *payload, uint32_t len)
+{
+    t.submitted[type & 0x1f]++;
+    if (!t.lose_events) linked_submit(self, shard, type, payload, len);
+}
+
+static uint32_t seat_of(const uint8_t key[32])
+{
+    uint32_t n = 1;
+    while (!dsdn_equal32(net->nodes[n].key.public_key, key)) n++;
+    return n;
+}
+
+static void on_send(void *self, const uint8_t seat[32], const uint8_t *message, size_t len)
+{
+    (void)self;
+    assert_true(t.sent < MESSAGES_MAX && len <= sizeof t.messages[0].bytes);
+    t.messages[t.sent] = (struct message){.to = seat_of(seat), .len = len};
+    memcpy(t.messages[t.sent++].bytes, message, len);
+}
+
+static bool on_batch_hash(void *self, uint32_t shard, uint64_t sequence, uint8_t hash[32])
+{
+    memcpy(hash, t.hashes[sequence], 32);
+    return shard == 1 && ((struct linked_node *)self)->number != t.without_data;
+}
+
+static void on_random(void *self, uint8_t out[32])
+{
+    (void)self;
+    t.random++;
+    phantom_blake3(&t.random, sizeof t.random, out);
+}
+
+static void on_applied(const struct chain *c)
+{
+    chain_supply(c);
+    assert_true(dsdn_head(c->s)->sequence <= BATCHES_MAX);
+    if (phantom_profile(c->s)->shard == 1) memcpy(t.hashes[dsdn_head(c->s)->sequence - 1], dsdn_head(c->s)->batch_hash, 32);
+    for (uint32_t i = 0; i < c->prepared.op_cnt; i++) t.applied[c->prepared.ops[i].event] += !c->prepared.outcomes[i];
+}
+
+static void start(uint32_t n)
+{
+    const struct phantom_duties_host host = {&net->nodes[n], on_state, on_submit, on_send, on_batch_hash, on_random};
+    const struct chain_account attest = chain_account(SEATS_ATTEST + n);
+    phantom_duties_free(t.duties[n]);
+    CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&net->nodes[n].key, attest.secret, RETRY_MS}, &t.duties[n], &chain_error));
+}
+
+static void step(void)
+{
+    for (uint32_t n = 1; n <= SEATS; n++) phantom_duties_tick(t.duties[n], net->now_ms);
+    for (; t.delivered < t.sent; t.delivered++) {
+        const struct message *m = &t.messages[t.delivered];
+        if (!t.lose || !t.lose(m)) CHAIN_MUST(phantom_duties_receive(t.duties[m->to], m->bytes, m->len, net->now_ms, &chain_error));
+    }
+    linked_step(net);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = linked_profile(3, 4);
+    p.attestors = ATTESTORS;
+    p.attest_links = 5;
+    p.attest_weighted = 1;
+    net = linked_of(p, 2);
+    net->applied = on_applied;
+    hub = net->shards[PHANTOM_HUB];
+    for (uint32_t n = 1; n <= SEATS; n++) start(n);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    for (uint32_t n = 1; n <= SEATS; n++) phantom_duties_free(t.duties[n]);
+    linked_free(net);
+    return 0;
+}
+
+static const struct phantom_row_attested_link *link_1(void)
+{
+    return phantom_attested_link(hub->s, 1);
+}
+
+/* Runs until shard 1 has a new link to attest, and lists its attestors. */
+static void next_link(uint32_t seats[ATTESTORS])
+{
+    const struct phantom_row_ticket *attestors[PHANTOM_ATTESTORS_MAX];
+    t.lose = NULL;
+    t.without_data = 0;
+    for (uint64_t old = link_1() ? link_1()->sequence : 0; !link_1() || link_1()->sequence == old;) step();
+    assert_int_equal(phantom_attestors(hub->s, link_1(), attestors), ATTESTORS);
+    for (int i = 0; i < ATTESTORS; i++) {
+        seats[i] = seat_of(attestors[i]->seat);
+        assert_int_equal(phantom_member_find(hub->s, 1, link_1()->epoch, attestors[i]->seat), -1);
+    }
+    t.applied[phantom_EVENT_attestor_aggregate_posted] = 0;
+}
+
+static void run(int steps)
+{
+    while (steps--) step();
+}
+
+static struct seats_event aggregate(const uint32_t seats[ATTESTORS], uint64_t signers, uint64_t map, const uint8_t root[32])
+{
+    uint32_t chosen[ATTESTORS], cnt = 0;
+    uint8_t message[32], signature[64];
+    for (int i = 0; i < ATTESTORS; i++)
+        if (signers >> i & 1) chosen[cnt++] = seats[i];
+    phantom_attest_message(hub->genesis.hash, 1, link_1()->sequence, link_1()->draw, root, message);
+    seats_aggregate(chosen, cnt, message, signature);
+    return seats_encode(PHANTOM_TYPE_attestor_aggregate_posted,
+                        &(struct phantom_ev_attestor_aggregate_posted){1, link_1()->sequence, link_1()->draw, root, map, 0, signature});
+}
+
+static void test_the_hub_counts_each_attestor_once(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS];
+    uint8_t root[32] = {1};
+    next_link(seats);
+    assert_int_equal(seats_apply(hub, aggregate(seats, 3, 3, root)), PHANTOM_REFUSE(NO_LINK));
+    memcpy(root, link_1()->data_root, 32);
+    const uint64_t before = phantom_ticket(hub->s, link_1()->draw, net->nodes[seats[1]].key.public_key)->attestations;
+    assert_int_equal(seats_apply(hub, aggregate(seats, 3, 7, root)), DSDN_OUTCOME_BAD_SIGNATURE);
+    assert_int_equal(seats_apply(hub, aggregate(seats, 3, 3 | 1 << ATTESTORS, root)), PHANTOM_REFUSE(BAD_MAP));
+    assert_int_equal(seats_apply(hub, aggregate(seats, 3, 3, root)), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_apply(hub, aggregate(seats, 7, 7, root)), PHANTOM_REFUSE(BAD_MAP));
+    assert_int_equal(seats_apply(hub, aggregate(seats, 15, 15, root)), DSDN_OUTCOME_OK);
+    assert_int_equal(link_1()->map_low, 15);
+    assert_int_equal(phantom_ticket(hub->s, link_1()->draw, net->nodes[seats[1]].key.public_key)->attestations, before + 1);
+}
+
+static void test_all_attestors_make_one_signature(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS];
+    next_link(seats);
+    run(2);
+    assert_int_equal(link_1()->map_low, ALL);
+    assert_int_equal(t.applied[phantom_EVENT_attestor_aggregate_posted], 1);
+    assert_int_equal(phantom_attested_link(hub->s, 2)->map_low, 0);
+
+    /* Repetitions get no answer, and changed messages an error. */
+    const uint32_t sent = t.sent;
+    for (struct message *m = t.messages + sent - 15; m < t.messages + sent; m++) {
+        assert_int_equal(phantom_duties_receive(t.duties[m->to], m->bytes, m->len, net->now_ms, NULL), DSDN_OK);
+        struct message changed = *m;
+        changed.bytes[AT_NONCE + 5] ^= 1;
+        assert_int_equal(phantom_duties_receive(t.duties[m->to], changed.bytes, m->len, net->now_ms, NULL), DSDN_E_SIGNATURE);
+        assert_int_equal(phantom_duties_receive(t.duties[m->to], m->bytes, m->len - 1, net->now_ms, NULL), DSDN_E_MALFORMED);
+    }
+    assert_int_equal(t.sent, sent);
+}
+
+static bool lose_partial_of_3(const struct message *m)
+{
+    return m->bytes[0] == PARTIAL && m->bytes[AT_SENDER] == 3;
+}
+
+static void test_a_session_goes_on_without_a_lost_signer_who_then_signs_alone(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS];
+    next_link(seats);
+    t.lose = lose_partial_of_3;
+    t.without_data = seats[5];
+    run(7);
+    assert_int_equal(link_1()->map_low, ALL & ~(1 << 3 | 1 << 5));
+    run(3);
+    assert_int_equal(link_1()->map_low, ALL & ~(1 << 5));
+    assert_int_equal(t.applied[phantom_EVENT_attestor_aggregate_posted], 2);
+}
+
+static bool restart_before_the_challenge(const struct message *m)
+{
+    if (m->bytes[0] == CHALLENGE) start(m->to);
+    return false;
+}
+
+static void test_no_nonce_signs_twice_and_none_survives_a_restart(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS], partials = 0;
+    next_link(seats);
+    const uint32_t sent = t.sent;
+    t.lose = restart_before_the_challenge;
+    run(2);
+    t.lose = NULL;
+    t.delivered = sent; /* all messages arrive again */
+    run(10);
+    for (uint32_t i = sent; i < t.sent; i++) assert_int_not_equal(t.messages[i].bytes[0], PARTIAL);
+    assert_int_equal(link_1()->map_low, ALL);
+
+    for (const struct message *a = t.messages; a < t.messages + t.sent; a++) {
+        partials += a->bytes[0] == PARTIAL;
+        for (const struct message *b = t.messages; a->bytes[0] == PARTIAL && b < a; b++)
+            assert_true(b->bytes[0] != PARTIAL || memcmp(a->bytes + AT_NONCE, b->bytes + AT_NONCE, 66) != 0);
+    }
+    assert_true(partials >= 12);
+}
+
+static uint64_t all_pay(void)
+{
+    uint64_t sum = 0;
+    for (uint32_t shard = 0; shard < 3; shard++)
+        for (uint32_t n = 1; n <= SEATS; n++) sum += chain_balance(net->shards[shard], SEATS_PAYOUT + n, NULL);
+    return sum;
+}
+
+static void test_fees_of_a_shard_reach_its_seats_and_the_attestors(void **state)
+{
+    (void)state;
+    struct chain_coin coin;
+    chain_pay(hub, &net->rich, 5, 1, 10 * PHANTOM_COIN);
+    while (!chain_balance(net->shards[1], 5, &coin)) step();
+    const uint64_t before = all_pay();
+    struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(&coin)}};
+    uint8_t id[32];
+    tx.outputs[tx.output_cnt++] = (struct phantom_rec_output){.value = 9 * PHANTOM_COIN, .shard = 1, .lock = coin.owner.key};
+    chain_add_tx(net->shards[1], &tx, &coin.owner, id);
+
+    /* Claims are lost and all seats restart: the paths follow from the state alone. */
+    t.lose_events = true;
+    run(20);
+    t.lose_events = false;
+    for (uint32_t n = 1; n <= SEATS; n++) start(n);
+    run(2);
+    assert_true(all_pay() - before >= PHANTOM_COIN * 8 / 10);
+    run(60);
+    assert_in_range(all_pay() - before, PHANTOM_COIN - 10000, PHANTOM_COIN + 100000);
+
+    const struct phantom_row_payout *payout = phantom_payout(hub->s, phantom_seating(hub->s)->payouts);
+    for (uint32_t n = 1; n <= SEATS && payout->kind == 1; n++) {
+        const struct phantom_row_ticket *ticket = phantom_ticket(hub->s, payout->epoch, net->nodes[n].key.public_key);
+        assert_true(ticket->weight == ticket->attestations || (ticket->weight >= 80 * ticket->attestations && ticket->weight <= 120 * ticket->attestations));
+    }
+}
+
+static void test_a_heartbeat_is_repeated_until_it_counts(void **state)
+{
+    (void)state;
+    for (uint64_t epoch = phantom_epoch(hub->s); epoch == phantom_epoch(hub->s);) step();
+    uint32_t *submitted = &t.submitted[PHANTOM_TYPE_seat_heartbeat & 0x1f];
+    *submitted = 0;
+    t.lose_events = true;
+    phantom_duties_tick(t.duties[1], net->now_ms);
+    phantom_duties_tick(t.duties[1], net->now_ms + RETRY_MS - 1);
+    t.lose_events = false;
+    phantom_duties_tick(t.duties[1], net->now_ms += RETRY_MS);
+    chain_anchor(hub);
+    assert_non_null(phantom_ticket(hub->s, phantom_epoch(hub->s), net->nodes[1].key.public_key));
+    phantom_duties_tick(t.duties[1], net->now_ms += RETRY_MS);
+    assert_int_equal(*submitted, 2);
+}
+
+static void test_evidence_is_posted_until_the_hub_has_it(void **state)
+{
+    (void)state;
+    static struct phantom_payload payload;
+    const uint64_t bond = phantom_profile(hub->s)->bond, epoch = phantom_epoch(net->shards[1]->s);
+    const uint32_t forker = seat_of(phantom_member(hub->s, 1, epoch, 0)->seat);
+    const uint32_t cheat = seat_of(phantom_member(hub->s, PHANTOM_HUB, phantom_epoch(hub->s), 0)->seat);
+    const uint32_t witness = seat_of(phantom_member(hub->s, PHANTOM_HUB, phantom_epoch(hub->s), 1)->seat);
+    struct phantom_equivocation two = {.seat = net->nodes[forker].key.public_key};
+    uint8_t headers[2][PHANTOM_VERTEX_HEADER_MAX];
+    for (uint8_t i = 0; i < 2; i++) {
+        const struct phantom_vertex v = seats_vertex(net->shards[1]->genesis.hash, forker, epoch, 3, i);
+        two.headers[i] = (struct dsdn_view){headers[i], phantom_vertex_encode(&v, headers[i])};
+    }
+    const struct phantom_vertex invalid = seats_vertex_with(hub, cheat, 1, seats_heartbeat(hub, 1, false), &payload);
+    for (int i = 0; i < 2; i++) {
+        phantom_duties_equivocated(t.duties[witness], 1, &two);
+        phantom_duties_invalid(t.duties[witness], PHANTOM_HUB, &invalid, &payload, 2);
+    }
+    const uint64_t before = all_pay();
+    t.lose_events = true;
+    step();
+    t.lose_events = false;
+    run(4);
+    assert_int_equal(t.submitted[PHANTOM_TYPE_equivocation_evidence & 0x1f], 2);
+    assert_int_equal(seats_row(hub, forker)->bond, 0);
+    assert_int_equal(seats_row(hub, cheat)->bond, cheat == forker ? 0 : bond / 2);
+    assert_in_range(all_pay() - before, bond * 3 / 2 - 2 * SEATS, bond * 3 / 2 + 100000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_hub_counts_each_attestor_once),
+        cmocka_unit_test(test_all_attestors_make_one_signature),
+        cmocka_unit_test(test_a_session_goes_on_without_a_lost_signer_who_then_signs_alone),
+        cmocka_unit_test(test_no_nonce_signs_twice_and_none_survives_a_restart),
+        cmocka_unit_test(test_fees_of_a_shard_reach_its_seats_and_the_attestors),
+        cmocka_unit_test(test_a_heartbeat_is_repeated_until_it_counts),
+        cmocka_unit_test(test_evidence_is_posted_until_the_hub_has_it),
+    };
+    return cmocka_run_group_tests(tests, setup, teardown);
+}
