@@ -37,3 +37,12 @@ add_executable(dsdn-dag-node apps/node/main.c)
 target_link_libraries(dsdn-dag-node PRIVATE phantom_node dsdn_cli)
 add_executable(dsdn-miner apps/miner/main.c)
 target_link_libraries(dsdn-miner PRIVATE phantom_node dsdn_cli)
+
+# dsdn-signer links neither the node nor its client.
+file(GLOB wallet_sources CONFIGURE_DEPENDS apps/wallet/*.c)
+add_library(phantom_keyring STATIC apps/keyring/keys.c apps/keyring/drafts.c)
+target_link_libraries(phantom_keyring PUBLIC phantom_wallet dsdn_cli)
+add_executable(dsdn-wallet ${wallet_sources})
+target_link_libraries(dsdn-wallet PRIVATE phantom_keyring phantom_node)
+add_executable(dsdn-signer apps/signer/main.c)
+target_link_libraries(dsdn-signer PRIVATE phantom_keyring)

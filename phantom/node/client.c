@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-enum { TIMEOUT_MS = 90000, RETRY_MS = 200 };
+enum { PATH_LEN_MAX = 16384, TIMEOUT_MS = 90000, RETRY_MS = 200 };
 
 int phantom_client_open(struct phantom_client *c, const char *url, struct dsdn_error *error)
 {
@@ -59,7 +59,7 @@ static int read_response(struct phantom_client *c, const struct dsdn_http_answer
 
 int phantom_client_call(struct phantom_client *c, const char *path, struct dsdn_view body, struct dsdn_error *error)
 {
-    char url[sizeof c->url + 256];
+    char url[sizeof c->url + PATH_LEN_MAX];
     const struct dsdn_http_request request = {.url = url, .body = body, .binary = true, .timeout_ms = TIMEOUT_MS, .get = !body.len};
     struct dsdn_http_answer answer;
     struct dsdn_http_call *call;

@@ -87,6 +87,15 @@ uint64_t phantom_draft_fee(const struct phantom_draft *draft)
     return inputs >= outputs ? inputs - outputs : UINT64_MAX;
 }
 
+bool phantom_draft_spends(const struct phantom_draft *draft, const struct phantom_coin *coin)
+{
+    for (const struct phantom_coin *input = draft->inputs; input < draft->inputs + draft->input_cnt; input++)
+        if (compare_inputs(input, coin) == 0)
+            return input->value == coin->value && input->kind == coin->kind && dsdn_equal32(input->lock, coin->lock) &&
+                   phantom_datum_equal(&input->datum, &coin->datum);
+    return false;
+}
+
 uint32_t phantom_draft_len(const struct phantom_draft *draft)
 {
     struct spend spend;

@@ -19,6 +19,11 @@ struct phantom_datum {
     uint8_t len, bytes[PHANTOM_DATUM_MAX];
 };
 
+static inline bool phantom_datum_equal(const struct phantom_datum *a, const struct phantom_datum *b)
+{
+    return a->len == b->len && memcmp(a->bytes, b->bytes, a->len) == 0;
+}
+
 /* An unspent output. */
 struct phantom_coin {
     uint8_t id[32];
@@ -76,6 +81,9 @@ void phantom_draft_id(const struct phantom_draft *draft, uint8_t id[32]);
 /* phantom_draft_fee returns UINT64_MAX if the outputs are worth more than the inputs. */
 uint64_t phantom_draft_fee(const struct phantom_draft *draft);
 
+/* phantom_draft_spends returns true if an input equals the coin in every field. */
+bool phantom_draft_spends(const struct phantom_draft *draft, const struct phantom_coin *coin);
+
 /* phantom_draft_len returns the largest length that the finished payload can have. */
 uint32_t phantom_draft_len(const struct phantom_draft *draft);
 
@@ -112,7 +120,7 @@ struct phantom_signer {
 };
 
 /* phantom_draft_sign adds whatever the signer can add now, and counts it in *added: signatures, MuSig2 nonces
- * and partial signatures.  USAGE if no key of the signer has a part in the draft. */
+ * and partial signatures.  USAGE if the draft has no preimage and no key of the signer has a part in it. */
 int phantom_draft_sign(struct phantom_draft *draft, const struct phantom_signer *signer, uint32_t *added,
                        struct dsdn_error *error);
 

@@ -149,7 +149,7 @@ int phantom_draft_sign(struct phantom_draft *draft, const struct phantom_signer 
     sodium_memzero(s.secret, sizeof s.secret);
     *added = s.added;
     if (rc) return rc;
-    if (!s.involved)
+    if (!s.involved && !draft->preimage_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "%s",
                          unlocking ? "only the seat's bond key can unlock its bond (--role bond)"
                                    : "no key of this signer and role has a part in the draft");

@@ -79,7 +79,7 @@ int phantom_keys_read_watch(struct phantom_keys *keys, const void *text, size_t 
     dsdn_json_unload(&document);
     watch_checksum(keys, checksum);
     if (!known) return dsdn_fail(error, DSDN_E_FORMAT, "this is not the output of `dsdn-signer export`");
-    if (!valid || memcmp(stated, checksum, 8) != 0)
+    if (!valid || memcmp(stated, checksum, 8) != 0 || !phantom_keys_derive_chains(keys))
         return dsdn_fail(error, DSDN_E_CHECKSUM, "the public keys are damaged; export or restore them again");
     return 0;
 }

@@ -58,6 +58,7 @@ int phantom_keys_from_seed(struct phantom_keys *keys, const uint8_t seed[32], un
         account->has_secret = roles >> role & 1;
         if (!account->has_secret) sodium_memzero(account->secret, 32);
     }
+    valid = valid && phantom_keys_derive_chains(keys);
     return valid ? 0 : dsdn_fail(error, DSDN_E_USAGE, "this seed gives an invalid key; use another one");
 }
 
@@ -66,18 +67,23 @@ void phantom_keys_wipe(struct phantom_keys *keys)
     sodium_memzero(keys, sizeof *keys);
 }
 
-static bool descend(struct phantom_bip32 *key, const struct phantom_path *path)
+bool phantom_keys_derive_chains(struct phantom_keys *keys)
 {
-    return phantom_bip32_step(key, path->chain) && phantom_bip32_step(key, path->index);
+    bool valid = true;
+    for (enum phantom_chain chain = 0; chain < PHANTOM_CHAIN_CNT; chain++) {
+        const struct phantom_bip32 *account = &keys->accounts[phantom_chain_role(chain)];
+        keys->chains[chain] = (struct phantom_bip32){0};
+        memcpy(keys->chains[chain].point, account->point, 33);
+        memcpy(keys->chains[chain].chain_code, account->chain_code, 32);
+        valid &= phantom_bip32_step(&keys->chains[chain], chain);
+    }
+    return valid;
 }
 
 bool phantom_keys_point(const struct phantom_keys *keys, const struct phantom_path *path, uint8_t point[33])
 {
-    const struct phantom_bip32 *account = &keys->accounts[phantom_chain_role(path->chain)];
-    struct phantom_bip32 key = {0};
-    memcpy(key.point, account->point, 33);
-    memcpy(key.chain_code, account->chain_code, 32);
-    if (!descend(&key, path)) return false;
+    struct phantom_bip32 key = keys->chains[path->chain];
+    if (!phantom_bip32_step(&key, path->index)) return false;
     memcpy(point, key.point, 33);
     return path->chain != PHANTOM_CHAIN_SILENT || phantom_point_tweak(point, point, path->tweak);
 }
@@ -86,7 +92,7 @@ bool phantom_keys_secret(const struct phantom_keys *keys, const struct phantom_p
                          const uint8_t key[32], uint8_t secret[32])
 {
     struct phantom_bip32 child = keys->accounts[phantom_chain_role(path->chain)];
-    bool valid = child.has_secret && descend(&child, path);
+    bool valid = child.has_secret && phantom_bip32_step(&child, path->chain) && phantom_bip32_step(&child, path->index);
     if (path->chain == PHANTOM_CHAIN_SILENT) phantom_scalar_add(child.secret, child.secret, path->tweak);
     valid = valid && phantom_point_even(child.point, child.secret) && dsdn_equal32(child.point + 1, key);
     if (valid) memcpy(secret, child.secret, 32);

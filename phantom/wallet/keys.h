@@ -37,6 +37,7 @@ struct phantom_path {
 
 struct phantom_keys {
     struct phantom_bip32 accounts[PHANTOM_ROLE_CNT];
+    struct phantom_bip32 chains[PHANTOM_CHAIN_CNT]; /* their public children */
     uint8_t scan_secret[32];
 };
 
@@ -52,6 +53,9 @@ int phantom_seed_parse(uint8_t seed[32], const char *text, size_t len, struct ds
 int phantom_keys_from_seed(struct phantom_keys *keys, const uint8_t seed[32], unsigned roles,
                            struct dsdn_error *error);
 void phantom_keys_wipe(struct phantom_keys *keys);
+
+/* phantom_keys_derive_chains fills in `chains`.  The functions that make or read keys call it. */
+bool phantom_keys_derive_chains(struct phantom_keys *keys);
 
 /* phantom_keys_point derives a public key; point + 1 is its x-only form. */
 bool phantom_keys_point(const struct phantom_keys *keys, const struct phantom_path *path, uint8_t point[33]);

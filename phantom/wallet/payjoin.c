@@ -90,28 +90,14 @@ int phantom_payjoin_propose(struct phantom_draft *draft, const struct phantom_re
 
 /* ---- the sender ---- */
 
-static bool same_datum(const struct phantom_datum *a, const struct phantom_datum *b)
-{
-    return a->len == b->len && memcmp(a->bytes, b->bytes, a->len) == 0;
-}
-
-static bool has_input(const struct phantom_draft *draft, const struct phantom_coin *coin)
-{
-    for (const struct phantom_coin *input = draft->inputs; input < draft->inputs + draft->input_cnt; input++)
-        if (dsdn_equal32(input->id, coin->id) && input->index == coin->index && input->value == coin->value &&
-            input->kind == coin->kind && dsdn_equal32(input->lock, coin->lock) && same_datum(&input->datum, &coin->datum))
-            return true;
-    return false;
-}
-
 static int check_inputs(const struct phantom_draft *proposal, const struct phantom_draft *original,
                         const struct phantom_book *book, struct dsdn_error *error)
 {
     for (uint32_t i = 0; i < original->input_cnt; i++)
-        if (!has_input(proposal, &original->inputs[i])) return REFUSE("the proposal drops or changes one of your inputs");
+        if (!phantom_draft_spends(proposal, &original->inputs[i])) return REFUSE("the proposal drops or changes one of your inputs");
     for (uint32_t i = 0; i < proposal->input_cnt; i++) {
         const struct phantom_coin *input = &proposal->inputs[i];
-        if (has_input(original, input)) continue;
+        if (phantom_draft_spends(original, input)) continue;
         /* A signature covers every input with the same key, so this check prevents theft. */
         if (phantom_book_find(book, input->lock)) return REFUSE("the proposal spends another coin of yours");
         if (input->kind != PHANTOM_LOCK_KEY || !phantom_draft_signature(proposal, input->lock))
@@ -128,7 +114,7 @@ static uint32_t find_output(const struct phantom_draft *draft, const struct phan
         const struct phantom_draft_output *output = &draft->outputs[i];
         if (!(taken >> i & 1) && output->value >= wanted->value && output->address.shard == wanted->address.shard &&
             output->address.kind == wanted->address.kind && dsdn_equal32(output->address.lock, wanted->address.lock) &&
-            same_datum(&output->datum, &wanted->datum))
+            phantom_datum_equal(&output->datum, &wanted->datum))
             break;
     }
     return i;

@@ -25,6 +25,10 @@ extract() {
 
 for page in "${pages[@]}"; do
     name=$(basename "$page" .md)
+    if [ "$name" = phantom ] && [ ! -x "$DSDN_BIN/dsdn-wallet" ]; then
+        echo "[  SKIPPED ] the tutorial of Phantom: it is not built"
+        continue
+    fi
     dir=$work/$name
     mkdir -p "$dir/tree/build/release" "$dir/home" "$dir/tmp"
     ln -s "$DSDN_BIN" "$dir/tree/build/release/bin"

@@ -1,0 +1,144 @@
+/* bond.c: the commands `bond` and `unbond`. */
+#include "phantom/apps/wallet/wallet.h"
+
+#include "log/typed.h"
+#include "net/link/ip.h"
+#include "phantom/node/home.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+/* Sets *found if the wallet holds the bond of the seat with this key. */
+static int find_seat(struct wallet *w, const uint8_t key[32], struct wallet_seat *seat, bool *found, struct dsdn_error *error)
+{
+    struct wallet_seat *seats;
+    size_t cnt, i = 0;
+    int rc = wallet_seats(w, &seats, &cnt, error);
+    while (!rc && i < cnt && !dsdn_equal32(seats[i].keys.seat, key)) i++;
+    *found = !rc && i < cnt;
+    if (*found) *seat = seats[i];
+    free(seats);
+    if (*found && seat->leaving) return dsdn_fail(error, DSDN_E_USAGE, "the bond of this seat is already unlocked");
+    return rc;
+}
+
+static void issue_key(struct wallet *w, enum phantom_chain chain, uint8_t key[32])
+{
+    struct phantom_address address;
+    phantom_book_issue(&w->book, chain, PHANTOM_HUB, &address);
+    memcpy(key, address.lock, 32);
+}
+
+/* A slashed bond is topped up under the keys and address that the seat already has. */
+static int top_up(struct wallet *w, const struct wallet_seat *seat, struct phantom_draft *draft, struct dsdn_error *error)
+{
+    if (seat->bond >= w->bond) return dsdn_fail(error, DSDN_E_USAGE, "this seat already has its full bond");
+    if (!dsdn_equal32(seat->keys.operator_key, draft->enrolment.operator_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "this seat was bonded with another --operator");
+    if (!phantom_book_find(&w->book, seat->keys.payout_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "the payout key of this seat is not the wallet's");
+    memcpy(draft->enrolment.bond_key, seat->keys.bond_key, 32);
+    memcpy(draft->enrolment.payout_key, seat->keys.payout_key, 32);
+    draft->amount = w->bond - seat->bond;
+    return 0;
+}
+
+static bool read_peer_address(const char *dir, char *address, size_t cap)
+{
+    struct ip_port at;
+    return phantom_home_read_line(dir, "peer", address, cap) && ip_parse(address, 0, &at) && ip_scope(&at) != IP_INVALID;
+}
+
+static int enrol(struct wallet *w, const char *dir, const struct phantom_home_keys *node, struct phantom_draft *draft,
+                 struct dsdn_error *error)
+{
+    struct phantom_enrolment *e = &draft->enrolment;
+    struct phantom_path operator_path = {.chain = PHANTOM_CHAIN_OPERATOR, .index = w->o->operator_index};
+    struct wallet_seat seat;
+    uint8_t point[33] = {0}, message[32];
+    bool exists;
+    phantom_keys_point(&w->keys, &operator_path, point);
+    phantom_draft_add_path(draft, point + 1, &operator_path);
+    memcpy(e->operator_key, point + 1, 32);
+    memcpy(e->seat, node->seat.public_key, 32);
+    memcpy(e->attest_key, node->attest.public_key, 32);
+
+    int rc = find_seat(w, e->seat, &seat, &exists, error);
+    if (!rc && exists) rc = top_up(w, &seat, draft, error);
+    if (rc) return rc;
+    if (!exists) {
+        issue_key(w, PHANTOM_CHAIN_BOND, e->bond_key);
+        issue_key(w, PHANTOM_CHAIN_PAYOUT, e->payout_key);
+        draft->amount = w->bond;
+        if (!w->o->address && !read_peer_address(dir, seat.keys.address, sizeof seat.keys.address))
+            return dsdn_fail(error, DSDN_E_USAGE,
+                             "the node in %s has never run, or listens on all interfaces; give its peer address with --address", dir);
+    }
+    if (!phantom_draft_set_seat_address(draft, w->o->address ? w->o->address : seat.keys.address))
+        return dsdn_fail(error, DSDN_E_USAGE, "a seat's address is HOST:PORT, in at most 128 printable ASCII characters");
+    phantom_enrolment_message(e, w->book.network, message);
+    dsdn_sign(&node->seat, message, e->seat_signature);
+    return 0;
+}
+
+int wallet_bond(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    /* Immature coins have no other use.  Mixing is the last resort, because all change is then immature. */
+    static const unsigned ages[] = {WALLET_IMMATURE, WALLET_MATURE, WALLET_IMMATURE | WALLET_MATURE};
+    static const struct wallet_source own = {.role = PHANTOM_ROLE_WALLET};
+    struct phantom_draft draft = {.type = PHANTOM_TYPE_bond_locked};
+    struct phantom_home_keys node;
+    unsigned roles = 1u << PHANTOM_ROLE_WALLET | 1u << PHANTOM_ROLE_BOND;
+    int rc = phantom_home_keys(arguments->items[0], false, &node, error);
+    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, roles, error);
+    if (!rc) rc = wallet_sync(w, error);
+    if (!rc) rc = wallet_settle(w, error);
+    if (!rc) rc = enrol(w, arguments->items[0], &node, &draft, error);
+    sodium_memzero(&node, sizeof node);
+    if (rc) return rc;
+
+    rc = DSDN_E_AGAIN;
+    for (size_t i = 0; rc == DSDN_E_AGAIN && i < sizeof ages / sizeof *ages; i++)
+        rc = wallet_fund(w, &draft, &own, ages[i], false, error);
+    if (rc) return rc;
+    if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
+    rc = wallet_send(w, &draft, error);
+    struct wallet_result result = {.verb = "Bonded", .amount = draft.amount, .fee = phantom_draft_fee(&draft)};
+    return rc ? rc : wallet_report(w, &draft, result, error);
+}
+
+static int exit_address(struct wallet *w, struct phantom_address *address, struct dsdn_error *error)
+{
+    if (!w->o->to) {
+        phantom_book_issue(&w->book, PHANTOM_CHAIN_CHANGE, PHANTOM_HUB, address);
+        return wallet_save(w, error);
+    }
+    int rc = phantom_address_parse(address, w->o->to, error);
+    if (rc || (!address->silent && address->shard == PHANTOM_HUB)) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "a bond can be paid only to an address in shard 0 that is not silent");
+}
+
+int wallet_unbond(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct phantom_draft draft = {.type = PHANTOM_TYPE_bond_unlocked, .output_cnt = 1};
+    struct wallet_seat seat;
+    bool exists = false;
+    const char *key = arguments->items[0];
+    int rc = dsdn_typed_hex("the seat key", key, strlen(key), draft.enrolment.seat, 32, error);
+    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, 1u << PHANTOM_ROLE_BOND, error);
+    if (!rc) rc = wallet_sync(w, error);
+    if (!rc) rc = wallet_settle(w, error);
+    if (!rc) rc = find_seat(w, draft.enrolment.seat, &seat, &exists, error);
+    if (rc) return rc;
+    if (!exists) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the wallet has no bond for this seat; `balance` lists its seats");
+    rc = exit_address(w, &draft.outputs[0].address, error);
+    if (rc) return rc;
+
+    memcpy(draft.genesis, w->book.network, 32);
+    memcpy(draft.enrolment.bond_key, seat.keys.bond_key, 32);
+    memcpy(draft.bond_id, seat.bond_id, 32);
+    phantom_book_annotate(&w->book, &draft);
+    if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
+    rc = wallet_send(w, &draft, error);
+    return rc ? rc : wallet_report(w, &draft, (struct wallet_result){.verb = "Started unbonding", .amount = seat.bond}, error);
+}

@@ -1,0 +1,138 @@
+/* main.c: dsdn-wallet: its commands and options. */
+#include "phantom/apps/wallet/wallet.h"
+
+enum {
+    INIT = 1 << 0,
+    RESTORE = 1 << 1,
+    EXPORT = 1 << 2,
+    KEY = 1 << 3,
+    ADDRESS = 1 << 4,
+    BALANCE = 1 << 5,
+    PAY = 1 << 6,
+    RECEIVE = 1 << 7,
+    DRAFT = 1 << 8,
+    BOND = 1 << 9,
+    UNBOND = 1 << 10,
+    SIGNING = PAY | RECEIVE | DRAFT | BOND | UNBOND,
+    ONLINE = SIGNING | BALANCE
+};
+
+#define AT(field) offsetof(struct wallet_options, field)
+
+static bool read_max_fee(void *options, const char *text)
+{
+    return phantom_amount_parse(&((struct wallet_options *)options)->max_fee, text, NULL) == 0;
+}
+
+static bool read_at_least(void *options, const char *text)
+{
+    return phantom_amount_parse(&((struct wallet_options *)options)->at_least, text, NULL) == 0;
+}
+
+static const struct cli_option rows[] = {
+    {"wallet", 'w', CLI_TEXT, "DIR", AT(keyring.dir), 0, 0, CLI_ALL, "DSDN_PHANTOM_WALLET", "DIR", "directory of the wallet (./wallet)", NULL},
+    {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, ONLINE, "DSDN_PHANTOM_NODE", NULL, "the node (http://127.0.0.1:45840)", NULL},
+    {"watch", 0, CLI_TEXT, "FILE", AT(watch), 0, 0, INIT, NULL, "FILE", "create a watch-only wallet from the output of `export`", NULL},
+    {"shard", 's', CLI_SMALL, "N", AT(shard), 0, PHANTOM_SHARDS_MAX - 1, ADDRESS | RECEIVE, NULL, NULL, "shard of the address (0)", NULL},
+    {"silent", 0, CLI_FLAG, NULL, AT(silent), 0, 0, ADDRESS | RECEIVE, NULL, NULL,
+     "use the silent address, which can be published and reused", NULL},
+    {"policy", 0, CLI_TEXT, "POLICY", AT(policy), 0, 0, ADDRESS, NULL, NULL,
+     "watch the shared address of this policy, such as musig(KEY,KEY), or @FILE", NULL},
+    {"at-least", 0, CLI_READ, "AMOUNT", 0, 0, 0, BALANCE, NULL, NULL, "wait until this many PC are spendable", read_at_least},
+    {"rescan", 0, CLI_FLAG, NULL, AT(rescan), 0, 0, BALANCE, NULL, NULL, "scan all transactions again, on the node's network", NULL},
+    {"from", 0, CLI_TEXT, "SOURCE", AT(from), 0, 0, PAY | DRAFT, NULL, "wallet payout",
+     "coins to spend: wallet, payout or, in a draft, a shared address (wallet)", NULL},
+    {"no-payjoin", 0, CLI_FLAG, NULL, AT(no_payjoin), 0, 0, PAY, NULL, NULL, "ignore the request's PayJoin endpoint", NULL},
+    {"max-fee", 0, CLI_READ, "AMOUNT", 0, 0, 0, PAY | RECEIVE | DRAFT | BOND, NULL, NULL, "highest fee of a transaction, in PC (0.01)", read_max_fee},
+    {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RECEIVE, NULL, NULL, "serve a PayJoin endpoint until the payment arrives", NULL},
+    {"public-url", 0, CLI_TEXT, "URL", AT(public_url), 0, 0, RECEIVE, NULL, NULL, "the URL at which senders reach the endpoint's path /payjoin", NULL},
+    {"tls-cert", 0, CLI_TEXT, "FILE", AT(tls_cert), 0, 0, RECEIVE, NULL, "FILE", "serve HTTPS with this certificate chain (PEM)", NULL},
+    {"tls-key", 0, CLI_TEXT, "FILE", AT(tls_key), 0, 0, RECEIVE, NULL, "FILE", "private key of --tls-cert (PEM)", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DRAFT, NULL, "FILE", "finish: write the event's payload instead of submitting it", NULL},
+    {"address", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, BOND, NULL, NULL, "where other seats reach the node (its latest peer address)", NULL},
+    {"operator", 0, CLI_SMALL, "N", AT(operator_index), 0, PHANTOM_INDEX_MAX, BOND, NULL, NULL,
+     "number of the operator key; a committee has at most one seat of each (0)", NULL},
+    {"to", 0, CLI_TEXT, "ADDRESS", AT(to), 0, 0, UNBOND, NULL, NULL, "address that receives the bond (one of this wallet)", NULL},
+    {"draft", 0, CLI_TEXT, "FILE", AT(draft), 0, 0, PAY | BOND | UNBOND, NULL, "FILE", "write an unsigned draft instead of sending", NULL},
+    {"timeout", 0, CLI_SMALL, "SECONDS", AT(timeout_s), 1, 86400, ONLINE, NULL, NULL,
+     "longest wait for an outcome or for coins; receive: for the sender to finish (120)", NULL},
+    KEYRING_OPTIONS(INIT | RESTORE | SIGNING, INIT | RESTORE, RESTORE | DRAFT, DRAFT, KEY),
+    CLI_CA_FILE(ONLINE),
+    {.name = NULL}};
+
+static const struct cli_scope scopes[] = {
+    {INIT, "--seed-file --passphrase-file", NULL, "--watch"},
+    {PAY | BOND | UNBOND, "--passphrase-file", NULL, "--draft"},
+    {RECEIVE, "--public-url --tls-cert --tls-key --passphrase-file --max-fee --timeout", "--listen", NULL},
+    {DRAFT, "--from --max-fee", "create", NULL},
+    {DRAFT, "--role --yes --preimage-file --passphrase-file", "sign", NULL},
+    {DRAFT, "--output", "finish", NULL},
+    {.options = NULL}};
+
+static int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct wallet_options *o = options;
+    struct phantom_keys keys;
+    if (!o->watch) return keyring_init(options, arguments, error);
+    int rc = phantom_keys_import(&keys, o->watch, error);
+    if (!rc) rc = keyring_create(&o->keyring, &keys, NULL, error);
+    phantom_keys_wipe(&keys);
+    return rc;
+}
+
+#define COMMAND(name)                                                                                        \
+    static int command_##name(void *options, const struct cli_arguments *arguments, struct dsdn_error *error) \
+    {                                                                                                        \
+        return wallet_run(options, arguments, wallet_##name, error);                                         \
+    }
+COMMAND(address)
+COMMAND(balance)
+COMMAND(pay)
+COMMAND(receive)
+COMMAND(bond)
+COMMAND(unbond)
+
+static const struct cli_command commands[] = {
+    {"init", INIT, 0, 0, "init [options]\ninit --watch FILE [options]",
+     "Creates a wallet.\n\nIt prints the seed from which `restore` creates the same keys again.", command_init},
+    {"restore", RESTORE, 0, 0, "restore [--seed-file FILE] [--role ROLE]... [options]",
+     "Creates a wallet from its seed.\n\nThe next `balance` finds its coins. Shared addresses need `address --policy` again.", keyring_restore},
+    {"address", ADDRESS, 0, 0, "address [--shard N] [--silent | --policy POLICY] [options]",
+     "Prints a new address.\n\nA policy is a KEY, musig(KEY,...), thresh(M,POLICY,...), preimage(HASH), after(INDEX) or\nnext(ADDRESS,AMOUNT).",
+     command_address},
+    {"balance", BALANCE, 0, 0, "balance [--at-least AMOUNT] [options]", "Prints the wallet's coins and bonds.", command_balance},
+    {"pay", PAY, 1, 2, "pay ADDRESS AMOUNT|all [options]\npay REQUEST|@FILE [options]",
+     "Pays, and waits until the payment is final.\n\nAMOUNT is in PC; `all` is as much as one transaction can spend. A request with an endpoint is paid\n"
+     "by PayJoin. For that, and for a silent address, coins are first moved to the receiver's shard.",
+     command_pay},
+    {"receive", RECEIVE, 1, 1, "receive AMOUNT [--silent] [--listen HOST:PORT] [options]",
+     "Prints a payment request.\n\nWith --listen it then waits for the payment, and adds a coin to it if the sender uses PayJoin.", command_receive},
+    {"draft", DRAFT, 1, CLI_ARGUMENTS_MAX,
+     "draft create FILE ADDRESS|REQUEST [AMOUNT|all] [options]\ndraft show|sign|reset|finish FILE [options]\ndraft combine FILE OTHER... [options]",
+     "Makes a payment in steps, for an offline signer or several signers.\n\n"
+     "`combine` adds the signatures of other copies to FILE. `reset` removes all MuSig2 nonces and partial\n"
+     "signatures, so that the rounds can start again. `finish` submits a complete draft.",
+     wallet_draft},
+    {"bond", BOND, 1, 1, "bond NODE_DIR [options]",
+     "Locks the bond for a node's seat.\n\nIt spends coins of shard 0, immature ones first. For a slashed seat it adds what the bond lacks.", command_bond},
+    {"unbond", UNBOND, 1, 1, "unbond SEAT_KEY [options]",
+     "Retires a seat.\n\nIts bond is paid back after the unbonding time. Keep the node running until its last committee ends.", command_unbond},
+    {"key", KEY, 0, 0, "key [--index N] [options]", "Prints a public key for a policy that several people share.", keyring_key},
+    {"export", EXPORT, 0, 0, "export [options]",
+     "Prints the keys that a watch-only wallet needs.\n\nThey reveal all payments, but cannot spend.", keyring_export},
+    {.name = NULL}};
+
+int main(int argc, char **argv)
+{
+    static const struct cli cli = {.program = "dsdn-wallet",
+                                   .version = DSDN_VERSION,
+                                   .about = "Receives, pays and bonds Phantom coins (PC) through a dsdn-dag-node.",
+                                   .after = KEYRING_EXIT_CODES,
+                                   .commands = commands,
+                                   .options = rows,
+                                   .scopes = scopes,
+                                   .prepare = keyring_prepare};
+    static struct wallet_options options = {
+        .keyring.dir = "wallet", .node = "http://127.0.0.1:45840", .max_fee = PHANTOM_COIN / 100, .timeout_s = 120};
+    return cli_main(&cli, argc, argv, &options);
+}

@@ -1,0 +1,171 @@
+/* pay.c: the command `pay`, which also writes the drafts of payments. */
+#include "phantom/apps/wallet/wallet.h"
+
+#include <stdlib.h>
+
+#define LARGEST_PAYMENT_LEN ((uint64_t)PHANTOM_TX_ITEMS_MAX * (PHANTOM_KEY_INPUT_LEN + PHANTOM_DATUM_MAX) + 200)
+
+struct payment {
+    struct phantom_request request;
+    struct wallet_source source;
+    bool sweep;
+};
+
+static int read_amount(struct payment *p, const char *text, struct dsdn_error *error)
+{
+    uint64_t amount = 0;
+    p->sweep = text && strcmp(text, "all") == 0;
+    int rc = text && !p->sweep ? phantom_amount_parse(&amount, text, error) : 0;
+    if (rc) return rc;
+    if (!text && !p->request.amount) return dsdn_fail(error, DSDN_E_USAGE, "give the amount in PC after the address, or `all`");
+    if (text && p->request.amount && amount != p->request.amount)
+        return dsdn_fail(error, DSDN_E_USAGE, "the request asks for %s PC, which is not the amount given",
+                         phantom_amount(p->request.amount).text);
+    if (text) p->request.amount = amount;
+    return 0;
+}
+
+static int read_source(const struct wallet *w, struct wallet_source *source, struct dsdn_error *error)
+{
+    const char *from = w->o->from;
+    if (!from || strcmp(from, "wallet") == 0) return 0;
+    if (strcmp(from, "payout") == 0) return source->role = PHANTOM_ROLE_PAYOUT, 0;
+    struct phantom_address address;
+    struct dsdn_error cause;
+    if (phantom_address_parse(&address, from, &cause))
+        return dsdn_fail(error, DSDN_E_USAGE, "--from takes wallet, payout or a shared address (%s)", cause.message);
+    const struct phantom_book_entry *entry = phantom_book_find(&w->book, address.lock);
+    if (!entry || !entry->policy)
+        return dsdn_fail(error, DSDN_E_USAGE, "the wallet has no policy for the address in --from; add it with `address --policy`");
+    if (!w->o->draft) return dsdn_fail(error, DSDN_E_USAGE, "shared coins are spent through a draft; use `draft create`");
+    return phantom_policy_parse(&source->policy, entry->policy, strlen(entry->policy), error);
+}
+
+static int read_payment(const struct wallet *w, const struct cli_arguments *arguments, struct payment *p, struct dsdn_error *error)
+{
+    char *text;
+    size_t len;
+    int rc = wallet_text_argument(arguments->items[0], 2 * (size_t)PHANTOM_REQUEST_MAX, &text, &len, error);
+    if (!rc) rc = phantom_request_parse(&p->request, text, len, error);
+    free(text);
+    if (!rc) rc = read_amount(p, arguments->cnt > 1 ? arguments->items[1] : NULL, error);
+    if (!rc) rc = read_source(w, &p->source, error);
+    if (w->o->no_payjoin || w->o->draft) p->request.endpoint[0] = 0;
+    if (!rc && p->request.endpoint[0]) rc = wallet_check_endpoint(p->request.endpoint, error);
+    if (!rc && p->request.address.silent && p->source.policy.node_cnt)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "shared coins cannot pay a silent address; ask for an ordinary one");
+    return rc;
+}
+
+static int fund_in(struct wallet *w, const struct payment *p, uint32_t shard, struct phantom_draft *draft, struct dsdn_error *error)
+{
+    *draft = (struct phantom_draft){.type = PHANTOM_TYPE_utxo_tx_submitted, .shard = (uint8_t)shard, .output_cnt = 1,
+                                    .outputs = {{.value = p->request.amount, .address = p->request.address}}};
+    return wallet_fund(w, draft, &p->source, WALLET_MATURE, p->sweep, error);
+}
+
+/* Returns the shard outside `excluded` in which most can be spent, or PHANTOM_SHARDS_MAX if there is none. */
+static uint32_t richest_shard(const struct wallet *w, const struct wallet_source *source, uint64_t excluded)
+{
+    uint32_t best = PHANTOM_SHARDS_MAX;
+    uint64_t most = 0;
+    for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) {
+        uint64_t sum = excluded >> shard & 1 ? 0 : wallet_spendable(w, source, shard);
+        if (sum > most) best = shard, most = sum;
+    }
+    return best;
+}
+
+struct arrival {
+    uint32_t cnt;
+    struct phantom_draft_output outputs[PHANTOM_SHARDS_MAX];
+};
+
+static bool has_arrived(const struct wallet *w, const void *goal)
+{
+    const struct arrival *arrival = goal;
+    for (const struct phantom_draft_output *output = arrival->outputs; output < arrival->outputs + arrival->cnt; output++) {
+        size_t i = 0;
+        while (i < w->coin_cnt && (w->coins[i].shard != output->address.shard || w->coins[i].coin.value != output->value ||
+                                   !dsdn_equal32(w->coins[i].coin.lock, output->address.lock)))
+            i++;
+        if (i == w->coin_cnt) return false;
+    }
+    return true;
+}
+
+/* Sends `lacking`, or all there is, from one shard to a key of the wallet in the payment's shard. */
+static int move(struct wallet *w, const struct payment *p, uint32_t from, uint64_t lacking, struct phantom_draft_output *moved,
+                struct dsdn_error *error)
+{
+    struct payment own = {.source = p->source, .request.amount = lacking < w->rates.output_least ? w->rates.output_least : lacking};
+    struct phantom_draft draft;
+    phantom_book_issue(&w->book, p->source.role == PHANTOM_ROLE_PAYOUT ? PHANTOM_CHAIN_PAYOUT : PHANTOM_CHAIN_CHANGE,
+                       p->request.address.shard, &own.request.address);
+    int rc = p->sweep ? DSDN_E_AGAIN : fund_in(w, &own, from, &draft, error);
+    own.sweep = true;
+    if (rc == DSDN_E_AGAIN) rc = fund_in(w, &own, from, &draft, error);
+    if (rc) return rc;
+    *moved = draft.outputs[draft.outputs[0].address.shard == from];
+    fprintf(stderr, "Moving %s PC from shard %u to shard %u first.\n", phantom_amount(moved->value).text, from, moved->address.shard);
+    return wallet_send(w, &draft, error);
+}
+
+/* Brings enough coins into the payment's shard.  *error holds the reason why there are too few. */
+static int gather(struct wallet *w, const struct payment *p, struct dsdn_error *error)
+{
+    uint32_t to = p->request.address.shard;
+    uint64_t there = wallet_spendable(w, &p->source, to), total = 0, emptied = UINT64_C(1) << to;
+    uint64_t wanted = p->request.amount + w->rates.fee_per_byte * LARGEST_PAYMENT_LEN + w->rates.output_least;
+    for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) total += wallet_spendable(w, &p->source, shard);
+    if (total == there || there >= wanted) return DSDN_E_AGAIN;
+    if (total < p->request.amount)
+        return dsdn_fail(error, DSDN_E_AGAIN, "not enough coins: %s PC can be spent in all shards together", phantom_amount(total).text);
+    if (w->o->draft)
+        return dsdn_fail(error, DSDN_E_AGAIN, "this payment needs more coins in shard %u; first pay them to `address --shard %u`", to, to);
+    if (!w->shards[to].followed)
+        return dsdn_fail(error, DSDN_E_AGAIN, "this payment must be made in shard %u, which is not open or not followed by the node", to);
+
+    struct arrival arrival = {0};
+    for (uint32_t from; there < wanted && (from = richest_shard(w, &p->source, emptied)) < PHANTOM_SHARDS_MAX;) {
+        int rc = move(w, p, from, wanted - there, &arrival.outputs[arrival.cnt], error);
+        if (rc) return rc;
+        there += arrival.outputs[arrival.cnt++].value;
+        emptied |= UINT64_C(1) << from;
+    }
+    return wallet_await(w, has_arrived, &arrival, "nothing was paid yet: your coins did not arrive in the receiver's shard", error);
+}
+
+static int fund(struct wallet *w, const struct payment *p, struct phantom_draft *draft, struct dsdn_error *error)
+{
+    uint32_t to = p->request.address.shard, other = richest_shard(w, &p->source, UINT64_C(1) << to);
+    bool same_shard_only = p->request.address.silent || p->request.endpoint[0];
+    int rc = fund_in(w, p, to, draft, error);
+    if (rc == DSDN_E_AGAIN && !same_shard_only && other < PHANTOM_SHARDS_MAX) rc = fund_in(w, p, other, draft, error);
+    if (rc != DSDN_E_AGAIN) return rc;
+    rc = gather(w, p, error);
+    return rc ? rc : fund_in(w, p, to, draft, error);
+}
+
+int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct payment p = {0};
+    struct phantom_draft draft;
+    int rc = read_payment(w, arguments, &p, error);
+    if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, 1u << p.source.role, error);
+    if (!rc) rc = wallet_sync(w, error);
+    if (!rc) rc = wallet_settle(w, error);
+    if (!rc) rc = fund(w, &p, &draft, error);
+    if (rc) return rc;
+    if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
+
+    struct wallet_result result = {.verb = "Paid", .amount = p.sweep ? draft.outputs[0].value : p.request.amount,
+                                   .fee = phantom_draft_fee(&draft)};
+    if (p.request.endpoint[0]) {
+        rc = wallet_sign(w, &draft, error);
+        if (!rc) rc = wallet_payjoin(w, &draft, p.request.endpoint, &result.payjoin, error);
+    } else {
+        rc = wallet_send(w, &draft, error);
+    }
+    return rc ? rc : wallet_report(w, &draft, result, error);
+}

@@ -1,0 +1,134 @@
+/* submit.c: sending transactions, and the record of one whose outcome is unknown (DIR/pending.json). */
+#include "phantom/apps/wallet/wallet.h"
+
+#include "log/typed.h"
+#include "net/clock.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+static int rejection(const struct wallet *w, struct dsdn_error *error)
+{
+    const char *outcome = phantom_client_text(&w->node, "outcome");
+    char why[200];
+    snprintf(why, sizeof why, "%s (%s)", phantom_client_text(&w->node, "message"), outcome);
+    why[dsdn_shown(why, strlen(why))] = 0;
+    if (strcmp(outcome, "CONFLICT") == 0)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the transaction was rejected (CONFLICT): an input is already spent, possibly by this transaction or "
+                         "its PayJoin version; check the balance before you pay again");
+    return dsdn_fail(error, DSDN_E_USAGE, "the transaction was rejected: %s", why);
+}
+
+int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    uint8_t payload[PHANTOM_TX_MAX];
+    uint32_t len;
+    char path[96];
+    int rc = phantom_draft_finish(draft, payload, &len, error);
+    if (rc) return rc;
+    snprintf(path, sizeof path, "/shards/%u/events?type=%s&wait=2", draft->shard,
+             phantom_event_table.events[dsdn_event_find(&phantom_event_table, draft->type)].name);
+    uint64_t deadline = clock_ticks() + 1000 * (uint64_t)w->o->timeout_s;
+    struct dsdn_error cause;
+    for (;; clock_sleep(WALLET_POLL_MS)) {
+        rc = phantom_client_call(&w->node, path, (struct dsdn_view){payload, len}, &cause);
+        const char *status = phantom_client_text(&w->node, "status"), *code = phantom_client_text(&w->node, "code");
+        if (!rc && strcmp(status, "applied") == 0) return 0;
+        if (!rc && strcmp(status, "rejected") == 0) return rejection(w, error);
+        if (rc && (strcmp(code, "INVALID") == 0 || strcmp(code, "MALFORMED") == 0))
+            return dsdn_fail(error, DSDN_E_USAGE, "%s", cause.message);
+        if ((rc && rc != DSDN_E_AGAIN) || clock_ticks() >= deadline) break;
+    }
+    return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may still be applied (%s); run the command again to find out",
+                     rc ? cause.message : "it had no outcome within --timeout");
+}
+
+static const char *record_path(const struct wallet *w, char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s/pending.json", w->o->keyring.dir);
+    return path;
+}
+
+int wallet_record(const struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    return keyring_save_draft(draft, record_path(w, path), error);
+}
+
+/* A record that survives this is settled again, which is harmless. */
+void wallet_forget_record(const struct wallet *w)
+{
+    char path[PATH_MAX];
+    unlink(record_path(w, path));
+}
+
+int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    int rc = wallet_submit(w, draft, error);
+    if (rc != DSDN_E_AGAIN) wallet_forget_record(w);
+    return rc;
+}
+
+int wallet_settle(struct wallet *w, struct dsdn_error *error)
+{
+    struct phantom_draft draft;
+    struct dsdn_text text;
+    char path[PATH_MAX];
+    int rc = keyring_load_draft(&draft, record_path(w, path), error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? 0 : rc;
+    dsdn_text_init(&text, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_show(&draft, &w->keys, &text);
+    fprintf(stderr, "An earlier command was interrupted. Finishing its transaction instead:\n%s", text.bytes ? text.bytes : "");
+    dsdn_text_free(&text);
+    rc = wallet_submit_recorded(w, &draft, error);
+    if (rc) return rc;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED,
+                     "the earlier transaction is applied, and no new one was made; run the command again only if you want another");
+}
+
+int wallet_send(struct wallet *w, struct phantom_draft *draft, struct dsdn_error *error)
+{
+    int rc = wallet_sign(w, draft, error);
+    if (!rc) rc = wallet_record(w, draft, error);
+    return rc ? rc : wallet_submit_recorded(w, draft, error);
+}
+
+int wallet_write_draft(struct wallet *w, const struct phantom_draft *draft, const char *path, struct dsdn_error *error)
+{
+    if (access(path, F_OK) == 0) return dsdn_fail(error, DSDN_E_EXISTS, "%s already exists; choose another name for the draft", path);
+    int rc = wallet_save(w, error);
+    if (!rc) rc = keyring_save_draft(draft, path, error);
+    return rc ? rc : keyring_report_draft(&w->o->keyring, draft, &w->keys, error);
+}
+
+int wallet_print_result(const struct wallet *w, const struct wallet_result *result, struct dsdn_error *error)
+{
+    char id[65];
+    struct dsdn_text text;
+    dsdn_hex_encode(result->id, 32, id);
+    keyring_begin(&w->o->keyring, &text);
+    if (w->o->keyring.json) {
+        dsdn_text_member_string(&text, "id", id);
+        dsdn_text_member_u64(&text, "shard", result->shard);
+        dsdn_text_member_decimal(&text, "amount", result->amount);
+        dsdn_text_member_decimal(&text, "fee", result->fee);
+        dsdn_text_key(&text, "payjoin");
+        dsdn_text_bool(&text, result->payjoin);
+    } else {
+        dsdn_text_format(&text, "%s", result->verb);
+        if (result->amount) dsdn_text_format(&text, " %s PC", phantom_amount(result->amount).text);
+        if (result->payjoin) dsdn_text_format(&text, " by PayJoin");
+        if (result->fee) dsdn_text_format(&text, ", with a fee of %s PC", phantom_amount(result->fee).text);
+        dsdn_text_format(&text, ".\nTransaction %s in shard %u\n", id, result->shard);
+    }
+    return keyring_print(&w->o->keyring, &text, error);
+}
+
+int wallet_report(const struct wallet *w, const struct phantom_draft *draft, struct wallet_result result,
+                  struct dsdn_error *error)
+{
+    result.shard = draft->shard;
+    phantom_draft_id(draft, result.id);
+    return wallet_print_result(w, &result, error);
+}

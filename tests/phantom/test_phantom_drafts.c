@@ -1,0 +1,395 @@
+/* Drafts on the real ledger: policies, the rounds of MuSig2 and their nonces, roles, and damaged files. */
+#include "tests/phantom/wallet_world.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static int parse(struct phantom_policy *policy, const char *format, ...)
+{
+    char text[8192];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    return phantom_policy_parse(policy, text, strlen(text), &error);
+}
+
+/* A draft that pays 1 PC from a new coin with this policy. */
+static struct phantom_draft shared_payment(const struct phantom_policy *policy, struct phantom_address to)
+{
+    struct phantom_address address = {.kind = policy->kind};
+    memcpy(address.lock, policy->lock, 32);
+    struct phantom_coin coin = give(address, 5 * PC);
+    struct phantom_draft draft = payment(to, PC);
+    draft.policy = *policy;
+    OK(phantom_draft_fund(&draft, &(struct phantom_funding){&coin, 1, rates, address, false, false}, &error));
+    return draft;
+}
+
+static struct phantom_draft pair_payment(void)
+{
+    struct phantom_policy policy;
+    OK(parse(&policy, "musig(%s,%s)", alice.key, bob.key));
+    return shared_payment(&policy, address_of(&carol, PHANTOM_CHAIN_RECEIVE));
+}
+
+static void test_two_signers_need_three_steps(void **state)
+{
+    (void)state;
+    struct phantom_draft draft = pair_payment();
+    FAILS(try_sign(&carol, &draft, PHANTOM_ALL_ROLES, &dsdn_io_system), DSDN_E_USAGE, "no key of this signer");
+    sign(&alice, &draft);
+    sign(&alice, &draft); /* she has to wait, and loses nothing */
+    sign(&bob, &draft);
+    FAILS(finish(&draft), DSDN_E_INCOMPLETE, "not every key");
+    sign(&alice, &draft);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+    assert_int_equal(phantom_draft_fee(&draft), 10 * payload_len);
+}
+
+static void test_three_signers_work_in_parallel(void **state)
+{
+    (void)state;
+    struct phantom_policy policy, reordered;
+    const struct person *people[] = {&alice, &bob, &carol};
+    OK(parse(&policy, "musig(%s,%s,%s)", alice.key, bob.key, carol.key));
+    OK(parse(&reordered, "\xef\xbb\xbfmusig(%s,\r\n  %s, %s)\r\n", carol.key, alice.key, bob.key));
+    assert_memory_equal(policy.lock, reordered.lock, 32);
+    struct phantom_draft draft = shared_payment(&policy, address_of(&carol, PHANTOM_CHAIN_RECEIVE));
+    for (int round = 0; round < 2; round++) {
+        struct phantom_draft start = draft;
+        for (size_t i = 0; i < 3; i++) {
+            struct phantom_draft copy = start;
+            sign(people[i], &copy);
+            OK(phantom_draft_combine(&draft, &copy, &error));
+        }
+    }
+    struct phantom_draft forged = draft, other = pair_payment();
+    forged.members[1].partial[31] ^= 1;
+    char culprit[PHANTOM_KEY_TEXT_CAP];
+    phantom_policy_key_format(policy.members[1] + 1, culprit);
+    FAILS(phantom_draft_check(&forged, &error), DSDN_E_SIGNATURE, culprit);
+    FAILS(phantom_draft_combine(&other, &draft, &error), DSDN_E_USAGE, "different transactions");
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+}
+
+/* Bob answers one nonce of Alice twice.  Signing both answers would give him her key. */
+static void two_answers(struct phantom_draft *first, struct phantom_draft *second)
+{
+    *first = pair_payment();
+    sign(&alice, first);
+    *second = *first;
+    sign(&bob, first);
+    sign(&bob, second);
+    FAILS(phantom_draft_combine(&(struct phantom_draft[]){*first}[0], second, &error), DSDN_E_USAGE, "different MuSig2 nonces");
+}
+
+static bool nonce_file(char path[512])
+{
+    snprintf(path, 512, "%s/nonces", alice.dir);
+    DIR *folder = opendir(path);
+    struct dirent *entry;
+    while ((entry = readdir(folder)) && entry->d_name[0] == '.') continue;
+    if (entry) snprintf(path, 512, "%s/nonces/%s", alice.dir, entry->d_name);
+    closedir(folder);
+    return entry != NULL;
+}
+
+#define NONCE_IS_GONE(draft) FAILS(try_sign(&alice, draft, 1, &dsdn_io_system), DSDN_E_NOT_FOUND, "already used")
+
+static void test_a_restored_backup_does_not_bring_a_nonce_back(void **state)
+{
+    (void)state;
+    struct phantom_draft first, second;
+    char path[512], unused[512];
+    uint8_t *backup;
+    size_t len;
+    two_answers(&first, &second);
+    assert_true(nonce_file(path));
+    OK(dsdn_io_read_file(&dsdn_io_system, path, 100, &backup, &len, &error));
+    sign(&alice, &first);
+    assert_false(nonce_file(unused));
+    NONCE_IS_GONE(&second);
+    OK(dsdn_io_write_file(&dsdn_io_system, path, backup, len, &error));
+    NONCE_IS_GONE(&second);
+    free(backup);
+    unlink(path);
+
+    memset(second.members, 0, sizeof second.members); /* what `draft reset` does */
+    sign(&alice, &second);
+    sign(&bob, &second);
+    sign(&alice, &second);
+    assert_int_equal(submit(&second), DSDN_OUTCOME_OK);
+}
+
+static void test_only_one_of_several_processes_gets_a_nonce(void **state)
+{
+    (void)state;
+    struct phantom_draft first, second;
+    int start[2], status, signed_cnt = 0;
+    two_answers(&first, &second);
+    assert_int_equal(pipe(start), 0);
+    for (int i = 0; i < 6; i++) {
+        if (fork()) continue;
+        close(start[1]);
+        char none;
+        _exit(read(start[0], &none, 1) == 0 && try_sign(&alice, i % 2 ? &first : &second, 1, &dsdn_io_system) == 0);
+    }
+    close(start[0]);
+    close(start[1]);
+    while (wait(&status) > 0) signed_cnt += WEXITSTATUS(status);
+    assert_int_equal(signed_cnt, 1);
+}
+
+static int failing_fsync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    return errno = EIO, -1;
+}
+
+static int failing_on_path(void *self, const char *path)
+{
+    (void)self, (void)path;
+    return errno = EIO, -1;
+}
+
+static ssize_t crashing_pwrite(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
+{
+    (void)self, (void)fd, (void)bytes, (void)len, (void)offset;
+    _exit(42);
+}
+
+static void test_nothing_is_signed_until_the_nonce_is_erased_and_synced(void **state)
+{
+    (void)state;
+    struct dsdn_io disks[4] = {dsdn_io_system, dsdn_io_system, dsdn_io_system, dsdn_io_system};
+    disks[0].fsync = failing_fsync;
+    disks[1].unlink = failing_on_path;
+    disks[2].sync_dir = failing_on_path;
+    disks[3].pwrite = crashing_pwrite;
+    for (size_t i = 0; i < 4; i++) {
+        struct phantom_draft first, second;
+        two_answers(&first, &second);
+        if (i < 3) {
+            FAILS(try_sign(&alice, &first, 1, &disks[i]), DSDN_E_IO, "");
+            assert_int_equal(first.members[0].has_partial + first.members[1].has_partial, 1);
+        } else {
+            int status;
+            if (!fork()) _exit(try_sign(&alice, &first, 1, &disks[i]));
+            assert_true(wait(&status) > 0 && WEXITSTATUS(status) == 42);
+        }
+        NONCE_IS_GONE(&second);
+    }
+}
+
+static void test_a_nonce_serves_only_its_own_draft(void **state)
+{
+    (void)state;
+    struct phantom_draft draft = pair_payment(), other = pair_payment();
+    sign(&alice, &draft);
+    memcpy(other.members, draft.members, sizeof draft.members);
+    sign(&bob, &other);
+    NONCE_IS_GONE(&other);
+    sign(&bob, &draft);
+    sign(&alice, &draft);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+}
+
+static void test_each_branch_of_a_predicate_can_be_spent(void **state)
+{
+    (void)state;
+    struct phantom_policy policy;
+    struct phantom_address to = address_of(&carol, PHANTOM_CHAIN_RECEIVE);
+    uint8_t preimage[32] = {9}, hash[32];
+    char hex[65], address[PHANTOM_ADDRESS_CAP];
+    phantom_blake3(preimage, 32, hash);
+    dsdn_hex_encode(hash, 32, hex);
+    phantom_address_format(&to, address);
+    OK(parse(&policy, "thresh(1, musig(%s,%s), thresh(2,%s,after(50)), thresh(3,%s,preimage(%s),next(%s,0.5)))", alice.key,
+             bob.key, alice.key, carol.key, hex, address));
+
+    struct phantom_draft draft = shared_payment(&policy, address_of(&bob, PHANTOM_CHAIN_RECEIVE));
+    sign(&carol, &draft);
+    OK(phantom_draft_add_preimage(&draft, preimage, &error));
+    FAILS(finish(&draft), DSDN_E_INCOMPLETE, "not satisfied"); /* it pays the wrong address */
+    sign(&bob, &draft);
+    sign(&alice, &draft);
+    FAILS(finish(&draft), DSDN_E_INCOMPLETE, "not satisfied"); /* too early for Alice alone */
+    sign(&bob, &draft);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+    assert_int_equal(phantom_draft_len(&draft), payload_len);
+
+    draft = shared_payment(&policy, to);
+    sign(&carol, &draft);
+    FAILS(phantom_draft_add_preimage(&draft, hash, &error), DSDN_E_USAGE, "does not ask");
+    FAILS(finish(&draft), DSDN_E_INCOMPLETE, "not satisfied");
+    OK(phantom_draft_add_preimage(&draft, preimage, &error));
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+
+    OK(parse(&policy, "thresh(2,%s,after(50))", alice.key));
+    draft = shared_payment(&policy, to);
+    draft.not_before = 50;
+    sign(&alice, &draft);
+    assert_int_equal(submit(&draft), PHANTOM_REFUSE(TOO_EARLY));
+    chain_skip(hub, 50);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+}
+
+static void test_malformed_policies_name_the_cause(void **state)
+{
+    (void)state;
+    struct phantom_policy p;
+    FAILS(parse(&p, ""), DSDN_E_USAGE, "missing");
+    FAILS(parse(&p, "musig(%s)", alice.key), DSDN_E_USAGE, "at least two");
+    FAILS(parse(&p, "musig(%s,%s)", alice.key, alice.key), DSDN_E_USAGE, "twice");
+    FAILS(parse(&p, "musig(%s,%s", alice.key, bob.key), DSDN_E_USAGE, "closing parenthesis");
+    FAILS(parse(&p, "musig(%s,%sq)", alice.key, bob.key), DSDN_E_USAGE, "character 73 (not counting spaces): the checksum");
+    FAILS(parse(&p, "thresh(3,%s,%s)", alice.key, bob.key), DSDN_E_USAGE, "threshold");
+    FAILS(parse(&p, "thresh(0,%s)", alice.key), DSDN_E_USAGE, "threshold");
+    FAILS(parse(&p, "thresh(1,thresh(1,thresh(1,thresh(1,after(1)))))"), DSDN_E_USAGE, "3 levels");
+    FAILS(parse(&p, "after(-1)"), DSDN_E_USAGE, "not a number");
+    FAILS(parse(&p, "after(1)x"), DSDN_E_USAGE, "follows the end");
+    FAILS(parse(&p, "before(1)"), DSDN_E_USAGE, "expected musig");
+    FAILS(parse(&p, "%05000d", 1), DSDN_E_USAGE, "4096");
+}
+
+static void assert_shows(const struct phantom_draft *draft, const struct person *p, const char *words, bool expected)
+{
+    struct dsdn_text text;
+    dsdn_text_init(&text, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_show(draft, &p->keys, &text);
+    if ((strstr(text.bytes, words) != NULL) != expected) fail_msg("\"%s\" in:\n%s", words, text.bytes);
+    dsdn_text_free(&text);
+}
+
+static void test_a_signer_verifies_what_a_draft_claims(void **state)
+{
+    (void)state;
+    struct phantom_coin coin = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 5 * PC);
+    struct phantom_address silent, thief = address_of(&carol, PHANTOM_CHAIN_RECEIVE);
+    phantom_book_silent_address(&bob.book, 0, &silent);
+    struct phantom_draft draft = payment(silent, PC);
+    fund(&alice, &draft, &coin, 1);
+    assert_shows(&draft, &alice, "Spends     5 PC of yours", true);
+    assert_shows(&draft, &alice, "Fee        0.000024 PC", true);
+    assert_shows(&draft, &alice, "(your change key 0)", true);
+
+    struct phantom_draft forged = draft;
+    memcpy(forged.paths[1].key, thief.lock, 32);
+    forged.outputs[1].address = thief;
+    assert_shows(&forged, &alice, "your change", false);
+
+    memcpy(draft.outputs[0].address.lock, thief.lock, 32);
+    FAILS(try_sign(&alice, &draft, 1, &dsdn_io_system), DSDN_E_SIGNATURE, "does not pay the address");
+}
+
+static void test_only_the_bond_role_bonds_and_unbonds(void **state)
+{
+    (void)state;
+    enum { WALLET = 1 << PHANTOM_ROLE_WALLET, BOND = 1 << PHANTOM_ROLE_BOND, PAYOUT = 1 << PHANTOM_ROLE_PAYOUT };
+    struct phantom_coin coin = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 120 * PC);
+    struct phantom_draft bond = {.type = PHANTOM_TYPE_bond_locked, .amount = 100 * PC};
+    struct phantom_enrolment *e = &bond.enrolment;
+    struct phantom_path operator_path = {.chain = PHANTOM_CHAIN_OPERATOR};
+    struct dsdn_sign_key seat = chain_seat(5);
+    uint8_t point[33], message[32];
+    memcpy(bond.genesis, hub->genesis.hash, 32);
+    memcpy(e->seat, seat.public_key, 32);
+    memcpy(e->attest_key, chain_account(5).key, 32);
+    memcpy(e->bond_key, address_of(&alice, PHANTOM_CHAIN_BOND).lock, 32);
+    memcpy(e->payout_key, address_of(&alice, PHANTOM_CHAIN_PAYOUT).lock, 32);
+    assert_true(phantom_keys_point(&alice.keys, &operator_path, point));
+    memcpy(e->operator_key, point + 1, 32);
+    phantom_draft_add_path(&bond, point + 1, &operator_path);
+    assert_false(phantom_draft_set_seat_address(&bond, "\033[2J"));
+    assert_true(phantom_draft_set_seat_address(&bond, "127.0.0.1:1"));
+    phantom_enrolment_message(e, bond.genesis, message);
+    dsdn_sign(&seat, message, e->seat_signature);
+    fund(&alice, &bond, &coin, 1);
+    assert_shows(&bond, &alice, "NOT your", false);
+    assert_shows(&bond, &bob, "NOT your bond key", true);
+    FAILS(try_sign(&alice, &bond, WALLET | PAYOUT, &dsdn_io_system), DSDN_E_USAGE, "bond role");
+    OK(try_sign(&alice, &bond, BOND, &dsdn_io_system));
+    FAILS(finish(&bond), DSDN_E_INCOMPLETE, "input 0");
+    OK(try_sign(&alice, &bond, WALLET, &dsdn_io_system));
+    assert_int_equal(submit(&bond), DSDN_OUTCOME_OK);
+
+    struct phantom_draft unbond = payment(address_of(&alice, PHANTOM_CHAIN_CHANGE), 0);
+    unbond.type = PHANTOM_TYPE_bond_unlocked;
+    unbond.enrolment = *e;
+    phantom_draft_id(&bond, unbond.bond_id);
+    phantom_book_annotate(&alice.book, &unbond);
+    FAILS(try_sign(&alice, &unbond, WALLET | PAYOUT, &dsdn_io_system), DSDN_E_USAGE, "only the seat's bond key");
+
+    /* Neither the signer nor the ledger lets the payout key pose as the bond key. */
+    struct phantom_draft posing = unbond;
+    uint8_t secret[32], signature[64];
+    memcpy(posing.enrolment.bond_key, e->payout_key, 32);
+    FAILS(try_sign(&alice, &posing, PAYOUT, &dsdn_io_system), DSDN_E_USAGE, "only the seat's bond key");
+    assert_true(phantom_keys_secret(&alice.keys, phantom_draft_path(&posing, e->payout_key), e->payout_key, secret));
+    phantom_draft_id(&posing, message);
+    assert_true(phantom_schnorr_sign(secret, message, NULL, signature));
+    phantom_draft_add_signature(&posing, e->payout_key, signature);
+    assert_int_not_equal(submit(&posing), DSDN_OUTCOME_OK);
+
+    OK(try_sign(&alice, &unbond, BOND, &dsdn_io_system));
+    assert_int_equal(submit(&unbond), DSDN_OUTCOME_OK);
+}
+
+static int read_changed(const char *text, const char *from, const char *to)
+{
+    char changed[8192];
+    struct phantom_draft draft;
+    const char *at = strstr(text, from);
+    assert_non_null(at);
+    snprintf(changed, sizeof changed, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
+    return phantom_draft_read(&draft, changed, strlen(changed), &error);
+}
+
+static void test_malformed_drafts_name_the_cause(void **state)
+{
+    (void)state;
+    struct phantom_coin coin = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 5 * PC);
+    struct phantom_draft draft = payment(address_of(&bob, PHANTOM_CHAIN_RECEIVE), PC), changed;
+    struct dsdn_text t;
+    fund(&alice, &draft, &coin, 1);
+    sign(&alice, &draft);
+    dsdn_text_init(&t, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_write(&draft, &t);
+    FAILS(read_changed(t.bytes, "draft-1", "draft-2"), DSDN_E_FORMAT, "not a Phantom draft");
+    FAILS(read_changed(t.bytes, "\"100000000\"", "\"200000000\""), DSDN_E_CHECKSUM, "changed or damaged");
+    FAILS(read_changed(t.bytes, "\"100000000\"", "100000000"), DSDN_E_MALFORMED, "\"value\" must be a string");
+    FAILS(read_changed(t.bytes, "\"100000000\"", "\"18446744073709551615\""), DSDN_E_MALFORMED, "too large");
+    FAILS(read_changed(t.bytes, "pc1q", "pc1p"), DSDN_E_MALFORMED, "output 0 has an invalid Phantom address");
+    FAILS(read_changed(t.bytes, "\"shard\"", "\"\\u001b[2J\":1,\"shard\""), DSDN_E_MALFORMED, "\"?[2J\" is not a known member");
+    FAILS(read_changed(t.bytes, "\"change\"", "\"other\""), DSDN_E_MALFORMED, "\"chain\"");
+    FAILS(phantom_draft_read(&changed, t.bytes, t.len / 2, &error), DSDN_E_MALFORMED, "line 1");
+    dsdn_text_free(&t);
+
+    changed = draft;
+    changed.signatures[0].bytes[5] ^= 1;
+    FAILS(phantom_draft_check(&changed, &error), DSDN_E_SIGNATURE, "signature 0");
+    changed.inputs[changed.input_cnt++] = changed.inputs[0];
+    FAILS(phantom_draft_check(&changed, &error), DSDN_E_MALFORMED, "repeated");
+    changed = draft;
+    changed.outputs[1].value = 5 * PC;
+    FAILS(phantom_draft_check(&changed, &error), DSDN_E_MALFORMED, "worth more");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(test_two_signers_need_three_steps),
+                                       TEST(test_three_signers_work_in_parallel),
+                                       TEST(test_a_restored_backup_does_not_bring_a_nonce_back),
+                                       TEST(test_only_one_of_several_processes_gets_a_nonce),
+                                       TEST(test_nothing_is_signed_until_the_nonce_is_erased_and_synced),
+                                       TEST(test_a_nonce_serves_only_its_own_draft),
+                                       TEST(test_each_branch_of_a_predicate_can_be_spent),
+                                       TEST(test_malformed_policies_name_the_cause),
+                                       TEST(test_a_signer_verifies_what_a_draft_claims),
+                                       TEST(test_only_the_bond_role_bonds_and_unbonds),
+                                       TEST(test_malformed_drafts_name_the_cause)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

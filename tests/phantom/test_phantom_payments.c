@@ -1,0 +1,337 @@
+/* The wallet's files, requests, coin selection, scanning and PayJoin. */
+#include "tests/phantom/wallet_world.h"
+
+#include <sys/stat.h>
+
+static void test_amounts(void **state)
+{
+    (void)state;
+    static const char *const exact[] = {"0", "1", "0.00000001", "12.5", "100", "9999999999.99999999"};
+    static const char *const wrong[] = {"", ".", "-1", "+1", "1,5", "1e3", " 1", "1.2.3", "0x10", "1 PC", "0.000000001", "10000000000"};
+    uint64_t units;
+    for (size_t i = 0; i < sizeof exact / sizeof *exact; i++) {
+        OK(phantom_amount_parse(&units, exact[i], &error));
+        assert_string_equal(phantom_amount(units).text, exact[i]);
+    }
+    assert_int_equal(units, UINT64_C(999999999999999999));
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) FAILS(phantom_amount_parse(&units, wrong[i], &error), DSDN_E_USAGE, "an amount");
+}
+
+static int parse_request(struct phantom_request *request, const char *before, const char *after)
+{
+    struct phantom_address address = address_of(&bob, PHANTOM_CHAIN_RECEIVE);
+    char text[4096], formatted[PHANTOM_ADDRESS_CAP];
+    phantom_address_format(&address, formatted);
+    snprintf(text, sizeof text, "%s%s%s", before, formatted, after);
+    return phantom_request_parse(request, text, strlen(text), &error);
+}
+
+static void test_requests(void **state)
+{
+    (void)state;
+    struct phantom_request r, again;
+    struct dsdn_text text;
+    OK(parse_request(&r, "\xef\xbb\xbfPHANTOM:", "?label=caf%C3%A9&amount=1.5&pj=https://shop.example/p%3Fa%3D1%26b\r\n"));
+    assert_int_equal(r.amount, 3 * PC / 2);
+    assert_string_equal(r.endpoint, "https://shop.example/p?a=1&b");
+    dsdn_text_init(&text, PHANTOM_REQUEST_MAX, 0);
+    phantom_request_format(&r, &text);
+    OK(phantom_request_parse(&again, text.bytes, text.len, &error));
+    assert_string_equal(again.endpoint, r.endpoint);
+    assert_memory_equal(again.address.lock, r.address.lock, 32);
+    dsdn_text_free(&text);
+
+    FAILS(parse_request(&r, "bitcoin:", ""), DSDN_E_USAGE, "phantom:");
+    FAILS(parse_request(&r, "phantom:", "q?amount=1"), DSDN_E_USAGE, "checksum");
+    FAILS(parse_request(&r, "phantom:", "?amount=1&amount=2"), DSDN_E_USAGE, "twice");
+    FAILS(parse_request(&r, "phantom:", "?amount=0"), DSDN_E_USAGE, "is 0");
+    FAILS(parse_request(&r, "phantom:", "?amount=1,5"), DSDN_E_USAGE, "comma");
+    FAILS(parse_request(&r, "phantom:", "?req-expires=1"), DSDN_E_USAGE, "req-");
+    FAILS(parse_request(&r, "phantom:", "?pj=a%0Ab"), DSDN_E_USAGE, "invalid character");
+    FAILS(parse_request(&r, "phantom:", "?pj=a%4"), DSDN_E_USAGE, "invalid character");
+    FAILS(parse_request(&r, "phantom:", "?x=\n&amount=1"), DSDN_E_USAGE, "one line");
+}
+
+static void test_key_files(void **state)
+{
+    (void)state;
+    enum { PAYOUT = 1 << PHANTOM_ROLE_PAYOUT };
+    struct dsdn_view right = {(const uint8_t *)"right", 5}, wrong = {(const uint8_t *)"wrong", 5}, none = {0};
+    struct phantom_keys keys;
+    uint8_t seed[32];
+    char text[PHANTOM_SEED_TEXT_CAP], path[128];
+    phantom_seed_format((uint8_t[32]){1}, text);
+    OK(phantom_seed_parse(seed, text, strlen(text), &error));
+    FAILS(phantom_seed_parse(seed, alice.key, strlen(alice.key), &error), DSDN_E_USAGE, "pcseed1q and has 66");
+    assert_int_equal(strlen(text), 66);
+    text[20] = 'p';
+    FAILS(phantom_seed_parse(seed, text, strlen(text), &error), DSDN_E_USAGE, "checksum");
+
+    OK(phantom_keys_from_seed(&keys, seed, PAYOUT, &error));
+    OK(phantom_keys_create(alice.dir, &keys, none, &error));
+    FAILS(phantom_keys_create(alice.dir, &bob.keys, none, &error), DSDN_E_EXISTS, "already holds keys");
+    OK(phantom_keys_open(&keys, alice.dir, &error));
+    FAILS(phantom_keys_unlock(&keys, alice.dir, 1u << PHANTOM_ROLE_BOND, none, &error), DSDN_E_USAGE, "does not hold the bond key");
+    OK(phantom_keys_unlock(&keys, alice.dir, PAYOUT, none, &error));
+    assert_memory_equal(keys.accounts[PHANTOM_ROLE_PAYOUT].secret, alice.keys.accounts[PHANTOM_ROLE_PAYOUT].secret, 32);
+    FAILS(phantom_keys_unlock(&bob.keys, alice.dir, PAYOUT, none, &error), DSDN_E_CHECKSUM, "different seeds");
+    snprintf(path, sizeof path, "%s/secret", alice.dir);
+    chmod(path, 0644);
+    FAILS(phantom_keys_unlock(&keys, alice.dir, PAYOUT, none, &error), DSDN_E_USAGE, "chmod 600");
+
+    OK(phantom_keys_create(bob.dir, &bob.keys, right, &error));
+    OK(phantom_keys_open(&keys, bob.dir, &error));
+    FAILS(phantom_keys_unlock(&keys, bob.dir, 1, none, &error), DSDN_E_USAGE, "is encrypted");
+    FAILS(phantom_keys_unlock(&keys, bob.dir, 1, wrong, &error), DSDN_E_USAGE, "passphrase is wrong");
+    OK(phantom_keys_unlock(&keys, bob.dir, 1, right, &error));
+    assert_true(keys.accounts[PHANTOM_ROLE_WALLET].has_secret && !keys.accounts[PHANTOM_ROLE_BOND].has_secret);
+
+    struct dsdn_text watch;
+    dsdn_text_init(&watch, 4096, 0);
+    phantom_keys_write_watch(&keys, &watch);
+    char *digit = strstr(watch.bytes, "chain_code") + 20;
+    *digit = *digit == '0' ? '1' : '0';
+    FAILS(phantom_keys_read_watch(&keys, watch.bytes, watch.len, &error), DSDN_E_CHECKSUM, "damaged");
+    dsdn_text_free(&watch);
+}
+
+static int select_from(struct phantom_draft *draft, const uint64_t *values, size_t cnt, bool immature, bool sweep)
+{
+    struct phantom_coin coins[200];
+    for (size_t i = 0; i < cnt; i++) coins[i] = (struct phantom_coin){.index = (uint32_t)i, .value = values[i]};
+    return phantom_draft_fund(draft, &(struct phantom_funding){coins, cnt, rates, {.shard = 1}, immature, sweep}, &error);
+}
+
+static void test_coin_selection_prefers_no_change_and_few_coins(void **state)
+{
+    (void)state;
+    const uint64_t values[] = {50 * PC, 7 * PC, 3 * PC, 2 * PC, 1000};
+    struct phantom_address to = {0};
+    struct phantom_draft d = payment(to, 10 * PC - 4000);
+    OK(select_from(&d, values, 5, false, false));
+    assert_true(d.input_cnt == 2 && d.output_cnt == 1 && phantom_draft_fee(&d) == 4000);
+    d = payment(to, 4 * PC);
+    OK(select_from(&d, values, 5, false, false));
+    assert_true(d.input_cnt == 1 && d.inputs[0].value == 7 * PC && d.output_cnt == 2);
+    d = payment(to, 51 * PC);
+    OK(select_from(&d, values, 5, false, false));
+    assert_true(d.input_cnt == 2 && d.inputs[1].value == 2 * PC);
+    d = payment(to, 0);
+    OK(select_from(&d, values, 5, false, true));
+    assert_true(d.input_cnt == 4 && phantom_draft_fee(&d) == 10 * phantom_draft_len(&d));
+
+    d = payment(to, 50 * PC - 9000); /* the rest is too small for change, and too large for the fee of a bond */
+    FAILS(select_from(&d, values, 1, true, false), DSDN_E_AGAIN, "not enough coins");
+    OK(select_from(&d, values, 1, false, false));
+    assert_int_equal(phantom_draft_fee(&d), 9000);
+    d = payment(to, 62 * PC);
+    FAILS(select_from(&d, values, 5, false, false), DSDN_E_AGAIN, "not enough coins");
+    d = payment(to, 9999);
+    FAILS(select_from(&d, values, 5, false, false), DSDN_E_USAGE, "smallest payment is 0.0001 PC");
+    uint64_t many[100];
+    for (size_t i = 0; i < 100; i++) many[i] = PC;
+    d = payment(to, 70 * PC + PC / 2);
+    FAILS(select_from(&d, many, 100, false, false), DSDN_E_AGAIN, "more than 64 coins");
+}
+
+static void test_coin_selection_never_underpays_or_wastes(void **state)
+{
+    (void)state;
+    uint64_t random = 1, values[40];
+    for (int run = 0; run < 500; run++) {
+        size_t cnt = (size_t)run % 40;
+        uint64_t worth = 0;
+        for (size_t i = 0; i < cnt; i++) {
+            random = random * 6364136223846793005u + 1442695040888963407u;
+            values[i] = (random >> 40) % (run % 2 ? 30000 : 3000000);
+            worth += values[i] > 1430 ? values[i] - 1430 : 0;
+        }
+        uint64_t amount = 10000 + (random >> 20) % (worth + 1);
+        struct phantom_draft d = payment((struct phantom_address){0}, amount);
+        int rc = select_from(&d, values, cnt, false, false);
+        assert_int_equal(rc, worth >= amount + 540 ? 0 : DSDN_E_AGAIN);
+        if (rc) continue;
+        OK(phantom_draft_check(&d, &error));
+        uint64_t least = 10 * (uint64_t)phantom_draft_len(&d);
+        assert_in_range(phantom_draft_fee(&d), least, least + (d.output_cnt == 1 ? 10430 : 0));
+        assert_true(d.outputs[0].value >= 10000);
+    }
+}
+
+static void scan_latest(struct phantom_book *book)
+{
+    OK(phantom_book_scan(book, PHANTOM_TYPE_utxo_tx_submitted, (struct dsdn_view){payload, payload_len}, &error));
+}
+
+static void test_a_restored_wallet_finds_keys_beyond_the_gap(void **state)
+{
+    (void)state;
+    struct phantom_book restored;
+    struct phantom_coin coins[4];
+    OK(phantom_book_load(&restored, &alice.keys, NULL, &error));
+    for (int i = 0; i < 300; i++) assert_non_null(phantom_book_find(&restored, address_of(&alice, PHANTOM_CHAIN_RECEIVE).lock));
+
+    /* Key 99 receives a coin that no scan reports, like a mint, and spends it to key 199. */
+    alice.book.chains[PHANTOM_CHAIN_RECEIVE].issued = 99;
+    coins[0] = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 5 * PC);
+    OK(phantom_book_mark(&alice.book, coins[0].lock, &error));
+    assert_false(alice.book.surprised);
+    alice.book.chains[PHANTOM_CHAIN_RECEIVE].issued = 199;
+    struct phantom_draft draft = payment(address_of(&alice, PHANTOM_CHAIN_RECEIVE), PC);
+    fund(&alice, &draft, coins, 1);
+    sign(&alice, &draft);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+    assert_int_equal(coins_of(&restored, PHANTOM_CHAIN_RECEIVE, coins), 0);
+    scan_latest(&restored);
+    assert_true(restored.surprised);
+    assert_int_equal(coins_of(&restored, PHANTOM_CHAIN_RECEIVE, coins), 1);
+    phantom_book_free(&restored);
+}
+
+/* Finds Bob's one silent coin with a new book, keeps that book in a file, and spends the coin. */
+static void spend_silent_coin(uint64_t value)
+{
+    struct phantom_coin coins[4];
+    scan_latest(&carol.book);
+    assert_int_equal(coins_of(&carol.book, PHANTOM_CHAIN_SILENT, coins), 0);
+    phantom_book_free(&bob.book);
+    OK(phantom_book_load(&bob.book, &bob.keys, NULL, &error));
+    scan_latest(&bob.book);
+    OK(phantom_book_save(&bob.book, bob.dir, &error));
+    phantom_book_free(&bob.book);
+    OK(phantom_book_load(&bob.book, &bob.keys, bob.dir, &error));
+    assert_int_equal(coins_of(&bob.book, PHANTOM_CHAIN_SILENT, coins), 1);
+    assert_int_equal(coins[0].value, value);
+    struct phantom_draft draft = payment(address_of(&carol, PHANTOM_CHAIN_RECEIVE), PC);
+    fund(&bob, &draft, coins, 1);
+    sign(&bob, &draft);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+}
+
+struct join {
+    struct phantom_request request;
+    struct phantom_coin sender_coins[3], receiver_coin;
+    struct phantom_draft original, sent, proposal;
+};
+
+/* Alice signs 7 PC for Bob with two coins, and has a third with the same key as the first. */
+static void make_original(struct join *j, bool silent)
+{
+    struct phantom_address reused = address_of(&alice, PHANTOM_CHAIN_RECEIVE);
+    j->sender_coins[0] = give(reused, 5 * PC);
+    j->sender_coins[1] = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 4 * PC);
+    j->sender_coins[2] = give(reused, 30 * PC);
+    j->receiver_coin = give(address_of(&bob, PHANTOM_CHAIN_RECEIVE), 3 * PC);
+    j->request = (struct phantom_request){.address = address_of(&bob, PHANTOM_CHAIN_RECEIVE), .amount = 7 * PC};
+    if (silent) phantom_book_silent_address(&bob.book, 0, &j->request.address);
+    j->original = payment(j->request.address, 7 * PC);
+    fund(&alice, &j->original, j->sender_coins, 2);
+    sign(&alice, &j->original);
+    j->sent = j->original;
+    phantom_payjoin_strip(&j->sent);
+    transmit(&j->sent);
+    OK(phantom_payjoin_examine(&j->sent, &j->request, &bob.book, rates, &error));
+    j->proposal = j->sent;
+    OK(phantom_payjoin_propose(&j->proposal, &j->request, &bob.book, rates, &j->receiver_coin, &error));
+    transmit(&j->proposal);
+    assert_int_equal(j->sent.path_cnt + j->proposal.path_cnt, 0);
+}
+
+static void test_a_silent_payment_is_found_and_spent(void **state)
+{
+    (void)state;
+    struct join j;
+    make_original(&j, true);
+    assert_int_equal(submit(&j.sent), DSDN_OUTCOME_OK);
+    spend_silent_coin(7 * PC);
+}
+
+static void test_payjoin_excludes_its_original(void **state)
+{
+    (void)state;
+    for (int silent = 0; silent < 2; silent++) {
+        struct join j;
+        make_original(&j, silent);
+        OK(phantom_payjoin_accept(&j.proposal, &j.original, &alice.book, rates, &error));
+        sign(&alice, &j.proposal);
+        assert_int_equal(submit(&j.proposal), DSDN_OUTCOME_OK);
+        assert_int_equal(j.proposal.input_cnt, 3);
+        if (silent) spend_silent_coin(10 * PC - 1430);
+        assert_int_not_equal(submit(&j.original), DSDN_OUTCOME_OK);
+    }
+}
+
+/* Bob signs a proposal that he has changed, and Alice judges it. */
+static int judge(const struct join *j, struct phantom_draft proposal)
+{
+    proposal.signature_cnt = 0;
+    phantom_draft_sort(&proposal);
+    phantom_book_annotate(&bob.book, &proposal);
+    sign(&bob, &proposal);
+    return phantom_payjoin_accept(&proposal, &j->original, &alice.book, rates, &error);
+}
+
+static void test_the_sender_refuses_proposals_that_cost_more(void **state)
+{
+    (void)state;
+    for (int silent = 0; silent < 2; silent++) {
+        struct join j;
+        make_original(&j, silent);
+        struct phantom_draft p = j.proposal; /* output 0 is the change, output 1 the payment */
+        OK(judge(&j, p));
+        p.outputs[0].value--, p.outputs[1].value++;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers or redirects");
+        p = j.proposal, p.outputs[0].address.shard = 1;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers or redirects");
+        p = j.proposal, p.outputs[0].address = address_of(&bob, PHANTOM_CHAIN_RECEIVE);
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers or redirects");
+        p = j.proposal, p.outputs[1].address = address_of(&carol, PHANTOM_CHAIN_RECEIVE);
+        assert_int_equal(judge(&j, p), silent ? 0 : DSDN_E_USAGE);
+        p = j.proposal, p.outputs[1].value = 6 * PC;
+        FAILS(judge(&j, p), DSDN_E_USAGE, silent ? "into fees" : "lowers");
+        p = j.proposal, p.outputs[1].value++;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers the fee");
+        p = j.proposal, p.inputs[p.input_cnt++] = j.sender_coins[2], p.outputs[1].value += 29 * PC;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "another coin of yours");
+        p = j.proposal, p.inputs[p.input_cnt++] = give(address_of(&carol, PHANTOM_CHAIN_RECEIVE), PC);
+        FAILS(judge(&j, p), DSDN_E_USAGE, "has not signed");
+        p = j.proposal, p.not_before = 1;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "time");
+        p = j.proposal;
+        for (uint32_t i = 0; i < p.input_cnt; i++) p.inputs[i].index += p.inputs[i].value == 4 * PC;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "one of your inputs");
+    }
+}
+
+static void test_the_receiver_refuses_originals_that_it_could_not_submit(void **state)
+{
+    (void)state;
+    struct join j;
+    make_original(&j, true);
+    struct phantom_draft d = j.sent;
+    d.signature_cnt--;
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_INCOMPLETE, "no signature");
+    FAILS(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, (struct phantom_rates){11, 10000}, &error), DSDN_E_USAGE, "fee");
+    FAILS(phantom_payjoin_examine(&j.sent, &j.request, &carol.book, rates, &error), DSDN_E_USAGE, "does not pay");
+    d = payment(j.request.address, PC);
+    fund(&bob, &d, &j.receiver_coin, 1);
+    sign(&bob, &d);
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "does not pay");
+    j.request.amount = PC;
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "coin of the receiver");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_amounts),
+                                       TEST(test_requests),
+                                       TEST(test_key_files),
+                                       TEST(test_coin_selection_prefers_no_change_and_few_coins),
+                                       TEST(test_coin_selection_never_underpays_or_wastes),
+                                       TEST(test_a_restored_wallet_finds_keys_beyond_the_gap),
+                                       TEST(test_a_silent_payment_is_found_and_spent),
+                                       TEST(test_payjoin_excludes_its_original),
+                                       TEST(test_the_sender_refuses_proposals_that_cost_more),
+                                       TEST(test_the_receiver_refuses_originals_that_it_could_not_submit)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
