@@ -1,5 +1,5 @@
 /* Transactions, predicates, mints, links, imports and the profile.  Input: the low byte of an event type and its payload; or 0xFE and
- * a predicate; or 0xFF and a profile.  Events are also applied to a hub with one coin and one shard, and to that shard. */
+ * a predicate; or 0xFF and a profile.  Events are also applied to a hub and a shard, which keep their state between inputs. */
 #include "tests/fuzz/fuzz.h"
 
 #include "phantom/rules/ledger/predicate.h"
@@ -79,7 +79,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int rc = phantom_check(genesis, type, 1, data + 1, len, &error);
     CHECK(rc == 0 || ((rc == DSDN_E_MALFORMED || rc == DSDN_E_SIGNATURE || rc == DSDN_E_AGAIN) && error.message[0]));
     if (type == PHANTOM_TYPE_utxo_tx_submitted) fuzz_tx(data + 1, len, genesis);
-    if (type >= 0x0F10 && type < 0x0F20) return 0; /* the reducers of the seats have a target of their own */
     fuzz_event(net->shards[PHANTOM_HUB], type, data + 1, len);
     fuzz_event(net->shards[1], type, data + 1, len);
     return 0;
