@@ -26,14 +26,13 @@ for name in "${workers[@]}"; do
     key[$name]=$(dsdn key "$name/key")
     init_options+=(--account "${key[$name]}=200")
 done
-block_ms=200
+block_ms=400
 start_devnet
 write_genesis 2 --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter challenge_ms=6000 --parameter task_vote_ms=8000 \
     --parameter contract_hour_ms=8000 --parameter slash_cooldown_ms=1000 --parameter duty_ms=0 --parameter "$no_missed_challenges" \
     --parameter "$no_storage_receipts"
 start_coordinator
 start_validator v1 --rerun-memory 64
-start_validator v2 --rerun-memory 0
 
 for name in "${workers[@]}"; do
     port[$name]=$(free_port)
@@ -54,7 +53,7 @@ for name in "${workers[@]}"; do await file_has "is registered to run" "$name.log
 
 # ---- Linux programs are challenged, in the background ----
 # Each way of ending has its own submitter and input.  node_liar lies about an input that begins with "lie".  v1 runs what needs at most
-# 64 MiB, and v2 runs nothing, but the script votes with its key.
+# 64 MiB.  v2 is not started, but the script votes with its key.
 declare -A wanted=([wrong]=1 [right]=0 [tie]=01 [silence]="")
 ballots() { accepted DisputeVoteCast | jq -j --arg id "$1" '.payload | select(.workload == $id).wrong'; }
 challenge() { # WAY

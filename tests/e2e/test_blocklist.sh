@@ -6,7 +6,7 @@ set -u
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
 
-profile="" block_ms=100 stakes=(50000)
+profile="" block_ms=200 stakes=(50000)
 validator_options=(--audit file)
 add_account ann 10
 add_account owner 100000

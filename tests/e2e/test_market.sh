@@ -22,6 +22,7 @@ install -d -m 700 node
 key[node]=$(dsdn key node/key)
 init_options+=(--account "${key[node]}=50")
 add_account founder 10
+block_ms=200
 start_network 0 --founder "${key[founder]}" --parameter ring_wait_ms=0 --parameter work_min=1000000 --parameter contract_hour_ms=3600000 --parameter challenge_ms=3600000 \
     --parameter challenge_max_ms=3600000 --parameter task_vote_ms=3600000 --parameter answer_ms=3600000 --parameter claim_ms=86400000 \
     --parameter bid_ms=2000 --parameter "$no_storage_receipts"

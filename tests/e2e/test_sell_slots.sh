@@ -8,6 +8,7 @@ guest=$(realpath "$(dirname "$0")/../../docs/examples/guest/words.c")
 
 zero=$(printf '%064d' 0)
 add_account buyer 1000
+block_ms=200
 start_network 0 --parameter contract_hour_ms=4000 --parameter ring_wait_ms=0 --parameter "$no_storage_receipts" --parameter "$no_missed_challenges"
 
 address=127.0.0.1:$(free_port)
