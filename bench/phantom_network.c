@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NODES = 4, FAN = 64, FEE = 50000, REQUEST_EVENTS = 256, TARGET_RATE = 3000, BUCKETS_MAX = 32, PATIENCE_MS = 120000 };
+enum { NODES = 4, FAN = 64, FEE = 4000, OUTPUT_FEE = 500, REQUEST_EVENTS = 256, TARGET_RATE = 3000, BUCKETS_MAX = 32, PATIENCE_MS = 120000 };
 
 struct coin {
     uint8_t id[32];
@@ -81,9 +81,10 @@ static struct coin *split(const struct coin *coins, size_t cnt, uint32_t parts, 
     for (size_t i = 0; i < cnt; i++) {
         uint8_t id[32], signature[64], payload[PHANTOM_TX_MAX], head[8] = {[2] = 1};
         struct phantom_tx tx = {.input_cnt = 1, .output_cnt = parts, .witnesses = {{signature, 64}}};
+        uint64_t value = (coins[i].value - FEE) / parts - OUTPUT_FEE;
         uint32_t len;
         tx.inputs[0] = (struct phantom_rec_input){.id = coins[i].id, .index = coins[i].index, .value = coins[i].value, .lock = lock};
-        for (uint32_t j = 0; j < parts; j++) tx.outputs[j] = (struct phantom_rec_output){.value = (coins[i].value - FEE) / parts + j, .lock = lock};
+        for (uint32_t j = 0; j < parts; j++) tx.outputs[j] = (struct phantom_rec_output){.value = value + j, .lock = lock};
         phantom_tx_id(&tx, network, id);
         must(phantom_schnorr_sign(secret, id, NULL, signature) && !phantom_tx_encode(&tx, payload, sizeof payload, &len, &error));
         dsdn_store16(head, PHANTOM_TYPE_utxo_tx_submitted);
@@ -108,6 +109,11 @@ static void offer(struct payments *p, uint64_t rate)
         if (sent > first) {
             struct phantom_client *c = &clients[turn++ % NODES];
             must(!phantom_client_call(c, "/shards/0/frames", (struct dsdn_view){p->frames.bytes + from, p->ends[sent - 1] - from}, &error));
+            const json_t *statuses = json_object_get(c->response.root, "statuses");
+            for (size_t i = 0; i < sent - first; i++) {
+                const char *status = json_string_value(json_array_get(statuses, i));
+                must(status && (strcmp(status, "accepted") == 0 || !dsdn_fail(&error, DSDN_E_AGAIN, "a payment has the status %s", status)));
+            }
         }
         if (sent >= due) clock_sleep(5);
     }
