@@ -1,5 +1,6 @@
 #include "roles/dsdn.h"
 
+#include "roles/book/effects.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
@@ -86,6 +87,7 @@ static void batch_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t ev
 {
     dsdn_gas_rows(s, bundles, events, rows);
     dsdn_window_rows(s, rows);
+    dsdn_book_rows(s, events, rows);
 }
 
 static const struct dsdn_fees fees = {batch_rows, dsdn_gas_charge, dsdn_gas_account};

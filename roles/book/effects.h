@@ -4,6 +4,10 @@
 
 #include "roles/reducers.h"
 
+/* dsdn_book_rows adds the rows for contracts that use up a waiting offer or order.  An event declares only the one that uses up its own,
+ * so that events which match nothing cannot make every follower reserve sixteen. */
+void dsdn_book_rows(const struct dsdn_state *s, uint32_t events, uint32_t *rows);
+
 /* dsdn_book_heartbeat counts for the current window of each contract of a node that takes work. */
 void dsdn_book_heartbeat(struct dsdn_context *c, const uint8_t node[32]);
 

@@ -3,6 +3,7 @@
  * The index has a shelf for each side, class, tier and term.  Every row on the shelves that a quote looks at suits it in all but the
  * price, so nobody can hide the book behind rows that cannot be filled. */
 #include "roles/book/book.h"
+#include "roles/book/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 
@@ -137,4 +138,11 @@ void dsdn_book_match(const struct dsdn_state *s, const struct dsdn_row_quote *q,
         out->list[out->cnt++].slots = slots;
         left -= slots;
     }
+}
+
+void dsdn_book_rows(const struct dsdn_state *s, uint32_t events, uint32_t *rows)
+{
+    uint32_t contracts = (uint32_t)dsdn_book_least(s->tables[dsdn_TABLE_quote].live_cnt, (uint64_t)events * DSDN_BOOK_ROWS);
+    rows[dsdn_TABLE_contract] += contracts;
+    rows[dsdn_sys_TABLE_deadline] += contracts;
 }

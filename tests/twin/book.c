@@ -179,6 +179,7 @@ const struct fact *contract_plans(struct twin *t, const struct fact *workload)
     const struct fact *contract = running_contract(t, workload);
     if (!contract || get(contract, "busy") >= get(contract, "slots")) return NULL;
     const struct fact *node = node_of(t, get_bytes(contract, "node"));
+    if (!get(row_of(t, "worker", node->key.bytes), "on_ring")) return NULL;
     return is_fit(t, node, workload) && is_attested_for(t, node->key.bytes, workload) ? node : NULL;
 }
 

@@ -352,9 +352,14 @@ static bool rows_announced(struct invariants *v, const struct dsdn_state *s, con
         dsdn_catalogue.reducers[op.event].prepare(&op, &s->hash_key, room);
     }
     if (room_counts && dsdn_state_v3(s)) { /* any step may follow the accounting of a bundle, or pay the sequencer */
-        uint32_t deadlines = room[dsdn_sys_TABLE_deadline];
+        uint32_t deadlines = room[dsdn_sys_TABLE_deadline], contracts = room[dsdn_TABLE_contract];
         dsdn_catalogue.fees->rows(s, 1, v->batch->op_cnt, room);
         room[dsdn_sys_TABLE_deadline] = deadlines;
+        room[dsdn_TABLE_contract] = contracts;
+        /* The batch has room for a contract and its deadline for each row of the book that it uses up. */
+        uint32_t before = v->rows[dsdn_TABLE_quote], now = s->tables[dsdn_TABLE_quote].live_cnt;
+        room[dsdn_TABLE_contract] += before > now ? before - now : 0;
+        room[dsdn_sys_TABLE_deadline] += before > now ? before - now : 0;
     }
     for (unsigned i = 0; step->kind == DSDN_STEP_DEADLINE && dsdn_catalogue.deadlines[i].name; i++)
         for (unsigned k = 0; k < 2 && dsdn_catalogue.deadlines[i].kind == step->number; k++)
