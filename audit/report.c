@@ -591,7 +591,11 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     lines_rejected(t, run);
     if (run->receipts) receipts_lines(run->receipts, &text);
     if (run->results) reexecution_lines(run->results, &text);
-    if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run))
+    if (run->checks & DSDN_CHECK_SIGNATURES && run->input.catalogue->certified && !run->gap_cnt)
+        dsdn_text_format(t, "%-13s the %s of %s, and the stateless checks of %s\n", "verified:",
+                         run->input.derived ? "order" : "certificates", COUNTED(run->batches, "batch", "batches"),
+                         COUNTED(run->events, "event", "events"));
+    else if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run))
         dsdn_text_format(t, "%-13s %s, %s\n",
                          "verified:", COUNTED(run->signatures, "signature", "signatures"),
                          COUNTED(run->attestations, "declared root", "declared roots"));

@@ -188,7 +188,7 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
         story_event(t, &e);
         return;
     }
-    story_time(t, p->batch.header.time_ms);
+    story_time(t, w->input.catalogue, p->batch.header.time_ms);
     dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
     if (c->kind == DSDN_STEP_NONCE)
         dsdn_text_format(t, ".%u  the transaction's nonce %llu was recorded", c->number,

@@ -1,5 +1,6 @@
 #include "views/events.h"
 
+#include "views/catalogues.h"
 #include "views/names.h"
 
 #include <time.h>
@@ -27,6 +28,13 @@ void event_time(uint64_t ms, char *out, size_t cap)
         snprintf(out, cap, "%llums", (unsigned long long)ms);
     else
         snprintf(out, cap, "%s.%03uZ", text, (unsigned)(ms % 1000));
+}
+
+void event_batch_time(const struct dsdn_catalogue *catalogue, uint64_t time_ms, char *out, size_t cap)
+{
+    const char *unit = catalogue_time_unit(catalogue);
+    if (unit) (void)snprintf(out, cap, "%s %llu", unit, (unsigned long long)time_ms);
+    else event_time(time_ms, out, cap);
 }
 
 static struct dsdn_cell number(uint64_t value)
@@ -67,7 +75,7 @@ static int cells_for_people(struct dsdn_text *text, const struct shown *e, struc
     char word[128];
     snprintf(word, sizeof word, "%llu.%u.%u", (unsigned long long)e->seen.seq, e->bundle, e->index);
     cells[0] = string(text, word);
-    event_time(e->seen.time_ms, word, sizeof word);
+    event_batch_time(e->catalogue, e->seen.time_ms, word, sizeof word);
     cells[1] = string(text, word);
     cells[2] = string(text, e->desc->name);
     cells[3] = author(text, e);

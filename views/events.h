@@ -7,6 +7,8 @@
 
 /* event_time writes a time as people read it; what is no date stays milliseconds. */
 void event_time(uint64_t ms, char *out, size_t cap);
+/* event_batch_time writes the time of a batch in its catalogue's unit. */
+void event_batch_time(const struct dsdn_catalogue *catalogue, uint64_t time_ms, char *out, size_t cap);
 
 /* The fields of lists of events: for people, and for CSV and SQLite. */
 #define EVENT_TABLE_FIELDS 6u

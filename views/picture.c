@@ -1,5 +1,6 @@
 #include "views/picture.h"
 
+#include "views/catalogues.h"
 #include "views/event.h"
 
 #include <stdio.h>
@@ -297,6 +298,7 @@ void picture_members(const struct picture *p, struct dsdn_text *t, const struct 
     size_t cnt = 0;
     struct refusals *list = calloc(p->refusal_cnt + 1, sizeof *list);
     struct group *groups = calloc(p->refusal_cnt + 1, sizeof *groups);
+    if (catalogue_time_unit(catalogue)) dsdn_text_member_string(t, "time_unit", catalogue_time_unit(catalogue));
     put_spans(p, t);
     put_tables(p, t);
     if (!list || !groups) t->failed = DSDN_E_NO_MEMORY;

@@ -4,10 +4,10 @@
 
 #include <stdlib.h>
 
-void story_time(struct dsdn_text *t, uint64_t time_ms)
+void story_time(struct dsdn_text *t, const struct dsdn_catalogue *catalogue, uint64_t time_ms)
 {
     char text[48];
-    event_time(time_ms, text, sizeof text);
+    event_batch_time(catalogue, time_ms, text, sizeof text);
     dsdn_text_format(t, "%s", text);
 }
 
@@ -15,7 +15,7 @@ void story_event(struct dsdn_text *t, const struct shown *e)
 {
     char hex[65] = "the sequencer";
     if (!dsdn_zero32(e->seen.author)) dsdn_hex_encode(e->seen.author, 32, hex);
-    story_time(t, e->seen.time_ms);
+    story_time(t, e->catalogue, e->seen.time_ms);
     dsdn_text_format(t, "  %llu.%u.%u  %s by %s", (unsigned long long)e->seen.seq, e->bundle, e->index,
                      e->desc->name, hex);
 }
@@ -42,7 +42,7 @@ void story_value(struct dsdn_text *t, const struct member *m)
     else if (time && number == UINT64_MAX)
         dsdn_text_format(t, "without end");
     else if (number)
-        story_time(t, number);
+        story_time(t, NULL, number);
     else if (m->value_len == 2 && quotes)
         dsdn_text_format(t, "nothing");
     else

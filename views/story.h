@@ -7,7 +7,8 @@
 
 /* story_event writes time, place, type and author of an event on one line, story_time a time. */
 void story_event(struct dsdn_text *t, const struct shown *e);
-void story_time(struct dsdn_text *t, uint64_t time_ms);
+/* catalogue: whose unit of time to use; NULL: Unix time. */
+void story_time(struct dsdn_text *t, const struct dsdn_catalogue *catalogue, uint64_t time_ms);
 
 /* story_row writes the columns that differ between two rows, as JSON, one a line: what they are, and what
  * they were. before NULL: there was no row, and columns that say nothing are left out. */

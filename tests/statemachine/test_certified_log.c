@@ -349,7 +349,7 @@ static void test_stories_get_their_certificates(void **unused)
                                "batch epoch=0 refused=AUTHORITY\n"
                                "batch\nexpect head {\"quorum_set\": 5, \"committee_epoch\": 5, \"time_ms\": \"@10\"}\n"
                                "rollback first\n"
-                               "batch\nexpect head {\"quorum_set\": 0, \"time_ms\": 2}\n";
+                               "batch\nexpect head {\"quorum_set\": 0, \"time_ms\": 1}\n";
     struct dsdn_story story = {0};
     struct dsdn_error error = DSDN_ERROR_INIT;
     if (dsdn_story_compile(&story, &variant, text, sizeof text - 1, &error) || dsdn_story_ways(&story, &error))
