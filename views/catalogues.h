@@ -18,6 +18,8 @@ struct catalogue_view {
     const char *name;   /* the script is served as NAME.js */
     const char *script; /* a JavaScript module that exports `title` and `show` */
     const char *tables[CATALOGUE_VIEW_TABLES]; /* `show` gets their rows at any batch; they must have no references */
+    /* Whether `show` gets this row, given the quorum set at that batch.  NULL: it gets all. */
+    bool (*wants)(const struct dsdn_table_desc *table, const void *row, uint32_t quorum_set);
 };
 
 struct catalogue_entry {

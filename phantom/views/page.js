@@ -18,7 +18,7 @@ const FAULTS = ['equivocation', 'invalid vote', 'conflicting attestation'], PAYO
 let kit;
 
 /** @param {string | bigint} units */
-const coins = (units) => kit.exact(String(units)).replace('NUSA', 'PC');
+const coins = (units) => kit.exact(String(units)).replace(' NUSA', '\u00a0PC');
 /** @param {string | number} n */
 const number = (n) => kit.count(Number(n));
 /** @param {string} type @param {string} heading */
@@ -39,16 +39,17 @@ const grid = (caption, heads, rows) => {
 const list = (caption, table, heads, cells) => (!table.count ? [] :
   [kit.make('h3', {}, caption + (table.count > LISTED ? ` (the first ${LISTED} of ${kit.count(table.count)})` : '')), grid(caption, heads, table.list.map(cells))]);
 
-/** The committee that orders the next batch: the oldest one of this shard that has not ended. @param {State} s */
-const serving = ({tables}) => {
-  const shard = Number(tables.profile.list[0].shard);
-  return tables.shard_committee.list.find((one) => Number(one.shard) === shard && !Number(one.ended));
-};
+/** The rows of this shard.  The server sends committees and members of the current epoch only. @param {State} s @param {string} table */
+const own = ({tables}, table) => tables[table].list.filter((one) => Number(one.shard) === Number(tables.profile.list[0].shard));
+/** @param {State} s @returns {Row | undefined} */
+const serving = (s) => own(s, 'shard_committee')[0];
 
 /** @param {State} s */
-const held = ({tables: {ledger: {list: [ledger]}, seat, shard_member: member, payout, seating}}) => {
+const held = (s) => {
+  const {ledger: {list: [ledger]}, seat, payout, seating} = s.tables;
+  const pay = own(s, 'shard_member').reduce((sum, one) => sum + BigInt(one.pay), BigInt(ledger.fees));
   const total = BigInt.asUintN(64, BigInt(ledger.minted) + BigInt(ledger.imported) - BigInt(ledger.exported));
-  const bonds = BigInt(seat.sums.bond), pay = BigInt(member.sums.pay) + BigInt(ledger.fees), payouts = BigInt(payout.sums.unclaimed), pot = BigInt(seating.sums.pot);
+  const bonds = BigInt(seat.sums.bond), payouts = BigInt(payout.sums.unclaimed), pot = BigInt(seating.sums.pot);
   return {total, bonds, pay, payouts, pot, outputs: total - bonds - pay - payouts - pot};
 };
 
@@ -56,7 +57,7 @@ const held = ({tables: {ledger: {list: [ledger]}, seat, shard_member: member, pa
 const figures = (s, place) => {
   const {profile: {list: [profile]}, ledger: {list: [ledger]}, mint: {list: [mint]}, seat, shard} = s.tables, committee = serving(s);
   place.replaceChildren(
-    kit.figure('Anchors', kit.leads(number(ledger.anchors), ofType('AnchorFinalized', 'Anchors')), `index ${number(ledger.index)}`),
+    kit.figure('Anchors', kit.leads(number(ledger.anchors), ofType('AnchorFinalized', 'Anchors')), `the next has index ${number(ledger.index)}`),
     kit.figure('Transactions', kit.leads(number(ledger.transactions), ofType('UtxoTxSubmitted', 'Transactions')), `${coins(ledger.total_fees)} in fees`),
     mint ? kit.figure('Minted', kit.leads(coins(ledger.minted), ofType('MintSubmitted', 'Mints')), `${kit.some(Number(mint.count), 'mint')}; the cap is ${coins(profile.cap)}`) :
       kit.figure('Coins here', kit.leads(coins(held(s).total), ofType('OutputsImported', 'Imports')), 'imported less exported'),
@@ -75,8 +76,7 @@ const anchors = (s) => kit.section('anchors', 'Anchors', 'The latest batches. An
 
 /** @param {State} s */
 const seats = (s) => {
-  const {profile: {list: [profile]}, shard_member: member, seat, fault} = s.tables, committee = serving(s);
-  const members = member.list.filter((one) => committee && one.shard === committee.shard && one.epoch === committee.epoch);
+  const {profile: {list: [profile]}, seat, fault} = s.tables, committee = serving(s), members = own(s, 'shard_member');
   const status = (/** @type {Row} */ one) => (Number(one.leaving) ? 'leaving' : BigInt(one.bond) < BigInt(profile.bond) ? 'bond too low' : `eligible from epoch ${number(one.eligible_from)}`);
   kit.section('seats', 'Seats', `The committee of epoch ${number(committee?.epoch ?? 0)} has ordered ${kit.some(Number(committee?.anchors ?? 0), 'anchor')}.`,
     grid('Committee', ['Seat', '#Position', '#Anchors as judge', '#Pay'], members.map((one) => [seatLink(one.seat), one.position, number(one.judged), coins(one.pay)])),

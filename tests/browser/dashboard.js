@@ -150,6 +150,18 @@ const tables = async (page) => {
   console.log('ok the unit of time is the catalogue’s');
 };
 
+/** The fixture of tests/phantom, whose two unspent outputs have 80.0294 PC. */
+const phantom = async (page) => {
+  assert.match(await text(page, 'coins'), /Outputs \(the rest\)80\.0294\sPC/);
+  assert.equal((await page.$$('#seats table[aria-label="Committee"] tbody tr')).length, 2);
+  await focus(page, '#anchors button');
+  await page.keyboard.press('Enter');
+  await page.waitForSelector('#behind[open] #events li');
+  assert.deepEqual(await page.$$eval('#events strong', (all) => all.map((one) => one.textContent)), ['AnchorFinalized', 'UtxoTxSubmitted', 'VertexOrdered']);
+  await shut(page);
+  console.log('ok the supply, the committee and the events of an anchor');
+};
+
 /** On a phone, from the search box through the pages of the fixture v4-users-text, whose texts have markup and bidi controls. */
 const explorer = async (page) => {
   const shows = async (title) => {
@@ -238,6 +250,7 @@ const visit = async (browser, url, name) => {
   if (name === 'money') await payments(page);
   if (name === 'computing') await workloads(page);
   if (name === 'log') await tables(page);
+  if (name === 'phantom') await phantom(page);
   assert.deepEqual(wrong, []);
   console.log('ok no error, no other host');
   await page.close();

@@ -23,15 +23,16 @@ last=$(($(dsdn-replay story --json | jq .batches) - 1))
 printf 'batch\n%.0s' {1..800} >>story/story.txt
 succeeds dsdn-replay export story -o long.dsdn
 succeeds dsdn-replay export long.dsdn --to "seq:$last" -o log.dsdn
-succeeds dsdn-replay export log.dsdn -o log/
+succeeds dsdn-replay export log.dsdn -o directory/
 
 # ---- every source has the same root, with and without verification
 ends 0 dsdn-replay log.dsdn --json
 root=$(jq -r .root out)
-for source in log.dsdn log <(cat log.dsdn); do
+for source in log.dsdn directory; do
     ends 0 dsdn-replay --verify "$source" --jobs 3 --expect-root "$root" --json
     holds '.assurance == "authorised"'
 done
+succeeds dsdn-replay --verify - --expect-root "$root" <log.dsdn
 succeeds dsdn-replay checkpoint create log.dsdn --at seq:5 -o checkpoint
 succeeds dsdn-replay --verify log.dsdn --from checkpoint:checkpoint --expect-root "$root"
 refuses 1 'browser verifier' dsdn-replay capsule log.dsdn -o capsule.html
@@ -68,12 +69,12 @@ ends 0 dsdn-replay prove --check present.proof --root "$root"
 says 500000000
 succeeds dsdn-replay prove log.dsdn --table output --key "$mint" -o spent.proof
 ends 0 dsdn-replay prove --check spent.proof --root "$root"
-says absent
+holds ".present == false"
 ends 3 dsdn-replay prove --check spent.proof --root "$(dsdn-replay log.dsdn --to seq:0 --json | jq -r .root)"
 
 # ---- the mirror
 postgres_init -c autovacuum=off -c fsync=off || exit 1
-succeeds dsdn-mirror --log log --once --events --listen 127.0.0.1:0
+succeeds dsdn-mirror --log directory --once --events --listen 127.0.0.1:0
 same_tables log.dsdn || fail "the mirror's tables are not the state"
 [ "$(sql "SELECT encode(root, 'hex') FROM dsdn.position")" = "$root" ] || fail "the mirror has another root"
 [ "$(sql "SELECT count(*) FROM dsdn.event WHERE type = 'BondLocked'")" = 4 ] || fail "the mirror lacks events"
@@ -86,7 +87,7 @@ url=$(text listening line)
 for at in "$last" 0 3 6; do
     fetch "$url/dashboard/rows?at=$at" >out
     holds ".state.time_ms == $at and .state.recent[0].sequence == $at"
-    for table in ledger seat shard_member; do
+    for table in ledger seat route; do
         dsdn-replay query log.dsdn --table $table --at "seq:$at" --format ndjson | jq -c 'del(.names)' >rows
         jq -c ".state.tables.$table.list[]" out | cmp -s - rows || fail "table $table differs at batch $at: $(head -c 600 rows)"
     done

@@ -131,6 +131,7 @@ int history_batch(struct history *h, struct dsdn_engine *e, const struct dsdn_pr
     h->now.time_ms = header->time_ms;
     h->now.height = header->origin.height;
     h->now.origin_ms = header->origin.time_ms;
+    h->now.quorum_set = dsdn_head(s)->quorum_set;
     h->now.events = dsdn_head(s)->event_count;
     uint32_t number = (uint32_t)((header->sequence - h->first) / h->width);
     h->point_cnt = number + 1; /* spans count from it */

@@ -75,7 +75,7 @@ struct point {
     uint32_t files, chunks, copies;
     uint32_t lacking; /* chunks that lost copies, or never had all */
     uint32_t nodes[STATUS_CNT];
-    uint32_t unused;
+    uint32_t quorum_set;
     struct money_supply supply;
 };
 

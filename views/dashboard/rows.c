@@ -89,14 +89,18 @@ static void select_row(struct selection *s, const struct dsdn_column *columns, c
 
 static int put_table(const struct reader *r, uint32_t number, uint32_t point, struct dsdn_text *t, struct dsdn_error *error)
 {
+    const struct catalogue_view *view = catalogue_view(dsdn_engine_catalogue(r->engine));
     const struct row_history *h = &r->history->rows;
     uint32_t table_cnt, table = h->tables[number], at = 0;
     const struct dsdn_table_desc *const *tables = dsdn_engine_tables(r->engine, &table_cnt);
     const struct dsdn_column *columns = tables[table]->columns();
     struct selection shown = {.key_len = tables[table]->key_len};
     int rc = DSDN_OK;
-    for (const struct span *span; (span = spans_next(&h->spans[number], point, &at));)
-        select_row(&shown, columns, (const uint8_t *)span + ROW_HISTORY_AT);
+    for (const struct span *span; (span = spans_next(&h->spans[number], point, &at));) {
+        const uint8_t *row = (const uint8_t *)span + ROW_HISTORY_AT;
+        if (!view->wants || view->wants(tables[table], row, history_points(r->history)[point].quorum_set))
+            select_row(&shown, columns, row);
+    }
     dsdn_text_key(t, tables[table]->name);
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "count", shown.total);
