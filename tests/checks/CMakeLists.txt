@@ -9,10 +9,15 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
                                      -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
   if(TARGET phantom_libraries)
-    set(objects "$<TARGET_OBJECTS:phantom_rules>")
-    add_test(NAME check_purity_phantom COMMAND ${CMAKE_COMMAND} "-DOBJECTS=${objects}" -DNM=${CMAKE_NM}
-                                               "-DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt;${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols_phantom.txt"
-                                               -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+    # Phantom's rules also verify its own signatures, proofs and work.  The commit rule owns its graph, so it may allocate.
+    set(also_rules "phantom_[a-z0-9_]+" "__u?(div|mod)ti3" "dsdn_(frame_bad|genesis_encode|log_event_table|outcome_doc|proof_check_of)"
+                   "dsdn_(sign|verify|verify_many|vrf_prove)")
+    set(also_dag "phantom_[a-z0-9_]+" "(m|c|re)alloc" free qsort)
+    foreach(part rules dag)
+      add_test(NAME check_purity_phantom_${part}
+               COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<TARGET_OBJECTS:phantom_${part}>" -DNM=${CMAKE_NM} "-DALSO=${also_${part}}"
+                       -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+    endforeach()
   endif()
   add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
