@@ -18,9 +18,10 @@ int phantom_event_allowed(const struct phantom_seat *seat, const struct dsdn_fra
     if (!desc || phantom_event_derived(frame->type) || !frame->version || frame->version > desc->version ||
         dsdn_event_since(desc, frame->version) > dsdn_head(seat->state)->version)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a vertex cannot contain event type 0x%04x version %u", frame->type, frame->version);
-    /* Their check can need the hub's current RandomX key, which a later reader of another shard's log no longer has. */
-    if (!phantom_is_hub(seat->state) && (frame->type == PHANTOM_TYPE_mint_submitted || frame->type == PHANTOM_TYPE_invalid_vote_evidence))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "only a vertex of the hub can contain %s", desc->name);
+    /* The check of a costly event can need the hub's current RandomX key, on which the nodes of another shard do not agree. */
+    if (phantom_event_class(frame->type) && !phantom_is_hub(seat->state))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%s belongs in the hub, not in shard %llu", desc->name,
+                         (unsigned long long)phantom_profile(seat->state)->shard);
     _Alignas(16) uint8_t event[DSDN_EVENT_STRUCT_MAX];
     return dsdn_event_decode(desc, frame->version, frame->payload, frame->len, event, error);
 }

@@ -55,7 +55,8 @@ struct peer {
     struct lead vertex_lead, batch_lead;
     uint64_t page_from, page_back; /* page_back 0: no page was requested yet */
     size_t waiting_bytes, served_bytes;
-    uint32_t forks; /* lanes that its vertices opened in this epoch */
+    uint32_t forks;    /* lanes that its vertices opened in this epoch */
+    uint64_t muted_ms; /* it forwarded an invalid event; its events are ignored until then */
 };
 
 /* One request at a time, to the same peer for as long as its replies help. */

@@ -3,12 +3,13 @@
 
 #include "phantom/seat/internal.h"
 
-enum { PATIENCE_ANCHORS = 8, SILENT_RETRIES = 4, FRAME_HEAD_MAX = 3 + DSDN_VARINT_MAX };
+enum { PATIENCE_ANCHORS = 8, SILENT_RETRIES = 4, MUTED_MS = 10000, FRAME_HEAD_MAX = 3 + DSDN_VARINT_MAX };
 
 struct event {
     struct phantom_list list;
     struct phantom_map_item by_leaf;
     bool queued, submitted; /* in the list `queued`; given to phantom_seat_submit, and not only forwarded */
+    bool unchecked;         /* its check depends on the proof-of-work keys, which may have changed since */
     uint32_t attempts;
     uint64_t since_ms, due_anchor;
     size_t len;
@@ -25,7 +26,8 @@ static struct event *find(const struct phantom_seat *seat, const uint8_t leaf[32
 
 bool phantom_pool_has(const struct phantom_seat *seat, const uint8_t leaf[32])
 {
-    return find(seat, leaf) != NULL;
+    const struct event *event = find(seat, leaf);
+    return event && !event->unchecked;
 }
 
 /* Moves an event to the end of a list, or with NULL out of its list. */
@@ -97,13 +99,14 @@ int phantom_seat_submit(struct phantom_seat *seat, uint16_t type, uint8_t versio
 /* The events of a peer in an earlier epoch may be in a batch that it has not seen.  It sends them again if they are not. */
 int phantom_on_events(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error)
 {
-    (void)peer;
-    if (dsdn_load64(body.bytes) < seat->epoch.id) return DSDN_OK;
+    if (dsdn_load64(body.bytes) < seat->epoch.id || seat->now_ms < seat->peers[peer].muted_ms) return DSDN_OK;
     for (const uint8_t *p = body.bytes + 8, *end = body.bytes + body.len; p < end;) {
         struct dsdn_frame frame;
         int rc = dsdn_frame_next(body.bytes, &p, end, &frame, error);
         if (!rc) rc = add(seat, &frame, false, error);
-        if (rc && rc != DSDN_E_AGAIN) return rc;
+        if (!rc || rc == DSDN_E_AGAIN) continue;
+        seat->peers[peer].muted_ms = seat->now_ms + MUTED_MS;
+        return rc;
     }
     return DSDN_OK;
 }
@@ -152,7 +155,11 @@ static void forward(struct phantom_seat *seat, uint32_t peer, struct phantom_lis
             phantom_out_add(seat, event->frame, event->len);
             move(seat, event, &seat->pool.sent);
         }
-        phantom_out_send(seat, peer);
+        /* Positions are only claimed, so every peer that claims this one gets the events. */
+        int position = seat->peers[peer].position;
+        for (uint32_t other = 0; other < seat->peer_end; other++)
+            if (other == peer || (position >= 0 && seat->peers[other].position == position && seat->peers[other].epoch == seat->epoch.id))
+                phantom_out_send(seat, other);
     }
 }
 
@@ -162,6 +169,16 @@ static bool is_admitted(const struct phantom_seat *seat, const struct event *eve
     const uint8_t *p = event->frame;
     struct dsdn_frame frame;
     return !seat->host.admit || dsdn_frame_next(p, &p, p + event->len, &frame, NULL) || seat->host.admit(seat->host.self, &frame);
+}
+
+/* The other seats would never insert a vertex with an event that they can no longer check. */
+static bool is_still_valid(struct phantom_seat *seat, struct event *event)
+{
+    if (!event->unchecked) return true;
+    struct dsdn_frame frame;
+    const uint8_t *p = event->frame;
+    event->unchecked = false;
+    return !dsdn_frame_next(p, &p, p + event->len, &frame, NULL) && !phantom_event_check(seat, &frame, NULL);
 }
 
 void phantom_pool_tick(struct phantom_seat *seat)
@@ -185,7 +202,8 @@ void phantom_pool_tick(struct phantom_seat *seat)
         struct event *event = EVENT_OF(item, list);
         uint32_t route = route_of(seat, &routes, event);
         next = item->next;
-        if (route != NO_PEER) move(seat, event, route == ROUTE_SELF ? &pool->queued : &outgoing[route]);
+        if (!is_still_valid(seat, event)) erase(seat, event);
+        else if (route != NO_PEER) move(seat, event, route == ROUTE_SELF ? &pool->queued : &outgoing[route]);
     }
     for (uint32_t peer = 0; peer < seat->peer_end; peer++) forward(seat, peer, &outgoing[peer]);
 }
@@ -246,6 +264,8 @@ void phantom_pool_reroute(struct phantom_seat *seat)
             move(seat, event, &seat->pool.fresh);
         }
     }
+    for (struct phantom_list *item = seat->pool.fresh.next; item != &seat->pool.fresh; item = item->next)
+        EVENT_OF(item, list)->unchecked = phantom_event_class(dsdn_load16(EVENT_OF(item, list)->frame)) != 0;
 }
 
 void phantom_pool_free(struct phantom_seat *seat)

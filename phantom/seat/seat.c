@@ -173,7 +173,7 @@ void phantom_seat_peer(struct phantom_seat *seat, uint32_t peer, bool up)
 {
     if (peer >= PHANTOM_PEERS_MAX || seat->peers[peer].up == up) return;
     phantom_pull_forget(seat, peer);
-    seat->peers[peer] = (struct peer){.up = up, .position = -1, .forks = seat->peers[peer].forks};
+    seat->peers[peer] = (struct peer){.up = up, .position = -1, .forks = seat->peers[peer].forks, .muted_ms = seat->peers[peer].muted_ms};
     if (peer >= seat->peer_end) seat->peer_end = peer + 1;
     if (up && seat->started) phantom_status_send(seat, peer);
 }

@@ -1,0 +1,349 @@
+/* The vertex format, and what a seat does with messages and stores that are wrong. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "log/hash.h"
+#include "tests/phantom/sim/hub.h"
+
+enum { STATUS = 1, VERTEX = 2, WANT_VERTEX = 3, WANT_PAGE = 4, SIGNATURE = 6, WANT_BATCHES = 7, BATCHES = 8, EVENTS = 9 };
+
+static struct sim *sim;
+static struct sim_shard *hub;
+static struct sim_node *node; /* a follower; the test speaks for the seats */
+static struct phantom_vertex first[4];
+static uint8_t message[PHANTOM_MESSAGE_MAX], payload[PHANTOM_VERTEX_PAYLOAD_MAX], event[PHANTOM_TX_MAX];
+static size_t message_len, sent_bytes[EVENTS + 1];
+
+static int receive(uint32_t peer)
+{
+    return phantom_seat_receive(node->seat, peer, message, message_len, sim->now_ms, &chain_error);
+}
+
+static int offer(uint32_t seat, struct phantom_vertex *v, size_t payload_len)
+{
+    message_len = hub_vertex_message(hub, v, &hub->nodes[seat]->key, payload, payload_len, message);
+    return receive(seat);
+}
+
+static struct phantom_vertex child_of(const struct phantom_vertex *self_parent, const struct phantom_vertex *link)
+{
+    struct phantom_vertex v = {.number = self_parent->number + 1, .parent_cnt = link ? 2 : 1};
+    memcpy(v.parents[0], self_parent->id, 32);
+    if (link) memcpy(v.parents[1], link->id, 32);
+    return v;
+}
+
+static bool counts_bytes(struct sim_node *from, struct sim_node *to, const uint8_t *bytes, size_t len)
+{
+    (void)to;
+    if (from == node) sent_bytes[bytes[0]] += len;
+    return true;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    struct phantom_row_profile profile = chain_profile();
+    sim = sim_new(1);
+    sim->passes = counts_bytes;
+    sim->options.waiting_bytes = sim->options.pool_bytes = 16384;
+    hub = hub_new(sim, &profile, 4, 0);
+    sim_start(node = sim_add_node(hub, NULL));
+    memset(sent_bytes, 0, sizeof sent_bytes);
+    memset(first, 0, sizeof first);
+    for (uint32_t i = 0; i < 4; i++) phantom_seat_peer(node->seat, i, true);
+    return 0;
+}
+
+static int set_up_with_vertices(void **state)
+{
+    set_up(state);
+    for (uint32_t i = 0; i < 4; i++) CHAIN_MUST(offer(i, &first[i], 0));
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    sim_free(sim);
+    return 0;
+}
+
+static size_t add_transaction(size_t at, uint32_t number, bool sign)
+{
+    return at + hub_frame(PHANTOM_TYPE_utxo_tx_submitted, event, hub_transaction(hub, number, sign, 64, event), payload + at);
+}
+
+/* The recursive definition of RFC 6962, section 2.1. */
+static void tree_hash(const struct dsdn_view *frames, uint32_t cnt, uint8_t out[32])
+{
+    uint8_t text[65] = {cnt > 1};
+    uint32_t left = 1;
+    while (2 * left < cnt) left *= 2;
+    if (cnt == 1) memcpy(text + 1, frames->bytes, frames->len);
+    else tree_hash(frames, left, text + 1), tree_hash(frames + left, cnt - left, text + 33);
+    dsdn_sha256(text, cnt == 1 ? 1 + frames->len : sizeof text, out);
+}
+
+static void paths_prove_exactly_their_event(void **state)
+{
+    (void)state;
+    static struct phantom_payload events;
+    static const uint32_t counts[] = {1, 2, 3, 5, 6, 7, 8, 13, 255, 256};
+    uint8_t root[32], path[PHANTOM_VERTEX_PATH_MAX * 32];
+    size_t len = 0;
+    for (uint32_t i = 0; i < 257; i++) len += hub_frame(1, (const uint8_t *)&i, 4, payload + len);
+    assert_int_equal(phantom_payload_decode(payload, len, &events, NULL), DSDN_E_TOO_LARGE);
+    assert_int_not_equal(phantom_payload_decode(payload, 15, &events, NULL), DSDN_OK);
+    for (size_t n = 0; n < sizeof counts / sizeof *counts; n++) {
+        struct phantom_vertex v = {.event_cnt = (uint16_t)counts[n]};
+        assert_int_equal(phantom_payload_decode(payload, 8 * (size_t)counts[n], &events, NULL), DSDN_OK);
+        phantom_payload_root(&events, v.root);
+        tree_hash(events.frames, counts[n], root);
+        assert_memory_equal(v.root, root, 32);
+        for (uint32_t i = 0; i < counts[n]; i += counts[n] > 13 ? 127 : 1) {
+            uint32_t cnt = phantom_payload_path(&events, i, path);
+            assert_true(phantom_vertex_holds(&v, i, events.frames[i].bytes, 8, path, cnt));
+            assert_false(phantom_vertex_holds(&v, i + 1, events.frames[i].bytes, 8, path, cnt));
+            assert_false(phantom_vertex_holds(&v, i, events.frames[i].bytes + 8, 8, path, cnt));
+            assert_false(phantom_vertex_holds(&v, i, events.frames[i].bytes, 8, path, cnt ? cnt - 1 : 1));
+        }
+    }
+}
+
+static void no_byte_of_a_vertex_can_change(void **state)
+{
+    (void)state;
+    struct phantom_vertex v = child_of(&first[0], &first[1]);
+    size_t len = hub_vertex_message(hub, &v, &hub->nodes[0]->key, payload, add_transaction(0, 0, true), message);
+    for (size_t i = 9; i < len; i++) {
+        message_len = i;
+        assert_int_not_equal(receive(0), DSDN_OK);
+        message_len = len;
+        message[i] ^= 4;
+        assert_int_not_equal(receive(0), DSDN_OK);
+        message[i] ^= 4;
+    }
+    assert_int_equal(sim_status(node).vertices, 4);
+    assert_int_equal(receive(0), DSDN_OK);
+    assert_int_equal(receive(1), DSDN_OK);
+    assert_int_equal(sim_status(node).vertices, 5);
+}
+
+static void expect_refusal(uint32_t seat, struct phantom_vertex v, size_t payload_len, const char *reason)
+{
+    assert_int_not_equal(offer(seat, &v, payload_len), DSDN_OK);
+    if (!strstr(chain_error.message, reason)) fail_msg("\"%s\" does not mention \"%s\"", chain_error.message, reason);
+    assert_int_equal(sim_status(node).vertices, 4);
+}
+
+static void wrong_parents_are_refused(void **state)
+{
+    (void)state;
+    struct phantom_vertex v = child_of(&first[3], &first[0]);
+    message_len = hub_vertex_message(hub, &v, &hub->nodes[3]->key, NULL, 0, message);
+    message[9 + PHANTOM_VERTEX_FIXED_LEN - 1] = 5;
+    assert_int_equal(receive(3), DSDN_E_MALFORMED);
+    assert_non_null(strstr(chain_error.message, "5 parents"));
+    expect_refusal(0, child_of(&first[0], NULL), 0, "needs 2 to 4");
+    expect_refusal(1, child_of(&first[1], &first[1]), 0, "the same seat");
+    expect_refusal(2, child_of(&first[1], &first[0]), 0, "first parent");
+    v.number = 2;
+    expect_refusal(3, v, 0, "first parent");
+}
+
+static void wrong_events_are_refused(void **state)
+{
+    (void)state;
+    memset(event, 0, PHANTOM_MINT_LEN);
+    size_t len = hub_frame(PHANTOM_TYPE_mint_submitted, event, PHANTOM_MINT_LEN, payload);
+    memcpy(payload + len, payload, len);
+    expect_refusal(0, child_of(&first[0], &first[1]), 2 * len, "second costly event");
+    expect_refusal(1, child_of(&first[1], &first[0]), hub_frame(PHANTOM_TYPE_vertex_ordered, event, 33, payload), "cannot contain");
+    expect_refusal(2, child_of(&first[2], &first[0]), hub_frame(0x0101, event, 33, payload), "cannot contain");
+    expect_refusal(3, child_of(&first[3], &first[0]), hub_frame(PHANTOM_TYPE_mint_submitted, event, 33, payload), "");
+    assert_int_equal(sim_status(node).checked + node->invalid_reports, 0);
+}
+
+static void a_failed_check_is_evidence_and_is_paid_for_once(void **state)
+{
+    (void)state;
+    struct phantom_vertex bad = child_of(&first[0], &first[1]);
+    size_t len = add_transaction(add_transaction(0, 0, true), 1, false);
+    hub_vertex_message(hub, &bad, &hub->nodes[0]->key, payload, len, message);
+    struct phantom_vertex accomplice = child_of(&first[1], &bad), innocent = child_of(&first[1], &first[2]);
+    assert_int_equal(offer(1, &accomplice, 0), DSDN_OK);
+    assert_int_equal(offer(0, &bad, len), DSDN_E_SIGNATURE);
+    assert_int_equal(offer(0, &bad, len), DSDN_OK);
+    assert_int_equal(offer(1, &innocent, 0), DSDN_OK);
+    struct phantom_seat_status status = sim_status(node);
+    assert_true(node->invalid_reports == 1 && status.checked == 2 && status.vertices == 4 && status.waiting_vertices == 0);
+}
+
+static void a_forker_is_heard_only_through_other_seats(void **state)
+{
+    (void)state;
+    struct phantom_vertex forks[3];
+    for (uint32_t i = 0; i < 3; i++) {
+        forks[i] = child_of(&first[0], &first[i + 1]);
+        assert_int_equal(offer(0, &forks[i], 0), DSDN_OK);
+    }
+    assert_true(node->fork_reports == 1 && sim_status(node).vertices == 6 && sim_status(node).forkers);
+    struct phantom_vertex child = child_of(&first[1], &forks[2]);
+    assert_int_equal(offer(1, &child, 0), DSDN_OK);
+    sim_run(sim, 200);
+    assert_int_equal(sent_bytes[WANT_VERTEX], 41);
+    assert_int_equal(offer(0, &forks[2], 0), DSDN_OK);
+    assert_int_equal(sim_status(node).vertices, 8);
+}
+
+static void each_peer_has_its_own_bound_on_waiting_vertices(void **state)
+{
+    (void)state;
+    struct phantom_vertex unknown = {0};
+    for (uint32_t i = 0; i < 40; i++) {
+        dsdn_store32(unknown.id, i);
+        struct phantom_vertex v = child_of(&first[0], &unknown);
+        assert_int_equal(offer(0, &v, 0), DSDN_OK);
+    }
+    struct phantom_seat_status full = sim_status(node);
+    assert_in_range(full.waiting_bytes, 8192, 16384);
+    struct phantom_vertex v = child_of(&first[1], &unknown);
+    assert_int_equal(offer(1, &v, 0), DSDN_OK);
+    assert_int_equal(sim_status(node).waiting_vertices, full.waiting_vertices + 1);
+    phantom_seat_peer(node->seat, 0, false);
+    assert_int_equal(sim_status(node).waiting_vertices, 1);
+    sim_run(sim, 9000);
+    assert_int_equal(sim_status(node).waiting_bytes, 0);
+}
+
+static void requests_and_the_pool_are_bounded(void **state)
+{
+    (void)state;
+    memset(message, 0, message_len = 17);
+    message[0] = WANT_PAGE;
+    for (int i = 0; i < 3000; i++) assert_int_equal(receive(0), DSDN_OK);
+    assert_in_range(sent_bytes[WANT_PAGE + 1], 1u << 19, 1u << 20);
+
+    message[0] = EVENTS;
+    message_len = 9 + add_transaction(0, 0, false);
+    memcpy(message + 9, payload, message_len - 9);
+    assert_int_equal(receive(0), DSDN_E_SIGNATURE);
+    assert_int_equal(receive(0), DSDN_OK);
+    assert_int_equal(sim_status(node).checked, 1);
+
+    int rc = DSDN_OK;
+    for (uint32_t number = 0; !rc; number++) rc = hub_submit(node, number, 0);
+    assert_int_equal(rc, DSDN_E_AGAIN);
+    assert_in_range(sim_status(node).pool_bytes, 15000, 16384);
+}
+
+static int offer_signature(uint32_t signer, uint8_t hash_byte)
+{
+    struct phantom_members members;
+    uint8_t digest[32];
+    phantom_members_current(dsdn_engine_state(node->engine), &members);
+    memset(message, 0, message_len = 114);
+    message[0] = SIGNATURE;
+    message[17] = (uint8_t)phantom_members_find(&members, hub->nodes[0]->key.public_key);
+    message[18] = hash_byte;
+    dsdn_certificate_message(hub->genesis.hash, 0, 0, message + 18, digest);
+    dsdn_sign(&hub->nodes[signer]->key, digest, message + 50);
+    return receive(1);
+}
+
+static void two_signatures_for_one_sequence_are_evidence(void **state)
+{
+    (void)state;
+    assert_int_equal(offer_signature(0, 1), DSDN_OK);
+    assert_int_equal(offer_signature(0, 1), DSDN_OK);
+    assert_int_equal(offer_signature(1, 2), DSDN_E_SIGNATURE);
+    assert_int_equal(node->batch_reports, 0);
+    assert_int_equal(offer_signature(0, 2), DSDN_OK);
+    assert_int_equal(offer_signature(0, 3), DSDN_OK);
+    assert_int_equal(node->batch_reports, 1);
+}
+
+/* Lets the four seats make some batches, with or without the follower. */
+static void run_seats(bool followed)
+{
+    if (!followed) sim_kill(node);
+    for (uint32_t i = 0; i < 4; i++) sim_start(hub->nodes[i]);
+    assert_int_equal(hub_submit(hub->nodes[0], 0, 0), DSDN_OK);
+    while (!hub->nodes[0]->ordered || hub->log_len < 4) sim_tick(sim);
+    sim_run(sim, 300);
+    for (uint32_t i = 0; i < 4; i++) sim_kill(hub->nodes[i]);
+}
+
+static void a_batch_needs_its_certificate(void **state)
+{
+    (void)state;
+    run_seats(false);
+    node->options.batches_only = true;
+    sim_start(node);
+    phantom_seat_peer(node->seat, 0, true);
+    struct sim_entry entry = hub->log[0];
+    const size_t changed[] = {13 + 77, 13 + entry.batch.len - 1, 17 + entry.batch.len + entry.certificate.len - 1, 0};
+    for (size_t i = 0; i < 4; i++) {
+        memset(message, 0, message_len = 27);
+        message[0] = STATUS, message[17] = 1;
+        assert_int_equal(receive(0), DSDN_OK);
+        for (sent_bytes[WANT_BATCHES] = 0; !sent_bytes[WANT_BATCHES];) sim_tick(sim);
+        message[0] = BATCHES;
+        dsdn_store32(message + 9, (uint32_t)entry.batch.len);
+        memcpy(message + 13, entry.batch.bytes, entry.batch.len);
+        dsdn_store32(message + 13 + entry.batch.len, (uint32_t)entry.certificate.len);
+        memcpy(message + 17 + entry.batch.len, entry.certificate.bytes, entry.certificate.len);
+        message_len = 17 + entry.batch.len + entry.certificate.len;
+        message[changed[i]] ^= changed[i] != 0;
+        assert_int_equal(receive(0) == DSDN_OK, !changed[i]);
+        assert_int_equal(sim_status(node).applied, !changed[i]);
+    }
+}
+
+static void an_audit_notices_any_damage_to_the_store(void **state)
+{
+    (void)state;
+    run_seats(true);
+    uint64_t batches, all;
+    assert_int_equal(sim_audit(node, &all, &chain_error), DSDN_E_AGAIN);
+    assert_true(all >= 4);
+    uint8_t order[PHANTOM_STORE_KEY_LEN] = {[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_ORDER}, key[PHANTOM_STORE_KEY_LEN] = {0};
+    size_t len;
+    key[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_PAYLOAD;
+    for (; !sim_disk_get(&node->disk, key, &len); order[16]++) memcpy(key + 9, sim_disk_get(&node->disk, order, &len), 32);
+    order[16]--;
+    for (int part = 0; part < 3; part++) {
+        key[PHANTOM_STORE_AT_KIND] = part ? PHANTOM_STORE_HEADER : PHANTOM_STORE_PAYLOAD;
+        uint8_t *value = sim_disk_get(&node->disk, part == 2 ? order : key, &len);
+        for (size_t i = 0; i < len; i += 9) {
+            value[i] ^= 1;
+            assert_int_equal(sim_audit(node, &batches, &chain_error), DSDN_E_CHECKSUM);
+            value[i] ^= 1;
+        }
+    }
+}
+
+#define TEST(name, set_up) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(paths_prove_exactly_their_event),
+        TEST(no_byte_of_a_vertex_can_change, set_up_with_vertices),
+        TEST(wrong_parents_are_refused, set_up_with_vertices),
+        TEST(wrong_events_are_refused, set_up_with_vertices),
+        TEST(a_failed_check_is_evidence_and_is_paid_for_once, set_up_with_vertices),
+        TEST(a_forker_is_heard_only_through_other_seats, set_up_with_vertices),
+        TEST(each_peer_has_its_own_bound_on_waiting_vertices, set_up_with_vertices),
+        TEST(requests_and_the_pool_are_bounded, set_up_with_vertices),
+        TEST(two_signatures_for_one_sequence_are_evidence, set_up),
+        TEST(a_batch_needs_its_certificate, set_up),
+        TEST(an_audit_notices_any_damage_to_the_store, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
