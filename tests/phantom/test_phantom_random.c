@@ -59,7 +59,7 @@ static dsdn_outcome twin_judge(uint32_t shard, uint64_t now, const struct phanto
     for (uint32_t i = 0; i < tx->input_cnt; i++) {
         const struct coin *coin = find_coin(shard, &tx->inputs[i]);
         if (!coin) return DSDN_OUTCOME_CONFLICT;
-        if (coin->value != tx->inputs[i].value || memcmp(coin->lock, tx->inputs[i].lock, 32)) return PHANTOM_REFUSE(INPUT_DIFFERS);
+        if (coin->value != tx->inputs[i].value || memcmp(coin->lock, tx->inputs[i].lock, 32) != 0) return PHANTOM_REFUSE(INPUT_DIFFERS);
         immature |= coin->mature_at > now;
         left += coin->value;
     }
