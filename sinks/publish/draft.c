@@ -188,6 +188,26 @@ static const struct dsdn_field *field_named(const struct dsdn_event_desc *desc, 
     return f->name ? f : NULL;
 }
 
+/* Does this version add fields, of which the payload has none? */
+static bool is_written_before(const struct dsdn_event_desc *desc, uint8_t version, const json_t *payload)
+{
+    bool adds = false;
+    for (const struct dsdn_field *f = desc->fields(); f->name; f++) {
+        if (f->since != version) continue;
+        if (json_object_get(payload, f->name)) return false;
+        adds = true;
+    }
+    return adds;
+}
+
+/* The newest version in force, unless the payload was written for an earlier one.  So a file keeps working after an upgrade. */
+static uint8_t version_of(const struct dsdn_event_desc *desc, uint64_t protocol, const json_t *payload)
+{
+    uint8_t version = dsdn_event_newest(desc, protocol);
+    while (version > 1 && is_written_before(desc, version, payload)) version--;
+    return version;
+}
+
 /* The event as the strict reader wants it (log/json.h): with a version, and with zeros for signatures to come.  What is wrong
  * is left for that reader to name. */
 static void complete_event(struct dsdn_text *t, const struct dsdn_catalogue *c, uint64_t protocol, const json_t *event)
@@ -203,7 +223,7 @@ static void complete_event(struct dsdn_text *t, const struct dsdn_catalogue *c, 
     dsdn_text_open(t, '{');
     if (!json_object_get(event, "version")) {
         dsdn_text_key(t, "version");
-        dsdn_text_u64(t, dsdn_event_newest(desc, protocol));
+        dsdn_text_u64(t, version_of(desc, protocol, payload));
     }
     json_object_foreach((json_t *)event, name, value)
     {

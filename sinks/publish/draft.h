@@ -7,8 +7,9 @@
  *      "events": [{"type": "UpgradeScheduled", "version": 1, "payload": {...}}]}
  *
  * For whoever writes one, signatures that are not there yet may be left out, `approvals` may be a list of keys in hex, and
- * `version` may be missing: then it is the newest that the protocol version given to dsdn_draft_read enables.  Embedded
- * signatures cover author, nonce and payload (docs/formats/wire.md), so these stay as they are once somebody has signed. */
+ * `version` may be missing: then it is the newest that the protocol version given to dsdn_draft_read enables, or an
+ * earlier one if the payload has none of the fields that were added since.  Embedded signatures cover author, nonce and
+ * payload (docs/formats/wire.md), so these stay as they are once somebody has signed. */
 #ifndef DSDN_SINKS_PUBLISH_DRAFT_H
 #define DSDN_SINKS_PUBLISH_DRAFT_H
 

@@ -144,11 +144,34 @@ static void test_versions(void **state)
     dsdn_draft_free(&new);
 }
 
+/* A file that was written before the market still means what it meant. */
+static void test_payloads_of_earlier_versions(void **state)
+{
+    (void)state;
+    static const char *const added[] = {
+        "", ",\"pricing\":1,\"contract\":null,\"task_template\":0,\"model\":null,\"rows\":0,\"inner\":0,\"columns\":0", ",\"pricing\":1"};
+    const char *h = hex_of(&ada);
+    for (size_t i = 0; i < sizeof added / sizeof *added; i++) {
+        char text[2048];
+        struct dsdn_draft d = {.catalogue = &dsdn_catalogue};
+        snprintf(text, sizeof text,
+                 "{\"type\":\"WorkloadSubmitted\",\"payload\":{\"workload\":\"%s\",\"kind\":2,\"module\":\"%s\",\"input\":\"%s\",\"store\":\"%s\","
+                 "\"program\":\"%s\",\"input_hash\":\"%s\",\"state_root_before\":\"%s\",\"steps_max\":\"0\",\"cpu\":1,\"memory_mb\":64,"
+                 "\"disk_gb\":0,\"gpu\":0,\"deadline\":\"1\",\"max_fee\":{\"asset\":0,\"units\":\"1\"},\"replicas\":1,\"consensus\":0%s}}",
+                 h, h, h, h, h, h, h, added[i]);
+        int rc = dsdn_draft_read(&d, DSDN_PROTOCOL(5, 0, 0), text, strlen(text), &error);
+        assert_int_equal(rc, i < 2 ? DSDN_OK : DSDN_E_MALFORMED);
+        if (!rc) assert_int_equal(d.events[0].version, i + 1);
+        dsdn_draft_free(&d);
+    }
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(&error)) return 1;
     key_make(&ada, 'a'), key_make(&bert, 'b'), key_make(&cora, 'c');
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_approvals), cmocka_unit_test(test_named_signers),
-                                       cmocka_unit_test(test_refused), cmocka_unit_test(test_versions)};
+                                       cmocka_unit_test(test_refused), cmocka_unit_test(test_versions),
+                                       cmocka_unit_test(test_payloads_of_earlier_versions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
