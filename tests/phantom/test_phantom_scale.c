@@ -107,7 +107,7 @@ static struct chain_coin open_shards(void)
     struct chain_coin coin = chain_mine(hub, LINKED_RICH);
     record(hub);
     for (uint32_t i = 0; i < process_cnt; i++) {
-        linked_bond(hub, &coin, &(struct linked_node){.number = i, .key = processes[i].key});
+        seats_add_bond(hub, &coin, i + 1);
         if (i % 256 < 255 && i + 1 < process_cnt) continue;
         CHAIN_MUST((int)chain_anchor(hub));
         record(hub);
