@@ -7,13 +7,16 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 failed=0
-for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet; do
+phantom=()
+[ ! -x "$bin/dsdn-dag-node" ] || phantom=(dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer)
+for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
     "$bin/$program" --help >help || { echo "FAIL: $program --help"; failed=1; }
     {
         grep -oE -- '(^|[^a-z-])--[a-z][a-z-]*' help | sed 's/.*--/--/'
         grep -oE "^(usage:)? +$program [a-z]+" help | sed 's/.* //'
         # Where commands have options of their own, the one help text does not name them.
-        case $program in dsdn | dsdn-node | dsdn-replay | dsdn-coordinator | dsdn-validator) "$bin/$program" help --man | sed 's/.* /--/' ;; esac
+        case $program in dsdn | dsdn-node | dsdn-replay | dsdn-coordinator | dsdn-validator | dsdn-dag-node | dsdn-wallet | dsdn-signer)
+            "$bin/$program" help --man | sed 's/.* /--/' ;; esac
         echo "--help --version" | tr ' ' '\n'
     } | grep -vx -- --name | sort -u >said
     sed -n '/^\.Nm$/{n;s/^\.Cm \([a-z]*\).*/\1/p}' "$man/$program.1" >commands

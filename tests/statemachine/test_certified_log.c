@@ -26,7 +26,7 @@ static bool prepare_registered(struct dsdn_op *op, const struct dsdn_hash_key *k
 
 static dsdn_outcome reduce_registered(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version)
 {
-    struct neutral_ev_node_registered e;
+    struct neutral_ev_node_registered e = {0};
     assert_true(neutral_decode_node_registered(payload, payload + len, version, &e));
     if (e.zone) dsdn_quorum_replace(c->state, e.zone, e.node, 1);
     return neutral_catalogue.reducers[REGISTERED].apply(c, payload, len, version);
