@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { NODES = 4, FAN = 64, FEE = 4000, OUTPUT_FEE = 500, REQUEST_EVENTS = 256, TARGET_RATE = 3000, BUCKETS_MAX = 32, PATIENCE_MS = 120000 };
@@ -39,6 +40,7 @@ struct finality {
 
 static struct dsdn_error error;
 static struct phantom_client clients[NODES];
+static clockid_t clocks[NODES];
 static uint8_t network[32], secret[32] = {1}, lock[32];
 
 static void must(bool good)
@@ -65,8 +67,9 @@ static pid_t start_devnet(const char *dir)
     must(pid > 0 && read(output[0], url, sizeof url) > 0);
     for (int i = 0; i < NODES; i++) {
         (void)snprintf(name, sizeof name, "nodes/%d", i);
-        must(phantom_home_read_line(i ? phantom_home_path(dir, name, node) : dir, "url", url, sizeof url));
-        must(!phantom_client_open(&clients[i], url, &error));
+        const char *home = i ? phantom_home_path(dir, name, node) : dir;
+        must(phantom_home_read_line(home, "url", url, sizeof url) && !phantom_client_open(&clients[i], url, &error));
+        must(phantom_home_read_line(home, "pid", name, sizeof name) && clock_getcpuclockid((pid_t)strtol(name, NULL, 10), &clocks[i]) == 0);
     }
     must(!phantom_client_get(clients, "/status", &error) && dsdn_json_hex(json_object_get(clients->response.root, "network"), network, 32));
     return pid;
@@ -163,6 +166,17 @@ static struct finality read_finality(void)
     return f;
 }
 
+static double processor_seconds(void)
+{
+    double sum = 0;
+    for (int i = 0; i < NODES; i++) {
+        struct timespec t;
+        must(clock_gettime(clocks[i], &t) == 0);
+        sum += (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+    }
+    return sum;
+}
+
 static double percentile(const struct finality *before, const struct finality *after, uint64_t percent)
 {
     size_t i = 0, last = after->cnt - 1;
@@ -206,16 +220,20 @@ int main(int argc, char **argv)
     free(coins);
 
     struct finality before = read_finality();
+    double used = -processor_seconds();
     uint64_t start_ms = clock_ticks();
     offer(&payments, rate);
     uint64_t offered_ms = clock_ticks() - start_ms;
     await_transactions(applied + total);
     uint64_t done_ms = clock_ticks() - start_ms;
+    used += processor_seconds();
     struct finality after = read_finality();
     printf("%" PRIu64 " payments through %d processes: accepted at %.0f/s (target %d/s), all certified %.2f s after the last\n", total, NODES,
            1000.0 * (double)total / (double)offered_ms, TARGET_RATE, (double)(done_ms - offered_ms) / 1000);
     printf("from submission to certificate: P50 at most %g s, P95 at most %g s (target 2 s)\n", percentile(&before, &after, 50),
            percentile(&before, &after, 95));
+    printf("processor time of all nodes: %.0f us a payment (two cores have %.0f us at this rate)\n", 1e6 * used / (double)total,
+           2e6 / (double)rate);
 
     for (int i = 0; i < NODES; i++) phantom_client_close(&clients[i]);
     must(kill(devnet, SIGTERM) == 0 && waitpid(devnet, NULL, 0) == devnet);

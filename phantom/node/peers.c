@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { KIND_PACKET = 200, PACKET_MS = 8, WANTED_MS = 30000, REDIAL_FIRST_MS = 200, REDIAL_MAX_MS = 10000, DIAL_MS = 20000 };
+enum { KIND_PACKET = 200, PACKET_MS = 8, WANTED_MS = 30000 };
+enum { DUPLICATE_MS = 3000, REDIAL_FIRST_MS = 200, REDIAL_MAX_MS = 10000, DIAL_MS = 20000 };
 
 _Static_assert((size_t)PHANTOM_PACKET_MAX <= BULK_MAX, "a packet fits into one message of the peer layer");
 
@@ -174,10 +175,12 @@ static void on_down(void *self, struct swarm_peer *peer)
 static void on_ended(void *self, const struct swarm_end *end)
 {
     struct phantom_peers *p = self;
-    for (struct target *t = p->targets; end->outbound && !end->was_up && t < p->targets + PHANTOM_TARGETS_MAX; t++) {
-        if (!t->peers || !ip_equal(&t->dialled, &end->address)) continue;
+    for (struct target *t = p->targets; t < p->targets + PHANTOM_TARGETS_MAX; t++) {
+        /* Two processes with one key would take the link from each other faster than either can use it. */
+        if (end->reason == BYE_DUPLICATE && dsdn_equal32(t->key, end->key)) t->dial_ms = clock_ticks() + DUPLICATE_MS;
+        if (!t->peers || !end->outbound || end->was_up || !ip_equal(&t->dialled, &end->address)) continue;
         if (!t->has_key && end->reason == BYE_DUPLICATE) memcpy(t->key, end->key, 32);
-        note_failure(t, end->text);
+        if (end->reason != BYE_DUPLICATE) note_failure(t, end->text);
     }
 }
 
