@@ -1,0 +1,107 @@
+/* The wallet's parsers.  Input: a letter and a text.  a: address, r: payment request, p: policy, s: seed, w: watch file,
+ * t: a scanned transaction, anything else: a draft, which is also judged as a PayJoin original and proposal. */
+#include "tests/fuzz/fuzz.h"
+
+#include "log/typed.h"
+#include "phantom/wallet/payjoin.h"
+
+static struct phantom_keys keys;
+static struct phantom_book book;
+static struct dsdn_error error;
+
+/* A message must be safe to print, whatever the input was. */
+static bool refused(int rc)
+{
+    char shown[sizeof error.message];
+    memcpy(shown, error.message, sizeof shown);
+    CHECK(!rc || (shown[0] && dsdn_shown(shown, strlen(shown)) == strlen(shown) && !strcmp(shown, error.message)));
+    return rc;
+}
+
+static void fuzz_address(const char *text)
+{
+    struct phantom_address address, again;
+    char formatted[PHANTOM_ADDRESS_CAP];
+    if (refused(phantom_address_parse(&address, text, &error))) return;
+    phantom_address_format(&address, formatted);
+    CHECK(!phantom_address_parse(&again, formatted, NULL) && !memcmp(&address, &again, sizeof again));
+}
+
+static void fuzz_request(const char *text, size_t len)
+{
+    struct phantom_request request, again;
+    struct dsdn_text formatted;
+    if (refused(phantom_request_parse(&request, text, len, &error))) return;
+    dsdn_text_init(&formatted, PHANTOM_REQUEST_MAX, 0);
+    phantom_request_format(&request, &formatted);
+    CHECK_OK(phantom_request_parse(&again, formatted.bytes, formatted.len, &error), &error);
+    CHECK(again.amount == request.amount && !strcmp(again.endpoint, request.endpoint) &&
+          !memcmp(&again.address, &request.address, sizeof again.address));
+    dsdn_text_free(&formatted);
+}
+
+static void fuzz_policy(const char *text, size_t len)
+{
+    static struct phantom_policy policy, again;
+    if (refused(phantom_policy_parse(&policy, text, len, &error))) return;
+    CHECK_OK(phantom_policy_parse(&again, policy.text, strlen(policy.text), &error), &error);
+    CHECK(phantom_policy_locks(&again, policy.kind, policy.lock) && phantom_policy_witness_len(&policy) <= PHANTOM_WITNESS_MAX);
+}
+
+static void fuzz_draft(const char *text, size_t len)
+{
+    static struct phantom_draft draft, again;
+    static uint8_t payload[PHANTOM_TX_MAX];
+    int rc = phantom_draft_read(&draft, text, len, &error);
+    if (rc == DSDN_E_CHECKSUM) { /* a sender can compute the id and sign again; a fuzzer cannot */
+        draft.signature_cnt = 0;
+        rc = phantom_draft_check(&draft, &error);
+    }
+    if (refused(rc)) return;
+
+    struct dsdn_text written;
+    uint32_t payload_len;
+    dsdn_text_init(&written, PHANTOM_DRAFT_MAX, 2);
+    phantom_draft_write(&draft, &written);
+    CHECK_OK(phantom_draft_read(&again, written.bytes, written.len, &error), &error);
+    CHECK_OK(phantom_draft_combine(&again, &draft, &error), &error);
+    dsdn_text_clear(&written);
+    phantom_draft_show(&draft, &keys, &written);
+    for (size_t i = 0; i < written.len; i++) CHECK(written.bytes[i] == '\n' || (written.bytes[i] >= ' ' && written.bytes[i] <= '~'));
+    dsdn_text_free(&written);
+    if (!refused(phantom_draft_finish(&draft, payload, &payload_len, &error)) && draft.input_cnt)
+        CHECK(payload_len <= phantom_draft_len(&draft));
+
+    struct phantom_rates rates = {10, 10000};
+    struct phantom_request request = {.amount = 1};
+    phantom_book_silent_address(&book, draft.shard, &request.address);
+    refused(phantom_payjoin_examine(&draft, &request, &book, rates, &error));
+    refused(phantom_payjoin_accept(&again, &draft, &book, rates, &error));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (!book.keys) {
+        CHECK_OK(dsdn_sign_self_test(&error), &error);
+        CHECK_OK(phantom_keys_from_seed(&keys, (uint8_t[32]){1}, 0, &error), &error);
+        CHECK_OK(phantom_book_load(&book, &keys, NULL, &error), &error);
+    }
+    if (!size) return 0;
+    size_t len = size - 1;
+    char *text = fuzz_alloc(size);
+    memcpy(text, data + 1, len);
+    text[len] = 0;
+    struct phantom_keys watched;
+    uint8_t seed[32];
+    switch (data[0]) {
+    case 'a': fuzz_address(text); break;
+    case 'r': fuzz_request(text, len); break;
+    case 'p': fuzz_policy(text, len); break;
+    case 's': refused(phantom_seed_parse(seed, text, len, &error)); break;
+    case 'w': refused(phantom_keys_read_watch(&watched, text, len, &error)); break;
+    case 't': refused(phantom_book_scan(&book, PHANTOM_TYPE_utxo_tx_submitted, (struct dsdn_view){data + 1, len}, &error)); break;
+    default: fuzz_draft(text, len);
+    }
+    free(text);
+    return 0;
+}

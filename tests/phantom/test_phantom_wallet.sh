@@ -1,0 +1,190 @@
+#!/bin/bash
+# Scenario 6, on two shards: a MuSig2 payment by draft, a silent PayJoin that a restored wallet finds, the ways in which PayJoin fails,
+# the roles of a bond, and the dashboard.
+# usage: test_phantom_wallet.sh DIRECTORY with the programs
+# shellcheck source=tests/phantom/devnet.sh
+. "$(dirname "$0")/devnet.sh"
+
+wallet() { # NAME COMMAND ARGUMENT...
+    ends 0 dsdn-wallet "$2" --wallet "$1" --json "${@:3}"
+    expect_json "$*" out
+}
+online() { wallet "$@" --timeout "$patience"; }
+address() { dsdn-wallet address --wallet "$@"; }
+holds() { jq -e "$1" out >/dev/null || fail "not $1: $(head -c 900 out)"; }
+sign() { ends 0 dsdn-signer sign --wallet "$1" --yes --json "${@:2}"; }
+as_from_windows() { printf '\xef\xbb\xbf' && sed 's/$/\r/'; }
+last_batch() { echo $(($(shard_status "$1" sequence) - 1)); }
+
+receive() { # NAME ARGUMENT...: starts an endpoint, and puts its request into ./request
+    : >received
+    dsdn-wallet receive --wallet "$@" --listen 127.0.0.1:0 --json >received 2>receiver.log </dev/null &
+    receiver=$!
+    pids+=("$receiver")
+    wait_line received
+    text request received | as_from_windows >request
+}
+received() { # CONDITION
+    wait "$receiver" || fail "the receiver ended with status $?: $(<receiver.log)"
+    tail -1 received >out
+    holds "$1"
+}
+
+start_devnet --seats 1 --shards 2 --set maturity=5,unbonding_anchors=20
+export DSDN_PHANTOM_NODE=$url
+echo 'correct horse' >passphrase
+wallet alice init
+wallet bob init --seed-file bob.seed
+wallet carol init
+ends 0 dsdn-signer init --wallet one --seed-file one.seed
+ends 0 dsdn-signer init --wallet two --passphrase-file passphrase
+dsdn-signer export --wallet one | as_from_windows >watch.json
+wallet watcher init --watch watch.json
+refuses 2 'already holds keys' dsdn-wallet init --wallet bob --seed-file other.seed
+[ ! -e other.seed ] || fail "a seed without a wallet was left behind"
+
+await_committees
+succeeds dsdn-miner --node "$url" --address "$(address alice)" --count 4
+online alice balance --at-least 400
+
+# ---- mistakes are refused, and cost nothing
+to=$(address bob)
+refuses 1 'checksum' dsdn-wallet pay --wallet alice "${to}q" 1
+refuses 1 'comma' dsdn-wallet pay --wallet alice "$to" 1,5
+refuses 2 'not enough coins' dsdn-wallet pay --wallet alice "$to" 1000
+refuses 1 'not open' dsdn-wallet pay --wallet alice "$(address bob --shard 7)" 1
+refuses 1 'above --max-fee' dsdn-wallet pay --wallet alice "$to" 1 --max-fee 0.00001
+refuses 1 'watch-only' dsdn-wallet pay --wallet watcher "$to" 1
+echo '{"format":"phantom-draft-1"' >cut.json
+refuses 4 'cut.json' dsdn-wallet draft finish cut.json
+
+# ---- two signers finish a MuSig2 payment
+wallet watcher address --policy "musig($(dsdn-signer key --wallet one), $(dsdn-signer key --wallet two --index 7))"
+shared=$(text address out)
+online alice pay "$shared" 30
+online watcher draft create musig.json "$to" 12 --from "$shared"
+refuses 1 'use --yes' dsdn-signer sign --wallet one musig.json
+says "Pays       12 PC to $to" err
+sign one musig.json
+cp -a one backup
+as_from_windows <musig.json >again.json
+refuses 1 'is encrypted' dsdn-signer sign --wallet two --yes musig.json
+sign two musig.json --passphrase-file passphrase
+sign two again.json --passphrase-file passphrase
+refuses 6 'not every key' dsdn-wallet draft finish musig.json
+cp musig.json half.json
+sign one musig.json
+rm -r one && mv backup one
+refuses 2 'already used' dsdn-signer sign --wallet one --yes again.json
+wallet watcher draft reset again.json
+holds '.complete == false'
+wallet watcher draft combine half.json musig.json
+holds .complete
+before_musig=$(last_batch 0)
+online watcher draft finish half.json
+after_musig=$(last_batch 0)
+online watcher balance
+holds '.shared == "1799997600"'
+
+# ---- a payment to another shard, and there a silent payment by PayJoin, for which the sender first moves coins
+online alice pay "$(address bob --shard 1)" 3
+online bob balance --at-least 15
+holds '[.coins[] | [.shard, .value]] == [[0, "1200000000"], [1, "300000000"]]'
+receive bob 7 --silent --shard 1 --timeout "$patience"
+before_payjoin=$(last_batch 1)
+online alice pay @request
+says 'from shard 0 to shard 1' err
+holds '.payjoin and .shard == 1'
+payjoin=$(text id out) after_payjoin=$(last_batch 1)
+received ".payjoin and .id == \"$payjoin\" and .amount == \"700000000\""
+
+as_from_windows <bob.seed >typed.seed
+wallet restored restore --seed-file typed.seed
+online restored balance
+holds "[.coins[] | select(.shard == 1) | [.id, .chain, .value]] == [[\"$payjoin\", \"silent\", \"999998570\"]] and .spendable == \"2199998570\""
+online restored pay "$(address alice)" 20 # neither shard has enough
+says 'from shard 1 to shard 0' err
+
+# ---- PayJoin fails: the receiver has no coin; it hangs and the sender is killed; it is gone; the sender does not finish
+receive carol 1 --timeout "$patience"
+online alice pay @request
+says 'unavailable' err
+holds '.payjoin == false'
+received '.payjoin == false and .amount == "100000000"'
+
+receive carol 2 --timeout "$patience"
+kill -STOP "$receiver"
+dsdn-wallet pay --wallet alice @request --timeout "$patience" 2>/dev/null &
+sender=$!
+pids+=("$sender")
+await test -e alice/pending.json || fail "the sender has not recorded its payment"
+{ kill -9 "$sender" "$receiver" && wait "$sender" "$receiver"; } 2>/dev/null
+refuses 5 'no new one was made' dsdn-wallet pay --wallet alice @request --timeout "$patience"
+online carol balance
+holds '.spendable == "300000000"'
+online alice pay @request
+says 'Sending the original' err
+
+receive carol 4 --timeout 1
+endpoint=$(text request received)
+online alice draft create original.json @request
+post() { curl -s -m "$patience" --data-binary @original.json "${endpoint#*pj=}?v=$1" >out; }
+post 1 && holds '.errorCode == "original-psbt-rejected"'
+wallet alice draft sign original.json --yes
+post 2 && holds '.errorCode == "version-unsupported"'
+post 1 && holds '(.inputs | length) == 2 and .paths == null'
+received ".payjoin == false and .id == \"$(jq -r .id original.json)\""
+
+# ---- only the bond key unlocks a bond
+succeeds dsdn-dag-node init spare --genesis net/genesis.json
+seat=$(sed -n 's/^seat key *//p' log)
+online alice pay "$(address watcher)" 101
+refuses 1 '--address' dsdn-wallet bond --wallet watcher spare --draft bond.json
+online watcher bond spare --address "127.0.0.1:$(free_port)" --draft bond.json
+refuses 1 'bond role' dsdn-signer sign --wallet one --yes bond.json
+sign one bond.json --role bond --role wallet
+online watcher draft finish bond.json
+after_bond=$(last_batch 0)
+online watcher balance
+holds ".seats == [{seat: \"$seat\", bond: \"10000000000\", leaving: false}]"
+
+online watcher unbond "$seat" --draft unbond.json
+ends 0 dsdn-signer restore --wallet payout-only --seed-file one.seed --role payout
+refuses 1 "only the seat's bond key" dsdn-signer sign --wallet payout-only --yes --role payout unbond.json
+refuses 1 'does not hold the bond key' dsdn-signer sign --wallet payout-only --yes --role bond unbond.json
+refuses 6 'bond key has not signed' dsdn-wallet draft finish unbond.json
+sign one unbond.json --role bond
+online watcher draft finish unbond.json
+online watcher balance --at-least 100
+holds '.bonded == "0"'
+after_unbond=$(last_batch 0)
+check_json
+
+await reaches 0 certified $((after_unbond + 1)) && await reaches 1 certified $((after_payjoin + 1)) || fail "no certificates"
+verify_network
+
+# ---- the dashboard shows each of these at its anchor
+serve() { # SHARD
+    : >listening
+    dsdn-replay serve "net/shards/$1" --listen 127.0.0.1:0 >listening 2>err </dev/null &
+    pids+=("$!")
+    wait_line listening
+    url=$(text listening listening)
+}
+shows() { # BATCH QUERY CONDITION
+    fetch -f "$url/dashboard/$2&at=$1" >out || fail "the dashboard does not answer $2 at batch $1"
+    holds "$3"
+}
+payments='events?where=type==UtxoTxSubmitted'
+paid() { echo "any(.events[] | select(.outcome == \"OK\") | .payload; (.inputs | length) == $1 and any(.outputs[]; .value == \"$2\"))"; }
+seated="any(.state.tables.seat.list[]; .key == \"$seat\")"
+serve 0
+shows "$before_musig" "$payments" "$(paid 1 1200000000) | not"
+shows "$after_musig" "$payments" "$(paid 1 1200000000)"
+shows "$after_musig" 'rows?' "$seated | not"
+shows "$after_bond" 'rows?' "$seated"
+shows "$after_unbond" 'events?where=type==BondUnlocked' '.events[0].outcome == "OK"'
+serve 1
+shows "$before_payjoin" "$payments" "$(paid 2 999998570) | not"
+shows "$after_payjoin" "$payments" "$(paid 2 999998570)"
+exit "$failed"
