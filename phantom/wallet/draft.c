@@ -116,6 +116,9 @@ static int check_inputs(const struct phantom_draft *draft, struct dsdn_error *er
         if (i && compare_inputs(input - 1, input) >= 0) return INVALID("input %u is repeated or out of order", i);
         if (input->kind == PHANTOM_LOCK_PREDICATE && !shared)
             return INVALID("input %u is locked by a predicate that is not the draft's policy", i);
+        /* A signature for the policy would also spend it, although the signer is not shown it as its own. */
+        if (!shared && phantom_policy_has_key(&draft->policy, input->lock))
+            return INVALID("input %u is locked by a key of the policy, but not by the policy", i);
         uses_policy |= shared;
     }
     if (draft->policy.node_cnt && !uses_policy) return INVALID("its policy locks none of its inputs");

@@ -94,15 +94,6 @@ static int sign_policy_key(struct signing *s, const uint8_t key[32], struct dsdn
     return 0;
 }
 
-static bool names_key(const struct phantom_policy *policy, const uint8_t key[32])
-{
-    for (uint32_t i = 0; i < policy->node_cnt; i++)
-        if (policy->nodes[i].kind == PHANTOM_NODE_KEY && dsdn_equal32(policy->nodes[i].hash, key)) return true;
-    for (uint32_t i = 0; i < policy->member_cnt; i++)
-        if (dsdn_equal32(policy->members[i] + 1, key)) return true;
-    return false;
-}
-
 /* The maker of a draft does not know the paths of the other signers, so each searches its shared keys. */
 static int sign_policy(struct signing *s, struct dsdn_error *error)
 {
@@ -112,7 +103,7 @@ static int sign_policy(struct signing *s, struct dsdn_error *error)
     for (uint32_t i = 0; i < PHANTOM_SHARED_KEYS; i++) {
         own[own_cnt] = (struct phantom_path){.chain = PHANTOM_CHAIN_SHARED, .index = i};
         if (phantom_keys_point(s->signer->keys, &own[own_cnt], points[own_cnt]) &&
-            names_key(&s->draft->policy, points[own_cnt] + 1))
+            phantom_policy_has_key(&s->draft->policy, points[own_cnt] + 1))
             own_cnt++;
     }
     int rc = 0;

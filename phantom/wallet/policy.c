@@ -219,3 +219,12 @@ uint32_t phantom_policy_witness_len(const struct phantom_policy *policy)
     phantom_predicate_encode(&predicate, witness, &len, NULL);
     return len;
 }
+
+bool phantom_policy_has_key(const struct phantom_policy *policy, const uint8_t key[32])
+{
+    for (uint32_t i = 0; i < policy->node_cnt; i++)
+        if (policy->nodes[i].kind == PHANTOM_NODE_KEY && dsdn_equal32(policy->nodes[i].hash, key)) return true;
+    for (uint32_t i = 0; i < policy->member_cnt; i++)
+        if (dsdn_equal32(policy->members[i] + 1, key)) return true;
+    return false;
+}

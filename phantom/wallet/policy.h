@@ -42,6 +42,9 @@ void phantom_policy_predicate(const struct phantom_policy *policy, struct phanto
 /* phantom_policy_witness_len returns the length of a witness in which every leaf is used. */
 uint32_t phantom_policy_witness_len(const struct phantom_policy *policy);
 
+/* phantom_policy_has_key returns true for the key of a leaf, and for a member of a group. */
+bool phantom_policy_has_key(const struct phantom_policy *policy, const uint8_t key[32]);
+
 static inline bool phantom_policy_locks(const struct phantom_policy *policy, uint8_t kind, const uint8_t lock[32])
 {
     return policy->node_cnt && policy->kind == kind && dsdn_equal32(policy->lock, lock);

@@ -50,7 +50,7 @@ static struct phantom_silent_inputs inputs_of(json_t *vin, json_t *keys)
 {
     struct phantom_silent_inputs inputs = {0};
     for (size_t i = 0; i < json_array_size(vin); i++) {
-        uint8_t id[32], outpoint[36], key[33];
+        uint8_t id[32] = {0}, outpoint[36], key[33];
         unhex(GET(json_array_get(vin, i), "txid"), id);
         for (size_t j = 0; j < 32; j++) outpoint[j] = id[31 - j];
         dsdn_store32(outpoint + 32, (uint32_t)json_integer_value(GET(json_array_get(vin, i), "vout")));

@@ -283,6 +283,13 @@ static void test_a_signer_verifies_what_a_draft_claims(void **state)
 
     memcpy(draft.outputs[0].address.lock, thief.lock, 32);
     FAILS(try_sign(&alice, &draft, 1, &dsdn_io_system), DSDN_E_SIGNATURE, "does not pay the address");
+
+    struct phantom_policy policy;
+    OK(parse(&policy, "thresh(1,musig(%s,%s))", alice.key, bob.key));
+    draft = shared_payment(&policy, thief);
+    draft.inputs[draft.input_cnt++] = pair_payment().inputs[0]; /* the same group, without the predicate */
+    phantom_draft_sort(&draft);
+    FAILS(phantom_draft_check(&draft, &error), DSDN_E_MALFORMED, "not by the policy");
 }
 
 static void test_only_the_bond_role_bonds_and_unbonds(void **state)

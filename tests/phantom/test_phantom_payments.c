@@ -167,7 +167,7 @@ static void test_a_restored_wallet_finds_keys_beyond_the_gap(void **state)
 {
     (void)state;
     struct phantom_book restored;
-    struct phantom_coin coins[4];
+    struct phantom_coin coins[4] = {0};
     OK(phantom_book_load(&restored, &alice.keys, NULL, &error));
     for (int i = 0; i < 300; i++) assert_non_null(phantom_book_find(&restored, address_of(&alice, PHANTOM_CHAIN_RECEIVE).lock));
 
@@ -191,7 +191,7 @@ static void test_a_restored_wallet_finds_keys_beyond_the_gap(void **state)
 /* Finds Bob's one silent coin with a new book, keeps that book in a file, and spends the coin. */
 static void spend_silent_coin(uint64_t value)
 {
-    struct phantom_coin coins[4];
+    struct phantom_coin coins[4] = {0};
     scan_latest(&carol.book);
     assert_int_equal(coins_of(&carol.book, PHANTOM_CHAIN_SILENT, coins), 0);
     phantom_book_free(&bob.book);
