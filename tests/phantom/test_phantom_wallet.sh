@@ -18,7 +18,7 @@ last_batch() { echo $(($(shard_status "$1" sequence) - 1)); }
 
 receive() { # NAME ARGUMENT...: starts an endpoint, and puts its request into ./request
     : >received
-    dsdn-wallet receive --wallet "$@" --listen 127.0.0.1:0 --json >received 2>receiver.log </dev/null &
+    dsdn-wallet receive --wallet "$@" --listen "127.0.0.1:$(free_port)" --json >received 2>receiver.log </dev/null &
     receiver=$!
     pids+=("$receiver")
     wait_line received
