@@ -67,17 +67,32 @@ static uint32_t common_prefix(const struct jury *jury, uint32_t lane)
     return prefix;
 }
 
+/* Element cnt / 2 in sorted order.  The values lie close together, so bisecting their range is faster than sorting. */
+static uint32_t middle_of(const uint32_t *values, uint32_t cnt)
+{
+    uint32_t low = UINT32_MAX, high = 0;
+    for (uint32_t i = 0; i < cnt; i++) {
+        low = values[i] < low ? values[i] : low;
+        high = values[i] > high ? values[i] : high;
+    }
+    while (low < high) {
+        uint32_t guess = low + (high - low) / 2, not_above = 0;
+        for (uint32_t i = 0; i < cnt; i++) not_above += values[i] <= guess;
+        if (not_above > cnt / 2) high = guess;
+        else low = guess + 1;
+    }
+    return low;
+}
+
 /* `cursors` are places in the judges' chains.  They only advance, because a lane is visited in order. */
 static uint32_t median(const struct jury *jury, uint32_t *cursors, uint32_t lane, uint32_t position)
 {
-    uint32_t sorted[PHANTOM_DAG_SEATS_MAX] = {0};
+    uint32_t generations[PHANTOM_DAG_SEATS_MAX];
     for (uint32_t j = 0; j < jury->cnt; j++) {
         while (!descends_from(jury->chains[cursors[j]], lane, position)) cursors[j]++;
-        uint32_t generation = jury->chains[cursors[j]]->generation, at = j;
-        for (; at && sorted[at - 1] > generation; at--) sorted[at] = sorted[at - 1];
-        sorted[at] = generation;
+        generations[j] = jury->chains[cursors[j]]->generation;
     }
-    return sorted[jury->cnt / 2];
+    return middle_of(generations, jury->cnt);
 }
 
 static bool receive_lane(struct phantom_dag *dag, const struct jury *jury, uint32_t index, uint32_t prefix, uint32_t *cnt)

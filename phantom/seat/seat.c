@@ -222,8 +222,8 @@ static int dispatch(struct phantom_seat *seat, uint32_t peer, const uint8_t *mes
         [MESSAGE_EVENTS] = {"EVENTS", phantom_on_events, 8, 8 + PHANTOM_VERTEX_PAYLOAD_MAX},
     };
     if (peer >= PHANTOM_PEERS_MAX || !seat->peers[peer].up) return dsdn_fail(error, DSDN_E_USAGE, "peer %u is not up", peer);
-    if (!len || !message[0] || message[0] >= MESSAGE_TYPE_END) return dsdn_fail(error, DSDN_E_MALFORMED, "a message has no known type");
-    uint8_t type = message[0];
+    uint8_t type = len && message[0] < MESSAGE_TYPE_END ? message[0] : 0;
+    if (!types[type].handle) return dsdn_fail(error, DSDN_E_MALFORMED, "a message has no known type");
     if (len - 1 < types[type].least || len - 1 > types[type].most)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a %s message cannot have %zu bytes", types[type].name, len);
     return types[type].handle(seat, peer, (struct dsdn_view){message + 1, len - 1}, error);

@@ -362,18 +362,22 @@ static void a_shard_without_certificates_waits_and_recovers(void **state)
     RUN_UNTIL(caught_up(4, 80));
 }
 
+/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): a sanitizer has a heap of its own. */
+size_t __sanitizer_get_current_allocated_bytes(void) __attribute__((weak));
+
 static size_t heap_during(uint64_t batches)
 {
     size_t most = 0;
     for (uint64_t i = 0; i < batches; i++) {
         run_with_load(1);
-        size_t used = mallinfo2().uordblks + mallinfo2().hblkhd;
+        size_t used = __sanitizer_get_current_allocated_bytes ? __sanitizer_get_current_allocated_bytes()
+                                                              : mallinfo2().uordblks + mallinfo2().hblkhd;
         if (used > most) most = used;
     }
     return most;
 }
 
-/* The heap holds the seats, their engines and the messages in flight.  The sanitizers have a heap of their own, and report 0. */
+/* The heap holds the seats, their engines and the messages in flight. */
 static void expect_flat_memory(uint64_t epoch_anchors)
 {
     profile.epoch_anchors = epoch_anchors;
@@ -382,7 +386,7 @@ static void expect_flat_memory(uint64_t epoch_anchors)
     heap_during(200);
     size_t late = heap_during(100);
     print_message("heap in anchors 1 to 100: %zu bytes; in anchors 301 to 400: %zu bytes\n", early, late);
-    assert_true(late <= early + 32768);
+    assert_in_range(late, 1, early + 32768);
 }
 
 static void memory_does_not_grow_over_20_epochs(void **state)

@@ -197,7 +197,7 @@ static void fund_users(const struct chain_coin *rich)
 /* Returns the transactions that all shards together order in the time of one anchor. */
 static double run_load(void)
 {
-    struct phantom_row_ledger before[SIM_SHARDS_MAX];
+    struct phantom_row_ledger before[SIM_SHARDS_MAX] = {0};
     for (uint32_t shard = 0; shard < plan.shards; shard++) before[shard] = *phantom_ledger(state_of(shard));
     for (uint64_t end = sim->now_ms + plan.load_ms; sim->now_ms < end; run_duties())
         for (uint32_t shard = 0; shard < plan.shards; shard++) outputs_of(shard, &user, pay);
