@@ -78,6 +78,23 @@ static void malformed_submissions_cost_nothing(void **unused)
     assert_int_equal(chain_balance(&chain, BOB), balance);
 }
 
+/* The object stays if its chunk is deleted, or if it is declared again with other chunks. */
+static void either_factor_can_go_without_its_object(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    gives(OK, product_submit(&product, key));
+    for (int i = 0; i < 4; i++) {
+        struct dsdn_row_chunk *chunk = dsdn_chunk_edit(s, dsdn_chunk_find(s, i % 2 ? task()->b_chunk : task()->a_chunk));
+        const struct dsdn_row_chunk before = *chunk;
+        assert_false(dsdn_work_inputs_gone(s, work()));
+        if (i < 2) chunk->deleted = 1;
+        if (i >= 2) chunk->life++;
+        assert_true(dsdn_work_inputs_gone(s, work()));
+        *chunk = before;
+    }
+}
+
 /* This is how a factor with a false root ends: no worker can fetch it. */
 static void a_product_that_no_worker_computes_is_refunded(void **unused)
 {
@@ -329,6 +346,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(malformed_submissions_cost_nothing),
+        TEST(either_factor_can_go_without_its_object),
         TEST(a_product_that_no_worker_computes_is_refunded),
         TEST(a_right_result_cannot_be_refuted),
         TEST(extreme_entries_are_exact),

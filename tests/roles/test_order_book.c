@@ -2,6 +2,7 @@
 #include "tests/support/rent_util.h"
 
 #include "roles/book/book.h"
+#include "roles/book/effects.h"
 
 enum { WINDOW_MS = 900000, HOUR_MS = 4 * WINDOW_MS, NODE_1 = NODE_0 + 1, NODE_2 = NODE_0 + 2 };
 
@@ -235,6 +236,35 @@ static void a_seller_whose_certificate_has_expired_earns_nothing(void **unused)
     assert_int_equal(contract_at(NODE_0)->state, DSDN_CONTRACT_BREACHED);
 }
 
+/* What a workload does to its contract when the node lets the time for it pass. */
+static void miss(void)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_context c = {.state = s, .time_ms = chain.time_ms, .version = dsdn_head(s)->version};
+    dsdn_contract_missed(&c, contract_at(NODE_0)->contract);
+    dsdn_state_settle(s);
+}
+
+/* Each window has another order of a heartbeat (h) and missed workloads (m). */
+static void a_window_is_good_with_a_heartbeat_and_no_miss_in_any_order(void **unused)
+{
+    (void)unused;
+    static const char *const stories[] = {"h", "m", "h", "hm", "mh", "", "h", "mm", "hmm", "mhm", "mmh", "h"};
+    uint32_t failed = 0;
+    gives(OK, offer(NODE_0, 1, 720, TOKEN));
+    gives(OK, order(BOB, terms(1, 720, TOKEN)));
+    for (size_t i = 0; i < sizeof stories / sizeof *stories; i++) {
+        for (const char *step = stories[i]; *step; step++) {
+            if (*step == 'h') gives(OK, beat());
+            if (*step == 'm') miss();
+            assert_int_equal(dsdn_contract_standing(contract_at(NODE_0), chain.time_ms).failed, failed); /* the window is not over */
+        }
+        windows(1, false);
+        failed += strcmp(stories[i], "h") != 0;
+        assert_int_equal(dsdn_contract_standing(contract_at(NODE_0), chain.time_ms).failed, failed);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -248,6 +278,7 @@ int main(void)
         TEST(two_failures_keep_the_holdback),
         TEST(the_third_breaches_and_what_is_not_collected_returns),
         TEST(a_window_can_always_get_its_heartbeat),
+        TEST(a_window_is_good_with_a_heartbeat_and_no_miss_in_any_order),
         TEST(a_seller_whose_certificate_has_expired_earns_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,7 +123,9 @@ static void golden_scores(void **unused)
     struct dsdn_row_device *a = dsdn_device_edit(state(), dsdn_device_insert(state(), key_bytes(&chain, NODE_0 + 2)));
     a->duration_ms = 4000;
     assert_int_equal(score(NODE_0 + 2, 4), 1900 * ONE);
-    a->passed_until_ms = UINT64_MAX;
+    a->passed_until_ms = chain.time_ms; /* a benchmark counts until just before that time */
+    assert_int_equal(score(NODE_0 + 2, 4), 1900 * ONE);
+    a->passed_until_ms++;
     assert_int_equal(score(NODE_0 + 2, 4), 2150 * ONE);
     chain_close(&chain);
 }

@@ -2,6 +2,7 @@
  * request is answered.  Client and servers are the real ones; frames go from one to the other in memory. */
 #include "tests/support/placement_world.h"
 
+#include "roles/blocklist/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
@@ -427,6 +428,41 @@ static void every_rule(void **unused)
     for (int again = 0; again < 2; again++) /* the second time the first chunks are remembered */
         for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) one_rule(&rules[i]);
     gateway_close();
+}
+
+static int status_of_name(const uint8_t name[32])
+{
+    struct dsdn_gateway_ask ask = {.head = true};
+    memcpy(ask.name, name, 32);
+    struct dsdn_get *get = dsdn_gateway_get(gateway, &ask, now);
+    int status = answer_of(get)->status;
+    dsdn_get_free(get);
+    return status;
+}
+
+/* An uploader chooses the root, so it need not be the hash of the first chunk.  The last name is that of no file. */
+static void a_block_of_one_name_hides_the_file_under_all(void **unused)
+{
+    (void)unused;
+    static const uint8_t object[32] = {PAGE + 2, 9}, root[32] = {77}, unknown[32] = {78};
+    const uint8_t *names[] = {object, root, files[PAGE].hash, unknown};
+    uint8_t entry[32];
+    memcpy(dsdn_object_edit_indexed(&state, dsdn_object_find(&state, object))->root, root, 32);
+    gateway_open(0, 0);
+    for (int i = 0; i < 4; i++)
+        for (uint8_t simulated = 0; simulated < 2; simulated++) {
+            dsdn_block_entry_of_hash(names[i], entry);
+            assert_int_equal(dsdn_table_reserve(&state.tables[dsdn_TABLE_block], 1, NULL), 0);
+            dsdn_block_edit(&state, dsdn_block_insert(&state, entry))->simulated = simulated;
+            dsdn_state_settle(&state);
+            assert_int_equal(status_of_name(object), i < 3 && !simulated ? 451 : 200);
+            assert_int_equal(status_of_name(names[i]) == 451, !simulated);
+            assert_int_equal(status_of_name(files[SMALL].hash), 200);
+            dsdn_block_erase(&state, dsdn_block_find(&state, entry));
+        }
+    gateway_close();
+    memcpy(dsdn_object_edit_indexed(&state, dsdn_object_find(&state, object))->root, files[PAGE].hash, 32);
+    dsdn_state_settle(&state);
 }
 
 static void head_reads_the_first_chunk_alone(void **unused)
@@ -956,6 +992,7 @@ static int setup(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_rule),
+                                       cmocka_unit_test(a_block_of_one_name_hides_the_file_under_all),
                                        cmocka_unit_test(head_reads_the_first_chunk_alone),
                                        cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
                                        cmocka_unit_test(range_boundaries),
