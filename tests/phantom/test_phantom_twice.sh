@@ -11,7 +11,7 @@ start_node() { # DIR OPTION...
     await test -s "$1/url" || fail "$1 does not start: $(<"$1/log")"
 }
 
-start_devnet --seats 4 --set claim_anchors=150
+start_devnet --seats 4 --set claim_anchors=250
 await_committees
 get /status "$(<net/nodes/3/url)" || fail "the fourth node does not answer"
 offender=$(text seat_key got)
@@ -29,19 +29,18 @@ kill "${pids[@]: -2}"
 [ "$(rows 0 seat "map(select(.bond == \"$bond\")) | length")" = 3 ] || fail "another seat lost its bond: $(<got)"
 
 slash='map(select(.kind == 2))'
-all_claimed() { is_running && [ "$(rows 0 payout "$slash | .[0].unclaimed | tonumber")" -lt 3 ]; }
+all_claimed() { is_running && [ "$(rows 0 payout "$slash | .[0].unclaimed")" = 0 ]; }
 await all_claimed || fail "the seats have not claimed: $(<got)"
-read -r cnt leaves share expires < <(rows 0 payout "$slash | \"\(length) \(.[0].leaves) \(.[0].share) \(.[0].expires)\"")
-[ "$cnt $leaves $share" = "1 3 $((bond / 3))" ] || fail "the payout is wrong: $(<got)"
-
-rows 0 seat ".[] | select(.key != \"$offender\") | .payout_key" | sort >payees
+read -r number draw share expires < <(rows 0 payout "$slash | .[0] | [.number, .epoch, .share, .expires] | @tsv")
+rows 0 ticket ".[] | select(.epoch == \"$draw\" and .seat != \"$offender\") | .payout_key" | sort >payees
+[ -s payees ] && [ "$share" = $((bond / $(wc -l <payees))) ] || fail "the share is $share, for these seats: $(<payees)"
 rows 0 output ".[] | select(.value == \"$share\") | .lock" | sort >paid
 cmp -s payees paid || fail "the other seats were not paid once each: $(<paid)"
 
 # Another leaf with the index of a claimed one is refused as a second claim, and later as a late one.
-number=$(rows 0 payout "$slash | .[0].number")
 claim() { # OUTCOME
-    fetch -d "{\"type\":\"PayoutClaimed\",\"version\":1,\"payload\":{\"payout\":\"$number\",\"index\":0,\"lock\":\"$offender\",\"value\":\"$share\",\"path\":[]}}" \
+    curl -s --noproxy "*" -H "Content-Type: application/json" \
+        -d "{\"type\":\"PayoutClaimed\",\"version\":1,\"payload\":{\"payout\":\"$number\",\"index\":0,\"lock\":\"$offender\",\"value\":\"$share\",\"path\":[]}}" \
         "$url/shards/0/events?wait=30" >got
     says "\"outcome\":\"$1\"" got
 }
