@@ -272,12 +272,25 @@ static void test_fees_of_a_shard_reach_its_seats_and_the_attestors(void **state)
     assert_true(all_pay() - before >= PHANTOM_COIN * 8 / 10);
     run(60);
     assert_in_range(all_pay() - before, PHANTOM_COIN - 10000, PHANTOM_COIN + 100000);
+}
 
-    const struct phantom_row_payout *payout = phantom_payout(hub->s, phantom_seating(hub->s)->payouts);
-    for (uint32_t n = 1; n <= SEATS && payout->kind == 1; n++) {
-        const struct phantom_row_ticket *ticket = phantom_ticket(hub->s, payout->epoch, net->nodes[n].key.public_key);
-        assert_true(ticket->weight == ticket->attestations || (ticket->weight >= 80 * ticket->attestations && ticket->weight <= 120 * ticket->attestations));
+static void test_attestations_weigh_80_to_120_by_those_of_the_previous_draw(void **state)
+{
+    (void)state;
+    uint32_t weighted = 0;
+    for (uint64_t draw = phantom_epoch(hub->s) - 3; draw > 1; draw--) {
+        uint64_t previous[SEATS + 1], most = 0;
+        for (uint32_t n = 1; n <= SEATS; n++) {
+            previous[n] = phantom_ticket(hub->s, draw - 1, net->nodes[n].key.public_key)->attestations;
+            if (previous[n] > most) most = previous[n];
+        }
+        for (uint32_t n = 1; n <= SEATS && most; n++) {
+            const struct phantom_row_ticket *ticket = phantom_ticket(hub->s, draw, net->nodes[n].key.public_key);
+            assert_int_equal(ticket->weight, ticket->attestations * (80 + 40 * previous[n] / most));
+            weighted += ticket->weight > 0;
+        }
     }
+    assert_true(weighted >= 2 * ATTESTORS);
 }
 
 static void test_a_heartbeat_is_repeated_until_it_counts(void **state)
@@ -335,6 +348,7 @@ int main(void)
         cmocka_unit_test(test_a_session_goes_on_without_a_lost_signer_who_then_signs_alone),
         cmocka_unit_test(test_no_nonce_signs_twice_and_none_survives_a_restart),
         cmocka_unit_test(test_fees_of_a_shard_reach_its_seats_and_the_attestors),
+        cmocka_unit_test(test_attestations_weigh_80_to_120_by_those_of_the_previous_draw),
         cmocka_unit_test(test_a_heartbeat_is_repeated_until_it_counts),
         cmocka_unit_test(test_evidence_is_posted_until_the_hub_has_it),
     };

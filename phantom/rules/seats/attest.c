@@ -30,6 +30,7 @@ uint32_t phantom_attestors(const struct dsdn_state *hub, const struct phantom_ro
     uint8_t ranks[PHANTOM_ATTESTORS_MAX][32];
     uint32_t cnt = 0;
     struct dsdn_walk walk;
+    if (!wanted) return 0;
     phantom_tickets_begin(&walk, hub, link->draw);
     for (const struct phantom_row_ticket *t; (t = phantom_tickets_next(&walk));) {
         uint8_t text[33], rank[32];

@@ -83,7 +83,7 @@ static uint64_t close_entries(struct dsdn_state *s, uint64_t epoch)
 /* Returns the number of shards that have a committee. */
 static uint32_t survey(const struct dsdn_state *s, struct lot lots[PHANTOM_SHARDS_MAX])
 {
-    uint32_t backlog[PHANTOM_SHARDS_MAX] = {0}, known = 0;
+    uint32_t backlog[PHANTOM_SHARDS_MAX] = {0}, known = PHANTOM_HUB + 1;
     PHANTOM_EACH_ROW(s, shard_committee, row) {
         const struct phantom_row_shard_committee *committee = phantom_shard_committee_at(s, row);
         uint32_t shard = committee->shard[0];
@@ -101,7 +101,7 @@ static void size_lots(const struct phantom_row_profile *p, uint64_t eligible, st
 {
     uint64_t drawn = 0;
     for (uint32_t i = 1; i < shard_cnt; i++) drawn += !lots[i].lags;
-    uint64_t size = phantom_min(p->seats, p->seats * eligible / (p->hub_seats + p->seats * drawn));
+    uint64_t places = p->hub_seats + p->seats * drawn, size = eligible >= places ? p->seats : p->seats * eligible / places;
     if (size < phantom_min(p->seats_least, p->seats)) size = 0;
     for (uint32_t i = 0; i < shard_cnt; i++) {
         lots[i].room = lots[i].lags ? 0 : (uint32_t)size;
