@@ -179,6 +179,7 @@ static void genesis_people(struct wild *w, struct dsdn_ev_genesis_declared *g)
         record[32] = one_in(w, 12);
         dsdn_store64(record + 33, one_in(w, 8) ? 0 : 4999 + below(w, 3) * 1000);
         if (large && !one_in(w, 16)) dsdn_store64(record + 33, w->unit * (validator_number(i) == w->absent ? 1 : 2 + below(w, 3)));
+        if (w->theme == WILD_AUCTIONS && w->seed % 2) dsdn_store64(record + 33, w->unit); /* so that votes can tie */
         at = dsdn_varint_put(record + 41, 1);
         *at++ = (uint8_t)('a' + i);
         append(&g->validators, record, (uint32_t)(at - record));

@@ -77,7 +77,7 @@ static struct dsdn_matrices product(struct wild *w, bool wrong, uint8_t root[32]
 void fill_product(struct wild *w, struct dsdn_ev_execution_committed *e)
 {
     uint8_t *root = room(w, 32);
-    struct dsdn_matrix_sides sides = product(w, one_in(w, 2), root).sides;
+    struct dsdn_matrix_sides sides = product(w, is_careless(w) || one_in(w, 2), root).sides;
     e->output_hash = root;
     e->output_bytes = 4 * sides.m * sides.n + one_in(w, 16);
 }

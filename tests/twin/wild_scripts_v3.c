@@ -649,7 +649,8 @@ static const struct phase subsidy[] = {NODES_READY, STORED(22), THEN(scene_prove
 
 /* Protocol 5.0.0. */
 static const struct phase market[] = {NODES_READY,           THEN(scene_object, 1), ALSO(scene_factor, 4), ALSO(scene_offer, 12),
-                                      ALSO(scene_endow, 0), THEN(scene_refill, 2), THEN(scene_prove, 4),  {0}};
+                                      ALSO(scene_endow, 0),  THEN(scene_refill, 2), THEN(scene_prove, 4),  ALSO(scene_rent, 3),
+                                      ALSO(scene_object, 1), ALSO(scene_factor, 4), THEN(scene_refill, 2), THEN(scene_prove, 8), {0}};
 
 /* The other themes have the script of the earlier versions. */
 const struct phase *const wild_scripts_v3[WILD_THEMES] = {

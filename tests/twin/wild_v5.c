@@ -6,6 +6,11 @@ bool at_5(struct wild *w)
     return head_number(w, "version") >= DSDN_PROTOCOL(5, 0, 0);
 }
 
+bool is_careless(const struct wild *w)
+{
+    return w->theme == WILD_MATRIX && w->seed % 2;
+}
+
 void wild_plan_v5(struct wild *w)
 {
     static const enum wild_theme themes[] = {WILD_AUCTIONS, WILD_BOOK,      WILD_MATRIX,  WILD_SCORES,
@@ -61,7 +66,9 @@ uint32_t wild_genesis_v5(struct wild *w, struct wild_setting *settings, uint32_t
         {true, {"claim_ms", 60000}},
         {true, {"challenge_ms", one_in(w, 3) ? 1000 : 6000}},
         {true, {"challenge_max_ms", 8000}},
-        {true, {"answer_ms", 5000}},
+        {true, {"answer_ms", is_careless(w) ? 40000 : 5000}},
+        {is_careless(w), {"fault_window_ms", 1000000}},
+        {w->theme == WILD_AUCTIONS && w->seed % 2, {"validator_epoch_ms", 86400000}}, /* powers stay equal */
         {true, {"affinity_transfer_min", 1000}},
         {w->theme == WILD_MATRIX, {"stake_min_reguler", 1000}},
         {w->theme == WILD_MATRIX, {"slash_cooldown_ms", 1}},
@@ -126,7 +133,7 @@ static const struct habit {
     HABIT(workload_failed, WORK, 8, "workload"),
     HABIT(workload_failed, SCORES, 1, "workload"),
     HABIT(workload_cancelled, WORK, 16, "workload"),
-    HABIT(delete_requested, AUCTIONS | MATRIX, 60, "auction"),
+    HABIT(delete_requested, AUCTIONS | MATRIX, 30, "auction"),
     HABIT(offer_posted, BOOK, 2, "head"),
     HABIT(order_posted, BOOK, 2, "head"),
     HABIT(quote_cancelled, BOOK, 8, "quote"),
@@ -202,7 +209,12 @@ static bool scene_due_claim(struct wild *w, struct draft *d, uint32_t i)
 void wild_trade(struct wild *w)
 {
     founders_tune(w);
-    for (size_t i = 0; i < sizeof habits / sizeof *habits; i++) follow_habit(w, &habits[i]);
+    for (size_t i = 0; i < sizeof habits / sizeof *habits; i++) {
+        uint64_t times = 1;
+        if (is_careless(w) && habits[i].make == make_result_held) times = one_in(w, 8);
+        if (is_careless(w) && habits[i].make == make_entry_refuted) times = one_in(w, 12) ? 24 : 0;
+        while (times--) follow_habit(w, &habits[i]);
+    }
     play_each(w, "seller", scene_beat, 90);
     play_each(w, "workload", scene_hire_planned, 90);
     play_each(w, "workload", scene_commit, 60);

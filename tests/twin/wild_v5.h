@@ -9,6 +9,8 @@
 /* ---- the course of a log (wild_v5.c) ---- */
 
 bool at_5(struct wild *w);
+/* In these logs every product is wrong, and keepers and refuters seldom look, so that one node has several open results. */
+bool is_careless(const struct wild *w);
 void wild_plan_v5(struct wild *w);
 /* wild_genesis_v5 adapts and extends the parameters of a genesis, and returns their new number. */
 uint32_t wild_genesis_v5(struct wild *w, struct wild_setting *settings, uint32_t cnt);
