@@ -19,7 +19,7 @@ static int enrol(const struct phantom_funder *f, const char *dir, struct phantom
     if (!rc) rc = phantom_home_key(dir, "bond.key", true, &keys.bond, error);
     if (!rc) rc = phantom_home_key(dir, "payout.key", true, &keys.payout, error);
     if (!rc) rc = phantom_home_key(dir, "operator.key", true, &keys.operator, error);
-    if (!rc && !phantom_home_read_line(dir, "peer", e->address, sizeof e->address))
+    if (!rc && !phantom_home_read_line(dir, "address", e->address, sizeof e->address))
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the node in %.200s has not started", dir);
     if (!rc) {
         memcpy(e->seat, keys.node.seat.public_key, 32);

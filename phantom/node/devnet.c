@@ -156,16 +156,16 @@ static int spawn(struct devnet *d, uint32_t node, struct dsdn_error *error)
     const struct phantom_node_options *o = d->options;
     char buffer[PATH_MAX], path[PATH_MAX], witness[16], every[24], peers[NODES_MAX * IP_TEXT_CAP] = "";
     const char *dir = node_dir(d, node, buffer);
-    const char *argv[24] = {"dsdn-dag-node", "run", dir, "--http", node ? "127.0.0.1:0" : o->http, "--peers", "127.0.0.1:0", "--keep-vertices",
+    const char *argv[24] = {"dsdn-dag-node", "run", dir, "--http", node ? "127.0.0.1:0" : o->http, "--peers", "127.0.0.1:0",
                             "--witness-ms", witness, "--checkpoint-every", every, "--log-format", o->lines.json ? "json" : "text"};
     size_t cnt = 0;
     while (argv[cnt]) cnt++;
     (void)snprintf(witness, sizeof witness, "%u", o->witness_ms ? o->witness_ms : WITNESS_MS);
     (void)snprintf(every, sizeof every, "%" PRIu64, o->checkpoint_every);
     if (o->lines.most != DSDN_INFO) argv[cnt++] = o->lines.most == DSDN_DEBUG ? "--verbose" : "--quiet";
+    argv[cnt++] = node ? "--light" : "--keep-vertices";
     if (node) {
         list_peers(d, node, peers, sizeof peers);
-        argv[cnt++] = "--light";
         argv[cnt++] = "--join";
         argv[cnt++] = peers;
     }
@@ -249,7 +249,7 @@ static int seat_nodes(struct devnet *d, struct dsdn_error *error)
     char dir[PATH_MAX];
     int rc = phantom_client_open(&client, d->url, error);
     client.stopped = &disturbed;
-    if (d->bonds) dsdn_line(&d->options->lines, DSDN_INFO, "devnet", "bonding %u seats; they take over after a few epochs", d->node_cnt);
+    if (d->bonds) dsdn_line(&d->options->lines, DSDN_INFO, "devnet", "waiting until %u seats have bonds and committees", d->node_cnt);
     for (uint32_t i = 0; !rc && d->bonds && i < d->node_cnt; i++) rc = phantom_funder_bond(&funder, node_dir(d, i, dir), error);
     while (!rc && !(rc = phantom_client_get(&client, "/status", error)) && !is_complete(d, client.response.root)) clock_sleep(STATUS_MS);
     phantom_client_close(&client);

@@ -217,7 +217,8 @@ static int open_peers(struct phantom_node *n, const char *listen, struct dsdn_er
     struct ip_port at = phantom_peers_listening(n->peers);
     ip_format(&at, text);
     if (o->address || ip_scope(&at) != IP_INVALID) (void)snprintf(n->address, sizeof n->address, "%s", o->address ? o->address : text);
-    return phantom_home_write_line(o->dir, "peer", text, error);
+    rc = phantom_home_write_line(o->dir, "address", n->address, error);
+    return rc ? rc : phantom_home_write_line(o->dir, "peer", text, error);
 }
 
 static int open_server(struct phantom_node *n, void (*announce)(const char *url), struct dsdn_error *error)

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HUB_WITNESS_MS = 1000, SHARD_WITNESS_MS = 250, PRUNE_MS = 100 };
+enum { HUB_WITNESS_MS = 1000, SHARD_WITNESS_MS = 250, PRUNE_MS = 100, KEEPER_PATIENCE_MS = 60000 };
 
 /* An event that was submitted here, or with submitted_ms 0, the totals of a batch. */
 struct unfinished {
@@ -245,6 +245,7 @@ static int open_seat(struct phantom_replica *r, struct dsdn_error *error)
                                       .admit = on_admit};
     struct phantom_seat_options options = {.key = &n->keys.seat, .witness_ms = n->options->witness_ms, .batches_only = n->options->light};
     if (!options.witness_ms) options.witness_ms = r->shard == PHANTOM_HUB ? HUB_WITNESS_MS : SHARD_WITNESS_MS;
+    if (n->options->keep_vertices) options.patience_ms = KEEPER_PATIENCE_MS;
     int rc = phantom_seat_new(r->log.engine, &host, &options, &r->seat, error);
     for (uint32_t peer = 0; !rc && n->peers && peer < PHANTOM_PEERS_MAX; peer++)
         if (phantom_peers_is_up(n->peers, peer)) phantom_seat_peer(r->seat, peer, true);

@@ -83,7 +83,7 @@ static bool has_pages(const struct phantom_seat *seat, const struct peer *peer)
 static bool takes_batch_of(const struct phantom_seat *seat, const struct peer *peer)
 {
     return seat->certified < seat_applied(seat) || !seat_follows_dag(seat) || !seat->epoch.located ||
-           peer->certified > seat->certified + FAR_BEHIND || seat->now_ms - seat->inserted_ms >= 8 * (uint64_t)seat->options.retry_ms;
+           peer->certified > seat->certified + FAR_BEHIND || seat->now_ms - seat->inserted_ms >= seat->options.patience_ms;
 }
 
 static bool has_batches(const struct phantom_seat *seat, const struct peer *peer)

@@ -110,6 +110,7 @@ static void set_defaults(struct phantom_seat_options *options)
     if (!options->witness_ms) options->witness_ms = 1000;
     if (!options->vertex_ms) options->vertex_ms = 50;
     if (!options->retry_ms) options->retry_ms = 500;
+    if (!options->patience_ms) options->patience_ms = 8 * options->retry_ms;
     if (!options->waiting_bytes) options->waiting_bytes = 4u << 20;
     if (!options->pool_bytes) options->pool_bytes = 32u << 20;
 }

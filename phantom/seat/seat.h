@@ -77,6 +77,7 @@ struct phantom_seat_options {
     uint32_t witness_ms;             /* least time between two witnesses of this seat; 1000 */
     uint32_t vertex_ms;              /* least time between two vertices, unless the payload is full; 50 */
     uint32_t retry_ms;               /* time after which a message counts as lost; 500 */
+    uint32_t patience_ms;            /* time without a new vertex, after which it takes certified batches instead; 8 * retry_ms */
     size_t waiting_bytes;            /* for each peer, of vertices that wait for their parents; 4 MiB */
     size_t pool_bytes;               /* of events that wait to be ordered; 32 MiB */
     bool batches_only;               /* while not in the committee, fetch certified batches and no vertices */

@@ -90,21 +90,23 @@ verify_log() {
 # verify_network: stops the devnet and verifies every log of the first node.  Each other log must be valid, and agree with that one as
 # far as both go.
 verify_network() {
-    local log last cnt own
+    local log own last root
+    local -A roots lasts
     for log in net/shards/*; do await reaches "${log##*/}" certified 30 || fail "$log has too few batches"; done
     stop_devnet
-    for log in net/shards/*; do verify_log "$log"; done
-    for log in net/nodes/*/shards/*; do
-        [ -d "$log" ] || continue
-        own=net/shards/${log##*/}
-        last=$(batches "$log") && cnt=$(batches "$own") || fail "$log does not replay: $(<replayed)"
-        last=$((last < cnt ? last : cnt))
-        [ "$last" -gt 0 ] || continue
-        root_of "$log" --from genesis --to "seq:$((last - 1))"
-        ends 0 dsdn-replay "$own" --to "seq:$((last - 1))" --expect-root "$root"
+    for log in net/shards/*; do
+        verify_log "$log"
+        roots[$log]=$root lasts[$log]=$(number last_seq out)
     done
-}
-
-batches() { # DIR
-    dsdn-replay "$1" --from genesis --json >replayed && number batches replayed
+    for log in net/nodes/*/shards/*; do
+        own=net/shards/${log##*/}
+        compgen -G "$log/checkpoints/*.checkpoint" >/dev/null || continue # it has only just begun
+        root_of "$log" --from genesis
+        last=$(number last_seq out)
+        if [ "$last" -le "${lasts[$own]}" ]; then
+            ends 0 dsdn-replay "$own" --to "seq:$last" --expect-root "$root"
+        else
+            ends 0 dsdn-replay "$log" --to "seq:${lasts[$own]}" --expect-root "${roots[$own]}"
+        fi
+    done
 }

@@ -2,7 +2,6 @@
 #include "phantom/apps/wallet/wallet.h"
 
 #include "log/typed.h"
-#include "net/link/ip.h"
 #include "phantom/node/home.h"
 
 #include <sodium.h>
@@ -45,8 +44,7 @@ static int top_up(struct wallet *w, const struct wallet_seat *seat, struct phant
 
 static bool read_peer_address(const char *dir, char *address, size_t cap)
 {
-    struct ip_port at;
-    return phantom_home_read_line(dir, "peer", address, cap) && ip_parse(address, 0, &at) && ip_scope(&at) != IP_INVALID;
+    return phantom_home_read_line(dir, "address", address, cap) && address[0];
 }
 
 static int enrol(struct wallet *w, const char *dir, const struct phantom_home_keys *node, struct phantom_draft *draft,
