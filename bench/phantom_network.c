@@ -85,7 +85,7 @@ static struct coin *split(const struct coin *coins, size_t cnt, uint32_t parts, 
         uint8_t id[32], signature[64], payload[PHANTOM_TX_MAX], head[8] = {[2] = 1};
         struct phantom_tx tx = {.input_cnt = 1, .output_cnt = parts, .witnesses = {{signature, 64}}};
         uint64_t value = (coins[i].value - FEE) / parts - OUTPUT_FEE;
-        uint32_t len;
+        uint32_t len = 0;
         tx.inputs[0] = (struct phantom_rec_input){.id = coins[i].id, .index = coins[i].index, .value = coins[i].value, .lock = lock};
         for (uint32_t j = 0; j < parts; j++) tx.outputs[j] = (struct phantom_rec_output){.value = value + j, .lock = lock};
         phantom_tx_id(&tx, network, id);
@@ -147,7 +147,7 @@ static struct finality read_finality(void)
     static const char prefix[] = "pc_node_finality_seconds_bucket{le=\"";
     struct finality f = {0};
     for (struct phantom_client *c = clients; c < clients + NODES; c++) {
-        char url[600], *text;
+        char url[600], *text = NULL;
         struct dsdn_http_call *call;
         struct dsdn_http_answer answer;
         (void)snprintf(url, sizeof url, "%.512s/metrics", c->url);

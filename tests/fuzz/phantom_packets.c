@@ -1,5 +1,6 @@
-/* The packets between Phantom nodes: packing their messages again gives the same bytes. */
+/* The packets between Phantom nodes: packing their messages again gives the same bytes.  The input is also read as a node's address. */
 #include "phantom/node/packets.h"
+#include "phantom/node/peers.h"
 
 #include <stdlib.h>
 
@@ -13,5 +14,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dsdn_view again = phantom_packet_next(&queue);
     if (again.len != size - packet.len || (again.len && memcmp(again.bytes, data, again.len) != 0)) abort();
     dsdn_buffer_free(&queue);
+
+    char *address = size ? strndup((const char *)data, size) : NULL;
+    if (address) (void)phantom_peers_address_valid(address);
+    free(address);
     return 0;
 }
