@@ -35,7 +35,9 @@ dsdn_outcome dsdn_model_refusal(const struct dsdn_state *s, const uint8_t author
     if (row != DSDN_NO_ROW) return same(dsdn_model_at(s, row), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     if (!dsdn_market_admits(s, author)) return DSDN_UNMET(MARKET_UNLISTED);
     if (object == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, object))) return DSDN_UNMET(OBJECT_UNKNOWN);
-    return dsdn_equal32(dsdn_object_at(s, object)->owner, author) ? DSDN_RESULT(OK) : DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_equal32(dsdn_object_at(s, object)->owner, author)) return DSDN_RESULT(NOT_AUTHORISED);
+    /* Royalties for a key without an account would go to the treasury. */
+    return e->royalty.units && dsdn_account_find(s, author) == DSDN_NO_ROW ? DSDN_UNMET(BALANCE_TOO_LOW) : DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_reduce_model_published(struct dsdn_context *c, const struct dsdn_ev_model_published *e)

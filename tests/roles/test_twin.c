@@ -21,7 +21,7 @@
 
 enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
-enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0 */
+enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0 and 5.0.0 */
 enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
 enum { SHARE_V4 = 6, SHARE_V5 = 25 };
 
@@ -136,6 +136,7 @@ static bool covered(const struct coverage *c, unsigned major)
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
     static const unsigned first_sights[] = {[2] = 0, FIRST_SIGHT_V3, FIRST_SIGHT_V4, FIRST_SIGHT_V5, SIGHTS};
     unsigned end = major == 3 && c->logs < RARE_FROM ? FIRST_RARE_SIGHT : first_sights[major + 1];
+    if (major == 5 && c->logs < RARE_FROM / SHARE_V5) end = FIRST_RARE_SIGHT_V5;
     for (unsigned i = first_sights[major]; i < end; i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
     if (!c->takeovers || !c->next_epochs || !c->invalid)

@@ -276,6 +276,7 @@ verdict model_published(struct twin *t)
     if (!is_admitted(t, t->author)) return unmet("MARKET_UNLISTED");
     if (!object || is_gone(t, object)) return unmet("OBJECT_UNKNOWN");
     if (!same(get_bytes(object, "owner"), t->author)) return NOT_AUTHORISED;
+    if (number(t, "royalty") && !facts_by_id(&t->facts, "account", t->author)) return unmet("BALANCE_TOO_LOW");
     verdict v = pay(t, 1);
     if (v) return v;
     model = row_made(t, "model", key);

@@ -216,7 +216,7 @@ verdict replica_added(struct twin *t)
     if (state == LIVE && !is_asked(f.replica)) return NO_EFFECT;
     if (!v2(t) && state == SUSPECT) return unmet("REPLICA_STATE");
     if (get(f.node, "status") != ACTIVE && (v3(t) ? state == ASSIGNED : state != LIVE)) return unmet("NODE_STATUS");
-    if (v3(t) && state == SUSPECT && !is_backed(t, f.node)) {
+    if (v3(t) && state == SUSPECT && get(f.node, "status") != ACTIVE && !is_backed(t, f.node)) {
         saw(t, PROOF_UNBACKED);
         return unmet("NODE_STATUS");
     }

@@ -233,20 +233,15 @@ enum {
     X(OUTBID, "a bid replaced another")                                                                      \
     X(DELIVERED_LATE, "a winner needed longer than it bid")                                                  \
     X(AUCTION_REOPENED, "an auction had another round")                                                      \
-    X(WINNER_EXCUSED, "a winner was excused because an input was gone")                                      \
     X(MARKET_PAID, "a receipt was paid with the market's split")                                             \
     X(ROYALTY_PAID, "a model earned a royalty")                                                              \
     X(REPUTATION_AGED, "a reputation was halved")                                                            \
     X(VOTED_WRONG, "validators voted that a result is wrong")                                                \
-    X(VOTED_RIGHT, "validators voted that a result is right")                                                \
-    X(VOTE_TIED, "a vote about a result was tied")                                                           \
     X(VOTE_UNATTENDED, "a vote about a result had no quorum")                                                \
     X(LEFT_DUE, "a workload of a contract was left due")                                                     \
     X(SCORE_DECIDED, "the score passed over the first candidate")                                            \
-    X(DOWNGRADED, "a node was downgraded")                                                                   \
     X(HELD_BY_KEEPERS, "keepers confirmed a matrix result")                                                  \
     X(HELD_BY_SUBMITTER, "the submitter confirmed a matrix result")                                          \
-    X(REFUTED_THRICE, "a refutation banned a node")                                                          \
     X(BENCH_PASSED, "a benchmark was passed")                                                                \
     X(BENCH_WRONG, "a benchmark had a wrong entry")                                                          \
     X(BENCH_SLOW, "a benchmark took too long")                                                               \
@@ -257,7 +252,12 @@ enum {
     X(QUOTE_REMOVED, "a waiting offer or order could not trade, and was removed")                            \
     X(CONTRACT_FULFILLED, "a contract was fulfilled")                                                        \
     X(CONTRACT_BREACHED, "a contract was breached")                                                          \
-    X(MANIFEST_FLAGGED, "a manifest named a target whose block was simulated")
+    X(MANIFEST_FLAGGED, "a manifest named a target whose block was simulated")                               \
+    X(VOTED_RIGHT, "validators voted that a result is right")                                                \
+    X(WINNER_EXCUSED, "a winner was excused because an input was gone")                                      \
+    X(VOTE_TIED, "a vote about a result was tied")                                                           \
+    X(DOWNGRADED, "a node was downgraded")                                                                   \
+    X(REFUTED_THRICE, "a refutation banned a node")
 enum sight {
 #define X(name, doc) name,
     TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X) TWIN_SIGHTS_V4(X) TWIN_SIGHTS_V5(X)
@@ -266,7 +266,8 @@ enum sight {
     FIRST_SIGHT_V3 = FROM_1,
     FIRST_RARE_SIGHT = GATHER_CONTINUED, /* only long runs meet those of 3.0.0 from here on */
     FIRST_SIGHT_V4 = FROM_3,
-    FIRST_SIGHT_V5 = FROM_4
+    FIRST_SIGHT_V5 = FROM_4,
+    FIRST_RARE_SIGHT_V5 = VOTED_RIGHT
 };
 
 struct twin;

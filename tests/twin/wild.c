@@ -412,6 +412,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     }
     if (takeover(w, b)) return true;
     uint64_t events = one_in(w, 12) ? 0 : w->reaches_5 ? below(w, 4) : 2 + below(w, 9);
+    if (w->reaches_5 && is_careless(w) && at_5(w) && events > 1 && !one_in(w, 16)) events = 0; /* they soon destroy the factors */
     move(w);
     change_terms(w);
     if (at_4(w)) wild_act(w);

@@ -213,6 +213,7 @@ void wild_trade(struct wild *w)
         uint64_t times = 1;
         if (is_careless(w) && habits[i].make == make_result_held) times = one_in(w, 8);
         if (is_careless(w) && habits[i].make == make_entry_refuted) times = one_in(w, 12) ? 24 : 0;
+        if (is_careless(w) && habits[i].make == make_delete_requested) times = 0;
         while (times--) follow_habit(w, &habits[i]);
     }
     play_each(w, "seller", scene_beat, 90);
@@ -221,5 +222,5 @@ void wild_trade(struct wild *w)
     play_each(w, "workload", scene_first_use, 60);
     play_each(w, "receipt", scene_sign, 80);
     play_each(w, "receipt", scene_due_claim, 60);
-    if (one_in(w, 150)) w->sleep_ms = 30 * 86400000ull * (1 + below(w, 2)); /* reputations age */
+    if (one_in(w, 150) && !is_careless(w)) w->sleep_ms = 30 * 86400000ull * (1 + below(w, 2)); /* reputations age */
 }
