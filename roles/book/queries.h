@@ -95,8 +95,8 @@ struct dsdn_contract_standing {
 };
 struct dsdn_contract_standing dsdn_contract_standing(const struct dsdn_row_contract *k, uint64_t reading);
 
-/* dsdn_book_heartbeat_due: the earliest middle of a current or next window, of any running contract of this node, that has no heartbeat
- * yet.  2^64 - 1: there is none. */
+/* dsdn_book_heartbeat_due: when a quarter is over of the earliest current or next window, of any running contract of this node, that
+ * has no heartbeat yet.  2^64 - 1: there is none. */
 uint64_t dsdn_book_heartbeat_due(const struct dsdn_state *s, const uint8_t node[32], uint64_t reading);
 
 /* dsdn_book_awaits_heartbeat: the current window of one of its contracts has none. */

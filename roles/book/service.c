@@ -89,7 +89,7 @@ uint64_t dsdn_book_heartbeat_due(const struct dsdn_state *s, const uint8_t node[
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_row_contract *k = dsdn_contract_at(s, rows[i]);
         uint32_t elapsed = dsdn_contract_elapsed(k, reading), before = k->heard > elapsed ? k->heard : elapsed;
-        if (before < DSDN_CONTRACT_WINDOWS * k->hours) due = dsdn_book_least(due, k->begun_ms + before * k->window_ms + k->window_ms / 2);
+        if (before < DSDN_CONTRACT_WINDOWS * k->hours) due = dsdn_book_least(due, k->begun_ms + before * k->window_ms + k->window_ms / 4);
     }
     return due;
 }

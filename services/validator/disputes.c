@@ -11,7 +11,8 @@
 #include <unistd.h>
 
 enum {
-    TRIES = 3,        /* to fetch and run a program */
+    TRIES = 3,        /* to run a program */
+    FETCH_TRIES = 8,  /* to fetch it: four minutes, so that its holders can restart */
     PAUSE_MS = 2000,  /* doubled by each failure */
     TIME_PARTS = 3    /* of what is left of the vote: two runs, and the time to submit */
 };
@@ -49,12 +50,14 @@ static void end_current(struct disputes *d)
     d->current = NULL;
 }
 
-static void fail_current(struct validator *p, const struct dsdn_error *error)
+static void fail_current(struct validator *p, const struct dsdn_error *error, uint32_t tries)
 {
     struct dispute_case *c = p->disputes.current;
+    uint64_t pause_ms = (uint64_t)PAUSE_MS << c->tries;
     end_current(&p->disputes);
-    c->next_ms = clock_ticks() + ((uint64_t)PAUSE_MS << c->tries);
-    if (++c->tries == TRIES) abstain(p, c, error->message);
+    c->next_ms = clock_ticks() + pause_ms;
+    bool too_late = p->host.has_state && dsdn_clock_latest(host_state(&p->host)) + pause_ms >= c->end_ms;
+    if (++c->tries >= tries || too_late) abstain(p, c, error->message);
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -74,7 +77,7 @@ static void on_exit_of(uv_process_t *process, int64_t status, int signal)
     if (!c) return; /* the vote has ended */
     if (rerun_read(d->dir, RERUN_FINDING, &finding, sizeof finding, NULL)) {
         dsdn_fail(&error, DSDN_E_IO, "its process ended with status %d, signal %d", (int)status, signal);
-        fail_current(p, &error);
+        fail_current(p, &error, TRIES);
         return;
     }
     end_current(d);
@@ -127,7 +130,7 @@ void disputes_step(struct validator *p)
 {
     struct disputes *d = &p->disputes;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (d->current && !d->running && p->host.has_state && advance(p, &error)) fail_current(p, &error);
+    if (d->current && !d->running && p->host.has_state && advance(p, &error)) fail_current(p, &error, FETCH_TRIES);
     if (d->exchange.client) dsdn_exchange_step(&d->exchange, clock_ticks());
 }
 
@@ -159,7 +162,7 @@ static const char *begin(struct validator *p, const struct dsdn_state *s, struct
     d->current = c;
     remove_files(d);
     int rc = mkdir(d->dir, 0700) != 0 && errno != EEXIST ? dsdn_fail_errno(&error, errno, "making %s", d->dir) : DSDN_OK;
-    if (rc || rerun_write(d->dir, RERUN_ORDER, &order, sizeof order, &error)) fail_current(p, &error);
+    if (rc || rerun_write(d->dir, RERUN_ORDER, &order, sizeof order, &error)) fail_current(p, &error, TRIES);
     return NULL;
 }
 

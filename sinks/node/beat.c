@@ -7,7 +7,8 @@
 
 enum { BEATS_A_TIMEOUT = 8 /* heartbeats in the time after which a node counts as gone */ };
 
-/* A contract needs a heartbeat in each of its windows.  It is sent in the middle, so that one serves several contracts. */
+/* A contract needs a heartbeat in each of its windows.  It waits for a quarter of the window, so that one serves several contracts.  The
+ * rest must be longer than clock_step_ms, which an outage of the log uses up. */
 static bool contract_needs_beat(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
 {
     uint64_t reading = dsdn_clock_at(s, time_ms);

@@ -57,9 +57,10 @@ static enum dsdn_bid_hold make_bid(const struct dsdn_node *n, const struct dsdn_
 
     uint64_t time_ms = dsdn_head(s)->time_ms, reading = dsdn_clock_latest(s), run = run_ms(s, w);
     uint64_t left_ms = dsdn_capped_sub(w->deadline, time_ms + dsdn_capped_sub(a->closes_ms, reading));
+    uint64_t wanted_ms = run + SLACK_MS + (uint64_t)DSDN_SETTING(s, clock_step_ms); /* an outage of the log uses up one step */
     uint32_t reputation = dsdn_reputation(s, me, time_ms);
     *bid = (struct bid){.price = price_of(n, s, w),
-                        .needed_ms = run + SLACK_MS < left_ms ? run + SLACK_MS : left_ms,
+                        .needed_ms = wanted_ms < left_ms ? wanted_ms : left_ms,
                         .bond = dsdn_bid_bond(w->escrow, reputation),
                         .rank = (dsdn_load64(w->workload) ^ dsdn_load64(me)) * 0x9e3779b97f4a7c15u};
     memcpy(bid->workload, w->workload, 32);

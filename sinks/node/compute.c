@@ -15,6 +15,7 @@
 
 enum {
     TRIES = 3,       /* that this machine fails, before another node is asked */
+    PROMISED_TRIES = 7, /* to fetch the parts, if giving up costs a bond or a contract: four minutes, so their holders can restart */
     PAUSE_MS = 2000, /* doubled by each failure */
     LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
@@ -350,9 +351,12 @@ void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enu
 {
     struct errand *e = running(n, workload);
     if (!e) return;
-    if (++e->tries < TRIES || e->purpose == ERRAND_PLAY) {
+    e->tries++;
+    uint64_t again_ms = now_ms + ((uint64_t)PAUSE_MS << (e->tries < 8 ? e->tries : 8));
+    bool persists = e->promised && why == DSDN_NODE_UNREADABLE && again_ms < e->until_ms;
+    if (e->tries < (persists ? PROMISED_TRIES : TRIES) || e->purpose == ERRAND_PLAY) {
         e->step = STEP_REST;
-        e->next_ms = now_ms + ((uint64_t)PAUSE_MS << (e->tries < 8 ? e->tries : 8));
+        e->next_ms = again_ms;
         return;
     }
     struct dsdn_node_computed failed = {.failed = (uint16_t)why};

@@ -218,10 +218,10 @@ static void a_window_can_always_get_its_heartbeat(void **unused)
     gives(OK, offer(NODE_0, 1, 1, TOKEN));
     gives(OK, order(BOB, terms(1, 1, TOKEN)));
     uint64_t begun = contract_at(NODE_0)->begun_ms;
-    assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS / 2);
+    assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS / 4);
     gives(OK, beat());
     gives(DSDN_RESULT(LIMIT), beat());
-    assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS * 3 / 2);
+    assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS * 5 / 4);
 }
 
 static void a_seller_whose_certificate_has_expired_earns_nothing(void **unused)

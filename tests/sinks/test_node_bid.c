@@ -3,7 +3,7 @@
 
 #include "roles/market/queries.h"
 
-enum { TARIFF = STEPS_MAX, FEE = 4 * TARIFF, BOND = FEE * 3 / 40, BID_MS = 10000 };
+enum { TARIFF = STEPS_MAX, FEE = 4 * TARIFF, BOND = FEE * 3 / 40, BID_MS = 10000, STEP_MS = 600000 };
 
 static void open_market(void)
 {
@@ -94,6 +94,51 @@ static void the_cheaper_node_wins_with_one_bid_and_gets_its_price(void **unused)
     end();
 }
 
+/* The only bidder has won, and has not begun to run it. */
+static void win(struct host *h, uint8_t key[32])
+{
+    open_market();
+    chain_set(&chain, "clock_step_ms", STEP_MS);
+    open_bidder(h, NODE_0, 1, (struct dsdn_node_bid_policy){100, TOKEN, false});
+    take_turns(h, 1, 2);
+    auction(key, (struct task){0});
+    take_turns(h, 1, 1);
+    while (work(key)->state == DSDN_WORK_QUEUED) batch(h, 1);
+    assert_int_equal(work(key)->state, DSDN_WORK_ASSIGNED);
+}
+
+static void an_outage_of_the_log_costs_the_winner_nothing(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    win(&h, key);
+    chain.time_ms += 6 * STEP_MS;
+    batch(&h, 1);
+    take_turns(&h, 1, 2);
+    const struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(work(key)->state, DSDN_WORK_DONE);
+    assert_int_equal(dsdn_auction_of(s, key)->bond, BOND);
+    assert_int_equal(dsdn_reputation_at(s, dsdn_reputation_find(s, key_bytes(&chain, NODE_0)))->timely, 1);
+    finish(&h);
+}
+
+static void the_winner_waits_minutes_for_the_holders_of_its_inputs(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    win(&h, key);
+    const uint64_t begun_ms = chain.time_ms;
+    for (struct asked a = {0}; !a.bundles; batch(&h, 1)) {
+        a = step(&h, chain.time_ms);
+        if (a.runs) dsdn_node_not_computed(h.node, key, DSDN_NODE_UNREADABLE, chain.time_ms);
+    }
+    gave_up(DSDN_NODE_UNREADABLE);
+    assert_in_range(chain.time_ms - begun_ms, 240000, 300000);
+    finish(&h);
+}
+
 /* Offers five equal auctions to one node. */
 static void expect(uint32_t slots, struct dsdn_node_bid_policy policy, struct task t, uint32_t bids, enum dsdn_bid_hold hold)
 {
@@ -136,6 +181,8 @@ static void it_does_not_bid_for_what_it_cannot_or_should_not_run(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_cheaper_node_wins_with_one_bid_and_gets_its_price),
+                                       cmocka_unit_test(an_outage_of_the_log_costs_the_winner_nothing),
+                                       cmocka_unit_test(the_winner_waits_minutes_for_the_holders_of_its_inputs),
                                        cmocka_unit_test(slots_bonds_and_funds_limit_the_bids),
                                        cmocka_unit_test(it_does_not_bid_for_what_it_cannot_or_should_not_run)};
     return cmocka_run_group_tests(tests, read_module, free_module);
