@@ -1,4 +1,4 @@
-# Every test_*.c is one program.  Every test_*.sh runs real processes, and gets the directory of the programs.
+# Every test_*.c is one program.  The scripts test_*.sh run with those of tests/e2e.
 add_library(phantom_sim STATIC sim/disk.c sim/sim.c)
 target_link_libraries(phantom_sim PUBLIC phantom_seat)
 file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
@@ -11,15 +11,6 @@ foreach(source ${unit_tests})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
-
-if(NOT DSDN_SANITIZE)
-  file(GLOB scripts CONFIGURE_DEPENDS test_*.sh)
-  foreach(script ${scripts})
-    get_filename_component(name ${script} NAME_WE)
-    add_test(NAME ${name} COMMAND env --default-signal bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
-    set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 200)
-  endforeach()
-endif()
 
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)
