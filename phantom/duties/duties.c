@@ -35,6 +35,7 @@ void phantom_duties_free(struct phantom_duties *d)
 {
     if (!d) return;
     for (uint32_t i = 0; i < PHANTOM_REPORTS_MAX; i++) free(d->reports[i].payload);
+    for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) free(d->watched[shard]);
     phantom_attestation_free(d);
     sodium_memzero(d, sizeof *d);
     free(d);
@@ -111,8 +112,7 @@ void phantom_duties_tick(struct phantom_duties *d, uint64_t now_ms)
     if (d->attests) phantom_attestation_tick(d, hub, now_ms);
 }
 
-/* Keeps evidence that the hub would accept: one piece of each kind against a seat at a time, and none against this seat. */
-static void report(struct phantom_duties *d, const uint8_t seat[32], uint16_t type, const void *event, size_t extra_len)
+void phantom_duties_report(struct phantom_duties *d, const uint8_t seat[32], uint16_t type, const void *event, size_t extra_len)
 {
     const struct dsdn_state *hub = d->host.state(d->host.self, PHANTOM_HUB);
     struct phantom_report *place = NULL;
@@ -147,19 +147,19 @@ void phantom_duties_equivocated(struct phantom_duties *d, uint32_t shard, const 
         e.first = (struct dsdn_view){statements[0], PHANTOM_STATEMENT_LEN};
         e.second = (struct dsdn_view){statements[1], PHANTOM_STATEMENT_LEN};
     }
-    report(d, e.seat, PHANTOM_TYPE_equivocation_evidence, &e, 0);
+    phantom_duties_report(d, e.seat, PHANTOM_TYPE_equivocation_evidence, &e, 0);
 }
 
 void phantom_duties_invalid(struct phantom_duties *d, uint32_t shard, const struct phantom_vertex *vertex,
-                            const struct phantom_payload *payload, uint32_t index)
+                            const struct phantom_payload *payload, uint32_t index, const struct phantom_vertex *child)
 {
-    uint8_t header[PHANTOM_VERTEX_HEADER_MAX], path[PHANTOM_VERTEX_PATH_MAX * 32];
+    uint8_t header[PHANTOM_VERTEX_HEADER_MAX], child_header[PHANTOM_VERTEX_HEADER_MAX], path[PHANTOM_VERTEX_PATH_MAX * 32];
     uint32_t path_cnt = phantom_payload_path(payload, index, path);
     const struct phantom_ev_invalid_vote_evidence e = {.shard = (uint8_t)shard,
                                                        .vertex = {header, phantom_vertex_encode(vertex, header)},
-                                                       .child = {header, 0},
+                                                       .child = {child_header, child ? phantom_vertex_encode(child, child_header) : 0},
                                                        .index = (uint16_t)index,
                                                        .path = {path, path_cnt, 32 * path_cnt},
                                                        .frame = payload->frames[index]};
-    report(d, vertex->seat, PHANTOM_TYPE_invalid_vote_evidence, &e, e.frame.len);
+    phantom_duties_report(d, (child ? child : vertex)->seat, PHANTOM_TYPE_invalid_vote_evidence, &e, e.frame.len);
 }

@@ -45,10 +45,14 @@ void phantom_duties_tick(struct phantom_duties *duties, uint64_t now_ms);
 int phantom_duties_receive(struct phantom_duties *duties, const uint8_t *message, size_t len, uint64_t now_ms,
                            struct dsdn_error *error);
 
-/* Pass on the callbacks `equivocated` and `invalid` of a shard's consensus (seat/seat.h).  These two call no callback but
- * `state`; the evidence is submitted by the next ticks, until the hub has it. */
+/* The rest finds evidence, which the next ticks submit until the hub has it.  These functions call no callback but `state`.
+ *
+ * Pass on the callbacks `equivocated`, `invalid` and `applied` of a shard's consensus (seat/seat.h). */
 void phantom_duties_equivocated(struct phantom_duties *duties, uint32_t shard, const struct phantom_equivocation *evidence);
 void phantom_duties_invalid(struct phantom_duties *duties, uint32_t shard, const struct phantom_vertex *vertex,
-                            const struct phantom_payload *payload, uint32_t index);
+                            const struct phantom_payload *payload, uint32_t index, const struct phantom_vertex *child);
+void phantom_duties_applied(struct phantom_duties *duties, uint32_t shard, const struct dsdn_prepared *batch);
+/* Pass on an event that `admit` refuses.  Anybody can send those, so at most ten a second cost a verification. */
+void phantom_duties_refused(struct phantom_duties *duties, uint32_t shard, const struct dsdn_frame *event, uint64_t now_ms);
 
 #endif

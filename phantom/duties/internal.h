@@ -1,4 +1,4 @@
-/* internal.h: what duties.c and attestation.c share. */
+/* internal.h: what duties.c, attestation.c and watch.c share. */
 #ifndef PHANTOM_DUTIES_INTERNAL_H
 #define PHANTOM_DUTIES_INTERNAL_H
 
@@ -31,10 +31,15 @@ struct phantom_duties {
     } claims[PHANTOM_SHARDS_MAX];
     struct phantom_report reports[PHANTOM_REPORTS_MAX];
     struct phantom_session *sessions[PHANTOM_SHARDS_MAX];
+    struct phantom_watched_link *watched[PHANTOM_SHARDS_MAX];
+    uint64_t refused_due_ms; /* until then, refused events are not examined */
 };
 
 /* Encodes and submits a short event. */
 void phantom_duties_submit(struct phantom_duties *d, uint32_t shard, uint16_t type, const void *event);
+/* Keeps evidence that the hub would accept: one piece of each kind against a seat at a time, and none against this seat.
+ * `extra_len` is the length of its long field, if it has one. */
+void phantom_duties_report(struct phantom_duties *d, const uint8_t seat[32], uint16_t type, const void *event, size_t extra_len);
 
 void phantom_attestation_tick(struct phantom_duties *d, const struct dsdn_state *hub, uint64_t now_ms);
 void phantom_attestation_free(struct phantom_duties *d);

@@ -83,6 +83,7 @@ static int on_applied(void *self, const struct dsdn_prepared *batch, struct dsdn
     const struct dsdn_state *s = phantom_replica_state(r);
     uint64_t ended = r->epoch;
     if (r->shard == PHANTOM_HUB) phantom_mint_restrict(s);
+    phantom_duties_applied(r->node->duties, r->shard, batch);
     int rc = record_batch(r, batch, error);
     if (!rc) rc = phantom_links_applied(r->node->links, r->log.engine, error);
     r->epoch = dsdn_head(s)->quorum_set;
@@ -183,11 +184,13 @@ static void on_equivocated(void *self, const struct phantom_equivocation *eviden
     phantom_duties_equivocated(r->node->duties, r->shard, evidence);
 }
 
-static void on_invalid(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index)
+static void on_invalid(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index,
+                       const struct phantom_vertex *child)
 {
     struct phantom_replica *r = self;
-    tell_fault(r, vertex->seat, "signed an invalid event");
-    phantom_duties_invalid(r->node->duties, r->shard, vertex, payload, index);
+    if (child) tell_fault(r, child->seat, "voted for an invalid vertex");
+    else tell_fault(r, vertex->seat, "signed an invalid event");
+    phantom_duties_invalid(r->node->duties, r->shard, vertex, payload, index, child);
 }
 
 /* An event that was submitted here and is no longer admitted leaves the pool, so this is its outcome. */
@@ -198,6 +201,7 @@ static bool on_admit(void *self, const struct dsdn_frame *event)
     dsdn_outcome refusal = phantom_preview(s, event->type, event->payload, event->len);
     uint8_t id[32];
     if (refusal == DSDN_OUTCOME_OK) return true;
+    phantom_duties_refused(r->node->duties, r->shard, event, clock_ticks());
     phantom_event_id(event->type, (struct dsdn_view){event->payload, event->len}, id);
     struct phantom_outcome *o = phantom_outcomes_find(r->outcomes, id);
     if (!o || !o->pending) return false;

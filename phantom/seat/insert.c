@@ -85,7 +85,7 @@ static int check_payload(struct phantom_seat *seat, const struct phantom_vertex 
     for (uint32_t i = 0; i < payload->cnt; i++) {
         struct dsdn_frame frame = frame_at(payload, i);
         int rc = phantom_pool_has(seat, payload->leaves[i]) ? DSDN_OK : phantom_event_check(seat, &frame, error);
-        if (rc && rc != DSDN_E_AGAIN && seat->host.invalid) seat->host.invalid(seat->host.self, v, payload, i);
+        if (rc && rc != DSDN_E_AGAIN && seat->host.invalid) phantom_pull_report_invalid(seat, v, i);
         if (rc) return rc;
     }
     return DSDN_OK;

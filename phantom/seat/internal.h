@@ -211,6 +211,8 @@ int phantom_on_want_vertex(struct phantom_seat *seat, uint32_t peer, struct dsdn
 int phantom_pull_paged(struct phantom_seat *seat, uint32_t peer, struct dsdn_view bytes, struct dsdn_error *error);
 /* Vertices can wait for one that this seat makes, if its key is also in use elsewhere. */
 void phantom_pull_made(struct phantom_seat *seat, const uint8_t id[32]);
+/* Calls `invalid` for a vertex whose payload is in seat->payload, and for the vertices that wait for it. */
+void phantom_pull_report_invalid(struct phantom_seat *seat, const struct phantom_vertex *v, uint32_t index);
 void phantom_pull_tick(struct phantom_seat *seat);
 /* Drops the waiting vertices of a peer, or with NO_PEER all of them. */
 void phantom_pull_forget(struct phantom_seat *seat, uint32_t peer);

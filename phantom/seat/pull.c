@@ -131,6 +131,13 @@ static void mark_children(struct phantom_seat *seat, const uint8_t id[32])
     }
 }
 
+void phantom_pull_report_invalid(struct phantom_seat *seat, const struct phantom_vertex *v, uint32_t index)
+{
+    seat->host.invalid(seat->host.self, v, &seat->payload, index, NULL);
+    for (const struct need *need = first_need(seat, v->id); need; need = next_need(need))
+        seat->host.invalid(seat->host.self, v, &seat->payload, index, &need->child->vertex);
+}
+
 static void shun_children(struct phantom_seat *seat, const uint8_t id[32])
 {
     for (struct need *need; (need = first_need(seat, id));) {

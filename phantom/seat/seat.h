@@ -62,8 +62,10 @@ struct phantom_host {
 
     /* The rest is optional. */
     void (*equivocated)(void *self, const struct phantom_equivocation *evidence);
-    /* A seat signed a vertex whose event `index` fails the catalogue's `check`. */
-    void (*invalid)(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index);
+    /* A seat signed a vertex whose event `index` fails the catalogue's `check`.  It is called with `child` NULL, and then for each
+     * waiting vertex that names that vertex as a parent. */
+    void (*invalid)(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index,
+                    const struct phantom_vertex *child);
     /* Whether to accept an event that a peer forwards.  It is asked before the event is checked, and again for any event
      * that 8 anchors have not ordered; one that is refused then is dropped. */
     bool (*admit)(void *self, const struct dsdn_frame *event);

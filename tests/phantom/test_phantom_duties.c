@@ -76,6 +76,7 @@ static void on_applied(const struct chain *c)
     chain_supply(c);
     assert_true(dsdn_head(c->s)->sequence <= BATCHES_MAX);
     if (phantom_profile(c->s)->shard == 1) memcpy(t.hashes[dsdn_head(c->s)->sequence - 1], dsdn_head(c->s)->batch_hash, 32);
+    for (uint32_t n = 1; n <= SEATS; n++) phantom_duties_applied(t.duties[n], (uint32_t)phantom_profile(c->s)->shard, &c->prepared);
     for (uint32_t i = 0; i < c->prepared.op_cnt; i++) t.applied[c->prepared.ops[i].event] += !c->prepared.outcomes[i];
 }
 
@@ -327,7 +328,7 @@ static void test_evidence_is_posted_until_the_hub_has_it(void **state)
     const struct phantom_vertex invalid = seats_vertex_with(hub, cheat, 1, seats_heartbeat(hub, 1, false), &payload);
     for (int i = 0; i < 2; i++) {
         phantom_duties_equivocated(t.duties[witness], 1, &two);
-        phantom_duties_invalid(t.duties[witness], PHANTOM_HUB, &invalid, &payload, 2);
+        phantom_duties_invalid(t.duties[witness], PHANTOM_HUB, &invalid, &payload, 2, NULL);
     }
     const uint64_t before = all_pay();
     t.lose_events = true;
@@ -338,6 +339,140 @@ static void test_evidence_is_posted_until_the_hub_has_it(void **state)
     assert_int_equal(seats_row(hub, forker)->bond, 0);
     assert_int_equal(seats_row(hub, cheat)->bond, cheat == forker ? 0 : bond / 2);
     assert_in_range(all_pay() - before, bond * 3 / 2 - 2 * SEATS, bond * 3 / 2 + 100000);
+}
+
+/* A network in which no seat has been slashed. */
+static int fresh_network(void **state)
+{
+    teardown(state);
+    memset(&t, 0, sizeof t);
+    return setup(state);
+}
+
+static void expect_bonds(uint32_t offender, uint64_t percent_left)
+{
+    const uint64_t bond = phantom_profile(hub->s)->bond;
+    for (uint32_t n = 1; n <= SEATS; n++) assert_int_equal(seats_row(hub, n)->bond, n == offender ? bond * percent_left / 100 : bond);
+}
+
+static void test_a_vote_for_an_invalid_parent_is_reported(void **state)
+{
+    (void)state;
+    static struct phantom_payload payload;
+    uint32_t seats[ATTESTORS];
+    next_link(seats);
+    const uint32_t voter = seat_of(phantom_member(hub->s, PHANTOM_HUB, phantom_epoch(hub->s), 0)->seat);
+    const struct phantom_vertex invalid = seats_vertex_with(hub, voter % SEATS + 1, 1, seats_heartbeat(hub, 1, false), &payload);
+    struct phantom_vertex child = seats_vertex(hub->genesis.hash, voter, invalid.epoch, 9, 0);
+    memcpy(child.parents[1], invalid.id, 32);
+    phantom_vertex_sign(&child, &net->nodes[voter].key);
+    phantom_duties_invalid(t.duties[voter % SEATS + 1], PHANTOM_HUB, &invalid, &payload, 2, &child);
+    step();
+    expect_bonds(voter, 50);
+}
+
+static void test_two_data_roots_of_an_attestor_are_found(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS];
+    const uint8_t other[32] = {1};
+    next_link(seats);
+    /* Attestor 2 has no data, so it signs only the wrong root.  The claim that attestor 1 signs it too is forged. */
+    t.without_data = seats[2];
+    assert_int_equal(seats_apply(hub, aggregate(seats, 1 << 2, 1 << 1 | 1 << 2, other)), PHANTOM_REFUSE(NO_LINK));
+    on_applied(hub);
+    assert_int_equal(seats_apply(hub, aggregate(seats, 1 << 2 | 1 << 4, 1 << 2 | 1 << 4, other)), PHANTOM_REFUSE(NO_LINK));
+    on_applied(hub);
+    run(6);
+    assert_int_equal(link_1()->map_low, ALL & ~(1 << 2));
+    expect_bonds(seats[4], 75);
+}
+
+/* The latest link of this shard that a seat has signed, and that seat's LinkSigned for another hash. */
+static struct seats_event second_link(uint32_t shard, uint32_t *offender)
+{
+    const struct dsdn_state *s = net->shards[shard]->s;
+    const struct phantom_row_link_signature *row = NULL;
+    for (uint32_t i = 0; i < s->tables[phantom_TABLE_link_signature].row_end; i++) {
+        const struct phantom_row_link_signature *r = phantom_link_signature_at(s, i);
+        if (r->signature_len && (!row || memcmp(r->sequence, row->sequence, 8) > 0)) row = r;
+    }
+    assert_non_null(row);
+    uint8_t hash[32] = {1}, message[32], signature[64];
+    const struct phantom_ev_link_signed e = {dsdn_load64_be(row->sequence), __builtin_bswap32(dsdn_load32(row->epoch)), row->seat, hash, signature};
+    *offender = seat_of(row->seat);
+    phantom_link_message(dsdn_head(s)->genesis, e.epoch, e.sequence, hash, message);
+    dsdn_sign(&net->nodes[*offender].key, message, signature);
+    return seats_encode(PHANTOM_TYPE_link_signed, &e);
+}
+
+static void test_a_second_link_is_found_among_refused_events(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS], offender;
+    next_link(seats);
+    struct seats_event e = second_link(1, &offender);
+    const struct dsdn_frame frame = {e.type, 1, e.len, e.payload};
+    struct phantom_duties *witness = t.duties[offender % SEATS + 1];
+
+    /* A forgery proves nothing, and uses up the time for verifications. */
+    e.payload[e.len - 40] ^= 1;
+    phantom_duties_refused(witness, 1, &frame, net->now_ms);
+    e.payload[e.len - 40] ^= 1;
+    phantom_duties_refused(witness, 1, &frame, net->now_ms + 99);
+    step();
+    expect_bonds(0, 0);
+    phantom_duties_refused(witness, 1, &frame, net->now_ms);
+    step();
+    expect_bonds(offender, 0);
+}
+
+static struct seats_event relayed;
+
+static bool keep_relayed(uint32_t shard, uint16_t type, const uint8_t *payload, uint32_t len)
+{
+    (void)shard;
+    if (type != relayed.type || len > sizeof relayed.payload) return false;
+    memcpy(relayed.payload, payload, relayed.len = len);
+    return false;
+}
+
+/* Three of four seats sign a second state root, and relay it. */
+static void test_the_signers_of_a_second_relayed_link_are_found(void **state)
+{
+    for (int from_hub = 0; from_hub < 2; from_hub++) {
+        if (from_hub) fresh_network(state);
+        relayed = (struct seats_event){.type = from_hub ? PHANTOM_TYPE_hub_linked : PHANTOM_TYPE_shard_linked};
+        net->lose = keep_relayed;
+        while (!relayed.len) step();
+        net->lose = NULL;
+        const struct dsdn_event_desc *desc = &phantom_catalogue.events->events[dsdn_event_find(phantom_catalogue.events, relayed.type)];
+        union {
+            struct phantom_ev_hub_linked hub;
+            struct phantom_ev_shard_linked shard;
+        } e;
+        CHAIN_MUST(dsdn_event_decode(desc, 1, relayed.payload, relayed.len, &e, &chain_error));
+        uint8_t *root = relayed.payload + ((from_hub ? e.hub.state_root : e.shard.state_root) - relayed.payload), hash[32], message[32];
+        root[0] ^= 1;
+        if (from_hub) {
+            phantom_link_message(e.hub.genesis, e.hub.epoch, e.hub.sequence, root, message);
+        } else {
+            phantom_link_hash(relayed.payload, (size_t)(e.shard.routes.items + e.shard.routes.len - relayed.payload), hash);
+            phantom_link_message(e.shard.genesis, e.shard.epoch, e.shard.sequence, hash, message);
+        }
+        uint32_t signers = 0;
+        for (struct dsdn_list list = from_hub ? e.hub.signers : e.shard.signers; list.count;) {
+            const struct phantom_rec_signer signer = phantom_next_signer(&list);
+            if (!signer.signature) continue;
+            signers |= 1u << seat_of(signer.seat);
+            dsdn_sign(&net->nodes[seat_of(signer.seat)].key, message, relayed.payload + (signer.signature - relayed.payload));
+        }
+        assert_int_equal(__builtin_popcount(signers), 3);
+        const struct dsdn_frame frame = {relayed.type, 1, relayed.len, relayed.payload};
+        phantom_duties_refused(t.duties[__builtin_ctz(~signers & ~1u)], from_hub ? e.hub.shard : PHANTOM_HUB, &frame, net->now_ms);
+        step();
+        for (uint32_t n = 1; n <= SEATS; n++) assert_int_equal(!seats_row(hub, n)->bond, signers >> n & 1);
+    }
 }
 
 int main(void)
@@ -351,6 +486,10 @@ int main(void)
         cmocka_unit_test(test_attestations_weigh_80_to_120_by_those_of_the_previous_draw),
         cmocka_unit_test(test_a_heartbeat_is_repeated_until_it_counts),
         cmocka_unit_test(test_evidence_is_posted_until_the_hub_has_it),
+        cmocka_unit_test_setup(test_a_vote_for_an_invalid_parent_is_reported, fresh_network),
+        cmocka_unit_test_setup(test_two_data_roots_of_an_attestor_are_found, fresh_network),
+        cmocka_unit_test_setup(test_a_second_link_is_found_among_refused_events, fresh_network),
+        cmocka_unit_test_setup(test_the_signers_of_a_second_relayed_link_are_found, fresh_network),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

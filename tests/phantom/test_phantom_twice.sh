@@ -1,5 +1,6 @@
 #!/bin/bash
 # Scenario 4: one seat key runs on two nodes.  The other seats post the evidence and claim its bond, without being told.
+# Its owner then tops the bond up.
 # usage: test_phantom_twice.sh DIRECTORY with the programs
 # shellcheck source=tests/phantom/devnet.sh
 . "$(dirname "$0")/devnet.sh"
@@ -11,22 +12,22 @@ start_node() { # DIR OPTION...
     await test -s "$1/url" || fail "$1 does not start: $(<"$1/log")"
 }
 
-start_devnet --seats 4 --set claim_anchors=250
-await_committees
-get /status "$(<net/nodes/3/url)" || fail "the fourth node does not answer"
+start_devnet --seats 4 --set epoch_anchors=30,claim_anchors=150,unbonding_anchors=4000
+ends 0 dsdn-dag-node init fifth --genesis net/genesis.json
+cp -r fifth twin
+start_node fifth --join "$(<net/peer)"
+get /status "$(<fifth/url)" || fail "the fifth node does not answer"
 offender=$(text seat_key got)
+ends 0 dsdn-miner --node "$url" --address "$(new_wallet owner)" --count 2
+wallet owner bond fifth --timeout "$patience"
+await_committees
+start_node twin --join "$(<net/peer)"
 
-# A node accepts one link for each key, so the twin reaches the network through a node that has no seat.
-ends 0 dsdn-dag-node init bridge --genesis net/genesis.json
-ends 0 dsdn-dag-node init twin --genesis net/genesis.json
-cp net/nodes/3/seat.key twin/seat.key
-start_node bridge --join "$(<net/peer)"
-start_node twin --join "$(<bridge/peer)"
-
-is_slashed() { is_running && [ "$(rows 0 seat ".[] | select(.key == \"$offender\") | .bond")" = 0 ]; }
-await is_slashed || fail "the bond was not taken: $(tail -n 5 twin/log bridge/log)"
+bond_is() { is_running && [ "$(rows 0 seat ".[] | select(.key == \"$offender\") | .bond")" = "$1" ]; }
+await bond_is 0 || fail "the bond was not taken: $(tail -n 5 fifth/log twin/log)"
 kill "${pids[@]: -2}"
-[ "$(rows 0 seat "map(select(.bond == \"$bond\")) | length")" = 3 ] || fail "another seat lost its bond: $(<got)"
+[ "$(rows 0 seat "map(select(.bond == \"$bond\")) | length")" = 4 ] || fail "another seat lost its bond: $(<got)"
+[ "$(rows 0 fault 'map(.seat) | unique | join(",")')" = "$offender" ] || fail "another seat was punished: $(<got)"
 
 slash='map(select(.kind == 2))'
 all_claimed() { is_running && [ "$(rows 0 payout "$slash | .[0].unclaimed")" = 0 ]; }
@@ -47,5 +48,13 @@ claim() { # OUTCOME
 claim CLAIMED
 await reaches 0 index "$expires" || fail "the network has stopped"
 claim NO_PAYOUT
+
+# A top-up repeats the seat's keys and address.
+enrolment() { rows 0 seat ".[] | select(.key == \"$offender\") | [.attest_key, .bond_key, .payout_key, .operator_key, .address] | @tsv"; }
+before=$(enrolment)
+refuses 1 'another --operator' dsdn-wallet bond --wallet owner fifth --operator 1
+wallet owner bond fifth --timeout "$patience"
+bond_is "$bond" && [ "$(enrolment)" = "$before" ] || fail "the bond was not topped up: $(<got)"
+refuses 1 'already has its full bond' dsdn-wallet bond --wallet owner fifth
 verify_network
 exit "$failed"

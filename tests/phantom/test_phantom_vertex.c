@@ -181,6 +181,7 @@ static void a_failed_check_is_evidence_and_is_paid_for_once(void **state)
     assert_int_equal(offer(0, &bad, len), DSDN_OK);
     assert_int_equal(offer(1, &innocent, 0), DSDN_OK);
     struct phantom_seat_status status = sim_status(node);
+    assert_int_equal(node->vote_reports, 1);
     assert_true(node->invalid_reports == 1 && status.checked == 2 && status.vertices == 4 && status.waiting_vertices == 0);
 }
 

@@ -68,8 +68,6 @@ void phantom_payouts_expire(struct dsdn_state *s, uint64_t now);
 
 /* attest.c */
 void phantom_attestors_pay(struct dsdn_context *c, uint64_t draw);
-/* Verifies a MuSig2 signature by `cnt` x-only keys. */
-bool phantom_aggregate_verify(const uint8_t *keys, uint32_t cnt, const uint8_t message[32], const uint8_t signature[64]);
 
 /* evidence.c */
 void phantom_faults_expire(struct dsdn_state *s, uint64_t now);

@@ -47,6 +47,9 @@ void phantom_roster_hash(const struct phantom_roster *roster, uint8_t out[32]);
 /* The position of a seat in a committee, or -1. */
 int phantom_member_find(const struct dsdn_state *s, uint32_t shard, uint64_t epoch, const uint8_t seat[32]);
 
+/* Verifies a MuSig2 signature by `cnt` x-only keys. */
+bool phantom_aggregate_verify(const uint8_t *keys, uint32_t cnt, const uint8_t message[32], const uint8_t signature[64]);
+
 static inline bool phantom_map_has(uint64_t map_low, uint64_t map_high, uint32_t attestor)
 {
     return (attestor < 64 ? map_low : map_high) >> attestor % 64 & 1;

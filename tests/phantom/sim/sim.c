@@ -189,12 +189,14 @@ static void equivocated(void *self, const struct phantom_equivocation *evidence)
     if (node->shard->sim->equivocated) node->shard->sim->equivocated(node, evidence);
 }
 
-static void invalid(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index)
+static void invalid(void *self, const struct phantom_vertex *vertex, const struct phantom_payload *payload, uint32_t index,
+                    const struct phantom_vertex *child)
 {
     uint8_t path[PHANTOM_VERTEX_PATH_MAX * 32];
     uint32_t cnt = phantom_payload_path(payload, index, path);
     if (!phantom_vertex_holds(vertex, index, payload->frames[index].bytes, payload->frames[index].len, path, cnt)) must(DSDN_E_PROOF, "evidence");
-    ((struct sim_node *)self)->invalid_reports++;
+    if (child) ((struct sim_node *)self)->vote_reports++;
+    else ((struct sim_node *)self)->invalid_reports++;
 }
 
 static void ordered(void *self, const struct dsdn_prepared *batch, uint32_t op, uint64_t waited_ms)

@@ -22,7 +22,7 @@ struct sim_node {
     struct phantom_seat *seat; /* NULL while it is down */
     uint64_t puts_left;        /* if not 0, the node crashes in that many writes or syncs */
     bool crashed;
-    uint32_t fork_reports, batch_reports, invalid_reports, ordered;
+    uint32_t fork_reports, batch_reports, invalid_reports, vote_reports, ordered;
     void *user;
 };
 
