@@ -50,4 +50,8 @@ uint16_t dsdn_tier_allowed(uint8_t tier, uint16_t hours);
 /* dsdn_contract_elapsed: the number of its windows that are over at a reading. */
 uint32_t dsdn_contract_elapsed(const struct dsdn_row_contract *k, uint64_t reading);
 
+/* dsdn_contract_excuse counts the window that has just ended as served, if it is the only one without a heartbeat and the log had an
+ * outage since the node was last heard. */
+void dsdn_contract_excuse(struct dsdn_context *c, uint32_t row);
+
 #endif

@@ -139,6 +139,7 @@ void dsdn_fire_contract_end(struct dsdn_context *c, const uint8_t subject[72])
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_contract_find(s, subject);
     if (row == DSDN_NO_ROW || dsdn_contract_at(s, row)->state != DSDN_CONTRACT_RUNNING) return;
+    dsdn_contract_excuse(c, row);
     dsdn_contract_busy(s, subject, -dsdn_contract_at(s, row)->busy);
     struct dsdn_row_contract *k = dsdn_contract_edit_indexed(s, row);
     const struct dsdn_contract_standing standing = dsdn_contract_standing(k, UINT64_MAX);

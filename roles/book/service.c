@@ -102,10 +102,24 @@ static bool has_papers(const struct dsdn_context *c, const uint8_t node[32])
     return n && !dsdn_gate_papers(n->tls_not_after, n->binding_expiry, c->time_ms);
 }
 
+/* An outage of the DA layer can take two steps of the fair clock, and so a whole window. */
+void dsdn_contract_excuse(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_state *s = c->state;
+    const struct dsdn_row_contract *known = dsdn_contract_at(s, row);
+    uint32_t over = dsdn_contract_elapsed(known, dsdn_clock(c)), node = dsdn_node_find(s, known->node);
+    if (known->heard + 1u != over || known->missed >= over) return;
+    if (node == DSDN_NO_ROW || dsdn_node_at(s, node)->heard_outage_ms == dsdn_head(s)->outage_ms) return;
+    struct dsdn_row_contract *k = dsdn_contract_edit(s, row);
+    k->heard++;
+    k->served++;
+}
+
 void dsdn_book_heartbeat(struct dsdn_context *c, const uint8_t node[32])
 {
     uint32_t rows[CONTRACTS_MAX], cnt = served_contracts(c->state, node, rows);
     for (uint32_t i = 0; i < cnt; i++) {
+        dsdn_contract_excuse(c, rows[i]);
         uint16_t window = current_window(dsdn_contract_at(c->state, rows[i]), dsdn_clock(c));
         if (window <= dsdn_contract_at(c->state, rows[i])->heard) continue;
         struct dsdn_row_contract *k = dsdn_contract_edit(c->state, rows[i]);

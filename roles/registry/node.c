@@ -248,6 +248,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
         !dsdn_book_awaits_heartbeat(s, e->node_id, dsdn_clock(c)))
         return DSDN_RESULT(LIMIT);
 
+    if (dsdn_v5(c)) dsdn_book_heartbeat(c, e->node_id); /* it reads the previous heard_outage_ms */
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
     n->last_seen_ms = c->time_ms;
     n->heard_outage_ms = dsdn_head(s)->outage_ms;
@@ -260,7 +261,6 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     h->applied_seq = e->applied_seq;
     memcpy(h->applied_root, e->applied_root, 32);
     if (dsdn_v4(c)) dsdn_service_heartbeat(s, row);
-    if (dsdn_v5(c)) dsdn_book_heartbeat(c, e->node_id);
     return DSDN_RESULT(OK);
 }
 

@@ -111,7 +111,7 @@ static enum dsdn_bid_hold look_at_auctions(struct dsdn_node *n, const struct dsd
         const struct dsdn_row_auction *a = dsdn_auction_at(s, row);
         struct bid bid = {.bond = 0};
         dsdn_outcome refusal = DSDN_OUTCOME(DSDN_OUTCOME_OK, 0);
-        if (dsdn_equal32(a->bidder, me)) continue;
+        if (dsdn_equal32(a->bidder, me) || a->closes_ms <= dsdn_clock_latest(s)) continue; /* the award comes later than the close */
         if (!free_slots) return DSDN_BID_BUSY;
         enum dsdn_bid_hold hold = make_bid(n, s, a, &bid, &refusal);
         if (refusal) b->seen.refusal = refusal;

@@ -224,6 +224,28 @@ static void a_window_can_always_get_its_heartbeat(void **unused)
     assert_int_equal(dsdn_book_heartbeat_due(chain_state(&chain), node, begun), begun + WINDOW_MS * 5 / 4);
 }
 
+/* The log is away for hours, which take 20 minutes of the fair clock. */
+static void outage(void)
+{
+    for (int step = 0; step < 2; step++) chain_at(&chain, chain.time_ms + HOUR_MS);
+}
+
+static void an_outage_fails_no_window_but_silence_does(void **unused)
+{
+    (void)unused;
+    chain_set(&chain, "clock_step_ms", 600000);
+    gives(OK, offer(NODE_0, 1, 24, TOKEN));
+    gives(OK, order(BOB, terms(1, 2, TOKEN)));
+    /* h is a heartbeat, . is 5 minutes, and o is an outage.  Windows 2 and 8 are excused, and 5 fails. */
+    for (const char *step = "h..oh...h......h...h..o"; *step; step++) {
+        if (*step == 'h') gives(OK, beat());
+        if (*step == '.') chain_at(&chain, chain.time_ms + WINDOW_MS / 3);
+        if (*step == 'o') outage();
+    }
+    assert_int_equal(contract_at(NODE_0)->state, DSDN_CONTRACT_BREACHED);
+    assert_int_equal(contract_at(NODE_0)->served, 7);
+}
+
 static void a_seller_whose_certificate_has_expired_earns_nothing(void **unused)
 {
     (void)unused;
@@ -279,6 +301,7 @@ int main(void)
         TEST(the_third_breaches_and_what_is_not_collected_returns),
         TEST(a_window_can_always_get_its_heartbeat),
         TEST(a_window_is_good_with_a_heartbeat_and_no_miss_in_any_order),
+        TEST(an_outage_fails_no_window_but_silence_does),
         TEST(a_seller_whose_certificate_has_expired_earns_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

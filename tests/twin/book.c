@@ -144,8 +144,21 @@ struct fact *unheard_contract(struct twin *t, const uint8_t *node)
     return NULL;
 }
 
+static void window_excused(struct twin *t, struct fact *contract)
+{
+    const struct fact *node = node_of(t, get_bytes(contract, "node"));
+    uint64_t last = windows_over(t, contract);
+    if (!node || get(node, "heard_outage_ms") >= get(head(t), "outage_ms") || get(contract, "state") != RUNNING) return;
+    if (last != get(contract, "heard") + 1 || last <= get(contract, "missed")) return;
+    set(contract, "heard", last);
+    more(contract, "served", 1);
+}
+
 void contracts_heard(struct twin *t, const uint8_t *node)
 {
+    const struct fact_table *contracts = facts_table(&t->facts, "contract");
+    for (uint32_t i = 0; i < contracts->cnt && get(row_of(t, "worker", node), "on_ring"); i++)
+        if (same(get_bytes(contracts->rows[i], "node"), node)) window_excused(t, contracts->rows[i]);
     for (struct fact *contract; (contract = unheard_contract(t, node));) {
         set(contract, "heard", window_of(t, contract));
         if (smaller(get(node_of(t, node), "tls_not_after"), get(node_of(t, node), "binding_expiry")) <= t->now)
@@ -244,6 +257,7 @@ void contract_unserved(struct twin *t, const struct fact *workload)
 void contract_end(struct twin *t, const uint8_t *subject)
 {
     struct fact *contract = facts_by_id(&t->facts, "contract", subject);
+    window_excused(t, contract);
     uint64_t failed = WINDOWS * get(contract, "hours") - get(contract, "served");
     bool breached = failed > get(contract, "allowed");
     if (breached) reputation_adds(t, get_bytes(contract, "node"), "bad", scaled(get(contract, "price"), get(contract, "slots") * failed, WINDOWS));

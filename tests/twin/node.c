@@ -304,6 +304,7 @@ verdict node_heartbeat(struct twin *t)
     if (excused) saw(t, BANNED_HEARD);
     uint64_t last = get(node, "last_seen_ms");
     if (last != 0 && t->now - last < setting(t, "heartbeat_min_interval_ms") && !unheard_contract(t, t->author)) return LIMIT;
+    contracts_heard(t, node->key.bytes);
     set(node, "last_seen_ms", t->now);
     set(node, "heard_outage_ms", get(head(t), "outage_ms"));
     set(node, "last_seen_height", t->origin.height);
@@ -312,7 +313,6 @@ verdict node_heartbeat(struct twin *t)
     set(row, "applied_seq", number(t, "applied_seq"));
     put_bytes(row, "applied_root", bytes(t, "applied_root"), 32);
     service_heard(t, node);
-    contracts_heard(t, node->key.bytes);
     return OK;
 }
 
