@@ -114,6 +114,7 @@ static const struct phantom_step *compute_steps(struct phantom_dag *dag, const s
         struct phantom_step *step = dag->scratch[j % 2];
         *step = (struct phantom_step){.seat = vertex->seat, .lane = lane, .position = length + j + 1, .lane_cnt = dag->lane_cnt};
         phantom_step_compute(dag, step, before, j < vertex->link_cnt ? vertex->links[j] : NULL, real);
+        if (vertex->self_parent && vertex->self_parent->round == step->round) step->place = vertex->self_parent->place + 1;
         if (real) keep_step(dag, step, vertex, j, !before || before->round < step->round);
         before = step;
     } while (++j < vertex->link_cnt && !dag->failure);

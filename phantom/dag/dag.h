@@ -31,6 +31,7 @@ struct phantom_step {
     uint32_t seat, lane;
     uint32_t position; /* in the lane, from 1 */
     uint32_t lane_cnt;
+    uint64_t place;     /* earlier vertices of its self-chain whose last step is in the same round */
     uint64_t forkers;   /* seats with a fork among the ancestors */
     uint64_t strong[2]; /* seats whose witness it strongly sees: [0] of its own round, [1] of the round before */
     /* u64 seen[2][lane_cnt]: for the lane's witness of these two rounds, the seats with an ancestor that sees it;

@@ -139,13 +139,7 @@ bool phantom_derive_next(struct phantom_seat *seat)
     if (seat_stopped(seat) || !seat->epoch.located || !find_anchor(seat)) return false;
     dsdn_batch_builder_reset(seat->builder);
     if (add_vertices(seat)) add_finalized(seat);
-    if (!seat_stopped(seat) && finish(seat) == DSDN_E_BACKLOG) {
-        /* While deadlines are backed up, the engine accepts only empty batches. */
-        seat->failure.code = DSDN_OK;
-        seat->epoch.anchor_at = seat->epoch.anchor_bundles = 0;
-        dsdn_batch_builder_reset(seat->builder);
-        finish(seat);
-    }
+    if (!seat_stopped(seat)) finish(seat);
     if (!seat_stopped(seat) && !seat->auditing) phantom_certify_begin(seat);
     if (!seat_stopped(seat)) apply(seat);
     return !seat_stopped(seat);

@@ -5,9 +5,17 @@
 /* Each fork makes every later step dearer.  A peer may bring this many in an epoch, and one more each second. */
 enum { FORKS_AT_ONCE = 64 };
 
+/* A refused event pays no fee, so these bound the work that one seat can cause in a round. */
+enum { COSTLY_VERTICES = 4, EVENT_VERTICES = 32 };
+
 unsigned phantom_event_class(uint16_t type)
 {
-    return type == PHANTOM_TYPE_mint_submitted ? 1 : phantom_seats_costly(type) ? 2 : 0;
+    return type == PHANTOM_TYPE_mint_submitted ? CLASS_MINT : phantom_seats_costly(type) ? CLASS_SEATS : 0;
+}
+
+bool phantom_may_carry(const struct phantom_step *self_parent, unsigned class)
+{
+    return !self_parent || self_parent->place < (class ? COSTLY_VERTICES : EVENT_VERTICES);
 }
 
 int phantom_event_allowed(const struct phantom_seat *seat, const struct dsdn_frame *frame, struct dsdn_error *error)
@@ -65,8 +73,10 @@ static struct dsdn_frame frame_at(const struct phantom_payload *payload, uint32_
     return frame;
 }
 
-/* The cheap rules come first.  An event that is in the pool was checked when it got there. */
-static int check_payload(struct phantom_seat *seat, const struct phantom_vertex *v, size_t len, struct dsdn_error *error)
+/* The cheap rules come first.  The mint is checked next: it can put the vertex off, and the other checks would then be repeated
+ * each time that it is sent.  An event that is in the pool was checked when it got there. */
+static int check_payload(struct phantom_seat *seat, const struct phantom_vertex *v, const struct phantom_step *self_parent, size_t len,
+                         struct dsdn_error *error)
 {
     const struct phantom_row_profile *profile = phantom_profile(seat->state);
     const struct phantom_payload *payload = &seat->payload;
@@ -74,15 +84,20 @@ static int check_payload(struct phantom_seat *seat, const struct phantom_vertex 
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a vertex has %u events in %zu bytes; the limits are %llu and %llu", payload->cnt, len,
                          (unsigned long long)profile->vertex_events, (unsigned long long)profile->vertex_bytes);
     unsigned classes = 0;
+    uint32_t first = 0;
     for (uint32_t i = 0; i < payload->cnt; i++) {
         struct dsdn_frame frame = frame_at(payload, i);
+        if (frame.type == PHANTOM_TYPE_mint_submitted) first = i;
+        if (!phantom_may_carry(self_parent, phantom_event_class(frame.type)))
+            return dsdn_fail(error, DSDN_E_MALFORMED, "a vertex is too late in its round for an event of type 0x%04x", frame.type);
         if (classes & phantom_event_class(frame.type))
             return dsdn_fail(error, DSDN_E_MALFORMED, "a vertex has a second costly event, of type 0x%04x", frame.type);
         classes |= phantom_event_class(frame.type);
         int rc = phantom_event_allowed(seat, &frame, error);
         if (rc) return rc;
     }
-    for (uint32_t i = 0; i < payload->cnt; i++) {
+    for (uint32_t n = 0; n < payload->cnt; n++) {
+        uint32_t i = (first + n) % payload->cnt;
         struct dsdn_frame frame = frame_at(payload, i);
         int rc = phantom_pool_has(seat, payload->leaves[i]) ? DSDN_OK : phantom_event_check(seat, &frame, error);
         if (rc && rc != DSDN_E_AGAIN && seat->host.invalid) phantom_pull_report_invalid(seat, v, i);
@@ -183,7 +198,7 @@ int phantom_insert(struct phantom_seat *seat, uint32_t peer, const struct phanto
     struct phantom_dag_vertex linked;
     int rc = link_parents(seat, v, &linked, error);
     if (!rc && phantom_dag_forks(seat->epoch.dag, linked.seat, linked.self_parent) && !may_fork(seat, peer)) return DSDN_E_AGAIN;
-    if (!rc) rc = check_payload(seat, v, payload.len, error);
+    if (!rc) rc = check_payload(seat, v, linked.self_parent, payload.len, error);
     if (rc && rc != DSDN_E_AGAIN) seat->epoch.shunned |= position_bit((int)linked.seat);
     if (rc) return rc;
 
@@ -197,16 +212,19 @@ int phantom_insert(struct phantom_seat *seat, uint32_t peer, const struct phanto
 }
 
 /* A seat that resumes trusts its own store.  An audit verifies everything again. */
-static int verify_stored(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_error *error)
+static int verify_stored(struct phantom_seat *seat, const struct phantom_vertex *v, struct phantom_dag_vertex *linked,
+                         struct dsdn_error *error)
 {
-    if (!seat->auditing && phantom_members_find(&seat->epoch.members, v->seat) >= 0) return DSDN_OK;
-    int rc = phantom_insert_authenticate(seat, v, error);
+    bool trusted = !seat->auditing && phantom_members_find(&seat->epoch.members, v->seat) >= 0;
+    int rc = trusted ? DSDN_OK : phantom_insert_authenticate(seat, v, error);
+    if (!rc) rc = link_parents(seat, v, linked, error);
+    if (rc || trusted) return rc;
     struct dsdn_view payload;
-    if (rc || !phantom_store_payload(seat, v->id, &payload)) return rc ? rc : seat->failure.code;
+    if (!phantom_store_payload(seat, v->id, &payload)) return seat->failure.code;
     seat->scratch.len = 0;
     if (!phantom_buffer_add(seat, &seat->scratch, payload.bytes, payload.len)) return seat->failure.code;
     rc = phantom_insert_match(seat, v, (struct dsdn_view){seat->scratch.bytes, payload.len}, error);
-    return rc ? rc : check_payload(seat, v, payload.len, error);
+    return rc ? rc : check_payload(seat, v, linked->self_parent, payload.len, error);
 }
 
 bool phantom_insert_stored(struct phantom_seat *seat)
@@ -221,11 +239,10 @@ bool phantom_insert_stored(struct phantom_seat *seat)
         return false;
     }
     struct phantom_vertex v = seat->other.vertex;
-    struct phantom_dag_vertex linked;
+    struct phantom_dag_vertex linked = {0};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    int rc = seat->other.ordinal == epoch->inserted ? verify_stored(seat, &v, &error)
+    int rc = seat->other.ordinal == epoch->inserted ? verify_stored(seat, &v, &linked, &error)
                                                     : dsdn_fail(&error, DSDN_E_MALFORMED, "it is listed at the wrong position");
-    if (!rc) rc = link_parents(seat, &v, &linked, &error);
     if (rc == DSDN_E_AGAIN) dsdn_fail(&seat->failure, DSDN_E_INCOMPLETE, "a stored event cannot be checked: %s", error.message);
     if (rc) return phantom_store_damaged(seat, id, error.message), false;
 

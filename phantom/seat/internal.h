@@ -57,6 +57,7 @@ struct peer {
     size_t waiting_bytes, served_bytes;
     uint32_t forks;    /* lanes that its vertices opened in this epoch */
     uint64_t muted_ms; /* it forwarded an invalid event; its events are ignored until then */
+    uint64_t costly_ms; /* the same for its events of CLASS_SEATS, after one that was not admitted */
 };
 
 /* One request at a time, to the same peer for as long as its replies help. */
@@ -91,7 +92,7 @@ struct epoch {
 };
 
 struct pool {
-    struct phantom_map by_leaf;
+    struct phantom_map by_leaf, by_subject;
     struct phantom_list fresh, queued, sent; /* to be routed; for this seat's next vertex; with another seat or in a vertex */
     size_t bytes, queued_bytes;
     uint32_t queued_cnt;
@@ -202,7 +203,10 @@ bool phantom_insert_stored(struct phantom_seat *seat);
 int phantom_event_allowed(const struct phantom_seat *seat, const struct dsdn_frame *frame, struct dsdn_error *error);
 int phantom_event_check(struct phantom_seat *seat, const struct dsdn_frame *frame, struct dsdn_error *error);
 /* A vertex holds at most one event of each costly class.  Returns the class as a bit, or 0. */
+enum { CLASS_MINT = 1, CLASS_SEATS = 2 };
 unsigned phantom_event_class(uint16_t type);
+/* Whether the vertex after `self_parent`, which may be NULL, can have events of this class. */
+bool phantom_may_carry(const struct phantom_step *self_parent, unsigned class);
 
 /* pull.c */
 int phantom_on_vertex(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error);

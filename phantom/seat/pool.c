@@ -1,9 +1,10 @@
 /* pool.c: events that wait to be ordered, and their way to the seat that puts them into a vertex. */
 #include <stdlib.h>
 
+#include "phantom/rules/rivals.h"
 #include "phantom/seat/internal.h"
 
-enum { PATIENCE_ANCHORS = 8, SILENT_RETRIES = 4, MUTED_MS = 10000, FRAME_HEAD_MAX = 3 + DSDN_VARINT_MAX };
+enum { PATIENCE_ANCHORS = 8, SILENT_RETRIES = 4, MUTED_MS = 10000, COSTLY_MS = 1000, FRAME_HEAD_MAX = 3 + DSDN_VARINT_MAX };
 
 struct event {
     struct phantom_list list;
@@ -12,6 +13,8 @@ struct event {
     bool unchecked;         /* its check depends on the proof-of-work keys, which may have changed since */
     uint32_t attempts;
     uint64_t since_ms, due_anchor;
+    struct phantom_map_item *subjects; /* in pool.by_subject */
+    uint32_t subject_cnt;
     size_t len;
     uint8_t frame[];
 };
@@ -42,23 +45,49 @@ static void move(struct phantom_seat *seat, struct event *event, struct phantom_
     if (list) phantom_list_append(list, &event->list);
 }
 
+static size_t size_of(const struct event *event)
+{
+    return sizeof *event + event->len + event->subject_cnt * sizeof *event->subjects;
+}
+
+static void release(struct event *event)
+{
+    free(event->subjects);
+    free(event);
+}
+
 static void erase(struct phantom_seat *seat, struct event *event)
 {
     move(seat, event, NULL);
     phantom_map_remove(&seat->pool.by_leaf, &event->by_leaf);
-    seat->pool.bytes -= sizeof *event + event->len;
-    free(event);
+    for (uint32_t i = 0; i < event->subject_cnt; i++) phantom_map_remove(&seat->pool.by_subject, &event->subjects[i]);
+    seat->pool.bytes -= size_of(event);
+    release(event);
+}
+
+/* Of two rivals only one can pay a fee, so the pool takes only the first. */
+static int find_subjects(const struct phantom_seat *seat, struct event *event, const struct dsdn_frame *frame, struct dsdn_error *error)
+{
+    uint8_t subjects[PHANTOM_SUBJECTS_MAX][32];
+    uint32_t cnt = phantom_event_subjects(frame->type, frame->payload, frame->len, subjects);
+    for (uint32_t i = 0; i < cnt; i++)
+        if (phantom_map_find(&seat->pool.by_subject, subjects[i]))
+            return dsdn_fail(error, DSDN_E_AGAIN, "a conflicting event is waiting to be ordered; try again later");
+    if (cnt && !(event->subjects = malloc(cnt * sizeof *event->subjects))) return dsdn_fail(error, DSDN_E_AGAIN, "no memory for an event");
+    for (; event->subject_cnt < cnt; event->subject_cnt++) memcpy(event->subjects[event->subject_cnt].key, subjects[event->subject_cnt], 32);
+    return DSDN_OK;
 }
 
 /* Forwarded events leave a quarter of the pool to this node's own. */
-static int admit(struct phantom_seat *seat, const struct event *event, const struct dsdn_frame *frame, struct dsdn_error *error)
+static int admit(struct phantom_seat *seat, struct event *event, const struct dsdn_frame *frame, struct dsdn_error *error)
 {
     uint64_t most = phantom_profile(seat->state)->vertex_bytes;
     if (event->len > most)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an event of %zu bytes does not fit into a vertex of %llu", event->len, (unsigned long long)most);
     int rc = phantom_event_allowed(seat, frame, error);
+    if (!rc) rc = find_subjects(seat, event, frame, error);
     if (rc) return rc;
-    if (seat->pool.bytes + sizeof *event + event->len > seat->options.pool_bytes / 4 * (event->submitted ? 4 : 3))
+    if (seat->pool.bytes + size_of(event) > seat->options.pool_bytes / 4 * (event->submitted ? 4 : 3))
         return dsdn_fail(error, DSDN_E_AGAIN, "%u events are already waiting to be ordered; try again later", seat->pool.by_leaf.cnt);
     if (!event->submitted && seat->host.admit && !seat->host.admit(seat->host.self, frame)) return DSDN_E_AGAIN;
     return phantom_event_check(seat, frame, error);
@@ -80,11 +109,12 @@ static int add(struct phantom_seat *seat, const struct dsdn_frame *frame, bool s
     int rc = known ? DSDN_OK : admit(seat, event, frame, error);
     if (known || rc) {
         if (known) known->submitted |= submitted;
-        free(event);
+        release(event);
         return rc;
     }
     phantom_map_add(&seat->pool.by_leaf, &event->by_leaf);
-    seat->pool.bytes += sizeof *event + event->len;
+    for (uint32_t i = 0; i < event->subject_cnt; i++) phantom_map_add(&seat->pool.by_subject, &event->subjects[i]);
+    seat->pool.bytes += size_of(event);
     phantom_list_init(&event->list);
     move(seat, event, !submitted && seat->epoch.position >= 0 ? &seat->pool.queued : &seat->pool.fresh);
     return DSDN_OK;
@@ -96,6 +126,16 @@ int phantom_seat_submit(struct phantom_seat *seat, uint16_t type, uint8_t versio
     return add(seat, &(struct dsdn_frame){type, version, len, payload}, true, error);
 }
 
+/* The host can need milliseconds to refuse an aggregate, and an honest peer sends late ones, so that is limited and not punished. */
+static int add_forwarded(struct phantom_seat *seat, struct peer *peer, const struct dsdn_frame *frame, struct dsdn_error *error)
+{
+    bool costly = phantom_event_class(frame->type) == CLASS_SEATS;
+    if (costly && seat->now_ms < peer->costly_ms) return DSDN_E_AGAIN;
+    int rc = add(seat, frame, false, error);
+    if (costly && rc) peer->costly_ms = seat->now_ms + COSTLY_MS;
+    return rc;
+}
+
 /* The events of a peer in an earlier epoch may be in a batch that it has not seen.  It sends them again if they are not. */
 int phantom_on_events(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error)
 {
@@ -103,7 +143,7 @@ int phantom_on_events(struct phantom_seat *seat, uint32_t peer, struct dsdn_view
     for (const uint8_t *p = body.bytes + 8, *end = body.bytes + body.len; p < end;) {
         struct dsdn_frame frame;
         int rc = dsdn_frame_next(body.bytes, &p, end, &frame, error);
-        if (!rc) rc = add(seat, &frame, false, error);
+        if (!rc) rc = add_forwarded(seat, &seat->peers[peer], &frame, error);
         if (!rc || rc == DSDN_E_AGAIN) continue;
         seat->peers[peer].muted_ms = seat->now_ms + MUTED_MS;
         return rc;
@@ -217,12 +257,14 @@ bool phantom_pool_fills_vertex(const struct phantom_seat *seat)
 void phantom_pool_take(struct phantom_seat *seat, struct buffer *payload)
 {
     const struct phantom_row_profile *profile = phantom_profile(seat->state);
+    const struct phantom_step *self_parent = record_step(&seat->epoch.tips[seat->epoch.position]);
+    if (!phantom_may_carry(self_parent, 0)) return;
     unsigned classes = 0;
     uint64_t cnt = 0;
     for (struct phantom_list *item = seat->pool.queued.next; item != &seat->pool.queued && cnt < profile->vertex_events; item = item->next) {
         const struct event *event = EVENT_OF(item, list);
         unsigned class = phantom_event_class(dsdn_load16(event->frame));
-        if (classes & class) continue;
+        if ((classes & class) || !phantom_may_carry(self_parent, class)) continue;
         if (payload->len + event->len > profile->vertex_bytes) return;
         phantom_buffer_add(seat, payload, event->frame, event->len);
         classes |= class;
@@ -274,8 +316,9 @@ void phantom_pool_free(struct phantom_seat *seat)
     for (int i = 0; i < 3; i++) {
         for (struct phantom_list *item = lists[i]->next, *next; item != lists[i]; item = next) {
             next = item->next;
-            free(EVENT_OF(item, list));
+            release(EVENT_OF(item, list));
         }
     }
     phantom_map_free(&seat->pool.by_leaf);
+    phantom_map_free(&seat->pool.by_subject);
 }

@@ -139,8 +139,8 @@ int phantom_seat_new(struct dsdn_engine *engine, const struct phantom_host *host
     uint64_t seed = dsdn_engine_seed(engine);
     seat->builder = dsdn_batch_builder_new();
     if (!options->skip_signatures) seat->keys = dsdn_key_cache_new(2 * PHANTOM_SEATS_MAX);
-    if (seat->builder && phantom_map_init(&seat->pool.by_leaf, seed) && phantom_map_init(&seat->waiting.by_id, seed) &&
-        phantom_map_init(&seat->waiting.by_parent, seed))
+    if (seat->builder && phantom_map_init(&seat->pool.by_leaf, seed) && phantom_map_init(&seat->pool.by_subject, seed) &&
+        phantom_map_init(&seat->waiting.by_id, seed) && phantom_map_init(&seat->waiting.by_parent, seed))
         phantom_epoch_begin(seat);
     else
         phantom_seat_out_of_memory(seat);
@@ -174,7 +174,8 @@ void phantom_seat_peer(struct phantom_seat *seat, uint32_t peer, bool up)
 {
     if (peer >= PHANTOM_PEERS_MAX || seat->peers[peer].up == up) return;
     phantom_pull_forget(seat, peer);
-    seat->peers[peer] = (struct peer){.up = up, .position = -1, .forks = seat->peers[peer].forks, .muted_ms = seat->peers[peer].muted_ms};
+    const struct peer old = seat->peers[peer];
+    seat->peers[peer] = (struct peer){.up = up, .position = -1, .forks = old.forks, .muted_ms = old.muted_ms, .costly_ms = old.costly_ms};
     if (peer >= seat->peer_end) seat->peer_end = peer + 1;
     if (up && seat->started) phantom_status_send(seat, peer);
 }

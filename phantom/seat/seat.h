@@ -106,7 +106,7 @@ int phantom_seat_receive(struct phantom_seat *seat, uint32_t peer, const uint8_t
 
 /* Checks an event without the state and keeps it until a batch contains it.  It goes to the seat that its hash selects, to the
  * next one after 8 anchors, and to the new committee after a change.  Submitting an event that is still waiting does nothing.
- * AGAIN: the pool is full. */
+ * AGAIN: the pool is full, or has a rival of the event (rules/rivals.h). */
 int phantom_seat_submit(struct phantom_seat *seat, uint16_t type, uint8_t version, const uint8_t *payload, uint32_t len,
                         struct dsdn_error *error);
 

@@ -266,6 +266,42 @@ static void test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats(void
     assert_int_equal(seats_row(hub, member)->bond, BOND);
 }
 
+/* Of 14 seats, the one whose ticket has this rank (from 0) sends no heartbeat. */
+static void seed_without(uint32_t rank, uint8_t seed[32])
+{
+    enum { SEATS = 14 };
+    struct phantom_row_profile p = seats_profile();
+    uint8_t proof[DSDN_VRF_PROOF_LEN], tickets[SEATS][DSDN_VRF_HASH_LEN];
+    if (hub) chain_free(hub);
+    hub = chain_new(&p, 1);
+    hub->unchecked = true;
+    coin = chain_mine(hub, 1);
+    for (uint32_t i = 0; i < SEATS; i++) {
+        const struct dsdn_sign_key key = chain_seat(i + 1);
+        seats_add_bond(hub, &coin, i + 1);
+        phantom_ticket_prove(&key, hub->genesis.hash, p.seed, proof);
+        assert_true(dsdn_vrf_hash(DSDN_VRF_ELL2, proof, tickets[i]));
+    }
+    chain_wait(hub, 1);
+    for (uint32_t i = 0; i < SEATS; i++) {
+        uint32_t lower = 0;
+        for (uint32_t j = 0; j < SEATS; j++) lower += memcmp(tickets[j], tickets[i], 32) < 0;
+        if (lower != rank) seats_add_heartbeat(hub, i + 1);
+    }
+    seats_epoch(hub, 0);
+    memcpy(seed, phantom_seating(hub->s)->seed, 32);
+}
+
+static void test_withholding_a_ticket_changes_the_seed_only_if_it_is_among_the_12_lowest(void **state)
+{
+    (void)state;
+    uint8_t seeds[3][32];
+    hub = NULL;
+    for (uint32_t i = 0; i < 3; i++) seed_without(11 + i, seeds[i]);
+    assert_memory_not_equal(seeds[0], seeds[1], 32);
+    assert_memory_equal(seeds[1], seeds[2], 32);
+}
+
 static void test_a_committee_has_one_seat_of_an_operator(void **state)
 {
     (void)state;
@@ -393,6 +429,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(test_nothing_that_comes_out_of_an_immature_bond_is_mature, teardown),
         cmocka_unit_test_teardown(test_four_active_seats_take_over_and_absent_ones_cool_down, teardown),
         cmocka_unit_test_teardown(test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats, teardown),
+        cmocka_unit_test_teardown(test_withholding_a_ticket_changes_the_seed_only_if_it_is_among_the_12_lowest, teardown),
         cmocka_unit_test_teardown(test_a_committee_has_one_seat_of_an_operator, teardown),
         cmocka_unit_test_teardown(test_the_full_network_is_drawn_and_the_example_of_a_slash_holds, teardown),
         cmocka_unit_test_teardown(test_the_supply_is_exact_and_the_state_bounded_in_a_random_run, teardown),

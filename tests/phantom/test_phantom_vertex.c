@@ -185,6 +185,114 @@ static void a_failed_check_is_evidence_and_is_paid_for_once(void **state)
     assert_true(node->invalid_reports == 1 && status.checked == 2 && status.vertices == 4 && status.waiting_vertices == 0);
 }
 
+static size_t add_mint(size_t at, enum phantom_pow pow)
+{
+    struct chain view = {.genesis = hub->genesis, .s = dsdn_engine_state(node->engine)};
+    uint8_t hash[32];
+    uint32_t len;
+    struct phantom_ev_mint_submitted mint = chain_solve(&view, hub->genesis.hash, hash);
+    mint.pow = (uint8_t)pow;
+    CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_mint_submitted, &mint, event, sizeof event, &len, &chain_error));
+    return at + hub_frame(PHANTOM_TYPE_mint_submitted, event, len, payload + at);
+}
+
+/* A seat repeats the payload in new vertices, all in round 0.  Returns how many of them are inserted. */
+static uint32_t repetitions(uint32_t seat, size_t payload_len)
+{
+    struct phantom_vertex v = first[seat];
+    for (uint32_t cnt = 0; cnt < 100; cnt++) {
+        v = child_of(&v, &first[3]);
+        if (offer(seat, &v, payload_len)) return cnt;
+    }
+    return 100;
+}
+
+static void a_seat_can_cause_only_so_much_work_in_a_round(void **state)
+{
+    (void)state;
+    assert_int_equal(repetitions(0, add_mint(0, PHANTOM_POW_BLAKE3)), 4);
+    assert_non_null(strstr(chain_error.message, "too late in its round"));
+    assert_int_equal(repetitions(1, add_transaction(0, 0, true)), 32);
+    assert_int_equal(repetitions(2, 0), 100);
+    assert_int_equal(sim_status(node).checked, 4 + 32);
+}
+
+static void a_mint_with_an_unknown_key_puts_a_vertex_off_before_other_checks(void **state)
+{
+    (void)state;
+    struct phantom_vertex v = child_of(&first[0], &first[1]);
+    size_t len = add_mint(add_transaction(add_transaction(0, 0, true), 1, true), PHANTOM_POW_RANDOMX);
+    phantom_pow_restrict(NULL, 0);
+    assert_int_equal(offer(0, &v, len), DSDN_OK);
+    phantom_pow_reset();
+    assert_int_equal(sim_status(node).vertices, 4);
+    assert_int_equal(sim_status(node).checked, 1);
+}
+
+static int forward(uint32_t peer, size_t payload_len)
+{
+    memset(message, 0, 9);
+    message[0] = EVENTS;
+    memcpy(message + 9, payload, payload_len);
+    message_len = 9 + payload_len;
+    return receive(peer);
+}
+
+static void the_pool_takes_one_spend_of_an_output(void **state)
+{
+    (void)state;
+    struct chain_coin coins[3];
+    for (uint8_t i = 0; i < 3; i++) coins[i] = (struct chain_coin){.id = {i}, .value = PHANTOM_COIN, .owner = chain_account(1)};
+    static const struct {
+        uint32_t inputs[2], pooled;
+    } spends[] = {{{0, 2}, 1}, {{1, 2}, 1}, {{0, 1}, 1}, {{1, 1}, 2}};
+    for (size_t n = 0; n < sizeof spends / sizeof *spends; n++) {
+        uint8_t id[32], signature[64];
+        uint32_t len;
+        const uint32_t *in = spends[n].inputs;
+        struct phantom_tx tx = {.input_cnt = in[0] == in[1] ? 1 : 2, .inputs = {chain_input(&coins[in[0]]), chain_input(&coins[in[1]])},
+                                .output_cnt = 1, .outputs = {{.value = PHANTOM_COIN / 2, .lock = coins[0].owner.key}},
+                                .witnesses = {{signature, 64}, {signature, 64}}};
+        phantom_tx_id(&tx, hub->genesis.hash, id);
+        CHAIN_MUST(!phantom_schnorr_sign(coins[0].owner.secret, id, NULL, signature));
+        CHAIN_MUST(phantom_tx_encode(&tx, event, sizeof event, &len, &chain_error));
+        assert_int_equal(forward(0, hub_frame(PHANTOM_TYPE_utxo_tx_submitted, event, len, payload)), DSDN_OK);
+        assert_int_equal(phantom_seat_submit(node->seat, PHANTOM_TYPE_utxo_tx_submitted, 1, event, len, NULL), n % 3 ? DSDN_E_AGAIN : DSDN_OK);
+        assert_int_equal(sim_status(node).pool_events, spends[n].pooled);
+    }
+    assert_int_equal(sim_status(node).checked, 2);
+}
+
+static uint32_t refusals;
+
+static bool refuses(void *self, const struct dsdn_frame *frame)
+{
+    (void)self, (void)frame;
+    refusals++;
+    return false;
+}
+
+static void a_peer_can_have_one_aggregate_refused_each_second(void **state)
+{
+    (void)state;
+    sim->admit = refuses;
+    sim_kill(node);
+    sim_start(node);
+    for (uint32_t i = 0; i < 2; i++) phantom_seat_peer(node->seat, i, true);
+    static const uint8_t zeros[64];
+    size_t payload_len = 0;
+    for (uint32_t map = 1, len; map <= 50; map++) {
+        const struct phantom_ev_attestor_aggregate_posted e = {.data_root = zeros, .map_low = map, .signature = zeros};
+        CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_attestor_aggregate_posted, &e, event, sizeof event, &len, &chain_error));
+        payload_len += hub_frame(PHANTOM_TYPE_attestor_aggregate_posted, event, len, payload + payload_len);
+    }
+    for (uint32_t i = 0; i < 4; i++) assert_int_equal(forward(i % 2, payload_len), DSDN_OK);
+    assert_int_equal(refusals, 2);
+    sim_run(sim, 1000);
+    assert_int_equal(forward(0, payload_len), DSDN_OK);
+    assert_int_equal(refusals, 3);
+}
+
 static void a_forker_is_heard_only_through_other_seats(void **state)
 {
     (void)state;
@@ -339,6 +447,10 @@ int main(void)
         TEST(wrong_parents_are_refused, set_up_with_vertices),
         TEST(wrong_events_are_refused, set_up_with_vertices),
         TEST(a_failed_check_is_evidence_and_is_paid_for_once, set_up_with_vertices),
+        TEST(a_seat_can_cause_only_so_much_work_in_a_round, set_up_with_vertices),
+        TEST(a_mint_with_an_unknown_key_puts_a_vertex_off_before_other_checks, set_up_with_vertices),
+        TEST(the_pool_takes_one_spend_of_an_output, set_up),
+        TEST(a_peer_can_have_one_aggregate_refused_each_second, set_up),
         TEST(a_forker_is_heard_only_through_other_seats, set_up_with_vertices),
         TEST(each_peer_has_its_own_bound_on_waiting_vertices, set_up_with_vertices),
         TEST(requests_and_the_pool_are_bounded, set_up_with_vertices),

@@ -7,6 +7,10 @@
  * the bonds of all seats. */
 enum { BACKLOG_MAX = 4 };
 
+/* Only the lowest tickets enter the seed.  If all did, the owner of m seats could choose among 2^m seeds by withholding some.
+ * If only one did, its owner could often foresee a seed early enough to bond keys that suit it. */
+enum { SEED_TICKETS = 12 };
+
 int phantom_check_seat_heartbeat(const struct phantom_seats_input *in, const struct phantom_ev_seat_heartbeat *e,
                                  struct dsdn_error *error)
 {
@@ -53,7 +57,7 @@ struct lot {
     const struct phantom_row_seat *seats[PHANTOM_SEATS_MAX];
 };
 
-/* Makes the next seed from all tickets, and then keeps only those of seats that are still eligible.  Returns their number.
+/* Makes the next seed from the lowest tickets, and then keeps only those of seats that are still eligible.  Returns their number.
  * A seat that unlocks its bond after it has seen the other tickets therefore does not change the seed. */
 static uint64_t close_entries(struct dsdn_state *s, uint64_t epoch)
 {
@@ -62,7 +66,8 @@ static uint64_t close_entries(struct dsdn_state *s, uint64_t epoch)
     phantom_blake3_init_tag(&h, "phantom/seed/1");
     phantom_blake3_update(&h, phantom_seating(s)->seed, 32);
     phantom_tickets_begin(&walk, s, epoch);
-    for (const struct phantom_row_ticket *t; (t = phantom_tickets_next(&walk));) phantom_blake3_update(&h, t->ticket, 32);
+    const struct phantom_row_ticket *low;
+    for (uint32_t n = 0; n < SEED_TICKETS && (low = phantom_tickets_next(&walk)); n++) phantom_blake3_update(&h, low->ticket, 32);
     phantom_blake3_final(&h, phantom_seating_edit(s, 0)->seed);
 
     uint64_t eligible = 0;

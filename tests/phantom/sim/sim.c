@@ -239,7 +239,8 @@ static void announce(struct sim_node *node, bool up)
 void sim_start(struct sim_node *node)
 {
     struct phantom_host host = {.self = node, .send = send_message, .put = put, .get = get, .sync = sync_disk, .applied = applied,
-                                .certified = certified, .read = read_log, .equivocated = equivocated, .invalid = invalid, .ordered = ordered};
+                                .certified = certified, .read = read_log, .equivocated = equivocated, .invalid = invalid, .ordered = ordered,
+                                .admit = node->shard->sim->admit};
     node->engine = sim_replay(node->shard, node->log_len, false);
     must(phantom_seat_new(node->engine, &host, &node->options, &node->seat, &error), "new seat");
     announce(node, true);

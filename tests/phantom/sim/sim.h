@@ -52,6 +52,7 @@ struct sim {
     bool (*passes)(struct sim_node *from, struct sim_node *to, const uint8_t *message, size_t len);
     void (*applied)(struct sim_node *node, const struct dsdn_prepared *batch);
     void (*equivocated)(struct sim_node *node, const struct phantom_equivocation *evidence);
+    bool (*admit)(void *node, const struct dsdn_frame *event); /* for nodes that start later */
     void *user;
 
     struct sim_shard *shards[SIM_SHARDS_MAX];
