@@ -80,6 +80,7 @@ wallet watcher draft reset again.json
 holds '.complete == false'
 wallet watcher draft combine half.json musig.json
 holds .complete
+refuses 2 'already exists' dsdn-wallet draft finish half.json --output one.seed
 before_musig=$(last_batch 0)
 online watcher draft finish half.json
 after_musig=$(last_batch 0)
