@@ -252,6 +252,28 @@ static uint64_t all_pay(void)
     return sum;
 }
 
+/* The number of claims that all seats submit after this much time without an anchor. */
+static uint32_t claims_after(uint64_t ms)
+{
+    uint32_t *submitted = &t.submitted[PHANTOM_TYPE_payout_claimed & 0x1f];
+    *submitted = 0;
+    net->now_ms += ms;
+    for (uint32_t n = 1; n <= SEATS; n++) phantom_duties_tick(t.duties[n], net->now_ms);
+    return *submitted;
+}
+
+/* Every open claim is submitted once in each retry period. */
+static void expect_claims_repeated(void)
+{
+    uint32_t open = 0;
+    for (uint32_t shard = 0; shard < 3; shard++)
+        for (uint32_t n = 1; n <= SEATS; n++) open += seats_claims(net->shards[shard], 0, net->nodes[n].key.public_key, false).cnt;
+    assert_true(open > 0);
+    assert_int_equal(claims_after(RETRY_MS), open);
+    assert_int_equal(claims_after(RETRY_MS - 1), 0);
+    assert_int_equal(claims_after(1), open);
+}
+
 static void test_fees_of_a_shard_reach_its_seats_and_the_attestors(void **state)
 {
     (void)state;
@@ -267,6 +289,7 @@ static void test_fees_of_a_shard_reach_its_seats_and_the_attestors(void **state)
     /* Claims are lost and all seats restart: the paths follow from the state alone. */
     t.lose_events = true;
     run(20);
+    expect_claims_repeated();
     t.lose_events = false;
     for (uint32_t n = 1; n <= SEATS; n++) start(n);
     run(2);

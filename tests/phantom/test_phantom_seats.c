@@ -187,6 +187,41 @@ static void test_nothing_that_comes_out_of_an_immature_bond_is_mature(void **sta
     assert_int_equal(phantom_seating(hub->s)->pot, fees + BOND - BOND / 7);
 }
 
+static void test_a_bond_matures_with_the_latest_coin_in_it(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.maturity = 150;
+    hub = seats_hub(&p, 4, &coin);
+
+    /* Top-ups with a younger coin, and then with an older one. */
+    struct chain_coin young = chain_mine(hub, 1);
+    const uint64_t latest = chain_output(hub, &young)->mature_at;
+    for (uint64_t i = 0; i < 2; i++) {
+        assert_int_equal(seats_apply(hub, seats_conflict(hub, 4, 4, 1, 1 + i)), DSDN_OUTCOME_OK);
+        seats_add_bond(hub, i ? &coin : &young, 4);
+        assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+        assert_int_equal(seats_row(hub, 4)->mature_at, latest);
+    }
+
+    /* Two inputs, until the younger one has been sorted both first and last. */
+    for (uint32_t n = 5, places = 0; places != 3; n++) {
+        const struct chain_coin older = chain_mine(hub, 1), younger = chain_mine(hub, 1);
+        const uint64_t mature_at = chain_output(hub, &younger)->mature_at;
+        const struct phantom_enrolment enrolment = seats_enrolment(hub, n, n);
+        struct chain_coin change = {.value = older.value + younger.value - BOND - CHAIN_FEE};
+        struct phantom_tx tx = {.input_cnt = 2, .inputs = {chain_input(&older), chain_input(&younger)},
+                                .output_cnt = 1, .outputs = {{.value = change.value, .lock = coin.owner.key}}};
+        uint8_t prefix[PHANTOM_BOND_PREFIX_MAX];
+        CHAIN_MUST(phantom_bond_begin(&tx, &enrolment, BOND, prefix, &chain_error));
+        chain_add_tx(hub, &tx, &coin.owner, change.id);
+        assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+        assert_int_equal(seats_row(hub, n)->mature_at, mature_at);
+        assert_int_equal(chain_output(hub, &change)->mature_at, mature_at);
+        places |= tx.inputs[0].id == younger.id ? 1 : 2;
+    }
+}
+
 static void test_four_active_seats_take_over_and_absent_ones_cool_down(void **state)
 {
     (void)state;
@@ -427,6 +462,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(test_a_bond_needs_four_keys_two_signatures_and_the_exact_amount, teardown),
         cmocka_unit_test_teardown(test_only_the_bond_key_unlocks_and_the_time_counts_from_the_last_committee, teardown),
         cmocka_unit_test_teardown(test_nothing_that_comes_out_of_an_immature_bond_is_mature, teardown),
+        cmocka_unit_test_teardown(test_a_bond_matures_with_the_latest_coin_in_it, teardown),
         cmocka_unit_test_teardown(test_four_active_seats_take_over_and_absent_ones_cool_down, teardown),
         cmocka_unit_test_teardown(test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats, teardown),
         cmocka_unit_test_teardown(test_withholding_a_ticket_changes_the_seed_only_if_it_is_among_the_12_lowest, teardown),

@@ -133,33 +133,40 @@ static void test_no_byte_of_a_relayed_event_can_change(void **state)
     }
 }
 
-/* A link of shard 1 with one route, which the first `signed_cnt` members of the committee of `signing_shard` sign. */
-static int forge(struct phantom_rec_traffic traffic, uint64_t pot, uint32_t signing_shard, uint32_t signed_cnt)
+/* A link of shard 1 with one route, which names `epoch`, and which the first `signed_cnt` seats of a committee sign. */
+static int forge_by(const struct phantom_roster *committee, uint32_t signed_cnt, uint64_t epoch, struct phantom_rec_traffic traffic,
+                    uint64_t pot)
 {
     static const uint8_t zero[32];
-    struct phantom_members members;
     uint8_t route[57] = {traffic.peer}, signers[4 * 97], *p = signers, hash[32], message[32];
     dsdn_store64(route + 1, traffic.count);
     dsdn_store64(route + 9, traffic.total);
     memcpy(route + 17, traffic.chain ? traffic.chain : zero, 32);
     struct phantom_ev_shard_linked e = {.state_root = zero, .data_root = zero, .pot = pot, .routes = {route, 1, sizeof route}, .shard = 1,
-                                        .genesis = net->shards[1]->genesis.hash, .epoch = (uint32_t)phantom_epoch(net->shards[1]->s),
+                                        .genesis = net->shards[1]->genesis.hash, .epoch = (uint32_t)epoch,
                                         .sequence = phantom_shard(hub->s, 1)->sequence + 1000};
     CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_shard_linked, &e, held, sizeof held, &held_len, &chain_error));
     phantom_link_hash(held, 89 + sizeof route, hash);
     phantom_link_message(e.genesis, e.epoch, e.sequence, hash, message);
-    phantom_members_current(net->shards[signing_shard]->s, &members);
-    for (uint32_t i = 0; i < members.cnt; i++) {
+    for (uint32_t i = 0; i < committee->cnt; i++) {
         const struct linked_node *node = net->nodes;
-        while (!dsdn_equal32(node->key.public_key, members.keys[i])) node++;
-        memcpy(p, members.keys[i], 32);
+        while (!dsdn_equal32(node->key.public_key, committee->seats[i])) node++;
+        memcpy(p, committee->seats[i], 32);
         p[32] = i < signed_cnt;
         if (p[32]) dsdn_sign(&node->key, message, p + 33);
         p += p[32] ? 97 : 33;
     }
-    e.signers = (struct dsdn_list){signers, members.cnt, (uint32_t)(p - signers)};
+    e.signers = (struct dsdn_list){signers, committee->cnt, (uint32_t)(p - signers)};
     chain_add(hub, PHANTOM_TYPE_shard_linked, &e);
     return chain_try_anchor(hub);
+}
+
+/* The same in the current epoch, by the committee of `signing_shard`. */
+static int forge(struct phantom_rec_traffic traffic, uint64_t pot, uint32_t signing_shard, uint32_t signed_cnt)
+{
+    struct phantom_roster committee;
+    assert_true(phantom_roster(hub->s, signing_shard, phantom_epoch(net->shards[signing_shard]->s), &committee));
+    return forge_by(&committee, signed_cnt, phantom_epoch(net->shards[1]->s), traffic, pot);
 }
 
 static dsdn_outcome forged(struct phantom_rec_traffic traffic, uint64_t pot)
@@ -198,6 +205,28 @@ static void test_a_captured_shard_cannot_export_more_than_it_holds(void **state)
     chain_supply(hub);
 }
 
+static dsdn_outcome empty_link_by(const struct phantom_roster *committee, uint64_t epoch)
+{
+    assert_int_equal(forge_by(committee, 4, epoch, (struct phantom_rec_traffic){.peer = 2}, phantom_shard(hub->s, 1)->pot), 0);
+    return hub->outcomes[0];
+}
+
+static void test_a_committee_links_only_from_its_start_until_its_successor_has(void **state)
+{
+    (void)state;
+    struct phantom_roster current, next;
+    while (phantom_ledger(hub->s)->index % 16 != 10) linked_step(net);
+    assert_true(phantom_roster(hub->s, 1, phantom_epoch(net->shards[1]->s), &current));
+    assert_true(phantom_roster(hub->s, 1, current.epoch + 1, &next));
+    assert_int_equal(empty_link_by(&current, current.epoch), DSDN_OUTCOME_OK);
+    assert_int_equal(empty_link_by(&next, current.epoch), PHANTOM_REFUSE(WRONG_COMMITTEE));
+    assert_true(phantom_ledger(hub->s)->index < next.start);
+    while (phantom_ledger(hub->s)->index < next.start) assert_int_equal(empty_link_by(&next, next.epoch), PHANTOM_REFUSE(WRONG_COMMITTEE));
+    assert_int_equal(empty_link_by(&next, next.epoch), DSDN_OUTCOME_OK);
+    assert_int_equal(empty_link_by(&current, next.epoch), PHANTOM_REFUSE(WRONG_COMMITTEE));
+    assert_int_equal(empty_link_by(&current, current.epoch), PHANTOM_REFUSE(OLD_LINK));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -207,6 +236,7 @@ int main(void)
         TEST(test_a_stalled_shard_catches_up_after_all_nodes_restart),
         TEST(test_no_byte_of_a_relayed_event_can_change),
         TEST(test_a_captured_shard_cannot_export_more_than_it_holds),
+        TEST(test_a_committee_links_only_from_its_start_until_its_successor_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

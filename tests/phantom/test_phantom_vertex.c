@@ -351,18 +351,25 @@ static void requests_and_the_pool_are_bounded(void **state)
     assert_in_range(sim_status(node).pool_bytes, 15000, 16384);
 }
 
-static int offer_signature(uint32_t signer, uint8_t hash_byte)
+/* A signature by `signer` in the name of `seat`. */
+static int offer_signature_of(uint32_t seat, uint32_t signer, uint8_t sequence, uint8_t hash_byte)
 {
     struct phantom_members members;
     uint8_t digest[32];
     phantom_members_current(dsdn_engine_state(node->engine), &members);
     memset(message, 0, message_len = 114);
     message[0] = SIGNATURE;
-    message[17] = (uint8_t)phantom_members_find(&members, hub->nodes[0]->key.public_key);
+    message[9] = sequence;
+    message[17] = (uint8_t)phantom_members_find(&members, hub->nodes[seat]->key.public_key);
     message[18] = hash_byte;
-    dsdn_certificate_message(hub->genesis.hash, 0, 0, message + 18, digest);
+    dsdn_certificate_message(hub->genesis.hash, 0, sequence, message + 18, digest);
     dsdn_sign(&hub->nodes[signer]->key, digest, message + 50);
     return receive(1);
+}
+
+static int offer_signature(uint32_t signer, uint8_t hash_byte)
+{
+    return offer_signature_of(0, signer, 0, hash_byte);
 }
 
 static void two_signatures_for_one_sequence_are_evidence(void **state)
@@ -375,6 +382,23 @@ static void two_signatures_for_one_sequence_are_evidence(void **state)
     assert_int_equal(offer_signature(0, 2), DSDN_OK);
     assert_int_equal(offer_signature(0, 3), DSDN_OK);
     assert_int_equal(node->batch_reports, 1);
+}
+
+static bool signatures_reach_only_the_follower(struct sim_node *from, struct sim_node *to, const uint8_t *bytes, size_t len)
+{
+    (void)from, (void)len;
+    return bytes[0] != SIGNATURE || to == node;
+}
+
+/* Each seat in turn has first signed another batch.  The log gets the follower's certificates, and the replay verifies them. */
+static void a_signature_for_another_batch_is_not_counted(void **state)
+{
+    (void)state;
+    sim->passes = signatures_reach_only_the_follower;
+    for (uint8_t i = 0; i < 4; i++) assert_int_equal(offer_signature_of(i, i, i, 1), DSDN_OK);
+    for (uint32_t i = 0; i < 4; i++) sim_start(hub->nodes[i]);
+    for (uint64_t end = sim->now_ms + 60000; node->log_len < 4; sim_tick(sim)) assert_true(sim->now_ms < end);
+    dsdn_engine_free(sim_replay(hub, 4, true));
 }
 
 /* Lets the four seats make some batches, with or without the follower. */
@@ -455,6 +479,7 @@ int main(void)
         TEST(each_peer_has_its_own_bound_on_waiting_vertices, set_up_with_vertices),
         TEST(requests_and_the_pool_are_bounded, set_up_with_vertices),
         TEST(two_signatures_for_one_sequence_are_evidence, set_up),
+        TEST(a_signature_for_another_batch_is_not_counted, set_up),
         TEST(a_batch_needs_its_certificate, set_up),
         TEST(an_audit_notices_any_damage_to_the_store, set_up),
     };
