@@ -41,6 +41,12 @@ foreach(source ${targets})
 endforeach()
 if(TARGET phantom_libraries)
   target_sources(fuzz-phantom_seat PRIVATE ../phantom/sim/disk.c)
+  target_link_options(fuzz-phantom_wallet PRIVATE LINKER:--wrap=phantom_book_extend)
+  target_link_options(fuzz-phantom_routes PRIVATE
+                      LINKER:--wrap=dsdn_answer_text,--wrap=dsdn_answer_error,--wrap=dsdn_request_after,--wrap=dsdn_request_address)
+  target_sources(fuzz-phantom_responses PRIVATE ../../phantom/apps/wallet/sync.c ../../phantom/apps/wallet/wallet.c)
+  target_link_options(fuzz-phantom_responses PRIVATE
+                      LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call,--wrap=clock_sleep)
 endif()
 target_sources(fuzz-control_request PRIVATE ../../services/host/control/request.c)
 target_sources(fuzz-sdk_options PRIVATE ../../sdks/c/options.c)

@@ -1,4 +1,6 @@
-/* The packets between Phantom nodes: packing their messages again gives the same bytes.  The input is also read as a node's address. */
+/* The packets between Phantom nodes: packing their messages again gives the same bytes.  The input is also read as a node's address
+ * and as the list of --set. */
+#include "phantom/node/home.h"
 #include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
 
@@ -17,6 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     char *address = size ? strndup((const char *)data, size) : NULL;
     if (address) (void)phantom_peers_address_valid(address);
+    struct phantom_row_profile profile;
+    phantom_profile_default(&profile);
+    (void)phantom_home_set_constants(&profile, address, NULL);
     free(address);
     return 0;
 }

@@ -1,14 +1,14 @@
 /* Messages and vertices for one seat of four.  The input is a program: raw messages, vertices that are well formed around chosen
- * fields, ticks and restarts.  Signatures are not verified, so that inputs reach what lies behind them.
+ * fields, ticks, and restarts, also with a damaged store.  Signatures are not verified, so that inputs reach what lies behind them.
  *
  * Properties: a header that decodes encodes to the same bytes; every event has a path to its root; the seat stops only for what
- * needs a third of the committee; and it resumes from its store. */
+ * needs a third of the committee; and it resumes from its store, or reports the damage. */
 #include "phantom/seat/seat.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/phantom/chain.h"
 #include "tests/phantom/sim/disk.h"
 
-enum { SEATS = 4, MADE_MAX = 256, LOG_MAX = 256, MESSAGE_MAX = 1024 };
+enum { SEATS = 4, MADE_MAX = 256, LOG_MAX = 256, STORED_MAX = 256, MESSAGE_MAX = 1024 };
 
 struct made {
     uint8_t id[32];
@@ -28,6 +28,12 @@ static struct run {
     uint64_t now_ms, log_len;
     struct dsdn_view log[LOG_MAX][2];
     bool forged; /* a peer has offered batches, whose certificates nobody verifies here */
+    bool damaged;
+    struct stored {
+        uint8_t *value;
+        size_t len;
+    } stored[STORED_MAX];
+    uint32_t stored_cnt;
     struct made made[MADE_MAX], *tips[SEATS];
     uint32_t made_cnt;
 } run;
@@ -53,7 +59,8 @@ static void on_send(void *self, uint32_t peer, const uint8_t *message, size_t le
 static int on_put(void *self, const uint8_t key[PHANTOM_STORE_KEY_LEN], const uint8_t *value, size_t len, struct dsdn_error *problem)
 {
     (void)self, (void)problem;
-    sim_disk_put(&run.store, key, value, len);
+    uint8_t *copy = sim_disk_put(&run.store, key, value, len);
+    if (len && run.stored_cnt < STORED_MAX) run.stored[run.stored_cnt++] = (struct stored){copy, len};
     return DSDN_OK;
 }
 
@@ -108,6 +115,17 @@ static void start(void)
     CHECK_OK(dsdn_engine_genesis(run.engine, genesis.bytes, genesis.len, &error), &error);
     CHECK_OK(phantom_seat_new(run.engine, &host, &options, &run.seat, &error), &error);
     for (uint32_t peer = 0; peer < 2; peer++) phantom_seat_peer(run.seat, peer, true);
+}
+
+static void restart_damaged(struct input *in)
+{
+    if (!run.stored_cnt) return;
+    const struct stored *stored = &run.stored[take8(in) % run.stored_cnt];
+    size_t at = take16(in) % stored->len;
+    stop();
+    stored->value[at] ^= take8(in);
+    run.damaged = true;
+    start();
 }
 
 static struct dsdn_view take_bytes(struct input *in, size_t most)
@@ -187,7 +205,7 @@ static bool tick(uint64_t ms)
 {
     run.now_ms += ms;
     int rc = phantom_seat_tick(run.seat, run.now_ms, &error);
-    if (rc != DSDN_E_EQUIVOCATION && !run.forged) CHECK_OK(rc, &error);
+    if (rc != DSDN_E_EQUIVOCATION && !(rc == DSDN_E_CHECKSUM && run.damaged) && !run.forged) CHECK_OK(rc, &error);
     return !rc;
 }
 
@@ -221,6 +239,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (op % 8 == 2) send_chosen_vertex(&in);
         if (op % 8 == 3) phantom_seat_peer(run.seat, op >> 3 & 1, op >> 4 & 1);
         if (op % 8 == 4 && op < 32) stop(), start();
+        if (op % 8 == 4 && op >= 192) restart_damaged(&in);
         if (op % 8 >= 5) gossip();
         if (!tick(op / 4)) break;
     }

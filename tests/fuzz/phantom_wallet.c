@@ -1,6 +1,7 @@
 /* The wallet's parsers.  Input: a letter and a text.  a: address, r: payment request, p: policy, s: seed, w: watch file,
- * t: a scanned transaction, anything else: a draft, which is also judged as a PayJoin original and proposal. */
-#include "tests/fuzz/fuzz.h"
+ * t: a scanned transaction, l: a scanned bond, n: amount, b: book.json, k: the file of secret keys, anything else: a draft,
+ * which is also judged as a PayJoin original and proposal. */
+#include "tests/fuzz/directory.h"
 
 #include "log/typed.h"
 #include "phantom/wallet/payjoin.h"
@@ -46,6 +47,44 @@ static void fuzz_policy(const char *text, size_t len)
     if (refused(phantom_policy_parse(&policy, text, len, &error))) return;
     CHECK_OK(phantom_policy_parse(&again, policy.text, strlen(policy.text), &error), &error);
     CHECK(phantom_policy_locks(&again, policy.kind, policy.lock) && phantom_policy_witness_len(&policy) <= PHANTOM_WITNESS_MAX);
+}
+
+static void fuzz_amount(const char *text)
+{
+    uint64_t units, again;
+    if (refused(phantom_amount_parse(&units, text, &error))) return;
+    CHECK(!phantom_amount_parse(&again, phantom_amount(units).text, NULL) && again == units);
+}
+
+/* A book may name millions of used keys, which would take minutes to derive. */
+__typeof__(phantom_book_extend) __wrap_phantom_book_extend, __real_phantom_book_extend;
+int __wrap_phantom_book_extend(struct phantom_book *extended, struct dsdn_error *problem)
+{
+    return extended == &book ? __real_phantom_book_extend(extended, problem) : 0;
+}
+
+static void fuzz_book(const char *text, size_t len)
+{
+    struct phantom_book loaded, again;
+    directory_put("book.json", text, len);
+    if (!refused(phantom_book_load(&loaded, &keys, directory_get(), &error))) {
+        CHECK_OK(phantom_book_save(&loaded, directory_get(), &error), &error);
+        CHECK_OK(phantom_book_load(&again, &keys, directory_get(), &error), &error);
+        CHECK(again.entry_cnt == loaded.entry_cnt && !memcmp(again.scanned, loaded.scanned, sizeof again.scanned));
+        phantom_book_free(&again);
+    }
+    phantom_book_free(&loaded);
+}
+
+/* Whatever is accepted must be the secret of the wallet's own key. */
+static void fuzz_secret(const char *bytes, size_t len)
+{
+    struct phantom_keys unlocked = keys;
+    const struct phantom_path path = {.chain = PHANTOM_CHAIN_RECEIVE};
+    uint8_t point[33], secret[32];
+    directory_put("secret", bytes, len);
+    if (refused(phantom_keys_unlock(&unlocked, directory_get(), 1u << PHANTOM_ROLE_WALLET, (struct dsdn_view){0}, &error))) return;
+    CHECK(phantom_keys_point(&keys, &path, point) && phantom_keys_secret(&unlocked, &path, point + 1, secret));
 }
 
 static void fuzz_draft(const char *text, size_t len)
@@ -100,6 +139,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     case 's': refused(phantom_seed_parse(seed, text, len, &error)); break;
     case 'w': refused(phantom_keys_read_watch(&watched, text, len, &error)); break;
     case 't': refused(phantom_book_scan(&book, PHANTOM_TYPE_utxo_tx_submitted, (struct dsdn_view){data + 1, len}, &error)); break;
+    case 'l': refused(phantom_book_scan(&book, PHANTOM_TYPE_bond_locked, (struct dsdn_view){data + 1, len}, &error)); break;
+    case 'n': fuzz_amount(text); break;
+    case 'b': fuzz_book(text, len); break;
+    case 'k': fuzz_secret(text, len); break;
     default: fuzz_draft(text, len);
     }
     free(text);
