@@ -32,11 +32,19 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
     if (contract_needs_beat(s, me->id, log_ms)) return true;
-    if (n->beats.made_ms && v->now_ms < n->beats.made_ms + least) return false; /* our clock may be ahead */
-    if (contract_needs_beat(s, me->id, time_ms)) return true;
+    /* Our clock may be ahead, so what only it calls for is spaced out.  A short window can pass without a batch. */
+    uint64_t since = n->beats.made_ms ? v->now_ms - n->beats.made_ms : UINT64_MAX,
+             half_window = (uint64_t)DSDN_SETTING(s, contract_hour_ms) / DSDN_CONTRACT_WINDOWS / 2;
+    if (since >= (half_window < least ? half_window : least) && contract_needs_beat(s, me->id, time_ms)) return true;
+    if (since < least) return false;
     /* A quarantine for not following the log is lifted when the node is heard from. */
     bool unheard = me->status == DSDN_NODE_QUARANTINED && me->cause == DSDN_CAUSE_DECISION && me->last_seen_ms < me->status_ms;
     return time_ms >= me->last_seen_ms + (n->beats.soon || unheard || pause < least ? least : pause);
+}
+
+bool dsdn_node_owes_beat(const struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    return dsdn_state_v5(v->state) && dsdn_node_beats(n, v) && contract_needs_beat(v->state, n->options.key->public_key, v->time_ms);
 }
 
 /* A heartbeat names the newest batch that its author knew.  What ran here before cannot have known more than there was when this

@@ -127,6 +127,9 @@ bool dsdn_node_stale(const struct dsdn_node *n);
 /* dsdn_node_beats: a heartbeat is due, so the next look should bring the root. */
 bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v);
 
+/* dsdn_node_owes_beat: a contract needs that heartbeat, so the caller should look now, even if the log has not changed. */
+bool dsdn_node_owes_beat(const struct dsdn_node *n, const struct dsdn_node_view *v);
+
 /* dsdn_node_lost: the store found this content damaged or gone (`lost` of its options). */
 void dsdn_node_lost(struct dsdn_node *n, const uint8_t content[32]);
 /* dsdn_node_stored: somebody brought this chunk (key of its row), and it is stored. */
