@@ -1,6 +1,7 @@
 #include "client/matrix_file.h"
 
 #include "log/io.h"
+#include "log/typed.h"
 #include "roles/matrix/proof.h"
 
 #include <stdio.h>
@@ -151,46 +152,93 @@ static int parse_npy(const struct reader *r, struct dsdn_view bytes)
 
 /* ---- text ---- */
 
-static bool is_blank(uint8_t c)
+/* The part of a line that is still to be read. */
+struct line {
+    const uint8_t *at, *end;
+    size_t number;
+};
+
+static bool is_blank(uint8_t c, uint8_t separator)
 {
-    return c == ' ' || c == '\t' || c == '\r';
+    return c == ' ' || (c == '\t' && separator != '\t');
+}
+
+static bool is_capital(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+/* Spreadsheets write errors such as #N/A and #DIV/0!.  Those are entries, so that their rows do not vanish. */
+static void cut_comment(struct line *l)
+{
+    const uint8_t *mark = memchr(l->at, '#', (size_t)(l->end - l->at));
+    if (mark && !(l->end - mark > 2 && is_capital(mark[1]) && (is_capital(mark[2]) || mark[2] == '/'))) l->end = mark;
+}
+
+/* The first row decides for the file.  A space stands for any run of blanks. */
+static uint8_t separator_of(struct line l)
+{
+    while (l.at < l.end && is_blank(*l.at, ' ')) l.at++;
+    if (l.at >= l.end) return ' ';
+    size_t len = (size_t)(l.end - l.at);
+    const uint8_t *tab = memchr(l.at, '\t', len);
+    if (memchr(l.at, ';', len)) return ';';
+    if (tab && tab[-1] != ',') return '\t';
+    return memchr(l.at, ',', len) ? ',' : ' ';
+}
+
+/* Reads an entry and its separator, and returns the entry's length.  `text` gets as much as fits, without padding and quotation marks. */
+static size_t next_entry(struct line *l, uint8_t separator, char text[NUMBER_MAX + 1])
+{
+    size_t len = 0;
+    bool quoted = false;
+    while (l->at < l->end && is_blank(*l->at, separator)) l->at++;
+    const uint8_t *begin = l->at;
+    for (; l->at < l->end && (quoted || (separator == ' ' ? !is_blank(*l->at, ' ') : *l->at != separator)); l->at++) quoted ^= *l->at == '"';
+    const uint8_t *end = l->at;
+    l->at += l->at < l->end;
+    while (end > begin && is_blank(end[-1], separator)) end--;
+    if (end - begin >= 2 && *begin == '"' && end[-1] == '"') begin++, end--;
+    if (end - begin >= 3 && memcmp(begin, "\xe2\x88\x92", 3) == 0) text[len++] = '-', begin += 3; /* the typographic minus */
+    for (; begin < end; begin++, len++)
+        if (len < NUMBER_MAX) text[len] = (char)(*begin >= ' ' && *begin <= '~' ? *begin : '?');
+    text[len < NUMBER_MAX ? len : NUMBER_MAX] = 0;
+    return len;
 }
 
 /* strtod would follow the locale of a program that uses the library.  Returns NULL, or what is wrong. */
-static const char *read_entry(const char *text, uint8_t *entry)
+static const char *read_entry(const char *text, uint8_t separator, uint8_t *entry)
 {
     char plain[NUMBER_MAX + 32], *end = NULL;
     size_t sign = *text == '-' || *text == '+', whole = strspn(text + sign, "0123456789");
-    const char *fraction = text + sign + whole + (text[sign + whole] == '.');
+    char mark = text[sign + whole];
+    const char *fraction = text + sign + whole + (mark == '.' || mark == ',');
     size_t places = strspn(fraction, "0123456789");
     const char *rest = fraction + places;
     long exponent = (*rest == 'e' || *rest == 'E') && rest[1] ? strtol(rest + 1, &end, 10) : 0;
     if (!(whole + places) || *(end ? end : rest) || exponent < -999 || exponent > 999) return "is not a number";
+    if ((mark == ',' || separator == ';') && places == 3 && !*rest && whole && text[sign] != '0')
+        return "may have decimals or a thousands separator; save the numbers without either";
     if (*fraction) (void)snprintf(plain, sizeof plain, "%.*s%.*se%ld", (int)(sign + whole), text, (int)places, fraction, exponent - (long)places);
     double value = *fraction ? strtod(plain, NULL) : (double)strtol(text, NULL, 10);
     if (!flaw_of(value)) *entry = (uint8_t)(int8_t)value;
     return flaw_of(value);
 }
 
-/* Entries are separated by blanks, or by a comma with any blanks around it. */
-static int read_row(const struct reader *r, size_t line, const uint8_t *at, const uint8_t *end, uint8_t row[SIDE_MAX], uint32_t *cnt)
+/* Empty entries at the end of a row do not count. */
+static int read_row(const struct reader *r, struct line l, uint8_t separator, uint8_t row[SIDE_MAX], uint32_t *cnt)
 {
-    bool expected = false;
-    for (*cnt = 0;; ++*cnt) {
+    while (l.end > l.at && (l.end[-1] == separator || is_blank(l.end[-1], ' '))) l.end--;
+    for (*cnt = 0; l.at < l.end; ++*cnt) {
         char text[NUMBER_MAX + 1];
-        size_t len = 0;
-        while (at < end && is_blank(*at)) at++;
-        if ((at == end || *at == '#') && !expected) return DSDN_OK;
         if (*cnt == SIDE_MAX) return too_large(r, "columns");
-        for (; at < end && !is_blank(*at) && *at != ',' && *at != '#'; at++, len++)
-            if (len < NUMBER_MAX) text[len] = (char)(*at > ' ' && *at <= '~' ? *at : '?');
-        text[len < NUMBER_MAX ? len : NUMBER_MAX] = 0;
-        const char *flaw = !len ? "is empty" : len > NUMBER_MAX ? "is too long" : read_entry(text, &row[*cnt]);
-        if (flaw) return MALFORMED(r, "line %zu, entry %u, \"%s\", %s", line, *cnt + 1, text, flaw);
-        while (at < end && is_blank(*at)) at++;
-        expected = at < end && *at == ',';
-        at += expected;
+        size_t len = next_entry(&l, separator, text);
+        const char *flaw = !len ? "is empty" : len > NUMBER_MAX ? "is too long" : read_entry(text, separator, &row[*cnt]);
+        if (!flaw) continue;
+        bool heading = !r->m->rows && !*cnt && !strpbrk(text, "0123456789");
+        return MALFORMED(r, "line %zu, entry %u, \"%s\", %s%s", l.number, *cnt + 1, text, flaw, heading ? "; save only numbers, without headings or row labels" : "");
     }
+    return DSDN_OK;
 }
 
 static int add_row(const struct reader *r, size_t line, const uint8_t *row, uint32_t cnt)
@@ -204,17 +252,32 @@ static int add_row(const struct reader *r, size_t line, const uint8_t *row, uint
     return DSDN_OK;
 }
 
-static int parse_text(const struct reader *r, struct dsdn_view bytes)
+static int read_rows(const struct reader *r, struct dsdn_view text)
 {
-    uint8_t row[SIDE_MAX];
+    uint8_t row[SIDE_MAX], separator = ' ';
     uint32_t cnt;
-    for (size_t at = 0, line = 1, len; at < bytes.len; at += len + 1, line++) {
-        const uint8_t *begin = bytes.bytes + at, *end = memchr(begin, '\n', bytes.len - at);
-        len = end ? (size_t)(end - begin) : bytes.len - at;
-        int rc = read_row(r, line, begin, begin + len, row, &cnt);
-        if (rc || (cnt && (rc = add_row(r, line, row, cnt)))) return rc;
+    for (size_t at = 0, number = 1, len; at < text.len; at += len + 1, number++) {
+        const uint8_t *begin = text.bytes + at, *end = memchr(begin, '\n', text.len - at);
+        len = end ? (size_t)(end - begin) : text.len - at;
+        struct line l = {begin, begin + len, number};
+        cut_comment(&l);
+        if (!r->m->rows) separator = separator_of(l);
+        int rc = read_row(r, l, separator, row, &cnt);
+        if (rc || (cnt && (rc = add_row(r, number, row, cnt)))) return rc;
     }
     return r->m->rows ? DSDN_OK : MALFORMED(r, "%s", "the matrix has no entries");
+}
+
+static int parse_text(const struct reader *r, struct dsdn_view bytes)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t *text = malloc(bytes.len + 1);
+    if (!text) return no_memory(r->error);
+    if (bytes.len) memcpy(text, bytes.bytes, bytes.len);
+    int rc = dsdn_typed_plain(&text, &bytes.len, &why);
+    rc = rc ? dsdn_fail(r->error, rc, "%.200s: %s", r->name, why.message) : read_rows(r, (struct dsdn_view){text, bytes.len});
+    free(text);
+    return rc;
 }
 
 /* ---- either ---- */
@@ -228,9 +291,7 @@ int client_matrix_parse(const char *name, struct dsdn_view bytes, struct matrix 
 {
     const struct reader r = {name, m, error};
     *m = (struct matrix){.entries = NULL};
-    if (begins(bytes, "PK\3\4")) return MALFORMED(&r, "%s", "this is an archive, such as .npz; save one array with numpy.save");
-    if (begins(bytes, "\xff\xfe") || begins(bytes, "\xfe\xff")) return MALFORMED(&r, "%s", "the text is UTF-16; save it as UTF-8");
-    if (begins(bytes, "\xef\xbb\xbf")) bytes = (struct dsdn_view){bytes.bytes + 3, bytes.len - 3};
+    if (begins(bytes, "PK\3\4")) return MALFORMED(&r, "%s", "this is an archive, such as .npz or .xlsx; save one array with numpy.save, or one sheet as CSV");
     int rc = begins(bytes, NPY_MAGIC) ? parse_npy(&r, bytes) : parse_text(&r, bytes);
     if (!rc) return DSDN_OK;
     free(m->entries);

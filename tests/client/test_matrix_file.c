@@ -38,7 +38,14 @@ static void test_every_form_reads_the_same(void **state)
 {
     static const char *const files[] = {CORPUS "int8.npy",    CORPUS "int64.npy",   CORPUS "big-endian.npy", CORPUS "fortran.npy", CORPUS "float16.npy",
                                         CORPUS "float32.npy", CORPUS "float64.npy", CORPUS "version2.npy",   CORPUS "savetxt"};
-    static const char *const texts[] = {"1 -2 3\n127 0 -128", "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n", "# two rows\n+1\t-2. .3e1 # first\n12.7E+1 0.0 -128\n"};
+    static const char *const texts[] = {"1 -2 3\n127\t0  -128",
+                                        "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n",
+                                        "# two rows\n+1 -2. .3e1 # first\n12.7E+1 0.0 -128\n",
+                                        "1,\t-2,\t3\r127,\t0,\t-128\r",
+                                        "1,0;-2,00;3;;\n127;0;\342\210\222128;;\n;;;;\n",
+                                        "1,0\t-2,0\t3,0\t\n127\t0\t-128\t\n",
+                                        "\"1,0\",\"-2\",\"3\"\n127.000,0,-128,\n"};
+    static const char utf16[] = "\377\3761\0\t\0-\0002\0\t\0003\0\r\0\n\0001\0002\0007\0\t\0000\0\t\0-\0001\0002\0008";
     struct matrix m;
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
@@ -49,6 +56,8 @@ static void test_every_form_reads_the_same(void **state)
         assert_int_equal(client_matrix_parse("m", view_of(texts[i]), &m, NULL), 0);
         assert_example(&m);
     }
+    assert_int_equal(client_matrix_parse("m", (struct dsdn_view){(const uint8_t *)utf16, sizeof utf16}, &m, NULL), 0);
+    assert_example(&m);
     assert_int_equal(client_matrix_parse("m", view_of("1 127\n-2 0\n3 -128"), &m, NULL), 0);
     assert_int_equal(client_matrix_transpose(&m, NULL), 0);
     assert_example(&m);
@@ -62,11 +71,17 @@ static void test_errors_name_the_entry_and_the_cause(void **state)
                                            {"1e 2", "\"1e\", is not a number"},
                                            {"1 \33[0m", "\"?[0m\", is not a number"},
                                            {"1,,2", "entry 2, \"\", is empty"},
-                                           {"1,2,", "entry 3, \"\", is empty"},
+                                           {"1\t\t2", "entry 2, \"\", is empty"},
+                                           {",0,1\n0,5,6", "without headings or row labels"},
+                                           {"1,2\n#N/A,3", "line 2, entry 1, \"#N/A\", is not a number"},
+                                           {"1,5\t3", "\"1,5\", is not a whole number"},
+                                           {"1.000;2", "a thousands separator"},
+                                           {"\"1,000\",2", "a thousands separator"},
+                                           {"1 000;2", "\"1 000\", is not a number"},
                                            {"1 2\n3", "line 2 has a row of length 1, and the rows before it have length 2"},
                                            {"# nothing\n", "has no entries"},
                                            {"PK\3\4", "such as .npz"},
-                                           {"\377\3761", "UTF-16"},
+                                           {"1\n\351", "m: line 2 is not valid UTF-8"},
                                            {"\x93NUMPY\1", "ends within its .npy header"}};
     static const char *const files[][2] = {{CORPUS "uint8.npy", "uint8.npy: entry [0, 1], 254, is outside the range"},
                                            {CORPUS "nan.npy", "entry [1, 0], nan, is not a number"},
