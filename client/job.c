@@ -3,6 +3,7 @@
 #include "client/fee.h"
 #include "client/upload.h"
 
+#include "roles/attestation/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/economy/queries.h"
@@ -187,6 +188,7 @@ void client_job_close(struct job *j)
 
 struct takers {
     bool compute, kind, fit; /* there are nodes that compute; such programs; this one */
+    bool attested;           /* one that fits also meets the minimum for attestation, if that applies */
     uint32_t memory_mb, cpu; /* the most that one of the second takes */
     uint8_t operators;       /* of the third, without us, as many as it needs at most */
 };
@@ -208,6 +210,8 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         if (w->cpu > t.cpu) t.cpu = w->cpu;
         if (!dsdn_worker_fits(w, asks)) continue;
         t.fit = true;
+        if (asks->kind >= DSDN_WORK_GPU && dsdn_attestation_refusal(s, w->node, agent_now(a))) continue;
+        t.attested = true;
         const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, w->node));
         const uint8_t *who = node->operator;
         if (dsdn_work_drawn(s, asks) && node->unplaced) continue;
@@ -256,6 +260,9 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
             error, DSDN_E_INCOMPLETE,
             "no node accepts --memory %u with --processes %u.  The highest limits on offer are --memory %u and --processes %u",
             asks->memory_mb, asks->cpu, t.memory_mb, t.cpu);
+    if (!t.attested)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "no node that could run it meets the network's minimum for attestation; `dsdn market workers --owner NODE` shows why");
     if (!t.operators)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,

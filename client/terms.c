@@ -1,6 +1,7 @@
 #include "client/terms.h"
 
 #include "roles/amount.h"
+#include "roles/attestation/queries.h"
 #include "roles/book/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
@@ -68,6 +69,8 @@ int client_terms_check_node(const struct dsdn *a, const struct work_terms *t, co
     if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "that contract has ended");
     if (asks->kind == DSDN_WORK_VM && !k->programs)
         return dsdn_fail(error, DSDN_E_USAGE, "that contract does not cover Linux programs; order one with --linux");
+    if (asks->kind == DSDN_WORK_MATRIX && dsdn_attestation_refusal(s, k->node, agent_now(a)))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the contract's node is below the network's minimum for attestation; `dsdn market workers --owner NODE` shows why");
     const struct dsdn_row_worker *w = dsdn_worker_at(s, row);
     if (dsdn_worker_fits(w, asks)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the contract's node cannot take this workload now: it asks for %u MiB and %u CPUs, and the node offers %u and %u",

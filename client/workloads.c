@@ -53,6 +53,7 @@ static bool take_name(void *self, const struct file_entry *e)
     struct file_names *n = self;
     const uint8_t *const objects[2] = {n->workload->module, n->workload->input};
     uint8_t key[32];
+    if (strcmp(e->name, FILES_NOT_A_FILE) == 0) return true;
     dsdn_object_key(n->workload->submitter, e->object, key);
     for (int i = 0; i < 2; i++)
         if (dsdn_equal32(objects[i], key)) (void)report_name((const uint8_t *)e->name, strlen(e->name), n->of[i]);

@@ -2,6 +2,7 @@
 
 #include "log/sign.h"
 #include "roles/amount.h"
+#include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/queries.h"
 #include "roles/registry/queries.h"
@@ -105,6 +106,17 @@ int account_payouts(const struct dsdn_state *s, const uint8_t account[32], struc
     return DSDN_OK;
 }
 
+static uint64_t prepaid_slots(const struct dsdn_state *s, const uint8_t account[32])
+{
+    struct dsdn_walk w;
+    uint64_t held = 0;
+    dsdn_quotes_of_owner(&w, s, account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_quote_at(s, row)->escrow;
+    dsdn_contracts_of_buyer(&w, s, account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_contract_at(s, row)->escrow;
+    return held;
+}
+
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms)
 {
     struct dsdn_walk stakes;
@@ -120,7 +132,8 @@ struct account_totals account_totals(const struct dsdn_state *s, const uint8_t a
     each_payout(s, account, collect, &payouts);
     sum.unbonding = payouts.sum;
     sum.rent = dsdn_rent_lease(s, account, now_ms, &lease) ? lease.left : 0;
-    sum.total = balance + sum.staked + sum.delegated + sum.unbonding + sum.rent;
+    sum.slots = prepaid_slots(s, account);
+    sum.total = balance + sum.staked + sum.delegated + sum.unbonding + sum.rent + sum.slots;
     return sum;
 }
 
@@ -224,6 +237,7 @@ void account_write(struct dsdn_text *t, const struct dsdn_state *s, const uint8_
     dsdn_text_member_decimal(t, "delegated", sum.delegated);
     dsdn_text_member_decimal(t, "unbonding_total", sum.unbonding);
     dsdn_text_member_decimal(t, "rent", sum.rent);
+    dsdn_text_member_decimal(t, "prepaid_slots", sum.slots);
     dsdn_text_member_decimal(t, "total", sum.total);
     usd_rate_write(t, usd_rate_of(s, now_ms));
 }

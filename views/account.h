@@ -20,6 +20,7 @@ struct account_totals {
     uint64_t delegated;          /* including what is pending */
     uint64_t unbonding;          /* of both */
     uint64_t rent;               /* prepaid and not used yet */
+    uint64_t slots;              /* held by waiting orders and by contracts */
     uint64_t total;
 };
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
@@ -55,7 +56,7 @@ struct account_validator account_validator(const struct dsdn_state *s, const uin
 int account_validators(const struct dsdn_state *s, struct account_validator **out, size_t *cnt, struct dsdn_error *error);
 const char *account_status_name(enum account_status status); /* "active", "candidate", "jailed", "closed" or "none" */
 
-/* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, total, price */
+/* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, prepaid_slots, total, price */
 void account_write(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
 /* delegations[]: validator, name, status, commission_bps, amount, pending, pending_until_ms, rewards, created_height, created_ms */
 void account_write_delegations(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32]);

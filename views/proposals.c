@@ -3,6 +3,7 @@
 #include "log/typed.h"
 #include "statemachine/clock.h"
 #include "views/address.h"
+#include "views/market/market.h"
 #include "views/amounts.h"
 
 #include <inttypes.h>
@@ -80,6 +81,23 @@ static void put_pause(struct dsdn_text *t, const struct dsdn_ev_emergency_action
     put_duration(t, e->length_ms);
 }
 
+static void put_gpu_list(struct dsdn_text *t, const struct dsdn_ev_whitelist_updated *e)
+{
+    const uint8_t *at = e->devices.items;
+    char text[65];
+    dsdn_text_format(t, "%s for attestation:", e->listed ? "list" : "unlist");
+    for (uint32_t i = 0; i < e->devices.count; i++) {
+        struct dsdn_rec_device_entry device = {0, 0};
+        at = dsdn_get_device_entry(at, e->devices.items + e->devices.len, &device);
+        dsdn_text_format(t, " %s", market_pci_text(device.pci, text));
+        if (device.bench_ms && e->listed) dsdn_text_format(t, "=%" PRIu32 "ms", device.bench_ms);
+    }
+    for (size_t i = 0; i < e->drivers.count; i++) {
+        dsdn_hex_encode(e->drivers.items + 32 * i, 32, text);
+        dsdn_text_format(t, " %s", text);
+    }
+}
+
 static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
 {
     union {
@@ -90,6 +108,7 @@ static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
         struct dsdn_ev_subsidy_extended subsidy;
         struct dsdn_ev_governance_mode_changed mode;
         struct dsdn_ev_emergency_action_taken pause;
+        struct dsdn_ev_whitelist_updated gpus;
         uint8_t any[DSDN_EVENT_STRUCT_MAX];
     } e;
     int event = action.type ? dsdn_event_find(&dsdn_event_table, action.type) : -1;
@@ -102,6 +121,7 @@ static void put_action(struct dsdn_text *t, struct dsdn_proposed action)
     case dsdn_EVENT_param_changed: put_parameter(t, &e.parameter); break;
     case dsdn_EVENT_treasury_spent: put_grant(t, &e.grant); break;
     case dsdn_EVENT_emergency_action_taken: put_pause(t, &e.pause); break;
+    case dsdn_EVENT_whitelist_updated: put_gpu_list(t, &e.gpus); break;
     case dsdn_EVENT_governance_mode_changed: dsdn_text_format(t, "move governance to %s mode", governance_mode_name(e.mode.mode)); break;
     case dsdn_EVENT_upgrade_scheduled:
         dsdn_text_format(t, "upgrade to protocol %u.%u.%u", e.upgrade.major, e.upgrade.minor, e.upgrade.patch);

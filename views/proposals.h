@@ -5,7 +5,7 @@
 #include "log/json.h"
 #include "roles/governance/queries.h"
 
-enum { ACTION_TEXT_LEN = 400 };
+enum { ACTION_TEXT_LEN = 1024 }; /* room for every entry of a list */
 
 const char *governance_mode_name(unsigned mode); /* "bootstrap", "transition" or "full" */
 const char *vote_name(uint8_t vote);            /* "none", "yes", "no", "abstain" or "veto" */

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { COLUMNS_MAX = 10, CELL_LEN = 96, ID_DIGITS = 12 };
+enum { COLUMNS_MAX = 11, CELL_LEN = 96, ID_DIGITS = 12 };
 
 enum cell_type { CELL_ID, CELL_TEXT, CELL_FLAG, CELL_DATE, CELL_COUNT, CELL_TOKENS, CELL_PERCENT }; /* from CELL_COUNT on, aligned right */
 
@@ -49,7 +49,7 @@ static struct layout layout_of(const struct report *r, enum market_list list)
                              {TR(r, "reputation"), CELL_COUNT, "reputation", NULL}, {TR(r, "success"), CELL_PERCENT, "success_bps", NULL},
                              {TR(r, "results"), CELL_COUNT, "results", NULL}, {TR(r, "on time"), CELL_COUNT, "timely", NULL},
                              {TR(r, "attestation"), CELL_COUNT, "attestation", "score"}, {"MFLOP/s", CELL_COUNT, "attestation", "mflops"},
-                             {TR(r, "name"), CELL_TEXT, "name", NULL}}},
+                             {TR(r, "eligible"), CELL_FLAG, "eligible", NULL}, {TR(r, "name"), CELL_TEXT, "name", NULL}}},
         [MARKET_MODELS] = {TR(r, "There are no such models."),
                            TR(r, "Royalties are NUSA for one run.  Anybody can publish any name, so check the publisher."),
                            {{"ID", CELL_ID, "id", NULL}, {TR(r, "publisher"), CELL_ID, "publisher", NULL}, {TR(r, "royalty"), CELL_TOKENS, "royalty", NULL},
@@ -121,7 +121,9 @@ int report_market_list(const struct report *r, enum market_list list, const uint
 {
     const struct market_query query = {r->state, r->now_ms, list, .id = id};
     int rc = market_put_list(r->json, &query, error);
-    return rc || !r->out ? rc : print_list(r, &query, error);
+    if (rc || !r->out || (rc = print_list(r, &query, error))) return rc;
+    if (list == MARKET_WORKERS && id && dsdn_worker_find(r->state, id) != DSDN_NO_ROW) report_attestation(r, id);
+    return DSDN_OK;
 }
 
 #define N(figure) ((unsigned long long)f.figure)

@@ -88,6 +88,7 @@ void report_balance(const struct report *r)
     if (sum.delegated) report_amount(r, TR(r, "delegated"), rate, sum.delegated);
     if (sum.unbonding) report_amount(r, TR(r, "unbonding"), rate, sum.unbonding);
     if (sum.rent) report_amount(r, TR(r, "prepaid rent"), rate, sum.rent);
+    if (sum.slots) report_amount(r, TR(r, "prepaid slots"), rate, sum.slots);
     if (sum.total != sum.spendable) report_amount(r, TR(r, "total"), rate, sum.total);
     report_rate(r, rate);
 }

@@ -196,7 +196,7 @@ static const struct cli_command commands[] = {
      "propose parameter NAME VALUE\npropose upgrade VERSION --height N|--epoch N|--delay DURATION\npropose cancel-upgrade VERSION\n"
      "propose treasury ADDRESS AMOUNT --title TEXT [--vest DURATION [--cliff DURATION]]\npropose subsidy PERCENT LAST_MONTH\n"
      "propose mode transition|full\npropose pause issuance|tariff DURATION\npropose block|unblock TARGET...\n"
-     "propose text --title TEXT\npropose event FILE",
+     "propose list-gpu|unlist-gpu DRIVER|PCI[=DURATION]...\npropose text --title TEXT\npropose event FILE",
      "Opens a vote, for a deposit. It first shows the action, the time lock and the cost. The network is that of --genesis, --da\n"
      "and --coordinator, or else the one that `dsdn init` set up.",
      command_propose},

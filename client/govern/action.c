@@ -16,7 +16,8 @@
 enum {
     FOUNDERS_LEAD_MS = 60000, /* for the founders' event to reach the log before its height */
     FOUNDERS_LEAD_LEAST = 10, /* heights */
-    EVENT_FILE_MAX = 1 << 16
+    EVENT_FILE_MAX = 1 << 16,
+    GPU_ENTRIES_MAX = 7 /* hashes that fit into ACTION_MAX */
 };
 
 struct request {
@@ -238,6 +239,49 @@ static int make_unblock(const struct request *r, struct dsdn_error *error)
     return make_blocklist_event(r, dsdn_EVENT_pointer_unblocked, error);
 }
 
+/* Reads VENDOR:DEVICE[=DURATION] into the bytes of a record device_entry. */
+static bool read_device(const char *text, uint8_t entry[8])
+{
+    static const char hex[] = "0123456789abcdefABCDEF";
+    uint64_t ms = 0;
+    if (strspn(text, hex) != 4 || text[4] != ':' || strspn(text + 5, hex) != 4) return false;
+    if (text[9] && (text[9] != '=' || !govern_duration(text + 10, &ms) || ms > UINT32_MAX)) return false;
+    dsdn_store32(entry, (uint32_t)(strtoul(text, NULL, 16) << 16 | strtoul(text + 5, NULL, 16)));
+    dsdn_store32(entry + 4, (uint32_t)ms);
+    return dsdn_load32(entry) != 0;
+}
+
+static int make_gpu_event(const struct request *r, bool listed, struct dsdn_error *error)
+{
+    uint8_t drivers[GPU_ENTRIES_MAX][32], devices[GPU_ENTRIES_MAX][8];
+    uint32_t driver_cnt = 0, device_cnt = 0;
+    for (uint32_t i = 0; i < r->word_cnt; i++) {
+        const char *word = r->words[i];
+        uint8_t hash[32];
+        if (read_device(word, devices[device_cnt]) && (listed || !word[9]))
+            device_cnt++;
+        else if (!dsdn_typed_hex("a driver", word, strlen(word), hash, 32, NULL) && !dsdn_zero32(hash))
+            driver_cnt = client_set_add(drivers, driver_cnt, hash);
+        else
+            return dsdn_fail(error, DSDN_E_USAGE, "\"%.70s\" is neither a driver's hash of 64 hex digits nor PCI IDs such as 10de:2204%s", word,
+                             listed ? " or 10de:2204=3s" : "");
+    }
+    const struct dsdn_ev_whitelist_updated e = {.listed = listed,
+                                                .drivers = {(const uint8_t *)drivers, driver_cnt, 32 * driver_cnt},
+                                                .devices = {(const uint8_t *)devices, device_cnt, 8 * device_cnt}};
+    return encode(r, dsdn_EVENT_whitelist_updated, &e, error);
+}
+
+static int make_gpu_listing(const struct request *r, struct dsdn_error *error)
+{
+    return make_gpu_event(r, true, error);
+}
+
+static int make_gpu_removal(const struct request *r, struct dsdn_error *error)
+{
+    return make_gpu_event(r, false, error);
+}
+
 static int make_text(const struct request *r, struct dsdn_error *error)
 {
     r->action->event = (struct dsdn_proposed){.payload = {r->action->payload, 0}};
@@ -280,6 +324,8 @@ static const struct kind {
     {"pause", " issuance|tariff DURATION", 2, 0, make_pause},
     {"block", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_block},
     {"unblock", " TARGET...", DSDN_BLOCK_ENTRIES_PROPOSED, TARGETS, make_unblock},
+    {"list-gpu", " DRIVER|PCI[=DURATION]...", GPU_ENTRIES_MAX, TARGETS, make_gpu_listing},
+    {"unlist-gpu", " DRIVER|PCI...", GPU_ENTRIES_MAX, TARGETS, make_gpu_removal},
     {"text", "", 0, 0, make_text},
     {"event", " FILE", 1, 0, read_event},
 };
@@ -300,13 +346,15 @@ int govern_action(const struct govern *g, const char *const *words, uint32_t cnt
         return dsdn_fail(error, DSDN_E_USAGE, "--title must be UTF-8 text of at most %d bytes", TITLE_MAX);
     for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {
         if (strcmp(k->name, words[0]) != 0) continue;
-        if (k->takes & TARGETS ? cnt == 1 || cnt - 1 > k->cnt : cnt - 1 != k->cnt)
+        if (k->takes & TARGETS && cnt - 1 > k->cnt) return dsdn_fail(error, DSDN_E_USAGE, "`%s` takes at most %u entries at a time", k->name, k->cnt);
+        if (k->takes & TARGETS ? cnt == 1 : cnt - 1 != k->cnt)
             return dsdn_fail(error, DSDN_E_USAGE, "the form is `%s%s`", k->name, k->arguments);
         const char *unused = unused_option(g->options, k);
         return unused ? dsdn_fail(error, DSDN_E_USAGE, "`%s` does not take %s", k->name, unused) : k->make(&r, error);
     }
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, text or event",
+                     "unknown kind \"%.40s\"; choose parameter, upgrade, cancel-upgrade, treasury, subsidy, mode, pause, block, unblock, "
+                     "list-gpu, unlist-gpu, text or event",
                      words[0]);
 }
 

@@ -70,6 +70,16 @@ ends 0 as owner manifest shop "$file" --json
 says '"flagged":true' out
 gets 200 gateway "/object/$file"
 
+# ---- Bootstrap: the founders change the other governed list, that of drivers and GPU models ----
+! gov ann decide list-gpu 10de:22 2>err || fail "half of the PCI IDs is accepted"
+says "nor PCI IDs" err
+gov ann decide list-gpu "$file" 10DE:2204=3s --json >out 2>err || fail "list-gpu: $(cat err)"
+says "list for attestation: 10de:2204=3000ms $file" out
+await row_is listed_device '.bench_ms == 3000' || fail "the model is not listed: $(rows listed_device)"
+succeeds gov ann decide unlist-gpu "$file" 10de:2204
+! gov ann decide unlist-gpu "$file" 2>err || fail "the driver is still listed"
+says NO_EFFECT err
+
 # ---- Transition: an urgent proposal blocks ----
 succeeds gov ann decide mode transition
 gets 200 gateway "/object/$file"

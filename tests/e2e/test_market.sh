@@ -75,7 +75,8 @@ refuses 1 "no terminal to ask on" dsdn "${order[@]}"
 holds '.amount == "600000000" and .matched_value == "150000000" and ([.notes[].code] | index("waits"))' "${order[@]}" --dry-run
 holds '[.list[] | [.slots, .price, .escrow]] == [[1, "50000000", "150000000"]]' "${order[@]}" --yes
 waiting=$(detail id) contract=$(detail 'list[0].id') after=$(detail balance_after)
-holds ".balance == \"$after\"" balance
+holds ".balance == \"$after\" and .prepaid_slots == \"450000000\"" balance
+holds '[.list[].side] == ["order"]' market book --owner "${key[buyer]:0:8}"
 holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply a.txt b.csv --contract "${contract:0:8}"
 serves "book?id=${key[buyer]}" "[.list[].id] == [\"$waiting\"] and .next == null"
 for id in "$waiting" "$contract"; do
@@ -119,6 +120,21 @@ serves "history?id=$model" '[.history.list[].type] == ["WorkloadSubmitted", "Mod
 fetch "$gateway/metrics" >out
 says "dsdn_market_models 1"
 
+change() { # PARAMETER OLD NEW
+    local height
+    height=$(fetch "$http/metrics" | sed -n 's/^dsdn_log_head //p')
+    send founder '[{"type":"ParamChanged","version":1,"payload":{"key":"'"$1"'","old_value":"'"$2"'","new_value":"'"$3"'","effective":"'$((height + 30))'"}}]' >out 2>&1
+}
+
+# ---- a minimum that the node does not reach ----
+await change worker_score_min 0 60 || fail "the parameter does not change: $(cat out)"
+eventually '.list[0].eligible == false' market workers
+ends 0 dsdn market workers --owner "${key[node]:0:12}"
+says "a score of 60" out
+refuses 6 "minimum for attestation" dsdn multiply a.txt b.csv --timeout 1
+await change worker_score_min 60 0 || fail "the parameter does not change back: $(cat out)"
+eventually '.list[0].eligible' market workers
+
 # ---- the node begins to lie ----
 stop node
 start_node node_liar
@@ -131,12 +147,7 @@ jq -e '.details | .refuted and .matrix.wrong_row == 1 and .matrix.wrong_column =
 refuses 6 "proven false" dsdn result "$wrong"
 
 # ---- a market for listed accounts ----
-list_only() {
-    local height
-    height=$(fetch "$http/metrics" | sed -n 's/^dsdn_log_head //p')
-    send founder '[{"type":"ParamChanged","version":1,"payload":{"key":"market_listed","old_value":"0","new_value":"1","effective":"'$((height + 30))'"}}]' >out 2>&1
-}
-await list_only || fail "the parameter does not change: $(cat out)"
+await change market_listed 0 1 || fail "the parameter does not change: $(cat out)"
 serves workers '.code == "MARKET_UNLISTED"'
 refuses 1 "MARKET_UNLISTED" dsdn market order 1 --hours 1 --price 1 --expires 60 --yes
 finish

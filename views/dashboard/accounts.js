@@ -54,6 +54,7 @@ export const account = async (visit) => {
     tiles([tile('Total', a.total), tile('Spendable', a.balance), tile('Vesting', a.vesting), tile('Staked', a.staked), tile('Delegated', a.delegated),
       tile('Unbonding', a.unbonding_total)]),
     card('Details', null, facts([['Address', whole(a.address)], ['Key', whole(id)], ['Spendable', exact(a.balance)], a.rent === '0' ? null : ['Prepaid rent', tokens(a.rent)],
+      a.prepaid_slots === '0' ? null : ['Prepaid slots', tokens(a.prepaid_slots)],
       a.row && a.row.vest_total !== '0' ? ['Vesting schedule', vesting(a.row)] : null,
       a.is_validator ? ['Validator', idLink('validator', id)] : null, a.is_node ? ['Node', idLink('node', id)] : null])),
     a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,

@@ -36,6 +36,12 @@ int market_find(const struct dsdn_state *s, uint32_t table, const char *noun, co
     return found ? DSDN_OK : dsdn_fail(error, DSDN_E_NOT_FOUND, "no %s has an ID that begins with %.*s", noun, (int)len, text);
 }
 
+const char *market_pci_text(uint32_t pci, char out[MARKET_PCI_LEN])
+{
+    (void)snprintf(out, MARKET_PCI_LEN, "%04x:%04x", pci >> 16, pci & 0xffff);
+    return out;
+}
+
 /* ---- members ---- */
 
 static void put_flag(struct dsdn_text *t, const char *key, bool value)
@@ -166,6 +172,8 @@ static bool worker_is_wanted(const struct market_query *q, uint32_t row)
 static void put_attestation(struct dsdn_text *t, const struct market_query *q, const uint8_t node[32])
 {
     const struct dsdn_row_device *a = dsdn_attestation_of(q->state, node);
+    char pci[MARKET_PCI_LEN];
+    put_flag(t, "eligible", !dsdn_attestation_refusal(q->state, node, q->now_ms));
     dsdn_text_key(t, "attestation");
     if (!a) {
         dsdn_text_null(t);
@@ -178,6 +186,8 @@ static void put_attestation(struct dsdn_text *t, const struct market_query *q, c
     put_flag(t, "flagged", a->flagged);
     put_name(t, "device", a->device, a->device_len);
     dsdn_text_member_u64(t, "vram_mb", a->vram_mb);
+    dsdn_text_member_hex(t, "driver", a->driver, 32);
+    dsdn_text_member_string(t, "pci", market_pci_text(a->pci_device, pci));
     dsdn_text_close(t, '}');
 }
 

@@ -13,6 +13,10 @@ int market_find(const struct dsdn_state *s, uint32_t table, const char *noun, co
 
 /* ---- lists.c ---- */
 
+/* market_pci_text writes PCI IDs as lspci does, such as 10de:2204, and returns `out`. */
+enum { MARKET_PCI_LEN = 10 };
+const char *market_pci_text(uint32_t pci, char out[MARKET_PCI_LEN]);
+
 enum market_list { MARKET_BOOK, MARKET_AUCTIONS, MARKET_CONTRACTS, MARKET_WORKERS, MARKET_MODELS, MARKET_LISTS };
 
 /* market_list_named returns MARKET_LISTS for any other name than "book", "auctions", "contracts", "workers" and "models". */
@@ -61,5 +65,10 @@ static inline uint64_t market_dispute_bps(const struct market_figures *f)
 
 int report_market_list(const struct report *r, enum market_list list, const uint8_t *id, struct dsdn_error *error);
 int report_market_figures(const struct report *r, struct dsdn_error *error);
+
+/* ---- report_attestation.c ---- */
+
+/* report_attestation prints a worker's device, benchmark and score beside the network's minimum. */
+void report_attestation(const struct report *r, const uint8_t node[32]);
 
 #endif
