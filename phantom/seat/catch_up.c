@@ -30,7 +30,8 @@ void phantom_status_send(struct phantom_seat *seat, uint32_t peer)
     dsdn_store64(body, seat->epoch.inserted);
     dsdn_store64(body + 8, seat->certified);
     body[16] = seat->epoch.position < 0 ? NO_POSITION : (uint8_t)seat->epoch.position;
-    body[17] = !seat_follows_dag(seat);
+    /* The members of a committee that has just ended may be the only ones who can complete its last certificate. */
+    body[17] = !seat_follows_dag(seat) && seat->certified == seat_applied(seat);
     phantom_out_begin(seat, MESSAGE_STATUS, seat->epoch.id);
     phantom_out_add(seat, body, sizeof body);
     phantom_out_send(seat, peer);

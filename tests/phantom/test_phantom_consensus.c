@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "tests/phantom/seats.h"
 #include "tests/phantom/sim/hub.h"
 
 enum { VERTEX = 2, WANT_VERTEX = 3, PAGE = 5, SIGNATURE = 6, EVENTS = 9 }; /* message types */
@@ -362,6 +363,37 @@ static void a_shard_without_certificates_waits_and_recovers(void **state)
     RUN_UNTIL(caught_up(4, 80));
 }
 
+/* Seats 4 to 7 follow seats 0 to 3 in epoch 2.  All want vertices only while they serve. */
+static void a_committee_that_has_ended_completes_its_last_certificate(void **state)
+{
+    (void)state;
+    profile = seats_profile();
+    profile.maturity = 0;
+    sim->options.batches_only = true;
+    hub = hub_new(sim, &profile, 4, 0);
+    struct chain *history = chain_new(&profile, 4);
+    struct chain_coin coin = chain_mine(history, 1);
+    for (uint32_t step = 0;; step++, chain_anchor(history)) {
+        sim_append(hub, (struct dsdn_view){history->prepared.batch.bytes, history->prepared.batch.len}, (struct dsdn_view){0});
+        if (phantom_epoch(history->s) == 1) break;
+        for (uint32_t n = 4; n < 8 && step == 0; n++) seats_add_bond(history, &coin, n);
+        for (uint32_t n = 4; n < 8 && step == 1; n++) seats_add_heartbeat(history, n);
+    }
+    chain_free(history);
+    for (uint32_t n = 0; n < 8; n++) {
+        struct dsdn_sign_key key = chain_seat(n);
+        struct sim_node *node = n < 4 ? hub->nodes[n] : sim_add_node(hub, &key);
+        node->log_len = hub->log_len;
+        sim_start(node);
+    }
+    sim->passes = drops_signatures;
+    for (uint32_t n = 0; n < 4; n++) RUN_UNTIL(sim_status(hub->nodes[n]).epoch == 2);
+    assert_int_equal(sim_status(hub->nodes[0]).position, -1);
+    sim_run(sim, 1000);
+    sim->passes = NULL;
+    RUN_UNTIL(caught_up(8, 25));
+}
+
 /* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): a sanitizer has a heap of its own. */
 size_t __sanitizer_get_current_allocated_bytes(void) __attribute__((weak));
 
@@ -421,6 +453,7 @@ int main(int argc, char **argv)
         TEST(large_anchors_are_cut_and_resumed_in_the_middle),
         TEST(newcomers_catch_up_by_vertices_by_batches_and_from_a_checkpoint),
         TEST(a_shard_without_certificates_waits_and_recovers),
+        TEST(a_committee_that_has_ended_completes_its_last_certificate),
         TEST(memory_does_not_grow_over_20_epochs),
         TEST(memory_does_not_grow_within_an_epoch),
     };
