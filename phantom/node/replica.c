@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HUB_WITNESS_MS = 1000, SHARD_WITNESS_MS = 250, PRUNE_MS = 100, KEEPER_PATIENCE_MS = 60000 };
+enum { HUB_WITNESS_MS = 1000, SHARD_WITNESS_MS = 250, PRUNE_MS = 100, KEEPER_PATIENCE_MS = 60000, STALL_MS = 30000 };
 
 /* An event that was submitted here, or with submitted_ms 0, the totals of a batch. */
 struct unfinished {
@@ -299,12 +299,30 @@ static int prune(struct phantom_replica *r, uint64_t now_ms, struct dsdn_error *
     return phantom_vertices_prune(r->store, r->epoch - 2, index - evidence_anchors, error);
 }
 
+static void tell_stall(struct phantom_replica *r, uint64_t now_ms)
+{
+    const struct phantom_node *n = r->node;
+    uint64_t waited_ms = now_ms - r->grown_ms;
+    if (!r->grown_ms || r->log.next != r->grown_to) {
+        if (r->stalled) dsdn_line(&n->options->lines, DSDN_INFO, "shards", "shard %u continues after %" PRIu64 " s", r->shard, waited_ms / 1000);
+        r->grown_to = r->log.next;
+        r->grown_ms = now_ms;
+        r->stalled = false;
+    } else if (!r->stalled && waited_ms >= STALL_MS + 4 * (uint64_t)n->options->witness_ms) {
+        r->stalled = true;
+        dsdn_line(&n->options->lines, DSDN_WARN, "shards",
+                  "shard %u has waited %" PRIu64 " s for batch %" PRIu64 " in epoch %" PRIu64 "; it needs more than two thirds of its seats, and this node has %u peers",
+                  r->shard, waited_ms / 1000, r->log.next, r->epoch, phantom_peers_count(n->peers));
+    }
+}
+
 int phantom_replica_tick(struct phantom_replica *r, struct dsdn_error *error)
 {
     uint64_t now_ms = clock_ticks();
     int rc = phantom_seat_tick(r->seat, now_ms, error);
     if (!rc) rc = sync_log(r, error);
     if (!rc) rc = phantom_log_checkpoint(&r->log, r->node->options->checkpoint_every, error);
+    if (!rc) tell_stall(r, now_ms);
     return rc ? rc : prune(r, now_ms, error);
 }
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define MAP_BYTES ((size_t)256 << 30) /* of address space; the file grows as needed */
+#define MAP_ROOM ((size_t)64 << 30)
 
 enum { PRUNE_KEYS = 1024 };
 enum table { VERTICES, EPOCHS, APPLIED, TABLE_CNT };
@@ -34,9 +34,23 @@ static int result(const struct phantom_vertices *s, int status, struct dsdn_erro
     return dsdn_fail_at(error, code, s->path, DSDN_NO_OFFSET, "cannot use the vertex store: %s", mdb_strerror(status));
 }
 
+/* The file cannot outgrow its map, and the map can only change between transactions. */
+static int keep_room(struct phantom_vertices *s)
+{
+    MDB_envinfo info;
+    MDB_stat stat;
+    int status = mdb_env_info(s->env, &info);
+    if (!status) status = mdb_env_stat(s->env, &stat);
+    if (status) return status;
+    size_t needed = (info.me_last_pgno + 1) * stat.ms_psize + s->options.room;
+    return info.me_mapsize >= needed ? 0 : mdb_env_set_mapsize(s->env, needed + s->options.room);
+}
+
 static int begin(struct phantom_vertices *s)
 {
-    return s->txn ? 0 : mdb_txn_begin(s->env, NULL, s->options.write ? 0 : MDB_RDONLY, &s->txn);
+    if (s->txn) return 0;
+    int status = keep_room(s);
+    return status ? status : mdb_txn_begin(s->env, NULL, s->options.write ? 0 : MDB_RDONLY, &s->txn);
 }
 
 static MDB_val value_of(const void *bytes, size_t len)
@@ -72,7 +86,7 @@ static int open_tables(struct phantom_vertices *s)
     bool write = s->options.write;
     int dead_readers, status = write && mkdir(s->path, 0777) != 0 && errno != EEXIST ? errno : mdb_env_create(&s->env);
     if (!status) status = mdb_env_set_maxdbs(s->env, TABLE_CNT);
-    if (!status) status = mdb_env_set_mapsize(s->env, MAP_BYTES);
+    if (!status) status = mdb_env_set_mapsize(s->env, s->options.room);
     if (!status) status = mdb_env_open(s->env, s->path, MDB_NOTLS | (write ? 0 : MDB_RDONLY), 0666);
     if (!status && write) status = mdb_reader_check(s->env, &dead_readers);
     if (!status) status = begin(s);
@@ -86,6 +100,7 @@ int phantom_vertices_open(const char *log_dir, const struct phantom_vertices_opt
     struct phantom_vertices *s = calloc(1, sizeof *s);
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the vertex store");
     s->options = *options;
+    if (!options->room) s->options.room = MAP_ROOM;
     (void)snprintf(s->path, sizeof s->path, "%.4000s/vertices", log_dir);
     bool has_caches = phantom_cache_init(&s->headers, options->header_cache) && phantom_cache_init(&s->payloads, options->payload_cache);
     int rc = result(s, has_caches ? open_tables(s) : ENOMEM, error);

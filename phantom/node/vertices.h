@@ -25,6 +25,7 @@ struct phantom_vertices_stats {
 
 struct phantom_vertices_options {
     bool write;
+    size_t room; /* address space for the writes between two syncs, in whole pages; 0: 64 GiB */
     uint32_t header_cache, payload_cache; /* capacities; 0: no cache */
     struct phantom_vertices_stats *stats;    /* may be shared between stores; NULL: nothing is counted */
 };

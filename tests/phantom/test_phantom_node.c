@@ -129,6 +129,22 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
     assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
+static void the_store_outgrows_its_first_map(void **state)
+{
+    static const uint8_t bytes[100000] = {7};
+    char dir[] = "/tmp/phantom-node-XXXXXX";
+    struct phantom_vertices *s;
+    (void)state;
+    assert_int_equal(phantom_vertices_open(mkdtemp(dir), &(struct phantom_vertices_options){.write = true, .room = 1 << 18}, &s, NULL), DSDN_OK);
+    for (uint32_t i = 0; i < 12; i++) {
+        assert_int_equal(phantom_vertices_put(s, key_of(0, i), (struct dsdn_view){bytes, sizeof bytes}, NULL), DSDN_OK);
+        assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
+    }
+    for (uint32_t i = 0; i < 12; i++) assert_int_equal(get(s, 0, i), 7);
+    phantom_vertices_close(s);
+    assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -136,6 +152,7 @@ int main(void)
         cmocka_unit_test(malformed_packets_are_refused),
         cmocka_unit_test(the_oldest_outcome_makes_room),
         cmocka_unit_test(peer_addresses_are_checked),
+        cmocka_unit_test(the_store_outgrows_its_first_map),
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
