@@ -327,6 +327,7 @@ static int work(struct run *run, struct dsdn_error *error)
     if (!rc)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
     if (rc) return rc;
+    run->conditions.changes = run->picture && catalogue_has(run->input.catalogue, CATALOGUE_STORAGE);
     const struct dsdn_event_table *events = run->input.catalogue->events;
     run->attesting = (o->verify || o->root_every || o->trusted_validators) &&
                      dsdn_event_named(events, "checkpoint_declared") >= 0;

@@ -229,6 +229,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         for (int i = 0; i < 32; i++) run->event_id_sum[i] ^= p->event_id_sum[i];
     }
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
+    if (!rc && run->conditions.changes && run->in_span) rc = recovery_batch(&run->recovery, e, error);
     if (!rc && run->options->receipts && run->in_span)
         rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");
     if (!rc && run->options->reexecute && run->in_span)
@@ -371,6 +372,7 @@ void run_free(struct run *run)
     run->results = NULL;
     session_end(&run->session);
     input_close(&run->input);
+    recovery_free(&run->recovery);
     free(run->rooted);
     free(run->vouchers);
     cosigners_free(run->cosigners);

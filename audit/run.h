@@ -6,6 +6,7 @@
 #include "audit/celestia.h"
 #include "audit/cosignature.h"
 #include "views/picture.h"
+#include "views/recovery.h"
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
 #include "audit/session.h"
@@ -69,6 +70,7 @@ struct run {
     struct progress progress;
 
     struct picture *picture; /* what `report` shows; NULL: nobody asked */
+    struct recovery recovery; /* for `report`, if conditions.changes */
     struct receipts *receipts; /* --receipts; NULL: nobody asked, or the span did not begin */
     struct reexecution *results; /* --reexecute; NULL: as above */
 

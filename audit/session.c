@@ -102,7 +102,8 @@ int session_begin(struct session *s, struct input *input, const struct condition
 {
     struct dsdn_engine_options options = {.hash_seed = conditions->hash_seed,
                                           .initial_rows = conditions->initial_rows,
-                                          .fingerprint = conditions->fingerprint};
+                                          .fingerprint = conditions->fingerprint,
+                                          .changes = conditions->changes};
     *s = (struct session){.input = input};
     int rc;
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */

@@ -14,7 +14,7 @@ struct conditions {
     unsigned jobs;
     uint64_t hash_seed;
     uint32_t initial_rows;
-    bool fingerprint;
+    bool fingerprint, changes;
 };
 
 struct session {

@@ -35,7 +35,7 @@ list(FILTER sources EXCLUDE REGEX "^roles/(fixture|generator|authority|duties)/|
 foreach(name findings more options progress prove replay report run session source verdict)
   list(APPEND sources audit/${name}.c)
 endforeach()
-foreach(name catalogues event names picture)
+foreach(name catalogues event names picture recovery)
   list(APPEND sources views/${name}.c)
 endforeach()
 list(APPEND sources log/store/signer_lock.c sinks/files/format.c)

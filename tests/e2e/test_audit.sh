@@ -223,6 +223,15 @@ says '"reason":"CHUNK_UNKNOWN","meaning":"the chunk has not been declared",'
 [ "$(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)" ] || fail "no refused events"
 refused=$(($(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)))
 [ "$refused" = "$(("$("$replay" inspect log.dsdn --where 'outcome != OK' | wc -l)" - 1))" ] || fail "$refused refused events"
+# Two chunks lose a copy twice.  One of the four losses is healed in a later batch.
+mkdir slow
+sed '/ReplicaHealed {"chunk": "%video", "node": "$east1"}/i batch time=+30s\nbatch time=+60s\n  authority' \
+    "$source_dir/replay-fixtures/heal-zone-lost/story.txt" >slow/story.txt
+run 0 report slow --json
+says '"recovery":{"healed":{"count":1,"longest_ms":90000,"chunk":"'
+says '"open":{"count":0}}'
+run 0 report slow --json --to seq:4
+says '"recovery":{"healed":{"count":0},"open":{"count":1,"longest_ms":30000,"chunk":"'
 # What is wrong is what a report is for.
 run 4 report bad.dsdn -o bad.html
 says '"verdict":"FAILED: damaged: ' bad.html
