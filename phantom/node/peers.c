@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 enum { KIND_PACKET = 200, PACKET_MS = 8, WANTED_MS = 30000 };
-enum { DUPLICATE_MS = 3000, REDIAL_FIRST_MS = 200, REDIAL_MAX_MS = 10000, DIAL_MS = 20000 };
+enum { DUPLICATE_MS = 3000, DISPLACED_MS = 30000, REDIAL_FIRST_MS = 200, REDIAL_MAX_MS = 10000, DIAL_MS = 20000 };
 
 _Static_assert((size_t)PHANTOM_PACKET_MAX <= BULK_MAX, "a packet fits into one message of the peer layer");
 
@@ -43,6 +43,7 @@ struct target {
 struct phantom_peers {
     struct phantom_peers_options options;
     struct p2p *p2p;
+    uint64_t sweep_ms;
     struct slot slots[PHANTOM_PEERS_MAX];
     struct target targets[PHANTOM_TARGETS_MAX];
 };
@@ -127,6 +128,14 @@ void phantom_peers_want(struct phantom_peers *p, const char *address, const uint
     if (key) memcpy(unused->key, key, 32);
 }
 
+static bool is_wanted(const struct phantom_peers *p, const uint8_t key[32])
+{
+    uint64_t now_ms = clock_ticks();
+    for (const struct target *t = p->targets; t < p->targets + PHANTOM_TARGETS_MAX; t++)
+        if (now_ms < t->wanted_until_ms && dsdn_equal32(t->key, key)) return true;
+    return false;
+}
+
 /* ---- the protocol ---- */
 
 static const struct swarm_protocol protocol;
@@ -178,6 +187,8 @@ static void on_ended(void *self, const struct swarm_end *end)
     for (struct target *t = p->targets; t < p->targets + PHANTOM_TARGETS_MAX; t++) {
         /* Two processes with one key would take the link from each other faster than either can use it. */
         if (end->reason == BYE_DUPLICATE && dsdn_equal32(t->key, end->key)) t->dial_ms = clock_ticks() + DUPLICATE_MS;
+        /* Coming back at once would only displace the next peer. */
+        if (end->reason == BYE_TOO_MANY_PEERS && end->was_up && dsdn_equal32(t->key, end->key)) t->dial_ms = clock_ticks() + DISPLACED_MS;
         if (!t->peers || !end->outbound || end->was_up || !ip_equal(&t->dialled, &end->address)) continue;
         if (!t->has_key && end->reason == BYE_DUPLICATE) memcpy(t->key, end->key, 32);
         if (end->reason != BYE_DUPLICATE) note_failure(t, end->text);
@@ -208,6 +219,12 @@ static void on_tick(void *self)
     struct phantom_peers *p = self;
     uint64_t now_ms = clock_ticks();
     for (size_t i = 0; i < PHANTOM_TARGETS_MAX; i++) keep_link(&p->targets[i], now_ms);
+    if (now_ms < p->sweep_ms) return;
+    /* Links to former committees would take all places in the end.  A peer that still wants the link dials again. */
+    p->sweep_ms = now_ms + WANTED_MS;
+    for (struct slot *slot = p->slots; slot < p->slots + PHANTOM_PEERS_MAX; slot++)
+        if (slot->peer && slot->peer->outbound && !is_wanted(p, slot->peer->key))
+            swarm_disconnect(slot->peer, BYE_ROLE_NOT_NEEDED, "the link is no longer needed");
 }
 
 static const struct swarm_kind kinds[] = {{.kind = KIND_PACKET, .lane = LANE_BULK, .message_max = PHANTOM_PACKET_MAX}, {0}};
@@ -219,10 +236,12 @@ static const struct swarm_protocol protocol = {.kinds = kinds,
                                                .ended = on_ended,
                                                .tick = on_tick};
 
+/* The peer layer never displaces a validator.  Only the seats that this node needs may have that rank, because there can be more
+ * seats than places. */
 static bool standing(void *self, const uint8_t key[32], struct standing *out)
 {
     const struct phantom_peers *p = self;
-    if (p->options.is_seat(p->options.self, key)) out->role = ROLE_VALIDATOR;
+    if (p->options.is_seat(p->options.self, key)) out->role = is_wanted(p, key) ? ROLE_VALIDATOR : ROLE_STORAGE;
     return true;
 }
 
