@@ -107,7 +107,7 @@ size_t dsdn_authority_bytes(const struct dsdn_authority *a)
 
 static uint8_t version_of(uint16_t event)
 {
-    return event == dsdn_EVENT_upgrade_adopted ? 2 : 1;
+    return event == dsdn_EVENT_upgrade_adopted ? dsdn_event_table.events[event].version : 1;
 }
 
 /* False when enough is said. */

@@ -23,7 +23,7 @@ status_is() { # STATUS HOST PATH [CURL-OPTION...]
 gets() { status_is "$@" || fail "${*:2}: $got, not $1"; }
 comes() { await status_is "$@" || fail "${*:2}: stays $got, not $1"; }
 listed_as() { # STATUS TARGET
-    ends 0 as owner blocked "$2" --json
+    ends 0 dsdn blocked "$2" --json --home home --key owner.key
     says "\"status\":\"$1\"" out
 }
 stored() { rows object && rows replica | jq -c '[.chunk, .node, .state]' && rows lease | jq -c '[.owner, .generation]'; }
@@ -59,7 +59,7 @@ refuses 1 "the name of a manifest" "${manifest[@]}" Shop "$file"
 refuses 1 "is not a hash" "${manifest[@]}" shop "${file:1}"
 refuses 1 "needs 1 to 64 hashes" "${manifest[@]}" shop shop.example.org
 refuses 1 "at most one host name" "${manifest[@]}" shop "$file" a.example b.example
-ends 0 as owner manifest shop "$file" "$site" Shop.example.org --json
+ends 0 dsdn manifest shop "$file" "$site" Shop.example.org --json --home home --key owner.key
 says '"flagged":false' out
 ends 0 as owner manifest shop "$site" "$file" shop.example.org
 
