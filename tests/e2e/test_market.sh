@@ -39,7 +39,7 @@ succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$
 start_node dsdn-node
 launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --listen "${gateway#http://}" --explorer --rate 100000
 eventually '.list[0] | .slots == 4 and .status == "active" and .reputation == 5000 and .attestation == null' market workers
-succeeds dsdn market --json
+ends 0 dsdn market --json
 says '"figures"' out
 
 # ---- malformed matrices cost nothing ----
