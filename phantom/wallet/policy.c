@@ -228,3 +228,19 @@ bool phantom_policy_has_key(const struct phantom_policy *policy, const uint8_t k
         if (dsdn_equal32(policy->members[i] + 1, key)) return true;
     return false;
 }
+
+/* Judges the subtree at *at, and moves *at past it. */
+static bool is_open(const struct phantom_policy *policy, uint32_t *at)
+{
+    const struct phantom_policy_node *node = &policy->nodes[(*at)++];
+    if (node->kind != PHANTOM_NODE_THRESHOLD) return node->kind == PHANTOM_NODE_AFTER || node->kind == PHANTOM_NODE_NEXT;
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < node->n; i++) open += is_open(policy, at);
+    return open >= node->m;
+}
+
+bool phantom_policy_is_open(const struct phantom_policy *policy)
+{
+    uint32_t at = 0;
+    return is_open(policy, &at);
+}

@@ -42,6 +42,9 @@ void phantom_policy_predicate(const struct phantom_policy *policy, struct phanto
 /* phantom_policy_witness_len returns the length of a witness in which every leaf is used. */
 uint32_t phantom_policy_witness_len(const struct phantom_policy *policy);
 
+/* phantom_policy_is_open returns true if the policy can hold without a signature or a preimage. */
+bool phantom_policy_is_open(const struct phantom_policy *policy);
+
 /* phantom_policy_has_key returns true for the key of a leaf, and for a member of a group. */
 bool phantom_policy_has_key(const struct phantom_policy *policy, const uint8_t key[32]);
 

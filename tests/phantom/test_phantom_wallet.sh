@@ -59,6 +59,11 @@ echo '{"format":"phantom-draft-1"' >cut.json
 refuses 4 'cut.json' dsdn-wallet draft finish cut.json
 
 # ---- two signers finish a MuSig2 payment
+key=$(dsdn-signer key --wallet one)
+ends 0 dsdn-wallet address --wallet watcher --policy "thresh(1,thresh(2,$key,after(3)),after(9000))"
+says "Anybody who knows it" err
+ends 0 dsdn-wallet address --wallet watcher --policy "thresh(2,thresh(1,after(3),after(4)),$key)"
+[ ! -s err ] || fail "a policy that needs a signature: $(<err)"
 wallet watcher address --policy "musig($(dsdn-signer key --wallet one), $(dsdn-signer key --wallet two --index 7))"
 shared=$(text address out)
 online alice pay "$shared" 30

@@ -19,7 +19,7 @@ struct options {
 #define AT(field) offsetof(struct options, field)
 
 static const struct cli_option rows[] = {
-    {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, CLI_ALL, NULL, NULL, "the node (http://127.0.0.1:45840)", NULL},
+    {"node", 'n', CLI_TEXT, "URL", AT(node), 0, 0, CLI_ALL, "DSDN_PHANTOM_NODE", NULL, "the node (http://127.0.0.1:45840)", NULL},
     {"address", 'a', CLI_TEXT, "ADDRESS", AT(address), 0, 0, CLI_ALL, NULL, NULL, "address in shard 0 that receives the coins", NULL},
     {"lock", 0, CLI_TEXT, "HEX", AT(lock), 0, 0, CLI_ALL, NULL, NULL, "the same as an x-only key", NULL},
     {"count", 'c', CLI_NUMBER, "N", AT(count), 1, UINT64_MAX, CLI_ALL, NULL, NULL, "stop after this many mints", NULL},

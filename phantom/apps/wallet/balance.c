@@ -13,6 +13,8 @@ static int shared_address(struct wallet *w, struct phantom_address *address, str
     if (!rc) rc = phantom_policy_parse(&policy, text, len, error);
     free(text);
     if (rc) return rc;
+    if (phantom_policy_is_open(&policy))
+        fputs("Warning: this policy can hold without a signature or a preimage. Anybody who knows it can then spend the coins.\n", stderr);
     *address = (struct phantom_address){.shard = (uint8_t)w->o->shard, .kind = policy.kind};
     memcpy(address->lock, policy.lock, 32);
     return phantom_book_add_policy(&w->book, &policy, error);

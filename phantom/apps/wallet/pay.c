@@ -147,6 +147,15 @@ static int fund(struct wallet *w, const struct payment *p, struct phantom_draft 
     return rc ? rc : fund_in(w, p, to, draft, error);
 }
 
+static void say_what_stays(const struct wallet *w, const struct payment *p, const struct phantom_draft *draft)
+{
+    uint64_t rest = 0;
+    for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) rest += shard == draft->shard ? 0 : wallet_spendable(w, &p->source, shard);
+    if (rest)
+        fprintf(stderr, "One transaction spends from one shard, so %s PC stay in other shards. Run the command again to pay them.\n",
+                phantom_amount(rest).text);
+}
+
 int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct payment p = {0};
@@ -157,6 +166,7 @@ int wallet_pay(struct wallet *w, const struct cli_arguments *arguments, struct d
     if (!rc) rc = wallet_settle(w, error);
     if (!rc) rc = fund(w, &p, &draft, error);
     if (rc) return rc;
+    if (p.sweep) say_what_stays(w, &p, &draft);
     if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
 
     struct wallet_result result = {.verb = "Paid", .amount = p.sweep ? draft.outputs[0].value : p.request.amount,

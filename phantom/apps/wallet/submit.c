@@ -31,7 +31,7 @@ int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct ds
              phantom_event_table.events[dsdn_event_find(&phantom_event_table, draft->type)].name);
     uint64_t deadline = clock_ticks() + 1000 * (uint64_t)w->o->timeout_s;
     struct dsdn_error cause;
-    for (;; clock_sleep(WALLET_POLL_MS)) {
+    for (bool said = false;; clock_sleep(WALLET_POLL_MS)) {
         rc = phantom_client_call(&w->node, path, (struct dsdn_view){payload, len}, &cause);
         const char *status = phantom_client_text(&w->node, "status"), *code = phantom_client_text(&w->node, "code");
         if (!rc && strcmp(status, "applied") == 0) return 0;
@@ -39,6 +39,8 @@ int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct ds
         if (rc && (strcmp(code, "INVALID") == 0 || strcmp(code, "MALFORMED") == 0))
             return dsdn_fail(error, DSDN_E_USAGE, "%s", cause.message);
         if ((rc && rc != DSDN_E_AGAIN) || clock_ticks() >= deadline) break;
+        if (rc && !said) fprintf(stderr, "%s; trying again until --timeout has passed.\n", cause.message);
+        said = said || rc;
     }
     return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may still be applied (%s); run the command again to find out",
                      rc ? cause.message : "it had no outcome within --timeout");
