@@ -23,7 +23,8 @@ static int by_value(const void *a, const void *b)
 static void report(const char *event, size_t bytes, uint64_t ns[RUNS], double target_ms)
 {
     qsort(ns, RUNS, sizeof *ns, by_value);
-    printf("%-12s  %6zu bytes  %7.3f ms  target %.1f ms\n", event, bytes, (double)ns[RUNS / 2] / 1e6, target_ms);
+    const uint64_t median = ns[RUNS / 2];
+    printf("%-12s  %6zu bytes  %7.3f ms  target %.1f ms\n", event, bytes, (double)median / 1e6, target_ms);
 }
 
 /* With an inner side of 4,095, rows span five blocks.  The product is all zeros, and so is wrong. */

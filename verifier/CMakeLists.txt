@@ -49,6 +49,8 @@ foreach(source ${sources})
   set(own -Os)
   if(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
     set(own -O2)
+  elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/")
+    set(own -Oz) # few events of a log reach these
   endif()
   if(source STREQUAL "verifier/simd.c")
     list(APPEND own -msimd128)

@@ -225,8 +225,9 @@ static int make_blocklist_event(const struct request *r, uint32_t event, struct 
         cnt = client_set_add(entries, cnt, target.entry);
     }
     const struct dsdn_list list = {(const uint8_t *)entries, cnt, 32 * cnt};
-    return event == dsdn_EVENT_pointer_blocked ? encode(r, event, &(struct dsdn_ev_pointer_blocked){.entries = list}, error)
-                                               : encode(r, event, &(struct dsdn_ev_pointer_unblocked){.entries = list}, error);
+    const struct dsdn_ev_pointer_blocked block = {.entries = list};
+    const struct dsdn_ev_pointer_unblocked unblock = {.entries = list};
+    return encode(r, event, event == dsdn_EVENT_pointer_blocked ? (const void *)&block : &unblock, error);
 }
 
 static int make_block(const struct request *r, struct dsdn_error *error)

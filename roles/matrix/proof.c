@@ -153,9 +153,9 @@ static uint32_t span_build(struct span span, const uint8_t *matrix, uint8_t *pro
 static const uint8_t *span_read(struct span span, const uint8_t root[32], struct dsdn_view *proof)
 {
     uint32_t blocks[SPAN_BLOCKS];
-    const uint8_t *shown[SPAN_BLOCKS];
+    const uint8_t *shown[SPAN_BLOCKS] = {NULL};
     const struct dsdn_opening opening = span_opening(span, blocks);
-    return dsdn_opening_read(&opening, root, proof, shown) ? shown[0] + span.at % BLOCK : NULL;
+    return dsdn_opening_read(&opening, root, proof, shown) && shown[0] ? shown[0] + span.at % BLOCK : NULL;
 }
 
 uint32_t dsdn_refutation_build(const struct dsdn_matrices *x, uint32_t i, uint32_t j, uint8_t proof[DSDN_REFUTATION_MAX])

@@ -73,9 +73,12 @@ static uint32_t share_of(int person, bool heavy)
 static long double exact_log2(uint64_t a, uint64_t b)
 {
     long double x = (long double)a / (long double)b, whole = 0, sum = 0;
-    for (; x >= 2; x /= 2) whole++;
+    while (x >= 2) x /= 2, whole++;
     long double z = (x - 1) / (x + 1), power = z;
-    for (int i = 1; i < 41; i += 2, power *= z * z) sum += power / i;
+    for (int i = 1; i < 41; i += 2) {
+        sum += power / i;
+        power *= z * z;
+    }
     return whole + 2 * sum / 0.693147180559945309417232L;
 }
 

@@ -11,6 +11,13 @@
 
 enum { RANDOM = 1000 };
 
+/* PoCL keeps its compiler until the process ends.  LeakSanitizer calls this function. */
+const char *leaks_of_pocl(void) __asm__("__lsan_default_suppressions");
+const char *leaks_of_pocl(void)
+{
+    return "leak:libpocl\nleak:libLLVM\nleak:libclang-cpp\n";
+}
+
 static uint32_t draw(void)
 {
     static uint64_t state = 1;

@@ -93,7 +93,8 @@ static void record_hash(struct explorer *e, const struct dsdn_op *op, const char
 {
     const uint8_t *author = op->author;
     uint8_t key[32];
-    if (strcmp(field, "quote") == 0 || strcmp(field, "contract") == 0 || strcmp(field, "model") == 0) {
+    if (strcmp(field, "quote") == 0 || strcmp(field, "contract") == 0 || strcmp(field, "model") == 0 ||
+        (strcmp(field, "workload") == 0 && op->event != dsdn_EVENT_workload_submitted)) {
         index_add(e->index, INDEX_EVENTS, hash, ordinal);
     } else if (op->event == dsdn_EVENT_model_published && strcmp(field, "id") == 0) {
         dsdn_model_key(author, hash, key);
@@ -104,8 +105,6 @@ static void record_hash(struct explorer *e, const struct dsdn_op *op, const char
     } else if (strcmp(field, "workload") != 0) {
         uint32_t object = object_named(e->state, field, author, hash);
         if (object != DSDN_NO_ROW) index_add(e->index, INDEX_EVENTS, dsdn_object_at(e->state, object)->object, ordinal);
-    } else if (op->event != dsdn_EVENT_workload_submitted) {
-        index_add(e->index, INDEX_EVENTS, hash, ordinal);
     } else if (e->batch->outcomes[ordinal - e->last.first_event] == DSDN_OUTCOME_OK) {
         dsdn_work_key(author, hash, key);
         index_add(e->index, INDEX_WORKLOAD, key, ordinal);
