@@ -104,10 +104,23 @@ static void remove_quote(struct dsdn_context *c, uint32_t row)
 }
 
 /* Fills or removes the rows that were found, and leaves the rest of the quote in the book if it is to wait. */
+/* The sellers' rows are far apart in memory, so all are fetched before the first is needed. */
+__attribute__((always_inline)) static inline void fetch_sellers(const struct dsdn_state *s, const struct dsdn_matches *matches)
+{
+    const struct dsdn_table *sellers = &s->tables[dsdn_TABLE_seller];
+    uint64_t hashes[DSDN_BOOK_ROWS];
+    for (uint32_t i = 0; sellers->live_cnt && i < matches->cnt; i++) {
+        hashes[i] = dsdn_key_hash(&s->hash_key, dsdn_quote_at(s, matches->list[i].row)->owner, 32);
+        dsdn_table_prefetch_slot(sellers, hashes[i]);
+    }
+    for (uint32_t i = 0; sellers->live_cnt && i < matches->cnt; i++) dsdn_table_prefetch_row(sellers, hashes[i]);
+}
+
 static void trade(struct dsdn_context *c, struct dsdn_row_quote *q, const struct dsdn_matches *matches)
 {
     struct dsdn_state *s = c->state;
     bool order = q->side == DSDN_QUOTE_ORDER;
+    if (order) fetch_sellers(s, matches);
     for (uint32_t i = 0; i < matches->cnt; i++) {
         struct dsdn_row_quote *rests = dsdn_quote_edit(s, matches->list[i].row);
         uint8_t slots = matches->list[i].slots;
