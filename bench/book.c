@@ -2,12 +2,12 @@
  *
  * The offers are put into the table directly.  Each order goes through its reducer and the update of the indexes, without a signature,
  * and fills 1 or 16 offers.  Times are the median and the 99th percentile. */
+#include "bench/timing.h"
 #include "tests/support/rent_util.h"
 
 #include "roles/book/book.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum { ORDERS = 1000, SLOTS = 16, QUOTE_KEYS = 1 << 24, ORDER_KEYS = 1 << 28 };
 
@@ -38,18 +38,6 @@ static void fill_book(uint32_t rows)
         *dsdn_quote_edit_indexed(s, dsdn_quote_insert(s, q.quote)) = q;
         dsdn_state_settle(s);
     }
-}
-
-static uint64_t now_ns(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-}
-
-static int by_value(const void *a, const void *b)
-{
-    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
 }
 
 static void measure(uint8_t slots)

@@ -1,24 +1,12 @@
 /* proofs.c: how long the reducers of EntryRefuted and BenchOpened take for matrices of the largest size.  usage: bench-proofs
  *
  * Each event goes through its reducer without a signature.  Times are medians. */
+#include "bench/timing.h"
 #include "tests/support/matrix_util.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum { RUNS = 201, SIDE = DSDN_MATRIX_SIDE_MAX };
-
-static uint64_t now_ns(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-}
-
-static int by_value(const void *a, const void *b)
-{
-    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
-}
 
 static void report(const char *event, size_t bytes, uint64_t ns[RUNS], double target_ms)
 {
