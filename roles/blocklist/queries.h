@@ -8,7 +8,6 @@
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
 
-#define DSDN_BLOCK_ENTRIES_MAX      64u
 #define DSDN_BLOCK_ENTRIES_PROPOSED 7u /* the most that fit into a proposal */
 #define DSDN_MANIFEST_HASHES_MAX    64u
 #define DSDN_MANIFEST_NAME_MAX      64u
