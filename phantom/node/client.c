@@ -14,8 +14,9 @@ int phantom_client_open(struct phantom_client *c, const char *url, struct dsdn_e
     if (len >= sizeof c->url) return dsdn_fail(error, DSDN_E_USAGE, "the node's URL is too long");
     while (len && url[len - 1] == '/') len--;
     memcpy(c->url, url, len);
-    int rc = dsdn_http_check(c->url, error);
-    return rc ? rc : dsdn_http_new(1, &c->http, error);
+    if (dsdn_http_check(c->url, NULL))
+        return dsdn_fail(error, DSDN_E_USAGE, "invalid URL of the node; use the form http://localhost:45840, without a user, password or query");
+    return dsdn_http_new(1, &c->http, error);
 }
 
 static void forget_response(struct phantom_client *c)

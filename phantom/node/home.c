@@ -15,6 +15,13 @@ const char *phantom_home_path(const char *dir, const char *name, char path[PATH_
     return path;
 }
 
+const char *phantom_home_shard(const char *dir, uint32_t shard, char path[PATH_MAX])
+{
+    char name[32];
+    (void)snprintf(name, sizeof name, "shards/%u", shard);
+    return phantom_home_path(dir, name, path);
+}
+
 int phantom_home_mkdir(const char *dir, struct dsdn_error *error)
 {
     if (mkdir(dir, 0777) == 0) return dsdn_io_sync_parent(&dsdn_io_system, dir, error);

@@ -23,6 +23,8 @@ struct phantom_home_keys {
 
 /* Writes DIR/NAME and returns `path`. */
 const char *phantom_home_path(const char *dir, const char *name, char path[PATH_MAX]);
+/* The same for the log directory of a shard. */
+const char *phantom_home_shard(const char *dir, uint32_t shard, char path[PATH_MAX]);
 /* Creates a directory unless it exists. */
 int phantom_home_mkdir(const char *dir, struct dsdn_error *error);
 bool phantom_home_has(const char *dir, const char *name);

@@ -1,26 +1,79 @@
 #include "phantom/node/log.h"
 
+#include "log/trim.h"
+#include "phantom/node/home.h"
+#include "phantom/rules/catalogue.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-enum { CHECKPOINTS_KEPT = 4 };
 
 static const char draft_name[] = "draft";
 
-static const char *checkpoint_path(const struct phantom_log *log, const char *name, char path[PATH_MAX])
+static const char *checkpoint_path(const char *dir, const char *name, char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%.3900s/checkpoints/%.128s", log->dir, name);
+    (void)snprintf(path, PATH_MAX, "%.3900s/checkpoints/%.128s", dir, name);
     return path;
+}
+
+const char *phantom_log_checkpoint_path(const char *dir, uint64_t batches, char path[PATH_MAX])
+{
+    char name[40];
+    (void)snprintf(name, sizeof name, "%012" PRIu64 ".checkpoint", batches - 1);
+    return checkpoint_path(dir, name, path);
+}
+
+static struct dsdn_checkpoint_row row_of(const struct dsdn_checkpoint_info *info)
+{
+    struct dsdn_checkpoint_row row = {.sequence = info->sequence - 1, .bytes = info->bytes, .verified = true};
+    (void)snprintf(row.name, sizeof row.name, "%012" PRIu64 ".checkpoint", row.sequence);
+    memcpy(row.root, info->roots.state, 32);
+    memcpy(row.sha256, info->file_hash, 32);
+    return row;
+}
+
+static int move_checkpoint(const char *from, const char *dir, uint64_t batches, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    if (rename(from, phantom_log_checkpoint_path(dir, batches, path)) != 0) return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
+    return dsdn_io_sync_parent(&dsdn_io_system, path, error);
+}
+
+bool phantom_log_exists(const char *dir)
+{
+    return phantom_home_has(dir, "durable");
+}
+
+int phantom_log_verify_checkpoint(const char *path, const uint8_t root[32], struct dsdn_checkpoint_info *info, struct dsdn_error *error)
+{
+    struct dsdn_engine_options engine_options = {0};
+    const struct dsdn_checkpoint_options options = {.engine = &engine_options, .expect_root = root, .verify = true};
+    struct dsdn_engine *engine = NULL;
+    randombytes_buf(&engine_options.hash_seed, sizeof engine_options.hash_seed);
+    int rc = dsdn_checkpoint_restore(&phantom_catalogue, &options, &dsdn_io_system, path, &engine, info, error);
+    dsdn_engine_free(engine);
+    return rc;
+}
+
+int phantom_log_create_from(const char *dir, const struct dsdn_genesis *genesis, const char *checkpoint, const struct dsdn_checkpoint_info *info,
+                            struct dsdn_error *error)
+{
+    struct dsdn_store_start start = {.sequence = info->sequence, .event = info->event_count};
+    char path[PATH_MAX];
+    memcpy(start.prev, info->batch_hash, 32);
+    int rc = phantom_home_mkdir(checkpoint_path(dir, "", path), error);
+    if (!rc) dsdn_store_remove_below(&dsdn_io_system, path, ".checkpoint", UINT64_MAX); /* those of an interrupted attempt */
+    if (!rc) rc = move_checkpoint(checkpoint, dir, info->sequence, error);
+    return rc ? rc : dsdn_store_create(dir, NULL, (struct dsdn_view){genesis->bytes, genesis->len}, genesis->hash, &start, error);
 }
 
 static void read_ends(struct phantom_log *log)
 {
     struct dsdn_store_info info;
     dsdn_store_info(log->store, &info);
+    log->first = info.first_sequence;
     log->next = info.next_sequence;
     log->durable = info.durable_next;
 }
@@ -35,8 +88,8 @@ int phantom_log_open(struct phantom_log *log, const char *dir, const struct dsdn
     if (!rc) rc = dsdn_store_sync(log->store, error);
     if (rc) return rc;
     read_ends(log);
-    if (mkdir(checkpoint_path(log, "", path), 0777) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
-    return DSDN_OK;
+    (void)unlink(phantom_home_path(dir, "download", path));
+    return phantom_home_mkdir(checkpoint_path(dir, "", path), error);
 }
 
 void phantom_log_close(struct phantom_log *log)
@@ -44,6 +97,22 @@ void phantom_log_close(struct phantom_log *log)
     dsdn_engine_free(log->engine);
     if (log->store) dsdn_store_close(log->store);
     dsdn_buffer_free(&log->buffer);
+}
+
+/* The index does not know this checkpoint yet, or was rebuilt. */
+static int restore_first(struct phantom_log *log, const struct dsdn_catalogue *catalogue, const struct dsdn_checkpoint_options *options,
+                         struct dsdn_error *error)
+{
+    struct dsdn_index *index = dsdn_store_index(log->store);
+    struct dsdn_checkpoint_info info;
+    char path[PATH_MAX];
+    int rc = dsdn_checkpoint_restore(catalogue, options, &dsdn_io_system, phantom_log_checkpoint_path(log->dir, log->first, path), &log->engine,
+                                     &info, error);
+    log->checkpointed = log->first;
+    if (rc || !index) return rc;
+    const struct dsdn_checkpoint_row row = row_of(&info);
+    rc = dsdn_index_put_checkpoint(index, &row, error);
+    return rc ? rc : dsdn_index_sync(index, error);
 }
 
 int phantom_log_restore(struct phantom_log *log, const struct dsdn_catalogue *catalogue, struct dsdn_error *error)
@@ -57,6 +126,7 @@ int phantom_log_restore(struct phantom_log *log, const struct dsdn_catalogue *ca
         log->checkpointed = info.sequence;
         return DSDN_OK;
     }
+    if (log->first) return restore_first(log, catalogue, &options, error);
     struct dsdn_view genesis = dsdn_store_genesis(log->store);
     int rc = dsdn_engine_new(catalogue, &engine, &log->engine, error);
     return rc ? rc : dsdn_engine_genesis(log->engine, genesis.bytes, genesis.len, error);
@@ -103,44 +173,34 @@ int phantom_log_read(struct phantom_log *log, uint64_t sequence, struct dsdn_rec
     return dsdn_store_read(log->store, sequence, &log->buffer, record, error);
 }
 
-static int write_draft(struct phantom_log *log, struct dsdn_error *error)
+int phantom_log_draft_checkpoint(struct phantom_log *log, uint64_t every, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info info;
     char path[PATH_MAX];
-    int rc = dsdn_checkpoint_write(log->engine, dsdn_store_genesis(log->store), 1, &dsdn_io_system, checkpoint_path(log, draft_name, path),
+    if (log->has_draft || dsdn_head(dsdn_engine_state(log->engine))->sequence / every <= log->checkpointed / every) return DSDN_OK;
+    int rc = dsdn_checkpoint_write(log->engine, dsdn_store_genesis(log->store), 1, &dsdn_io_system, checkpoint_path(log->dir, draft_name, path),
                                    &info, error);
     if (rc) return rc;
     log->checkpointed = info.sequence;
     log->has_draft = true;
-    log->draft = (struct dsdn_checkpoint_row){.sequence = info.sequence - 1, .bytes = info.bytes, .verified = true};
-    (void)snprintf(log->draft.name, sizeof log->draft.name, "%012" PRIu64 ".checkpoint", log->draft.sequence);
-    memcpy(log->draft.root, info.roots.state, 32);
-    memcpy(log->draft.sha256, info.file_hash, 32);
+    log->draft = row_of(&info);
     return DSDN_OK;
 }
 
-static int publish_draft(struct phantom_log *log, struct dsdn_error *error)
+int phantom_log_publish_checkpoint(struct phantom_log *log, struct dsdn_error *error)
 {
-    char from[PATH_MAX], path[PATH_MAX];
+    char path[PATH_MAX];
+    if (!log->has_draft || log->durable < log->checkpointed) return DSDN_OK;
     struct dsdn_index *index = dsdn_store_index(log->store);
     struct dsdn_checkpoint_row row = log->draft;
     log->has_draft = false;
     if (!index) return DSDN_OK; /* without it no checkpoint is found again */
-    if (rename(checkpoint_path(log, draft_name, from), checkpoint_path(log, row.name, path)) != 0)
-        return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
-    int rc = dsdn_io_sync_parent(&dsdn_io_system, path, error);
+    int rc = move_checkpoint(checkpoint_path(log->dir, draft_name, path), log->dir, log->checkpointed, error);
     if (!rc) rc = dsdn_index_put_checkpoint(index, &row, error);
     for (size_t newer = 1; !rc && row.sequence && !dsdn_index_checkpoint_at_or_below(index, row.sequence - 1, &row, NULL); newer++) {
-        if (newer < CHECKPOINTS_KEPT || strchr(row.name, '/')) continue;
+        if (newer < PHANTOM_CHECKPOINTS_KEPT || row.sequence + 1 == log->first || strchr(row.name, '/')) continue;
         rc = dsdn_index_remove_checkpoint(index, row.sequence, error);
-        (void)unlink(checkpoint_path(log, row.name, path));
+        (void)unlink(checkpoint_path(log->dir, row.name, path));
     }
     return rc ? rc : dsdn_index_sync(index, error);
-}
-
-int phantom_log_checkpoint(struct phantom_log *log, uint64_t every, struct dsdn_error *error)
-{
-    bool is_due = !log->has_draft && dsdn_head(dsdn_engine_state(log->engine))->sequence >= log->checkpointed + every;
-    int rc = is_due ? write_draft(log, error) : DSDN_OK;
-    return !rc && log->has_draft && log->durable >= log->checkpointed ? publish_draft(log, error) : rc;
 }

@@ -2,6 +2,7 @@
 
 #include "net/clock.h"
 #include "net/service.h"
+#include "phantom/node/offer.h"
 #include "phantom/node/routes.h"
 #include "phantom/rules/seats/queries.h"
 #include "phantom/rules/shards/shard.h"
@@ -30,11 +31,11 @@ static bool serves(const struct dsdn_state *hub, uint32_t shard, const uint8_t k
     return false;
 }
 
-static bool has_log(const struct phantom_node *n, uint32_t shard)
+/* A light node goes on following a shard for which it has a directory. */
+static bool needs_shard(const struct phantom_node *n, uint32_t shard, const char *dir)
 {
-    char name[32];
-    (void)snprintf(name, sizeof name, "shards/%u", shard);
-    return phantom_home_has(n->options->dir, name);
+    return !n->options->light || (n->asked_shards | n->awaited_shards) >> shard & 1 || serves(phantom_node_hub(n), shard, n->keys.seat.public_key) ||
+           phantom_home_has(dir, ".");
 }
 
 static int open_shards(struct phantom_node *n, struct dsdn_error *error)
@@ -43,8 +44,13 @@ static int open_shards(struct phantom_node *n, struct dsdn_error *error)
     int rc = DSDN_OK;
     for (uint32_t shard = 1; !rc && shard < phantom_ledger(hub)->shards_open; shard++) {
         struct dsdn_genesis genesis;
-        if (n->replicas[shard]) continue;
-        if (n->options->light && !(n->asked_shards >> shard & 1) && !serves(hub, shard, n->keys.seat.public_key) && !has_log(n, shard)) continue;
+        char dir[PATH_MAX];
+        if (n->replicas[shard] || !needs_shard(n, shard, phantom_home_shard(n->options->dir, shard, dir))) continue;
+        if (n->options->light && !phantom_log_exists(dir) && phantom_downloads_await(n->downloads, shard)) {
+            n->awaited_shards |= UINT64_C(1) << shard;
+            continue;
+        }
+        n->awaited_shards &= ~(UINT64_C(1) << shard);
         if ((rc = phantom_shard_genesis(hub, shard, &genesis, error))) break;
         rc = phantom_replica_open(n, shard, &genesis, &n->replicas[shard], error);
         dsdn_genesis_free(&genesis);
@@ -80,7 +86,7 @@ static void want_peers(struct phantom_node *n)
     char address[PHANTOM_HOST_CAP];
     for (const char *list = n->options->join; phantom_next_item(&list, address, sizeof address);) phantom_peers_want(n->peers, address, NULL);
     for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) {
-        if (!n->replicas[shard]) continue;
+        if (!n->replicas[shard] && !(n->awaited_shards >> shard & 1)) continue;
         followed |= UINT64_C(1) << shard;
         own |= (uint64_t)serves(phantom_node_hub(n), shard, n->keys.seat.public_key) << shard;
     }
@@ -207,11 +213,13 @@ static int open_peers(struct phantom_node *n, const char *listen, struct dsdn_er
                                                   .listen = listen,
                                                   .network = n->genesis.hash,
                                                   .key = &n->keys.seat,
+                                                  .exchange = &n->exchange,
                                                   .self = n,
                                                   .is_seat = is_seat,
                                                   .changed = on_peer,
                                                   .received = on_message};
     char text[IP_TEXT_CAP];
+    n->exchange = (struct checkpoint_exchange){.list = phantom_offer_list, .read = phantom_offer_read, .self = n};
     int rc = phantom_peers_open(&options, &n->peers, error);
     if (rc) return rc;
     struct ip_port at = phantom_peers_listening(n->peers);
@@ -244,7 +252,10 @@ static void close_node(struct phantom_node *n)
         (void)unlink(phantom_home_path(n->options->dir, "pid", path));
         dsdn_server_free(n->server);
     }
+    checkpoint_start(&n->exchange, NULL);
     phantom_peers_close(n->peers);
+    checkpoint_exchange_free(&n->exchange);
+    phantom_downloads_free(n->downloads);
     for (size_t i = 0; i < PHANTOM_SHARDS_MAX; i++) phantom_replica_close(n->replicas[i]);
     if (n->duties) phantom_duties_free(n->duties);
     if (n->links) phantom_links_free(n->links);
@@ -273,23 +284,36 @@ static bool is_catching_up(const struct phantom_node *n, uint64_t *applied)
     return is_behind;
 }
 
+static bool turn_peers(struct phantom_node *n)
+{
+    uint64_t start_ns = phantom_clock_ns();
+    bool more = phantom_peers_turn(n->peers);
+    phantom_node_spend(n, PHANTOM_STAGE_PEERS, start_ns);
+    return more;
+}
+
 static int serve(struct phantom_node *n, struct dsdn_error *error)
 {
     uint64_t tick_ms = 0, duties_ms = 0, review_ms = 0, applied = 0;
     int rc = DSDN_OK;
-    for (bool more = true; !rc && !n->loop.stopped; more = phantom_peers_turn(n->peers)) {
+    for (bool more = true; !rc && !n->loop.stopped; more = turn_peers(n)) {
         loop_turn(&n->loop, !more);
         if (is_due(&review_ms, REVIEW_MS)) {
             rc = open_shards(n, error);
             want_peers(n);
         }
         if (!is_due(&tick_ms, TICK_MS)) continue;
+        uint64_t since_ns = phantom_clock_ns();
         if (is_due(&duties_ms, DUTIES_MS) && !is_catching_up(n, &applied)) {
             phantom_duties_tick(n->duties, clock_ticks());
             phantom_links_tick(n->links, clock_ticks());
         }
+        since_ns = phantom_node_spend(n, PHANTOM_STAGE_DUTIES, since_ns);
         for (size_t i = 0; !rc && i < PHANTOM_SHARDS_MAX; i++)
             if (n->replicas[i]) rc = phantom_replica_tick(n->replicas[i], error);
+        since_ns = phantom_node_spend(n, PHANTOM_STAGE_SHARDS, since_ns);
+        if (!rc) rc = phantom_downloads_tick(n->downloads, error);
+        phantom_node_spend(n, PHANTOM_STAGE_DOWNLOADS, since_ns);
         phantom_routes_wake(n);
     }
     return rc;
@@ -302,6 +326,7 @@ int phantom_node_run(const struct phantom_node_options *options, void (*announce
     int rc = loop_open(&n.loop, error);
     if (rc) return rc;
     rc = open_home(&n, error);
+    if (!rc && !(n.downloads = phantom_downloads_new(&n))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the node");
     if (!rc) rc = open_duties(&n, error);
     if (!rc) rc = phantom_replica_open(&n, PHANTOM_HUB, &n.genesis, &n.replicas[PHANTOM_HUB], error);
     if (!rc) rc = open_shards(&n, error);

@@ -8,11 +8,23 @@
 #include "net/server.h"
 #include "phantom/duties/duties.h"
 #include "phantom/duties/links.h"
+#include "phantom/node/download.h"
 #include "phantom/node/home.h"
 #include "phantom/node/peers.h"
 #include "phantom/node/replica.h"
 
 enum { PHANTOM_CLIENT_GROUPS = 1024 };
+
+/* The time of SYNC and CHECKPOINTS is also part of PEERS and SHARDS. */
+enum phantom_stage {
+    PHANTOM_STAGE_PEERS,
+    PHANTOM_STAGE_DUTIES,
+    PHANTOM_STAGE_SHARDS,
+    PHANTOM_STAGE_DOWNLOADS,
+    PHANTOM_STAGE_SYNC,
+    PHANTOM_STAGE_CHECKPOINTS,
+    PHANTOM_STAGE_CNT
+};
 
 struct phantom_node_options {
     const char *dir;
@@ -33,17 +45,20 @@ struct phantom_node {
     char address[PHANTOM_HOST_CAP];
     struct loop loop;
     struct phantom_peers *peers;
+    struct checkpoint_exchange exchange;
+    struct phantom_downloads *downloads;
     struct phantom_duties *duties;
     struct phantom_links *links;
     struct dsdn_server *server;
 
     struct phantom_replica *replicas[PHANTOM_SHARDS_MAX]; /* NULL: it does not follow that shard */
     uint64_t asked_shards;                                /* bits of those that a duty needs */
+    uint64_t awaited_shards;                              /* bits of those that wait for a checkpoint */
 
     struct phantom_waiter *waiters;           /* requests that wait for an outcome */
     struct rate waste[PHANTOM_CLIENT_GROUPS]; /* time that clients have spent on invalid events, by address */
 
-    uint64_t events, anchors;
+    uint64_t events, anchors, stage_ns[PHANTOM_STAGE_CNT];
     struct phantom_histogram finality;
     struct phantom_vertices_stats reads;
 };
@@ -54,6 +69,14 @@ int phantom_node_run(const struct phantom_node_options *options, void (*announce
 static inline const struct dsdn_state *phantom_node_hub(const struct phantom_node *node)
 {
     return phantom_replica_state(node->replicas[PHANTOM_HUB]);
+}
+
+/* Counts the time since start_ns, and returns the present time. */
+static inline uint64_t phantom_node_spend(struct phantom_node *node, enum phantom_stage stage, uint64_t start_ns)
+{
+    uint64_t now_ns = phantom_clock_ns();
+    node->stage_ns[stage] += now_ns - start_ns;
+    return now_ns;
 }
 
 #endif

@@ -263,6 +263,9 @@ int phantom_peers_open(const struct phantom_peers_options *options, struct phant
     memcpy(p2p.genesis, options->network, 32);
     int rc = p2p_open(&p2p, options->lines, &p->p2p, error);
     if (!rc) rc = p2p_watch(p->p2p, options->loop, error);
+    if (rc) return rc;
+    options->exchange->swarm = p->p2p->swarm;
+    rc = swarm_add(p->p2p->swarm, &checkpoint_protocol, options->exchange, error);
     return rc ? rc : swarm_add(p->p2p->swarm, &protocol, p, error);
 }
 

@@ -3,6 +3,7 @@
 #ifndef PHANTOM_NODE_PEERS_H
 #define PHANTOM_NODE_PEERS_H
 
+#include "adapters/p2p/checkpoint_exchange.h"
 #include "log/sign.h"
 #include "net/lines.h"
 #include "net/link/ip.h"
@@ -17,6 +18,7 @@ struct phantom_peers_options {
     const char *listen; /* HOST:PORT; must outlive the peers */
     const uint8_t *network;
     const struct dsdn_sign_key *key;
+    struct checkpoint_exchange *exchange; /* its `swarm` is set here */
     void *self;
     /* Whether this key is in a committee.  Strangers cannot displace its link. */
     bool (*is_seat)(void *self, const uint8_t key[32]);

@@ -3,12 +3,13 @@
 #include "net/clock.h"
 #include "phantom/node/node.h"
 #include "phantom/rules/ledger/mint.h"
+#include "phantom/rules/shards/link.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 enum { HUB_WITNESS_MS = 1000, SHARD_WITNESS_MS = 250, PRUNE_MS = 100, KEEPER_PATIENCE_MS = 60000, STALL_MS = 30000 };
+enum { SCAN_BYTES = 1 << 20, VERTICES_KEPT_BATCHES = 1000 };
 
 /* An event that was submitted here, or with submitted_ms 0, the totals of a batch. */
 struct unfinished {
@@ -77,6 +78,16 @@ static int record_batch(struct phantom_replica *r, const struct dsdn_prepared *p
     return rc ? rc : remember(r, totals, error);
 }
 
+/* Peers can verify a shard's checkpoint only if it is the state of a link. */
+static int draft_checkpoint(struct phantom_replica *r, struct dsdn_error *error)
+{
+    if (!r->seat || (r->shard != PHANTOM_HUB && !phantom_link_made(phantom_replica_state(r)))) return DSDN_OK;
+    uint64_t start_ns = phantom_clock_ns();
+    int rc = phantom_log_draft_checkpoint(&r->log, r->node->options->checkpoint_every, error);
+    phantom_node_spend(r->node, PHANTOM_STAGE_CHECKPOINTS, start_ns);
+    return rc;
+}
+
 static int on_applied(void *self, const struct dsdn_prepared *batch, struct dsdn_error *error)
 {
     struct phantom_replica *r = self;
@@ -86,11 +97,12 @@ static int on_applied(void *self, const struct dsdn_prepared *batch, struct dsdn
     phantom_duties_applied(r->node->duties, r->shard, batch);
     int rc = record_batch(r, batch, error);
     if (!rc) rc = phantom_links_applied(r->node->links, r->log.engine, error);
+    if (!rc) rc = draft_checkpoint(r, error);
     r->epoch = dsdn_head(s)->quorum_set;
     if (rc || r->epoch == ended) return rc;
     dsdn_line(&r->node->options->lines, DSDN_DEBUG, "shards", "shard %u begins epoch %" PRIu64 " at batch %" PRIu64, r->shard, r->epoch,
               dsdn_head(s)->sequence);
-    return phantom_vertices_end_epoch(r->store, ended, phantom_ledger(s)->index, error);
+    return phantom_vertices_end_epoch(r->store, ended, dsdn_head(s)->sequence, error);
 }
 
 static int on_replayed(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_record *record,
@@ -119,8 +131,10 @@ static void count_finished(struct phantom_replica *r)
 static int sync_log(struct phantom_replica *r, struct dsdn_error *error)
 {
     if (r->log.durable == r->log.next) return DSDN_OK;
+    uint64_t start_ns = phantom_clock_ns();
     int rc = phantom_vertices_sync(r->store, error);
     if (!rc) rc = phantom_log_sync(&r->log, error);
+    phantom_node_spend(r->node, PHANTOM_STAGE_SYNC, start_ns);
     count_finished(r);
     return rc;
 }
@@ -148,7 +162,10 @@ static int on_get(void *self, const uint8_t key[PHANTOM_STORE_KEY_LEN], struct d
 static int on_sync(void *self, struct dsdn_error *error)
 {
     struct phantom_replica *r = self;
-    return phantom_vertices_sync(r->store, error);
+    uint64_t start_ns = phantom_clock_ns();
+    int rc = phantom_vertices_sync(r->store, error);
+    phantom_node_spend(r->node, PHANTOM_STAGE_SYNC, start_ns);
+    return rc;
 }
 
 static int on_certified(void *self, uint64_t sequence, struct dsdn_view batch, struct dsdn_view certificate, struct dsdn_error *error)
@@ -220,10 +237,9 @@ static int open_files(struct phantom_replica *r, const struct dsdn_genesis *gene
     const struct phantom_vertices_options store = {
         .write = true, .header_cache = o->header_cache, .payload_cache = o->payload_cache, .stats = &r->node->reads};
     const struct dsdn_replay_options replay = {.trust_checked = true, .end = UINT64_MAX, .applied = on_replayed, .self = r};
-    char name[32], dir[PATH_MAX];
-    (void)snprintf(name, sizeof name, "shards/%u", r->shard);
-    int rc = phantom_log_open(&r->log, phantom_home_path(o->dir, name, dir), genesis, error);
-    if (!rc && r->log.next && !phantom_home_has(dir, "vertices/data.mdb"))
+    char dir[PATH_MAX];
+    int rc = phantom_log_open(&r->log, phantom_home_shard(o->dir, r->shard, dir), genesis, error);
+    if (!rc && r->log.next > r->log.first && !phantom_home_has(dir, "vertices/data.mdb"))
         dsdn_line(&o->lines, DSDN_WARN, "shards", "the vertices of shard %u are missing; a seat that has lost them can equivocate", r->shard);
     if (!rc) rc = phantom_vertices_open(dir, &store, &r->store, error);
     if (!rc) rc = phantom_log_restore(&r->log, &r->catalogue, error);
@@ -250,7 +266,8 @@ static int open_seat(struct phantom_replica *r, struct dsdn_error *error)
     struct phantom_seat_options options = {.key = &n->keys.seat, .witness_ms = n->options->witness_ms, .batches_only = n->options->light};
     if (!options.witness_ms) options.witness_ms = r->shard == PHANTOM_HUB ? HUB_WITNESS_MS : SHARD_WITNESS_MS;
     if (n->options->keep_vertices) options.patience_ms = KEEPER_PATIENCE_MS;
-    int rc = phantom_seat_new(r->log.engine, &host, &options, &r->seat, error);
+    int rc = phantom_vertices_first_epoch(r->store, &options.first_epoch, error);
+    if (!rc) rc = phantom_seat_new(r->log.engine, &host, &options, &r->seat, error);
     for (uint32_t peer = 0; !rc && n->peers && peer < PHANTOM_PEERS_MAX; peer++)
         if (phantom_peers_is_up(n->peers, peer)) phantom_seat_peer(r->seat, peer, true);
     return rc ? rc : phantom_seat_tick(r->seat, clock_ticks(), error);
@@ -289,14 +306,14 @@ void phantom_replica_close(struct phantom_replica *r)
     free(r);
 }
 
-/* The latest epochs stay in any case: a restart continues from the log, which can be behind the state. */
+/* Once the log has the end of an epoch, its vertices only serve peers that are a little behind.  Evidence is made when a vertex arrives. */
 static int prune(struct phantom_replica *r, uint64_t now_ms, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = phantom_replica_state(r);
-    uint64_t index = phantom_ledger(s)->index, evidence_anchors = phantom_profile(s)->unbonding_anchors;
-    if (r->node->options->keep_vertices || now_ms - r->pruned_ms < PRUNE_MS || index < evidence_anchors || r->epoch < 2) return DSDN_OK;
+    uint64_t kept = phantom_profile(phantom_replica_state(r))->unbonding_anchors;
+    if (kept > VERTICES_KEPT_BATCHES) kept = VERTICES_KEPT_BATCHES;
+    if (r->node->options->keep_vertices || now_ms - r->pruned_ms < PRUNE_MS || r->log.durable < kept) return DSDN_OK;
     r->pruned_ms = now_ms;
-    return phantom_vertices_prune(r->store, r->epoch - 2, index - evidence_anchors, error);
+    return phantom_vertices_prune(r->store, r->log.durable - kept, error);
 }
 
 static void tell_stall(struct phantom_replica *r, uint64_t now_ms)
@@ -321,7 +338,7 @@ int phantom_replica_tick(struct phantom_replica *r, struct dsdn_error *error)
     uint64_t now_ms = clock_ticks();
     int rc = phantom_seat_tick(r->seat, now_ms, error);
     if (!rc) rc = sync_log(r, error);
-    if (!rc) rc = phantom_log_checkpoint(&r->log, r->node->options->checkpoint_every, error);
+    if (!rc) rc = phantom_log_publish_checkpoint(&r->log, error);
     if (!rc) tell_stall(r, now_ms);
     return rc ? rc : prune(r, now_ms, error);
 }
@@ -341,4 +358,29 @@ int phantom_replica_submit(struct phantom_replica *r, const struct dsdn_frame *e
     if (!o->pending) o->submitted_ms = clock_ticks();
     o->pending = true;
     return DSDN_OK;
+}
+
+int phantom_replica_scan(struct phantom_replica *r, uint64_t *next, size_t most,
+                         int (*found)(void *self, const struct dsdn_prepared *batch, uint32_t op, struct dsdn_error *error), void *self,
+                         struct dsdn_error *error)
+{
+    struct dsdn_prepared batch = {0};
+    int rc = DSDN_OK;
+    for (size_t bytes = 0; !rc && most && bytes < SCAN_BYTES; most--) {
+        struct dsdn_record record;
+        struct dsdn_view bitmap;
+        rc = phantom_vertices_next_applied(r->store, next, &bitmap, error);
+        if (rc == DSDN_E_NOT_FOUND || (!rc && *next >= r->log.durable)) {
+            *next = r->log.durable;
+            rc = DSDN_OK;
+            break;
+        }
+        if (!rc) rc = phantom_log_read(&r->log, (*next)++, &record, error);
+        if (!rc) rc = dsdn_prepare(&batch, &phantom_catalogue, 0, record.batch, record.len, error);
+        if (!rc) bytes += record.len;
+        for (uint32_t op = 0; !rc && op < batch.op_cnt && op / 8 < bitmap.len; op++)
+            if (bitmap.bytes[op / 8] >> op % 8 & 1) rc = found(self, &batch, op, error);
+    }
+    dsdn_prepared_free(&batch);
+    return rc;
 }

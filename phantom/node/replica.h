@@ -37,6 +37,12 @@ int phantom_replica_tick(struct phantom_replica *r, struct dsdn_error *error);
 int phantom_replica_submit(struct phantom_replica *r, const struct dsdn_frame *event, uint8_t id[32], dsdn_outcome *refusal,
                            struct dsdn_error *error);
 
+/* Calls `found` for the applied events, other than derived ones, of the durable batches from *next on, and advances *next.  It reads at
+ * most `most` batches, and about 1 MiB. */
+int phantom_replica_scan(struct phantom_replica *r, uint64_t *next, size_t most,
+                         int (*found)(void *self, const struct dsdn_prepared *batch, uint32_t op, struct dsdn_error *error), void *self,
+                         struct dsdn_error *error);
+
 static inline bool phantom_replica_is_final(const struct phantom_replica *r, const struct phantom_outcome *o)
 {
     return !o->pending && o->sequence < r->log.durable;

@@ -36,6 +36,7 @@ static void write_shard(struct phantom_replica *replica, struct dsdn_text *t)
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "shard", replica->shard);
     dsdn_text_member_hex(t, "genesis", dsdn_head(s)->genesis, 32);
+    dsdn_text_member_decimal(t, "first", replica->log.first);
     dsdn_text_member_decimal(t, "sequence", dsdn_head(s)->sequence);
     dsdn_text_member_decimal(t, "certified", replica->log.durable);
     dsdn_text_member_decimal(t, "index", phantom_ledger(s)->index);
@@ -82,6 +83,14 @@ static void write_metric(struct dsdn_text *t, const char *name, bool is_counter,
                      name, is_counter ? "_total" : "", value);
 }
 
+static void write_stages(const struct phantom_node *n, struct dsdn_text *t)
+{
+    static const char *const names[PHANTOM_STAGE_CNT] = {"peers", "duties", "shards", "downloads", "sync", "checkpoints"};
+    dsdn_text_format(t, "# TYPE pc_node_stage_seconds counter\n# HELP pc_node_stage_seconds Time that the thread has spent, by stage.\n");
+    for (size_t i = 0; i < PHANTOM_STAGE_CNT; i++)
+        dsdn_text_format(t, "pc_node_stage_seconds_total{stage=\"%s\"} %.9f\n", names[i], (double)n->stage_ns[i] / 1e9);
+}
+
 static void route_metrics(void *self, struct dsdn_request *r)
 {
     const struct phantom_node *n = self;
@@ -105,6 +114,7 @@ static void route_metrics(void *self, struct dsdn_request *r)
     write_metric(&t, "forking_seats", false, "Seats that are known to have forked in the current epochs.", (double)forkers);
     write_metric(&t, "peers", false, "Connected peers.", phantom_peers_count(n->peers));
     write_metric(&t, "verify_seconds", true, "Time spent in stateless checks.", (double)phantom_replica_check_ns() / 1e9);
+    write_stages(n, &t);
     phantom_histogram_write(&n->finality, "pc_node_finality_seconds", "Time from a submission at this node to its certificate.", &t);
     phantom_vertices_write_metrics(&n->reads, &t);
     dsdn_text_format(&t, "# EOF\n");

@@ -4,7 +4,7 @@
 #include "phantom/rules/seats/queries.h"
 #include "statemachine/row_json.h"
 
-enum { LOCKS_MAX = 200, ROWS_MAX = 100000, SCAN_BYTES = 1 << 20, SCAN_BATCHES = 1000 };
+enum { LOCKS_MAX = 200, ROWS_MAX = 100000, SCAN_BATCHES = 1000 };
 
 static void begin_list(struct dsdn_text *t, const struct dsdn_state *s, const char *name)
 {
@@ -119,43 +119,17 @@ void phantom_route_payouts(void *self, struct dsdn_request *r)
 
 /* ---- scanning ---- */
 
-static int write_applied(struct dsdn_text *t, const struct dsdn_record *record, struct dsdn_view bitmap, struct dsdn_prepared *p,
-                         struct dsdn_error *error)
+static int write_applied(void *self, const struct dsdn_prepared *p, uint32_t op, struct dsdn_error *error)
 {
-    int rc = dsdn_prepare(p, &phantom_catalogue, 0, record->batch, record->len, error);
-    for (uint32_t op = 0; !rc && op < p->op_cnt && op / 8 < bitmap.len; op++) {
-        if (!(bitmap.bytes[op / 8] >> op % 8 & 1)) continue;
-        dsdn_text_open(t, '{');
-        dsdn_text_member_decimal(t, "sequence", record->sequence);
-        dsdn_text_member_decimal(t, "index", p->batch.header.time_ms);
-        dsdn_text_member_string(t, "type", phantom_catalogue.events->events[p->ops[op].event].name);
-        dsdn_text_member_hex(t, "payload", p->ops[op].payload, p->ops[op].len);
-        dsdn_text_close(t, '}');
-    }
-    return rc;
-}
-
-/* Writes the events of the batches from *next on, and advances *next. */
-static int scan(struct phantom_replica *replica, uint64_t *next, struct dsdn_text *t, struct dsdn_error *error)
-{
-    struct dsdn_prepared prepared = {0};
-    size_t bytes = 0;
-    int rc = DSDN_OK;
-    for (size_t i = 0; !rc && i < SCAN_BATCHES && bytes < SCAN_BYTES; i++) {
-        struct dsdn_record record;
-        struct dsdn_view bitmap;
-        rc = phantom_vertices_next_applied(replica->store, next, &bitmap, error);
-        if (rc == DSDN_E_NOT_FOUND || (!rc && *next >= replica->log.durable)) {
-            *next = replica->log.durable;
-            rc = DSDN_OK;
-            break;
-        }
-        if (!rc) rc = phantom_log_read(&replica->log, (*next)++, &record, error);
-        if (!rc) rc = write_applied(t, &record, bitmap, &prepared, error);
-        if (!rc) bytes += record.len;
-    }
-    dsdn_prepared_free(&prepared);
-    return rc;
+    struct dsdn_text *t = self;
+    (void)error;
+    dsdn_text_open(t, '{');
+    dsdn_text_member_decimal(t, "sequence", p->batch.header.sequence);
+    dsdn_text_member_decimal(t, "index", p->batch.header.time_ms);
+    dsdn_text_member_string(t, "type", phantom_catalogue.events->events[p->ops[op].event].name);
+    dsdn_text_member_hex(t, "payload", p->ops[op].payload, p->ops[op].len);
+    dsdn_text_close(t, '}');
+    return DSDN_OK;
 }
 
 void phantom_route_transactions(void *self, struct dsdn_request *r)
@@ -165,10 +139,14 @@ void phantom_route_transactions(void *self, struct dsdn_request *r)
     struct dsdn_text t;
     uint64_t next = r->values[1].number;
     if (!replica) return;
+    if (next < replica->log.first) {
+        dsdn_answer_error(r, 410, "PRUNED", "this node started the shard from a later checkpoint; ask a node without --light");
+        return;
+    }
     phantom_route_begin(&t);
     dsdn_text_key(&t, "events");
     dsdn_text_open(&t, '[');
-    if (scan(replica, &next, &t, &error)) {
+    if (phantom_replica_scan(replica, &next, SCAN_BATCHES, write_applied, &t, &error)) {
         dsdn_text_free(&t);
         dsdn_answer_error(r, 500, dsdn_error_name(error.code), error.message);
         return;

@@ -14,7 +14,7 @@
 #define MAP_ROOM ((size_t)64 << 30)
 
 enum { PRUNE_KEYS = 1024 };
-enum table { VERTICES, EPOCHS, APPLIED, TABLE_CNT };
+enum table { VERTICES, EPOCHS, APPLIED, PRUNED, TABLE_CNT };
 
 struct phantom_vertices {
     struct phantom_vertices_options options;
@@ -82,7 +82,7 @@ static int seek(struct phantom_vertices *s, enum table table, uint64_t number, M
 
 static int open_tables(struct phantom_vertices *s)
 {
-    static const char *const names[TABLE_CNT] = {"vertices", "epochs", "applied"};
+    static const char *const names[TABLE_CNT] = {"vertices", "epochs", "applied", "pruned"};
     bool write = s->options.write;
     int dead_readers, status = write && mkdir(s->path, 0777) != 0 && errno != EEXIST ? errno : mdb_env_create(&s->env);
     if (!status) status = mdb_env_set_maxdbs(s->env, TABLE_CNT);
@@ -195,11 +195,11 @@ int phantom_vertices_list(struct phantom_vertices *s, enum phantom_store_kind ki
 
 /* ---- epochs ---- */
 
-int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t batches, struct dsdn_error *error)
 {
     uint8_t key[8];
     dsdn_store64_be(key, epoch);
-    return put(s, EPOCHS, value_of(key, sizeof key), value_of(&index, sizeof index), error);
+    return put(s, EPOCHS, value_of(key, sizeof key), value_of(&batches, sizeof batches), error);
 }
 
 /* Deletes the first key if it is of this epoch or an earlier one; otherwise MDB_NOTFOUND. */
@@ -216,7 +216,24 @@ static int delete_oldest(struct phantom_vertices *s, uint64_t epoch)
     return mdb_del(s->txn, s->tables[VERTICES], &key, NULL);
 }
 
-int phantom_vertices_prune(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error)
+int phantom_vertices_first_epoch(struct phantom_vertices *s, uint64_t *epoch, struct dsdn_error *error)
+{
+    MDB_val key, value;
+    int status = seek(s, PRUNED, 0, &key, &value);
+    if (!status && value.mv_size != 8) status = MDB_CORRUPTED;
+    *epoch = status ? 0 : dsdn_load64(value.mv_data);
+    return result(s, status == MDB_NOTFOUND ? 0 : status, error);
+}
+
+static int note_pruned(struct phantom_vertices *s, uint64_t epoch, struct dsdn_error *error)
+{
+    static const uint8_t key[8];
+    uint64_t first, next = epoch + 1;
+    int rc = phantom_vertices_first_epoch(s, &first, error);
+    return rc || first >= next ? rc : put(s, PRUNED, value_of(key, sizeof key), value_of(&next, sizeof next), error);
+}
+
+int phantom_vertices_prune(struct phantom_vertices *s, uint64_t batches, struct dsdn_error *error)
 {
     uint8_t oldest[8];
     MDB_val key, value;
@@ -224,7 +241,9 @@ int phantom_vertices_prune(struct phantom_vertices *s, uint64_t epoch, uint64_t 
     if (status) return result(s, status == MDB_NOTFOUND ? 0 : status, error);
     if (value.mv_size != 8) return result(s, MDB_CORRUPTED, error);
     key = value_of(memcpy(oldest, key.mv_data, sizeof oldest), sizeof oldest);
-    if (dsdn_load64_be(oldest) >= epoch || dsdn_load64(value.mv_data) >= index) return DSDN_OK;
+    if (dsdn_load64(value.mv_data) > batches) return DSDN_OK;
+    int rc = note_pruned(s, dsdn_load64_be(oldest), error);
+    if (rc) return rc;
     for (size_t i = 0; i < PRUNE_KEYS && !status; i++) status = delete_oldest(s, dsdn_load64_be(oldest));
     return result(s, status == MDB_NOTFOUND ? mdb_del(s->txn, s->tables[EPOCHS], &key, NULL) : status, error);
 }

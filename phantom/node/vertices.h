@@ -1,7 +1,8 @@
 /* vertices.h: what a node keeps beside the log of a shard, in LMDB under LOG/vertices.
  *
  *   vertices   the keys and values of phantom/seat/seat.h.  This is also the seat's journal
- *   epochs     epoch (big-endian u64) -> the index at which it ended, until it is pruned
+ *   epochs     epoch (big-endian u64) -> the number of batches at its end, until it is pruned
+ *   pruned     one row: the first epoch of which nothing was deleted
  *   applied    sequence (big-endian u64) -> a bitmap of the batch's submitted events that were applied, if there are any
  *
  * Writes gather in one transaction until phantom_vertices_sync.  A reader sees the store as it was when it opened it.  A view is
@@ -46,9 +47,11 @@ int phantom_vertices_get(struct phantom_vertices *s, const uint8_t key[PHANTOM_S
 int phantom_vertices_list(struct phantom_vertices *s, enum phantom_store_kind kind, size_t most, struct dsdn_buffer *keys,
                        struct dsdn_error *error);
 
-int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error);
-/* Deletes a bounded number of vertices of the epochs below `epoch` that ended before `index`. */
-int phantom_vertices_prune(struct phantom_vertices *s, uint64_t epoch, uint64_t index, struct dsdn_error *error);
+int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t batches, struct dsdn_error *error);
+/* Deletes a bounded number of vertices of the epochs that ended with at most this many batches. */
+int phantom_vertices_prune(struct phantom_vertices *s, uint64_t batches, struct dsdn_error *error);
+/* The first epoch of which nothing was deleted.  In earlier ones the seat no longer knows what it has signed. */
+int phantom_vertices_first_epoch(struct phantom_vertices *s, uint64_t *epoch, struct dsdn_error *error);
 
 int phantom_vertices_put_applied(struct phantom_vertices *s, uint64_t sequence, struct dsdn_view bitmap, struct dsdn_error *error);
 /* Finds the first bitmap at or after *sequence, and updates *sequence.  NOT_FOUND if there is none. */

@@ -1,4 +1,6 @@
 /* derive.c: cuts anchors into batches, and applies batches to the engine. */
+#include "phantom/rules/seats/queries.h"
+#include "phantom/rules/shards/link.h"
 #include "phantom/seat/internal.h"
 
 enum { DERIVED_EVENT_MAX = 96, GENERATIONS_PER_DISTANCE = 3 };
@@ -26,6 +28,15 @@ static int prepare(struct phantom_seat *seat, struct dsdn_view batch, struct dsd
     return dsdn_prepare(&seat->prepared, dsdn_engine_catalogue(seat->engine), dsdn_engine_seed(seat->engine), batch.bytes, batch.len, error);
 }
 
+/* The log begins after this many batches.  If they end a link they end an anchor, and the state has counted the anchors.  Otherwise only
+ * a peer's batch can tell. */
+static void locate_at_checkpoint(struct phantom_seat *seat, uint64_t batches)
+{
+    const struct dsdn_state *s = seat->state;
+    seat->epoch.located = phantom_linking(s)->sequence == batches;
+    if (seat->epoch.located) seat->epoch.log_round = phantom_committee(s, (uint32_t)phantom_profile(s)->shard, seat->epoch.id)->anchors;
+}
+
 void phantom_derive_locate(struct phantom_seat *seat)
 {
     for (uint64_t sequence = seat_applied(seat); sequence--;) {
@@ -33,7 +44,7 @@ void phantom_derive_locate(struct phantom_seat *seat)
         struct dsdn_error error = DSDN_ERROR_INIT;
         int rc = seat->host.read(seat->host.self, sequence, &batch, &certificate, &error);
         if (!rc) rc = prepare(seat, batch, &error);
-        if (rc == DSDN_E_NOT_FOUND) seat->epoch.located = false; /* until a peer's batch tells */
+        if (rc == DSDN_E_NOT_FOUND) locate_at_checkpoint(seat, sequence + 1);
         else if (rc) seat->failure = error, phantom_seat_stop(seat, rc);
         if (rc || seat->prepared.batch.header.committee_epoch != dsdn_head(seat->state)->authority_epoch || note_position(seat)) return;
     }

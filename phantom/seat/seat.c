@@ -80,7 +80,8 @@ void phantom_epoch_begin(struct phantom_seat *seat)
     epoch->began_ms = seat->now_ms;
     epoch->located = true;
     phantom_members_current(seat->state, &epoch->members);
-    epoch->position = seat->options.key ? phantom_members_find(&epoch->members, seat->key.public_key) : -1;
+    bool may_serve = seat->options.key && epoch->id >= seat->options.first_epoch;
+    epoch->position = may_serve ? phantom_members_find(&epoch->members, seat->key.public_key) : -1;
     if (!epoch->members.cnt || profile->coin_round < profile->first_votes + 2) {
         dsdn_fail(&seat->failure, DSDN_E_MALFORMED, "the shard needs a committee, and a coin_round of at least first_votes + 2");
         return;

@@ -19,7 +19,7 @@
 #define PHANTOM_MESSAGE_MAX (PHANTOM_BATCH_MAX + 8192u) /* no message is longer */
 
 /* The seat stores values under keys of a fixed length: the epoch (big-endian u64), a kind, and 32 bytes.  To prune, delete
- * all keys of an epoch that has ended and whose batches are all in the log. */
+ * all keys of an epoch that has ended and whose batches are all in the log, and give later seats a higher `first_epoch`. */
 #define PHANTOM_STORE_KEY_LEN 41u
 #define PHANTOM_STORE_AT_KIND 8u
 enum phantom_store_kind {
@@ -82,6 +82,7 @@ struct phantom_seat_options {
     uint32_t patience_ms;            /* time without a new vertex, after which it takes certified batches instead; 8 * retry_ms */
     size_t waiting_bytes;            /* for each peer, of vertices that wait for their parents; 4 MiB */
     size_t pool_bytes;               /* of events that wait to be ordered; 32 MiB */
+    uint64_t first_epoch;            /* in earlier epochs it only follows, because the store has lost what it signed in them */
     bool batches_only;               /* while not in the committee, fetch certified batches and no vertices */
     bool skip_signatures;            /* for simulations: neither sign nor verify, and do not call `check` */
 };

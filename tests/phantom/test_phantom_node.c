@@ -94,6 +94,13 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
     return remove(path);
 }
 
+static uint64_t first_epoch(struct phantom_vertices *s)
+{
+    uint64_t epoch;
+    assert_int_equal(phantom_vertices_first_epoch(s, &epoch, NULL), DSDN_OK);
+    return epoch;
+}
+
 static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
 {
     char dir[] = "/tmp/phantom-node-XXXXXX";
@@ -114,9 +121,10 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
 
     assert_int_equal(phantom_vertices_end_epoch(s, 0, 10, NULL), DSDN_OK);
     assert_int_equal(phantom_vertices_end_epoch(s, 1, 20, NULL), DSDN_OK);
-    assert_int_equal(phantom_vertices_prune(s, 0, 100, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_prune(s, 9, NULL), DSDN_OK);
+    assert_int_equal(first_epoch(s), 0);
     assert_int_equal(get(s, 0, 0), 7);
-    for (int i = 0; i < 10; i++) assert_int_equal(phantom_vertices_prune(s, 2, 20, NULL), DSDN_OK);
+    for (int i = 0; i < 10; i++) assert_int_equal(phantom_vertices_prune(s, 19, NULL), DSDN_OK);
     for (uint32_t i = 0; i < 3 * 1500; i++) assert_int_equal(get(s, i / 1500, i % 1500), i < 1500 ? -1 : 7);
 
     assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
@@ -125,6 +133,7 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
     assert_int_equal(phantom_vertices_open(dir, &(struct phantom_vertices_options){0}, &s, NULL), DSDN_OK);
     assert_int_equal(get(s, 2, 0), 7);
     assert_int_equal(get(s, 3, 0), -1);
+    assert_int_equal(first_epoch(s), 1);
     phantom_vertices_close(s);
     assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }

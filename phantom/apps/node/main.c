@@ -129,9 +129,8 @@ static int command_cache_bench(void *options, const struct cli_arguments *argume
     const struct options *o = options;
     struct phantom_cache_bench bench = o->bench;
     struct dsdn_text report;
-    char name[32], dir[PATH_MAX];
-    (void)snprintf(name, sizeof name, "shards/%u", o->shard);
-    bench.log_dir = phantom_home_path(arguments->items[0], name, dir);
+    char dir[PATH_MAX];
+    bench.log_dir = phantom_home_shard(arguments->items[0], o->shard, dir);
     bench.header_cache = o->node.header_cache;
     bench.payload_cache = o->node.payload_cache;
     dsdn_text_init(&report, 1 << 20, 0);
