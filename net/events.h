@@ -1,21 +1,25 @@
-/* events.h: server-sent events: one feed, any number of clients that listen (HTML Living Standard,
- * section 9.2).
+/* events.h: server-sent events (HTML Living Standard, section 9.2): one feed, any number of listeners.
  *
- *     dsdn_feed_join(feed, r);                         a handler's answer: from now on
- *     dsdn_feed_tell(feed, "height", text, len);       to everybody
+ *     dsdn_feed_join(feed, r);                         answers a request
+ *     dsdn_feed_tell(feed, "height", text, len);       sends an event to every listener
  *
- * A listener that is more than behind_max behind is cut off; browsers reconnect by themselves.  All listeners share
- * one buffer of at most twice that size.  A silent feed sends a
- * comment every 15 seconds, so that no proxy takes it for dead. */
+ * With a history, events have IDs, and a request with Last-Event-ID or ?last_event_id= first gets the events after that one.  If they
+ * are not all kept, it gets the event `gap` instead.  A request without an ID gets the event `position`, so that it has one at once.
+ *
+ * A listener that is more than behind_max behind is cut off; browsers reconnect by themselves.  All listeners share one buffer of at most
+ * twice that size.  A silent feed sends a comment every 15 seconds, so that proxies keep the connection open. */
 #ifndef DSDN_NET_EVENTS_H
 #define DSDN_NET_EVENTS_H
 
 #include "net/server.h"
 
+struct event_history;
+
 struct dsdn_feed {
     struct listener *listeners;
-    size_t behind_max;     /* bytes; 0: 256 KiB */
-    struct dsdn_text text; /* what some listener has not read yet; exists while there is one */
+    size_t behind_max;             /* bytes; 0: 256 KiB */
+    struct event_history *history; /* net/event_history.h; NULL: events have no IDs.  The caller opens and closes it */
+    struct dsdn_text text;         /* what some listener has not read yet; exists while there is one */
 };
 
 void dsdn_feed_join(struct dsdn_feed *feed, struct dsdn_request *r);

@@ -12,7 +12,6 @@ static void on_write(void *self, const struct trail_write *w)
 {
     struct api *a = self;
     struct dsdn_text t;
-    if (!a->c->serve.lines.listeners) return;
     dsdn_text_init(&t, 4096, 0);
     dsdn_text_open(&t, '{');
     api_put_hex(&t, "bundle", w->message);

@@ -69,7 +69,6 @@ void intake_ended(void *self, const struct dsdn_pool_end *end)
 {
     struct coordinator *c = self;
     struct dsdn_text t;
-    if (!c->serve.lines.listeners) return;
     dsdn_text_init(&t, 1 << 10, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_key(&t, "id");

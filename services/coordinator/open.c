@@ -5,6 +5,7 @@
 #include "services/coordinator/receipts.h"
 #include "services/host/service.h"
 #include "log/key_file.h"
+#include "net/event_history.h"
 #include "net/service.h"
 #include "roles/dsdn.h"
 
@@ -79,6 +80,15 @@ static bool is_mock(const struct dsdn_ev_genesis_declared *g)
 {
     return g->chain_profile == DSDN_PROFILE_DEVNET && g->da_chain_id.len == strlen(GENESIS_DEVNET_CHAIN) &&
            memcmp(g->da_chain_id.bytes, GENESIS_DEVNET_CHAIN, g->da_chain_id.len) == 0;
+}
+
+/* It is opened before the pool, which reports into it, and also without --listen, so that such a run leaves no hole in it. */
+static int open_event_history(struct coordinator *c, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/events", c->options->host.data);
+    c->serve.lines.history = event_history_open(&dsdn_io_system, path, SERVE_EVENTS_BYTES, clock_time());
+    return c->serve.lines.history ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
 }
 
 static int open_publisher(struct coordinator *c, struct dsdn_error *error)
@@ -209,6 +219,7 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     if (!rc) rc = joining_open(c, error);
     if (!rc) rc = open_log(c, error);
     if (!rc) rc = host_save_network(&c->host, error);
+    if (!rc) rc = open_event_history(c, error);
     if (!rc) rc = open_publisher(c, error);
     if (!rc) rc = open_submitter(c, error);
     if (!rc) rc = outage_open(c, error);
@@ -233,6 +244,8 @@ void coordinator_close(struct coordinator *c)
     backfill_close(&c->backfill);
     dsdn_signer_close(c->signer);
     dsdn_pool_close(c->pool);
+    event_history_close(c->serve.lines.history);
+    c->serve.lines.history = NULL;
     follower_close(&c->host.follower); /* its layers point to the genesis */
     dsdn_genesis_free(&c->genesis);
     dsdn_sign_wipe(&c->faucet.key);

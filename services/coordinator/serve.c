@@ -188,7 +188,7 @@ int serve_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct serve *s = &c->serve;
     s->queue.coordinator = c;
-    s->lines.behind_max = (size_t)DSDN_POOL_BUNDLES * 256; /* a whole pool can end in one turn of the loop */
+    s->lines.behind_max = SERVE_EVENTS_BYTES;
     serve_routes(s->routes, c->api != NULL, c->api && c->options->api->mock);
     int rc = open_dashboard(c, error);
     if (!rc) rc = host_listen(&c->host, c->api ? "--port" : "--listen", c->options->listen, s->routes, c->options->proxy, error);

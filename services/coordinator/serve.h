@@ -9,6 +9,8 @@
 
 #define SERVE_BODY_MAX ((size_t)16 << 20) /* bytes of a request */
 
+#define SERVE_EVENTS_BYTES ((size_t)DSDN_POOL_BUNDLES * 320) /* of /events: a whole pool can end in one turn of the loop */
+
 enum { SERVE_ROUTES_MAX = 64 };
 
 struct serve {

@@ -96,6 +96,7 @@ class Network:
         self.recipient = self.validator.public
         self.sent, self.ends = [], collections.defaultdict(list)
         self.confirmed = 0
+        self.last_id, self.gaps, self.hang_up = '', [], threading.Event()
 
     def get(self, path):
         try:
@@ -109,20 +110,33 @@ class Network:
         with open('coordinator.log', 'a') as log:
             self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log)
         check(self.process.stdout.readline(), 'the coordinator does not start; see coordinator.log')
-        self.listener = threading.Thread(target=self.listen, args=[urllib.request.urlopen(self.url + '/events')], daemon=True)
-        self.listener.start()
+        self.connect()
         self.listening_ms = now_ms()
         wait_for(lambda: self.get('/ready'), 'the coordinator')
 
+    def connect(self):
+        request = urllib.request.Request(self.url + '/events', headers={'Last-Event-ID': self.last_id})
+        self.listener = threading.Thread(target=self.listen, args=[urllib.request.urlopen(request)], daemon=True)
+        self.listener.start()
+
     def listen(self, stream):
+        event = {}
         try:
             for line in stream:
-                if line.startswith(b'event: '):
-                    kind = line[7:].strip().decode()
-                elif line.startswith(b'data: ') and line.endswith(b'\n') and kind.startswith('tx_'):
-                    end = json.loads(line[6:])
+                if line != b'\n':
+                    name, _, value = line.decode().rstrip('\n').partition(': ')
+                    event[name] = value
+                    continue
+                self.last_id, kind = event.get('id', self.last_id), event.get('event', '')
+                if kind == 'gap':
+                    self.gaps.append(json.loads(event['data'])['reason'])
+                elif kind.startswith('tx_'):
+                    end = json.loads(event['data'])
                     self.ends[end['id']].append((kind, end.get('reason'), end.get('sequence')))
                     self.confirmed += kind == 'tx_confirmed'
+                    if self.hang_up.is_set():
+                        return stream.close()
+                event = {}
         except (OSError, http.client.HTTPException):
             pass
 
@@ -219,8 +233,24 @@ def kill_during(network, chunk):
     network.post(chunk)
 
 
+def restart_unheard(network, chunk):
+    """Transactions end while nobody listens, and then the coordinator is restarted."""
+    def confirmed():
+        return network.get('/status')['pool']['tx_confirmed']
+
+    network.hang_up.set()
+    network.post(chunk[:len(chunk) // 2])
+    network.listener.join()
+    network.hang_up.clear()
+    before = confirmed()
+    network.post(chunk[len(chunk) // 2:])
+    wait_for(lambda: confirmed() > before, 'a confirmation that nobody hears')
+    network.stop()
+    network.start()
+
+
 def check_ends(network, batches):
-    """Returns how the accepted transfers ended.  The stream has no history, so only the log shows some of the ends at the kill."""
+    """Returns how the accepted transfers ended.  The kill can lose the one report that is being written."""
     tally, used = collections.Counter(), collections.Counter((t.key, t.nonce) for t in network.sent if t.batch is not None)
     check(max(used.values()) == 1, 'two transactions with one nonce are in the log')
     for t in network.sent:
@@ -283,6 +313,8 @@ def scenario(network, keys, count):
         if i == chunks // 2:
             wait_for(lambda: network.confirmed, 'the first confirmation')
             kill_during(network, make_chunk(network, keys, rng, late))
+        elif i == chunks // 4:
+            restart_unheard(network, make_chunk(network, keys, rng, late))
         else:
             network.post(make_chunk(network, keys, rng, late))
         network.report()
@@ -291,6 +323,9 @@ def scenario(network, keys, count):
     batches = network.read_log()
     note_replacements(network)
     tally = check_ends(network, batches)
+    check(network.gaps == ['CRASH'], f'the stream reports the gaps {network.gaps}')
+    unreported = [t.id for t in network.sent if t.accepted_ms and not t.in_doubt and t.id not in network.ends]
+    check(len(unreported) <= 1, f'{len(unreported)} reports are lost')
     overtaken, reports_in_full = check_order(network, batches)
     print(f'{sum(tally.values())} of {chunks * CHUNK} transfers were accepted, and each ended once: {dict(tally)}')
     print(f'{len(batches)} batches; {overtaken} transfers waited, all behind dearer ones; {network.validator.nonce} reports were in the '
