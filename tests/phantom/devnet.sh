@@ -2,6 +2,8 @@
 # devnet.sh: what the scenarios with real processes share.  Source it first; $1 is the directory with the programs.
 # The devnet is in ./net, and its first node answers at $url.
 
+# shellcheck source=tests/phantom/logs.sh
+. "$(dirname "${BASH_SOURCE[0]}")/logs.sh"
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../e2e/cli.sh"
 PATH=$(realpath "$1"):$PATH
@@ -101,8 +103,10 @@ verify_network() {
     for log in net/nodes/*/shards/*; do
         own=net/shards/${log##*/}
         compgen -G "$log/checkpoints/*.checkpoint" >/dev/null || continue # it has only just begun
-        root_of "$log" --from genesis
-        last=$(number last_seq out)
+        compgen -G "$log/segments/*.seg" >/dev/null || continue
+        verify_from_start "$log"
+        root=$(text root out) last=$(number last_seq out)
+        [ -n "$last" ] || continue # it has no batch after its checkpoint
         if [ "$last" -le "${lasts[$own]}" ]; then
             ends 0 dsdn-replay "$own" --to "seq:$last" --expect-root "$root"
         else

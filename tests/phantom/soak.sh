@@ -2,6 +2,8 @@
 # Two shards on twelve hosts, with payments, while things fail and nobody helps.  It takes about twelve minutes, and is not in the suite.
 # Each node is started again when it ends, as a service manager would do.
 # usage: soak.sh DIRECTORY with the programs [FAULT...]; the faults are the functions fault_NAME
+# shellcheck source=tests/phantom/logs.sh
+. "$(dirname "$0")/logs.sh"
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/../e2e/lab.sh"
 patience=180
@@ -192,8 +194,8 @@ take_down "${nodes[@]:1}"
 sleep 2
 take_down first
 for log in {n*,late}/shards/*; do
-    [ -d "$log" ] || continue
-    ends 0 dsdn-replay --verify --json "$log" --from genesis --require authorised
+    [ -d "$log/segments" ] || continue
+    verify_from_start "$log"
     ends 0 dsdn-replay "first/shards/${log##*/}" --to "seq:$(number last_seq out)" --expect-root "$(text root out)"
 done
 say "all logs verify"

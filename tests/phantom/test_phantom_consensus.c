@@ -342,6 +342,36 @@ static void newcomers_catch_up_by_vertices_by_batches_and_from_a_checkpoint(void
     expect_all_ordered(2, 2);
 }
 
+/* Nobody has a later batch that could show where the log ends in the DAG.  The simulator compares the new batches with the old. */
+static void a_whole_committee_continues_from_the_checkpoint_of_a_link(void **state)
+{
+    (void)state;
+    profile.shard = 1;
+    profile.hub[0] = 1;
+    profile.shards = 2;
+    profile.link_anchors = 4;
+    hub = hub_new(sim, &profile, 4, 4);
+    RUN_UNTIL(caught_up(4, 11));
+    for (uint32_t i = 0; i < 4; i++) sim_kill(hub->nodes[i]);
+    for (uint32_t i = 0; i < 4; i++) hub->nodes[i]->log_start = hub->nodes[i]->log_len = 8;
+    for (uint32_t i = 0; i < 4; i++) sim_start(hub->nodes[i]);
+    RUN_UNTIL(caught_up(4, 20));
+}
+
+static void a_seat_signs_nothing_in_epochs_that_it_has_pruned(void **state)
+{
+    (void)state;
+    profile.epoch_anchors = 10;
+    hub = hub_new(sim, &profile, 4, 3);
+    struct sim_node *node = hub->nodes[3];
+    node->options.first_epoch = 1;
+    sim_start(node);
+    RUN_UNTIL(node->log_len >= 5);
+    assert_int_equal(sim_status(node).made, 0);
+    RUN_UNTIL(sim_status(node).made > 0);
+    assert_int_equal(sim_status(node).epoch, 1);
+}
+
 static bool drops_signatures(struct sim_node *from, struct sim_node *to, const uint8_t *message, size_t len)
 {
     (void)from, (void)to, (void)len;
@@ -452,6 +482,8 @@ int main(int argc, char **argv)
         TEST(a_withheld_payload_gets_no_vote_and_a_late_one_is_ordered_once),
         TEST(large_anchors_are_cut_and_resumed_in_the_middle),
         TEST(newcomers_catch_up_by_vertices_by_batches_and_from_a_checkpoint),
+        TEST(a_whole_committee_continues_from_the_checkpoint_of_a_link),
+        TEST(a_seat_signs_nothing_in_epochs_that_it_has_pruned),
         TEST(a_shard_without_certificates_waits_and_recovers),
         TEST(a_committee_that_has_ended_completes_its_last_certificate),
         TEST(memory_does_not_grow_over_20_epochs),

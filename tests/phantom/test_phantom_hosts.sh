@@ -30,6 +30,7 @@ for host in second third; do
     ends 0 dsdn-dag-node init $host --genesis first/genesis.json
     run $host --join first.lab --address $host.lab
     ends 0 dsdn-wallet bond $host --operator $((operator++)) --timeout "$patience"
+    if [ $host = second ]; then says "no committee can form yet" err; else [ ! -s err ] || fail "the last bond gave a warning: $(<err)"; fi
 done
 for host in second third; do
     await status_has $host '.seats == 2 and .seated' || fail "$host has no seat: $(cat status $host.log)"
@@ -38,6 +39,9 @@ done
 stop first
 epoch=$(jq -r '.shards[0].epoch' status)
 await status_has second ".epoch | tonumber > $epoch + 1" || fail "the two seats do not go on: $(cat status second.log third.log)"
+ends 0 dsdn-wallet unbond "$(jq -r .seat_key status)" --node "$(<second/url)" --timeout "$patience"
+says "the bond stays locked" err
+refuses 1 45840 dsdn-miner --node localhost --address "$(dsdn-wallet address)"
 stop second third
 ends 0 dsdn-replay --verify second/shards/0 --require authorised
 refuses 6 "pruned" dsdn-replay --verify dag:second

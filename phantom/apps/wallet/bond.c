@@ -4,6 +4,7 @@
 #include "log/typed.h"
 #include "phantom/node/home.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -19,6 +20,82 @@ static int find_seat(struct wallet *w, const uint8_t key[32], struct wallet_seat
     free(seats);
     if (*found && seat->leaving) return dsdn_fail(error, DSDN_E_USAGE, "the bond of this seat is already unlocked");
     return rc;
+}
+
+/* The seats that can be drawn, and how many the draw needs to replace a committee (docs/formats/phantom-seats.md). */
+struct staff {
+    uint64_t seats, operators, operators_needed, seats_needed;
+    bool serves; /* the seat that is left out is in a committee */
+};
+
+static const json_t *fetch_rows(struct wallet *w, struct phantom_fields *f, const char *path)
+{
+    if (!f->rc) f->rc = phantom_client_get(&w->node, path, f->error);
+    return phantom_field_list(f, w->node.response.root, "rows", SIZE_MAX);
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Leaves out the seat `leaving`, which may be NULL.  Operators are counted only as far as they are needed.  False: the node does not tell. */
+static bool count_staff(struct wallet *w, const uint8_t *leaving, struct staff *staff)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    struct phantom_fields f = {"unexpected response of the node", &ignored, 0};
+    uint8_t key[32], operators[PHANTOM_SEATS_MAX][32];
+    uint64_t shards = phantom_field_number(&f, json_array_get(fetch_rows(w, &f, "/shards/0/tables/ledger"), 0), "shards_open", PHANTOM_SHARDS_MAX);
+    const json_t *profile = json_array_get(fetch_rows(w, &f, "/shards/0/tables/profile"), 0);
+    uint64_t least = phantom_field_decimal(&f, profile, "seats_least", PHANTOM_SEATS_MAX);
+    uint64_t hub_seats = phantom_field_decimal(&f, profile, "hub_seats", PHANTOM_SEATS_MAX);
+    uint64_t seats = phantom_field_decimal(&f, profile, "seats", PHANTOM_SEATS_MAX);
+    *staff = (struct staff){.operators_needed = smaller(least, hub_seats)};
+    if (shards > 1 && seats) staff->seats_needed = (smaller(least, seats) * (hub_seats + seats * (shards - 1)) + seats - 1) / seats;
+
+    const json_t *rows = fetch_rows(w, &f, "/seats");
+    for (size_t i = 0; !f.rc && i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        phantom_field_hex(&f, row, "key", key, 32);
+        if (leaving && dsdn_equal32(key, leaving)) {
+            staff->serves = phantom_field_number(&f, row, "committees", UINT32_MAX) > 0;
+            continue;
+        }
+        if (phantom_field_number(&f, row, "leaving", 1) || phantom_field_decimal(&f, row, "bond", PHANTOM_CAP_MAX) < w->bond) continue;
+        staff->seats++;
+        if (staff->operators == staff->operators_needed) continue;
+        size_t first = 0;
+        phantom_field_hex(&f, row, "operator_key", operators[staff->operators], 32);
+        while (!dsdn_equal32(operators[first], operators[staff->operators])) first++;
+        staff->operators += first == staff->operators;
+    }
+    return !f.rc;
+}
+
+static void warn_if_idle(struct wallet *w)
+{
+    struct staff staff;
+    if (!count_staff(w, NULL, &staff) || staff.operators >= staff.operators_needed) return;
+    fprintf(stderr,
+            "Warning: no committee can form yet. It needs seats of %" PRIu64 " different operators (--operator), and the network has %" PRIu64
+            ". This seat will not be drawn until more are bonded.\n",
+            staff.operators_needed, staff.operators);
+}
+
+static void warn_if_locked(struct wallet *w, const uint8_t seat[32])
+{
+    struct staff staff;
+    if (!count_staff(w, seat, &staff) || !staff.serves) return;
+    if (staff.operators < staff.operators_needed)
+        fprintf(stderr,
+                "Warning: the bond stays locked until more seats are bonded. Replacing this seat's committee needs seats of %" PRIu64
+                " different operators, and the network has %" PRIu64 " without it. Keep its node running.\n",
+                staff.operators_needed, staff.operators);
+    else if (staff.seats < staff.seats_needed)
+        fprintf(stderr,
+                "Warning: if this seat serves outside the hub, the bond stays locked until more seats are bonded. Replacing those committees needs %" PRIu64
+                " seats, and the network has %" PRIu64 " without it. Keep its node running.\n",
+                staff.seats_needed, staff.seats);
 }
 
 static void issue_key(struct wallet *w, enum phantom_chain chain, uint8_t key[32])
@@ -101,6 +178,7 @@ int wallet_bond(struct wallet *w, const struct cli_arguments *arguments, struct 
     if (rc) return rc;
     if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
     rc = wallet_send(w, &draft, error);
+    if (!rc) warn_if_idle(w);
     struct wallet_result result = {.verb = "Bonded", .amount = draft.amount, .fee = phantom_draft_fee(&draft)};
     return rc ? rc : wallet_report(w, &draft, result, error);
 }
@@ -136,6 +214,7 @@ int wallet_unbond(struct wallet *w, const struct cli_arguments *arguments, struc
     memcpy(draft.enrolment.bond_key, seat.keys.bond_key, 32);
     memcpy(draft.bond_id, seat.bond_id, 32);
     phantom_book_annotate(&w->book, &draft);
+    warn_if_locked(w, draft.enrolment.seat);
     if (w->o->draft) return wallet_write_draft(w, &draft, w->o->draft, error);
     rc = wallet_send(w, &draft, error);
     return rc ? rc : wallet_report(w, &draft, (struct wallet_result){.verb = "Started unbonding", .amount = seat.bond}, error);

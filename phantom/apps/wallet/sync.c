@@ -27,6 +27,7 @@ static int read_status(struct wallet *w, struct dsdn_error *error)
         uint32_t shard = phantom_field_number(&f, entry, "shard", PHANTOM_SHARDS_MAX - 1);
         w->shards[shard].followed = true;
         w->shards[shard].index = phantom_field_decimal(&f, entry, "index", UINT64_MAX);
+        w->shards[shard].first = phantom_field_decimal(&f, entry, "first", UINT64_MAX);
         phantom_field_hex(&f, entry, "genesis", w->shards[shard].genesis, 32);
     }
     if (f.rc) return f.rc;
@@ -63,6 +64,13 @@ static void scan_event(struct wallet *w, struct phantom_fields *f, const json_t 
 static int scan_shard(struct wallet *w, uint32_t shard, struct dsdn_error *error)
 {
     uint64_t *scanned = &w->book.scanned[shard];
+    if (*scanned < w->shards[shard].first) {
+        if (!(w->unscanned >> shard & 1))
+            fprintf(stderr, "Warning: this node lacks the early log of shard %u, so silent payments there are not found. Use a node without --light.\n",
+                    shard);
+        w->unscanned |= UINT64_C(1) << shard;
+        return 0;
+    }
     for (;;) {
         char path[96];
         snprintf(path, sizeof path, "/shards/%u/transactions?since=%" PRIu64, shard, *scanned);

@@ -35,10 +35,11 @@ struct wallet {
     /* As of the latest wallet_sync: */
     struct phantom_rates rates;
     uint64_t bond;
+    uint64_t unscanned; /* bits of the shards for which the user was told that they cannot be scanned */
     struct {
         bool followed;
         uint8_t genesis[32];
-        uint64_t index;
+        uint64_t index, first; /* first: of the batches that the node has */
     } shards[PHANTOM_SHARDS_MAX];
     struct wallet_coin *coins;
     size_t coin_cnt, coin_cap;
