@@ -15,6 +15,8 @@ endforeach()
 target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
+dsdn_embed(dsdn_service_host host/openapi_docs.html openapi_docs_html)
+dsdn_embed(dsdn_service_host host/openapi_docs.js openapi_docs_js)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_validator PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_gateway PUBLIC dsdn_handler)

@@ -5,7 +5,7 @@
 
 #include "views/dashboard/dashboard.h"
 #include "net/loop.h"
-#include "services/host/pages.h"
+#include "services/host/openapi.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -17,6 +17,7 @@ struct serve {
     bool fresh;             /* the input was opened and nobody has it yet */
     struct loop loop;
     struct dsdn_server *server;
+    struct openapi openapi;
     struct dashboard *dashboard;
 };
 
@@ -69,7 +70,7 @@ static void on_dashboard(void *self, struct dsdn_request *r)
     dashboard_answer(s->dashboard, r);
 }
 
-static const struct dsdn_route routes[] = {DASHBOARD_ROUTES(on_dashboard), {.method = NULL}};
+static const struct page pages[] = {DASHBOARD_PAGES(on_dashboard), {.id = NULL}};
 
 static int serve(struct serve *s, struct dsdn_error *error)
 {
@@ -78,7 +79,7 @@ static int serve(struct serve *s, struct dsdn_error *error)
         .loop = &s->loop.uv,
         .network = s->input.genesis.event.network_id,
         .log = {.open = open_log, .close = close_log, .settled = settled, .self = s, .scratch = scratch && *scratch ? scratch : "/tmp"}};
-    struct dsdn_server_options server = {.loop = &s->loop.uv, .routes = routes, .self = s};
+    struct dsdn_server_options server = {.loop = &s->loop.uv, .routes = openapi_routes(&s->openapi, "dsdn-replay serve", pages, NULL), .self = s};
     int rc = dashboard_open(&dashboard, &s->dashboard, error);
     if (!rc) rc = page_server("--listen", address, &server, &s->server, error);
     if (rc) return rc;

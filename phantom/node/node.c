@@ -232,7 +232,7 @@ static int open_peers(struct phantom_node *n, const char *listen, struct dsdn_er
 static int open_server(struct phantom_node *n, void (*announce)(const char *url), struct dsdn_error *error)
 {
     const struct phantom_node_options *o = n->options;
-    struct dsdn_server_options options = {.loop = &n->loop.uv, .routes = phantom_routes, .self = n};
+    struct dsdn_server_options options = {.loop = &n->loop.uv, .routes = phantom_routes(&n->openapi), .self = n};
     char line[PHANTOM_HOST_CAP + 16];
     int rc = page_server("--http", o->http, &options, &n->server, error);
     (void)snprintf(line, sizeof line, "%d", (int)getpid());

@@ -12,6 +12,7 @@
 #include "phantom/node/home.h"
 #include "phantom/node/peers.h"
 #include "phantom/node/replica.h"
+#include "services/host/openapi.h"
 
 enum { PHANTOM_CLIENT_GROUPS = 1024 };
 
@@ -50,6 +51,7 @@ struct phantom_node {
     struct phantom_duties *duties;
     struct phantom_links *links;
     struct dsdn_server *server;
+    struct openapi openapi;
 
     struct phantom_replica *replicas[PHANTOM_SHARDS_MAX]; /* NULL: it does not follow that shard */
     uint64_t asked_shards;                                /* bits of those that a duty needs */

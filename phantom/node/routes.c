@@ -1,7 +1,5 @@
 #include "phantom/node/routes.h"
 
-#include "services/host/pages.h"
-
 #include <inttypes.h>
 
 enum { RESPONSE_MAX = 64 << 20, BODY_MAX = 1 << 20, MINT_BODY_MAX = 4 << 10 };
@@ -124,22 +122,47 @@ static void route_metrics(void *self, struct dsdn_request *r)
 #define SHARD {"shard", DSDN_PARAM_U64}
 #define WAIT  {"wait", DSDN_PARAM_U64}
 
-const struct dsdn_route phantom_routes[] = {
-    {.method = "GET", .path = "/health", .answer = page_health},
-    {.method = "GET", .path = "/status", .answer = route_status},
-    {.method = "GET", .path = "/genesis", .answer = route_genesis},
-    {.method = "GET", .path = "/metrics", .answer = route_metrics},
-    {.method = "POST", .path = "/shards/{shard}/events", .answer = phantom_route_submit, .params = {SHARD, WAIT, {"type", DSDN_PARAM_TEXT}},
-     .body_max = BODY_MAX},
-    {.method = "POST", .path = "/shards/{shard}/frames", .answer = phantom_route_submit_frames, .params = {SHARD},
-     .body_max = PHANTOM_VERTEX_PAYLOAD_MAX},
-    {.method = "GET", .path = "/shards/{shard}/events/{id}", .answer = phantom_route_outcome, .params = {SHARD, WAIT, {"id", DSDN_PARAM_ID}}},
-    {.method = "GET", .path = "/shards/{shard}/outputs", .answer = phantom_route_outputs, .params = {SHARD, {"lock", DSDN_PARAM_TEXT}}},
-    {.method = "GET", .path = "/shards/{shard}/transactions", .answer = phantom_route_transactions, .params = {SHARD, {"since", DSDN_PARAM_U64}}},
-    {.method = "GET", .path = "/shards/{shard}/tables/{table}", .answer = phantom_route_table, .params = {SHARD, {"table", DSDN_PARAM_TEXT}}},
-    {.method = "GET", .path = "/seats", .answer = phantom_route_seats},
-    {.method = "GET", .path = "/payouts", .answer = phantom_route_payouts, .params = {SHARD, {"lock", DSDN_PARAM_ID}}},
-    {.method = "GET", .path = "/get_mint_template", .answer = phantom_route_mint_template},
-    {.method = "POST", .path = "/submit_mint_solution", .answer = phantom_route_submit_mint, .body_max = MINT_BODY_MAX},
-    {.method = "GET", .path = "/mint_status", .answer = phantom_route_mint_status},
-    {.method = NULL}};
+#define GET(where, handler)        .method = "GET", .path = (where), .answer = (handler)
+#define POST(where, handler, most) .method = "POST", .path = (where), .answer = (handler), .body_max = (most)
+#define ROWS(name) PAGE_JSON("{index:decimal sequence:decimal " name ":[object]}")
+#define OUTCOME    .type = "application/json", .statuses = "200 202 default", .schema = "Outcome"
+#define MINT       "prev_mint_id:hex difficulty:decimal reward:decimal"
+
+static const struct page pages[] = {
+    {{GET("/health", page_health)}, PAGE_HEALTH},
+    {{GET("/status", route_status)}, "getStatus", "The node's keys and peers, and where each of its shards stands",
+     PAGE_JSON("{network:hex profile:string seat_key:hex attest_key:hex address:string? peers:integer shards:[{shard:integer genesis:hex "
+               "sequence:decimal certified:decimal index:decimal epoch:decimal state_root:hex? seats:integer seated:boolean}]}")},
+    {{GET("/genesis", route_genesis)}, "getGenesis", "The hub's genesis file", PAGE_JSON(SCHEMA_EVENT)},
+    {{GET("/metrics", route_metrics)}, PAGE_METRICS},
+    {{POST("/shards/{shard}/events", phantom_route_submit, BODY_MAX), .params = {SHARD, WAIT, {"type", DSDN_PARAM_TEXT}}},
+     "submitEvent", "Submits an event; with `type`, the body is the payload's bytes instead", OUTCOME, .body = SCHEMA_EVENT},
+    {{POST("/shards/{shard}/frames", phantom_route_submit_frames, PHANTOM_VERTEX_PAYLOAD_MAX), .params = {SHARD}},
+     "submitFrames", "Submits up to 256 events as binary frames", .type = "application/json", .statuses = "202 default",
+     .schema = "{statuses:[string]}"},
+    {{GET("/shards/{shard}/events/{id}", phantom_route_outcome), .params = {SHARD, WAIT, {"id", DSDN_PARAM_ID}}},
+     "getOutcome", "An event's outcome, after waiting for up to `wait` seconds", OUTCOME},
+    {{GET("/shards/{shard}/outputs", phantom_route_outputs), .params = {SHARD, {"lock", DSDN_PARAM_TEXT}}},
+     "getOutputs", "The unspent outputs with any of these locks, which commas separate", ROWS("outputs")},
+    {{GET("/shards/{shard}/transactions", phantom_route_transactions), .params = {SHARD, {"since", DSDN_PARAM_U64}}},
+     "getTransactions", "Applied events, for wallets that scan",
+     PAGE_JSON("{events:[{sequence:decimal index:decimal type:string payload:string}] next:decimal sequence:decimal}")},
+    {{GET("/shards/{shard}/tables/{table}", phantom_route_table), .params = {SHARD, {"table", DSDN_PARAM_TEXT}}},
+     "getTable", "The rows of a table", ROWS("rows")},
+    {{GET("/seats", phantom_route_seats)}, "getSeats", "The rows of the hub's table of seats", ROWS("rows")},
+    {{GET("/payouts", phantom_route_payouts), .params = {SHARD, {"lock", DSDN_PARAM_ID}}},
+     "getPayouts", "What a lock can still claim", ROWS("payouts")},
+    {{GET("/get_mint_template", phantom_route_mint_template)}, "getMintTemplate", "The proof of work that the next mint needs",
+     PAGE_JSON("{" MINT " network:hex key:hex pow:string number:decimal}")},
+    {{POST("/submit_mint_solution", phantom_route_submit_mint, MINT_BODY_MAX)},
+     "submitMint", "Submits the payload of a MintSubmitted, and waits for its outcome", OUTCOME, .body = "object"},
+    {{GET("/mint_status", phantom_route_mint_status)}, "getMintStatus", "How much has been minted",
+     PAGE_JSON("{" MINT " mints:decimal minted:decimal cap:decimal index:decimal}")},
+    {.id = NULL}};
+
+const struct dsdn_route *phantom_routes(struct openapi *openapi)
+{
+    static const struct schema schemas[] = {
+        {"Outcome", "{id:hex status:string outcome:string? message:string? sequence:decimal? index:decimal?}"}, {NULL, NULL}};
+    return openapi_routes(openapi, "dsdn-dag-node", pages, schemas);
+}

@@ -4,7 +4,7 @@
 
 #include "phantom/node/node.h"
 
-extern const struct dsdn_route phantom_routes[];
+const struct dsdn_route *phantom_routes(struct openapi *openapi);
 
 /* Responds to the requests whose events have become final. */
 void phantom_routes_wake(struct phantom_node *n);

@@ -22,6 +22,14 @@ static const char *status_name(const struct api *a)
     return dsdn_primary_status_name(a->c->outage.rules.monitor.status);
 }
 
+static void put_last(struct dsdn_text *t, const char *key, uint64_t cnt)
+{
+    if (cnt)
+        api_put(t, key, cnt - 1);
+    else
+        api_put_text(t, key, NULL);
+}
+
 void api_da_metrics(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
@@ -31,9 +39,12 @@ void api_da_metrics(void *self, struct dsdn_request *r)
     api_put(&t, "submissions", spent.submissions);
     api_put(&t, "blob_bytes", spent.bytes);
     api_put(&t, "utia", spent.utia);
+    put_last(&t, "last_sequence", dsdn_head(api_state(a))->sequence);
+    put_last(&t, "last_ordinal", dsdn_head(api_state(a))->event_count);
     api_details(&t);
     dsdn_text_key(&t, "primary");
     dsdn_da_write(a->c->da, &t);
+    put_layers(a, &t);
     api_end(a, r, 200, &t);
 }
 

@@ -458,6 +458,15 @@ void api_put_write(struct dsdn_text *t, const struct trail_write *w)
         api_put_text(t, "reason", code ? dsdn_code_name(&dsdn_catalogue, code) : dsdn_outcome_doc(number));
 }
 
+/* The strongest layer that has the write's batch; NULL: none yet. */
+static const char *finality_name(const struct api *a, const struct trail_write *w)
+{
+    static const char *const names[] = {[DSDN_FINALITY_EMERGENCY] = "emergency", [DSDN_FINALITY_QUORUM] = "quorum",
+                                        [DSDN_FINALITY_PRIMARY] = "primary", [DSDN_FINALITY_SETTLED] = "settled"};
+    if (w->state == TRAIL_PENDING) return NULL;
+    return names[w->state == TRAIL_FINAL ? DSDN_FINALITY_SETTLED : dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->follow), w->sequence)];
+}
+
 void api_event(void *self, struct dsdn_request *r)
 {
     struct api *a = api_of(self);
@@ -469,6 +478,7 @@ void api_event(void *self, struct dsdn_request *r)
     }
     api_begin(a, &t);
     api_put_write(&t, w);
+    api_put_text(&t, "finality", finality_name(a, w));
     api_details(&t);
     api_put_hex(&t, "author", w->author);
     api_put(&t, "nonce", w->nonce);

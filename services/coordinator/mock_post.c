@@ -22,6 +22,26 @@ static void on_gone(struct dsdn_request *r)
     free(p);
 }
 
+/* The JSON-RPC request with which the mock layer returns the blob. */
+static void put_read_back(const struct posting *p, uint64_t height, const char *commitment, struct dsdn_text *t)
+{
+    char ns[DSDN_BASE64_LEN(DSDN_NAMESPACE_LEN) + 1] = "";
+    dsdn_base64_encode(p->ns, sizeof p->ns, ns);
+    api_put_text(t, "rpc_url", p->a->c->da->name);
+    dsdn_text_key(t, "get");
+    dsdn_text_open(t, '{');
+    api_put_text(t, "jsonrpc", "2.0");
+    api_put(t, "id", 1);
+    api_put_text(t, "method", "blob.Get");
+    dsdn_text_key(t, "params");
+    dsdn_text_open(t, '[');
+    dsdn_text_u64(t, height);
+    dsdn_text_string(t, ns);
+    dsdn_text_string(t, commitment);
+    dsdn_text_close(t, ']');
+    dsdn_text_close(t, '}');
+}
+
 /* The node names the height as soon as the blob is in a block. */
 static void go_on(struct dsdn_request *r)
 {
@@ -48,6 +68,7 @@ static void go_on(struct dsdn_request *r)
     api_put_text(&t, "layer", "primary");
     dsdn_text_key(&t, "namespace");
     dsdn_text_hex(&t, p->ns, sizeof p->ns);
+    put_read_back(p, state->returned, commitment, &t);
     api_end(p->a, r, 200, &t);
 }
 

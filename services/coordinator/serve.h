@@ -4,6 +4,7 @@
 
 #include "net/events.h"
 #include "services/coordinator/intake.h"
+#include "services/host/openapi.h"
 #include "views/dashboard/dashboard.h"
 #include "views/dashboard/directory.h"
 
@@ -11,14 +12,12 @@
 
 #define SERVE_EVENTS_BYTES ((size_t)DSDN_POOL_BUNDLES * 320) /* of /events: a whole pool can end in one turn of the loop */
 
-enum { SERVE_ROUTES_MAX = 64 };
-
 struct serve {
     struct intake_queue queue;
     struct dsdn_feed lines; /* GET /events */
     struct dashboard *dashboard;
     struct directory log; /* the dashboard reads the log directory by itself */
-    struct dsdn_route routes[SERVE_ROUTES_MAX];
+    struct openapi openapi;
 };
 
 int serve_open(struct coordinator *c, struct dsdn_error *error);
@@ -35,7 +34,7 @@ typedef void serve_handler(void *self, struct dsdn_request *r);
 serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_peers, serve_node_health, serve_nonce,
     serve_events, serve_delegator, serve_dashboard;
 
-/* routes.c: copies the basic routes, and with `api` those of api.h too. */
-void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api, bool mock);
+/* routes.c: the basic routes, and with `api` those of api.h too. */
+const struct dsdn_route *serve_routes(struct openapi *openapi, bool api, bool mock);
 
 #endif

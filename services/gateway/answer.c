@@ -1,6 +1,5 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
 #include "services/host/pages.h"
-#include "services/host/openapi.h"
 #include "services/gateway/private.h"
 #include "sinks/gateway/find.h"
 #include "sinks/handler/logbook.h"
@@ -88,14 +87,6 @@ static void on_site_log(void *self, struct dsdn_request *r)
         dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
 }
 
-/* These come first and take every request for a site's host, so no other route is in a site's origin. */
-static const struct dsdn_route site_routes[] = {
-    {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX, .applies = is_for_handler},
-    {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .applies = is_for_app_site},
-    {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site},
-    {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}};
-enum { SITE_ROUTES = sizeof site_routes / sizeof *site_routes };
-
 /* ---- how it is ---- */
 
 static uint64_t market_rows(const struct gateway *p, uint32_t table)
@@ -175,22 +166,26 @@ static void on_root(void *self, struct dsdn_request *r)
     dsdn_answer(r, 200, "text/plain; charset=utf-8", text, sizeof text - 1);
 }
 
-static void on_openapi(void *self, struct dsdn_request *r);
-
 static const struct page_input object_inputs[] = {{"download", "query", NULL},
                                                   {"Range", "header", NULL},
                                                   {"If-Range", "header", NULL},
                                                   {"If-Match", "header", NULL},
                                                   {"If-None-Match", "header", NULL},
                                                   {NULL, NULL, NULL}};
-static const struct page_input explorer_inputs[] = {
-    {"id", "query", NULL}, {"q", "query", NULL}, {"cursor", "query", "integer"}, {NULL, NULL, NULL}};
 
 #define JSON "application/json"
 /* What is public in the network is open to web pages of any origin; what describes this process is not. */
 #define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
-#define OWN(where, handler)          .method = "GET", .path = where, .answer = handler, .any_phase = true
+#define CLAIMS(list, key) \
+    .schema = "{" list ":[{event:hex " key ":hex state:string}]?}", .failure = "{code:string? message:string?}"
 static const struct page pages[] = {
+    /* These come first and take every request for a site's host, so no other route is in a site's origin. */
+    {.route = {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX,
+               .applies = is_for_handler}},
+    {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .applies = is_for_app_site}},
+    {.route = {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site}},
+    {.route = {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}},
+
     {{PUBLIC("GET", "/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
      "getObject",
      "A public file, or a range of it",
@@ -208,82 +203,71 @@ static const struct page pages[] = {
      "A node's paid, pending and refused rewards, with the reasons",
      JSON,
      "200 400 404 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_REWARDS},
     {{PUBLIC("GET", "/receipt/{id}", money_one_receipt), .params = {{"id", DSDN_PARAM_ID}}},
      "getReceipt",
      "The state and history of one receipt's reward, and the next step",
      JSON,
      "200 400 404 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_STORY},
     {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
      "getLease",
      "An owner's remaining prepaid rent, and when it runs out",
      JSON,
      "200 400 404 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_STORY},
     {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
      "postClaims",
      "Claims the rewards of receipts; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 404 409 413 429 501 502 503",
-     .inputs = NULL},
+     CLAIMS("claims", "receipt")},
     {{PUBLIC("POST", "/challenges", claims_answer), .body_max = 1 << 20},
      "postChallenges",
      "Opens or continues a dispute about a workload's result; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 409 413 429 501 502 503",
-     .inputs = NULL},
+     CLAIMS("challenges", "subject")},
     {{PUBLIC("GET", "/chain/{call}/{address}", money_chain),
       .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
      "callChain",
      "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
      JSON,
      "200 400 404 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_CHAIN},
     {{PUBLIC("GET", "/explorer/{part}", gateway_explorer), .params = {{"part", DSDN_PARAM_TEXT}}},
      "getExplorerData",
      "The explorer's data: search, transactions, validators, subsidy, the market and more",
      JSON,
      "200 400 403 404 429 501 503",
-     .inputs = explorer_inputs},
+     .inputs = page_explorer_inputs, .schema = SCHEMA_EXPLORER},
     {{PUBLIC("GET", "/delegator/{address}/delegations", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getDelegations",
      "An account's delegations",
      JSON,
      "200 400 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_DELEGATIONS},
     {{PUBLIC("GET", "/delegator/{address}/rewards", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getDelegatorRewards",
      "What an account's delegations have earned",
      JSON,
      "200 400 429 503",
-     .inputs = NULL},
+     .schema = SCHEMA_DELEGATOR_REWARDS},
     {{PUBLIC("GET", "/delegator/{address}/unbonding", gateway_delegator), .params = {{"address", DSDN_PARAM_TEXT}}},
      "getUnbonding",
      "An account's unbonding tokens, and when they are paid",
      JSON,
      "200 400 429 503",
-     .inputs = NULL},
-    {{OWN("/", on_root)}, "getRoot", "A description of this service", "text/plain", "200", .inputs = NULL},
-    {{OWN("/health", page_health)}, "getHealth", "Liveness check", JSON, "200", .inputs = NULL},
-    {{OWN("/ready", host_route_ready)}, "getReady", "Readiness check, with the reason if it fails", JSON, "200 503", .inputs = NULL},
-    {{OWN("/status", on_status)}, "getStatus", "Status and metrics", JSON, "200", .inputs = NULL},
-    {{OWN("/metrics", host_route_metrics)}, "getMetrics", "Metrics for Prometheus", PAGE_METRICS_TYPE, "200", .inputs = NULL},
-    {{OWN("/openapi.json", on_openapi), .any_origin = true}, "getOpenApi", "This description", JSON, "200", .inputs = NULL},
-    {.doc = NULL}};
-
-static void on_openapi(void *self, struct dsdn_request *r)
-{
-    (void)self;
-    openapi_answer(&(struct openapi){.title = "dsdn-ingress", .pages = pages}, r);
-}
+     .schema = SCHEMA_UNBONDING},
+    {PAGE_ALWAYS("/", on_root), "getRoot", "A description of this service", PAGE_OF("text/plain")},
+    {PAGE_ALWAYS("/status", on_status), "getStatus", "Status and metrics", PAGE_JSON("{summary:Ready details:object audit:{genesis:hex}}")},
+    HOST_PAGES,
+    {.id = NULL}};
 
 int gateway_listen(struct gateway *p, struct dsdn_error *error)
 {
-    _Static_assert(SITE_ROUTES + sizeof pages / sizeof *pages <= GATEWAY_ROUTES, "every route fits");
-    memcpy(p->routes, site_routes, sizeof site_routes);
-    for (size_t i = 0; pages[i].route.method; i++) p->routes[SITE_ROUTES + i] = pages[i].route;
-    int rc = host_listen(&p->host, "--listen", p->options->listen, p->routes, p->options->proxy, error);
+    const struct dsdn_route *routes = openapi_routes(&p->openapi, "dsdn-ingress", pages, NULL);
+    int rc = host_listen(&p->host, "--listen", p->options->listen, routes, p->options->proxy, error);
     if (!rc) host_offer(&p->host, "gateway", p->options->listen);
     return rc;
 }

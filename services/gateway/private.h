@@ -7,12 +7,11 @@
 #include "services/gateway/site_hosts.h"
 #include "services/host/bucket_remote.h"
 #include "services/host/host.h"
+#include "services/host/openapi.h"
 #include "sinks/gateway/label.h"
 #include "sinks/gateway/serve.h"
 #include "sinks/handler/handlers.h"
 #include "sinks/transfer/exchange.h"
-
-enum { GATEWAY_ROUTES = 26 };
 
 struct gateway {
     struct host host;
@@ -29,7 +28,7 @@ struct gateway {
     uint64_t denied_ms; /* when the deny list and the hosts were last read */
     struct dsdn_trouble denying, naming, submitting;
     struct gateway_index *index; /* NULL without --explorer */
-    struct dsdn_route routes[GATEWAY_ROUTES];
+    struct openapi openapi;
 };
 
 /* fetch.c: transfers from storage nodes. */

@@ -256,9 +256,5 @@ uint32_t host_sequencer_figures(const struct host *h, struct figure out[2]);
 /* Route handlers. */
 void host_route_ready(void *self, struct dsdn_request *r);
 void host_route_metrics(void *self, struct dsdn_request *r);
-#define HOST_ROUTES                                                                        \
-    {.method = "GET", .path = "/health", .answer = page_health, .any_phase = true},        \
-        {.method = "GET", .path = "/ready", .answer = host_route_ready, .any_phase = true}, \
-        {.method = "GET", .path = "/metrics", .answer = host_route_metrics, .any_phase = true}
 
 #endif

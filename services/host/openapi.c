@@ -1,11 +1,33 @@
 #include "services/host/openapi.h"
 
+#include <assert.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-/* No member is required: /ready and refused claims explain themselves in other members. */
-static const char default_schemas[] =
-    "{\"Error\":{\"type\":\"object\",\"properties\":{\"code\":{\"type\":\"string\"},\"message\":{\"type\":\"string\"}}}}";
+#define JSON "application/json"
+
+extern const char openapi_docs_html[], openapi_docs_js[]; /* embedded by the build */
+
+const struct page_input page_dashboard_inputs[] = {{"at", "query", "integer"}, {"key", "query", NULL}, {"where", "query", NULL}, {NULL, NULL, NULL}};
+const struct page_input page_explorer_inputs[] = {{"id", "query", NULL}, {"q", "query", NULL}, {"cursor", "query", "integer"}, {NULL, NULL, NULL}};
+
+static const struct schema common_schemas[] = {
+    {"Error", "{code:string message:string? message_en:string? message_id:string? detail:string|null?}"},
+    {"Ready", "{ready:boolean reason:{code:string message:string advice:string for_ms:integer}|null}"},
+    {NULL, NULL}};
+
+static void on_document(void *self, struct dsdn_request *r);
+static void on_docs(void *self, struct dsdn_request *r);
+
+enum { OWN_CNT = 3, OWN_FIRST = OPENAPI_ROUTES_MAX - 1 - OWN_CNT };
+static const struct page own_pages[OWN_CNT] = {
+    {{.method = "GET", .path = "/openapi.json", .answer = on_document, .any_phase = true, .any_origin = true},
+     "getOpenApi", "This description", PAGE_JSON("{openapi:string paths:object}")},
+    {PAGE_ALWAYS("/docs", on_docs), "getDocs", "A page on which to browse and try these routes", PAGE_OF("text/html")},
+    {PAGE_ALWAYS("/docs.js", on_docs), "getDocsScript", "The script of that page", PAGE_OF("text/javascript")}};
+
+/* ---- the document ---- */
 
 static void open_key(struct dsdn_text *t, const char *key, char bracket)
 {
@@ -18,17 +40,16 @@ static void close_objects(struct dsdn_text *t, int cnt)
     while (cnt--) dsdn_text_close(t, '}');
 }
 
-static void put_parameter(struct dsdn_text *t, const char *name, const char *in, const char *type, bool is_id)
+static void put_parameter(struct dsdn_text *t, const char *name, const char *in, const char *type)
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "name", name);
     dsdn_text_member_string(t, "in", in);
     dsdn_text_key(t, "required");
     dsdn_text_bool(t, strcmp(in, "path") == 0);
-    open_key(t, "schema", '{');
-    dsdn_text_member_string(t, "type", type);
-    if (is_id) dsdn_text_member_string(t, "pattern", "^[0-9a-fA-F]{64}$");
-    close_objects(t, 2);
+    dsdn_text_key(t, "schema");
+    schema_write(t, type);
+    dsdn_text_close(t, '}');
 }
 
 static void put_parameters(struct dsdn_text *t, const struct page *p)
@@ -38,73 +59,28 @@ static void put_parameters(struct dsdn_text *t, const struct page *p)
     open_key(t, "parameters", '[');
     for (uint32_t i = 0; i < DSDN_PARAMS_MAX && params[i].name; i++) {
         (void)snprintf(braced, sizeof braced, "{%s}", params[i].name);
-        bool in_path = strstr(p->route.path, braced);
-        put_parameter(t, params[i].name, in_path ? "path" : "query",
-                      !in_path && params[i].kind == DSDN_PARAM_U64 ? "integer" : "string", params[i].kind == DSDN_PARAM_ID);
+        put_parameter(t, params[i].name, strstr(p->route.path, braced) ? "path" : "query",
+                      params[i].kind == DSDN_PARAM_U64 ? "integer" : params[i].kind == DSDN_PARAM_ID ? "hex" : "string");
     }
     for (const struct page_input *input = p->inputs; input && input->name; input++)
-        put_parameter(t, input->name, input->in, input->type ? input->type : "string", false);
+        put_parameter(t, input->name, input->in, input->type ? input->type : "string");
     dsdn_text_close(t, ']');
-}
-
-/* Leaves three objects open; the innermost is the schema. */
-static void open_content(struct dsdn_text *t, const char *type)
-{
-    open_key(t, "content", '{');
-    open_key(t, type, '{');
-    open_key(t, "schema", '{');
 }
 
 static void put_content(struct dsdn_text *t, const char *type, const char *schema)
 {
-    bool json = strcmp(type, "application/json") == 0;
-    char reference[64];
-    open_content(t, type);
-    if (schema) {
-        (void)snprintf(reference, sizeof reference, "#/components/schemas/%s", schema);
-        dsdn_text_member_string(t, "$ref", reference);
+    open_key(t, "content", '{');
+    open_key(t, type, '{');
+    if (strcmp(type, JSON) == 0) {
+        dsdn_text_key(t, "schema");
+        schema_write(t, schema ? schema : "object");
     } else {
-        dsdn_text_member_string(t, "type", json ? "object" : "string");
-    }
-    if (!json && !strstr(type, "text")) dsdn_text_member_string(t, "format", "binary");
-    close_objects(t, 3);
-}
-
-struct member {
-    char name[32], type[16];
-    bool required;
-};
-
-static bool next_member(const char **at, struct member *m)
-{
-    int len = 0;
-    if (sscanf(*at, " %31[^:]:%15[a-z]%n", m->name, m->type, &len) != 2) return false;
-    m->required = (*at)[len] != '?';
-    *at += len + !m->required;
-    return true;
-}
-
-static void put_members(struct dsdn_text *t, const char *members)
-{
-    struct member m;
-    bool any_required = false;
-    open_content(t, "application/json");
-    dsdn_text_member_string(t, "type", "object");
-    open_key(t, "properties", '{');
-    for (const char *at = members; next_member(&at, &m);) {
-        open_key(t, m.name, '{');
-        dsdn_text_member_string(t, "type", m.type);
+        open_key(t, "schema", '{');
+        dsdn_text_member_string(t, "type", "string");
+        if (!strstr(type, "text")) dsdn_text_member_string(t, "format", "binary");
         dsdn_text_close(t, '}');
-        any_required = any_required || m.required;
     }
-    dsdn_text_close(t, '}');
-    if (any_required) { /* OpenAPI 3.0 forbids an empty list */
-        open_key(t, "required", '[');
-        for (const char *at = members; next_member(&at, &m);)
-            if (m.required) dsdn_text_string(t, m.name);
-        dsdn_text_close(t, ']');
-    }
-    close_objects(t, 3);
+    close_objects(t, 2);
 }
 
 static void put_body(struct dsdn_text *t, const struct page *p)
@@ -112,10 +88,7 @@ static void put_body(struct dsdn_text *t, const struct page *p)
     open_key(t, "requestBody", '{');
     dsdn_text_key(t, "required");
     dsdn_text_bool(t, true);
-    if (p->body)
-        put_members(t, p->body);
-    else
-        put_content(t, "application/octet-stream", NULL);
+    put_content(t, p->body ? JSON : "application/octet-stream", p->body);
     dsdn_text_close(t, '}');
 }
 
@@ -130,17 +103,18 @@ static void put_response(struct dsdn_text *t, const struct page *p, const char *
     if (*status == '2')
         put_content(t, p->type, p->schema);
     else if (*status != '3')
-        put_content(t, "application/json", "Error");
+        put_content(t, JSON, p->failure ? p->failure : "Error");
     dsdn_text_close(t, '}');
 }
 
-static void put_operation(struct dsdn_text *t, const struct page *p)
+static void put_operation(struct dsdn_text *t, const struct page *p, bool admin)
 {
     char status[8];
     int len;
     open_key(t, strcmp(p->route.method, "POST") == 0 ? "post" : "get", '{');
     dsdn_text_member_string(t, "operationId", p->id);
     dsdn_text_member_string(t, "summary", p->doc);
+    if (admin) dsdn_text_member_string(t, "description", "Administrative: only for the server's own host, and not for web pages.");
     put_parameters(t, p);
     if (p->route.body_max) put_body(t, p);
     open_key(t, "responses", '{');
@@ -148,21 +122,47 @@ static void put_operation(struct dsdn_text *t, const struct page *p)
     close_objects(t, 2);
 }
 
-static void put_paths(struct dsdn_text *t, const struct page *p)
+static const struct page *page_at(const struct openapi *api, size_t i)
 {
+    return i < api->page_cnt ? &api->pages[i] : &own_pages[i - api->page_cnt];
+}
+
+static bool describes(const struct page *p, const char *path)
+{
+    return p->id && strcmp(p->route.path, path) == 0;
+}
+
+static void put_paths(struct dsdn_text *t, const struct openapi *api)
+{
+    const struct dsdn_route *routes = &api->routes[OWN_FIRST - api->page_cnt];
+    size_t cnt = api->page_cnt + OWN_CNT;
     open_key(t, "paths", '{');
-    while (p->route.method) {
-        const char *path = p->route.path;
+    for (size_t i = 0; i < cnt; i++) {
+        const char *path = routes[i].path;
+        size_t first = 0;
+        while (first < cnt && !describes(page_at(api, first), path)) first++;
+        if (first != i) continue;
         open_key(t, path, '{');
-        for (; p->route.method && strcmp(p->route.path, path) == 0; p++) put_operation(t, p);
+        for (size_t k = i; k < cnt; k++)
+            if (describes(page_at(api, k), path)) put_operation(t, page_at(api, k), routes[k].admin);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, '}');
 }
 
-void openapi_answer(const struct openapi *api, struct dsdn_request *r)
+static void put_schemas(struct dsdn_text *t, const struct schema *s)
 {
+    for (; s && s->name; s++) {
+        dsdn_text_key(t, s->name);
+        schema_write(t, s->type);
+    }
+}
+
+static void on_document(void *self, struct dsdn_request *r)
+{
+    const struct openapi *api = (const void *)((const char *)r->route - offsetof(struct openapi, routes[OWN_FIRST]));
     struct dsdn_text t;
+    (void)self;
     dsdn_text_init(&t, 1 << 20, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_string(&t, "openapi", "3.0.3");
@@ -171,12 +171,45 @@ void openapi_answer(const struct openapi *api, struct dsdn_request *r)
     dsdn_text_member_string(&t, "version", DSDN_VERSION);
     dsdn_text_close(&t, '}');
     /* The server's URL is relative to this document, so it is right under any path prefix.  No route needs authentication. */
-    dsdn_text_format(&t, ",\"servers\":[{\"url\":\".\"}],\"security\":[],\"components\":{\"schemas\":");
-    const char *schemas = api->schemas ? api->schemas : default_schemas;
-    dsdn_text_put(&t, schemas, strlen(schemas));
-    dsdn_text_put(&t, "}", 1);
-    put_paths(&t, api->pages);
+    dsdn_text_format(&t, ",\"servers\":[{\"url\":\".\"}],\"security\":[]");
+    open_key(&t, "components", '{');
+    open_key(&t, "schemas", '{');
+    put_schemas(&t, common_schemas);
+    put_schemas(&t, api->schemas);
+    close_objects(&t, 2);
+    put_paths(&t, api);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    dsdn_answer_text(r, 200, JSON, &t);
+}
+
+/* ---- the page, and the table ---- */
+
+static void on_docs(void *self, struct dsdn_request *r)
+{
+    bool script = strcmp(r->route->path, "/docs.js") == 0;
+    const char *text = script ? openapi_docs_js : openapi_docs_html;
+    (void)self;
+    dsdn_answer_header(r, "Content-Security-Policy",
+                       "default-src 'none'; script-src 'self'; style-src 'unsafe-inline'; connect-src 'self'; img-src data:; "
+                       "base-uri 'none'; form-action 'none'; frame-ancestors 'none'");
+    dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
+    dsdn_answer(r, 200, script ? "text/javascript; charset=utf-8" : "text/html; charset=utf-8", text, strlen(text));
+}
+
+struct dsdn_route *openapi_first_routes(struct openapi *api, const char *title, const struct page *pages, size_t cnt,
+                                        const struct schema *schemas)
+{
+    assert(cnt <= OWN_FIRST);
+    *api = (struct openapi){.title = title, .pages = pages, .page_cnt = cnt, .schemas = schemas};
+    struct dsdn_route *routes = &api->routes[OWN_FIRST - cnt];
+    for (size_t i = 0; i < cnt + OWN_CNT; i++) routes[i] = page_at(api, i)->route;
+    return routes;
+}
+
+struct dsdn_route *openapi_routes(struct openapi *api, const char *title, const struct page *pages, const struct schema *schemas)
+{
+    size_t cnt = 0;
+    while (pages[cnt].route.method) cnt++;
+    return openapi_first_routes(api, title, pages, cnt, schemas);
 }

@@ -257,8 +257,10 @@ static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalo
 
 static int on_open(void *self, struct dsdn_error *error)
 {
-    static const struct dsdn_route routes[] = {
-        HOST_ROUTES, {.method = "GET", .path = "/status", .answer = on_status, .any_phase = true}, {.method = NULL}};
+    static const struct page pages[] = {
+        HOST_PAGES,
+        {PAGE_ALWAYS("/status", on_status), "getStatus", "Readiness and counters", PAGE_JSON("Ready&{genesis:hex schema:string? log:object}")},
+        {.id = NULL}};
     struct mirror *p = self;
     const struct mirror_options *o = p->options;
     struct dsdn_mirror_options tables = {.catalogue = catalogue_default(),
@@ -281,7 +283,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = host_join(&p->host, NULL, error);
     if (!rc && !o->log) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = host_open_jobs(&p->host, 2, error);
-    if (!rc) rc = host_listen(&p->host, "--listen", o->listen, routes, false, error);
+    if (!rc) rc = host_listen(&p->host, "--listen", o->listen, openapi_routes(&p->openapi, "dsdn-mirror", pages, NULL), false, error);
     if (!rc) host_announce_url(&p->host, o->listen);
     return rc;
 }

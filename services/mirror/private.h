@@ -4,6 +4,7 @@
 #define DSDN_SERVICES_MIRROR_PRIVATE_H
 
 #include "services/host/host.h"
+#include "services/host/openapi.h"
 #include "services/mirror/feed.h"
 #include "services/mirror/mirror.h"
 #include "services/mirror/publisher.h"
@@ -39,6 +40,7 @@ struct mirror_progress {
 
 struct mirror {
     struct host host;
+    struct openapi openapi;
     const struct mirror_options *options;
     struct host_options host_options;
     uint8_t genesis[32];

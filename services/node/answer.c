@@ -152,16 +152,20 @@ static void on_collect(void *self, struct dsdn_request *r)
 /* What changes something is a POST; the rest answers to any method, for `dsdn-node errors` too. */
 #define ROUTE(verb, where, handler) {.method = (verb), .path = (where), .answer = (handler), .any_phase = true}
 #define ADMIN(where, handler) {.method = "POST", .path = (where), .answer = (handler), .any_phase = true, .admin = true}
-static const struct dsdn_route routes[] = {HOST_ROUTES,
-                                           ROUTE("*", "/status", on_status),
-                                           ROUTE("*", "/errors", on_errors),
-                                           ADMIN("/errors/retry", on_retry),
-                                           ADMIN("/scrub", on_scrub),
-                                           ADMIN("/collect", on_collect),
-                                           {.method = NULL}};
+#define STATUS PAGE_JSON("Ready&{node:hex genesis:hex log:object host:object chunks:object disk:object scrub:object served:object}")
+#define ERRORS PAGE_JSON("[{chunk:hex code:string message:string tries:integer next_try_ms:integer}]")
+static const struct page pages[] = {
+    HOST_PAGES,
+    {ROUTE("*", "/status", on_status), "getStatus", "Readiness and counters", STATUS},
+    {ROUTE("*", "/errors", on_errors), "getErrors", "The chunks that the node cannot fetch or prove, and why", ERRORS},
+    {ADMIN("/errors/retry", on_retry), "retryErrors", "Tries those chunks again now", ERRORS},
+    {ADMIN("/scrub", on_scrub), "scrub", "Starts to verify every stored chunk", STATUS},
+    {ADMIN("/collect", on_collect), "collect", "Starts to collect the node's rewards", STATUS},
+    {.id = NULL}};
 
 int node_listen(struct node_service *p, struct dsdn_error *error)
 {
+    const struct dsdn_route *routes = openapi_routes(&p->openapi, "dsdn-node", pages, NULL);
     int rc = host_listen(&p->host, "--http", p->options->http, routes, false, error);
     if (rc || !p->options->host.tls_cert) return rc;
     /* The certificate is for a public name, so the node's own commands could not verify it. */

@@ -6,13 +6,15 @@
 
 struct bootstrap {
     struct host host;
+    struct openapi openapi;
     const char *http; /* NULL: the peer port, on loopback */
 };
 
 static int on_open(void *self, struct dsdn_error *error)
 {
-    static const struct dsdn_route routes[] = {HOST_ROUTES, {.method = NULL}};
+    static const struct page pages[] = {HOST_PAGES, {.id = NULL}};
     struct bootstrap *b = self;
+    const struct dsdn_route *routes = openapi_routes(&b->openapi, "dsdn-node (bootstrap)", pages, NULL);
     struct host *h = &b->host;
     char id[65];
     int rc = host_find_network(h, PEERING_BOOTSTRAP, error);

@@ -5,6 +5,7 @@
 #define DSDN_SERVICES_NODE_PRIVATE_H
 
 #include "services/host/host.h"
+#include "services/host/openapi.h"
 #include "services/node/adoption.h"
 #include "services/node/enrol.h"
 #include "services/node/node.h"
@@ -56,6 +57,7 @@ struct upkeep {
 
 struct node_service {
     struct host host;
+    struct openapi openapi;
     const struct node_options *options;
     struct node_options resolved; /* what `options` points to: with the default addresses, and the two paths below */
     char da[600], genesis[4096];

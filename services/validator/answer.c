@@ -164,13 +164,16 @@ static void on_witness(void *self, struct dsdn_request *r)
 
 int validator_listen(struct validator *p, struct dsdn_error *error)
 {
-    static const struct dsdn_route routes[] = {
-        {.method = "GET", .path = "/health", .answer = on_health, .any_phase = true},
-        {.method = "GET", .path = "/ready", .answer = host_route_ready, .any_phase = true},
-        {.method = "GET", .path = "/metrics", .answer = host_route_metrics, .any_phase = true},
-        {.method = "GET", .path = "/status", .answer = on_status, .any_phase = true},
+    static const struct page pages[] = {
+        {PAGE_ALWAYS("/health", on_health), PAGE_HEALTH},
+        {PAGE_ALWAYS("/ready", host_route_ready), PAGE_READY},
+        {PAGE_ALWAYS("/metrics", host_route_metrics), PAGE_METRICS},
+        {PAGE_ALWAYS("/status", on_status), "getStatus", "Readiness and counters",
+         PAGE_JSON("Ready&{validator:hex log:object host:object witness:object reports:object disputes:object}")},
         /* The witness decides by itself what it may sign before it has caught up. */
-        {.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX, .any_phase = true},
-        {.method = NULL}};
+        {{.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX, .any_phase = true},
+         "askWitness", "Answers one binary frame of the witness protocol", PAGE_OF("application/octet-stream")},
+        {.id = NULL}};
+    const struct dsdn_route *routes = openapi_routes(&p->openapi, "dsdn-validator", pages, NULL);
     return host_listen(&p->host, "--http", p->options->http, routes, p->options->proxy, error);
 }

@@ -4,6 +4,7 @@
 
 #include "net/rpc/carrier.h"
 #include "services/host/host.h"
+#include "services/host/openapi.h"
 #include "services/host/relays.h"
 #include "services/validator/disputes.h"
 #include "services/validator/prices.h"
@@ -22,6 +23,7 @@ struct validator_audit_log {
 
 struct validator {
     struct host host;
+    struct openapi openapi;
     const struct validator_options *options;
     struct validator_options resolved; /* what `options` points to in validator_run: with the default addresses */
     struct dsdn_sign_key key;

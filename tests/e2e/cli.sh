@@ -101,6 +101,18 @@ for path in sys.argv[1:]:
 END
 }
 
+# check_openapi NAME URL: the server's routes fit its description, and so does each JSON response that
+# `note_response NAME METHOD PATH STATUS FILE` has recorded.
+openapi_checker=$(realpath "$(dirname "${BASH_SOURCE[0]}")/openapi.py")
+note_response() {
+    { echo "$2 $3 $4" && cat "$5"; } >"$work/response.$1.$((json_cnt += 1))"
+}
+check_openapi() {
+    local recordings
+    mapfile -t recordings < <(compgen -G "$work/response.$1.*")
+    python3 "$openapi_checker" "$2" "${recordings[@]}" || fail "the $1 differs from its /openapi.json"
+}
+
 # call METHOD PARAMS: the answer of the devnet at $url to its admin.
 call() {
     curl -s -m "$patience" -H "Authorization: Bearer $(cat token.admin)" \

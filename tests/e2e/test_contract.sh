@@ -101,6 +101,7 @@ zero=$(printf '%064d' 0)
 # ask METHOD PATH [BODY]: status in $code, answer in `answer`, its headers in `head`
 ask() {
     code=$(curl -s -m "$patience" -D head -o answer -w '%{http_code}' -X "$1" ${3:+-d "$3"} "$url$2")
+    ! grep -qi '^content-type: application/json' head || note_response coordinator "$1" "$2" "$code" answer
 }
 
 # ---- a state that is still being made is nobody's answer: "no such object" would be false ----
@@ -185,6 +186,21 @@ ask GET '/placement/abc123?rf=0'
 [ "$code" = 400 ] || fail "rf=0: $code $(cat answer)"
 ask POST /da/post '{"data":"aGVsbG8="}'
 [ "$code" = 200 ] && jq -e '.summary.height > 0 and .summary.commitment' answer >/dev/null || fail "/da/post: $code $(cat answer)"
+curl -s -m "$patience" --json "$(jq .details.get answer)" "$(jq -r .details.rpc_url answer)" >blob
+jq -e '.result.data == "aGVsbG8="' blob >/dev/null || fail "the blob is not read back: $(cat blob)"
+ask POST /scheduler/config '{"w_cpu":1}'
+
+# A write gains finality, and /da/metrics counts its event.
+ask POST /register '{"id":"node-1","zone":"us-east","addr":"10.0.0.1:50052"}'
+write=$(jq -r .details.see answer)
+has_finality() { ask GET "$write" && jq -e '.summary.finality' answer >/dev/null; }
+await has_finality && jq -e '.summary | [.state, .finality] | IN(["included", "primary"], ["final", "settled"])' answer >/dev/null ||
+    fail "finality: $(cat answer)"
+ordinal=$(jq .summary.ordinal answer)
+ask GET /da/metrics
+jq -e ".summary.last_ordinal >= $ordinal and .summary.last_sequence == .audit.next - 1" answer >/dev/null || fail "/da/metrics: $(cat answer)"
+counted=$(jq -r '.summary | "\(.last_sequence) \(.last_ordinal)"' answer)
+check_openapi coordinator "$url"
 
 # The life of a bundle, as it happens.
 curl -sN -m "$patience" "$url/events" >feed &
@@ -205,6 +221,8 @@ all_live() { # both of its chunks
 await all_live || fail "not all replicas are proven: $(cat answer)"
 jq -S .details answer >before
 stop "$server"
+logged=$(dsdn-replay inspect kept/log --format ndjson --quiet | jq -s "map(select((.seq | tonumber) <= ${counted% *})) | length - 1")
+[ "$logged" = "${counted#* }" ] || fail "/da/metrics gives the batch and ordinal $counted, but the log has the ordinal $logged there"
 start "dsdn-coordinator serve --mock-da --data kept"
 dsdn-coordinator object get abc123 2>err | jq -S .details >after
 diff before after >differ || fail "another object after a restart: $(head -5 differ)"

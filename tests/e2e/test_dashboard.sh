@@ -41,6 +41,7 @@ serve dsdn-replay serve log.dsdn --listen 127.0.0.1:0
 get 200 "/state?at=$newest" # the first question, before anything was read
 jq -e ".state.sequence == $newest" out >/dev/null || fail "another batch than the one that was asked for: $(head -c 300 out)"
 await shows ".state.newest == $newest" || fail "the log is not read: $(head -c 300 out)"
+check_openapi dashboard "$url"
 for at in 40 $((newest / 2)) "$newest"; do
     get 200 "/state?at=$at"
     short=$("$bin/dsdn-replay" query log.dsdn --view short --at "seq:$at" --format ndjson | jq -s length)

@@ -173,6 +173,7 @@ has_all() { [ "$(sql "SELECT event_count FROM dsdn.head")" = $((20 * (kills + 1)
 await has_all || fail "events are missing: $(sql "SELECT event_count FROM dsdn.head") $(tail -3 said)"
 is_ready() { fetch "$at/ready" | grep -q '"ready":true'; }
 await is_ready || fail "not ready: $(curl -s "$at/ready") $(tail -3 said)"
+check_openapi mirror "$at"
 ends_with mirror TERM || fail "SIGTERM: exit $? ($(tail -3 said))"
 equal mirror/log
 echo "$kills kills: $(sql "SELECT sequence, (SELECT event_count FROM dsdn.head) FROM dsdn.position") (batches|events)"

@@ -55,6 +55,7 @@ asks() {
     says "$5" answer
     type=$(grep -i '^content-type:' head)
     [[ $type != *json* ]] || expect_json "$2 $1$3" answer
+    [[ $type != *json* ]] || note_response "$1" "$2" "$3" "$got" answer
     [[ $type != *html* ]] || [ "$got" = 200 ] || fail "$2 $1$3: an error as a page, which could have anybody's text"
     ! grep -qi '^x-more:' head || fail "$2 $1$3: a header that the question wrote"
     asked[$1 $3]=1
@@ -66,6 +67,8 @@ for name in coordinator node validator gateway; do
     asks $name GET /ready 200 '"ready":true'
     asks $name GET /status 200 '{'
     asks $name GET /metrics 200 '# TYPE dsdn_'
+    asks $name GET /docs 200 '<html'
+    asks $name GET /docs.js 200 openapi.json
     asks $name POST /health 405 '"code"'
     asks $name GET '/%3Cscript%3E%0d%0aX-More:%201' 404 '"code"'
 done
@@ -157,4 +160,5 @@ curl "${questions[@]:1}" >statuses
 asks gateway GET /ready 200 '"ready":true' --interface 127.0.0.2
 asks gateway GET "/lease/$zero" 404 LEASE_UNKNOWN # another address
 check_json
+for name in coordinator node validator gateway; do check_openapi $name "${at[$name]}"; done
 exit $failed

@@ -64,7 +64,7 @@ static void set_up(void)
     CHECK_OK(phantom_genesis_make(&node.genesis, &profile, chain_seat(0).public_key, 1, &chain_error), &chain_error);
     CHECK_OK(phantom_home_mkdir(phantom_home_path(options.dir, "shards", path), &chain_error), &chain_error);
     CHECK_OK(phantom_replica_open(&node, PHANTOM_HUB, &node.genesis, &node.replicas[PHANTOM_HUB], &chain_error), &chain_error);
-    for (const struct dsdn_route *route = phantom_routes; route->method && route_cnt < ROUTES_MAX; route++)
+    for (const struct dsdn_route *route = phantom_routes(&node.openapi); route->method && route_cnt < ROUTES_MAX; route++)
         if (route->params[0].name || route->body_max) routes[route_cnt++] = route;
 }
 

@@ -25,6 +25,12 @@ submit @unsigned && says '"outcome":"IMMATURE"'
 submit '{"type":' && says '"code":"MALFORMED"'
 submit 'too short' '?type=UtxoTxSubmitted' && says '"code":"MALFORMED"'
 submit 'x' '?type=AnchorFinalized' && says "cannot be submitted"
+note_response node POST /shards/0/events 400 out
+submit @unsigned && note_response node POST /shards/0/events 200 out
+for path in /shards/0/{outputs,transactions,tables/seat} "/payouts?lock=$(text lock minted)"; do
+    get "$path" && note_response node GET "$path" 200 got || fail "GET $path failed"
+done
+check_openapi node "$url"
 
 # Four more nodes join as they would from other hosts.
 fetch -f "$url/genesis" >genesis.json

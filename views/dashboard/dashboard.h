@@ -5,7 +5,7 @@
  *     {
  *         dashboard_answer(((struct program *)self)->dashboard, r);
  *     }
- *     static const struct dsdn_route routes[] = {DASHBOARD_ROUTES(on_dashboard), {.method = NULL}};
+ *     static const struct page pages[] = {DASHBOARD_PAGES(on_dashboard), {.id = NULL}};      services/host/openapi.h
  *
  * It costs nothing until somebody asks.  From then on jobs read the log into a state of its own: the
  * loop hands questions over and never waits. */
@@ -16,14 +16,6 @@
 #include "net/server.h"
 
 #define DASHBOARD_EXPLORER_PATH "/explorer/{part}"
-
-/* clang-format off */
-#define DASHBOARD_ROUTES(handler)                                                                            \
-    {.method = "GET", .path = "/", .answer = (handler)},                                                     \
-    {.method = "GET", .path = "/dashboard", .answer = (handler)},                                            \
-    {.method = "GET", .path = "/dashboard/{part}", .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}, \
-    {.method = "GET", .path = DASHBOARD_EXPLORER_PATH, .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}
-/* clang-format on */
 
 #define DASHBOARD_UNKNOWN UINT64_MAX
 
@@ -54,7 +46,7 @@ int dashboard_open(const struct dashboard_options *options, struct dashboard **d
 /* After the server: no request is left. */
 void dashboard_close(struct dashboard *d);
 
-/* dashboard_answer serves DASHBOARD_ROUTES, but only to a browser that names this host by its address or as localhost. */
+/* dashboard_answer serves DASHBOARD_PAGES, but only to a browser that names this host by its address or as localhost. */
 void dashboard_answer(struct dashboard *d, struct dsdn_request *r);
 /* dashboard_explore answers a query of the explorer, whoever asks. */
 void dashboard_explore(struct dashboard *d, struct dsdn_request *r, const struct explorer_query *query);

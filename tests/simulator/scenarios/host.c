@@ -1,4 +1,5 @@
 /* host.c: what services/host/host.h promises to a service, observed by a minimal one. */
+#include "services/host/openapi.h"
 #include "tests/simulator/scenario.h"
 
 #include <stdlib.h>
@@ -24,7 +25,9 @@ static void on_state(void *self, struct dsdn_request *r)
 
 static int on_open(void *self, struct dsdn_error *error)
 {
-    static const struct dsdn_route routes[] = {HOST_ROUTES, {.method = "GET", .path = "/state", .answer = on_state}, {.method = NULL}};
+    static const struct dsdn_route routes[] = {PAGE_ALWAYS("/health", page_health), PAGE_ALWAYS("/ready", host_route_ready),
+                                               PAGE_ALWAYS("/metrics", host_route_metrics),
+                                               {.method = "GET", .path = "/state", .answer = on_state}, {.method = NULL}};
     int rc = host_open_log(self, NULL, error);
     if (!rc) rc = host_open_jobs(self, 1, error);
     if (!rc) rc = host_listen(self, "--listen", probe->options.gateway.listen, routes, false, error);
