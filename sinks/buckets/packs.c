@@ -13,13 +13,18 @@
 enum { NAME_HEAD = 65, NAME_ID = 130, NAME_WHOLE = 146, NAME_OFFSET = 147, NAME_CRC = 156, NAME_FETCHED = 164 };
 
 /* The hash has a key because other people choose the ids of their buckets. */
-static size_t chain_of(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
+uint64_t pack_hash(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
 {
     uint8_t key[sizeof *bucket + 8], hash[8];
     memcpy(key, bucket, sizeof *bucket);
     dsdn_store64(key + sizeof *bucket, id);
     crypto_shorthash(hash, key, sizeof key, p->hash_key);
-    return dsdn_load64(hash) % PACK_CHAINS;
+    return dsdn_load64(hash);
+}
+
+static size_t chain_of(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
+{
+    return pack_hash(p, bucket, id) % PACK_CHAINS;
 }
 
 struct pack *pack_find(const struct packs *p, const struct bucket_id *bucket, uint64_t id)

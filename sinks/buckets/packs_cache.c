@@ -227,8 +227,23 @@ static void spill_done(struct work_item *item)
     free(spill);
 }
 
+/* Remembers the leaves of a piece, and returns whether all were known. */
+static bool seen_before(struct packs *p, const struct pack_piece *piece)
+{
+    uint64_t hash = pack_hash(p, &piece->pack->bucket, piece->pack->id);
+    uint16_t tag = (uint16_t)(hash >> 48) | 1;
+    bool seen = true;
+    for (uint32_t at = piece->offset; at < piece->offset + piece->len; at += DSDN_LEAF_BYTES) {
+        uint16_t *slot = &p->seen[(hash + at / DSDN_LEAF_BYTES) % PACK_SEEN_LEAVES];
+        seen &= *slot == tag;
+        *slot = tag;
+    }
+    return seen;
+}
+
 void pack_cache_spill(struct packs *p, struct pack_piece *piece)
 {
+    if (piece->pack->bulk && !seen_before(p, piece)) return;
     if (!p->writes || piece->len > p->options.cache_max || !(piece->spill = malloc(sizeof *piece->spill))) return;
     *piece->spill = (struct pack_spill){.item = {.run = spill_run, .done = spill_done}, .packs = p, .piece = piece,
                                         .name = {.bucket = piece->pack->bucket, .id = piece->pack->id},

@@ -16,7 +16,7 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-enum { PACK_CHAINS = 8192, PACK_SHELF_CHAINS = 256, PACK_FDS = 32, PACK_PUSHES = 8 };
+enum { PACK_CHAINS = 8192, PACK_SHELF_CHAINS = 256, PACK_FDS = 32, PACK_PUSHES = 8, PACK_SEEN_LEAVES = 1 << 15 };
 
 /* A pack that something refers to. */
 struct pack {
@@ -24,6 +24,7 @@ struct pack {
     struct bucket_id bucket;
     uint64_t id;
     uint32_t refs;
+    bool bulk; /* a download is streaming through it */
     LIST_HEAD(, pack_piece) pieces;
     LIST_HEAD(, pack_demand) demands;
     struct spooled *spooled;
@@ -137,6 +138,7 @@ struct packs {
     uint64_t disk_cnt, fd_clock;
     struct pack_piece *fds[PACK_FDS];
     uint32_t spill_cnt;
+    uint16_t seen[PACK_SEEN_LEAVES]; /* hashes of the leaves of recent bulk reads */
 
     TAILQ_HEAD(, pack_piece) transit;
     TAILQ_HEAD(, pack_demand) queued, admitted;
@@ -163,6 +165,7 @@ struct pack_found {
 
 /* pack_name_parse is the inverse of pack_path.  It does not set time_ns and size. */
 bool pack_name_parse(const char *name, bool spool, struct pack_found *found);
+uint64_t pack_hash(const struct packs *p, const struct bucket_id *bucket, uint64_t id);
 struct pack *pack_find(const struct packs *p, const struct bucket_id *bucket, uint64_t id);
 /* pack_ref adds the pack if need be.  NULL: no memory. */
 struct pack *pack_ref(struct packs *p, const struct bucket_id *bucket, uint64_t id);
@@ -212,7 +215,8 @@ int pack_piece_open(struct packs *p, struct pack_piece *piece, int flags, char p
 int pack_piece_read(struct packs *p, struct pack_piece *piece, uint32_t offset, uint32_t len, uint8_t *out, struct dsdn_error *error);
 void pack_cache_add(struct packs *p, struct pack_piece *piece, enum pack_file file);
 void pack_cache_trim(struct packs *p, uint64_t max);
-/* pack_cache_settle moves the file of a spooled pack to the cache, and pack_cache_spill writes one for fetched leaves. */
+/* pack_cache_settle moves the file of a spooled pack to the cache, and pack_cache_spill writes one for fetched leaves.  The leaves of a
+ * bulk read are written only when they are fetched again, so that a restore does not evict what is in use. */
 void pack_cache_settle(struct packs *p, struct pack_piece *piece);
 void pack_cache_spill(struct packs *p, struct pack_piece *piece);
 /* With read_only, pack_cache_probe looks for a file that the other process has written or extended. */

@@ -19,6 +19,7 @@ enum {
     STALL_MS = 3000,      /* after which a fetch may have to make room for another owner */
     AHEAD_LEAVES = 8,     /* of one fetch */
     AHEAD_FETCHES = 64,   /* none is added while so many are under way */
+    BULK_AHEAD = 2 << 20, /* a reader that wants more ahead makes a bulk read */
     CHARGE_MIN = 8 << 10, /* of a piece: this limits their number */
 };
 
@@ -185,6 +186,7 @@ static void fetch_ahead(struct packs *p, struct pack *pack, uint32_t from, uint3
     uint32_t most = leaf_start(min32(p->options.memory_max / 8, AHEAD_LEAVES * DSDN_LEAF_BYTES)), start, end, size = 0;
     if (!most) most = DSDN_LEAF_BYTES;
     uint32_t near = from + (to - from) / 2;
+    if (to - from > BULK_AHEAD) pack->bulk = true;
     while (TAILQ_EMPTY(&p->queued) && p->transit_cnt < AHEAD_FETCHES && find_gap(pack, from, to, &start, &end)) {
         if (sliding && end == to && start > near && end - leaf_start(start) < most) return;
         end = min32(end, leaf_start(start) + most);

@@ -586,6 +586,22 @@ static void torn_leaves_in_the_cache_are_fetched_again(void **state)
     }
 }
 
+static void a_bulk_read_is_cached_the_second_time(void **state)
+{
+    (void)state;
+    enum { SIZE = 3 * MIB };
+    struct bucket_span small = {far_pack(2000), 0, 2000}, all = {far_pack(SIZE), 0, SIZE};
+    assert_int_equal(expect(small, 0), 1);
+    for (int round = 0; round < 2; round++) {
+        packs_prefetch(w.packs, &bucket, all);
+        expect(all, 0);
+        assert_int_equal(status().cache_bytes, 2000 + round * SIZE);
+        if (!round) packs_discard(w.packs, &bucket, all.pack); /* from memory */
+    }
+    reopen();
+    assert_int_equal(expect(small, 0) + expect(all, 0), 0);
+}
+
 static void a_failed_sync_stops_all_writing(void **state)
 {
     (void)state;
@@ -626,6 +642,7 @@ int main(void)
         TEST(nothing_synced_or_declared_is_lost_when_the_disk_fails),
         TEST(a_pack_is_durable_before_it_is_declared),
         TEST(what_is_appended_during_a_sync_is_in_the_next_one),
+        TEST(a_bulk_read_is_cached_the_second_time),
         TEST(torn_leaves_in_the_cache_are_fetched_again),
         TEST(a_failed_sync_stops_all_writing),
     };
