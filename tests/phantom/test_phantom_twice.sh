@@ -12,7 +12,7 @@ start_node() { # DIR OPTION...
     await test -s "$1/url" || fail "$1 does not start: $(<"$1/log")"
 }
 
-start_devnet --seats 4 --set epoch_anchors=30,claim_anchors=150,unbonding_anchors=4000
+start_devnet --seats 4 --set epoch_anchors=30,claim_anchors=250,unbonding_anchors=4000
 ends 0 dsdn-dag-node init fifth --genesis net/genesis.json
 cp -r fifth twin
 start_node fifth --join "$(<net/peer)"
@@ -30,7 +30,12 @@ kill "${pids[@]: -2}"
 [ "$(rows 0 fault 'map(.seat) | unique | join(",")')" = "$offender" ] || fail "another seat was punished: $(<got)"
 
 slash='map(select(.kind == 2))'
-all_claimed() { is_running && [ "$(rows 0 payout "$slash | .[0].unclaimed")" = 0 ]; }
+all_claimed() {
+    local unclaimed
+    is_running && unclaimed=$(rows 0 payout "$slash | .[0].unclaimed") || return 1
+    [ "$unclaimed" != null ] || fail "the payout expired before all claims were seen"
+    [ "$unclaimed" = 0 ]
+}
 await all_claimed || fail "the seats have not claimed: $(<got)"
 read -r number draw share expires < <(rows 0 payout "$slash | .[0] | [.number, .epoch, .share, .expires] | @tsv")
 rows 0 ticket ".[] | select(.epoch == \"$draw\" and .seat != \"$offender\") | .payout_key" | sort >payees
