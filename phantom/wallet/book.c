@@ -30,23 +30,34 @@ const struct phantom_book_entry *phantom_book_find(const struct phantom_book *bo
     return place < book->entry_cnt && dsdn_equal32(book->entries[place].lock, lock) ? &book->entries[place] : NULL;
 }
 
+/* Merges sorted entries into the book, moving each existing one at most once. */
+static int insert(struct phantom_book *book, const struct phantom_book_entry *added, size_t cnt, struct dsdn_error *error)
+{
+    size_t total = book->entry_cnt + cnt;
+    if (total > book->entry_cap) {
+        struct phantom_book_entry *grown = realloc(book->entries, 2 * total * sizeof *grown);
+        if (!grown) return no_memory(error);
+        book->entries = grown;
+        book->entry_cap = 2 * total;
+    }
+    while (cnt--) {
+        size_t place = place_of(book, added[cnt].lock);
+        memmove(book->entries + place + cnt + 1, book->entries + place, (book->entry_cnt - place) * sizeof *added);
+        book->entries[place + cnt] = added[cnt];
+        book->entry_cnt = place;
+    }
+    book->entry_cnt = total;
+    return 0;
+}
+
 int phantom_book_add(struct phantom_book *book, const struct phantom_book_entry *entry, struct dsdn_error *error)
 {
     if (phantom_book_find(book, entry->lock)) return 0;
-    if (book->entry_cnt == book->entry_cap) {
-        size_t cap = 2 * book->entry_cap + 512;
-        struct phantom_book_entry *grown = realloc(book->entries, cap * sizeof *grown);
-        if (!grown) return no_memory(error);
-        book->entries = grown;
-        book->entry_cap = cap;
-    }
-    char *policy = entry->policy ? strdup(entry->policy) : NULL;
-    if (entry->policy && !policy) return no_memory(error);
-    size_t place = place_of(book, entry->lock);
-    memmove(book->entries + place + 1, book->entries + place, (book->entry_cnt++ - place) * sizeof *entry);
-    book->entries[place] = *entry;
-    book->entries[place].policy = policy;
-    return 0;
+    struct phantom_book_entry copy = *entry;
+    if (entry->policy && !(copy.policy = strdup(entry->policy))) return no_memory(error);
+    int rc = insert(book, &copy, 1, error);
+    if (rc) free(copy.policy);
+    return rc;
 }
 
 void phantom_book_free(struct phantom_book *book)
@@ -56,18 +67,34 @@ void phantom_book_free(struct phantom_book *book)
     *book = (struct phantom_book){0};
 }
 
+static int by_lock(const void *a, const void *b)
+{
+    return memcmp(((const struct phantom_book_entry *)a)->lock, ((const struct phantom_book_entry *)b)->lock, 32);
+}
+
+static int extend_chain(struct phantom_book *book, enum phantom_chain chain, struct dsdn_error *error)
+{
+    uint32_t *derived = &book->chains[chain].derived, end = book->chains[chain].used + PHANTOM_GAP;
+    if (*derived >= end) return 0;
+    struct phantom_book_entry *added = calloc(end - *derived, sizeof *added);
+    if (!added) return no_memory(error);
+    size_t cnt = 0;
+    while (*derived < end) {
+        uint8_t point[33];
+        added[cnt].path = (struct phantom_path){.chain = chain, .index = (*derived)++};
+        if (phantom_keys_point(book->keys, &added[cnt].path, point) && !phantom_book_find(book, point + 1))
+            memcpy(added[cnt++].lock, point + 1, 32);
+    }
+    qsort(added, cnt, sizeof *added, by_lock);
+    int rc = insert(book, added, cnt, error);
+    free(added);
+    return rc;
+}
+
 int phantom_book_extend(struct phantom_book *book, struct dsdn_error *error)
 {
     int rc = 0;
-    for (enum phantom_chain chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) {
-        while (!rc && book->chains[chain].derived < book->chains[chain].used + PHANTOM_GAP) {
-            struct phantom_book_entry entry = {.path = {.chain = chain, .index = book->chains[chain].derived++}};
-            uint8_t point[33];
-            if (!phantom_keys_point(book->keys, &entry.path, point)) continue;
-            memcpy(entry.lock, point + 1, 32);
-            rc = phantom_book_add(book, &entry, error);
-        }
-    }
+    for (enum phantom_chain chain = 0; !rc && chain < PHANTOM_BOOK_CHAINS; chain++) rc = extend_chain(book, chain, error);
     return rc;
 }
 

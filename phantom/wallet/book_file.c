@@ -9,15 +9,26 @@
 
 #define BOOK_MAX (64u << 20)
 
+/* The first unused key of a chain.  It is saved with the counter, so a wrong counter is found before that many keys are derived. */
+static void next_key(const struct phantom_book *book, enum phantom_chain chain, uint8_t key[32])
+{
+    uint8_t point[33] = {0};
+    phantom_keys_point(book->keys, &(struct phantom_path){.chain = chain, .index = book->chains[chain].used}, point);
+    memcpy(key, point + 1, 32);
+}
+
 static void write_book(const struct phantom_book *book, struct dsdn_text *t)
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "network", book->network, 32);
-    for (int chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) {
+    for (enum phantom_chain chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) {
+        uint8_t next[32];
+        next_key(book, chain, next);
         dsdn_text_key(t, phantom_chain_names[chain]);
         dsdn_text_open(t, '{');
         dsdn_text_member_u64(t, "used", book->chains[chain].used);
         dsdn_text_member_u64(t, "issued", book->chains[chain].issued);
+        dsdn_text_member_hex(t, "next", next, 32);
         dsdn_text_close(t, '}');
     }
     dsdn_text_key(t, "shards");
@@ -83,10 +94,14 @@ static int read_book(struct phantom_book *book, const json_t *root, struct dsdn_
 {
     struct phantom_fields f = {"the book is damaged (move it away, and add your policies again)", error, 0};
     phantom_field_hex(&f, root, "network", book->network, 32);
-    for (int chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) {
+    for (enum phantom_chain chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) {
+        uint8_t stated[32], next[32];
         const json_t *counters = json_object_get(root, phantom_chain_names[chain]);
         book->chains[chain].used = phantom_field_number(&f, counters, "used", PHANTOM_INDEX_MAX - PHANTOM_GAP);
         book->chains[chain].issued = phantom_field_number(&f, counters, "issued", book->chains[chain].used + PHANTOM_GAP);
+        phantom_field_hex(&f, counters, "next", stated, 32);
+        next_key(book, chain, next);
+        if (!f.rc && !dsdn_equal32(stated, next)) phantom_field_fail(&f, "used", "was changed, or belongs to another wallet");
     }
     const json_t *shards = phantom_field_list(&f, root, "shards", PHANTOM_SHARDS_MAX);
     for (size_t i = 0; i < json_array_size(shards); i++) {

@@ -251,11 +251,30 @@ int phantom_draft_combine(struct phantom_draft *draft, const struct phantom_draf
         phantom_draft_add_path(draft, other->paths[i].key, &other->paths[i].path);
     for (uint32_t i = 0; i < other->signature_cnt; i++)
         phantom_draft_add_signature(draft, other->signatures[i].key, other->signatures[i].bytes);
-    for (uint32_t i = 0; i < other->preimage_cnt; i++) phantom_draft_add_preimage(draft, other->preimages[i], NULL);
-    return phantom_draft_check(draft, error);
+    int rc = 0;
+    for (uint32_t i = 0; !rc && i < other->preimage_cnt; i++) rc = phantom_draft_add_preimage(draft, other->preimages[i], error);
+    return rc ? rc : phantom_draft_check(draft, error);
 }
 
 /* Writes the witness of the inputs that the policy locks. */
+/* Of several unfinished MuSig2 groups, the message names the one with the most nonces. */
+static int unsatisfied(const struct phantom_draft *draft, const char *what, struct dsdn_error *error)
+{
+    char next[PHANTOM_NEXT_SIGNERS_CAP] = "";
+    uint32_t most = 0;
+    for (const struct phantom_policy_node *node = draft->policy.nodes; node < draft->policy.nodes + draft->policy.node_cnt; node++) {
+        uint32_t nonces = 0, partials = 0;
+        for (uint32_t i = node->first_member; i < node->first_member + node->member_cnt; i++) {
+            nonces += draft->members[i].has_nonce;
+            partials += draft->members[i].has_partial;
+        }
+        if (partials == node->member_cnt || (next[0] && nonces <= most)) continue;
+        most = nonces;
+        phantom_draft_next_signers(draft, node, next);
+    }
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s%s", what, next);
+}
+
 static int policy_witness(const struct phantom_draft *draft, const struct phantom_tx *tx,
                           uint8_t witness[PHANTOM_WITNESS_MAX], uint32_t *len, struct dsdn_error *error)
 {
@@ -270,14 +289,13 @@ static int policy_witness(const struct phantom_draft *draft, const struct phanto
         if (node->member_cnt && !phantom_draft_group_signature(draft, node, signatures[i], NULL)) *proof = signatures[i];
     }
     if (draft->policy.kind == PHANTOM_LOCK_KEY) {
-        if (!predicate.nodes[0].proof)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "not every key of the policy has finished signing");
+        if (!predicate.nodes[0].proof) return unsatisfied(draft, "not every key of the policy has finished signing", error);
         memcpy(witness, predicate.nodes[0].proof, *len = 64);
         return 0;
     }
     phantom_tx_id(tx, draft->genesis, id);
     if (phantom_predicate_verify(&predicate, id, tx->not_before, tx->output_cnt ? tx->outputs : NULL, NULL))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the policy is not satisfied");
+        return unsatisfied(draft, "the policy is not satisfied", error);
     return phantom_predicate_encode(&predicate, witness, len, error);
 }
 

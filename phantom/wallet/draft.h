@@ -134,6 +134,14 @@ int phantom_draft_sign_member(struct phantom_draft *draft, const struct phantom_
 int phantom_draft_group_signature(const struct phantom_draft *draft, const struct phantom_policy_node *group,
                                   uint8_t signature[64], struct dsdn_error *error);
 
+#define PHANTOM_NEXT_SIGNERS     3u
+#define PHANTOM_NEXT_SIGNERS_CAP (PHANTOM_NEXT_SIGNERS * (PHANTOM_KEY_TEXT_CAP + 2) + 48)
+
+/* phantom_draft_next_signers writes the end of a message that names the first members of a group who can sign now.
+ * It is empty if there are none. */
+void phantom_draft_next_signers(const struct phantom_draft *draft, const struct phantom_policy_node *group,
+                                char text[PHANTOM_NEXT_SIGNERS_CAP]);
+
 /* ---- text (draft_json.c, draft_show.c) ---- */
 
 void phantom_draft_write(const struct phantom_draft *draft, struct dsdn_text *text);

@@ -5,6 +5,7 @@
 #include "phantom/wallet/nonces.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 /* What a group has collected.  It points into the draft and into itself. */
 struct round {
@@ -62,6 +63,24 @@ int phantom_draft_group_signature(const struct phantom_draft *draft, const struc
     if (partial_cnt < group->member_cnt) return DSDN_E_INCOMPLETE;
     phantom_musig_finish(signature, (const uint8_t *)partials, partial_cnt, &round.session, NULL);
     return 0;
+}
+
+void phantom_draft_next_signers(const struct phantom_draft *draft, const struct phantom_policy_node *group,
+                                char text[PHANTOM_NEXT_SIGNERS_CAP])
+{
+    uint32_t end = group->first_member + group->member_cnt, cnt = 0;
+    bool second_round = true;
+    size_t len = 0;
+    for (uint32_t i = group->first_member; i < end; i++) second_round &= draft->members[i].has_nonce;
+    text[0] = 0;
+    for (uint32_t i = group->first_member; i < end; i++) {
+        char key[PHANTOM_KEY_TEXT_CAP];
+        if ((second_round ? draft->members[i].has_partial : draft->members[i].has_nonce) || ++cnt > PHANTOM_NEXT_SIGNERS) continue;
+        phantom_policy_key_format(draft->policy.members[i] + 1, key);
+        len += (size_t)snprintf(text + len, PHANTOM_NEXT_SIGNERS_CAP - len, "%s%s",
+                                len ? ", " : second_round ? "; next to sign (round 2 of 2): " : "; next to sign (round 1 of 2): ", key);
+    }
+    if (cnt > PHANTOM_NEXT_SIGNERS) snprintf(text + len, PHANTOM_NEXT_SIGNERS_CAP - len, " and %u more", cnt - PHANTOM_NEXT_SIGNERS);
 }
 
 int phantom_draft_sign_member(struct phantom_draft *draft, const struct phantom_policy_node *group, uint32_t member,

@@ -108,8 +108,8 @@ int phantom_nonce_take(const struct dsdn_io *io, const char *dir, const struct p
         rc = DSDN_E_NOT_FOUND;
     sodium_memzero(halves, sizeof halves);
     if (rc) sodium_memzero(secret_nonce, sizeof *secret_nonce);
-    if (rc != DSDN_E_NOT_FOUND) return rc;
-    return dsdn_fail(error, rc,
+    if (rc != DSDN_E_NOT_FOUND && rc != DSDN_E_TRUNCATED) return rc;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "this signer's nonce in the draft was already used, or was lost in a restart; "
                      "run `dsdn-wallet draft reset` and let everyone sign again");
 }

@@ -35,18 +35,44 @@ static struct phantom_draft pair_payment(void)
     return shared_payment(&policy, address_of(&carol, PHANTOM_CHAIN_RECEIVE));
 }
 
+static void assert_signs_next(struct phantom_draft *draft, const char *round, bool alice_does, bool bob_does)
+{
+    FAILS(finish(draft), DSDN_E_INCOMPLETE, round);
+    assert_int_equal(strstr(error.message, alice.key) != NULL, alice_does);
+    assert_int_equal(strstr(error.message, bob.key) != NULL, bob_does);
+}
+
 static void test_two_signers_need_three_steps(void **state)
 {
     (void)state;
     struct phantom_draft draft = pair_payment();
     FAILS(try_sign(&carol, &draft, PHANTOM_ALL_ROLES, &dsdn_io_system), DSDN_E_USAGE, "no key of this signer");
+    assert_signs_next(&draft, "round 1", true, true);
     sign(&alice, &draft);
     sign(&alice, &draft); /* she has to wait, and loses nothing */
+    assert_signs_next(&draft, "round 1", false, true);
     sign(&bob, &draft);
-    FAILS(finish(&draft), DSDN_E_INCOMPLETE, "not every key");
+    assert_signs_next(&draft, "round 2", true, false);
     sign(&alice, &draft);
     assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
     assert_int_equal(phantom_draft_fee(&draft), 10 * payload_len);
+}
+
+static void test_a_predicate_names_the_group_that_has_begun(void **state)
+{
+    (void)state;
+    struct phantom_policy policy;
+    char others[5][PHANTOM_KEY_TEXT_CAP];
+    for (uint32_t i = 0; i < 5; i++) {
+        uint8_t point[33];
+        assert_true(phantom_keys_point(&carol.keys, &(struct phantom_path){.chain = PHANTOM_CHAIN_SHARED, .index = i}, point));
+        phantom_policy_key_format(point + 1, others[i]);
+    }
+    OK(parse(&policy, "thresh(1,musig(%s,%s,%s,%s,%s),musig(%s,%s))", others[0], others[1], others[2], others[3], others[4], alice.key, bob.key));
+    struct phantom_draft draft = shared_payment(&policy, address_of(&carol, PHANTOM_CHAIN_RECEIVE));
+    assert_signs_next(&draft, " and 2 more", false, false);
+    sign(&alice, &draft);
+    assert_signs_next(&draft, "round 1", false, true);
 }
 
 static void test_three_signers_work_in_parallel(void **state)
@@ -388,6 +414,7 @@ static void test_malformed_drafts_name_the_cause(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(test_two_signers_need_three_steps),
+                                       TEST(test_a_predicate_names_the_group_that_has_begun),
                                        TEST(test_three_signers_work_in_parallel),
                                        TEST(test_a_restored_backup_does_not_bring_a_nonce_back),
                                        TEST(test_only_one_of_several_processes_gets_a_nonce),

@@ -1,6 +1,8 @@
 /* The wallet's files, requests, coin selection, scanning and PayJoin. */
 #include "tests/phantom/wallet_world.h"
 
+#include <jansson.h>
+
 #include <sys/stat.h>
 
 static void test_amounts(void **state)
@@ -188,6 +190,30 @@ static void test_a_restored_wallet_finds_keys_beyond_the_gap(void **state)
     phantom_book_free(&restored);
 }
 
+static void test_a_wrong_counter_in_the_book_is_refused_at_once(void **state)
+{
+    (void)state;
+    struct phantom_book loaded;
+    char path[96];
+    alice.book.chains[PHANTOM_CHAIN_CHANGE].used = 300;
+    OK(phantom_book_save(&alice.book, alice.dir, &error));
+    OK(phantom_book_load(&loaded, &alice.keys, alice.dir, &error));
+    assert_int_equal(loaded.entry_cnt, 300 + PHANTOM_BOOK_CHAINS * PHANTOM_GAP);
+    for (size_t i = 0; i < loaded.entry_cnt; i++) assert_ptr_equal(phantom_book_find(&loaded, loaded.entries[i].lock), &loaded.entries[i]);
+    phantom_book_free(&loaded);
+    FAILS(phantom_book_load(&loaded, &bob.keys, alice.dir, &error), DSDN_E_MALFORMED, "another wallet");
+    phantom_book_free(&loaded);
+
+    snprintf(path, sizeof path, "%s/book.json", alice.dir);
+    json_t *root = json_load_file(path, 0, NULL);
+    json_object_set_new(json_object_get(root, "change"), "used", json_integer(9999000));
+    assert_int_equal(json_dump_file(root, path, 0), 0);
+    json_decref(root);
+    FAILS(phantom_book_load(&loaded, &alice.keys, alice.dir, &error), DSDN_E_MALFORMED, "was changed");
+    assert_int_equal(loaded.entry_cnt, 0);
+    phantom_book_free(&loaded);
+}
+
 /* Finds Bob's one silent coin with a new book, keeps that book in a file, and spends the coin. */
 static void spend_silent_coin(uint64_t value)
 {
@@ -329,6 +355,7 @@ int main(void)
                                        TEST(test_coin_selection_prefers_no_change_and_few_coins),
                                        TEST(test_coin_selection_never_underpays_or_wastes),
                                        TEST(test_a_restored_wallet_finds_keys_beyond_the_gap),
+                                       TEST(test_a_wrong_counter_in_the_book_is_refused_at_once),
                                        TEST(test_a_silent_payment_is_found_and_spent),
                                        TEST(test_payjoin_excludes_its_original),
                                        TEST(test_the_sender_refuses_proposals_that_cost_more),

@@ -40,6 +40,9 @@ ends 0 dsdn-signer init --wallet one --seed-file one.seed
 ends 0 dsdn-signer init --wallet two --passphrase-file passphrase
 dsdn-signer export --wallet one | as_from_windows >watch.json
 wallet watcher init --watch watch.json
+ends 0 dsdn-wallet init --wallet $'a\e[2J\nb' --seed-file $'c\e]0;d\a'
+says 'keys in a?[2J?b.' out
+says 'seed is in c?]0;d?.' out
 refuses 2 'already holds keys' dsdn-wallet init --wallet bob --seed-file other.seed
 [ ! -e other.seed ] || fail "a seed without a wallet was left behind"
 
@@ -76,7 +79,7 @@ as_from_windows <musig.json >again.json
 refuses 1 'is encrypted' dsdn-signer sign --wallet two --yes musig.json
 sign two musig.json --passphrase-file passphrase
 sign two again.json --passphrase-file passphrase
-refuses 6 'not every key' dsdn-wallet draft finish musig.json
+refuses 6 "next to sign (round 2 of 2): $key" dsdn-wallet draft finish musig.json
 cp musig.json half.json
 sign one musig.json
 rm -r one && mv backup one

@@ -64,6 +64,9 @@ int keyring_report_draft(const struct keyring_options *o, const struct phantom_d
 void keyring_begin(const struct keyring_options *o, struct dsdn_text *text);
 int keyring_print(const struct keyring_options *o, struct dsdn_text *text, struct dsdn_error *error);
 
+/* keyring_notice prints a line on standard error, with a question mark for each control character. */
+void keyring_notice(const char *before, const char *value, const char *after);
+
 /* keyring_print_line prints a result that is one string. */
 int keyring_print_line(const struct keyring_options *o, const char *name, const char *value, struct dsdn_error *error);
 

@@ -65,6 +65,24 @@ int keyring_print(const struct keyring_options *o, struct dsdn_text *text, struc
     return print_text(text, error);
 }
 
+/* Appends a line around a text that may contain anything, such as a path. */
+static void put_line(struct dsdn_text *text, const char *before, const char *value, const char *after)
+{
+    size_t start = text->len;
+    dsdn_text_format(text, "%s%s%s", before, value, after);
+    if (!text->failed && text->len > start) text->len = start + dsdn_shown(text->bytes + start, text->len - start);
+    dsdn_text_format(text, "\n");
+}
+
+void keyring_notice(const char *before, const char *value, const char *after)
+{
+    struct dsdn_text text;
+    dsdn_text_init(&text, RESULT_MAX, 0);
+    put_line(&text, before, value, after);
+    if (!text.failed) fwrite(text.bytes, 1, text.len, stderr);
+    dsdn_text_free(&text);
+}
+
 int keyring_print_line(const struct keyring_options *o, const char *name, const char *value, struct dsdn_error *error)
 {
     struct dsdn_text text;
@@ -72,7 +90,7 @@ int keyring_print_line(const struct keyring_options *o, const char *name, const 
     if (o->json)
         dsdn_text_member_string(&text, name, value);
     else
-        dsdn_text_format(&text, "%s\n", value);
+        put_line(&text, "", value, "");
     return keyring_print(o, &text, error);
 }
 
@@ -119,8 +137,8 @@ static int report_keys(const struct keyring_options *o, const char *seed, struct
         if (seed && !o->seed_file) dsdn_text_member_string(&text, "seed", seed);
         return keyring_print(o, &text, error);
     }
-    dsdn_text_format(&text, "Created the keys in %s.\n", o->dir);
-    if (seed && o->seed_file) dsdn_text_format(&text, "The seed is in %s.\n", o->seed_file);
+    put_line(&text, "Created the keys in ", o->dir, ".");
+    if (seed && o->seed_file) put_line(&text, "The seed is in ", o->seed_file, ".");
     if (seed && !o->seed_file) dsdn_text_format(&text, "Write down this seed; it is not shown again:\n\n  %s\n\n", seed);
     if (seed) dsdn_text_format(&text, "It restores all keys, so keep it safe and secret.\n");
     return keyring_print(o, &text, error);

@@ -74,7 +74,7 @@ int wallet_payjoin(struct wallet *w, struct phantom_draft *draft, const char *en
         if (rc == DSDN_E_AGAIN) return dsdn_fail(error, rc, "%s", cause.message);
     }
     if (rc) {
-        fprintf(stderr, "PayJoin failed (%s). Sending the original payment.\n", cause.message);
+        keyring_notice("PayJoin failed (", cause.message, "). Sending the original payment.");
         return wallet_submit_recorded(w, draft, error);
     }
     wallet_forget_record(w);

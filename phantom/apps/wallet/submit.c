@@ -39,7 +39,7 @@ int wallet_submit(struct wallet *w, const struct phantom_draft *draft, struct ds
         if (rc && (strcmp(code, "INVALID") == 0 || strcmp(code, "MALFORMED") == 0))
             return dsdn_fail(error, DSDN_E_USAGE, "%s", cause.message);
         if ((rc && rc != DSDN_E_AGAIN) || clock_ticks() >= deadline) break;
-        if (rc && !said) fprintf(stderr, "%s; trying again until --timeout has passed.\n", cause.message);
+        if (rc && !said) keyring_notice("", cause.message, "; trying again until --timeout has passed.");
         said = said || rc;
     }
     return dsdn_fail(error, DSDN_E_AGAIN, "the transaction may still be applied (%s); run the command again to find out",
