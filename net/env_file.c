@@ -96,9 +96,11 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
         end = strchr(line, '\n');
         if (end) *end++ = 0;
         if (line_read(file, line)) continue;
+        rc = file->cnt == NAMES_MAX
+                 ? dsdn_fail(error, DSDN_E_MALFORMED, "line %u: an environment file may set at most %d names", number, NAMES_MAX)
+                 : dsdn_fail(error, DSDN_E_MALFORMED, "line %u of an environment file is not NAME=value", number);
         free(file);
         free(copy);
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "line %u of an environment file is not NAME=value", number);
         return dsdn_error_at(error, path ? path : found, DSDN_NO_OFFSET), rc;
     }
     file->text = copy;
@@ -107,6 +109,16 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
     kept = file;
     *out = file;
     return DSDN_OK;
+}
+
+void env_file_free(struct env_file *file)
+{
+    struct env_file **link = &kept;
+    if (!file) return;
+    while (*link != file) link = &(*link)->next;
+    *link = file->next;
+    free(file->text);
+    free(file);
 }
 
 const char *env_file_found(const struct env_file *file)

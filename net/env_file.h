@@ -12,6 +12,9 @@ struct env_file;
  * not its text: it may be a secret. */
 int env_file_load(const char *path, struct env_file **file, struct dsdn_error *error);
 
+/* env_file_free ends that earlier, and with it all of its values.  `file` may be NULL. */
+void env_file_free(struct env_file *file);
+
 /* env_file_found gives the name of a file that was not named but found in the working directory, and otherwise NULL. */
 const char *env_file_found(const struct env_file *file);
 

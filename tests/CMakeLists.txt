@@ -5,12 +5,12 @@ if(LLD)
   add_link_options(-fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
 endif()
 
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+
 if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
   add_subdirectory(fuzz)
 endif()
-
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
 add_library(test_entropy OBJECT support/entropy.c)
 target_link_libraries(test_entropy PRIVATE dsdn_build PkgConfig::SODIUM)

@@ -1,10 +1,13 @@
 #include "phantom/node/bond.h"
 
+#include "net/clock.h"
 #include "phantom/crypto/schnorr.h"
 #include "phantom/node/miner.h"
 #include "phantom/rules/seats/build.h"
 
 #include <sodium.h>
+
+enum { STATUS_MS = 250 };
 
 struct seat_keys {
     struct phantom_home_keys node;
@@ -82,4 +85,24 @@ int phantom_funder_bond(const struct phantom_funder *f, const char *dir, struct 
     for (uint32_t i = 0; i < tx.input_cnt; i++) tx.witnesses[i].bytes = signature;
     rc = phantom_tx_encode(&tx, payload, sizeof payload, &len, error);
     return rc ? rc : phantom_client_apply(f->client, PHANTOM_HUB, "BondLocked", (struct dsdn_view){payload, len}, error);
+}
+
+static bool is_complete(const json_t *status, uint32_t shard_cnt, uint32_t seat_cnt)
+{
+    const json_t *shards = json_object_get(status, "shards");
+    uint64_t seats = 0, certified = 0;
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        const json_t *shard = json_array_get(shards, i);
+        if (!dsdn_json_decimal(json_object_get(shard, "certified"), false, &certified) || !certified) return false;
+        seats += (uint64_t)json_integer_value(json_object_get(shard, "seats"));
+    }
+    return json_array_size(shards) >= shard_cnt && seats >= seat_cnt;
+}
+
+int phantom_funder_await(const struct phantom_funder *f, uint32_t shards, uint32_t seats, struct dsdn_error *error)
+{
+    for (;; clock_sleep(STATUS_MS)) {
+        int rc = phantom_client_get(f->client, "/status", error);
+        if (rc || is_complete(f->client->response.root, shards, seats)) return rc;
+    }
 }

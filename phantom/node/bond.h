@@ -15,4 +15,7 @@ struct phantom_funder {
 /* Bonds the running node in `dir`, unless it has a bond.  Its bond, payout and operator keys are made in that directory. */
 int phantom_funder_bond(const struct phantom_funder *f, const char *dir, struct dsdn_error *error);
 
+/* Waits until at least `shards` shards have certified a batch, and their committees have `seats` seats together. */
+int phantom_funder_await(const struct phantom_funder *f, uint32_t shards, uint32_t seats, struct dsdn_error *error);
+
 #endif

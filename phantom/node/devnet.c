@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NODES_MAX = 64, WITNESS_MS = 100, POLL_MS = 50, STATUS_MS = 250 };
+enum { NODES_MAX = 64, WITNESS_MS = 100, POLL_MS = 50 };
 
 static const char short_times[] = "pow=1,seats=4,hub_seats=4,epoch_anchors=40,activation_epochs=1,cooldown_epochs=0,link_anchors=4,"
                                   "attest_links=4,mint_anchors=10,key_epochs=1000000,maturity=20,maturity_2=20,maturity_3=20,"
@@ -230,18 +230,6 @@ static void stop_nodes(const struct devnet *d)
 
 /* ---- seating ---- */
 
-static bool is_complete(const struct devnet *d, const json_t *status)
-{
-    const json_t *shards = json_object_get(status, "shards");
-    uint64_t seats = 0, certified = 0;
-    for (size_t i = 0; i < json_array_size(shards); i++) {
-        const json_t *shard = json_array_get(shards, i);
-        if (!dsdn_json_decimal(json_object_get(shard, "certified"), false, &certified) || !certified) return false;
-        seats += (uint64_t)json_integer_value(json_object_get(shard, "seats"));
-    }
-    return (!d->bonds || json_array_size(shards) == d->profile.shards) && seats >= d->node_cnt;
-}
-
 static int seat_nodes(struct devnet *d, struct dsdn_error *error)
 {
     struct phantom_client client;
@@ -251,7 +239,7 @@ static int seat_nodes(struct devnet *d, struct dsdn_error *error)
     client.stopped = &disturbed;
     if (d->bonds) dsdn_line(&d->options->lines, DSDN_INFO, "devnet", "waiting until %u seats have bonds and committees", d->node_cnt);
     for (uint32_t i = 0; !rc && d->bonds && i < d->node_cnt; i++) rc = phantom_funder_bond(&funder, node_dir(d, i, dir), error);
-    while (!rc && !(rc = phantom_client_get(&client, "/status", error)) && !is_complete(d, client.response.root)) clock_sleep(STATUS_MS);
+    if (!rc) rc = phantom_funder_await(&funder, d->bonds ? (uint32_t)d->profile.shards : 0, d->node_cnt, error);
     phantom_client_close(&client);
     return rc;
 }

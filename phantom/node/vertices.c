@@ -239,7 +239,7 @@ int phantom_vertices_prune(struct phantom_vertices *s, uint64_t batches, struct 
     MDB_val key, value;
     int status = seek(s, EPOCHS, 0, &key, &value);
     if (status) return result(s, status == MDB_NOTFOUND ? 0 : status, error);
-    if (value.mv_size != 8) return result(s, MDB_CORRUPTED, error);
+    if (value.mv_size != 8 || dsdn_load64_be(key.mv_data) == UINT64_MAX) return result(s, MDB_CORRUPTED, error);
     key = value_of(memcpy(oldest, key.mv_data, sizeof oldest), sizeof oldest);
     if (dsdn_load64(value.mv_data) > batches) return DSDN_OK;
     int rc = note_pruned(s, dsdn_load64_be(oldest), error);

@@ -1,7 +1,24 @@
-/* dsdn.toml, peers.toml and network files: a refusal has a printable message, and what is accepted can be written and read again. */
-#include "tests/fuzz/fuzz.h"
+/* dsdn.toml, peers.toml and network files: a refusal has a printable message, and what is accepted can be written and read again.
+ * The input is also read as an environment file. */
+#include "tests/fuzz/directory.h"
 
+#include "net/env_file.h"
 #include "services/host/p2p/config.h"
+
+/* A value is part of one line, and a refusal does not quote the file, which may hold secrets. */
+static void fuzz_env_file(const uint8_t *data, size_t size)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct env_file *file;
+    char path[PATH_MAX];
+    directory_put("env", data, size);
+    snprintf(path, sizeof path, "%s/env", directory_get());
+    int rc = env_file_load(path, &file, &error);
+    CHECK(rc ? rc == DSDN_E_MALFORMED && !file && !strstr(error.message, "s3cret") : file != NULL);
+    const char *value = env_file_value(file, "TOKEN");
+    CHECK(!value || !strchr(value, '\n'));
+    env_file_free(file);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -14,5 +31,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (!rc && size < CONFIG_MAX / 4) CHECK_OK(config_save("/dev/null", file, &c, &error), &error);
         config_free(&c);
     }
+    fuzz_env_file(data, size);
     return 0;
 }

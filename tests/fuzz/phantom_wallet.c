@@ -1,10 +1,13 @@
 /* The wallet's parsers.  Input: a letter and a text.  a: address, r: payment request, p: policy, s: seed, w: watch file,
- * t: a scanned transaction, l: a scanned bond, n: amount, b: book.json, k: the file of secret keys, anything else: a draft,
- * which is also judged as a PayJoin original and proposal. */
+ * t: a scanned transaction, l: a scanned bond, n: amount, b: book.json, k: the file of secret keys, o: changes to a nonce
+ * file, anything else: a draft, which is also judged as a PayJoin original and proposal. */
 #include "tests/fuzz/directory.h"
 
 #include "log/typed.h"
+#include "phantom/wallet/nonces.h"
 #include "phantom/wallet/payjoin.h"
+
+#include <glob.h>
 
 static struct phantom_keys keys;
 static struct phantom_book book;
@@ -56,7 +59,7 @@ static void fuzz_amount(const char *text)
     CHECK(!phantom_amount_parse(&again, phantom_amount(units).text, NULL) && again == units);
 }
 
-/* A book may name millions of used keys, which would take minutes to derive. */
+/* Deriving the keys of each book would take most of the time. */
 __typeof__(phantom_book_extend) __wrap_phantom_book_extend, __real_phantom_book_extend;
 int __wrap_phantom_book_extend(struct phantom_book *extended, struct dsdn_error *problem)
 {
@@ -85,6 +88,34 @@ static void fuzz_secret(const char *bytes, size_t len)
     directory_put("secret", bytes, len);
     if (refused(phantom_keys_unlock(&unlocked, directory_get(), 1u << PHANTOM_ROLE_WALLET, (struct dsdn_view){0}, &error))) return;
     CHECK(phantom_keys_point(&keys, &path, point) && phantom_keys_secret(&unlocked, &path, point + 1, secret));
+}
+
+/* The file gets the input's length, and its bytes are XORed with it.  Only the unchanged half gives the nonce, and only once. */
+static void fuzz_nonce(const uint8_t *changes, size_t len)
+{
+    static const uint8_t secret[32] = {1}, message[32] = {2};
+    struct phantom_musig_secret_nonce secret_nonce;
+    uint8_t key[33], nonce[66], half[32], *bytes = fuzz_copy(changes, len);
+    char pattern[PATH_MAX];
+    glob_t found;
+    phantom_point_of(key, secret);
+    const struct phantom_musig_nonce_input input = {.key = key, .secret = secret, .group_key = message, .message = {message, 32}};
+    CHECK_OK(phantom_nonce_make(&dsdn_io_system, directory_get(), &input, nonce, &error), &error);
+    snprintf(pattern, sizeof pattern, "%s/nonces/*", directory_get());
+    CHECK(glob(pattern, 0, NULL, &found) == 0 && found.gl_pathc == 1);
+    const char *name = found.gl_pathv[0] + strlen(directory_get()) + 1;
+    int fd = open(found.gl_pathv[0], O_RDONLY | O_CLOEXEC);
+    CHECK(fd >= 0 && read(fd, half, 32) == 32 && close(fd) == 0);
+    for (size_t i = 0; i < len && i < 32; i++) bytes[i] ^= half[i];
+    directory_put(name, bytes, len);
+
+    int rc = phantom_nonce_take(&dsdn_io_system, directory_get(), &input, nonce, &secret_nonce, &error);
+    CHECK(rc == (len >= 32 && dsdn_zero32(changes) ? DSDN_OK : DSDN_E_NOT_FOUND));
+    directory_put(name, half, 32);
+    CHECK(refused(phantom_nonce_take(&dsdn_io_system, directory_get(), &input, nonce, &secret_nonce, &error)));
+    CHECK(unlink(found.gl_pathv[0]) == 0);
+    globfree(&found);
+    free(bytes);
 }
 
 static void fuzz_draft(const char *text, size_t len)
@@ -143,6 +174,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     case 'n': fuzz_amount(text); break;
     case 'b': fuzz_book(text, len); break;
     case 'k': fuzz_secret(text, len); break;
+    case 'o': fuzz_nonce(data + 1, len); break;
     default: fuzz_draft(text, len);
     }
     free(text);
