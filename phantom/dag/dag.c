@@ -161,6 +161,11 @@ uint64_t phantom_dag_forkers(const struct phantom_dag *dag)
     return dag->forkers;
 }
 
+uint32_t phantom_dag_fork_cnt(const struct phantom_dag *dag)
+{
+    return dag->lane_cnt - dag->seat_cnt;
+}
+
 uint32_t phantom_dag_round(const struct phantom_dag *dag)
 {
     return dag->round;

@@ -97,7 +97,11 @@ bool phantom_dag_knows(const struct phantom_dag *dag, const struct phantom_step 
 /* Whether a child of `self_parent` (NULL: a vertex without parents) by this seat would open a new lane. */
 bool phantom_dag_forks(const struct phantom_dag *dag, uint32_t seat, const struct phantom_step *self_parent);
 
+/* Whether the ancestors of the vertex contain a fork of a seat to which it has a cross-link. */
+bool phantom_dag_links_forker(struct phantom_dag *dag, const struct phantom_dag_vertex *vertex);
+
 uint64_t phantom_dag_forkers(const struct phantom_dag *dag);
+uint32_t phantom_dag_fork_cnt(const struct phantom_dag *dag); /* lanes beyond each seat's first */
 uint32_t phantom_dag_round(const struct phantom_dag *dag); /* of the next anchor */
 
 #endif

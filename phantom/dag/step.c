@@ -86,6 +86,17 @@ void phantom_step_compute(struct phantom_dag *dag, struct phantom_step *step, co
     if (witness && !(step->forkers & seat_bit(step->seat))) step->lanes[step->lane] = seat_bit(step->seat);
 }
 
+bool phantom_dag_links_forker(struct phantom_dag *dag, const struct phantom_dag_vertex *vertex)
+{
+    uint64_t suspects = 0;
+    for (uint32_t j = 0; j < vertex->link_cnt; j++) suspects |= dag->forkers & seat_bit(vertex->links[j]->seat);
+    if (!suspects) return false;
+    memset(dag->clock, 0, dag->lane_cnt * sizeof dag->clock[0]);
+    merge_clock(dag->clock, vertex->self_parent);
+    for (uint32_t j = 0; j < vertex->link_cnt; j++) merge_clock(dag->clock, vertex->links[j]);
+    return find_forkers(dag, dag->clock, suspects) != 0;
+}
+
 bool phantom_step_informs(const struct phantom_step *own, const struct phantom_step *other)
 {
     if (other->round != own->round) return other->round > own->round;

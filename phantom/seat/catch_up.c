@@ -198,7 +198,7 @@ int phantom_on_page(struct phantom_seat *seat, uint32_t number, struct dsdn_view
     /* An empty page means that the peer has nothing from there on, so what is missing lies further back. */
     if (rc == DSDN_E_NOT_FOUND || (!rc && !cnt)) step_back(peer);
     else peer->page_from += cnt;
-    if (seat->pages.peer == number) end_fetch(seat, &seat->pages, seat->counters.vertices > before);
+    if (seat->pages.peer == number) end_fetch(seat, &seat->pages, seat->counters.vertices > before && rc != DSDN_E_AGAIN);
     return rc == DSDN_E_NOT_FOUND || rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 

@@ -72,6 +72,7 @@ static bool find_anchor(struct phantom_seat *seat)
         epoch->has_anchor = result == PHANTOM_DAG_OK;
         if (result == PHANTOM_DAG_NO_MEMORY) phantom_seat_out_of_memory(seat);
         if (!epoch->has_anchor) return false;
+        epoch->moved_ms = seat->now_ms;
         epoch->anchor_at = epoch->anchor_bundles = 0;
         epoch->unordered -= epoch->anchor.vertex_cnt;
     }

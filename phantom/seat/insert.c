@@ -2,9 +2,6 @@
 #include "phantom/rules/seats/hooks.h"
 #include "phantom/seat/internal.h"
 
-/* Each fork makes every later step dearer.  A peer may bring this many in an epoch, and one more each second. */
-enum { FORKS_AT_ONCE = 64 };
-
 /* A refused event pays no fee, so these bound the work that one seat can cause in a round. */
 enum { COSTLY_VERTICES = 4, EVENT_VERTICES = 32 };
 
@@ -119,6 +116,16 @@ static const struct record *load_parent(struct phantom_seat *seat, const uint8_t
     return NULL;
 }
 
+/* These two rules bound the forks that a vertex can descend from, and the vertices that a seat can make in a round. */
+static int check_links(struct phantom_seat *seat, const struct phantom_dag_vertex *linked, struct dsdn_error *error)
+{
+    if (phantom_dag_links_forker(seat->epoch.dag, linked))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a vertex has a cross-link to a seat that has a fork among its ancestors");
+    bool useful = phantom_may_carry(linked->self_parent, 0);
+    for (uint32_t j = 0; !useful && j < linked->link_cnt; j++) useful = phantom_step_informs(linked->self_parent, linked->links[j]);
+    return useful ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "a vertex is late in its round and does not bring the next one closer");
+}
+
 /* Describes the vertex for the commit rule. */
 static int link_parents(struct phantom_seat *seat, const struct phantom_vertex *v, struct phantom_dag_vertex *linked,
                         struct dsdn_error *error)
@@ -138,7 +145,7 @@ static int link_parents(struct phantom_seat *seat, const struct phantom_vertex *
         if (i == 0) linked->self_parent = record_step(parent);
         else linked->links[linked->link_cnt++] = record_step(parent);
     }
-    return DSDN_OK;
+    return check_links(seat, linked, error);
 }
 
 /* Before its first fork a seat has one chain, which has a vertex with the same number as v. */
@@ -184,20 +191,13 @@ static const struct phantom_step *add_to_dag(struct phantom_seat *seat, const st
     return seat_stopped(seat) ? NULL : step;
 }
 
-static bool may_fork(struct phantom_seat *seat, uint32_t peer)
-{
-    if (peer == NO_PEER) return true;
-    if (seat->peers[peer].forks >= FORKS_AT_ONCE + (seat->now_ms - seat->epoch.began_ms) / 1000) return false;
-    seat->peers[peer].forks++;
-    return true;
-}
-
-int phantom_insert(struct phantom_seat *seat, uint32_t peer, const struct phantom_vertex *v, struct dsdn_view payload,
+int phantom_insert(struct phantom_seat *seat, uint32_t peer, uint64_t sponsors, const struct phantom_vertex *v, struct dsdn_view payload,
                    struct dsdn_error *error)
 {
     struct phantom_dag_vertex linked;
     int rc = link_parents(seat, v, &linked, error);
-    if (!rc && phantom_dag_forks(seat->epoch.dag, linked.seat, linked.self_parent) && !may_fork(seat, peer)) return DSDN_E_AGAIN;
+    bool forks = !rc && phantom_dag_forks(seat->epoch.dag, linked.seat, linked.self_parent);
+    if (forks && peer != NO_PEER && !phantom_fork_admit(seat, peer, linked.seat, sponsors)) return DSDN_E_AGAIN;
     if (!rc) rc = check_payload(seat, v, linked.self_parent, payload.len, error);
     if (rc && rc != DSDN_E_AGAIN) seat->epoch.shunned |= position_bit((int)linked.seat);
     if (rc) return rc;

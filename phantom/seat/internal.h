@@ -55,7 +55,7 @@ struct peer {
     struct lead vertex_lead, batch_lead;
     uint64_t page_from, page_back; /* page_back 0: no page was requested yet */
     size_t waiting_bytes, served_bytes;
-    uint32_t forks;    /* lanes that its vertices opened in this epoch */
+    uint32_t unsponsored; /* forks without a sponsor that it brought in this epoch */
     uint64_t muted_ms; /* it forwarded an invalid event; its events are ignored until then */
     uint64_t costly_ms; /* the same for its events of CLASS_SEATS, after one that was not admitted */
 };
@@ -79,6 +79,9 @@ struct epoch {
     struct record tips[PHANTOM_SEATS_MAX];
     uint32_t unordered;
 
+    uint32_t sponsored[PHANTOM_SEATS_MAX], unsponsored; /* forks that were inserted for each seat's sake, and for nobody's */
+    uint64_t moved_ms;                                  /* time of the latest anchor or fork without a sponsor */
+
     /* The log has all anchors before log_round, and the first log_bundles vertices with events of that one. */
     bool located;
     uint64_t log_round;
@@ -87,7 +90,6 @@ struct epoch {
     struct phantom_anchor anchor;
     uint32_t anchor_at, anchor_bundles; /* vertices of the anchor that were passed, and those with events among them */
 
-    uint32_t made_in_round;
     bool next_is_witness;
 };
 
@@ -194,8 +196,9 @@ void phantom_store_damaged(struct phantom_seat *seat, const uint8_t id[32], cons
 int phantom_insert_authenticate(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_error *error);
 /* Splits the payload into seat->payload and compares it with the header. */
 int phantom_insert_match(struct phantom_seat *seat, const struct phantom_vertex *v, struct dsdn_view payload, struct dsdn_error *error);
-/* Inserts an authenticated vertex whose parents are inserted and whose payload is in seat->payload.  AGAIN: not now. */
-int phantom_insert(struct phantom_seat *seat, uint32_t peer, const struct phantom_vertex *v, struct dsdn_view payload,
+/* Inserts an authenticated vertex whose parents are inserted and whose payload is in seat->payload.  AGAIN: not now.
+ * `sponsors` are the positions of the seats whose waiting vertices descend from it. */
+int phantom_insert(struct phantom_seat *seat, uint32_t peer, uint64_t sponsors, const struct phantom_vertex *v, struct dsdn_view payload,
                    struct dsdn_error *error);
 /* Inserts the next stored vertex; false after the last. */
 bool phantom_insert_stored(struct phantom_seat *seat);
@@ -207,6 +210,10 @@ enum { CLASS_MINT = 1, CLASS_SEATS = 2 };
 unsigned phantom_event_class(uint16_t type);
 /* Whether the vertex after `self_parent`, which may be NULL, can have events of this class. */
 bool phantom_may_carry(const struct phantom_step *self_parent, unsigned class);
+
+/* forks.c */
+/* Whether a fork of the seat at `position` may be inserted now.  If so, it is counted. */
+bool phantom_fork_admit(struct phantom_seat *seat, uint32_t peer, uint32_t position, uint64_t sponsors);
 
 /* pull.c */
 int phantom_on_vertex(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error);

@@ -26,7 +26,7 @@ static bool choose_links(struct phantom_seat *seat, const struct record *own, st
     for (int i = 0; i < (int)epoch->members.cnt; i++) {
         const struct phantom_step *tip = record_step(&epoch->tips[i]);
         bool usable = tip && i != epoch->position && !(epoch->shunned & position_bit(i)) &&
-                      (epoch->made_in_round < FREE_VERTICES || phantom_step_informs(record_step(own), tip));
+                      (record_step(own)->place < FREE_VERTICES || phantom_step_informs(record_step(own), tip));
         candidates[i] = usable ? tip : NULL;
     }
     struct phantom_dag_vertex draft = {.seat = (uint32_t)epoch->position, .self_parent = record_step(own)};
@@ -49,7 +49,7 @@ static bool plan(struct phantom_seat *seat, struct phantom_vertex *v, bool *witn
     *witness = true;
     if (!own->step.len || epoch->members.cnt == 1) return witness_due;
 
-    bool full = phantom_pool_fills_vertex(seat) && epoch->made_in_round < FREE_VERTICES;
+    bool full = phantom_pool_fills_vertex(seat) && record_step(own)->place < FREE_VERTICES;
     if (!full && seat->now_ms - seat->made_ms < seat->options.vertex_ms) return false;
     if (witness_due || !epoch->next_is_witness) {
         *witness = epoch->next_is_witness = choose_links(seat, own, v);
@@ -85,7 +85,7 @@ static void make(struct phantom_seat *seat, struct phantom_vertex *v)
     else phantom_vertex_sign(v, &seat->key);
 
     struct dsdn_error error = DSDN_ERROR_INIT;
-    int rc = phantom_insert(seat, NO_PEER, v, payload, &error);
+    int rc = phantom_insert(seat, NO_PEER, 0, v, payload, &error);
     if (rc && !seat_stopped(seat)) dsdn_fail(&seat->failure, rc, "the seat cannot insert its own vertex: %s", error.message);
     if (!rc) send_newest(seat, NO_PEER);
 }
@@ -104,10 +104,8 @@ void phantom_make_tick(struct phantom_seat *seat)
 
     seat->counters.made++;
     seat->made_ms = seat->now_ms;
-    epoch->made_in_round++;
     if (witness) {
         seat->witness_due_ms = seat->now_ms + seat->options.witness_ms;
-        epoch->made_in_round = 0;
         epoch->next_is_witness = false;
     }
     phantom_pull_made(seat, v.id);

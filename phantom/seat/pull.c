@@ -22,6 +22,7 @@ struct waiter {
     struct need needs[PHANTOM_VERTEX_PARENTS_MAX];
     uint32_t peer, need_cnt;
     uint64_t since_ms;
+    uint64_t sponsors; /* its seat, and those of its known descendants */
     struct phantom_vertex vertex;
     size_t len;
     uint8_t payload[];
@@ -40,6 +41,13 @@ static struct need *next_need(const struct need *need)
 {
     struct phantom_map_item *item = phantom_map_next(&need->by_parent);
     return item ? NEED(item, by_parent) : NULL;
+}
+
+static uint64_t sponsors_of(const struct phantom_seat *seat, const uint8_t id[32])
+{
+    uint64_t sponsors = 0;
+    for (const struct need *need = first_need(seat, id); need; need = next_need(need)) sponsors |= need->child->sponsors;
+    return sponsors;
 }
 
 static void set_absent(struct phantom_seat *seat, const uint8_t id[32], bool absent)
@@ -95,6 +103,7 @@ static void hold(struct phantom_seat *seat, uint32_t peer, const struct phantom_
     struct waiter *waiter = seat->peers[peer].waiting_bytes + size <= seat->options.waiting_bytes ? malloc(size) : NULL;
     if (!waiter) return;
     *waiter = (struct waiter){.peer = peer, .since_ms = seat->now_ms, .vertex = *v, .len = payload.len};
+    waiter->sponsors = position_bit(phantom_members_find(&seat->epoch.members, v->seat)) | sponsors_of(seat, v->id);
     memcpy(waiter->payload, payload.bytes, payload.len);
     memcpy(waiter->by_id.key, v->id, 32);
     phantom_map_add(&waiting->by_id, &waiter->by_id);
@@ -150,7 +159,7 @@ static void shun_children(struct phantom_seat *seat, const uint8_t id[32])
 static int insert(struct phantom_seat *seat, uint32_t peer, const struct phantom_vertex *v, struct dsdn_view payload,
                   struct dsdn_error *error)
 {
-    int rc = phantom_insert(seat, peer, v, payload, error);
+    int rc = phantom_insert(seat, peer, sponsors_of(seat, v->id), v, payload, error);
     if (!rc) mark_children(seat, v->id);
     else if (rc != DSDN_E_AGAIN) shun_children(seat, v->id);
     return rc;

@@ -77,7 +77,7 @@ void phantom_epoch_begin(struct phantom_seat *seat)
     struct epoch *epoch = &seat->epoch;
     const struct phantom_row_profile *profile = phantom_profile(seat->state);
     epoch->id = dsdn_head(seat->state)->quorum_set;
-    epoch->began_ms = seat->now_ms;
+    epoch->began_ms = epoch->moved_ms = seat->now_ms;
     epoch->located = true;
     phantom_members_current(seat->state, &epoch->members);
     bool may_serve = seat->options.key && epoch->id >= seat->options.first_epoch;
@@ -90,7 +90,7 @@ void phantom_epoch_begin(struct phantom_seat *seat)
     if (!epoch->dag) phantom_seat_out_of_memory(seat);
     for (struct peer *peer = seat->peers; peer < seat->peers + seat->peer_end; peer++) {
         peer->vertex_lead = (struct lead){0};
-        peer->page_back = peer->forks = 0;
+        peer->page_back = peer->unsponsored = 0;
     }
     seat->pages = (struct fetch){.peer = seat->pages.peer};
     seat->status_due_ms = 0;
@@ -176,7 +176,8 @@ void phantom_seat_peer(struct phantom_seat *seat, uint32_t peer, bool up)
     if (peer >= PHANTOM_PEERS_MAX || seat->peers[peer].up == up) return;
     phantom_pull_forget(seat, peer);
     const struct peer old = seat->peers[peer];
-    seat->peers[peer] = (struct peer){.up = up, .position = -1, .forks = old.forks, .muted_ms = old.muted_ms, .costly_ms = old.costly_ms};
+    seat->peers[peer] = (struct peer){
+        .up = up, .position = -1, .unsponsored = old.unsponsored, .muted_ms = old.muted_ms, .costly_ms = old.costly_ms};
     if (peer >= seat->peer_end) seat->peer_end = peer + 1;
     if (up && seat->started) phantom_status_send(seat, peer);
 }
@@ -187,7 +188,7 @@ static bool wake(struct phantom_seat *seat, uint64_t now_ms)
     if (now_ms > seat->now_ms) seat->now_ms = now_ms;
     if (!seat->started && !seat_stopped(seat)) {
         seat->started = true;
-        seat->epoch.began_ms = seat->inserted_ms = seat->now_ms;
+        seat->epoch.began_ms = seat->epoch.moved_ms = seat->inserted_ms = seat->now_ms;
         phantom_derive_locate(seat);
         phantom_seat_settle(seat);
     }
@@ -252,6 +253,7 @@ void phantom_seat_status(const struct phantom_seat *seat, struct phantom_seat_st
     status->certified = seat->certified;
     status->round = epoch->log_round;
     status->forkers = epoch->dag ? phantom_dag_forkers(epoch->dag) : 0;
+    status->forks = epoch->dag ? phantom_dag_fork_cnt(epoch->dag) : 0;
     status->unordered_vertices = epoch->unordered;
     status->waiting_vertices = seat->waiting.by_id.cnt;
     status->waiting_bytes = seat->waiting.bytes;

@@ -119,6 +119,7 @@ struct phantom_seat_status {
     uint64_t peers_certified;     /* the most that a peer claims to have */
     uint64_t round;               /* of this epoch's next anchor */
     uint64_t forkers;             /* positions of the seats that are known to have forked in this epoch */
+    uint32_t forks;               /* vertices of this epoch that began a further chain of their seat */
     uint64_t vertices, made;      /* inserted, and made by this seat, since phantom_seat_new */
     uint64_t checked;             /* calls of the catalogue's `check` */
     uint64_t refused;             /* messages that were answered with an error */

@@ -213,7 +213,8 @@ static void a_seat_can_cause_only_so_much_work_in_a_round(void **state)
     assert_int_equal(repetitions(0, add_mint(0, PHANTOM_POW_BLAKE3)), 4);
     assert_non_null(strstr(chain_error.message, "too late in its round"));
     assert_int_equal(repetitions(1, add_transaction(0, 0, true)), 32);
-    assert_int_equal(repetitions(2, 0), 100);
+    assert_int_equal(repetitions(2, 0), 32);
+    assert_non_null(strstr(chain_error.message, "does not bring the next one closer"));
     assert_int_equal(sim_status(node).checked, 4 + 32);
 }
 
