@@ -149,7 +149,9 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
     struct scan s;
     uint64_t end = source->count == UINT64_MAX ? UINT64_MAX : source->first + source->count;
     if (end > run->end) end = run->end;
-    int rc = scan_open(&s, &run->input, run->checks, run->options, error);
+    /* The committee is unknown after a fault, and events that no committee has certified can cost a second each. */
+    uint32_t checks = run->input.catalogue->certified ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks;
+    int rc = scan_open(&s, &run->input, checks, run->options, error);
     bool there = false; /* the source stands at `sequence` */
     /* A source that cannot step over its damage (a stream) ends the search. */
     while (!rc && ++sequence < end && run->finding_cnt < run->options->max_errors && !options_stopped(run->options)) {

@@ -250,9 +250,7 @@ static int uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
 {
     struct run *run = self;
     (void)error;
-    if (!run->input.derived)
-        run_gap(run, sequence, sequence, "the source lacks the quorum certificate for this %s",
-                run->input.catalogue->certified ? "batch" : "sequencer failover");
+    if (!run->input.derived) run_gap(run, sequence, sequence, "the source lacks the quorum certificate for this sequencer failover");
     return DSDN_OK;
 }
 
@@ -334,7 +332,8 @@ int run_span(struct run *run, struct dsdn_error *error)
         .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,
         .root_every = run->options->root_every,
         .interrupted = run->options->stop,
-        .uncertified = uncertified,
+        /* Anybody can make up the rest of a certified log from the first batch without a certificate. */
+        .uncertified = run->input.catalogue->certified && !run->input.derived ? NULL : uncertified,
         .applied = applied,
         .rooted = rooted,
         .self = run,

@@ -2,15 +2,19 @@
 
 #include "log/hash.h"
 #include "log/key_pool.h"
+#include "statemachine/quorum.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 
 /* A ring of slots, oldest first.  A slot is FREE, BUSY (somebody reads, frames and hashes it), SIGNING (its
  * signatures, those inside payloads at least, are taken in portions by whoever is idle), or READY for the
- * engine.  One mutex guards states; the work is outside it. */
+ * engine.  One mutex guards states; the work is outside it.
+ *
+ * A catalogue's check can take a second for one event.  So a batch of a certified log is HELD before SIGNING until
+ * the applying thread has verified its certificate. */
 enum { SLOTS_MIN = 16, SLOTS_MAX = 64, PORTION = 128, KEYS = 1 << 14 };
-enum slot_state { FREE, BUSY, SIGNING, READY };
+enum slot_state { FREE, BUSY, HELD, SIGNING, READY };
 
 struct slot {
     enum slot_state state;
@@ -21,6 +25,8 @@ struct slot {
     uint32_t portion_len;          /* signature numbers in one portion */
     uint32_t portions;             /* of its signatures */
     uint32_t sign_next, sign_left; /* next portion to hand out; portions not finished */
+    bool tried, certified;         /* its certificate was tried ahead of its turn; it was good for `quorum_set` */
+    uint32_t quorum_set;
     int rc;
     struct dsdn_error error;
 };
@@ -174,6 +180,11 @@ static int verify_portion(const struct ring *r, struct slot *s, uint32_t portion
     return rc;
 }
 
+static bool awaits_certificate(const struct ring *r, const struct slot *s)
+{
+    return s->prepared.catalogue->certified && wants_signatures(r, s) && (s->record.certificate.len || !r->options->uncertified);
+}
+
 /* Does one piece of work if there is any; called and returns with the mutex held. */
 static bool work(struct ring *r, struct dsdn_key_cache *cache)
 {
@@ -224,7 +235,8 @@ static bool work(struct ring *r, struct dsdn_key_cache *cache)
         s->sign_first = first_signature(r, s);
         s->portion_len = portion_len(r, s);
         s->portions = s->sign_left = portions(s);
-        s->state = s->portions ? SIGNING : READY;
+        s->tried = s->certified = false;
+        s->state = !s->portions ? READY : awaits_certificate(r, s) ? HELD : SIGNING;
     }
     pthread_cond_broadcast(&r->changed);
     return true;
@@ -270,9 +282,50 @@ static int judge_certificate(const struct ring *r, const struct slot *s, struct 
 static int judge(const struct ring *r, const struct slot *s, struct dsdn_error *error)
 {
     int rc = dsdn_engine_judge(r->engine, &s->prepared, &dsdn_certificate_verified, error);
-    if (!rc && dsdn_zero32(s->prepared.batch.header.publisher) && wants_signatures(r, s))
+    bool verified = s->certified && s->quorum_set == dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
+    if (!rc && !verified && dsdn_zero32(s->prepared.batch.header.publisher) && wants_signatures(r, s))
         rc = judge_certificate(r, s, error);
-    return rc;
+    return rc ? (dsdn_error_at(error, s->record.file, s->record.offset), rc) : DSDN_OK;
+}
+
+static bool is_past_end(const struct ring *r, const struct slot *s)
+{
+    return r->options->end_time_ms && s->prepared.batch.header.time_ms > r->options->end_time_ms;
+}
+
+static bool signed_by_current_quorum(const struct ring *r, const struct slot *s, struct dsdn_key_cache *cache)
+{
+    const struct dsdn_state *state = dsdn_engine_state(r->engine);
+    const struct dsdn_sys_row_head *head = dsdn_head(state);
+    struct dsdn_certificate certificate;
+    uint8_t members[DSDN_QUORUM_MEMBER_MAX * 32];
+    uint32_t cnt = dsdn_quorum_members(state, members, DSDN_QUORUM_MEMBER_MAX);
+    return s->record.certificate.len &&
+           !dsdn_certificate_decode(s->record.certificate.bytes, s->record.certificate.len, &certificate, NULL) &&
+           certificate.set_id == head->quorum_set &&
+           !dsdn_certificate_verify(&certificate, members, cnt, head->quorum_pct, head->genesis, s->record.sequence,
+                                    s->prepared.batch.hash, cache, NULL);
+}
+
+/* Takes up the oldest HELD slot, if it can; called and returns with the mutex held.  A batch that the current quorum has not
+ * signed, such as the first of the next one, is judged when its turn comes. */
+static bool release_held(struct ring *r, struct dsdn_key_cache *cache)
+{
+    if (!dsdn_engine_catalogue(r->engine)->certified) return false;
+    uint64_t i = r->head;
+    while (i < r->tail && slot_at(r, i)->state != HELD) i++;
+    struct slot *s = slot_at(r, i);
+    bool its_turn = i == r->head;
+    if (i == r->tail || (s->tried && !its_turn)) return false;
+    pthread_mutex_unlock(&r->mutex);
+    if (!its_turn) s->certified = signed_by_current_quorum(r, s, cache);
+    else if (!is_past_end(r, s)) s->certified = !(s->rc = judge(r, s, &s->error));
+    s->quorum_set = dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
+    s->tried = true;
+    pthread_mutex_lock(&r->mutex);
+    s->state = s->certified ? SIGNING : its_turn ? READY : HELD;
+    pthread_cond_broadcast(&r->changed);
+    return true;
 }
 
 static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result *result, bool *done,
@@ -285,13 +338,12 @@ static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result 
         return rc;
     }
     const struct dsdn_header *h = &s->prepared.batch.header;
-    if (o->end_time_ms && h->time_ms > o->end_time_ms) {
+    if (is_past_end(r, s)) {
         *done = true;
         return DSDN_OK;
     }
     rc = judge(r, s, error);
-    if (rc) return dsdn_error_at(error, s->record.file, s->record.offset), rc;
-    rc = dsdn_engine_apply(r->engine, &s->prepared, error);
+    if (!rc) rc = dsdn_engine_apply(r->engine, &s->prepared, error);
     if (rc) return rc;
     result->next = h->sequence + 1;
     result->batches++;
@@ -318,6 +370,7 @@ static int apply_all(struct ring *r, struct dsdn_key_cache *cache, struct dsdn_r
     bool done = false;
     pthread_mutex_lock(&r->mutex);
     while (!rc && !done) {
+        if (release_held(r, cache)) continue;
         struct slot *s = slot_at(r, r->head);
         if (r->head < r->tail && s->state == READY) {
             pthread_mutex_unlock(&r->mutex);

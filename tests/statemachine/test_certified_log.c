@@ -300,13 +300,15 @@ static void test_a_missing_or_weak_certificate_stops_verification(void **unused)
         struct world w;
         world_open(&w, 2);
         for (unsigned i = 0; i < 3; i++) {
-            seal(&w, i == 1 ? signers : 3);
+            put_bundle(&w.log, w.log.genesis.hash, 0, 1, 10);
+            seal(&w, i ? signers : 3);
             keep(&w);
         }
         world_finish(&w);
         for (enum container container = DIRECTORY; container < CONTAINERS; container++) {
             assert_int_equal(replay(&w, container, NULL, 2, VERIFY), signers ? DSDN_E_SIGNATURE : DSDN_E_INCOMPLETE);
             assert_int_equal(w.log.error.sequence, 1);
+            assert_int_equal(checks_run, 10); /* none from that batch on */
             assert_int_equal(replay(&w, container, NULL, 2, DSDN_CHECK_BODY), DSDN_OK);
         }
         world_close(&w);
