@@ -59,22 +59,19 @@ static void test_blake3_agrees_with_b3sum(void **state)
     }
 }
 
-static int bip340_checked;
-
 static void check_bip340(json_t *context, json_t *c)
 {
     (void)context;
     uint8_t secret[32], key[32], aux[32], message[128], signature[64], made[64];
-    if (unhex(GET(c, "message"), message).len != 32) return; /* Phantom signs only hashes */
-    bip340_checked++;
+    struct dsdn_view text = unhex(GET(c, "message"), message);
     unhex(GET(c, "public_key"), key);
     unhex(GET(c, "signature"), signature);
-    assert_int_equal(phantom_schnorr_verify(key, message, signature), !strcmp(json_string_value(GET(c, "verification_result")), "TRUE"));
+    assert_int_equal(phantom_schnorr_verify_bytes(key, text, signature), !strcmp(json_string_value(GET(c, "verification_result")), "TRUE"));
     if (!unhex(GET(c, "secret_key"), secret).len) return;
     unhex(GET(c, "aux_rand"), aux);
     assert_true(phantom_schnorr_public(secret, made));
     assert_memory_equal(made, key, 32);
-    assert_true(phantom_schnorr_sign(secret, message, aux, made));
+    assert_true(phantom_schnorr_sign_bytes(secret, text, aux, made));
     assert_memory_equal(made, signature, 64);
 }
 
@@ -83,7 +80,6 @@ static void test_bip340_vectors(void **state)
     (void)state;
     uint8_t zero[32] = {0}, out[64];
     each_case("bip340", 13, check_bip340);
-    assert_int_equal(bip340_checked, 10);
     assert_false(phantom_schnorr_public(zero, out));
     assert_false(phantom_schnorr_sign(zero, zero, NULL, out));
 }

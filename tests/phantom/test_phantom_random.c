@@ -1,8 +1,9 @@
 /* Random transactions in and between shards, compared event by event with a naive twin.
  *
- *     test_phantom_random [TRANSACTIONS [SEED]]
+ *     test_phantom_random [TRANSACTIONS [SEED [SIGNED]]]
  *
- * The transactions carry no real signatures, so the stateless check is skipped.  A tenth of the relayed events is lost. */
+ * Two runs have no real signatures and skip the stateless check.  A third has SIGNED transactions with signatures, and checks every
+ * event.  A tenth of the relayed events is lost. */
 #include "tests/phantom/linked.h"
 #include "tests/support/random.h"
 
@@ -12,9 +13,10 @@
 
 #include <cmocka.h>
 
-enum { COINS_MAX = 4096, COINS_AIM = 100, MOVING_MAX = 65536 };
+enum { COINS_MAX = 4096, COINS_AIM = 100, MOVING_MAX = 65536, OWNERS = 16 };
 
-static uint64_t transactions = 20000, seed = 33;
+static uint64_t transactions = 20000, seed = 33, signed_transactions = 2000;
+static struct chain_account owners[OWNERS]; /* of all coins in the run with signatures */
 static struct linked *net;
 
 static uint64_t below(uint64_t n)
@@ -33,7 +35,7 @@ struct coin {
 static struct twin {
     struct coin coins[PHANTOM_SHARDS_MAX][COINS_MAX], spent[PHANTOM_SHARDS_MAX], moving[MOVING_MAX];
     uint32_t cnt[PHANTOM_SHARDS_MAX], moving_cnt;
-    uint64_t sent[PHANTOM_SHARDS_MAX][PHANTOM_SHARDS_MAX], fees, minted, applied, crossed, conflicts, refused;
+    uint64_t sent[PHANTOM_SHARDS_MAX][PHANTOM_SHARDS_MAX], fees, minted, applied, crossed, conflicts, refused, invalid;
 } *twin;
 
 static void add_coin(uint32_t shard, struct coin coin)
@@ -131,6 +133,7 @@ static void twin_mint(const struct chain *c)
 {
     struct coin coin = {.value = 125 * PHANTOM_COIN, .mature_at = dsdn_head(c->s)->time_ms + 3};
     memcpy(coin.id, phantom_mint(c->s)->tip, 32);
+    memcpy(coin.lock, owners[0].key, 32);
     add_coin(PHANTOM_HUB, coin);
     twin->minted += coin.value;
 }
@@ -165,10 +168,37 @@ static void spoil(struct phantom_tx *tx, uint32_t shard)
     }
 }
 
+static const struct chain_account *owner_of(const uint8_t lock[32])
+{
+    for (uint32_t i = 0; i < OWNERS; i++)
+        if (dsdn_equal32(owners[i].key, lock)) return &owners[i];
+    return NULL;
+}
+
+/* Says whether the stateless check must accept the transaction.  In one of 20, a signature is by another key or has a wrong bit. */
+static bool sign(struct phantom_tx *tx, const uint8_t genesis[32])
+{
+    static uint8_t signatures[5][64];
+    uint8_t id[32];
+    bool valid = true;
+    phantom_tx_id(tx, genesis, id);
+    uint64_t fault = below(40), at = below(tx->input_cnt);
+    for (uint32_t i = 0; i < tx->input_cnt; i++) {
+        const struct chain_account *owner = owner_of(tx->inputs[i].lock), *signer = owner ? owner : owners;
+        if (i == at && fault == 0) signer = signer == owners ? owners + 1 : owners;
+        CHAIN_MUST(!phantom_schnorr_sign(signer->secret, id, NULL, signatures[i]));
+        if (i == at && fault == 1) signatures[i][below(64)] ^= (uint8_t)(1u << below(8));
+        tx->witnesses[i] = (struct dsdn_view){signatures[i], 64};
+        valid &= owner && (i == 0 || phantom_input_compare(&tx->inputs[i - 1], &tx->inputs[i]));
+    }
+    return valid && fault > 1;
+}
+
 static void add_random_tx(uint32_t shard)
 {
     static struct phantom_tx tx;
     static uint8_t payload[4096], locks[4][32], signature[64];
+    const struct chain *chain = net->shards[shard];
     bool crowded = twin->cnt[shard] > COINS_AIM;
     uint64_t left = 0;
     uint32_t len;
@@ -184,15 +214,19 @@ static void add_random_tx(uint32_t shard)
     for (uint32_t i = 0; i < tx.output_cnt; i++) {
         uint64_t value = left / (tx.output_cnt - i);
         bool abroad = below(shard == PHANTOM_HUB ? 3 : 6) == 0;
-        dsdn_store64(locks[i], test_random(&seed));
+        if (chain->unchecked) dsdn_store64(locks[i], test_random(&seed));
+        else memcpy(locks[i], owners[below(OWNERS)].key, 32);
         tx.outputs[i] = (struct phantom_rec_output){.value = value, .shard = (uint8_t)(abroad ? below(net->shard_cnt) : shard), .lock = locks[i]};
         left -= value;
     }
     spoil(&tx, shard);
     for (uint32_t i = 0; i < tx.input_cnt; i++) tx.witnesses[i] = (struct dsdn_view){signature, 64};
     phantom_tx_sort(&tx);
+    bool valid = chain->unchecked || sign(&tx, chain->genesis.hash);
     CHAIN_MUST(phantom_tx_encode(&tx, payload, sizeof payload, &len, &chain_error));
-    chain_add_payload(net->shards[shard], PHANTOM_TYPE_utxo_tx_submitted, payload, len);
+    if (valid) chain_add_payload(net->shards[shard], PHANTOM_TYPE_utxo_tx_submitted, payload, len);
+    else assert_int_not_equal(phantom_check(chain->genesis.hash, PHANTOM_TYPE_utxo_tx_submitted, 1, payload, len, NULL), DSDN_OK);
+    twin->invalid += !valid;
 }
 
 static bool lose_some(uint32_t shard, uint16_t type, const uint8_t *payload, uint32_t len)
@@ -216,9 +250,9 @@ static uint64_t compare_outputs(uint32_t shard)
     return sum;
 }
 
-static void run(uint32_t shards, uint32_t seats, uint64_t count)
+static void run(uint32_t shards, uint32_t seats, uint64_t count, bool with_signatures)
 {
-    static const uint8_t nobody[32];
+    for (uint32_t i = 0; i < OWNERS; i++) owners[i] = chain_account(LINKED_RICH + i);
     net = linked_new(shards, seats, 1);
     assert_non_null(twin = calloc(1, sizeof *twin));
     struct chain *hub = net->shards[PHANTOM_HUB];
@@ -228,11 +262,11 @@ static void run(uint32_t shards, uint32_t seats, uint64_t count)
     add_coin(PHANTOM_HUB, first);
     net->applied = twin_follow;
     net->lose = lose_some;
-    for (uint32_t n = 0; n < shards; n++) net->shards[n]->unchecked = true;
+    for (uint32_t n = 0; n < shards; n++) net->shards[n]->unchecked = !with_signatures;
 
     for (uint64_t made = 0; made < count; linked_step(net)) {
         uint8_t hash[32];
-        struct phantom_ev_mint_submitted mint = chain_solve(hub, nobody, hash);
+        struct phantom_ev_mint_submitted mint = chain_solve(hub, owners[0].key, hash);
         if (below(4) == 0) chain_add(hub, PHANTOM_TYPE_mint_submitted, &mint);
         for (uint32_t n = 0; n < shards; n++)
             for (uint32_t i = 0; i < (twin->cnt[n] + 2) / 3; i++, made++) add_random_tx(n);
@@ -248,9 +282,11 @@ static void run(uint32_t shards, uint32_t seats, uint64_t count)
     assert_int_equal(twin->moving_cnt, 0);
     assert_int_equal(outputs + twin->fees, first.value + twin->minted);
     assert_int_equal(outputs + held, chain_supply(hub).minted);
-    assert_true(twin->applied > count / 3 && twin->conflicts > count / 20 && twin->refused > count / 20);
+    assert_true(twin->applied > count / 3 && twin->conflicts > count / 20 && twin->refused + twin->invalid > count / 20);
     print_message("%u shards: %" PRIu64 " applied, %" PRIu64 " double spends, %" PRIu64 " others refused, %" PRIu64 " outputs imported\n",
                   shards, twin->applied, twin->conflicts, twin->refused, twin->crossed);
+    assert_true(!with_signatures || twin->invalid > count / 20);
+    if (with_signatures) print_message("with signatures: %" PRIu64 " more failed the stateless check\n", twin->invalid);
     free(twin);
     linked_free(net);
 }
@@ -258,19 +294,27 @@ static void run(uint32_t shards, uint32_t seats, uint64_t count)
 static void test_3_shards_of_4_seats(void **state)
 {
     (void)state;
-    run(3, 4, transactions);
+    run(3, 4, transactions, false);
+}
+
+static void test_3_shards_with_signatures(void **state)
+{
+    (void)state;
+    run(3, 4, signed_transactions, true);
 }
 
 static void test_64_shards_of_1_seat(void **state)
 {
     (void)state;
-    run(64, 1, transactions / 2);
+    run(64, 1, transactions / 2, false);
 }
 
 int main(int argc, char **argv)
 {
     if (argc > 1) transactions = strtoull(argv[1], NULL, 10);
     if (argc > 2) seed = strtoull(argv[2], NULL, 10) * 2 + 1;
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_3_shards_of_4_seats), cmocka_unit_test(test_64_shards_of_1_seat)};
+    if (argc > 3) signed_transactions = strtoull(argv[3], NULL, 10);
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_3_shards_of_4_seats), cmocka_unit_test(test_64_shards_of_1_seat),
+                                       cmocka_unit_test(test_3_shards_with_signatures)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
