@@ -1,17 +1,18 @@
 /* Many shards in the simulator, with the real seats, reducers and duties.  Signatures and the stateless check are skipped.
  *
  * Without an argument: 3 shards of 4 seats with the default timers, across changes of all committees.
- * test_phantom_scale full: 16 and then 64 shards of 21 seats, and a hub of 64. */
+ * test_phantom_scale full: the throughput of 16 and then 64 saturated shards, in simulated time.  So that one core can saturate
+ * them, a committee has 4 seats and a vertex 2 events.  Links and imports take a larger part of that capacity than of the default one. */
 #include "phantom/duties/duties.h"
 #include "tests/phantom/linked.h"
 #include "tests/phantom/sim/sim.h"
 
-enum { USER = 10, PAYEE = 11, PAYMENT = 10000, USER_FUNDS = 2000000, DUTY_MS = 250 };
+enum { USER = 10, PAYEE = 11, PAYMENT = 10000, USER_FUNDS = 2000000, DUTY_MS = 250, FULL_VERTICES = 16 };
 
 struct plan {
-    uint32_t shards, seats, hub_seats, users; /* each user of a shard pays again as soon as the last payment is certified */
-    uint32_t epoch_anchors, link_anchors, hub_witness_ms;
-    uint32_t load_ms;
+    uint32_t shards, seats, vertex_events, epoch_anchors;
+    uint32_t groups, users; /* a shard has groups of so many users.  Each pays again as soon as the last payment is certified. */
+    uint32_t warm_up_ms, load_ms;
 };
 
 /* The holder of a seat key.  It has a node in each shard that it serves or has served. */
@@ -27,6 +28,9 @@ static struct sim *sim;
 static struct process *processes, relayer; /* the relayer follows all shards; the others read the hub through it */
 static uint32_t process_cnt;
 static struct chain_account user, payee;
+static uint64_t events[SIM_SHARDS_MAX]; /* that vertices have carried */
+static bool paying;
+static uint64_t unordered, crossed; /* transactions that wait; payments to other shards that were ordered */
 static uint64_t staffed[SIM_SHARDS_MAX]; /* epochs of each shard whose members have nodes */
 
 static const struct dsdn_state *state_of(uint32_t shard)
@@ -46,21 +50,26 @@ static void submit(void *self, uint32_t shard, uint16_t type, const uint8_t *pay
     CHAIN_MUST(phantom_seat_submit((node ? node : relayer.nodes[shard])->seat, type, 1, payload, len, &chain_error));
 }
 
+static void follow_payment(uint32_t shard, const struct dsdn_op *op);
+
 static void applied(struct sim_node *node, const struct dsdn_prepared *batch)
 {
-    (void)batch;
+    uint32_t shard = (uint32_t)phantom_profile(dsdn_engine_state(node->engine))->shard;
+    if (node->user == &relayer) events[shard] += batch->op_cnt - batch->bundle_cnt;
+    for (uint32_t i = 0; node->user == &relayer && i < batch->op_cnt; i++)
+        if (batch->ops[i].event == phantom_EVENT_utxo_tx_submitted && !batch->outcomes[i]) follow_payment(shard, &batch->ops[i]);
     CHAIN_MUST(phantom_links_applied(((struct process *)node->user)->links, node->engine, &chain_error));
 }
 
 static void join(struct process *process, uint32_t number)
 {
     struct sim_shard *shard = sim->shards[number];
-    sim->disk_bytes = number == PHANTOM_HUB ? 16u << 20 : 2u << 20; /* some 20 rounds, which is enough without loss */
+    sim->disk_bytes = 1u << 20; /* enough rounds for a network without loss */
     struct sim_node *node = process->nodes[number] = sim_add_node(shard, process == &relayer ? NULL : &process->key);
     node->user = process;
     node->log_len = shard->log_len;
     node->options.batches_only = true;
-    if (number == PHANTOM_HUB) node->options.witness_ms = plan.hub_witness_ms;
+    if (number == PHANTOM_HUB) node->options.witness_ms = 1000;
     sim_start(node);
 }
 
@@ -94,8 +103,9 @@ static void record(struct chain *hub)
 static struct chain_coin open_shards(void)
 {
     struct phantom_row_profile p = chain_profile();
-    p.shards = plan.shards, p.seats = plan.seats, p.hub_seats = plan.hub_seats;
-    p.epoch_anchors = plan.epoch_anchors, p.link_anchors = plan.link_anchors;
+    p.shards = plan.shards, p.seats = p.hub_seats = plan.seats;
+    p.vertex_events = plan.vertex_events, p.epoch_anchors = plan.epoch_anchors;
+    p.mint_reward = p.cap / 2, p.halving_mints = 1;
     p.activation_epochs = p.maturity = 0;
     p.bond = PHANTOM_COIN / 100;
     struct chain *hub = chain_new(&p, 1);
@@ -135,6 +145,7 @@ static void submit_unsigned(uint32_t shard, struct phantom_tx *tx, uint8_t id[32
     phantom_tx_id(tx, sim->shards[shard]->genesis.hash, id);
     CHAIN_MUST(phantom_tx_encode(tx, payload, sizeof payload, &len, &chain_error));
     submit(&relayer, shard, PHANTOM_TYPE_utxo_tx_submitted, payload, len);
+    unordered++;
 }
 
 /* Calls `visit` for each output of an account in a shard, and returns their number. */
@@ -153,24 +164,41 @@ static uint64_t outputs_of(uint32_t shard, const struct chain_account *account, 
     return cnt;
 }
 
-/* One payment in four goes to another shard.  It depends only on the coin, so submitting it again does nothing. */
+/* The coin of a group is split among its users.  One payment in four goes to another shard; the others only move the coin. */
 static void pay(uint32_t shard, const struct chain_coin *coin)
 {
     uint32_t choice = dsdn_load32(coin->id) + coin->index;
-    uint8_t to = (uint8_t)(choice % 4 ? shard : (shard + 1 + choice / 4 % (plan.shards - 1)) % plan.shards), id[32];
-    struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(coin)}, .output_cnt = 2};
-    tx.outputs[0] = (struct phantom_rec_output){.value = PAYMENT, .shard = to, .lock = payee.key};
-    tx.outputs[1] = (struct phantom_rec_output){.value = coin->value - PAYMENT - CHAIN_FEE, .shard = (uint8_t)shard, .lock = user.key};
+    uint8_t to = (uint8_t)((shard + 1 + choice / 4 % (plan.shards - 1)) % plan.shards), id[32];
+    static struct phantom_tx tx = {.input_cnt = 1};
+    tx.inputs[0] = chain_input(coin);
+    tx.output_cnt = coin->value > USER_FUNDS ? plan.users : 1;
+    for (uint32_t i = 0; i < tx.output_cnt; i++)
+        tx.outputs[i] = (struct phantom_rec_output){.value = coin->value / tx.output_cnt - PAYMENT - CHAIN_FEE, .shard = (uint8_t)shard, .lock = user.key};
+    if (choice % 4 == 0) tx.outputs[tx.output_cnt++] = (struct phantom_rec_output){.value = PAYMENT, .shard = to, .lock = payee.key};
     submit_unsigned(shard, &tx, id);
+}
+
+static void follow_payment(uint32_t shard, const struct dsdn_op *op)
+{
+    static struct phantom_tx tx;
+    struct chain_coin coin = {.owner = user};
+    unordered--;
+    CHAIN_MUST(phantom_tx_decode(op->payload, op->len, &tx, &chain_error));
+    phantom_tx_id(&tx, sim->shards[shard]->genesis.hash, coin.id);
+    for (; coin.index < tx.output_cnt; coin.index++) {
+        coin.value = tx.outputs[coin.index].value;
+        if (dsdn_equal32(tx.outputs[coin.index].lock, payee.key)) crossed++;
+        else if (paying) pay(shard, &coin);
+    }
 }
 
 /* The funds are split in two steps, because transactions that are submitted together can be ordered either way. */
 static void fund_shard(uint32_t hub, const struct chain_coin *coin)
 {
-    struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(coin)}, .output_cnt = plan.users};
+    struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(coin)}, .output_cnt = plan.groups};
     uint8_t id[32];
-    for (uint32_t i = 0; i < plan.users; i++)
-        tx.outputs[i] = (struct phantom_rec_output){.value = USER_FUNDS, .shard = (uint8_t)coin->index, .lock = user.key};
+    for (uint32_t i = 0; i < plan.groups; i++)
+        tx.outputs[i] = (struct phantom_rec_output){.value = (uint64_t)plan.users * USER_FUNDS, .shard = (uint8_t)coin->index, .lock = user.key};
     submit_unsigned(hub, &tx, id);
 }
 
@@ -188,33 +216,47 @@ static void fund_users(const struct chain_coin *rich)
     struct chain_account treasurer = chain_account(12);
     struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(rich)}, .output_cnt = plan.shards};
     uint8_t id[32];
-    for (uint32_t i = 0; i < plan.shards; i++) tx.outputs[i] = (struct phantom_rec_output){.value = rich->value / 65, .lock = treasurer.key};
+    for (uint32_t i = 0; i < plan.shards; i++) tx.outputs[i] = (struct phantom_rec_output){.value = (uint64_t)(plan.groups * plan.users + 1) * USER_FUNDS, .lock = treasurer.key};
     submit_unsigned(PHANTOM_HUB, &tx, id);
     RUN_UNTIL(outputs_of(PHANTOM_HUB, &treasurer, fund_shard));
-    RUN_UNTIL(count_everywhere(&user) == (uint64_t)plan.shards * plan.users);
+    RUN_UNTIL(count_everywhere(&user) == (uint64_t)plan.shards * plan.groups);
 }
 
-/* Returns the transactions that all shards together order in the time of one anchor. */
-static double run_load(void)
+struct result {
+    double per_anchor, per_second; /* transactions of all shards together */
+    double least_events;           /* in an anchor of one shard, on average */
+    double last_arrival_s;
+    uint64_t imports, least_epoch;
+};
+
+static void run_for(uint64_t ms)
+{
+    for (uint64_t end = sim->now_ms + ms; sim->now_ms < end;) run_duties();
+}
+
+static struct result run_load(void)
 {
     struct phantom_row_ledger before[SIM_SHARDS_MAX] = {0};
+    struct result result = {.least_events = 1e9, .least_epoch = UINT64_MAX};
+    paying = true;
+    for (uint32_t shard = 0; shard < plan.shards; shard++) outputs_of(shard, &user, pay);
+    run_for(plan.warm_up_ms);
     for (uint32_t shard = 0; shard < plan.shards; shard++) before[shard] = *phantom_ledger(state_of(shard));
-    for (uint64_t end = sim->now_ms + plan.load_ms; sim->now_ms < end; run_duties())
-        for (uint32_t shard = 0; shard < plan.shards; shard++) outputs_of(shard, &user, pay);
-    double sum = 0;
+    uint64_t arrived = count_everywhere(&payee);
+    memset(events, 0, sizeof events);
+    run_for(plan.load_ms);
+    paying = false;
+    result.imports = count_everywhere(&payee) - arrived;
     for (uint32_t shard = 0; shard < plan.shards; shard++) {
         const struct phantom_row_ledger *after = phantom_ledger(state_of(shard));
         CHAIN_MUST(after->anchors == before[shard].anchors);
-        sum += (double)(after->transactions - before[shard].transactions) / (double)(after->anchors - before[shard].anchors);
+        double transactions = (double)(after->transactions - before[shard].transactions);
+        double anchors = (double)(after->anchors - before[shard].anchors), carried = (double)events[shard] / anchors;
+        result.per_second += transactions * 1000 / plan.load_ms;
+        result.per_anchor += transactions / anchors;
+        if (carried < result.least_events) result.least_events = carried;
     }
-    return sum;
-}
-
-static uint64_t count_transactions(void)
-{
-    uint64_t cnt = 0;
-    for (uint32_t shard = 0; shard < plan.shards; shard++) cnt += phantom_ledger(state_of(shard))->transactions;
-    return cnt;
+    return result;
 }
 
 /* The shards hold what the hub says, and so together what was minted. */
@@ -239,18 +281,14 @@ static void start_process(struct process *process, const struct dsdn_sign_key *k
     if (key) CHAIN_MUST(phantom_duties_new(&duties_host, &(struct phantom_duties_options){.key = key}, &process->duties, &chain_error));
 }
 
-struct result {
-    double per_anchor, last_arrival_s;
-    uint64_t least_epoch;
-};
-
 static struct result run(struct plan chosen)
 {
     plan = chosen;
     sim = sim_new(1);
     sim->options = (struct phantom_seat_options){.witness_ms = 250, .vertex_ms = 100, .retry_ms = 1000, .skip_signatures = true};
     sim->applied = applied;
-    process_cnt = plan.hub_seats + (plan.shards - 1) * plan.seats;
+    crossed = 0;
+    process_cnt = plan.shards * plan.seats;
     CHAIN_MUST(!(processes = calloc(process_cnt + 1, sizeof *processes)));
     relayer = (struct process){0};
     memset(staffed, 0, sizeof staffed);
@@ -265,19 +303,19 @@ static struct result run(struct plan chosen)
     for (uint32_t shard = 0; shard < plan.shards; shard++) join(&relayer, shard);
 
     fund_users(&rich);
-    uint64_t funding = count_transactions();
-    struct result result = {.per_anchor = run_load(), .least_epoch = UINT64_MAX};
+    struct result result = run_load();
     uint64_t stopped_ms = sim->now_ms;
-    RUN_UNTIL(sim->now_ms >= stopped_ms + 16 * (uint64_t)plan.hub_witness_ms); /* the last payments are ordered by then */
-    RUN_UNTIL(count_everywhere(&payee) == count_transactions() - funding);
+    RUN_UNTIL(!unordered && count_everywhere(&payee) == crossed);
     result.last_arrival_s = (double)(sim->now_ms - stopped_ms) / 1000;
     RUN_UNTIL(supply_adds_up());
-    CHAIN_MUST(count_everywhere(&payee) != count_transactions() - funding);
+    CHAIN_MUST(!crossed || count_everywhere(&payee) != crossed);
     for (uint32_t shard = 0; shard < plan.shards; shard++)
         if (phantom_epoch(state_of(shard)) < result.least_epoch) result.least_epoch = phantom_epoch(state_of(shard));
-    printf("%u shards, %u seats, %u users a shard, signatures skipped: %.0f transactions an anchor; all %llu payments arrived, the last "
-           "after %.1f simulated seconds; the supply adds up\n", plan.shards, process_cnt - 1, plan.users, result.per_anchor,
-           (unsigned long long)count_everywhere(&payee), result.last_arrival_s);
+    printf("%u shards of %u seats, %u users a shard, signatures skipped, in simulated time:\n"
+           "  %.0f transactions a second and %.0f an anchor; no shard has under %.0f events an anchor; %.0f imports a second\n"
+           "  all %llu payments between shards arrived, the last %.1f s after the load ended; the supply adds up\n",
+           plan.shards, plan.seats, plan.groups * plan.users, result.per_second, result.per_anchor, result.least_events,
+           (double)result.imports * 1000 / plan.load_ms, (unsigned long long)crossed, result.last_arrival_s);
     fflush(stdout);
 
     for (uint32_t i = 0; i < process_cnt; i++) {
@@ -295,17 +333,22 @@ int main(int argc, char **argv)
     user = chain_account(USER);
     payee = chain_account(PAYEE);
     if (argc == 1) {
-        struct result small = run((struct plan){.shards = 3, .seats = 4, .hub_seats = 4, .users = 8, .epoch_anchors = 48,
-                                                .link_anchors = 16, .hub_witness_ms = 1000, .load_ms = 25000});
+        struct result small = run((struct plan){
+            .shards = 3, .seats = 4, .vertex_events = 256, .epoch_anchors = 48, .groups = 2, .users = 4, .load_ms = 25000});
         CHAIN_MUST(small.least_epoch < 1 || small.last_arrival_s > 40);
         return 0;
     }
     if (strcmp(argv[1], "full") != 0) return fputs("usage: test_phantom_scale [full]\n", stderr), 1;
-    struct plan large = {.shards = 16, .seats = 21, .hub_seats = 64, .users = 63, .epoch_anchors = 400, .link_anchors = 4,
-                         .hub_witness_ms = 250, .load_ms = 6000};
-    double few = run(large).per_anchor;
+    /* The first imports come within the warm-up, and the load spans two links of the hub. */
+    struct plan large = {.shards = 16, .seats = 4, .vertex_events = 2, .epoch_anchors = 400, .groups = 30, .users = 30,
+                         .warm_up_ms = 24000, .load_ms = 32000};
+    struct result few = run(large);
     large.shards = 64;
-    double ratio = run(large).per_anchor / few;
-    printf("64 shards order %.2f times as many transactions an anchor as 16 (target: at least 3.5)\n", ratio);
-    return ratio < 3.5;
+    struct result many = run(large);
+    double by_anchor = many.per_anchor / few.per_anchor, by_time = many.per_second / few.per_second;
+    printf("64 shards order %.2f times as many transactions an anchor as 16, and %.2f times as many a second (target: 3.5)\n", by_anchor, by_time);
+    /* A seat with a backlog makes this many full vertices in a round without waiting. */
+    double saturated = 0.95 * large.seats * FULL_VERTICES * large.vertex_events;
+    if (few.least_events < saturated || many.least_events < saturated) return fputs("a shard was not saturated\n", stderr), 1;
+    return by_anchor < 3.5 || by_time < 3.5;
 }
