@@ -11,7 +11,7 @@
 #include "statemachine/system.h"
 #include "views/catalogues.h"
 #ifdef DSDN_PHANTOM
-#include "phantom/rules/catalogue.h"
+#include "phantom/rules/profile.h"
 #endif
 
 #include <errno.h>
@@ -391,7 +391,13 @@ static void print_parameters(void)
 static void print_phantom(void)
 {
     const struct dsdn_catalogue *c = &phantom_catalogue;
-    title("The catalogue of Phantom", "The events, tables and precondition codes of [Phantom](../explanation/phantom.md).");
+    title("The catalogue of Phantom", "The constants, events, tables and precondition codes of [Phantom](../explanation/phantom.md).");
+    puts("\n## Constants\n\nThe genesis fixes them: `dsdn-dag-node init --set NAME=VALUE`. Amounts are in units of 10⁻⁸ PC, and times in anchors of the hub.\n"
+         "`coin_round` must be at least `first_votes` + 3, the three parts of the fees must not exceed 100 together, and all mints must fit into `cap`.\n\n"
+         "| name | default | least | most | meaning |\n| --- | ---: | ---: | ---: | --- |");
+    for (const struct phantom_constant *k = phantom_constants; k->name; k++)
+        printf("| %s | %llu | %llu | %llu | %s |\n", k->name, (unsigned long long)k->value, (unsigned long long)k->least,
+               (unsigned long long)k->most, k->doc);
     puts("\n## Events");
     for (uint32_t i = 0; i < c->events->event_cnt; i++) event(&c->events->events[i]);
     records(c->events);

@@ -104,7 +104,9 @@ static void test_batches_and_links_count_and_nothing_else_does(void **state)
 {
     (void)state;
     assert_int_equal(taken_by(seats_two_statements(hub, OFFENDER, PHANTOM_TWO_BATCHES, PHANTOM_TWO_BATCHES)), BOND);
-    assert_int_equal(taken_by(seats_two_statements(hub, OFFENDER, PHANTOM_TWO_LINKS, PHANTOM_TWO_LINKS)), BOND);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 2, 6)), PHANTOM_REFUSE(PUNISHED)); /* once in a committee */
+    assert_int_equal(seats_apply(hub, seats_two_statements(hub, 7, PHANTOM_TWO_LINKS, PHANTOM_TWO_LINKS)), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_row(hub, 7)->bond, 0);
     assert_int_equal(seats_check(hub, seats_two_statements(hub, 1, PHANTOM_TWO_LINKS, PHANTOM_TWO_BATCHES)), DSDN_E_SIGNATURE);
 
     static const uint8_t elsewhere[32] = {1};

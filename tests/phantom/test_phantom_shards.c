@@ -134,8 +134,8 @@ static void test_no_byte_of_a_relayed_event_can_change(void **state)
 }
 
 /* A link of shard 1 with one route, which names `epoch`, and which the first `signed_cnt` seats of a committee sign. */
-static int forge_by(const struct phantom_roster *committee, uint32_t signed_cnt, uint64_t epoch, struct phantom_rec_traffic traffic,
-                    uint64_t pot)
+static void add_forged(const struct phantom_roster *committee, uint32_t signed_cnt, uint64_t epoch, struct phantom_rec_traffic traffic,
+                       uint64_t pot, uint64_t batches)
 {
     static const uint8_t zero[32];
     uint8_t route[57] = {traffic.peer}, signers[4 * 97], *p = signers, hash[32], message[32];
@@ -144,7 +144,7 @@ static int forge_by(const struct phantom_roster *committee, uint32_t signed_cnt,
     memcpy(route + 17, traffic.chain ? traffic.chain : zero, 32);
     struct phantom_ev_shard_linked e = {.state_root = zero, .data_root = zero, .pot = pot, .routes = {route, 1, sizeof route}, .shard = 1,
                                         .genesis = net->shards[1]->genesis.hash, .epoch = (uint32_t)epoch,
-                                        .sequence = phantom_shard(hub->s, 1)->sequence + 1000};
+                                        .sequence = phantom_shard(hub->s, 1)->sequence + batches};
     CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_shard_linked, &e, held, sizeof held, &held_len, &chain_error));
     phantom_link_hash(held, 89 + sizeof route, hash);
     phantom_link_message(e.genesis, e.epoch, e.sequence, hash, message);
@@ -158,6 +158,12 @@ static int forge_by(const struct phantom_roster *committee, uint32_t signed_cnt,
     }
     e.signers = (struct dsdn_list){signers, committee->cnt, (uint32_t)(p - signers)};
     chain_add(hub, PHANTOM_TYPE_shard_linked, &e);
+}
+
+static int forge_by(const struct phantom_roster *committee, uint32_t signed_cnt, uint64_t epoch, struct phantom_rec_traffic traffic,
+                    uint64_t pot)
+{
+    add_forged(committee, signed_cnt, epoch, traffic, pot, 1000);
     return chain_try_anchor(hub);
 }
 
@@ -227,6 +233,23 @@ static void test_a_committee_links_only_from_its_start_until_its_successor_has(v
     assert_int_equal(empty_link_by(&current, current.epoch), PHANTOM_REFUSE(OLD_LINK));
 }
 
+/* An honest shard makes 16 links in at least 8 anchors of the hub. */
+static void test_a_flood_of_links_brings_no_more_attestations(void **state)
+{
+    (void)state;
+    struct phantom_roster committee;
+    assert_true(phantom_roster(hub->s, 1, phantom_epoch(net->shards[1]->s), &committee));
+    uint32_t requests = 0;
+    for (uint32_t anchor = 0; anchor < 16; anchor++) {
+        for (uint64_t n = 1; n <= 16; n++)
+            add_forged(&committee, 4, committee.epoch, (struct phantom_rec_traffic){.peer = 2}, phantom_shard(hub->s, 1)->pot, n);
+        assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+        assert_int_equal(hub->outcomes[15], DSDN_OUTCOME_OK);
+        requests += phantom_attested_link(hub->s, 1)->requested_at == dsdn_head(hub->s)->time_ms;
+    }
+    assert_int_equal(requests, 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -237,6 +260,7 @@ int main(void)
         TEST(test_no_byte_of_a_relayed_event_can_change),
         TEST(test_a_captured_shard_cannot_export_more_than_it_holds),
         TEST(test_a_committee_links_only_from_its_start_until_its_successor_has),
+        TEST(test_a_flood_of_links_brings_no_more_attestations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,15 +5,23 @@
 #include "phantom/crypto/musig.h"
 #include "phantom/crypto/schnorr.h"
 
+/* With the default timers, a shard makes 4 anchors in one of the hub.  A captured one could make many more, and with them
+ * attestations that take most of the pot. */
+enum { SHARD_ANCHORS_MAX = 8 };
+
 void phantom_attest_request(struct dsdn_context *c, uint32_t shard, uint64_t epoch, uint64_t sequence, const uint8_t data_root[32])
 {
     uint8_t key = (uint8_t)shard;
+    const struct phantom_row_profile *p = phantom_profile(c->state);
+    const struct phantom_row_attested_link *last = phantom_attested_link(c->state, shard);
+    if (last && (c->time_ms - last->requested_at) * SHARD_ANCHORS_MAX / p->attest_links < p->link_anchors) return;
     uint32_t row = phantom_attested_link_find(c->state, &key);
     if (row == DSDN_NO_ROW) row = phantom_attested_link_insert(c->state, &key);
     struct phantom_row_attested_link *link = phantom_attested_link_edit(c->state, row);
     memcpy(link->data_root, data_root, 32);
     link->sequence = sequence;
     link->epoch = epoch;
+    link->requested_at = c->time_ms;
     link->draw = phantom_epoch(c->state) - 1; /* no shard is open in epoch 0 */
     link->map_low = link->map_high = 0;
 }

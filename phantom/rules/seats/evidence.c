@@ -161,10 +161,9 @@ static dsdn_outcome charge_equivocation(const struct phantom_seats_input *in, co
                                         struct charge *charge)
 {
     struct statement statement;
-    uint8_t place[9] = {e->what};
     if (!read_statement(e, e->first, &statement)) return DSDN_OUTCOME_BAD_SIGNATURE;
-    dsdn_store64(place + 1, statement.number);
-    name_fault(charge, e->seat, EQUIVOCATION, e->shard, statement.epoch, place, sizeof place);
+    /* A key that runs twice signs many numbers twice.  That is one fault, so a bond that was topped up is not taken again. */
+    name_fault(charge, e->seat, EQUIVOCATION, e->shard, statement.epoch, &e->what, 0);
     return judge_in_shard(in, charge, e->genesis);
 }
 
