@@ -58,6 +58,13 @@ const char *client_job_trapped_in(const struct job *j, const struct dsdn_wasm_im
  * if a WASI program traps, since only this machine has the names of its functions. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
 
+struct job_measures {
+    uint64_t run_ms, processor_ms;
+};
+/* client_job_measure runs a Linux program several times, and sets each limit in j->asks that the options leave open to what it needs,
+ * with a margin.  INCOMPLETE: it does not exit with status 0. */
+int client_job_measure(struct job *j, struct job_measures *took, struct dsdn_error *error);
+
 /* client_job_run runs a loaded job on this machine, until it ends or the client's `cancelled` returns true. */
 int client_job_run(struct job *j, struct dsdn_result **result, struct dsdn_error *error);
 

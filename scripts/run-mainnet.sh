@@ -220,6 +220,7 @@ run() { # run ROLE: becomes the program
     echo $$ >"$dir/run.pid"
     case ${LOG_LEVEL:-info} in error) level=(--quiet) ;; debug) level=(--verbose) ;; esac
     if [ "$1" = coordinator ]; then exec dsdn-coordinator serve --env-file "$file" "${level[@]}"; fi
+    unset DSDN_ENV_FILE # the file's variables are exported already
     export DSDN_DA=$DA_RPC_URL DSDN_TOKEN_FILE=${DA_TOKEN_FILE:-}
     [ -n "$DSDN_TOKEN_FILE" ] || unset DSDN_TOKEN_FILE
     case ${LOG_JSON:-} in 1 | true | yes) level+=(--log-format json) ;; esac

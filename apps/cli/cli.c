@@ -20,6 +20,7 @@ struct parse {
     const struct cli_command *command;
     void *options;
     struct cli_arguments *arguments;
+    const char *env_file;
     bool helped;
     bool given[OPTIONS_MAX]; /* by option, in the order of the table */
     struct dsdn_error *error;
@@ -125,7 +126,7 @@ static bool read_truth(const char *text, bool *truth)
 }
 
 /* `by` is how the user said it: "option --seed", or the name of a variable. */
-static int option_set(const struct parse *p, const struct cli_option *o, const char *by, const char *value)
+static int option_set(struct parse *p, const struct cli_option *o, const char *by, const char *value)
 {
     uint8_t *field = (uint8_t *)p->options + o->offset;
     struct cli_list *list = (struct cli_list *)(void *)field;
@@ -140,6 +141,7 @@ static int option_set(const struct parse *p, const struct cli_option *o, const c
             return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects true or false, not \"%.40s\"", by, value);
         return DSDN_OK;
     case CLI_TEXT: memcpy(field, &value, sizeof value); return DSDN_OK;
+    case CLI_ENV: p->env_file = value; return DSDN_OK;
     case CLI_LIST:
         if (list->cnt == CLI_LIST_MAX)
             return dsdn_fail(p->error, DSDN_E_USAGE, "%s is given more than %u times", by, CLI_LIST_MAX);
@@ -249,17 +251,13 @@ static int export_client_variables(const struct env_file *file, struct dsdn_erro
 
 static int take_environment(struct parse *p)
 {
-    const struct cli_option *files = option_find(p, "env-file", 8);
     struct env_file *file = NULL;
-    const char *path = NULL;
-    if (files && p->given[files - p->cli->options])
-        memcpy(&path, (uint8_t *)p->options + files->offset, sizeof path);
-    int rc = files ? env_file_load(path ? path : getenv("DSDN_ENV_FILE"), &file, p->error) : DSDN_OK;
-    if (!rc) rc = take_values(p, NULL, true);
+    int rc = take_values(p, NULL, true);
+    if (!rc && (p->env_file || (p->cli->finds_env_file && option_find(p, "env-file", 8)))) rc = env_file_load(p->env_file, &file, p->error);
     if (!rc) rc = take_values(p, file, false);
     if (!rc) rc = export_client_variables(file, p->error);
     /* Only now it is known where the settings are. */
-    path = !rc && p->cli->settings ? p->cli->settings(p->options) : NULL;
+    const char *path = !rc && p->cli->settings ? p->cli->settings(p->options) : NULL;
     if (path && access(path, F_OK) == 0) rc = env_file_load(path, &file, p->error);
     return rc || !path ? rc : take_values(p, file, false);
 }

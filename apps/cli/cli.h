@@ -4,8 +4,7 @@
  *
  * A value comes from the first of: the option, its variable of the environment, the same variable in the
  * environment file, in the program's settings, the default that the program put there.  The environment file
- * is --env-file FILE, DSDN_ENV_FILE, or .env.mainnet or .env in the working directory, when the command has
- * an option "env-file". */
+ * is --env-file FILE or DSDN_ENV_FILE, for commands that have CLI_ENV_FILE. */
 #ifndef DSDN_APPS_CLI_H
 #define DSDN_APPS_CLI_H
 
@@ -25,7 +24,8 @@ enum cli_kind {
     CLI_LIST,   /* struct cli_list */
     CLI_NUMBER, /* uint64_t, from `least` to `most` */
     CLI_SMALL,  /* uint32_t, likewise */
-    CLI_READ    /* whatever `read` makes of it */
+    CLI_READ,   /* whatever `read` makes of it */
+    CLI_ENV     /* the environment file; it has no field */
 };
 
 struct cli_list {
@@ -59,6 +59,9 @@ bool cli_read_ca_file(void *options, const char *path);
     }
 /* cli_ca_file is the absolute path that the option named; NULL: it was not given. */
 const char *cli_ca_file(void);
+
+#define CLI_ENV_FILE(commands) \
+    {"env-file", 0, CLI_ENV, "FILE", 0, 0, 0, (commands), "DSDN_ENV_FILE", "FILE", "file with NAME=value lines for the variables in brackets", NULL}
 
 struct cli_arguments {
     const char *items[CLI_ARGUMENTS_MAX];
@@ -104,6 +107,8 @@ struct cli {
     /* Checks what was read, and makes ready what the commands share, before one runs; may be NULL. */
     int (*prepare)(void *options, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error);
+    /* Without --env-file, read .env.mainnet or else .env of the working directory. */
+    bool finds_env_file;
     /* Whether a file that was found in the working directory, and may be somebody else's, may set a variable.  NULL: it may set all. */
     bool (*trusts_found)(const struct cli_command *command, const char *variable, const char *value);
 };

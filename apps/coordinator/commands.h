@@ -15,7 +15,7 @@ struct settings {
     char da_url[DSDN_PRIMARY_URL_MAX + 1];
     uint8_t ns[DSDN_NAMESPACE_LEN];
     bool once;
-    const char *output, *env_file;
+    const char *output;
     /* serve */
     struct coordinator_api api;
     const char *da_namespace, *da_token, *da_network, *host;

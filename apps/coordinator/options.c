@@ -359,7 +359,7 @@ static const struct cli_option options[] = {
     {"disk", 0, CLI_NUMBER, "GB", AT(disk_gb), 1, UINT32_MAX, SCHEDULE, NULL, NULL, "disk space that the workload needs", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, NODE | OBJECT | REPLICA, "DSDN_KEY", "FILE",
      "your secret key, to sign the transaction; required except on a mock network", NULL},
-    {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, SERVE | MANAGE, "DSDN_ENV_FILE", "FILE",
+    {"env-file", 0, CLI_ENV, "FILE", 0, 0, 0, SERVE | MANAGE, "DSDN_ENV_FILE", "FILE",
      "file with environment variables (.env.mainnet if it exists, otherwise .env)", NULL},
     {.name = NULL}};
 #undef AT
@@ -516,6 +516,7 @@ const struct cli coordinator_cli = {
     .commands = commands,
     .options = options,
     .scopes = scopes,
+    .finds_env_file = true,
     .alike = RUN | INIT | SAMPLE | ESTIMATE,
     .prepare = prepare,
 };

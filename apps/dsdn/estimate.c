@@ -112,6 +112,22 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int tell_limits(struct job *j, struct dsdn_error *error)
+{
+    struct job_measures took;
+    int rc = client_job_measure(j, &took, error);
+    if (rc) return rc;
+    unsigned long long seconds = j->asks.steps_max / 1000000000;
+    say_line(spoken("measured     %llu ms, and %llu ms of processor time"), (unsigned long long)took.run_ms, (unsigned long long)took.processor_ms);
+    say_line(spoken("limits       --seconds %llu --memory %u --processes %u"), seconds, j->asks.memory_mb, j->asks.cpu);
+    dsdn_text_member_u64(answer_details(), "run_ms", took.run_ms);
+    dsdn_text_member_u64(answer_details(), "processor_ms", took.processor_ms);
+    dsdn_text_member_u64(answer_details(), "seconds", seconds);
+    dsdn_text_member_u64(answer_details(), "memory_mb", j->asks.memory_mb);
+    dsdn_text_member_u64(answer_details(), "processes", j->asks.cpu);
+    return DSDN_OK;
+}
+
 static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_error lacks = DSDN_ERROR_INIT;
@@ -136,7 +152,7 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
 /* A binary or a tar archive may be meant only for storing, unless an option of `run` says otherwise. */
 static bool is_meant_to_run(const struct options *o)
 {
-    return o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
+    return o->measure || o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
 }
 
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
@@ -154,6 +170,7 @@ static int tell_run(const struct session *s, const struct cli_arguments *argumen
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
     if (file && computes) client_describe_name(answer_details(), "cannot_run", error->message);
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
+    if (!rc && s->options->measure && j.asks.kind == DSDN_WORK_VM) rc = tell_limits(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
     client_job_close(&j);
     return file ? DSDN_OK : rc;
@@ -175,6 +192,8 @@ int command_estimate(void *options, const struct cli_arguments *typed, struct ds
     uint8_t readers[32 * CLI_LIST_MAX];
     bool module;
     if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
+    if (((struct options *)options)->measure && !is_runnable(arguments->items[0], &module))
+        return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
     int rc = session_begin(&s, options, AGENT_READS, error);

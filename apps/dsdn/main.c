@@ -257,6 +257,7 @@ static const struct cli_option options[] = {
      "list: also objects without a name, and with --long expired files; delete: every version of the name", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL,
      "withdraw the stake; it is paid out after the unbonding period", NULL},
+    {"measure", 0, CLI_FLAG, NULL, AT(measure), 0, 0, ESTIMATE, NULL, NULL, "run a Linux program here, several times, and propose its limits", NULL},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS, NULL, NULL, "sign without asking", NULL},
     {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
      "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},
@@ -307,7 +308,7 @@ static const struct cli_option options[] = {
      "detail: 0 the outcome, 1 time and technical cause, 2 hashes and log position, 3 audit trail (--json: 2)", NULL},
     {"language", 0, CLI_READ, "en|id", 0, 0, 0, CLI_ALL, "DSDN_LANGUAGE", "en id",
      "English or Indonesian (default: from the locale)", read_language},
-    {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, CLI_ALL, NULL, "FILE", "read environment variables from this file", NULL},
+    CLI_ENV_FILE(CLI_ALL),
     {.name = NULL}};
 #undef AT
 
@@ -656,6 +657,7 @@ int main(int argc, char **argv)
                  "5 interrupted, 6 incomplete.",
         .commands = commands,
         .scopes = scopes,
+        .finds_env_file = true,
         .aliases = aliases,
         .options = options,
         .settings = settings,

@@ -7,7 +7,7 @@
 
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
-    const char *genesis, *da, *coordinator, *token_file, *env_file, *key, *author, *output, *name, *type,
+    const char *genesis, *da, *coordinator, *token_file, *key, *author, *output, *name, *type,
         *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee, *metrics;
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *join;     /* a ticket, the name of a network, or a peer */
@@ -52,7 +52,7 @@ struct options {
     uint32_t port;
     const char *reference, *website, *description;
     uint64_t egress_gib;
-    bool encrypt, rollback, yes, csv;
+    bool encrypt, rollback, yes, csv, measure;
     bool json, dry_run, deletes, check, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };

@@ -31,6 +31,7 @@ static const struct cli_option rows[] = {
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
     CLI_CA_FILE(CLI_ALL),
+    CLI_ENV_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
      "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_MIRROR_DATA", "DIR",

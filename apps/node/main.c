@@ -24,6 +24,7 @@ static const struct cli_option rows[] = {
      "the network's genesis file; init also accepts a coordinator's URL, and keeps a copy", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     CLI_CA_FILE(INIT | RUN),
+    CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_NODE"),
     {"mode", 0, CLI_TEXT, "ROLE", AT(mode), 0, 0, RUN, "DSDN_NODE_MODE", "storage-compute bootstrap",
      "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)", NULL},

@@ -84,6 +84,7 @@ static const struct cli_option rows[] = {
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(host.trusted), 0, 0, CLI_ALL, NULL, NULL,
      "start from this checkpoint, which must have this state root", NULL},
     CLI_CA_FILE(CLI_ALL),
+    CLI_ENV_FILE(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
     DAEMON_STATE_DIR(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),

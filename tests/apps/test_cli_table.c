@@ -10,7 +10,7 @@
 
 struct options {
     bool quick;
-    const char *url, *env_file;
+    const char *url;
     struct cli_list peers;
     uint64_t port;
     int level;
@@ -38,7 +38,7 @@ static const struct cli_option options[] = {
     {"peer", 0, CLI_LIST, "URL", AT(peers), 0, 0, SERVE, NULL, NULL, "somebody's; more than once", NULL},
     {"quick", 'q', CLI_FLAG, NULL, AT(quick), 0, 0, CLI_ALL, "TEST_QUICK", NULL, "don't wait", NULL},
     {"level", 0, CLI_READ, "LEVEL", AT(level), 0, 0, SERVE, "TEST_LEVEL", "low high", "how much", read_level},
-    {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, CLI_ALL, NULL, "FILE", "variables", NULL},
+    CLI_ENV_FILE(CLI_ALL),
     {.name = NULL}};
 #undef AT
 static const struct cli_command commands[] = {
@@ -46,7 +46,7 @@ static const struct cli_command commands[] = {
     {"list", LIST, 1, 2, "list WHAT [WHAT]\nlist new|served [WHAT]", "Lists.", run_serve},
     {.name = NULL}};
 static const struct cli_alias aliases[] = {{"ls", "list"}, {"--fast", "--quick"}, {"--number", "--port"}, {NULL, NULL}};
-static const struct cli cli = {
+static struct cli cli = {
     .program = "some-tool", .version = "1", .about = "A tool.", .commands = commands, .options = options, .aliases = aliases};
 
 static struct options read_as;
@@ -128,6 +128,16 @@ static void first_source_counts(void **state)
     assert_int_equal(chdir(dir.text), 0);
     spew_private(".env", "\xef\xbb\xbf# ours\r\nexport TEST_URL = \"from # file\" # why\r\n"
                          "TEST_PORT=7 # seven\r\nTEST_QUICK=true\r\n");
+    assert_int_equal(read_line("some-tool serve"), 0);
+    assert_false(read_as.quick); /* the file was not named */
+    setenv("DSDN_ENV_FILE", ".env", 1);
+    assert_int_equal(read_line("some-tool serve"), 0);
+    assert_true(read_as.quick);
+    assert_int_equal(read_line("some-tool serve --env-file /dev/null"), 0);
+    assert_false(read_as.quick);
+    unsetenv("DSDN_ENV_FILE");
+
+    cli.finds_env_file = true;
     assert_int_equal(read_line("some-tool serve"), 0);
     assert_string_equal(read_as.url, "from # file");
     assert_true(read_as.quick && read_as.port == 7);

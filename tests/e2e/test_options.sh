@@ -130,6 +130,11 @@ done
 real=(--genesis genesis.json --key key --data data --da-network local --da-rpc-url "$url" --da-namespace "$namespace" --token-file token.write)
 echo DA_RETRY_COUNT=often >retry.env
 refuses 1 DA_RETRY_COUNT dsdn-coordinator serve "${real[@]}" --port 0 --env-file retry.env
+echo DSDN_CA_FILE=nowhere.pem >ca.env
+for daemon in "dsdn-node run" dsdn-validator dsdn-ingress dsdn-mirror dsdn-s3; do
+    # shellcheck disable=SC2086
+    refuses 1 nowhere.pem $daemon --env-file ca.env
+done
 serve "${real[@]}" --enable-fallback --fallback-da-type quorum --quorum-validators "${validators#,}" --quorum-threshold 100 \
     --reconcile-batch-size 1 --reconcile-parallel --warning-latency-ms 1500 --fallback-trigger-secs 3 --health-check-interval-ms 100
 post 403 /scheduler/config '{"w_cpu":2}' -H 'X-Forwarded-For: 192.0.2.1'

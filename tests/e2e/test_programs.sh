@@ -35,6 +35,12 @@ int main(void)
     if (strcmp(word, "add") == 0) return printf("%d\n", a + b) < 0;
     if (strcmp(word, "wait") == 0) return sleep((unsigned)a) || puts("waited") < 0;
     if (strcmp(word, "crash") == 0) abort();
+    if (strcmp(word, "need") == 0) {
+        for (pid_t child; --b;)
+            if ((child = fork()) <= 0) return child < 0 || pause();
+        char *volatile memory = malloc((size_t)a << 20);
+        return !memory;
+    }
     while (strcmp(word, "fork") == 0) fork();
     while (strcmp(word, "write") == 0) puts("more and more");
     for (;;) continue;
@@ -83,6 +89,13 @@ grep -q "^run  *at most 0.* tokens, on 2 nodes$" out && ! grep -q "^heavy" out |
 ends 0 dsdn estimate tool --memory 4096
 says "DataCenter nodes are preferred"
 says "limits on offer are --memory 512"
+echo "need 40 3" >need # MiB in each of 3 processes, which get equal shares of the memory
+ends 0 dsdn estimate tool --input need --measure --json
+jq -e '.details | .processes == 4 and .memory_mb == 320 and .seconds >= 10' out >/dev/null || fail "estimate --measure: $(cat out)"
+ends 0 dsdn estimate tool --input add --measure --seconds 77
+says "limits       --seconds 77 --memory 20 --processes 1"
+refuses 6 "fails even with --processes 2" dsdn estimate tool --input need --measure --processes 2
+refuses 1 "needs a program" dsdn estimate tool.c --measure
 
 # order WORD OPTION...: orders it, and remembers its number.
 order() {
