@@ -212,7 +212,9 @@ static void tell_gas(const struct govern *g, const struct dsdn_draft_event *e)
 static int confirm(const struct govern *g, struct dsdn_error *error)
 {
     char answer[16];
-    if (g->options->yes || !isatty(STDIN_FILENO)) return DSDN_OK;
+    if (g->options->yes) return DSDN_OK;
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+        return dsdn_fail(error, DSDN_E_USAGE, "nothing was signed: there is no terminal to ask on.  Add --yes to sign, or --dry-run");
     (void)fputs("Sign and submit? [y/N] ", stderr);
     if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y')) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INTERRUPTED, "declined; nothing was signed");

@@ -14,7 +14,7 @@ start_network 1 --founder "${key[ann]}" --parameter "$no_missed_challenges" --pa
     --parameter vote_ms=3600000 --parameter duty_ms=0
 
 gov() { # NAME COMMAND ARGUMENT...
-    dsdn-validator "${@:2}" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"
+    dsdn-validator "${@:2}" --yes --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"
 }
 status_is() { # STATUS HOST PATH [CURL-OPTION...]
     got=$(curl -s -m "$patience" -o answer -w '%{http_code}' -H "Host: $2" "${@:4}" "$gate$3")
@@ -44,6 +44,17 @@ ends 0 as owner upload --open file --copies 1
 read -r file _ <out
 ends 0 as owner upload --open site --copies 1
 read -r site _ <out
+
+# A validator's key neither opens nor deletes another owner's private file.
+echo confidential >secret
+ends 0 as owner upload secret --copies 1
+read -r secret _ <out
+! as v1 get "$secret" --owner "${key[owner]}" -o leaked >out 2>err || fail "a validator reads a private file"
+says "encrypted, and not for this key" err
+! as v1 delete "$secret" >out 2>err || fail "a validator deletes a file"
+[ "$(as owner get "$secret" -o - -q)" = confidential ] || fail "the owner cannot read the private file"
+! grep -rqa confidential v1 node leaked 2>/dev/null || fail "the plain text is on a validator or a node"
+
 printf '%s %s\n' shop.example.org "$site" other.example.org "$site" >hosts
 launch gateway dsdn-ingress --genesis genesis.json --data gateway --da "$url" --token-file token.read --poll 100 --rate 0 --sites hosts \
     --listen 127.0.0.1:0

@@ -20,7 +20,9 @@ start_network 5 --protocol 2.0.0 --founder "${key[ann]}" --founder "${key[ben]}"
     --parameter validator_epoch_ms=2000 --parameter attest_every=5 --parameter "$no_missed_challenges"
 
 gov() { # NAME COMMAND ARGUMENT...
-    dsdn-validator "${@:2}" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"
+    local signs=(--yes)
+    [ "$2" != proposals ] && [ -z "${unconfirmed:-}" ] || signs=()
+    dsdn-validator "${@:2}" "${signs[@]}" --genesis genesis.json --da "$url" --token-file token.read --coordinator "$http" --data "$1" --key "$1.key"
 }
 gov_refuses() { # CODE NAME COMMAND ARGUMENT...
     ! gov "${@:2}" >out 2>err </dev/null || fail "accepted: ${*:2}"
@@ -100,6 +102,7 @@ stop node # its receipts would move tokens
 gov_refuses "need protocol 4.0.0" v1 propose text --title "too early"
 gov_refuses "2 founders must agree" ann decide upgrade 5.0.0 --delay 1h
 gov_refuses NOT_AUTHORISED v1 decide upgrade 5.0.0 --delay 1h
+unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade 5.0.0 --delay 1h --with ben.key
 decide upgrade 5.0.0
 await row_is head ".version == \"$V5\"" || fail "5.0.0 is not activated"
 batch=$(first_batch_of $V5 coordinator/log)
