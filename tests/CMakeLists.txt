@@ -97,7 +97,9 @@ endif()
 file(GLOB portable CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/verifier/portable/*.c)
 target_sources(test_portable PRIVATE ${portable})
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
-target_link_libraries(test_language PRIVATE dsdn_views)
+foreach(name language game governance market)
+  target_link_libraries(test_${name} PRIVATE dsdn_views)
+endforeach()
 # What the coordinator's part sees of log, node and publisher the test says.
 foreach(name follow_status follow_sync follow_store submitter_trouble publisher_status publisher_first signer_floor signer_find
              shelf_settled outage_blobs)

@@ -5,8 +5,10 @@
 #include "roles/book/queries.h"
 #include "roles/chain/queries.h"
 #include "roles/duty/queries.h"
+#include "roles/game/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/work/queries.h"
 #include "views/address.h"
 #include "views/amounts.h"
 
@@ -117,6 +119,34 @@ static uint64_t prepaid_slots(const struct dsdn_state *s, const uint8_t account[
     return held;
 }
 
+static void add_workloads(struct account_totals *sum, const struct dsdn_state *s, const uint8_t account[32])
+{
+    struct dsdn_walk w;
+    dsdn_work_of_submitter(&w, s, account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_workload *work = dsdn_workload_at(s, row);
+        uint32_t dispute = dsdn_task_dispute_find(s, work->workload);
+        sum->workload_fees += work->escrow;
+        if (dispute != DSDN_NO_ROW) sum->bonds += dsdn_task_dispute_at(s, dispute)->bond;
+    }
+}
+
+/* Auctions and proposals have no index by account, but only a node bids, and few proposals are kept. */
+static uint64_t other_bonds(const struct dsdn_state *s, const uint8_t account[32])
+{
+    const struct dsdn_table *auctions = &s->tables[dsdn_TABLE_auction], *proposals = &s->tables[dsdn_TABLE_proposal];
+    struct dsdn_walk w;
+    uint64_t held = 0;
+    bool is_node = dsdn_node_find(s, account) != DSDN_NO_ROW;
+    dsdn_games_of_challenger(&w, s, account);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) held += dsdn_game_at(s, row)->bond;
+    for (uint32_t row = 0; is_node && row < auctions->row_end; row++)
+        if (dsdn_table_live(auctions, row) && dsdn_equal32(dsdn_auction_at(s, row)->bidder, account)) held += dsdn_auction_at(s, row)->bond;
+    for (uint32_t row = 0; row < proposals->row_end; row++)
+        if (dsdn_table_live(proposals, row) && dsdn_equal32(dsdn_proposal_at(s, row)->proposer, account)) held += dsdn_proposal_at(s, row)->deposit;
+    return held;
+}
+
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms)
 {
     struct dsdn_walk stakes;
@@ -133,7 +163,9 @@ struct account_totals account_totals(const struct dsdn_state *s, const uint8_t a
     sum.unbonding = payouts.sum;
     sum.rent = dsdn_rent_lease(s, account, now_ms, &lease) ? lease.left : 0;
     sum.slots = prepaid_slots(s, account);
-    sum.total = balance + sum.staked + sum.delegated + sum.unbonding + sum.rent + sum.slots;
+    sum.bonds = other_bonds(s, account);
+    add_workloads(&sum, s, account);
+    sum.total = balance + sum.staked + sum.delegated + sum.unbonding + sum.rent + sum.slots + sum.workload_fees + sum.bonds;
     return sum;
 }
 
@@ -238,6 +270,8 @@ void account_write(struct dsdn_text *t, const struct dsdn_state *s, const uint8_
     dsdn_text_member_decimal(t, "unbonding_total", sum.unbonding);
     dsdn_text_member_decimal(t, "rent", sum.rent);
     dsdn_text_member_decimal(t, "prepaid_slots", sum.slots);
+    dsdn_text_member_decimal(t, "workload_fees", sum.workload_fees);
+    dsdn_text_member_decimal(t, "bonds", sum.bonds);
     dsdn_text_member_decimal(t, "total", sum.total);
     usd_rate_write(t, usd_rate_of(s, now_ms));
 }

@@ -2,7 +2,7 @@
  *
  * The account_write functions add members to an open JSON object, for `dsdn --json` and the HTTP routes alike
  * (docs/reference/json.md).  Amounts are decimal strings of base units, and times are numbers or null.  An unknown account has zeros
- * and empty lists.  Each function reads only the account's own rows. */
+ * and empty lists. */
 #ifndef DSDN_VIEWS_ACCOUNT_H
 #define DSDN_VIEWS_ACCOUNT_H
 
@@ -21,6 +21,8 @@ struct account_totals {
     uint64_t unbonding;          /* of both */
     uint64_t rent;               /* prepaid and not used yet */
     uint64_t slots;              /* held by waiting orders and by contracts */
+    uint64_t workload_fees;      /* held until its workloads are paid for */
+    uint64_t bonds;              /* of its bids and challenges, and the deposits of its proposals */
     uint64_t total;
 };
 struct account_totals account_totals(const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
@@ -56,7 +58,7 @@ struct account_validator account_validator(const struct dsdn_state *s, const uin
 int account_validators(const struct dsdn_state *s, struct account_validator **out, size_t *cnt, struct dsdn_error *error);
 const char *account_status_name(enum account_status status); /* "active", "candidate", "jailed", "closed" or "none" */
 
-/* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, prepaid_slots, total, price */
+/* address, balance (spendable), vesting, staked, delegated, unbonding_total, rent, prepaid_slots, workload_fees, bonds, total, price */
 void account_write(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32], uint64_t now_ms);
 /* delegations[]: validator, name, status, commission_bps, amount, pending, pending_until_ms, rewards, created_height, created_ms */
 void account_write_delegations(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t account[32]);

@@ -89,6 +89,8 @@ void report_balance(const struct report *r)
     if (sum.unbonding) report_amount(r, TR(r, "unbonding"), rate, sum.unbonding);
     if (sum.rent) report_amount(r, TR(r, "prepaid rent"), rate, sum.rent);
     if (sum.slots) report_amount(r, TR(r, "prepaid slots"), rate, sum.slots);
+    if (sum.workload_fees) report_amount(r, TR(r, "workload fees"), rate, sum.workload_fees);
+    if (sum.bonds) report_amount(r, TR(r, "bonds"), rate, sum.bonds);
     if (sum.total != sum.spendable) report_amount(r, TR(r, "total"), rate, sum.total);
     report_rate(r, rate);
 }

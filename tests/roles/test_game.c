@@ -8,6 +8,7 @@
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/work/queries.h"
+#include "views/account.h"
 
 /* ---- playing ---- */
 
@@ -104,7 +105,9 @@ static int lie(uint32_t rounds, enum field field, uint64_t from, int silent)
     defender.lie = from;
     if (field == TRACE) s.trace[0] ^= 1;
     gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
-    int turns = play(challenge(DAVE, 1), node, &defender, DAVE, &accuser, silent);
+    uint32_t game = challenge(DAVE, 1);
+    assert_int_equal(account_totals(chain_state(&chain), key_bytes(&chain, DAVE), chain.time_ms).bonds, BOND * TOKEN);
+    int turns = play(game, node, &defender, DAVE, &accuser, silent);
     assert_null(execution());
     assert_int_equal(work()->state, DSDN_WORK_FAILED);
     assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN);

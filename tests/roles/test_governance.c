@@ -5,6 +5,7 @@
 
 #include "roles/economy/queries.h"
 #include "roles/governance/queries.h"
+#include "views/account.h"
 
 enum { VOTE_MS = 10000, LOCK_MS = 5000, UNBONDING_MS = 60000, OUTAGE_MS = 300000, NOTICE = 20, STRANGER = 15 };
 enum { YES = DSDN_VOTE_YES, AGAINST = DSDN_VOTE_NO, ABSTAIN = DSDN_VOTE_ABSTAIN, VETO = DSDN_VOTE_VETO };
@@ -199,6 +200,7 @@ static void test_who_can_propose(void **unused)
     gives(OK, propose_text(5));
     assert_int_equal(last()->total, 799);
     assert_int_equal(chain_supply(c)->held, 4 * DEPOSIT);
+    assert_int_equal(account_totals(chain_state(c), key_bytes(c, 4), c->time_ms).bonds, DEPOSIT);
 }
 
 static void test_actions_are_checked_early(void **unused)

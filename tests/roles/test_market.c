@@ -3,6 +3,7 @@
 
 #include "roles/market/effects.h"
 #include "roles/work/queries.h"
+#include "views/account.h"
 
 enum { NODE_1 = NODE_0 + 1, NODE_2 = NODE_0 + 2, VOTER_0 = 8, VOTERS = 6 };
 enum { BID_MS = 60000, NEEDED_MS = 10000, HOUR_MS = 3600000, ESCROW = 2000, BOND = 150, FUNDS = 10000, VOTE_FEE = 2 * VOTERS * 10 };
@@ -430,6 +431,12 @@ static void dispute(int wrong, int right)
     gives(DSDN_RESULT(CONFLICT), vote(VOTER_0, wrong == 0));
     pass(HOUR_MS - 1);
     assert_int_equal(spent(), ESCROW + CHALLENGE_BOND);
+    const struct account_totals buyer = account_totals(chain_state(&chain), key_bytes(&chain, CAROL), chain.time_ms);
+    assert_int_equal(buyer.workload_fees, work()->escrow);
+    assert_int_equal(buyer.bonds, CHALLENGE_BOND);
+    assert_int_equal(buyer.total, buyer.spendable + buyer.workload_fees + buyer.bonds);
+    assert_true(buyer.workload_fees > 0);
+    assert_int_equal(account_totals(chain_state(&chain), key_bytes(&chain, NODE_0), chain.time_ms).bonds, BOND);
     assert_int_equal(earned(), 0);
     pass(1);
     pass(1); /* the claim waits until the votes are counted */

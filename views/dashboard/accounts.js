@@ -55,6 +55,7 @@ export const account = async (visit) => {
       tile('Unbonding', a.unbonding_total)]),
     card('Details', null, facts([['Address', whole(a.address)], ['Key', whole(id)], ['Spendable', exact(a.balance)], a.rent === '0' ? null : ['Prepaid rent', tokens(a.rent)],
       a.prepaid_slots === '0' ? null : ['Prepaid slots', tokens(a.prepaid_slots)],
+      a.workload_fees === '0' ? null : ['Workload fees', tokens(a.workload_fees)], a.bonds === '0' ? null : ['Bonds', tokens(a.bonds)],
       a.row && a.row.vest_total !== '0' ? ['Vesting schedule', vesting(a.row)] : null,
       a.is_validator ? ['Validator', idLink('validator', id)] : null, a.is_node ? ['Node', idLink('node', id)] : null])),
     a.delegations.length ? delegations(a.delegations) : null, a.stakes.length ? stakes(a.stakes) : null, a.unbonding.length ? unbonding(a.unbonding) : null,
