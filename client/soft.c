@@ -11,7 +11,7 @@ int client_soft_allow(struct dsdn *a, struct dsdn_error *error)
 {
     a->soft.suffices = a->peers.peering.joined;
     if (a->soft.suffices) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "--wait soft needs the peer network, which this home has not joined; see `dsdn init --join`");
+    return dsdn_fail(error, DSDN_E_USAGE, "a soft confirmation needs the peer network, which this home has not joined; see `dsdn init --join`");
 }
 
 /* ---- searching ---- */

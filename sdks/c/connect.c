@@ -1,9 +1,10 @@
-/* connect.c: `connect` and `balance`. */
+/* connect.c: `connect`, `balance` and `send`. */
 #include "sdks/c/private.h"
 
 #include "client/dev/dev.h"
 #include "log/typed.h"
 #include "views/tokens.h"
+#include "views/transaction.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -105,5 +106,18 @@ int sdk_balance(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
     client_describe_id(&call->json, "owner", owner);
     dsdn_text_member_decimal(&call->json, "balance", units);
     dsdn_text_member_string(&call->json, "tokens", cli_tokens_text(units, tokens));
+    return DSDN_OK;
+}
+
+int sdk_send(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)
+{
+    struct dsdn_submitted sent = {.struct_size = sizeof sent};
+    sdk_stage(call, "submitting", 0, 0);
+    int rc = call->options.soft ? client_soft_allow(client, error) : DSDN_OK;
+    if (!rc) rc = dsdn_submit_events(client, (const char *)call->input.bytes, call->input.len, &sent, error);
+    client->soft.suffices = false; /* the other operations need outcomes */
+    if (rc) return rc;
+    client_describe_submitted(&call->json, &sent);
+    report_write_promise(&(struct report){.json = &call->json}, &client->soft.promise);
     return DSDN_OK;
 }

@@ -236,6 +236,7 @@ static dsdn_sdk_call *finished(dsdn_sdk_call *call)
         return finished(dsdn_sdk_start(sdk, #name, options, NULL, 0)); \
     }
 
+WITH_BYTES(send)
 WITH_BYTES(upload)
 WITH_BYTES(put)
 WITH_BYTES(run)

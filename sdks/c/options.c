@@ -38,6 +38,7 @@ static const struct option {
     {"space", NUMBER, AT(space), CONNECT, 0, 0, UINT16_MAX},
     {"timeout", NUMBER, AT(timeout), CONNECT, 0, 1, 86400},
     {"gas_price", NUMBER, AT(gas_price), CONNECT, 0, 1, UINT64_MAX},
+    {"soft", FLAG, AT(soft), SEND, 0, 0, 0},
 
     {"name", TEXT, AT(name), UPLOAD | DOWNLOAD | REMOVE | DEPLOY, DOWNLOAD, 0, 0},
     {"path", TEXT, AT(path), UPLOAD | DOWNLOAD | PUT | GET | DEPLOY, DEPLOY, 0, 0},
@@ -218,7 +219,8 @@ static int check_together(const struct sdk_options *o, bool with_bytes, struct d
     if (bit == REMOVE && !o->name && !o->bucket) return dsdn_fail(error, DSDN_E_USAGE, "remove needs \"bucket\" and \"key\", or \"name\"");
     if (bit == REMOVE && o->name && !o->flush) return dsdn_fail(error, DSDN_E_USAGE, "the option \"flush\" needs \"bucket\"");
     if (bit == UPLOAD && !o->name && !o->path) return dsdn_fail(error, DSDN_E_USAGE, "an upload of bytes needs the option \"name\"");
-    if (with_bytes && !(bit & (UPLOAD | PUT | RUN))) return dsdn_fail(error, DSDN_E_USAGE, "%s takes no bytes", name);
+    if (bit == SEND && !with_bytes) return dsdn_fail(error, DSDN_E_USAGE, "send needs the events as its bytes");
+    if (with_bytes && !(bit & (SEND | UPLOAD | PUT | RUN))) return dsdn_fail(error, DSDN_E_USAGE, "%s takes no bytes", name);
     if (with_bytes && (o->path || o->input_path)) return dsdn_fail(error, DSDN_E_USAGE, "%s takes bytes or a path, not both", name);
     return DSDN_OK;
 }

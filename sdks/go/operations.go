@@ -34,6 +34,11 @@ func (c *Client) Balance(ctx context.Context, owner string) (uint64, error) {
 	return result.Balance, err
 }
 
+// Send submits events, a JSON object or an array of them, as one transaction.
+func (c *Client) Send(ctx context.Context, events []byte, options *SendOptions) (Sent, error) {
+	return call[Sent](ctx, c, request{operation: "send", options: options, input: events})
+}
+
 // Upload stores a single file, encrypted unless Public is set.
 func (c *Client) Upload(ctx context.Context, name string, data []byte, options *UploadOptions) (File, error) {
 	return call[File](ctx, c, request{operation: "upload", arguments: fields{"name": name}, options: options, input: content(data)})

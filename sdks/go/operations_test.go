@@ -41,6 +41,9 @@ func TestOperations(t *testing.T) {
 	net := must(Connect(ctx, nil))
 	equal(len(net.PublicKey), 64)
 	equal(must(net.Balance(ctx, "")) > 0, true)
+	gift := []byte(`{"type": "Transfer", "payload": {"to": "1111111111111111111111111111111111111111111111111111111111111111", "amount": {"asset": 0, "units": "1"}, "max_fee": {"asset": 0, "units": "100000000"}}}`)
+	equal(must(net.Send(ctx, gift, nil)), Sent{Outcome: "applied", Nonce: 1})
+	equal(code(net.Send(ctx, gift, &SendOptions{Soft: true})), "USAGE") // the home has not joined
 
 	must(net.Put(ctx, "box", "empty", nil, later))
 	must(net.Put(ctx, "box", "view", binary[1:3], later))

@@ -12,6 +12,11 @@ type ConnectOptions struct {
 	Warn     func(string) `json:"-"` // receives warnings. By default they go to the standard logger
 }
 
+// SendOptions are the options of Send.
+type SendOptions struct {
+	Soft bool `json:"soft,omitempty"` // return once the sequencer has promised the transaction a place
+}
+
 // UploadOptions are the options of Upload and UploadFile.
 type UploadOptions struct {
 	Public  bool     `json:"public,omitempty"`
@@ -102,6 +107,19 @@ type RunOptions struct {
 	Copies    int               `json:"copies,omitempty"`
 	Days      int               `json:"days,omitempty"`
 	MaxFee    uint64            `json:"max_fee,string,omitempty"`
+}
+
+// Sent describes a transaction that was applied or promised.
+type Sent struct {
+	Outcome string // "applied", or "unknown" if Soft is set
+	Nonce   uint64 `json:",string"`
+	Soft    *Promise
+}
+
+// Promise names a soft batch.
+type Promise struct {
+	Sequence uint64
+	Hash     string
 }
 
 // File describes a single file.

@@ -14,6 +14,8 @@ export interface Client extends AsyncDisposable {
   /** Interrupts the calls in progress, and releases the connection. */
   close(): Promise<void>;
   balance(options?: CallOptions & {owner?: string}): Promise<bigint>;
+  /** Submits events, written as in docs/reference/events.md, as one transaction.  With `soft` it returns once the sequencer has promised it a place. */
+  send(events: object | object[], options?: CallOptions & {soft?: boolean}): Promise<Sent>;
 
   /** Stores a single file, encrypted unless `public` is set. */
   upload(name: string, data: Data, options?: UploadOptions): Promise<FileInfo>;
@@ -121,6 +123,8 @@ export interface RunOptions extends CallOptions {
 }
 
 export interface Progress { stage: string; percent: number; done: number; total: number; text: string }
+/** The outcome is unknown if `soft` names the batch that was promised. */
+export interface Sent { outcome: 'applied' | 'unknown'; nonce: bigint; soft?: {sequence: number; hash: string} }
 export interface FileInfo { id: string; name: string | null; size: number; public: boolean; mediaType?: string | null; sha256?: string | null }
 export interface FileStatus { id: string; deleted: boolean; copiesWanted: number; copies: number; zones: number; operators: number }
 

@@ -27,8 +27,10 @@ const withKeys = (object, rename) => Object.fromEntries(Object.entries(object).m
 const snakeCase = (key) => key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 /** @param {string} key */
 const camelCase = (key) => key.replace(/_([a-z])/g, (_, letter) => letter.toUpperCase());
+/** @param {object} object */
+const toJson = (object) => JSON.stringify(object, (_, value) => (typeof value === 'bigint' ? `${value}` : value));
 /** @param {object} options */
-const encode = (options) => JSON.stringify(withKeys(options, snakeCase), (_, value) => (typeof value === 'bigint' ? `${value}` : value));
+const encode = (options) => toJson(withKeys(options, snakeCase));
 /** @param {string} json @returns {any} */
 const decode = (json) => JSON.parse(json, (_, value) => (value?.constructor === Object ? withKeys(value, camelCase) : value));
 
@@ -141,6 +143,10 @@ function client(handle, connection) {
     close: () => handle.close(),
     [Symbol.asyncDispose]: () => handle.close(),
     balance: async (options) => BigInt((await call('balance', {...options})).balance),
+    async send(events, options) {
+      const sent = await call('send', {...options}, toBytes(toJson(events)));
+      return {...sent, nonce: BigInt(sent.nonce)};
+    },
 
     upload: async (name, data, options) => call('upload', {...options, name}, toBytes(data)),
     uploadFile: (path, options) => call('upload', {...options, path}),

@@ -86,6 +86,23 @@ says '"status":"applied"'
 ! grep -h '"topic":"applied"' ./*.feed | grep -e "$first_hash" -e "$third_hash" || fail "a withdrawn batch was applied"
 passed "the promises were withdrawn, and the log went on"
 
+# ---- the SDK returns at the promise, but only in the call that asks for it
+lose_submissions
+on user env DSDN_SDK_LIBRARY="$(dirname "$(command -v dsdn)")/../lib/libdsdn-sdk.so.1" PYTHONPATH="$tests/../sdks/python" python3 -B -c '
+import dsdn, json
+gift = json.load(open("gift.json"))
+with dsdn.connect(key_file="user.key") as net:
+    sent = net.send(gift, soft=True)
+    assert (sent.outcome, sent.nonce, len(sent.soft["hash"])) == ("unknown", 5, 64), sent
+    print("soft", flush=True)
+    assert net.send(gift) == dsdn.Sent("applied", 6, None)
+' >sdk.log 2>&1 &
+sdk=$!
+await test -s sdk.log
+call devnet.Clear '[0]' >/dev/null
+wait $sdk || fail "the SDK: $(cat sdk.log)"
+passed "the SDK has a soft confirmation"
+
 # ---- a large batch
 lose_submissions
 node "$tests/e2e/peer/transfers.mjs" "$genesis" "$(<bulk.key)" $body_bytes >bundle

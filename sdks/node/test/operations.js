@@ -10,6 +10,9 @@ await assert.rejects(connect({hoem: 'x'}), code('USAGE'));
 const net = await connect({gasPrice: undefined});
 assert.match(net.publicKey, /^[0-9a-f]{64}$/);
 assert.ok((await net.balance()) > 0n);
+const gift = {type: 'Transfer', payload: {to: '1'.repeat(64), amount: {asset: 0, units: 1n}, max_fee: {asset: 0, units: 10n ** 8n}}};
+assert.equal((await net.send(gift)).outcome, 'applied');
+await assert.rejects(net.send([gift], {soft: true}), (error) => /not joined/.test(error.cause));
 
 await net.put('box', 'empty', '', {flush: false});
 await net.put('box', 'view', new DataView(binary.buffer, binary.byteOffset + 1, 2), {flush: false});

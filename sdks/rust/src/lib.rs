@@ -54,6 +54,11 @@ impl Client {
         Request::new(self, "balance", |_, mut json, _| Ok(serde_json::from_str(&parse::<String>(json["balance"].take())?)?))
     }
 
+    /// Submits events, a JSON object or an array of them, as one transaction. With `soft(true)` it ends at the sequencer's promise.
+    pub fn send_events<'a>(&self, events: &'a str) -> Request<'a, op::Events, Sent> {
+        self.request("send").bytes(events.as_bytes())
+    }
+
     /// Stores a single file, encrypted unless `public` is set.
     pub fn upload<'a>(&self, name: &str, data: &'a [u8]) -> Request<'a, op::Upload, File> {
         self.request("upload").set("name", name).bytes(data)

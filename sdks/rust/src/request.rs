@@ -117,6 +117,7 @@ operations! {
     Plain {}
     Connect { home: impl AsRef<Path> + Serialize, join: &str, key_file: impl AsRef<Path> + Serialize, space: u32, timeout: u32, gas_price: u64, gateway: &str }
     Balance { owner: &str }
+    Events { soft: bool }
     Upload { public: bool, cipher: &str, copies: u32, days: u32, r#type: &str, readers: &[&str], erasure: &str }
     Download { owner: &str, offset: u64, length: u64, replace: bool }
     Delete { all: bool }

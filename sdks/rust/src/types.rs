@@ -18,6 +18,9 @@ results! {
     Connection { home: String, public_key: String, genesis: String }
     /// `done` and `total` are bytes of the current transfer, or 0.
     Progress { stage: String, percent: u8, done: u64, total: u64, text: String }
+    /// `outcome` is `applied`, or `unknown` if `soft` names the batch that was promised. `nonce` is a decimal number.
+    Sent { outcome: String, nonce: String, soft: Option<Promise> }
+    Promise { sequence: u64, hash: String }
     File { id: String, name: Option<String>, size: u64, public: bool, media_type: Option<String>, sha256: Option<String> }
     FileStatus { id: String, deleted: bool, copies_wanted: u32, copies: u32, zones: u32, operators: u32 }
     /// A key, a single file or a bucket. `type` is `file`, `folder`, `link` or `bucket`.

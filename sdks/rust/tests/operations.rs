@@ -19,6 +19,10 @@ fn operations() -> dsdn::Result<()> {
     let net = dsdn::connect().send()?;
     assert_eq!(net.connection().public_key.len(), 64);
     assert!(std::thread::scope(|scope| scope.spawn(|| net.balance().send()).join().unwrap())? > 0);
+    let gift = r#"{"type": "Transfer", "payload": {"to": "1111111111111111111111111111111111111111111111111111111111111111",
+        "amount": {"asset": 0, "units": "1"}, "max_fee": {"asset": 0, "units": "100000000"}}}"#;
+    assert_eq!(net.send_events(gift).send()?.outcome, "applied");
+    assert!(net.send_events(gift).soft(true).send().unwrap_err().cause.contains("not joined"));
 
     net.put("box", "empty", &[]).flush(false).send()?;
     net.put("box", "view", &binary[1..3]).flush(false).send()?;
