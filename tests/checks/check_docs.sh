@@ -3,7 +3,8 @@
 #   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
 #   - every repository path that a page mentions exists;
 #   - every docs/ path that is mentioned outside the manual exists;
-#   - every page is linked from docs/README.md.
+#   - every page is linked from docs/README.md;
+#   - no page or help text claims compliance-grade evidence.
 # The translations in docs/id/ have the links of their originals; `scripts/site check` checks that.
 #
 #   tests/checks/check_docs.sh [SOURCE_DIR]
@@ -73,5 +74,9 @@ while IFS=: read -r file line path; do
 done < <(grep -rnoIE --exclude='*.md' --exclude-dir=released --exclude-dir=node_modules \
     '[^a-z]docs/[A-Za-z0-9_/-]+\.(md|json|[ch1])\b' "${folders[@]}" CMakeLists.txt .env.mainnet.example |
     grep -v '^adapters/celestia/nmt\.h:') # cites a page of another project
+
+while IFS=: read -r file line _; do
+    fail "$file:$line: this must say that it is not compliance-grade"
+done < <(grep -rniI 'compliance.grade' ./*.md docs apps views | grep -viE '\b(not|neither|no|bukan)\b[^.]*compliance.grade')
 
 exit $failed

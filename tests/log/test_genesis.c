@@ -416,6 +416,43 @@ static void test_no_memory(void **state)
         }
 }
 
+/* Everything that a network starts with is in one genesis, and survives its canonical bytes and its file. */
+static void test_whole_network(void **state)
+{
+    (void)state;
+    uint8_t params[128], validators[64], members[98];
+    struct dsdn_ev_genesis_declared g = good;
+    struct dsdn_genesis encoded, parsed;
+    struct dsdn_text t;
+    g.version_major = 2;
+    g.params = put_param(params, (struct dsdn_list){params, 0, 0}, "challenge_ms", 7000);
+    g.params = put_param(params, g.params, "slash_fraud_bps", 123);
+    g.params = put_param(params, g.params, "stake_min_reguler", 456);
+    g.validators = put_validator(validators, (struct dsdn_list){validators, 0, 0}, keys, 1);
+    g.committee = put_member(members, (struct dsdn_list){members, 0, 0}, keys + 192, keys, 1);
+    g.coordinator = NULL;
+    g.committee_threshold = 1;
+    g.group_public = keys + 224;
+    g.tss_transcript = keys + 256;
+    assert_int_equal(dsdn_genesis_encode(&encoded, &g, NULL), 0);
+    dsdn_text_init(&t, DSDN_GENESIS_MAX, 0);
+    assert_int_equal(dsdn_genesis_write(&encoded, &t, NULL), 0);
+    assert_int_equal(dsdn_genesis_parse(&parsed, t.bytes, t.len, NULL), 0);
+    assert_memory_equal(parsed.hash, encoded.hash, 32);
+
+    const struct dsdn_ev_genesis_declared *read = &parsed.event;
+    assert_int_equal(dsdn_genesis_parameter(read, DSDN_PARAMETER_stake_min_reguler), 456);               /* stake requirement */
+    assert_true(read->validators.count == 1 && read->founder_keys.count == 2 && read->founder_m == 2);   /* validators and multisig */
+    assert_int_equal(dsdn_genesis_parameter(read, DSDN_PARAMETER_slash_fraud_bps), 123);                 /* slashing */
+    assert_true(read->quorum_members.count == 3 && read->quorum_threshold_pct == 67);                    /* fallback */
+    assert_true(read->committee.count == 1 && read->committee_threshold == 1);                           /* committee */
+    assert_true(dsdn_equal32(read->group_public, keys + 224) && dsdn_equal32(read->tss_transcript, keys + 256)); /* key ceremony */
+    assert_int_equal(dsdn_genesis_parameter(read, DSDN_PARAMETER_challenge_ms), 7000);                   /* fraud proofs */
+    dsdn_text_free(&t);
+    dsdn_genesis_free(&parsed);
+    dsdn_genesis_free(&encoded);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,7 +460,7 @@ int main(void)
         cmocka_unit_test(test_simple_rules), cmocka_unit_test(test_primary),
         cmocka_unit_test(test_params),       cmocka_unit_test(test_accounts),
         cmocka_unit_test(test_operators),    cmocka_unit_test(test_committee),
-        cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_no_memory),    cmocka_unit_test(test_whole_network),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
