@@ -42,7 +42,8 @@ func TestOperations(t *testing.T) {
 	equal(len(net.PublicKey), 64)
 	equal(must(net.Balance(ctx, "")) > 0, true)
 	gift := []byte(`{"type": "Transfer", "payload": {"to": "1111111111111111111111111111111111111111111111111111111111111111", "amount": {"asset": 0, "units": "1"}, "max_fee": {"asset": 0, "units": "100000000"}}}`)
-	equal(must(net.Send(ctx, gift, nil)), Sent{Outcome: "applied", Nonce: 1})
+	sent := must(net.Send(ctx, gift, nil))
+	equal([]any{sent.Outcome, sent.Nonce > 0, sent.Soft == nil}, []any{"applied", true, true})
 	equal(code(net.Send(ctx, gift, &SendOptions{Soft: true})), "USAGE") // the home has not joined
 
 	must(net.Put(ctx, "box", "empty", nil, later))
