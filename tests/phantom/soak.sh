@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two shards on twelve hosts, with payments, while things fail and nobody helps.  It takes about twelve minutes, and is not in the suite.
+# Two shards on twelve hosts, with payments, while things fail and nobody helps.  It takes about eight minutes, and is not in the suite.
 # Each node is started again when it ends, as a service manager would do.
 # usage: soak.sh DIRECTORY with the programs [FAULT...]; the faults are the functions fault_NAME
 # shellcheck source=tests/phantom/logs.sh
