@@ -106,7 +106,7 @@ function section(method, path, operation) {
     return { method, url: url.href, headers: given('header'), ...(operation.requestBody && { body: file.files?.[0] ?? new File([], 'FILE') }) };
   };
 
-  const output = Object.assign(element('pre'), { className: 'response', ariaLive: 'polite' });
+  const output = Object.assign(element('pre'), { className: 'response', ariaLive: 'polite', tabIndex: 0 });
   const code = element('div');
   const form = element('form', element('p', operation.description ?? ''), ...fields.map((f) => element('label', `${f.name} (${f.in})`, f.input)));
   if (operation.requestBody) form.append(element('label', 'Body', json ? text : file), element('pre', json ? outline(json) : ''));

@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL explorer|market|files|money|computing|log|phantom [URL PAGE]...
+//     node dashboard.js URL explorer|market|files|money|computing|log|phantom|docs [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
@@ -191,6 +191,10 @@ const explorer = async (page) => {
   await shows('Governance');
   await follow('economy');
   assert.match(await shows('Economy'), /\$0\.05/);
+  await follow('committee');
+  assert.match(await shows('Committee'), /Sequencer.*[0-9a-f]{64}/);
+  await follow('fallback');
+  assert.match(await shows('DA layers'), /No fallback layer has been activated/);
   await search('nothing at all');
   assert.match(await shows('Search'), /Nothing was found/);
   console.log('ok the explorer finds a validator and a proposal, and their texts stay text');
@@ -204,6 +208,29 @@ const market = async (page) => {
   await page.waitForSelector('section[aria-label="History"]');
   assert.match(await text(page, 'view'), /ModelPublished/);
   console.log('ok the market lists workers and models, and a model leads to its events');
+};
+
+/** The page /docs of `dsdn-coordinator serve --mock-da` sends a request, and its examples print the same when they are run. */
+const docs = async (page, url) => {
+  await page.goto(url + 'docs');
+  const route = await page.waitForSelector('::-p-xpath(//details[summary/code="POST /schedule"])');
+  await (await route.$('summary')).click();
+  await route.$eval('textarea', (body) => {
+    body.value = JSON.stringify({...JSON.parse(body.value), cpu: 1, mem: 1, disk: 1, id: 'it\'s <b>"$HOME"'});
+    body.dispatchEvent(new Event('input', {bubbles: true}));
+  });
+  await (await route.$('button')).click();
+  await page.waitForFunction((output) => output.textContent.includes('{\n  "'), {}, await route.$('.response'));
+  const [, shown] = (await route.$eval('.response', (output) => output.textContent)).split('200 application/json');
+  assert.equal(JSON.parse(shown).summary.id, 'it\'s <b>"$HOME"');
+  const examples = await route.$$eval('div pre', (all) => all.map((source) => source.textContent));
+  [['sh', '-c'], ['python3', '-c'], ['node', '--input-type=module', '-e']].forEach(([program, ...options], i) => {
+    const output = execFileSync(program, [...options, examples[i]], {encoding: 'utf8', stdio: 'pipe', env: {...process.env, no_proxy: '*'}});
+    assert.deepEqual(JSON.parse(output).summary, JSON.parse(shown).summary);
+  });
+  await page.evaluate(axe);
+  await accessible(page);
+  console.log('ok /docs sends a request, and its three examples run');
 };
 
 /** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
@@ -239,6 +266,8 @@ const visit = async (browser, url, name) => {
   page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
   if (name === 'tabs') {
     await tabs(browser, page, url);
+  } else if (name === 'docs') {
+    await docs(page, url);
   } else if (name === 'explorer' || name === 'market') {
     await looks(page, url, name, 'light', 360);
     await {explorer, market}[name](page);

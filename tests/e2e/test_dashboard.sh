@@ -183,7 +183,7 @@ else
     market=$url
     serve dsdn-replay serve "$tests/../replay-fixtures/v4-users-text" --listen 127.0.0.1:0
     succeeds node "$tests/browser/dashboard.js" "$url/" explorer "$paid/" money "$paid/" computing "$neutral/" log "$coordinator/" files \
-        "$market/" market "$coordinator/" tabs
+        "$market/" market "$coordinator/" docs "$coordinator/" tabs
 fi
 kill $feed 2>/dev/null
 for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done

@@ -524,11 +524,33 @@ static void test_market_pages_follow_each_other(void **unused)
     close_fixture();
 }
 
+static void test_committee_and_fallback(void **unused)
+{
+    (void)unused;
+    play("committee-handoff");
+    json_t *committees = ask_all("committee", NULL, NULL), *entry;
+    size_t i, members = 0;
+    assert_int_equal(json_array_size(committees), state()->tables[dsdn_sys_TABLE_committee].live_cnt);
+    json_array_foreach(committees, i, entry) members += json_array_size(json_object_get(entry, "members"));
+    assert_true(members && members == state()->tables[dsdn_sys_TABLE_committee_member].live_cnt);
+    assert_members(json_object_get(json_array_get(committees, 0), "committee"), "{\"state\": 1}");
+    close_fixture();
+
+    play("fallback-layers");
+    json_t *layers = ask("fallback", NULL);
+    size_t quorum = json_array_size(json_object_get(layers, "quorum")), emergency = json_array_size(json_object_get(layers, "emergency"));
+    assert_true(quorum == 3 && quorum + emergency == state()->tables[dsdn_sys_TABLE_quorum_member].live_cnt);
+    assert_true(state()->tables[dsdn_TABLE_fallback].live_cnt > 0);
+    assert_int_equal(json_array_size(ask_all("fallback", NULL, NULL)), state()->tables[dsdn_TABLE_fallback].live_cnt);
+    close_fixture();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
                                        cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
                                        cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
-                                       cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other)};
+                                       cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
+                                       cmocka_unit_test(test_committee_and_fallback)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@ enum { WAITING_MAX = 64, ANSWER_MAX = 8 << 20 };
 
 /* The build embeds the files beside this one. */
 #define SCRIPTS(X) X(script) X(parts) X(behind) X(files) X(money) X(computing) X(log) \
-    X(explorer) X(widgets) X(charts) X(chain) X(accounts) X(validators) X(storage) X(economy) X(governance) X(market)
+    X(explorer) X(widgets) X(charts) X(chain) X(accounts) X(validators) X(storage) X(economy) X(governance) X(market) X(sequencer)
 #define DECLARE(name) extern const char dashboard_##name##_js[];
 SCRIPTS(DECLARE)
 extern const char dashboard_html[], dashboard_css[];

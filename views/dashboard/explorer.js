@@ -6,6 +6,7 @@ import {economy} from './economy.js';
 import {proposal, proposals} from './governance.js';
 import {market} from './market.js';
 import {count, find, make, plain, Refusal, request, timeWithZone} from './parts.js';
+import {committee, fallback} from './sequencer.js';
 import {file, files, node, nodes, workload} from './storage.js';
 import {validator, validators} from './validators.js';
 import {card, heading, href} from './widgets.js';
@@ -15,7 +16,7 @@ const pages = new Map([['', [overview, '']], ['search', [search, 'search']], ['b
   ['transactions', [transactions, 'transactions']], ['transaction', [transaction, 'transactions']], ['accounts', [accounts, 'accounts']], ['account', [account, 'accounts']],
   ['validators', [validators, 'validators']], ['validator', [validator, 'validators']], ['nodes', [nodes, 'nodes']], ['node', [node, 'nodes']],
   ['files', [files, 'files']], ['file', [file, 'files']], ['workload', [workload, 'workload']], ['economy', [economy, 'economy']],
-  ['market', [market, 'market']], ['proposals', [proposals, 'proposals']], ['proposal', [proposal, 'proposals']]]);
+  ['committee', [committee, 'committee']], ['fallback', [fallback, 'fallback']], ['market', [market, 'market']], ['proposals', [proposals, 'proposals']], ['proposal', [proposal, 'proposals']]]);
 
 const view = find('view', HTMLElement), box = find('query', HTMLInputElement);
 

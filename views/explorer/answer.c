@@ -37,6 +37,8 @@ static const struct explorer_route {
     {"node", route_node, EXPLORER_STATE, TAKES_ID},
     {"subsidy", route_subsidy, EXPLORER_STATE, TAKES_NOTHING},
     {"proposals", route_proposals, EXPLORER_STATE, TAKES_NOTHING},
+    {"committee", route_committee, EXPLORER_STATE, TAKES_NOTHING},
+    {"fallback", route_fallback, EXPLORER_STATE, TAKES_NOTHING},
     {"book", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
     {"auctions", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},
     {"contracts", route_market_list, EXPLORER_STATE, MAY_TAKE_ID},

@@ -92,6 +92,7 @@ route_handler route_validators, route_validator;                                
 route_handler route_delegator_rewards, route_validator_rewards;                             /* rewards.c */
 route_handler route_overview, route_economy, route_charts;                                  /* economy.c */
 route_handler route_proposals, route_proposal;                                              /* governance.c */
+route_handler route_committee, route_fallback;                                              /* sequencer.c */
 route_handler route_market, route_market_list;                                              /* market.c */
 
 /* ---- log.c ---- */
