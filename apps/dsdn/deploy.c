@@ -72,20 +72,54 @@ int print_deployment_named(struct session *s, const char *name, struct dsdn_erro
     return DSDN_OK;
 }
 
-int print_deployment_log(struct session *s, const char *name, struct dsdn_error *error)
+static int print_new_lines(const uint8_t *log, size_t len, struct dsdn_error *error)
+{
+    struct dsdn_text t;
+    if (!answer_is_json()) return print_bytes((struct dsdn_view){log, len}, stdout, error);
+    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_open(&t, '{');
+    client_describe_bytes(&t, "log", log, len);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    int rc = dsdn_text_status(&t, error);
+    if (!rc) rc = print_bytes((struct dsdn_view){(const uint8_t *)t.bytes, t.len}, answer_stream(), error);
+    dsdn_text_free(&t);
+    return rc;
+}
+
+static int follow_log(struct deploy_tail *tail, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (bool away = false; !rc || rc == DSDN_E_AGAIN; away = rc != DSDN_OK) {
+        uint8_t *log;
+        size_t len;
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+        rc = deploy_tail_next(tail, &log, &len, error);
+        if (rc == DSDN_E_AGAIN && !away) fprintf(stderr, "%s\n", spoken("warning: the gateway is unreachable or busy; trying again"));
+        if (!rc && tail->missed) fprintf(stderr, "%s\n", spoken("warning: lines may be missing here; the gateway no longer has them"));
+        if (!rc && len) rc = print_new_lines(log, len, error);
+        free(log);
+    }
+    deploy_tail_close(tail);
+    return rc;
+}
+
+int print_deployment_log(struct session *s, const char *name, bool follow, struct dsdn_error *error)
 {
     const struct deploy_options options = options_for_deploy(s, name);
+    struct deploy_tail tail = {.open = false};
     struct deployment d;
     uint8_t *log = NULL;
     size_t len;
     int rc = find_deployment(s, &options, &d, error);
     if (rc == DSDN_E_NOT_FOUND)
-        return dsdn_fail(error, rc, "workload \"%.80s\" does not exist or has expired, and no deployment has that name; `dsdn status` lists yours", name);
-    if (!rc) rc = deploy_logs(s->client, &options, &log, &len, error);
-    if (!rc) client_describe_bytes(answer_details(), "log", log, len);
-    if (!rc) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);
+        dsdn_fail(error, rc, "workload \"%.80s\" does not exist or has expired, and no deployment has that name; `dsdn status` lists yours", name);
+    if (!rc) rc = deploy_logs(s->client, &options, follow ? &tail : NULL, &log, &len, error);
+    if (!rc && !tail.open) client_describe_bytes(answer_details(), "log", log, len);
+    if (!rc && !tail.open) rc = print_bytes((struct dsdn_view){log, len}, stdout, error);
     free(log);
-    return rc;
+    rc = session_close(s, rc); /* other commands can use the home while this one follows */
+    return tail.open ? follow_log(&tail, error) : rc;
 }
 
 /* ---- runs ---- */

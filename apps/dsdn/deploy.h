@@ -9,6 +9,7 @@ int print_deployments(struct session *s, struct dsdn_error *error);
 
 /* These are for a name that was not found as something else.  If it is no deployment either, the first leaves *error as it is. */
 int print_deployment_named(struct session *s, const char *name, struct dsdn_error *error);
-int print_deployment_log(struct session *s, const char *name, struct dsdn_error *error);
+/* It closes the session. */
+int print_deployment_log(struct session *s, const char *name, bool follow, struct dsdn_error *error);
 
 #endif

@@ -258,6 +258,7 @@ static const struct cli_option options[] = {
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL,
      "withdraw the stake; it is paid out after the unbonding period", NULL},
     {"measure", 0, CLI_FLAG, NULL, AT(measure), 0, 0, ESTIMATE, NULL, NULL, "run a Linux program here, several times, and propose its limits", NULL},
+    {"follow", 'f', CLI_FLAG, NULL, AT(follow), 0, 0, LOGS, NULL, NULL, "keep printing the new lines of a web app's handler", NULL},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS, NULL, NULL, "sign without asking", NULL},
     {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
      "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},

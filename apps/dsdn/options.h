@@ -52,7 +52,7 @@ struct options {
     uint32_t port;
     const char *reference, *website, *description;
     uint64_t egress_gib;
-    bool encrypt, rollback, yes, csv, measure;
+    bool encrypt, rollback, yes, csv, measure, follow;
     bool json, dry_run, deletes, check, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };

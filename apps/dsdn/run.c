@@ -241,7 +241,7 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
     uint8_t workload[32];
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc && (rc = client_workloads_find(s.client, arguments->items[0], workload, error)) == DSDN_E_NOT_FOUND)
-        return session_close(&s, print_deployment_log(&s, arguments->items[0], error));
+        return print_deployment_log(&s, arguments->items[0], ((const struct options *)options)->follow, error);
     if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
     if (!rc) note_workload(&s, workload);
     if (!rc) client_describe_bytes(answer_details(), "log", result->log, result->log_len);

@@ -7,6 +7,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_DEPLOY_H
 #define DSDN_CLIENT_DEPLOY_DEPLOY_H
 
+#include "log/sign.h"
 #include "client/deploy/intent.h"
 #include "client/dsdn.h"
 #include "log/json.h"
@@ -81,9 +82,28 @@ int deploy_list(struct dsdn *client, const struct deploy_options *options, struc
 int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt,
                 const char *input, struct deploy_run *run, struct dsdn_error *error);
 
+/* Follows a handler's lines.  It does not need the client, which can be closed meanwhile. */
+struct deploy_tail {
+    bool open;
+    bool missed; /* lines may be missing before those that were returned last */
+    bool answered;
+    uint64_t position;
+    struct dsdn_sign_key key;
+    uint8_t site[32];
+    char url[DEPLOY_URL_CAP];
+    const char *gateway;
+    bool (*cancelled)(void *self);
+    void *self;
+};
+
 /* deploy_logs gives the standard error of a deployment's run, or the latest lines of its handler from the gateway.  *log is for free(),
- * and not safe to print as it is. */
-int deploy_logs(struct dsdn *client, const struct deploy_options *options, uint8_t **log, size_t *len, struct dsdn_error *error);
+ * and not safe to print as it is.  For a handler, a zeroed `tail` is opened instead; it may be NULL. */
+int deploy_logs(struct dsdn *client, const struct deploy_options *options, struct deploy_tail *tail, uint8_t **log, size_t *len,
+                struct dsdn_error *error);
+/* deploy_tail_next gives the latest lines at first, and then, after a second each, the new ones.  *log is for free(), also after a
+ * failure.  AGAIN: the gateway, which has answered before, is away or busy. */
+int deploy_tail_next(struct deploy_tail *tail, uint8_t **log, size_t *len, struct dsdn_error *error);
+void deploy_tail_close(struct deploy_tail *tail);
 
 /* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.  Port 0: a free one.
  * `ready` gets the URL, which is a secret.  The handler's lines are notices. */

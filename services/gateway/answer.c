@@ -182,7 +182,7 @@ static const struct page pages[] = {
     /* These come first and take every request for a site's host, so no other route is in a site's origin. */
     {.route = {.method = "*", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .body_max = HANDLER_BODY_MAX,
                .applies = is_for_handler}},
-    {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .applies = is_for_app_site}},
+    {.route = {.method = "GET", .path = LOGBOOK_PATH, .answer = on_site_log, .params = {{"from", DSDN_PARAM_U64}}, .applies = is_for_app_site}},
     {.route = {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site}},
     {.route = {.method = "*", .path = "*", .answer = serve_wrong_method, .applies = is_for_site}},
 

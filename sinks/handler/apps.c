@@ -1,6 +1,8 @@
 /* apps.c: the modules and logbooks of the sites that were served last. */
 #include "sinks/handler/private.h"
 
+#include "net/clock.h"
+
 #include <stdlib.h>
 
 enum { MODULES_MAX = 16, MODULE_BYTES_MAX = 32 << 20 };
@@ -40,7 +42,7 @@ struct app *apps_take(struct apps *apps, const uint8_t site[32])
     if (!(app = apps->cnt < APPS_MAX ? calloc(1, sizeof *app) : longest_idle(apps, false))) return NULL;
     if (apps->cnt < APPS_MAX) apps->all[apps->cnt++] = app;
     drop_module(app);
-    app->logbook.len = 0;
+    logbook_reset(&app->logbook, clock_time());
     memcpy(app->site, site, 32);
     return app;
 }

@@ -315,6 +315,18 @@ void handlers_step(struct handlers *h)
 
 /* ---- the rest ---- */
 
+/* With ?from=POSITION, the first line is the position of the lines that follow it. */
+static void answer_logbook(const struct app *app, struct dsdn_request *r)
+{
+    const struct dsdn_value *from = &r->values[0];
+    size_t at = app && from->given ? logbook_find(&app->logbook, from->number) : 0;
+    struct dsdn_text t;
+    dsdn_text_init(&t, 2 * (size_t)LOGBOOK_BYTES, 0);
+    if (from->given) dsdn_text_format(&t, "%llu\n", (unsigned long long)(app ? app->logbook.position + at : from->number));
+    dsdn_text_put(&t, app ? app->logbook.text + at : "", app ? app->logbook.len - at : 0);
+    dsdn_answer_text(r, 200, "text/plain; charset=utf-8", &t);
+}
+
 void handlers_serve_logbook(struct handlers *h, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32])
 {
     const char *proof = dsdn_request_header(r, "Authorization"), *header = dsdn_request_header(r, "Host");
@@ -322,7 +334,7 @@ void handlers_serve_logbook(struct handlers *h, struct dsdn_request *r, const ui
     char host[SITE_HOST_CAP];
     dsdn_answer_header(r, "Cache-Control", "no-store");
     if (proof && header && site_host_parse(header, host) && logbook_check(proof, owner, site, host, clock_time()))
-        dsdn_answer(r, 200, "text/plain; charset=utf-8", app ? app->logbook.text : "", app ? app->logbook.len : 0);
+        answer_logbook(app, r);
     else
         dsdn_answer_error(r, 403, "NOT_OWNER", "only the site's owner gets its log, with `dsdn logs` and a clock that is right within five minutes");
 }

@@ -42,7 +42,8 @@ struct handlers_counts handlers_counts(const struct handlers *handlers);
 bool handlers_applies(void *self, const struct dsdn_request *r);
 /* handlers_serve answers such a request.  path: as in struct site_ask. */
 void handlers_serve(struct handlers *handlers, struct dsdn_request *r, const uint8_t site[32], const char *path);
-/* handlers_serve_logbook answers with the site's latest lines, if the request has the proof of `owner` (logbook.h). */
+/* handlers_serve_logbook answers with the site's latest lines, if the request has the proof of `owner` (logbook.h).
+ * The route's first parameter is an optional position to continue from. */
 void handlers_serve_logbook(struct handlers *handlers, struct dsdn_request *r, const uint8_t site[32], const uint8_t owner[32]);
 
 #endif

@@ -7,6 +7,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+void logbook_reset(struct logbook *j, uint64_t time_ms)
+{
+    j->position = time_ms * 1000000; /* no handler writes a megabyte in every millisecond */
+    j->len = 0;
+}
+
+size_t logbook_find(const struct logbook *j, uint64_t position)
+{
+    return position >= j->position && position - j->position <= j->len ? (size_t)(position - j->position) : 0;
+}
+
 size_t logbook_add(struct logbook *j, const char *text, size_t len)
 {
     if (len > LOGBOOK_ADD_MAX) len = LOGBOOK_ADD_MAX;
@@ -14,6 +25,7 @@ size_t logbook_add(struct logbook *j, const char *text, size_t len)
         size_t cut = j->len + len + 1 - LOGBOOK_BYTES;
         while (j->text[cut - 1] != '\n') cut++;
         memmove(j->text, j->text + cut, j->len -= cut);
+        j->position += cut;
     }
     size_t first = j->len;
     for (size_t at = 0, line; at < len; at += line + 1) {

@@ -136,6 +136,22 @@ programs() {
     says "POST /api/a%20b 200"
     says "started with 0 arguments"
     says "written more than"
+    dsdn logs app --follow >followed 2>followed.err &
+    server=$!
+    await file_has "written more than" followed || fail "--follow does not print the latest lines: $(cat followed.err)"
+    for word in first second; do
+        gets 200 "${app}api/$word"
+        await file_has "GET /api/$word 200" followed || fail "--follow does not print a new line: $(cat followed.err)"
+    done
+    ends 0 dsdn logs app
+    cmp -s out followed || fail "--follow differs from the whole log: $(diff out followed)"
+    kill $server && wait $server
+    dsdn logs app -f --json >followed.json 2>followed.err &
+    server=$!
+    wait_line followed.json
+    head -n 1 followed.json | jq -j .log | cmp -s - out || fail "--follow --json: $(head -c 300 followed.json)"
+    kill $server && wait $server
+    server=
     ends 7 dsdn exec app -- 7
     refuses 6 "used up its steps: type web_app allows 200000000" dsdn exec app -- spin
 

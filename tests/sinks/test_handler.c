@@ -78,6 +78,15 @@ static void logbook_keeps_the_latest(void **state)
     size_t at = logbook_add(&j, "a\033[2J\nb", 7);
     assert_memory_equal(j.text, "line ", 5);
     assert_memory_equal(j.text + at - 10, "line 9999\na?[2J\nb\n", j.len - at + 10);
+
+    uint64_t end = j.position + j.len;
+    for (int i = 0; i < 100; i++) (void)logbook_add(&j, line, (size_t)snprintf(line, sizeof line, "more %d\n", i));
+    assert_memory_equal(j.text + logbook_find(&j, end), "more 0\n", 7);
+    assert_int_equal(logbook_find(&j, j.position + j.len), j.len);
+    assert_int_equal(logbook_find(&j, j.position + j.len + 1), 0);
+    assert_int_equal(logbook_find(&j, 1), 0);
+    logbook_reset(&j, 1);
+    assert_true(j.position > end && !j.len);
 }
 
 static void only_the_owner(void **state)
