@@ -1,4 +1,4 @@
-/* primary.h: opens the primary DA layer, Celestia, behind the interface of da.h. */
+/* primary.h: opens the primary DA layer behind the interface of da.h: Celestia, or Avail if the chain id says so (avail.h). */
 #ifndef DSDN_ADAPTERS_PRIMARY_H
 #define DSDN_ADAPTERS_PRIMARY_H
 

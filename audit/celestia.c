@@ -1,5 +1,6 @@
 #include "audit/celestia.h"
 
+#include "adapters/avail.h"
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/json_objects.h"
@@ -92,6 +93,9 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
     if (!id.len)
         return dsdn_fail_at(error, DSDN_E_USAGE, options->genesis, DSDN_NO_OFFSET,
                             "this network has no DA layer, so its log is not on Celestia");
+    if (dsdn_avail_genesis(&c->genesis))
+        return dsdn_fail_at(error, DSDN_E_USAGE, options->genesis, DSDN_NO_OFFSET,
+                            "this network is on Avail, not on Celestia; its log can be read from avail:URL");
     if (id.len >= sizeof c->chain_id)
         return dsdn_fail(error, DSDN_E_USAGE, "the chain id in the genesis is too long (%zu characters)", id.len);
     memcpy(c->chain_id, id.bytes, id.len);

@@ -16,7 +16,7 @@ static void pause_ms(const struct audit_options *options, unsigned ms)
 
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
-    if (in->derived || (in->kind != INPUT_LOG && in->kind != INPUT_DA))
+    if (in->derived || (in->kind == INPUT_LOG && in->temporary) || (in->kind != INPUT_LOG && in->kind != INPUT_DA))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--follow requires a log directory or celestia:URL; this source does not grow");
     if (in->kind == INPUT_DA && !options->state)

@@ -1,5 +1,6 @@
 #include "audit/source.h"
 
+#include "audit/avail.h"
 #include "audit/celestia.h"
 #include "audit/witnesses.h"
 #include "log/archive.h"
@@ -129,6 +130,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     }
     int reason = errno;
     if (celestia_named(in->name)) return celestia_open(in, options, error);
+    if (avail_named(in->name)) return avail_open(in, options, error);
     if (witnesses_named(in->name)) return witnesses_open(in, options, error);
     if (derivation.prefix && strncmp(in->name, derivation.prefix, strlen(derivation.prefix)) == 0) return open_derived(in, error);
     int rc = reason == ENOENT ? no_such_source(in->name, error) : DSDN_OK;

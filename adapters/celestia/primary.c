@@ -1,5 +1,5 @@
 /* primary.c: Celestia behind the DA interface: the verifying reader, and posts that share one endpoint. */
-#include "adapters/primary.h"
+#include "adapters/celestia/primary.h"
 
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/post.h"
@@ -210,7 +210,7 @@ static struct primary *primary_new(const struct dsdn_primary_options *options)
     return p;
 }
 
-int dsdn_primary_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
+int dsdn_celestia_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
 {
     struct primary *p = primary_new(options);
     *da = NULL;

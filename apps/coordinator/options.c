@@ -42,9 +42,9 @@ static struct genesis_options *network_of(void *self)
 static bool read_da(void *self, const char *text)
 {
     struct settings *s = self;
-    static const char scheme[] = "celestia:", query[] = "?namespace=";
-    if (strncmp(text, scheme, sizeof scheme - 1) != 0) return false;
-    text += sizeof scheme - 1;
+    static const char query[] = "?namespace=";
+    if (strncmp(text, "celestia:", 9) != 0 && strncmp(text, "avail:", 6) != 0) return false;
+    text = strchr(text, ':') + 1;
     const char *ns = strstr(text, query);
     size_t len = ns ? (size_t)(ns - text) : strlen(text);
     if (!len || len > DSDN_PRIMARY_URL_MAX) return false;
@@ -174,7 +174,7 @@ static const struct cli_option options[] = {
      "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
      NULL},
     {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, RUN | INIT, NULL, NULL,
-     "the Celestia node, and the log's namespace as 58 hex digits (default: the namespace in the genesis)",
+     "the Celestia node (or avail:URL), and the log's namespace as 58 hex digits (default: the namespace in the genesis)",
      read_da},
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT, "DA_TOKEN_FILE", "FILE",

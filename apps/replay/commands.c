@@ -33,6 +33,7 @@ const struct cli_command replay_commands[] = {
      "SOURCE is one of:\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"
+     "  avail:URL                              an Avail light client, which is trusted\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
      "Network sources require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",

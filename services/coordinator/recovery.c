@@ -1,5 +1,6 @@
 #include "services/coordinator/recovery.h"
 
+#include "adapters/avail.h"
 #include "services/coordinator/coordinator.h"
 #include "log/hash.h"
 #include "net/backoff.h"
@@ -197,6 +198,7 @@ void recovery_look(struct coordinator *c)
     struct recovery *r = &c->recovery;
     struct dsdn_applied_facts facts;
     struct dsdn_follow_status log;
+    if (dsdn_avail_genesis(&c->genesis)) return; /* its light client passes on no proofs */
     dsdn_follow_status(c->follow, &log);
     for (; r->looked < log.included; r->looked++) {
         bool certified;

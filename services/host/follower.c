@@ -1,5 +1,6 @@
 #include "services/host/follower.h"
 
+#include "adapters/avail.h"
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/p2p/certified.h"
@@ -322,7 +323,7 @@ static void read_for_peers(const struct follower *f)
     struct p2p *p = f->options.p2p;
     if (!p || !f->options.url || !p2p_keeps_all_history(p) || f->why.code || follower_behind(f)) return;
     const struct dsdn_primary_options node = node_options(f, chain_id);
-    proof_gaps_turn(p, &node, f->genesis.event.da_start);
+    if (!dsdn_avail_chain(chain_id)) proof_gaps_turn(p, &node, f->genesis.event.da_start);
 }
 
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)

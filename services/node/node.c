@@ -273,15 +273,14 @@ static void on_close(void *self)
     dsdn_sign_wipe(&p->key);
 }
 
-/* --da may be written as the coordinator's is, with celestia: and ?namespace=.  A genesis URL was fetched by init. */
+/* --da may be written as the coordinator's is, with the layer and ?namespace=.  A genesis URL was fetched by init. */
 static int resolve_options(struct node_service *p, struct dsdn_error *error)
 {
-    static const char scheme[] = "celestia:";
     struct host_options *o = &p->resolved.host;
     o->peering.datacenter = p->resolved.datacenter;
     o->peering.network = NULL; /* an option of bootstrap nodes */
     if (o->da) {
-        const char *url = strncmp(o->da, scheme, sizeof scheme - 1) == 0 ? o->da + sizeof scheme - 1 : o->da;
+        const char *url = strncmp(o->da, "celestia:", 9) == 0 || strncmp(o->da, "avail:", 6) == 0 ? strchr(o->da, ':') + 1 : o->da;
         size_t len = strcspn(url, "?");
         if (len >= sizeof p->da) return dsdn_fail(error, DSDN_E_USAGE, "the URL of --da is too long");
         o->da = memcpy(p->da, url, len);

@@ -1,5 +1,6 @@
 #include "services/host/p2p/heights.h"
 
+#include "adapters/avail.h"
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
@@ -157,6 +158,7 @@ bool p2p_keeps_all_history(const struct p2p *p)
 int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
 {
     struct dsdn_primary_options with_proofs = *options;
+    if (dsdn_avail_chain(options->chain_id)) return dsdn_primary_open(options, da, error); /* no proofs to pass on */
     with_proofs.proofs = true;
     int rc = options->url ? dsdn_primary_open(&with_proofs, da, error) : heights_open_peers_da(p->heights, options, da, error);
     if (rc) return rc;

@@ -1,0 +1,19 @@
+/* avail.h: Avail as the primary DA layer, through the HTTP API v2 of its light client (docs/formats/avail.md).
+ *
+ * The light client verifies finality and the data, but passes on no proofs, so it is trusted.  This adapter checks that
+ * it serves the right application, that the headers form one chain, and that no block whose header lists the
+ * application passes for an empty one. */
+#ifndef DSDN_ADAPTERS_AVAIL_H
+#define DSDN_ADAPTERS_AVAIL_H
+
+#include "adapters/primary.h"
+#include "log/genesis.h"
+
+/* The chain id of a genesis selects the layer: "avail-" and an application ID selects Avail.  NULL is accepted. */
+bool dsdn_avail_chain(const char *chain_id);
+bool dsdn_avail_genesis(const struct dsdn_genesis *genesis);
+
+/* As dsdn_primary_open.  Heights have no proofs, nothing is stored, and there is no token. */
+int dsdn_avail_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,339 @@
+/* layer.c: reads Avail's blocks in order, one request at a time.
+ *
+ * A block takes a request for its header and, if that lists the application, one for its data.  When the light client
+ * refuses either, the block's status says whether waiting helps.  After a failure the wanted height is begun again. */
+#include "adapters/avail.h"
+
+#include "adapters/avail/client.h"
+#include "adapters/avail/parts.h"
+#include "adapters/avail/responses.h"
+#include "net/clock.h"
+
+#include <stdlib.h>
+
+#define CHAIN_PREFIX "avail-"
+
+enum { VERIFYING_BLOCKS = 3 }; /* the light client may still be working on so many of the newest blocks */
+
+struct avail {
+    struct dsdn_da base;
+    struct avail_client client;
+    struct dsdn_http *http;
+    struct avail_call call;
+    uint64_t app_id;
+    uint32_t poll_ms;
+    uint64_t wanted, latest;
+    uint64_t fetching;           /* the wanted block, an earlier one with a part, or the pinned one */
+    struct avail_header header;  /* of the wanted block */
+    struct dsdn_buffer transactions;
+    struct avail_assembly assembly;
+    bool ready;                  /* header and assembly describe the wanted height */
+    struct dsdn_origin pin;      /* until it has been compared */
+    struct dsdn_origin trusted, previous;
+    uint64_t status_ms, idle_ms; /* when the status is due; no request is made before idle_ms */
+    uint64_t responses;
+    enum dsdn_da_answer answer;  /* why the wanted height is not there ... */
+    struct dsdn_error why;       /* ... in words; code 0: it does not exist yet */
+};
+
+bool dsdn_avail_chain(const char *chain_id)
+{
+    return chain_id && strncmp(chain_id, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == 0;
+}
+
+bool dsdn_avail_genesis(const struct dsdn_genesis *genesis)
+{
+    struct dsdn_view id = genesis->event.da_chain_id;
+    return id.len >= strlen(CHAIN_PREFIX) && memcmp(id.bytes, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == 0;
+}
+
+/* ---- responses ---- */
+
+/* Call it after setting a->why. */
+static void pause_with(struct avail *a, enum dsdn_da_answer answer)
+{
+    a->answer = answer;
+    a->status_ms = a->idle_ms = clock_ticks() + a->poll_ms;
+}
+
+static void wait_for_block(struct avail *a)
+{
+    a->why = (struct dsdn_error)DSDN_ERROR_INIT;
+    pause_with(a, DSDN_DA_FUTURE);
+}
+
+static void fail_block(struct avail *a, enum dsdn_da_answer answer, int code, const char *what)
+{
+    dsdn_fail(&a->why, code, "%.200s: block %llu: %s", a->client.name, (unsigned long long)a->fetching, what);
+    pause_with(a, answer);
+}
+
+static int fetch(struct avail *a, enum avail_route route, uint64_t block, struct dsdn_error *error)
+{
+    a->fetching = block;
+    return avail_get(&a->client, a->http, route, block, &a->call, error);
+}
+
+static int take_status(struct avail *a, struct dsdn_view body, struct dsdn_error *error)
+{
+    struct avail_status status;
+    int rc = avail_read_status(body, &status, error);
+    if (rc) return rc;
+    if (status.app_id != a->app_id) {
+        dsdn_fail(&a->why, DSDN_E_INCOMPLETE, "%.200s does not serve application %llu; start the light client with --app-id %llu",
+                  a->client.name, (unsigned long long)a->app_id, (unsigned long long)a->app_id);
+        pause_with(a, DSDN_DA_UNAUTHORISED);
+        return DSDN_OK;
+    }
+    a->latest = status.latest;
+    a->status_ms = clock_ticks() + a->poll_ms;
+    if (a->wanted <= a->latest) return fetch(a, AVAIL_HEADER, a->pin.height ? a->pin.height : a->wanted, error);
+    wait_for_block(a);
+    return DSDN_OK;
+}
+
+static int take_transactions(struct avail *a, struct dsdn_view list, struct dsdn_error *error)
+{
+    int rc = a->fetching == a->wanted ? avail_assembly_begin(&a->assembly, a->wanted, list, error)
+                                      : avail_assembly_give(&a->assembly, list, error);
+    if (rc) return rc;
+    a->ready = !a->assembly.needs;
+    return a->ready ? DSDN_OK : fetch(a, AVAIL_HEADER, a->assembly.needs, error);
+}
+
+static bool contradicts(const struct avail_header *h, const struct dsdn_origin *known)
+{
+    if (!known->height) return false;
+    if (h->number == known->height) return !dsdn_equal32(h->hash, known->hash);
+    return h->number == known->height + 1 && !dsdn_equal32(h->parent, known->hash);
+}
+
+static int take_header(struct avail *a, struct dsdn_view body, struct dsdn_error *error)
+{
+    struct avail_header h;
+    int rc = avail_read_header(body, a->app_id, &h, error);
+    if (rc) return rc;
+    if (h.number != a->fetching || contradicts(&h, &a->pin) || contradicts(&h, &a->trusted) || contradicts(&h, &a->previous)) {
+        fail_block(a, DSDN_DA_BAD_HEADER, DSDN_E_CHAIN, "the header does not belong to the trusted chain");
+        return DSDN_OK;
+    }
+    if (a->pin.height) {
+        a->pin.height = 0;
+        return fetch(a, AVAIL_HEADER, a->wanted, error);
+    }
+    if (h.number == a->wanted) a->header = h;
+    return h.has_data ? fetch(a, AVAIL_DATA, h.number, error) : take_transactions(a, (struct dsdn_view){NULL, 0}, error);
+}
+
+/* For a block that it failed to verify, the light client returns an empty list with status 200. */
+static int take_data(struct avail *a, struct dsdn_view body, struct dsdn_error *error)
+{
+    int rc = avail_read_data(body, &a->transactions, error);
+    if (rc) return rc;
+    if (a->transactions.len) return take_transactions(a, (struct dsdn_view){a->transactions.bytes, a->transactions.len}, error);
+    fail_block(a, DSDN_DA_UNAVAILABLE, DSDN_E_AGAIN, "the header lists data of the application, but the light client has none");
+    return DSDN_OK;
+}
+
+/* body: NULL bytes if the light client does not know the block at all. */
+static int take_block(struct avail *a, struct dsdn_view body, struct dsdn_error *error)
+{
+    bool unavailable = false;
+    int rc = body.bytes ? avail_read_block(body, &unavailable, error) : DSDN_OK;
+    if (rc) return rc;
+    if (unavailable)
+        fail_block(a, DSDN_DA_PRUNED, DSDN_E_INCOMPLETE, "the light client starts later; lower its sync_start_block");
+    else if (a->fetching <= a->latest && a->fetching + VERIFYING_BLOCKS > a->latest)
+        wait_for_block(a);
+    else
+        fail_block(a, DSDN_DA_UNAVAILABLE, DSDN_E_AGAIN, "the light client has not verified it; check its sync_start_block");
+    return DSDN_OK;
+}
+
+/* The body is read before the next request replaces the call. */
+static int take_answer(struct avail *a, const struct dsdn_http_answer *answer, struct dsdn_error *error)
+{
+    static int (*const takers[])(struct avail *, struct dsdn_view, struct dsdn_error *) = {
+        [AVAIL_STATUS] = take_status, [AVAIL_BLOCK] = take_block, [AVAIL_HEADER] = take_header, [AVAIL_DATA] = take_data};
+    enum avail_route route = a->call.route;
+    long status = answer->end == DSDN_HTTP_ANSWERED ? answer->status : 0;
+    if (status == 200) return takers[route](a, answer->body, error);
+    if (status == 404 && route == AVAIL_BLOCK) return take_block(a, (struct dsdn_view){NULL, 0}, error);
+    if ((status == 400 || status == 404) && (route == AVAIL_HEADER || route == AVAIL_DATA))
+        return fetch(a, AVAIL_BLOCK, a->fetching, error);
+    avail_describe(&a->client, &a->call, answer, &a->why);
+    pause_with(a, answer->end == DSDN_HTTP_TIMEOUT ? DSDN_DA_TIMEOUT : DSDN_DA_UNAVAILABLE);
+    return DSDN_OK;
+}
+
+static void take_call(struct avail *a, const struct dsdn_http_answer *answer)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct avail_call ended = a->call;
+    a->call.open = NULL;
+    int rc = take_answer(a, answer, &why);
+    if (rc) {
+        dsdn_fail(&a->why, rc, "%.200s: %s: %.200s", a->client.name, a->client.counters[ended.route].method, why.message);
+        pause_with(a, DSDN_DA_MALFORMED);
+    }
+    if (a->ready || a->answer == DSDN_DA_FUTURE) a->responses++;
+    avail_end(a->http, &ended);
+}
+
+/* ---- the interface ---- */
+
+static int start_request(struct avail *a, struct dsdn_error *error)
+{
+    bool status_due = a->wanted > a->latest || a->pin.height || clock_ticks() >= a->status_ms;
+    return fetch(a, status_due ? AVAIL_STATUS : AVAIL_HEADER, a->wanted, error);
+}
+
+static void deliver(struct avail *a, struct dsdn_da_height *height, enum dsdn_da_answer *answer)
+{
+    *height = (struct dsdn_da_height){
+        .height = a->wanted, .time_ms = a->header.time_ms, .blobs = a->assembly.blobs, .blob_cnt = a->assembly.blob_cnt};
+    memcpy(height->hash, a->header.hash, 32);
+    *answer = height->blob_cnt ? DSDN_DA_PRESENT : DSDN_DA_ABSENT;
+    a->previous.height = a->wanted++;
+    memcpy(a->previous.hash, a->header.hash, 32);
+    a->ready = false;
+    a->answer = DSDN_DA_FUTURE;
+    a->why = (struct dsdn_error)DSDN_ERROR_INIT;
+}
+
+static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
+                struct dsdn_error *error)
+{
+    struct avail *a = (struct avail *)da;
+    struct dsdn_http_answer response;
+    uint64_t now = clock_ticks(), end = now + wait_ms;
+    bool moved;
+    do {
+        uint64_t until = !a->call.open && now < a->idle_ms && a->idle_ms < end ? a->idle_ms : end;
+        int rc = a->call.open || now < a->idle_ms ? DSDN_OK : start_request(a, error);
+        if (!rc) rc = dsdn_http_run(a->http, until > now ? (uint32_t)(until - now) : 0, error);
+        *answer = DSDN_DA_UNAVAILABLE;
+        if (rc) return rc;
+        moved = avail_done(&a->client, &a->call, &response);
+        if (moved) take_call(a, &response);
+        if (a->ready) return deliver(a, height, answer), DSDN_OK;
+        now = clock_ticks();
+    } while (now < end && !(moved && !a->call.open && a->why.code));
+    *answer = a->answer;
+    if (!a->why.code) return dsdn_fail(error, DSDN_E_AGAIN, "block %llu has not been read yet", (unsigned long long)a->wanted);
+    if (error) *error = a->why;
+    return a->why.code;
+}
+
+static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error)
+{
+    struct avail *a = (struct avail *)da;
+    if (!height) return dsdn_fail(error, DSDN_E_USAGE, "heights begin at 1");
+    avail_end(a->http, &a->call);
+    a->wanted = height;
+    a->idle_ms = 0;
+    a->answer = DSDN_DA_FUTURE;
+    a->why = (struct dsdn_error)DSDN_ERROR_INIT;
+    if (!trusted) return DSDN_OK;
+    a->trusted = *trusted;
+    a->previous.height = a->latest = 0;
+    return DSDN_OK;
+}
+
+static uint64_t wanted(const struct dsdn_da *da)
+{
+    return ((const struct avail *)da)->wanted;
+}
+
+static struct dsdn_da_head head(const struct dsdn_da *da)
+{
+    return (struct dsdn_da_head){((const struct avail *)da)->latest, 0};
+}
+
+static struct dsdn_da_health health(const struct dsdn_da *da)
+{
+    const struct avail *a = (const struct avail *)da;
+    bool down = a->why.code != 0;
+    return (struct dsdn_da_health){
+        .responses = a->responses, .too_old = a->answer == DSDN_DA_PRUNED, .cannot_read = down, .cannot_post = down};
+}
+
+static int post_open(struct dsdn_da *da, const struct dsdn_da_post_options *options, struct dsdn_da_post **post,
+                     struct dsdn_error *error)
+{
+    struct avail *a = (struct avail *)da;
+    struct dsdn_da_post_options with_ns = *options;
+    if (!with_ns.ns) with_ns.ns = a->assembly.ns;
+    return avail_post_open(&a->client, &with_ns, post, error);
+}
+
+static bool counter(const struct dsdn_da *da, uint32_t index, struct dsdn_da_counter *out)
+{
+    if (index < AVAIL_ROUTE_CNT) *out = ((const struct avail *)da)->client.counters[index];
+    return index < AVAIL_ROUTE_CNT;
+}
+
+static void write_status(const struct dsdn_da *da, struct dsdn_text *t)
+{
+    const struct avail *a = (const struct avail *)da;
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "url", a->client.name);
+    dsdn_text_member_u64(t, "app_id", a->app_id);
+    dsdn_text_key(t, "operations");
+    dsdn_text_open(t, '{');
+    for (const struct dsdn_da_counter *c = a->client.counters; c < a->client.counters + AVAIL_ROUTE_CNT; c++) {
+        dsdn_text_key(t, c->method);
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "calls", c->calls);
+        dsdn_text_member_u64(t, "failures", c->failures);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, '}');
+    dsdn_text_close(t, '}');
+}
+
+static void close_layer(struct dsdn_da *da)
+{
+    struct avail *a = (struct avail *)da;
+    avail_end(a->http, &a->call);
+    if (a->http) dsdn_http_free(a->http);
+    dsdn_buffer_free(&a->transactions);
+    avail_assembly_free(&a->assembly);
+    free(a);
+}
+
+static int check_options(const struct dsdn_primary_options *o, uint64_t *app_id, struct dsdn_error *error)
+{
+    const char *digits = o->chain_id + strlen(CHAIN_PREFIX);
+    size_t len = strspn(digits, "0123456789");
+    *app_id = len <= 10 && !digits[len] && *digits != '0' ? strtoull(digits, NULL, 10) : 0;
+    if (!*app_id || *app_id > UINT32_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "a chain id of Avail is \"" CHAIN_PREFIX "\" and the application ID, not \"%.64s\"",
+                         o->chain_id);
+    if (!o->url)
+        return dsdn_fail(error, DSDN_E_USAGE, "a network on Avail cannot be read from peers; name a light client with --da URL");
+    if (o->token_file) return dsdn_fail(error, DSDN_E_USAGE, "an Avail light client takes no token; leave out the token file");
+    return DSDN_OK;
+}
+
+int dsdn_avail_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
+{
+    static const struct dsdn_da_ops ops = {next, seek, NULL, wanted, head, health, post_open, counter, write_status, close_layer};
+    struct avail *a = calloc(1, sizeof *a);
+    *da = NULL;
+    if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the Avail client");
+    int rc = check_options(options, &a->app_id, error);
+    if (!rc) rc = avail_client_init(&a->client, options->url, options->timeout_ms, error);
+    if (!rc) rc = dsdn_http_new(1, &a->http, error);
+    if (!rc) rc = seek(&a->base, options->from, &options->trusted, error);
+    if (rc) {
+        close_layer(&a->base);
+        return rc;
+    }
+    a->base = (struct dsdn_da){.ops = &ops, .kind = DSDN_DA_PRIMARY, .name = a->client.name};
+    a->poll_ms = options->poll_ms ? options->poll_ms : 1000;
+    a->pin = options->pin;
+    memcpy(a->assembly.ns, options->ns, DSDN_NAMESPACE_LEN);
+    *da = &a->base;
+    return DSDN_OK;
+}

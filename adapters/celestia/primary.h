@@ -1,0 +1,10 @@
+/* primary.h: Celestia as the primary DA layer. */
+#ifndef DSDN_ADAPTERS_CELESTIA_PRIMARY_H
+#define DSDN_ADAPTERS_CELESTIA_PRIMARY_H
+
+#include "adapters/primary.h"
+
+/* As dsdn_primary_open. */
+int dsdn_celestia_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
+
+#endif
