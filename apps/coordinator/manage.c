@@ -397,20 +397,16 @@ static int fetch_proof(const struct settings *c, struct dsdn_error *error)
 
 int command_fallback(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    static const char *const words[] = {"status", "pending", "consistency"};
     const char *what = arguments->items[0];
     struct dsdn_text nothing = {.bytes = NULL};
     char path[64];
-    for (size_t i = 0; i < 3; i++) {
-        if (strcmp(what, words[i]) != 0) continue;
-        snprintf(path, sizeof path, "/fallback/%s", what);
-        return show(options, path, NULL, error);
-    }
+    snprintf(path, sizeof path, "/fallback/%.40s", what);
+    if (!strcmp(what, "status") || !strcmp(what, "pending") || !strcmp(what, "consistency")) return show(options, path, NULL, error);
     if (strcmp(what, "proof") == 0) return fetch_proof(options, error);
-    if (strcmp(what, "reconcile") != 0) return unknown("fallback", what, error);
+    if (strcmp(what, "reconcile") != 0 && strcmp(what, "enter") != 0 && strcmp(what, "leave") != 0) return unknown("fallback", what, error);
     dsdn_text_init(&nothing, 16, 0);
     dsdn_text_put(&nothing, "{}", 2);
-    int rc = show(options, "/fallback/reconcile", &nothing, error);
+    int rc = show(options, path, &nothing, error);
     dsdn_text_free(&nothing);
     return rc;
 }

@@ -390,9 +390,10 @@ static const struct cli_command commands[] = {
     {"ready", READY, 0, 0, "ready",
      "Exits with 0 if the coordinator is ready, otherwise with 1.", command_ready},
     {"fallback", FALLBACK, 1, 1,
-     "fallback status\nfallback pending\nfallback reconcile\nfallback consistency\nfallback proof -o FILE",
+     "fallback status\nfallback pending\nfallback reconcile\nfallback consistency\nfallback enter\nfallback leave\nfallback proof -o FILE",
      "Shows the fallback layers and their pending batches, or retries posting these to Celestia. `proof` downloads the\n"
-     "proof that Celestia has every batch of the latest outage, for `dsdn-replay outage`.",
+     "proof that Celestia has every batch of the latest outage, for `dsdn-replay outage`. `enter` sends batches to the\n"
+     "fallback layers even if Celestia works, until `leave` or a restart.",
      command_fallback},
     {"init", INIT, 0, 0,
      "init --network NAME --key FILE --da celestia:URL?namespace=HEX --chain-id ID --output GENESIS",

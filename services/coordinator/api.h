@@ -59,6 +59,7 @@ static inline struct api *api_of(void *self)
     X(EVENT_UNKNOWN, 404, "peristiwa tidak dikenal di sini", "this coordinator has not accepted such an event")                 \
     X(AMBIGUOUS, 409, "lebih dari satu yang bernama demikian", "the name is ambiguous")                \
     X(CONFLICT, 409, "bertentangan dengan yang sudah terdaftar", "the request conflicts with an existing registration")        \
+    X(NO_FALLBACK, 409, "lapisan cadangan tidak dapat dipakai sekarang", "fallback cannot be entered now")    \
     X(NO_ELIGIBLE_NODE, 409, "tidak ada node yang memenuhi syarat", "no node is eligible")                   \
     X(CATCHING_UP, 503, "log masih dibaca; coba lagi", "the log is being read; try again")                   \
     X(UNAVAILABLE, 503, "tidak dapat disimpan sekarang; coba lagi", "the request cannot be stored now; try again")
@@ -125,6 +126,8 @@ void api_da_routing(void *self, struct dsdn_request *r);
 void api_fallback_status(void *self, struct dsdn_request *r);
 void api_fallback_pending(void *self, struct dsdn_request *r);
 void api_fallback_reconcile(void *self, struct dsdn_request *r);
+void api_fallback_enter(void *self, struct dsdn_request *r);
+void api_fallback_leave(void *self, struct dsdn_request *r);
 void api_fallback_consistency(void *self, struct dsdn_request *r);
 void api_fallback_proof(void *self, struct dsdn_request *r);
 

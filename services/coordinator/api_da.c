@@ -57,6 +57,7 @@ void api_da_routing(void *self, struct dsdn_request *r)
     api_put_text(&t, "layer", dsdn_batch_route_name(outage_route(a->c)));
     api_put_text(&t, "reason",
                  !a->c->host.follower.fallback.cnt ? "no fallback layer is configured"
+                 : outage_is_manual(a->c)   ? "fallback was entered manually"
                  : away                     ? "Celestia is unavailable, or does not have all batches yet"
                                             : "Celestia is available");
     api_details(&t);
@@ -64,6 +65,19 @@ void api_da_routing(void *self, struct dsdn_request *r)
     api_put_bool(&t, "healthy", !a->c->host.health.code);
     api_put_text(&t, "trouble", a->c->host.health.code ? a->c->host.health.message : NULL);
     api_end(a, r, 200, &t);
+}
+
+/* The values in effect, under the names of their options. */
+static void put_settings(const struct dsdn_outage *o, struct dsdn_text *t)
+{
+    dsdn_text_key(t, "settings");
+    dsdn_text_open(t, '{');
+    api_put(t, "warning_latency_ms", o->monitor.options.warning_ms);
+    api_put(t, "fallback_trigger_secs", o->monitor.options.fallback_ms / 1000);
+    api_put(t, "emergency_trigger_secs", o->monitor.options.emergency_ms / 1000);
+    api_put(t, "health_check_interval_ms", o->monitor.options.look_ms);
+    api_put(t, "reconcile_batch_size", o->options.batches);
+    dsdn_text_close(t, '}');
 }
 
 void api_fallback_status(void *self, struct dsdn_request *r)
@@ -78,6 +92,7 @@ void api_fallback_status(void *self, struct dsdn_request *r)
     api_put_text(&t, "status", status_name(a));
     put_fallback(a, &t);
     api_put_bool(&t, "fallback_active", outage_routes(outage));
+    api_put_bool(&t, "manual", outage_is_manual(a->c));
     if (a->c->host.has_state)
         api_put(&t, "pending", outage_pending(a->c));
     else
@@ -95,12 +110,32 @@ void api_fallback_status(void *self, struct dsdn_request *r)
         api_put_text(&t, "message_id", "tidak ada lapisan cadangan yang dikonfigurasi");
         api_put_text(&t, "message_en", "no fallback layer is configured");
     }
+    put_settings(&outage->rules, &t);
     dsdn_text_key(&t, "markers");
     markers_write(a->c, &t);
     dsdn_text_key(&t, "drill");
     drills_write(a->c, &t);
     put_layers(a, &t);
     api_end(a, r, 200, &t);
+}
+
+static void set_manual(void *self, struct dsdn_request *r, bool manual)
+{
+    const char *refusal = outage_set_manual(api_of(self)->c, manual);
+    if (refusal)
+        api_refuse(r, API_NO_FALLBACK, refusal);
+    else
+        api_fallback_status(self, r);
+}
+
+void api_fallback_enter(void *self, struct dsdn_request *r)
+{
+    set_manual(self, r, true);
+}
+
+void api_fallback_leave(void *self, struct dsdn_request *r)
+{
+    set_manual(self, r, false);
 }
 
 /* The tag says which layer vouches for the batch. */

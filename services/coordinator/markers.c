@@ -63,13 +63,23 @@ static int sign_alone(struct coordinator *c, struct dsdn_marker *due, struct dsd
     return DSDN_OK;
 }
 
+static void prove_manual(struct coordinator *c, const struct dsdn_ev_fallback_activated *e)
+{
+    uint8_t digest[32];
+    dsdn_manual_message(c->genesis.hash, e->activation_id, e->activated_at, digest);
+    dsdn_sign(&c->key, digest, c->markers.agreement.petition.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+}
+
 static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error *error)
 {
     struct markers *m = &c->markers;
     struct dsdn_error why = DSDN_ERROR_INIT;
     m->event = due->event;
     m->again_ms = clock_ticks() + AGAIN_MS;
+    bool manual = due->event == dsdn_EVENT_fallback_activated && outage_is_manual(c);
+    if (manual) due->fields.activated.reason = (struct dsdn_view){(const uint8_t *)DSDN_REASON_MANUAL, strlen(DSDN_REASON_MANUAL)};
     int rc = agreement_ask(&m->agreement, &c->host.follower.fallback, due->event, &due->fields, &why);
+    if (!rc && manual) prove_manual(c, &due->fields.activated);
     if (rc == DSDN_E_AUTHORITY && (rc = sign_alone(c, due, &why)) == DSDN_E_AUTHORITY) {
         m->trouble = why;
         return DSDN_OK;

@@ -114,6 +114,7 @@ static void tell(struct coordinator *c)
     struct outage *o = &c->outage;
     enum dsdn_primary_status status = o->rules.monitor.status;
     char text[300];
+    if (outage_is_manual(c)) return;
     if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
         enum dsdn_batch_route route = outage_route(c);
         snprintf(text, sizeof text, "Celestia is unavailable; batches go to the %s%s", dsdn_batch_route_name(route),
@@ -147,6 +148,25 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     if (changed && !drills_on(c)) tell(c);
     c->host.follower.prefer_fallback = dsdn_outage_certifies(&o->rules, &facts);
     return dsdn_shelf_settled(o->shelf, dsdn_signer_floor(c->signer), error);
+}
+
+bool outage_is_manual(const struct coordinator *c)
+{
+    return c->outage.rules.monitor.forced >= 0 && !drills_on(c);
+}
+
+const char *outage_set_manual(struct coordinator *c, bool manual)
+{
+    if (manual == outage_is_manual(c)) return NULL;
+    if (manual && !c->host.follower.fallback.cnt) return "no fallback layer is configured";
+    if (manual && drills_on(c)) return "a failover test is running; try again in a moment";
+    if (manual && !dsdn_equal32(c->key.public_key, dsdn_head(host_state(&c->host))->authority))
+        return "only a single sequencer can enter fallback manually, and this coordinator is none";
+    dsdn_monitor_force(&c->outage.rules.monitor, manual ? DSDN_PRIMARY_DEGRADED : -1, clock_ticks());
+    dsdn_line(c->lines, DSDN_WARN, "fallback",
+              manual ? "entered manually; batches go to the fallback layers until `dsdn-coordinator fallback leave`"
+                     : "left manually; the health of the DA layer decides again");
+    return NULL;
 }
 
 bool outage_routes(const struct outage *o)

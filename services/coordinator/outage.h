@@ -26,6 +26,11 @@ void outage_close(struct outage *o);
 /* outage_turn checks the primary, and tells the follower whether to use the fallback layers. */
 int outage_turn(struct coordinator *c, struct dsdn_error *error);
 
+/* Sends batches to the fallback layers whatever the primary does, or leaves that to the monitor again.  Returns why it
+ * cannot; NULL: done. */
+const char *outage_set_manual(struct coordinator *c, bool manual);
+bool outage_is_manual(const struct coordinator *c);
+
 /* Do batches go to the primary now, or to a fallback layer? */
 bool outage_routes(const struct outage *o);
 /* The layer that batches go to now. */

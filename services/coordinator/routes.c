@@ -32,6 +32,10 @@ static const struct schema schemas[] = {
 static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NULL}, {"last_event_id", "query", NULL}, {NULL, NULL, NULL}};
 
 /* The basic routes come first, up to /register. */
+#define FALLBACK_STATUS \
+    ANSWERS("status:string " FALLBACK " fallback_active:boolean manual:boolean pending:integer|null", \
+            "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object]")
+
 static const struct page pages[] = {
     {{.method = "POST", .path = "/bundles", .answer = serve_bundles, .body_max = SERVE_BODY_MAX},
      "postBundles", "Submits signed transactions (bundles), concatenated in binary", .type = JSON, .statuses = "202 default",
@@ -138,15 +142,17 @@ static const struct page pages[] = {
              "primary:object layers:[object]")},
     {{GET("/da/routing", api_da_routing), ALWAYS}, "getDaRouting", "The DA layer that batches are sent to, and why",
      ANSWERS("layer:string reason:string", "primary:string healthy:boolean trouble:string|null")},
-    {{GET("/fallback/status", api_fallback_status), ALWAYS}, "getFallbackStatus", "The state of the fallback layers",
-     ANSWERS("status:string " FALLBACK " fallback_active:boolean pending:integer|null",
-             "reason:string|null celestia_last_blob_height:integer since_ms:integer markers:object drill:object|null layers:[object]")},
+    {{GET("/fallback/status", api_fallback_status), ALWAYS}, "getFallbackStatus", "The state of the fallback layers", FALLBACK_STATUS},
     {{GET("/fallback/pending", api_fallback_pending)}, "getFallbackPending", "Batches that wait for reconciliation",
      ANSWERS("pending:integer " FALLBACK,
              "blobs:[{original_sequence:integer hash:hex? bytes:integer? source:string tag:string}]")},
     {{.method = "POST", .path = "/fallback/reconcile", .answer = api_fallback_reconcile, ADMIN},
      "reconcile", "Retries posting the pending batches to Celestia now",
      ANSWERS("reconciled:integer pending:integer " FALLBACK, "message_en:string failed:integer last_reconcile:integer")},
+    {{.method = "POST", .path = "/fallback/enter", .answer = api_fallback_enter, ADMIN},
+     "enterFallback", "Sends batches to the fallback layers, whether or not Celestia works", FALLBACK_STATUS},
+    {{.method = "POST", .path = "/fallback/leave", .answer = api_fallback_leave, ADMIN},
+     "leaveFallback", "Lets the health of Celestia decide again where batches go", FALLBACK_STATUS},
     {{GET("/fallback/consistency", api_fallback_consistency)},
      "getFallbackConsistency", "Whether the fallback layers agree with this log",
      ANSWERS("layers:integer consistent:boolean|null " FALLBACK,

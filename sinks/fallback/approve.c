@@ -1,6 +1,7 @@
 #include "sinks/fallback/approve.h"
 
 #include "log/fork_choice.h"
+#include "log/hash.h"
 #include "log/kind.h"
 #include "roles/events.h"
 #include "roles/tables.h"
@@ -23,18 +24,36 @@ static bool apart(uint64_t a, uint64_t b, uint64_t most)
     return (a < b ? b - a : a - b) > most;
 }
 
-static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a,
+void dsdn_manual_message(const uint8_t genesis[32], const uint8_t activation_id[32], uint64_t activated_at, uint8_t digest[32])
+{
+    uint8_t bytes[32 + 32 + 8];
+    memcpy(bytes, genesis, 32);
+    memcpy(bytes + 32, activation_id, 32);
+    dsdn_store64(bytes + 64, activated_at);
+    dsdn_tagged("dsdn/manual-fallback/v1", bytes, sizeof bytes, digest);
+}
+
+static bool has_reason(const struct dsdn_ev_fallback_activated *e, const char *reason)
+{
+    return e->reason.len == strlen(reason) && memcmp(e->reason.bytes, reason, e->reason.len) == 0;
+}
+
+static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, const struct dsdn_bundle *b,
                                                 const struct dsdn_ev_fallback_activated *e,
                                                 struct dsdn_error *why)
 {
-    if (!a->away) {
+    uint8_t digest[32];
+    if (has_reason(e, DSDN_REASON_MANUAL)) {
+        dsdn_manual_message(a->genesis, e->activation_id, e->activated_at, digest);
+        if (!dsdn_verify(NULL, dsdn_head(a->state)->authority, digest, b->signature))
+            return refuse(why, "the sequencer has not asked for a manual fallback");
+    } else if (!a->away) {
         dsdn_fail(why, DSDN_E_AGAIN, "this validator can reach the DA layer: it has read height %llu",
                   (unsigned long long)a->read);
         return DSDN_ANSWER_WAITS;
-    }
-    if (e->reason.len != strlen(DSDN_REASON_SILENT) ||
-        memcmp(e->reason.bytes, DSDN_REASON_SILENT, e->reason.len) != 0)
+    } else if (!has_reason(e, DSDN_REASON_SILENT)) {
         return refuse(why, "this validator cannot confirm the given reason");
+    }
     if (apart(e->celestia_last_height, a->read, NEAR))
         return refuse(why, "this validator last read a different height");
     return apart(e->activated_at, a->time_ms, DSDN_CLOCK_SLACK_MS)
@@ -100,10 +119,10 @@ static enum dsdn_witness_answer judge_dismissal(const struct dsdn_approver *a, c
                : refuse(why, "the validator's operator has not agreed to this sequencer (dsdn-validator agree)");
 }
 
-static enum dsdn_witness_answer judge(const struct dsdn_approver *a, int event, const union dsdn_decoded *e,
-                                      struct dsdn_error *why)
+static enum dsdn_witness_answer judge(const struct dsdn_approver *a, const struct dsdn_bundle *b, int event,
+                                      const union dsdn_decoded *e, struct dsdn_error *why)
 {
-    if (event == dsdn_EVENT_fallback_activated) return judge_activated(a, (const void *)e, why);
+    if (event == dsdn_EVENT_fallback_activated) return judge_activated(a, b, (const void *)e, why);
     if (event == dsdn_EVENT_fallback_deactivated) return judge_deactivated(a, (const void *)e, why);
     if (event == dsdn_EVENT_quorum_validator_set_declared) return judge_set(a, (const void *)e, why);
     if (event == dsdn_EVENT_sequencer_dismissed) return judge_dismissal(a, (const void *)e, why);
@@ -146,7 +165,7 @@ enum dsdn_witness_answer dsdn_approve(const struct dsdn_approver *a, struct dsdn
     int event = dsdn_event_find(&dsdn_event_table, f.type);
     if (event < 0 || dsdn_event_decode(&dsdn_event_table.events[event], f.version, f.payload, f.len, &e, why))
         return refuse(why, "unknown event type");
-    enum dsdn_witness_answer said = judge(a, event, &e, why);
+    enum dsdn_witness_answer said = judge(a, &b, event, &e, why);
     if (said != DSDN_ANSWER_SIGNED) return said;
     bool dismissal = event == dsdn_EVENT_sequencer_dismissed;
     if (!is_next_nonce(a->state, b.author, b.nonce - (dismissal ? DSDN_DISMISSAL_NONCE_LEAD : 0)))

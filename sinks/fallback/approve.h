@@ -16,6 +16,11 @@
 /* What stands in the log as the reason of an outage: words that every validator can check. */
 #define DSDN_REASON_SILENT "the DA layer produces no readable blocks"
 
+/* The sequencer's operator chose the fallback layers.  Validators agree if the place of the author's signature holds the
+ * sequencer's signature of dsdn_manual_message, until the author signs. */
+#define DSDN_REASON_MANUAL "manual"
+void dsdn_manual_message(const uint8_t genesis[32], const uint8_t activation_id[32], uint64_t activated_at, uint8_t digest[32]);
+
 #define DSDN_APPROVAL_MS 600000u /* so long a bundle may be good that a validator signs as its author */
 
 /* A dismissal is the exception to the rule of the next nonce and of minutes.  The sequencer can delay it for origin_lag_max heights,

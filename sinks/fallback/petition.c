@@ -98,8 +98,8 @@ static uint8_t *place_of(const struct dsdn_petition *p, const uint8_t key[32])
 bool dsdn_petition_wants(const struct dsdn_petition *p, const uint8_t key[32])
 {
     const uint8_t *place = p->done || p->refusal.code ? NULL : place_of(p, key);
-    if (!place || !is_missing(place)) return false;
-    if (place != p->bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE) return true;
+    if (!place) return false;
+    if (place != p->bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE) return is_missing(place);
     for (uint32_t i = 0; i < p->cnt; i++)
         if (is_missing(p->bundle.bytes + p->approvals + i * (size_t)ENTRY_LEN + 32)) return false;
     return true;

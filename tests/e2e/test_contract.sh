@@ -158,7 +158,7 @@ markup='%3Cimg%20src=x%3E%22%0d%0aX-More:%201'
 while read -r method path; do
     body=
     case "$method $path" in
-    'post /fallback/reconcile') continue ;; # takes nothing
+    'post /fallback/'*) continue ;; # takes nothing
     post*) body='<script>' ;;
     *'{'*) ;;
     *) continue ;;

@@ -108,6 +108,24 @@ for layer in $layers; do
     [ "$(number events out)" -ge 160 ] || fail "$layer has $(number events out) events"
 done
 
+# ---- a storage node and a coordinator with empty data directories reach the same root
+succeeds dsdn key other.key
+succeeds dsdn-node init --data empty.node --genesis genesis.json --zone a --address 127.0.0.1:1 --capacity 1
+dsdn-node run --data empty.node --genesis genesis.json --da "$url" --token-file token.read --poll 50 --fallback "$layers" \
+    --listen 127.0.0.1:0 --http 127.0.0.1:0 >/dev/null 2>log.empty.node </dev/null &
+pid[empty.node]=$!
+dsdn-coordinator --genesis genesis.json --key other.key --data empty.coordinator --da "$da" --token-file token.read --poll 50 \
+    --listen 127.0.0.1:0 --fallback "$layers" --warning-latency-ms 500 --fallback-trigger-secs 2 --health-check-interval-ms 100 \
+    >/dev/null 2>log.empty.coordinator </dev/null &
+pid[empty.coordinator]=$!
+next=$(number batches out) root=$(text root out)
+has_all() { dsdn-replay "$1/log" --to "seq:$((next - 1))" --json >out 2>err; }
+for name in empty.node empty.coordinator; do
+    await has_all $name || fail "$name does not rebuild the log: $(cat err) $(tail -3 log.$name)"
+    [ "$(text root out)" = "$root" ] || fail "$name has another root"
+    stop $name KILL
+done
+
 # ---- where the quorum is away, too, the emergency store vouches
 for name in a b c; do stop $name KILL; done
 publish 5
@@ -141,7 +159,6 @@ ends 0 dsdn-replay --verify primary.dsdn --genesis genesis.json --json
 [ "$(number events out)" -ge $events ] || fail "the primary has $(number events out) events of $events"
 next=$(number batches out)
 root=$(text root out)
-has_all() { dsdn-replay "$1/log" --to "seq:$((next - 1))" --json >out 2>err; } # each reads the primary by itself
 await has_all data || fail "the coordinator stays behind the primary: $(cat err)"
 [ "$(text root out)" = "$root" ] || fail "the log of the outage has another root"
 for name in a b c; do

@@ -75,7 +75,7 @@ answers 000 --cacert old.crt https://127.0.0.1:8443/health
 stranger=(--cacert new.crt --interface 192.0.2.2)
 answers 200 "${stranger[@]}" https://192.0.2.1:8443/nodes
 answers 200 "${stranger[@]}" -d '{}' https://192.0.2.1:8443/scheduler/config
-for path in register node/a/stats object/register replica/mark_missing replica/mark_healed da/post fallback/reconcile scheduler/config; do
+for path in register node/a/stats object/register replica/mark_missing replica/mark_healed da/post fallback/reconcile fallback/enter fallback/leave scheduler/config; do
     answers 403 "${stranger[@]}" -d '{"w_cpu":2}' "https://192.0.2.1:8443/$path"
     says NOT_LOCAL answer
 done

@@ -27,7 +27,8 @@ expect() {
 expect 2 "usage" --frobnicate
 expect 1 "WRONG   chain celestia" --token-file token.read --network celestia
 call devnet.Info '[]' | grep -q '"sequence":0,' || fail "something was posted"
-expect 0 "^ok      and read back, verified" --token-file token.write --network devnet-1 --post
+expect 0 "^ok      and read back, verified" --token-file token.write --network devnet-1 --post --bound "$patience"
+says "ok      posted and seen in a verified block in"
 call devnet.Fault '[{"kind":"error","method":"header.GetRangeByHeight","text":"no"}]' >/dev/null
 expect 1 "WRONG   nine headers in one answer" --token-file token.read
 exit $failed

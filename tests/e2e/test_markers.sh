@@ -189,5 +189,6 @@ for route in GET:pending POST:reconcile GET:consistency; do
 done
 curl -s -m "$patience" "$DSDN_COORDINATOR_URL/fallback/status" >answer
 says '"pending":null' answer
+ends 1 dsdn-coordinator ready
 
 exit $failed
