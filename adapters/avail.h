@@ -9,9 +9,19 @@
 #include "adapters/primary.h"
 #include "log/genesis.h"
 
+#define DSDN_AVAIL_PREFIX "avail-"
+
 /* The chain id of a genesis selects the layer: "avail-" and an application ID selects Avail.  NULL is accepted. */
-bool dsdn_avail_chain(const char *chain_id);
-bool dsdn_avail_genesis(const struct dsdn_genesis *genesis);
+static inline bool dsdn_avail_chain(const char *chain_id)
+{
+    return chain_id && strncmp(chain_id, DSDN_AVAIL_PREFIX, strlen(DSDN_AVAIL_PREFIX)) == 0;
+}
+
+static inline bool dsdn_avail_genesis(const struct dsdn_genesis *genesis)
+{
+    struct dsdn_view id = genesis->event.da_chain_id;
+    return id.len >= strlen(DSDN_AVAIL_PREFIX) && memcmp(id.bytes, DSDN_AVAIL_PREFIX, strlen(DSDN_AVAIL_PREFIX)) == 0;
+}
 
 /* As dsdn_primary_open.  Heights have no proofs, nothing is stored, and there is no token. */
 int dsdn_avail_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);

@@ -11,8 +11,6 @@
 
 #include <stdlib.h>
 
-#define CHAIN_PREFIX "avail-"
-
 enum { VERIFYING_BLOCKS = 3 }; /* the light client may still be working on so many of the newest blocks */
 
 struct avail {
@@ -35,17 +33,6 @@ struct avail {
     enum dsdn_da_answer answer;  /* why the wanted height is not there ... */
     struct dsdn_error why;       /* ... in words; code 0: it does not exist yet */
 };
-
-bool dsdn_avail_chain(const char *chain_id)
-{
-    return chain_id && strncmp(chain_id, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == 0;
-}
-
-bool dsdn_avail_genesis(const struct dsdn_genesis *genesis)
-{
-    struct dsdn_view id = genesis->event.da_chain_id;
-    return id.len >= strlen(CHAIN_PREFIX) && memcmp(id.bytes, CHAIN_PREFIX, strlen(CHAIN_PREFIX)) == 0;
-}
 
 /* ---- responses ---- */
 
@@ -304,11 +291,11 @@ static void close_layer(struct dsdn_da *da)
 
 static int check_options(const struct dsdn_primary_options *o, uint64_t *app_id, struct dsdn_error *error)
 {
-    const char *digits = o->chain_id + strlen(CHAIN_PREFIX);
+    const char *digits = o->chain_id + strlen(DSDN_AVAIL_PREFIX);
     size_t len = strspn(digits, "0123456789");
     *app_id = len <= 10 && !digits[len] && *digits != '0' ? strtoull(digits, NULL, 10) : 0;
     if (!*app_id || *app_id > UINT32_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chain id of Avail is \"" CHAIN_PREFIX "\" and the application ID, not \"%.64s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "a chain id of Avail is \"" DSDN_AVAIL_PREFIX "\" and the application ID, not \"%.64s\"",
                          o->chain_id);
     if (!o->url)
         return dsdn_fail(error, DSDN_E_USAGE, "a network on Avail cannot be read from peers; name a light client with --da URL");

@@ -30,7 +30,7 @@ void dsdn_manual_message(const uint8_t genesis[32], const uint8_t activation_id[
     memcpy(bytes, genesis, 32);
     memcpy(bytes + 32, activation_id, 32);
     dsdn_store64(bytes + 64, activated_at);
-    dsdn_tagged("dsdn/manual-fallback/v1", bytes, sizeof bytes, digest);
+    dsdn_tagged("dsdn/manual-fallback/1", bytes, sizeof bytes, digest);
 }
 
 static bool has_reason(const struct dsdn_ev_fallback_activated *e, const char *reason)

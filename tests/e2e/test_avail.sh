@@ -18,27 +18,27 @@ pids+=($!)
 wait_line light
 url=$(text url light) ns=$(printf '%038d' 0)6473646e2d617661696c
 fault() { fetch -f "$url/test/$1/$2" >/dev/null || fail "no fault $1"; }
-init() { dsdn-coordinator init --network test --key key --da "avail:$url?namespace=$ns" -o genesis.json --validator "$(dsdn key a.key)" "$@"; }
-refuses 6 "start the light client with --app-id 7" init --chain-id avail-7
-succeeds init --chain-id avail-42 --parameter origin_lag_max=2000
+create=(dsdn-coordinator init --network test --key key --da "avail:$url?namespace=$ns" -o genesis.json --validator "$(dsdn key a.key)")
+refuses 6 "start the light client with --app-id 7" "${create[@]}" --chain-id avail-7
+succeeds "${create[@]}" --chain-id avail-42 --parameter origin_lag_max=2000
 
 port=$(free_port) http=$(free_port)
-dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 50 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
+dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
     >/dev/null 2>log.a </dev/null &
 pids+=($!)
 export DSDN_COORDINATOR_URL=http://127.0.0.1:$http
 FALLBACK_TRIGGER_SECS=3 dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url "$url" --da-namespace "$ns" \
-    --port "$http" --enable-fallback --fallback-da-type quorum --quorum-validators "127.0.0.1:$port" --warning-latency-ms 2500 \
+    --da-network local --port "$http" --enable-fallback --fallback-da-type quorum --quorum-validators "127.0.0.1:$port" --warning-latency-ms 2500 \
     --health-check-interval-ms 100 >line 2>log </dev/null &
 pids+=($!)
 wait_line line
 
 shows() { fetch "$DSDN_COORDINATOR_URL$1" >status && file_has "$2" status; }
-until_shows() { await shows "$@" || fail "no $2 in $1: $(head -c 1500 status) $(tail -3 log log.a)"; }
+until_shows() { await shows "$@" || fail "no $2 in $1: $(head -c 1500 status) $(tail -n 3 log log.a)"; }
 in_log() { dsdn-replay inspect a/log --format ndjson >events 2>err && [ "$(grep -c "$1" events)" -ge "$2" ]; }
-until_in_log() { await in_log "$@" || fail "no $1 in the validator's log: $(tail -3 err log log.a)"; }
+until_in_log() { await in_log "$@" || fail "no $1 in the validator's log: $(tail -n 3 err log log.a)"; }
 publish() { # SEED
-    local before
+    local before=0
     shows /status events && before=$(number events status)
     dsdn-coordinator sample --genesis genesis.json --events 10 --seed "$1" -o bundles >/dev/null 2>&1 || fail "no sample"
     await curl -sf -m "$patience" -o answer --data-binary @bundles "$DSDN_COORDINATOR_URL/bundles" || fail "the transactions are refused"
