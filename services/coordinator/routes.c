@@ -31,11 +31,11 @@ static const struct schema schemas[] = {
 
 static const struct page_input events_inputs[] = {{"Last-Event-ID", "header", NULL}, {"last_event_id", "query", NULL}, {NULL, NULL, NULL}};
 
-/* The basic routes come first, up to /register. */
 #define FALLBACK_STATUS \
     ANSWERS("status:string " FALLBACK " fallback_active:boolean manual:boolean pending:integer|null", \
             "reason:string|null celestia_last_blob_height:integer since_ms:integer settings:object markers:object drill:object|null layers:[object]")
 
+/* The basic routes come first, up to /register. */
 static const struct page pages[] = {
     {{.method = "POST", .path = "/bundles", .answer = serve_bundles, .body_max = SERVE_BODY_MAX},
      "postBundles", "Submits signed transactions (bundles), concatenated in binary", .type = JSON, .statuses = "202 default",

@@ -149,7 +149,7 @@ static enum dsdn_da_answer read_height(struct dsdn_da *da, uint64_t number, stru
 static void large_submission_arrives_with_its_last_part(void **state)
 {
     struct dsdn_da *da = open_layer(state);
-    struct dsdn_da_height h;
+    struct dsdn_da_height h = {.height = 0};
     assert_int_equal(post(da, (struct dsdn_view[]){{big, sizeof big}, TEXT("small")}, 2).height, 6);
     assert_int_equal(read_height(da, 4, &h), DSDN_DA_ABSENT);
     assert_int_equal(read_height(da, 6, &h), DSDN_DA_PRESENT);
@@ -165,7 +165,7 @@ static void large_submission_arrives_with_its_last_part(void **state)
 static void no_doubtful_block_is_delivered(void **state)
 {
     struct dsdn_da *da = open_layer(state), *pinned = open_with((struct dsdn_primary_options){.from = 1, .pin = {.height = 2}});
-    struct dsdn_da_height h;
+    struct dsdn_da_height h = {.height = 0};
     for (int i = 0; i < 4; i++) post(da, &TEXT("blob"), 1);
     assert_int_equal(read_height(pinned, 6, &h), DSDN_DA_BAD_HEADER);
     set("app_id", 43);

@@ -23,11 +23,8 @@ refuses 6 "start the light client with --app-id 7" "${create[@]}" --chain-id ava
 succeeds "${create[@]}" --chain-id avail-42 --parameter origin_lag_max=2000
 
 port=$(free_port) http=$(free_port)
-dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
-    >/dev/null 2>log.a </dev/null &
-pids+=($!)
 export DSDN_COORDINATOR_URL=http://127.0.0.1:$http
-FALLBACK_TRIGGER_SECS=3 dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url "$url" --da-namespace "$ns" \
+FALLBACK_TRIGGER_SECS=600 dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url "$url" --da-namespace "$ns" \
     --da-network local --port "$http" --enable-fallback --fallback-da-type quorum --quorum-validators "127.0.0.1:$port" --warning-latency-ms 2500 \
     --health-check-interval-ms 100 >line 2>log </dev/null &
 pids+=($!)
@@ -35,8 +32,9 @@ wait_line line
 
 shows() { fetch "$DSDN_COORDINATOR_URL$1" >status && file_has "$2" status; }
 until_shows() { await shows "$@" || fail "no $2 in $1: $(head -c 1500 status) $(tail -n 3 log log.a)"; }
-in_log() { dsdn-replay inspect a/log --format ndjson >events 2>err && [ "$(grep -c "$1" events)" -ge "$2" ]; }
-until_in_log() { await in_log "$@" || fail "no $1 in the validator's log: $(tail -n 3 err log log.a)"; }
+# in_log PATTERN COUNT [DATA]: so many events match.
+in_log() { dsdn-replay inspect "${3:-data}/log" --format ndjson >events 2>err && [ "$(grep -c "$1" events)" -ge "$2" ]; }
+until_in_log() { await in_log "$@" || fail "no $1 in the log: $(tail -n 3 err log log.a)"; }
 publish() { # SEED
     local before=0
     shows /status events && before=$(number events status)
@@ -48,8 +46,11 @@ publish() { # SEED
 until_shows /ready '"ready":true'
 ends 0 dsdn-coordinator ready
 until_shows /fallback/status \
-    '"warning_latency_ms":2500,"fallback_trigger_secs":3,"emergency_trigger_secs":1800,"health_check_interval_ms":100,"reconcile_batch_size":10'
+    '"warning_latency_ms":2500,"fallback_trigger_secs":600,"emergency_trigger_secs":1800,"health_check_interval_ms":100,"reconcile_batch_size":10'
 publish 1
+dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
+    >/dev/null 2>log.a </dev/null &
+pids+=($!)
 
 # ---- a manual fallback while Avail works
 until_shows /fallback/status '"state":"closed"'
@@ -79,7 +80,7 @@ last=$(($(number batches out) - 1)) root=$(text root out)
 # ---- Avail gets what it lacks, and gives the root that the quorum gave
 fault down 0
 until_shows /fallback/pending '"pending":0'
-until_in_log FallbackDeactivated 1
+until_in_log FallbackDeactivated 1 a
 until_shows /ready '"ready":true'
 ends 0 dsdn-replay --verify "avail:$url" --genesis genesis.json --to "seq:$last" --expect-root "$root" --json
 says '"assurance":"authorised"'

@@ -141,7 +141,7 @@ while read -r method path envelope; do
     ask "${method^^}" "${path/'{hash}'/abc123}" "$body"
     if file_has '"code"' answer && jq -e '.code' answer >/dev/null 2>&1; then
         case "$code $path" in
-        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "400 /scheduler/config" | "400 /bundles") ;;
+        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "409 /fallback/enter" | "400 /scheduler/config" | "400 /bundles") ;;
         *) fail "$method $path: $code $(cat answer)" ;;
         esac
         [ "$path" = /bundles ] || jq -e '.message_id and .message_en' answer >/dev/null || fail "$method $path: $(cat answer)"

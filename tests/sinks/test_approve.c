@@ -104,6 +104,35 @@ static void signs(uint32_t event, void *fields, enum dsdn_witness_answer wanted)
     dsdn_petition_end(&p);
 }
 
+/* The answer of a member to a manual activation that `key` asks for. */
+static enum dsdn_witness_answer asked_by(const struct dsdn_sign_key *key, uint64_t signed_ms)
+{
+    struct dsdn_ev_fallback_activated e = {.activation_id = net.genesis.hash,
+                                           .reason = {(const uint8_t *)DSDN_REASON_MANUAL, strlen(DSDN_REASON_MANUAL)},
+                                           .celestia_last_height = START + 3,
+                                           .activated_at = now_ms,
+                                           .layer = 1};
+    struct dsdn_petition p = {.cnt = 0};
+    uint8_t digest[32];
+    need(dsdn_petition_begin(&p, net.genesis.hash, dsdn_EVENT_fallback_activated, &e, 1, now_ms + 60000, keys[0], 2, &error));
+    dsdn_manual_message(net.genesis.hash, e.activation_id, signed_ms, digest);
+    if (key) dsdn_sign(key, digest, p.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+    enum dsdn_witness_answer said = ask(1, &p);
+    dsdn_petition_end(&p);
+    return said;
+}
+
+static void manual_needs_the_sequencer(void **state)
+{
+    (void)state;
+    all_see(false);
+    assert_int_equal(asked_by(&net.authority, now_ms), DSDN_ANSWER_SIGNED);
+    assert_int_equal(asked_by(&net.authority, now_ms - 1), DSDN_ANSWER_REFUSED);
+    assert_int_equal(asked_by(&net.member[0], now_ms), DSDN_ANSWER_REFUSED);
+    all_see(true);
+    assert_int_equal(asked_by(NULL, now_ms), DSDN_ANSWER_REFUSED);
+}
+
 static void silent(void **state)
 {
     static const char reason[] = DSDN_REASON_SILENT, other[] = "pay here";
@@ -446,6 +475,7 @@ static void figures(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(silent, begin, end),
+                                       cmocka_unit_test_setup_teardown(manual_needs_the_sequencer, begin, end),
                                        cmocka_unit_test_setup_teardown(set_of_members, begin, end),
                                        cmocka_unit_test_setup_teardown(too_few, begin, end),
                                        cmocka_unit_test_setup_teardown(a_later_nonce, begin, end),
