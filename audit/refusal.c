@@ -120,7 +120,7 @@ static void write_event(struct refusal *r, const struct dsdn_state *s, uint32_t 
     event_show(&e, r->side.input.catalogue, &r->side.prepared, op, dsdn_head(s)->event_count);
     story_event(line, &e);
     dsdn_text_open(object, '{');
-    event_json(object, &e, NULL);
+    (void)event_json(object, &e, NULL);
     dsdn_text_close(object, '}');
 }
 
@@ -156,7 +156,7 @@ static void made(struct refusal *r, struct fact *f, const struct maker *maker)
     struct dsdn_text now;
     struct member m, was;
     dsdn_text_init(&now, TEXT_BYTES, 0);
-    if (f->present) dsdn_value_json(&now, r->descs, f->table, f->key, f->value, f->len, NULL);
+    if (f->present) (void)dsdn_value_json(&now, r->descs, f->table, f->key, f->value, f->len, NULL);
     if (now.failed) r->failed = now.failed;
     const char *old = f->row.len ? member_first(f->row.bytes) : NULL;
     const char *at = now.len ? member_first(now.bytes) : NULL;

@@ -167,7 +167,7 @@ int dsdn_typed_hex(const char *what, const char *text, size_t len, uint8_t *out,
     for (size_t i = 0; i < len; i++)
         if (!isxdigit((uint8_t)text[i]))
             return dsdn_fail(error, DSDN_E_USAGE, "%s must be %zu hex digits; character %zu is not one", what, len, i + 1);
-    dsdn_hex_decode(text, bytes, out);
+    (void)dsdn_hex_decode(text, bytes, out); /* checked above */
     return DSDN_OK;
 }
 

@@ -134,6 +134,6 @@ void phantom_genesis_hash(const struct phantom_row_profile *profile, const uint8
     uint8_t bytes[sizeof d];
     uint32_t len = 0;
     make_draft(&d, profile, seats, seat_cnt);
-    dsdn_event_encode(&dsdn_log_event_table.events[dsdn_log_EVENT_genesis_declared], 1, &d.event, bytes, sizeof bytes, &len, NULL);
+    (void)dsdn_event_encode(&dsdn_log_event_table.events[dsdn_log_EVENT_genesis_declared], 1, &d.event, bytes, sizeof bytes, &len, NULL); /* the draft always fits */
     dsdn_tagged("dsdn/genesis/1", bytes, len, hash);
 }

@@ -53,7 +53,7 @@ static void spend_of(const struct phantom_draft *draft, struct spend *spend)
     for (uint32_t i = 0; i < draft->input_cnt; i++) tx->inputs[i] = input_of(&draft->inputs[i]);
     for (uint32_t i = 0; i < draft->output_cnt; i++) tx->outputs[i] = output_of(&draft->outputs[i]);
     if (draft->type == PHANTOM_TYPE_bond_locked) /* cannot fail: the address is ASCII */
-        phantom_bond_begin(tx, &draft->enrolment, draft->amount, spend->prefix, NULL);
+        (void)phantom_bond_begin(tx, &draft->enrolment, draft->amount, spend->prefix, NULL);
 }
 
 static struct phantom_ev_bond_unlocked unlocking_of(const struct phantom_draft *draft)

@@ -216,7 +216,7 @@ uint32_t phantom_policy_witness_len(const struct phantom_policy *policy)
     if (policy->kind == PHANTOM_LOCK_KEY) return len;
     phantom_policy_predicate(policy, &predicate);
     for (uint32_t i = 0; i < predicate.cnt; i++) predicate.nodes[i].proof = proof;
-    phantom_predicate_encode(&predicate, witness, &len, NULL);
+    (void)phantom_predicate_encode(&predicate, witness, &len, NULL); /* parsing has encoded it */
     return len;
 }
 

@@ -89,7 +89,7 @@ static int assemble(struct call *c, struct parts *p, struct bucket_entry *object
     uint32_t at = 0, cnt = 0;
     for (const struct s3_xml *x = s3_xml_child(c->document, "Part"); x; x = s3_xml_next(x), at++, cnt++) {
         uint64_t number = 0;
-        parse_number(s3_xml_child_text(x, "PartNumber"), &number);
+        (void)parse_number(s3_xml_child_text(x, "PartNumber"), &number); /* checked before */
         while (at < p->cnt && part_number(p->entries[at]) < number) at++;
         if (at == p->cnt || part_number(p->entries[at]) != number || !part_matches(x, p->entries[at])) return call_refuse(c, S3_INVALID_PART);
         p->extents[cnt] = p->entries[at]->extents[0];

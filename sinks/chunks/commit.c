@@ -245,9 +245,9 @@ static void commit_group(struct dsdn_chunks *s, const uint8_t *chunks, struct me
         if (!m->stage) continue;
         if (!m->code || m->code == DSDN_E_MALFORMED) m->gone = true;
         if (!m->gone) chmod(dsdn_chunks_staging(s, m->stage->chunk, "").text, 0600);
-        if (m->code == DSDN_E_INCOMPLETE) dsdn_stage_map_write(s, m->stage, NULL);
+        if (m->code == DSDN_E_INCOMPLETE) (void)dsdn_stage_map_write(s, m->stage, NULL);
         /* What cannot be removed is removed at the next open. */
-        if (m->gone && (m->code || m->stage->leaf_cnt > 1)) dsdn_stage_unlink(s, m->stage->chunk, NULL);
+        if (m->gone && (m->code || m->stage->leaf_cnt > 1)) (void)dsdn_stage_unlink(s, m->stage->chunk, NULL);
     }
     pthread_mutex_lock(&s->lock);
     for (uint32_t i = 0; i < cnt; i++)

@@ -231,7 +231,7 @@ int dsdn_chunks_look(struct dsdn_chunks *s, uint64_t *found_cnt, struct dsdn_err
         snprintf(sub, sizeof sub, "objects/%02x", s->unseen);
         if (!rc) rc = dsdn_chunks_list(s, sub, look_at, &l, error);
         if (!rc && ++s->unseen == FANOUT) /* every row has been read, and did no harm */
-            dsdn_chunks_unlink(s, dsdn_chunks_sub(s, "doubt").text, NULL);
+            (void)dsdn_chunks_unlink(s, dsdn_chunks_sub(s, "doubt").text, NULL);
         free(l.bytes);
     }
     pthread_mutex_unlock(&s->names);

@@ -282,7 +282,7 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
 
     if (stage->leaf_cnt > 1)
         rc = fresh || wider ? make_files(s, stage, fresh, error) : dsdn_stage_map_write(s, stage, error);
-    if (rc && fresh) dsdn_stage_unlink(s, chunk, NULL);
+    if (rc && fresh) (void)dsdn_stage_unlink(s, chunk, NULL);
     if (!rc) *place = DSDN_CHUNK_STAGED;
     pthread_mutex_lock(&s->lock);
     if (rc && wider) narrow(s, stage);
@@ -357,7 +357,7 @@ static int write_leaf(struct dsdn_chunks *s, const struct stage *stage, uint32_t
     /* Without this byte the leaf is only asked for again after a restart: no reason to fail. */
     struct name map = dsdn_chunks_staging(s, stage->chunk, ".map");
     if (dsdn_io_open(s->io, map.text, O_WRONLY, 0, &fd, NULL)) return DSDN_OK;
-    dsdn_io_write_at(s->io, fd, &(uint8_t){1}, 1, MAP_HEAD + 32u * stage->leaf_cnt + leaf, map.text, NULL);
+    (void)dsdn_io_write_at(s->io, fd, &(uint8_t){1}, 1, MAP_HEAD + 32u * stage->leaf_cnt + leaf, map.text, NULL);
     s->io->close(s->io->self, fd);
     return DSDN_OK;
 }

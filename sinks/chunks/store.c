@@ -185,7 +185,7 @@ void dsdn_chunks_fill_reserve(struct dsdn_chunks *s)
     if (made)
         reserve_is(s, s->reserve_size);
     else
-        dsdn_chunks_unlink(s, path.text, NULL);
+        (void)dsdn_chunks_unlink(s, path.text, NULL);
 }
 
 int dsdn_chunks_change(struct dsdn_chunks *s, const struct kept_change *changes, size_t cnt,
@@ -320,7 +320,7 @@ static int identify(struct dsdn_chunks *s, const struct dsdn_chunks_options *opt
  * singly. */
 static int rebuild(struct dsdn_chunks *s, struct dsdn_error *error)
 {
-    if (!mark(s, "rebuild", NULL)) dsdn_io_sync_dir(s->io, s->dir, NULL);
+    if (!mark(s, "rebuild", NULL)) (void)dsdn_io_sync_dir(s->io, s->dir, NULL);
     int rc = dsdn_chunks_rebuild(s, error);
     return rc ? rc : dsdn_chunks_unlink(s, dsdn_chunks_sub(s, "rebuild").text, error);
 }

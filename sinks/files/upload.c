@@ -404,7 +404,7 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
         p->tries = 0;
         p->again_ms = u->now_ms + RESEND_MS;
         p->given = dsdn_load64(s->parcel.node);
-        dsdn_resume_mark(u->io, u->journal, &u->r, index, NULL);
+        (void)dsdn_resume_mark(u->io, u->journal, &u->r, index, NULL); /* without the mark, a resumed upload sends the chunk again */
     }
     if (!code) s->took[s->took_cnt++] = dsdn_load64(s->parcel.node);
     if (!code && u->r.chunk_cnt == 1 && s->took_cnt < DSDN_UPLOAD_NODES) {

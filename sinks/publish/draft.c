@@ -330,8 +330,8 @@ void dsdn_draft_write(const struct dsdn_draft *d, struct dsdn_text *t)
     dsdn_text_key(t, "events");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < d->event_cnt; i++)
-        dsdn_json_write_event(t, desc_of(d, &d->events[i]), d->events[i].version, d->events[i].payload, d->events[i].len,
-                              NULL);
+        (void)dsdn_json_write_event(t, desc_of(d, &d->events[i]), d->events[i].version, d->events[i].payload, d->events[i].len,
+                                    NULL);
     dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
     dsdn_text_line(t);

@@ -41,7 +41,7 @@ void dsdn_client_greeted(struct dsdn_client *c, const struct request *r, const s
     if (r->kind == DSDN_ASK_HELLO)
         p->prove_len = dsdn_session_prove(&p->session, a, c->key, c->now_ms + c->answer_ms, p->prove, &error);
     else
-        dsdn_session_proved(&p->session, a, frame, &error);
+        (void)dsdn_session_proved(&p->session, a, frame, &error); /* its error is examined below */
     if (p->session.state == DSDN_SESSION_READY) p->greeted_cnt = 0;
     if (!error.code) return;
     dsdn_client_forget(c, r->peer);

@@ -104,7 +104,7 @@ uint32_t content_read(const struct node *file, uint8_t *to, uint64_t offset, uin
         uint32_t block = file->list.items[at / BLOCK];
         part = min(end - at, BLOCK - at % BLOCK);
         if (file->volume == VOLUME_DATA)
-            store_read(to, block * BLOCK + at % BLOCK, part);
+            (void)store_read(to, block * BLOCK + at % BLOCK, part);
         else
             memmove(to, (const uint8_t *)(uintptr_t)block + at % BLOCK, part);
     }

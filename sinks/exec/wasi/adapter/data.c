@@ -117,11 +117,11 @@ static void move_chain(uint32_t from)
     uint8_t buffers[2][BLOCK];
     uint32_t to = block_links[from];
     block_links[from] = 0;
-    store_read(buffers[0], from * BLOCK, BLOCK);
+    (void)store_read(buffers[0], from * BLOCK, BLOCK);
     for (uint32_t held = 0; to; held ^= 1) {
         uint32_t next = block_links[to];
         block_links[to] = 0;
-        if (next) store_read(buffers[held ^ 1], to * BLOCK, BLOCK);
+        if (next) (void)store_read(buffers[held ^ 1], to * BLOCK, BLOCK);
         store_write(to * BLOCK, buffers[held], BLOCK);
         to = next;
     }

@@ -15,7 +15,7 @@ static void read_image(const struct source *image, void *to, uint32_t offset, ui
 {
     check(offset <= image->len && len <= image->len - offset);
     if (image->in_store)
-        store_read(to, offset, len);
+        (void)store_read(to, offset, len);
     else
         input_read(to, image->offset + offset, len);
 }
