@@ -94,7 +94,8 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     struct dsdn_sha256 all;
     dsdn_sha256_init(&all);
     dsdn_sha256_update(&all, "dsdn/workload-name", 18);
-    dsdn_sha256_update(&all, a->key.secret, sizeof a->key.secret);
+    dsdn_sha256_update(&all, a->key.secret, 32);
+    dsdn_sha256_update(&all, a->key.public_key, 32);
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, r->objects, sizeof r->objects);
     dsdn_sha256_update(&all, numbers, sizeof numbers);

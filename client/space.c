@@ -2,6 +2,7 @@
 #include "client/space.h"
 
 #include "client/trail.h"
+#include "log/external_key.h"
 #include "log/key_file.h"
 #include "net/waker.h"
 #include "services/host/bucket_writer.h"
@@ -149,7 +150,8 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     s->options = *options;
     s->loop = loop;
     bucket_space_key(&a->key, options->number, &s->key);
-    int rc = find_gateway(s, error);
+    int rc = dsdn_key_require_seed(&a->key, "derive the keys of buckets", error);
+    if (!rc) rc = find_gateway(s, error);
     if (!rc) rc = choose_dir(s, error);
     if (!rc) rc = open_remote(s, error);
     if (!rc && options->writes) rc = client_spaces_check_number(a, options->number, error);

@@ -2,6 +2,7 @@
 
 #include "apps/cli/scope.h"
 #include "log/cpu.h"
+#include "log/external_key.h"
 #include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
@@ -492,17 +493,28 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
     return rc ? rc : command->run(options, &arguments, error);
 }
 
+static void print_error(const char *program, const struct dsdn_error *error)
+{
+    char text[1024];
+    dsdn_error_format(error, text, sizeof text);
+    fprintf(stderr, "%s: error %s\n", program, text);
+}
+
+/* An external signer has failed.  Every program can be restarted after a kill, so it may end here. */
+static void end_unsigned(const struct dsdn_error *error)
+{
+    print_error(program_invocation_short_name, error);
+    _Exit(dsdn_error_exit(error->code));
+}
+
 int cli_main(const struct cli *cli, int argc, char **argv, void *options)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    char text[1024];
+    dsdn_sign_on_failure(end_unsigned);
     int rc = cli_run(cli, argc, argv, options, &error);
     if (fflush(stdout) != 0 && !rc) rc = dsdn_fail_errno(&error, errno, "cannot write to standard output");
     if (!rc) return 0;
-    if (error.code) {
-        dsdn_error_format(&error, text, sizeof text);
-        fprintf(stderr, "%s: error %s\n", cli->program, text);
-    }
+    if (error.code) print_error(cli->program, &error);
     return dsdn_error_exit(rc);
 }
 

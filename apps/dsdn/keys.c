@@ -2,6 +2,7 @@
 #include "apps/dsdn/options.h"
 
 #include "log/key_file.h"
+#include "log/ssh_agent.h"
 #include "log/typed.h"
 #include "sinks/files/shares.h"
 
@@ -67,6 +68,15 @@ static int import(const struct options *o, const char *path, const char *const *
     return rc ? rc : keep(o, path, key, error);
 }
 
+static int link_agent(const struct options *o, const char *path, const char *const *words, uint32_t cnt,
+                      struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    uint8_t public_key[32];
+    int rc = cnt > 1 ? dsdn_typed_hex("a public key", words[1], strlen(words[1]), public_key, 32, error) : DSDN_OK;
+    if (!rc) rc = dsdn_agent_link(words[0], cnt > 1 ? public_key : NULL, key, error);
+    return rc ? rc : keep(o, path, key, error);
+}
+
 static bool share_path(const struct options *o, uint32_t i, char path[PATH_LEN])
 {
     int len = snprintf(path, PATH_LEN, "%s-%u", o->output, i + 1);
@@ -92,6 +102,7 @@ static int share(const struct options *o, const char *path, const char *const *f
     (void)files, (void)cnt;
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "share needs -o FILE: the shares are written to FILE-1, FILE-2, ...");
     int rc = show(o, path, files, cnt, key, error);
+    if (!rc) rc = dsdn_key_require_seed(key, "be split into shares", error);
     if (!rc) rc = dsdn_shares_make(key->secret, (uint32_t)o->needed, (uint32_t)o->shares, shares, error);
     while (!rc && done < o->shares) {
         rc = write_share(o, done, shares + (size_t)done * DSDN_SHARE_LEN, error);
@@ -140,11 +151,13 @@ static const struct {
     const char *name;
     uint32_t least, most; /* files */
     action_fn *run;
-} actions[] = {{"show", 0, 0, show},
-               {"make", 0, 0, make},
-               {"import", 1, 1, import},
-               {"share", 0, 0, share},
-               {"recover", 1, SHARES_MAX, recover}};
+    const char *takes;
+} actions[] = {{"show", 0, 0, show, "no file"},
+               {"make", 0, 0, make, "no file"},
+               {"import", 1, 1, import, "one file"},
+               {"link", 1, 2, link_agent, "the socket of an SSH agent, and optionally a public key"},
+               {"share", 0, 0, share, "no file"},
+               {"recover", 1, SHARES_MAX, recover, "the files with the shares"}};
 
 int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -156,8 +169,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     if (i == sizeof actions / sizeof *actions)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `keys %.40s`; see `dsdn help keys`", name);
     if (files < actions[i].least || files > actions[i].most)
-        return dsdn_fail(error, DSDN_E_USAGE, "keys %s takes %s", name,
-                         actions[i].most > 1 ? "the files with the shares" : actions[i].most ? "one file" : "no file");
+        return dsdn_fail(error, DSDN_E_USAGE, "keys %s takes %s", name, actions[i].takes);
     int rc = key_path(options, path, error);
     if (!rc) rc = actions[i].run(options, path, arguments->items + 1, files, &key, error);
     if (!rc) print_public(&key);

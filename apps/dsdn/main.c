@@ -5,6 +5,7 @@
 #include "apps/dsdn/language.h"
 
 #include "client/deploy/template.h"
+#include "log/external_key.h"
 #include "log/io.h"
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -12,6 +13,7 @@
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
 
+#include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -509,10 +511,11 @@ static const struct cli_command commands[] = {
      "events (docs/reference/events.md).",
      command_send},
     {"keys", KEYS, 0, 256,
-     "keys\nkeys make\nkeys import FILE\nkeys share -o FILE [--shares N] [--needed N]\nkeys recover FILE...",
+     "keys\nkeys make\nkeys import FILE\nkeys link SOCKET [KEY]\nkeys share -o FILE [--shares N] [--needed N]\nkeys recover FILE...",
      "Manages the key that decrypts your files; without it they are lost.  Without arguments it prints the public key.  `make`\n"
      "creates a key and `import` copies one.  `share` splits the key into shares, one file each, and `recover` rebuilds it from\n"
-     "enough of them.  An existing key is never overwritten.",
+     "enough of them.  `link` writes a key file that refers to a key in an SSH agent or its HSM; such a key only signs.\n"
+     "An existing key is never overwritten.",
      command_keys},
     {"s3", S3, 1, 3,
      "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only]\ns3 key list\ns3 key remove NAME\n"
@@ -647,6 +650,12 @@ static bool mentions_json(int argc, char **argv)
     return false;
 }
 
+static void end_unsigned(const struct dsdn_error *failure)
+{
+    struct dsdn_error error = *failure;
+    _Exit(answer_end(called(program_invocation_name), error.code, &error));
+}
+
 int main(int argc, char **argv)
 {
     const struct cli cli = {
@@ -668,6 +677,7 @@ int main(int argc, char **argv)
     static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2, .level = ANSWER_NO_LEVEL};
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_memory_tune();
+    dsdn_sign_on_failure(end_unsigned);
     (void)language_choose(NULL);
     if (dev_take_prefix(argc, argv)) argc--, argv++;
     int rc = cli_run(&cli, argc, argv, &o, &error);

@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/space.h"
+#include "log/external_key.h"
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "net/http.h"
@@ -45,6 +46,7 @@ static int derive_key(const struct command *c, struct dsdn_sign_key *space, stru
     int rc = client_path(c->home, "key", path, error);
     if (!rc) rc = dsdn_key_file_load(c->o->key ? c->o->key : path, &master, error);
     if (rc == DSDN_E_NOT_FOUND && !c->o->key) return dsdn_fail(error, DSDN_E_USAGE, "%.200s has no key yet; run `dsdn init` first", c->home);
+    if (!rc) rc = dsdn_key_require_seed(&master, "derive the keys of buckets", error);
     if (!rc) bucket_space_key(&master, c->o->space, space);
     dsdn_sign_wipe(&master);
     return rc;

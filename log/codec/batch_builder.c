@@ -1,6 +1,7 @@
 /* Building batches (batch.h). */
 #include "log/batch.h"
 
+#include "log/external_key.h"
 #include "log/source.h"
 
 #include <stdlib.h>
@@ -104,7 +105,7 @@ int dsdn_batch_builder_end(struct dsdn_batch_builder *b, const uint8_t genesis[3
         int code = dsdn_bundle_next(b->buffer.bytes, &next, end, &bundle, error);
         if (code) return code;
         dsdn_bundle_message(genesis, &bundle, message);
-        dsdn_sign(key, message, p + DSDN_BUNDLE_AT_SIGNATURE);
+        if ((code = dsdn_sign_message(key, message, sizeof message, p + DSDN_BUNDLE_AT_SIGNATURE, error))) return code;
     }
     b->bundles++;
     b->open = 0;
@@ -155,7 +156,7 @@ int dsdn_batch_builder_finish(struct dsdn_batch_builder *b, struct dsdn_header *
     memset(bytes + DSDN_HEADER_LEN, 0, 64);
     if (key) {
         dsdn_batch_message(bytes, message);
-        dsdn_sign(key, message, bytes + DSDN_HEADER_LEN);
+        if ((code = dsdn_sign_message(key, message, sizeof message, bytes + DSDN_HEADER_LEN, error))) return code;
     }
     *batch = (struct dsdn_view){bytes, b->buffer.len};
     return DSDN_OK;

@@ -1,9 +1,11 @@
 #include "log/key_file.h"
 
+#include "log/ssh_agent.h"
 #include "log/typed.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -12,20 +14,52 @@
 
 enum { DIGITS = 2 * DSDN_KEY_LEN, TEXT_MAX = 4096 };
 
+#define AGENT "ssh-agent"
+
+static int parse_seed(const char *text, size_t len, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    uint8_t seed[32];
+    int rc = dsdn_typed_hex("a key", text, len, seed, sizeof seed, error);
+    if (!rc) dsdn_sign_key_from_seed(key, seed);
+    explicit_bzero(seed, sizeof seed);
+    return rc;
+}
+
+/* ssh-agent PUBLIC-KEY LOCAL-SECRET SOCKET */
+static int parse_agent(const char *text, size_t len, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    enum { AT_PUBLIC = sizeof AGENT, AT_SECRET = AT_PUBLIC + DIGITS + 1, AT_PATH = AT_SECRET + DIGITS + 1 };
+    uint8_t public_key[32], local_secret[32];
+    char path[TEXT_MAX];
+    if (len <= AT_PATH || text[AT_SECRET - 1] != ' ' || text[AT_PATH - 1] != ' ')
+        return dsdn_fail(error, DSDN_E_USAGE, "expected `" AGENT " PUBLIC-KEY LOCAL-SECRET SOCKET`, as `dsdn keys link` writes it");
+    (void)snprintf(path, sizeof path, "%.*s", (int)(len - AT_PATH), text + AT_PATH);
+    int rc = dsdn_typed_hex("the public key", text + AT_PUBLIC, DIGITS, public_key, 32, error);
+    if (!rc) rc = dsdn_typed_hex("the local secret", text + AT_SECRET, DIGITS, local_secret, 32, error);
+    if (!rc) rc = dsdn_agent_key(path, public_key, local_secret, key, error);
+    explicit_bzero(local_secret, sizeof local_secret);
+    return rc;
+}
+
+static int parse(const char *text, size_t len, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    const char *value = text;
+    size_t value_len = len;
+    dsdn_typed_value(&value, &value_len);
+    bool names_agent = value_len >= sizeof AGENT && memcmp(value, AGENT " ", sizeof AGENT) == 0;
+    return names_agent ? parse_agent(value, value_len, key, error) : parse_seed(text, len, key, error);
+}
+
 int dsdn_key_file_read(const char *path, struct dsdn_sign_key *key, struct dsdn_error *error)
 {
-    uint8_t *text, seed[32];
+    uint8_t *text;
     size_t len;
     int rc = dsdn_typed_read(&dsdn_io_system, path, TEXT_MAX, &text, &len, error);
     if (rc) return rc;
-    rc = dsdn_typed_hex("a key", (const char *)text, len, seed, sizeof seed, error);
-    if (rc)
-        dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    else
-        dsdn_sign_key_from_seed(key, seed);
+    rc = parse((const char *)text, len, key, error);
+    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     explicit_bzero(text, len);
     free(text);
-    explicit_bzero(seed, sizeof seed);
     return rc;
 }
 
@@ -53,11 +87,17 @@ int dsdn_secret_write(const char *path, const char *text, size_t len, struct dsd
 
 int dsdn_key_file_write(const char *path, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
-    char hex[DIGITS + 2];
-    dsdn_hex_encode(key->secret, 32, hex);
-    hex[DIGITS] = '\n';
-    int rc = dsdn_secret_write(path, hex, DIGITS + 1, error);
-    explicit_bzero(hex, sizeof hex);
+    char secret[DIGITS + 1], public_key[DIGITS + 1], text[TEXT_MAX];
+    const char *socket_path = dsdn_agent_socket_of(key);
+    int rc = socket_path ? DSDN_OK : dsdn_key_require_seed(key, "be written to a file", error);
+    if (rc) return rc;
+    dsdn_hex_encode(key->secret, 32, secret);
+    dsdn_hex_encode(key->public_key, 32, public_key);
+    int len = socket_path ? snprintf(text, sizeof text, AGENT " %s %s %s\n", public_key, secret, socket_path)
+                          : snprintf(text, sizeof text, "%s\n", secret);
+    rc = dsdn_secret_write(path, text, (size_t)len, error);
+    explicit_bzero(secret, sizeof secret);
+    explicit_bzero(text, sizeof text);
     return rc;
 }
 

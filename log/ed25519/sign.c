@@ -198,8 +198,3 @@ void dsdn_sign_wipe(struct dsdn_sign_key *key)
 {
     sodium_memzero(key, sizeof *key);
 }
-
-void dsdn_sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64])
-{
-    crypto_sign_detached(signature, NULL, digest, 32, key->secret);
-}

@@ -1,6 +1,7 @@
 /* certificate.c: the self-signed Ed25519 certificates of docs/formats/peers.md. */
 #include "net/link/private.h"
 
+#include "log/external_key.h"
 #include "log/hash.h"
 
 #include <openssl/x509.h>
@@ -29,7 +30,7 @@ void certificate_make(const struct dsdn_sign_key *key, uint64_t not_after_ms, ui
     at = mempcpy(at, key->public_key, 32);
     size_t body_len = (size_t)(at - body);
     at = PUT(at, ED25519 "\x03\x41\x00");
-    (void)crypto_sign_detached(at, NULL, body, body_len, key->secret);
+    (void)dsdn_sign_message(key, body, body_len, at, NULL);
 }
 
 void identity_fingerprint(const struct dsdn_sign_key *key, uint64_t not_after_ms, uint8_t fingerprint[32])

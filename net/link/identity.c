@@ -1,12 +1,14 @@
 #include "net/link/quic/endpoint.h"
 
+#include "log/external_key.h"
+
 #include <openssl/err.h>
 #include <pthread.h>
 #include <sodium.h>
 
 struct identity {
     struct dsdn_sign_key key;
-    uint64_t not_after_ms;
+    uint8_t certificate[CERTIFICATE_LEN];
     SSL_CTX *context;
     _Atomic(struct quic *) quic;
 };
@@ -38,22 +40,21 @@ static bool set_parameters(SSL_CTX *context)
            SSL_CTX_set_block_padding(context, 0);
 }
 
-static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, uint64_t not_after_ms)
+static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, const uint8_t der[CERTIFICATE_LEN])
 {
-    uint8_t der[CERTIFICATE_LEN];
-    certificate_make(key, not_after_ms, der);
-    EVP_PKEY *secret = EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, key->secret, 32);
-    bool ok = secret && SSL_CTX_use_certificate_ASN1(context, sizeof der, der) && SSL_CTX_use_PrivateKey(context, secret);
+    EVP_PKEY *secret =
+        dsdn_external_signer_of(key) ? external_tls_key(key) : EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, key->secret, 32);
+    bool ok = secret && SSL_CTX_use_certificate_ASN1(context, CERTIFICATE_LEN, der) && SSL_CTX_use_PrivateKey(context, secret);
     EVP_PKEY_free(secret);
     return ok;
 }
 
-static int open_context(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error)
+static int open_context(struct identity *identity, struct dsdn_error *error)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, start_up);
     SSL_CTX *context = identity->context = library ? SSL_CTX_new_ex(library, NULL, TLS_method()) : NULL;
-    if (!context || !set_parameters(context) || !set_certificate(context, &identity->key, not_after_ms)) {
+    if (!context || !set_parameters(context) || !set_certificate(context, &identity->key, identity->certificate)) {
         const char *why = ERR_reason_error_string(ERR_peek_last_error());
         ERR_clear_error();
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot set up TLS: %s", why ? why : "out of memory");
@@ -71,8 +72,8 @@ int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct 
         made->key = *key;
     else
         (void)crypto_sign_keypair(made->key.public_key, made->key.secret);
-    made->not_after_ms = not_after_ms;
-    int rc = open_context(made, not_after_ms, error);
+    certificate_make(&made->key, not_after_ms, made->certificate);
+    int rc = open_context(made, error);
     if (rc)
         identity_free(made);
     else
@@ -101,7 +102,7 @@ SSL_CTX *identity_context(const struct identity *identity)
 
 void identity_certificate(const struct identity *identity, uint8_t der[CERTIFICATE_LEN])
 {
-    certificate_make(&identity->key, identity->not_after_ms, der);
+    memcpy(der, identity->certificate, CERTIFICATE_LEN);
 }
 
 _Atomic(struct quic *) *identity_quic(struct identity *identity)

@@ -15,6 +15,9 @@ const char *certificate_check(X509 *certificate, struct connection_remote *remot
 /* certificate_read is certificate_check for DER. */
 const char *certificate_read(const uint8_t *der, size_t len, struct connection_remote *remote);
 
+/* external_tls_key returns an OpenSSL key that signs through dsdn_sign_message, or NULL without memory. */
+EVP_PKEY *external_tls_key(const struct dsdn_sign_key *key);
+
 struct quic;
 
 SSL_CTX *identity_context(const struct identity *identity);

@@ -1,5 +1,6 @@
 #include "phantom/node/home.h"
 
+#include "log/external_key.h"
 #include "log/key_file.h"
 #include "phantom/crypto/schnorr.h"
 
@@ -45,7 +46,7 @@ int phantom_home_key(const char *dir, const char *name, bool create, struct phan
 {
     struct dsdn_sign_key file;
     int rc = key_file(dir, name, create, &file, error);
-    if (rc) return rc;
+    if (rc || (rc = dsdn_key_require_seed(&file, "serve as a secp256k1 key", error))) return rc;
     memcpy(key->secret, file.secret, 32);
     dsdn_sign_wipe(&file);
     if (phantom_schnorr_public(key->secret, key->public_key)) return DSDN_OK;

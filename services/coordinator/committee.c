@@ -1,5 +1,6 @@
 #include "services/coordinator/committee_private.h"
 
+#include "log/external_key.h"
 #include "views/tokens.h"
 #include "services/coordinator/intake.h"
 #include "log/typed.h"
@@ -21,8 +22,9 @@ int committee_lock(const char *passphrase_file, const struct dsdn_sign_key *key,
                    struct dsdn_error *error)
 {
     *lock = (struct committee_lock){.with.key = key};
-    if (!passphrase_file) return DSDN_OK;
-    int rc = dsdn_typed_read(&dsdn_io_system, passphrase_file, 4096, &lock->text, &lock->len, error);
+    int rc = dsdn_key_require_seed(key, "decrypt the shares of a committee member", error);
+    if (rc || !passphrase_file) return rc;
+    rc = dsdn_typed_read(&dsdn_io_system, passphrase_file, 4096, &lock->text, &lock->len, error);
     if (rc) return rc;
     const char *text = (const char *)lock->text;
     size_t len = lock->len;

@@ -1,5 +1,6 @@
 #include "services/host/s3_directory.h"
 
+#include "log/external_key.h"
 #include "log/genesis.h"
 #include "log/key_file.h"
 #include "services/host/bucket_writer.h"
@@ -47,7 +48,8 @@ int s3_directory_load_space_key(const char *dir, struct dsdn_sign_key *key, stru
     char path[CONFIG_PATH_CAP];
     int rc = check_ready(dir, error);
     if (!rc) rc = config_path(dir, S3_FILE_SPACE_KEY, path, error);
-    return rc ? rc : dsdn_key_file_load(path, key, error);
+    if (!rc) rc = dsdn_key_file_load(path, key, error);
+    return rc ? rc : dsdn_key_require_seed(key, "decrypt buckets", error);
 }
 
 int s3_directory_load_keys(const char *dir, struct s3_keys *keys, struct dsdn_error *error)

@@ -1,5 +1,6 @@
 #include "sinks/files/download.h"
 
+#include "log/external_key.h"
 #include "log/hash.h"
 #include "sinks/files/output.h"
 
@@ -179,6 +180,7 @@ static int manifest_read(struct dsdn_download *d, struct dsdn_error *error)
     s->state = FREE; /* what fails here is read again by the next step */
     if (enc > 0 && !d->o.reader)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file is encrypted, and no key was given");
+    if (enc > 0 && dsdn_key_require_seed(d->o.reader, "decrypt a private file", error)) return DSDN_E_USAGE;
     if (enc > 0) {
         rc = dsdn_file_unlock(s->want.bytes, len, d->o.object, d->o.reader, key, error);
         dsdn_file_cipher_free(d->cipher);

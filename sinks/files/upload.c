@@ -1,5 +1,6 @@
 #include "sinks/files/upload_private.h"
 
+#include "log/external_key.h"
 #include "sinks/files/declare.h"
 
 #include <errno.h>
@@ -463,6 +464,7 @@ static int options_check(const struct dsdn_upload_options *o, struct dsdn_error 
         if (o->rf != 1 || n) return dsdn_fail(error, DSDN_E_USAGE, "a coded file has one copy of each piece, and no fixed chunk size");
     }
     if (o->enc > DSDN_FILE_AES) return dsdn_fail(error, DSDN_E_USAGE, "there is no cipher %u", o->enc);
+    if (o->enc && dsdn_key_require_seed(o->key, "decrypt, so it can store only public files", error)) return DSDN_E_USAGE;
     if (o->reader_cnt >= DSDN_FILE_READERS_MAX || (o->reader_cnt && !o->enc))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "a private file has at most %u other readers, and a public file has none",

@@ -1,22 +1,71 @@
 #include "net/link/quic/tls.h"
 
-#include <sodium.h>
+#include "log/external_key.h"
+
+#include <gnutls/abstract.h>
 
 static const char priorities[] = "NONE:+VERS-TLS1.3:+AES-128-GCM:+CHACHA20-POLY1305:+AEAD:+GROUP-X25519:+SIGN-EDDSA-ED25519:+CTYPE-X509"
                                  ":%SERVER_PRECEDENCE:%DISABLE_TLS13_COMPAT_MODE";
 
+/* ---- the key: GnuTLS signs through these callbacks, so it may be external ---- */
+
+static int key_sign(gnutls_privkey_t unused, gnutls_sign_algorithm_t algorithm, void *key, unsigned flags, const gnutls_datum_t *message,
+                    gnutls_datum_t *signature)
+{
+    uint8_t bytes[DSDN_SIGNATURE_LEN];
+    (void)unused, (void)algorithm, (void)flags;
+    if (dsdn_sign_message(key, message->data, message->size, bytes, NULL)) return GNUTLS_E_PK_SIGN_FAILED;
+    *signature = (gnutls_datum_t){gnutls_malloc(sizeof bytes), sizeof bytes};
+    if (!signature->data) return GNUTLS_E_MEMORY_ERROR;
+    memcpy(signature->data, bytes, sizeof bytes);
+    return 0;
+}
+
+static int key_info(gnutls_privkey_t unused, unsigned flags, void *key)
+{
+    (void)unused, (void)key;
+    if (flags & GNUTLS_PRIVKEY_INFO_PK_ALGO) return GNUTLS_PK_EDDSA_ED25519;
+    if (flags & GNUTLS_PRIVKEY_INFO_PK_ALGO_BITS) return 256;
+    if (flags & GNUTLS_PRIVKEY_INFO_HAVE_SIGN_ALGO) return GNUTLS_FLAGS_TO_SIGN_ALGO(flags) == GNUTLS_SIGN_EDDSA_ED25519;
+    return GNUTLS_E_UNKNOWN_PK_ALGORITHM;
+}
+
+static void key_free(gnutls_privkey_t unused, void *key)
+{
+    (void)unused;
+    dsdn_sign_wipe(key);
+    free(key);
+}
+
+static gnutls_privkey_t key_new(const struct dsdn_sign_key *key)
+{
+    gnutls_privkey_t made = NULL;
+    struct dsdn_sign_key *copy = malloc(sizeof *copy);
+    if (!copy) return NULL;
+    *copy = *key;
+    if (gnutls_privkey_init(&made) == 0 && gnutls_privkey_import_ext4(made, copy, key_sign, NULL, NULL, key_free, key_info, 0) == 0) return made;
+    gnutls_privkey_deinit(made);
+    key_free(NULL, copy);
+    return NULL;
+}
+
+/* ---- credentials and sessions ---- */
+
 bool quic_credentials_make(struct quic_credentials *c, const struct identity *identity)
 {
-    uint8_t der[CERTIFICATE_LEN], pkcs8[48] = "\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
-    const gnutls_datum_t certificate = {der, sizeof der}, key = {pkcs8, sizeof pkcs8};
+    uint8_t der[CERTIFICATE_LEN];
+    gnutls_pcert_st certificate;
     *c = (struct quic_credentials){NULL, NULL};
     identity_certificate(identity, der);
-    memcpy(pkcs8 + 16, identity_key(identity)->secret, 32);
-    bool ok = gnutls_priority_init(&c->priorities, priorities, NULL) == 0 && gnutls_certificate_allocate_credentials(&c->certificate) == 0;
-    if (ok) gnutls_certificate_set_flags(c->certificate, GNUTLS_CERTIFICATE_SKIP_KEY_CERT_MATCH);
-    ok = ok && gnutls_certificate_set_x509_key_mem(c->certificate, &certificate, &key, GNUTLS_X509_FMT_DER) >= 0;
-    sodium_memzero(pkcs8, sizeof pkcs8);
-    return ok;
+    if (gnutls_priority_init(&c->priorities, priorities, NULL) != 0 || gnutls_certificate_allocate_credentials(&c->certificate) != 0 ||
+        gnutls_pcert_import_x509_raw(&certificate, &(gnutls_datum_t){der, sizeof der}, GNUTLS_X509_FMT_DER, 0) != 0)
+        return false;
+    gnutls_certificate_set_flags(c->certificate, GNUTLS_CERTIFICATE_SKIP_KEY_CERT_MATCH);
+    gnutls_privkey_t key = key_new(identity_key(identity));
+    if (key && gnutls_certificate_set_key(c->certificate, NULL, 0, &certificate, 1, key) >= 0) return true; /* it owns both now */
+    gnutls_privkey_deinit(key);
+    gnutls_pcert_deinit(&certificate);
+    return false;
 }
 
 void quic_credentials_free(struct quic_credentials *c)
