@@ -48,7 +48,7 @@ if(DSDN_PROGRAMS)
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN *.test.yml EXCLUDE)
   # What a machine needs before it runs Linux programs; the operator activates it.
   install(DIRECTORY compute-linux DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
-  install(DIRECTORY closed-network DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(DIRECTORY closed-network containers DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY haproxy DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(PROGRAMS ${root}/scripts/run-mainnet.sh ${root}/scripts/estimate-rewards.py ${root}/scripts/pilot-report.py
           DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
@@ -111,6 +111,12 @@ if(DSDN_PROGRAMS)
 endif()
 
 set(CPACK_GENERATOR DEB)
+# Packages must not depend on the time or the umask (docs/how-to/reproduce-a-build.md).
+configure_file(reproducible.cmake.in reproducible.cmake @ONLY)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/reproducible.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/modes.cmake)
+set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_PACKAGE_CONTACT "The DSDN authors")
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEB_COMPONENT_INSTALL ON)

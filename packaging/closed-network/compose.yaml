@@ -1,8 +1,9 @@
-# Runs dsdn-s3 with its OCI registry (docs/how-to/run-s3-in-a-closed-network.md).  Copy this directory, and add the Debian package dsdn,
+# Runs dsdn-s3 with its OCI registry (docs/how-to/run-s3-in-a-closed-network.md).  Copy this directory, and add
 # the data directory `data`, and tls/cert.pem and tls/key.pem.
 services:
   s3:
-    build: .
+    image: localhost/dsdn
+    environment: {HEALTH_URL: "https://127.0.0.1:45875/ready"}
     command: dsdn-s3 --data data --listen 0.0.0.0:45875 --registry 0.0.0.0:45876 --tls-cert tls/cert.pem --tls-key tls/key.pem
     # Ports that Docker publishes would bypass firewall.nft.
     network_mode: host

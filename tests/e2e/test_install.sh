@@ -77,13 +77,17 @@ done || fail "a header does not compile alone"
 
 # ---- Debian packages, in a root of their own
 if command -v dpkg-shlibdeps >/dev/null; then
-    succeeds cpack --config "$build/CPackConfig.cmake" -B "$work/packages"
+    succeeds bash -c 'umask 077 && exec cpack "$@"' - --config "$build/CPackConfig.cmake" -B "$work/packages"
     mkdir -p debian/var/lib/dpkg/{info,updates}
     touch debian/var/lib/dpkg/status
     own() { dpkg --root="$work/debian" --log=/dev/null --force-not-root,depends,script-chrootless "$@"; }
     succeeds own --install packages/*.deb
     (cd debian/usr && find . -type f) | sort >packed
     (cd moved && find . -type f) | sort | diff - packed || fail "packages and installation differ"
+    # scripts/reproduce compares two whole builds.
+    find debian/usr ! -type l ! -perm 644 ! -perm 755 | grep . && fail "the modes of these files depend on the umask"
+    [ "$(find debian/usr -type f -printf '%T@\n' | sort -u | wc -l)" = 1 ] || fail "the packages record when they were built"
+    grep -rlF -e "$(LC_ALL=C date -r "$build/bin/dsdn" '+%b %e %Y')" debian/usr/bin && fail "these programs have the date of their build"
     debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
     succeeds own --remove dsdn dsdn-dev
     [ -z "$(find debian -path debian/var -prune -o -type f -print)" ] || fail "removing leaves files"
