@@ -7,4 +7,5 @@ scrape_configs:
       - {targets: ["127.0.0.1:45841"], labels: {role: node}}
       - {targets: ["127.0.0.1:45850"], labels: {role: gateway}}
       # - {targets: ["127.0.0.1:45861"], labels: {role: validator}}
-rule_files: [dsdn.rules.yml, chain.rules.yml]
+      # - {targets: ["127.0.0.1:45875"], labels: {role: s3}}
+rule_files: [dsdn.rules.yml, chain.rules.yml, slo.rules.yml]

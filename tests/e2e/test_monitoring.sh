@@ -17,7 +17,7 @@ trap 'clean_up "${pid[@]}"' EXIT
 cd "$work" || exit 1
 cp "$monitoring"/* . || exit 1
 succeeds promtool check config prometheus.yml
-succeeds promtool test rules dsdn.test.yml rent.test.yml s3.test.yml
+succeeds promtool test rules dsdn.test.yml rent.test.yml s3.test.yml slo.test.yml
 
 launch() { # launch NAME COMMAND...
     : >"$1.out"

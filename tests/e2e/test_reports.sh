@@ -4,6 +4,7 @@
 # usage: test_reports.sh DIRECTORY with the programs
 set -u
 monitoring=$(realpath "$(dirname "$0")/../../packaging/monitoring")
+estimate=$(realpath "$(dirname "$0")/../../scripts/estimate-rewards.py")
 manual=$(realpath "$(dirname "$0")/../../docs/how-to/run-a-validator.md")
 # shellcheck source=tests/e2e/reports.sh
 . "$(dirname "$0")/reports.sh" "$1"
@@ -37,6 +38,15 @@ await page_has v1 /health 'source 3 (' || fail "/health does not name the wrong 
 until_says 'the response is not a JSON' v1.log
 page_has v1 /metrics 'dsdn_price_source_failing{source="3"} 1' || fail "no metric for the wrong source"
 page_has v1 /ready '"ready":true' || fail "a validator outside the quorum is not ready"
+
+# Issuance is a rate on power, so a newcomer with v1's stake would earn what v1 does for each report.  No fee has been paid yet.
+await row_is standing ".validator == \"${key[v1]}\" and .earned != \"0\""
+ends 0 "$estimate" coordinator --stake 1000000 --delegated 1000000 --commission 10 --fees 32
+says "fees            11.00000000"
+row_is standing ".validator == \"${key[v1]}\" and
+    ((.earned | tonumber) / (.reported | tonumber) * 1.1 * 30 * 86400 * 2 / 1e8 / $(awk '$1 == "issued" { print $2 }' out) - 1 | fabs) < 1e-4" ||
+    fail "the estimate $(head -1 out) differs from the log: $(rows standing)"
+refuses 1 "at least 50000" "$estimate" coordinator --stake 1
 
 succeeds send v1 '{"type":"ValidatorMetadataUpdated","version":1,"payload":{"name":"a\"} 1 \\ <b>","website":"","description":""}}'
 await page_has v1 /metrics 'name="a\"} 1 \\ <b>"} 1' || fail "the name is not escaped"
