@@ -22,7 +22,7 @@ services:
     depends_on: {devnet: {condition: service_started}}
   coordinator:
     <<: *program
-    command: dsdn-coordinator --genesis genesis.json --key key --data data --da celestia:http://172.30.45.10:26658 --poll 200 --peers *:45831
+    command: dsdn-coordinator --genesis genesis.json --key key --data data --da celestia:http://172.30.45.10:26658 --poll 200 --peers *:45831 --listen 127.0.0.1:45831
     networks: {default: {ipv4_address: 172.30.45.12}}
     volumes: ["coordinator:/data"]
     depends_on: {genesis: {condition: service_completed_successfully}}

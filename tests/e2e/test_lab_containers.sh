@@ -41,8 +41,8 @@ runs client
 becomes_healthy node-a node-b node-c gateway
 echo hello >notes.txt
 ends 0 on client env HOME="$work/client" dsdn upload notes.txt --public --timeout "$patience" --json
-object=$(text object out)
-await fetch -f "http://${ip[gateway]}:45850/object/$object" >copy && cmp notes.txt copy || fail "the gateway does not serve the file"
+object=$(text id out)
+await fetch -f "http://${ip[gateway]}:45850/object/$object" >copy && cmp notes.txt copy || fail "the gateway does not serve the file: $(cat copy)"
 
 stop node-a
 launch node-a

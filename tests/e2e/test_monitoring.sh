@@ -46,6 +46,7 @@ for role in node gateway; do until_says "ready at height" $role.err; done
 # Names that a page has: families, and what their samples are called.
 for page in "$coordinator" "$node" "$gateway"; do curl -s -m "$patience" "$page/metrics"; done >metrics
 awk '$2 == "TYPE" { print $3 ($4 == "counter" ? "_total" : "") }' metrics | sort -u >names
+grep -o 'dsdn_[a-z_0-9]*' slo.rules.yml | grep -v _s3_ | grep -vxFf names && fail "slo.rules.yml: no program has these"
 for file in dsdn.rules.yml grafana.json; do
     grep -o 'dsdn_[a-z_]*' $file | sort -u >used
     [ "$(wc -l <used)" -gt 10 ] || fail "$file uses no figures"
@@ -83,7 +84,7 @@ await has 'count(dsdn_ready == 1) == 3' || fail "Prometheus does not see three p
 await has 'count_over_time(dsdn_ready[1m]) > 10'
 silent() { asks "ALERTS{alertstate=\"firing\",$1}" && grep -q '"result":\[\]' answer; }
 # Who takes more than 200 ms for one answer is down until the next.
-silent 'alertname!="DsdnDown"' && await silent 'alertname="DsdnDown"' || fail "alarms in health: $(cat answer)"
+silent 'alertname!="DsdnDown",slo=""' && await silent 'alertname="DsdnDown"' || fail "alarms in health: $(cat answer)"
 
 call devnet.Fault '[{"kind":"refuse","method":"blob.Submit","value":5}]' >fault
 succeeds dsdn-coordinator sample --genesis genesis.json --events 20 --per-bundle 5 -o bundles

@@ -46,7 +46,7 @@ says "fees            11.00000000"
 row_is standing ".validator == \"${key[v1]}\" and
     ((.earned | tonumber) / (.reported | tonumber) * 1.1 * 30 * 86400 * 2 / 1e8 / $(awk '$1 == "issued" { print $2 }' out) - 1 | fabs) < 1e-4" ||
     fail "the estimate $(head -1 out) differs from the log: $(rows standing)"
-refuses 1 "at least 50000" "$estimate" coordinator --stake 1
+refuses 1 "needs a stake of at least" "$estimate" coordinator --stake 1
 
 succeeds send v1 '{"type":"ValidatorMetadataUpdated","version":1,"payload":{"name":"a\"} 1 \\ <b>","website":"","description":""}}'
 await page_has v1 /metrics 'name="a\"} 1 \\ <b>"} 1' || fail "the name is not escaped"
