@@ -30,6 +30,13 @@ static uint8_t percent_of(const struct dsdn_row_economy *economy, uint32_t month
     return economy->subsidy_ended || half_year >= sizeof by_half_year ? 0 : by_half_year[half_year];
 }
 
+/* Uptime and storage are averages over the windows that took place.  Without this, one window would earn as much as a whole month. */
+static uint8_t percent_for_windows(const struct dsdn_state *s, uint8_t percent, uint64_t windows)
+{
+    uint64_t whole = dsdn_days_ms(s, DSDN_MONTH_DAYS) / dsdn_larger(1, dsdn_whole(DSDN_SETTING(s, duty_ms)));
+    return (uint8_t)((dsdn_part_of(2ull * percent, windows, whole) + 1) / 2);
+}
+
 static bool claimants_earn_enough(const struct dsdn_state *s, const struct dsdn_row_economy *economy)
 {
     return economy->claimed_targets / SUNSET_TARGETS >= dsdn_whole(DSDN_SETTING(s, subsidy_target)) &&
@@ -48,6 +55,7 @@ void dsdn_subsidy_month(const struct dsdn_context *c, struct dsdn_row_economy *e
     economy->month = month;
     economy->month_start = economy->windows;
     economy->percent = percent_of(economy, economy->last_month);
+    if (dsdn_state_v5(s)) economy->percent = percent_for_windows(s, economy->percent, dsdn_capped_sub(economy->month_start, economy->last_start));
     economy->budget = dsdn_smaller(dsdn_part_of(dsdn_whole(DSDN_SETTING(s, subsidy_pool)), economy->percent, PERCENT_MONTHS), pool_left(s));
     economy->claims_end = economy->budget ? dsdn_capped_add(dsdn_clock(c), dsdn_days_ms(s, CLAIM_DAYS)) : 0;
     economy->claimed = economy->claimed_targets = economy->claimed_earnings = 0;

@@ -322,6 +322,24 @@ static void a_pause_of_issuance_delays_the_payment(void **unused)
     assert_int_equal(paid_to(0), 350 * TOKEN);
 }
 
+/* Nobody reports on the silent days, so they have no windows. */
+static void a_month_pays_in_proportion_to_its_windows(void **unused)
+{
+    static const struct {
+        uint64_t silent_days, percent;
+    } months[] = {{0, 70}, {15, 35}, {0, 70}};
+    (void)unused;
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(5, 0, 0);
+    for (size_t i = 0; i < sizeof months / sizeof *months; i++) {
+        chain_at(&chain, chain.time_ms + months[i].silent_days * MONEY_DAY_MS);
+        uint64_t units = months[i].percent * 5 * TOKEN;
+        month_pays(units, units, units);
+    }
+    end_month();
+    chain_at(&chain, chain.time_ms + 29 * MONEY_DAY_MS);
+    month_pays(10 * TOKEN, 10 * TOKEN, 10 * TOKEN); /* one window of 30: 2 % instead of 70 */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +353,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(earnings_that_are_bunched_count_toward_the_next_month, begin, end),
         cmocka_unit_test_setup_teardown(it_ends_when_enough_claimants_earn_over_80_percent, begin, end),
         cmocka_unit_test_setup_teardown(an_outage_does_not_use_up_the_time_to_claim, begin, end),
+        cmocka_unit_test_setup_teardown(a_month_pays_in_proportion_to_its_windows, begin, end),
         cmocka_unit_test_setup_teardown(a_pause_of_issuance_delays_the_payment, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

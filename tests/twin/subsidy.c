@@ -1,5 +1,5 @@
 /* subsidy.c: v4-money.md, "Subsidy". */
-#include "tests/twin/rules_v4.h"
+#include "tests/twin/rules_v5.h"
 
 enum { FULL_MIB = 512000, CLAIM_DAYS = 7 };
 
@@ -105,6 +105,8 @@ void month_may_end(struct twin *t)
     set(e, "month", month);
     set(e, "month_start", get(e, "windows"));
     set(e, "percent", percent_of(e));
+    uint64_t whole = 30 * setting(t, "day_ms") / larger(1, setting(t, "duty_ms")), windows = windows_of_last_month(t);
+    if (v5(t) && windows < whole) set(e, "percent", (2 * get(e, "percent") * windows + whole) / (2 * whole));
     set(e, "budget", smaller(scaled(setting(t, "subsidy_pool"), get(e, "percent"), 990), pool_left(t)));
     set(e, "claims_end", get(e, "budget") ? later(clock_now(t), CLAIM_DAYS * setting(t, "day_ms")) : 0);
     set(e, "claimed", 0);
