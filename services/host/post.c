@@ -1,5 +1,6 @@
 #include "services/host/post.h"
 
+#include "net/backoff.h"
 #include "net/clock.h"
 #include "log/batch.h"
 #include "services/host/follower.h"
@@ -10,7 +11,8 @@
 
 enum {
     CALL_MS = 15000,
-    AGAIN_MS = 1000, /* after a call that nobody answered */
+    AGAIN_MS = 1000, /* after a call that nobody answered; it doubles whenever all coordinators have failed */
+    AGAIN_MAX_MS = 8000,
     AWAY_MS = 60000, /* the coordinator may be so long away before bundles take the other way */
     LEFT_OUT_MS = 300000, /* the same for one that accepts a bundle that is not urgent, and does not include it */
     STUCK_MS = 30000, /* a few blocks of the primary */
@@ -201,7 +203,9 @@ static void take_result(struct post *p, enum submission_result result, uint64_t 
     char text[sizeof p->submission.error.message + 64];
     bool away = result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN;
     submission_end(&p->submission);
-    if (away) p->again_ms = now_ms + AGAIN_MS;
+    uint32_t routes = coordinators_of(p)->cnt ? coordinators_of(p)->cnt : 1;
+    if (away) p->again_ms = now_ms + backoff_after(1 + p->failures / routes, AGAIN_MS, AGAIN_MAX_MS);
+    p->failures = away ? p->failures + 1 : 0;
     if (!away || !p->away_ms) p->away_ms = away ? now_ms : 0;
     if (result == SUBMISSION_ACCEPTED || result == SUBMISSION_DUPLICATE) {
         p->posted += result == SUBMISSION_ACCEPTED;

@@ -38,6 +38,7 @@ struct post {
     const struct follower *follower; /* see post_limit; NULL: there is no limit */
     struct budget budget;
     uint64_t away_ms; /* since when the coordinator takes nothing; 0: it does */
+    uint32_t failures; /* calls since then */
     uint64_t posted, direct;
     struct dsdn_trouble away, primary;
 };

@@ -132,6 +132,50 @@ static void says_when_bundles_cannot_reach_the_log(void **unused)
     assert_non_null(post_blocked(&p, 61001));
 }
 
+/* Steps at one instant until the call ends.  With a listener, it is answered as a coordinator would. */
+static void finish_call(struct post *post, int listener, uint64_t now_ms)
+{
+    static const char accepted[] = "HTTP/1.1 202 X\r\nContent-Length: 32\r\n\r\n{\"accepted\":[\"00\"],\"refused\":[]}";
+    char request[1024];
+    int connection = -1;
+    do {
+        post_step(post, 0, now_ms);
+        if (listener >= 0 && connection < 0) connection = accept4(listener, NULL, NULL, SOCK_NONBLOCK);
+        if (connection >= 0 && read(connection, request, sizeof request) > 4 && memcmp(request, "POST", 4) == 0)
+            assert_true(write(connection, accepted, sizeof accepted - 1) > 0);
+        usleep(200);
+    } while (submission_is_open(&post->submission));
+    if (connection >= 0) close(connection);
+}
+
+/* The server holds its port, and refuses connections for a minute. */
+static void retries_slow_down_while_the_server_is_down(void **unused)
+{
+    static const uint64_t delays_ms[] = {1000, 2000, 4000, 8000, 8000, 8000, 8000, 8000, 8000, 8000};
+    static struct post own;
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof at;
+    char url[64];
+    uint64_t now_ms = 1000;
+    int server = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    (void)unused;
+    assert_false(bind(server, (struct sockaddr *)&at, len) || getsockname(server, (struct sockaddr *)&at, &len));
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(at.sin_port));
+    assert_int_equal(post_open(&own, &(struct post_options){.coordinator = url, .da = primary, .read_only = true, .lines = p.options.lines}, NULL), 0);
+    post_say(&own, bundles[0], false, now_ms);
+    for (size_t i = 0; i < sizeof delays_ms / sizeof *delays_ms; i++) {
+        finish_call(&own, -1, now_ms);
+        assert_int_equal(own.again_ms, now_ms += delays_ms[i]);
+        post_step(&own, 0, now_ms - 1);
+        assert_true(!submission_is_open(&own.submission) && own.failures == i + 1);
+    }
+    assert_int_equal(listen(server, 8), 0);
+    finish_call(&own, server, now_ms);
+    assert_true(own.posted == 1 && !own.again_ms && !own.away_ms && !own.failures);
+    post_close(&own);
+    close(server);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +185,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
         cmocka_unit_test_setup_teardown(nothing_waits_for_more_than_five_minutes, begin, end),
         cmocka_unit_test_setup_teardown(each_bundle_is_forced_once, begin, end),
+        cmocka_unit_test_setup_teardown(retries_slow_down_while_the_server_is_down, begin, end),
         cmocka_unit_test_setup_teardown(a_second_post_shares_the_coordinators, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
