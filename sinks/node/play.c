@@ -97,13 +97,14 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     uint8_t game[32];
     if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
     if (dsdn_workload_at(s, row)->kind == DSDN_WORK_MATRIX) return; /* matrix.c checks those */
-    uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     if (w->kind != DSDN_WORK_WASM) return; /* there are games only about WebAssembly */
     uint32_t seat = dsdn_equal32(w->second, me) ? 1 : dsdn_equal32(w->third, me) ? 2 : 0;
     if (seat && x->agreeing >> seat & 1) return;
     bool outvoted = seat && x->agreeing; /* it has run the workload, and found something else */
-    if ((mark % n->options.watches && !outvoted) || n->compute.passed[row].watched == mark) return;
+    if (!outvoted && !n->options.watches) return;
+    uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
+    if ((!outvoted && mark % n->options.watches) || n->compute.passed[row].watched == mark) return;
     dsdn_game_key(me, x->workload, game);
     if (dsdn_game_find(s, game) != DSDN_NO_ROW) return;
     struct errand *e = node_errand(n, ERRAND_WATCH, x->workload);
@@ -123,9 +124,10 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     const struct dsdn_table *results = &s->tables[dsdn_TABLE_execution];
     uint64_t time_ms = dsdn_head(s)->time_ms, bond = (uint64_t)DSDN_SETTING(s, challenge_bond);
     uint64_t needed = dsdn_capped_add(bond, dsdn_gas_price(s) * CHALLENGE_GAS);
-    n->compute.poor = n->options.watches && dsdn_chain_spendable(s, me, time_ms) < needed;
+    bool has_bond = dsdn_chain_spendable(s, me, time_ms) >= needed;
+    n->compute.poor = n->options.watches && !has_bond;
     /* Who cannot challenge, or could not go on with the game, has no use for knowing. */
-    if (!n->options.watches || n->compute.poor || !n->options.recall) return;
+    if (!has_bond || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)
         if (dsdn_table_live(results, row) && dsdn_execution_at(s, row)->until_ms > dsdn_clock_latest(s))
             look_at_result(n, v, dsdn_execution_at(s, row));

@@ -16,7 +16,7 @@ static int setup(void **unused)
         const uint8_t *id = key_bytes(&chain, NODE_0 + i);
         memcpy(dsdn_node_edit(s, dsdn_node_find(s, id))->operator, key_bytes(&chain, operators[i]), 32);
         gives(OK, chain_deposit(&chain, operators[i], id, 1, 100 * TOKEN));
-        host_ready(&hosts[i], NODE_0 + i, 1, UINT64_MAX); /* it watches, but samples next to nothing */
+        host_ready(&hosts[i], NODE_0 + i, 1, 0); /* none of them has --watch */
     }
     return 0;
 }
