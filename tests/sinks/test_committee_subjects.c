@@ -454,6 +454,32 @@ static void a_leader_grows_patient(void **unused)
     }
 }
 
+/* A session that fails yields no signature and no count, and its receipt stays wanted.  One that succeeds ends exactly once. */
+static void a_failed_session_changes_nothing(void **unused)
+{
+    (void)unused;
+    struct dsdn_lead_end session;
+    assert_false(is_signed(1));
+    const struct dsdn_row_receipt before = *receipt(1);
+    leads(1);
+    assert_true(dsdn_lead_ended(leader, 1000, &session));
+    memset(session.signature, 5, 64);
+    assert_false(dsdn_notary_ended(clerk, &session, 1000));
+    session.good = true;
+    assert_false(dsdn_notary_ended(clerk, &session, 1000)); /* it is over */
+    assert_memory_equal(receipt(1), &before, sizeof before);
+
+    leads(1000); /* without being asked again */
+    assert_false(is_signed(1));
+    assert_true(dsdn_lead_ended(leader, 3000, &session));
+    session.good = true;
+    assert_true(dsdn_notary_ended(clerk, &session, 3000));
+    assert_false(dsdn_notary_ended(clerk, &session, 3000));
+    assert_true(is_signed(1));
+    leads(3000);
+    assert_int_equal(sessions_end(3000, true), 0);
+}
+
 static void a_leader_has_a_few_sessions_at_once(void **unused)
 {
     (void)unused;
@@ -608,6 +634,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_member_remembers_many, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_leader_asks_what_a_member_agrees_to, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_leader_grows_patient, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_failed_session_changes_nothing, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_leader_has_a_few_sessions_at_once, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(what_nobody_wants_is_not_signed, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_leader_has_room_for_new_receipts, begin_seated, end_seated),
