@@ -65,6 +65,7 @@
 #define FAUCET   (1ull << 43)
 #define MULTIPLY (1ull << 44)
 #define MARKET   (1ull << 45)
+#define RECEIPT  (1ull << 49)
 #define SIGNS    (1ull << 50)
 #define OWN_KEY  (1ull << 51)
 #define INVOICE  (1ull << 52)
@@ -83,7 +84,7 @@
 #define PAYS_GAS (MANIFEST | UPLOADS | SUBMITS | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | MULTIPLY | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
+     ACCUSE | CLAIM | RECEIPT | CANCEL | NONCE | BALANCE | ASKS | INVOICE | HOLDINGS | WATCH | SPACE_WRITES | SHARE | OPEN | EXEC | FAUCET | MANIFEST | BLOCKED | CERTIFY)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -284,7 +285,7 @@ static const struct cli_option options[] = {
      "expiry of the transaction, in milliseconds since 1970 (0: never)", NULL},
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, DRAFT | APPROVE | SIGN, NULL, NULL,
      "encode events for this protocol version (default: that of the genesis)", read_protocol},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, KEY | KEYS | DRAFT | APPROVE | SIGN | GET | CLAIM | RESULTS | MULTIPLY, NULL, "FILE",
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, KEY | KEYS | DRAFT | APPROVE | SIGN | GET | CLAIM | RECEIPT | RESULTS | MULTIPLY, NULL, "FILE",
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
      "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
@@ -499,6 +500,11 @@ static const struct cli_command commands[] = {
      "Checks any storage node from outside: stake, readiness, compute, address, TLS and stored data.  Prints a report that is\n"
      "signed with your key.  `verify` checks offline that the public key KEY signed a report, and that the node passed.",
      command_certify},
+    {"receipt", RECEIPT, 1, 2, "receipt WORKLOAD [-o FILE]\nreceipt verify FILE",
+     "Gets a workload's receipt with one coordinator's signature, without waiting for the committee.  `verify` checks such a receipt\n"
+     "against the log, and says whether it has been upgraded to a threshold signature, challenged or paid.",
+     command_receipt},
+    {"committee", REWARDS, 0, 0, "committee", "Shows the sequencer's epoch, and the stake and status of each committee member.", command_committee},
     {"accuse", ACCUSE, 1, 16, "accuse JOURNAL...",
      "Submits evidence of committee misbehavior from one or more members.journal files.  The offenders' stake is slashed.",
      command_accuse},
@@ -607,6 +613,7 @@ static const struct cli_scope scopes[] = {
     {OWN_KEY, "--name --website --description", "describe", NULL},
     {HOLDINGS, "--csv", "history", NULL},
     {INVOICE | HOLDINGS, "--csv", NULL, "--json"},
+    {RECEIPT, "--output", NULL, "verify"},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 

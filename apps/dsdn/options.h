@@ -96,6 +96,7 @@ command_fn command_estimate;                                                    
 command_fn command_bucket;                                                            /* bucket.c */
 command_fn command_link;                                                              /* link.c */
 command_fn command_car;                                                               /* car.c */
+command_fn command_committee, command_receipt;                                        /* committee.c */
 command_fn command_certify;                                                           /* certify.c */
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_nonce, command_send;                              /* account.c */

@@ -46,6 +46,10 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has no peer of a role that it needs", runbook: "MAINNET_OPERATIONS.md#the-network-is-partitioned"}
+      - alert: DsdnSelfDealingSuspected
+        expr: max(increase(dsdn_self_dealing_suspected_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "a receipt was signed whose payer is related to its node", runbook: "MAINNET_OPERATIONS.md#self-dealing-is-suspected"}
       - alert: DsdnMemberOffline
         expr: dsdn_members_present < dsdn_members_seats
         for: 6h # committee_epoch_ms

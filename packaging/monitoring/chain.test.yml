@@ -22,6 +22,7 @@ tests:
       - {series: 'dsdn_fallback_active{instance="b"}', values: "1x80"}
       - {series: 'bootstrap_required_role_missing{instance="a"}', values: "0x80"}
       - {series: 'bootstrap_required_role_missing{instance="b"}', values: "1x80"}
+      - {series: 'dsdn_self_dealing_suspected_total{instance="a"}', values: "0x30 1x44 2x5"}
       - {series: 'dsdn_members_seats{instance="a"}', values: "3x80"}
       - {series: 'dsdn_members_present{instance="a"}', values: "3x80"}
       - {series: 'dsdn_members_seats{instance="b"}', values: "3x80"}
@@ -39,4 +40,8 @@ tests:
           - {labels: '{alertname="DsdnPriceStale"}', value: 1}
           - {labels: '{alertname="DsdnFallbackActive", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnRequiredRoleMissing", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnSelfDealingSuspected"}', value: 1}
           - {labels: '{alertname="DsdnMemberOffline", instance="b"}', value: 1}
+      - expr: ALERTS{alertname="DsdnSelfDealingSuspected"} # an old suspicion is over
+        eval_time: 300m
+        exp_samples: []

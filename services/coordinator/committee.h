@@ -17,6 +17,7 @@
 struct coordinator;
 struct committee;
 struct dsdn_ev_receipt_signed;
+struct dsdn_request;
 struct health;
 struct loop;
 
@@ -72,6 +73,8 @@ struct dsdn_view committee_word(struct committee *m, uint64_t height);
 void committee_said(struct committee *m, uint64_t height);
 /* Says why nothing can be signed, if that is so. */
 void committee_health(const struct committee *m, struct health *h);
+/* GET /committee; self is the coordinator. */
+void committee_serve(void *self, struct dsdn_request *r);
 void committee_status(const struct committee *m, struct dsdn_text *t);
 void committee_metrics(const struct committee *m, struct dsdn_text *t);
 

@@ -1,6 +1,7 @@
 /* committee_tell.c: which members are here, and what the group has signed. */
 #include "services/coordinator/committee_private.h"
 #include "sinks/committee/stand.h"
+#include "views/committee.h"
 
 static const struct dsdn_state *state_of(const struct committee *m)
 {
@@ -89,6 +90,27 @@ void committee_status(const struct committee *m, struct dsdn_text *t)
     dsdn_text_member_u64(t, "sign_ms", m->sign_ms);
     put_members(m, &members, t);
     dsdn_text_close(t, '}');
+}
+
+static bool is_offline(const void *m, const uint8_t key[32])
+{
+    return !committee_is_present(m, key);
+}
+
+void committee_serve(void *self, struct dsdn_request *r)
+{
+    const struct coordinator *c = self;
+    const struct committee *m = coordinator_members(c);
+    const struct dsdn_state *s = host_state(&c->host);
+    uint64_t log_ms = dsdn_head(s)->time_ms, now_ms = clock_time();
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 18, 0);
+    dsdn_text_open(&t, '{');
+    /* Members do not answer a coordinator that takes no part, so their silence would mean nothing. */
+    committee_view_write(&t, s, now_ms > log_ms ? now_ms : log_ms, (struct committee_presence){committee_forwards(m) ? is_offline : NULL, m});
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
 }
 
 void committee_metrics(const struct committee *m, struct dsdn_text *t)

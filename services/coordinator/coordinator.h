@@ -53,6 +53,7 @@ struct coordinator {
     struct faucet faucet;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
     uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
+    uint64_t self_dealing; /* suspected receipts since the start */
     uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
     uint64_t saw_height; /* the highest height that was read since the start */
     uint64_t origin_lag; /* origin_lag_max in the state before the next height */

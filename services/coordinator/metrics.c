@@ -37,6 +37,7 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     put(t, COUNTER, "log_rollbacks", "rollbacks of applied batches", log.rollbacks);
     put(t, COUNTER, "log_evidence", "proofs of misbehaviour by the sequencer", c->evidence);
     put(t, COUNTER, "log_refused_batches", "invalid batches on Celestia", log.refused);
+    put(t, COUNTER, "self_dealing_suspected", "signed receipts whose payer is related to the node", c->self_dealing);
 }
 
 static void put_pool(const struct coordinator *c, struct dsdn_text *t)

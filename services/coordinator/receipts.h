@@ -4,9 +4,19 @@
 
 #include <stdbool.h>
 
+struct coordinator;
 struct dsdn_ev_receipt_signed;
+struct dsdn_prepared;
+struct dsdn_request;
+struct dsdn_state;
 
 /* receipts_sign is dsdn_authority_options.sign: one key signs at once, a committee by and by.  signer: struct coordinator. */
 bool receipts_sign(void *signer, struct dsdn_ev_receipt_signed *e);
+
+/* receipts_applied counts and logs the signed receipts of a batch whose payer is related to their node. */
+void receipts_applied(struct coordinator *c, const struct dsdn_state *s, const struct dsdn_prepared *batch);
+
+/* GET /receipt/{id}/optimistic; self is the coordinator. */
+void receipts_serve_optimistic(void *self, struct dsdn_request *r);
 
 #endif

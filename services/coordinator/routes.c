@@ -1,5 +1,6 @@
 /* routes.c: every route of the coordinator, with its description for /openapi.json. */
 #include "services/coordinator/api.h"
+#include "services/coordinator/receipts.h"
 
 #define JSON   "application/json"
 #define BINARY "application/octet-stream"
@@ -45,6 +46,13 @@ static const struct page pages[] = {
     {{GET("/peers", serve_peers), ALWAYS},
      "getPeers", "URLs of the committee members and addresses of the fallback layers, for clients to fail over to",
      PAGE_JSON("{genesis:hex coordinators:[string] quorum:[string] emergency:string|null}")},
+    {{GET("/committee", committee_serve)}, "getCommittee", "The sequencer's epoch, and the stake and status of each member",
+     PAGE_JSON("{genesis:hex epoch:decimal phase:string key:hex threshold:integer observed:boolean ends_ms:decimal? remaining_ms:decimal? "
+               "members:[{epoch:decimal id:integer key:hex validator:hex stake:decimal status:string}]}")},
+    {{GET("/receipt/{id}/optimistic", receipts_serve_optimistic), KEY("id")},
+     "getOptimisticReceipt", "A workload's receipt, signed by this coordinator alone; id is the workload or the receipt",
+     PAGE_JSON("{format:string genesis:hex receipt:hex workload:hex node:hex payer:hex commitment:hex coordinator:hex reward:decimal "
+               "made_ms:decimal epoch:decimal challenge_until_ms:decimal signature:string}")},
     {{GET("/health", serve_health), ALWAYS}, PAGE_HEALTH},
     {{GET("/ready", serve_ready), ALWAYS}, PAGE_READY},
     {{GET("/metrics", serve_metrics), ALWAYS}, PAGE_METRICS},

@@ -1,5 +1,6 @@
 /* service.c: the coordinator as a service of the host. */
 #include "services/coordinator/api.h"
+#include "services/coordinator/receipts.h"
 
 #include <stdlib.h>
 
@@ -67,6 +68,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 {
     struct coordinator *c = self;
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
+    receipts_applied(c, dsdn_engine_state(e), batch);
     if (!c->committee) return;
     if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
     committee_applied(c->committee, dsdn_engine_state(e));

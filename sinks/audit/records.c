@@ -1,6 +1,7 @@
 #include "sinks/audit/private.h"
 
 #include "log/hash.h"
+#include "roles/receipts/suspicion.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -110,6 +111,20 @@ static int record_refutation(const struct audit_cause *c)
     return audit_record_close(c->records, c->error);
 }
 
+static int record_suspicion(const struct audit_cause *c)
+{
+    struct dsdn_ev_receipt_signed e;
+    if (!dsdn_decode_receipt_signed(c->op->payload, c->op->payload + c->op->len, c->op->version, &e)) return DSDN_OK;
+    const char *relation = dsdn_self_dealing_suspicion(c->records->watch.state, e.node, e.payer);
+    if (!relation) return DSDN_OK;
+    struct dsdn_text *t = audit_record_open(c->records, DSDN_AUDIT_SELF_DEALING, "suspected");
+    dsdn_text_member_hex(t, "subject", e.node, 32);
+    audit_record_cause(c);
+    dsdn_text_member_string(t, "relation", relation);
+    audit_record_payload(c);
+    return audit_record_close(c->records, c->error);
+}
+
 /* The subject of an accepted event is the first field of its payload. */
 static int record_events(const struct audit_cause *c)
 {
@@ -121,6 +136,7 @@ static int record_events(const struct audit_cause *c)
     case dsdn_EVENT_fallback_activated: return record_event(c, DSDN_AUDIT_FALLBACK, "activated", c->op->payload);
     case dsdn_EVENT_fallback_deactivated: return record_event(c, DSDN_AUDIT_FALLBACK, "deactivated", c->op->payload);
     case dsdn_EVENT_entry_refuted: return record_refutation(c);
+    case dsdn_EVENT_receipt_signed: return record_suspicion(c);
     default: return DSDN_OK;
     }
 }

@@ -51,7 +51,7 @@ static void test_each_type(void **state)
         {"v5-task-vote", "compute_challenge",
          "vote_opened/TaskChallenged vote_closed/task_vote_end vote_opened/TaskChallenged vote_closed/task_vote_end"},
         {"v5-matrix", "compute_challenge", "refuted/EntryRefuted"},
-        {"paid-work", "self_dealing", "refused/ClaimSubmitted"},
+        {"paid-work", "self_dealing", "suspected/ReceiptSigned refused/ClaimSubmitted"},
         {"delete-request", "user_delete", "requested/DeleteRequested requested/DeleteRequested"},
         {"checkpoint-declared", "da_sync", "reached/batch reached/batch"},
         {"upgrade-cancelled", "governance", "decided/UpgradeScheduled decided/UpgradeCancelled"},
@@ -127,7 +127,7 @@ static void test_format_is_stable(void **state)
     }
     dsdn_sha256_final(&sum, hash);
     dsdn_hex_encode(hash, 32, hex);
-    assert_string_equal(hex, "c8161b864d6d6e9433da6a58280d4cb54c8dea53f3b18c79295ea822f303f673");
+    assert_string_equal(hex, "da554377884952c3657f2d0d5b54131d4abd52cbc174e6971f1953c75430a3b2");
 }
 
 /* ---- completeness, on a generated log ---- */

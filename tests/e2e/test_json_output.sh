@@ -154,6 +154,8 @@ answers 0 '.nodes | length == 1 and .[0].node == env.node and (.[0].earned | uni
 answers 0 '(.revenue.units | units) and .costs.usd == "100.000000000"' dsdn node stats "$node" --server-cost 100usd "${operator[@]}" --json
 answers 0 '.claimable | type == "array"' dsdn claim "${operator[@]}" --json
 answers 2 '.convicted == []' dsdn accuse missing.journal --json
+answers 0 '.phase == "running" and (.members | type == "array")' dsdn committee --json
+answers 2 'has("stage") | not' dsdn receipt verify missing.json --json
 answers 0 '.node == env.node and .capacity_gb == 9' dsdn node update "$node" --capacity-gb 9 "${operator[@]}" --json
 echo "{\"type\": \"NodeRetiring\", \"payload\": {\"node_id\": \"$node\", \"retiring\": 1}}" >event.json
 answers 0 '.outcome == "applied" and .events == 1' dsdn send event.json "${operator[@]}" --json

@@ -52,6 +52,8 @@ for n in 1 2 3 4; do DSDN_NODE_COLLECT=0 "$run" again $n; done
 "$run" kill coordinator-3 # two of three sign
 for n in 1 2 3 4; do dsdn-node collect --data "network/node-$n" >out 2>&1 || fail "collect: $(cat out)"; done
 await paid || fail "three nodes are not paid: $(dsdn rewards)"
+one_offline() { dsdn committee --json | jq -e '.details | .threshold == 2 and ([.members[].status] | sort) == ["active", "active", "offline"]' >out; }
+await one_offline || fail "the status of the members: $(dsdn committee 2>&1)"
 node=$(dsdn rewards -q | awk '/^[^ ]/ { node = $1 } /last paid/ { print node; exit }') # the fourth may have nothing
 earner=$node # its first and its last payment are for storage
 
@@ -101,13 +103,26 @@ billed() {
     [ "$(member receipt <work)" != "$zero" ]
 }
 await computed || fail "no result: $(cat err work)"
+# Tokens go between the payer and the operator, which is suspicious but holds nothing up.
+ends 0 dsdn transfer "$(dsdn key network/operator/key)" 100
+ends 0 dsdn transfer "$(dsdn keys)" 100 --home network/operator
 await billed || fail "no receipt for computing: $(cat err work)"
+ends 0 dsdn receipt "$(member workload <work)" -o optimistic.json
 for n in 1 2 3 4; do "$run" again $n; done
 bill=$((1000 + 1048576 * 100000 / 1073741824)) # 10^9 cycles, and a MiB that was sent
 both_paid() { rows receipt | grep '"kind":2' | grep -q "\"paid\":\"$bill\""; }
 await both_paid || fail "computing is not paid: $(rows receipt | grep '"kind":2')"
 invoiced() { dsdn invoice --json | jq -e --arg bill "$bill" '.details | .totals.storage and any(.lines[]; .kind == "compute" and .amount == $bill)' >/dev/null; }
 await invoiced || fail "the invoice lacks storage or the receipt of $bill: $(dsdn invoice)"
+
+# ---- the receipt with one signature has been upgraded, and paid once
+receipt_paid() { dsdn receipt verify optimistic.json --json | jq -e --arg bill "$bill" '.details | .stage == "paid" and .signers == 2 and .receipt.reward == $bill' >out; }
+await receipt_paid || fail "the optimistic receipt: $(dsdn receipt verify optimistic.json 2>&1)"
+jq '.reward = "1"' optimistic.json >changed.json
+refuses 3 "has not signed it" dsdn receipt verify changed.json
+until_says "suspected self-dealing (large_transfer): receipt $(jq -r .receipt optimistic.json)" network/coordinator.log
+fetch "$(text listening network/coordinator.out)/metrics" >out
+says "dsdn_self_dealing_suspected_total 1"
 
 named() { grep -qs "member . does not sign" network/coordinator.log network/coordinator-2.log; }
 await named || fail "nobody names the member that is dead"

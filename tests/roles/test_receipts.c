@@ -2,6 +2,7 @@
 #include "tests/support/rent_util.h"
 
 #include "roles/receipts/rewards.h"
+#include "roles/receipts/suspicion.h"
 
 static struct chain chain;
 static struct file file;
@@ -247,12 +248,17 @@ static void nobody_is_paid_by_himself(void **unused)
     receipt_sign(&chain, row);
     chain_at(&chain, chain.time_ms + 1);
     chain_set(&chain, "affinity_transfer_min", 5);
+    gives(OK, chain_transfer(&chain, BOB, key_bytes(&chain, ALICE), 4));
+    assert_null(dsdn_self_dealing_suspicion(s, key_bytes(&chain, NODE_0), key_bytes(&chain, BOB)));
     gives(OK, chain_transfer(&chain, BOB, key_bytes(&chain, ALICE), 5));
+    assert_string_equal(dsdn_self_dealing_suspicion(s, key_bytes(&chain, NODE_0), key_bytes(&chain, BOB)), "large_transfer");
+    assert_string_equal(dsdn_self_dealing_suspicion(s, key_bytes(&chain, NODE_0), key_bytes(&chain, NODE_0)), "same_owner");
     struct dsdn_ev_wallet_affinity_declared e = {
         .a = key_bytes(&chain, BOB), .b = key_bytes(&chain, ALICE), .kind = 2, .evidence = key_bytes(&chain, BOB)};
     gives(OK, chain_event(&chain, BOB, dsdn_EVENT_wallet_affinity_declared, &e));
     gives(OK, dsdn_claim_refusal(s, row, chain.time_ms));
     dsdn_affinity_edit(s, 0)->kinds |= DSDN_AFFINE_SAME_OWNER;
+    assert_string_equal(dsdn_self_dealing_suspicion(s, key_bytes(&chain, NODE_0), key_bytes(&chain, BOB)), "same_owner");
     gives(NO(SELF_DEALING), receipt_claim(&chain, NODE_0, row, &file));
     uint64_t funds = dsdn_lease_at(s, 0)->funds;
     chain_at(&chain, chain.time_ms + 60000);
