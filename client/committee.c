@@ -89,7 +89,7 @@ static int read_members(struct dsdn *a, void *self, struct dsdn_view body, struc
 
 int client_committee_report(struct dsdn *a, const struct report *r, struct dsdn_error *error)
 {
-    struct dsdn_json_document seen;
+    struct dsdn_json_document seen = {.root = NULL};
     struct dsdn_error why = DSDN_ERROR_INIT;
     bool has_members = r->state->tables[dsdn_sys_TABLE_committee_member].row_end;
     int rc = has_members ? ask(a, "/committee", read_members, &seen, &why) : DSDN_E_NOT_FOUND;

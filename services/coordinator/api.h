@@ -61,6 +61,7 @@ static inline struct api *api_of(void *self)
     X(CONFLICT, 409, "bertentangan dengan yang sudah terdaftar", "the request conflicts with an existing registration")        \
     X(NO_FALLBACK, 409, "lapisan cadangan tidak dapat dipakai sekarang", "fallback cannot be entered now")    \
     X(NO_ELIGIBLE_NODE, 409, "tidak ada node yang memenuhi syarat", "no node is eligible")                   \
+    X(NO_SEAT, 409, "koordinator ini tidak boleh menandatangani", "this coordinator may not sign")           \
     X(CATCHING_UP, 503, "log masih dibaca; coba lagi", "the log is being read; try again")                   \
     X(UNAVAILABLE, 503, "tidak dapat disimpan sekarang; coba lagi", "the request cannot be stored now; try again")
 

@@ -1,6 +1,6 @@
 #include "services/coordinator/receipts.h"
 
-#include "services/coordinator/coordinator.h"
+#include "services/coordinator/api.h"
 #include "roles/authority/receipts.h"
 #include "roles/receipts/suspicion.h"
 #include "sinks/committee/optimistic.h"
@@ -46,7 +46,7 @@ void receipts_serve_optimistic(void *self, struct dsdn_request *r)
     const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
     int rc = dsdn_optimistic_issue(host_state(&c->host), r->values[0].id, key, &receipt, &why);
     if (rc) {
-        dsdn_answer_error(r, rc == DSDN_E_NOT_FOUND ? 404 : 409, rc == DSDN_E_NOT_FOUND ? "RECEIPT_UNKNOWN" : "NO_SEAT", why.message);
+        api_refuse(r, rc == DSDN_E_NOT_FOUND ? API_RECEIPT_UNKNOWN : API_NO_SEAT, why.message);
         return;
     }
     dsdn_text_init(&t, DSDN_OPTIMISTIC_TEXT_MAX, 0);

@@ -136,6 +136,7 @@ answers 0 '.workload.state == "done" and .workload.steps == .steps and .output_f
 workload=$(detail .workload.id)
 billed() { receipt=$(dsdn status "$workload" --json | jq -er .details.receipt); } # the node may report its usage in a later batch
 await billed || fail "the workload has no receipt"
+answers 0 '.receipt == (.document | fromjson) and (.stage | IN("optimistic", "upgraded", "paid"))' dsdn receipt "$workload" --json
 answers 0 '.output == "3 words, 3 in all\n"' dsdn result "$workload" --json
 answers 0 '(.log | type) == "string" and (.workload.id | hex)' dsdn logs "$workload" --json
 answers 0 '.workloads | length == 1 and .[0].program == "words.wasm"' dsdn status --json
