@@ -148,7 +148,7 @@ static int take_answer(struct avail *a, const struct dsdn_http_answer *answer, s
     if (status == 404 && route == AVAIL_BLOCK) return take_block(a, (struct dsdn_view){NULL, 0}, error);
     if ((status == 400 || status == 404) && (route == AVAIL_HEADER || route == AVAIL_DATA))
         return fetch(a, AVAIL_BLOCK, a->fetching, error);
-    avail_describe(&a->client, &a->call, answer, &a->why);
+    (void)avail_describe(&a->client, &a->call, answer, &a->why);
     pause_with(a, answer->end == DSDN_HTTP_TIMEOUT ? DSDN_DA_TIMEOUT : DSDN_DA_UNAVAILABLE);
     return DSDN_OK;
 }
