@@ -287,6 +287,7 @@ static struct result run(struct plan chosen)
     sim = sim_new(1);
     sim->options = (struct phantom_seat_options){.witness_ms = 250, .vertex_ms = 100, .retry_ms = 1000, .skip_signatures = true};
     sim->applied = applied;
+    sim->log_bytes = 2u << 20; /* the long run has no change of committees, so all its nodes start early */
     crossed = 0;
     process_cnt = plan.shards * plan.seats;
     CHAIN_MUST(!(processes = calloc(process_cnt + 1, sizeof *processes)));

@@ -38,6 +38,7 @@ struct sim *sim_new(uint64_t seed)
 {
     struct sim *sim = allocate(sizeof *sim);
     *sim = (struct sim){.now_ms = 1000, .random = seed, .delay_least_ms = 10, .delay_most_ms = 100, .disk_bytes = 256u << 20};
+    sim->log_bytes = 1u << 30;
     sim->options.witness_ms = 250;
     must(dsdn_sign_self_test(&error), "self-test");
     return sim;
@@ -77,7 +78,7 @@ struct sim_shard *sim_add_shard(struct sim *sim, struct dsdn_genesis genesis)
     shard->sim = sim;
     shard->genesis = genesis;
     shard->log = allocate(LOG_MAX * sizeof *shard->log);
-    sim_disk_open(&shard->log_disk, 1u << 30);
+    sim_disk_open(&shard->log_disk, sim->log_bytes);
     return shard;
 }
 

@@ -46,6 +46,7 @@ struct sim {
     uint64_t now_ms, random;
     uint32_t loss_pct, delay_least_ms, delay_most_ms;
     size_t disk_bytes; /* a disk forgets what is older than this much data */
+    size_t log_bytes;  /* likewise the log of a new shard, which no node can then replay */
     struct phantom_seat_options options; /* for new nodes */
     bool tolerant;                       /* a refused message does not abort */
     /* Optional.  `passes` returns false to drop a message. */
