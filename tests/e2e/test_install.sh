@@ -86,6 +86,7 @@ if command -v dpkg-shlibdeps >/dev/null; then
     (cd moved && find . -type f) | sort | diff - packed || fail "packages and installation differ"
     # scripts/reproduce compares two whole builds.
     find debian/usr ! -type l ! -perm 644 ! -perm 755 | grep . && fail "the modes of these files depend on the umask"
+    ar tv packages/dsdn_*.deb | grep -v '^rw-r--r--' && fail "the package's headers depend on the umask"
     [ "$(find debian/usr -type f -printf '%T@\n' | sort -u | wc -l)" = 1 ] || fail "the packages record when they were built"
     grep -rlF -e "$(LC_ALL=C date -r "$build/bin/dsdn" '+%b %e %Y')" debian/usr/bin && fail "these programs have the date of their build"
     debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
