@@ -2,6 +2,7 @@
 #include "apps/dsdn/places.h"
 
 #include "client/bucket_history.h"
+#include "views/events.h"
 
 #include <inttypes.h>
 
@@ -11,22 +12,15 @@ struct call {
     char name[BUCKET_NAME_MAX + 1];
 };
 
-/* As --at takes it. */
-static const char *exact_time(uint64_t time_ms, char out[40])
-{
-    char date[32];
-    (void)snprintf(out, 40, "%.19s.%03uZ", format_date((time_t)(time_ms / 1000), date), (unsigned)(time_ms % 1000));
-    return out;
-}
-
 /* sequence UINT64_MAX: not known.  name NULL: it is not a snapshot. */
 static void print_commit(const struct bucket_past *commit, uint64_t sequence, const char *name)
 {
     char time[40], batch[32] = "-", root[65];
     struct dsdn_text *t = answer_item(name ? "snapshots" : "commits");
     dsdn_hex_encode(commit->root, 32, root);
+    event_time(commit->time_ms, time, sizeof time); /* as --at takes it */
     if (sequence != UINT64_MAX) (void)snprintf(batch, sizeof batch, "seq:%" PRIu64, sequence);
-    printf("%6" PRIu64 "  %s  %-14s  %s\n", commit->generation, exact_time(commit->time_ms, time), name ? name : batch, root);
+    printf("%6" PRIu64 "  %s  %-14s  %s\n", commit->generation, time, name ? name : batch, root);
     if (name) dsdn_text_member_string(t, "name", name);
     dsdn_text_member_u64(t, "generation", commit->generation);
     dsdn_text_member_u64(t, "time_ms", commit->time_ms);

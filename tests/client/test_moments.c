@@ -1,0 +1,42 @@
+/* The times that --at takes.  They include every time that `dsdn bucket history` prints. */
+#include "client/bucket_history.h"
+#include "tests/support/scratch.h"
+#include "views/events.h"
+
+static const uint64_t NOON_MS = 1769860800000; /* 2026-01-31T12:00:00Z */
+
+static uint64_t time_of(const char *text)
+{
+    struct client_moment moment;
+    assert_int_equal(client_moment_parse(text, &moment, NULL), 0);
+    assert_int_equal(moment.kind, MOMENT_TIME);
+    return moment.number;
+}
+
+static void printed_times_are_read_back_exactly(void **state)
+{
+    char text[40];
+    (void)state;
+    for (uint64_t ms = NOON_MS; ms <= NOON_MS + 1000; ms++) {
+        event_time(ms, text, sizeof text);
+        assert_int_equal(time_of(text), ms);
+    }
+}
+
+static void fractions_and_zones(void **state)
+{
+    (void)state;
+    assert_int_equal(time_of("2026-01-31T12:00Z"), NOON_MS);
+    assert_int_equal(time_of("2026-01-31T12:00:00.5Z"), NOON_MS + 500);
+    assert_int_equal(time_of("2026-01-31T12:00:00.1239Z"), NOON_MS + 123);
+    assert_int_equal(time_of("2026-01-31 12:00:01 UTC"), NOON_MS + 1000);
+    assert_int_equal(time_of("2026-01-31T19:00+07:00"), NOON_MS);
+    assert_int_equal(time_of("2026-01-31T08:30-03:30"), NOON_MS);
+    assert_int_equal(client_moment_parse("1969-12-31T23:59Z", &(struct client_moment){0}, NULL), DSDN_E_USAGE);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(printed_times_are_read_back_exactly), cmocka_unit_test(fractions_and_zones)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
