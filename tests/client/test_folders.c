@@ -92,25 +92,27 @@ static void checksums_decide(void **state)
     RIG_OK(up("in", "dsdn://test"));
     assert_string_equal(t.events, "U:a T:b ");
 
-    /* "ONE" and "two" as the parts of a multipart upload. */
-    struct bucket_entry *parts[2];
-    struct bucket_extent extents[2];
-    uint8_t sums[32];
+    /* "ONE" and "two" as the parts of a multipart upload.  Its second part has two extents. */
+    struct bucket_entry *pieces[2];
+    uint8_t sums[48];
     open_test_bucket();
-    for (int i = 0; i < 2; i++) {
-        RIG_OK(bucket_get(t.side->bucket, bucket_key_of(i ? "b" : "a"), &parts[i], &rig.error));
-        extents[i] = parts[i]->extents[0];
-        extents[i].part = (uint16_t)(i + 1);
-        memcpy(sums + 16 * i, parts[i]->md5, 16);
-    }
-    struct bucket_entry both = {.key = bucket_key_of("c"), .kind = BUCKET_OBJECT, .size = 6, .parts = 2, .extent_cnt = 2, .extents = extents};
-    assert_true(EVP_Digest(sums, sizeof sums, both.md5, NULL, EVP_md5(), NULL));
-    RIG_OK(bucket_write(t.side->bucket, &(struct bucket_change){.entry = &both}, 1, 0, NULL, &rig.error));
-    put("in/c", "ONEtwo");
+    for (int i = 0; i < 2; i++) RIG_OK(bucket_get(t.side->bucket, bucket_key_of(i ? "b" : "a"), &pieces[i], &rig.error));
+    struct bucket_extent extents[] = {pieces[0]->extents[0], pieces[1]->extents[0], pieces[0]->extents[0], pieces[1]->extents[0]};
+    extents[0].part = 1, extents[1].part = extents[2].part = 2, extents[3].part = 3;
+    memcpy(sums, pieces[0]->md5, 16);
+    assert_true(EVP_Digest("twoONE", 6, sums + 16, NULL, EVP_md5(), NULL));
+    memcpy(sums + 32, pieces[1]->md5, 16);
+    struct bucket_entry whole = {.key = bucket_key_of("c"), .kind = BUCKET_OBJECT, .size = 12, .parts = 3, .extent_cnt = 4, .extents = extents};
+    assert_true(EVP_Digest(sums, sizeof sums, whole.md5, NULL, EVP_md5(), NULL));
+    RIG_OK(bucket_write(t.side->bucket, &(struct bucket_change){.entry = &whole}, 1, 0, NULL, &rig.error));
+    put("in/c", "ONEtwoONEtwo");
     RIG_OK(down("dsdn://test", "in"));
     assert_string_equal(t.events, "T:c ");
-    free(parts[0]);
-    free(parts[1]);
+    put("in/c", "ONEtwoONEtwO");
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "U:c ");
+    free(pieces[0]);
+    free(pieces[1]);
 }
 
 static void deleting_is_careful(void **state)
@@ -502,6 +504,7 @@ static void texts(void **state)
         const char *text;
         uint32_t mode;
     } modes[] = {{"33261", 0755}, {"100644", 0644}, {"640", 0640}, {"40755", 0755}, {"41471", S_IFLNK | 0777}, {"120777", S_IFLNK | 0777}};
+    static const char *const bad_modes[] = {NULL, "", "999", "648", "-644", "644 ", "00000644"};
     char name[BUCKET_NAME_MAX + 1], bar[METER_CAP];
     struct folder_address a;
     struct meter meter = {.cnt = 0};
@@ -513,14 +516,41 @@ static void texts(void **state)
     }
     assert_int_equal(folder_bucket_name("\xe5\x86\x99\xe7\x9c\x9f", name, NULL), DSDN_E_USAGE);
     for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) assert_true(folder_mode_parse(modes[i].text, &mode) && mode == modes[i].mode);
-    assert_false(folder_mode_parse("999", &mode));
+    for (size_t i = 0; i < sizeof bad_modes / sizeof *bad_modes; i++) assert_false(folder_mode_parse(bad_modes[i], &mode));
     assert_int_equal(folder_address_parse("dsdn://Photos/a", &a, NULL), DSDN_E_USAGE);
-    assert_true(folder_time_same((struct timespec){5, 123456789}, (struct timespec){5, 123456700}));
-    assert_false(folder_time_same((struct timespec){5, 123456789}, (struct timespec){5, 123456701}));
     meter_draw(&meter, 5000, 0, 100 << 20, bar);
     assert_string_equal(bar, "[----------------] 0%");
     meter_draw(&meter, 15000, 25 << 20, 100 << 20, bar);
     assert_string_equal(bar, "[####------------] 25% 2.5 MiB/s ETA 0:30");
+}
+
+static void times(void **state)
+{
+    static const struct {
+        const char *text;
+        struct timespec time;
+    } exact[] = {{"0", {0, 0}},   {"5.000000001", {5, 1}},          {"999999999999", {999999999999, 0}},
+                 {"-5", {-5, 0}}, {"-0.250000000", {-1, 750000000}}};
+    static const char *const malformed[] = {NULL, "", "-", ".5", "5.", "5.5x", "5e3", "+5", "1000000000000"};
+    char text[FOLDER_VALUE_CAP];
+    struct timespec time;
+    (void)state;
+    for (size_t i = 0; i < sizeof exact / sizeof *exact; i++) {
+        folder_time_format(exact[i].time, text);
+        assert_string_equal(text, exact[i].text);
+        assert_true(folder_time_parse(text, &time) && time.tv_sec == exact[i].time.tv_sec && time.tv_nsec == exact[i].time.tv_nsec);
+    }
+    for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++) assert_false(folder_time_parse(malformed[i], &time));
+    assert_true(folder_time_parse("5.25", &time) && time.tv_nsec == 250000000);
+    assert_true(folder_time_parse("5.1234567899", &time) && time.tv_nsec == 123456789);
+
+    /* A file system may keep any number of the digits, or only whole seconds. */
+    for (long unit = 1; unit <= 1000000000; unit *= 10) {
+        const struct timespec cut = {5, time.tv_nsec / unit * unit};
+        assert_true(folder_time_same(time, cut) && folder_time_same(cut, time));
+        assert_false(folder_time_same(time, (struct timespec){5, cut.tv_nsec + 1}));
+        assert_false(folder_time_same(time, (struct timespec){6, cut.tv_nsec}));
+    }
 }
 
 int main(void)
@@ -533,7 +563,7 @@ int main(void)
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
         TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
         TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
-        TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts),
+        TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts), cmocka_unit_test(times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -87,6 +87,11 @@ ends 0 dsdn rent --min-days 30 --metrics metrics
 says "space 19 "
 says "dsdn_rent_deletion_timestamp_seconds{owner=\"$owner\"} 1" metrics
 ends 6 dsdn rent --min-days 2000
+# A limit is for all spaces together.  This one is a little more than the first of them needs.
+refuses 6 "more tokens are needed" dsdn rent renew 0.00000001 --days 3650
+limit=$(sed -n 's/.* \([0-9.]*\) more tokens are needed.*/\1/p' err | awk '{ printf "%.8f", $1 * 1.001 }')
+refuses 6 "raise the limit" dsdn rent renew "$limit" --days 3650
+says "renewed      $limit tokens paid"
 ends 0 dsdn rent renew --days 3650 --min-days 2000
 ends 0 dsdn bucket withdraw all --space 19
 ends 0 dsdn bucket status --space 19 --json

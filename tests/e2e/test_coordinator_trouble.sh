@@ -78,6 +78,14 @@ until_says '"advice":"offer a higher gas price' status
 until_says '"blob.Submit":{"calls":' status
 kill "$pid"
 wait "$pid" || fail "SIGTERM: $?"
+# With --once, a stop before the end is a failure.
+# shellcheck disable=SC2086
+"$bin/dsdn-coordinator" $run --gas-price 0.002 --bundles bundles --once >status 2>once.log </dev/null &
+pid=$!
+until_says 'insufficient fee' once.log
+kill "$pid"
+wait "$pid"
+[ $? = 5 ] || fail "an unfinished --once does not end as interrupted: $(tail -3 once.log)"
 pid=
 # shellcheck disable=SC2086
 timeout "$patience" "$bin/dsdn-coordinator" $run --bundles bundles --once >status 2>err || fail "at another price: $(cat err)"

@@ -103,6 +103,11 @@ gov_refuses "need protocol 4.0.0" v1 propose text --title "too early"
 gov_refuses "2 founders must agree" ann decide upgrade 5.0.0 --delay 1h
 gov_refuses NOT_AUTHORISED v1 decide upgrade 5.0.0 --delay 1h
 unconfirmed=1 gov_refuses "Add --yes to sign" ann decide upgrade 5.0.0 --delay 1h --with ben.key
+gov_refuses "named twice" ann decide upgrade 5.0.0 --delay 1h --with ben.key --approver "${key[ben]}" -o draft.json
+gov_refuses "needs -o FILE" ann decide upgrade 5.0.0 --delay 1h --approver "${key[ben]}"
+gov_refuses "is not a founder's" ann decide upgrade 5.0.0 --delay 1h --approver "${key[owner]}" -o draft.json
+succeeds gov ann decide upgrade 5.0.0 --delay 1h --approver "${key[ben]}" -o draft.json
+says "${key[ben]}" draft.json
 decide upgrade 5.0.0
 await row_is head ".version == \"$V5\"" || fail "5.0.0 is not activated"
 batch=$(first_batch_of $V5 coordinator/log)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # HTTPS, administrative routes, the shared port and --plain, with real processes.  The other hosts are further addresses of the loopback
 # interface in a network namespace; the test is skipped where it cannot create one.
-# usage: test_listeners.sh DIRECTORY with dsdn-coordinator and dsdn-node
+# usage: test_listeners.sh DIRECTORY with dsdn, dsdn-coordinator and dsdn-node
 set -u
 if [ "${2:-}" != inside ]; then
     if ! unshare -Urn true 2>/dev/null || ! command -v ip >/dev/null; then
@@ -110,4 +110,17 @@ start node "${node[@]}" --plain off --http 0.0.0.0:8443 --tls-cert new.crt --tls
 answers 200 "${stranger[@]}" -d '' https://192.0.2.1:8443/scrub
 succeeds dsdn-node errors --retry --data node
 stop node
+
+# A key ceremony listens while it waits for the other members.
+members=()
+for m in 1 2 3; do members+=(--member "$(dsdn key "$m.key")@192.0.2.$m:4600$m"); done
+is_listening() { (: <"/dev/tcp/192.0.2.1/$1") 2>/dev/null; }
+for plain in on off; do
+    dsdn-coordinator ceremony --key 1.key "${members[@]}" --threshold 2 --share 1.share -o 1.json --plain $plain >out 2>err </dev/null &
+    pid[ceremony]=$!
+    await is_listening 46001 || fail "the ceremony does not listen: $(cat err)"
+    [ "$(greets_plainly 46001 && echo on || echo off)" = $plain ] || fail "a ceremony ignores --plain $plain"
+    kill "${pid[ceremony]}"
+    wait "${pid[ceremony]}"
+done
 exit $failed

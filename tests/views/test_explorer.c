@@ -364,6 +364,19 @@ static void test_rewards_by_epoch(void **unused)
     close_fixture();
 }
 
+/* Each full exit removes the delegation's row.  The reward of the first stay must outlast the later ones. */
+static void test_rewards_outlast_exits(void **unused)
+{
+    (void)unused;
+    char ada[65];
+    open_fixture("v4-delegation-returns");
+    assert_true(next_batch());
+    delegator_of(50000, ada);
+    while (next_batch()) {}
+    expect_rewards(ada, "50000000000 ");
+    close_fixture();
+}
+
 static void test_leaderboard(void **unused)
 {
     (void)unused;
@@ -551,6 +564,6 @@ int main(void)
                                        cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
                                        cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
                                        cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
-                                       cmocka_unit_test(test_committee_and_fallback)};
+                                       cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

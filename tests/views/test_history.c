@@ -8,9 +8,11 @@
 
 #include "views/dashboard/history.h"
 #include "roles/dsdn.h"
+#include "roles/fixture/fixture.h"
 #include "roles/generator/generator.h"
 #include "roles/storage/placement.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { BATCHES = 400, EVENTS = 20000 };
@@ -98,28 +100,18 @@ static int take(void *self, const struct dsdn_generated_batch *batch, struct dsd
     return DSDN_OK;
 }
 
-/* bytes: of history, 0: as many as it takes. */
-static void check(uint64_t seed, uint64_t protocol, size_t bytes)
+static struct world *world_new(struct dsdn_view genesis)
 {
     struct world *w = calloc(1, sizeof *w);
-    struct dsdn_genesis genesis;
-    struct dsdn_generator_options o = {.seed = seed,
-                                       .events = EVENTS,
-                                       .signed_percent = 1,
-                                       .families = DSDN_GENERATE_NODE | DSDN_GENERATE_CHUNK,
-                                       .events_per_batch = 100,
-                                       .emit = take,
-                                       .self = w,
-                                       .protocol = protocol};
-    must(dsdn_generator_genesis_at(seed, protocol, &genesis, &error));
     must(dsdn_engine_new(&dsdn_catalogue, NULL, &w->engine, &error));
     must(dsdn_engine_genesis(w->engine, genesis.bytes, genesis.len, &error));
     must(history_new(&w->history, w->engine, &error));
-    if (bytes) w->history->bytes_max = bytes;
-    must(dsdn_generate(&o, &error));
-    assert_true(w->most_lacking && w->refused && w->sums[w->batches - 1].used);
+    return w;
+}
+
+static void compare_and_free(struct world *w)
+{
     assert_int_equal(w->history->refused_cnt, w->refused);
-    assert_true(bytes ? w->history->width > 2 : w->history->width == 1);
     for (uint64_t i = 0; i < w->batches; i++) {
         uint32_t number;
         const struct point *p = history_find(w->history, i, &number);
@@ -131,8 +123,51 @@ static void check(uint64_t seed, uint64_t protocol, size_t bytes)
     history_free(w->history);
     dsdn_engine_free(w->engine);
     dsdn_prepared_free(&w->prepared);
-    dsdn_genesis_free(&genesis);
     free(w);
+}
+
+/* bytes: of history, 0: as many as it takes. */
+static void check(uint64_t seed, uint64_t protocol, size_t bytes)
+{
+    struct dsdn_genesis genesis;
+    must(dsdn_generator_genesis_at(seed, protocol, &genesis, &error));
+    struct world *w = world_new((struct dsdn_view){genesis.bytes, genesis.len});
+    struct dsdn_generator_options o = {.seed = seed,
+                                       .events = EVENTS,
+                                       .signed_percent = 1,
+                                       .families = DSDN_GENERATE_NODE | DSDN_GENERATE_CHUNK,
+                                       .events_per_batch = 100,
+                                       .emit = take,
+                                       .self = w,
+                                       .protocol = protocol};
+    if (bytes) w->history->bytes_max = bytes;
+    must(dsdn_generate(&o, &error));
+    assert_true(w->most_lacking && w->refused && w->sums[w->batches - 1].used);
+    assert_true(bytes ? w->history->width > 2 : w->history->width == 1);
+    compare_and_free(w);
+    dsdn_genesis_free(&genesis);
+}
+
+/* Nodes that change their zone, fill up or register again. */
+static void test_fixtures(void **unused)
+{
+    static const char *const names[] = {"placement-zone-moves", "placement-full-node", "node-zones", "node-anew"};
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    (void)unused;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        struct dsdn_source *source;
+        struct dsdn_record record;
+        char path[4096];
+        snprintf(path, sizeof path, "%s/replay-fixtures/%s", DSDN_SOURCE_DIR, names[i]);
+        must(dsdn_fixture_source_open(&dsdn_catalogue, path, &source, &error));
+        struct world *w = world_new((struct dsdn_view){source->genesis.bytes, source->genesis.len});
+        while (dsdn_source_next(source, &buffer, &record, &error) == DSDN_OK)
+            take(w, &(struct dsdn_generated_batch){.bytes = record.batch, .len = record.len}, &error);
+        assert_true(w->batches > 1);
+        compare_and_free(w);
+        dsdn_source_close(source);
+    }
+    dsdn_buffer_free(&buffer);
 }
 
 static void test_every_batch(void **unused)
@@ -151,6 +186,6 @@ static void test_bounded(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_batch), cmocka_unit_test(test_bounded)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_batch), cmocka_unit_test(test_bounded), cmocka_unit_test(test_fixtures)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

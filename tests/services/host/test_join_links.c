@@ -3,6 +3,7 @@
 #include "tests/support/declared_days.h"
 
 #include "adapters/p2p/discovery.h"
+#include "adapters/p2p/genesis_exchange.h"
 #include "net/clock.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/genesis.h"
@@ -79,10 +80,18 @@ static int tear_down(void **state)
     return 0;
 }
 
+static void save_genesis(const struct path *dir)
+{
+    struct dsdn_text text;
+    dsdn_text_init(&text, 1 << 20, 0);
+    need(dsdn_genesis_write(&net.genesis, &text, &error));
+    spew(sub(dir, "genesis.json").text, (const uint8_t *)text.bytes, text.len);
+    dsdn_text_free(&text);
+}
+
 static void test_genesis(void **state)
 {
     struct dsdn_genesis genesis;
-    struct dsdn_text text;
     (void)state;
     assert_int_equal(p2p_fetch_genesis(newcomer, 0, NULL, &genesis, &error), DSDN_E_IO);
     assert_non_null(strstr(error.message, "no peer's address is known"));
@@ -93,14 +102,49 @@ static void test_genesis(void **state)
     assert_int_equal(p2p_fetch_genesis(newcomer, 0, NULL, &genesis, &error), DSDN_E_IO);
     assert_non_null(strstr(error.message, "; 127.0.0.1:1: "));
 
-    dsdn_text_init(&text, 1 << 20, 0);
-    need(dsdn_genesis_write(&net.genesis, &text, &error));
-    spew(sub(&data, "genesis.json").text, (const uint8_t *)text.bytes, text.len);
-    dsdn_text_free(&text);
+    save_genesis(&data);
     dial();
     need(p2p_fetch_genesis(newcomer, UINT32_MAX, NULL, &genesis, &error));
     assert_memory_equal(genesis.hash, net.genesis.hash, 32);
     dsdn_genesis_free(&genesis);
+}
+
+/* What a peer that asks would get.  The exchange is the first member of struct p2p_genesis. */
+static size_t served_len(const struct p2p *p)
+{
+    const struct genesis_exchange *exchange = (const void *)p->genesis;
+    return exchange->own(exchange->self).len;
+}
+
+static void test_a_fetched_genesis_is_served_once_it_is_saved(void **state)
+{
+    struct dsdn_genesis genesis;
+    (void)state;
+    save_genesis(&data);
+    dial();
+    assert_int_equal(served_len(newcomer), 0);
+    need(p2p_fetch_genesis(newcomer, UINT32_MAX, NULL, &genesis, &error));
+    dsdn_genesis_free(&genesis);
+    save_genesis(&home);
+    assert_int_equal(served_len(newcomer), net.genesis.len);
+}
+
+static void test_a_fetch_can_be_stopped(void **state)
+{
+    struct dsdn_genesis genesis;
+    (void)state;
+    assert_int_equal(p2p_fetch_genesis(newcomer, 50000, &(sig_atomic_t){1}, &genesis, &error), DSDN_E_INTERRUPTED);
+}
+
+static void test_another_genesis_is_not_served(void **state)
+{
+    struct dsdn_genesis other = net.genesis;
+    (void)state;
+    other.hash[31] ^= 1;
+    assert_int_equal(p2p_serve_genesis(seed, &other, &error), DSDN_E_WRONG_GENESIS);
+    assert_int_equal(served_len(seed), 0);
+    need(p2p_serve_genesis(seed, &net.genesis, &error));
+    assert_int_equal(served_len(seed), net.genesis.len);
 }
 
 static void test_an_empty_log_starts_from_a_checkpoint(void **state)
@@ -182,6 +226,9 @@ static void test_the_wait_for_links_ends(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_genesis, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_a_fetched_genesis_is_served_once_it_is_saved, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_a_fetch_can_be_stopped, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_another_genesis_is_not_served, set_up, tear_down),
                                        cmocka_unit_test_setup_teardown(test_an_empty_log_starts_from_a_checkpoint, set_up, tear_down),
                                        cmocka_unit_test_setup_teardown(test_peers_are_asked_again_after_an_early_denial, set_up, tear_down),
                                        cmocka_unit_test_setup_teardown(test_the_wait_for_links_ends, set_up, tear_down)};

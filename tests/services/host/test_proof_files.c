@@ -135,6 +135,18 @@ static void heights_and_late_steps_survive_a_restart(void **state)
     assert_true(has(2310));
 }
 
+/* This proof has a second block, and so a second checksum in its entry. */
+static void a_late_step_leaves_a_long_proof_intact(void **state)
+{
+    (void)state;
+    add_all(1, 10);
+    assert_true(proof_of(7).len > PROOF_STORE_PREFIX && store->ops->add_step(store, 7, step_of(7)));
+    expect_span(1, 1, 10);
+    reopen(0, 0);
+    expect_span(1, 1, 10);
+    assert_int_equal(store->ops->find_step(store, 2, 10), 7);
+}
+
 static void a_file_without_steps_ends_too(void **state)
 {
     (void)state;
@@ -272,6 +284,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(heights_and_late_steps_survive_a_restart),
+                                       TEST(a_late_step_leaves_a_long_proof_intact),
                                        TEST(a_file_without_steps_ends_too),
                                        TEST(a_crash_loses_only_the_end),
                                        TEST(damage_is_never_served),
