@@ -152,6 +152,7 @@ target_compile_options(vm_guest PRIVATE -fno-sanitize=all -O1)
 target_link_options(vm_guest PRIVATE -static -fno-sanitize=all)
 target_link_libraries(vm_guest PRIVATE dsdn_build)
 target_link_libraries(test_vm PRIVATE dsdn_exec)
+target_link_libraries(test_vm_group PRIVATE dsdn_exec)
 target_compile_definitions(test_vm PRIVATE DSDN_VM_GUEST="$<TARGET_FILE:vm_guest>")
 add_dependencies(test_vm vm_guest)
 

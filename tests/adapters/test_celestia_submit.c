@@ -104,6 +104,11 @@ static void test_submit_machine(void **state)
     assert_int_equal(again.phase, DSDN_SUBMIT_LOOKING);
     see(&again, 460 + DSDN_SUBMIT_WINDOW, NULL, 0);
     assert_int_equal(again.phase, DSDN_SUBMIT_FAILED);
+    /* the first height that will be read is not read yet, even if the window ends with it */
+    assert_int_equal(dsdn_submit_resume(&again, record, len, 450 + DSDN_SUBMIT_WINDOW, &error), 0);
+    dsdn_submit_ended(&again, 450);
+    see(&again, 450 + DSDN_SUBMIT_WINDOW, both, 4);
+    assert_int_equal(again.phase, DSDN_SUBMIT_DONE);
     for (size_t i = 0; i < len; i++) {
         record[i] ^= 4;
         assert_int_not_equal(dsdn_submit_resume(&again, record, len, 0, &error), 0);

@@ -423,6 +423,45 @@ static void blobs(void **state)
     free(data);
 }
 
+/* Among these sizes are blobs that end with a row, and just before and after its end. */
+static void a_proof_has_the_rows_of_its_blob(void **state)
+{
+    uint32_t at_end = 0;
+    (void)state;
+    start(0);
+    for (uint32_t shares = 1; shares <= 12; shares++) {
+        char *data = many(478 + 482 * (shares - 1));
+        submit(data, 3);
+        free(data);
+        struct reply header = ask("header.GetByHeight", "[%u]", shares), all = ask("blob.GetAll", "[%u,[\"%s\"]]", shares, ns64);
+        const size_t k = json_array_size(json_object_get(json_object_get(header.result, "dah"), "row_roots")) / 2;
+        const json_t *blob = json_array_get(all.result, 0);
+        const size_t end = (size_t)json_integer_value(json_object_get(blob, "index")) % (2 * k) + shares;
+        struct reply r = ask("blob.GetProof", "[%u,\"%s\",\"%s\"]", shares, ns64, json_string_value(json_object_get(blob, "commitment")));
+        assert_int_equal(json_array_size(r.result), (end + k - 1) / k);
+        at_end += end % k == 0;
+        done(&r);
+        done(&all);
+        done(&header);
+    }
+    assert_true(at_end);
+}
+
+static void rows_end_with_the_extended_square(void **state)
+{
+    (void)state;
+    start(0);
+    submit("AAAA", 1);
+    struct reply r = ask("header.GetByHeight", "[1]");
+    const int width = (int)json_array_size(json_object_get(json_object_get(r.result, "dah"), "row_roots"));
+    done(&r);
+    r = ask("share.GetRow", "[1,%d]", width - 1);
+    assert_non_null(r.result);
+    done(&r);
+    expect_error(ask("share.GetRow", "[1,%d]", width), 200, 1, "out of bounds");
+    expect_error(ask("share.GetRow", "[1,-1]"), 200, 1, "out of bounds");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -434,6 +473,8 @@ int main(void)
         cmocka_unit_test_teardown(heights, stop),
         cmocka_unit_test_teardown(namespaces, stop),
         cmocka_unit_test_teardown(submission_rules, stop),
+        cmocka_unit_test_teardown(a_proof_has_the_rows_of_its_blob, stop),
+        cmocka_unit_test_teardown(rows_end_with_the_extended_square, stop),
         cmocka_unit_test_teardown(blobs, stop),
     };
     if (dsdn_sign_self_test(NULL)) return 1;

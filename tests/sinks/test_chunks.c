@@ -264,6 +264,52 @@ static void test_damage(void **state)
     world_free(&w);
 }
 
+static void test_damage_outside_the_store_is_never_served(void **state)
+{
+    static uint8_t bytes[DSDN_LEAF_BYTES];
+    struct chunk c = chunk_make(1, BIG);
+    uint8_t leaves[DSDN_LEAVES_MAX][32];
+    uint32_t cnt, size;
+    struct world w;
+    size_t len;
+    (void)state;
+    world_make(&w);
+    must(stage(w.s, &c, NOW, test_error()));
+    must(dsdn_chunks_leaves(w.s, c.id, leaves, &cnt, test_error()));
+    assert_int_equal(cnt, 3);
+    assert_memory_equal(leaves, c.leaves, 96);
+    flip(chunk_path(&w, &c, "staging"), DSDN_LEAF_BYTES);
+    for (uint32_t i = 0; i < 4; i++) assert_int_equal(dsdn_chunks_read(w.s, c.id, i, bytes, &len, NULL), i % 2 ? DSDN_E_NOT_FOUND : DSDN_OK);
+    flip(chunk_path(&w, &c, "staging"), DSDN_LEAF_BYTES);
+
+    must(dsdn_chunks_commit(w.s, c.id, 1, NOW, NULL, test_error()));
+    flip(chunk_path(&w, &c, "objects"), DSDN_LEAF_BYTES);
+    must(dsdn_chunks_drop(w.s, c.id, DSDN_DROP_TRASH, NOW, test_error()));
+    must(dsdn_chunks_trash_leaves(w.s, c.id, leaves, &cnt, &size, test_error()));
+    assert_true(cnt == 3 && size == BIG);
+    assert_memory_equal(leaves, c.leaves, 96);
+    for (uint32_t i = 0; i < 4; i++) assert_int_equal(dsdn_chunks_trash_read(w.s, c.id, i, bytes, &len, NULL), i % 2 ? DSDN_E_NOT_FOUND : DSDN_OK);
+    assert_int_equal(len, 777);
+    assert_int_equal(w.lost_cnt, 0);
+    free(c.bytes);
+    world_free(&w);
+}
+
+static void test_a_file_that_grew_is_damaged(void **state)
+{
+    struct chunk c = chunk_make(1, SMALL);
+    struct world w;
+    (void)state;
+    world_make(&w);
+    must(store(w.s, &c, NOW, test_error()));
+    assert_int_equal(chmod(chunk_path(&w, &c, "objects").text, 0600), 0);
+    assert_int_equal(truncate(chunk_path(&w, &c, "objects").text, SMALL + 1), 0);
+    assert_int_equal(read_back(w.s, &c, NULL), DSDN_E_CHECKSUM);
+    assert_int_equal(w.lost_cnt, 1);
+    free(c.bytes);
+    world_free(&w);
+}
+
 static void test_scrub_pace(void **state)
 {
     (void)state;
@@ -721,6 +767,8 @@ int main(void)
         cmocka_unit_test(test_expected), cmocka_unit_test(test_crumbs),
         cmocka_unit_test(test_index),    cmocka_unit_test(test_many),
         cmocka_unit_test(test_threads),
+        cmocka_unit_test(test_damage_outside_the_store_is_never_served),
+        cmocka_unit_test(test_a_file_that_grew_is_damaged),
         cmocka_unit_test(test_purge_during_commit),
         cmocka_unit_test(test_resume_interrupted_commit),
     };

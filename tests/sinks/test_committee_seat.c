@@ -369,6 +369,89 @@ static void choices(void **state)
     }
 }
 
+static struct dsdn_stand told[N]; /* what each member answers to LOOK */
+
+static int look(void *self, const struct dsdn_member_message *ask, uint64_t time_ms, struct dsdn_buffer *body, enum dsdn_seat_word *word,
+                struct dsdn_error *why)
+{
+    (void)ask, (void)time_ms;
+    *word = DSDN_SEAT_YES;
+    return dsdn_stand_write(self, body, why);
+}
+
+/* The members have not read as far as the leader's own batch needs, and hold an older one, which only one of them sends. */
+static void a_held_batch_is_signed_with_its_own_origin(void **state)
+{
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_header header = {.sequence = 5, .origin.height = 50};
+    struct dsdn_seat_subject subjects[N];
+    struct dsdn_lead_end end;
+    struct dsdn_view held;
+    uint32_t id;
+    (void)state;
+    assert_int_equal(dsdn_batch_builder_finish(builder, &header, NULL, &held, NULL), 0);
+    sit_down();
+    for (uint32_t i = 0; i < N; i++) {
+        told[i] = (struct dsdn_stand){.height = 50, .state = DSDN_STAND_HOLDS, .batch = {held.bytes, i == 2 ? held.len : 0}};
+        dsdn_batch_message(held.bytes, told[i].digest);
+        subjects[i] = (struct dsdn_seat_subject){look, judge, promise, &told[i]};
+        dsdn_seat_free(table.seats[i]);
+        table.seats[i] = dsdn_seat_new(&(struct dsdn_seat_options){
+            .genesis = genesis, .key = &group.keys[i], .share = &group.shares[i], .subjects = &subjects[i], .subject_cnt = 1});
+    }
+    const struct dsdn_lead_work own = {
+        .subject = DSDN_SUBJECT_BATCH, .sequence = 5, .digest = {1}, .body = {genesis, 32}, .look = true, .height = 100, .until_ms = LIMIT_MS};
+    assert_int_equal(dsdn_lead_begin(table.lead, &group.members, &own, 0, &id, NULL), 0);
+    assert_int_equal(finish(1, &end), 1);
+    assert_memory_equal(end.work.digest, told[0].digest, 32);
+    assert_int_equal(end.work.height, 50);
+    stand_up();
+    dsdn_batch_builder_free(builder);
+}
+
+static void a_stopped_session_frees_its_place_and_takes_no_late_answer(void **state)
+{
+    struct dsdn_lead_work work = {.subject = DSDN_SUBJECT_RECEIPT, .body = {genesis, 1}, .until_ms = LIMIT_MS};
+    uint32_t ids[DSDN_LEAD_SESSIONS], id;
+    struct dsdn_lead_out out;
+    struct dsdn_lead_end end;
+    (void)state;
+    sit_down();
+    for (uint32_t i = 0; i < DSDN_LEAD_SESSIONS; i++) ids[i] = begin(1);
+    assert_int_equal(dsdn_lead_begin(table.lead, &group.members, &work, 0, &id, NULL), DSDN_E_AGAIN);
+    assert_true(dsdn_lead_next(table.lead, 0, &out));
+    const uint64_t old_tag = out.tag;
+    for (uint32_t i = 0; i < DSDN_LEAD_SESSIONS; i++) dsdn_lead_stop(table.lead, ids[i]);
+    assert_false(dsdn_lead_next(table.lead, 0, &out) || dsdn_lead_ended(table.lead, 0, &end));
+    table.member[0] = DEAD; /* all others are needed */
+    id = begin(2);
+    assert_true(dsdn_lead_next(table.lead, 0, &out));
+    dsdn_lead_lost(table.lead, old_tag, 0);
+    deliver(&out);
+    assert_int_equal(finish(1, &end), 1);
+    assert_true(end.id == id && end.attempts == 1);
+    stand_up();
+}
+
+static void who_failed_is_not_among_the_few_for_a_minute(void **state)
+{
+    struct dsdn_members few;
+    struct dsdn_lead_end end;
+    (void)state;
+    sit_down();
+    table.member[2] = LIES;
+    begin(1);
+    assert_int_equal(finish(1, &end), 1);
+    for (uint64_t now = 59000; now <= 61000; now += 2000) {
+        dsdn_lead_few(table.lead, &group.members, now, &few);
+        assert_int_equal(few.cnt, T);
+        assert_int_equal(few.list[0].id, group.members.list[LEADER].id);
+        assert_int_equal(few.list[1].id, group.members.list[now < 60000 ? 3 : 2].id);
+        assert_int_equal(few.list[2].id, group.members.list[now < 60000 ? 0 : 3].id);
+    }
+    stand_up();
+}
+
 /* Everybody knows whose turn it is, and it comes round. */
 static void turns(void **state)
 {
@@ -453,6 +536,9 @@ int main(void)
                                        cmocka_unit_test(nonces_are_used_once),
                                        cmocka_unit_test(strangers),
                                        cmocka_unit_test(choices),
+                                       cmocka_unit_test(a_held_batch_is_signed_with_its_own_origin),
+                                       cmocka_unit_test(a_stopped_session_frees_its_place_and_takes_no_late_answer),
+                                       cmocka_unit_test(who_failed_is_not_among_the_few_for_a_minute),
                                        cmocka_unit_test(turns),
                                        cmocka_unit_test(the_record)};
     return cmocka_run_group_tests(tests, NULL, NULL);

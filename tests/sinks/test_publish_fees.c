@@ -369,6 +369,38 @@ static void allowance_runs_out(void **state)
     OFFER(ACCEPTED, 0, nonce, .duty = true);
 }
 
+static void allowance_shrinks_after_the_offers(void **state)
+{
+    (void)state;
+    for (uint64_t nonce = 1; nonce <= 4; nonce++) OFFER(ACCEPTED, 0, nonce, .duty = true);
+    set_parameter(DSDN_PARAMETER_duty_gas, 3 * GAS);
+    assert_string_equal(publish(100), "0.1 0.2 0.3");
+    assert_string_equal(publish(100), "");
+    assert_ended(last, DSDN_POOL_DROPPED, "FEE_TOO_LOW");
+}
+
+static void balance_shrinks_after_the_offers(void **state)
+{
+    (void)state;
+    for (uint64_t nonce = 1; nonce <= 3; nonce++) OFFER(ACCEPTED, POOR, nonce, PRICE);
+    struct dsdn_state *s = room_for(&ahead, dsdn_TABLE_account, AUTHORS);
+    dsdn_account_edit(s, dsdn_account_find(s, key(POOR)))->balance -= 3;
+    dsdn_account_edit(s, dsdn_account_find(s, key(ADA)))->balance += 3;
+    dsdn_state_settle(s);
+    assert_string_equal(publish(100), "2.1 2.2");
+}
+
+static void events_and_bytes_limit_a_batch(void **state)
+{
+    (void)state;
+    for (uint64_t nonce = 1; nonce <= 6; nonce++) OFFER(ACCEPTED, ADA, nonce, PRICE); /* two events each */
+    OFFER(ACCEPTED, BERT, 1, 0);
+    assert_string_equal(publish(1), "3.1"); /* the first may exceed them */
+    assert_string_equal(publish(4), "3.2 3.3");
+    assert_string_equal(publish(3), "3.4 4.1");
+    assert_string_equal(publish_batch((struct dsdn_pool_batch){.bytes_max = 1, .events_max = 100}), "3.5");
+}
+
 /* ---- ends ---- */
 
 static void replacement(void **state)
@@ -564,6 +596,9 @@ int main(void)
                                        CASE(emptied_account),
                                        CASE(direct_bundle_first),
                                        CASE(price_rises_in_this_batch),
+                                       CASE(allowance_shrinks_after_the_offers),
+                                       CASE(balance_shrinks_after_the_offers),
+                                       CASE(events_and_bytes_limit_a_batch),
                                        CASE(allowance_runs_out),
                                        CASE(authors_without_stake_share_a_limit_while_gas_is_off),
                                        CASE(replacement),

@@ -330,6 +330,82 @@ static void test_a_removed_reader_cannot_open_later_commits(void **state)
     assert_int_equal(rc, DSDN_E_IO); /* NOT_FOUND would say that the key is missing */
 }
 
+/* ---- the list of buckets ---- */
+
+static void test_many_visits_displace_no_bucket_that_is_in_use(void **state)
+{
+    struct side *s = side_start(0);
+    struct space_status status;
+    struct bucket *held, *b;
+    (void)state;
+    rig_put(s->bucket, "key", "old");
+    side_flush(s);
+    const struct bucket_id id = *bucket_id(s->bucket);
+    space_status(s->space, s->bucket, &status);
+    RIG_OK(space_visit(s->space, &id, status.root, &held, &rig.error));
+    rig_put(s->bucket, "key", "new");
+    bucket_release(s->bucket); /* its write is not published yet */
+    for (uint32_t i = 0; i < 600; i++) {
+        uint8_t root[32] = {0};
+        dsdn_store32(root, i + 1);
+        assert_int_not_equal(space_visit(s->space, &id, root, &b, NULL), DSDN_OK);
+    }
+    rig_expect(held, "key", "old");
+    RIG_OK(space_find(s->space, "test", &s->bucket, &rig.error));
+    rig_expect(s->bucket, "key", "new");
+    bucket_release(held);
+}
+
+static void note_name(void *self, struct bucket *b)
+{
+    size_t len = strlen(self);
+    snprintf((char *)self + len, 64 - len, "%s ", bucket_settings(b)->name);
+}
+
+static void test_the_list_is_sorted_and_follows_other_machines(void **state)
+{
+    static const struct bucket_settings more[] = {{.name = "zebra", .copies = 1}, {.name = "apple", .copies = 1}};
+    struct side *a = side_start(0), *b = &rig.sides[1];
+    char before[64] = "", after[64] = "";
+    (void)state;
+    side_flush(a);
+    RIG_OK(side_try_start(b));
+    RIG_OK(space_list(b->space, note_name, before, &rig.error));
+    assert_string_equal(before, "test ");
+    for (int i = 0; i < 2; i++) RIG_OK(space_create(a->space, &more[i], NULL, NULL, &rig.error));
+    RIG_OK(bucket_configure(a->bucket, BUCKET_SET_DELETED, bucket_settings(a->bucket), NULL, &rig.error));
+    side_flush(a);
+    RIG_OK(space_list(b->space, note_name, after, &rig.error));
+    assert_string_equal(after, "apple zebra ");
+}
+
+static void test_the_status_counts_what_waits_and_reports_a_long_wait(void **state)
+{
+    struct side *s = side_start(0);
+    struct space_status status;
+    (void)state;
+    side_flush(s);
+    rig.net->log_away = true;
+    const uint64_t since_ms = rig.net->time_ms;
+    rig_put(s->bucket, "a", "1");
+    rig.net->time_ms += 1000;
+    rig_turn();
+    rig_put(s->bucket, "b", "2");
+    rig.now_ms += 60000; /* a commit is due */
+    for (uint64_t minutes = 15; minutes <= 17; minutes += 2) {
+        rig.net->time_ms = since_ms + minutes * 60000;
+        rig_turn();
+        space_status(s->space, NULL, &status);
+        assert_int_equal(status.unpublished_cnt, 2);
+        assert_int_equal(status.unpublished_age_ms, rig.net->time_ms - since_ms);
+        assert_int_equal(status.trouble.code, minutes > 16 ? DSDN_E_IO : DSDN_OK);
+    }
+    rig.net->log_away = false;
+    side_flush(s);
+    space_status(s->space, NULL, &status);
+    assert_true(!status.unpublished_cnt && !status.unpublished_age_ms && !status.trouble.code);
+}
+
 /* ---- power cuts ---- */
 
 enum { WRITES = 6 };
@@ -540,6 +616,9 @@ int main(void)
         RIG_TEST(test_a_reader_of_the_spool_sees_what_is_synced),
         RIG_TEST(test_a_deleted_bucket_can_return_as_a_public_one),
         RIG_TEST(test_a_removed_reader_cannot_open_later_commits),
+        RIG_TEST(test_many_visits_displace_no_bucket_that_is_in_use),
+        RIG_TEST(test_the_list_is_sorted_and_follows_other_machines),
+        RIG_TEST(test_the_status_counts_what_waits_and_reports_a_long_wait),
         RIG_TEST(test_a_power_cut_at_any_call_loses_no_acknowledged_write),
         RIG_TEST(test_two_writers_both_arrive),
         RIG_TEST(test_a_late_deletion_spares_a_newer_object),

@@ -756,6 +756,55 @@ static void many_that_wait(void **state)
     assert_true(many < 4 * few);
 }
 
+/* More fetches than may begin at once, each with two holders.  Some are stopped, both begun and waiting ones. */
+static void the_line_moves_on(void **state)
+{
+    enum { CNT = 3 * DSDN_CLIENT_BEGUN };
+    struct world *w = world_new(7, 1024);
+    struct sim_task *tasks = calloc(CNT, sizeof *tasks);
+    struct dsdn_transfer_status status;
+    dsdn_transfer_id ids[CNT];
+    uint8_t nodes[2][32];
+    (void)state;
+    world_start(w);
+    sim_links(w->s, (struct sim_link){.delay_ms = 5});
+    for (uint32_t i = 0; i < 2; i++) memcpy(nodes[i], w->nodes[i].key.public_key, 32);
+    for (uint32_t i = 0; i < CNT; i++) {
+        const struct dsdn_fetch fetch = {
+            .chunk = w->chunk.key, .leaf_root = w->chunk.root, .size = w->chunk.size, .nodes = nodes[0], .node_cnt = 2, .user = &tasks[i]};
+        tasks[i].chunk = &w->chunk;
+        assert_int_equal(dsdn_client_fetch(w->user.client, &fetch, w->s->now_ms + w->user.clock_ms, &ids[i], NULL), 0);
+    }
+    for (uint32_t i = 0; i < CNT; i += 2) dsdn_client_stop(w->user.client, ids[i]);
+    for (uint32_t i = 0; i < CNT; i++) assert_int_equal(dsdn_client_status(w->user.client, ids[i], &status), i % 2);
+    sim_wake(w->s, USER, w->s->now_ms);
+    (void)sim_run(w->s, w->s->now_ms + 10000, NULL, NULL);
+    for (uint32_t i = 0; i < CNT; i++) assert_true(tasks[i].done == i % 2 && !tasks[i].code);
+    assert_int_equal(dsdn_client_due(w->user.client), UINT64_MAX);
+    free(tasks);
+    world_free(w);
+}
+
+static void senseless_fetches_are_refused(void **state)
+{
+    static const struct {
+        uint32_t size, offset, len, node_cnt;
+        int code;
+    } cases[] = {{100, 99, 1, DSDN_CLIENT_HOLDERS, DSDN_OK}, {DSDN_CHUNK_MAX, 0, 0, 1, DSDN_OK},  {DSDN_CHUNK_MAX + 1, 0, 0, 1, DSDN_E_USAGE},
+                 {0, 0, 0, 1, DSDN_E_USAGE},                 {100, 100, 0, 1, DSDN_E_USAGE},      {100, 99, 2, 1, DSDN_E_USAGE},
+                 {100, 2, UINT32_MAX, 1, DSDN_E_USAGE},      {100, 0, 0, 0, DSDN_E_USAGE},        {100, 0, 0, DSDN_CLIENT_HOLDERS + 1, DSDN_E_USAGE}};
+    static const uint8_t nodes[DSDN_CLIENT_HOLDERS + 1][32];
+    struct world *w = world_new(8, 1024);
+    (void)state;
+    world_start(w);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_fetch fetch = {.chunk = w->chunk.key, .leaf_root = w->chunk.root, .size = cases[i].size, .offset = cases[i].offset,
+                                         .len = cases[i].len, .nodes = nodes[0], .node_cnt = cases[i].node_cnt};
+        if (dsdn_client_fetch(w->user.client, &fetch, 0, &w->id, NULL) != cases[i].code) fail_msg("case %zu", i);
+    }
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -777,6 +826,8 @@ int main(void)
         cmocka_unit_test(challenge),
         cmocka_unit_test(silent_node),
         cmocka_unit_test(many_that_wait),
+        cmocka_unit_test(the_line_moves_on),
+        cmocka_unit_test(senseless_fetches_are_refused),
         cmocka_unit_test(disk_of_a_host),
         cmocka_unit_test(many_seeds),
     };

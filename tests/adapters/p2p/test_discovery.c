@@ -383,6 +383,43 @@ static void suspicious_entries_come_last(void **state)
     assert_int_equal(outbound_cnt(node), 1);
 }
 
+/* Ends the link from the far side, and returns the time until there is a new one. */
+static uint64_t drop_and_wait(struct member *node, struct member *peer)
+{
+    uint64_t ms = 200;
+    swarm_disconnect(linked(peer, node), BYE_SHUTDOWN, "");
+    for (run(ms); !linked(node, peer); run(100)) assert_true((ms += 100) < 5 * MINUTE);
+    run(100);
+    return ms;
+}
+
+static void a_peer_that_drops_its_links_is_dialled_less_often(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *peer = in_group(1, ROLE_STORAGE);
+    (void)state;
+    tell(node, peer);
+    tell(node, in_group(2, ROLE_STORAGE)); /* a node without any link would not wait */
+    member_start(node, NULL);
+    run(1000);
+    for (uint64_t ms = 1000; ms <= 32000; ms *= 2) assert_in_range(drop_and_wait(node, peer), ms, ms + 2500);
+    run_coarsely(MINUTE); /* a link that lasts makes up for it */
+    assert_in_range(drop_and_wait(node, peer), 1000, 3500);
+}
+
+static void an_address_that_never_answered_is_dialled_after_minutes(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *gone = in_group(1, ROLE_STORAGE);
+    (void)state;
+    tell(node, gone);
+    member_stop(gone);
+    member_start(node, NULL);
+    for (uint32_t dials = 1; dials <= 3; dials++) { /* at 0, 1 and 3 minutes */
+        run_coarsely(dials == 1 ? MINUTE - 5000 : (uint64_t)MINUTE << (dials - 1));
+        assert_int_equal(swarm_counters(node->host->swarm)->dials, dials);
+        assert_int_equal(entry_of(node, gone)->failures, dials);
+    }
+}
+
 static void links_rotate(void **state)
 {
     struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
@@ -560,6 +597,8 @@ int main(void)
         WORLD_TEST(one_group_gets_one_place_and_a_data_center_has_more),
         WORLD_TEST(a_warm_start_dials_anchors_and_required_roles_at_once),
         WORLD_TEST(suspicious_entries_come_last),
+        WORLD_TEST(a_peer_that_drops_its_links_is_dialled_less_often),
+        WORLD_TEST(an_address_that_never_answered_is_dialled_after_minutes),
         WORLD_TEST(links_rotate),
         WORLD_TEST(looking_further_reaches_every_peer_and_keeps_the_anchors),
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
