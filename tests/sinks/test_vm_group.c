@@ -114,10 +114,24 @@ static void usage_is_in_nanoseconds_and_bytes(void **state)
     assert_int_equal(bytes, 6000000000);
 }
 
+static void without_a_group_processes_share_the_memory(void **state)
+{
+    (void)state;
+    struct dsdn_vm_allowance a = dsdn_vm_allowance_of(&options);
+    assert_true(!a.one_process && a.socket_pairs && a.tasks == 8 && a.data == options.memory_bytes && a.address_space == UINT64_MAX);
+    options.cgroup = NULL;
+    a = dsdn_vm_allowance_of(&options);
+    assert_true(!a.one_process && !a.socket_pairs && a.tasks == 8 && a.data == options.memory_bytes / 7 && a.address_space == a.data);
+    options.processes = 1;
+    a = dsdn_vm_allowance_of(&options);
+    assert_true(a.one_process && a.socket_pairs && a.tasks == 34 && a.data == options.memory_bytes && a.address_space == a.data);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(a_group_gets_every_limit), CASE(only_the_limit_of_swap_may_be_missing),
-                                       CASE(only_groups_of_dead_programs_are_removed), CASE(usage_is_in_nanoseconds_and_bytes)};
+                                       CASE(only_groups_of_dead_programs_are_removed), CASE(usage_is_in_nanoseconds_and_bytes),
+                                       CASE(without_a_group_processes_share_the_memory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
