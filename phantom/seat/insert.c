@@ -191,18 +191,25 @@ static const struct phantom_step *add_to_dag(struct phantom_seat *seat, const st
     return seat_stopped(seat) ? NULL : step;
 }
 
+static int shun(struct phantom_seat *seat, uint32_t position, int rc)
+{
+    seat->epoch.shunned |= position_bit((int)position);
+    return rc;
+}
+
 int phantom_insert(struct phantom_seat *seat, uint32_t peer, uint64_t sponsors, const struct phantom_vertex *v, struct dsdn_view payload,
                    struct dsdn_error *error)
 {
     struct phantom_dag_vertex linked;
-    int rc = link_parents(seat, v, &linked, error);
-    bool forks = !rc && phantom_dag_forks(seat->epoch.dag, linked.seat, linked.self_parent);
-    if (forks && peer != NO_PEER && !phantom_fork_admit(seat, peer, linked.seat, sponsors)) return DSDN_E_AGAIN;
-    if (!rc) rc = check_payload(seat, v, linked.self_parent, payload.len, error);
-    if (rc && rc != DSDN_E_AGAIN) seat->epoch.shunned |= position_bit((int)linked.seat);
-    if (rc) return rc;
+    int payer, rc = link_parents(seat, v, &linked, error);
+    if (rc) return shun(seat, linked.seat, rc);
+    if (!phantom_fork_admit(seat, peer, sponsors, &linked, &payer)) return DSDN_E_AGAIN;
+    rc = check_payload(seat, v, linked.self_parent, payload.len, error);
+    if (rc == DSDN_E_AGAIN) return rc;
 
-    const struct phantom_step *step = add_to_dag(seat, v, &linked);
+    const struct phantom_step *step = rc ? NULL : add_to_dag(seat, v, &linked);
+    phantom_fork_pay(seat, payer, step);
+    if (rc) return shun(seat, linked.seat, rc);
     if (!step) return seat->failure.code;
     phantom_store_add(seat, v, payload, step);
     seat->epoch.inserted++;

@@ -55,7 +55,7 @@ struct peer {
     struct lead vertex_lead, batch_lead;
     uint64_t page_from, page_back; /* page_back 0: no page was requested yet */
     size_t waiting_bytes, served_bytes;
-    uint32_t unsponsored; /* forks without a sponsor that it brought in this epoch */
+    uint32_t unsponsored; /* permits for forks that it was given in this epoch */
     uint64_t muted_ms; /* it forwarded an invalid event; its events are ignored until then */
     uint64_t costly_ms; /* the same for its events of CLASS_SEATS, after one that was not admitted */
 };
@@ -79,8 +79,10 @@ struct epoch {
     struct record tips[PHANTOM_SEATS_MAX];
     uint32_t unordered;
 
-    uint32_t sponsored[PHANTOM_SEATS_MAX], unsponsored; /* forks that were inserted for each seat's sake, and for nobody's */
-    uint64_t moved_ms;                                  /* time of the latest anchor or fork without a sponsor */
+    uint32_t sponsored[PHANTOM_SEATS_MAX], unsponsored;      /* permits for forks that were given to each seat, and to peers */
+    uint64_t moved_ms;                                       /* time of the latest anchor or permit for a peer */
+    uint32_t permits[PHANTOM_SEATS_MAX + PHANTOM_PEERS_MAX]; /* unused, by payer: the seats, then the peers */
+    struct buffer holders;                                   /* by lane, the payer that holds it, as an int */
 
     /* The log has all anchors before log_round, and the first log_bundles vertices with events of that one. */
     bool located;
@@ -212,8 +214,10 @@ unsigned phantom_event_class(uint16_t type);
 bool phantom_may_carry(const struct phantom_step *self_parent, unsigned class);
 
 /* forks.c */
-/* Whether a fork of the seat at `position` may be inserted now.  If so, it is counted. */
-bool phantom_fork_admit(struct phantom_seat *seat, uint32_t peer, uint32_t position, uint64_t sponsors);
+/* Whether the vertex may be inserted now.  If so, phantom_fork_pay takes `payer`, unless the vertex is put off. */
+bool phantom_fork_admit(struct phantom_seat *seat, uint32_t peer, uint64_t sponsors, const struct phantom_dag_vertex *vertex, int *payer);
+/* `step` is that of the inserted vertex, or NULL if it was invalid. */
+void phantom_fork_pay(struct phantom_seat *seat, int payer, const struct phantom_step *step);
 
 /* pull.c */
 int phantom_on_vertex(struct phantom_seat *seat, uint32_t peer, struct dsdn_view body, struct dsdn_error *error);

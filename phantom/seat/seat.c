@@ -68,6 +68,7 @@ static void epoch_end(struct phantom_seat *seat)
     phantom_pull_forget(seat, NO_PEER);
     phantom_dag_free(seat->epoch.dag);
     for (uint32_t i = 0; i < PHANTOM_SEATS_MAX; i++) free(seat->epoch.tips[i].step.bytes);
+    free(seat->epoch.holders.bytes);
     memset(&seat->epoch, 0, sizeof seat->epoch);
 }
 

@@ -203,6 +203,34 @@ static void forks_that_an_honest_seat_has_built_on_are_taken_by_all(void **state
     for (uint32_t i = 0; i < honest; i++) assert_in_range(sim_status(hub->nodes[i]).forks, 26, 28);
 }
 
+/* Node 0 builds on one long chain.  The other nodes hold a sibling of each of its vertices, for which a second seat pretends to wait.  If
+ * those were inserted at no cost, each vertex of the chain would be a fork, and the shard would wait for all of them. */
+static void siblings_do_not_turn_one_chain_into_many_forks(void **state)
+{
+    (void)state;
+    enum { LENGTH = 30 };
+    start(7, 2);
+    const struct made *first = make(6, NULL, NULL, false), *withheld = make(6, first, first, false), *tip = make(5, NULL, NULL, false);
+    const struct made *baits[2 * LENGTH];
+    assert_int_equal(offer(first, 0) | offer(tip, 0), DSDN_OK);
+    for (uint32_t i = 0; i < LENGTH; i++) {
+        baits[2 * i + 1] = make(5, tip, first, true);
+        baits[2 * i] = make(6, withheld, baits[2 * i + 1], false);
+        assert_int_equal(offer(tip = make(5, tip, first, false), 0), DSDN_OK);
+    }
+    for (uint64_t end = sim->now_ms + 12000; hub->log_len < 3; sim_run(sim, 20)) {
+        if (sim->now_ms > end) fail_msg("the shard stands still, and node 1 has %u forks", sim_status(hub->nodes[1]).forks);
+        for (uint32_t i = 1; i < honest; i++) {
+            phantom_seat_peer(hub->nodes[i]->seat, seats, false); /* of two waiting siblings, the newer is inserted first */
+            phantom_seat_peer(hub->nodes[i]->seat, seats, true);
+            for (uint32_t n = 0; n < 2 * LENGTH; n++)
+                phantom_seat_receive(hub->nodes[i]->seat, seats, baits[n]->message, baits[n]->len, sim->now_ms, NULL);
+        }
+    }
+    print_message("three batches after %.1f simulated seconds\n", (double)sim->now_ms / 1000);
+    for (uint32_t i = 1; i < honest; i++) assert_in_range(sim_status(hub->nodes[i]).forks, 1, 12);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +238,7 @@ int main(void)
         cmocka_unit_test_teardown(a_seat_sponsors_only_a_few_forks, tear_down),
         cmocka_unit_test_teardown(many_peers_bring_no_more_forks_than_one, tear_down),
         cmocka_unit_test_teardown(forks_that_an_honest_seat_has_built_on_are_taken_by_all, tear_down),
+        cmocka_unit_test_teardown(siblings_do_not_turn_one_chain_into_many_forks, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
