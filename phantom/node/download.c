@@ -1,6 +1,7 @@
 #include "phantom/node/download.h"
 
 #include "net/clock.h"
+#include "phantom/node/choice.h"
 #include "phantom/node/node.h"
 #include "phantom/node/offer.h"
 #include "phantom/rules/shards/shard.h"
@@ -16,9 +17,6 @@ enum {
     RETRY_MS = 200,
     SURVEY_MS = 3000,
     REQUEST_MS = 20000,
-    SLOWEST_BYTES_PER_MS = 100,
-    WRONG_MS = 600000, /* for which a peer is not asked again after it sent a wrong checkpoint */
-    AVOIDED_MAX = PHANTOM_PEERS_MAX,
     HISTORY_EPOCHS = 4, /* no seat is drawn for a shard that has been stalled for longer */
     HISTORY_BATCHES = 1024,
     BATCHES_PER_TICK = 64
@@ -35,20 +33,15 @@ struct search {
     struct dsdn_buffer links;
 };
 
-struct avoided {
-    uint8_t key[32];
-    uint64_t until_ms;
-};
-
 struct phantom_downloads {
     struct phantom_node *node;
     struct search searches[PHANTOM_SHARDS_MAX];
-    struct avoided avoided[AVOIDED_MAX];
+    struct phantom_avoided avoided;
     uint64_t due_ms;
 
     /* The attempt that runs while task.kind is not 0. */
     uint32_t shard;
-    uint64_t began_ms;
+    uint64_t began_ms, received;
     struct checkpoint_task task;
     struct checkpoint_survey survey;
     struct dsdn_buffer manifest;
@@ -135,63 +128,45 @@ static bool is_linked(const struct phantom_downloads *d, const struct listed_che
 
 /* ---- choosing a peer ---- */
 
-static bool is_avoided(const struct phantom_downloads *d, const uint8_t key[32])
-{
-    uint64_t now_ms = clock_ticks();
-    for (const struct avoided *a = d->avoided; a < d->avoided + AVOIDED_MAX; a++)
-        if (now_ms < a->until_ms && dsdn_equal32(a->key, key)) return true;
-    return false;
-}
-
-/* A peer is avoided for ten times as long as it has cost, so that slow peers cannot keep the others from their turn. */
-static void give_up(struct phantom_downloads *d, uint64_t penalty_ms, const char *why)
+static void give_up(struct phantom_downloads *d, bool wrong, const char *why)
 {
     uint64_t now_ms = clock_ticks();
     char address[IP_TEXT_CAP];
-    struct avoided *oldest = d->avoided;
-    for (struct avoided *a = d->avoided; a < d->avoided + AVOIDED_MAX; a++)
-        if (a->until_ms < oldest->until_ms) oldest = a;
-    memcpy(oldest->key, d->task.source->key, 32);
-    oldest->until_ms = now_ms + penalty_ms + 10 * (now_ms - d->began_ms);
+    phantom_choice_avoid(&d->avoided, d->task.source->key, wrong, now_ms - d->began_ms, now_ms);
     ip_format(&d->task.source->address, address);
     dsdn_line(&d->node->options->lines, DSDN_WARN, "shards", "cannot use the checkpoint of shard %u from %s: %s; trying another peer", d->shard,
               address, why);
+    checkpoint_start(&d->node->exchange, NULL);
     end_attempt(d);
 }
 
-/* Selects the newest linked checkpoint of at most `most` bytes.  Returns the size of the smallest, or 0 if there is none. */
-static uint64_t select_offer(struct phantom_downloads *d, uint64_t most)
-{
-    uint64_t smallest = 0;
-    d->task.checkpoint.sequence = 0;
-    for (const struct checkpoint_source *s = d->survey.sources; s < d->survey.sources + d->survey.cnt; s++) {
-        if (!s->answered || is_avoided(d, s->key)) continue;
-        for (const struct listed_checkpoint *c = s->list.items; c < s->list.items + s->list.cnt; c++) {
-            if (c->bytes > most || !is_linked(d, c)) continue;
-            if (!smallest || c->bytes < smallest) smallest = c->bytes;
-            if (c->sequence <= d->task.checkpoint.sequence) continue;
-            d->task.source = s;
-            d->task.checkpoint = *c;
-        }
-    }
-    return smallest;
-}
-
-/* Nothing proves the size of a checkpoint in advance.  So an offer must leave room on the disk, and be near the smallest. */
-static bool choose_offer(struct phantom_downloads *d)
+/* The rows of a checkpoint are read into memory before their root is known. */
+static uint64_t room_for_checkpoint(const struct phantom_downloads *d)
 {
     struct statvfs disk;
-    uint64_t room = statvfs(d->node->options->dir, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize / 2 : 0;
-    uint64_t smallest = select_offer(d, room);
-    return smallest && select_offer(d, smallest < room / 2 ? 2 * smallest : room);
+    uint64_t on_disk = statvfs(d->node->options->dir, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize / 2 : 0;
+    uint64_t memory = uv_get_total_memory(), limit = uv_get_constrained_memory();
+    if (limit && limit < memory) memory = limit;
+    return on_disk < memory / 4 ? on_disk : memory / 4;
+}
+
+static bool choose_offer(struct phantom_downloads *d)
+{
+    for (struct checkpoint_source *s = d->survey.sources; s < d->survey.sources + d->survey.cnt; s++) {
+        uint32_t kept = 0;
+        for (uint32_t i = 0; s->answered && i < s->list.cnt; i++)
+            if (is_linked(d, &s->list.items[i])) s->list.items[kept++] = s->list.items[i];
+        s->list.cnt = kept;
+    }
+    return phantom_choice_make(&d->avoided, &d->survey, room_for_checkpoint(d), clock_ticks(), &d->task);
 }
 
 /* ---- the steps of an attempt ---- */
 
-static void start(struct phantom_downloads *d, uint8_t kind, uint64_t timeout_ms)
+static void start(struct phantom_downloads *d, uint8_t kind, uint32_t timeout_ms)
 {
     d->task.kind = kind;
-    d->task.timeout_ms = timeout_ms < UINT32_MAX ? (uint32_t)timeout_ms : UINT32_MAX;
+    d->task.timeout_ms = timeout_ms;
     d->task.survey = &d->survey;
     d->task.bytes = &d->manifest;
     d->task.done = false;
@@ -220,13 +195,15 @@ static void ask_for_manifest(struct phantom_downloads *d)
         return;
     }
     d->began_ms = clock_ticks();
+    d->received = 0;
     d->task.bytes_max = 32 * checkpoint_part_cnt(d->task.checkpoint.bytes);
     start(d, KIND_MANIFEST, REQUEST_MS);
 }
 
 static int write_part(void *self, uint64_t offset, struct dsdn_view part, struct dsdn_error *error)
 {
-    const struct phantom_downloads *d = self;
+    struct phantom_downloads *d = self;
+    d->received += part.len;
     return dsdn_io_write_at(&dsdn_io_system, d->fd, part.bytes, part.len, offset, d->path, error);
 }
 
@@ -242,7 +219,7 @@ static int ask_for_parts(struct phantom_downloads *d, struct dsdn_error *error)
     d->task.self = d;
     dsdn_line(&d->node->options->lines, DSDN_INFO, "shards", "fetching a checkpoint of shard %u after %" PRIu64 " batches, %" PRIu64 " bytes",
               d->shard, phantom_offer_batches(c->sequence), c->bytes);
-    start(d, KIND_PART, REQUEST_MS + c->bytes / SLOWEST_BYTES_PER_MS);
+    start(d, KIND_PART, UINT32_MAX); /* is_too_slow ends it */
     return DSDN_OK;
 }
 
@@ -253,7 +230,7 @@ static int install(struct phantom_downloads *d, struct dsdn_error *error)
     struct dsdn_checkpoint_info info;
     struct dsdn_genesis genesis;
     if (phantom_log_verify_checkpoint(d->path, d->task.checkpoint.root, &info, &problem)) {
-        give_up(d, WRONG_MS, problem.message);
+        give_up(d, true, problem.message);
         return DSDN_OK;
     }
     int rc = dsdn_io_sync(&dsdn_io_system, d->fd, d->path, error);
@@ -266,11 +243,20 @@ static int install(struct phantom_downloads *d, struct dsdn_error *error)
     return rc;
 }
 
+static bool is_too_slow(const struct phantom_downloads *d)
+{
+    uint64_t batches = phantom_shard(phantom_node_hub(d->node), d->shard)->sequence;
+    return d->task.kind == KIND_PART && phantom_choice_is_too_slow(d->received, clock_ticks() - d->began_ms, batches);
+}
+
 int phantom_downloads_tick(struct phantom_downloads *d, struct dsdn_error *error)
 {
     if (!d->task.kind) return clock_ticks() < d->due_ms ? DSDN_OK : ask_for_offers(d, error);
-    if (!d->task.done) return DSDN_OK;
-    if (d->task.error.code) give_up(d, 0, d->task.error.message);
+    if (!d->task.done) {
+        if (is_too_slow(d)) give_up(d, false, "it arrives too slowly");
+        return DSDN_OK;
+    }
+    if (d->task.error.code) give_up(d, false, d->task.error.message);
     else if (d->task.kind == KIND_CHECKPOINTS) ask_for_manifest(d);
     else return d->task.kind == KIND_MANIFEST ? ask_for_parts(d, error) : install(d, error);
     return DSDN_OK;

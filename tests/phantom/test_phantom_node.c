@@ -1,4 +1,5 @@
-/* The parts of a node that need no network: packets, outcomes, the vertex store and its caches. */
+/* The parts of a node that need no network: packets, outcomes, the choice of a checkpoint, the vertex store and its caches. */
+#include "phantom/node/choice.h"
 #include "phantom/node/outcomes.h"
 #include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
@@ -154,6 +155,46 @@ static void the_store_outgrows_its_first_map(void **state)
     assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
+static void a_liar_cannot_keep_a_node_from_an_honest_checkpoint(void **state)
+{
+    enum { HONEST, LIAR, ROOM = 1 << 30, NEXT_SURVEY_MS = 3200 };
+    static struct checkpoint_survey survey = {.cnt = 2};
+    static struct phantom_avoided avoided;
+    struct checkpoint_source *sources = survey.sources;
+    struct checkpoint_task task = {0};
+    (void)state;
+    for (uint8_t i = 0; i < 2; i++) {
+        sources[i].key[0] = i + 1;
+        sources[i].outbound = sources[i].answered = true;
+        sources[i].list.cnt = 1;
+        sources[i].list.items[0] = (struct listed_checkpoint){.sequence = 1000u + i, .bytes = 50 << 20};
+    }
+    sources[LIAR].list.items[0].bytes = 101 << 20;
+    assert_true(phantom_choice_make(&avoided, &survey, ROOM, 0, &task) && task.source == &sources[HONEST]);
+    assert_false(phantom_choice_make(&avoided, &survey, 49 << 20, 0, &task));
+
+    /* It undercuts the honest offer, and fails at once. */
+    sources[LIAR].list.items[0].bytes = 1;
+    assert_true(phantom_choice_make(&avoided, &survey, ROOM, 0, &task) && task.source == &sources[LIAR]);
+    phantom_choice_avoid(&avoided, sources[LIAR].key, false, 1, 1);
+    assert_true(phantom_choice_make(&avoided, &survey, ROOM, NEXT_SURVEY_MS, &task) && task.source == &sources[HONEST]);
+
+    /* It dials the node with a new key, and counts only while no other peer does. */
+    sources[LIAR].key[0] = 3;
+    sources[LIAR].outbound = false;
+    assert_true(phantom_choice_make(&avoided, &survey, ROOM, NEXT_SURVEY_MS, &task) && task.source == &sources[HONEST]);
+    sources[HONEST].answered = false;
+    assert_true(phantom_choice_make(&avoided, &survey, ROOM, NEXT_SURVEY_MS, &task) && task.source == &sources[LIAR]);
+}
+
+static void a_download_ends_whatever_size_was_offered(void **state)
+{
+    (void)state;
+    assert_false(phantom_choice_is_too_slow(50000000, 200000, 2000));
+    assert_true(phantom_choice_is_too_slow(0, 21000, 2000));
+    assert_true(phantom_choice_is_too_slow(UINT64_C(1) << 40, 400000, 2000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +202,8 @@ int main(void)
         cmocka_unit_test(malformed_packets_are_refused),
         cmocka_unit_test(the_oldest_outcome_makes_room),
         cmocka_unit_test(peer_addresses_are_checked),
+        cmocka_unit_test(a_liar_cannot_keep_a_node_from_an_honest_checkpoint),
+        cmocka_unit_test(a_download_ends_whatever_size_was_offered),
         cmocka_unit_test(the_store_outgrows_its_first_map),
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
     };
