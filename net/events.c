@@ -1,12 +1,16 @@
 #include "net/events.h"
 
+#include "net/clock.h"
 #include "net/event_history.h"
+#include "net/rate.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BEHIND_DEFAULT = 256 << 10, SILENT_MS = 15000, TRIM_MIN = 64 << 10 };
+enum { BEHIND_DEFAULT = 256 << 10, SILENT_MS = 15000, TRIM_MIN = 64 << 10, RESUMED_PIECE = 32 << 10 };
+
+static const struct rate_limit resumed_rate = {32 << 20, 1000, 1 << 20};
 
 struct listener {
     struct dsdn_feed *feed;
@@ -16,6 +20,8 @@ struct listener {
     uint64_t position; /* of its next byte in the history, while it does */
     size_t at;         /* otherwise, of its next byte in feed->text */
     char own[128];     /* text for this listener alone, which is sent before anything else */
+    uint64_t backlog;  /* bytes from before it joined that it has yet to read */
+    struct rate pace;  /* of those */
     bool cut;
 };
 
@@ -27,6 +33,26 @@ static ssize_t read_own(struct listener *l, char *out, size_t cap)
     return (ssize_t)len;
 }
 
+static void on_silence(struct dsdn_request *r);
+
+static ssize_t read_history(struct listener *l, char *out, size_t cap)
+{
+    struct dsdn_feed *feed = l->feed;
+    uint64_t now_ms = clock_ticks(), wait_ms = l->backlog ? rate_wait_ms(&l->pace, resumed_rate, 0, now_ms) : 0;
+    if (wait_ms) {
+        dsdn_request_after(l->request, wait_ms, on_silence);
+        return DSDN_STREAM_WAIT;
+    }
+    size_t len = event_history_read(feed->history, l->position, out, l->backlog && cap > RESUMED_PIECE ? RESUMED_PIECE : cap);
+    l->position += len;
+    if (l->backlog) {
+        rate_charge(&l->pace, resumed_rate, (uint64_t)len * feed->resuming, now_ms);
+        l->backlog -= len < l->backlog ? len : l->backlog;
+        feed->resuming -= !l->backlog;
+    }
+    return len ? (ssize_t)len : DSDN_STREAM_BREAK;
+}
+
 static ssize_t read_events(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
 {
     struct listener *l = r->state;
@@ -34,11 +60,7 @@ static ssize_t read_events(struct dsdn_request *r, uint64_t at, char *out, size_
     (void)at;
     if (l->cut) return DSDN_STREAM_BREAK;
     if (*l->own) return read_own(l, out, cap);
-    if (l->replaying && l->position < event_history_end(l->feed->history)) {
-        size_t len = event_history_read(l->feed->history, l->position, out, cap);
-        l->position += len;
-        return len ? (ssize_t)len : DSDN_STREAM_BREAK;
-    }
+    if (l->replaying && l->position < event_history_end(l->feed->history)) return read_history(l, out, cap);
     if (l->replaying) l->at = text->len;
     l->replaying = false;
     size_t len = text->len - l->at < cap ? text->len - l->at : cap;
@@ -61,6 +83,7 @@ static void on_gone(struct dsdn_request *r)
     struct listener *l = r->state;
     *(l->previous ? &l->previous->next : &l->feed->listeners) = l->next;
     if (l->next) l->next->previous = l->previous;
+    l->feed->resuming -= l->backlog != 0;
     if (!l->feed->listeners) dsdn_text_free(&l->feed->text);
     free(l);
 }
@@ -72,6 +95,8 @@ static void resume(struct listener *l, const struct event_history *history)
     if (!id || !*id) id = dsdn_request_query(l->request, "last_event_id");
     bool given = id && *id;
     l->replaying = given && event_history_find(history, id, &l->position);
+    l->backlog = l->replaying ? event_history_end(history) - l->position : 0;
+    l->feed->resuming += l->backlog != 0;
     if (l->replaying)
         (void)snprintf(l->own, sizeof l->own, ":\n");
     else

@@ -6,6 +6,8 @@
  * With a history, events have IDs, and a request with Last-Event-ID or ?last_event_id= first gets the events after that one.  If they
  * are not all kept, it gets the event `gap` instead.  A request without an ID gets the event `position`, so that it has one at once.
  *
+ * Listeners that resume share 32 MiB/s equally for the events from before they joined, since one short request can ask for the whole history.
+ *
  * A listener that is more than behind_max behind is cut off; browsers reconnect by themselves.  All listeners share one buffer of at most
  * twice that size.  A silent feed sends a comment every 15 seconds, so that proxies keep the connection open. */
 #ifndef DSDN_NET_EVENTS_H
@@ -17,6 +19,7 @@ struct event_history;
 
 struct dsdn_feed {
     struct listener *listeners;
+    uint32_t resuming;             /* listeners that read events from before they joined */
     size_t behind_max;             /* bytes; 0: 256 KiB */
     struct event_history *history; /* net/event_history.h; NULL: events have no IDs.  The caller opens and closes it */
     struct dsdn_text text;         /* what some listener has not read yet; exists while there is one */

@@ -1,6 +1,11 @@
 /* The HTTP server: delayed responses, streamed responses and server-sent events. */
 #include "tests/support/http_client.h"
 
+#include "net/clock.h"
+#include "net/event_history.h"
+
+#include <poll.h>
+
 /* Who waits keeps nobody else waiting, and is forgotten when he goes. */
 static void late_answers(void **state)
 {
@@ -96,12 +101,52 @@ static void events(void **state)
     stop(p);
 }
 
+/* Four clients ask for 4 MiB each.  Only a lower bound on the time is checked, so a slow machine passes. */
+static void resuming_clients_share_a_rate(void **state)
+{
+    enum { CLIENTS = 4, EVENT = 4096, HISTORY = 4 << 20 };
+    static char text[EVENT], piece[1 << 16];
+    char path[] = "/tmp/dsdn-events-XXXXXX", request[128];
+    struct pollfd ears[CLIENTS];
+    size_t got[CLIENTS] = {0};
+    (void)state;
+    close(mkstemp(path));
+    feed.history = event_history_open(&dsdn_io_system, path, 2 * HISTORY, 1);
+    snprintf(request, sizeof request, "GET /events?last_event_id=%s HTTP/1.1\r\nHost: x\r\n\r\n", event_history_last_id(feed.history));
+    memset(text, 'x', sizeof text);
+    for (int i = 0; i < HISTORY / EVENT; i++) dsdn_feed_tell(&feed, "news", text, sizeof text);
+    struct program p = start(0);
+    uint64_t began_ms = clock_ticks();
+    for (int i = 0; i < CLIENTS; i++) {
+        ears[i] = (struct pollfd){.fd = dial(p), .events = POLLIN};
+        say_text(ears[i].fd, request);
+    }
+    for (int open = CLIENTS; open;) {
+        assert_true(poll(ears, CLIENTS, 60000) > 0);
+        for (int i = 0; i < CLIENTS; i++) {
+            if (!ears[i].revents) continue;
+            ssize_t len = recv(ears[i].fd, piece, sizeof piece, 0);
+            assert_true(len > 0);
+            if ((got[i] += (size_t)len) < HISTORY) continue;
+            close(ears[i].fd);
+            ears[i].fd = -1;
+            open--;
+        }
+    }
+    assert_true(clock_ticks() - began_ms >= 250);
+    stop(p);
+    event_history_close(feed.history);
+    feed.history = NULL;
+    unlink(path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(late_answers),
         cmocka_unit_test(streams),
         cmocka_unit_test(events),
+        cmocka_unit_test(resuming_clients_share_a_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
