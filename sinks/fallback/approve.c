@@ -47,6 +47,7 @@ static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a, c
         dsdn_manual_message(a->genesis, e->activation_id, e->activated_at, digest);
         if (!dsdn_verify(NULL, dsdn_head(a->state)->authority, digest, b->signature))
             return refuse(why, "the sequencer has not asked for a manual fallback");
+        if (dsdn_fallback_find(a->state, e->activation_id) != DSDN_NO_ROW) return refuse(why, "the log already has this activation");
     } else if (!a->away) {
         dsdn_fail(why, DSDN_E_AGAIN, "this validator can reach the DA layer: it has read height %llu",
                   (unsigned long long)a->read);

@@ -247,6 +247,30 @@ static enum dsdn_witness_answer approves(struct dsdn_approver *a, uint32_t event
     return said;
 }
 
+/* Otherwise whoever has seen the request could make a validator author transactions that the log refuses. */
+static void a_manual_request_is_good_once(void **state)
+{
+    struct dsdn_engine *engine = engine_of_network();
+    struct dsdn_state *s = dsdn_engine_state_for_restore(engine);
+    const struct dsdn_approver a = {.genesis = net.genesis.hash, .key = members[1].key, .state = s, .needed = 2, .time_ms = now_ms};
+    struct dsdn_ev_fallback_activated e = {.activation_id = net.genesis.hash,
+                                           .reason = {(const uint8_t *)DSDN_REASON_MANUAL, strlen(DSDN_REASON_MANUAL)},
+                                           .activated_at = now_ms,
+                                           .layer = 1};
+    struct dsdn_petition p = {.cnt = 0};
+    uint8_t digest[32], signature[64];
+    (void)state;
+    need(dsdn_petition_begin(&p, net.genesis.hash, dsdn_EVENT_fallback_activated, &e, 1, now_ms + 60000, keys[0], 2, &error));
+    dsdn_manual_message(net.genesis.hash, e.activation_id, now_ms, digest);
+    dsdn_sign(&net.authority, digest, p.bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE);
+    assert_int_equal(dsdn_approve(&a, (struct dsdn_view){p.bundle.bytes, p.bundle.len}, signature, NULL), DSDN_ANSWER_SIGNED);
+    dsdn_fallback_insert(s, e.activation_id);
+    dsdn_state_settle(s);
+    assert_int_equal(dsdn_approve(&a, (struct dsdn_view){p.bundle.bytes, p.bundle.len}, signature, NULL), DSDN_ANSWER_REFUSED);
+    dsdn_petition_end(&p);
+    dsdn_engine_free(engine);
+}
+
 /* A validator says that the primary is silent, or back and complete, when that is what it sees itself. */
 static void as_seen(void **state)
 {
@@ -476,6 +500,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(silent, begin, end),
                                        cmocka_unit_test_setup_teardown(manual_needs_the_sequencer, begin, end),
+                                       cmocka_unit_test_setup_teardown(a_manual_request_is_good_once, begin, end),
                                        cmocka_unit_test_setup_teardown(set_of_members, begin, end),
                                        cmocka_unit_test_setup_teardown(too_few, begin, end),
                                        cmocka_unit_test_setup_teardown(a_later_nonce, begin, end),
