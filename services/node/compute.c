@@ -288,9 +288,18 @@ static void forget_another(const struct computing *c)
         compute_remove_folder(c->folder);
 }
 
-static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
+/* A stored result that differs from the log's may come from a passing fault of this machine, and a challenge risks the bond. */
+static bool forget_doubt(const struct computing *c)
 {
-    c->at_hand = c->question.hi && !suspect && compute_size(c->folder, compute_files[COMPUTE_MODULE]);
+    if (c->question.hi || c->ours || !may_play(c)) return false;
+    compute_remove(c->folder, (const char *const[]){"said"}, 1);
+    return has_parts(c);
+}
+
+/* With `kept`, the parts from an earlier run are used: their owner may have deleted them since. */
+static int prepare(struct computing *c, bool kept, struct dsdn_error *error)
+{
+    c->at_hand = kept && compute_size(c->folder, compute_files[COMPUTE_MODULE]);
     if (c->at_hand) {
         c->part = COMPUTE_PARTS;
         return DSDN_OK;
@@ -370,7 +379,8 @@ void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
     compute_keep_folder(&p->computer->keep, workload, c->folder);
     bool suspect = compute_keep_take(&p->computer->keep, workload);
     forget_another(c);
-    if (!told(c) && prepare(c, suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
+    bool repeats = forget_doubt(c) || c->question.hi;
+    if (!told(c) && prepare(c, repeats && !suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
 }
 
 /* Who would fail at every workload takes none: they go to others, and lose no try here. */

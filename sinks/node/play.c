@@ -106,7 +106,10 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, 
     uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
     if ((!outvoted && mark % n->options.watches) || n->compute.passed[row].watched == mark) return;
     dsdn_game_key(me, x->workload, game);
-    if (dsdn_game_find(s, game) != DSDN_NO_ROW) return;
+    /* A second challenge would be lost like the first.  But a rollback can remove the first, and a new workload can repeat a result. */
+    uint64_t occasion = mark + v->rollbacks + w->assigned_ms;
+    if (dsdn_game_find(s, game) != DSDN_NO_ROW) n->compute.passed[row].challenged = occasion;
+    if (n->compute.passed[row].challenged == occasion) return;
     struct errand *e = node_errand(n, ERRAND_WATCH, x->workload);
     if (!e && !(e = node_errand_add(n, ERRAND_WATCH, x->workload))) return;
     e->due = true;

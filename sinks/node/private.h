@@ -240,6 +240,7 @@ enum {
 /* What is run for others is run once.  By rows `workload`: the mark (node_mark) of what was last done with one. */
 struct passed {
     uint64_t further, watched;
+    uint64_t challenged; /* likewise, of the result about which this node has had a game (play.c) */
 };
 
 /* What the next bundle says about this node's GPU and its mining weight (attest.c). */

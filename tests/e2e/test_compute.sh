@@ -228,6 +228,12 @@ say BisectionMove "$(dsdn-replay inspect network/coordinator/log --where 'type =
 await listed 3 || fail "the node cannot run it again: $(rows game)" # its first list needed no run
 doubted=$number
 
+# Unless it is the executor, node 4 once computed that wrongly.  When it has a bond, it must repeat the run from its own copy of the input.
+right=$(dirname network/node-?/work/"$doubted"/said) again=network/node-4/work/$doubted
+if [ "$right" != "$again" ]; then
+    cp -r "$right" "$again" && "$bin/node_liar" compute "$again" && ! cmp -s "$right/said" "$again/said" || fail "no wrong result was made"
+fi
+
 # ---- nodes 1 to 3 lie from now on; node 4 computes nothing, and watches them
 mkdir liars
 ln -s "$bin"/* liars
@@ -268,6 +274,8 @@ await punished || fail "it costs the liar nothing: $(rows stake)"
 dsdn why "$liar" | grep -q "its stake is 450.00000000 of 500.00000000 tokens.*dsdn stake $liar 50.0" || fail "why: $(dsdn why "$liar")"
 lacks() { fetch "$(cat "network/node-$node/http")/ready" >out && grep -q "stake is 450.* 50.00000000 are missing" out; }
 await lacks || fail "a node with too little stake: $(cat out)"
+await cmp -s "$right/said" "$again/said" || fail "node 4 keeps its wrong result"
+! rows game | grep -q "$watcher" || fail "node 4 has challenged a right result: $(rows game)"
 [ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
 
 # ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/reference/node.md)

@@ -68,6 +68,23 @@ static void the_outvoted_node_convicts_both_liars(void **unused)
     for (int i = 0; i < NODES; i++) assert_int_equal(stake_of(&hosts[i]), (hosts[i].lies ? 90 : 100) * TOKEN);
 }
 
+/* Its machine gives the same wrong result each time, and the result can be challenged for hours. */
+static void a_faulty_node_loses_only_one_challenge(void **unused)
+{
+    (void)unused;
+    (void)order(key, 3);
+    struct host *faulty = host_of(work(key)->awaited2);
+    uint32_t challenges = 0;
+    faulty->lies = true;
+    for (int second = 0; second < 100; second++) {
+        run(1, 0);
+        challenges += said(dsdn_EVENT_challenge_opened, NULL);
+    }
+    assert_int_equal(challenges, 1);
+    assert_int_equal(work(key)->state, DSDN_WORK_DONE);
+    assert_false(dsdn_game_about(chain_state(&chain), key));
+}
+
 static void a_drawn_node_says_that_it_failed(void **unused)
 {
     (void)unused;
@@ -121,6 +138,6 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(all_three_are_paid_despite_restarts), TEST(the_outvoted_node_convicts_both_liars),
                                        TEST(a_drawn_node_says_that_it_failed), TEST(only_a_slow_node_gives_up),
-                                       TEST(half_of_the_allowance_is_kept)};
+                                       TEST(half_of_the_allowance_is_kept), TEST(a_faulty_node_loses_only_one_challenge)};
     return cmocka_run_group_tests(tests, read_module, free_module);
 }
