@@ -47,21 +47,44 @@ int client_node_register(struct dsdn *a, const struct dsdn_registration *registr
     return row ? DSDN_OK : rc;
 }
 
+/* Counts the nodes whose ID begins with `prefix`; *row is one of them. */
+static uint32_t count_matches(const struct dsdn_state *s, const uint8_t *operator, const char *prefix, uint32_t *row)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    uint32_t cnt = 0;
+    char id[65];
+    for (uint32_t i = 0; *prefix && i < t->row_end; i++) {
+        if (!dsdn_table_live(t, i) || (operator && !dsdn_equal32(dsdn_node_at(s, i)->operator, operator))) continue;
+        dsdn_hex_encode(dsdn_node_at(s, i)->id, 32, id);
+        if (strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
+        cnt++;
+        *row = i;
+    }
+    return cnt;
+}
+
+bool client_node_is_abbreviated(const char *text)
+{
+    size_t len = strspn(text, "0123456789abcdefABCDEF");
+    return !text[len] && len >= 8 && len < 64;
+}
+
+int client_node_expand(const struct dsdn_state *s, const uint8_t *operator, const char *prefix, uint8_t id[32], struct dsdn_error *error)
+{
+    uint32_t row = DSDN_NO_ROW, cnt = count_matches(s, operator, prefix, &row);
+    if (cnt > 1) return dsdn_fail(error, DSDN_E_USAGE, "%u nodes begin with %s: give more digits", cnt, prefix);
+    if (!cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s begins with %s: give the node's id, which has 64 hex digits",
+                         operator ? "none of your nodes" : "no node", prefix);
+    memcpy(id, dsdn_node_at(s, row)->id, 32);
+    return DSDN_OK;
+}
+
 int client_node_find(const struct dsdn *a, const char *prefix, uint32_t *row, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
-    char own[65], id[65];
-    uint32_t matches = 0, ours = 0;
-    for (uint32_t i = 0; *prefix && i < t->row_end; i++) {
-        if (!dsdn_table_live(t, i)) continue;
-        dsdn_hex_encode(dsdn_node_at(s, i)->id, 32, id);
-        if (strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
-        matches++;
-        if (!dsdn_equal32(dsdn_node_at(s, i)->operator, a->key.public_key)) continue;
-        ours++;
-        *row = i;
-    }
+    char own[65];
+    uint32_t other, matches = count_matches(s, NULL, prefix, &other), ours = count_matches(s, a->key.public_key, prefix, row);
     if (ours == 1) return DSDN_OK;
     if (ours) return dsdn_fail(error, DSDN_E_USAGE, "%u of your nodes begin with %s: give more digits", ours, prefix);
     if (matches)

@@ -13,6 +13,11 @@
 /* client_node_register: EXISTS if the node is already registered.  *active: it gets chunks without being admitted first. */
 int client_node_register(struct dsdn *a, const struct dsdn_registration *registration, bool *active, struct dsdn_error *error);
 
+/* Returns whether the text is an abbreviated ID: 8 to 63 hex digits. */
+bool client_node_is_abbreviated(const char *text);
+/* client_node_expand finds the one node whose ID begins with `prefix`.  operator: only among that key's nodes; NULL: among all. */
+int client_node_expand(const struct dsdn_state *s, const uint8_t *operator, const char *prefix, uint8_t id[32], struct dsdn_error *error);
+
 /* client_node_find finds the row of a node that the user operates, by its ID or the first digits of that. */
 int client_node_find(const struct dsdn *a, const char *prefix, uint32_t *row, struct dsdn_error *error);
 
@@ -60,7 +65,7 @@ struct retire_request {
 struct retire_result {
     uint8_t node[32];
     bool left;   /* it is deregistered */
-    bool staked; /* the user has a stake in it */
+    uint64_t staked; /* the user's stake in it */
     bool liable; /* it has left with replicas that are not rebuilt yet */
 };
 

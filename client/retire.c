@@ -20,7 +20,7 @@ struct retirement {
     char id[65], reported[256];
     bool left;   /* it is deregistered */
     bool liable; /* it has left with replicas that are not rebuilt yet */
-    bool staked; /* by the user */
+    uint64_t staked; /* by the user */
 };
 
 static const struct dsdn_state *state_of(const struct retirement *r)

@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/certify.h"
+#include "client/operator.h"
 #include "client/signed_report.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -109,8 +110,10 @@ int command_certify(void *options, const struct cli_arguments *arguments, struct
     if (verifies) return verify(arguments->items[1], arguments->items[2], error);
     uint8_t node[32];
     struct session s;
-    int rc = dsdn_typed_hex("a node's id", first, strlen(first), node, 32, error);
+    bool abbreviated = client_node_is_abbreviated(first);
+    int rc = abbreviated ? DSDN_OK : dsdn_typed_hex("a node's id", first, strlen(first), node, 32, error);
     if (rc) return rc;
     rc = session_begin(&s, options, AGENT_READS, error);
+    if (!rc && abbreviated) rc = client_node_expand(session_state(&s), NULL, first, node, error);
     return session_close(&s, rc ? rc : certify(&s, node, error));
 }

@@ -484,7 +484,7 @@ static const struct cli_command commands[] = {
      command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw] [--yes | --dry-run]",
      "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"
-     "Without arguments it shows your balance and stakes.",
+     "For a node that you operate, the first 8 digits of its ID are enough.  Without arguments it shows your balance and stakes.",
      command_stake},
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"

@@ -96,7 +96,7 @@ static int update_node(struct session *s, const char *name, struct dsdn_error *e
 static int retire_node(struct session *s, const char *name, struct dsdn_error *error)
 {
     struct retire_result r;
-    char id[65];
+    char id[65], tokens[CLI_TOKENS_LEN];
     int rc = client_node_retire(s->client, &(struct retire_request){name, s->options->force, s->options->no_wait}, &r, error);
     if (rc) return rc;
     dsdn_hex_encode(r.node, 32, id);
@@ -109,7 +109,7 @@ static int retire_node(struct session *s, const char *name, struct dsdn_error *e
         say_line(spoken("%s is retiring and must keep running; run this command without --no-wait to finish"), id);
     if (r.left && r.liable)
         puts(spoken("keep its data until its replicas are rebuilt: its reserve stays locked, and is at risk if the other copies are lost"));
-    if (r.left && r.staked) say_line(spoken("to get its stake back: dsdn stake %s TOKENS --withdraw"), id);
+    if (r.left && r.staked) say_line(spoken("to get its stake back: dsdn stake %s %s --withdraw"), id, cli_tokens_text(r.staked, tokens));
     return DSDN_OK;
 }
 

@@ -3,6 +3,7 @@
 
 #include "client/folders/address.h"
 #include "client/names.h"
+#include "client/operator.h"
 #include "client/workloads.h"
 #include "roles/dsdn.h"
 
@@ -137,7 +138,8 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     int rc = client_names_find(s->client, s->owner, what, id, &row, error);
     if (!rc) answer_subject("object", dsdn_object_at(session_state(s), row)->object);
     if (!rc) return report_placement(session_report(s), row, node, error);
-    if (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)) return rc;
+    bool is_node = client_node_is_abbreviated(what) && !client_node_expand(session_state(s), NULL, what, id, NULL);
+    if (rc != DSDN_E_NOT_FOUND || (!is_node && (strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)))) return rc;
     if (report_money(session_report(s), id)) {
         const struct dsdn_state *state = session_state(s);
         answer_subject(dsdn_receipt_find(state, id) != DSDN_NO_ROW ? "receipt" : dsdn_node_find(state, id) != DSDN_NO_ROW ? "node" : "lease", id);

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32 };
+enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32, STATUS = 64 };
 
 struct options {
     struct node_options node;
@@ -24,7 +24,7 @@ static const struct cli_option rows[] = {
      "the network's genesis file; init also accepts a coordinator's URL, and keeps a copy", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     CLI_CA_FILE(INIT | RUN),
-    CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT),
+    CLI_ENV_FILE(INIT | RUN | ERRORS | SCRUB | COLLECT | STATUS),
     DAEMON_PEER_OPTIONS(RUN, "DSDN_NODE"),
     {"mode", 0, CLI_TEXT, "ROLE", AT(mode), 0, 0, RUN, "DSDN_NODE_MODE", "storage-compute bootstrap",
      "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)", NULL},
@@ -155,6 +155,12 @@ static int print_response(const struct options *o, const char *route, struct dsd
     return rc;
 }
 
+static int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    return print_response(options, "/status", error);
+}
+
 static int command_errors(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -201,6 +207,7 @@ static const struct cli_command commands[] = {
      "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
      "Prints one line of JSON once it is listening.",
      command_run},
+    {"status", STATUS, 0, 0, "status", "Prints the running node's status as JSON: whether it is ready, its chunks, disk, peers and pay.", command_status},
     {"errors", ERRORS, 0, 0, "errors [--retry]",
      "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", command_errors},
     {"scrub", SCRUB, 0, 0, "scrub [--now]",

@@ -1,6 +1,7 @@
 /* order.c: reads a wallet command, and finds whom it names. */
 #include "client/wallet/plan.h"
 
+#include "client/operator.h"
 #include "log/hash.h"
 #include "log/text/number.h"
 #include "log/typed.h"
@@ -62,7 +63,7 @@ static int read_description(const struct wallet_request *r, struct dsdn_error *e
 /* `dsdn stake` was released with the laxer grammar of cli_tokens. */
 static int read_node_stake(const struct wallet_request *r, struct wallet_order *order, struct dsdn_error *error)
 {
-    int rc = address_parse("the node's id", r->target, order->target, error);
+    int rc = client_node_is_abbreviated(r->target) ? DSDN_OK : address_parse("the node's id", r->target, order->target, error);
     return rc || cli_tokens(r->value, &order->amount.value) ? rc : amount_parse(r->value, &order->amount, error);
 }
 
@@ -160,6 +161,10 @@ int wallet_resolve(const struct dsdn_state *s, const uint8_t account[32], struct
         [PREVIEW_COMMISSION] = "a commission", [PREVIEW_DESCRIBE] = "a validator's description", [PREVIEW_VOTE] = "voting"};
     int rc = wallet_needs(s, features[order->request.kind], error);
     if (rc) return rc;
+    /* Only among the account's own nodes, because a stranger can make a key that begins with the same digits. */
+    bool names_node = order->request.kind == PREVIEW_NODE_STAKE || order->request.kind == PREVIEW_NODE_UNSTAKE;
+    if (names_node && order->request.target && client_node_is_abbreviated(order->request.target))
+        return client_node_expand(s, account, order->request.target, order->target, error);
     switch (order->request.kind) {
     case PREVIEW_PAY: return check_payee(s, account, order->target, error);
     case PREVIEW_DELEGATE:

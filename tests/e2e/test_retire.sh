@@ -116,11 +116,12 @@ ends 0 operator node retire "${id[c]}" --force
 says "may be switched off"
 says "keep its data"
 refuses 6 "may be switched off, but keep its data" dsdn node retire "${id[c]}" --home operator
-ends 0 operator why "${id[c]}"
+ends 0 operator why "${id[c]:0:8}"
 says "cannot register again while it has replicas"
 holds() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[c]}/status" && grep -q '"held":[1-9]' status; }
 await holds || fail "a deregistered node does not count its live replicas: $(cat status)"
-ends 0 operator stake "${id[c]}" 500 --withdraw
+refuses 1 "none of your nodes" dsdn stake "${id[b]:0:8}" 1
+ends 0 operator stake "${id[c]:0:8}" 500 --withdraw
 ends 0 operator stake
 says "of that are the node's reserve"
 stop_node c
