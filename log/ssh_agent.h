@@ -20,6 +20,10 @@ int dsdn_agent_key(const char *socket_path, const uint8_t public_key[32], const 
  * Ed25519 key. */
 int dsdn_agent_link(const char *socket_path, const uint8_t *public_key, struct dsdn_sign_key *key, struct dsdn_error *error);
 
+/* The handler is called, on the thread that signs, when a signature has taken two seconds, and when it then arrives.  Set it before any
+ * thread signs. */
+void dsdn_agent_on_wait(void (*handler)(const char *socket_path, bool waiting));
+
 /* Returns NULL if no agent holds the key. */
 const char *dsdn_agent_socket_of(const struct dsdn_sign_key *key);
 

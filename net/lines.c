@@ -167,6 +167,6 @@ void dsdn_trouble_off(const struct dsdn_lines *l, struct dsdn_trouble *t, const 
     if (!t->on) return;
     t->on = false;
     if (t->told)
-        dsdn_line(l, DSDN_INFO, component, "over after %llu s: %s",
+        dsdn_line(l, DSDN_INFO, component, "resolved after %llu s: %s",
                   (unsigned long long)((clock_ms(CLOCK_MONOTONIC) - t->since_ms) / 1000), t->message);
 }

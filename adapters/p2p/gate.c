@@ -37,7 +37,7 @@ const char *gate_refusal_text(enum gate_refusal refusal)
         [REFUSAL_STRANGER_SIZE] = "the transaction is too large for an author without an account; fund the key",
         [REFUSAL_NO_STATE] = "a peer has not read the log",
         [REFUSAL_NO_ROUTE] = "no peer has a route to a coordinator",
-        [REFUSAL_LOOP] = "the route has a loop; the coordinator may be down",
+        [REFUSAL_LOOP] = "the coordinator may be down, since the route to it leads in a circle",
         [REFUSAL_HOPS] = "the route has more than 16 hops",
         [REFUSAL_BUSY] = "a peer or the coordinator is busy",
         [REFUSAL_NO_ANSWER] = "no coordinator answered",

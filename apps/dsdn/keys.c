@@ -6,6 +6,7 @@
 #include "log/typed.h"
 #include "sinks/files/shares.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -73,7 +74,9 @@ static int link_agent(const struct options *o, const char *path, const char *con
 {
     uint8_t public_key[32];
     int rc = cnt > 1 ? dsdn_typed_hex("a public key", words[1], strlen(words[1]), public_key, 32, error) : DSDN_OK;
-    if (!rc) rc = dsdn_agent_link(words[0], cnt > 1 ? public_key : NULL, key, error);
+    char absolute[PATH_MAX];
+    const char *socket_path = *words[0] != '/' && realpath(words[0], absolute) ? absolute : words[0];
+    if (!rc) rc = dsdn_agent_link(socket_path, cnt > 1 ? public_key : NULL, key, error);
     return rc ? rc : keep(o, path, key, error);
 }
 

@@ -16,7 +16,8 @@ enum { REQUEST_IDENTITIES = 11, IDENTITIES_ANSWER = 12, SIGN_REQUEST = 13, SIGN_
 enum {
     MESSAGE_MAX = 1024,     /* to sign; a TLS handshake has the longest, 146 bytes */
     REPLY_MAX = 256 * 1024, /* as in OpenSSH */
-    RETRY_MS = 100
+    RETRY_MS = 100,
+    NOTICE_MS = 2000 /* a longer wait is reported */
 };
 
 #define KEY_TYPE     "\0\0\0\x0b" "ssh-ed25519"
@@ -30,6 +31,7 @@ struct agent {
     pthread_mutex_t lock; /* of the rest */
     int fd;
     bool has_signed;
+    bool is_late; /* the present wait has been reported */
     uint64_t deadline_ms;
     uint8_t reply[REPLY_MAX];
 };
@@ -96,6 +98,26 @@ static int fail(const struct agent *a, int code, const char *what, struct dsdn_e
     return dsdn_fail(error, code, "the SSH agent at %s %s", a->address.sun_path, what);
 }
 
+static void (*on_wait)(const char *socket_path, bool waiting);
+
+void dsdn_agent_on_wait(void (*handler)(const char *socket_path, bool waiting))
+{
+    on_wait = handler;
+}
+
+static void set_late(struct agent *a, bool late)
+{
+    if (on_wait && late != a->is_late) on_wait(a->address.sun_path, late);
+    a->is_late = late;
+}
+
+/* Waits for RETRY_MS at most.  fd may be -1. */
+static void wait_briefly(struct agent *a, int fd, short direction)
+{
+    if (now_ms() + DSDN_AGENT_WAIT_MS >= a->deadline_ms + NOTICE_MS) set_late(a, true);
+    (void)poll(&(struct pollfd){.fd = fd, .events = direction}, 1, RETRY_MS);
+}
+
 static void disconnect(struct agent *a)
 {
     if (a->fd >= 0) (void)close(a->fd);
@@ -122,9 +144,8 @@ static int transfer(struct agent *a, short direction, uint8_t *bytes, size_t len
         }
         if (!done || (errno != EAGAIN && errno != EINTR))
             return fail(a, DSDN_E_AGAIN, "closed the connection; OpenSSH's agent serves only its own user and root", error);
-        uint64_t now = now_ms();
-        if (now >= a->deadline_ms) return fail(a, DSDN_E_IO, "did not respond in time", error);
-        (void)poll(&(struct pollfd){.fd = a->fd, .events = direction}, 1, (int)(a->deadline_ms - now));
+        if (now_ms() >= a->deadline_ms) return fail(a, DSDN_E_IO, "did not respond in time", error);
+        wait_briefly(a, a->fd, direction);
     }
     return DSDN_OK;
 }
@@ -197,9 +218,10 @@ static int sign_locked(struct agent *a, const uint8_t key[32], struct dsdn_view 
         rc = connect_and_find(a, &(struct search){.wanted = key}, error);
         if (!rc) rc = request_signature(a, key, message, signature, error);
         if (rc != DSDN_E_AGAIN || !a->has_signed) break;
-        (void)poll(NULL, 0, RETRY_MS);
+        wait_briefly(a, -1, 0);
     }
     if (rc) disconnect(a);
+    if (!rc) set_late(a, false);
     a->has_signed = a->has_signed || !rc;
     return rc;
 }

@@ -1,6 +1,7 @@
 /* host.c: the life of a daemon: open, follow the log and run the service, close. */
 #include "services/host/host.h"
 
+#include "log/ssh_agent.h"
 #include "net/service.h"
 #include "roles/dsdn.h"
 #include "services/host/control/control.h"
@@ -10,6 +11,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */, RESTORE_MS = 5000 };
@@ -60,7 +62,7 @@ static void on_waits(void *self, const struct dsdn_error *why)
         return;
     }
     dsdn_error_format(why, text, sizeof text);
-    dsdn_trouble_on(&h->lines, &h->reading, "primary", text, NULL);
+    dsdn_trouble_on(&h->lines, &h->reading, "primary", why->code == DSDN_E_AGAIN ? why->message : text, NULL);
 }
 
 static void on_switching(void *self, const char *notice)
@@ -332,6 +334,36 @@ void host_announce_url(struct host *h, const char *address)
                   brackets ? "]" : "", dsdn_server_port(h->server));
 }
 
+/* ---- an external signer ---- */
+
+/* Any thread may sign, so these lines have no listener. */
+static struct dsdn_lines signer_lines;
+
+static void on_signer_wait(const char *socket_path, bool waiting)
+{
+    if (waiting)
+        dsdn_line(&signer_lines, DSDN_WARN, "signer", "waiting for the SSH agent at %s; the program is paused, and exits after %d s",
+                  socket_path, DSDN_AGENT_WAIT_MS / 1000);
+    else
+        dsdn_line(&signer_lines, DSDN_INFO, "signer", "the SSH agent at %s signs again", socket_path);
+}
+
+/* Every daemon can be restarted after a kill, so it may end here. */
+static void on_signer_failure(const struct dsdn_error *error)
+{
+    dsdn_line(&signer_lines, DSDN_ERROR_LINE, "signer", "%s. To do: check that the agent runs and has the key, and start this program again",
+              error->message);
+    _Exit(dsdn_error_exit(error->code));
+}
+
+static void log_signer(const struct dsdn_lines *lines)
+{
+    if (signer_lines.fd) return; /* the daemon has reopened */
+    signer_lines = *lines;
+    dsdn_agent_on_wait(on_signer_wait);
+    dsdn_sign_on_failure(on_signer_failure);
+}
+
 /* ---- start and end ---- */
 
 int host_begin(const struct service *service, struct host *h, const struct host_options *o, struct dsdn_error *error)
@@ -341,6 +373,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
     h->reading.passing_ms = READING_PASSES_MS;
     h->full.advice = service->disk_advice;
     int rc = service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
+    if (!rc) log_signer(&h->lines);
     return rc || !o->state_dir ? rc : dsdn_pages_use_files(o->state_dir, DSDN_PAGES_FILES_FROM, error);
 }
 

@@ -102,6 +102,7 @@ passed "the agent has restarted"
 # ---- it hangs: the coordinator gives up at its next batch, and resumes after a restart ----
 stop v a
 kill -STOP "${pids[agent]}"
+until_says "signer: waiting for the SSH agent" co.log
 until_says "did not respond in time" co.log
 wait "${pids[co]}"
 [ $? = 2 ] || fail "the coordinator's exit status is not 2"
@@ -110,7 +111,7 @@ start_coordinator --poll 100 --idle 2000
 start_node a
 becomes_ready co a
 stores third
-on user dsdn certify "$(dsdn key a/key)" >out 2>err
+on user dsdn certify "$(dsdn key a/key | cut -c1-8)" >out 2>err
 says "presents the certificate that is pinned"
 same_root co a
 passed "the agent has hung"

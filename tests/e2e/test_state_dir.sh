@@ -82,7 +82,7 @@ until_says "in the state directory" log.gate
 is_full() { curl -s -m "$patience" "$gate/ready" >answer && file_has DISK answer; }
 await is_full || fail "/ready does not report the full disk: $(cat answer)"
 nap 7 # longer than a daemon bears NO_SPACE while its data directory has room
-is_full && ! file_has "disk: over" log.gate || fail "the gateway did not wait for room: $(tail -3 log.gate)"
+is_full && ! file_has "disk: resolved" log.gate || fail "the gateway did not wait for room: $(tail -3 log.gate)"
 
 resize 256m
 await fetch -f "$gate/ready" >answer || fail "the gateway does not go on: $(tail -3 log.gate)"

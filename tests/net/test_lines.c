@@ -88,7 +88,7 @@ static void trouble(void **state)
     assert_string_equal(heard(), "");
     assert_int_equal(t.times, 201);
     dsdn_trouble_off(&l, &t, "node");
-    assert_non_null(strstr(heard(), "info  node: over after "));
+    assert_non_null(strstr(heard(), "info  node: resolved after "));
     /* it comes again at once: nobody is told twice a minute, nor that it is over */
     dsdn_trouble_on(&l, &t, "node", "no connection", NULL);
     dsdn_trouble_off(&l, &t, "node");

@@ -159,6 +159,13 @@ void fallback_recall(struct fallback *f, struct dsdn_view batch)
     world.recalled = batch.len;
 }
 
+const struct dsdn_state *follower_state(const struct follower *f)
+{
+    (void)f;
+    fail_msg("no case reads the state");
+    return NULL;
+}
+
 /* ---- the coordinator around it ---- */
 
 static struct coordinator c;
@@ -266,7 +273,7 @@ static void both_layers(void **state)
         {"the quorum goes, too", 0, 0, 1, 0, 0, 0, 0, 5, E, 'e', false, true, 0, "go to the emergency store"},
         {"and comes back", 0, 1, 1, 0, 2, 0, 0, 5, E, 'q', false, true, 0, NULL},
         {"the primary is back", 1, 1, 1, 0, 0, 0, 0, 5, R, 0, false, true, 5, "is available again; 5 batches to reconcile"},
-        {"it has them", 1, 1, 1, 0, 0, 5, 0, 3, H, 0, true, true, 0, "over"},
+        {"it has them", 1, 1, 1, 0, 0, 5, 0, 3, H, 0, true, true, 0, "resolved"},
     };
     (void)state;
     open_with("quorum:a:1,b:1,c:1 emergency:http://s/witness");
@@ -297,7 +304,7 @@ static void taking_nothing(void **state)
         {"it refuses", 1, 1, 0, 3, 0, 0, 0, 10, W, 0, true, true, 0, NULL},
         {"and goes on", 1, 1, 0, 3, 0, 0, 0, 30, D, 'q', true, true, 0, "to the quorum"},
         {"what is certified is brought", 1, 1, 0, 3, 2, 0, 0, 2, D, 'q', false, true, 2, NULL},
-        {"it takes them", 1, 1, 0, 0, 0, 2, 0, 5, H, 0, true, true, 0, "over"},
+        {"it takes them", 1, 1, 0, 0, 0, 2, 0, 5, H, 0, true, true, 0, "resolved"},
     };
     (void)state;
     open_with("quorum:a:1,b:1,c:1");
