@@ -94,9 +94,13 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     struct coordinator_options *o = &s->run;
     (void)arguments;
     if (strlen(s->host) >= 64) return dsdn_fail(error, DSDN_E_USAGE, "--host is too long");
+    if (*s->da_url) o->host.da = s->da_url; /* --da, --listen and --fallback win over the variables of the other spelling */
+    if (o->ns) s->da_namespace = NULL;
+    if (o->host.fallback) s->api.fallback = false;
     if (!s->api.mock && strlen(o->host.da) > DSDN_PRIMARY_URL_MAX) return dsdn_fail(error, DSDN_E_USAGE, "--da-rpc-url is too long");
     (void)snprintf(listen, sizeof listen, "%s:%u", s->host, (unsigned)s->port);
-    o->listen = listen;
+    s->api.has_port = !o->listen;
+    if (!o->listen) o->listen = listen;
     o->api = &s->api;
     o->timeout_ms = (uint32_t)s->da_timeout_ms;
     if (s->log_json) o->host.log_format = "json";

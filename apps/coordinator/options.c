@@ -43,8 +43,8 @@ static bool read_da(void *self, const char *text)
 {
     struct settings *s = self;
     static const char query[] = "?namespace=";
-    if (strncmp(text, "celestia:", 9) != 0 && strncmp(text, "avail:", 6) != 0) return false;
-    text = strchr(text, ':') + 1;
+    if (strncmp(text, "celestia:", 9) == 0 || strncmp(text, "avail:", 6) == 0) text = strchr(text, ':') + 1;
+    else if (!strstr(text, "://")) return false;
     const char *ns = strstr(text, query);
     size_t len = ns ? (size_t)(ns - text) : strlen(text);
     if (!len || len > DSDN_PRIMARY_URL_MAX) return false;
@@ -162,6 +162,7 @@ static bool read_member(void *self, const char *t)
 
 /* ---- options ---- */
 
+#define FALLBACK_HELP "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL"
 #define AT(field) offsetof(struct settings, field)
 static const struct cli_option options[] = {
     /* what runs keep, and where the primary is */
@@ -173,15 +174,15 @@ static const struct cli_option options[] = {
     {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN, "COORDINATOR_DATA", "DIR",
      "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
      NULL},
-    {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, RUN | INIT, NULL, NULL,
-     "the Celestia node (or avail:URL), and the log's namespace as 58 hex digits (default: the namespace in the genesis)",
+    {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT, NULL, NULL,
+     "the Celestia node (or avail:URL), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
      read_da},
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT, "DA_TOKEN_FILE", "FILE",
      "file with the Celestia node's token, which needs write permission; reloaded when it changes (default: DA_AUTH_TOKEN)", NULL},
     {"chain-id", 0, CLI_TEXT, "ID", AT(network.chain_id), 0, 0, SERVE | INIT, "DA_CHAIN_ID", NULL,
      "Celestia's chain ID, as in its headers (serve: that of --da-network)", NULL},
-    {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, RUN, NULL, NULL,
+    {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, SERVE | RUN, NULL, NULL,
      "address of the HTTP server: /bundles, /status, /ready, /metrics", read_listen},
     {"proxy", 0, CLI_FLAG, NULL, AT(run.proxy), 0, 0, SERVE | RUN, "COORDINATOR_PROXY", NULL,
      "the server is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
@@ -191,24 +192,25 @@ static const struct cli_option options[] = {
      "publish the transactions (bundles) in this file, or on standard input", NULL},
     {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, RUN, NULL, NULL,
      "with --bundles: print the status and exit when all of them are in the log", NULL},
-    {"batch-events", 0, CLI_SMALL, "N", AT(run.batch_events), 1, 1000000, RUN, NULL, NULL,
+    {"batch-events", 0, CLI_SMALL, "N", AT(run.batch_events), 1, 1000000, SERVE | RUN, NULL, NULL,
      "maximum number of submitted events in one batch (10000)", NULL},
-    {"batch-bytes", 0, CLI_NUMBER, "N", AT(run.batch_bytes), 1024, 4194304, RUN, NULL, NULL,
+    {"batch-bytes", 0, CLI_NUMBER, "N", AT(run.batch_bytes), 1024, 4194304, SERVE | RUN, NULL, NULL,
      "maximum size of a batch's body in bytes (the parameter batch_max)", NULL},
     {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
      "KiB per second that one account may publish without paying gas, after its first 32 MiB (1)", NULL},
     {"upgrade", 0, CLI_FLAG, NULL, AT(run.upgrade), 0, 0, RUN | SERVE, NULL, NULL,
      "move a network that has no founders, such as a devnet, to protocol 5.0.0; upgrade all programs first", NULL},
-    {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, RUN, NULL, NULL,
+    {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, SERVE | RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
-    {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, RUN, NULL, NULL,
+    {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, SERVE | RUN, NULL, NULL,
      "publish an empty batch after this long without a batch, at most half of clock_step_ms (60000)", NULL},
-    {"poll", 0, CLI_NUMBER, "MS", AT(run.host.poll_ms), 10, 600000, RUN, NULL, NULL,
+    {"poll", 0, CLI_NUMBER, "MS", AT(run.host.poll_ms), 10, 600000, SERVE | RUN, NULL, NULL,
      "interval between requests for a new block (1000)", NULL},
-    {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, RUN, NULL, NULL,
+    {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, SERVE | RUN, NULL, NULL,
      "also listen for new blocks on a WebSocket, to see them sooner", NULL},
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "layers that certify batches while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL", NULL},
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL, FALLBACK_HELP, NULL},
+    /* Without the variable, which a shared env file may set for the nodes alone. */
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, SERVE, NULL, NULL, FALLBACK_HELP, NULL},
     {"warning-latency-ms", 0, CLI_NUMBER, "MS", AT(run.warning_ms), 1, 86400000, RUN | SERVE, "WARNING_LATENCY_MS", NULL,
      "time without a new block after which Celestia's status is a warning (30000; devnet: 5000)", NULL},
     {"fallback-trigger-secs", 0, CLI_NUMBER, "S", AT(run.fallback_s), 1, 86400, RUN | SERVE, "FALLBACK_TRIGGER_SECS", NULL,
@@ -229,7 +231,7 @@ static const struct cli_option options[] = {
      "other coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(run.public_da), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_DA", NULL,
      "a Celestia endpoint that needs no token, to publish for `dsdn init` (none)", NULL},
-    {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, RUN | ESTIMATE, NULL, NULL,
+    {"gas-price", 0, CLI_READ, "UTIA", 0, 0, 0, SERVE | RUN | ESTIMATE, NULL, NULL,
      "price per unit of gas, such as 0.004 (default: the Celestia node's estimate)", read_gas_price},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
      "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
@@ -243,7 +245,7 @@ static const struct cli_option options[] = {
     {"verbose", 'v', CLI_FLAG, NULL, AT(run.host.verbose), 0, 0, SERVE | RUN, NULL, NULL, "log every batch",
      NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(run.host.quiet), 0, 0, SERVE | RUN | INIT | CEREMONY, NULL, NULL, "log errors only", NULL},
-    {"log-format", 0, CLI_READ, "text|json", 0, 0, 0, RUN, NULL, "text json",
+    {"log-format", 0, CLI_READ, "text|json", 0, 0, 0, SERVE | RUN, NULL, "text json",
      "format of the log output on standard error (text)", read_log_format},
     DAEMON_PEER_OPTIONS(RUN | SERVE, "COORDINATOR"),
     /* a committee */
@@ -371,7 +373,7 @@ static const struct cli_command commands[] = {
      "Follows a network's log on Celestia, and publishes submitted transactions in batches.",
      command_run},
     {"serve", SERVE, 0, 0,
-     "serve --mock-da\nserve --da-rpc-url URL --da-namespace HEX [--da-auth-token TOKEN] [options]",
+     "serve --genesis FILE --key FILE --data DIR --da URL [options]\nserve --mock-da\nserve --da-rpc-url URL --da-namespace HEX [--da-auth-token TOKEN] [options]",
      "Runs a coordinator with the full HTTP API, which /openapi.json describes.\n"
      "If the data directory has no network, it creates one.",
      command_serve},
@@ -438,10 +440,12 @@ static int check_serve(const struct settings *c, struct dsdn_error *error)
         wrong = "--fallback-da-type must be none, quorum or emergency";
     else if (!c->api.mock && !c->run.host.da)
         wrong = "--da-rpc-url is needed, or --mock-da";
-    else if (!c->api.mock && !c->da_namespace)
+    else if (!c->api.mock && !*c->da_url && !c->da_namespace)
         wrong = "--da-namespace is needed, or --mock-da";
-    else if (!c->api.mock && !c->da_token && !c->run.host.token_file && strcmp(c->da_network, "mainnet") == 0)
+    else if (!c->api.mock && !*c->da_url && !c->da_token && !c->run.host.token_file && strcmp(c->da_network, "mainnet") == 0)
         wrong = "--da-auth-token is needed on mainnet";
+    else if (c->run.host.fallback) /* it replaces the options below */
+        return DSDN_OK;
     else if (c->api.fallback && strcmp(c->api.fallback_type, "none") == 0)
         wrong = "--enable-fallback needs --fallback-da-type";
     else if (c->api.fallback && strcmp(c->api.fallback_type, "quorum") == 0 && !c->api.quorum_validators)
@@ -491,9 +495,12 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
 }
 
 static const struct cli_scope scopes[] = {
-    {SERVE, "--fallback-da-type --quorum-validators --quorum-threshold --emergency-da-url --drill", "--enable-fallback", NULL},
-    {SERVE, "--quorum-threshold", "--quorum-validators", NULL},
-    {SERVE, "--da-rpc-url --da-network --chain-id", NULL, "--mock-da"},
+    {SERVE, "--fallback-da-type --quorum-validators --quorum-threshold --emergency-da-url --drill", "--enable-fallback --fallback", NULL},
+    {SERVE, "--quorum-threshold", "--quorum-validators --fallback", NULL},
+    {SERVE, "--enable-fallback --fallback-da-type --quorum-validators --emergency-da-url", NULL, "--fallback"},
+    {SERVE, "--da --da-rpc-url --da-network --chain-id --poll --delay", NULL, "--mock-da"},
+    {SERVE, "--da-rpc-url", NULL, "--da"},
+    {SERVE, "--host --port", NULL, "--listen"},
     {SERVE, "--da-auth-token", NULL, "--token-file"},
     {RUN, "--drill --quorum-threshold", "--fallback", NULL},
     {RUN | SERVE, "--faucet-limit --faucet-cooldown", "--faucet-key", NULL},

@@ -218,11 +218,13 @@ static const struct cli_command commands[] = {
 
 int main(int argc, char **argv)
 {
+    static const struct cli_alias aliases[] = {{"--fallback", "--others"}, {NULL, NULL}};
     static const struct cli cli = {.program = "dsdn-validator",
                                    .version = DSDN_VERSION,
                                    .about = "A validator of a DSDN network: reports, governs, and keeps the log available while Celestia is not.",
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,
+                                   .aliases = aliases,
                                    .options = rows};
     static struct options o = {.validator = {.host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET, .rerun_mb = VALIDATOR_RERUN_MB}};
     return cli_main(&cli, argc, argv, &o);

@@ -41,6 +41,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} publishes through a fallback layer", runbook: "MAINNET_OPERATIONS.md#celestia-is-unavailable"}
+      - alert: DsdnFallbackMemberAbsent
+        expr: dsdn_fallback_members_absent > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot reach a fallback validator", runbook: "MAINNET_OPERATIONS.md#fallback-is-at-risk"}
       - alert: DsdnRequiredRoleMissing
         expr: bootstrap_required_role_missing == 1
         for: 15m

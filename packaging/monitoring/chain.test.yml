@@ -19,7 +19,9 @@ tests:
       - {series: 'dsdn_audit_failing{instance="b"}', values: "1x80"}
       - {series: 'dsdn_token_price_stale{instance="b"}', values: "1x80"}
       - {series: 'dsdn_fallback_active{instance="a"}', values: "0x80"}
+      - {series: 'dsdn_fallback_members_absent{instance="a"}', values: "0x80"}
       - {series: 'dsdn_fallback_active{instance="b"}', values: "1x80"}
+      - {series: 'dsdn_fallback_members_absent{instance="b"}', values: "1x80"}
       - {series: 'bootstrap_required_role_missing{instance="a"}', values: "0x80"}
       - {series: 'bootstrap_required_role_missing{instance="b"}', values: "1x80"}
       - {series: 'dsdn_self_dealing_suspected_total{instance="a"}', values: "0x30 1x44 2x5"}
@@ -39,6 +41,7 @@ tests:
           - {labels: '{alertname="DsdnAuditLogFails", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnPriceStale"}', value: 1}
           - {labels: '{alertname="DsdnFallbackActive", instance="b"}', value: 1}
+          - {labels: '{alertname="DsdnFallbackMemberAbsent", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnRequiredRoleMissing", instance="b"}', value: 1}
           - {labels: '{alertname="DsdnSelfDealingSuspected"}', value: 1}
           - {labels: '{alertname="DsdnMemberOffline", instance="b"}', value: 1}

@@ -42,7 +42,7 @@ groups:
         expr: dsdn_drill_good == 0 and dsdn_drill_time_seconds > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} failed its failover test", runbook: a-failover-test-failed}
+        annotations: {summary: "{{ $labels.instance }} failed its failover test", runbook: fallback-is-at-risk}
       - alert: DsdnBehind
         expr: (dsdn_log_head - dsdn_log_height > 100) or (dsdn_head_height - dsdn_log_height > 100)
         for: 15m

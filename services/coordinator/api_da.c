@@ -6,9 +6,10 @@ enum { PENDING_MAX = 256 };
 static void put_fallback(const struct api *a, struct dsdn_text *t)
 {
     const struct coordinator_api *o = a->c->options->api;
-    api_put_bool(t, "enabled", o->fallback);
-    api_put_text(t, "type", o->fallback_type);
-    api_put_bool(t, "configured", a->c->host.follower.fallback.cnt != 0);
+    const struct fallback *f = &a->c->host.follower.fallback;
+    api_put_bool(t, "enabled", o->fallback || f->cnt);
+    api_put_text(t, "type", !f->cnt ? o->fallback_type : fallback_quorum(f) ? "quorum" : "emergency");
+    api_put_bool(t, "configured", f->cnt != 0);
 }
 
 static void put_layers(const struct api *a, struct dsdn_text *t)

@@ -1,4 +1,5 @@
 /* metrics.c: GET /metrics. */
+#include "services/coordinator/absence.h"
 #include "services/coordinator/node_health.h"
 
 enum kind { GAUGE, COUNTER };
@@ -74,6 +75,7 @@ static void put_fallback(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct dsdn_drill *d = &c->drills.rules;
     put(t, GAUGE, "fallback_active", "1 while batches go to a fallback layer", outage_routes(&c->outage) && !drills_on(c));
+    put(t, GAUGE, "fallback_members_absent", "validators and emergency stores that do not respond", absence_count(c));
     put(t, GAUGE, "fallback_pending_batches", "certified batches that are not on Celestia yet", outage_pending(c));
     put(t, COUNTER, "fallback_brought_batches", "certified batches that were posted to Celestia", c->outage.rules.reconciled);
     put(t, COUNTER, "drills", "successful failover tests", d->told.done);

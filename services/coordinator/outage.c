@@ -159,6 +159,8 @@ const char *outage_set_manual(struct coordinator *c, bool manual)
 {
     if (manual == outage_is_manual(c)) return NULL;
     if (manual && !c->host.follower.fallback.cnt) return "no fallback layer is configured";
+    if (manual && !fallback_works(&c->host.follower.fallback, true) && !fallback_works(&c->host.follower.fallback, false))
+        return "too few validators respond to certify batches, so the log would stop; they are asked every 30 s";
     if (manual && drills_on(c)) return "a failover test is running; try again in a moment";
     if (manual && !dsdn_equal32(c->key.public_key, dsdn_head(host_state(&c->host))->authority))
         return "only a single sequencer can enter fallback manually, and this coordinator is none";

@@ -13,6 +13,7 @@ struct outage {
     struct dsdn_shelf *shelf;
     struct dsdn_outage rules;
     struct dsdn_trouble trouble;
+    struct dsdn_trouble absence; /* of validators (absence.h) */
     enum dsdn_batch_route route; /* of batches, at the newest turn */
     char layers[4096];
     struct dsdn_buffer blobs[DSDN_OUTAGE_BATCHES]; /* of the open submission */

@@ -1,4 +1,5 @@
 /* service.c: the coordinator as a service of the host. */
+#include "services/coordinator/absence.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/receipts.h"
 
@@ -94,6 +95,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     struct coordinator *c = self;
     joining_turn(c);
     int rc = outage_turn(c, error);
+    absence_turn(c);
     recovery_turn(c);
     if (!rc) rc = markers_turn(c, error);
     rival_turn(c);

@@ -10,6 +10,7 @@
 /* Settings that only `dsdn-coordinator serve` has. */
 struct coordinator_api {
     bool mock; /* the coordinator also plays the nodes and users that requests name (mock.h) */
+    bool has_port; /* `listen` comes from --host and --port */
     /* The fallback layers; with `fallback` they replace host.fallback. */
     bool fallback;
     const char *fallback_type;     /* "none", "quorum" or "emergency" */

@@ -71,6 +71,7 @@ static int create_network(const struct serving *s, struct genesis_options networ
     const struct coordinator_options *o = &s->options;
     struct genesis_created created;
     struct dsdn_lines lines;
+    if (!o->ns) return dsdn_fail(error, DSDN_E_USAGE, "give --genesis, or a namespace for a new network: --da celestia:URL?namespace=HEX");
     network.network = o->api->mock ? "mock" : "dsdn";
     if (o->api->mock) network.chain_id = GENESIS_DEVNET_CHAIN;
     network.output = s->genesis;

@@ -23,9 +23,14 @@ refuses 6 "start the light client with --app-id 7" "${create[@]}" --chain-id ava
 succeeds "${create[@]}" --chain-id avail-42 --parameter origin_lag_max=2000
 
 port=$(free_port) http=$(free_port)
+dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
+    >line.a 2>log.a </dev/null &
+validator=$!
+pids+=($!)
+wait_line line.a
 export DSDN_COORDINATOR_URL=http://127.0.0.1:$http
-FALLBACK_TRIGGER_SECS=600 dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url "$url" --da-namespace "$ns" \
-    --da-network local --port "$http" --enable-fallback --fallback-da-type quorum --quorum-validators "127.0.0.1:$port" --warning-latency-ms 2500 \
+FALLBACK_TRIGGER_SECS=600 dsdn-coordinator serve --genesis genesis.json --key key --data data --da "$url" \
+    --listen "127.0.0.1:$http" --fallback "quorum:127.0.0.1:$port" --warning-latency-ms 2500 \
     --health-check-interval-ms 100 >line 2>log </dev/null &
 pids+=($!)
 wait_line line
@@ -48,12 +53,10 @@ ends 0 dsdn-coordinator ready
 until_shows /fallback/status \
     '"warning_latency_ms":2500,"fallback_trigger_secs":600,"emergency_trigger_secs":1800,"health_check_interval_ms":100,"reconcile_batch_size":10'
 publish 1
-dsdn-validator --genesis genesis.json --da "$url" --key a.key --data a --poll 200 --listen "127.0.0.1:$port" --http 127.0.0.1:0 \
-    >/dev/null 2>log.a </dev/null &
-pids+=($!)
 
 # ---- a manual fallback while Avail works
 until_shows /fallback/status '"state":"closed"'
+until_shows /fallback/status '"enabled":true,"type":"quorum"'
 ends 0 dsdn-coordinator fallback enter
 says '"manual": true'
 until_in_log 'FallbackActivated.*"reason":"manual"' 1
@@ -86,6 +89,15 @@ ends 0 dsdn-replay --verify "avail:$url" --genesis genesis.json --to "seq:$last"
 says '"assurance":"authorised"'
 ends 0 dsdn-replay bisect "avail:$url" "quorum:127.0.0.1:$port" --genesis genesis.json --to "seq:$last"
 refuses 1 "this network is on Avail" dsdn-replay "celestia:$url" --genesis genesis.json
+
+# ---- the validator stops
+ends 0 dsdn-coordinator fallback enter
+kill "$validator"
+until_shows /metrics 'dsdn_fallback_members_absent 1'
+await file_has "too few are left to certify batches" log || fail "the absent validator is not logged: $(cat log)"
+ends 0 dsdn-coordinator fallback leave
+refuses 3 "the log would stop" dsdn-coordinator fallback enter
+
 fault first 1000000
 refuses 6 "lower its sync_start_block" dsdn-replay "avail:$url" --genesis genesis.json
 exit $failed

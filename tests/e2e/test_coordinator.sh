@@ -25,7 +25,7 @@ da="celestia:$url?namespace=$ns"
 # ---- usage ----
 refuses 1 "--genesis is needed" "$coordinator" --key k --data d --da "$da"
 refuses 1 "unknown option" "$coordinator" --frobnicate
-refuses 1 "cannot be" "$coordinator" --da "http://x"
+refuses 1 "cannot be" "$coordinator" --da "x"
 refuses 1 "--bundles" "$coordinator" --genesis g --key k --data d --da "$da" --once
 "$coordinator" --help | grep -q "usage: dsdn-coordinator" || fail "no help"
 "$coordinator" estimate >out || fail "estimate"
