@@ -40,6 +40,11 @@ uint64_t outage_pending(const struct coordinator *of)
     return (void)of, pending;
 }
 
+bool outage_is_manual(const struct coordinator *of)
+{
+    return (void)of, false;
+}
+
 enum dsdn_batch_route outage_route(const struct coordinator *of)
 {
     if (!dsdn_outage_away(&of->outage.rules)) return DSDN_ROUTE_PRIMARY;
