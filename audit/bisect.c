@@ -298,7 +298,8 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (!rc && !b->parts && !b->roots) rc = read_whole(b, error);
     if (!rc) rc = report(b, error);
     if (rc || (!b->parts && !b->longer)) return rc;
-    rc = dsdn_fail(error, b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN, "the sources diverge at this batch");
+    rc = dsdn_fail(error, b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN,
+                   b->parts ? "the sources diverge at this batch" : "one source ends before this batch; until then they agree");
     return dsdn_error_in(error, b->parts ? b->found : b->last + 1), rc;
 }
 

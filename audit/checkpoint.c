@@ -146,8 +146,7 @@ static int create(const struct audit_options *o, struct dsdn_error *error)
     struct session session = {0};
     struct dsdn_checkpoint_info made;
     char file[OUTPUT_PATH_MAX];
-    if (!o->output || !o->at)
-        return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create requires --at seq:N|tip and -o FILE");
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create requires -o FILE");
     struct spool spool = {.target = NULL};
     int rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error) : output_file(o->output, o->force, file, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
@@ -179,7 +178,7 @@ static int compare_chain(struct dsdn_store *store, const struct dsdn_checkpoint_
 }
 
 /* The file into DIR/checkpoints, its row into the index.  The row says whether the root can be trusted. */
-static int adopt(const struct audit_options *o, struct dsdn_store *store, const struct dsdn_checkpoint_info *c,
+static int adopt(const struct audit_options *o, const char *dir, struct dsdn_store *store, const struct dsdn_checkpoint_info *c,
                  bool verified, struct dsdn_error *error)
 {
     char path[OUTPUT_PATH_MAX];
@@ -189,7 +188,7 @@ static int adopt(const struct audit_options *o, struct dsdn_store *store, const 
     snprintf(row.name, sizeof row.name, "%012llu.checkpoint", (unsigned long long)c->sequence - 1);
     memcpy(row.root, c->roots.state, 32);
     memcpy(row.sha256, c->file_hash, 32);
-    if ((size_t)snprintf(path, sizeof path, "%s/checkpoints", o->arguments.items[2]) >= sizeof path - 64)
+    if ((size_t)snprintf(path, sizeof path, "%s/checkpoints", dir) >= sizeof path - 64)
         return dsdn_fail(error, DSDN_E_USAGE, "the directory name is too long");
     if (mkdir(path, 0777) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
@@ -208,9 +207,11 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_genesis genesis = {0};
     struct dsdn_checkpoint_info found;
     uint8_t expected[32];
+    char dir[INPUT_DIR_MAX];
     if (o->arguments.cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import requires FILE and DIR");
     int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
-    if (!rc) rc = dsdn_store_open(o->arguments.items[2], &writing, &store, NULL, error);
+    input_log_dir(o->arguments.items[2], dir);
+    if (!rc) rc = dsdn_store_open(dir, &writing, &store, NULL, error);
     if (rc) return rc;
     struct dsdn_view bytes = dsdn_store_genesis(store);
     rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
@@ -229,7 +230,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
                        "the checkpoint contains only the genesis state, so there is nothing to import");
     if (!rc) rc = compare_chain(store, &found, error);
     if (!rc) rc = cosigned(o, &found, error);
-    if (!rc) rc = adopt(o, store, &found, o->expect_root || o->cosigners, error);
+    if (!rc) rc = adopt(o, dir, store, &found, o->expect_root || o->cosigners, error);
     if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
     if (!rc && !o->expect_root && !o->cosigners)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
@@ -242,14 +243,16 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
 static int list(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_store *store;
-    int rc = dsdn_store_open(o->arguments.items[1], NULL, &store, NULL, error);
+    char dir[INPUT_DIR_MAX];
+    input_log_dir(o->arguments.items[1], dir);
+    int rc = dsdn_store_open(dir, NULL, &store, NULL, error);
     if (rc) return rc;
     struct dsdn_index *index = dsdn_store_index(store), *copy = NULL;
     struct dsdn_checkpoint_row row;
     struct dsdn_text text;
     dsdn_text_init(&text, DOCUMENT_MAX * 64, 0);
     if (!index) {
-        rc = index_copy_open(o->arguments.items[1], store, &copy, error);
+        rc = index_copy_open(dir, store, &copy, error);
         index = copy;
     }
     if (!rc && o->json) dsdn_text_open(&text, '[');

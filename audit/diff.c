@@ -184,7 +184,7 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     if (!rc) rc = report(c, error);
     if (rc || !c->difference) return rc;
     rc = dsdn_fail(error, c->difference == OUTCOMES ? DSDN_E_TRANSCRIPT : DSDN_E_ROOT,
-                   "the sources diverge at this batch");
+                   c->difference == LENGTH ? "one source ends before this batch; until then they agree" : "the sources diverge at this batch");
     return dsdn_error_in(error, c->sequence), rc;
 }
 

@@ -47,7 +47,7 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
     if (!text) return DSDN_OK;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (!(allowed & kinds[i].kind)) continue;
-        len += (size_t)snprintf(forms + len, sizeof forms - len, "%s%s", len ? ", " : "", kinds[i].form);
+        len += (size_t)snprintf(forms + len, sizeof forms - len, "%s%s", len ? " or " : "", kinds[i].form);
         size_t prefix = strlen(kinds[i].prefix);
         if (strncmp(text, kinds[i].prefix, prefix) != 0) continue;
         const char *rest = text + prefix;

@@ -22,20 +22,23 @@ static void remark(const struct input *in, const struct dsdn_store_report *r)
     if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
 }
 
-/* Programs that follow a network keep their log in DATA/log: the name of either will do. */
-static void find_log(struct input *in)
+void input_log_dir(const char *name, char dir[INPUT_DIR_MAX])
 {
-    char genesis[sizeof in->dir + 16];
-    snprintf(in->dir, sizeof in->dir, "%.4000s/log", in->name);
-    snprintf(genesis, sizeof genesis, "%s/genesis.bin", in->dir);
-    if (!is_regular(genesis)) snprintf(in->dir, sizeof in->dir, "%s", in->name);
+    static const char *const inside[] = {"log", "follow/log", "coordinator/log"}; /* a daemon, a home, `dsdn dev` */
+    char genesis[INPUT_DIR_MAX + 16];
+    for (size_t i = 0; i < sizeof inside / sizeof *inside; i++) {
+        snprintf(dir, INPUT_DIR_MAX, "%.4000s/%s", name, inside[i]);
+        snprintf(genesis, sizeof genesis, "%s/genesis.bin", dir);
+        if (is_regular(genesis)) return;
+    }
+    snprintf(dir, INPUT_DIR_MAX, "%s", name);
 }
 
 static int open_log(struct input *in, bool quiet, struct dsdn_error *error)
 {
     struct dsdn_store_report report = {0};
     in->kind = INPUT_LOG;
-    find_log(in);
+    input_log_dir(in->name, in->dir);
     int rc = dsdn_store_open(in->dir, NULL, &in->store, &report, error);
     if (rc) return rc;
     if (!quiet) remark(in, &report);
@@ -80,6 +83,17 @@ static int open_fixture(struct input *in, struct dsdn_error *error)
 /* Files that are meant for other arguments: say which. */
 static int open_file(struct input *in, bool verify, struct dsdn_error *error)
 {
+    static const struct {
+        const char *magic, *advice;
+    } others[] = {
+        {"DSDNBEV1", "this is a bench file; convert it to a log with `import`"},
+        {"DSDNCKP", "this is a checkpoint, not a log; use `checkpoint info FILE`, or --from checkpoint:FILE with a log"},
+        {"DSDNPRF", "this is a proof, not a log; use `prove --check FILE --root HEX`"},
+        {"{", "this looks like JSON, not a log; a genesis file goes after --genesis"},
+        {"\x1f\x8b", "this file is compressed with gzip; unpack it first"},
+        {"\x28\xb5\x2f\xfd", "this file is compressed with zstd; unpack it first"},
+        {"\xfd\x37zXZ", "this file is compressed with xz; unpack it first"},
+    };
     uint8_t magic[8] = {0};
     int fd;
     in->kind = INPUT_ARCHIVE;
@@ -87,9 +101,10 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
     if (rc) return rc;
     ssize_t n = pread(fd, magic, sizeof magic, 0);
     close(fd);
-    if (n == 8 && memcmp(magic, "DSDNBEV1", 8) == 0)
-        return dsdn_fail_at(error, DSDN_E_FORMAT, in->name, 0,
-                            "this is a bench file; convert it to a log with `import`");
+    /* An archive with one damaged byte is not another kind of file. */
+    for (size_t i = 0; n == 8 && memcmp(magic + 1, &DSDN_ARCHIVE_MAGIC[1], 7) != 0 && i < sizeof others / sizeof *others; i++)
+        if (memcmp(magic, others[i].magic, strlen(others[i].magic)) == 0)
+            return dsdn_fail_at(error, DSDN_E_FORMAT, in->name, 0, "%s", others[i].advice);
     return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source, error);
 }
 
@@ -145,6 +160,10 @@ static int open_genesis(struct input *in, const char *path, struct dsdn_error *e
     struct dsdn_genesis declared = {0};
     int rc = path ? dsdn_genesis_load(&declared, &dsdn_io_system, path, error) : DSDN_OK;
     in->untouched = rc != DSDN_OK;
+    if (rc == DSDN_E_NOT_FOUND && strlen(path) == 64 && strspn(path, "0123456789abcdefABCDEF") == 64) {
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+        dsdn_fail(error, rc, "--genesis takes the genesis file, not its hash; compare the hash with the report's line \"genesis:\"");
+    }
     if (!rc && !own.len && !path)
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, in->name, DSDN_NO_OFFSET,
                           "the source contains no genesis; pass it with --genesis");

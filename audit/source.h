@@ -48,6 +48,10 @@ int input_open(struct input *in, const char *argument, const struct audit_option
                struct dsdn_error *error);
 void input_close(struct input *in);
 
+/* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.
+ * Any other name is returned as it is. */
+void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
+
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
  * there. */

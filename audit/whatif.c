@@ -169,7 +169,7 @@ static int set_parameter(struct side *side, const char *text, struct dsdn_error 
     size_t len = strcspn(text, "=");
     const struct dsdn_parameter_desc *p = dsdn_parameter_find(text, len);
     if (!p || !text[len])
-        return dsdn_fail(error, DSDN_E_USAGE, "--set needs NAME=VALUE with a name from docs/reference/parameters.md, not \"%.60s\"", text);
+        return dsdn_fail(error, DSDN_E_USAGE, "--set needs NAME=VALUE with a name that `query --view parameters` lists, not \"%.60s\"", text);
     char *end;
     errno = 0;
     long long value = strtoll(text + len + 1, &end, 10);

@@ -150,6 +150,8 @@ static int logs(struct options *o, const char *name, struct dsdn_error *error)
     if (!rc && !network.process_cnt) rc = dsdn_fail(error, DSDN_E_AGAIN, DEV_NOT_RUNNING);
     for (const struct dev_process *p = network.processes; !rc && p < network.processes + network.process_cnt; p++) {
         if (name && strcmp(name, p->name) != 0) continue;
+        if (o->follow)
+            return dsdn_fail(error, DSDN_E_USAGE, "--follow applies to the logs of a web app; for a process, use `tail -f %s/%s.log`", network.dir, p->name);
         is_process = true;
         answer_list("lines");
         rc = print_log(p->name, name ? 0 : OVERVIEW_LINES, error);
@@ -208,6 +210,8 @@ int command_dev(void *options, const struct cli_arguments *arguments, struct dsd
     uint32_t extra = arguments->cnt - 1;
     int rc = dev_locate(&network, error);
     if (rc) return rc;
+    if (((struct options *)options)->follow && strcmp(verb, "logs") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s has no effect: it applies only to %s", "--follow", "`dev logs`");
     if (strcmp(verb, "shell") == 0) return shell(arguments->items + 1, extra, error);
     if (strcmp(verb, "logs") == 0 && extra <= 1) return logs(options, extra ? arguments->items[1] : NULL, error);
     if (strcmp(verb, "start") == 0 && !extra) return start(options, error);

@@ -261,7 +261,7 @@ static const struct cli_option options[] = {
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL,
      "withdraw the stake; it is paid out after the unbonding period", NULL},
     {"measure", 0, CLI_FLAG, NULL, AT(measure), 0, 0, ESTIMATE, NULL, NULL, "run a Linux program here, several times, and propose its limits", NULL},
-    {"follow", 'f', CLI_FLAG, NULL, AT(follow), 0, 0, LOGS, NULL, NULL, "keep printing the new lines of a web app's handler", NULL},
+    {"follow", 'f', CLI_FLAG, NULL, AT(follow), 0, 0, LOGS | DEV, NULL, NULL, "keep printing the new lines of a web app's handler", NULL},
     {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS, NULL, NULL, "sign without asking", NULL},
     {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
      "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},
@@ -400,7 +400,7 @@ static const struct cli_command commands[] = {
      command_result},
     {"cancel", CANCEL, 1, 1, "cancel WORKLOAD",
      "Cancels a workload that is still waiting for a node, and refunds its fee.", command_cancel},
-    {"logs", LOGS, 1, 1, "logs WORKLOAD|DEPLOYMENT",
+    {"logs", LOGS, 1, 1, "logs WORKLOAD|DEPLOYMENT [--follow]",
      "Prints the log output of a workload or of a deployment's run.  For a web app it asks the gateway for the handler's latest lines.", command_logs},
     {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD|DEPLOYMENT]",
      "Shows the copies, zones, operators and nodes of a file, counting only nodes that respond now, or the state of a workload.\n"

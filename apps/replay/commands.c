@@ -32,6 +32,7 @@ const struct cli_command replay_commands[] = {
      "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
+     "  a daemon's data directory, a home such as ~/.dsdn, or ~/.dsdn-dev\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"
      "  avail:URL                              an Avail light client, which is trusted\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
@@ -125,7 +126,8 @@ const struct cli_command replay_commands[] = {
      "  deletion [--key HASH]        replicas that still have to be deleted\n"
      "  node --key NODE              what a node must hold, fetch, prove and drop, and why\n"
      "  nodes                        the same for all nodes\n"
-     "  gate [--key NODE]            admission and eligibility of nodes, with the reason",
+     "  gate [--key NODE]            admission and eligibility of nodes, with the reason\n"
+     "  parameters                   the value of every parameter in force",
      command_audit},
     {"why", COMMAND_WHY, 1, 1,
      "why SOURCE --table T --key K [--at seq:N] [--format story|ndjson|json] [-o FILE] [--batches DIR]\n"
@@ -151,13 +153,13 @@ const struct cli_command replay_commands[] = {
      "`inspect` shows it.",
      command_audit},
     {"checkpoint", COMMAND_CHECKPOINT, 2, 3,
-     "checkpoint create SOURCE --at seq:N|tip -o FILE\n"
+     "checkpoint create SOURCE [--at seq:N] -o FILE\n"
      "checkpoint import FILE DIR [--expect-root HEX]\n"
      "checkpoint list DIR\n"
      "checkpoint info FILE",
      "Creates and inspects checkpoints, which contain the state after one batch.  `import` checks one and\n"
      "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).\n"
-     "DIR is a log directory.",
+     "DIR is a log directory or a daemon's data directory.",
      command_audit},
     {"snapshot", COMMAND_SNAPSHOT, 2, 2, "snapshot list DIR [--json]\nsnapshot info FILE [--json]",
      "Lists the checkpoints of a log directory, or describes one.  Unlike `checkpoint info`, this checks every\n"

@@ -124,6 +124,10 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->wasi.folders = list_of(options->folders.items, options->folders.cnt);
     o->wasi.arguments = arguments->items;
     o->wasi.argument_cnt = arguments->cnt;
+    if (o->json && command->bit & (COMMAND_INSPECT | COMMAND_QUERY | COMMAND_WHY)) {
+        if (o->format && strcmp(o->format, "json") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--json contradicts --format %s", o->format);
+        o->format = "json";
+    }
     if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     int rc = progress_connect(options, error);

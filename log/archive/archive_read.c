@@ -295,7 +295,7 @@ static int open_finished(struct archive *a, uint64_t size, struct dsdn_error *er
     if (!at || memcmp(bytes, DSDN_ARCHIVE_FOOTER_MAGIC, 8) != 0)
         return dsdn_fail_at(
             error, DSDN_E_TRUNCATED, a->path, size,
-            "the archive has no footer: it is unfinished or truncated. Run the command that wrote it again to resume");
+            "the archive has no footer: it is truncated or unfinished; copy it again, or resume the command that wrote it");
     struct dsdn_archive_footer f;
     rc = dsdn_archive_footer_decode(bytes, &f, a->path, at, error);
     if (rc) return rc;

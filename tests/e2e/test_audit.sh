@@ -58,6 +58,39 @@ verdict equal:
 run 0 fixture check "$source_dir/replay-fixtures/wire-chain"
 verdict '1 story passed'
 
+# ---- the same argument works in every command, and a wrong one is explained
+mkdir -p home/follow dev/coordinator
+run 0 export log.dsdn --to seq:4 -o home/follow/log/
+run 0 export log.dsdn --to seq:5 -o dev/coordinator/log/
+run 0 checkpoint create home -o four.checkpoint --json
+state_root=$(jq -r .root out)
+run 0 checkpoint import four.checkpoint dev/coordinator --expect-root "$state_root"
+run 0 checkpoint list dev
+says "$state_root"
+for command in bisect diff; do
+    run 3 $command home dev
+    says 'one source ends before this batch' err
+done
+for words in 'query home --table zone' 'inspect home' 'why home --event 1.0.0'; do
+    read -ra command <<<"$words"
+    run 0 "${command[@]}" --format json
+    mv out wanted
+    run 0 "${command[@]}" --json
+    cmp -s out wanted || fail "$words: --json is not --format json"
+done
+run 1 inspect home --json --format csv
+run 0 prove home --table zone --key nowhere -o absent.proof --json
+run 0 prove --check absent.proof --expect-root "$state_root"
+run 3 prove --check absent.proof --expect-root "$(printf '%064d' 7)"
+run 1 prove home --table zone --key nowhere -o other.proof --expect-root "$state_root"
+gzip <short.dsdn >packed
+for wrong in four.checkpoint:'is a checkpoint' absent.proof:'is a proof' packed:gzip wanted:'like JSON'; do
+    run 4 --verify "${wrong%%:*}"
+    says "${wrong#*:}" err
+done
+run 2 --verify log.dsdn --genesis "$state_root"
+says 'not its hash' err
+
 # ---- numbers that stand for something have their name
 run 0 query log.dsdn --table node
 says ' Active '

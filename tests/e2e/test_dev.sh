@@ -71,6 +71,12 @@ else
 fi
 ends 0 dsdn dev logs app
 says "counted 3 words"
+dsdn dev logs app --follow >followed 2>&1 &
+until_says "counted 3 words" followed
+kill $! || fail "dev logs --follow has ended: $(cat followed)"
+wait $!
+ends 1 dsdn dev logs gateway --follow
+says "tail -f $dev/gateway.log" err
 
 # ---- the other templates
 ends 0 dsdn init --template storage-only
