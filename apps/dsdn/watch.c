@@ -145,6 +145,7 @@ int command_watch(void *options, const struct cli_arguments *arguments, struct d
     const struct control_watcher watcher = {p.options->offset, on_message, on_notice, &p};
     const char *dir = options_daemon_dir(p.options);
     (void)arguments;
-    int rc = dir ? control_watch(dir, &watcher, error) : watch_log(&p, error);
+    int rc = dir ? control_watch(dir, &watcher, error) : dev_choose_home(options, error);
+    if (!rc && !dir) rc = watch_log(&p, error);
     return !rc && p.failure ? dsdn_fail_errno(error, p.failure, "writing to standard output") : rc;
 }

@@ -106,6 +106,12 @@ static void run_all(const struct verb *verb, const char *directory, const struct
     struct dsdn_text folders;
     dsdn_text_init(&folders, FOLDERS_MAX, 0);
     int rc = verb->searches ? dsdn_fixture_find(directory, &folders, &found) : verb->run(directory, o, &found);
+    struct dsdn_error below = DSDN_ERROR_INIT;
+    if (rc == DSDN_E_NOT_FOUND && !verb->searches && !dsdn_fixture_find(directory, &folders, &below) &&
+        strlen(folders.bytes) > strlen(directory)) {
+        found = below;
+        dsdn_fail(&found, rc, "%s takes the folder of one story, such as %.200s", verb->name, folders.bytes);
+    }
     if (rc || !verb->searches) count(t, rc, directory, &found, o);
     for (size_t at = 0; !rc && at < folders.len && !interrupted; at += strlen(folders.bytes + at) + 1) {
         found = (struct dsdn_error)DSDN_ERROR_INIT;

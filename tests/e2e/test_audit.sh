@@ -90,6 +90,10 @@ for wrong in four.checkpoint:'is a checkpoint' absent.proof:'is a proof' packed:
 done
 run 2 --verify log.dsdn --genesis "$state_root"
 says 'not its hash' err
+mkdir -p stories/one
+cp "$source_dir/replay-fixtures/wire-chain/story.txt" stories/one
+run 2 fixture record stories
+says 'such as stories/one' err
 
 # ---- numbers that stand for something have their name
 run 0 query log.dsdn --table node

@@ -77,6 +77,10 @@ kill $! || fail "dev logs --follow has ended: $(cat followed)"
 wait $!
 ends 1 dsdn dev logs gateway --follow
 says "tail -f $dev/gateway.log" err
+dsdn watch >watched 2>&1 &
+until_says "using the development network" watched
+kill $! || fail "watch has ended: $(cat watched)"
+wait $!
 
 # ---- the other templates
 ends 0 dsdn init --template storage-only
