@@ -295,6 +295,9 @@ static void dead_workers_raise_no_alarm_after_a_week(void **unused)
     assert_int_equal(order_length(), DRAW_ORDER_MAX);
     assert_int_equal(probed, 0);
     chain_at(&chain, chain.time_ms + 2 * DAY);
+    probes_give = PROBE_UNKNOWN; /* a probe that has not ended excuses nobody */
+    assert_int_equal(order_length(), DRAW_ORDER_MAX);
+    probes_give = PROBE_UNREACHABLE;
     assert_int_equal(order_length(), ACCOMPLICES);
     for (uint32_t i = ACCOMPLICES; i < 20; i++) set_status(i, DSDN_NODE_ACTIVE);
     probed = 0;

@@ -439,6 +439,17 @@ static void new_attributes_are_not_put_on_other_content(void **state)
     assert_string_equal(t.events, "F:a ");
 }
 
+static void a_stranger_cannot_make_files_writable_for_others(void **state)
+{
+    const struct bucket_attribute mode = {FOLDER_MODE, "100777"};
+    struct bucket_entry entry = {.key = bucket_key_of("a"), .attributes = &mode, .attribute_cnt = 1};
+    (void)state;
+    assert_int_equal(folder_file_of_entry(&(struct folder_place){.foreign = false}, "a", &entry).mode, S_IFREG | 0777);
+    assert_int_equal(folder_file_of_entry(&(struct folder_place){.foreign = true}, "a", &entry).mode, S_IFREG | 0755);
+    entry.key = bucket_key_of("a/");
+    assert_int_equal(folder_file_of_entry(&(struct folder_place){.foreign = true}, "a/", &entry).mode, S_IFDIR | 0755);
+}
+
 static void a_removed_reader_sees_no_shorter_list(void **state)
 {
     struct dsdn_sign_key reader;
@@ -558,6 +569,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
     const struct CMUnitTest tests[] = {
         TEST(many_files_take_one_commit), TEST(attributes_come_back), TEST(checksums_decide),
+        cmocka_unit_test(a_stranger_cannot_make_files_writable_for_others),
         TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
         TEST(an_unreadable_folder_is_not_taken_for_an_empty_one), TEST(what_is_replaced_after_the_scan_is_not_uploaded),
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),

@@ -1,3 +1,4 @@
+/* link: --wrap=follower_state */
 /* When a node's bundles go to the primary, past the coordinator (services/host/post.h). */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -6,7 +7,9 @@
 #include <cmocka.h>
 
 #include "adapters/primary.h"
+#include "services/host/follower.h"
 #include "services/host/post.h"
+#include "tests/support/fail_call.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
@@ -19,6 +22,12 @@ static struct post p;
 static int deaf; /* coordinator and primary: it takes connections, and answers nothing */
 
 static struct dsdn_da *primary;
+
+INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
+{
+    (void)f;
+    return NULL; /* only the expense of a proof depends on it */
+}
 
 static int begin(void **unused)
 {
@@ -106,6 +115,31 @@ static void each_bundle_is_forced_once(void **unused)
     assert_true(!post_stuck(&p, 190001) && post_stuck(&p, 190002));
 }
 
+static void each_forced_bundle_is_charged_once(void **unused)
+{
+    static const struct follower follower;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_sign_key key;
+    (void)unused;
+    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){1});
+    post_limit(&p, &follower, 4); /* half of it is for routine bundles */
+    p.seen_height = 1;
+    for (uint64_t nonce = 1; nonce <= 3; nonce++) {
+        struct dsdn_view batch;
+        dsdn_batch_builder_reset(builder);
+        assert_false(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, key.public_key, nonce, 0, NULL) ||
+                     dsdn_batch_builder_event(builder, 0x0201, 1, bytes[0], 8, NULL) || dsdn_batch_builder_end(builder, p.options.genesis, &key, NULL) ||
+                     dsdn_batch_builder_finish(builder, &(struct dsdn_header){.sequence = 0}, NULL, &batch, NULL));
+        for (uint64_t attempt = 0; attempt < 2; attempt++) {
+            post_force(&p, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, 1000);
+            post_saw(&p, &(struct dsdn_da_height){.height = p.seen_height + 2}); /* a gap ends the open submission */
+        }
+        assert_int_equal(budget_used(&p.budget, 1000), nonce < 2 ? nonce : 2);
+    }
+    assert_int_equal(p.direct, 4);
+    dsdn_batch_builder_free(builder);
+}
+
 static void a_second_post_shares_the_coordinators(void **unused)
 {
     static struct post aside;
@@ -185,6 +219,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
         cmocka_unit_test_setup_teardown(nothing_waits_for_more_than_five_minutes, begin, end),
         cmocka_unit_test_setup_teardown(each_bundle_is_forced_once, begin, end),
+        cmocka_unit_test_setup_teardown(each_forced_bundle_is_charged_once, begin, end),
         cmocka_unit_test_setup_teardown(retries_slow_down_while_the_server_is_down, begin, end),
         cmocka_unit_test_setup_teardown(a_second_post_shares_the_coordinators, begin, end),
     };

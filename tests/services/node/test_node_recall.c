@@ -55,6 +55,42 @@ static void a_log_that_starts_at_a_checkpoint(void **state)
     fol_close(&whole);
 }
 
+static void add_bundles(struct net *n)
+{
+    for (int user = 0; user < 3; user++) net_bundle(n, DSDN_BUNDLE_POOL, user, ++n->nonce[user], user == 1 ? 1 : 3);
+}
+
+static void every_event_of_a_batch_with_several_bundles(void **state)
+{
+    static struct net busy;
+    struct dsdn_position at;
+    struct fol f;
+    uint8_t payload[256];
+    uint32_t len;
+    (void)state;
+    net_open(&busy, true, NULL);
+    net_block(&busy, START + 1);
+    int number = net_make(&busy, &(struct net_batch){.parent = GENESIS, .origin = START, .fill = add_bundles});
+    net_post(&busy, number, false);
+    fol_open(&f, &busy);
+    fol_read(&f, START + 1);
+    need(dsdn_follow_sync(f.f, &error));
+    need(dsdn_store_position(dsdn_follow_store(f.f), 0, &at, &error));
+    assert_int_equal(at.event_count, 7);
+    program.host.follower.follow = f.f;
+    const uint8_t *rest = busy.nodes[number].bytes, *end = rest + busy.nodes[number].len;
+    for (uint32_t i = 0; i < at.event_count; i++) {
+        assert_true(node_recall(&program, at.first_event + i, payload, sizeof payload, &len));
+        assert_non_null(rest = memmem(rest, (size_t)(end - rest), payload, len));
+        rest += len;
+    }
+    assert_true(node_recall(&program, at.first_event, payload, len, &len));
+    assert_false(node_recall(&program, at.first_event, payload, len - 1, &len));
+    assert_false(node_recall(&program, at.first_event + at.event_count, payload, sizeof payload, &len));
+    fol_close(&f);
+    net_close(&busy);
+}
+
 /* A game needs its list only while the challenger has to pick from it. */
 static void open_games_hold_history_back(void **state)
 {
@@ -79,6 +115,7 @@ static void open_games_hold_history_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_log_that_starts_at_a_checkpoint),
+                                       cmocka_unit_test(every_event_of_a_batch_with_several_bundles),
                                        cmocka_unit_test(open_games_hold_history_back)};
     int tip = GENESIS;
     net_open(&net, true, NULL);

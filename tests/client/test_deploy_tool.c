@@ -1,0 +1,112 @@
+/* How `dsdn deploy` runs a project's build.  A build that did not succeed must never be deployed. */
+#include "client/deploy/tool.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static struct dsdn client;
+static struct dsdn_error why;
+static struct dsdn_text output;
+static char dir[AGENT_PATH_LEN], notices[256];
+static bool cancels;
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    size_t len = strlen(notices);
+    (void)self;
+    (void)snprintf(notices + len, sizeof notices - len, "%s %s;", level == DSDN_NOTICE_WARNING ? "warning" : "info", text);
+}
+
+static bool is_cancelled(void *self)
+{
+    (void)self;
+    return cancels;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    client.options = (struct dsdn_options){.notice = on_notice, .cancelled = is_cancelled};
+    cancels = false;
+    dsdn_text_init(&output, 1 << 20, 0);
+    return scratch_make(dir, NULL);
+}
+
+static int end(void **state)
+{
+    (void)state;
+    dsdn_text_free(&output);
+    scratch_remove(dir);
+    return access(dir, F_OK) == 0;
+}
+
+static int shell(const char *script)
+{
+    const struct tool tool = {.arguments = (const char *const[]){"sh", "-c", script, NULL},
+                              .environment = (const char *const[]){"BUILD=new", NULL},
+                              .package = "dash",
+                              .output = &output};
+    why = (struct dsdn_error)DSDN_ERROR_INIT;
+    *notices = 0;
+    dsdn_text_clear(&output);
+    return tool_run(&client, dir, &tool, &why);
+}
+
+static void only_status_zero_is_success(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("echo one >&2; printf 'a\\tb' >&2"), DSDN_OK);
+    assert_string_equal(notices, "info one;info a b;");
+    assert_int_equal(shell("echo broken >&2; exit 3"), DSDN_E_USAGE);
+    assert_non_null(strstr(why.message, "status 3"));
+    assert_string_equal(notices, "warning broken;");
+    assert_int_equal(shell("kill -KILL $$"), DSDN_E_IO);
+    assert_non_null(strstr(why.message, "signal 9"));
+    cancels = true;
+    assert_int_equal(shell("exec sleep 600"), DSDN_E_INTERRUPTED);
+}
+
+static void a_missing_tool_names_its_package(void **state)
+{
+    const struct tool tool = {.arguments = (const char *const[]){"./absent", NULL}, .package = "a compiler"};
+    (void)state;
+    why = (struct dsdn_error)DSDN_ERROR_INIT;
+    assert_int_equal(tool_run(&client, dir, &tool, &why), DSDN_E_NOT_FOUND);
+    assert_non_null(strstr(why.message, "install a compiler"));
+}
+
+static void a_tool_runs_in_the_folder_with_its_variables(void **state)
+{
+    struct stat status;
+    (void)state;
+    assert_false(setenv("BUILD", "old", 1) || setenv("BUILD_MORE", "kept", 1));
+    assert_int_equal(shell("mkdir made && touch made/file && cat && printf %s \"$BUILD $BUILD_MORE\""), DSDN_OK);
+    assert_string_equal(output.bytes, "new kept");
+    assert_true(stat(dir, &status) == 0 && (status.st_mode & 0777) == 0700);
+    assert_int_not_equal(rmdir(dir), 0);
+}
+
+static void all_output_is_read(void **state)
+{
+    (void)state;
+    assert_int_equal(shell("head -c 300000 /dev/zero"), DSDN_OK);
+    assert_int_equal(output.len, 300000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_status_zero_is_success, begin, end),
+        cmocka_unit_test_setup_teardown(a_missing_tool_names_its_package, begin, end),
+        cmocka_unit_test_setup_teardown(a_tool_runs_in_the_folder_with_its_variables, begin, end),
+        cmocka_unit_test_setup_teardown(all_output_is_read, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,65 @@
+/* link: --wrap=dsdn_request_header --wrap=dsdn_request_is_admin */
+/* Where the gateway may listen, and who may see its balances. */
+#include "tests/support/scratch.h"
+
+#include "services/s3/daemon_private.h"
+#include "tests/support/fail_call.h"
+
+static const char *host_header;
+static bool from_admin;
+
+INSTEAD(const char *, dsdn_request_header, (const struct dsdn_request *r, const char *name))
+{
+    (void)r;
+    return strcmp(name, "Host") == 0 ? host_header : NULL;
+}
+
+INSTEAD(bool, dsdn_request_is_admin, (const struct dsdn_request *r))
+{
+    (void)r;
+    return from_admin;
+}
+
+static const struct {
+    const char *address;
+    bool loopback;
+} addresses[] = {{"127.0.0.1:9000", true}, {"127.8.0.1:9000", true},  {"[::1]:9000", true},           {"localhost:9000", true},      {"0.0.0.0:9000", false},
+                 {"[::]:9000", false},     {"192.0.2.1:9000", false}, {"localhost.test:9000", false}, {"127.0.0.1.test:9000", false}};
+
+static void clear_text_stays_on_loopback(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof addresses / sizeof *addresses; i++) {
+        const char *at = addresses[i].address;
+        int plain = addresses[i].loopback ? DSDN_OK : DSDN_E_USAGE;
+        assert_int_equal(s3_daemon_check_address(&(struct s3_daemon_options){.listen = at}, NULL), plain);
+        assert_int_equal(s3_daemon_check_address(&(struct s3_daemon_options){.listen = "localhost:1", .registry = at}, NULL), plain);
+        assert_int_equal(s3_daemon_check_address(&(struct s3_daemon_options){.listen = at, .registry = "localhost:1"}, NULL), plain);
+        assert_int_equal(s3_daemon_check_address(&(struct s3_daemon_options){.listen = at, .proxy = true}, NULL), DSDN_OK);
+        assert_int_equal(s3_daemon_check_address(&(struct s3_daemon_options){.listen = at, .host.tls_cert = "cert"}, NULL), DSDN_OK);
+    }
+}
+
+static void a_page_with_another_name_is_no_admin(void **state)
+{
+    static struct s3_daemon d;
+    struct s3_daemon_options o = {.listen = "127.0.0.1:9000"};
+    (void)state;
+    d.options = &o;
+    for (size_t i = 0; i < sizeof addresses / sizeof *addresses; i++) {
+        host_header = addresses[i].address;
+        for (int admin = 0; admin < 2; admin++) {
+            from_admin = admin;
+            o.host.tls_cert = NULL;
+            assert_int_equal(s3_daemon_is_admin(&d, NULL), admin && addresses[i].loopback);
+            o.host.tls_cert = "cert";
+            assert_int_equal(s3_daemon_is_admin(&d, NULL), admin);
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(clear_text_stays_on_loopback), cmocka_unit_test(a_page_with_another_name_is_no_admin)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

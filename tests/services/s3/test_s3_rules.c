@@ -1,0 +1,341 @@
+/* The conditions, limits and refusals of the S3 operations, each on both sides of its boundary. */
+#include "tests/support/s3_rig.h"
+
+#define ETAG_HELLO "\"5d41402abc4b2a76b9719d911017c592\""
+#define LONG_AGO   "Sun, 06 Nov 1994 08:49:37 GMT"
+#define COUNT(a)   (sizeof(a) / sizeof *(a))
+
+static char document[32768];
+
+__attribute__((format(printf, 1, 2))) static void append(const char *format, ...)
+{
+    size_t len = strlen(document);
+    va_list args;
+    va_start(args, format);
+    assert_true((size_t)vsnprintf(document + len, sizeof document - len, format, args) < sizeof document - len);
+    va_end(args);
+}
+
+/* Valid until the next call. */
+static const char *repeated(const char *piece, size_t times)
+{
+    static char text[9000];
+    size_t len = strlen(piece);
+    for (size_t i = 0; i < times; i++) memcpy(text + i * len, piece, len);
+    text[times * len] = 0;
+    return text;
+}
+
+/* Stores "hello" as test/k. */
+static void put_hello(char modified[GW_CAP])
+{
+    SEND(200, ETAG_HELLO, "hello", "PUT /test/k");
+    ASK(200, "", "HEAD /test/k");
+    assert_true(gw_between(NULL, "Last-Modified: ", "\r", modified, GW_CAP));
+}
+
+/* ---- access ---- */
+
+static void expect_access(const char *key, bool allowed, const char *const *requests, size_t cnt)
+{
+    gw.as = key;
+    for (size_t i = 0; i < cnt; i++)
+        if ((gw_close(gw_open(requests[i], 0)) != 403) != allowed) fail_msg("%s as %s: %.500s", requests[i], key, gw.got.bytes);
+}
+
+static void every_operation_needs_its_permission(void **state)
+{
+    static const char *const sees[] = {"HEAD /test", "GET /test?location", "GET /test?versioning", "GET /test?acl", "GET /test?tagging", "GET /test?cors"};
+    static const char *const reads[] = {"GET /test/a/k",      "HEAD /test/a/k",      "GET /test/a/k?acl",           "GET /test/a/k?tagging",      "GET /test/a/k?attributes",
+                                        "GET /test?prefix=a/", "GET /test?list-type=2&prefix=a/", "GET /test?versions&prefix=a/", "GET /test?uploads&prefix=a/"};
+    static const char *const writes[] = {"PUT /test/a/k", "PUT /test/a/k?acl", "PUT /test/a/k?tagging", "DELETE /test/a/k?tagging", "DELETE /test/a/k",
+                                         "PUT /test/a/k\nx-amz-copy-source:test/a/j", "POST /test/a/k?uploads", "GET /test/a/k?uploadId=1",
+                                         "PUT /test/a/k?uploadId=1&partNumber=1", "PUT /test/a/k?uploadId=1&partNumber=1\nx-amz-copy-source:test/a/j",
+                                         "POST /test/a/k?uploadId=1", "DELETE /test/a/k?uploadId=1"};
+    static const char *const manages[] = {"PUT /test?acl", "PUT /test?tagging", "PUT /test?cors", "DELETE /test?tagging", "DELETE /test?cors", "DELETE /test"};
+    static const struct {
+        const char *id;
+        struct s3_scope scope;
+        int rights; /* of seeing, reading, writing and managing, in this order */
+    } keys[] = {{"ELSEWHERE00000000000", {"tes,tests", "", true}, 0}, {"NEIGHBOUR00000000000", {"test", "b/", true}, 1},
+                {"READER00000000000000", {"test", "", false}, 2},     {"WRITER00000000000000", {"test", "a/", true}, 3},
+                {"MANAGER0000000000000", {"other,test", "", true}, 4}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(keys); i++) {
+        gw_add_key(keys[i].id, keys[i].scope);
+        expect_access(keys[i].id, keys[i].rights >= 1, sees, COUNT(sees));
+        expect_access(keys[i].id, keys[i].rights >= 2, reads, COUNT(reads));
+        expect_access(keys[i].id, keys[i].rights >= 3, writes, COUNT(writes));
+        expect_access(keys[i].id, keys[i].rights >= 4, manages, COUNT(manages));
+    }
+}
+
+/* ---- CORS ---- */
+
+#define CORS(rules)       "<CORSConfiguration>" rules "</CORSConfiguration>"
+#define RULE(origin, more) "<CORSRule><AllowedOrigin>" origin "</AllowedOrigin><AllowedMethod>GET</AllowedMethod>" more "</CORSRule>"
+#define PREFLIGHT         "OPTIONS /test/k\naccess-control-request-method:%s\norigin:%s"
+
+static void an_origin_must_match_as_a_whole(void **state)
+{
+    static const char *const allowed[] = {"https://app.test", "https://APP.test", "https://a.b.test", "https://a.x.b.test"};
+    static const char *const refused[] = {"https://app.test.example", "https://app.test:8443", "https://app.tes", "http://app.test",
+                                          "https://a.b.test.example", "https://ab.test",       "https://a.test",  "null"};
+    (void)state;
+    SEND(200, "", CORS(RULE("https://app.test", "<AllowedHeader>range</AllowedHeader>") RULE("https://a*.b.test", "") RULE("https://a.*.test", "")),
+         "PUT /test?cors");
+    for (size_t i = 0; i < COUNT(allowed); i++) ASK(200, "Access-Control-Allow-Credentials: true", PREFLIGHT, "GET", allowed[i]);
+    for (size_t i = 0; i < COUNT(refused); i++) {
+        ASK(403, "AccessForbidden", PREFLIGHT, "GET", refused[i]);
+        ASK(404, "NoSuchKey", "GET /test/k\norigin:%s", refused[i]);
+        assert_false(gw_has("Access-Control-"));
+    }
+    ASK(403, "AccessForbidden", PREFLIGHT, "PUT", *allowed);
+    ASK(200, "Access-Control-Allow-Headers: Range", PREFLIGHT "\naccess-control-request-headers:Range", "GET", *allowed);
+    ASK(403, "AccessForbidden", PREFLIGHT "\naccess-control-request-headers:ranges", "GET", *allowed);
+    ASK(400, "BadRequest", "OPTIONS /test/k\norigin:%s", *allowed);
+}
+
+static void a_rule_for_everyone_allows_no_credentials(void **state)
+{
+    (void)state;
+    SEND(200, "", CORS(RULE("*", "<MaxAgeSeconds>60</MaxAgeSeconds>")), "PUT /test?cors");
+    ASK(200, "Access-Control-Allow-Origin: *\r", PREFLIGHT, "GET", "https://app.test");
+    assert_true(!gw_has("Credentials") && gw_has("Access-Control-Max-Age: 60\r") && gw_has("Vary: Origin"));
+    gw.as = NULL;
+    ASK(403, "AccessDenied", "GET /test/k\norigin:https://app.test");
+    gw.as = GW_OWNER;
+    ASK(204, "", "DELETE /test?cors");
+    ASK(404, "NoSuchCORSConfiguration", "GET /test?cors");
+    ASK(403, "AccessForbidden", PREFLIGHT, "GET", "https://app.test");
+}
+
+static void invalid_rules_leave_the_old_ones(void **state)
+{
+    static const char *const invalid[] = {CORS(""),
+                                          CORS(RULE("https://*.*.test", "")),
+                                          CORS(RULE("*", "<AllowedMethod>PATCH</AllowedMethod>")),
+                                          CORS(RULE("*", "<MaxAgeSeconds>soon</MaxAgeSeconds>")),
+                                          CORS(RULE("*", "<Other>1</Other>")),
+                                          CORS("<CORSRule><AllowedOrigin>*</AllowedOrigin></CORSRule>"),
+                                          CORS("<CORSRule><AllowedMethod>GET</AllowedMethod></CORSRule>")};
+    (void)state;
+    for (int cnt = 100; cnt <= 101; cnt++) {
+        *document = 0;
+        append("<CORSConfiguration>");
+        for (int i = 1; i <= cnt; i++) append(RULE("https://%d.test", ""), i);
+        append("</CORSConfiguration>");
+        SEND(cnt == 100 ? 200 : 400, "", document, "PUT /test?cors");
+    }
+    for (size_t i = 0; i < COUNT(invalid); i++) SEND(400, "", invalid[i], "PUT /test?cors");
+    ASK(200, "", PREFLIGHT, "GET", "https://100.test");
+    ASK(403, "", PREFLIGHT, "GET", "https://101.test");
+}
+
+/* ---- tags and headers ---- */
+
+static void put_tag(int status, const char *key, const char *value)
+{
+    *document = 0;
+    append("<Tagging><TagSet><Tag><Key>%s</Key><Value>%s</Value></Tag></TagSet></Tagging>", key, value);
+    SEND(status, status == 200 ? "" : "InvalidTag", document, "PUT /test/k?tagging");
+}
+
+static void put_tags(int status, const char *target, int cnt)
+{
+    *document = 0;
+    append("<Tagging><TagSet>");
+    for (int i = 0; i < cnt; i++) append("<Tag><Key>k%d</Key><Value>a=b</Value></Tag>", i);
+    append("</TagSet></Tagging>");
+    SEND(status, status == 400 ? "InvalidTag" : "", document, "PUT %s?tagging", target);
+}
+
+static void tags_are_limited_in_characters_and_number(void **state)
+{
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/k\nx-amz-meta-a:b");
+    put_tag(200, repeated("\xc3\xa9", 128), "");
+    put_tag(400, repeated("e", 129), "");
+    put_tag(200, "k", repeated("\xe2\x82\xac", 256));
+    put_tag(400, "k", repeated("e", 257));
+    put_tag(400, "", "v");
+    put_tags(200, "/test/k", 10);
+    put_tags(400, "/test/k", 11);
+    SEND(400, "InvalidTag", "other", "PUT /test/k\nx-amz-tagging:a=1&b=2&a=3");
+    ASK(200, "x-amz-tagging-count: 10\r", "GET /test/k");
+    ASK(204, "", "DELETE /test/k?tagging");
+    ASK(200, "\r\n\r\nhello", "GET /test/k");
+    assert_true(gw_has("x-amz-meta-a: b") && gw_has(ETAG_HELLO) && !gw_has("tagging-count"));
+
+    put_tags(204, "/test", 50);
+    put_tags(400, "/test", 51);
+    ASK(200, "<Key>k49</Key><Value>a=b<", "GET /test?tagging");
+    ASK(204, "", "DELETE /test?tagging");
+    ASK(404, "NoSuchTagSet", "GET /test?tagging");
+}
+
+static void not_modified_has_only_the_headers_for_caches(void **state)
+{
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/k\ncache-control:max-age=7\nexpires:" LONG_AGO "\ncontent-language:id\nx-amz-meta-a:b");
+    ASK(304, "Cache-Control: max-age=7\r", "GET /test/k\nif-none-match:" ETAG_HELLO);
+    assert_true(gw_has("Expires: " LONG_AGO) && !gw_has("Content-Language") && !gw_has("x-amz-meta-a"));
+    ASK(200, "Cache-Control: no-store\r", "GET /test/k?response-cache-control=no-store");
+    assert_true(gw_has("Content-Language: id\r") && gw_has("Content-Type: binary/octet-stream\r"));
+}
+
+static void metadata_has_a_limit(void **state)
+{
+    const size_t room = 8192 - strlen("x-amz-meta-a");
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/k\nx-amz-meta-a:%s", repeated("v", room));
+    SEND(400, "MetadataTooLarge", "other", "PUT /test/k\nx-amz-meta-a:%s", repeated("v", room + 1));
+    ASK(200, repeated("v", room), "GET /test/k");
+    expect_body(bucket_key_of("hello"));
+}
+
+/* ---- conditions ---- */
+
+static void an_etag_takes_precedence_over_a_date(void **state)
+{
+    char modified[GW_CAP];
+    (void)state;
+    put_hello(modified);
+    ASK(304, "", "GET /test/k\nif-modified-since:%s", modified);
+    ASK(200, "", "GET /test/k\nif-modified-since:" LONG_AGO);
+    ASK(200, "", "GET /test/k\nif-modified-since:%s\nif-none-match:\"other\"", modified);
+    ASK(200, "", "GET /test/k\nif-unmodified-since:%s", modified);
+    ASK(412, "", "GET /test/k\nif-unmodified-since:" LONG_AGO);
+    ASK(200, "", "GET /test/k\nif-unmodified-since:" LONG_AGO "\nif-match:" ETAG_HELLO);
+    ASK(412, "", "GET /test/k\nif-match:\"5d41402a\"");
+    ASK(206, "", "GET /test/k\nrange:bytes=1-2\nif-range:%s", modified);
+    ASK(200, "", "GET /test/k\nrange:bytes=1-2\nif-range:" LONG_AGO);
+}
+
+static void a_failed_condition_writes_nothing(void **state)
+{
+    static const char *const failing[] = {"if-match:\"other\"", "if-none-match:" ETAG_HELLO, "if-unmodified-since:" LONG_AGO};
+    char modified[GW_CAP];
+    (void)state;
+    put_hello(modified);
+    SEND(404, "NoSuchKey", "other", "PUT /test/new\nif-match:*");
+    for (size_t i = 0; i < COUNT(failing); i++) ASK(412, "", "PUT /test/new\nx-amz-copy-source:test/k\nx-amz-copy-source-%s", failing[i]);
+    ASK(404, "NoSuchVersion", "PUT /test/new\nx-amz-copy-source:test/k?versionId=3");
+    ASK(400, "InvalidArgument", "PUT /test/new\nx-amz-copy-source:test/k\nx-amz-metadata-directive:MERGE");
+    ASK(404, "NoSuchKey", "GET /test/new");
+
+    SEND(200, "", "other", "PUT /test/source");
+    ASK(412, "", "PUT /test/k\nx-amz-copy-source:test/source\nif-none-match:*");
+    SEND(412, "", "other", "PUT /test/k\nif-match:W/" ETAG_HELLO);
+    ASK(200, "\r\n\r\nhello", "GET /test/k");
+}
+
+static void a_deletion_needs_all_of_its_conditions(void **state)
+{
+    static const char *const failing[] = {"<ETag>other</ETag>", "<Size>4</Size>", "<Size>five</Size>", "<ETag>*</ETag><Size>6</Size>",
+                                          "<LastModifiedTime>1994-11-06T08:49:37.000Z</LastModifiedTime>", "<VersionId>3</VersionId>"};
+    char modified[GW_CAP];
+    (void)state;
+    put_hello(modified);
+    ASK(412, "", "DELETE /test/k\nif-match:\"other\"");
+    ASK(412, "", "DELETE /test/k\nx-amz-if-match-size:6");
+    ASK(412, "", "DELETE /test/k\nx-amz-if-match-last-modified-time:" LONG_AGO);
+    ASK(501, "", "DELETE /test/k\nif-none-match:*");
+    for (size_t i = 0; i < COUNT(failing); i++) {
+        *document = 0;
+        append("<Delete><Quiet>true</Quiet><Object><Key>k</Key>%s</Object><Object><Key>other</Key></Object></Delete>", failing[i]);
+        SEND(200, "<Error><Key>k</Key>", document, "POST /test?delete");
+        assert_false(gw_has("<Deleted>"));
+    }
+    SEND(400, "MalformedXML", "<Delete><Object><Key>k</Key></Object><Object></Object></Delete>", "POST /test?delete");
+    ASK(200, "\r\n\r\nhello", "GET /test/k");
+    ASK(204, "", "DELETE /test/k\nif-match:" ETAG_HELLO "\nx-amz-if-match-size:5\nx-amz-if-match-last-modified-time:%s", modified);
+    ASK(404, "NoSuchKey", "GET /test/k");
+}
+
+/* ---- multipart uploads and buckets ---- */
+
+#define PARTS(parts)       "<CompleteMultipartUpload>" parts "</CompleteMultipartUpload>"
+#define PART(number, etag) "<Part><PartNumber>" #number "</PartNumber><ETag>" etag "</ETag></Part>"
+
+static void only_the_listed_bytes_complete_an_upload(void **state)
+{
+    static const char right[] = PARTS(PART(10000, ETAG_HELLO));
+    static const struct {
+        const char *code, *list;
+    } wrong[] = {{">MalformedXML<", PARTS("")},
+                 {">InvalidPart<", PARTS(PART(9999, ETAG_HELLO))},
+                 {">InvalidPart<", PARTS(PART(10000, "other"))},
+                 {">InvalidPart<", PARTS(PART(10000, "*"))},
+                 {">InvalidPartOrder<", PARTS(PART(10000, ETAG_HELLO) PART(10000, ETAG_HELLO))}};
+    char id[GW_CAP];
+    (void)state;
+    start_upload("k", "", id);
+    SEND(400, "InvalidArgument", "hello", "PUT /test/k?uploadId=%s&partNumber=0", id);
+    SEND(400, "InvalidArgument", "hello", "PUT /test/k?uploadId=%s&partNumber=10001", id);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=10000", id);
+    for (size_t i = 0; i < COUNT(wrong); i++) SEND(400, wrong[i].code, wrong[i].list, "POST /test/k?uploadId=%s", id);
+    SEND(400, "InvalidRequest", right, "POST /test/k?uploadId=%s\nx-amz-mp-object-size:4", id);
+    ASK(404, "NoSuchKey", "GET /test/k");
+    SEND(200, "-1", right, "POST /test/k?uploadId=%s\nx-amz-mp-object-size:5", id);
+    ASK(206, "\r\n\r\nhello", "GET /test/k?partNumber=1");
+    ASK(400, "InvalidPart", "GET /test/k?partNumber=2");
+    SEND(200, "", "newer", "PUT /test/k");
+    SEND(404, "NoSuchUpload", right, "POST /test/k?uploadId=%s", id);
+}
+
+static void a_range_has_no_checksum(void **state)
+{
+    (void)state;
+    SEND(200, "", "123456789", "PUT /test/k\nx-amz-checksum-crc32:y/Q5Jg==");
+    ASK(200, "x-amz-checksum-crc32: y/Q5Jg==", "GET /test/k\nx-amz-checksum-mode:ENABLED");
+    ASK(206, "", "GET /test/k\nx-amz-checksum-mode:ENABLED\nrange:bytes=0-7");
+    assert_false(gw_has("x-amz-checksum"));
+}
+
+#define ACL(grants)           "<AccessControlPolicy><AccessControlList>" grants "</AccessControlList></AccessControlPolicy>"
+#define GRANT(id, permission) "<Grant><Grantee><ID>" id "</ID></Grantee><Permission>" permission "</Permission></Grant>"
+
+static void an_acl_that_would_not_be_enforced_is_refused(void **state)
+{
+    static const char *const refused[] = {ACL(""), ACL(GRANT("4567", "FULL_CONTROL")), ACL(GRANT("0123", "READ")),
+                                          ACL(GRANT("0123", "FULL_CONTROL") GRANT("4567", "READ"))};
+    (void)state;
+    SEND(200, "", ACL(GRANT("0123", "FULL_CONTROL")), "PUT /test?acl");
+    for (size_t i = 0; i < COUNT(refused); i++) SEND(400, "AccessControlListNotSupported", refused[i], "PUT /test?acl");
+}
+
+static void buckets_are_listed_in_pages(void **state)
+{
+    (void)state;
+    ASK(200, "", "PUT /one");
+    ASK(200, "", "PUT /other");
+    ASK(200, "<ContinuationToken>other<", "GET /?max-buckets=2");
+    assert_false(gw_has("<Name>test<"));
+    ASK(200, "<Name>test<", "GET /?max-buckets=1&continuation-token=other");
+    assert_false(gw_has("<Name>o") || gw_has("<ContinuationToken>"));
+    ASK(200, "<Name>other<", "GET /?prefix=ot");
+    assert_false(gw_has("<Name>one<") || gw_has("<Name>test<"));
+    ASK(400, "InvalidArgument", "GET /?max-buckets=0");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GW_TEST(every_operation_needs_its_permission),
+        GW_TEST(an_origin_must_match_as_a_whole),
+        GW_TEST(a_rule_for_everyone_allows_no_credentials),
+        GW_TEST(invalid_rules_leave_the_old_ones),
+        GW_TEST(tags_are_limited_in_characters_and_number),
+        GW_TEST(not_modified_has_only_the_headers_for_caches),
+        GW_TEST(metadata_has_a_limit),
+        GW_TEST(an_etag_takes_precedence_over_a_date),
+        GW_TEST(a_failed_condition_writes_nothing),
+        GW_TEST(a_deletion_needs_all_of_its_conditions),
+        GW_TEST(only_the_listed_bytes_complete_an_upload),
+        GW_TEST(a_range_has_no_checksum),
+        GW_TEST(an_acl_that_would_not_be_enforced_is_refused),
+        GW_TEST(buckets_are_listed_in_pages),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
