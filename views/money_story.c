@@ -6,6 +6,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
+#include "roles/market/queries.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/rewards.h"
 #include "roles/reducers.h"
@@ -28,6 +29,7 @@ enum step {
     CLAIMED,
     PAID,
     PAID_WITH_SEQUENCER,
+    PAID_ON_MARKET,
     NEXT_SIGNATURE,
     NEXT_DRAW,
     NEXT_CLAIM,
@@ -108,6 +110,8 @@ static const struct {
                              "and the treasury (10 %% plus the rounding remainder)",
                              "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk otoritas dan kas "
                              "(10 %% dan sisa pembulatan)"},
+    [PAID_ON_MARKET] = {"paid", "of %s tokens, %s went to the operator %s (85 %%), %s to the validators (10 %%), and %s were burnt",
+                        "dari %s token, %s untuk operator %s (85 %%), %s untuk validator (10 %%), dan %s dibakar"},
     [NEXT_SIGNATURE] = {"next",
                         "the sequencer must sign it by %s, or it is refunded to the payer",
                         "otoritas harus menandatanganinya; jika belum pada %s, uangnya kembali ke pembayar"},
@@ -313,6 +317,13 @@ static void tell_drawn(struct money_story *m, const struct dsdn_state *s, uint32
         tell(m, DRAWN_NOTHING, dsdn_receipt_at(s, row)->signed_ms);
 }
 
+struct dsdn_reward_split money_split(uint64_t reward, bool market)
+{
+    if (!market) return dsdn_reward_split(reward);
+    struct dsdn_market_split split = dsdn_market_split(reward);
+    return (struct dsdn_reward_split){.node = split.node, .validators = split.validators};
+}
+
 void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint32_t row,
                          const struct dsdn_row_receipt *before)
 {
@@ -335,10 +346,11 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     if (r->state == DSDN_RECEIPT_CLAIMED && was->state != DSDN_RECEIPT_CLAIMED)
         tell(m, CLAIMED, 0, date(&w, dsdn_clock_wall(s, r->due_ms)));
     if (r->paid_ms && !was->paid_ms) {
-        struct dsdn_reward_split split = dsdn_reward_split(r->paid);
+        struct dsdn_reward_split split = money_split(r->paid, r->market);
         bool shared = dsdn_state_v3(s) && DSDN_SETTING(s, publisher_reward_bps);
-        tell(m, shared ? PAID_WITH_SEQUENCER : PAID, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),
-             units(&w, 2, split.validators), units(&w, 3, split.treasury));
+        enum step step = r->market ? PAID_ON_MARKET : shared ? PAID_WITH_SEQUENCER : PAID;
+        tell(m, step, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),
+             units(&w, 2, split.validators), units(&w, 3, r->paid - split.node - split.validators));
     }
 }
 

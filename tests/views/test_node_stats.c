@@ -2,6 +2,7 @@
 #include "tests/support/money_util.h"
 
 #include "roles/chain/effects.h"
+#include "views/money_story.h"
 #include "views/node_stats.h"
 
 static struct chain chain;
@@ -29,7 +30,7 @@ static int end(void **unused)
     return 0;
 }
 
-static void earn(int node, uint8_t kind, uint64_t units)
+static uint32_t pay_receipt(int node, uint8_t kind, uint8_t market, uint64_t reward)
 {
     struct dsdn_state *s = chain_state(&chain);
     uint8_t key[32];
@@ -38,13 +39,33 @@ static void earn(int node, uint8_t kind, uint64_t units)
     uint32_t row = dsdn_receipt_insert(s, key);
     struct dsdn_row_receipt *r = dsdn_receipt_edit(s, row);
     r->kind = kind;
+    r->market = market;
     r->state = DSDN_RECEIPT_READY;
     memcpy(r->node, key_bytes(&chain, node), 32);
-    dsdn_units_hold(s, key_bytes(&chain, WHALE), &r->reward, (units * 10 + 6) / 7);
+    dsdn_units_hold(s, key_bytes(&chain, WHALE), &r->reward, reward);
     dsdn_state_settle(s);
     gives(OK, receipt_claim(&chain, node, row, NULL));
     gives(NO(RECEIPT_CLAIMED), receipt_claim(&chain, node, row, NULL));
     chain_at(&chain, chain.time_ms + 1000);
+    return row;
+}
+
+static void earn(int node, uint8_t kind, uint64_t units)
+{
+    (void)pay_receipt(node, kind, 0, (units * 10 + 6) / 7);
+}
+
+static void a_market_receipt_pays_the_operator_85_percent(void **unused)
+{
+    (void)unused;
+    struct money_story story = {.cnt = 0};
+    uint32_t row = pay_receipt(NODE_0, DSDN_RECEIPT_COMPUTE, 1, 100 * TOKEN);
+    const struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_earning_at(s, dsdn_earning_find(s, key_bytes(&chain, NODE_0)))->units, 85 * TOKEN);
+    assert_int_equal(stats.income[NODE_COMPUTE].units, 85 * TOKEN);
+    money_story_receipt(&story, s, row, NULL);
+    assert_non_null(strstr(story.lines[story.cnt - 1].en, "85.00000000 went to the operator"));
+    assert_non_null(strstr(story.lines[story.cnt - 1].en, "10.00000000 to the validators (10 %), and 5.00000000 were burnt"));
 }
 
 static void prints(const char *expected, const char *in_json)
@@ -127,6 +148,7 @@ static void one_node_with_a_loss_and_a_payment_without_a_price(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_market_receipt_pays_the_operator_85_percent, begin, end),
         cmocka_unit_test_setup_teardown(a_month_with_costs, begin, end),
         cmocka_unit_test_setup_teardown(one_node_with_a_loss_and_a_payment_without_a_price, begin, end),
     };

@@ -6,6 +6,7 @@
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
+#include "views/money_story.h"
 
 #include <stdlib.h>
 
@@ -46,9 +47,9 @@ static void add(struct earner *e, const struct dsdn_reward_split *paid)
     e->paid.treasury += paid->treasury;
 }
 
-static void take(struct earner *e, uint64_t units, enum money_stage stage)
+static void take(struct earner *e, uint64_t units, bool market, enum money_stage stage)
 {
-    struct dsdn_reward_split split = dsdn_reward_split(units);
+    struct dsdn_reward_split split = money_split(units, market);
     e->stage[stage].units += units;
     e->stage[stage].cnt++;
     if (stage == MONEY_PAID) add(e, &split);
@@ -294,7 +295,7 @@ int answer_money(struct reader *r, struct question *q, struct dsdn_error *error)
         const struct money_receipt *one = money_receipt(&h->money, i);
         if (one->at[MONEY_OPEN] > batch) break; /* they come in the order in which they were made */
         enum money_stage stage = money_stage(one, batch);
-        take(&nodes[one->node < rows ? one->node : rows], money_units(one, batch), stage);
+        take(&nodes[one->node < rows ? one->node : rows], money_units(one, batch), one->market, stage);
         if (stage == MONEY_BACK) add_cause(causes, one);
     }
     dsdn_text_open(t, '{');

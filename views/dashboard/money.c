@@ -64,7 +64,8 @@ static int add_receipt(struct money *m, const struct computing *c, const struct 
                                                      : dsdn_account_find(s, row->payer),
         .end_s = (uint32_t)(row->end_ms / 1000),
         .work = row->kind == DSDN_RECEIPT_STORAGE ? 0 : computing_number(c, s, row->workload),
-        .kind = row->kind};
+        .kind = row->kind,
+        .market = row->market != 0};
     memcpy(key, row->receipt, 32);
     m->receipt_cnt++;
     return DSDN_OK;

@@ -31,6 +31,7 @@ struct money_receipt {
     uint32_t work;             /* of computing: number + 1 of the workload (computing.h) */
     uint16_t code;             /* of an outcome */
     uint8_t kind, back;        /* enum dsdn_receipt_kind; enum money_back, 0: it did not go back */
+    bool market;               /* of an auction or a contract */
 };
 
 /* A lease as it stood when something happened to it last: from there on it runs by itself. */
