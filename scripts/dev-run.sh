@@ -20,9 +20,9 @@
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_CHAIN_ID     chain id of the devnet (devnet-1); with "celestia" the genesis has the parameters of a main network
 #   DSDN_VALIDATOR    "KEY ...": public keys of validators for the genesis; you run dsdn-validator yourself
-#   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
-#                     remembered from `start`
-#   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which a watcher needs for its bonds
+#   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE..., DSDN_NODE_WATCH,
+#                     DSDN_NODE_BID... and DSDN_NODE_OFFER... are remembered from `start`
+#   DSDN_FUND_NODES   1 at the first start: the nodes have tokens, which watchers and bidders need for their bonds
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
@@ -314,7 +314,7 @@ start() {
     echo "$operators" >"$dev/operators"
     for n in $(seq "$operators"); do stakes "$n"; done
     recall
-    env | sed -n '/^DSDN_NODE_\(COMPUTE[A-Z_]*\|WATCH\)=/p' >"$dev/computing"
+    env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\)[A-Z_]*=/p' >"$dev/computing"
     for n in 1 2 3 4; do node $n; done
     gateway
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3

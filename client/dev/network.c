@@ -71,7 +71,8 @@ static _Noreturn void become_script(const struct dev_network *n, const char *com
 {
     static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "1"}, {"DSDN_NODE_WATCH", "1"},
                                               {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
-                                              {"DSDN_FUND_NODES", "1"},   {"DSDN_ENV_FILE", "/dev/null"}};
+                                              {"DSDN_FUND_NODES", "1"},   {"DSDN_NODE_BID", "100"},   {"DSDN_NODE_OFFER_PRICE", "0.05"},
+                                              {"DSDN_ENV_FILE", "/dev/null"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
         if (!is_foreign_variable(*at)) *kept++ = *at;
