@@ -2,7 +2,7 @@
 #include "apps/dsdn/places.h"
 
 #include "client/quote.h"
-#include "log/typed.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -240,7 +240,7 @@ static int read_arguments(struct call *c, const struct action *action, const str
     int rc = read_name(c, first, error);
     if (rc || action->takes != NAME_AND_KEY) return rc;
     c->settings.reader_cnt = 1;
-    return dsdn_typed_hex("the reader, a public key,", key, strlen(key), c->settings.readers[0], 32, error);
+    return address_parse("the reader", key, c->settings.readers[0], error);
 }
 
 int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

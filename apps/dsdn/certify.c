@@ -7,6 +7,7 @@
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
+#include "views/address.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -91,7 +92,7 @@ static int verify(const char *path, const char *checker, struct dsdn_error *erro
 {
     uint8_t key[32], *text;
     size_t len;
-    int rc = dsdn_typed_hex("the checker's public key", checker, strlen(checker), key, 32, error);
+    int rc = address_parse("the checker", checker, key, error);
     if (rc || (rc = dsdn_typed_read(&dsdn_io_system, path, SIGNED_REPORT_MAX, &text, &len, error))) return rc;
     rc = client_signed_report_verify((const char *)text, len, key, error);
     if (!rc) client_describe_bytes(answer_details(), "report", text, len);

@@ -7,6 +7,7 @@
 #include "log/typed.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/output.h"
+#include "views/address.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,7 +36,7 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .cipher = o->cipher};
     if (o->erasure) rc = client_erasure_parse(o->erasure, put, error);
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
-        rc = dsdn_typed_hex("--reader, a public key,", o->readers.items[i], strlen(o->readers.items[i]), readers + 32 * (size_t)i, 32, error);
+        rc = address_parse("--reader", o->readers.items[i], readers + 32 * (size_t)i, error);
     return rc;
 }
 

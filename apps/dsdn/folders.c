@@ -2,6 +2,7 @@
 #include "apps/dsdn/places.h"
 
 #include "log/typed.h"
+#include "views/address.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -198,7 +199,7 @@ int command_share(void *options, const struct cli_arguments *arguments, struct d
     if (!folder_is_address(what) && !typed) return share_file(options, what, error);
     if (!folder_is_address(what))
         return dsdn_fail(error, DSDN_E_USAGE, "a bucket is written dsdn://NAME; the readers of a single file are set by `dsdn upload --reader`");
-    int rc = typed ? dsdn_typed_hex("the reader's public key", typed, strlen(typed), reader, 32, error) : DSDN_OK;
+    int rc = typed ? address_parse("the reader", typed, reader, error) : DSDN_OK;
     if (rc) return rc;
     rc = visit_open(&v, options, typed != NULL, error);
     if (!rc) rc = folder_resolve(&v.folders, what, 0, &v.place, error);
@@ -206,7 +207,7 @@ int command_share(void *options, const struct cli_arguments *arguments, struct d
     if (!rc && typed) rc = folder_share(&v.folders, &v.place, reader, error);
     if (!rc && typed) rc = folder_finish(&v.folders, error);
     if (!rc && !folder_is_public(&v.place) && !bucket_settings(v.place.bucket)->reader_cnt)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "bucket %s is private and has no readers; add the public key that `dsdn keys` shows to the reader", v.place.name);
+        rc = dsdn_fail(error, DSDN_E_USAGE, "bucket %s is private and has no readers; add a KEY, which the reader gets from `dsdn keys`", v.place.name);
     if (rc) return visit_close(&v, rc);
     (void)snprintf(link, sizeof link, "%s%s%s", client_bucket_address(&v.place.id, address), *v.place.key ? "/" : "", v.place.key);
     print_safe(stdout, link);

@@ -4,11 +4,11 @@
 #include "client/operator.h"
 #include "client/wallet/node_stats.h"
 #include "log/key_file.h"
-#include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
 #include "roles/rent/queries.h"
+#include "views/address.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
@@ -181,7 +181,7 @@ static int claim_receipt(struct session *s, const uint8_t receipt[32], struct ds
     const struct options *o = s->options;
     struct dsdn_draft draft;
     uint8_t author[32];
-    int rc = o->author ? dsdn_typed_hex("--author, a public key,", o->author, strlen(o->author), author, 32, error) : DSDN_OK;
+    int rc = o->author ? address_parse("--author", o->author, author, error) : DSDN_OK;
     if (rc) return rc;
     if (o->output) {
         rc = client_claim_draft(s->client, receipt, o->author ? author : NULL, &draft, error);

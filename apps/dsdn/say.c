@@ -8,6 +8,7 @@
 #include "roles/dsdn.h"
 #include "sinks/files/output.h"
 #include "sinks/publish/draft.h"
+#include "views/address.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -98,7 +99,7 @@ static int say_draft(const struct options *o, struct dsdn_draft *d, struct dsdn_
     if (!o->genesis || !o->author)
         return dsdn_fail(error, DSDN_E_USAGE, "draft needs --genesis and --author");
     int rc =
-        dsdn_typed_hex("--author, a public key,", o->author, strlen(o->author), author, sizeof author, error);
+        address_parse("--author", o->author, author, error);
     if (!rc) rc = read_draft(o, author, d, error);
     return rc ? rc : write_draft(o, d, error);
 }

@@ -2,7 +2,7 @@
 #include "sdks/c/private.h"
 
 #include "client/dev/dev.h"
-#include "log/typed.h"
+#include "views/address.h"
 #include "views/tokens.h"
 #include "views/transaction.h"
 
@@ -91,9 +91,9 @@ int sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_err
 
 int sdk_owner(const struct dsdn_sdk_call *call, const struct dsdn *client, uint8_t owner[32], struct dsdn_error *error)
 {
-    const char *hex = call->options.owner;
+    const char *typed = call->options.owner;
     memcpy(owner, dsdn_public_key(client), 32);
-    return hex ? dsdn_typed_hex("the option \"owner\", a public key,", hex, strlen(hex), owner, 32, error) : DSDN_OK;
+    return typed ? address_parse("the option \"owner\"", typed, owner, error) : DSDN_OK;
 }
 
 int sdk_balance(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error)

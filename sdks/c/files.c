@@ -3,7 +3,7 @@
 
 #include "client/quote.h"
 #include "log/source.h"
-#include "log/typed.h"
+#include "views/address.h"
 
 /* ---- upload ---- */
 
@@ -18,7 +18,7 @@ static int read_readers(const struct sdk_strings *list, uint8_t keys[DSDN_READER
 {
     int rc = list->cnt > DSDN_READERS_MAX ? dsdn_fail(error, DSDN_E_USAGE, "a file has at most %u readers", DSDN_READERS_MAX) : DSDN_OK;
     for (size_t i = 0; i < list->cnt && !rc; i++)
-        rc = dsdn_typed_hex("a reader's public key", list->items[i], strlen(list->items[i]), keys[i], 32, error);
+        rc = address_parse("a reader", list->items[i], keys[i], error);
     return rc;
 }
 
