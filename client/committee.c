@@ -4,6 +4,7 @@
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/tables.h"
+#include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
 #include "views/committee.h"
 #include "views/tokens.h"
@@ -123,6 +124,8 @@ static int read_receipt(struct dsdn *a, void *self, struct dsdn_view body, struc
 static int check_billed(const struct dsdn_state *s, const uint8_t workload[32], struct dsdn_error *error)
 {
     uint32_t row = dsdn_workload_find(s, workload);
+    if (row != DSDN_NO_ROW && dsdn_workload_at(s, row)->pricing == DSDN_PRICING_CONTRACT)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the workload ran under a contract, so it has no receipt; `dsdn invoice` lists the contract's payments");
     if (row != DSDN_NO_ROW && dsdn_zero32(dsdn_workload_at(s, row)->receipt))
         return dsdn_fail(error, DSDN_E_AGAIN, "the workload has no receipt, because its node has not billed it");
     if (row != DSDN_NO_ROW && dsdn_receipt_find(s, dsdn_workload_at(s, row)->receipt) != DSDN_NO_ROW) return DSDN_OK;

@@ -80,6 +80,7 @@ waiting=$(detail id) contract=$(detail 'list[0].id') after=$(detail balance_afte
 holds ".balance == \"$after\" and .prepaid_slots == \"450000000\"" balance
 holds '[.list[].side] == ["order"]' market book --owner "${key[buyer]:0:8}"
 holds ".output == \"$product\" and .workload.contract == \"$contract\"" multiply a.txt b.csv --contract "${contract:0:8}"
+refuses 6 "ran under a contract" dsdn receipt "$(detail workload.id)"
 serves "book?id=${key[buyer]}" "[.list[].id] == [\"$waiting\"] and .next == null"
 for id in "$waiting" "$contract"; do
     holds '.transaction.status == "applied"' market cancel "$id" --yes
