@@ -140,12 +140,12 @@ int client_names_is_newest(struct names *n, const char *name, const uint8_t obje
 static int not_found(const char *text, struct dsdn_error *error)
 {
     char shown[201];
-    const char *hint = !strncmp(text, "dsdn://", 7) ? " (for buckets, use `dsdn bucket status` or `dsdn bucket verify`)"
-                       : strchr(text, '/')          ? " (names have no directory part)"
-                                                    : "";
+    if (strncmp(text, "dsdn://", 7) == 0)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "this command is for files outside buckets; for a bucket, use `dsdn bucket status` or `dsdn bucket verify`");
     snprintf(shown, sizeof shown, "%s", text);
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "\"%.*s\" is neither an object nor the name of a stored file%s; `dsdn list` shows them",
-                     (int)dsdn_shown(shown, strlen(shown)), shown, hint);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                     "\"%.*s\" is neither an object nor the name of a stored file; `dsdn ls` shows them.  A folder or a file in it is written dsdn://BUCKET/KEY",
+                     (int)dsdn_shown(shown, strlen(shown)), shown);
 }
 
 int client_names_by_prefix(const struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)

@@ -40,6 +40,40 @@ int client_workloads_find(const struct dsdn *a, const char *text, uint8_t worklo
                      "workload \"%.80s\" does not exist or has expired; `dsdn status` lists yours", text);
 }
 
+static int receipt_by_prefix(const struct dsdn *a, const char *text, uint8_t receipt[32], struct dsdn_error *error)
+{
+    enum { DIGITS_MIN = 8 };
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_walk walk;
+    size_t len = strlen(text);
+    uint32_t cnt = 0;
+    if (len < DIGITS_MIN) return DSDN_E_NOT_FOUND;
+    dsdn_walk_begin(&walk, &s->tables[dsdn_TABLE_receipt], 0, a->key.public_key, 0);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+        char id[65];
+        if (!dsdn_equal32(r->payer, a->key.public_key)) continue;
+        dsdn_hex_encode(r->receipt, 32, id);
+        if (strncasecmp(id, text, len) != 0) continue;
+        memcpy(receipt, r->receipt, 32);
+        cnt++;
+    }
+    if (cnt > 1) return dsdn_fail(error, DSDN_E_USAGE, "%u receipts begin with %s; give more digits", cnt, text);
+    return cnt ? DSDN_OK : DSDN_E_NOT_FOUND;
+}
+
+int client_workloads_receipt(const struct dsdn *a, const char *text, uint8_t receipt[32], struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t workload[32];
+    int rc = client_workloads_find(a, text, workload, &why);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? receipt_by_prefix(a, text, receipt, error) : client_fail(error, &why);
+    memcpy(receipt, dsdn_workload_at(s, dsdn_workload_find(s, workload))->receipt, 32);
+    if (dsdn_receipt_find(s, receipt) != DSDN_NO_ROW) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "this workload has no receipt; `dsdn status %.64s` shows its state", text);
+}
+
 /* ---- how far it is ---- */
 
 /* Of program and input, where they were uploaded from here. */

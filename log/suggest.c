@@ -38,7 +38,7 @@ uint32_t dsdn_name_distance(const char *a, const char *b)
 struct dsdn_guess dsdn_guess_for(const char *wanted)
 {
     size_t len = strlen(wanted);
-    return (struct dsdn_guess){wanted, NULL, (uint32_t)(len < 6 ? 2 : len < 60 ? len / 3 : 20) + 1};
+    return (struct dsdn_guess){wanted, NULL, (uint32_t)(len < 3 ? len / 2 : len < 6 ? 2 : len < 60 ? len / 3 : 20) + 1};
 }
 
 void dsdn_guess_offer(struct dsdn_guess *guess, const char *name)

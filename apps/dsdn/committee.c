@@ -7,6 +7,7 @@
 #include "sinks/committee/optimistic.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 int command_committee(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -22,6 +23,7 @@ static int fetch_receipt(struct session *s, const char *name, struct dsdn_error 
     uint8_t workload[32];
     dsdn_text_init(&document, DSDN_OPTIMISTIC_TEXT_MAX, 2);
     int rc = client_workloads_find(s->client, name, workload, error);
+    if (rc && access(name, F_OK) == 0) rc = dsdn_fail(error, rc, "that is a file, not a workload; to check a receipt, use `dsdn receipt verify FILE`");
     if (!rc) rc = client_receipt_fetch(s->client, workload, &document, error);
     struct report report = *session_report(s);
     report.out = stderr; /* standard output is for the receipt */

@@ -408,10 +408,10 @@ static const struct cli_command commands[] = {
      command_status},
     {"verify", VERIFY, 1, 1, "verify OBJECT",
      "Challenges each node to prove that it still stores the file.", command_verify},
-    {"why", WHY, 1, 2, "why OBJECT [NODE]\nwhy RECEIPT|NODE|OWNER",
+    {"why", WHY, 1, 2, "why OBJECT [NODE]\nwhy WORKLOAD|RECEIPT|NODE|OWNER",
      "Explains why each node stores, fetches or drops its copy of a file, and which node gets a missing copy.  With NODE, a prefix\n"
      "of its ID, it also prints the command that shows the underlying events with proofs.\n"
-     "For a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
+     "For a workload or a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
      command_why},
     {"delete", DELETE, 1, 1, "delete OBJECT [--all]\ndelete dsdn://BUCKET/KEY [--recursive]",
      "Deletes a file from all nodes.  A name that has several versions needs --all.  With an address it removes a file from a bucket,\n"
@@ -618,7 +618,7 @@ static const struct cli_scope scopes[] = {
     {.options = NULL}};
 
 static const struct cli_alias aliases[] = {
-    {"rm", "delete"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
+    {"rm", "delete"}, {"download", "get"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
 
 static bool is_answering;
 
@@ -669,7 +669,7 @@ int main(int argc, char **argv)
         .program = called(argv[0]),
         .version = DSDN_VERSION,
         .about = "Stores files and runs programs on a DSDN network.",
-        .after = "`rm` is an alias of `delete`.\n"
+        .after = "`rm` is an alias of `delete`, and `download` of `get`.\n"
                  "Exit status: 0 success, 1 usage, 2 unavailable or I/O error, 3 invalid or missing signature or proof, 4 damaged data,\n"
                  "5 interrupted, 6 incomplete.",
         .commands = commands,

@@ -138,16 +138,17 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     int rc = client_names_find(s->client, s->owner, what, id, &row, error);
     if (!rc) answer_subject("object", dsdn_object_at(session_state(s), row)->object);
     if (!rc) return report_placement(session_report(s), row, node, error);
+    if (rc != DSDN_E_NOT_FOUND) return rc;
     bool is_node = client_node_is_abbreviated(what) && !client_node_expand(session_state(s), NULL, what, id, NULL);
-    if (rc != DSDN_E_NOT_FOUND || (!is_node && (strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)))) return rc;
+    rc = is_node ? DSDN_OK : client_workloads_receipt(s->client, what, id, error);
+    if (rc && (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id))) return rc;
     if (report_money(session_report(s), id)) {
         const struct dsdn_state *state = session_state(s);
         answer_subject(dsdn_receipt_find(state, id) != DSDN_NO_ROW ? "receipt" : dsdn_node_find(state, id) != DSDN_NO_ROW ? "node" : "lease", id);
         return DSDN_OK;
     }
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "no object, receipt, node or owner has this ID; for a workload, use `dsdn status`; for an expired receipt, "
-                     "`dsdn-replay why --table receipt`");
+                     "no object, workload, receipt, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table receipt`");
 }
 
 int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

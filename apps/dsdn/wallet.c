@@ -1,6 +1,7 @@
 /* wallet.c: the wallet's commands.  The work is in client/wallet, and the text in views. */
 #include "apps/dsdn/session.h"
 
+#include "client/space.h"
 #include "client/wallet/wallet.h"
 #include "views/tokens.h"
 #include "views/wallet.h"
@@ -127,6 +128,14 @@ int command_validators(void *options, const struct cli_arguments *arguments, str
     return session_close(&s, rc);
 }
 
+static void name_space_invoice(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct dsdn *a = self;
+    char address[ADDRESS_TEXT_LEN];
+    fflush(stdout);
+    agent_info(a, spoken("the buckets of space %u are not included; their invoice needs --owner %s"), number, address_text(key, address));
+}
+
 static int tell_month(const struct options *o, enum statement_type type, const char *month, struct dsdn_error *error)
 {
     struct session s;
@@ -141,6 +150,7 @@ static int tell_month(const struct options *o, enum statement_type type, const c
     rc = wallet_statement(&log, &m, error);
     if (!rc && o->csv) rc = statement_write_csv(&m, stdout, error);
     if (!rc && (!o->csv || o->json)) report_statement(&r, &m);
+    if (!rc && type == STATEMENT_INVOICE && dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, name_space_invoice, s.client);
     free(m.lines);
     return session_close(&s, rc);
 }

@@ -59,7 +59,7 @@ ends 0 dsdn bucket create photos --cipher aes
 
 # The nonce lets one of two commits on the same head through, and the other is made again.
 new_home laptop "$DSDN_HOME/key"
-dsdn bucket share photos "$(<poor.public)" --home laptop >shared 2>shared.err &
+dsdn bucket share photos "$(dsdn address --home poor)" --home laptop >shared 2>shared.err &
 ends 0 dsdn bucket set photos --keep 0
 wait $! || fail "share: $(cat shared.err)"
 ends 0 dsdn bucket status photos --json
@@ -102,6 +102,9 @@ refuses 6 "tokens to spare" dsdn bucket withdraw 1 --space 19
 ends 0 dsdn bucket fund 2 --space 19
 ends 0 dsdn balance
 says "space 19 has 2.00" err
+ends 0 dsdn invoice
+ends 0 dsdn invoice --owner "$(sed -n 's/.*space 19 .*--owner //p' err)"
+says "rent paid"
 ends 0 dsdn bucket flush --space 19 --days 90 # with nothing to write, as a gateway does by itself
 ends 0 dsdn rent --min-days 90
 ends 0 dsdn bucket delete site --space 19

@@ -26,6 +26,8 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     done
 done
 refuses 1 'did you mean serve' "$bin/dsdn-coordinator" serv
+refuses 1 'lists them' "$bin/dsdn" cp
+refuses 1 'too few arguments: dsdn get' "$bin/dsdn" download
 refuses 1 'did you mean `dsdn bucket unshare`' "$bin/dsdn" unshare
 ends 0 "$bin/dsdn-replay" export --help
 says 'start at genesis, seq:N or height:N' out

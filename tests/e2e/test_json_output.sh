@@ -149,6 +149,7 @@ answers 0 '.balance == "150000000"' dsdn balance --owner "$other" --json
 answers 0 '(.unused | units) and .spaces[0].space == 0 and .deletion_ms > 0' dsdn rent --json
 answers 0 '.nonce == "1"' dsdn nonce --owner "$other" --json
 answers 0 '.type == "receipt" and (.story | length > 0)' dsdn why "$receipt" --json
+for typed in "$workload" "${workload:0:8}" "${receipt:0:16}"; do answers 0 ".receipt == \"$receipt\"" dsdn why "$typed" --json; done
 answers 0 '.type == "node" and .status == "active"' dsdn why "$node" --json
 answers 0 '.stakes | length == 4 and (.[0].amount | units)' dsdn stake "${operator[@]}" --json
 answers 0 '.nodes | length == 1 and .[0].node == env.node and (.[0].earned | units)' dsdn rewards "$node" --json
@@ -156,6 +157,7 @@ answers 0 '(.revenue.units | units) and .costs.usd == "100.000000000"' dsdn node
 answers 0 '.claimable | type == "array"' dsdn claim "${operator[@]}" --json
 answers 2 '.convicted == []' dsdn accuse missing.journal --json
 answers 0 '.phase == "running" and (.members | type == "array")' dsdn committee --json
+answers 2 '$a.summary.error.cause | contains("receipt verify")' dsdn receipt text --json
 answers 2 'has("stage") | not' dsdn receipt verify missing.json --json
 answers 0 '.node == env.node and .capacity_gb == 9' dsdn node update "$node" --capacity-gb 9 "${operator[@]}" --json
 echo "{\"type\": \"NodeRetiring\", \"payload\": {\"node_id\": \"$node\", \"retiring\": 1}}" >event.json
