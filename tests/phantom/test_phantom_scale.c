@@ -2,7 +2,8 @@
  *
  * Without an argument: 3 shards of 4 seats with the default timers, across changes of all committees.
  * test_phantom_scale full: the throughput of 16 and then 64 saturated shards, in simulated time.  So that one core can saturate
- * them, a committee has 4 seats and a vertex 2 events.  Links and imports take a larger part of that capacity than of the default one. */
+ * them, a committee has 4 seats and a vertex 2 events.  Links and imports take a larger part of that capacity than of the default one.
+ * test_phantom_scale committees: 64 shards of 21 seats and a hub of 64, under a light load. */
 #include "phantom/duties/duties.h"
 #include "tests/phantom/linked.h"
 #include "tests/phantom/sim/sim.h"
@@ -10,7 +11,7 @@
 enum { USER = 10, PAYEE = 11, PAYMENT = 10000, USER_FUNDS = 2000000, DUTY_MS = 250, FULL_VERTICES = 16 };
 
 struct plan {
-    uint32_t shards, seats, vertex_events, epoch_anchors;
+    uint32_t shards, seats, hub_seats, vertex_events, epoch_anchors;
     uint32_t groups, users; /* a shard has groups of so many users.  Each pays again as soon as the last payment is certified. */
     uint32_t warm_up_ms, load_ms;
 };
@@ -64,7 +65,7 @@ static void applied(struct sim_node *node, const struct dsdn_prepared *batch)
 static void join(struct process *process, uint32_t number)
 {
     struct sim_shard *shard = sim->shards[number];
-    sim->disk_bytes = 1u << 20; /* enough rounds for a network without loss */
+    sim->disk_bytes = (number == PHANTOM_HUB ? plan.hub_seats / 4 : 1 + plan.seats / 16) << 20; /* enough rounds for a network without loss */
     struct sim_node *node = process->nodes[number] = sim_add_node(shard, process == &relayer ? NULL : &process->key);
     node->user = process;
     node->log_len = shard->log_len;
@@ -103,7 +104,7 @@ static void record(struct chain *hub)
 static struct chain_coin open_shards(void)
 {
     struct phantom_row_profile p = chain_profile();
-    p.shards = plan.shards, p.seats = p.hub_seats = plan.seats;
+    p.shards = plan.shards, p.seats = plan.seats, p.hub_seats = plan.hub_seats;
     p.vertex_events = plan.vertex_events, p.epoch_anchors = plan.epoch_anchors;
     p.mint_reward = p.cap / 2, p.halving_mints = 1;
     p.activation_epochs = p.maturity = 0;
@@ -289,7 +290,7 @@ static struct result run(struct plan chosen)
     sim->applied = applied;
     sim->log_bytes = 2u << 20; /* the long run has no change of committees, so all its nodes start early */
     crossed = 0;
-    process_cnt = plan.shards * plan.seats;
+    process_cnt = plan.hub_seats + (plan.shards - 1) * plan.seats;
     CHAIN_MUST(!(processes = calloc(process_cnt + 1, sizeof *processes)));
     relayer = (struct process){0};
     memset(staffed, 0, sizeof staffed);
@@ -335,13 +336,18 @@ int main(int argc, char **argv)
     payee = chain_account(PAYEE);
     if (argc == 1) {
         struct result small = run((struct plan){
-            .shards = 3, .seats = 4, .vertex_events = 256, .epoch_anchors = 48, .groups = 2, .users = 4, .load_ms = 25000});
+            .shards = 3, .seats = 4, .hub_seats = 4, .vertex_events = 256, .epoch_anchors = 48, .groups = 2, .users = 4, .load_ms = 25000});
         CHAIN_MUST(small.least_epoch < 1 || small.last_arrival_s > 40);
         return 0;
     }
-    if (strcmp(argv[1], "full") != 0) return fputs("usage: test_phantom_scale [full]\n", stderr), 1;
+    if (strcmp(argv[1], "committees") == 0) {
+        struct result all = run((struct plan){
+            .shards = 64, .seats = 21, .hub_seats = 64, .vertex_events = 256, .epoch_anchors = 400, .groups = 2, .users = 8, .load_ms = 6000});
+        return all.last_arrival_s > 40;
+    }
+    if (strcmp(argv[1], "full") != 0) return fputs("usage: test_phantom_scale [full | committees]\n", stderr), 1;
     /* The first imports come within the warm-up, and the load spans two links of the hub. */
-    struct plan large = {.shards = 16, .seats = 4, .vertex_events = 2, .epoch_anchors = 400, .groups = 30, .users = 30,
+    struct plan large = {.shards = 16, .seats = 4, .hub_seats = 4, .vertex_events = 2, .epoch_anchors = 400, .groups = 30, .users = 30,
                          .warm_up_ms = 24000, .load_ms = 32000};
     struct result few = run(large);
     large.shards = 64;
