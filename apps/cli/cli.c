@@ -569,7 +569,11 @@ void cli_overview(const struct cli *cli, FILE *out)
 {
     const struct cli_command *first = cli->commands;
     fprintf(out, "%s\n\n", cli->about);
-    for (const struct cli_command *c = first; c->name; c++) print_usage(cli, c, c == first, out);
+    for (const struct cli_command *c = first; c->name; c++) {
+        for (const char *const *h = cli->headings; h && *h; h += 2)
+            if (strcmp(*h, c->name) == 0) fprintf(out, "\n%s:\n", h[1]);
+        print_usage(cli, c, c == first, out);
+    }
     if (!*first->name) {
         fputs("\noptions:\n", out);
         print_options(cli, first->bit, out);

@@ -95,6 +95,7 @@ struct cli {
     const char *program, *version;
     const char *about;                  /* one or two sentences */
     const char *after;                  /* behind the overview: exit statuses; may be NULL */
+    const char *const *headings;        /* of the overview: pairs of a command and the heading above it, then NULL; may be NULL */
     const struct cli_command *commands; /* ends with a NULL name */
     const struct cli_option *options;   /* ends with a NULL name */
     const struct cli_scope *scopes;     /* ends with NULL options; may be NULL */

@@ -672,6 +672,9 @@ int main(int argc, char **argv)
         .after = "`rm` is an alias of `delete`, and `download` of `get`.\n"
                  "Exit status: 0 success, 1 usage, 2 unavailable or I/O error, 3 invalid or missing signature or proof, 4 damaged data,\n"
                  "5 interrupted, 6 incomplete.",
+        .headings = (const char *const[]){"upload", "Files and folders", "run", "Workloads and deployments", "status", "Stored data and buckets",
+                                          "balance", "Wallet and validators", "manifest", "Blocklist", "node", "Nodes, rent and receipts",
+                                          "keys", "Keys and S3", "peers", "Network", "dev", "Development", "key", "Offline signing", NULL},
         .commands = commands,
         .scopes = scopes,
         .finds_env_file = true,
