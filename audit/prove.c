@@ -129,7 +129,5 @@ static int make(const struct audit_options *o, struct dsdn_error *error)
 
 int audit_prove(const struct audit_options *options, struct dsdn_error *error)
 {
-    if (options->root && !options->check)
-        return dsdn_fail(error, DSDN_E_USAGE, "a root is compared only by prove --check FILE; create the proof first");
     return options->check ? check(options, error) : make(options, error);
 }

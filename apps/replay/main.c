@@ -145,6 +145,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
 static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --force", "create", NULL},
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
+                                          {COMMAND_PROVE, "--root --expect-root", "--check", NULL},
                                           {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --require --verbose", "merge", NULL},
                                           {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
