@@ -129,6 +129,13 @@ says "$node" out
 run 3 prove --check proof --root "$middle"
 run 0 prove log.dsdn --table node --key "${node//[0-9]/0}" -o absent
 says '"present":false' out
+run 0 prove log.dsdn --table node --key "$node" --at seq:3 -o early.proof
+says '"seq":3,' out
+says '"table":"node",' out
+says "\"key\":\"$node\"" out
+run 1 prove --check early.proof
+run 1 prove --check early.proof --root "$whole" --at seq:3
+run 2 prove log.dsdn --table node --key "$node" -o early.proof
 run 1 prove log.dsdn --table nonsense --key "$node" -o proof2
 flip proof 40
 "$replay" prove --check proof --root "$whole" >out 2>err

@@ -11,6 +11,7 @@ foreach(source ${unit_tests})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
+target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
 
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)

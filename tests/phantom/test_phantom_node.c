@@ -1,4 +1,5 @@
 /* The parts of a node that need no network: packets, outcomes, the choice of a checkpoint, the vertex store and its caches. */
+#include "phantom/node/cache.h"
 #include "phantom/node/choice.h"
 #include "phantom/node/outcomes.h"
 #include "phantom/node/packets.h"
@@ -76,6 +77,33 @@ static const uint8_t *key_of(uint64_t epoch, uint32_t number)
     key[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_HEADER;
     dsdn_store32(key + PHANTOM_STORE_AT_KIND + 1, number);
     return key;
+}
+
+static bool is_cached(struct phantom_cache *c, uint32_t number)
+{
+    struct dsdn_view value;
+    return phantom_cache_get(c, key_of(0, number), &value);
+}
+
+static void the_cache_counts_the_bytes_that_it_holds(void **state)
+{
+    uint8_t *bytes = calloc(1, PHANTOM_CACHE_BYTES_MAX);
+    struct phantom_cache c;
+    (void)state;
+    assert_true(bytes && phantom_cache_init(&c, 8)); /* one set for even numbers and one for odd numbers */
+    for (uint32_t i = 0; i < 20; i += 2) phantom_cache_put(&c, key_of(0, i), (struct dsdn_view){bytes, 10});
+    assert_int_equal(c.bytes, 40);
+    phantom_cache_drop(&c, key_of(0, 18));
+    assert_int_equal(c.bytes, 30);
+
+    /* Only values of the same set make room, the least recently used first. */
+    phantom_cache_put(&c, key_of(0, 1), (struct dsdn_view){bytes, PHANTOM_CACHE_BYTES_MAX - 29});
+    assert_false(is_cached(&c, 1));
+    phantom_cache_put(&c, key_of(0, 20), (struct dsdn_view){bytes, PHANTOM_CACHE_BYTES_MAX - 10});
+    assert_int_equal(c.bytes, PHANTOM_CACHE_BYTES_MAX);
+    assert_true(is_cached(&c, 20) && is_cached(&c, 16) && !is_cached(&c, 14));
+    phantom_cache_free(&c);
+    free(bytes);
 }
 
 static void put(struct phantom_vertices *s, uint64_t epoch, uint32_t number, uint8_t value)
@@ -204,6 +232,7 @@ int main(void)
         cmocka_unit_test(peer_addresses_are_checked),
         cmocka_unit_test(a_liar_cannot_keep_a_node_from_an_honest_checkpoint),
         cmocka_unit_test(a_download_ends_whatever_size_was_offered),
+        cmocka_unit_test(the_cache_counts_the_bytes_that_it_holds),
         cmocka_unit_test(the_store_outgrows_its_first_map),
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
     };

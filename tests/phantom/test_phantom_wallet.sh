@@ -144,6 +144,29 @@ post 2 && holds '.errorCode == "version-unsupported"'
 post 1 && holds '(.inputs | length) == 2 and .paths == null'
 received ".payjoin == false and .id == \"$(jq -r .id original.json)\""
 
+# ---- a smaller amount does not pay a request
+receive carol 0.5 --timeout "$patience"
+endpoint=$(text request received)
+[[ $endpoint =~ :([a-z0-9]+)\? ]] || fail "no address in $endpoint"
+online alice pay "${BASH_REMATCH[1]}" 0.49999999
+kill "$receiver" # it looks for the payment once more
+wait "$receiver"
+[ $? = 5 ] || fail "the receiver took a smaller amount: $(cat received receiver.log)"
+refuses 1 'above 0' dsdn-wallet receive --wallet carol 0
+refuses 1 'go together' dsdn-wallet receive --wallet carol 1 --listen 127.0.0.1:0 --tls-cert cert.pem
+refuses 1 'HOST:PORT' dsdn-wallet receive --wallet carol 1 --listen 127.0.0.1:65536
+
+# ---- a signer without a key of the policy adds its preimage
+printf '%064d\n' 0 >right.hex
+printf '%064d\n' 1 >wrong.hex
+locked=$(address watcher --policy 'preimage(2ada83c1819a5372dae1238fc1ded123c8104fdaa15862aaee69428a1820fcda)')
+online alice pay "$locked" 1
+online watcher draft create preimage.json "$to" 0.5 --from "$locked"
+refuses 1 'preimage' dsdn-signer sign --wallet one --yes preimage.json --preimage-file wrong.hex
+sign one preimage.json --preimage-file right.hex
+holds .complete
+online watcher draft finish preimage.json
+
 # ---- only the bond key unlocks a bond
 succeeds dsdn-dag-node init spare --genesis net/genesis.json
 seat=$(sed -n 's/^seat key *//p' log)

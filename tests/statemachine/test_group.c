@@ -108,6 +108,29 @@ static void test_random_changes(void **state)
     dsdn_state_free(&s);
 }
 
+/* Around the ends of the bitmaps' words: each restored row is live, and is listed as changed once however often it is marked. */
+static void test_restored_rows(void **state)
+{
+    static const uint32_t counts[] = {1, 63, 64, 65, 130};
+    (void)state;
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        struct dsdn_state s;
+        begin(&s, 4);
+        struct dsdn_table *t = &s.tables[dsdn_TABLE_replica];
+        assert_int_equal(dsdn_table_track(t, NULL), DSDN_OK);
+        assert_int_equal(dsdn_table_fill(t, counts[i], NULL), DSDN_OK);
+        assert_int_equal(dsdn_table_fill(t, counts[i], NULL), DSDN_E_USAGE);
+        assert_false(dsdn_table_live(t, counts[i]));
+        for (uint32_t row = 0; row < counts[i]; row++) {
+            assert_true(dsdn_table_live(t, row));
+            assert_int_equal(t->dirty_rows[row], row);
+            dsdn_table_mark(t, row);
+        }
+        assert_int_equal(t->dirty_cnt, counts[i]);
+        dsdn_state_free(&s);
+    }
+}
+
 /* Rows of a checkpoint that contradict each other: the owner is not there, or comes later. */
 static void test_no_owner(void **state)
 {
@@ -162,7 +185,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_changes),
-        cmocka_unit_test(test_no_owner),
+        cmocka_unit_test(test_restored_rows), cmocka_unit_test(test_no_owner),
         cmocka_unit_test(test_pieces_cost_one_sort),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
