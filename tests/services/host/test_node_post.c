@@ -127,9 +127,10 @@ static void each_forced_bundle_is_charged_once(void **unused)
     for (uint64_t nonce = 1; nonce <= 3; nonce++) {
         struct dsdn_view batch;
         dsdn_batch_builder_reset(builder);
-        assert_false(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, key.public_key, nonce, 0, NULL) ||
-                     dsdn_batch_builder_event(builder, 0x0201, 1, bytes[0], 8, NULL) || dsdn_batch_builder_end(builder, p.options.genesis, &key, NULL) ||
-                     dsdn_batch_builder_finish(builder, &(struct dsdn_header){.sequence = 0}, NULL, &batch, NULL));
+        assert_false(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, key.public_key, nonce, 0, NULL));
+        assert_false(dsdn_batch_builder_event(builder, 0x0201, 1, bytes[0], 8, NULL));
+        assert_false(dsdn_batch_builder_end(builder, p.options.genesis, &key, NULL));
+        assert_false(dsdn_batch_builder_finish(builder, &(struct dsdn_header){.sequence = 0}, NULL, &batch, NULL));
         for (uint64_t attempt = 0; attempt < 2; attempt++) {
             post_force(&p, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, 1000);
             post_saw(&p, &(struct dsdn_da_height){.height = p.seen_height + 2}); /* a gap ends the open submission */
