@@ -10,6 +10,18 @@
 
 static const enum kept_kind resting[] = {KEPT_TRASH, KEPT_BAD};
 
+/* Removes a file durably.  It may be gone already, even with its directory: that of a day goes when it is empty, or by hand. */
+static int remove_file(struct dsdn_chunks *s, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = dsdn_chunks_unlink(s, path, &why);
+    /* Not there does not mean durably not there: the call before may have been cut short. */
+    if (!rc) rc = dsdn_io_sync_parent(s->io, path, &why);
+    if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+    if (rc && error) *error = why;
+    return rc;
+}
+
 /* Unlink first: when a crash comes between, the row is there without a file, and the caller drops it again.
  */
 int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error)
@@ -22,9 +34,7 @@ int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsd
         int known = dsdn_kept_get(s->kept, (enum kept_kind)kind, chunk, &row, NULL);
         if (kind == KEPT_TRASH && known) continue; /* which day is in the row only */
         struct name path = dsdn_chunks_file(s, (enum kept_kind)kind, chunk, row.time_ms);
-        rc = dsdn_chunks_unlink(s, path.text, error);
-        /* Not there does not mean durably not there: the call before may have been cut short. */
-        if (!rc) rc = dsdn_io_sync_parent(s->io, path.text, error);
+        rc = remove_file(s, path.text, error);
     }
     return rc ? rc : dsdn_chunks_change(s, changes, KEPT_KINDS, error);
 }
@@ -40,11 +50,7 @@ int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t t
     struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
                 to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms), day = to;
     if (!dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &old, NULL)) /* an older one, of the same bytes */
-    {
-        struct name before = dsdn_chunks_file(s, KEPT_TRASH, chunk, old.time_ms);
-        rc = dsdn_chunks_unlink(s, before.text, error);
-        if (!rc) rc = dsdn_io_sync_parent(s->io, before.text, error); /* its row goes: nobody would find it */
-    }
+        rc = remove_file(s, dsdn_chunks_file(s, KEPT_TRASH, chunk, old.time_ms).text, error); /* its row goes: nobody would find it */
     if (rc) return rc;
     *strrchr(day.text, '/') = 0;
     if (s->io->mkdir(s->io->self, day.text, 0755) < 0 && errno != EEXIST)
@@ -114,8 +120,7 @@ static int expire_entry(struct dsdn_chunks *s, enum kept_kind kind, const struct
         change.op = KEPT_FORGET;
         change.time_ms = entry->time_ms;
     } else {
-        rc = dsdn_chunks_unlink(s, path.text, error);
-        if (!rc) rc = dsdn_io_sync_parent(s->io, path.text, error);
+        rc = remove_file(s, path.text, error);
         ++*cnt;
         *bytes += row.size;
     }

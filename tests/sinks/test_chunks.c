@@ -437,6 +437,8 @@ static void test_expected(void **state)
     w.space.free_bytes += BIG - DSDN_LEAF_BYTES;
     w.allocate = ENOSPC;
     assert_int_equal(dsdn_chunks_reserve(w.s, c.id, BIG, c.root, NOW, &place, NULL), DSDN_E_NO_SPACE);
+    must(dsdn_chunks_usage(w.s, &usage, test_error()));
+    assert_true(usage.staged_bytes == DSDN_LEAF_BYTES && usage.room_bytes == BIG - DSDN_LEAF_BYTES);
     w.allocate = 0;
     must(dsdn_chunks_reserve(w.s, c.id, BIG, c.root, NOW, &place, test_error()));
     must(dsdn_chunks_usage(w.s, &usage, test_error()));
@@ -756,6 +758,54 @@ static void test_threads(void **state)
     world_free(&w);
 }
 
+/* A chunk of one leaf has no file until its bytes come, so the disk does not count it yet. */
+static void test_reserved_room_is_not_given_twice(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w);
+    struct dsdn_chunks_disk disk = disk_of(&w);
+    enum dsdn_chunk_place place;
+    w.options.disk = &disk;
+    world_reopen(&w);
+    struct chunk a = chunk_make(1, SMALL), b = chunk_make(2, SMALL);
+    w.space.free_bytes = w.options.floor_bytes + 2 * SMALL - 1;
+    must(dsdn_chunks_reserve(w.s, a.id, SMALL, a.root, NOW, &place, test_error()));
+    assert_int_equal(dsdn_chunks_reserve(w.s, b.id, SMALL, b.root, NOW, &place, NULL), DSDN_E_NO_SPACE);
+    must(dsdn_chunks_abandon(w.s, a.id, test_error()));
+    must(store(w.s, &b, NOW, test_error()));
+    must(store(w.s, &a, NOW, test_error()));
+    free(a.bytes);
+    free(b.bytes);
+    world_free(&w);
+}
+
+static void test_trash_that_was_emptied_by_hand(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w);
+    struct chunk c[3];
+    char day[32];
+    for (unsigned i = 0; i < 3; i++) {
+        c[i] = chunk_make(i, SMALL);
+        must(store(w.s, &c[i], NOW, test_error()));
+        must(dsdn_chunks_drop(w.s, c[i].id, DSDN_DROP_TRASH, NOW, test_error()));
+    }
+    snprintf(day, sizeof day, "trash/%llu", (unsigned long long)(NOW / DAY));
+    const struct path folder = sub(&w.dir, day);
+    assert_true(exists(folder));
+    scratch_remove(&folder);
+    must(dsdn_chunks_drop(w.s, c[0].id, DSDN_DROP_PURGE, NOW, test_error()));
+    must(store(w.s, &c[1], NOW + DAY, test_error()));
+    must(dsdn_chunks_drop(w.s, c[1].id, DSDN_DROP_TRASH, NOW + DAY, test_error()));
+    must(dsdn_chunks_expire(w.s, NOW + 7 * DAY, NULL, test_error()));
+    assert_int_equal(count_files(&w, "trash").cnt, 1);
+    check_usage(&w);
+    for (unsigned i = 0; i < 3; i++) free(c[i].bytes);
+    world_free(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -771,6 +821,8 @@ int main(void)
         cmocka_unit_test(test_a_file_that_grew_is_damaged),
         cmocka_unit_test(test_purge_during_commit),
         cmocka_unit_test(test_resume_interrupted_commit),
+        cmocka_unit_test(test_reserved_room_is_not_given_twice),
+        cmocka_unit_test(test_trash_that_was_emptied_by_hand),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
