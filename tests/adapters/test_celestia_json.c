@@ -336,6 +336,28 @@ static void test_headers(void **state)
     globfree(&files);
 }
 
+/* Most blocks are decided in round 0.  The round is part of what the validators sign. */
+static void test_header_of_a_later_round(void **state)
+{
+    glob_t files = vector_glob("headers/chain*/*.json");
+    json_t *loaded = vector_load(files.gl_pathv[0]), *header = json_is_array(loaded) ? json_array_get(loaded, 0) : loaded;
+    struct dsdn_block_answer answer;
+    struct dsdn_text t;
+    (void)state;
+    json_object_set_new(json_object_get(header, "commit"), "round", json_integer(INT32_MAX));
+    char *text = dumped(header);
+    assert_int_equal(dsdn_json_read_block(checked(text), &answer, NULL), 0);
+    assert_int_equal(answer.block.commit.round, INT32_MAX);
+    dsdn_text_init(&t, 1 << 24, 0);
+    dsdn_json_write_block(&t, &answer.block);
+    assert_non_null(strstr(t.bytes, "\"round\":2147483647,"));
+    dsdn_text_free(&t);
+    dsdn_block_answer_free(&answer);
+    free(text);
+    json_decref(loaded);
+    globfree(&files);
+}
+
 /* The node's own example: its hash is broken, its form is exact. */
 static void test_header_example(void **state)
 {
@@ -747,6 +769,7 @@ int main(void)
         cmocka_unit_test(test_members),
         cmocka_unit_test(test_scalars),
         cmocka_unit_test(test_headers),
+        cmocka_unit_test(test_header_of_a_later_round),
         cmocka_unit_test(test_header_example),
         cmocka_unit_test(test_header_hostile),
         cmocka_unit_test(test_header_memory),

@@ -245,6 +245,16 @@ static void heights(void **state)
     struct reply r = ask("header.Tail", "[]");
     assert_string_equal(json_string_value(json_object_get(json_object_get(r.result, "header"), "height")),
                         "11");
+    json_t *tail_id = json_object_get(json_object_get(r.result, "commit"), "block_id");
+    struct reply tail = ask("header.GetByHash", "[\"%s\"]", json_string_value(json_object_get(tail_id, "hash")));
+    assert_true(json_equal(tail.result, r.result));
+    done(&tail);
+    done(&r);
+    expect_error(ask("header.WaitForHeight", "[10]"), 200, 1, "requested header (10) is below Tail (11)");
+    expect_error(ask("header.GetRangeByHeight", "[{\"header\":{\"height\":\"9\"}},12]"), 200, 1, "(10) is below Tail (11)");
+    expect_error(ask("header.GetRangeByHeight", "[{\"header\":{\"height\":\"10\"}},11]"), 200, 1, "invalid range (11,11)");
+    r = ask("header.GetRangeByHeight", "[{\"header\":{\"height\":\"10\"}},12]");
+    assert_int_equal(json_array_size(r.result), 1);
     done(&r);
     /* head + 1 waits, and so does any height with WaitForHeight */
     struct dsdn_devnet_call *next =

@@ -111,11 +111,30 @@ static void bad_values(void **state)
     }
 }
 
+static void each_option_overrides_its_own_variable(void **state)
+{
+    (void)state;
+    setenv("DA_TIMEOUT_MS", "11", 1);
+    setenv("DA_RETRY_COUNT", "12", 1);
+    setenv("DA_RETRY_DELAY_MS", "13", 1);
+    for (uint32_t given = 0; given < 8; given++) {
+        const struct dsdn_endpoint_options options = {
+            .url = url, .without_token = true, .timeout_ms = given & 1, .retry_cnt = given & 2, .retry_delay_ms = given & 4};
+        struct dsdn_endpoint endpoint;
+        assert_int_equal(dsdn_endpoint_open(&endpoint, &options, &error), 0);
+        assert_int_equal(endpoint.timeout_ms, given & 1 ? 1 : 11);
+        assert_int_equal(endpoint.retry_cnt, given & 2 ? 2 : 12);
+        assert_int_equal(endpoint.retry_delay_ms, given & 4 ? 4 : 13);
+        dsdn_endpoint_close(&endpoint);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(retry_count, begin, end),
                                        cmocka_unit_test_setup_teardown(retry_delay, begin, end),
                                        cmocka_unit_test_setup_teardown(timeout, begin, end),
+                                       cmocka_unit_test_setup_teardown(each_option_overrides_its_own_variable, begin, end),
                                        cmocka_unit_test_setup_teardown(bad_values, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

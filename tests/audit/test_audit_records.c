@@ -111,6 +111,32 @@ static void test_proposals_show_their_delay(void **state)
     free(text);
 }
 
+/* The last record of each proposal agrees with its row in the fixture's final state. */
+static void test_proposals_show_their_votes(void **state)
+{
+    static const char *const columns[] = {"total", "yes", "no", "abstain", "veto"};
+    const char *fixture = DSDN_SOURCE_DIR "/replay-fixtures/v4-governance-modes";
+    char *text = records_of(fixture, "governance"),
+         *table = output_of(audit_query, (struct audit_options){AUDIT_DEFAULTS, .arguments = {{fixture}, 1}, .table = "proposal", .format = "ndjson", .at = "tip"}, DSDN_OK);
+    json_t *lines = parse_lines(text), *rows = parse_lines(table), *latest = json_object(), *line;
+    size_t at;
+    bool abstained = false;
+    (void)state;
+    json_array_foreach(lines, at, line) json_object_set(latest, member(line, "subject"), json_object_get(line, "power"));
+    json_array_foreach(rows, at, line)
+    {
+        const json_t *power = json_object_get(latest, member(line, "number"));
+        for (size_t i = 0; i < 5; i++) assert_string_equal(member(power, columns[i]), member(line, columns[i]));
+        abstained |= strcmp(member(line, "abstain"), member(line, "no")) != 0;
+    }
+    assert_true(abstained);
+    json_decref(latest);
+    json_decref(rows);
+    json_decref(lines);
+    free(table);
+    free(text);
+}
+
 /* Existing files fail their check if this changes. */
 static void test_format_is_stable(void **state)
 {
@@ -305,6 +331,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_type),
                                        cmocka_unit_test(test_proposals_show_their_delay),
+                                       cmocka_unit_test(test_proposals_show_their_votes),
                                        cmocka_unit_test(test_format_is_stable),
                                        cmocka_unit_test(test_records_add_up_to_the_state),
                                        cmocka_unit_test(test_one_record_for_each_event),

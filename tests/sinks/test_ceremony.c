@@ -108,6 +108,48 @@ static void liars_are_named(void **state)
     run(2, bend_first_share, N - 1, "wrong share");
 }
 
+/* The last member ends with a complaint of its own making.  Nobody else may be blamed for it. */
+static void a_false_complaint_names_its_author(void **state)
+{
+    static const uint16_t accused[] = {1, N, N + 1, 0};
+    static struct group g;
+    (void)state;
+    for (size_t n = 0; n < sizeof accused / sizeof *accused; n++) {
+        struct dsdn_ceremony *c[N];
+        struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        struct dsdn_member_message board, word;
+        group_open(&g, N, T, c);
+        for (int stage = 0; stage < 3; stage++) {
+            for (uint32_t i = 0; i < 2 * (N - 1); i++) { /* all words reach the first member, and then the others */
+                assert_int_equal(dsdn_ceremony_ask(c[0], 1 + i % (N - 1), &ask, NULL), 0);
+                assert_int_equal(dsdn_ceremony_hear(c[1 + i % (N - 1)], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+                dsdn_ceremony_take(c[0], (struct dsdn_view){answer.bytes, answer.len});
+            }
+            for (uint32_t i = 0; i < N; i++) assert_int_equal(dsdn_ceremony_step(c[i], NULL), DSDN_E_AGAIN);
+        }
+        assert_int_equal(dsdn_ceremony_ask(c[N - 1], 0, &ask, NULL), 0);
+        assert_int_equal(dsdn_member_read(ask.bytes, ask.len, &board, NULL), 0);
+        assert_int_equal(dsdn_member_read(ask.bytes + ask.len - (DSDN_MEMBER_HEAD_LEN + 32), DSDN_MEMBER_HEAD_LEN + 32, &word, NULL), 0);
+        assert_true(word.from == N && word.about.sequence == 3);
+
+        enum { COMPLAINT = 2 + DSDN_DKG_COMPLAINT_LEN };
+        uint8_t bytes[2 * DSDN_MEMBER_HEAD_LEN + 4 + COMPLAINT] = {0}, *list = bytes + DSDN_MEMBER_HEAD_LEN;
+        dsdn_store32(list, DSDN_MEMBER_HEAD_LEN + COMPLAINT);
+        dsdn_store16(list + 4 + DSDN_MEMBER_HEAD_LEN, accused[n]);
+        word.body = (struct dsdn_view){list + 4 + DSDN_MEMBER_HEAD_LEN, COMPLAINT};
+        board.body = (struct dsdn_view){list, 4 + DSDN_MEMBER_HEAD_LEN + COMPLAINT};
+        dsdn_member_write(&word, &g.keys[N - 1], list + 4);
+        dsdn_member_write(&board, &g.keys[N - 1], bytes);
+        dsdn_ceremony_take(c[0], (struct dsdn_view){bytes, sizeof bytes});
+        assert_int_equal(dsdn_ceremony_step(c[0], &why), DSDN_E_PROOF);
+        if (!strstr(why.message, "member 4") || !strstr(why.message, n ? "no valid member" : "valid share")) fail_msg("%s", why.message);
+        for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+        dsdn_buffer_free(&ask);
+        dsdn_buffer_free(&answer);
+    }
+}
+
 /* Each side of one exchange learns what differs, and the others go on once the odd one is restarted. */
 static void other_options(void **state)
 {
@@ -229,7 +271,7 @@ static void share_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named), cmocka_unit_test(other_options),
-                                       cmocka_unit_test(who_may_take_part),
+                                       cmocka_unit_test(a_false_complaint_names_its_author), cmocka_unit_test(who_may_take_part),
                                        cmocka_unit_test(share_file)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -566,6 +566,14 @@ static void takes(const uint8_t group[32])
     need(dsdn_seats_take(chairs, &share, &error));
 }
 
+static size_t relayed_bytes;
+
+static void on_bundles(void *self, struct dsdn_view bundles)
+{
+    (void)self;
+    relayed_bytes += bundles.len;
+}
+
 static int begin_chairs(void **unused)
 {
     static struct path lock;
@@ -579,7 +587,7 @@ static int begin_chairs(void **unused)
         .io = &dsdn_io_system, .path = lock.text, .genesis = net.genesis.hash, .key = &net.authority};
     need(dsdn_signer_open(&options, &seats_signer, &report, &error));
     chairs = dsdn_seats_new(&(struct dsdn_seats_options){
-        .genesis = net.genesis.hash, .key = &net.authority, .follow = fol.f, .signer = seats_signer, .slot_ms = 5000});
+        .genesis = net.genesis.hash, .key = &net.authority, .follow = fol.f, .signer = seats_signer, .slot_ms = 5000, .bundles = on_bundles});
     takes(members.group_key);
     return 0;
 }
@@ -623,6 +631,35 @@ static void a_seat_outlasts_committees_that_do_not_come_about(void **unused)
     }
 }
 
+/* A coordinator without a share puts its key before its bundles. */
+static bool guest_is_heard(const struct dsdn_sign_key *named, const struct dsdn_sign_key *signer, const uint8_t genesis[32],
+                           enum dsdn_member_kind kind)
+{
+    uint8_t bytes[DSDN_MEMBER_HEAD_LEN + 32 + 5] = {0};
+    struct dsdn_member_message m = {.kind = kind, .body = {memcpy(bytes + DSDN_MEMBER_HEAD_LEN, named->public_key, 32), 32 + 5}};
+    struct dsdn_buffer reply = {NULL, 0, 0};
+    memcpy(m.genesis, genesis, 32);
+    dsdn_member_write(&m, signer, bytes);
+    relayed_bytes = 0;
+    need(dsdn_seats_hear(chairs, (struct dsdn_view){bytes, sizeof bytes}, 0, &reply, &error));
+    const bool heard = reply.len != 0;
+    assert_int_equal(relayed_bytes, heard ? 5 : 0);
+    dsdn_buffer_free(&reply);
+    return heard;
+}
+
+static void bundles_are_taken_only_from_participants(void **unused)
+{
+    struct dsdn_sign_key stranger;
+    (void)unused;
+    dsdn_sign_key_from_seed(&stranger, (const uint8_t[32]){0x55, 0x66});
+    assert_true(guest_is_heard(&net.authority, &net.authority, net.genesis.hash, DSDN_MEMBER_BUNDLES));
+    assert_false(guest_is_heard(&net.authority, &stranger, net.genesis.hash, DSDN_MEMBER_BUNDLES));
+    assert_false(guest_is_heard(&stranger, &stranger, net.genesis.hash, DSDN_MEMBER_BUNDLES));
+    assert_false(guest_is_heard(&net.authority, &net.authority, stranger.public_key, DSDN_MEMBER_BUNDLES));
+    assert_false(guest_is_heard(&net.authority, &net.authority, net.genesis.hash, DSDN_MEMBER_COMMIT));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -641,6 +678,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_signed_after_the_handoff, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_receipt_is_signed_however_long_others_led, begin_chairs, end_chairs),
         cmocka_unit_test_setup_teardown(a_seat_outlasts_committees_that_do_not_come_about, begin_chairs, end_chairs),
+        cmocka_unit_test_setup_teardown(bundles_are_taken_only_from_participants, begin_chairs, end_chairs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -160,6 +160,7 @@ static void manifest(void **unused)
     uint32_t head_len = dsdn_file_head(DSDN_FILE_PLAIN, NULL, NULL, NULL, 0, head);
     dsdn_file_head_set_erasure(head, f.erasure);
     uint32_t len = dsdn_file_manifest(&f, head, head_len, NULL, NULL, bytes);
+    assert_int_equal(dsdn_file_stored(&f, head_len), 5 * len + 12 * (3 * MIB / 8)); /* the size that the log is told */
     assert_int_equal(bytes[8], 2); /* readers of version 1 refuse it */
     assert_int_equal(dsdn_file_read_manifest(bytes, len, 17, NULL, &read, &inside, &error), 0);
     assert_true(read.erasure.data == 8 && read.erasure.parity == 4 && read.chunk_bytes == 3 * MIB / 8);

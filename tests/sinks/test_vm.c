@@ -216,6 +216,17 @@ static void ends(void **state)
     result = run(&options, &text);
     assert_int_equal(result.status, DSDN_VM_FULL);
     assert_int_equal(result.output.len, options.output_bytes_max);
+
+    /* Output that is cut off is no result, even if the program has returned before anybody reads it. */
+    for (options.output_bytes_max = 4; options.output_bytes_max <= 5; options.output_bytes_max++) {
+        siginfo_t ended;
+        options.input = view_of("echo 12345");
+        vm = start(&options);
+        assert_int_equal(waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT), 0);
+        assert_int_equal(dsdn_vm_wait(vm, &result, NULL), 0);
+        assert_int_equal(result.status, options.output_bytes_max == 4 ? DSDN_VM_FULL : DSDN_VM_RETURNED);
+        dsdn_vm_end(vm);
+    }
 }
 
 static void limits(void **state)

@@ -12,12 +12,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct dsdn_wasm_run *begin(struct dsdn_wasm_program **program, uint64_t steps_max)
+static struct dsdn_wasm_run *begin(const char *path, struct dsdn_wasm_program **program, uint64_t steps_max)
 {
     static uint8_t module[4096];
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_wasm_run *run;
-    FILE *file = fopen(DSDN_WASM_FILES "/judged.wasm", "rb");
+    FILE *file = fopen(path, "rb");
     assert_non_null(file);
     size_t len = fread(module, 1, sizeof module, file);
     (void)fclose(file);
@@ -34,10 +34,10 @@ static struct dsdn_wasm_run *begin(struct dsdn_wasm_program **program, uint64_t 
 }
 
 /* Step by step to the end and one step behind it; returns how the run ended. */
-static struct dsdn_wasm_image proven(uint64_t steps_max)
+static struct dsdn_wasm_image proven(const char *path, uint64_t steps_max)
 {
     struct dsdn_wasm_program *program;
-    struct dsdn_wasm_run *run = begin(&program, steps_max);
+    struct dsdn_wasm_run *run = begin(path, &program, steps_max);
     struct dsdn_wasm_image image = {0};
     uint8_t before[32], after[32], judged[32], *witness = malloc(DSDN_WASM_WITNESS_MAX);
     assert_int_equal(dsdn_wasm_state_now(run, before, NULL), 0);
@@ -64,12 +64,14 @@ static struct dsdn_wasm_image proven(uint64_t steps_max)
 static void every_step(void **state)
 {
     (void)state;
-    struct dsdn_wasm_image end = proven(100000);
+    struct dsdn_wasm_image end = proven(DSDN_WASM_FILES "/judged.wasm", 100000);
     assert_int_equal(end.status, DSDN_WASM_RETURNED);
     assert_int_equal(end.code, 25); /* the sum of the roots of 0 to 11 */
-    end = proven(100);
+    end = proven(DSDN_WASM_FILES "/judged.wasm", 100);
     assert_int_equal(end.status, DSDN_WASM_USED_UP);
     assert_int_equal(end.step, 101);
+    end = proven(DSDN_WASM_FILES "/no_globals.wasm", 1000);
+    assert_true(end.status == DSDN_WASM_RETURNED && end.code == 4);
 }
 
 int main(void)

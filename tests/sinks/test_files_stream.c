@@ -1,0 +1,63 @@
+/* A command's output as a stream: a file is replaced only by complete output, and a failed write is reported. */
+#include "sinks/files/stream.h"
+#include "tests/support/scratch.h"
+
+#include <signal.h>
+
+static int write_to(const char *path, const char *text, int rc)
+{
+    struct stream s;
+    int opened = stream_open(&s, path, NULL);
+    if (!opened) fputs(text, s.file);
+    return stream_close(&s, opened ? opened : rc, NULL);
+}
+
+static void assert_holds(const char *path, const char *text)
+{
+    size_t len;
+    uint8_t *bytes = slurp(path, &len);
+    assert_int_equal(len, strlen(text));
+    assert_memory_equal(bytes, text, len);
+    free(bytes);
+}
+
+static void a_file_is_replaced_whole_or_not_at_all(void **unused)
+{
+    struct path dir = scratch_make(), file = sub(&dir, "file"), link = sub(&dir, "link");
+    (void)unused;
+    assert_int_equal(write_to(file.text, "half", DSDN_E_CHAIN), DSDN_E_CHAIN);
+    assert_int_equal(scratch_count(dir.text), 0);
+    assert_int_equal(write_to(file.text, "the first", DSDN_OK), DSDN_OK);
+    assert_int_equal(write_to(file.text, "half", DSDN_E_CHAIN), DSDN_E_CHAIN);
+    assert_holds(file.text, "the first");
+    assert_int_equal(symlink("file", link.text), 0);
+    assert_int_equal(write_to(link.text, "second", DSDN_OK), DSDN_OK);
+    assert_holds(file.text, "second");
+    assert_int_equal(scratch_count(dir.text), 2);
+    assert_int_not_equal(write_to(sub(&dir, "missing/file").text, "text", DSDN_OK), DSDN_OK);
+    scratch_remove(&dir);
+}
+
+static void a_pipe_is_written_in_place(void **unused)
+{
+    struct path dir = scratch_make(), fifo = sub(&dir, "fifo");
+    struct stream s;
+    char text[8];
+    (void)unused;
+    assert_int_equal(mkfifo(fifo.text, 0600), 0);
+    int fd = open(fifo.text, O_RDONLY | O_NONBLOCK);
+    assert_int_equal(write_to(fifo.text, "text", DSDN_OK), DSDN_OK);
+    assert_int_equal(read(fd, text, sizeof text), 4);
+    assert_int_equal(stream_open(&s, fifo.text, NULL), DSDN_OK);
+    close(fd);
+    fputs("for nobody", s.file);
+    assert_int_not_equal(stream_close(&s, DSDN_OK, NULL), DSDN_OK);
+    scratch_remove(&dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all), cmocka_unit_test(a_pipe_is_written_in_place)};
+    signal(SIGPIPE, SIG_IGN);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,15 @@
+;; Each write to a table or a segment, in a module without globals, whose page is hashed anyway; for test_wasm_witness.
+(module
+  (memory (export "memory") 1)
+  (table $t 4 8 funcref)
+  (elem $functions func $nothing)
+  (data $text "passive")
+  (func $nothing)
+  (func (export "dsdn_run") (result i32)
+    (table.init $t $functions (i32.const 0) (i32.const 0) (i32.const 1))
+    (elem.drop $functions)
+    (data.drop $text)
+    (table.copy $t $t (i32.const 1) (i32.const 0) (i32.const 1))
+    (table.set $t (i32.const 2) (ref.func $nothing))
+    (table.fill $t (i32.const 0) (ref.null func) (i32.const 2))
+    (table.grow $t (ref.func $nothing) (i32.const 1))))
