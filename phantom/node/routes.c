@@ -140,7 +140,7 @@ static const struct page pages[] = {
     {{POST("/shards/{shard}/frames", phantom_route_submit_frames, PHANTOM_VERTEX_PAYLOAD_MAX), .params = {SHARD}},
      "submitFrames", "Submits up to 256 events as binary frames", .type = "application/json", .statuses = "202 default",
      .schema = "{statuses:[string]}"},
-    {{GET("/shards/{shard}/events/{id}", phantom_route_outcome), .params = {SHARD, WAIT, {"id", DSDN_PARAM_ID}}},
+    {{GET("/shards/{shard}/events/{id}", phantom_route_outcome), .params = {SHARD, {"id", DSDN_PARAM_ID}, WAIT}},
      "getOutcome", "An event's outcome, after waiting for up to `wait` seconds", OUTCOME},
     {{GET("/shards/{shard}/outputs", phantom_route_outputs), .params = {SHARD, {"lock", DSDN_PARAM_TEXT}}},
      "getOutputs", "The unspent outputs with any of these locks, which commas separate", ROWS("outputs")},

@@ -101,7 +101,7 @@ void phantom_routes_wake(struct phantom_node *n)
 void phantom_route_outcome(void *self, struct dsdn_request *r)
 {
     struct phantom_replica *replica = phantom_route_replica(self, r);
-    if (replica) await_outcome(r, replica, r->values[2].id, r->values[1].number);
+    if (replica) await_outcome(r, replica, r->values[1].id, r->values[2].number);
 }
 
 /* ---- submissions ---- */

@@ -32,6 +32,27 @@ for path in /shards/0/{outputs,transactions,tables/seat} "/payouts?lock=$(text l
 done
 check_openapi node "$url"
 
+# What a wallet reads: each output once, a scan that can be resumed, and the outcome of an event that it submits again.
+answers() { # PATH CONDITION
+    curl -s -m "$patience" "$url$1" >out && jq -e "$2" out >/dev/null || fail "GET ${1:0:80} is not $2: $(head -c 600 out)"
+}
+lock=$(text lock minted) others=$(printf ',%064d' {1..199})
+answers "/shards/0/outputs?lock=$lock,$lock" ".outputs | map(.lock) == [\"$lock\"]"
+answers "/shards/0/outputs?lock=${others:1},$lock" '.outputs | length == 1'
+for locks in "${others:1},$lock,$(printf '%064d' 0)" "${lock}0" "${lock:1}g"; do answers "/shards/0/outputs?lock=$locks" '.code == "MALFORMED"'; done
+for shard in 1 64; do answers "/shards/$shard/outputs" '.code == "NO_SUCH_SHARD"'; done
+answers /payouts '.code == "MALFORMED"'
+answers /shards/0/tables/nothing '.code == "NOT_FOUND"'
+answers "/shards/0/events/$lock" '.code == "NOT_FOUND"'
+mints='[.events[] | select(.type == "MintSubmitted")]'
+answers /shards/0/transactions "($mints | length == 2) and .next == .sequence"
+sequence=$(jq -r "$mints | last.sequence" out) mint=$(jq -r "$mints | last.payload" out | sed 's/../\\x&/g')
+answers "/shards/0/transactions?since=$sequence" "$mints | length == 1"
+answers "/shards/0/transactions?since=$((sequence + 1))" "$mints | length == 0"
+printf '%b' "$mint" >mint
+submit @mint '?type=MintSubmitted'
+answers "/shards/0/events/$(text id out)?wait=1" ".status == \"applied\" and .sequence == \"$sequence\""
+
 # Four more nodes join as they would from other hosts.
 fetch -f "$url/genesis" >genesis.json
 mkdir net/nodes
