@@ -12,6 +12,11 @@ foreach(source ${unit_tests})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
 target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
+file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/*.c)
+target_sources(test_phantom_commands PRIVATE ${wallet_sources})
+target_link_libraries(test_phantom_commands PRIVATE phantom_keyring)
+target_link_options(test_phantom_commands PRIVATE
+                    LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks)
 
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)

@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "log/hash.h"
+#include "phantom/rules/rivals.h"
+#include "phantom/rules/seats/build.h"
 #include "tests/phantom/sim/hub.h"
 
 enum { STATUS = 1, VERTEX = 2, WANT_VERTEX = 3, WANT_PAGE = 4, SIGNATURE = 6, WANT_BATCHES = 7, BATCHES = 8, EVENTS = 9 };
@@ -237,6 +239,46 @@ static int forward(uint32_t peer, size_t payload_len)
     memcpy(message + 9, payload, payload_len);
     message_len = 9 + payload_len;
     return receive(peer);
+}
+
+static void free_events_are_rivals_exactly_if_their_leading_fields_agree(void **state)
+{
+    (void)state;
+    static const struct {
+        uint16_t type;
+        uint32_t len, leading;
+    } events[] = {{PHANTOM_TYPE_bond_unlocked, 193, 64},
+                  {PHANTOM_TYPE_seat_heartbeat, 145, 64},
+                  {PHANTOM_TYPE_link_signed, 140, 44},
+                  {PHANTOM_TYPE_attestor_aggregate_posted, 129, 65}};
+    uint8_t bytes[256] = {0}, subjects[PHANTOM_SUBJECTS_MAX][32], previous[32] = {0};
+    for (size_t n = 0; n < sizeof events / sizeof *events; n++) {
+        assert_int_equal(phantom_event_subjects(events[n].type, bytes, events[n].len, subjects), 1);
+        assert_memory_not_equal(subjects[0], previous, 32);
+        memcpy(previous, subjects[0], 32);
+        for (uint32_t i = 0; i < events[n].len; bytes[i++] = 0) {
+            bytes[i] = 1;
+            phantom_event_subjects(events[n].type, bytes, events[n].len, subjects);
+            assert_int_equal(dsdn_equal32(subjects[0], previous), i >= events[n].leading);
+        }
+    }
+}
+
+static void a_bond_is_the_rival_of_a_payment_from_the_same_output(void **state)
+{
+    (void)state;
+    const struct phantom_enrolment enrolment = {.address = "seat.example:1"};
+    uint8_t signature[64] = {0}, prefix[PHANTOM_BOND_PREFIX_MAX], subjects[3][PHANTOM_SUBJECTS_MAX][32];
+    for (uint32_t n = 0, len; n < 3; n++) {
+        const struct chain_coin coin = {.index = n == 2, .value = PHANTOM_COIN, .owner = chain_account(1)};
+        struct phantom_tx tx = {.input_cnt = 1, .inputs = {chain_input(&coin)}, .output_cnt = 1,
+                                .outputs = {{.value = PHANTOM_COIN / 2, .lock = coin.owner.key}}, .witnesses = {{signature, 64}}};
+        if (n) CHAIN_MUST(phantom_bond_begin(&tx, &enrolment, 1, prefix, &chain_error));
+        CHAIN_MUST(phantom_tx_encode(&tx, event, sizeof event, &len, &chain_error));
+        assert_int_equal(phantom_event_subjects(n ? PHANTOM_TYPE_bond_locked : PHANTOM_TYPE_utxo_tx_submitted, event, len, subjects[n]), 1);
+    }
+    assert_memory_equal(subjects[0][0], subjects[1][0], 32);
+    assert_memory_not_equal(subjects[0][0], subjects[2][0], 32);
 }
 
 static void the_pool_takes_one_spend_of_an_output(void **state)
@@ -474,6 +516,8 @@ int main(void)
         TEST(a_failed_check_is_evidence_and_is_paid_for_once, set_up_with_vertices),
         TEST(a_seat_can_cause_only_so_much_work_in_a_round, set_up_with_vertices),
         TEST(a_mint_with_an_unknown_key_puts_a_vertex_off_before_other_checks, set_up_with_vertices),
+        cmocka_unit_test(free_events_are_rivals_exactly_if_their_leading_fields_agree),
+        cmocka_unit_test(a_bond_is_the_rival_of_a_payment_from_the_same_output),
         TEST(the_pool_takes_one_spend_of_an_output, set_up),
         TEST(a_peer_can_have_one_aggregate_refused_each_second, set_up),
         TEST(a_forker_is_heard_only_through_other_seats, set_up_with_vertices),

@@ -1,0 +1,321 @@
+/* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that nothing is paid twice. */
+#include "tests/phantom/mock_node.h"
+
+#include "phantom/node/home.h"
+#include "phantom/node/miner.h"
+
+#include <ftw.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#define PC PHANTOM_COIN
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+static struct phantom_keys own, other;
+static char directory[64];
+
+static struct phantom_address address_at(const struct phantom_keys *keys, enum phantom_chain chain, uint32_t index, uint8_t shard)
+{
+    struct phantom_address address = {.shard = shard};
+    uint8_t point[33];
+    assert_true(phantom_keys_point(keys, &(struct phantom_path){.chain = chain, .index = index}, point));
+    memcpy(address.lock, point + 1, 32);
+    return address;
+}
+
+/* An address of somebody else. */
+static const char *payee(uint8_t shard)
+{
+    static char text[PHANTOM_ADDRESS_CAP];
+    const struct phantom_address address = address_at(&other, PHANTOM_CHAIN_RECEIVE, 0, shard);
+    phantom_address_format(&address, text);
+    return text;
+}
+
+static void give(enum phantom_chain chain, uint8_t shard, uint64_t value, uint64_t mature_at)
+{
+    static uint8_t serial;
+    struct wallet_coin *coin = &node->coins[node->coin_cnt++];
+    *coin = (struct wallet_coin){.coin = {.id = {++serial}, .value = value}, .mature_at = mature_at, .shard = shard};
+    memcpy(coin->coin.lock, address_at(&own, chain, 0, shard).lock, 32);
+}
+
+static bool is_of(const struct phantom_keys *keys, enum phantom_chain chain, const uint8_t lock[32])
+{
+    for (uint32_t index = 0; index < 20; index++)
+        if (dsdn_equal32(address_at(keys, chain, index, 0).lock, lock)) return true;
+    return false;
+}
+
+static uint64_t held(const struct phantom_keys *keys, enum phantom_chain chain, uint8_t shard)
+{
+    uint64_t sum = 0;
+    for (const struct wallet_coin *coin = node->coins; coin < node->coins + node->coin_cnt; coin++)
+        if (coin->shard == shard && is_of(keys, chain, coin->coin.lock)) sum += coin->coin.value;
+    return sum;
+}
+
+static uint64_t paid(uint8_t shard)
+{
+    return held(&other, PHANTOM_CHAIN_RECEIVE, shard);
+}
+
+static bool exists(const char *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    *node = (struct mock_node){.network = 1, .fee_per_byte = 10, .statuses = ""};
+    strcpy(directory, "/tmp/phantom-commands-XXXXXX");
+    return !mkdtemp(directory) || chdir(directory) || phantom_keys_create("wallet", &own, (struct dsdn_view){0}, NULL);
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status, (void)type, (void)place;
+    return remove(path);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    return chdir("/") || nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void test_a_payment_spends_only_mature_coins_of_its_source(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, NODE_INDEX);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 20 * PC, NODE_INDEX + 1);
+    give(PHANTOM_CHAIN_PAYOUT, 0, 40 * PC, 0);
+    give(PHANTOM_CHAIN_BOND, 0, 80 * PC, 0);
+    run(0, "\"spendable\":\"1000000000\",\"immature\":\"2000000000\",\"payouts\":\"4000000000\",\"shared\":\"0\"", "balance --json --at-least 10");
+    run(2, "did not reach", "balance --at-least 10.00000001 --timeout 1");
+    run(2, "20 PC are not mature yet", "pay %s 11", payee(0));
+    run(0, "Paid 3 PC", "pay %s 3", payee(0));
+    assert_int_equal(paid(0), 3 * PC);
+    assert_int_equal(held(&own, PHANTOM_CHAIN_CHANGE, 0), 7 * PC - phantom_draft_fee(&node->applied));
+    assert_non_null(strstr(out, phantom_amount(phantom_draft_fee(&node->applied)).text));
+    run(0, "Paid 4 PC", "pay %s 4 --from payout", payee(0));
+    assert_int_equal(held(&own, PHANTOM_CHAIN_PAYOUT, 0), 36 * PC - phantom_draft_fee(&node->applied));
+    run(0, "Paid 6.9999", "pay %s all", payee(0));
+    assert_int_equal(held(&own, PHANTOM_CHAIN_CHANGE, 0), 0);
+    assert_int_equal(held(&own, PHANTOM_CHAIN_RECEIVE, 0), 20 * PC);
+}
+
+static void test_the_fee_is_at_most_a_hundredth_of_a_coin_unless_more_is_allowed(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    node->fee_per_byte = 5000;
+    run(1, "above --max-fee (0.01 PC)", "pay %s 1", payee(0));
+    run(0, "", "draft create d.json %s 1 --max-fee 1", payee(0));
+    assert_int_equal(keyring_load_draft(&node->applied, "d.json", NULL), 0);
+    const uint64_t fee = phantom_draft_fee(&node->applied);
+    run(1, "above --max-fee", "pay %s 1 --max-fee %s", payee(0), phantom_amount(fee - 1).text);
+    assert_int_equal(node->submissions, 0);
+    run(0, "Paid 1 PC", "pay %s 1 --max-fee %s", payee(0), phantom_amount(fee).text);
+}
+
+static void test_a_request_fixes_the_amount_and_needs_a_safe_endpoint(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    run(1, "give the amount", "pay %s", payee(0));
+    run(1, "asks for 2 PC", "pay phantom:%s?amount=2 3", payee(0));
+    run(1, "asks for 2 PC", "pay phantom:%s?amount=2 all", payee(0));
+    run(1, "no policy", "pay %s 1 --from %s", payee(0), payee(0));
+    run(1, "must use https", "pay phantom:%s?amount=2&pj=http://shop.invalid/", payee(0));
+    run(0, "Paid 2 PC", "pay phantom:%s?amount=2&pj=http://shop.invalid/ --no-payjoin", payee(0));
+    assert_int_equal(node->payjoin_calls, 0);
+    run(0, "Sending the original", "pay phantom:%s?amount=2&pj=https://shop.invalid/ 2", payee(0));
+    assert_int_equal(node->payjoin_calls, 1);
+    assert_int_equal(paid(0), 4 * PC);
+}
+
+static void test_a_payment_with_an_unknown_outcome_is_finished_before_any_other(void **state)
+{
+    (void)state;
+    struct phantom_home_keys keys;
+    assert_int_equal(mkdir("node", 0700) || phantom_home_keys("node", true, &keys, NULL), 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 200 * PC, 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        node->statuses = i ? "pppppppp" : "uuuuuuuu";
+        run(2, "may still be applied", "pay %s 1 --timeout 1", payee(0));
+        node->statuses = "up";
+        if (i == 0) run(5, "no new one was made", "pay %s 2", payee(0));
+        if (i == 1) run(5, "no new one was made", "bond node --address seat.invalid:1");
+        if (i == 2) run(5, "no new one was made", "unbond %064d", 0);
+        assert_int_equal(node->applied_cnt, i + 1);
+        assert_int_equal(paid(0), (i + 1) * PC);
+        assert_false(exists("wallet/pending.json"));
+    }
+    node->statuses = "ri";
+    run(1, "check the balance", "pay %s 1", payee(0));
+    run(1, "the mock refuses", "pay %s 1", payee(0));
+    assert_false(exists("wallet/pending.json"));
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, "wallet/pending.json", "{", 1, NULL), 0);
+    run(4, "pending.json", "pay %s 1", payee(0));
+    assert_int_equal(node->applied_cnt, 3);
+}
+
+static void test_coins_move_between_shards_only_when_no_shard_has_enough(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_PAYOUT, 0, 2 * PC, 0);
+    give(PHANTOM_CHAIN_PAYOUT, 1, 4 * PC, 0);
+    give(PHANTOM_CHAIN_PAYOUT, 2, 8 * PC, 0);
+    run(2, "14 PC can be spent in all shards", "pay %s 15 --from payout", payee(0));
+    run(2, "more coins in shard 0", "pay %s 9 --from payout --draft d.json", payee(0));
+    run(0, "in shard 2", "pay %s 3 --from payout", payee(0));
+    assert_int_equal(node->applied_cnt, 1);
+    run(0, "from shard 1 to shard 0", "pay %s 9 --from payout", payee(0));
+    assert_int_equal(node->applied_cnt, 4);
+    assert_int_equal(paid(0), 12 * PC);
+    assert_int_equal(held(&own, PHANTOM_CHAIN_PAYOUT, 2), 0);
+    assert_in_range(held(&own, PHANTOM_CHAIN_PAYOUT, 0) + held(&own, PHANTOM_CHAIN_PAYOUT, 1), 2 * PC - 20000, 2 * PC);
+    run(0, "stay in other shards", "pay %s all --from payout", payee(1));
+}
+
+static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    run(0, "spendable  10 PC", "balance");
+    node->network = 2;
+    run(3, "another network", "pay %s 1", payee(0));
+    run(0, "spendable  10 PC", "balance --rescan");
+    run(0, "Paid 1 PC", "pay %s 1", payee(0));
+    assert_int_equal(node->applied.genesis[0], 2);
+}
+
+static void test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys(void **state)
+{
+    (void)state;
+    const struct phantom_draft *last = &node->applied;
+    struct wallet_seat *seat = &node->seats[0];
+    struct phantom_home_keys keys;
+    char key[65];
+    assert_int_equal(mkdir("node", 0700) || phantom_home_keys("node", true, &keys, NULL), 0);
+    dsdn_hex_encode(keys.seat.public_key, 32, key);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 101 * PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 102 * PC, NODE_INDEX + 1);
+    run(0, "Bonded 100 PC", "bond node --address seat.invalid:1 --operator 3");
+    assert_non_null(strstr(err, "no committee can form yet"));
+    assert_true(last->input_cnt == 1 && last->inputs[0].value == 102 * PC && last->amount == 100 * PC);
+    assert_true(is_of(&own, PHANTOM_CHAIN_BOND, last->enrolment.bond_key) && is_of(&own, PHANTOM_CHAIN_PAYOUT, last->enrolment.payout_key));
+    assert_memory_equal(last->enrolment.operator_key, address_at(&own, PHANTOM_CHAIN_OPERATOR, 3, 0).lock, 32);
+    assert_memory_equal(last->enrolment.attest_key, keys.attest.public_key, 32);
+
+    *seat = (struct wallet_seat){.keys = last->enrolment, .bond_id = {7}, .bond = 100 * PC};
+    node->seats[1] = (struct wallet_seat){.bond = 100 * PC}; /* somebody else's */
+    node->seat_cnt = 2;
+    run(1, "already has its full bond", "bond node --operator 3");
+    seat->bond = 70 * PC;
+    run(0, "bonded     70 PC", "balance");
+    run(1, "another --operator", "bond node");
+    run(0, "Bonded 30 PC", "bond node --operator 3");
+    assert_memory_equal(last->enrolment.bond_key, seat->keys.bond_key, 32);
+    assert_memory_equal(last->enrolment.payout_key, seat->keys.payout_key, 32);
+    assert_string_equal(last->enrolment.address, "seat.invalid:1");
+
+    run(2, "no bond for this seat", "unbond %064d", 0);
+    run(1, "only to an address in shard 0", "unbond %s --to %s", key, payee(1));
+    run(0, "the bond stays locked", "unbond %s --to %s", key, payee(0));
+    assert_true(is_of(&other, PHANTOM_CHAIN_RECEIVE, last->outputs[0].address.lock) && last->bond_id[0] == 7);
+    run(0, "Started unbonding 70 PC", "unbond %s", key);
+    assert_true(is_of(&own, PHANTOM_CHAIN_CHANGE, last->outputs[0].address.lock));
+    seat->leaving = true;
+    run(1, "already unlocked", "bond node --operator 3");
+}
+
+static void test_a_draft_is_neither_overwritten_nor_combined_with_another_payment(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    run(0, "not complete", "draft create a.json %s 1", payee(0));
+    run(2, "already exists", "draft create a.json %s 2", payee(0));
+    run(0, "not complete", "draft create b.json %s 2", payee(0));
+    assert_int_equal(keyring_load_draft(&node->applied, "a.json", NULL) || keyring_save_draft(&node->applied, "signed.json", NULL), 0);
+    run(1, "no key of this signer and role", "draft sign signed.json --yes --role payout");
+    run(0, "is complete", "draft sign signed.json --yes");
+    run(1, "b.json", "draft combine a.json b.json signed.json");
+    run(2, "missing.json", "draft combine a.json signed.json missing.json signed.json");
+    run(6, "", "draft finish a.json --output payload");
+    assert_false(exists("payload"));
+    run(0, "is complete", "draft combine a.json a.json signed.json");
+    run(0, "payload", "draft finish a.json --output payload");
+    assert_true(exists("payload"));
+    run(1, "usage: dsdn-wallet draft sign", "draft sign a.json b.json --yes");
+    assert_int_equal(node->submissions, 0);
+}
+
+static void test_a_seed_is_kept_private_and_restores_the_same_addresses(void **state)
+{
+    (void)state;
+    char seed[128], again[128], first[sizeof out];
+    struct stat status;
+    run(0, "The seed is in seed", "init --wallet a --seed-file seed");
+    assert_null(strstr(out, "pcseed"));
+    assert_true(stat("seed", &status) == 0 && (status.st_mode & 077) == 0);
+    read_text("seed", seed, sizeof seed);
+    run(2, "seed", "init --wallet b --seed-file seed");
+    run(2, "already holds keys", "restore --wallet wallet --seed-file seed");
+    read_text("seed", again, sizeof again);
+    assert_string_equal(again, seed);
+    run(0, "", "init --wallet b --seed-file second --json");
+    assert_null(strstr(out, "pcseed"));
+    read_text("second", again, sizeof again);
+    assert_string_not_equal(again, seed);
+
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, "passphrase", "\nsecond line\n", 13, NULL), 0);
+    run(1, "is empty", "restore --wallet c --seed-file seed --passphrase-file passphrase");
+    run(0, "", "restore --wallet c --seed-file seed --role payout");
+    run(1, "does not hold the wallet key", "pay --wallet c %s 1", payee(0));
+    run(0, "", "address --wallet a");
+    strcpy(first, out);
+    run(0, first, "address --wallet c");
+    run(0, "", "address --wallet a");
+    assert_string_not_equal(out, first);
+}
+
+static void test_the_miner_reports_only_a_mint_that_is_applied(void **state)
+{
+    (void)state;
+    struct phantom_client client = {0};
+    struct phantom_miner miner = {.client = &client, .threads = 1};
+    struct phantom_mined mined;
+    struct dsdn_error error;
+    node->statuses = "prpp";
+    assert_int_equal(phantom_miner_mint(&miner, &mined, &error), 0);
+    assert_true(mined.number == 2 && mined.value == 500 && mined.index == NODE_INDEX && node->submissions == 5);
+    node->statuses = "i";
+    assert_int_equal(phantom_miner_mint(&miner, &mined, &error), DSDN_E_USAGE);
+    phantom_client_close(&client);
+}
+
+int __wrap_main(void);
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_payment_spends_only_mature_coins_of_its_source),
+        TEST(test_the_fee_is_at_most_a_hundredth_of_a_coin_unless_more_is_allowed),
+        TEST(test_a_request_fixes_the_amount_and_needs_a_safe_endpoint),
+        TEST(test_a_payment_with_an_unknown_outcome_is_finished_before_any_other),
+        TEST(test_coins_move_between_shards_only_when_no_shard_has_enough),
+        TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
+        TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
+        TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),
+        TEST(test_a_seed_is_kept_private_and_restores_the_same_addresses),
+        TEST(test_the_miner_reports_only_a_mint_that_is_applied),
+    };
+    node = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (node == MAP_FAILED || dsdn_sign_self_test(NULL) || phantom_keys_from_seed(&own, (uint8_t[32]){1}, PHANTOM_ALL_ROLES, NULL) ||
+        phantom_keys_from_seed(&other, (uint8_t[32]){2}, 0, NULL))
+        return 1;
+    unsetenv("DSDN_PHANTOM_WALLET");
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
