@@ -104,7 +104,7 @@ static void node_apply(const char *path, struct dsdn_view body)
 
 static int node_submit(const char *path, struct dsdn_view body, struct dsdn_text *t)
 {
-    char status = *node->statuses ? *node->statuses++ : 'a';
+    int status = *node->statuses ? *node->statuses++ : 'a';
     node->submissions++;
     if (status == 'a' && strstr(path, "/events")) node_apply(path, body);
     if (status == 'i') dsdn_text_format(t, "{\"code\":\"INVALID\"}");

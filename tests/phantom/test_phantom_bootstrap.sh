@@ -52,6 +52,8 @@ answers "/shards/0/transactions?since=$((sequence + 1))" "$mints | length == 0"
 printf '%b' "$mint" >mint
 submit @mint '?type=MintSubmitted'
 answers "/shards/0/events/$(text id out)?wait=1" ".status == \"applied\" and .sequence == \"$sequence\""
+printf '%b' '\x02\x0f\x01\x01x' '\x02\x0f\x01\x8a\x01' "$mint" >frames # type, version, length and payload of two mints
+curl -s -m "$patience" --data-binary @frames "$url/shards/0/frames" >out && says '"statuses":["invalid","accepted"]' || fail "no statuses"
 
 # Four more nodes join as they would from other hosts.
 fetch -f "$url/genesis" >genesis.json
