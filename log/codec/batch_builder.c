@@ -89,6 +89,14 @@ int dsdn_batch_builder_event(struct dsdn_batch_builder *b, uint16_t type, uint8_
     return DSDN_OK;
 }
 
+/* Only an external key can fail.  The others go through dsdn_sign, which simulations replace with something faster. */
+static int sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64], struct dsdn_error *error)
+{
+    if (dsdn_external_signer_of(key)) return dsdn_sign_message(key, digest, 32, signature, error);
+    dsdn_sign(key, digest, signature);
+    return DSDN_OK;
+}
+
 int dsdn_batch_builder_end(struct dsdn_batch_builder *b, const uint8_t genesis[32],
                            const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -105,7 +113,7 @@ int dsdn_batch_builder_end(struct dsdn_batch_builder *b, const uint8_t genesis[3
         int code = dsdn_bundle_next(b->buffer.bytes, &next, end, &bundle, error);
         if (code) return code;
         dsdn_bundle_message(genesis, &bundle, message);
-        if ((code = dsdn_sign_message(key, message, sizeof message, p + DSDN_BUNDLE_AT_SIGNATURE, error))) return code;
+        if ((code = sign(key, message, p + DSDN_BUNDLE_AT_SIGNATURE, error))) return code;
     }
     b->bundles++;
     b->open = 0;
@@ -156,7 +164,7 @@ int dsdn_batch_builder_finish(struct dsdn_batch_builder *b, struct dsdn_header *
     memset(bytes + DSDN_HEADER_LEN, 0, 64);
     if (key) {
         dsdn_batch_message(bytes, message);
-        if ((code = dsdn_sign_message(key, message, sizeof message, bytes + DSDN_HEADER_LEN, error))) return code;
+        if ((code = sign(key, message, bytes + DSDN_HEADER_LEN, error))) return code;
     }
     *batch = (struct dsdn_view){bytes, b->buffer.len};
     return DSDN_OK;

@@ -53,11 +53,6 @@ int dsdn_sign_message(const struct dsdn_sign_key *key, const void *message, size
     return rc;
 }
 
-void dsdn_sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64])
-{
-    (void)dsdn_sign_message(key, digest, 32, signature, NULL);
-}
-
 void dsdn_sign_on_failure(void (*handler)(const struct dsdn_error *error))
 {
     on_failure = handler;

@@ -1,4 +1,5 @@
 #include "log/sign.h"
+#include "log/external_key.h"
 #include "log/ed25519/cache.h"
 
 #include <pthread.h>
@@ -197,4 +198,9 @@ void dsdn_sign_key_from_seed(struct dsdn_sign_key *key, const uint8_t seed[32])
 void dsdn_sign_wipe(struct dsdn_sign_key *key)
 {
     sodium_memzero(key, sizeof *key);
+}
+
+void dsdn_sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64])
+{
+    (void)dsdn_sign_message(key, digest, 32, signature, NULL);
 }

@@ -258,7 +258,7 @@ await names_liar || fail "the coordinator has no result: $(rows workload)"
 # Only now the watcher gets its bond: what is refuted has no result to ask for.
 echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
 dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
-challenged() { rows game | grep -q "$watcher" || refuted; }
+challenged() { rows game | grep -q "\"challenger\":\"$watcher" || refuted; }
 refuted() { dsdn status "$number" -q | grep -q "the fee was refunded"; }
 await challenged || fail "nobody doubts it: $(dsdn status)"
 watch
@@ -275,7 +275,7 @@ dsdn why "$liar" | grep -q "its stake is 450.00000000 of 500.00000000 tokens.*ds
 lacks() { fetch "$(cat "network/node-$node/http")/ready" >out && grep -q "stake is 450.* 50.00000000 are missing" out; }
 await lacks || fail "a node with too little stake: $(cat out)"
 await cmp -s "$right/said" "$again/said" || fail "node 4 keeps its wrong result"
-! rows game | grep -q "$watcher" || fail "node 4 has challenged a right result: $(rows game)"
+! rows game | grep -q "\"challenger\":\"$watcher" || fail "node 4 has challenged a right result: $(rows game)"
 [ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
 
 # ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/reference/node.md)
