@@ -10,7 +10,7 @@ int dsdn_run(void)
     dsdn_input_read(text, 0, len);
     for (uint32_t i = 0; i < len; i++) words += text[i] > ' ' && (i + 1 == len || text[i + 1] <= ' ');
 
-    dsdn_store_read(&before, 0, sizeof before); /* stays 0 the first time */
+    (void)dsdn_store_read(&before, 0, sizeof before); /* stays 0 the first time */
     before += words;
     dsdn_store_write(0, &before, sizeof before);
 
