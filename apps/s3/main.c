@@ -56,7 +56,7 @@ static const struct cli_option rows[] = {
      "how long to keep committing after SIGTERM (60)", NULL},
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
     {"cipher", 0, CLI_READ, "xchacha|aes", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "xchacha aes",
-     "new buckets: XChaCha20-Poly1305 or AES-256-GCM (xchacha)", read_cipher},
+     "new buckets: XChaCha20-Poly1305 or AES-256-GCM (aes)", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
      "new buckets: how long earlier states are kept, such as 0, 30m or 7d (24h)", read_keep},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
@@ -138,7 +138,7 @@ int main(int argc, char **argv)
                                    .settings = settings};
     static struct s3_daemon_options o = {.host = DAEMON_DEFAULTS(NULL),
                                          .listen = S3_DEFAULT_LISTEN,
-                                         .defaults = {.enc = DSDN_FILE_XCHACHA, .keep_ms = 24 * HOUR_MS},
+                                         .defaults = {.enc = DSDN_FILE_AES, .keep_ms = 24 * HOUR_MS},
                                          .copies = 3,
                                          .spool_mib = 8192,
                                          .cache_mib = 1024,

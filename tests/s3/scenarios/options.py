@@ -7,8 +7,8 @@ from rig import MIB, PATIENCE, Gateway, Network, check, content, disk_bytes, mai
 
 
 def new_buckets(network, gateway):
-    for name, options, copies, cipher, keep_ms in (('usual', [], 3, 'xchacha', 86400000),
-                                                   ('chosen', ['--copies', 2, '--cipher', 'aes', '--keep', 0], 2, 'aes', 0)):
+    for name, options, copies, cipher, keep_ms in (('usual', [], 3, 'aes', 86400000),
+                                                   ('chosen', ['--copies', 2, '--cipher', 'xchacha', '--keep', 0], 2, 'xchacha', 0)):
         before = {chunk.name for chunk in network.chunks()}
         gateway.restart(*options)
         gateway.put(name)
