@@ -33,7 +33,8 @@ if(DSDN_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID MATCHES "Clang" AND C
 endif()
 
 # Every test_*.c is one program, named after what it tests, in the folder that mirrors the source's.  A first comment
-# `/* link: --wrap=malloc ... */` asks the linker to put the test's own functions in place of the named ones.
+# `/* link: --wrap=malloc dsdn_wallet ... */` asks the linker to put the test's own functions in place of the named ones, and
+# names further libraries.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
 list(FILTER unit_tests EXCLUDE REGEX "/tests/phantom/")
 foreach(source ${unit_tests})
@@ -54,9 +55,13 @@ foreach(source ${unit_tests})
   target_compile_options(${name} PRIVATE -O0)
   file(READ ${source} first LIMIT 2048)
   if(first MATCHES "^/\\* link: ([^/]*)\\*/")
-    string(REGEX MATCHALL "--[^ \n]+" wraps "${CMAKE_MATCH_1}")
-    foreach(wrap ${wraps})
-      target_link_options(${name} PRIVATE "LINKER:${wrap}")
+    string(REGEX MATCHALL "[^ \n]+" words "${CMAKE_MATCH_1}")
+    foreach(word ${words})
+      if(word MATCHES "^--")
+        target_link_options(${name} PRIVATE "LINKER:${word}")
+      elseif(word MATCHES "^dsdn_")
+        target_link_libraries(${name} PRIVATE ${word})
+      endif()
     endforeach()
   endif()
   add_test(NAME ${name} COMMAND ${name})
