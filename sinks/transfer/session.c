@@ -387,7 +387,7 @@ static bool number_use(struct entry *e, uint64_t number)
     if (number > e->highest) {
         uint64_t from =
             number - e->highest >= DSDN_SESSION_WINDOW ? number - DSDN_SESSION_WINDOW : e->highest;
-        for (uint64_t n = from + 1; n <= number; n++)
+        for (uint64_t n = number; n > from; n--) /* downwards, because the number may be UINT64_MAX */
             e->seen[n / 64 % WINDOW_WORDS] &= ~((uint64_t)1 << (n % 64));
         e->highest = number;
     } else if (e->highest - number >= DSDN_SESSION_WINDOW) {

@@ -133,6 +133,28 @@ static void sessions_refuse(void **state)
     dsdn_sessions_free(p.sessions);
 }
 
+static enum dsdn_status pair_check_number(struct pair *p, uint64_t number)
+{
+    p->session.sequence = number - 1;
+    return pair_check(p, pair_have(p, 3000), 700);
+}
+
+static void numbers_may_leap_up_to_the_largest(void **state)
+{
+    static const uint64_t numbers[] = {1, 1 + DSDN_SESSION_WINDOW, 1 + 3 * DSDN_SESSION_WINDOW, UINT64_MAX};
+    struct pair p = {.sessions = NULL};
+    (void)state;
+    assert_int_equal(pair_check(&p, pair_greet(&p), 600), DSDN_STATUS_OK);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        assert_int_equal(pair_check_number(&p, numbers[i]), DSDN_STATUS_OK);
+        assert_int_equal(pair_check_number(&p, numbers[i]), DSDN_STATUS_REPLAYED);
+        if (!i) continue;
+        assert_int_equal(pair_check_number(&p, numbers[i] - DSDN_SESSION_WINDOW + 1), DSDN_STATUS_OK);
+        assert_int_equal(pair_check_number(&p, numbers[i] - DSDN_SESSION_WINDOW - 1), DSDN_STATUS_REPLAYED);
+    }
+    dsdn_sessions_free(p.sessions);
+}
+
 /* Each check of a greeting, failing alone: everything else about the frame is right. */
 static void each_guard_refuses_a_greeting(void **state)
 {
@@ -303,6 +325,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frame_example),          cmocka_unit_test(sessions_refuse),
+        cmocka_unit_test(numbers_may_leap_up_to_the_largest),
         cmocka_unit_test(sessions_name_the_node), cmocka_unit_test(sessions_of_one_key),
         cmocka_unit_test(who_asks_too_often),     cmocka_unit_test(each_guard_refuses_a_greeting),
         cmocka_unit_test(ports_are_bounded),      cmocka_unit_test(each_guard_refuses_a_response),
