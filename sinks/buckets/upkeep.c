@@ -126,6 +126,23 @@ static int doom(struct upkeep *u, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* After a rollback.  The next survey counts every pack that the log still has, so the report keeps only those that have gone. */
+static void begin_again(struct upkeep *u)
+{
+    const struct bucket_remote *remote = u->bucket->space->options.remote;
+    struct upkeep_report *r = &u->report;
+    struct remote_pack row;
+    for (size_t i = 0; i < u->survey->pack_cnt; i++) {
+        const struct surveyed_pack *p = &u->survey->packs[i];
+        if (!p->doomed || !p->deleted || !remote->pack(remote->self, &u->bucket->id, p->id, &row) || row.deleted) continue;
+        r->deleted_packs--;
+        r->deleted_bytes -= p->size;
+    }
+    r->spared_packs = r->spared_bytes = r->snapshot_bytes = 0;
+    drop_survey(u);
+    begin_drain(u);
+}
+
 /* The survey is started again if the state that it saw has been rolled back. */
 static int follow(struct upkeep *u, struct dsdn_error *error)
 {
@@ -135,8 +152,7 @@ static int follow(struct upkeep *u, struct dsdn_error *error)
     bool moved_again = dsdn_equal32(b->root, v->history.head.root) && b->moved_ms != v->history.head.time_ms;
     if (v->no_memory) return fail_memory(error);
     if (rc != DSDN_E_EXISTS && !moved_again && space_log(b->space).sequence >= v->log.sequence) return rc;
-    drop_survey(u);
-    begin_drain(u);
+    begin_again(u);
     return space_yield(b->space, "the log has been rolled back", error);
 }
 
@@ -229,8 +245,7 @@ static int await_removal(struct upkeep *u, struct dsdn_error *error)
         const struct surveyed_pack *p = &u->survey->packs[u->next];
         if (!p->deleted || !remote->pack(remote->self, &u->bucket->id, p->id, &row)) continue;
         if (!row.deleted) { /* the deletion has been rolled back */
-            drop_survey(u);
-            begin_drain(u);
+            begin_again(u);
             return DSDN_OK;
         }
         if (row.held && space_log(u->bucket->space).settled < u->deleted_in) return upkeep_await_settlement(u, "the deletion", error);
