@@ -271,6 +271,19 @@ static void a_signer_has_a_second_and_is_then_the_last_choice_for_a_minute(void 
     }
 }
 
+static void a_commitment_to_an_earlier_attempt_makes_no_signer(void **unused)
+{
+    (void)unused;
+    t.members[2].judges = t.members[3].judges = DSDN_SEAT_NO;
+    lead((struct dsdn_lead_work){.sequence = 1});
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    answer(ALL);
+    t.members[2].judges = t.members[3].judges = DSDN_SEAT_YES;
+    expect_questions(100, DSDN_MEMBER_COMMIT, ALL);
+    answer(0xe);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0xe);
+}
+
 static void a_few_fail_with_one_who_is_then_left_out_for_five_seconds(void **unused)
 {
     (void)unused;
@@ -546,6 +559,7 @@ int main(void)
         TEST(only_members_who_have_read_the_origin_are_asked_to_commit),
         TEST(commitments_are_waited_for_two_seconds),
         TEST(a_signer_has_a_second_and_is_then_the_last_choice_for_a_minute),
+        TEST(a_commitment_to_an_earlier_attempt_makes_no_signer),
         TEST(a_few_fail_with_one_who_is_then_left_out_for_five_seconds),
         TEST(a_commitment_counts_only_if_every_field_is_that_of_the_session),
         TEST(only_a_wrong_signature_for_this_very_list_is_a_lie),

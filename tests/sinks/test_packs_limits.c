@@ -186,6 +186,15 @@ static void a_push_is_given_up_after_ten_minutes(void **state)
     assert_non_null(strstr(test_error()->message, "within 10 minutes"));
 }
 
+static void large_pushes_hold_at_most_48_mib(void **state)
+{
+    (void)state;
+    w.net->nodes_slow = true;
+    for (int i = 0; i < 4; i++) append(NULL, 0, 12 * MIB + 1, PACKS_LAST);
+    turns(2);
+    assert_true(w.net->count.declares == 4 && w.net->count.pushes == 3);
+}
+
 static void small_packs_pass_large_ones(void **state)
 {
     struct remote_change first;
@@ -442,6 +451,7 @@ int main(void)
         TEST(a_failed_append_leaves_nothing_and_the_cache_gives_way_first),
         TEST(failed_pushes_double_the_pause_up_to_64_seconds),
         TEST(a_push_is_given_up_after_ten_minutes),
+        TEST(large_pushes_hold_at_most_48_mib),
         TEST(small_packs_pass_large_ones),
         TEST(a_pack_that_the_log_has_with_other_bytes_is_not_stored),
         TEST(a_pack_that_has_grown_in_another_directory_is_not_cached),

@@ -419,7 +419,7 @@ static void only_a_bucket_that_cannot_be_read_is_given_up(void **state)
 static void a_spool_belongs_to_one_key(void **state)
 {
     struct side *s = published_side(0);
-    struct dsdn_sign_key other;
+    static struct dsdn_sign_key other;
     (void)state;
     side_stop(s);
     dsdn_sign_key_from_seed(&other, (const uint8_t[32]){9});
@@ -612,6 +612,24 @@ static void a_long_key_of_a_conflict_is_cut_between_characters(void **state)
     rig_expect(s->bucket, conflict_key(v, rest), "ours");
 }
 
+static void a_confirmed_write_that_loses_after_a_rollback_is_always_kept(void **state)
+{
+    struct side *s = &rig.sides[0];
+    (void)state;
+    begin_two_writers();
+    struct side *other = side_start(1);
+    rig.net->settle_lag = 100;
+    assert_int_equal(result_of(put_if("lock", "ours", (struct bucket_version){0}, BUCKET_NO_RESCUE)), DSDN_OK);
+    const struct bucket_version v = version_of(s->bucket, "lock");
+    fake_rollback(rig.net, 100);
+    s->writer->held_back = true;
+    rig_put(other->bucket, "lock", "theirs");
+    side_flush(other);
+    s->writer->held_back = false;
+    assert_int_equal(result_of(v.serial), DSDN_E_EXISTS);
+    rig_expect(s->bucket, conflict_key(v, "/lock"), "ours");
+}
+
 static void a_late_write_does_not_undo_a_deletion(void **state)
 {
     struct side *s = &rig.sides[0], *other = &rig.sides[1];
@@ -706,6 +724,7 @@ int main(void)
         RIG_TEST(a_failed_condition_undoes_its_whole_transaction),
         RIG_TEST(an_internal_key_that_loses_is_not_shown_as_a_conflict),
         RIG_TEST(a_long_key_of_a_conflict_is_cut_between_characters),
+        RIG_TEST(a_confirmed_write_that_loses_after_a_rollback_is_always_kept),
         RIG_TEST(a_late_write_does_not_undo_a_deletion),
         RIG_TEST(an_earlier_run_in_this_directory_is_no_other_writer),
         RIG_TEST(a_copy_whose_bytes_were_purged_is_dropped),

@@ -357,6 +357,19 @@ static void a_busy_node_is_asked_when_it_says_for_a_minute(void **state)
     }
 }
 
+static void a_good_answer_gives_a_busy_node_another_minute(void **state)
+{
+    struct node *n = w.nodes;
+    (void)state;
+    begin(100);
+    n->status[DSDN_ASK_OFFER] = n->status[DSDN_ASK_PUT] = DSDN_STATUS_BUSY;
+    n->wait_ms = 5000;
+    push(false);
+    after(0);
+    n->status[DSDN_ASK_OFFER] = DSDN_STATUS_OK;
+    assert_int_equal(finish(), 5000 + 60000);
+}
+
 static void busy_halves_the_window_once_for_what_was_under_way(void **state)
 {
     (void)state;
@@ -771,6 +784,7 @@ int main(void)
         cmocka_unit_test(a_silent_node_gets_three_tries_or_one_if_there_are_others),
         cmocka_unit_test(only_a_refusal_that_may_pass_is_tried_again),
         cmocka_unit_test(a_busy_node_is_asked_when_it_says_for_a_minute),
+        cmocka_unit_test(a_good_answer_gives_a_busy_node_another_minute),
         cmocka_unit_test(busy_halves_the_window_once_for_what_was_under_way),
         cmocka_unit_test(requests_that_are_lost_together_count_as_one_failure),
         cmocka_unit_test(a_slow_leaf_or_greeting_is_asked_of_the_next_holder_after_300_ms),
