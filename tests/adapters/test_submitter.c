@@ -1,0 +1,343 @@
+/* link: --wrap=clock_ticks --wrap=dsdn_http_start --wrap=dsdn_http_run --wrap=dsdn_http_done --wrap=dsdn_http_silent_ms
+         --wrap=dsdn_http_end_call */
+/* The submitter, and Celestia behind the DA interface, against a node that the test plays: pauses, heads, records and counters. */
+#include "tests/support/http_script.h"
+
+#include "adapters/primary.h"
+#include "adapters/submit.h"
+#include "log/hash.h"
+
+enum { HEAD = 100 };
+
+static uint8_t filler[DSDN_SUBMIT_BYTES_MAX + 1];
+static struct dsdn_da *da;
+static struct dsdn_submitter *submitter;
+static const struct dsdn_submit *submission;
+static const struct dsdn_submitter_trouble *trouble;
+static struct dsdn_error error;
+static uint64_t height; /* the last one that was read */
+
+static struct {
+    uint8_t record[DSDN_SUBMIT_RECORD_MAX];
+    size_t len;
+    bool full;
+} disk;
+
+static int save(void *self, const uint8_t *record, size_t len, struct dsdn_error *why)
+{
+    (void)self;
+    if (disk.full) return dsdn_fail(why, DSDN_E_NO_SPACE, "the disk is full");
+    if (len) memcpy(disk.record, record, len);
+    disk.len = len;
+    return DSDN_OK;
+}
+
+static void open_with(const char *chain_id, struct dsdn_submitter_options options)
+{
+    const struct dsdn_primary_options primary = {.url = "http://127.0.0.1:26658", .without_token = true, .without_tuning = true,
+                                                 .without_retries = true, .chain_id = chain_id, .ns = {[19] = 't'}, .from = 1};
+    options.save = save;
+    options.seed = 1;
+    memset(&disk, 0, sizeof disk);
+    height = HEAD;
+    assert_int_equal(dsdn_primary_open(&primary, &da, NULL), 0);
+    assert_int_equal(dsdn_submitter_new(da, &options, &submitter, NULL), 0);
+    submission = dsdn_submitter_state(submitter);
+    trouble = dsdn_submitter_trouble(submitter);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    open_with(NULL, (struct dsdn_submitter_options){.window = 0});
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    dsdn_submitter_free(submitter);
+    dsdn_da_close(da);
+    return http_calls != NULL;
+}
+
+static void reopen_with(const char *chain_id, struct dsdn_submitter_options options)
+{
+    assert_int_equal(tear_down(NULL), 0);
+    open_with(chain_id, options);
+}
+
+static void run(void)
+{
+    assert_int_equal(dsdn_submitter_run(submitter, height, 0, NULL), 0);
+}
+
+static bool has_text(const struct dsdn_http_call *call, const char *text)
+{
+    return call && memmem(call->request.body.bytes, call->request.body.len, text, strlen(text));
+}
+
+/* outcome: the member "result" or "error". */
+static void reply(struct dsdn_http_call *call, const char *outcome)
+{
+    char text[300];
+    assert_non_null(call);
+    const char *id = memmem(call->request.body.bytes, call->request.body.len, "\"id\":", 5);
+    (void)snprintf(text, sizeof text, "{'jsonrpc':'2.0','id':%lu,%s}", strtoul(id + 5, NULL, 10), outcome);
+    http_reply(call, 200, text);
+}
+
+static struct dsdn_http_call *send_blob(void)
+{
+    assert_int_equal(dsdn_submitter_post(submitter, &(struct dsdn_view){filler, 10}, 1, NULL), 0);
+    run();
+    return http_next();
+}
+
+static void give_head(uint64_t head)
+{
+    char result[80];
+    run();
+    struct dsdn_http_call *call = http_next();
+    assert_true(has_text(call, "header.NetworkHead"));
+    (void)snprintf(result, sizeof result, "'result':{'header':{'height':'%llu'}}", (unsigned long long)head);
+    reply(call, result);
+    run();
+}
+
+static void read_empty(uint32_t cnt)
+{
+    while (cnt--) dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = ++height});
+}
+
+static void read_blob(void)
+{
+    struct dsdn_da_blob blobs[] = {{.bytes = filler, .len = 5000}, {.index = 1, .bytes = filler, .len = 10}};
+    memcpy(blobs[1].commitment, submission->commitments[0], 32);
+    dsdn_submitter_saw(submitter, &(struct dsdn_da_height){.height = ++height, .blobs = blobs, .blob_cnt = 2});
+}
+
+static void assert_pause(uint64_t least_ms)
+{
+    now_ms += least_ms - 1;
+    assert_false(dsdn_submitter_free_to_post(submitter));
+    now_ms += least_ms / 2;
+    assert_true(dsdn_submitter_free_to_post(submitter));
+}
+
+/* ---- the submitter ---- */
+
+static void the_pause_doubles_from_three_seconds_to_a_minute_until_blobs_land(void **state)
+{
+    static const uint32_t pauses_s[] = {3, 6, 12, 24, 48, 60, 60};
+    (void)state;
+    for (uint32_t i = 0; i < COUNT(pauses_s); i++) {
+        http_reply(send_blob(), 401, "");
+        run();
+        assert_true(submission->phase == DSDN_SUBMIT_FAILED && trouble->cnt == i + 1 && disk.len == 0);
+        assert_true(trouble->meaning.outcome == DSDN_OUTCOME_REFUSED && strstr(trouble->error.message, "401"));
+        assert_pause(1000 * (uint64_t)pauses_s[i]);
+    }
+    http_fail(send_blob(), DSDN_HTTP_TIMEOUT);
+    run();
+    read_blob();
+    assert_true(trouble->cnt == 0 && dsdn_submitter_free_to_post(submitter));
+}
+
+static void a_failure_after_the_blobs_were_seen_is_no_trouble(void **state)
+{
+    (void)state;
+    struct dsdn_http_call *call = send_blob();
+    read_blob();
+    http_fail(call, DSDN_HTTP_DROPPED);
+    run();
+    assert_true(submission->phase == DSDN_SUBMIT_DONE && trouble->cnt == 0 && !http_calls);
+}
+
+static void the_head_is_requested_again_until_it_has_been_read(void **state)
+{
+    (void)state;
+    http_fail(send_blob(), DSDN_HTTP_TIMEOUT);
+    run();
+    run();
+    http_fail(http_next(), DSDN_HTTP_CONNECT);
+    run();
+    now_ms += 2999;
+    run();
+    assert_true(!http_calls && !submission->ended);
+    now_ms += 1;
+    give_head(9000);
+    now_ms += 59999;
+    run();
+    assert_true(!http_calls && submission->ended == 9000);
+    now_ms += 1;
+    read_empty(5);
+    give_head(HEAD); /* a node that is behind */
+    assert_int_equal(submission->ended, HEAD + 5);
+    now_ms += 60000;
+    run();
+    assert_null(http_calls);
+    read_empty(43);
+    assert_int_equal(submission->phase, DSDN_SUBMIT_LOOKING);
+    read_empty(1);
+    assert_int_equal(submission->phase, DSDN_SUBMIT_FAILED);
+}
+
+static void each_submission_asks_for_its_own_head_at_once(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        reply(send_blob(), "'result':101");
+        run();
+        give_head(height + 1);
+        assert_true(submission->returned == 101 && submission->ended == height + 1 && trouble->cnt == 0);
+        read_blob();
+    }
+}
+
+static void the_record_has_the_documented_bytes_and_goes_when_the_disk_allows(void **state)
+{
+    (void)state;
+    send_blob();
+    assert_int_equal(disk.len, 56);
+    assert_memory_equal(disk.record, "DSUB\1\0\0\0\x64\0\0\0\0\0\0\0", 16);
+    assert_int_equal(dsdn_load32(disk.record + 16), 320); /* 79,796 gas at 0.004 utia */
+    assert_memory_equal(disk.record + 20, submission->commitments[0], 32);
+    assert_int_equal(dsdn_load32(disk.record + 52), dsdn_crc32c(0, disk.record, 52));
+    assert_int_equal(dsdn_submitter_resume(submitter, disk.record, disk.len, 1, NULL), DSDN_E_USAGE);
+    read_blob();
+    disk.full = true;
+    assert_int_equal(dsdn_submitter_run(submitter, height, 0, NULL), DSDN_E_NO_SPACE);
+    disk.full = false;
+    run();
+    assert_int_equal(disk.len, 0);
+
+    assert_int_equal(dsdn_submitter_resume(submitter, disk.record, 55, 1, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_submitter_resume(submitter, disk.record, disk.len = 56, 1, NULL), 0);
+    assert_null(http_calls);
+    read_blob();
+    run();
+    assert_int_equal(disk.len, 0);
+}
+
+static void a_submission_has_at_most_64_blobs_and_7_mib(void **state)
+{
+    struct dsdn_view blobs[65];
+    (void)state;
+    reopen_with("avail-1", (struct dsdn_submitter_options){.window = 0});
+    for (size_t i = 0; i < COUNT(blobs); i++) blobs[i] = (struct dsdn_view){filler, i + 1};
+    assert_int_equal(dsdn_submitter_post(submitter, blobs, 0, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_submitter_post(submitter, blobs, 65, NULL), DSDN_E_USAGE);
+    blobs[63].len = (7 << 20) - 63 * 64 / 2 + 1;
+    assert_int_equal(dsdn_submitter_post(submitter, blobs, 64, NULL), DSDN_E_USAGE);
+    blobs[63].len--;
+    assert_int_equal(dsdn_submitter_post(submitter, blobs, 64, NULL), 0);
+}
+
+static void price_timeout_and_namespace_reach_the_node_and_the_accounts(void **state)
+{
+    static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[27] = 0xff, 0xff};
+    (void)state;
+    struct dsdn_http_call *call = send_blob();
+    assert_true(call->request.once && call->request.timeout_ms == 180000 && !has_text(call, "gas_price"));
+    reopen_with(NULL, (struct dsdn_submitter_options){.post = {.ns = ns, .gas_price = 10000000, .timeout_ms = 700}});
+    for (int i = 0; i < 2; i++) {
+        call = send_blob();
+        assert_true(has_text(call, "\"gas_price\":0.01,\"is_gas_price_set\":true") && has_text(call, "AA//8=\""));
+        assert_int_equal(call->request.timeout_ms, 700);
+        read_blob();
+        read_empty(1);
+    }
+    struct dsdn_submitter_spent spent = dsdn_submitter_spent(submitter);
+    assert_true(spent.submissions == 2 && spent.blobs == 2 && spent.bytes == 20 && spent.gas == 159592 && spent.utia == 1596);
+}
+
+static void a_result_that_is_no_height_is_an_unknown_outcome(void **state)
+{
+    (void)state;
+    reply(send_blob(), "'result':0");
+    run();
+    assert_true(submission->phase == DSDN_SUBMIT_LOOKING && trouble->meaning.outcome == DSDN_OUTCOME_UNKNOWN);
+    assert_string_equal(trouble->error.message, "the response to blob.Submit is not a height");
+}
+
+static void only_an_unknown_outcome_shortens_the_window(void **state)
+{
+    (void)state;
+    reopen_with(NULL, (struct dsdn_submitter_options){.repost_fee_max = 1000, .window = 50});
+    reply(send_blob(), "'result':101");
+    run();
+    assert_int_equal(submission->window, 44);
+    read_blob();
+    http_fail(send_blob(), DSDN_HTTP_CONNECT);
+    run();
+    assert_int_equal(submission->window, 0);
+}
+
+/* ---- Celestia as a layer ---- */
+
+static void padding_cannot_be_posted_to(void **state)
+{
+    struct dsdn_da_post *post;
+    (void)state;
+    assert_int_equal(da->ops->post_open(da, &(struct dsdn_da_post_options){.ns = dsdn_namespace_tail_padding}, &post, NULL), DSDN_E_USAGE);
+}
+
+static struct dsdn_da_counter counter_of(const char *method)
+{
+    struct dsdn_da_counter counter;
+    uint32_t index = 0;
+    do assert_true(dsdn_da_counter(da, index++, &counter));
+    while (strcmp(counter.method, method) != 0);
+    return counter;
+}
+
+static void fail_a_read(void)
+{
+    struct dsdn_da_height unread;
+    enum dsdn_da_answer answer;
+    assert_int_equal(dsdn_da_next(da, 0, &unread, &answer, &error), DSDN_E_AGAIN);
+    http_fail(http_next(), DSDN_HTTP_CONNECT);
+    assert_int_equal(dsdn_da_next(da, 1, &unread, &answer, &error), DSDN_E_AGAIN);
+    assert_int_equal(answer, DSDN_DA_UNAVAILABLE);
+}
+
+static void reads_and_posts_are_counted_together(void **state)
+{
+    struct dsdn_text t;
+    (void)state;
+    fail_a_read();
+    assert_true(dsdn_da_health(da).cannot_read && dsdn_da_health(da).cannot_post);
+    reply(send_blob(), "'result':101");
+    run();
+    give_head(101);
+    struct dsdn_da_counter heads = counter_of("header.NetworkHead");
+    assert_true(heads.calls == 2 && heads.failures == 1 && heads.microseconds == 2 * (uint64_t)HTTP_TOOK_US);
+    assert_int_equal(dsdn_da_health(da).responses, 0);
+    dsdn_text_init(&t, 2000, 0);
+    dsdn_da_write(da, &t);
+    assert_contains(t.bytes, json_of("'blob.Submit':{'calls':1,'failures':0,'microseconds':1500,'slowest':1500,'sent':"));
+    assert_contains(t.bytes, json_of("'received':37}"));
+    assert_contains(t.bytes, json_of("'PRESENT':2"));
+    dsdn_text_free(&t);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_pause_doubles_from_three_seconds_to_a_minute_until_blobs_land),
+        TEST(a_failure_after_the_blobs_were_seen_is_no_trouble),
+        TEST(the_head_is_requested_again_until_it_has_been_read),
+        TEST(each_submission_asks_for_its_own_head_at_once),
+        TEST(the_record_has_the_documented_bytes_and_goes_when_the_disk_allows),
+        TEST(a_submission_has_at_most_64_blobs_and_7_mib),
+        TEST(price_timeout_and_namespace_reach_the_node_and_the_accounts),
+        TEST(a_result_that_is_no_height_is_an_unknown_outcome),
+        TEST(only_an_unknown_outcome_shortens_the_window),
+        TEST(padding_cannot_be_posted_to),
+        TEST(reads_and_posts_are_counted_together),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
