@@ -167,6 +167,12 @@ static void note_trouble(struct dsdn_submitter *s)
     s->not_before_ms = now_ms(s) + next_pause(s);
 }
 
+/* Call it where an open submission may just have failed: the next one can begin before dsdn_submitter_run. */
+static void note_false_height(struct dsdn_submitter *s)
+{
+    if (s->state.phase == DSDN_SUBMIT_FAILED && s->state.returned) note_trouble(s);
+}
+
 static void take_answer(struct dsdn_submitter *s)
 {
     struct dsdn_da_result result;
@@ -192,14 +198,15 @@ static void take_head(struct dsdn_submitter *s, uint64_t head)
     uint64_t height;
     if (!s->post->ops->head(s->post, &height)) return;
     s->head_ms = now_ms(s) + (height ? HEAD_AGAIN_MS : PAUSE_MIN_MS);
-    if (height) dsdn_submit_ended(&s->state, height > head ? height : head);
+    if (!height || s->state.phase != DSDN_SUBMIT_LOOKING) return;
+    dsdn_submit_ended(&s->state, height > head ? height : head);
+    note_false_height(s);
 }
 
 /* What follows from an end that the state machine came to. */
 static int settle(struct dsdn_submitter *s, struct dsdn_error *error)
 {
     if (is_open(s) || !s->recorded) return DSDN_OK;
-    if (s->state.phase == DSDN_SUBMIT_FAILED && s->state.returned) note_trouble(s);
     int rc = s->options.save ? s->options.save(s->options.self, NULL, 0, error) : DSDN_OK;
     if (!rc) s->recorded = false;
     return rc;
@@ -223,6 +230,7 @@ void dsdn_submitter_saw(struct dsdn_submitter *s, const struct dsdn_da_height *h
 {
     if (!is_open(s)) return;
     dsdn_submit_saw(&s->state, height);
+    note_false_height(s);
     if (s->state.phase != DSDN_SUBMIT_DONE) return;
     count_spent(s, height);
     s->trouble.cnt = 0;

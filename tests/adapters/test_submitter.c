@@ -274,6 +274,23 @@ static void only_an_unknown_outcome_shortens_the_window(void **state)
     assert_int_equal(submission->window, 0);
 }
 
+/* A caller may post again before it runs the submitter. */
+static void a_false_height_is_trouble_as_soon_as_it_is_known(void **state)
+{
+    (void)state;
+    for (uint32_t cnt = 1; cnt <= 2; cnt++) {
+        reply(send_blob(), "'result':9000");
+        run();
+        give_head(height);
+        read_empty(44);
+        assert_true(submission->phase == DSDN_SUBMIT_FAILED && trouble->cnt == cnt);
+        assert_contains(trouble->error.message, "the node returned height 9000");
+        assert_pause(3000 * (uint64_t)cnt);
+    }
+    run();
+    assert_int_equal(trouble->cnt, 2);
+}
+
 /* ---- Celestia as a layer ---- */
 
 static void padding_cannot_be_posted_to(void **state)
@@ -336,6 +353,7 @@ int main(void)
         TEST(price_timeout_and_namespace_reach_the_node_and_the_accounts),
         TEST(a_result_that_is_no_height_is_an_unknown_outcome),
         TEST(only_an_unknown_outcome_shortens_the_window),
+        TEST(a_false_height_is_trouble_as_soon_as_it_is_known),
         TEST(padding_cannot_be_posted_to),
         TEST(reads_and_posts_are_counted_together),
     };
