@@ -23,13 +23,20 @@ struct avail_post {
     bool ended; /* the result has not been taken yet */
 };
 
+static void cancel(struct dsdn_da_post *post)
+{
+    struct avail_post *p = (struct avail_post *)post;
+    avail_end(p->http, &p->submit);
+    avail_end(p->http, &p->status);
+    p->ended = false;
+}
+
 static int prepare(struct dsdn_da_post *post, const struct dsdn_view *blobs, uint32_t cnt, uint8_t (*ids)[32],
                    struct dsdn_error *error)
 {
     struct avail_post *p = (struct avail_post *)post;
     int rc = DSDN_OK;
-    avail_end(p->http, &p->submit);
-    p->ended = false;
+    cancel(post);
     p->list.len = 0;
     for (uint32_t i = 0; !rc && i < cnt; i++) {
         if (!blobs[i].len || i == DSDN_SUBMIT_BLOBS_MAX || p->list.len + 4 + blobs[i].len > AVAIL_LIST_MAX)
@@ -125,14 +132,6 @@ static bool head(struct dsdn_da_post *post, uint64_t *height)
     *height = known ? status.latest : 0;
     avail_end(p->http, &p->status);
     return true;
-}
-
-static void cancel(struct dsdn_da_post *post)
-{
-    struct avail_post *p = (struct avail_post *)post;
-    avail_end(p->http, &p->submit);
-    avail_end(p->http, &p->status);
-    p->ended = false;
 }
 
 /* The API reports no fees. */

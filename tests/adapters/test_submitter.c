@@ -291,6 +291,19 @@ static void a_false_height_is_trouble_as_soon_as_it_is_known(void **state)
     assert_int_equal(trouble->cnt, 2);
 }
 
+static void the_head_of_an_earlier_submission_does_not_count_on_avail(void **state)
+{
+    (void)state;
+    reopen_with("avail-1", (struct dsdn_submitter_options){.window = 0});
+    http_reply(send_blob(), 200, "{'block_number':101}");
+    run();
+    run();
+    assert_contains(http_next()->url, "/v2/status");
+    read_blob();
+    struct dsdn_http_call *call = send_blob();
+    assert_true(http_calls == call && !call->next);
+}
+
 /* ---- Celestia as a layer ---- */
 
 static void padding_cannot_be_posted_to(void **state)
@@ -354,6 +367,7 @@ int main(void)
         TEST(a_result_that_is_no_height_is_an_unknown_outcome),
         TEST(only_an_unknown_outcome_shortens_the_window),
         TEST(a_false_height_is_trouble_as_soon_as_it_is_known),
+        TEST(the_head_of_an_earlier_submission_does_not_count_on_avail),
         TEST(padding_cannot_be_posted_to),
         TEST(reads_and_posts_are_counted_together),
     };
