@@ -82,7 +82,7 @@ static void conclude(struct dsdn_submit *s)
     if (s->phase != DSDN_SUBMIT_LOOKING || !s->ended || s->read_to < s->ended + s->window) return;
     s->phase = DSDN_SUBMIT_FAILED;
     if (!s->returned) return;
-    s->meaning = (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, "check that the Celestia node is trustworthy"};
+    s->meaning = (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, "check that the DA node is trustworthy"};
     dsdn_fail(&s->error, DSDN_E_AGAIN, "the node returned height %llu, but the blobs are in no block up to %llu",
               (unsigned long long)s->returned, (unsigned long long)s->read_to);
 }

@@ -29,13 +29,13 @@ size_t dsdn_celestia_operation_most(enum dsdn_celestia_operation operation)
 /* Celestia's own clients name a node by ws:// or wss://; the same port serves HTTP. */
 static int http_url(const char *url, char out[DSDN_ENDPOINT_URL_MAX + 1], struct dsdn_error *error)
 {
-    if (!url || !*url) return dsdn_fail(error, DSDN_E_USAGE, "the URL of the Celestia node is missing");
+    if (!url || !*url) return dsdn_fail(error, DSDN_E_USAGE, "the URL of the DA node is missing");
     if (strncmp(url, "celestia:http", strlen("celestia:http")) == 0)
         return dsdn_fail(error, DSDN_E_USAGE, "write the Celestia node's URL without \"celestia:\" and without a namespace here");
     bool websocket = strncasecmp(url, "ws://", 5) == 0 || strncasecmp(url, "wss://", 6) == 0;
     if (snprintf(out, DSDN_ENDPOINT_URL_MAX + 1, "%s%s", websocket ? "http" : "", websocket ? url + 2 : url) >
         (int)DSDN_ENDPOINT_URL_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL of the Celestia node can have at most %u characters",
+        return dsdn_fail(error, DSDN_E_USAGE, "the URL of the DA node can have at most %u characters",
                          DSDN_ENDPOINT_URL_MAX);
     return dsdn_http_check(out, error);
 }

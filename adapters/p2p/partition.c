@@ -128,6 +128,6 @@ void partition_explain(const struct partition *p, char *out, size_t cap)
         (void)snprintf(out, cap, "too few peers are connected: %u, and the minimum is %u", p->peers, p->peers_needed);
     for (unsigned role = 0; role < ROLE_CNT; role++)
         if (p->missing & BIT(role)) add_clause(out, cap, "no connection to a peer with the role ", peer_role_name((enum peer_role)role));
-    if (p->signs & BIT(SIGN_SILENCE)) add_clause(out, cap, "no beacon and no new Celestia block for a minute", "");
+    if (p->signs & BIT(SIGN_SILENCE)) add_clause(out, cap, "no beacon and no new block of the DA layer for a minute", "");
     if (p->signs & BIT(SIGN_NO_QUORUM)) add_clause(out, cap, "fewer than two thirds of the validators can be heard", "");
 }

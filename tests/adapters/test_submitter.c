@@ -304,6 +304,27 @@ static void the_head_of_an_earlier_submission_does_not_count_on_avail(void **sta
     assert_true(http_calls == call && !call->next);
 }
 
+static void messages_that_avail_shares_do_not_name_celestia(void **state)
+{
+    char url[DSDN_PRIMARY_URL_MAX + 2] = "";
+    (void)state;
+    reopen_with("avail-1", (struct dsdn_submitter_options){.window = 0});
+    http_reply(send_blob(), 200, "{'block_number':9000}");
+    run();
+    run();
+    read_empty(44);
+    http_reply(http_next(), 200, "{'blocks':{'latest':100}}");
+    assert_int_equal(dsdn_submitter_run(submitter, HEAD, 0, NULL), 0);
+    assert_int_equal(trouble->cnt, 1);
+    assert_string_equal(trouble->meaning.advice, "check that the DA node is trustworthy");
+
+    assert_int_equal(dsdn_primary_check_url(url, &error), DSDN_E_USAGE);
+    assert_string_equal(error.message, "the URL of the DA node is missing");
+    memset(url, 'a', sizeof url - 1);
+    assert_int_equal(dsdn_primary_check_url(url, &error), DSDN_E_USAGE);
+    assert_string_equal(error.message, "the URL of the DA node can have at most 511 characters");
+}
+
 /* ---- Celestia as a layer ---- */
 
 static void padding_cannot_be_posted_to(void **state)
@@ -368,6 +389,7 @@ int main(void)
         TEST(only_an_unknown_outcome_shortens_the_window),
         TEST(a_false_height_is_trouble_as_soon_as_it_is_known),
         TEST(the_head_of_an_earlier_submission_does_not_count_on_avail),
+        TEST(messages_that_avail_shares_do_not_name_celestia),
         TEST(padding_cannot_be_posted_to),
         TEST(reads_and_posts_are_counted_together),
     };

@@ -111,9 +111,12 @@ static void test_the_coordinator_is_lost(void **state)
 static void test_silence_and_healing(void **state)
 {
     struct world w = settled_node();
+    char why[200];
     (void)state;
     w.beacons = w.blocks = false;
     expect_after_grace(&w, BIT(SIGN_ROLE_MISSING) | BIT(SIGN_SILENCE), PARTITION_CUT_OFF);
+    partition_explain(&w.p, why, sizeof why);
+    assert_string_equal(why, "no connection to a peer with the role coordinator; no beacon and no new block of the DA layer for a minute");
     run(&w, 5 + 10 + 20 + 40 + 80 + 120 + 119);
     assert_int_equal(w.retries, 7);
     run(&w, 1);
