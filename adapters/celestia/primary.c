@@ -16,6 +16,7 @@ struct primary {
     struct dsdn_reader *reader;
     struct dsdn_endpoint posting;        /* opened for the first post */
     bool posting_open;
+    struct dsdn_endpoint_metrics earlier; /* of the readers that were replaced */
     bool failed;               /* a read found the node unreachable or was refused ... */
     uint64_t failed_responses; /* ... after this many responses */
     char name[DSDN_ENDPOINT_URL_MAX + 5];
@@ -100,6 +101,7 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
     if (!trusted) return dsdn_reader_seek(p->reader, height, error);
     int rc = open_reader(&p->options, height, trusted, &reader, error);
     if (rc) return rc;
+    if (p->reader) dsdn_endpoint_add_metrics(&p->earlier, &dsdn_reader_endpoint(p->reader, 0)->metrics);
     dsdn_reader_free(p->reader);
     p->reader = reader;
     p->failed = false;
@@ -149,6 +151,7 @@ static int post_open(struct dsdn_da *da, const struct dsdn_da_post_options *opti
 static struct dsdn_endpoint whole_node(const struct primary *p)
 {
     struct dsdn_endpoint node = *dsdn_reader_endpoint(p->reader, 0);
+    dsdn_endpoint_add_metrics(&node.metrics, &p->earlier);
     if (p->posting_open) dsdn_endpoint_add_metrics(&node.metrics, &p->posting.metrics);
     return node;
 }

@@ -373,6 +373,15 @@ static void reads_and_posts_are_counted_together(void **state)
     dsdn_text_free(&t);
 }
 
+static void counters_outlast_a_new_trusted_header(void **state)
+{
+    (void)state;
+    fail_a_read();
+    assert_int_equal(dsdn_da_seek(da, 6, &(struct dsdn_origin){.height = 5, .hash = {1}}, NULL), 0);
+    assert_true(dsdn_da_wanted(da) == 6 && !dsdn_da_health(da).cannot_read);
+    assert_int_equal(counter_of("header.NetworkHead").failures, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -392,6 +401,7 @@ int main(void)
         TEST(messages_that_avail_shares_do_not_name_celestia),
         TEST(padding_cannot_be_posted_to),
         TEST(reads_and_posts_are_counted_together),
+        TEST(counters_outlast_a_new_trusted_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
