@@ -1,58 +1,30 @@
-/* Certified batches, checkpoints and the genesis between peers, message by message (docs/formats/peers.md). */
+/* Checkpoints and the genesis between peers, message by message (docs/formats/peers.md). */
 #include "tests/support/peer_wire.h"
 
-#include "adapters/p2p/certified.h"
 #include "adapters/p2p/checkpoint_exchange.h"
 #include "adapters/p2p/genesis_exchange.h"
 #include "log/hash.h"
 
 #include <zstd.h>
 
-enum { KIB = 1024, PIECE = 512 * KIB, SEQUENCE = 70, NONE = -1 };
+enum { KIB = 1024, PIECE = 512 * KIB, SEQUENCE = 70 };
 
 /* What the owner of the protocols has and says. */
 static struct {
-    size_t blob_len, genesis_len;
-    uint8_t variant; /* added to every byte of blobs and checkpoints */
-    bool rival;      /* it knows no announced hash */
-    enum certified_verdict verdict;
-    uint64_t judged, last_judged;
+    size_t genesis_len;
+    uint8_t variant; /* added to every byte of a checkpoint */
     uint64_t checkpoint_len, declarations_len;
     struct checkpoint_list list;
     bool unsure, disk_full;
     uint64_t writes, written_at, written_len;
 } owner;
 
-static struct certified certified;
 static struct checkpoint_exchange checkpoints;
 static struct genesis_exchange genesis;
 static struct checkpoint_survey survey;
 static struct checkpoint_task task;
 static struct dsdn_buffer fetched;
 static bool have[3];
-
-static bool read_blob(void *self, uint64_t sequence, struct dsdn_buffer *out)
-{
-    (void)self;
-    const struct dsdn_view blob = BODY(FILL(sequence + owner.variant, owner.blob_len - 1), U8(0xff));
-    return !dsdn_buffer_add(out, blob.bytes, blob.len, NULL);
-}
-
-static bool is_known(void *self, const uint8_t hash[32])
-{
-    (void)self, (void)hash;
-    return !owner.rival;
-}
-
-static enum certified_verdict judge(void *self, uint64_t sequence, struct dsdn_view blob, const char **why)
-{
-    (void)self;
-    assert_int_equal(blob.bytes[blob.len - 1], (uint8_t)sequence);
-    owner.judged++;
-    owner.last_judged = sequence;
-    *why = "its certificate is false";
-    return owner.verdict;
-}
 
 static bool list_checkpoints(void *self, struct checkpoint_list *out)
 {
@@ -92,11 +64,9 @@ static int set_up(void **state)
     memset(&owner, 0, sizeof owner);
     memset(have, 0, sizeof have);
     wire_open(NULL);
-    certified = (struct certified){.swarm = wire.swarm, .blob = read_blob, .known = is_known};
     checkpoints = (struct checkpoint_exchange){.swarm = wire.swarm, .list = list_checkpoints, .read = read_checkpoint};
     genesis = (struct genesis_exchange){.swarm = wire.swarm, .own = own_genesis};
-    return swarm_add(wire.swarm, &certified_protocol, &certified, NULL) ||
-           swarm_add(wire.swarm, &checkpoint_protocol, &checkpoints, NULL) || swarm_add(wire.swarm, &genesis_protocol, &genesis, NULL);
+    return swarm_add(wire.swarm, &checkpoint_protocol, &checkpoints, NULL) || swarm_add(wire.swarm, &genesis_protocol, &genesis, NULL);
 }
 
 static int tear_down(void **state)
@@ -105,363 +75,13 @@ static int tear_down(void **state)
     wire_close();
     checkpoint_exchange_free(&checkpoints);
     dsdn_buffer_free(&fetched);
-    return certified.downloads || certified.heard || genesis.downloads;
+    return genesis.downloads != 0;
 }
 
 static void start_anew(void)
 {
     assert_int_equal(tear_down(NULL), 0);
     assert_int_equal(set_up(NULL), 0);
-}
-
-/* ---- certified batches ---- */
-
-static void set_log(uint64_t settled, uint64_t want, uint64_t next)
-{
-    certified_update(&certified, &(struct certified_log){.settled = settled, .want = want, .next = next});
-}
-
-static void set_run(uint64_t from, uint64_t next)
-{
-    certified_update(&certified, &(struct certified_log){.run = {from, next, {7}}, .settled = from, .want = next, .next = next});
-}
-
-static struct far *announce(struct far *far, uint64_t from, uint64_t next)
-{
-    far_tell(far, KIND_CERTIFIED, BODY(U64(from), U64(next), FILL(9, 32)));
-    wire_tick();
-    return far;
-}
-
-/* The batch that it is asked for, or NONE. */
-static int64_t asked_batch(struct far *far)
-{
-    const struct sent *m = far_next(far, KIND_BATCH);
-    return m ? (int64_t)dsdn_load64(m->body.bytes) : NONE;
-}
-
-static void give_batch(struct far *far, uint64_t sequence, size_t len)
-{
-    const struct sent *request = far_next(far, KIND_BATCH);
-    assert_body(request, BODY(U64(sequence), U32(0)));
-    far_answer(far, request, SWARM_OK, BODY(U32(len), FILL(sequence, len)));
-}
-
-static void take(enum certified_verdict verdict)
-{
-    owner.verdict = verdict;
-    certified_take(&certified, judge, NULL);
-}
-
-static void the_run_is_announced_to_new_links_and_when_it_changes(void **state)
-{
-    (void)state;
-    struct far *early = far_dialled();
-    assert_null(far_next(early, KIND_CERTIFIED));
-    set_log(3, 3, 3);
-    assert_body(far_next(early, KIND_CERTIFIED), BODY(FILL(0, 48)));
-    set_log(4, 4, 4);
-    assert_null(far_next(early, KIND_CERTIFIED));
-    set_run(4, 6);
-    assert_body(far_next(early, KIND_CERTIFIED), BODY(U64(4), U64(6), U8(7), FILL(0, 31)));
-    assert_body(far_next(far_stranger(), KIND_CERTIFIED), BODY(U64(4), U64(6), U8(7), FILL(0, 31)));
-}
-
-static void a_congested_link_gets_the_announcement_later(void **state)
-{
-    (void)state;
-    struct far *far = far_dialled();
-    while (swarm_send(far->peer, KIND_CERTIFIED, BODY(FILL(0, 48)))) continue;
-    set_run(4, 6);
-    (void)far_count(far, KIND_CERTIFIED);
-    wire_tick();
-    assert_body(far_next(far, KIND_CERTIFIED), BODY(U64(4), U64(6), U8(7), FILL(0, 31)));
-    wire_tick();
-    assert_null(far_next(far, KIND_CERTIFIED));
-}
-
-static void only_batches_of_the_run_are_served(void **state)
-{
-    (void)state;
-    struct far *far = far_dialled();
-    owner.blob_len = 3;
-    set_run(4, 6);
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(3), U32(0))), SWARM_NOT_FOUND);
-    assert_response(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_OK, BODY(U32(3), FILL(4, 2), U8(0xff)));
-    assert_response(far_ask(far, KIND_BATCH, BODY(U64(5), U32(0))), SWARM_OK, BODY(U32(3), FILL(5, 2), U8(0xff)));
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(6), U32(0))), SWARM_NOT_FOUND);
-    certified_update(&certified, NULL);
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_NOT_FOUND);
-}
-
-static void pieces_are_served_in_order_and_from_one_blob(void **state)
-{
-    (void)state;
-    struct far *far = far_dialled();
-    owner.blob_len = PIECE + 2;
-    set_run(4, 6);
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE))), SWARM_NOT_FOUND);
-    assert_response(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_OK, BODY(U32(PIECE + 2), FILL(4, PIECE)));
-    assert_response(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE))), SWARM_OK, BODY(U32(PIECE + 2), U8(4), U8(0xff)));
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE))), SWARM_NOT_FOUND);
-
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_OK);
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE + 1))), SWARM_NOT_FOUND);
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE))), SWARM_NOT_FOUND);
-
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_OK);
-    owner.variant = 100;
-    assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(PIECE))), SWARM_NOT_FOUND);
-}
-
-static void malformed_messages_about_batches_end_the_link(void **state)
-{
-    (void)state;
-    struct far *cut = far_stranger(), *reversed = far_stranger(), *asking = far_stranger(), *vague = far_stranger();
-    far_tell(cut, KIND_CERTIFIED, BODY(FILL(0, 47)));
-    announce(reversed, 5, 4);
-    far_ask(asking, KIND_CERTIFIED, BODY(FILL(0, 48)));
-    far_ask(vague, KIND_BATCH, BODY(FILL(0, 11)));
-    for (struct far *far = wire.fars; far; far = far->next) assert_int_equal(far_bye(far), BYE_MALFORMED);
-    assert_true(far_is_up(announce(announce(far_stranger(), 5, 5), 0, 0)));
-    assert_int_equal(certified.heard, 1);
-}
-
-static void the_first_batch_that_continues_the_log_is_requested(void **state)
-{
-    static const struct {
-        struct certified_log log;
-        uint64_t from, next;
-        bool rival;
-        int64_t asked;
-    } rows[] = {
-        {{.settled = 2, .want = 5, .next = 5}, 3, 8, false, 5},
-        {{.settled = 2, .want = 5, .next = 5}, 5, 6, false, 5},
-        {{.settled = 2, .want = 5, .next = 5}, 6, 8, false, NONE}, /* a gap */
-        {{.settled = 2, .want = 5, .next = 5}, 3, 5, false, NONE},
-        {{.settled = 2, .want = 3, .next = 5}, 2, 5, false, 3}, /* the log lacks certificates */
-        {{.settled = 2, .want = 3, .next = 5}, 4, 5, false, 4},
-        {{.run = {4, 6, {0}}, .settled = 2, .want = 3, .next = 6}, 4, 8, false, 6},
-        {{.settled = 2, .want = 9, .next = 9}, 3, 9, true, 7}, /* another chain: from before its last batch */
-        {{.settled = 2, .want = 9, .next = 9}, 8, 9, true, 8},
-        {{.settled = 8, .want = 9, .next = 9}, 3, 9, true, 8},
-        {{.settled = 9, .want = 9, .next = 9}, 3, 9, true, NONE},
-        {{.settled = 2, .want = 9, .next = 9}, 5, 5, true, NONE},
-        {{.settled = 2, .want = 9, .next = 9}, 10, 12, true, NONE},
-    };
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); i++, start_anew()) {
-        owner.rival = rows[i].rival;
-        certified_update(&certified, &rows[i].log);
-        if (asked_batch(announce(far_dialled(), rows[i].from, rows[i].next)) != rows[i].asked) fail_msg("row %zu", i);
-    }
-}
-
-static void each_announcement_is_compared_anew(void **state)
-{
-    (void)state;
-    set_log(2, 9, 9);
-    struct far *far = announce(far_dialled(), 3, 9);
-    owner.rival = true;
-    assert_int_equal(asked_batch(announce(far, 3, 9)), 7);
-}
-
-static void batches_are_judged_in_order_and_the_download_ends(void **state)
-{
-    (void)state;
-    set_log(5, 5, 5);
-    struct far *far = announce(far_stranger(), 5, 7);
-    far_answer(far, far_next(far, KIND_BATCH), SWARM_OK, BODY(U32(PIECE + 1), FILL(0, PIECE)));
-    const struct sent *rest = far_next(far, KIND_BATCH);
-    assert_body(rest, BODY(U64(5), U32(PIECE)));
-    far_answer(far, rest, SWARM_OK, BODY(U32(PIECE + 1), U8(5)));
-    give_batch(far, 6, 10);
-    assert_int_equal(asked_batch(far), NONE);
-    take(CERTIFIED_NEW);
-    assert_true(owner.judged == 2 && owner.last_judged == 6);
-    assert_true(certified.downloads == 0 && certified.taken_ms == wire.now_ms && far->peer->useful_ms == wire.now_ms);
-}
-
-static void a_piece_of_the_wrong_length_is_banned(void **state)
-{
-    static const struct {
-        uint32_t total, len;
-        bool banned;
-    } rows[] = {{0, 0, true},      {10, 9, true}, {10, 11, true}, {PIECE + 1, PIECE - 1, true}, {CERTIFIED_MAX + 1, PIECE, true},
-                {CERTIFIED_MAX, PIECE, false}};
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); i++, start_anew()) {
-        set_log(5, 5, 5);
-        struct far *far = announce(far_dialled(), 5, 6);
-        far_answer(far, far_next(far, KIND_BATCH), SWARM_OK, BODY(U32(rows[i].total), FILL(5, rows[i].len)));
-        assert_int_equal(far_is_banned(far), rows[i].banned);
-        if (!rows[i].banned) far_answer(far, far_next(far, KIND_BATCH), SWARM_OK, BODY(U32(rows[i].total - 1), FILL(5, PIECE)));
-        assert_string_equal(wire.ban, "a piece of its certified batch has the wrong length");
-    }
-}
-
-static void a_false_batch_is_banned_and_the_rest_is_not_judged(void **state)
-{
-    (void)state;
-    set_log(5, 5, 5);
-    struct far *far = announce(far_dialled(), 5, 7);
-    give_batch(far, 5, 10);
-    give_batch(far, 6, 10);
-    take(CERTIFIED_FALSE);
-    assert_string_equal(wire.ban, "its certificate is false");
-    assert_true(owner.judged == 1 && !certified.taken_ms);
-}
-
-static void the_pause_after_a_failure_doubles_up_to_64_seconds(void **state)
-{
-    static const uint32_t pauses_s[] = {1, 2, 4, 8, 16, 32, 64, 64};
-    (void)state;
-    set_log(5, 5, 5);
-    struct far *far = announce(far_dialled(), 5, 7);
-    for (size_t i = 0; i < COUNT(pauses_s); i++) {
-        far_answer(far, far_next(far, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
-        assert_due_in(far, KIND_BATCH, 1000 * (uint64_t)pauses_s[i]);
-    }
-    give_batch(far, 5, 10);
-    take(CERTIFIED_NEW);
-    set_log(5, 6, 6);
-    assert_int_equal(asked_batch(far), 6);
-    assert_due_in(far, KIND_BATCH, 15000); /* the request times out */
-    assert_due_in(far, KIND_BATCH, 1000);
-    assert_int_equal(asked_batch(far), 6);
-}
-
-static void what_arrived_before_a_failure_is_judged(void **state)
-{
-    (void)state;
-    set_log(5, 5, 5);
-    struct far *far = announce(far_dialled(), 5, 9);
-    give_batch(far, 5, 10);
-    far_answer(far, far_next(far, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
-    wire_tick();
-    assert_int_equal(asked_batch(far), NONE);
-    take(CERTIFIED_NEW);
-    assert_true(owner.judged == 1 && certified.downloads == 0);
-}
-
-static void a_spare_batch_is_not_requested_again(void **state)
-{
-    (void)state;
-    set_log(2, 3, 6);
-    struct far *far = announce(far_dialled(), 3, 6);
-    give_batch(far, 3, 10);
-    take(CERTIFIED_SPARE);
-    give_batch(far, 4, 10); /* too late */
-    assert_due_in(far, KIND_BATCH, 1000);
-    assert_true(asked_batch(far) == 4 && owner.judged == 1 && !far->peer->useful_ms);
-}
-
-static void at_most_64_batches_or_2_mib_wait_to_be_judged(void **state)
-{
-    static const struct {
-        size_t len;
-        uint64_t cnt;
-    } rows[] = {{10, 64}, {PIECE, 4}, {PIECE - 1, 5}};
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); i++, start_anew()) {
-        set_log(0, 0, 0);
-        struct far *far = announce(far_dialled(), 0, 100);
-        for (uint64_t sequence = 0; sequence < rows[i].cnt; sequence++) give_batch(far, sequence, rows[i].len);
-        assert_int_equal(asked_batch(far), NONE);
-        take(CERTIFIED_NEW);
-        wire_tick();
-        assert_int_equal(asked_batch(far), rows[i].cnt);
-    }
-}
-
-static void another_peer_is_asked_after_300_ms_and_three_round_trips(void **state)
-{
-    static const uint32_t rtt_ms[] = {100, 5000}, wait_ms[] = {600, 3300};
-    (void)state;
-    for (size_t i = 0; i < COUNT(rtt_ms); i++, start_anew()) {
-        struct far *slow = far_new(NULL), *other = far_dialled();
-        slow->rtt_ms = rtt_ms[i];
-        set_log(5, 5, 5);
-        announce(far_dial(slow), 5, 6);
-        announce(other, 5, 6);
-        wire_pass(wait_ms[i] - 1);
-        far_answer(slow, far_next(slow, KIND_BATCH), SWARM_OK, BODY(U32(PIECE + 1), FILL(0, PIECE)));
-        assert_due_in(other, KIND_BATCH, wait_ms[i]);
-        assert_int_equal(asked_batch(other), 5);
-    }
-}
-
-static void four_peers_are_asked_and_two_may_be_strangers(void **state)
-{
-    (void)state;
-    set_log(5, 5, 5);
-    for (int i = 0; i < 3; i++) announce(far_stranger(), 5, 6);
-    wire_pass(4000);
-    assert_int_equal(certified.downloads, 2);
-    for (int i = 0; i < 3; i++) announce(far_dialled(), 5, 6);
-    wire_pass(4000);
-    assert_int_equal(certified.downloads, 4);
-}
-
-static void useful_and_proven_peers_are_asked_first(void **state)
-{
-    (void)state;
-    struct far *stranger = announce(far_stranger(), 5, 6), *dialled = announce(far_dialled(), 5, 6);
-    struct far *useful = announce(far_stranger(), 5, 6);
-    swarm_useful(useful->peer);
-    set_log(5, 5, 5);
-    far_answer(useful, far_next(useful, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
-    wire_pass(1000); /* its pause is over, but it has failed */
-    assert_true(asked_batch(dialled) == 5 && asked_batch(stranger) == NONE && asked_batch(useful) == NONE);
-}
-
-static void a_download_that_the_log_has_overtaken_is_dropped(void **state)
-{
-    (void)state;
-    set_log(5, 5, 5);
-    struct far *far = announce(far_dialled(), 5, 9);
-    set_log(5, 7, 7);
-    assert_int_equal(certified.downloads, 0);
-    give_batch(far, 5, 10);
-    wire_tick();
-    give_batch(far, 7, 10);
-    take(CERTIFIED_NEW);
-    assert_int_equal(owner.judged, 1);
-    certified_update(&certified, NULL);
-    assert_int_equal(certified.downloads, 0);
-}
-
-static void a_fork_is_searched_ever_further_back(void **state)
-{
-    (void)state;
-    set_log(0, 100, 100);
-    struct far *far = announce(far_dialled(), 0, 101);
-    for (uint64_t back = 1, pause_ms = 1000; back <= 64; back *= 8, pause_ms *= 2) {
-        give_batch(far, 100, 10);
-        take(CERTIFIED_UNFIT);
-        for (uint64_t sequence = 100 - back; sequence <= 100; sequence++) {
-            give_batch(far, sequence, 10);
-            take(CERTIFIED_UNFIT);
-        }
-        assert_due_in(far, KIND_BATCH, pause_ms);
-    }
-}
-
-static void a_fork_that_is_not_chosen_is_left_after_16_batches(void **state)
-{
-    (void)state;
-    set_log(0, 10, 10);
-    struct far *far = announce(far_dialled(), 10, 100);
-    give_batch(far, 10, 10);
-    take(CERTIFIED_UNFIT);
-    far_answer(far, far_next(far, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY); /* of the abandoned download */
-    wire_tick();
-    for (uint64_t sequence = 10; sequence <= 26; sequence++) {
-        assert_int_equal(certified.downloads, 1);
-        give_batch(far, sequence, 10);
-        take(CERTIFIED_SPARE);
-    }
-    assert_int_equal(certified.downloads, 0);
 }
 
 /* ---- serving checkpoints ---- */
@@ -802,26 +422,6 @@ static void a_genesis_that_changes_its_length_is_banned(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_run_is_announced_to_new_links_and_when_it_changes),
-        TEST(a_congested_link_gets_the_announcement_later),
-        TEST(only_batches_of_the_run_are_served),
-        TEST(pieces_are_served_in_order_and_from_one_blob),
-        TEST(malformed_messages_about_batches_end_the_link),
-        TEST(the_first_batch_that_continues_the_log_is_requested),
-        TEST(each_announcement_is_compared_anew),
-        TEST(batches_are_judged_in_order_and_the_download_ends),
-        TEST(a_piece_of_the_wrong_length_is_banned),
-        TEST(a_false_batch_is_banned_and_the_rest_is_not_judged),
-        TEST(the_pause_after_a_failure_doubles_up_to_64_seconds),
-        TEST(what_arrived_before_a_failure_is_judged),
-        TEST(a_spare_batch_is_not_requested_again),
-        TEST(at_most_64_batches_or_2_mib_wait_to_be_judged),
-        TEST(another_peer_is_asked_after_300_ms_and_three_round_trips),
-        TEST(four_peers_are_asked_and_two_may_be_strangers),
-        TEST(useful_and_proven_peers_are_asked_first),
-        TEST(a_download_that_the_log_has_overtaken_is_dropped),
-        TEST(a_fork_is_searched_ever_further_back),
-        TEST(a_fork_that_is_not_chosen_is_left_after_16_batches),
         TEST(the_list_has_the_documented_bytes),
         TEST(declarations_are_served_in_pieces),
         TEST(a_part_is_served_only_with_the_requested_hash),
