@@ -1,0 +1,643 @@
+/* link: dsdn_wallet
+ --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
+ --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* The wallet applies a request at most once, however often it is interrupted and repeated (client/wallet/wallet.h), and the
+ * transactions of the market (client/wallet/trade.h). */
+#include "tests/support/client_rig.h"
+
+#include "client/wallet/node_stats.h"
+#include "client/wallet/outbox.h"
+#include "client/wallet/trade.h"
+#include "roles/book/queries.h"
+#include "views/address.h"
+
+enum { GAS_PRICE = 20, VALIDATOR = 8 };
+
+static struct printed printed;
+static struct preview preview;
+static bool dry_run;
+static int answer; /* to the question after the preview */
+
+static void open_network(uint8_t version)
+{
+    const struct dsdn_sign_key key = key_of(VALIDATOR);
+    const struct dsdn_rec_validator_entry validator = {key.public_key, {0, 100000 * TOKEN}, {(const uint8_t *)"one", 3}};
+    rig_begin();
+    rent_open(&chain, (struct chain_options){.version = version,
+                                             .parameters = {{version > 2 ? "clock_step_ms" : NULL, NEVER_LATE}, {"gas_price_min", GAS_PRICE}},
+                                             .validator_cnt = version > 2,
+                                             .validators = &validator});
+    chain.unchecked = true;
+    rig_become(BOB);
+    dry_run = false;
+    answer = DSDN_OK;
+}
+
+static int set_up(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    return 0;
+}
+
+static int tear_down(void **unused)
+{
+    printed_free(&printed);
+    return rig_end(unused);
+}
+
+static int confirm(struct dsdn_error *error)
+{
+    return answer ? dsdn_fail(error, answer, "declined") : DSDN_OK;
+}
+
+static struct wallet_dialogue begin_command(void)
+{
+    rig.notices[0] = 0;
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    const struct report *r = printed_open(&printed);
+    return (struct wallet_dialogue){*r, r->out, dry_run, confirm};
+}
+
+static int end_command(int rc)
+{
+    return agent_end(rig.client, printed_close(&printed, rc));
+}
+
+static int send_request(struct wallet_request request)
+{
+    struct wallet_order order;
+    int rc = wallet_read(&request, &order, no_error());
+    if (rc) return rc;
+    const struct wallet_dialogue d = begin_command();
+    return end_command(wallet_send(rig.client, &order, &d, &preview, no_error()));
+}
+
+static int pay(int to, const char *amount, const char *reference)
+{
+    char address[ADDRESS_TEXT_LEN];
+    return send_request((struct wallet_request){.kind = PREVIEW_PAY, .target = address_text(rig_key(to), address), .value = amount, .reference = reference});
+}
+
+static int bump(const char *id)
+{
+    return send_request((struct wallet_request){.kind = PREVIEW_BUMP, .target = id});
+}
+
+static int show(const char *id)
+{
+    const struct wallet_dialogue d = begin_command();
+    return end_command(wallet_show(rig.client, id, &d.report, no_error()));
+}
+
+struct id {
+    char text[65];
+};
+
+/* Of the transaction that the last command has signed. */
+static struct id signed_id(void)
+{
+    struct id id;
+    assert_int_equal(sscanf(rig.notices, "signed transaction %64s", id.text), 1);
+    return id;
+}
+
+/* The coordinator holds the payment, and the command times out. */
+static struct id pay_in_vain(int to, const char *amount, const char *reference)
+{
+    rig.stalled = true;
+    fails(INCOMPLETE, "Repeating this command is safe", pay(to, amount, reference));
+    rig.stalled = false;
+    return signed_id();
+}
+
+static uint64_t tokens_received(int person)
+{
+    return chain_balance(&chain, person) / TOKEN - 1000;
+}
+
+/* ---- repetitions ---- */
+
+static void a_payment_that_was_shown_can_be_made_again(void **unused)
+{
+    (void)unused;
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(chain_balance(&chain, BOB), preview.after);
+    assert_true(dsdn_zero32(preview.similar) && dsdn_zero32(preview.pending) && dsdn_zero32(preview.resumed));
+    assert_has(printed.text, "applied in batch 0");
+    assert_has(printed.json.bytes, "\"repeated\":false");
+    const struct id first = signed_id();
+    rig_pass(MINUTE_MS);
+    succeeds(pay(CAROL, "1", NULL));
+    assert_has(printed.text, "applied in batch 2");
+    assert_string_equal(hex_of(preview.similar, 64), first.text);
+    assert_int_equal(preview.similar_ms, T0);
+    assert_int_equal(tokens_received(CAROL), 2);
+}
+
+static void nothing_is_signed_in_a_dry_run_or_without_consent(void **unused)
+{
+    (void)unused;
+    dry_run = true;
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(preview.amount, TOKEN);
+    dry_run = false;
+    answer = DSDN_E_INTERRUPTED;
+    fails(INTERRUPTED, "declined", pay(CAROL, "1", NULL));
+    assert_int_not_equal(access(sub(&rig.home, "wallet").text, F_OK), 0);
+    assert_int_equal(rig.submitted_cnt, 0);
+}
+
+static void nothing_is_sent_that_could_not_be_recorded(void **unused)
+{
+    (void)unused;
+    assert_int_equal(symlink("nowhere/at/all", sub(&rig.home, "wallet").text), 0);
+    assert_int_not_equal(pay(CAROL, "1", NULL), DSDN_OK);
+    assert_int_equal(rig.submitted_cnt, 0);
+}
+
+static void an_interrupted_payment_that_arrived_is_shown_once_instead_of_repeated(void **unused)
+{
+    (void)unused;
+    rig.stalled = true;
+    rig.cancels_at = rig.ticks + SECOND_MS;
+    fails(INTERRUPTED, "stopped before the transaction was in the log", pay(CAROL, "1", NULL));
+    const struct id id = signed_id();
+    rig.stalled = false;
+    rig.cancels_at = 0;
+    rig_publish();
+    rig_pass(DAY_MS - 1);
+    for (int i = 0; i < 2; i++) {
+        dry_run = !i;
+        succeeds(pay(CAROL, "1", NULL));
+        assert_has(rig.notices, "has done this already");
+        assert_has(printed.text, id.text);
+        assert_has(printed.json.bytes, "\"repeated\":true");
+        assert_true(tokens_received(CAROL) == 1 && !preview.amount);
+    }
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(tokens_received(CAROL), 2);
+}
+
+static void after_a_day_the_same_payment_is_a_new_one(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", NULL);
+    rig_publish();
+    rig_pass(DAY_MS);
+    succeeds(pay(CAROL, "1", NULL));
+    assert_string_equal(hex_of(preview.similar, 64), id.text);
+    assert_int_equal(tokens_received(CAROL), 2);
+}
+
+static void all_is_not_sent_twice_either(void **unused)
+{
+    (void)unused;
+    pay_in_vain(CAROL, "all", NULL);
+    rig_publish();
+    rig_transfer(ALICE, rig_key(BOB), 5 * TOKEN);
+    succeeds(pay(CAROL, "all", NULL));
+    assert_int_equal(chain_balance(&chain, BOB), 5 * TOKEN);
+}
+
+static void a_pending_payment_is_repeated_with_its_nonce(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", NULL);
+    assert_int_equal(held_bundle(0).valid_until, T0 + HOUR_MS);
+    rig_pass(HOUR_MS - MINUTE_MS);
+    assert_string_equal(pay_in_vain(CAROL, "1", NULL).text, id.text);
+    assert_string_equal(hex_of(preview.resumed, 64), id.text);
+    rig_pass(1);
+    const struct id renewed = pay_in_vain(CAROL, "1", NULL);
+    assert_true(held_bundle(1).nonce == 1 && held_bundle(1).valid_until == chain.time_ms + HOUR_MS);
+
+    succeeds(pay(CAROL, "1", NULL)); /* the first one wins */
+    assert_has(printed.text, id.text);
+    assert_int_equal(tokens_received(CAROL), 1);
+    succeeds(show(renewed.text));
+    assert_has(printed.text, "replaced in batch");
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(tokens_received(CAROL), 2);
+}
+
+static void another_request_does_not_take_the_nonce_of_a_pending_one(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", NULL);
+    pay_in_vain(CAROL, "2", NULL);
+    assert_string_equal(hex_of(preview.pending, 64), id.text);
+    succeeds(pay(DAVE, "1", NULL));
+    assert_true(tokens_received(CAROL) == 3 && tokens_received(DAVE) == 1 && nonce_of(BOB) == 3);
+}
+
+static void an_expired_transaction_frees_its_nonce(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", "order 7");
+    rig_drop();
+    rig_pass(HOUR_MS);
+    succeeds(show(id.text));
+    assert_has(printed.text, "pending");
+    fails(USAGE, "another recipient or amount", pay(DAVE, "1", "order 7"));
+    rig_pass(1);
+    succeeds(show(id.text));
+    assert_has(printed.text, "expired");
+    fails(USAGE, "no longer pending", bump(id.text));
+    succeeds(pay(DAVE, "1", "order 7"));
+    assert_true(nonce_of(BOB) == 1 && dsdn_zero32(preview.pending));
+}
+
+static void a_refused_transaction_frees_its_nonce(void **unused)
+{
+    (void)unused;
+    rig.response = SUBMISSION_REFUSED;
+    fails(AUTHORITY, "the coordinator says no", pay(CAROL, "1", NULL));
+    const struct id id = signed_id();
+    succeeds(show(id.text));
+    assert_has(printed.text, "refused");
+    rig.response = SUBMISSION_ACCEPTED;
+    succeeds(pay(DAVE, "1", NULL));
+    assert_int_equal(nonce_of(BOB), 1);
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(tokens_received(CAROL), 1);
+}
+
+static void a_reference_is_paid_once_for_ever(void **unused)
+{
+    (void)unused;
+    succeeds(pay(CAROL, "1", "order 7"));
+    rig_pass(40 * DAY_MS);
+    for (int i = 0; i < 2; i++) {
+        succeeds(pay(CAROL, "1", "order 7"));
+        assert_has(rig.notices, "with this reference was made already");
+    }
+    fails(USAGE, "another recipient or amount", pay(CAROL, "2", "order 7"));
+    fails(USAGE, "another recipient or amount", pay(DAVE, "1", "order 7"));
+    assert_int_equal(tokens_received(CAROL), 1);
+    succeeds(pay(CAROL, "1", "order 8"));
+    assert_int_equal(tokens_received(CAROL), 2);
+}
+
+static void bob_spends_most_of_it_elsewhere(void)
+{
+    chain.nonces[BOB] = 10;
+    gives(OK, chain_transfer(&chain, BOB, rig_key(ALICE), 990 * TOKEN));
+}
+
+static void bob_uses_his_nonce_elsewhere(void)
+{
+    rig_transfer(BOB, rig_key(ALICE), 1);
+}
+
+static void a_payment_that_failed_or_was_overtaken_can_be_repeated(void **unused)
+{
+    (void)unused;
+    rig.meanwhile = bob_spends_most_of_it_elsewhere;
+    fails(AUTHORITY, "BALANCE_TOO_LOW", pay(CAROL, "20", "order 7"));
+    assert_has(printed.text, "failed in batch 1");
+    rig_transfer(ALICE, rig_key(BOB), 50 * TOKEN);
+    rig.meanwhile = bob_uses_his_nonce_elsewhere;
+    fails(INCOMPLETE, "used nonce", pay(CAROL, "21", "order 7"));
+    assert_has(printed.text, "replaced in batch 3");
+    succeeds(pay(CAROL, "21", "order 7"));
+    assert_int_equal(tokens_received(CAROL), 21);
+}
+
+static void the_validator_raises_its_commission(void)
+{
+    rig_transfer(ALICE, rig_key(VALIDATOR), TOKEN);
+    rig_event(VALIDATOR, dsdn_EVENT_commission_changed, &(struct dsdn_ev_commission_changed){.commission = 9000});
+}
+
+static void a_delegator_is_told_if_the_commission_rose_after_the_preview(void **unused)
+{
+    const struct wallet_request delegation = {.kind = PREVIEW_DELEGATE, .target = "one", .value = "100"};
+    (void)unused;
+    rig.meanwhile = the_validator_raises_its_commission;
+    succeeds(send_request(delegation));
+    assert_has(rig.notices, "raised its commission to 90 %");
+    succeeds(send_request(delegation));
+    assert_lacks(rig.notices, "commission");
+}
+
+/* ---- bumping ---- */
+
+static void a_bump_offers_a_tenth_more_for_the_same_request(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", "order 7");
+    rig_pass(MINUTE_MS);
+    rig.client->options.gas_price = 21;
+    fails(USAGE, "--gas-price 22 or more", bump(id.text));
+    rig.client->options.gas_price = 0;
+    rig.stalled = true;
+    fails(INCOMPLETE, "may still be applied", bump(id.text));
+    assert_true(preview.gas_price == 22 && held_bundle(1).nonce == 1 && held_bundle(1).valid_until == held_bundle(0).valid_until);
+    rig_drop();
+    rig.stalled = false;
+    succeeds(bump(id.text));
+    assert_int_equal(preview.gas_price, 25);
+    assert_int_equal(chain_balance(&chain, BOB), preview.after);
+
+    fails(USAGE, "no longer pending", bump(id.text));
+    fails(NOT_FOUND, "has not signed", bump("00000000"));
+    succeeds(pay(CAROL, "1", "order 7"));
+    assert_int_equal(tokens_received(CAROL), 1);
+}
+
+static void a_price_that_was_refused_does_not_count(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", NULL);
+    rig.response = SUBMISSION_REFUSED;
+    rig.stalled = true;
+    rig.client->options.gas_price = 1000;
+    fails(AUTHORITY, "says no", bump(id.text));
+    rig.client->options.gas_price = 0;
+    dry_run = true;
+    succeeds(bump(id.text));
+    assert_int_equal(preview.gas_price, 22);
+    chain_set(&chain, "gas_price_min", 30);
+    succeeds(bump(id.text));
+    assert_int_equal(preview.gas_price, 30);
+}
+
+/* ---- records ---- */
+
+static void a_transaction_is_found_in_the_wallet_or_the_log(void **unused)
+{
+    (void)unused;
+    rig_pass(1);
+    succeeds(pay(CAROL, "1", NULL));
+    struct id id = signed_id();
+    id.text[8] = 0;
+    rig.unsettled = 1;
+    succeeds(show(id.text));
+    assert_has(printed.text, "applied in batch 1 (not final yet)");
+    rig.unsettled = 0;
+    rig_become(CAROL);
+    succeeds(show(id.text));
+    assert_has(printed.text, "applied in batch 1 (final)");
+    fails(NOT_FOUND, "not in the log", show("00000000"));
+}
+
+static size_t count_records(int author, const uint8_t genesis[32], uint64_t now_ms)
+{
+    struct outbox box;
+    succeeds(outbox_load(&box, rig.home.text, genesis, rig_key(author), now_ms, no_error()));
+    for (size_t i = 1; i < box.cnt; i++) assert_true(box.entries[i - 1].signed_ms < box.entries[i].signed_ms);
+    size_t cnt = box.cnt;
+    outbox_free(&box);
+    return cnt;
+}
+
+static void records_without_a_reference_are_kept_for_thirty_days(void **unused)
+{
+    const uint8_t *genesis = chain.log.genesis.hash;
+    (void)unused;
+    for (int i = 0; i < 4; i++) {
+        succeeds(pay(CAROL, "1", i == 1 ? "order 7" : NULL));
+        chain.time_ms++;
+    }
+    assert_int_equal(count_records(CAROL, genesis, T0 + 99 * DAY_MS), 0);
+    assert_int_equal(count_records(BOB, rig_key(CAROL), T0 + 99 * DAY_MS), 0);
+    assert_int_equal(count_records(BOB, genesis, T0 - 1), 4);
+    assert_int_equal(count_records(BOB, genesis, T0 + 30 * DAY_MS - 1), 4);
+    assert_int_equal(count_records(BOB, genesis, T0 + 30 * DAY_MS), 3);
+    assert_int_equal(count_records(BOB, genesis, T0 + 99 * DAY_MS), 1);
+    assert_int_equal(scratch_count(sub(&rig.home, "wallet").text), 1);
+}
+
+static void a_damaged_record_stops_the_wallet(void **unused)
+{
+    const struct path dir = sub(&rig.home, "wallet"), path = sub(&dir, pay_in_vain(CAROL, "1", NULL).text);
+    size_t len;
+    uint8_t *bytes = slurp(path.text, &len), copy[1024] = {0};
+    const struct {
+        size_t at, len;
+        uint8_t value;
+    } damages[] = {{7, len, '2'}, {8, len, OUTBOX_ENDED + 1}, {0, len - 1, 'D'}, {0, len + 1, 'D'}, {0, 104, 'D'}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof damages / sizeof *damages; i++) {
+        memcpy(copy, bytes, len);
+        copy[damages[i].at] = damages[i].value;
+        spew(path.text, copy, damages[i].len);
+        fails(MALFORMED, "is damaged", pay(CAROL, "1", NULL));
+    }
+    free(bytes);
+}
+
+/* ---- the market ---- */
+
+#define TRADE(what, ...) trade((struct trade_request){.verb = (what), __VA_ARGS__})
+static int trade(struct trade_request request)
+{
+    const struct wallet_dialogue d = begin_command();
+    return end_command(trade_send(rig.client, &request, &d, no_error()));
+}
+
+/* Each node has a token for gas. */
+static void open_market(void)
+{
+    for (int node = NODE_0; node < NODE_0 + NODES; node++) rig_transfer(DAVE, rig_key(node), TOKEN);
+    rent_workers(&chain);
+}
+
+static uint32_t rows_of(uint32_t table)
+{
+    return rig_state()->tables[table].live_cnt;
+}
+
+/* The only one. */
+static uint32_t row_of(uint32_t table)
+{
+    uint32_t row = 0;
+    assert_int_equal(rows_of(table), 1);
+    while (!dsdn_table_live(&rig_state()->tables[table], row)) row++;
+    return row;
+}
+
+static const struct dsdn_row_quote *only_quote(void)
+{
+    return dsdn_quote_at(rig_state(), row_of(dsdn_TABLE_quote));
+}
+
+/* The balance that the preview has promised. */
+static void assert_balance_as_previewed(int person)
+{
+    char member[64];
+    (void)snprintf(member, sizeof member, "after\":\"%llu\"", (unsigned long long)chain_balance(&chain, person));
+    assert_has(printed.json.bytes, member);
+}
+
+static void the_terms_of_an_order_are_checked(void **unused)
+{
+    static const struct {
+        struct trade_request request;
+        const char *reason;
+    } cases[] = {
+        {{"order", "0", "1", .hours = 1}, "from 1 to 16"},
+        {{"order", "17", "1", .hours = 1}, "from 1 to 16"},
+        {{"order", "many", "1", .hours = 1}, "from 1 to 16"},
+        {{"order", "1", NULL, .hours = 1}, "needs --hours, and --price"},
+        {{"order", "1", "1", .hours = 0}, "needs --hours, and --price"},
+        {{"order", "1", "1", .tier = "tin", .hours = 1}, "bronze, silver or gold"},
+        {{"order", "1", "1", .hours = 1, .expires_s = 15 * 86400 + 1}, "at most 1296000"},
+        {{"order", "1", "1", .node = "ab", .hours = 1, .expires_s = 1}, "cannot wait in the book"},
+        {{"order", "1", "0.00000001", .hours = 1}, "--price must be from"},
+        {{"order", "1", "100000000000", .hours = 1}, "--price must be from"},
+        {{"offer", "1", "1", .hours = 1}, "a node signs its offers"},
+        {{"publish", "file", .name = NULL}, "needs --name"},
+        {{"publish", "file", .name = "a\tb"}, "control characters"},
+    };
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) fails(USAGE, cases[i].reason, trade(cases[i].request));
+    fails(INCOMPLETE, "no bronze offer without Linux programs covers 2 hours", TRADE("order", "1", "1", .hours = 2));
+    fails(INCOMPLETE, "BALANCE_TOO_LOW: at most", TRADE("order", "16", "32", .hours = 2, .expires_s = 15 * 86400));
+    chain_set(&chain, "market_listed", 1);
+    fails(USAGE, "MARKET_UNLISTED", TRADE("order", "1", "1", .hours = 2));
+    assert_int_equal(rig.submitted_cnt, 0);
+    assert_true(trade_is_verb("publish") && !trade_is_verb("book"));
+}
+
+static void an_offer_lasts_a_day_and_only_its_node_cancels_it(void **unused)
+{
+    (void)unused;
+    open_market();
+    rig_become(NODE_0);
+    fails(USAGE, "1, 24, 168 or 720", TRADE("offer", "2", "0.5", .hours = 25));
+    succeeds(TRADE("offer", "2", "0.5", .tier = "Silver", .programs = true));
+    assert_balance_as_previewed(NODE_0);
+    const struct dsdn_row_quote q = *only_quote();
+    assert_true(q.slots == 2 && q.hours == 24 && q.price == TOKEN / 2 && q.tier == DSDN_TIER_SILVER && q.programs);
+    assert_has(printed.json.bytes, hex_of(q.quote, 64));
+    rig_become(BOB);
+    fails(USAGE, "only the key that signed", TRADE("cancel", hex_of(q.quote, 10)));
+    rig_pass(DAY_MS - 1);
+    rig_become(NODE_0);
+    succeeds(TRADE("cancel", hex_of(q.quote, 10)));
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 0);
+    fails(NOT_FOUND, "offer, order or contract", TRADE("cancel", hex_of(q.quote, 10)));
+}
+
+static void an_order_pays_the_offers_price_and_holds_the_rest(void **unused)
+{
+    (void)unused;
+    open_market();
+    rig_become(NODE_0);
+    succeeds(TRADE("offer", "2", "0.5"));
+    rig_become(BOB);
+    fails(INCOMPLETE, "no bronze offer", TRADE("order", "1", "1", .node = hex_of(rig_key(NODE_0 + 1), 10), .hours = 5));
+    fails(INCOMPLETE, "no bronze offer with Linux", TRADE("order", "1", "1", .hours = 5, .programs = true));
+    succeeds(TRADE("order", "3", "1", .hours = 5, .expires_s = 7200));
+    assert_balance_as_previewed(BOB);
+    assert_int_equal(chain_balance(&chain, BOB) / TOKEN, 1000 - 5 - 5 - 1);
+    const struct dsdn_row_contract k = *dsdn_contract_at(rig_state(), row_of(dsdn_TABLE_contract));
+    assert_true(k.slots == 2 && k.hours == 5 && k.price == TOKEN / 2);
+    assert_has(printed.json.bytes, hex_of(k.contract, 64));
+    succeeds(TRADE("cancel", hex_of(only_quote()->quote, 10)));
+    assert_balance_as_previewed(BOB);
+
+    rig_pass(HOUR_MS + MINUTE_MS);
+    rig_become(CAROL);
+    fails(USAGE, "only its buyer", TRADE("cancel", hex_of(k.contract, 10)));
+    rig_become(BOB);
+    uint64_t before = chain_balance(&chain, BOB);
+    succeeds(TRADE("cancel", hex_of(k.contract, 10)));
+    assert_balance_as_previewed(BOB);
+    assert_in_range(chain_balance(&chain, BOB) - before, 3 * TOKEN - TOKEN / 10, 3 * TOKEN);
+    fails(USAGE, "is in its last hour", TRADE("cancel", hex_of(k.contract, 10)));
+}
+
+static void an_interrupted_order_is_posted_once(void **unused)
+{
+    (void)unused;
+    rig.stalled = true;
+    fails(INCOMPLETE, "may still be applied", TRADE("order", "1", "1", .hours = 5, .expires_s = 7200));
+    rig.stalled = false;
+    rig_publish();
+    succeeds(TRADE("order", "1", "1", .hours = 6, .expires_s = 7200));
+    succeeds(TRADE("order", "1", "2", .hours = 5, .expires_s = 7200));
+    succeeds(TRADE("order", "2", "1", .hours = 5, .expires_s = 7200));
+    rig_pass(MINUTE_MS);
+    succeeds(TRADE("order", "1", "1", .hours = 5, .expires_s = 7200));
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 4);
+    succeeds(TRADE("order", "1", "1", .hours = 5, .expires_s = 7200));
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 5);
+    rig_pass(2 * HOUR_MS - 1);
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 1);
+    rig_pass(2);
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 0);
+}
+
+/* ---- other commands ---- */
+
+#define STATS(...) node_stats((struct node_stats_request){__VA_ARGS__})
+static int node_stats(struct node_stats_request request)
+{
+    const struct wallet_dialogue d = begin_command();
+    return end_command(wallet_node_stats(rig.client, &request, &d.report, no_error()));
+}
+
+static void statistics_need_a_month_that_the_log_has_reached(void **unused)
+{
+    (void)unused;
+    rig_become(ALICE);
+    rig_pass(30 * DAY_MS);
+    succeeds(STATS(.server_cost = "100usd", .bandwidth_cost = "7usd"));
+    assert_has(printed.json.bytes, "\"complete\":false");
+    assert_has(printed.text, "$100.00");
+    assert_has(printed.text, "$7.00");
+    fails(USAGE, "--server-cost is an amount in USD", STATS(.server_cost = "100"));
+    fails(USAGE, "--bandwidth-cost is an amount in USD", STATS(.bandwidth_cost = "100"));
+    fails(NOT_FOUND, "not registered", STATS(.node = "00000000"));
+    chain.time_ms = 31 * DAY_MS;
+    fails(INCOMPLETE, "has not reached 1970-02", STATS(.month = "1970-02"));
+    rig_pass(0);
+    succeeds(STATS(.month = "1970-01", .node = hex_of(rig_key(NODE_0), 8)));
+    assert_has(printed.json.bytes, "\"complete\":true");
+}
+
+static void older_networks_have_no_bumps_and_no_market(void **unused)
+{
+    tear_down(unused);
+    open_network(2);
+    fails(USAGE, "no gas before protocol 3.0.0", bump(pay_in_vain(CAROL, "1", NULL).text));
+    fails(USAGE, "runs 2.0.0 at level 2", TRADE("cancel", "abcdef01"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_payment_that_was_shown_can_be_made_again),
+        TEST(nothing_is_signed_in_a_dry_run_or_without_consent),
+        TEST(nothing_is_sent_that_could_not_be_recorded),
+        TEST(an_interrupted_payment_that_arrived_is_shown_once_instead_of_repeated),
+        TEST(after_a_day_the_same_payment_is_a_new_one),
+        TEST(all_is_not_sent_twice_either),
+        TEST(a_pending_payment_is_repeated_with_its_nonce),
+        TEST(another_request_does_not_take_the_nonce_of_a_pending_one),
+        TEST(an_expired_transaction_frees_its_nonce),
+        TEST(a_refused_transaction_frees_its_nonce),
+        TEST(a_reference_is_paid_once_for_ever),
+        TEST(a_payment_that_failed_or_was_overtaken_can_be_repeated),
+        TEST(a_delegator_is_told_if_the_commission_rose_after_the_preview),
+        TEST(a_bump_offers_a_tenth_more_for_the_same_request),
+        TEST(a_price_that_was_refused_does_not_count),
+        TEST(a_transaction_is_found_in_the_wallet_or_the_log),
+        TEST(records_without_a_reference_are_kept_for_thirty_days),
+        TEST(a_damaged_record_stops_the_wallet),
+        TEST(the_terms_of_an_order_are_checked),
+        TEST(an_offer_lasts_a_day_and_only_its_node_cancels_it),
+        TEST(an_order_pays_the_offers_price_and_holds_the_rest),
+        TEST(an_interrupted_order_is_posted_once),
+        TEST(statistics_need_a_month_that_the_log_has_reached),
+        TEST(older_networks_have_no_bumps_and_no_market),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
