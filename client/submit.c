@@ -5,6 +5,8 @@
 #include "roles/dsdn.h"
 #include "statemachine/clock.h"
 
+enum { SILENCE_MS = 30000 }; /* five blocks; after this the user is told what the command waits for */
+
 static void on_ended(void *self, const struct tracker_result *result)
 {
     struct dsdn *a = self;
@@ -65,6 +67,20 @@ int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_
     return rc;
 }
 
+/* An absent coordinator or DA node has a notice of its own.  Returns whether the user was told. */
+static bool tell_waiting(const struct dsdn *a, struct dsdn_view bytes)
+{
+    const uint8_t *at = bytes.bytes;
+    struct dsdn_bundle bundle;
+    uint8_t id[32];
+    char hex[65];
+    if (a->coordinator.told || a->da.told || dsdn_bundle_next(bytes.bytes, &at, at + bytes.len, &bundle, NULL)) return false;
+    dsdn_bundle_message(a->follower.genesis.hash, &bundle, id);
+    dsdn_hex_encode(id, 32, hex);
+    agent_info(a, TR(a, "signed transaction %s; waiting for the log"), hex);
+    return true;
+}
+
 static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, struct dsdn_error *error)
 {
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
@@ -73,7 +89,10 @@ static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, stru
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = own ? offer_fee(a, builder, &bundle, error) : DSDN_OK;
     if (!rc) rc = track(a, bundle, error);
+    const uint64_t begun = clock_ticks();
+    bool told = !own; /* whoever signed it does that */
     while (!rc && a->sent.end == TRACKER_PENDING && !a->soft.promise.held) {
+        if (!told && clock_ticks() - begun >= SILENCE_MS) told = tell_waiting(a, bundle);
         rc = agent_turn(a, 1000, error);
         if (!rc && a->soft.suffices && a->sent.end == TRACKER_PENDING) rc = client_soft_check(a, bundle, error);
     }
