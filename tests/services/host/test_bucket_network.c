@@ -635,7 +635,7 @@ static void the_predicted_fees_are_enough_with_gas(void **unused)
     chain_set(&chain, "gas_price_min", 2);
     assert_int_equal(submit_changes(pack_of(1, 100, 3)), 0);
     assert_string_equal(read_sent(dsdn_EVENT_fee_offered, &offer), "FeeOffered RentPaid ObjectDeclared ChunkDeclared");
-    assert_int_equal(offer.price, 2);
+    assert_true(offer.price == 2 && sent_bundle().valid_until == unix_ms + 300000);
     const uint64_t exact = rent + 7 * ROW + 3 * dsdn_proof_fee(chain_state(&chain)) + 2 * offer.limit;
     open_remote(0, 0);
     set_balance(exact - 1);

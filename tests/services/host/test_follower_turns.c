@@ -465,7 +465,8 @@ static void an_expired_header_is_replaced_by_a_coordinators(void **unused)
     begin_attempt(DSDN_E_UNVERIFIED, DSDN_DA_BAD_HEADER);
     assert_string_equal(error.message, "the trusted Celestia header is older than the trusting period; asking a coordinator");
     assert_true(turn() == DSDN_E_AGAIN && follower_behind(&follower) && !follower_away(&follower));
-    assert_int_equal(finish_attempt(), 0);
+    ticks_ms += 60000; /* the time that it takes is not an outage */
+    assert_true(!finish_attempt() && !follower_away(&follower));
     assert_string_equal(fetch.asked, "ab");
     assert_true(!fetch.need.pruned && fetch.need.now_ms == unix_ms && fetch.need.height == START);
     assert_has(notice, "trusting the Celestia header of height 150 from http://b");

@@ -195,9 +195,10 @@ static bool catch_up_then_stall(int round)
         assert_has(get("/ready"), " 503 ");
         assert_has(get("/ready"), "height 163 of 200");
         assert_lacks(get("/metrics"), "dsdn_block_height");
+        assert_non_null(host_aside(&host));
         return true;
     case 1:
-        assert_true(host.phase == HOST_LIVE && host.has_state && host.post.seen_height == 200);
+        assert_true(host.phase == HOST_LIVE && host.has_state && host.post.seen_height == 200 && host.aside.seen_height == 200);
         assert_string_equal(calls, "duties tick io");
         assert_has(get("/data"), " 200 ");
         assert_has(get("/ready"), " 200 ");
