@@ -479,7 +479,9 @@ static void a_post_ends_with_enough_signatures_and_is_read_back(void **state)
     struct dsdn_batch batch;
     (void)state;
     send_batch(post, WANTED - 1);
-    all_have(WANTED - 1);
+    for (uint32_t i = 0; i < MEMBERS; i++) answer(i, DSDN_ANSWER_BATCHES, WANTED - 1);
+    add_batch(0, WANTED - 2, CERTIFICATE_LEN);
+    pass(0);
     sign(0, WANTED - 1);
     assert_false(has_ended(&result));
     send_batch(post, WANTED - 1); /* the signature is kept */
@@ -492,7 +494,7 @@ static void a_post_ends_with_enough_signatures_and_is_read_back(void **state)
     dsdn_fallback_blame(da, "nobody sent it");
     assert_int_equal(dsdn_fallback_member(da, 0)->lies, 0);
     pass(0);
-    assert_true(!dsdn_fallback_is_own(da) && !world.others);
+    assert_true(!dsdn_fallback_is_own(da) && world.others == 1);
 }
 
 static void a_post_is_given_up_after_a_minute(void **state)

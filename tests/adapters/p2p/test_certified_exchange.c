@@ -199,6 +199,7 @@ static void the_first_batch_that_continues_the_log_is_requested(void **state)
         owner.rival = rows[i].rival;
         certified_update(&certified, &rows[i].log);
         if (asked_batch(announce(far_dialled(), rows[i].from, rows[i].next)) != rows[i].asked) fail_msg("row %zu", i);
+        assert_int_equal(certified.downloads, rows[i].asked != NONE);
     }
 }
 
@@ -392,6 +393,20 @@ static void a_fork_is_searched_ever_further_back(void **state)
     }
 }
 
+static void the_search_for_a_fork_ends_with_a_new_batch(void **state)
+{
+    (void)state;
+    set_log(0, 10, 10);
+    struct far *far = announce(far_dialled(), 0, 11);
+    give_batch(far, 10, 10);
+    take(CERTIFIED_UNFIT);
+    give_batch(far, 9, 10);
+    take(CERTIFIED_NEW);
+    give_batch(far, 10, 10);
+    take(CERTIFIED_UNFIT);
+    assert_int_equal(asked_batch(far), 9); /* a new search, without a pause */
+}
+
 static void a_fork_that_is_not_chosen_is_left_after_16_batches(void **state)
 {
     (void)state;
@@ -433,6 +448,7 @@ int main(void)
         TEST(useful_and_proven_peers_are_asked_first),
         TEST(a_download_that_the_log_has_overtaken_is_dropped),
         TEST(a_fork_is_searched_ever_further_back),
+        TEST(the_search_for_a_fork_ends_with_a_new_batch),
         TEST(a_fork_that_is_not_chosen_is_left_after_16_batches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -342,6 +342,22 @@ static void parts_come_from_all_who_list_the_same_checkpoint(void **state)
     assert_int_equal(owner.writes, 3);
 }
 
+static void a_part_that_arrives_twice_is_written_once(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) far_dialled();
+    start_task(KIND_CHECKPOINTS, 0);
+    for (struct far *far = wire.fars; far; far = far->next) give_list(far, BODY(U16(1), ITEM(SEQUENCE, 1, FILE_LEN)));
+    have[0] = true;
+    start_parts();
+    wire_pass(1000); /* the peer without a request now gets the last part too */
+    for (struct far *far = wire.fars; far; far = far->next) {
+        const struct sent *request = far_next(far, KIND_PART);
+        if (dsdn_load32(request->body.bytes + 8) == 2) give_part(far, request, 2, 5);
+    }
+    assert_true(owner.writes == 1 && have[2] && !task.done);
+}
+
 static void a_false_part_is_banned_and_a_failed_write_ends_the_task(void **state)
 {
     static const struct {
@@ -434,6 +450,7 @@ int main(void)
         TEST(a_task_says_why_it_failed),
         TEST(a_busy_peer_is_asked_again_after_at_least_100_ms),
         TEST(parts_come_from_all_who_list_the_same_checkpoint),
+        TEST(a_part_that_arrives_twice_is_written_once),
         TEST(a_false_part_is_banned_and_a_failed_write_ends_the_task),
         TEST(the_genesis_is_served_in_pieces),
         TEST(four_dialled_peers_of_the_network_are_asked_for_the_genesis),

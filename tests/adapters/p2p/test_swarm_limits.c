@@ -288,11 +288,14 @@ static void a_busy_link_is_measured_every_five_minutes(void **state)
 
 static void a_link_that_takes_nothing_for_30_seconds_ends(void **state)
 {
+    static uint8_t frame[FRAME_MAX];
     (void)state;
     struct far *far = far_dialled();
     wire_pass(5000);
     far->deaf = true;
-    assert_true(swarm_send(far->peer, NEWS, NO_BODY));
+    assert_true(swarm_send(far->peer, UPLOAD, BODY(FILL(0, 100 * (size_t)KIB))));
+    wire_pass(20000);
+    assert_int_not_equal(swarm_output(far->peer, frame, sizeof frame), 0);
     wire_pass(29999);
     assert_true(far_is_up(far));
     wire_pass(1);
