@@ -26,6 +26,7 @@ static void on_wake(uv_async_t *wake)
 
 int loop_open(struct loop *l, struct dsdn_error *error)
 {
+    *l = (struct loop){.stopped = false};
     if (uv_loop_init(&l->uv) != 0) return dsdn_fail(error, DSDN_E_IO, "cannot create an event loop");
     dsdn_memory_tune();
     signal(SIGPIPE, SIG_IGN);

@@ -222,7 +222,7 @@ static const struct dsdn_route routes[] = {
 int playground_serve(const struct playground_options *options, struct dsdn_error *error)
 {
     struct playground p = {.options = options};
-    struct loop loop = {.stopped = false};
+    struct loop loop;
     uint8_t secret[TOKEN_BYTES];
     char url[128];
     if (mkdir(options->data, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %s", options->data);

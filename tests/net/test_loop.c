@@ -13,7 +13,7 @@ static int ends[2];
 static int begin(void **unused)
 {
     (void)unused;
-    loop = (struct loop){.ticked = false};
+    memset(&loop, 1, sizeof loop); /* callers need not clear it */
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     return loop_open(&loop, NULL);
 }
@@ -30,6 +30,13 @@ static int end(void **unused)
 static bool has_event(void)
 {
     return poll(&(struct pollfd){uv_backend_fd(&loop.uv), POLLIN, 0}, 1, 0) == 1;
+}
+
+static void a_new_loop_has_neither_ticked_nor_stopped(void **unused)
+{
+    (void)unused;
+    assert_false(loop.ticked);
+    assert_false(loop.stopped);
 }
 
 static void a_descriptor_wakes_only_while_it_can_be_read(void **unused)
@@ -113,7 +120,8 @@ static void a_waker_forgets_its_wakes_but_not_the_descriptor(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_descriptor_wakes_only_while_it_can_be_read), TEST(a_wake_counts_once_and_ticks_go_on),
+    const struct CMUnitTest tests[] = {TEST(a_new_loop_has_neither_ticked_nor_stopped),
+                                       TEST(a_descriptor_wakes_only_while_it_can_be_read), TEST(a_wake_counts_once_and_ticks_go_on),
                                        TEST(only_the_first_signal_is_caught), TEST(a_waker_forgets_its_wakes_but_not_the_descriptor)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
