@@ -49,6 +49,8 @@ if(DSDN_SANITIZE)
 endif()
 if(DSDN_SANITIZE MATCHES "address") # a hundred thousand relocations would slow down every link and every start
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie> LINKER:--as-needed)
+  # No sanitizer here finds the use of an uninitialised variable.  With this, it holds garbage on every machine and in every run.
+  add_compile_options(-ftrivial-auto-var-init=pattern)
 endif()
 if(DSDN_COVERAGE)
   add_compile_options(--coverage)
