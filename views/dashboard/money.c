@@ -62,7 +62,6 @@ static int add_receipt(struct money *m, const struct computing *c, const struct 
         .payer = dsdn_receipt_pooled(row)            ? DSDN_NO_ROW
                  : row->kind == DSDN_RECEIPT_STORAGE ? dsdn_lease_find(s, row->payer)
                                                      : dsdn_account_find(s, row->payer),
-        .end_s = (uint32_t)(row->end_ms / 1000),
         .work = row->kind == DSDN_RECEIPT_STORAGE ? 0 : computing_number(c, s, row->workload),
         .kind = row->kind,
         .market = row->market != 0};
@@ -95,6 +94,7 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
         m->now.receipts += now->reward + now->paid;
     }
     r = (struct money_receipt *)m->receipts.start + *of - 1;
+    r->end_s = (uint32_t)(now->end_ms / 1000); /* a dispute or a draw postpones it */
     if (now->reward + now->paid < r->units) {
         r->deducted = r->units - (now->reward + now->paid);
         r->deducted_at = batch;
