@@ -12,8 +12,9 @@ void money_init(struct money *m)
 
 void money_free(struct money *m)
 {
-    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->escrow, &m->bonds, &m->pots, &m->deposits};
+    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->pots, &m->deposits};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
+    for (size_t i = 0; i < MONEY_WORK_TABLES; i++) dsdn_pages_free(&m->work[i]);
     spans_free(&m->leases);
 }
 
@@ -141,6 +142,32 @@ static int look_at_lease(struct money *m, const struct dsdn_state *s, uint32_t r
     return rc ? rc : spans_set(&m->leases, point, &record.span, error);
 }
 
+static uint64_t held_for_work(const struct dsdn_state *s, uint32_t table, uint32_t row)
+{
+    if (!dsdn_table_live(&s->tables[table], row)) return 0;
+    switch (table) {
+    case dsdn_TABLE_workload: return dsdn_workload_at(s, row)->escrow;
+    case dsdn_TABLE_game: return dsdn_game_at(s, row)->bond;
+    case dsdn_TABLE_quote: return dsdn_quote_at(s, row)->escrow;
+    case dsdn_TABLE_contract: return dsdn_contract_at(s, row)->escrow;
+    case dsdn_TABLE_auction: return dsdn_auction_at(s, row)->bond;
+    default: return dsdn_task_dispute_at(s, row)->bond;
+    }
+}
+
+static int look_at_work(struct money *m, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    static const uint32_t tables[MONEY_WORK_TABLES] = {dsdn_TABLE_workload, dsdn_TABLE_game,    dsdn_TABLE_quote,
+                                                       dsdn_TABLE_contract, dsdn_TABLE_auction, dsdn_TABLE_task_dispute};
+    int rc = DSDN_OK;
+    for (size_t k = 0; k < MONEY_WORK_TABLES; k++) {
+        const struct dsdn_table *t = &s->tables[tables[k]];
+        for (uint32_t i = 0; !rc && i < t->dirty_cnt; i++)
+            rc = change(&m->work[k], t->dirty_rows[i], held_for_work(s, tables[k], t->dirty_rows[i]), &m->now.workloads, error);
+    }
+    return rc;
+}
+
 static void look_at_supply(struct money *m, const struct dsdn_state *s)
 {
     if (!s->tables[dsdn_TABLE_supply].live_cnt) return; /* feature level 0 */
@@ -159,23 +186,13 @@ static void look_at_supply(struct money *m, const struct dsdn_state *s)
 int money_batch(struct money *m, const struct computing *c, const struct dsdn_state *s, uint32_t batch,
                 uint32_t point, struct dsdn_error *error)
 {
-    const struct dsdn_table *receipts = &s->tables[dsdn_TABLE_receipt],
-                            *leases = &s->tables[dsdn_TABLE_lease], *work = &s->tables[dsdn_TABLE_workload],
-                            *games = &s->tables[dsdn_TABLE_game];
+    const struct dsdn_table *receipts = &s->tables[dsdn_TABLE_receipt], *leases = &s->tables[dsdn_TABLE_lease];
     int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < leases->dirty_cnt; i++)
         rc = look_at_lease(m, s, leases->dirty_rows[i], point, error);
     for (uint32_t i = 0; !rc && i < receipts->dirty_cnt; i++)
         rc = look_at_receipt(m, c, s, receipts->dirty_rows[i], batch, error);
-    for (uint32_t i = 0; !rc && i < work->dirty_cnt; i++) {
-        uint32_t row = work->dirty_rows[i];
-        rc = change(&m->escrow, row, dsdn_table_live(work, row) ? dsdn_workload_at(s, row)->escrow : 0,
-                    &m->now.workloads, error);
-    }
-    for (uint32_t i = 0; !rc && i < games->dirty_cnt; i++) {
-        uint32_t row = games->dirty_rows[i];
-        rc = change(&m->bonds, row, dsdn_table_live(games, row) ? dsdn_game_at(s, row)->bond : 0, &m->now.workloads, error);
-    }
+    if (!rc) rc = look_at_work(m, s, error);
     for (uint32_t i = 0; !rc && i < s->tables[dsdn_TABLE_pot].dirty_cnt; i++) {
         uint32_t row = s->tables[dsdn_TABLE_pot].dirty_rows[i];
         rc = change(&m->pots, row, dsdn_pot_at(s, row)->funds, &m->now.receipts, error);

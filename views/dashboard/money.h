@@ -47,14 +47,16 @@ struct money_supply {
     uint64_t issued, balances, staked, unbonding, treasury, shared, delegated, minted, burned;
     uint64_t deposits; /* of proposals */
     uint64_t leases, receipts,
-        workloads; /* what is promised: counted row by row, not taken from the supply's own row; bonds of games
-                      about results are with the workloads, and the nodes' pots with the receipts */
+        workloads; /* what is promised: counted row by row, not taken from the supply's own row; bonds, orders and
+                      contracts are with the workloads, and the nodes' pots with the receipts */
 };
+
+enum { MONEY_WORK_TABLES = 6 }; /* tables whose rows hold tokens for workloads */
 
 struct money {
     struct spans leases;
-    struct dsdn_pages receipts, keys, receipt_of, funds,
-        escrow, bonds, pots, deposits; /* keys: 32 bytes for each receipt; the others by row */
+    struct dsdn_pages receipts, keys, receipt_of, funds, pots, deposits,
+        work[MONEY_WORK_TABLES]; /* keys: 32 bytes for each receipt; the others by row */
     uint32_t receipt_cnt;
     struct money_supply now;
 };
