@@ -195,7 +195,8 @@ static int by_outcome(const void *a, const void *b)
 {
     const struct refusals *x = a, *y = b;
     if (x->outcome != y->outcome) return x->outcome < y->outcome ? -1 : 1;
-    return x->sequence < y->sequence ? -1 : x->sequence > y->sequence;
+    if (x->sequence != y->sequence) return x->sequence < y->sequence ? -1 : 1;
+    return x->bundle < y->bundle ? -1 : x->bundle > y->bundle; /* a bundle has one author */
 }
 
 static int by_author(const void *a, const void *b)
