@@ -10,7 +10,7 @@ bool cli_tokens(const char *text, uint64_t *units)
     for (; *text; text++) {
         if (*text == '.' && places > PLACES && text[1])
             places = PLACES;
-        else if (*text < '0' || *text > '9' || !places || sum > UINT64_MAX / 10 - 1)
+        else if (*text < '0' || *text > '9' || !places || sum > (UINT64_MAX - (uint64_t)(*text - '0')) / 10)
             return false;
         else {
             sum = sum * 10 + (uint64_t)(*text - '0');
