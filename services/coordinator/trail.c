@@ -159,7 +159,31 @@ const struct trail_write *trail_write_find(const struct trail *t, const uint8_t 
     return NULL;
 }
 
-/* The batch has a bundle by this author with this nonce: is it one of ours? */
+/* The pool may have replaced the write, and another pool may have had a different bundle with its nonce. */
+static bool is_bundle(const struct trail *t, const struct trail_write *w, const struct dsdn_bundle *b)
+{
+    uint8_t message[32];
+    dsdn_bundle_message(dsdn_head(dsdn_engine_state(dsdn_follow_engine(t->follow)))->genesis, b, message);
+    return dsdn_equal32(message, w->message);
+}
+
+static void judge(const struct trail *t, struct trail_write *w, const struct dsdn_bundle *b)
+{
+    w->judged = true;
+    if (!is_bundle(t, w, b)) {
+        w->outcome = DSDN_RESULT(DUPLICATE);
+        return;
+    }
+    for (uint64_t event = w->ordinal; event < w->ordinal + b->event_count; event++) {
+        size_t place = event % (sizeof t->seen / sizeof *t->seen);
+        if (t->seen[place].ordinal != event)
+            w->judged = false;
+        else if (!w->outcome)
+            w->outcome = t->seen[place].outcome;
+    }
+}
+
+/* The bundle decides every pending write with its author and nonce. */
 static void resolve(struct trail *t, const struct dsdn_bundle *b, uint64_t ordinal)
 {
     for (uint32_t at = t->pending ? *bucket_of(t, b->author, b->nonce) : 0; at;
@@ -170,14 +194,7 @@ static void resolve(struct trail *t, const struct dsdn_bundle *b, uint64_t ordin
         w->state = TRAIL_APPLIED;
         w->sequence = t->next;
         w->ordinal = ordinal;
-        w->judged = true;
-        for (uint64_t event = ordinal; event < ordinal + b->event_count; event++) {
-            size_t place = event % (sizeof t->seen / sizeof *t->seen);
-            if (t->seen[place].ordinal != event)
-                w->judged = false;
-            else if (!w->outcome)
-                w->outcome = t->seen[place].outcome;
-        }
+        judge(t, w, b);
         t->pending--;
         tell(t, w);
     }
