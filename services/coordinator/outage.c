@@ -162,7 +162,7 @@ const char *outage_set_manual(struct coordinator *c, bool manual)
     if (manual && !fallback_works(&c->host.follower.fallback, true) && !fallback_works(&c->host.follower.fallback, false))
         return "too few validators respond to certify batches, so the log would stop; they are asked every 30 s";
     if (manual && drills_on(c)) return "a failover test is running; try again in a moment";
-    if (manual && !dsdn_equal32(c->key.public_key, dsdn_head(host_state(&c->host))->authority))
+    if (manual && (c->committee || !dsdn_equal32(c->key.public_key, dsdn_head(host_state(&c->host))->authority)))
         return "only a single sequencer can enter fallback manually, and this coordinator is none";
     dsdn_monitor_force(&c->outage.rules.monitor, manual ? DSDN_PRIMARY_DEGRADED : -1, clock_ticks());
     dsdn_line(c->lines, DSDN_WARN, "fallback",
