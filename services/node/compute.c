@@ -441,9 +441,10 @@ void compute_close(struct node_service *p)
 {
     for (uint32_t i = 0; p->computer && i < PLACES; i++) {
         struct computing *c = &p->computer->list[i];
-        if (c->runs) {
+        /* A closing handle has no process.  If it never had one, its id is 0, which means this node's whole process group. */
+        if (c->runs && !uv_is_closing((uv_handle_t *)&c->process)) {
             uv_process_kill(&c->process, SIGKILL);
-            if (!uv_is_closing((uv_handle_t *)&c->process)) uv_close((uv_handle_t *)&c->process, NULL);
+            uv_close((uv_handle_t *)&c->process, NULL);
         }
         if (c->used) {
             matrix_fetch_abandon(&c->matrix);
