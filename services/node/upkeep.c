@@ -104,6 +104,7 @@ struct step {
     struct dsdn_error error;
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
+    uint64_t dropped_cnt;
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -124,8 +125,10 @@ static int drop_orphans(struct step *s)
     int rc = dsdn_chunks_orphans(s->program->store, s->orphans_ms, is_wanted, s, found, ORPHANS, &s->orphans,
                                  &s->error);
     s->orphans.too_many &= s->orphans.cnt > ORPHANS_FEW && !s->left;
-    for (uint64_t i = 0; i < s->orphans.cnt && i < ORPHANS && !rc && !s->orphans.too_many; i++)
+    for (uint64_t i = 0; i < s->orphans.cnt && i < ORPHANS && !rc && !s->orphans.too_many; i++) {
         rc = dsdn_chunks_drop(s->program->store, found[i].chunk, DSDN_DROP_TRASH, s->time_ms, &s->error);
+        if (!rc) s->dropped_cnt++;
+    }
     free(found);
     return rc;
 }
@@ -194,7 +197,7 @@ static void step_done(struct work_item *item)
         dsdn_trouble_on(lines, &u->orphans, "store", text,
                         "check that this is the right disk and the right network");
     } else if (s->contents) {
-        u->orphan_cnt += s->orphans.cnt;
+        u->orphan_cnt += s->dropped_cnt;
         dsdn_trouble_off(lines, &u->orphans, "store");
     }
     free(s->contents);
