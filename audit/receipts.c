@@ -45,7 +45,7 @@ struct receipts {
     size_t pending_cnt, pending_cap;
     uint32_t draws;            /* rows of table draw after the latest step */
     struct dsdn_buffer decided; /* numbers (u32) of the events of this batch that decided a draw */
-    bool refuted; /* a game about a result ended in this batch: it may have taken a receipt along */
+    bool refuted; /* a result may have been voided in this batch, and its receipt with it */
     bool no_memory;
     struct sum sums[PARTS];
     uint64_t checks[CHECKS][2]; /* wrong ones, good ones */
@@ -120,13 +120,18 @@ static void settle(struct receipts *r, enum part part, const uint8_t key[32])
     count(&r->sums[part], k->units);
 }
 
+static bool can_void_result(uint32_t deadline)
+{
+    return deadline == DSDN_DEADLINE_turn_end || deadline == DSDN_DEADLINE_task_vote_end || deadline == DSDN_DEADLINE_keepers_due;
+}
+
 static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct receipts *r = self;
     if (step->kind == DSDN_STEP_EVENT && s->tables[dsdn_TABLE_draw].live_cnt < r->draws)
         r->no_memory |= dsdn_buffer_add(&r->decided, (const uint8_t *)&step->number, sizeof step->number, NULL) != 0;
     r->draws = s->tables[dsdn_TABLE_draw].live_cnt;
-    r->refuted |= step->kind == DSDN_STEP_DEADLINE && step->number == DSDN_DEADLINE_turn_end;
+    r->refuted |= step->kind == DSDN_STEP_DEADLINE && can_void_result(step->number);
     if (step->kind != DSDN_STEP_DEADLINE || (step->number != DSDN_DEADLINE_receipt_draw &&
                                              step->number != DSDN_DEADLINE_receipt_end && step->number != DSDN_DEADLINE_claim_end))
         return;
@@ -176,7 +181,7 @@ void receipts_free(struct receipts *r)
     free(r);
 }
 
-/* The receipt of a node that was made in this batch for an owner, or a workload. */
+/* The receipt of a node that was made in this batch for an owner, a workload or a contract. */
 static void made(struct receipts *r, const struct dsdn_prepared *p, const uint8_t about[32], const uint8_t node[32])
 {
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
@@ -267,7 +272,9 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
         switch (p->ops[i].event) {
         case dsdn_EVENT_reward_collected: made(r, p, nobody, key); break;
         case dsdn_EVENT_rent_collected:
+        case dsdn_EVENT_contract_collected:
         case dsdn_EVENT_usage_proof_submitted: owed_now(r, p, i); break;
+        case dsdn_EVENT_entry_refuted:
         case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
         case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], place_of(r, key)->units); break;
         case dsdn_EVENT_claim_submitted: {
