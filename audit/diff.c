@@ -18,6 +18,7 @@ struct comparison {
     struct progress progress;
     struct side a, b;
     enum difference difference;
+    uint64_t first;    /* the first batch that both sources can have */
     uint64_t sequence; /* of the first batch that differs */
     uint8_t roots[2][32];
     struct differences rows;
@@ -42,13 +43,36 @@ static int compare_batch(struct comparison *c, struct dsdn_error *error)
     return rc;
 }
 
+/* A trimmed log starts at a checkpoint, so the side that starts earlier is replayed up to there. */
+static int align(struct comparison *c, struct dsdn_error *error)
+{
+    bool a_earlier = c->a.session.begin < c->b.session.begin;
+    struct side *earlier = a_earlier ? &c->a : &c->b;
+    int rc = DSDN_OK;
+    c->first = a_earlier ? c->b.session.begin : c->a.session.begin;
+    while (!rc && !earlier->ended && session_next(&earlier->session) < c->first) {
+        rc = side_step(earlier, error);
+        progress_at(&c->progress, session_next(&earlier->session), earlier->events);
+        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+    }
+    return rc;
+}
+
+static uint64_t compared_cnt(const struct comparison *c)
+{
+    return session_next(&c->a.session) - c->first;
+}
+
 static int compare_logs(struct comparison *c, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
+    bool same_start = c->a.session.begin == c->b.session.begin;
+    int rc = align(c, error);
     while (!rc && !c->difference) {
         c->sequence = session_next(&c->a.session);
         rc = side_step(&c->a, error);
         if (!rc) rc = side_step(&c->b, error);
+        if (!rc && !same_start && c->sequence <= c->first && (c->a.ended || c->b.ended))
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the two sources have no batch in common");
         if (rc || (c->a.ended && c->b.ended)) return rc;
         if (c->a.ended != c->b.ended)
             c->difference = LENGTH;
@@ -92,7 +116,7 @@ static void put_verdict(const struct comparison *c, char *out, size_t cap)
         [ROWS] = "different: the same events in batch %llu produced different rows",
     };
     snprintf(out, cap, means[c->difference],
-             (unsigned long long)(c->difference ? c->sequence : session_next(&c->a.session)));
+             (unsigned long long)(c->difference ? c->sequence : compared_cnt(c)));
 }
 
 static void report_json(const struct comparison *c, struct dsdn_text *t)
@@ -126,7 +150,7 @@ static void report_text(const struct comparison *c, struct dsdn_text *t)
     char verdict[160];
     put_verdict(c, verdict, sizeof verdict);
     if (!c->difference) {
-        dsdn_text_format(t, "equal: %s\nroot: ", COUNTED(session_next(&c->a.session), "batch", "batches"));
+        dsdn_text_format(t, "equal: %s\nroot: ", COUNTED(compared_cnt(c), "batch", "batches"));
         for (int i = 0; i < 32; i++) dsdn_text_format(t, "%02x", c->roots[0][i]);
         dsdn_text_format(t, "\nverdict: %s\n", verdict);
         return;
