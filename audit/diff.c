@@ -39,8 +39,13 @@ static int compare_batch(struct comparison *c, struct dsdn_error *error)
     }
     int rc = dsdn_engine_fingerprint(c->a.session.engine, a, error);
     if (!rc) rc = dsdn_engine_fingerprint(c->b.session.engine, b, error);
-    if (!rc && !dsdn_equal32(a, b)) c->difference = ROWS;
-    return rc;
+    if (rc) return rc;
+    const struct dsdn_batch *x = &c->a.prepared.batch, *y = &c->b.prepared.batch; /* their headers are equal */
+    if (!dsdn_equal32(a, b))
+        c->difference = ROWS;
+    else if (x->header.body_len && memcmp(x->body, y->body, x->header.body_len) != 0)
+        c->difference = BATCH;
+    return DSDN_OK;
 }
 
 /* A trimmed log starts at a checkpoint, so the side that starts earlier is replayed up to there. */
