@@ -145,6 +145,14 @@ static int forward_applied(void *self, const struct dsdn_engine *e, const struct
     return DSDN_OK;
 }
 
+int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *error)
+{
+    if (s->begin <= end) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,
+                        "batch %llu is not in the source, which starts at batch %llu",
+                        (unsigned long long)(end - 1), (unsigned long long)s->begin);
+}
+
 int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t end,
                     struct progress *progress, struct dsdn_error *error)
 {
@@ -156,7 +164,7 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
                                           .interrupted = s->input->options->stop,
                                           .applied = forward_applied,
                                           .self = &f};
-    if (session_next(s) >= end) return DSDN_OK;
+    if (session_next(s) >= end) return session_reaches(s, end, error);
     int rc = s->exhausted ? DSDN_OK : dsdn_replay(s->engine, s->input->source, &options, &result, error);
     if (!rc && end != UINT64_MAX && session_next(s) < end)
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->input->name, DSDN_NO_OFFSET,

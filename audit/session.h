@@ -41,8 +41,11 @@ void session_end(struct session *s);
 /* session_next is the sequence of the batch that comes next. */
 uint64_t session_next(const struct session *s);
 
+/* session_reaches fails with NOT_FOUND if the session began later than the state before batch `end`. */
+int session_reaches(const struct session *s, uint64_t end, struct dsdn_error *error);
+
 /* session_forward replays, checking `checks`, up to sequence `end` (not included), or to the end of the
- * source when end is UINT64_MAX.  NOT_FOUND when the source ends before. */
+ * source when end is UINT64_MAX.  NOT_FOUND when the source ends before, or starts later. */
 int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t end,
                     struct progress *progress, struct dsdn_error *error);
 

@@ -407,7 +407,8 @@ static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error 
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {
         .jobs = jobs, .end = end, .interrupted = w->options->stop, .applied = applied, .self = w};
-    int rc = w->present ? show_genesis(w, error) : DSDN_OK;
+    int rc = session_reaches(&w->session, end, error);
+    if (!rc && w->present) rc = show_genesis(w, error);
     if (!rc && !w->session.exhausted)
         rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
     if (!rc && end != UINT64_MAX && session_next(&w->session) < end)
