@@ -294,8 +294,9 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
     if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
     struct dsdn_error failure = *error, ignored = DSDN_ERROR_INIT;
     int added = finding_add(run, &failure, &ignored);
-    if (!added && run->finding_cnt < run->options->max_errors)
-        added = findings_scan(run, session_next(&run->session), &ignored);
+    uint64_t faulty = session_next(&run->session);
+    if (rc == DSDN_E_ROOT && failure.sequence < faulty) faulty--; /* the batch that declares a false root was applied */
+    if (!added && run->finding_cnt < run->options->max_errors) added = findings_scan(run, faulty, &ignored);
     if (added) *error = ignored;
     return added ? added : rc;
 }
