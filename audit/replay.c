@@ -345,7 +345,7 @@ static int work(struct run *run, struct dsdn_error *error)
         if (saved) return saved;
         return dsdn_fail(error, rc, "interrupted before batch %llu; %s",
                          (unsigned long long)session_next(&run->session),
-                         run->resume[0] ? "progress is saved" : "progress was not saved (use --state DIR)");
+                         run->saved ? "progress is saved" : "progress was not saved (use --state DIR)");
     }
     if (!rc && o->resume) resume_forget(run);
     return run->results && (!rc || dsdn_error_exit(rc) == 6) ? check_results(run, rc, error) : rc;

@@ -106,6 +106,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
     int rc = dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs > 1 ? 2 : 1,
                                    &dsdn_io_system, state, &info, error);
     if (!rc) rc = write_progress(run, json, info.roots.state, error);
+    run->saved = !rc;
     if (!rc) options_resume(run->options, run->resume, sizeof run->resume);
     return rc;
 }

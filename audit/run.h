@@ -120,7 +120,8 @@ struct run {
     struct gap gaps[GAPS_MAX];
     uint32_t gap_cnt;
     int events_fd;     /* --events-out; -1: none */
-    char resume[8192]; /* the command that goes on, "" when nothing was saved */
+    bool saved;        /* the progress of an interrupted run */
+    char resume[8192]; /* the command that goes on, "" when nothing was saved or it is too long */
 };
 
 /* ---- run.c ---- */
