@@ -94,8 +94,6 @@ static int read_types(const struct audit_options *o, uint32_t *types, struct dsd
         size_t len = strcspn(at, ",");
         enum dsdn_audit_type type = dsdn_audit_type_find(at, len);
         *types |= 1u << type;
-        if (type == DSDN_AUDIT_MANIFEST && !o->quiet)
-            fputs("note: the protocol has no manifests yet, so there are no records of that type\n", o->err);
         if (type) continue;
         for (type = DSDN_AUDIT_SLASH; type < DSDN_AUDIT_TYPE_END; type++)
             snprintf(known + strlen(known), sizeof known - strlen(known), "%s%s", known[0] ? ", " : "", dsdn_audit_type_name(type));
