@@ -30,6 +30,19 @@ int event_place_read(const char *option, const char *text, struct event_place *p
     return DSDN_OK;
 }
 
+bool event_place_has(const struct event_place *place, uint64_t sequence, uint32_t bundle, uint32_t event)
+{
+    return place->sequence == sequence && (place->bundle == UINT32_MAX || place->bundle == bundle) &&
+           (place->event == UINT32_MAX || place->event == event);
+}
+
+static bool named_earlier(const struct side *s, uint32_t place, uint32_t bundle, uint32_t event)
+{
+    for (uint32_t i = 0; i < place; i++)
+        if (event_place_has(&s->without[i], s->without[place].sequence, bundle, event)) return true;
+    return false;
+}
+
 /* An event that nobody may say is not reduced, whatever it says.  Its place and its number stay. */
 static int leave_out(struct side *s, struct dsdn_error *error)
 {
@@ -45,10 +58,10 @@ static int leave_out(struct side *s, struct dsdn_error *error)
         if (w->sequence != p->batch.header.sequence) continue;
         for (uint32_t b = 0; b < p->bundle_cnt; b++)
             for (uint32_t e = 0; e < p->bundles[b].op_cnt; e++) {
-                if ((w->bundle != UINT32_MAX && w->bundle != b) || (w->event != UINT32_MAX && w->event != e))
-                    continue;
+                if (!event_place_has(w, w->sequence, b, e)) continue;
+                s->left_out += !named_earlier(s, i, b, e);
+                s->places_found |= 1u << i;
                 p->ops[p->bundles[b].first_op + e].event = nobodys;
-                s->left_out++;
             }
     }
     return DSDN_OK;

@@ -18,6 +18,8 @@ struct event_place {
 int event_place_read(const char *option, const char *text, struct event_place *place,
                      struct dsdn_error *error);
 
+bool event_place_has(const struct event_place *place, uint64_t sequence, uint32_t bundle, uint32_t event);
+
 struct side {
     const char *argument;
     char name[OUTPUT_PATH_MAX]; /* the argument without @seq:N */
@@ -32,7 +34,8 @@ struct side {
     /* Events that are not reduced on this side: they come to NOT_AUTHORISED, as what nobody may say does. */
     const struct event_place *without;
     uint32_t without_cnt;
-    uint64_t left_out; /* so far */
+    uint32_t places_found; /* bit i: an event was at without[i] */
+    uint64_t left_out;     /* so far */
 };
 
 /* side_open opens SOURCE or SOURCE@seq:N and stands before its first batch; `end`: stop before this sequence.

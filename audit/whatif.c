@@ -31,12 +31,8 @@ struct whatif {
 
 static bool left_out(const struct whatif *w, uint64_t sequence, uint32_t bundle, uint32_t event)
 {
-    for (uint32_t i = 0; i < w->options->without.cnt; i++) {
-        const struct event_place *p = &w->places[i];
-        if (p->sequence == sequence && (p->bundle == UINT32_MAX || p->bundle == bundle) &&
-            (p->event == UINT32_MAX || p->event == event))
-            return true;
-    }
+    for (uint32_t i = 0; i < w->options->without.cnt; i++)
+        if (event_place_has(&w->places[i], sequence, bundle, event)) return true;
     return false;
 }
 
@@ -207,8 +203,11 @@ static int work(struct whatif *w, struct dsdn_error *error)
     progress_start(&w->progress, o, "replaying", count == UINT64_MAX ? 0 : count);
     if (!rc) rc = replay(w, error);
     progress_hide(&w->progress);
-    if (!rc && o->without.cnt && !w->without.left_out)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no event at %s", o->without.items[0]);
+    for (uint32_t i = 0; !rc && i < o->without.cnt; i++) {
+        bool reached = !w->stop.code || w->places[i].sequence <= session_next(&w->as_is.session);
+        if (reached && !(w->without.places_found >> i & 1))
+            rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no event at %s", o->without.items[i]);
+    }
     if (!rc) rc = differences_find(&w->rows, &w->as_is, &w->without, error);
     return rc ? rc : report(w, error);
 }
