@@ -317,8 +317,7 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
     } else {
         dsdn_text_null(t);
     }
-    /* That of a resumed run is its own progress. */
-    put_hex(t, "checkpoint", run->session.root, run->session.checkpoint[0] && !run->options->resume);
+    put_hex(t, "checkpoint", run->session.root, run->session.checkpoint[0]);
     dsdn_text_key(t, "source");
     if (source)
         dsdn_text_string(t, source);

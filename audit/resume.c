@@ -74,6 +74,8 @@ static int write_progress(const struct run *run, const char *path, const uint8_t
     dsdn_text_hex(t, root, 32);
     dsdn_text_member_decimal(t, "checks", run->checks);
     dsdn_text_member_decimal(t, "begin", run->session.begin);
+    dsdn_text_member_hex(t, "begin_root", run->session.root, 32);
+    dsdn_text_member_decimal(t, "begin_unverified", run->session.unverified);
     dsdn_text_member_decimal(t, "root_every", run->options->root_every);
     dsdn_text_member_decimal(t, "milliseconds", clock_ticks() - run->begun + run->seconds_before_ms);
 #define X(name) dsdn_text_member_decimal(t, #name, run->name);
@@ -182,14 +184,29 @@ static bool read_gaps(struct run *run, json_t *object)
     return true;
 }
 
-static int read_progress(struct run *run, const char *path, json_t *object, uint8_t root[32], uint64_t *begin,
+/* Where the interrupted run began. */
+struct origin {
+    uint64_t begin, unverified;
+    uint8_t root[32]; /* of its checkpoint; zero without one */
+};
+
+/* Progress that an older version saved has only `begin`. */
+static bool read_origin(json_t *object, struct origin *origin)
+{
+    if (!get(object, "begin", &origin->begin)) return false;
+    origin->unverified = origin->begin != 0;
+    if (!json_object_get(object, "begin_root")) return true;
+    return get_hash(object, "begin_root", origin->root) && get(object, "begin_unverified", &origin->unverified);
+}
+
+static int read_progress(struct run *run, const char *path, json_t *object, uint8_t root[32], struct origin *origin,
                          struct dsdn_error *error)
 {
     uint64_t format, checks, every;
     uint8_t genesis[32];
     bool good = get(object, "format", &format) && format == RESUME_FORMAT &&
                 get_hash(object, "genesis", genesis) && get_hash(object, "root", root) &&
-                get(object, "checks", &checks) && get(object, "begin", begin) &&
+                get(object, "checks", &checks) && read_origin(object, origin) &&
                 get(object, "root_every", &every) && get(object, "milliseconds", &run->seconds_before_ms) &&
                 get_hash(object, "event_id_sum", run->event_id_sum);
 #define X(name) good = good && get(object, #name, &run->name);
@@ -214,7 +231,7 @@ int resume_load(struct run *run, struct dsdn_error *error)
     char dir[RESUME_PATH], json[RESUME_PATH], state[RESUME_PATH];
     uint8_t *text = NULL, root[32];
     size_t len = 0;
-    uint64_t begin = 0;
+    struct origin origin = {0};
     struct dsdn_json_document progress = {NULL, NULL};
     if (!folder(run, dir))
         return dsdn_fail(error, DSDN_E_USAGE, "--resume requires the --state DIR of the interrupted run");
@@ -225,7 +242,7 @@ int resume_load(struct run *run, struct dsdn_error *error)
         if (rc) dsdn_error_at(error, json, DSDN_NO_OFFSET);
         free(text);
     }
-    if (!rc) rc = read_progress(run, json, progress.root, root, &begin, error);
+    if (!rc) rc = read_progress(run, json, progress.root, root, &origin, error);
     dsdn_json_unload(&progress);
     if (rc) return rc;
     struct place from = {PLACE_CHECKPOINT, 0, state};
@@ -236,7 +253,11 @@ int resume_load(struct run *run, struct dsdn_error *error)
     if (!dsdn_equal32(root, run->session.root) || run->first + run->batches != run->next)
         return dsdn_fail_at(error, DSDN_E_ROOT, json, DSDN_NO_OFFSET,
                             "the saved progress belongs to another checkpoint");
-    run->session.begin = begin; /* of the run, not of its second half */
+    /* From here on, the session describes the whole run, not its second half. */
+    run->session.begin = origin.begin;
+    run->session.unverified = origin.unverified != 0;
+    memcpy(run->session.root, origin.root, 32);
+    if (dsdn_zero32(origin.root)) run->session.checkpoint[0] = 0;
     return DSDN_OK;
 }
 
