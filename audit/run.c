@@ -265,14 +265,15 @@ static int begin(struct run *run, struct dsdn_error *error)
 {
     uint64_t latest = run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    if (run->options->resume) return resume_load(run, error);
-    int rc = session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
+    int rc = run->options->resume ? resume_load(run, error)
+                                  : session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
     if (rc) return rc;
+    bool noted = run->gap_cnt && !run->gaps[0].from; /* before the interruption */
     /* Where a follower has the state too, the root at the end says whether the checkpoint's was right. */
-    if (run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run) && !run->cosigners)
+    if (!noted && run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run) && !run->cosigners)
         run_gap(run, 0, run->session.begin - 1,
                 "the checkpoint's root is not linked to a trusted root (--expect-root)");
-    if (session_next(&run->session) >= latest) run_enter_span(run);
+    if (!run->in_span && session_next(&run->session) >= latest) run_enter_span(run);
     return DSDN_OK;
 }
 
