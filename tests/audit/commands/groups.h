@@ -1,0 +1,17 @@
+/* groups.h: the parts of test_replay_commands, and the clock that they share. */
+#ifndef DSDN_TESTS_AUDIT_COMMANDS_GROUPS_H
+#define DSDN_TESTS_AUDIT_COMMANDS_GROUPS_H
+
+#include <stdint.h>
+
+/* Every look at the clock adds tick_ms to ticks_ms.  The default is long enough for progress to be reported each time. */
+enum { DEFAULT_TICK_MS = 100 };
+extern uint64_t ticks_ms, tick_ms;
+
+/* Each returns the number of tests that failed. */
+int test_runs(void);
+int test_copies(void);
+int test_questions(void);
+int test_shards(void);
+
+#endif

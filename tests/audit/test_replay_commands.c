@@ -1,0 +1,20 @@
+/* link: --wrap=clock_ticks --wrap=clock_sleep */
+/* The commands of dsdn-replay, called as functions.  The tests are in commands/. */
+#include "tests/audit/commands/groups.h"
+
+uint64_t ticks_ms, tick_ms = DEFAULT_TICK_MS;
+
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
+{
+    return ticks_ms += tick_ms;
+}
+
+int main(void)
+{
+    int failed = test_runs();
+    failed += test_copies();
+    failed += test_questions();
+    failed += test_shards();
+    return failed != 0;
+}
