@@ -576,6 +576,30 @@ static void the_pause_after_failures_doubles_up_to_30_seconds(void **state)
     assert_false(logged("is up to date"));
 }
 
+static void a_step_that_takes_over_ten_seconds_is_reported(void **state)
+{
+    (void)state;
+    tick_after(0);
+    now_ms += 10000;
+    mirror.nats.calling = true;
+    assert_false(unhealthy_for(NULL));
+    now_ms++;
+    assert_true(unhealthy_for("CATCHING_UP"));
+    mirror.nats.calling = false;
+    assert_false(unhealthy_for(NULL));
+}
+
+static void a_rollback_of_the_log_makes_it_find_its_place_again(void **state)
+{
+    (void)state;
+    tick_after(0);
+    mirror.host.generation++;
+    tick_after(0);
+    assert_int_equal(js.connections, 2);
+    tick_after(100);
+    assert_int_equal(js.connections, 2);
+}
+
 static void a_single_run_gives_up_except_on_a_race(void **state)
 {
     (void)state;
@@ -653,7 +677,9 @@ int main(void)
         TEST(a_log_that_is_behind_is_awaited_unless_it_has_forked),
         TEST(expired_unsettled_messages_are_rolled_back_to_the_bookmark),
         TEST(the_pause_after_failures_doubles_up_to_30_seconds),
+        TEST(a_step_that_takes_over_ten_seconds_is_reported),
         TEST(a_single_run_gives_up_except_on_a_race),
+        TEST(a_rollback_of_the_log_makes_it_find_its_place_again),
         TEST(lost_messages_and_rollbacks_are_reported),
         TEST_WITH_DA(a_directory_without_a_settled_batch_is_reported_once),
     };

@@ -341,6 +341,16 @@ static void a_node_registers_itself_where_no_stake_is_needed(void **state)
     assert_false(logged("differs"));
 }
 
+static void a_node_of_a_public_network_waits_for_an_operator(void **state)
+{
+    (void)state;
+    start();
+    node.host.follower.genesis.event.chain_profile = DSDN_PROFILE_TESTNET;
+    seen_at("198.51.100.7", NULL);
+    step_after(0);
+    assert_true(!t.posts && has("adoption.code"));
+}
+
 static void a_rejected_registration_is_repeated_after_ten_minutes(void **state)
 {
     (void)state;
@@ -379,6 +389,13 @@ static void a_move_is_reported_with_the_command(void **state)
     t.reach.relay_cnt = 0;
     assert_true(config_set(&node.host.peering.config.address, "198.51.100.7"));
     step_after(STEP_MS);
+    assert_false(node.enrol.moved.on);
+
+    struct dsdn_state *s = chain_state(&chain);
+    dsdn_node_edit_indexed(s, dsdn_node_find(s, node.key.public_key))->status = DSDN_NODE_CLOSED;
+    dsdn_state_settle(s);
+    start();
+    step_after(0);
     assert_false(node.enrol.moved.on);
 }
 
@@ -600,6 +617,7 @@ int main(void)
         TEST(a_lost_key_or_store_is_not_replaced, without_stake),
         TEST(the_address_and_the_zone_follow_from_what_peers_see, without_stake),
         TEST(a_node_registers_itself_where_no_stake_is_needed, without_stake),
+        TEST(a_node_of_a_public_network_waits_for_an_operator, without_stake),
         TEST(a_rejected_registration_is_repeated_after_ten_minutes, without_stake),
         TEST(a_move_is_reported_with_the_command, without_stake),
         TEST(init_refuses_what_it_cannot_register, without_stake),

@@ -559,6 +559,18 @@ static void a_redundant_result_is_withheld_until_the_workload_ends(void **state)
     assert_false(has("withheld"));
 }
 
+static void a_watcher_serves_a_redundant_result_that_is_public(void **state)
+{
+    (void)state;
+    assign(DSDN_WORK_WASM, OTHER);
+    t.row->replicas = 2;
+    t.row->state = DSDN_WORK_DONE;
+    begin(workload, whole);
+    assert_false(has("withheld"));
+    finish();
+    expect_result("answer", "hello", 5);
+}
+
 /* ---- games ---- */
 
 static void questions_are_answered_from_the_kept_parts(void **state)
@@ -686,7 +698,7 @@ static void deliver(const uint8_t chunk[32], const uint8_t *bytes, size_t len)
 
 static void a_product_is_computed_from_the_factors(void **state)
 {
-    const struct dsdn_row_matrix_task *task = assign_matrix(ME);
+    struct dsdn_row_matrix_task *task = assign_matrix(ME);
     uint8_t root[32];
     (void)state;
     begin(workload, whole);
@@ -702,6 +714,23 @@ static void a_product_is_computed_from_the_factors(void **state)
     assert_true(t.results == 1 && !t.result.failed && t.result.output_bytes == sizeof product && t.niced);
     assert_memory_equal(t.result.output_hash, root, 32);
     expect_result("answer", product, sizeof product);
+
+    task->m = 6, task->k = 1, task->n = 3; /* the same bytes in another shape are another workload */
+    begin(workload, whole);
+    assert_true(t.results == 1 && t.asks == 3 && !has("answer"));
+}
+
+static void a_factor_is_asked_only_from_live_replicas(void **state)
+{
+    const struct dsdn_row_matrix_task *task = assign_matrix(ME);
+    struct dsdn_state *s = chain_state(&chain);
+    uint32_t replica = dsdn_query_replica(s, dsdn_chunk_find(s, task->a_chunk), dsdn_node_find(s, key_bytes(&chain, OTHER)));
+    (void)state;
+    dsdn_replica_edit_indexed(s, replica)->state = DSDN_REPLICA_SUSPECT;
+    dsdn_state_settle(s);
+    begin(workload, whole);
+    assert_int_equal(t.ask.node_cnt, 2);
+    assert_memory_equal(t.holders[0], key_bytes(&chain, THIRD), 32);
 }
 
 static void a_product_needs_both_factors(void **state)
@@ -766,6 +795,21 @@ static void a_keeper_holds_the_product_even_without_a_factor(void **state)
     expect_result("answer", product, sizeof product);
     check(task, product, matrix_a);
     assert_true(t.results == 3 && !t.result.failed && !t.proof_len);
+}
+
+static void a_keeper_that_has_confirmed_replaces_a_lost_copy(void **state)
+{
+    struct dsdn_row_matrix_task *task = assign_check(product);
+    struct dsdn_state *s = chain_state(&chain);
+    (void)state;
+    task->held |= 1;
+    dsdn_execution_edit_indexed(s, dsdn_execution_find(s, workload))->until_ms = T0 + 1000;
+    dsdn_state_settle(s);
+    begin(workload, whole);
+    assert_int_equal(t.ask.node_cnt, 2); /* it does not ask itself */
+    compute_cease(&node, workload);
+    check(task, product, matrix_a);
+    expect_result("answer", product, sizeof product);
 }
 
 static void a_wrong_product_is_refuted(void **state)
@@ -847,12 +891,15 @@ int main(void)
         TEST(a_watcher_keeps_parts_only_while_it_doubts),
         TEST(a_node_that_watched_runs_it_again_when_it_is_assigned),
         TEST(a_redundant_result_is_withheld_until_the_workload_ends),
+        TEST(a_watcher_serves_a_redundant_result_that_is_public),
         TEST(questions_are_answered_from_the_kept_parts),
         TEST(the_trace_answers_only_if_it_is_intact),
         TEST(a_program_gets_its_limits_and_is_paid_by_use),
         TEST(a_product_is_computed_from_the_factors),
+        TEST(a_factor_is_asked_only_from_live_replicas),
         TEST(a_product_needs_both_factors),
         TEST(a_keeper_holds_the_product_even_without_a_factor),
+        TEST(a_keeper_that_has_confirmed_replaces_a_lost_copy),
         TEST(a_wrong_product_is_refuted),
         TEST(a_benchmark_is_computed_and_then_opened),
         TEST(a_node_without_room_rests),

@@ -6,7 +6,8 @@
  * --wrap=dsdn_node_next --wrap=dsdn_node_counts --wrap=dsdn_node_bids --wrap=dsdn_node_unpaid --wrap=dsdn_node_evidence
  * --wrap=dsdn_node_fetched --wrap=dsdn_program_able --wrap=dsdn_gpu_find --wrap=dsdn_chunks_open --wrap=dsdn_chunks_close
  * --wrap=dsdn_chunks_set_quota --wrap=dsdn_chunks_set_share --wrap=dsdn_chunks_usage --wrap=upkeep_step
- * --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_http_end_call */
+ * --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_http_end_call
+ * --wrap=dsdn_node_leaves --wrap=dsdn_node_leaf --wrap=dsdn_node_decoded_leaf --wrap=dsdn_node_decoded */
 /* The node between its host and its decisions: what the options become, when it looks at the state, where its transactions go, and
  * what it tells the operator. */
 #include "tests/support/rent_util.h"
@@ -51,6 +52,7 @@ static struct {
     struct dsdn_fetch fetch;
     dsdn_transfer_id stopped;
     int fetch_error, fetched;
+    char heard[64]; /* the latest part of a transfer that reached the decisions */
 
     char url[COORDINATOR_URL_CAP + 96];
     const char *report; /* NULL: the coordinator has not answered yet */
@@ -300,6 +302,33 @@ INSTEAD(void, dsdn_node_fetched, (struct dsdn_node *n, const uint8_t chunk[32], 
 {
     (void)n, (void)why, (void)now_ms;
     t.fetched = 100 * chunk[0] + code;
+}
+
+INSTEAD(void, dsdn_node_leaves, (struct dsdn_node *n, const uint8_t chunk[32], const uint8_t *hashes, uint32_t cnt))
+{
+    (void)n, (void)hashes;
+    snprintf(t.heard, sizeof t.heard, "chunk %u: %u hashes", chunk[0], cnt);
+}
+
+INSTEAD(struct dsdn_node_job *, dsdn_node_leaf, (struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len))
+{
+    (void)n, (void)bytes;
+    snprintf(t.heard, sizeof t.heard, "chunk %u: leaf %u, %u bytes", chunk[0], leaf, len);
+    return NULL;
+}
+
+INSTEAD(void, dsdn_node_decoded_leaf, (struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len))
+{
+    (void)n, (void)bytes;
+    snprintf(t.heard, sizeof t.heard, "chunk %u: decoded leaf %u, %u bytes", chunk[0], leaf, len);
+}
+
+INSTEAD(struct dsdn_node_job *, dsdn_node_decoded,
+        (struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *why, uint64_t now_ms))
+{
+    (void)n, (void)now_ms;
+    snprintf(t.heard, sizeof t.heard, "chunk %u: %.20s", chunk[0], code ? why->message : "decoded");
+    return NULL;
 }
 
 INSTEAD(int, dsdn_program_able, (const char *cgroup, ERROR))
@@ -633,6 +662,26 @@ static void changes_are_logged_once(void **state)
     assert_true(logged("no longer registered"));
 }
 
+static void offered_and_sold_slots_are_logged_when_they_change(void **state)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    (void)state;
+    start();
+    look();
+    assert_false(logged("slots on offer"));
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_seller], 1, NULL), 0);
+    struct dsdn_row_seller *seller = dsdn_seller_edit_indexed(s, dsdn_seller_insert(s, node.key.public_key));
+    seller->offered = 3;
+    dsdn_state_settle(s);
+    look();
+    assert_true(logged("slots on offer: 3; in contracts: 0"));
+    seller->sold = 1;
+    look();
+    assert_true(logged("slots on offer: 3; in contracts: 1"));
+    look();
+    assert_false(logged("slots on offer"));
+}
+
 static void each_metric_has_its_own_value(void **state)
 {
     static const char *const names[] = {
@@ -729,6 +778,32 @@ static void every_fetch_frees_its_place(void **state)
     assert_int_equal(t.evidence, 1);
 }
 
+static void the_parts_of_a_fetch_reach_the_decisions(void **state)
+{
+    static const uint8_t bytes[96];
+    static const struct dsdn_error wrong = {.code = DSDN_E_PROOF, .message = "inconsistent"};
+    static const struct {
+        struct dsdn_client_out out;
+        const char *heard;
+    } cases[] = {{{.what = DSDN_CLIENT_LEAVES, .bytes = {bytes, 96}}, "chunk 7: 3 hashes"},
+                 {{.what = DSDN_CLIENT_LEAF, .leaf = 2, .bytes = {bytes, 9}}, "chunk 7: leaf 2, 9 bytes"},
+                 {{.what = DSDN_CLIENT_LEAF, .leaf = 1, .bytes = {bytes, 8}, .decoded = true}, "chunk 7: decoded leaf 1, 8 bytes"},
+                 {{.what = DSDN_CLIENT_DONE, .decoded = true}, "chunk 7: decoded"},
+                 {{.what = DSDN_CLIENT_DONE, .decoded = true, .code = DSDN_E_PROOF, .error = &wrong}, "chunk 7: inconsistent"}};
+    (void)state;
+    start();
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct dsdn_client_out out = cases[i].out;
+        out.user = fetch(7);
+        node.exchange.take(&node, &out);
+        assert_string_equal(t.heard, cases[i].heard);
+        assert_int_equal(fetch(8) == out.user, out.what == DSDN_CLIENT_DONE); /* only the end frees its place */
+        decide((struct dsdn_node_out){.what = DSDN_NODE_STOP, .chunk = (uint8_t[32]){7}});
+        decide((struct dsdn_node_out){.what = DSDN_NODE_STOP, .chunk = (uint8_t[32]){8}});
+    }
+    assert_int_equal(t.fetched, 0);
+}
+
 /* ---- the coordinator's probes ---- */
 
 static void tick_after(uint64_t ms)
@@ -791,9 +866,11 @@ int main(void)
         TEST(a_reason_for_not_bidding_is_logged_every_ten_minutes),
         TEST(troubles_with_money_begin_and_end),
         TEST(changes_are_logged_once),
+        TEST(offered_and_sold_slots_are_logged_when_they_change),
         TEST(each_metric_has_its_own_value),
         TEST(games_and_challenges_are_urgent),
         TEST(every_fetch_frees_its_place),
+        TEST(the_parts_of_a_fetch_reach_the_decisions),
         TEST(the_coordinators_are_asked_whether_they_reach_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -257,6 +257,18 @@ static void a_full_scrub_goes_on_until_nothing_is_left(void **state)
     }
 }
 
+static void the_hourly_sweep_waits_for_a_full_scrub(void **state)
+{
+    (void)state;
+    upkeep_all(&node);
+    t.scrubbed.cnt = 1;
+    step_after(0);
+    assert_string_equal(step_after(HOUR_MS), TIDY);
+    t.scrubbed.cnt = 0;
+    step_after(1);
+    assert_string_equal(step_after(MINUTE_MS), TIDY SWEEP);
+}
+
 static void a_request_during_the_last_step_is_not_lost(void **state)
 {
     (void)state;
@@ -344,10 +356,15 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(it_scrubs_each_minute_and_sweeps_each_hour),  TEST(nothing_is_removed_by_an_old_state),
-        TEST(one_step_runs_at_a_time),                     TEST(a_full_scrub_goes_on_until_nothing_is_left),
-        TEST(a_request_during_the_last_step_is_not_lost),  TEST(the_trash_keeps_what_still_exists_elsewhere),
-        TEST(many_orphans_stay_unless_the_node_has_left),  TEST(the_most_serious_trouble_of_the_disk_is_given),
+        TEST(it_scrubs_each_minute_and_sweeps_each_hour),
+        TEST(nothing_is_removed_by_an_old_state),
+        TEST(one_step_runs_at_a_time),
+        TEST(a_full_scrub_goes_on_until_nothing_is_left),
+        TEST(a_request_during_the_last_step_is_not_lost),
+        TEST(the_trash_keeps_what_still_exists_elsewhere),
+        TEST(the_hourly_sweep_waits_for_a_full_scrub),
+        TEST(many_orphans_stay_unless_the_node_has_left),
+        TEST(the_most_serious_trouble_of_the_disk_is_given),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
