@@ -64,13 +64,14 @@ grep -q "no peer has a recent block" err || fail "the client does not blame its 
 
 # A coordinator that gets its peers late reads the earlier heights again, and serves a newcomer.
 call devnet.Produce '[1100]' >/dev/null
-rm -r co/proofs
+rm -r co/proofs co/dsdn.toml # which has kept --peers
 start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 --idle 1000 \
     --listen "$http"
 ends 0 dsdn init --home direct --genesis genesis.json --da "$url" --token-file token.read --coordinator "http://$http"
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home direct
 kill "${pid[co]}"
 wait "${pid[co]}"
+[ ! -e co/proofs ] || fail "a coordinator without peers keeps proofs"
 coordinator
 await grep -q "history for peers is complete" co.log || fail "the coordinator has not read its history again: $(tail -3 co.log)"
 ends 0 dsdn init --join "$first" --home newcomer
