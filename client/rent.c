@@ -71,18 +71,23 @@ static uint64_t spendable(const struct dsdn *a)
     return dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));
 }
 
-static uint64_t payment_fee(const struct dsdn *a)
+/* The first payment for an owner also pays for the row of the lease. */
+static uint64_t payment_fee(const struct dsdn *a, const uint8_t owner[32])
 {
-    return client_fee_of(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){a->key.public_key, {0, 0}});
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_lease_now lease;
+    uint64_t gas = client_fee_of(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, 0}});
+    bool adds_row = dsdn_rows_priced(s) && !dsdn_rent_lease(s, owner, agent_now(a), &lease);
+    return dsdn_capped_add(gas, adds_row ? (uint64_t)DSDN_SETTING(s, row_fee) : 0);
 }
 
 static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
-    uint64_t most = dsdn_capped_sub(spendable(a), payment_fee(a));
+    uint64_t most = dsdn_capped_sub(spendable(a), payment_fee(a, owner));
     if (units <= most) return pay(a, owner, units, error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the account has only %s tokens%s; nothing was paid", cli_tokens_text(most, tokens),
-                     payment_fee(a) ? " after the fee" : "");
+                     payment_fee(a, owner) ? " after the fee" : "");
 }
 
 /* Pays as much of what is needed as the account and the limit allow: every day that it buys may save the files. */
@@ -92,7 +97,7 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
     char tokens[CLI_TOKENS_LEN], key[65];
     uint64_t needed = dsdn_rent_renewal(&view, days), units = needed;
     /* One more fee stays in the account, so that the owner can still delete a file or withdraw rent. */
-    uint64_t fee = payment_fee(a), most = dsdn_capped_sub(spendable(a), dsdn_capped_mul(fee, 2));
+    uint64_t fee = payment_fee(a, owner), most = dsdn_capped_sub(spendable(a), dsdn_capped_mul(fee, 2));
     if (units > most) units = most;
     bool limited = limit && limit < units;
     if (limited) units = limit;

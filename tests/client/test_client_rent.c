@@ -305,6 +305,18 @@ static void a_payment_leaves_enough_for_its_fee(void **unused)
     assert_int_equal(carol.deletion_ms, UINT64_MAX);
 }
 
+static void the_first_payment_leaves_enough_for_the_lease(void **unused)
+{
+    (void)unused;
+    open_network(3);
+    leave_bob(TOKEN);
+    chain_set(&chain, "row_fee", ROW_FEE);
+    fails(INCOMPLETE, "after the fee; nothing was paid", dsdn_pay_rent(rig.client, NULL, TOKEN - ROW_FEE + 1, no_error()));
+    succeeds(dsdn_pay_rent(rig.client, NULL, 1, no_error()));
+    succeeds(dsdn_pay_rent(rig.client, NULL, TOKEN - ROW_FEE - 1, no_error()));
+    assert_int_equal(chain_balance(&chain, BOB), 0);
+}
+
 static uint64_t paid;
 
 static int renew(uint32_t days, uint64_t limit)
@@ -479,6 +491,7 @@ int main(void)
         TEST(an_upload_pays_only_what_was_confirmed),
         TEST(the_rent_is_described_until_the_files_are_deleted),
         TEST(a_payment_leaves_enough_for_its_fee),
+        TEST(the_first_payment_leaves_enough_for_the_lease),
         TEST(a_renewal_tops_up_to_sixty_days_once_a_quarter_is_used),
         TEST(a_renewal_pays_what_it_can),
         TEST(a_withdrawal_allows_a_minute_for_reaching_the_log),
