@@ -53,6 +53,7 @@ int dsdn_reader_new(const struct dsdn_reader_options *o, struct dsdn_reader **re
     r->ahead = r->reach = o->ahead ? o->ahead : 2048;
     r->ahead_bytes = o->ahead_bytes ? o->ahead_bytes : (size_t)256 << 20;
     r->poll_ms = o->poll_ms ? o->poll_ms : 1000;
+    r->retry_ms = o->subscribe && r->poll_ms > 1000 ? 1000 : r->poll_ms; /* a subscriber may poll rarely */
     r->silence_ms = o->silence_ms ? o->silence_ms : 5000;
     r->data_calls_max = 2 * (o->connections ? o->connections : DSDN_HTTP_CONNECTIONS);
     r->proofs = o->proofs;

@@ -286,7 +286,7 @@ static void change_way(struct dsdn_reader *r, struct slot *s, const struct fetch
     end_requests(r, t);
     t->silent = false;
     s->data.failed = t->second || proved_false;
-    s->data.retry_ms = clock_ticks() + r->poll_ms;
+    s->data.retry_ms = clock_ticks() + r->retry_ms;
     t->second = !s->data.failed;
     t->way = t->second ? (t->way == WHOLE ? BY_ROWS : WHOLE) : first_way(s);
     r->moved = true;

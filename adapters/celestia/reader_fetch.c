@@ -82,7 +82,7 @@ void fetch_fail(struct dsdn_reader *r, struct fetch *f, enum dsdn_da_answer answ
     if (f->tried != all) return;
     f->failed = true;
     f->told = false;
-    f->retry_ms = clock_ticks() + r->poll_ms;
+    f->retry_ms = clock_ticks() + r->retry_ms;
 }
 
 uint32_t fetch_choose(const struct dsdn_reader *r, const struct fetch *f)

@@ -75,6 +75,7 @@ struct dsdn_reader {
     uint8_t ns[DSDN_NAMESPACE_LEN];
     uint64_t next, to;
     uint32_t ahead, poll_ms, silence_ms;
+    uint32_t retry_ms;                   /* the pause after a request has failed at every node */
     uint32_t data_calls, data_calls_max; /* open requests for shares */
     uint64_t stalled_ms;                 /* since when `next` has made no progress; 0: it just did */
     bool too_old;                        /* see dsdn_reader_too_old */

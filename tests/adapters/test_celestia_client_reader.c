@@ -272,11 +272,17 @@ static void test_subscription(void **state)
     o.subscribe = true;
     struct dsdn_reader *r = reader_new(&o);
     read_to(r, 1, &s);
-    for (uint64_t last = dsdn_reader_head(r).height + 20; dsdn_reader_wanted(r) <= last;) {
-        enum dsdn_da_answer answer;
-        struct dsdn_error error;
+    enum dsdn_da_answer answer;
+    struct dsdn_error error;
+    for (uint64_t last = dsdn_reader_head(r).height + 20; dsdn_reader_wanted(r) <= last;)
         if (trouble(r, &answer, &error)) fail_msg("%s", error.message);
-    }
+
+    /* Nor does a failed request wait for the next poll. */
+    assert_true(devnet_fault(&d, "{\"kind\":\"error\",\"text\":\"no\"}") > 0);
+    while (!trouble(r, &answer, &error)) continue;
+    devnet_clear(&d);
+    for (int failures = 0; trouble(r, &answer, &error); failures++)
+        if (failures == 5) fail_msg("%s", error.message);
     dsdn_reader_free(r);
     devnet_stop(&d);
 }
