@@ -92,7 +92,7 @@ becomes node ready
 # ---- the page ----
 # play SECTION: runs what is indented there.
 play() {
-    sed -n "/^## $1\$/,/^## [^$]/p" "$root/docs/MAINNET_OPERATIONS.md" | grep '^    [^ ]' |
+    sed -n "/^## $1\$/,/^## [^$]/p" "$root/docs/MAINNET_OPERATIONS.md" | grep '^    ' |
         sed "s/--operator KEY/--operator $operator/; s/HOST:PORT/127.0.0.1:$node_port/; s/ZONE/berlin-1/; s/GIB/1/
             s|DSDN_BIN=[^ ]*|DSDN_BIN=$work/new|; s/^ *\(.* status\)\$/until \1; do sleep 0.1; done/" >commands # it is not ready at once
     [ -s commands ] || fail "no commands in: $1"
@@ -112,6 +112,29 @@ grep -q "$work/new" <(tr '\0' '\n' <"/proc/$(cat coordinator/run.pid)/environ") 
 kill -9 "$(cat coordinator/run.pid)"
 await is coordinator "does not run"
 play "A program is down"
+becomes coordinator ready
+
+# Celestia goes away.  Reads still work, and a transaction is published when it returns.
+events() { fetch -f "$DSDN_COORDINATOR_URL/status" | jq -e .log.events; }
+has_events() { [ "$(events)" -ge "$1" ]; }
+kill "$devnet"
+wait "$devnet"
+becomes coordinator NODE_SILENT
+before=$(events) || fail "no status during an outage"
+dsdn-coordinator sample --genesis genesis.json --seed 99 --events 5 -o waiting >/dev/null 2>&1
+succeeds curl -fsS --data-binary @waiting "$DSDN_COORDINATOR_URL/bundles"
+chain "$port"
+await has_events $((before + 5)) || fail "what was submitted during the outage is not published: $(tail -n 3 coordinator/run.log)"
+becomes coordinator ready
+play "Celestia is unavailable"
+
+# A token that the node refuses is replaced without a restart.
+succeeds $run stop coordinator
+mv token.write token.good
+(umask 077 && sed 's/.....$/AAAAA/' token.good >token.write)
+succeeds $run start coordinator
+becomes coordinator "HTTP 401"
+mv token.good token.write
 becomes coordinator ready
 
 # Somebody else has the key: a copy of the machine.  It is stopped, and the first goes on.
