@@ -19,8 +19,8 @@ static bool read_ack(void *options, const char *text)
 static bool read_cipher(void *options, const char *text)
 {
     struct s3_daemon_options *o = options;
-    o->defaults.enc = !strcmp(text, "aes") ? DSDN_FILE_AES : DSDN_FILE_XCHACHA;
-    return o->defaults.enc == DSDN_FILE_AES || !strcmp(text, "xchacha");
+    o->defaults.enc = !strcmp(text, "aes-256-gcm") || !strcmp(text, "aes") ? DSDN_FILE_AES : DSDN_FILE_XCHACHA;
+    return o->defaults.enc == DSDN_FILE_AES || !strcmp(text, "xchacha20-poly1305") || !strcmp(text, "xchacha");
 }
 
 static bool read_keep(void *options, const char *text)
@@ -55,8 +55,8 @@ static const struct cli_option rows[] = {
     {"flush-timeout", 0, CLI_NUMBER, "SECONDS", AT(flush_timeout_s), 0, 86400, CLI_ALL, "DSDN_S3_FLUSH_TIMEOUT", NULL,
      "how long to keep committing after SIGTERM (60)", NULL},
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
-    {"cipher", 0, CLI_READ, "xchacha|aes", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "xchacha aes",
-     "new buckets: XChaCha20-Poly1305 or AES-256-GCM (aes)", read_cipher},
+    {"cipher", 0, CLI_READ, "NAME", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "aes-256-gcm xchacha20-poly1305",
+     "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
      "new buckets: how long earlier states are kept, such as 0, 30m or 7d (24h)", read_keep},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,

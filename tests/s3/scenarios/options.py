@@ -8,7 +8,7 @@ from rig import MIB, PATIENCE, Gateway, Network, check, content, disk_bytes, mai
 
 def new_buckets(network, gateway):
     for name, options, copies, cipher, keep_ms in (('usual', [], 3, 'aes', 86400000),
-                                                   ('chosen', ['--copies', 2, '--cipher', 'xchacha', '--keep', 0], 2, 'xchacha', 0)):
+                                                   ('chosen', ['--copies', 2, '--cipher', 'xchacha20-poly1305', '--keep', 0], 2, 'xchacha', 0)):
         before = {chunk.name for chunk in network.chunks()}
         gateway.restart(*options)
         gateway.put(name)
