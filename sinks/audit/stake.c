@@ -76,19 +76,24 @@ static uint64_t lost_in(const struct audit_cause *c, uint32_t table, const uint8
 uint64_t audit_record_slashed(const struct audit_cause *c, const uint8_t subject[32])
 {
     if (audit_cause_is_deadline(c, DSDN_DEADLINE_unbonding_end) || audit_cause_is_deadline(c, DSDN_DEADLINE_undelegation_end) ||
-        audit_cause_is_event(c, dsdn_EVENT_undelegated))
+        audit_cause_is_deadline(c, DSDN_DEADLINE_delegation_join) || audit_cause_is_event(c, dsdn_EVENT_undelegated))
         return 0;
     return lost_in(c, dsdn_TABLE_stake, subject) + lost_in(c, dsdn_TABLE_delegation_pool, subject);
 }
 
-static const char *stake_action(const struct audit_cause *c, bool amounts_changed)
+static bool bonded_grew(const struct dsdn_watch_change *pool)
+{
+    return pool && amounts_of(pool->table, pool->after).units[0] > amounts_of(pool->table, pool->before).units[0];
+}
+
+static const char *stake_action(const struct audit_cause *c, const struct dsdn_watch_change *stake, const struct dsdn_watch_change *pool)
 {
     if (audit_cause_is_event(c, dsdn_EVENT_stake_deposited)) return "deposited";
     if (audit_cause_is_event(c, dsdn_EVENT_stake_withdraw_requested)) return "unbonding";
     if (audit_cause_is_event(c, dsdn_EVENT_delegated)) return "delegated";
     if (audit_cause_is_event(c, dsdn_EVENT_undelegated)) return "undelegated";
-    if (!amounts_changed) return "status_changed";
-    if (audit_cause_is_deadline(c, DSDN_DEADLINE_delegation_join)) return "bonded";
+    if (!stake && !pool) return "status_changed";
+    if (audit_cause_is_deadline(c, DSDN_DEADLINE_delegation_join)) return bonded_grew(pool) ? "bonded" : "paid_out";
     if (audit_cause_is_deadline(c, DSDN_DEADLINE_unbonding_end) || audit_cause_is_deadline(c, DSDN_DEADLINE_undelegation_end)) return "paid_out";
     if (audit_cause_is_deadline(c, DSDN_DEADLINE_window_end) || audit_cause_is_deadline(c, DSDN_DEADLINE_validator_epoch)) return "rewarded";
     return "changed";
@@ -157,7 +162,7 @@ static int record_subject(const struct audit_cause *c, const uint8_t subject[32]
     if (!stake && !pool && !status && !proven) return DSDN_OK;
 
     bool punished = slashed || jailed || proven;
-    const char *action = jailed ? "jailed" : slashed ? "slashed" : proven ? "convicted" : stake_action(c, stake || pool);
+    const char *action = jailed ? "jailed" : slashed ? "slashed" : proven ? "convicted" : stake_action(c, stake, pool);
     struct dsdn_text *t = audit_record_open(c->records, punished ? DSDN_AUDIT_SLASH : DSDN_AUDIT_STAKE, action);
     dsdn_text_member_hex(t, "subject", subject, 32);
     audit_record_cause(c);

@@ -86,6 +86,35 @@ static void test_each_type(void **state)
     }
 }
 
+/* Tokens that wait to join a pool go back to their owner if the validator has left by then. */
+static void test_returned_delegation_is_no_slash(void **state)
+{
+    static const char story[] = "title  A validator leaves before a delegation joins\n"
+                                "why    The delegator gets its tokens back.\n"
+                                "protocol 4.0.0\n"
+                                "level  1\n"
+                                "keys   vera wim ada\n"
+                                "validators vera wim\n"
+                                "parameter row_fee 0\n"
+                                "account ada 100\n"
+                                "batch time=10m\n"
+                                "  bundle author=ada nonce=1\n"
+                                "    event Delegated {\"validator\": \"$vera\", \"amount\": 100}\n"
+                                "  bundle author=vera nonce=1\n"
+                                "    event StakeWithdrawRequested {\"beneficiary\": \"$vera\", \"amount\": 1}\n"
+                                "run 3h\n"
+                                "expect account $ada {\"balance\": \"100t\"}\n";
+    struct path fixture = scratch_make();
+    (void)state;
+    spew(sub(&fixture, "story.txt").text, (const uint8_t *)story, strlen(story));
+    char *text = records_of(fixture.text, "slash,stake");
+    assert_int_equal(occurrences(text, "\"cause\":\"delegation_join\""), 1);
+    assert_int_equal(occurrences(text, "\"type\":\"slash\""), 0);
+    assert_int_equal(occurrences(text, "\"action\":\"paid_out\""), 1);
+    free(text);
+    scratch_remove(&fixture);
+}
+
 static void test_proposals_show_their_delay(void **state)
 {
     char *text = fixture_records("v4-governance-modes", "governance");
@@ -330,6 +359,7 @@ static void test_parts_of_a_log(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_type),
+                                       cmocka_unit_test(test_returned_delegation_is_no_slash),
                                        cmocka_unit_test(test_proposals_show_their_delay),
                                        cmocka_unit_test(test_proposals_show_their_votes),
                                        cmocka_unit_test(test_format_is_stable),
