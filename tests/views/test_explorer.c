@@ -319,6 +319,46 @@ static void test_every_route_agrees_with_the_log(void **unused)
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) assert_true(found_by_id_and_address[kinds[i]]);
 }
 
+/* ---- histories of files ---- */
+
+static size_t accepted_in_log(uint32_t event)
+{
+    size_t cnt = 0;
+    for (const struct dsdn_prepared *p = rig.batches; p < rig.batches + rig.cnt; p++)
+        for (uint32_t op = 0; op < p->op_cnt; op++) cnt += p->ops[op].event == event && p->outcomes[op] == DSDN_OUTCOME_OK;
+    return cnt;
+}
+
+static size_t accepted_in_history(const uint8_t key[32], uint32_t event)
+{
+    json_t *history = ask_all("history", hex(key), "history"), *entry;
+    size_t i, cnt = 0;
+    json_array_foreach(history, i, entry)
+        cnt += !strcmp(text_of(entry, "type"), dsdn_event_table.events[event].name) && !strcmp(text_of(entry, "outcome"), "OK");
+    return cnt;
+}
+
+static void expect_all_in_histories_of_files(uint32_t event)
+{
+    size_t cnt = 0;
+    for (uint32_t row = 0; row < state()->tables[dsdn_TABLE_object].row_end; row++) cnt += accepted_in_history(dsdn_object_at(state(), row)->object, event);
+    assert_true(cnt > 0);
+    assert_int_equal(cnt, accepted_in_log(event));
+}
+
+/* The last removal of a deleted chunk also removes the row that leads to its file. */
+static void test_history_has_events_that_remove_a_chunk(void **unused)
+{
+    (void)unused;
+    static const char *const names[] = {"object-anew", "chunk-place", "v3-rent-declared"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        play(names[i]);
+        expect_all_in_histories_of_files(dsdn_EVENT_delete_requested);
+        if (accepted_in_log(dsdn_EVENT_replica_removed)) expect_all_in_histories_of_files(dsdn_EVENT_replica_removed);
+        close_fixture();
+    }
+}
+
 /* ---- validators and delegators ---- */
 
 /* Returns the one delegator that deposited this many tokens. */
@@ -564,6 +604,7 @@ int main(void)
                                        cmocka_unit_test(test_leaderboard), cmocka_unit_test(test_proposals_are_hidden_in_bootstrap),
                                        cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
                                        cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
-                                       cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits)};
+                                       cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits),
+                                       cmocka_unit_test(test_history_has_events_that_remove_a_chunk)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

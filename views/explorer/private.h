@@ -46,6 +46,7 @@ struct explorer {
     uint32_t bundle;
     uint64_t fees, balance; /* all gas fees at the previous step; the author's balance before the bundle's events */
     uint64_t gas_fee;       /* of the bundle */
+    uint32_t chunk_object;  /* row of the object whose chunk the next event names, or DSDN_NO_ROW */
     struct leaver {         /* the delegation that the next event may remove */
         bool exists;
         uint8_t key[64];

@@ -38,38 +38,6 @@ void explorer_free(struct explorer *e)
     free(e);
 }
 
-/* ---- while the batch is applied ---- */
-
-static void record_cost(struct explorer *e, const struct dsdn_prepared_bundle *b)
-{
-    struct cost_record cost = {e->gas_fee, (int64_t)(dsdn_chain_balance(e->state, b->bundle.author) - e->balance)};
-    if (cost.gas_fee || cost.balance_change) series_put(e->index, &costs, e->last.first_event + b->first_op, &cost, sizeof cost);
-}
-
-/* The log does not say what a transaction paid, so it is taken from the state before and after each step. */
-static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
-{
-    struct explorer *e = self;
-    uint64_t fees_before = e->fees;
-    e->fees = dsdn_fee_totals(s).fees;
-    if (step->kind != DSDN_STEP_NONCE && step->kind != DSDN_STEP_EVENT) return;
-    if (step->kind == DSDN_STEP_NONCE) e->bundle = step->number;
-    const struct dsdn_prepared_bundle *b = &e->batch->bundles[e->bundle];
-    if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
-    uint32_t next = step->kind == DSDN_STEP_NONCE ? b->first_op : step->number + 1;
-    if (step->kind == DSDN_STEP_NONCE) {
-        e->gas_fee = e->fees - fees_before;
-        e->last.gas_fees += e->gas_fee;
-        e->balance = dsdn_chain_balance(s, b->bundle.author);
-    } else {
-        rewards_after(e);
-    }
-    if (next < b->first_op + b->op_cnt)
-        rewards_before(e, &e->batch->ops[next]);
-    else
-        record_cost(e, b);
-}
-
 /* ---- events ---- */
 
 void proposal_subject(uint64_t number, uint8_t id[32])
@@ -80,13 +48,11 @@ void proposal_subject(uint64_t number, uint8_t id[32])
 }
 
 /* The object that a hash field names, directly or by one of its chunks; DSDN_NO_ROW if there is none. */
-static uint32_t object_named(const struct dsdn_state *s, const char *field, const uint8_t author[32], const uint8_t hash[32])
+static uint32_t object_named(const struct explorer *e, const char *field, const uint8_t author[32], const uint8_t hash[32])
 {
     bool either = strcmp(field, "target") == 0;
-    uint32_t object = either || strcmp(field, "object") == 0 ? dsdn_query_object(s, author, hash) : DSDN_NO_ROW;
-    if (object != DSDN_NO_ROW || (!either && strcmp(field, "chunk") != 0)) return object;
-    uint32_t chunk = dsdn_chunk_find(s, hash);
-    return chunk == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_chunk_at(s, chunk)->object;
+    uint32_t object = either || strcmp(field, "object") == 0 ? dsdn_query_object(e->state, author, hash) : DSDN_NO_ROW;
+    return object == DSDN_NO_ROW && (either || strcmp(field, "chunk") == 0) ? e->chunk_object : object;
 }
 
 static void record_hash(struct explorer *e, const struct dsdn_op *op, const char *field, const uint8_t hash[32], uint64_t ordinal)
@@ -103,7 +69,7 @@ static void record_hash(struct explorer *e, const struct dsdn_op *op, const char
         dsdn_quote_key(author, hash, key);
         index_add(e->index, INDEX_EVENTS, key, ordinal);
     } else if (strcmp(field, "workload") != 0) {
-        uint32_t object = object_named(e->state, field, author, hash);
+        uint32_t object = object_named(e, field, author, hash);
         if (object != DSDN_NO_ROW) index_add(e->index, INDEX_EVENTS, dsdn_object_at(e->state, object)->object, ordinal);
     } else if (e->batch->outcomes[ordinal - e->last.first_event] == DSDN_OUTCOME_OK) {
         dsdn_work_key(author, hash, key);
@@ -152,12 +118,53 @@ static void record_bundles(struct explorer *e)
     const struct dsdn_prepared *p = e->batch;
     for (const struct dsdn_prepared_bundle *b = p->bundles; b && b < p->bundles + p->bundle_cnt; b++) {
         if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) record_transaction(e, b);
-        for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++) {
-            bool offer = p->ops[op].event == dsdn_EVENT_fee_offered && b->op_cnt > 1; /* it would double the length of a history */
-            if (!offer) record_event(e, &p->ops[op], b->bundle.author, e->last.first_event + op);
-            e->last.rejected += p->outcomes[op] != DSDN_OUTCOME_OK;
-        }
+        for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++) e->last.rejected += p->outcomes[op] != DSDN_OUTCOME_OK;
     }
+}
+
+/* ---- while the batch is applied ---- */
+
+static void record_cost(struct explorer *e, const struct dsdn_prepared_bundle *b)
+{
+    struct cost_record cost = {e->gas_fee, (int64_t)(dsdn_chain_balance(e->state, b->bundle.author) - e->balance)};
+    if (cost.gas_fee || cost.balance_change) series_put(e->index, &costs, e->last.first_event + b->first_op, &cost, sizeof cost);
+}
+
+/* An event may remove the chunk that it names, so the chunk's object is noted before.  A chunk is always the first field. */
+static void note_chunk(struct explorer *e, const struct dsdn_op *op)
+{
+    uint32_t chunk = op->len < 32 ? DSDN_NO_ROW : dsdn_chunk_find(e->state, op->payload);
+    e->chunk_object = chunk == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_chunk_at(e->state, chunk)->object;
+}
+
+/* The log does not say what a transaction paid, so it is taken from the state before and after each step. */
+static void on_step(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct explorer *e = self;
+    uint64_t fees_before = e->fees;
+    e->fees = dsdn_fee_totals(s).fees;
+    if (step->kind != DSDN_STEP_NONCE && step->kind != DSDN_STEP_EVENT) return;
+    if (step->kind == DSDN_STEP_NONCE) e->bundle = step->number;
+    const struct dsdn_prepared_bundle *b = &e->batch->bundles[e->bundle];
+    uint32_t next = step->kind == DSDN_STEP_NONCE ? b->first_op : step->number + 1;
+    if (step->kind == DSDN_STEP_EVENT) {
+        const struct dsdn_op *op = &e->batch->ops[step->number];
+        bool offer = op->event == dsdn_EVENT_fee_offered && b->op_cnt > 1; /* it would double the length of a history */
+        if (!offer) record_event(e, op, b->bundle.author, e->last.first_event + step->number);
+    }
+    if (next < b->first_op + b->op_cnt) note_chunk(e, &e->batch->ops[next]);
+    if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
+    if (step->kind == DSDN_STEP_NONCE) {
+        e->gas_fee = e->fees - fees_before;
+        e->last.gas_fees += e->gas_fee;
+        e->balance = dsdn_chain_balance(s, b->bundle.author);
+    } else {
+        rewards_after(e);
+    }
+    if (next < b->first_op + b->op_cnt)
+        rewards_before(e, &e->batch->ops[next]);
+    else
+        record_cost(e, b);
 }
 
 /* ---- rows ---- */
