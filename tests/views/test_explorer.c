@@ -359,6 +359,16 @@ static void test_history_has_events_that_remove_a_chunk(void **unused)
     }
 }
 
+static void test_history_has_the_uses_of_a_program(void **unused)
+{
+    (void)unused;
+    play("v5-auction");
+    const uint8_t *module = dsdn_model_at(state(), 0)->module;
+    assert_int_equal(accepted_in_history(module, dsdn_EVENT_model_published), 1);
+    assert_int_equal(accepted_in_history(module, dsdn_EVENT_workload_submitted), 1);
+    close_fixture();
+}
+
 /* ---- validators and delegators ---- */
 
 /* Returns the one delegator that deposited this many tokens. */
@@ -605,6 +615,7 @@ int main(void)
                                        cmocka_unit_test(test_refusals), cmocka_unit_test(test_market_figures_of_auctions),
                                        cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
                                        cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits),
-                                       cmocka_unit_test(test_history_has_events_that_remove_a_chunk)};
+                                       cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
+                                       cmocka_unit_test(test_history_has_the_uses_of_a_program)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

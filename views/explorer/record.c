@@ -50,6 +50,7 @@ void proposal_subject(uint64_t number, uint8_t id[32])
 /* The object that a hash field names, directly or by one of its chunks; DSDN_NO_ROW if there is none. */
 static uint32_t object_named(const struct explorer *e, const char *field, const uint8_t author[32], const uint8_t hash[32])
 {
+    if (strcmp(field, "module") == 0 || strcmp(field, "input") == 0 || strcmp(field, "store") == 0) return dsdn_object_find(e->state, hash);
     bool either = strcmp(field, "target") == 0;
     uint32_t object = either || strcmp(field, "object") == 0 ? dsdn_query_object(e->state, author, hash) : DSDN_NO_ROW;
     return object == DSDN_NO_ROW && (either || strcmp(field, "chunk") == 0) ? e->chunk_object : object;
