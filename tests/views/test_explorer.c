@@ -54,7 +54,7 @@ static int read_again(void *self, uint64_t sequence, const struct dsdn_prepared 
     return DSDN_OK;
 }
 
-static void open_fixture(const char *name)
+static void open_without_explorer(const char *name)
 {
     char path[4096];
     snprintf(path, sizeof path, "%s/replay-fixtures/%s", DSDN_SOURCE_DIR, name);
@@ -64,8 +64,19 @@ static void open_fixture(const char *name)
     must(dsdn_fixture_source_open(&dsdn_catalogue, path, &rig.source, &error));
     must(dsdn_engine_new(&dsdn_catalogue, NULL, &rig.engine, &error));
     must(dsdn_engine_genesis(rig.engine, rig.source->genesis.bytes, rig.source->genesis.len, &error));
+}
+
+/* The explorer's log begins with the next batch. */
+static void start_explorer(void)
+{
     must(dsdn_engine_track(rig.engine, &error));
     must(explorer_new(&(struct explorer_options){rig.directory.text, read_again, NULL}, rig.engine, &rig.explorer, &error));
+}
+
+static void open_fixture(const char *name)
+{
+    open_without_explorer(name);
+    start_explorer();
 }
 
 static bool next_batch(void)
@@ -76,7 +87,7 @@ static bool next_batch(void)
     struct dsdn_prepared *p = &rig.batches[rig.cnt++];
     must(dsdn_prepare(p, &dsdn_catalogue, dsdn_engine_seed(rig.engine), record.batch, record.len, &error));
     must(dsdn_engine_judge(rig.engine, p, &dsdn_certificate_verified, &error));
-    must(explorer_apply(rig.explorer, p, &error));
+    must(rig.explorer ? explorer_apply(rig.explorer, p, &error) : dsdn_engine_apply(rig.engine, p, &error));
     dsdn_engine_seen(rig.engine);
     return true;
 }
@@ -427,6 +438,27 @@ static void test_rewards_outlast_exits(void **unused)
     close_fixture();
 }
 
+static void test_trimmed_log_shows_only_its_own_rewards(void **unused)
+{
+    (void)unused;
+    char ada[65], bert[65], vera[65];
+    open_without_explorer("v4-delegation");
+    assert_true(next_batch());
+    delegator_of(30000, ada);
+    delegator_of(20000, bert);
+    while (!number_of(ask("rewards", ada), "rewards_total")) assert_true(next_batch());
+    dsdn_hex_encode(dsdn_standing_at(state(), 0)->validator, 32, vera);
+    start_explorer();
+    while (next_batch()) {}
+    expect_rewards(ada, "-302700000000 ");
+    expect_rewards(bert, "");
+    json_t *epochs = ask_all("validator_rewards", vera, NULL), *epoch;
+    size_t i;
+    assert_true(json_array_size(epochs) > 0);
+    json_array_foreach(epochs, i, epoch) assert_true(number_of(epoch, "epoch_ms") > 0 && number_of(epoch, "earned") == 0);
+    close_fixture();
+}
+
 static void test_leaderboard(void **unused)
 {
     (void)unused;
@@ -616,6 +648,7 @@ int main(void)
                                        cmocka_unit_test(test_market_lists), cmocka_unit_test(test_market_pages_follow_each_other),
                                        cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits),
                                        cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
-                                       cmocka_unit_test(test_history_has_the_uses_of_a_program)};
+                                       cmocka_unit_test(test_history_has_the_uses_of_a_program),
+                                       cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

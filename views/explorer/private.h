@@ -67,7 +67,8 @@ void proposal_subject(uint64_t number, uint8_t id[32]);
 
 /* ---- rewards.c ---- */
 
-/* rewards_before and rewards_after enclose one event; rewards_batch follows a batch. */
+/* rewards_begin precedes the first batch; rewards_before and rewards_after enclose one event; rewards_batch follows a batch. */
+void rewards_begin(struct explorer *e);
 void rewards_before(struct explorer *e, const struct dsdn_op *op);
 void rewards_after(struct explorer *e);
 void rewards_batch(struct explorer *e);

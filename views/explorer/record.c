@@ -26,8 +26,10 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
     if (rc) {
         free(e);
         *explorer = NULL;
+        return rc;
     }
-    return rc;
+    rewards_begin(e);
+    return DSDN_OK;
 }
 
 void explorer_free(struct explorer *e)

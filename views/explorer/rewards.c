@@ -99,6 +99,22 @@ static void each_changed(struct explorer *e, uint32_t table, void (*record)(stru
         if (dsdn_table_live(t, t->dirty_rows[i])) record(e, dsdn_row_at(t, t->dirty_rows[i], t->row_size));
 }
 
+static void each_row(struct explorer *e, uint32_t table, void (*record)(struct explorer *e, const uint8_t *key))
+{
+    const struct dsdn_table *t = &e->state->tables[table];
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row)) record(e, dsdn_row_at(t, row, t->row_size));
+}
+
+/* The state before the first batch is kept as epoch 0, which is not listed.  Otherwise the first epoch of a log that begins at a
+ * checkpoint would have all earlier rewards. */
+void rewards_begin(struct explorer *e)
+{
+    each_row(e, dsdn_TABLE_delegation_pool, record_pool);
+    each_row(e, dsdn_TABLE_standing, record_pool);
+    each_row(e, dsdn_TABLE_delegation, record_delegation);
+}
+
 void rewards_batch(struct explorer *e)
 {
     each_changed(e, dsdn_TABLE_delegation_pool, record_pool);
@@ -112,7 +128,7 @@ void rewards_batch(struct explorer *e)
 static bool earlier_epoch(struct index *x, const struct series *s, uint64_t *epoch_ms, void *record, size_t size)
 {
     uint64_t at = *epoch_ms - 1;
-    if (!*epoch_ms || !series_floor(x, s, &at, record, size)) return false;
+    if (!*epoch_ms || !series_floor(x, s, &at, record, size) || !at) return false;
     *epoch_ms = at;
     return true;
 }
@@ -126,7 +142,7 @@ int route_validator_rewards(struct reply *r)
     for (uint32_t cnt = 0; cnt < PAGE_ITEMS && earlier_epoch(r->e->index, &s, &epoch_ms, &pool, sizeof pool); cnt++) {
         dsdn_text_open(r->t, '{');
         dsdn_text_member_u64(r->t, "epoch_ms", epoch_ms);
-        dsdn_text_member_decimal(r->t, "earned", pool.earned - (epoch_ms ? pool_at(r->e->index, r->id, epoch_ms - 1).earned : 0));
+        dsdn_text_member_decimal(r->t, "earned", pool.earned - pool_at(r->e->index, r->id, epoch_ms - 1).earned);
         dsdn_text_member_decimal(r->t, "bonded", pool.units);
         dsdn_text_member_decimal(r->t, "shares", pool.shares);
         dsdn_text_member_u64(r->t, "commission_bps", pool.commission);
