@@ -229,6 +229,7 @@ static void begin(struct dsdn_get *get, uint64_t now_ms)
     }
     enum refusal why = look(get);
     if (why != REFUSAL_CNT) {
+        get->promised = 0;
         refuse(get, why, 0);
         return;
     }

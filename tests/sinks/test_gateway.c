@@ -465,6 +465,19 @@ static void a_block_of_one_name_hides_the_file_under_all(void **unused)
     dsdn_state_settle(&state);
 }
 
+static void a_denied_file_reserves_no_memory(void **unused)
+{
+    (void)unused;
+    static const uint8_t object[32] = {LARGE + 2, 9};
+    struct dsdn_gateway_denied denied = {.law = false};
+    memcpy(denied.name, files[LARGE].hash, 32);
+    gateway_open(0, 0);
+    dsdn_gateway_deny(gateway, &denied, 1);
+    assert_int_equal(status_of_name(object), 410);
+    assert_int_equal(status_of_name(files[SMALL].hash), 200);
+    gateway_close();
+}
+
 static void head_reads_the_first_chunk_alone(void **unused)
 {
     (void)unused;
@@ -993,6 +1006,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_rule),
                                        cmocka_unit_test(a_block_of_one_name_hides_the_file_under_all),
+                                       cmocka_unit_test(a_denied_file_reserves_no_memory),
                                        cmocka_unit_test(head_reads_the_first_chunk_alone),
                                        cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
                                        cmocka_unit_test(range_boundaries),
