@@ -195,6 +195,8 @@ static enum refusal look(struct dsdn_get *get)
         get->promised = o->size < DSDN_FILE_MANIFEST_MAX ? o->size : DSDN_LEAF_BYTES;
         if (first->ec_k && o->chunk_count == first->ec_n && first->size <= DSDN_FILE_MANIFEST_MAX) get->promised = first->size;
         no = dsdn_gateway_denied(g, get->content); /* it has more than one name */
+        if (!no) no = dsdn_gateway_denied(g, o->object);
+        if (!no) no = dsdn_gateway_denied(g, o->root);
     }
     if (no) return no->law ? REFUSED_LAW : REFUSED_DENIED;
     return found == DSDN_FOUND_FILE ? REFUSAL_CNT : refused[found];

@@ -465,6 +465,26 @@ static void a_block_of_one_name_hides_the_file_under_all(void **unused)
     dsdn_state_settle(&state);
 }
 
+static void denying_one_name_hides_the_file_under_all(void **unused)
+{
+    (void)unused;
+    static const uint8_t object[32] = {PAGE + 2, 9}, root[32] = {77};
+    const uint8_t *names[] = {object, root, files[PAGE].hash};
+    struct dsdn_gateway_denied denied = {.law = true};
+    memcpy(dsdn_object_edit_indexed(&state, dsdn_object_find(&state, object))->root, root, 32);
+    dsdn_state_settle(&state);
+    gateway_open(0, 0);
+    for (int i = 0; i < 3; i++) {
+        memcpy(denied.name, names[i], 32);
+        dsdn_gateway_deny(gateway, &denied, 1);
+        assert_int_equal(status_of_name(object), 451);
+        assert_int_equal(status_of_name(files[SMALL].hash), 200);
+    }
+    gateway_close();
+    memcpy(dsdn_object_edit_indexed(&state, dsdn_object_find(&state, object))->root, files[PAGE].hash, 32);
+    dsdn_state_settle(&state);
+}
+
 static void a_denied_file_reserves_no_memory(void **unused)
 {
     (void)unused;
@@ -1006,6 +1026,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_rule),
                                        cmocka_unit_test(a_block_of_one_name_hides_the_file_under_all),
+                                       cmocka_unit_test(denying_one_name_hides_the_file_under_all),
                                        cmocka_unit_test(a_denied_file_reserves_no_memory),
                                        cmocka_unit_test(head_reads_the_first_chunk_alone),
                                        cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
