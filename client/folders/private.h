@@ -79,8 +79,8 @@ bool folder_excluded(const struct folders *f, const char *name);
 /* ---- scan.c ---- */
 
 struct folder_file folder_file_of_stat(const char *name, const struct stat *st);
-/* folder_scan adds the content of a folder, each name behind `prefix`.  With `source` the folder is a destination: only what matters for
- * those items is read, and the leftovers of an earlier download are removed. */
+/* folder_scan adds the content of a folder, each name behind `prefix`, and under a prefix the folder too.  With `source` the folder is a
+ * destination: only what matters for those items is read, and the leftovers of an earlier download are removed. */
 int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix, const struct folder_items *source, struct folder_items *list,
                 struct dsdn_error *error);
 

@@ -40,15 +40,12 @@ static int unreadable(const struct scan *s, int number, struct dsdn_error *error
 
 static int scan_dir(struct scan *s, int fd, struct dsdn_error *error);
 
-static int add_folder(struct scan *s, int parent, const char *leaf, const struct stat *st, struct dsdn_error *error)
+/* Adds a folder and its content.  Closes fd. */
+static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct dsdn_error *error)
 {
     size_t at = s->list->cnt;
     uint64_t failed = s->f->totals.failed;
     mode_t mode = st->st_mode & 0777;
-    if (folder_tree_is_home(s->tree, st)) return leave_out(s, FOLDER_WARNING, "left out, because it is the home of this program and has your key");
-    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return DSDN_OK;
-    int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0) return unreadable(s, errno, error);
     int rc = folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, st), .tree = s->tree}, error);
     if (rc) close(fd);
     if (!rc) rc = scan_dir(s, fd, error);
@@ -58,6 +55,14 @@ static int add_folder(struct scan *s, int parent, const char *leaf, const struct
     /* If all that it holds has failed, it must not be stored as an empty folder. */
     if (!s->source && !has_items && s->f->totals.failed > failed) free((void *)s->list->items[--s->list->cnt].file.name);
     return DSDN_OK;
+}
+
+static int add_folder(struct scan *s, int parent, const char *leaf, const struct stat *st, struct dsdn_error *error)
+{
+    if (folder_tree_is_home(s->tree, st)) return leave_out(s, FOLDER_WARNING, "left out, because it is the home of this program and has your key");
+    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return DSDN_OK;
+    int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return fd < 0 ? unreadable(s, errno, error) : add_open_folder(s, fd, st, error);
 }
 
 static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *error)
@@ -111,11 +116,13 @@ int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix,
 {
     struct scan s = {.f = f, .tree = tree, .source = source, .list = list};
     const char *leaf;
+    struct stat st;
     (void)snprintf(s.name, FOLDER_KEY_CAP, "%s", prefix);
     tree->skip = strlen(s.name);
     int rc = folder_tree_enter(tree, s.name, false, &leaf, error);
-    if (rc) return rc;
+    if (rc || folder_excluded(f, s.name)) return rc;
+    if (fstat(tree->fd, &st) != 0) return unreadable(&s, errno, error);
     int fd = tree->fd;
     tree->fd = -1;
-    return scan_dir(&s, fd, error);
+    return *s.name ? add_open_folder(&s, fd, &st, error) : scan_dir(&s, fd, error);
 }

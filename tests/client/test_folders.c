@@ -76,6 +76,31 @@ static void attributes_come_back(void **state)
     assert_int_equal(status_of("out/bin/run").st_mode, S_IFREG | 0700);
 }
 
+static int up_named(const struct folder_source *sources, uint32_t cnt, const char *address)
+{
+    struct folder_place place;
+    RIG_OK(begin(address, FOLDER_PREFIX | FOLDER_NEW, &place));
+    return end(&place, folder_send(&t.f, sources, cnt, &place, &t.bucket, &rig.error));
+}
+
+static void a_named_folder_is_kept_like_any_other(void **state)
+{
+    static const struct folder_source sources[] = {{"usual", "usual", -1}, {"secret", "secret", -1}, {"void", "void", -1}, {"skipped", "skipped", -1}};
+    static const char *const excludes[] = {"skipped"};
+    (void)state;
+    put("usual/a", "a");
+    put("secret/b", "b");
+    put("skipped/c", "c");
+    assert_true(!chmod("secret", 0700) && !mkdir("void", 0755));
+    t.options = (struct folder_options){.excludes = excludes, .exclude_cnt = 1};
+    RIG_OK(up_named(sources, 4, "dsdn://test"));
+    assert_string_equal(list("dsdn://test", true), "secret/ secret/b usual/a void/ ");
+    RIG_OK(up_named(sources, 4, "dsdn://test"));
+    assert_string_equal(t.events, "");
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(status_of("out/secret").st_mode, S_IFDIR | 0700);
+}
+
 static void checksums_decide(void **state)
 {
     (void)state;
@@ -576,6 +601,7 @@ int main(void)
         TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
         TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
         TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts), cmocka_unit_test(times),
+        TEST(a_named_folder_is_kept_like_any_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
