@@ -3,6 +3,7 @@
 
 #include "log/io.h"
 
+#include <limits.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -44,15 +45,26 @@ static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry
     return rc || works ? rc : dsdn_fail(error, DSDN_E_IO, "MD5 failed");
 }
 
+static int hash_link(const struct folder_item *link, uint8_t hash[MD5_LEN], struct dsdn_error *error)
+{
+    char target[PATH_MAX];
+    const char *leaf;
+    int rc = folder_tree_enter(link->tree, link->file.name, false, &leaf, error);
+    if (rc) return rc;
+    ssize_t len = readlinkat(link->tree->fd, leaf, target, sizeof target);
+    return len >= 0 && EVP_Digest(target, (size_t)len, hash, NULL, EVP_md5(), NULL) ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "reading the link failed");
+}
+
 /* A file that cannot be compared counts as different, and the copy then reports why. */
 static int same_checksum(struct folders *f, const struct folder_place *place, const struct folder_item *local, bool *same, struct dsdn_error *error)
 {
     struct bucket_entry *entry;
-    struct stat st;
+    struct stat st = {.st_size = (off_t)local->file.size};
     uint8_t hash[MD5_LEN];
+    bool is_link = S_ISLNK(local->file.mode);
     int fd = -1, rc = folder_entry(f, place, local->file.name, &entry, error);
-    if (!rc) rc = folder_tree_open(local->tree, local->file.name, &fd, &st, error);
-    if (!rc) rc = hash_like(f, fd, entry, hash, error);
+    if (!rc && !is_link) rc = folder_tree_open(local->tree, local->file.name, &fd, &st, error);
+    if (!rc) rc = is_link ? hash_link(local, hash, error) : hash_like(f, fd, entry, hash, error);
     *same = !rc && (uint64_t)st.st_size == entry->size && memcmp(hash, entry->md5, MD5_LEN) == 0;
     if (fd >= 0) close(fd);
     free(entry);
@@ -75,10 +87,8 @@ static int compare(struct folders *f, const struct folder_place *place, struct f
     bool same_time = S_ISDIR(a->mode) || folder_time_same(a->time, b->time);
     bool same = (a->mode & S_IFMT) == (b->mode & S_IFMT) && (S_ISDIR(a->mode) || a->size == b->size);
     int rc = DSDN_OK;
-    if (same && f->options.checksum && S_ISREG(a->mode))
-        rc = same_checksum(f, place, from->tree ? from : to, &same, error);
-    else
-        same &= same_time;
+    if (!f->options.checksum || S_ISLNK(a->mode)) same &= same_time; /* a link with another time is made anew */
+    if (same && f->options.checksum && !S_ISDIR(a->mode)) rc = same_checksum(f, place, from->tree ? from : to, &same, error);
     if (from->tree) from->first = to->first;
     from->replaces = true;
     from->todo = !same ? FOLDER_TODO_COPY : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;

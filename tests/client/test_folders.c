@@ -140,6 +140,35 @@ static void checksums_decide(void **state)
     free(pieces[1]);
 }
 
+static void point_link(const char *path, const char *target, time_t seconds)
+{
+    (void)unlink(path);
+    assert_int_equal(symlink(target, path), 0);
+    assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){{seconds, 0}, {seconds, 0}}, AT_SYMLINK_NOFOLLOW), 0);
+}
+
+static void checksums_cover_the_targets_of_links(void **state)
+{
+    char target[8] = "";
+    (void)state;
+    put("in/a", "a");
+    point_link("in/current", "v1", 1000);
+    t.options.checksum = true;
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(down("dsdn://test", "out"));
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "");
+    point_link("in/current", "v2", 1000);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "U:current ");
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(readlink("out/current", target, sizeof target - 1), 2);
+    assert_string_equal(target, "v2");
+    point_link("out/current", "v2", 2000);
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(status_of("out/current").st_mtim.tv_sec, 1000);
+}
+
 static void deleting_is_careful(void **state)
 {
     static const char *const excludes[] = {"*.tmp", "/cache/"};
@@ -602,6 +631,7 @@ int main(void)
         TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
         TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts), cmocka_unit_test(times),
         TEST(a_named_folder_is_kept_like_any_other),
+        TEST(checksums_cover_the_targets_of_links),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
