@@ -266,6 +266,7 @@ static int index_destination(struct sending *s, bool only_files, struct dsdn_err
     for (size_t i = 0; only_files && i < s->local.cnt && !rc; i++) {
         const char *name = s->local.items[i].file.name;
         struct bucket_entry *entry;
+        if (strlen(s->place->key) + strlen(name) > BUCKET_KEY_MAX) continue; /* the upload reports it */
         rc = folder_entry(s->f, s->place, name, &entry, error);
         if (!rc)
             rc = folder_items_add(&s->remote, (struct folder_item){.file = folder_file_of_entry(s->place, name, entry), .first = folder_first_span(entry)}, error);

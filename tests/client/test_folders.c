@@ -101,6 +101,18 @@ static void a_named_folder_is_kept_like_any_other(void **state)
     assert_int_equal(status_of("out/secret").st_mode, S_IFDIR | 0700);
 }
 
+static void a_named_file_whose_key_is_too_long_fails_alone(void **state)
+{
+    static const struct folder_source sources[] = {{"in/a", "a", -1}, {"in/a", "b", -1}, {"in/a", "cc", -1}};
+    char address[BUCKET_KEY_MAX + 32];
+    (void)state;
+    put("in/a", "a");
+    (void)snprintf(address, sizeof address, "dsdn://test/%0*d/", BUCKET_KEY_MAX - 2, 0);
+    RIG_OK(up_named(sources, 1, address));
+    assert_int_equal(up_named(sources, 3, address), DSDN_E_INCOMPLETE);
+    assert_string_equal(list(address, true), "a b ");
+}
+
 static void checksums_decide(void **state)
 {
     (void)state;
@@ -632,6 +644,7 @@ int main(void)
         TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts), cmocka_unit_test(times),
         TEST(a_named_folder_is_kept_like_any_other),
         TEST(checksums_cover_the_targets_of_links),
+        TEST(a_named_file_whose_key_is_too_long_fails_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
