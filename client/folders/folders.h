@@ -154,8 +154,8 @@ int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64
 
 /* ---- changing keys (edit.c) ---- */
 
-/* folder_move renames a key or a folder within its bucket, and moves no bytes.  If `to` is an existing folder or ends with a slash, the
- * source goes into it. */
+/* folder_move renames a key or a folder within its bucket, and moves no bytes.  If `to` is an existing folder, the source goes into it.
+ * A key also goes into a missing one that ends with a slash. */
 int folder_move(struct folders *f, const struct folder_place *from, const struct folder_place *to, struct dsdn_error *error);
 int folder_remove(struct folders *f, const struct folder_place *place, struct dsdn_error *error);
 /* folder_share adds a reader to the whole bucket. */

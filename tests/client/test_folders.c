@@ -486,6 +486,9 @@ static void keys_move(void **state)
     RIG_OK(down("dsdn://test/e", "out"));
     assert_string_equal(content("out/x"), "a");
     assert_string_equal(content("out/d/x"), "y");
+    RIG_OK(move("dsdn://test/e/d", "dsdn://test/renamed/"));
+    RIG_OK(move("dsdn://test/e/x", "dsdn://test/into/"));
+    assert_string_equal(list("dsdn://test", true), "e/caf\xc3\xa9/z into/x renamed/x ");
 }
 
 static void other_writer_replaces(void)
