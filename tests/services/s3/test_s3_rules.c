@@ -2,6 +2,7 @@
 #include "tests/support/s3_rig.h"
 
 #define ETAG_HELLO "\"5d41402abc4b2a76b9719d911017c592\""
+#define MD5_EMPTY  "d41d8cd98f00b204e9800998ecf8427e"
 #define LONG_AGO   "Sun, 06 Nov 1994 08:49:37 GMT"
 #define COUNT(a)   (sizeof(a) / sizeof *(a))
 
@@ -284,6 +285,95 @@ static void only_the_listed_bytes_complete_an_upload(void **state)
     SEND(404, "NoSuchUpload", right, "POST /test/k?uploadId=%s", id);
 }
 
+static void an_empty_part_completes_an_upload(void **state)
+{
+    char id[GW_CAP];
+    (void)state;
+    ASK(200, "", "PUT /other");
+    ASK(200, "", "PUT /other/empty");
+    ASK(200, "", "PUT /test/empty");
+    static const char *const sources[] = {"", "\nx-amz-copy-source:test/empty", "\nx-amz-copy-source:other/empty"};
+    for (size_t i = 0; i < COUNT(sources); i++) {
+        start_upload("k", "", id);
+        ASK(200, MD5_EMPTY, "PUT /test/k?uploadId=%s&partNumber=1%s", id, sources[i]);
+        ASK(200, "<Size>0<", "GET /test/k?uploadId=%s", id);
+        SEND(200, "59adb24ef3cdbe0297f05b395827453f-1", PARTS(PART(1, MD5_EMPTY)), "POST /test/k?uploadId=%s", id);
+        side_flush(&rig.sides[0]);
+        ASK(200, "Content-Length: 0\r", "GET /test/k");
+    }
+}
+
+static void a_checksum_type_must_suit_its_algorithm(void **state)
+{
+    static const struct {
+        const char *algorithm, *usual;
+        int composite, full; /* the status with each type */
+    } cases[] = {{"CRC32", "COMPOSITE", 200, 200}, {"CRC32C", "COMPOSITE", 200, 200}, {"CRC64NVME", "FULL_OBJECT", 400, 200},
+                 {"SHA1", "COMPOSITE", 200, 400},  {"SHA256", "COMPOSITE", 200, 400}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        ASK(200, cases[i].usual, "POST /test/k?uploads\nx-amz-checksum-algorithm:%s", cases[i].algorithm);
+        ASK(cases[i].composite, "", "POST /test/k?uploads\nx-amz-checksum-algorithm:%s\nx-amz-checksum-type:COMPOSITE", cases[i].algorithm);
+        ASK(cases[i].full, "", "POST /test/k?uploads\nx-amz-checksum-algorithm:%s\nx-amz-checksum-type:FULL_OBJECT", cases[i].algorithm);
+    }
+    ASK(400, "InvalidRequest", "POST /test/k?uploads\nx-amz-checksum-algorithm:CRC32\nx-amz-checksum-type:OTHER");
+    ASK(400, "InvalidRequest", "POST /test/k?uploads\nx-amz-checksum-algorithm:MD4");
+    ASK(400, "InvalidRequest", "POST /test/k?uploads\nx-amz-checksum-type:COMPOSITE");
+}
+
+#define ETAG_DIGITS  "25f9e794323b453885f5181f1b624d0b" /* of "123456789" */
+#define CRC32_DIGITS "y/Q5Jg=="
+
+static void an_upload_keeps_to_its_checksum(void **state)
+{
+    static const char right[] = PARTS(PART(7, ETAG_DIGITS));
+    char id[GW_CAP];
+    (void)state;
+    start_upload("k", "\nx-amz-checksum-algorithm:CRC32\nx-amz-checksum-type:FULL_OBJECT", id);
+    SEND(400, "InvalidRequest", "123456789", "PUT /test/k?uploadId=%s&partNumber=7\nx-amz-checksum-crc32c:4waSgw==", id);
+    SEND(200, "", "123456789", "PUT /test/source");
+    ASK(200, CRC32_DIGITS, "PUT /test/k?uploadId=%s&partNumber=7\nx-amz-copy-source:test/source", id);
+    SEND(400, "InvalidPart", PARTS("<Part><PartNumber>7</PartNumber><ETag>" ETAG_DIGITS "</ETag><ChecksumCRC32>AAAAAA==</ChecksumCRC32></Part>"),
+         "POST /test/k?uploadId=%s", id);
+    SEND(400, "InvalidRequest", right, "POST /test/k?uploadId=%s\nx-amz-checksum-crc32c:4waSgw==", id);
+    SEND(400, "BadDigest", right, "POST /test/k?uploadId=%s\nx-amz-checksum-type:COMPOSITE", id);
+    SEND(200, ">" CRC32_DIGITS "<", right, "POST /test/k?uploadId=%s\nx-amz-checksum-crc32:" CRC32_DIGITS, id);
+    ASK(200, "x-amz-checksum-type: FULL_OBJECT", "HEAD /test/k\nx-amz-checksum-mode:ENABLED");
+
+    ASK(200, "<PartNumber>1</PartNumber><Size>9</Size><ChecksumCRC32>" CRC32_DIGITS, "GET /test/k?attributes\nx-amz-object-attributes:ObjectParts");
+    assert_true(gw_has("<IsTruncated>false") && !gw_has("<ObjectSize>") && !gw_has("<ETag>"));
+    ASK(200, "<ObjectSize>9<", "GET /test/k?attributes\nx-amz-object-attributes:ObjectParts,ObjectSize\nx-amz-part-number-marker:1");
+    assert_false(gw_has("<Part>"));
+    ASK(400, "InvalidRequest", "GET /test/k?attributes");
+    ASK(400, "InvalidRequest", "GET /test/k?partNumber=1\nrange:bytes=0-1");
+}
+
+static void a_copy_chooses_tags_and_metadata_separately(void **state)
+{
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/k\nx-amz-meta-a:old\nx-amz-tagging:old=1");
+    ASK(200, "", "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-meta-a:new\nx-amz-tagging:new=1");
+    ASK(200, "<Key>old<", "GET /test/copy?tagging");
+    ASK(200, "", "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-meta-a:new\nx-amz-tagging:new=1\nx-amz-tagging-directive:REPLACE");
+    ASK(200, "<TagSet><Tag><Key>new</Key><Value>1</Value></Tag></TagSet>", "GET /test/copy?tagging");
+    ASK(200, "x-amz-meta-a: old", "HEAD /test/copy");
+    ASK(200, "", "PUT /test/copy\nx-amz-copy-source:test/copy\nx-amz-tagging-directive:REPLACE");
+    ASK(200, "<TagSet></TagSet>", "GET /test/copy?tagging");
+    ASK(400, "InvalidArgument", "PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-copy-source-range:bytes=0-1");
+}
+
+static void a_location_is_set_only_by_the_creation(void **state)
+{
+    static const char format[] = "<CreateBucketConfiguration><LocationConstraint>%s</LocationConstraint></CreateBucketConfiguration>";
+    (void)state;
+    for (size_t len = 65; len >= 63; len--) {
+        (void)snprintf(document, sizeof document, format, repeated("x", len));
+        SEND(len > 64 ? 400 : 200, "", document, "PUT /other");
+    }
+    ASK(200, repeated("x", 64), "GET /other?location");
+    ASK(200, "\"></LocationConstraint>", "GET /test?location");
+}
+
 static void a_range_has_no_checksum(void **state)
 {
     (void)state;
@@ -333,6 +423,11 @@ int main(void)
         GW_TEST(a_failed_condition_writes_nothing),
         GW_TEST(a_deletion_needs_all_of_its_conditions),
         GW_TEST(only_the_listed_bytes_complete_an_upload),
+        GW_TEST(an_empty_part_completes_an_upload),
+        GW_TEST(a_checksum_type_must_suit_its_algorithm),
+        GW_TEST(an_upload_keeps_to_its_checksum),
+        GW_TEST(a_copy_chooses_tags_and_metadata_separately),
+        GW_TEST(a_location_is_set_only_by_the_creation),
         GW_TEST(a_range_has_no_checksum),
         GW_TEST(an_acl_that_would_not_be_enforced_is_refused),
         GW_TEST(buckets_are_listed_in_pages),
