@@ -380,6 +380,20 @@ static void test_history_has_the_uses_of_a_program(void **unused)
     close_fixture();
 }
 
+static void test_trimmed_log_finds_earlier_workloads(void **unused)
+{
+    (void)unused;
+    char key[65];
+    open_without_explorer("paid-work");
+    while (!state()->tables[dsdn_TABLE_workload].live_cnt) assert_true(next_batch());
+    dsdn_hex_encode(dsdn_workload_at(state(), 0)->workload, 32, key);
+    start_explorer();
+    while (next_batch()) {}
+    assert_true(finds("workload", key, "%.8s", key));
+    assert_false(finds("account", key, "%s", key));
+    close_fixture();
+}
+
 /* ---- validators and delegators ---- */
 
 /* Returns the one delegator that deposited this many tokens. */
@@ -649,6 +663,7 @@ int main(void)
                                        cmocka_unit_test(test_committee_and_fallback), cmocka_unit_test(test_rewards_outlast_exits),
                                        cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
                                        cmocka_unit_test(test_history_has_the_uses_of_a_program),
-                                       cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards)};
+                                       cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards),
+                                       cmocka_unit_test(test_trimmed_log_finds_earlier_workloads)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,14 @@
 
 static const struct series batches = {.kind = SERIES_BATCH}, costs = {.kind = SERIES_COST};
 
+/* If the log begins at a checkpoint, it does not have the submissions of these. */
+static void record_earlier_workloads(struct explorer *e)
+{
+    const struct dsdn_table *workloads = &e->state->tables[dsdn_TABLE_workload];
+    for (uint32_t row = 0; row < workloads->row_end; row++)
+        if (dsdn_table_live(workloads, row)) index_add(e->index, INDEX_WORKLOAD, dsdn_workload_at(e->state, row)->workload, 0);
+}
+
 int explorer_new(const struct explorer_options *options, struct dsdn_engine *engine, struct explorer **explorer, struct dsdn_error *error)
 {
     struct explorer *e = *explorer = calloc(1, sizeof *e);
@@ -28,6 +36,7 @@ int explorer_new(const struct explorer_options *options, struct dsdn_engine *eng
         *explorer = NULL;
         return rc;
     }
+    record_earlier_workloads(e);
     rewards_begin(e);
     return DSDN_OK;
 }
