@@ -51,6 +51,10 @@ static void test_each_type(void **state)
         {"v5-task-vote", "compute_challenge",
          "vote_opened/TaskChallenged vote_closed/task_vote_end vote_opened/TaskChallenged vote_closed/task_vote_end"},
         {"v5-matrix", "compute_challenge", "refuted/EntryRefuted"},
+        {"v5-blocklist", "manifest",
+         "refused/ManifestDeclared refused/ManifestDeclared refused/ManifestDeclared simulated/PointerBlocked flagged/ManifestDeclared "
+         "flagged/ManifestDeclared blocked/PointerBlocked refused/ManifestDeclared unblocked/PointerUnblocked blocked/PointerBlocked "
+         "accepted/ManifestDeclared refused/ManifestDeclared expired/block_end accepted/ManifestDeclared"},
         {"paid-work", "self_dealing", "suspected/ReceiptSigned refused/ClaimSubmitted"},
         {"delete-request", "user_delete", "requested/DeleteRequested requested/DeleteRequested"},
         {"checkpoint-declared", "da_sync", "reached/batch reached/batch"},

@@ -143,6 +143,18 @@ static void test_damaged_file_is_kept(void **state)
     }
 }
 
+static void test_file_of_another_network_is_kept(void **state)
+{
+    char *other = strndup(expected, (size_t)(strchr(expected, '\n') + 1 - expected)), *digit = strstr(other, "genesis") + strlen("genesis\":\"");
+    (void)state;
+    *digit = *digit == '0' ? '1' : '0';
+    spew(file.text, (const uint8_t *)other, strlen(other));
+    restart_gives_expected();
+    assert_non_null(strstr(warned, "another network"));
+    file_is(sub(&work, "audit.jsonl.1").text, other);
+    free(other);
+}
+
 static void test_file_is_lost_or_cut_while_running(void **state)
 {
     struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
@@ -270,6 +282,7 @@ int main(void)
                                        TEST(test_full_disk_at_every_call),
                                        TEST(test_torn_tail),
                                        TEST(test_damaged_file_is_kept),
+                                       TEST(test_file_of_another_network_is_kept),
                                        TEST(test_file_is_lost_or_cut_while_running),
                                        TEST(test_file_is_ahead_of_the_follower),
                                        TEST(test_rolled_back_batch_is_never_written),

@@ -136,6 +136,26 @@ static void test_restarts_leave_half_of_the_allowance(void **unused)
     rig_close(&r);
 }
 
+/* The mirror cannot tell an entry that was lost from one that was rolled back. */
+static void test_lost_entry_is_posted_again(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    add_records(&r, DSDN_AUDIT_SLASH, 3);
+    struct dsdn_outbox *lost = dsdn_outbox_new(&r.w->validator.key);
+    dsdn_outbox_turn(lost, &(struct dsdn_outbox_view){state(r.w), r.w->time_ms, r.w->time_ms, true});
+    dsdn_audit_mirror_offer(&r.mirror, lost, state(r.w), r.w->validator.key.public_key, &r.file);
+    dsdn_outbox_free(lost);
+    turn(&r, 1);
+    assert_int_equal(r.entries, 1);
+    assert_int_equal(r.mirror.mirrored, 0);
+    turn(&r, 1);
+    assert_int_equal(r.entries, 1);
+    assert_int_equal(r.mirror.mirrored, 3);
+    rig_close(&r);
+}
+
 static int keep_line(void *self, const struct dsdn_audit_line *line, struct dsdn_error *why)
 {
     (void)why;
@@ -169,6 +189,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
                                        cmocka_unit_test(test_entries_follow_the_epochs_whenever_the_validator_started),
-                                       cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text)};
+                                       cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text),
+                                       cmocka_unit_test(test_lost_entry_is_posted_again)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -654,6 +654,88 @@ static void test_committee_and_fallback(void **unused)
     close_fixture();
 }
 
+/* ---- figures ---- */
+
+static void test_cost_of_a_transaction(void **unused)
+{
+    (void)unused;
+    play("v3-gas-offers");
+    assert_members(ask("transaction", "0.0"),
+                   "{\"kind\": \"pool\", \"nonce\": \"1\", \"valid_until_ms\": null, \"bytes\": 195, \"gas\": 29120, \"gas_fee\": \"291200\", "
+                   "\"balance_change\": \"-1\", \"event_count\": 2, \"rejected\": 0}");
+    assert_members(ask("transaction", "1.0"), "{\"gas_fee\": \"0\", \"balance_change\": \"0\", \"rejected\": 2}"); /* out of gas */
+    assert_members(ask("batch", "3"), "{\"transactions\": 1, \"events\": 2, \"rejected\": 1, \"gas_fees\": \"232960\"}");
+    assert_members(json_object_get(json_array_get(ask_all("batch", "0", NULL), 0), "event"), "{\"type\": \"Transfer\"}");
+    assert_members(ask("transaction", text_of(ask("transaction", "4.0"), "id")), "{\"sequence\": 3}"); /* 4.0 repeats 3.0 */
+    assert_int_equal(refusal("transaction", "0.1"), DSDN_E_NOT_FOUND);
+    assert_false(finds("transaction", "0.1", "0.1"));
+
+    const json_t *payee = json_object_get(json_array_get(ask_all("transaction", "0.0", NULL), 1), "payload");
+    assert_true(has(ask_all("history", text_of(payee, "to"), "history"), "ordinal", "1"));
+    assert_false(has(ask_all("history", text_of(ask("transaction", "0.0"), "author"), "history"), "type", "FeeOffered"));
+    close_fixture();
+}
+
+static void test_economy_and_a_file(void **unused)
+{
+    (void)unused;
+    open_fixture("v4-tariff");
+    for (int i = 0; i < 6; i++) assert_true(next_batch());
+    const json_t *economy = ask("economy", NULL), *tariff = json_object_get(economy, "tariff");
+    assert_members(economy, "{\"reward_pool\": {\"size\": \"100000000000\", \"minted\": \"36000000000\"}}");
+    assert_members(tariff, "{\"mode\": \"live\"}");
+    assert_members(json_object_get(tariff, "storage"), "{\"nano_usd\": \"100000000\", \"shadow\": \"7200000\", \"charged\": \"6000000\"}");
+    assert_members(json_object_get(tariff, "compute"), "{\"nano_usd\": \"50000000\", \"charged\": \"1440\"}");
+    assert_members(ask("overview", NULL), "{\"protocol\": \"4.0.0\", \"first\": 0, \"transactions\": 5, \"events\": 6, \"files\": 1}");
+    const json_t *file = json_array_get(ask_all("files", NULL, NULL), 0);
+    assert_members(file, "{\"size\": 1000, \"chunks\": 1, \"copies\": 1, \"public\": false, \"encrypted\": true, \"deleted\": false, \"bucket\": false}");
+    assert_string_equal(text_of(ask("file", text_of(file, "id")), "key"), text_of(file, "key"));
+    close_fixture();
+}
+
+static void test_charts_cover_the_period_asked_for(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *period_ms;
+        int64_t step_ms;
+        size_t points;
+    } cases[] = {{"0", 1000, 1}, {"96000", 1000, 97}, {"96001", 2000, 49}, {"3600000", 60000, 61}};
+    play("v4-delegation");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const json_t *chart = ask("charts", cases[i].period_ms), *points = json_object_get(chart, "points");
+        const json_t *last = json_array_get(points, cases[i].points - 1);
+        const struct dsdn_row_supply *supply = dsdn_supply_at(state(), 0);
+        assert_int_equal(number_of(chart, "step_ms"), cases[i].step_ms);
+        assert_int_equal(json_array_size(points), cases[i].points);
+        assert_int_equal(number_of(json_array_get(points, 0), "events"), 0); /* the last two hours have none */
+        assert_int_equal(number_of(last, "time_ms"), dsdn_head(state())->time_ms);
+        assert_int_equal(number_of(last, "bonded"), supply->staked + supply->delegated);
+        assert_int_equal(number_of(last, "treasury"), supply->treasury);
+    }
+    json_t *points = json_object_get(ask("charts", NULL), "points"), *point;
+    size_t i;
+    int64_t rejected = 0;
+    json_array_foreach(points, i, point) rejected += number_of(point, "rejected");
+    assert_int_equal(rejected, 1);
+    assert_int_equal(refusal("charts", "-1"), DSDN_E_USAGE);
+    close_fixture();
+}
+
+static void test_search_of_nodes(void **unused)
+{
+    (void)unused;
+    play("node-versions");
+    const json_t *results = json_object_get(ask("search", "TH RA"), "results");
+    assert_int_equal(json_array_size(results), 1);
+    assert_members(json_array_get(results, 0), "{\"kind\": \"node\", \"name\": \"north rack\"}");
+    const char *id = text_of(json_array_get(results, 0), "id");
+    assert_true(finds("node", id, "%.4s", id) && finds("node", id, "0x%.5s", id));
+    assert_false(finds("node", id, "%.3s", id));
+    assert_false(finds("node", id, "%.4s%c", id, id[4] == '0' ? '1' : '0'));
+    close_fixture();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_route_agrees_with_the_log), cmocka_unit_test(test_rewards_by_epoch),
@@ -664,6 +746,8 @@ int main(void)
                                        cmocka_unit_test(test_history_has_events_that_remove_a_chunk),
                                        cmocka_unit_test(test_history_has_the_uses_of_a_program),
                                        cmocka_unit_test(test_trimmed_log_shows_only_its_own_rewards),
-                                       cmocka_unit_test(test_trimmed_log_finds_earlier_workloads)};
+                                       cmocka_unit_test(test_trimmed_log_finds_earlier_workloads),
+                                       cmocka_unit_test(test_cost_of_a_transaction), cmocka_unit_test(test_economy_and_a_file),
+                                       cmocka_unit_test(test_charts_cover_the_period_asked_for), cmocka_unit_test(test_search_of_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
