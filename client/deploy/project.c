@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, PEM_MAX = 32 << 10 };
+enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, PEM_MAX = 16 << 20 };
 
 static bool has(const struct project *p, const char *name)
 {
@@ -139,7 +139,7 @@ static bool is_private_key(struct project *p, const struct source *source)
     static const char mark[] = "PRIVATE KEY-----";
     const char *name = last_part(source->real), *dot = strrchr(name, '.');
     uint8_t *text = NULL;
-    if (dot ? strcmp(dot, ".pem") != 0 && strcmp(dot, ".key") != 0 : strncmp(name, "id_", 3) != 0) return false;
+    if (strncmp(name, "id_", 3) != 0 && (!dot || (strcmp(dot, ".pem") != 0 && strcmp(dot, ".key") != 0))) return false;
     bool found = !sources_read(&p->sources, source, PEM_MAX, &text, &(struct dsdn_error){0}) && memmem(text, (size_t)source->size, mark, sizeof mark - 1);
     free(text);
     return found;

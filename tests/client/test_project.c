@@ -287,6 +287,28 @@ static void secrets_of_other_tools(void **state)
     assert_int_equal(look(true), 0);
 }
 
+static void private_keys_of_any_listed_name_and_size(void **state)
+{
+    static const char *const names[] = {"id_rsa", "id_rsa.old", "old/id_ed25519.txt", "server.pem"};
+    static const char key[] = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
+    static char bundle[300000];
+    (void)state;
+    put("index.html", key);
+    put("id_rsa.pub", "ssh-rsa AAAA\n");
+    put(INTENT_FILE, "visibility: public\n");
+    assert_int_equal(look(true), 0);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        put(names[i], key);
+        assert_int_equal(look(true), DSDN_E_USAGE);
+        assert_says(error.message, names[i]);
+        assert_int_equal(unlink(names[i]), 0);
+    }
+    memset(bundle, '\n', sizeof bundle);
+    memcpy(bundle + sizeof bundle - sizeof key, key, sizeof key);
+    put("bundle.pem", bundle);
+    assert_int_equal(look(true), DSDN_E_USAGE);
+}
+
 static void tools(void **state)
 {
     char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN];
@@ -329,6 +351,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(all_combinations), cmocka_unit_test(defaults_are_private), cmocka_unit_test(ordinary_spellings),
                                        cmocka_unit_test(mistakes_are_named), cmocka_unit_test(records), cmocka_unit_test(site_urls),
                                        IN_FOLDER(detection), IN_FOLDER(what_is_left_out), IN_FOLDER(links_stay_inside),
-                                       IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules)};
+                                       IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules),
+                                       IN_FOLDER(private_keys_of_any_listed_name_and_size)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
