@@ -123,14 +123,29 @@ static const char *last_part(const char *path)
     return slash ? slash + 1 : path;
 }
 
-/* Tools keep passwords and history in hidden files.  A link does not make one visible. */
-static bool is_hidden(const struct source *source)
+static bool has_hidden_part(const char *path)
 {
-    for (const char *part = source->name; *part; part += *part == '/') {
+    for (const char *part = path; *part; part += *part == '/') {
         if (*part == '.' && strncmp(part, ".well-known/", 12) != 0) return true;
         part += strcspn(part, "/");
     }
-    return source->real && *last_part(source->real) == '.';
+    return false;
+}
+
+static bool is_top_folder_a_link(const struct project *p, const char *path)
+{
+    char top[FOLDER_KEY_CAP];
+    size_t len = strcspn(path, "/");
+    (void)snprintf(top, sizeof top, "%.*s", (int)len, path);
+    return path[len] && folder_items_find(&p->sources.items, top);
+}
+
+/* Tools keep passwords and history in hidden files and folders.  A link does not make one visible, but the whole folder of the pages or
+ * the input may be a link into a hidden one.  name: the source's below that folder. */
+static bool is_hidden(const struct project *p, const struct source *source, const char *name)
+{
+    if (has_hidden_part(source->name)) return true;
+    return source->real && has_hidden_part(source->real) && (name == source->name || !is_top_folder_a_link(p, source->name));
 }
 
 /* Only the names that TLS and SSH keys usually have are read, so a page may show a key. */
@@ -148,7 +163,7 @@ static bool is_private_key(struct project *p, const struct source *source)
 static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
 {
     struct artifact_file *file = &p->files[p->file_cnt];
-    if (source && is_hidden(source)) {
+    if (source && is_hidden(p, source, name)) {
         if (!p->hidden_cnt++) p->first_hidden = source->name;
         return DSDN_OK;
     }

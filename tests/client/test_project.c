@@ -309,6 +309,29 @@ static void private_keys_of_any_listed_name_and_size(void **state)
     assert_int_equal(look(true), DSDN_E_USAGE);
 }
 
+static void links_show_nothing_of_hidden_folders(void **state)
+{
+    (void)state;
+    put("index.html", "");
+    put(".aws/credentials", "");
+    put(".well-known/security.txt", "");
+    assert_true(!symlink(".aws", "cloud") && !symlink(".aws/credentials", "login") && !symlink(".well-known/security.txt", "security.txt"));
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, ".well-known/security.txt index.html security.txt");
+}
+
+/* Nuxt links its pages like this. */
+static void pages_may_lie_in_a_hidden_folder(void **state)
+{
+    (void)state;
+    put(".output/public/index.html", "");
+    put(".output/public/a/b.js", "");
+    put(".output/public/.cache/c", "");
+    assert_int_equal(symlink(".output/public", "public"), 0);
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "a/b.js index.html");
+}
+
 static void tools(void **state)
 {
     char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN];
@@ -352,6 +375,8 @@ int main(void)
                                        cmocka_unit_test(mistakes_are_named), cmocka_unit_test(records), cmocka_unit_test(site_urls),
                                        IN_FOLDER(detection), IN_FOLDER(what_is_left_out), IN_FOLDER(links_stay_inside),
                                        IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules),
-                                       IN_FOLDER(private_keys_of_any_listed_name_and_size)};
+                                       IN_FOLDER(private_keys_of_any_listed_name_and_size),
+                                       IN_FOLDER(links_show_nothing_of_hidden_folders),
+                                       IN_FOLDER(pages_may_lie_in_a_hidden_folder)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
