@@ -235,9 +235,9 @@ static int add_input(struct project *p, struct dsdn_error *error)
     for (size_t i = 0; i < cnt && !rc; i++) {
         const char *rest = files[i].name + strlen("input");
         if (*rest && *rest != '/') continue;
-        bytes += files[i].size;
         rc = add_file(p, DEPLOY_INPUT, rest, &files[i], error);
     }
+    for (size_t i = 0; i < p->file_cnt; i++) bytes += p->files[i].source->size;
     return rc || bytes <= DSDN_WASM_INPUT_MAX ? rc : dsdn_fail(error, DSDN_E_TOO_LARGE, "input has more than 16 MiB, which is the most that a program can read");
 }
 

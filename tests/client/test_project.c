@@ -332,6 +332,20 @@ static void pages_may_lie_in_a_hidden_folder(void **state)
     assert_string_equal(keys, "a/b.js index.html");
 }
 
+static void input_is_limited_to_what_is_deployed(void **state)
+{
+    (void)state;
+    put("job.wasm", "not a module"); /* which is found after the input has been accepted */
+    put("input/data", "");
+    put("input/.cache", "x");
+    put("inputs", "x");
+    assert_int_equal(truncate("input/data", 16 << 20), 0);
+    assert_int_equal(look(true), DSDN_E_MALFORMED);
+    assert_string_equal(keys, DEPLOY_INPUT "/data");
+    put("input/more", "x");
+    assert_int_equal(look(true), DSDN_E_TOO_LARGE);
+}
+
 static void tools(void **state)
 {
     char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN];
@@ -377,6 +391,7 @@ int main(void)
                                        IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules),
                                        IN_FOLDER(private_keys_of_any_listed_name_and_size),
                                        IN_FOLDER(links_show_nothing_of_hidden_folders),
-                                       IN_FOLDER(pages_may_lie_in_a_hidden_folder)};
+                                       IN_FOLDER(pages_may_lie_in_a_hidden_folder),
+                                       IN_FOLDER(input_is_limited_to_what_is_deployed)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
