@@ -90,6 +90,26 @@ static bool is_folder(const char *path)
     return path && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
+/* Source code is a mistake in the command, not damaged data. */
+static int refuse_program(const char *name, struct dsdn_error *error)
+{
+#define CLANG_FLAGS "--target=wasm32-wasi --sysroot=/usr -O2 -Wl,--stack-first,-z,stack-size=1048576 -o program.wasm FILE"
+    static const char *const compilers[][2] = {{".c", "clang " CLANG_FLAGS},
+                                               {".cc", "clang++ -fno-exceptions " CLANG_FLAGS},
+                                               {".cpp", "clang++ -fno-exceptions " CLANG_FLAGS},
+                                               {".go", "GOOS=wasip1 GOARCH=wasm go build -o program.wasm"},
+                                               {".rs", "cargo build --release --target wasm32-wasip1"}};
+#undef CLANG_FLAGS
+    const char *suffix = strrchr(name, '.');
+    for (size_t i = 0; suffix && i < sizeof compilers / sizeof *compilers; i++)
+        if (strcmp(suffix, compilers[i][0]) == 0)
+            return dsdn_fail(error, DSDN_E_USAGE, "%.100s is source code; compile it with `%s`, and run the .wasm file", name, compilers[i][1]);
+    return dsdn_fail(error, DSDN_E_FORMAT,
+                     "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
+                     "Compile source code first; put a script into an archive with its interpreter",
+                     name);
+}
+
 static int read_parts(struct job *j, struct dsdn_error *error)
 {
     const struct dsdn_run_options *o = &j->options;
@@ -104,10 +124,7 @@ static int read_parts(struct job *j, struct dsdn_error *error)
     if (!rc) rc = read_part(&parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);
     if (!rc) rc = read_part(&parts[JOB_STORE], o->store, (struct dsdn_view){o->store_bytes, o->store_len}, DSDN_WASM_STORE_MAX, error);
     if (rc || client_job_is_runnable(parts[JOB_PROGRAM].bytes)) return rc;
-    return dsdn_fail(error, DSDN_E_FORMAT,
-                     "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
-                     "Compile source code first; put a script into an archive with its interpreter",
-                     o->program ? o->program : "the program");
+    return refuse_program(o->program ? o->program : "the program", error);
 }
 
 /* A part that is not a file is named after its content, so the same bytes are stored once. */

@@ -251,6 +251,19 @@ static void limits_have_the_defaults_of_their_kind(void **unused)
     assert_true(job.asks.replicas == 1 && job.asks.steps_max == 5 * SECOND_NS && job.asks.memory_mb == 7 && job.asks.cpu == 65535);
 }
 
+static void source_code_is_answered_with_its_compiler(void **unused)
+{
+    static const char *const cases[][2] = {{"count.c", "`clang --target=wasm32-wasi"},
+                                           {"v1.2/count.cpp", "`clang++ "},
+                                           {"count.cc", "`clang++ "},
+                                           {"main.go", "`GOOS=wasip1 GOARCH=wasm go build"},
+                                           {"main.rs", "`cargo build"}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) fails(USAGE, cases[i][1], load(PROGRAM("// text", .program = cases[i][0])));
+    fails(FORMAT, "is not a WebAssembly module", load(PROGRAM("// text", .program = "count.wasm")));
+    succeeds(load(PROGRAM(succeeding, .program = "module.c")));
+}
+
 static void contradictory_options_are_refused(void **unused)
 {
     static const char *const words[] = {"A=b"};
@@ -784,6 +797,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(limits_have_the_defaults_of_their_kind),
+        TEST(source_code_is_answered_with_its_compiler),
         TEST(contradictory_options_are_refused),
         TEST(bytes_in_memory_are_named_after_their_content),
         TEST(a_result_says_how_the_program_ended),
