@@ -13,6 +13,11 @@ server=
 trap '"$run" stop; clean_up $server' EXIT
 cd "$work" || exit 1
 
+# Each step builds on those before it.  After a failure, every later wait would last for all of $patience.
+fail() {
+    echo "FAIL: $*"
+    exit 1
+}
 status_is() { # STATUS URL [CURL-OPTION...]: the body is in ./answer, the headers in ./headers
     got=$(curl -s -m "$patience" --noproxy '*' -D headers -o answer -w '%{http_code}' "${@:3}" "$2")
     [ "$got" = "$1" ]
@@ -162,7 +167,7 @@ programs() {
     shows "page v2" "$app" # waiting for a page does not use up the rate limit of handlers
     shows "GET /a x=1 v2" "${app}api/a?x=1"
 
-    curl -s --noproxy '*' -w '\n%{http_code}\n' "${app}api/[1-30]" >out
+    curl -s -m "$patience" --noproxy '*' -w '\n%{http_code}\n' "${app}api/[1-30]" >out
     says $'\n429\n'
     shows page "$app"
 
