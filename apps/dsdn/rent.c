@@ -63,20 +63,6 @@ void print_space_deletion_date(struct session *s)
     if (s->client->connected) client_spaces_each(s->client, print_date_of_space, s);
 }
 
-int check_min_days(const struct session *s, struct dsdn_error *error)
-{
-    const struct dsdn *a = s->client;
-    char date[REPORT_DATE_LEN];
-    uint64_t days = s->options->min_days;
-    if (!days) return DSDN_OK;
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, s->owner);
-    if (dsdn_equal32(s->owner, dsdn_public_key(a)) && client_rent_loss_pending(a, s->owner))
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent ran out on %s, and files were deleted", report_date(NULL, outlook.lost_ms, date));
-    if (outlook.deletion_ms >= agent_now(a) + days * DSDN_DAY_MS) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent runs out on %s, which is less than --min-days %" PRIu64 " from now",
-                     report_date(NULL, outlook.deletion_ms, date), days);
-}
-
 /* ---- spaces ---- */
 
 /* A step that is taken for each space of the user.  The first failure counts, and does not keep it from the others. */
@@ -137,13 +123,28 @@ static void check_space_days(void *self, uint32_t number, const uint8_t key[32])
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, key);
     uint64_t days = v->session->options->min_days;
     char date[REPORT_DATE_LEN];
-    if (v->rc || !days) return;
+    if (v->rc) return;
     if (client_rent_loss_pending(a, key))
         v->rc = dsdn_fail(v->error, DSDN_E_INCOMPLETE, "the rent of space %u ran out on %s, and its buckets were deleted", number,
                           report_date(NULL, outlook.lost_ms, date));
     else if (outlook.deletion_ms < agent_now(a) + days * DSDN_DAY_MS)
         v->rc = dsdn_fail(v->error, DSDN_E_INCOMPLETE, "the rent of space %u runs out on %s, which is less than --min-days %" PRIu64 " from now",
                           number, report_date(NULL, outlook.deletion_ms, date), days);
+}
+
+int check_min_days(const struct session *s, bool with_spaces, struct dsdn_error *error)
+{
+    const struct dsdn *a = s->client;
+    char date[REPORT_DATE_LEN];
+    uint64_t days = s->options->min_days;
+    if (!days) return DSDN_OK;
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, s->owner);
+    if (dsdn_equal32(s->owner, dsdn_public_key(a)) && client_rent_loss_pending(a, s->owner))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent ran out on %s, and files were deleted", report_date(NULL, outlook.lost_ms, date));
+    if (outlook.deletion_ms >= agent_now(a) + days * DSDN_DAY_MS)
+        return with_spaces ? visit_spaces(&(struct visit){.session = s, .error = error}, check_space_days) : DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent runs out on %s, which is less than --min-days %" PRIu64 " from now",
+                     report_date(NULL, outlook.deletion_ms, date), days);
 }
 
 /* ---- the command ---- */
@@ -235,7 +236,6 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet && !o->json)) rc = print_rent(&s, error);
     int unwritten = o->metrics ? client_rent_write_metrics(s.client, s.owner, o->metrics, rc ? NULL : error) : DSDN_OK;
-    if (!rc) rc = unwritten ? unwritten : check_min_days(&s, error);
-    if (!rc) rc = visit_spaces(&(struct visit){.session = &s, .error = error}, check_space_days);
+    if (!rc) rc = unwritten ? unwritten : check_min_days(&s, true, error);
     return session_close(&s, rc);
 }

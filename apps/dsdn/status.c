@@ -100,12 +100,12 @@ int command_status(void *options, const struct cli_arguments *arguments, struct 
     if (!rc) rc = name ? find_either(&s, name, id, &workload, error) : client_workloads_report_all(s.client, session_report(&s), error);
     if (rc == DSDN_E_NOT_FOUND && name && !s.options->owner) {
         rc = print_deployment_named(&s, name, error);
-        return session_close(&s, rc ? rc : check_min_days(&s, error));
+        return session_close(&s, rc ? rc : check_min_days(&s, true, error));
     }
     if (!rc && name) dsdn_text_member_string(answer_details(), "type", workload ? "workload" : "file");
     if (!rc && workload) session_note_workload(&s, id);
     if (!rc && name) rc = workload ? client_workloads_report(s.client, session_report(&s), id, error) : print_file(&s, id, error);
-    return session_close(&s, rc ? rc : check_min_days(&s, error));
+    return session_close(&s, rc ? rc : check_min_days(&s, !name, error));
 }
 
 static int verify(const struct session *s, const char *name, struct dsdn_error *error)
@@ -121,7 +121,7 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     } else if (checked)
         say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f.passed, f.challenged,
                  f.verified, f.wanted);
-    return rc ? rc : check_min_days(s, error);
+    return rc ? rc : check_min_days(s, false, error);
 }
 
 int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -83,6 +83,9 @@ says "run \`dsdn rent renew\`" err
 shows one "$site"
 gets 404 "${site}.env"
 gets 405 "${site}api/x" -d x
+refuses 6 "the rent of space 0 runs out" dsdn status site --min-days 3650
+refuses 6 "the rent of space 0 runs out" dsdn status --min-days 3650
+ends 0 dsdn status site --min-days 29
 refuses 1 "site is public; add --public" dsdn deploy site
 
 echo two >site/index.html
