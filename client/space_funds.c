@@ -1,10 +1,11 @@
 /* space_funds.c: moves tokens between the master key and a space. */
-#include "client/space.h"
+#include "client/space_quote.h"
 
 #include "client/fee.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/rent/queries.h"
 #include "views/tokens.h"
 
 enum {
@@ -48,6 +49,36 @@ static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
     const struct payer payer = client_payer(s->client);
     const struct dsdn_ev_transfer e = {.to = s->key.public_key, .amount = {0, units}};
     return payer_transfer_fees(&payer, e.to, units) + client_fee_of(s->client, dsdn_EVENT_transfer, &e);
+}
+
+static void add_packs(struct quote *q, uint64_t bytes)
+{
+    uint64_t rest = bytes % BUCKET_PACK_MAX;
+    q->stored += bytes;
+    q->chunks += (uint32_t)(bytes / BUCKET_PACK_MAX) + (rest != 0);
+    q->paid += bytes - rest + dsdn_rent_size(rest, rest != 0);
+}
+
+int client_space_quote(const struct client_space *s, uint64_t bytes, uint64_t files, struct dsdn_put_options *put, struct quote *q,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_state *state = follower_state(&s->client->follower);
+    struct remote_quote quote;
+    uint8_t enc;
+    if (put->erasure_data) return dsdn_fail(error, DSDN_E_USAGE, "buckets have copies; --erasure is for single files");
+    if (put->reader_cnt) return dsdn_fail(error, DSDN_E_USAGE, "--reader is for single files; `dsdn share` adds a reader to a bucket");
+    if (client_cipher(put->cipher, put->is_public, &enc, error)) return DSDN_E_USAGE;
+    if (!put->copies) put->copies = USUAL_COPIES;
+    *q = (struct quote){.size = bytes, .rented = dsdn_rent_known(state) && dsdn_storage_price(state) > 0};
+    add_packs(q, bytes + bytes / CIPHER_SHARE);
+    add_packs(q, files * ENTRY_BYTES);
+    uint64_t lacks = shortfall(s, q->stored, (uint8_t)put->copies, &quote);
+    q->days = quote.days;
+    q->cost = dsdn_rent_cost(state, q->paid * put->copies, quote.days * (DSDN_DAY_MS / 1000));
+    q->pay = quote.rent;
+    q->fee = dsdn_capped_add(quote.fees, lacks ? fees_of_transfer(s, lacks) : 0);
+    q->spendable = balance_of(s->client, s->client->key.public_key);
+    return DSDN_OK;
 }
 
 /* The spare fees and the bytes ahead save the next commands a transfer, which takes a turn of the log.  They are left out if the account is short. */

@@ -1,8 +1,9 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/places.h"
 
+#include "client/folders/measure.h"
 #include "client/job.h"
-#include "client/quote.h"
+#include "client/space_quote.h"
 #include "roles/rent/queries.h"
 #include "roles/work/queries.h"
 #include "views/tokens.h"
@@ -51,7 +52,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     int rc = client_quote_check_erasure(a, put, error);
     if (!rc) rc = client_quote_placement(a, put, &plan, error);
     if (rc) return rc;
-    say_line(spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
+    say_line(is_folder(put->path) ? spoken("folder       %s") : spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
     if (pieces) {
         say_line(spoken("stored       %llu bytes: %u pieces, in %s"), (unsigned long long)q->stored, q->chunks,
                  SPOKEN_COUNTED(plan.zones < q->chunks ? plan.zones : q->chunks, "zone", "zones"));
@@ -186,22 +187,23 @@ static void tell_month(struct session *s, const struct quote *q, uint64_t copies
 int command_estimate(void *options, const struct cli_arguments *typed, struct dsdn_error *error)
 {
     const struct cli_arguments named = {{((struct options *)options)->input}, 1}, *arguments = named.items[0] ? &named : typed;
-    struct session s;
+    struct visit v = {.space = NULL};
     struct dsdn_put_options put;
     struct quote q = {0};
     uint8_t readers[32 * CLI_LIST_MAX];
+    uint64_t bytes = 0, files = 0;
     bool module;
     if (!named.items[0] == !typed->cnt) return dsdn_fail(error, DSDN_E_USAGE, "name one file, as an argument or with --file; see `dsdn help estimate`");
     if (((struct options *)options)->measure && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "--measure needs a program, and %.200s is not one", arguments->items[0]);
     if (arguments->cnt > 1 && !is_runnable(arguments->items[0], &module))
         return dsdn_fail(error, DSDN_E_USAGE, "too many arguments: %.200s is not a program", arguments->items[0]);
-    int rc = session_begin(&s, options, AGENT_READS, error);
+    int rc = is_folder(arguments->items[0]) ? visit_open(&v, options, false, error) : session_begin(&v.session, options, AGENT_READS, error);
     if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
-    if (!rc) rc = client_quote_prepare(&put, error);
-    if (!rc) rc = client_quote_cut(&put, dsdn_public_key(s.client), &q, error);
-    if (!rc) client_quote_money(s.client, &put, NULL, &q);
-    if (!rc) tell_month(&s, &q, put.copies);
-    if (!rc) rc = tell_upload(s.client, &q, &put, error);
-    return session_close(&s, rc ? rc : tell_run(&s, arguments, error));
+    if (!rc) rc = v.space ? folder_measure(&v.folders, put.path, &bytes, &files, error) : client_quote_prepare(&put, error);
+    if (!rc) rc = v.space ? client_space_quote(v.space, bytes, files, &put, &q, error) : client_quote_cut(&put, v.session.owner, &q, error);
+    if (!rc && !v.space) client_quote_money(v.session.client, &put, NULL, &q);
+    if (!rc) tell_month(&v.session, &q, put.copies);
+    if (!rc) rc = tell_upload(v.session.client, &q, &put, error);
+    return visit_close(&v, rc ? rc : tell_run(&v.session, arguments, error));
 }

@@ -135,7 +135,7 @@ static int upload(const struct options *o, const char *path, bool hashes, struct
     return rc;
 }
 
-static bool is_folder(const char *path)
+bool is_folder(const char *path)
 {
     struct stat st;
     return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);

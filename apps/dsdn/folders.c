@@ -9,12 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool is_directory(const char *path)
-{
-    struct stat st;
-    return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
-
 /* The last component of a path or key; "." and ".." give the folder's own name.  The result is for free(); NULL: no memory. */
 static char *base_name(const char *path, bool local)
 {
@@ -49,7 +43,7 @@ static int name_and_send(struct visit *v, const char *const *paths, uint32_t cnt
 {
     static struct folder_source sources[CLI_ARGUMENTS_MAX];
     const char *name = exclusive ? NULL : v->session.options->name;
-    bool is_stream = strcmp(*paths, "-") == 0, keeps_name = cnt > 1 || (v->place.is_folder && !is_directory(*paths));
+    bool is_stream = strcmp(*paths, "-") == 0, keeps_name = cnt > 1 || (v->place.is_folder && !is_folder(*paths));
     int rc = DSDN_OK;
     if (name && (cnt > 1 || !keeps_name)) return dsdn_fail(error, DSDN_E_USAGE, "the address already gives the name; leave out --name");
     if (is_stream && keeps_name && !name) return dsdn_fail(error, DSDN_E_USAGE, "standard input needs a key in the address, or --name");
@@ -85,7 +79,7 @@ static int upload(const struct options *o, const char *const *paths, uint32_t cn
     int rc = address ? DSDN_OK : address_of_folder(o, *paths, derived, error);
     if (rc) return rc;
     rc = visit_open(&v, o, true, error);
-    if (!rc) rc = folder_resolve(&v.folders, address ? address : derived, FOLDER_NEW | (cnt > 1 || is_directory(*paths) ? FOLDER_PREFIX : 0), &v.place, error);
+    if (!rc) rc = folder_resolve(&v.folders, address ? address : derived, FOLDER_NEW | (cnt > 1 || is_folder(*paths) ? FOLDER_PREFIX : 0), &v.place, error);
     if (!rc) rc = name_and_send(&v, paths, cnt, !address, error);
     return visit_close(&v, rc ? rc : visit_finish(&v, names, error));
 }
@@ -104,7 +98,7 @@ int command_sync(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "sync copies between a local folder and an address, such as `dsdn sync photos dsdn://photos`");
     if (folder_is_address(to) && o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for downloads");
     if (folder_is_address(to) && access(from, F_OK) != 0) return dsdn_fail_errno(error, errno, "opening %s", from);
-    if (folder_is_address(to) && !is_directory(from)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; `dsdn upload` takes files", from);
+    if (folder_is_address(to) && !is_folder(from)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; `dsdn upload` takes files", from);
     if (folder_is_address(to)) return upload(o, &from, 1, to, o->is_public, error);
     if (o->is_public || o->copies || o->cipher || o->days)
         return dsdn_fail(error, DSDN_E_USAGE, "--public, --copies, --cipher and --days are for uploads");

@@ -80,7 +80,7 @@
 #define SUBMITS (RUN | MULTIPLY)
 #define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
 #define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR | DEPLOY)
-#define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
+#define SPACES (SPACE_WRITES | SHARE | UPLOAD | ESTIMATE | GET | LIST | DELETE | OPEN | EXEC | STATUS | LOGS) /* commands that take --space */
 #define PAYS_GAS (MANIFEST | UPLOADS | SUBMITS | EXEC | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | ASKS | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | MULTIPLY | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
@@ -338,7 +338,8 @@ static const struct cli_command commands[] = {
      command_sync},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
-    {"estimate", ESTIMATE, 0, CLI_ARGUMENTS_MAX, "estimate FILE [--copies N | --erasure K+M] [--public]\nestimate PROGRAM [--input FILE] [-- ARGUMENT...]",
+    {"estimate", ESTIMATE, 0, CLI_ARGUMENTS_MAX, "estimate FILE [--copies N | --erasure K+M] [--public]\nestimate FOLDER [--copies N] [--public]\n"
+     "estimate PROGRAM [--input FILE] [-- ARGUMENT...]",
      "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
      "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to measure its steps, memory and I/O.",
      command_estimate},

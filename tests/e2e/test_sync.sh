@@ -38,6 +38,10 @@ cp "$DSDN_HOME"/{network,genesis.json} reader
 reader=$(dsdn key reader/key)
 
 # ---- a folder, and a reader on another machine ----
+ends 0 dsdn estimate "My Photos" --copies 2 --json
+jq -e --argjson size "$(cat "My Photos"/2024/large "My Photos"/[ab]* | wc -c)" \
+    '.details | .size == $size and .sent_bytes > $size and .stored_bytes == 2 * .sent_bytes and .chunks == 2' out >log || fail "estimate: $(<out)"
+refuses 1 "for single files" dsdn estimate site --erasure 2+1
 prints $'upload 2024/large\nupload a.txt\nupload bell??[2J' dsdn upload "My Photos" --dry-run
 ends 0 dsdn upload "My Photos" --cipher aes-256-gcm
 says "using my-photos" err
