@@ -637,7 +637,7 @@ static bool trusts_found(const struct cli_command *command, const char *variable
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = self;
-    (void)arguments;
+    bool needs_network = command->bit & ONLINE & ~WATCH || (command->bit == ADDRESS && !arguments->cnt);
     is_answering = true;
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
@@ -647,7 +647,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc && soft && strcmp(o->wait, "soft") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--wait must be soft or applied");
     if (!rc && soft && !(command->bit & (SEND | ASKS)))
         return dsdn_fail(error, DSDN_E_USAGE, "`%s` needs the outcome of its transactions, and a soft batch has none; leave out --wait", command->name);
-    return !rc && command->bit & ONLINE & ~WATCH ? dev_choose_home(o, error) : rc;
+    return !rc && needs_network ? dev_choose_home(o, error) : rc;
 }
 
 /* For a command line that could not be read to its end. */

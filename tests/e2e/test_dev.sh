@@ -45,6 +45,9 @@ ss -Hltunp | grep -wFf <(sed 's/^/pid=/' pids) | awk '{ print $5 }' >addresses
 
 playground=$(dsdn dev status --json | jq -r .details.playground)
 
+ends 0 dsdn address
+says "$(dsdn address --home "$dev/user")"
+
 # ---- two more commands lead to a site
 ends 0 dsdn init --template web-app app
 ends 0 dsdn deploy app --public
