@@ -615,7 +615,7 @@ static const struct cli_scope scopes[] = {
     {HOLDINGS, "--csv", "history", NULL},
     {INVOICE | HOLDINGS, "--csv", NULL, "--json"},
     {RECEIPT, "--output", NULL, "verify"},
-    {KEYS, "--shares --needed", "share", NULL},
+    {KEYS, "--shares --needed --output", "share", NULL},
     {.options = NULL}};
 
 static const struct cli_alias aliases[] = {
