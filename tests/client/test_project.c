@@ -372,6 +372,67 @@ static void tools(void **state)
     free(path);
 }
 
+static void pages_come_from_the_first_folder_that_has_an_index(void **state)
+{
+    static const char *const folders[] = {"public", "out", "build", "dist"};
+    char *path = strdup(getenv("PATH")), bin[AGENT_PATH_LEN], name[64];
+    (void)state;
+    assert_int_equal(client_path(scratch, "bin", bin, &error), 0);
+    setenv("PATH", bin, 1);
+    put("../bin/npm", "#!/bin/sh\n");
+    assert_int_equal(chmod("../bin/npm", 0755), 0);
+    put("package.json", "{\"scripts\":{\"build\":\"vite\"}}");
+    put("index.html", "");
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "has left no index.html");
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        (void)snprintf(name, sizeof name, "%s/index.html", folders[i]);
+        put(name, "");
+        (void)snprintf(name, sizeof name, "%s/%s.js", folders[i], folders[i]);
+        put(name, "");
+        assert_int_equal(look(true), 0);
+        assert_says(keys, strchr(name, '/') + 1);
+    }
+    put("package.json", "{\"scripts\":{\"test\":\"vite\"}}");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html public.js");
+    setenv("PATH", path, 1);
+    free(path);
+}
+
+static void packages_are_left_out_only_beside_their_manifest(void **state)
+{
+    (void)state;
+    put(INTENT_FILE, "type: static\n");
+    put("index.html", "");
+    put("node_modules/a", "");
+    put("target/b", "");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html node_modules/a target/b");
+    put("package.json", "{}");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html package.json target/b");
+    put("Cargo.toml", "");
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "Cargo.toml index.html package.json");
+}
+
+static void an_intent_that_cannot_be_followed_is_refused(void **state)
+{
+    (void)state;
+    put("index.html", "");
+    put("dsdn.yml", "visibility: private\n");
+    assert_int_equal(look(false), DSDN_E_USAGE);
+    assert_says(error.message, "rename it to dsdn.yaml");
+    put(INTENT_FILE, "type: batch\n");
+    assert_int_equal(look(false), DSDN_E_USAGE);
+    assert_says(error.message, "type batch needs a program");
+    put(INTENT_FILE, "type: static\n");
+    assert_int_equal(unlink("index.html"), 0);
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_says(error.message, "a site needs index.html");
+}
+
 static void damaged_modules(void **state)
 {
     (void)state;
@@ -392,6 +453,9 @@ int main(void)
                                        IN_FOLDER(private_keys_of_any_listed_name_and_size),
                                        IN_FOLDER(links_show_nothing_of_hidden_folders),
                                        IN_FOLDER(pages_may_lie_in_a_hidden_folder),
-                                       IN_FOLDER(input_is_limited_to_what_is_deployed)};
+                                       IN_FOLDER(input_is_limited_to_what_is_deployed),
+                                       IN_FOLDER(pages_come_from_the_first_folder_that_has_an_index),
+                                       IN_FOLDER(packages_are_left_out_only_beside_their_manifest),
+                                       IN_FOLDER(an_intent_that_cannot_be_followed_is_refused)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
