@@ -180,6 +180,24 @@ static void test_coins_move_between_shards_only_when_no_shard_has_enough(void **
     run(0, "stay in other shards", "pay %s all --from payout", payee(1));
 }
 
+static void test_an_interrupted_move_between_shards_is_not_reported_as_the_payment(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 2 * PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 1, 4 * PC, 0);
+    node->statuses = "pppppppp";
+    run(2, "may still be applied", "pay %s 5 --timeout 1", payee(0));
+    node->statuses = "";
+    run(5, "nothing was paid", "pay %s 5", payee(0));
+    assert_true(node->applied_cnt == 1 && paid(0) == 0);
+    run(0, "Paid 5 PC", "pay %s 5", payee(0));
+
+    node->statuses = "pppppppp";
+    run(2, "may still be applied", "pay %s 0.5 --timeout 1", payee(2));
+    node->statuses = "";
+    run(5, "only if you want another", "pay %s 0.5", payee(2));
+}
+
 static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
 {
     (void)state;
@@ -306,6 +324,7 @@ int __wrap_main(void)
         TEST(test_a_request_fixes_the_amount_and_needs_a_safe_endpoint),
         TEST(test_a_payment_with_an_unknown_outcome_is_finished_before_any_other),
         TEST(test_coins_move_between_shards_only_when_no_shard_has_enough),
+        TEST(test_an_interrupted_move_between_shards_is_not_reported_as_the_payment),
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),

@@ -72,6 +72,18 @@ int wallet_submit_recorded(struct wallet *w, const struct phantom_draft *draft, 
     return rc;
 }
 
+/* Whether the draft is the step of a payment that brings the wallet's own coins into another shard. */
+static bool is_move(const struct wallet *w, const struct phantom_draft *draft)
+{
+    bool leaves_shard = false;
+    for (const struct phantom_draft_output *output = draft->outputs; output < draft->outputs + draft->output_cnt; output++) {
+        const struct phantom_book_entry *entry = phantom_book_find(&w->book, output->address.lock);
+        if (!entry || (entry->path.chain != PHANTOM_CHAIN_CHANGE && entry->path.chain != PHANTOM_CHAIN_PAYOUT)) return false;
+        leaves_shard |= output->address.shard != draft->shard;
+    }
+    return leaves_shard;
+}
+
 int wallet_settle(struct wallet *w, struct dsdn_error *error)
 {
     struct phantom_draft draft;
@@ -85,6 +97,9 @@ int wallet_settle(struct wallet *w, struct dsdn_error *error)
     dsdn_text_free(&text);
     rc = wallet_submit_recorded(w, &draft, error);
     if (rc) return rc;
+    if (is_move(w, &draft))
+        return dsdn_fail(error, DSDN_E_INTERRUPTED,
+                         "the earlier transaction only moved your coins to another shard, and nothing was paid; run the command again");
     return dsdn_fail(error, DSDN_E_INTERRUPTED,
                      "the earlier transaction is applied, and no new one was made; run the command again only if you want another");
 }
