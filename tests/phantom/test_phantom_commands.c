@@ -198,6 +198,16 @@ static void test_an_interrupted_move_between_shards_is_not_reported_as_the_payme
     run(5, "only if you want another", "pay %s 0.5", payee(2));
 }
 
+static void test_a_shard_with_too_little_to_move_does_not_stop_a_payment(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 2 * PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 1, 7 * PC + 50000, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 2, 10000, 0);
+    run(0, "Paid 9 PC", "pay %s 9", payee(0));
+    assert_int_equal(held(&own, PHANTOM_CHAIN_RECEIVE, 2), 10000);
+}
+
 static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
 {
     (void)state;
@@ -325,6 +335,7 @@ int __wrap_main(void)
         TEST(test_a_payment_with_an_unknown_outcome_is_finished_before_any_other),
         TEST(test_coins_move_between_shards_only_when_no_shard_has_enough),
         TEST(test_an_interrupted_move_between_shards_is_not_reported_as_the_payment),
+        TEST(test_a_shard_with_too_little_to_move_does_not_stop_a_payment),
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),

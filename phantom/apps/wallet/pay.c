@@ -94,7 +94,8 @@ static bool has_arrived(const struct wallet *w, const void *goal)
     return true;
 }
 
-/* Sends `lacking`, or all there is, from one shard to a key of the wallet in the payment's shard. */
+/* Sends `lacking`, or all there is, from one shard to a key of the wallet in the payment's shard.  Leaves *moved as it is if
+ * the shard has too little for a transaction. */
 static int move(struct wallet *w, const struct payment *p, uint32_t from, uint64_t lacking, struct phantom_draft_output *moved,
                 struct dsdn_error *error)
 {
@@ -105,7 +106,7 @@ static int move(struct wallet *w, const struct payment *p, uint32_t from, uint64
     int rc = p->sweep ? DSDN_E_AGAIN : fund_in(w, &own, from, &draft, error);
     own.sweep = true;
     if (rc == DSDN_E_AGAIN) rc = fund_in(w, &own, from, &draft, error);
-    if (rc) return rc;
+    if (rc) return rc == DSDN_E_AGAIN ? 0 : rc;
     *moved = draft.outputs[draft.outputs[0].address.shard == from];
     fprintf(stderr, "Moving %s PC from shard %u to shard %u first.\n", phantom_amount(moved->value).text, from, moved->address.shard);
     return wallet_send(w, &draft, error);
@@ -130,7 +131,7 @@ static int gather(struct wallet *w, const struct payment *p, struct dsdn_error *
     for (uint32_t from; there < wanted && (from = richest_shard(w, &p->source, emptied)) < PHANTOM_SHARDS_MAX;) {
         int rc = move(w, p, from, wanted - there, &arrival.outputs[arrival.cnt], error);
         if (rc) return rc;
-        there += arrival.outputs[arrival.cnt++].value;
+        if (arrival.outputs[arrival.cnt].value) there += arrival.outputs[arrival.cnt++].value;
         emptied |= UINT64_C(1) << from;
     }
     return wallet_await(w, has_arrived, &arrival, "nothing was paid yet: your coins did not arrive in the receiver's shard", error);
