@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NODE_SHARDS = 3, NODE_INDEX = 50, NODE_ITEMS = 16 };
+enum { NODE_SHARDS = 3, NODE_INDEX = 50, NODE_ITEMS = 80 };
 
 struct mock_node {
     uint8_t network;

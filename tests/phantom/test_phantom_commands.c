@@ -208,6 +208,16 @@ static void test_a_shard_with_too_little_to_move_does_not_stop_a_payment(void **
     assert_int_equal(held(&own, PHANTOM_CHAIN_RECEIVE, 2), 10000);
 }
 
+static void test_a_payment_that_needs_too_many_coins_says_so_whatever_other_shards_hold(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < PHANTOM_TX_ITEMS_MAX + 2; i++) give(PHANTOM_CHAIN_RECEIVE, 0, PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 1, PC, 0);
+    run(2, "needs more than 64 coins", "pay %s 64", payee(0));
+    assert_int_equal(node->submissions, 0);
+    run(0, "Paid 63.9 PC", "pay %s 63.9", payee(0));
+}
+
 static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
 {
     (void)state;
@@ -336,6 +346,7 @@ int __wrap_main(void)
         TEST(test_coins_move_between_shards_only_when_no_shard_has_enough),
         TEST(test_an_interrupted_move_between_shards_is_not_reported_as_the_payment),
         TEST(test_a_shard_with_too_little_to_move_does_not_stop_a_payment),
+        TEST(test_a_payment_that_needs_too_many_coins_says_so_whatever_other_shards_hold),
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),

@@ -112,14 +112,14 @@ static int move(struct wallet *w, const struct payment *p, uint32_t from, uint64
     return wallet_send(w, &draft, error);
 }
 
-/* Brings enough coins into the payment's shard.  *error holds the reason why there are too few. */
+/* Brings more coins into the payment's shard, if it lacks them and other shards have some. */
 static int gather(struct wallet *w, const struct payment *p, struct dsdn_error *error)
 {
     uint32_t to = p->request.address.shard;
     uint64_t there = wallet_spendable(w, &p->source, to), total = 0, emptied = UINT64_C(1) << to;
     uint64_t wanted = p->request.amount + w->rates.fee_per_byte * LARGEST_PAYMENT_LEN + w->rates.output_least;
     for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) total += wallet_spendable(w, &p->source, shard);
-    if (total == there || there >= wanted) return DSDN_E_AGAIN;
+    if (total == there || there >= wanted) return 0;
     if (total < p->request.amount)
         return dsdn_fail(error, DSDN_E_AGAIN, "not enough coins: %s PC can be spent in all shards together", phantom_amount(total).text);
     if (w->o->draft)
