@@ -131,12 +131,12 @@ int phantom_book_mark(struct phantom_book *book, const uint8_t lock[32], struct 
     if (!entry || entry->path.chain >= PHANTOM_BOOK_CHAINS) return 0;
     enum phantom_chain chain = entry->path.chain;
     uint32_t used = entry->path.index + 1;
-    if (used <= book->chains[chain].used) return 0;
-    book->chains[chain].used = used;
     if (used > book->chains[chain].issued) {
         book->chains[chain].issued = used;
         book->surprised = true;
     }
+    if (used <= book->chains[chain].used) return 0;
+    book->chains[chain].used = used;
     return phantom_book_extend(book, error);
 }
 

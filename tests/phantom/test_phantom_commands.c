@@ -60,6 +60,14 @@ static uint64_t paid(uint8_t shard)
     return held(&other, PHANTOM_CHAIN_RECEIVE, shard);
 }
 
+static bool printed_address_is(uint32_t index)
+{
+    char text[PHANTOM_ADDRESS_CAP];
+    const struct phantom_address address = address_at(&own, PHANTOM_CHAIN_RECEIVE, index, 0);
+    phantom_address_format(&address, text);
+    return strstr(out, text) != NULL;
+}
+
 static bool exists(const char *path)
 {
     return access(path, F_OK) == 0;
@@ -230,6 +238,31 @@ static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
     assert_int_equal(node->applied.genesis[0], 2);
 }
 
+static void test_after_a_change_of_network_keys_are_issued_where_a_restored_wallet_searches(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++) {
+        give(PHANTOM_CHAIN_RECEIVE, 0, PC, 0);
+        memcpy(node->coins[i].coin.lock, address_at(&own, PHANTOM_CHAIN_RECEIVE, 60 * (i + 1), 0).lock, 32);
+    }
+    run(0, "spendable  2 PC", "balance");
+    run(0, "spendable  2 PC", "balance --rescan");
+    run(0, "", "address");
+    assert_true(printed_address_is(121));
+
+    /* On the other network only key 3 is in use. */
+    node->network = 2;
+    node->coin_cnt = 1;
+    memcpy(node->coins[0].coin.lock, address_at(&own, PHANTOM_CHAIN_RECEIVE, 3, 0).lock, 32);
+    run(0, "spendable  1 PC", "balance --rescan");
+    run(0, "", "address");
+    assert_true(printed_address_is(4));
+
+    /* An address from before the change is still watched. */
+    memcpy(node->coins[0].coin.lock, address_at(&own, PHANTOM_CHAIN_RECEIVE, 121, 0).lock, 32);
+    run(0, "spendable  1 PC", "balance");
+}
+
 static void test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys(void **state)
 {
     (void)state;
@@ -348,6 +381,7 @@ int __wrap_main(void)
         TEST(test_a_shard_with_too_little_to_move_does_not_stop_a_payment),
         TEST(test_a_payment_that_needs_too_many_coins_says_so_whatever_other_shards_hold),
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
+        TEST(test_after_a_change_of_network_keys_are_issued_where_a_restored_wallet_searches),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),
         TEST(test_a_seed_is_kept_private_and_restores_the_same_addresses),

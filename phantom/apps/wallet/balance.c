@@ -123,10 +123,7 @@ int wallet_balance(struct wallet *w, const struct cli_arguments *arguments, stru
     struct wallet_seat *seats = NULL;
     size_t seat_cnt = 0;
     (void)arguments;
-    if (w->o->rescan) {
-        memset(w->book.network, 0, sizeof w->book.network);
-        memset(w->book.scanned, 0, sizeof w->book.scanned);
-    }
+    if (w->o->rescan) memset(w->book.scanned, 0, sizeof w->book.scanned);
     int rc = wallet_sync(w, error);
     wallet_release(w);
     if (!rc) rc = wallet_await(w, has_at_least, &w->o->at_least, "the spendable balance did not reach --at-least", error);

@@ -31,9 +31,13 @@ static int read_status(struct wallet *w, struct dsdn_error *error)
         phantom_field_hex(&f, entry, "genesis", w->shards[shard].genesis, 32);
     }
     if (f.rc) return f.rc;
-    if (!dsdn_zero32(w->book.network) && !dsdn_equal32(w->book.network, network))
-        return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
-                         "this wallet was last used on another network than the node's; `balance --rescan` moves it to this one");
+    if (!dsdn_zero32(w->book.network) && !dsdn_equal32(w->book.network, network)) {
+        if (!w->o->rescan)
+            return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
+                             "this wallet was last used on another network than the node's; `balance --rescan` moves it to this one");
+        /* A wallet that is restored on this network would not search beyond the keys that only the other one has used. */
+        for (enum phantom_chain chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++) w->book.chains[chain].issued = 0;
+    }
     memcpy(w->book.network, network, 32);
     return 0;
 }
