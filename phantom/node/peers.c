@@ -50,29 +50,6 @@ struct phantom_peers {
 
 /* ---- dialling ---- */
 
-static bool split_address(const char *address, char host[PHANTOM_HOST_CAP], uint16_t *port)
-{
-    static const char name_letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
-    size_t len = strspn(address, name_letters);
-    const char *rest = address + len;
-    unsigned long number = PHANTOM_PEER_PORT;
-    if (*rest == ':') {
-        number = strtoul(rest + 1, NULL, 10);
-        rest += 1 + strspn(rest + 1, "0123456789");
-    }
-    if (!len || len >= PHANTOM_HOST_CAP || *rest || !number || number > UINT16_MAX) return false;
-    (void)snprintf(host, PHANTOM_HOST_CAP, "%.*s", (int)len, address);
-    *port = (uint16_t)number;
-    return true;
-}
-
-bool phantom_peers_address_valid(const char *address)
-{
-    char host[PHANTOM_HOST_CAP];
-    struct ip_port ip;
-    return strlen(address) < PHANTOM_HOST_CAP && (ip_parse(address, PHANTOM_PEER_PORT, &ip) || split_address(address, host, &ip.port));
-}
-
 static void note_failure(struct target *t, const char *why)
 {
     t->dial_ms = clock_ticks() + backoff_after(++t->failures, REDIAL_FIRST_MS, REDIAL_MAX_MS);
@@ -107,7 +84,7 @@ static void keep_link(struct target *t, uint64_t now_ms)
     t->dial_ms = now_ms + DIAL_MS;
     if (ip_parse(t->address, PHANTOM_PEER_PORT, &t->dialled))
         dial(t);
-    else if (!split_address(t->address, host, &t->dialled.port) || dns_start(&options, &t->lookup, NULL))
+    else if (!phantom_peers_split_address(t->address, host, &t->dialled.port) || dns_start(&options, &t->lookup, NULL))
         note_failure(t, "cannot look up the name");
 }
 

@@ -41,6 +41,8 @@ bool phantom_peers_turn(struct phantom_peers *p);
 void phantom_peers_want(struct phantom_peers *p, const char *address, const uint8_t *key);
 /* Whether the text has the form HOST[:PORT]. */
 bool phantom_peers_address_valid(const char *address);
+/* Reads NAME[:PORT].  False: the text has another form. */
+bool phantom_peers_split_address(const char *address, char host[PHANTOM_HOST_CAP], uint16_t *port);
 
 void phantom_peers_send(struct phantom_peers *p, uint32_t peer, uint8_t shard, struct dsdn_view message);
 /* The number of the peer with this key, or -1. */

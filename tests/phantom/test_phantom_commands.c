@@ -303,6 +303,25 @@ static void test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys(voi
     run(1, "already unlocked", "bond node --operator 3");
 }
 
+static void test_a_new_bond_needs_a_whole_address_that_nodes_can_dial(void **state)
+{
+    (void)state;
+    struct phantom_home_keys keys;
+    char address[PHANTOM_SEAT_ADDRESS_MAX + 2] = "";
+    assert_int_equal(phantom_home_keys("node", true, &keys, NULL), 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 101 * PC, 0);
+    memset(address, 'a', PHANTOM_SEAT_ADDRESS_MAX + 1);
+    assert_int_equal(phantom_home_write_line("node", "address", address, NULL), 0);
+    run(1, "at most 128", "bond node");
+    run(1, "HOST:PORT", "bond node --address http://seat.invalid:45840");
+    run(1, "HOST:PORT", "bond node --address seat.invalid:65536");
+    assert_int_equal(node->submissions, 0);
+    address[PHANTOM_SEAT_ADDRESS_MAX] = 0;
+    assert_int_equal(phantom_home_write_line("node", "address", address, NULL), 0);
+    run(0, "Bonded 100 PC", "bond node");
+    assert_string_equal(node->applied.enrolment.address, address);
+}
+
 static void test_a_draft_is_neither_overwritten_nor_combined_with_another_payment(void **state)
 {
     (void)state;
@@ -383,6 +402,7 @@ int __wrap_main(void)
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
         TEST(test_after_a_change_of_network_keys_are_issued_where_a_restored_wallet_searches),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
+        TEST(test_a_new_bond_needs_a_whole_address_that_nodes_can_dial),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),
         TEST(test_a_seed_is_kept_private_and_restores_the_same_addresses),
         TEST(test_the_miner_reports_only_a_mint_that_is_applied),

@@ -3,6 +3,7 @@
 
 #include "log/typed.h"
 #include "phantom/node/home.h"
+#include "phantom/node/peers.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -131,6 +132,7 @@ static int enrol(struct wallet *w, const char *dir, const struct phantom_home_ke
     struct phantom_path operator_path = {.chain = PHANTOM_CHAIN_OPERATOR, .index = w->o->operator_index};
     struct wallet_seat seat;
     uint8_t point[33] = {0}, message[32];
+    char saved[PHANTOM_HOST_CAP];
     bool exists;
     phantom_keys_point(&w->keys, &operator_path, point);
     phantom_draft_add_path(draft, point + 1, &operator_path);
@@ -145,11 +147,12 @@ static int enrol(struct wallet *w, const char *dir, const struct phantom_home_ke
         issue_key(w, PHANTOM_CHAIN_BOND, e->bond_key);
         issue_key(w, PHANTOM_CHAIN_PAYOUT, e->payout_key);
         draft->amount = w->bond;
-        if (!w->o->address && !read_peer_address(dir, seat.keys.address, sizeof seat.keys.address))
+        if (!w->o->address && !read_peer_address(dir, saved, sizeof saved))
             return dsdn_fail(error, DSDN_E_USAGE,
                              "the node in %s has never run, or listens on all interfaces; give its peer address with --address", dir);
     }
-    if (!phantom_draft_set_seat_address(draft, w->o->address ? w->o->address : seat.keys.address))
+    const char *address = w->o->address ? w->o->address : exists ? seat.keys.address : saved;
+    if (!phantom_draft_set_seat_address(draft, address) || (!exists && !phantom_peers_address_valid(address)))
         return dsdn_fail(error, DSDN_E_USAGE, "a seat's address is HOST:PORT, in at most 128 printable ASCII characters");
     phantom_enrolment_message(e, w->book.network, message);
     dsdn_sign(&node->seat, message, e->seat_signature);
