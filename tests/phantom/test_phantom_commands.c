@@ -343,6 +343,20 @@ static void test_a_draft_is_neither_overwritten_nor_combined_with_another_paymen
     assert_int_equal(node->submissions, 0);
 }
 
+static void test_a_draft_is_submitted_only_to_its_own_network(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 1, 10 * PC, 0);
+    run(0, "not complete", "draft create a.json %s 1", payee(1));
+    run(0, "is complete", "draft sign a.json --yes");
+    node->statuses = "r";
+    node->network = 2;
+    run(3, "another network", "draft finish a.json");
+    assert_int_equal(node->submissions, 0);
+    node->network = 1;
+    run(1, "already spent", "draft finish a.json");
+}
+
 static void test_a_seed_is_kept_private_and_restores_the_same_addresses(void **state)
 {
     (void)state;
@@ -404,6 +418,7 @@ int __wrap_main(void)
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),
         TEST(test_a_new_bond_needs_a_whole_address_that_nodes_can_dial),
         TEST(test_a_draft_is_neither_overwritten_nor_combined_with_another_payment),
+        TEST(test_a_draft_is_submitted_only_to_its_own_network),
         TEST(test_a_seed_is_kept_private_and_restores_the_same_addresses),
         TEST(test_the_miner_reports_only_a_mint_that_is_applied),
     };

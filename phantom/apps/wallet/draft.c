@@ -64,6 +64,7 @@ static int finish(const struct wallet_options *o, const struct cli_arguments *ar
     if (rc) return rc;
     if (o->output) return write_payload(o, &draft, error);
     rc = phantom_client_open(&w.node, o->node, error);
+    if (!rc) rc = wallet_check_network(&w, &draft, error);
     if (!rc) rc = wallet_submit(&w, &draft, error);
     phantom_client_close(&w.node);
     struct wallet_result result = {.verb = "The draft is applied", .fee = phantom_draft_fee(&draft)};

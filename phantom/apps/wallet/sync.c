@@ -42,6 +42,13 @@ static int read_status(struct wallet *w, struct dsdn_error *error)
     return 0;
 }
 
+int wallet_check_network(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    if (read_status(w, &ignored) || !w->shards[draft->shard].followed || dsdn_equal32(draft->genesis, w->shards[draft->shard].genesis)) return 0;
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the draft is for another network than the node's; name a node of its network with --node");
+}
+
 static int read_profile(struct wallet *w, struct dsdn_error *error)
 {
     struct phantom_fields f = fetch(w, "/shards/0/tables/profile", error);

@@ -92,6 +92,9 @@ int wallet_sync(struct wallet *w, struct dsdn_error *error);
 int wallet_await(struct wallet *w, bool (*reached)(const struct wallet *w, const void *goal), const void *goal,
                  const char *what, struct dsdn_error *error);
 
+/* wallet_check_network fails if the node says that the draft's shard has another genesis, but not if it is away. */
+int wallet_check_network(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
+
 /* wallet_can_spend fails unless all inputs of a draft are unspent and mature. */
 int wallet_can_spend(struct wallet *w, const struct phantom_draft *draft, struct dsdn_error *error);
 
