@@ -132,7 +132,7 @@ static const struct page pages[] = {
     {{GET("/health", page_health)}, PAGE_HEALTH},
     {{GET("/status", route_status)}, "getStatus", "The node's keys and peers, and where each of its shards stands",
      PAGE_JSON("{network:hex profile:string seat_key:hex attest_key:hex address:string? peers:integer shards:[{shard:integer genesis:hex "
-               "sequence:decimal certified:decimal index:decimal epoch:decimal state_root:hex? seats:integer seated:boolean}]}")},
+               "first:decimal sequence:decimal certified:decimal index:decimal epoch:decimal state_root:hex? seats:integer seated:boolean}]}")},
     {{GET("/genesis", route_genesis)}, "getGenesis", "The hub's genesis file", PAGE_JSON(SCHEMA_EVENT)},
     {{GET("/metrics", route_metrics)}, PAGE_METRICS},
     {{POST("/shards/{shard}/events", phantom_route_submit, BODY_MAX), .params = {SHARD, WAIT, {"type", DSDN_PARAM_TEXT}}},

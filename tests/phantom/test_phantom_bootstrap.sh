@@ -42,6 +42,7 @@ answers "/shards/0/outputs?lock=${others:1},$lock" '.outputs | length == 1'
 for locks in "${others:1},$lock,$(printf '%064d' 0)" "${lock}0" "${lock:1}g"; do answers "/shards/0/outputs?lock=$locks" '.code == "MALFORMED"'; done
 for shard in 1 64; do answers "/shards/$shard/outputs" '.code == "NO_SUCH_SHARD"'; done
 answers /payouts '.code == "MALFORMED"'
+answers /openapi.json '[.paths["/status"] | .. | .required? | arrays | .[]] | contains(["first"])'
 answers /shards/0/tables/nothing '.code == "NOT_FOUND"'
 answers "/shards/0/events/$lock" '.code == "NOT_FOUND"'
 mints='[.events[] | select(.type == "MintSubmitted")]'
