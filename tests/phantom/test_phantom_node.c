@@ -1,16 +1,23 @@
-/* The parts of a node that need no network: packets, outcomes, the choice of a checkpoint, the vertex store and its caches. */
+/* The parts of a node that need no network: packets, outcomes, the choice of a checkpoint, the vertex store and its caches,
+ * the log with its checkpoints, and a new directory. */
 #include "phantom/node/cache.h"
 #include "phantom/node/choice.h"
+#include "phantom/node/home.h"
+#include "phantom/node/init.h"
+#include "phantom/node/log.h"
 #include "phantom/node/outcomes.h"
 #include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
 #include "phantom/node/vertices.h"
+#include "phantom/wallet/address.h"
+#include "tests/phantom/chain.h"
 
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -221,6 +228,158 @@ static void a_download_ends_whatever_size_was_offered(void **state)
     assert_false(phantom_choice_is_too_slow(50000000, 200000, 2000));
     assert_true(phantom_choice_is_too_slow(0, 21000, 2000));
     assert_true(phantom_choice_is_too_slow(UINT64_C(1) << 40, 400000, 2000));
+
+    /* 20 seconds behind 100 kB/s; five minutes and 4 ms for each batch. */
+    assert_false(phantom_choice_is_too_slow(1000000, 30000, 0));
+    assert_true(phantom_choice_is_too_slow(1000000, 30001, 0));
+    assert_false(phantom_choice_is_too_slow(UINT64_C(1) << 40, 308000, 2000));
+    assert_true(phantom_choice_is_too_slow(UINT64_C(1) << 40, 308001, 2000));
+}
+
+static void a_peer_with_a_wrong_checkpoint_is_left_alone_for_ten_minutes(void **state)
+{
+    static struct checkpoint_survey survey = {.cnt = 1};
+    static struct phantom_avoided avoided;
+    struct checkpoint_source *source = survey.sources;
+    struct checkpoint_task task = {0};
+    (void)state;
+    source->key[0] = 1;
+    source->answered = true;
+    source->list.cnt = 3;
+    source->list.items[0] = (struct listed_checkpoint){.sequence = 10, .bytes = 100};
+    source->list.items[1] = (struct listed_checkpoint){.sequence = 20, .bytes = 200};
+    source->list.items[2] = (struct listed_checkpoint){.sequence = 30, .bytes = 201};
+    phantom_choice_avoid(&avoided, source->key, true, 0, 1000);
+    phantom_choice_avoid(&avoided, (uint8_t[32]){2}, false, 0, 2000);
+    assert_false(phantom_choice_make(&avoided, &survey, 1000, 600999, &task));
+    assert_true(phantom_choice_make(&avoided, &survey, 1000, 601000, &task) && task.checkpoint.sequence == 20);
+    assert_true(phantom_choice_make(&avoided, &survey, 199, 601000, &task) && task.checkpoint.sequence == 10);
+}
+
+static void a_histogram_counts_a_duration_from_its_bound_on(void **state)
+{
+    static const char *const lines[] = {"t_bucket{le=\"0.75\"} 0\n", "t_bucket{le=\"1\"} 1\n", "t_bucket{le=\"1.25\"} 2\n",
+                                        "t_bucket{le=\"30\"} 2\n", "t_bucket{le=\"+Inf\"} 3\n", "t_count 3\nt_sum 33.000000001\n"};
+    struct phantom_histogram h = {0};
+    struct dsdn_text t;
+    (void)state;
+    phantom_histogram_add(&h, 1000000000);
+    phantom_histogram_add(&h, 1000000001);
+    phantom_histogram_add(&h, 31000000000);
+    dsdn_text_init(&t, 4096, 0);
+    phantom_histogram_write(&h, "t", "Time.", &t);
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) assert_non_null(strstr(t.bytes, lines[i]));
+    dsdn_text_free(&t);
+}
+
+/* The chain's engine is ahead of the log, as that of a seat is.  A checkpoint is due every two batches. */
+static void grow_log(struct phantom_log *log, struct chain *c, uint64_t batches)
+{
+    static const uint8_t certificate[8] = {1};
+    struct dsdn_engine *own = log->engine;
+    log->engine = c->engine;
+    while (log->next < batches) {
+        char path[PATH_MAX];
+        chain_anchor(c);
+        CHAIN_MUST(phantom_log_draft_checkpoint(log, 2, &chain_error));
+        CHAIN_MUST(phantom_log_append(log, (struct dsdn_view){c->prepared.batch.bytes, c->prepared.batch.len},
+                                      (struct dsdn_view){certificate, sizeof certificate}, &chain_error));
+        CHAIN_MUST(phantom_log_publish_checkpoint(log, &chain_error));
+        assert_int_not_equal(access(phantom_log_checkpoint_path(log->dir, log->next, path), F_OK), 0);
+        CHAIN_MUST(phantom_log_sync(log, &chain_error));
+        CHAIN_MUST(phantom_log_publish_checkpoint(log, &chain_error));
+    }
+    log->engine = own;
+}
+
+/* A bit for the number of batches in each. */
+static uint32_t checkpoints_in(const char *dir)
+{
+    char path[PATH_MAX];
+    uint32_t found = 0;
+    for (uint32_t batches = 1; batches < 32; batches++)
+        found |= (uint32_t)(access(phantom_log_checkpoint_path(dir, batches, path), F_OK) == 0) << batches;
+    return found;
+}
+
+static void reopen_log(struct phantom_log *log, const char *dir, const struct chain *c)
+{
+    phantom_log_close(log);
+    *log = (struct phantom_log){0};
+    CHAIN_MUST(phantom_log_open(log, dir, &c->genesis, &chain_error));
+    CHAIN_MUST(phantom_log_restore(log, &phantom_catalogue, &chain_error));
+}
+
+static void a_log_keeps_its_four_newest_checkpoints_and_the_one_at_which_it_began(void **state)
+{
+    char top[] = "/tmp/phantom-node-XXXXXX", whole[PATH_MAX], late[PATH_MAX], path[PATH_MAX];
+    const struct phantom_row_profile profile = chain_profile();
+    struct chain *c = chain_new(&profile, 1);
+    struct phantom_log log = {0};
+    struct dsdn_checkpoint_info info;
+    struct dsdn_roots roots;
+    (void)state;
+    assert_non_null(mkdtemp(top));
+    reopen_log(&log, phantom_home_path(top, "whole", whole), c);
+    grow_log(&log, c, 10);
+    assert_int_equal(checkpoints_in(whole), 1 << 4 | 1 << 6 | 1 << 8 | 1 << 10);
+    reopen_log(&log, whole, c);
+    assert_true(log.first == 0 && log.durable == 10 && log.checkpointed == 10);
+
+    CHAIN_MUST(dsdn_engine_root(c->engine, 1, &roots, &chain_error));
+    assert_int_not_equal(phantom_log_verify_checkpoint(phantom_log_checkpoint_path(whole, 8, path), roots.state, &info, &chain_error), 0);
+    CHAIN_MUST(phantom_log_verify_checkpoint(phantom_log_checkpoint_path(whole, 10, path), roots.state, &info, &chain_error));
+    CHAIN_MUST(phantom_home_mkdir(phantom_home_path(top, "late", late), &chain_error));
+    assert_false(phantom_log_exists(late));
+    CHAIN_MUST(phantom_log_create_from(late, &c->genesis, path, &info, &chain_error));
+    assert_true(phantom_log_exists(late));
+    reopen_log(&log, late, c);
+    assert_true(log.first == 10 && log.next == 10 && dsdn_head(dsdn_engine_state(log.engine))->sequence == 10);
+    grow_log(&log, c, 21);
+    assert_int_equal(checkpoints_in(late), 1 << 10 | 1 << 14 | 1 << 16 | 1 << 18 | 1 << 20);
+    reopen_log(&log, late, c);
+    assert_true(log.first == 10 && log.next == 21 && log.checkpointed == 20);
+    phantom_log_close(&log);
+    chain_free(c);
+    assert_int_equal(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+}
+
+static void a_new_network_has_the_given_constants_note_and_payee(void **state)
+{
+    static const char *const bad[] = {"seats", "seats=", "seats=4x", "seats=-1", "seats=65", "seats=4,", "nothing=1", "shard=1"};
+    char top[] = "/tmp/phantom-node-XXXXXX", first[PATH_MAX], second[PATH_MAX], path[PATH_MAX], text[PHANTOM_ADDRESS_CAP];
+    struct phantom_init init = {.dir = first, .note = "a note", .address = text};
+    struct phantom_address payee = {.shard = 1};
+    struct phantom_row_profile profile;
+    struct dsdn_genesis genesis;
+    uint8_t network[32], seat[32], joined[32], other_seat[32], note[32];
+    (void)state;
+    CHAIN_MUST(dsdn_sign_self_test(&chain_error));
+    phantom_home_path(mkdtemp(top), "first", first);
+    memcpy(payee.lock, chain_account(1).key, 32);
+    phantom_address_format(&payee, text);
+    assert_int_equal(phantom_init(&init, network, seat, &chain_error), DSDN_E_USAGE);
+    payee.shard = PHANTOM_HUB;
+    phantom_address_format(&payee, text);
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        init.constants = bad[i];
+        assert_int_equal(phantom_init(&init, network, seat, &chain_error), DSDN_E_USAGE);
+    }
+    init.constants = "seats=5,maturity=7";
+    CHAIN_MUST(phantom_init(&init, network, seat, &chain_error));
+    assert_int_equal(phantom_init(&init, joined, other_seat, &chain_error), DSDN_E_EXISTS);
+
+    init = (struct phantom_init){.dir = phantom_home_path(top, "second", second), .genesis = phantom_home_path(first, "genesis.json", path)};
+    CHAIN_MUST(phantom_init(&init, joined, other_seat, &chain_error));
+    assert_memory_equal(joined, network, 32);
+    assert_memory_not_equal(other_seat, seat, 32);
+    CHAIN_MUST(phantom_home_load_genesis(phantom_home_path(second, "genesis.json", path), &genesis, &profile, &chain_error));
+    phantom_blake3("a note", 6, note);
+    assert_true(profile.seats == 5 && profile.maturity == 7 && !dsdn_zero32(profile.seed));
+    assert_memory_equal(profile.note, note, 32);
+    assert_memory_equal(profile.founder_lock, payee.lock, 32);
+    dsdn_genesis_free(&genesis);
+    assert_int_equal(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
 int main(void)
@@ -232,6 +391,10 @@ int main(void)
         cmocka_unit_test(peer_addresses_are_checked),
         cmocka_unit_test(a_liar_cannot_keep_a_node_from_an_honest_checkpoint),
         cmocka_unit_test(a_download_ends_whatever_size_was_offered),
+        cmocka_unit_test(a_peer_with_a_wrong_checkpoint_is_left_alone_for_ten_minutes),
+        cmocka_unit_test(a_histogram_counts_a_duration_from_its_bound_on),
+        cmocka_unit_test(a_log_keeps_its_four_newest_checkpoints_and_the_one_at_which_it_began),
+        cmocka_unit_test(a_new_network_has_the_given_constants_note_and_payee),
         cmocka_unit_test(the_cache_counts_the_bytes_that_it_holds),
         cmocka_unit_test(the_store_outgrows_its_first_map),
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
