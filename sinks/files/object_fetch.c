@@ -12,20 +12,26 @@ static uint32_t object_row(const struct dsdn_object_fetch *f)
     return row != DSDN_NO_ROW && dsdn_object_at(f->state, row)->deleted ? DSDN_NO_ROW : row;
 }
 
+static int check_size(const struct dsdn_object_fetch *f, uint64_t size, struct dsdn_error *error)
+{
+    return size <= f->options.most + MANIFEST_ROOM ? DSDN_OK : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", f->options.name);
+}
+
 static int describe_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
 {
     const struct dsdn_object_fetch *f = self;
     const struct dsdn_state *s = f->state;
     uint32_t row = object_row(f);
-    uint64_t size = 0, most = f->options.most + MANIFEST_ROOM;
+    uint64_t size = 0;
     if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "its %s no longer exists", f->options.name);
     *chunk_cnt = dsdn_object_at(s, row)->chunk_count;
-    for (uint32_t i = 0; i < *chunk_cnt && size <= most; i++) {
+    for (uint32_t i = 0; i < *chunk_cnt && !check_size(f, size, NULL); i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", i);
-        size += dsdn_chunk_at(s, chunk)->size;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+        if (!k->ec_k || k->ec_row < k->ec_k) size += k->size; /* parity is not part of the file */
     }
-    return size <= most ? DSDN_OK : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", f->options.name);
+    return check_size(f, size, error);
 }
 
 static int describe_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, uint8_t key[32], struct dsdn_error *error)
@@ -108,6 +114,8 @@ int dsdn_object_fetch_step(struct dsdn_object_fetch *f, const struct dsdn_state 
     f->state = s;
     f->now_ms = now_ms;
     int rc = f->want ? DSDN_OK : dsdn_download_step(f->download, &next, error);
+    const struct dsdn_file *file = dsdn_download_file(f->download);
+    if (!rc && file) rc = check_size(f, file->size, error); /* its owner may have declared data as parity */
     *done = !rc && next == DSDN_DOWNLOAD_DONE;
     return rc;
 }

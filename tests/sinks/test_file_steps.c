@@ -471,6 +471,8 @@ static void a_name_from_a_manifest_does_not_follow_a_link(void **unused)
 
 /* ---- objects that a daemon fetches ---- */
 
+enum { MANIFEST_ROOM = 2 << 20 };
+
 static struct {
     struct dsdn_fetch fetch;
     uint8_t nodes[3][32];
@@ -576,7 +578,7 @@ static void each_attempt_asks_another_live_holder_first_and_oneself_last(void **
 
 static void nothing_is_fetched_of_an_object_that_is_too_large_unheld_or_deleted(void **unused)
 {
-    enum { MOST = 1000, MANIFEST_ROOM = 2 << 20 };
+    enum { MOST = 1000 };
     struct dsdn_state *s = state(t.n->w);
     struct dsdn_object_fetch f;
     bool done;
@@ -597,6 +599,45 @@ static void nothing_is_fetched_of_an_object_that_is_too_large_unheld_or_deleted(
     expect_refusal(step_fetch(&f, &done), DSDN_E_NOT_FOUND, "its input no longer exists");
     dsdn_object_fetch_close(&f);
     assert_int_equal(client.begun, 0);
+}
+
+static void parity_does_not_count_towards_the_size_of_an_object(void **unused)
+{
+    struct dsdn_object_fetch f;
+    const struct dsdn_upload_world world = upload_world(t.n);
+    enum dsdn_upload_next next;
+    bool done = false;
+    (void)unused;
+    t.options.enc = DSDN_FILE_PLAIN;
+    t.options.erasure = (struct dsdn_file_erasure){1, 2};
+    t.options.rf = t.n->rf = 1;
+    t.options.chunk_bytes = 0;
+    must(dsdn_upload_open(&t.options, &world, &t.upload, &error));
+    must(upload_drive(t.n, t.upload, 1000, &next));
+    assert_true(next == DSDN_UPLOAD_DONE && dsdn_object_at(state(t.n->w), 0)->size > LARGE + MANIFEST_ROOM);
+    open_fetch(&f, NULL, LARGE);
+    for (must(step_fetch(&f, &done)); !done; must(step_fetch(&f, &done))) end_transfer(&f, DSDN_OK, false);
+    dsdn_object_fetch_close(&f);
+    assert_int_equal(client.begun, 2); /* a manifest and the data piece */
+}
+
+static void data_that_is_declared_as_parity_counts_once_the_manifest_is_read(void **unused)
+{
+    struct dsdn_object_fetch f;
+    bool done;
+    (void)unused;
+    net_free(t.n);
+    t.n = net_new(3, MANIFEST_ROOM + 1, 1);
+    upload_all(t.n, t.folder.text, DSDN_FILE_PLAIN);
+    struct dsdn_state *s = state(t.n->w);
+    struct dsdn_row_chunk *chunk = dsdn_chunk_edit(s, dsdn_query_chunk(s, 0, 5));
+    chunk->ec_k = chunk->ec_row = 1;
+    open_fetch(&f, NULL, 0);
+    must(step_fetch(&f, &done));
+    end_transfer(&f, DSDN_OK, false);
+    expect_refusal(step_fetch(&f, &done), DSDN_E_TOO_LARGE, "its input is too large");
+    dsdn_object_fetch_close(&f);
+    assert_int_equal(client.begun, 1);
 }
 
 /* ---- names ---- */
@@ -637,6 +678,8 @@ int main(void)
         TEST(an_object_is_copied_from_its_holders_or_decoded),
         TEST(each_attempt_asks_another_live_holder_first_and_oneself_last),
         TEST(nothing_is_fetched_of_an_object_that_is_too_large_unheld_or_deleted),
+        TEST(parity_does_not_count_towards_the_size_of_an_object),
+        TEST(data_that_is_declared_as_parity_counts_once_the_manifest_is_read),
         TEST(names_are_composed_decomposed_or_folded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
