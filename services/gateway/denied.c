@@ -22,6 +22,19 @@ static bool read_line(char *line, struct dsdn_gateway_denied *out, uint32_t *cnt
     return !word || out->law || *word == '#';
 }
 
+/* A lookup in the sorted list finds any one of equal names, and `law` on one line must hold for all of them. */
+static void merge_repeats(struct denied *d)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < d->cnt; i++) {
+        if (cnt && !by_name(&d->list[cnt - 1], &d->list[i]))
+            d->list[cnt - 1].law |= d->list[i].law;
+        else
+            d->list[cnt++] = d->list[i];
+    }
+    d->cnt = cnt;
+}
+
 static int read_lines(char *text, const char *path, struct denied *out, struct dsdn_error *error)
 {
     uint32_t lines = 1, at = 0;
@@ -38,6 +51,7 @@ static int read_lines(char *text, const char *path, struct denied *out, struct d
                              at);
     }
     qsort(out->list, out->cnt, sizeof *out->list, by_name);
+    merge_repeats(out);
     return DSDN_OK;
 }
 

@@ -56,6 +56,19 @@ static void denied_files(void **state)
     free(d.list);
 }
 
+static void a_name_that_is_listed_twice_keeps_the_word_law(void **state)
+{
+    static const char *const lists[] = {ONE " law\n" TWO "\n" ONE, TWO "\n" ONE "\n" ONE " law\n" ONE "\n" TWO};
+    struct denied d = {.list = NULL};
+    bool news;
+    (void)state;
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        assert_int_equal(denied_read(&d, with(lists[i]), &news, &why), DSDN_OK);
+        assert_true(d.cnt == 2 && d.list[0].name[0] == 1 && d.list[0].law && d.list[1].name[0] == 2 && !d.list[1].law);
+    }
+    free(d.list);
+}
+
 static void host_names(void **state)
 {
     static const char *const wrong[] = {"c.test", "c.test " ZEROS, "c.test:80 " ONE, "c.test " ONE " more", "c.test " ONE "\nd.test " ONE "\nC.test " TWO};
@@ -74,6 +87,10 @@ static void host_names(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(denied_files, begin, end), cmocka_unit_test_setup_teardown(host_names, begin, end)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(denied_files, begin, end),
+        cmocka_unit_test_setup_teardown(a_name_that_is_listed_twice_keeps_the_word_law, begin, end),
+        cmocka_unit_test_setup_teardown(host_names, begin, end),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
