@@ -325,6 +325,96 @@ static void names_follow_the_grammar(void **state)
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_false(oci_name_valid(bad[i]));
 }
 
+static void names_and_tags_have_limits(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {"", ".a", "-a", "a/b", "a:b"};
+    char text[OCI_NAME_MAX + 2] = "";
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_false(oci_tag_valid(bad[i]));
+    assert_true(oci_tag_valid("_V1.0-rc"));
+    for (size_t len = 1; len < sizeof text; len++) {
+        text[len - 1] = 'a';
+        assert_true(oci_tag_valid(text) == (len <= 128) && oci_name_valid(text) == (len <= 255));
+    }
+}
+
+static void a_path_is_read_from_its_end(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *path, *name, *reference;
+        enum oci_resource resource;
+    } cases[] = {
+        {"/v2", "", "", OCI_PING},
+        {"/v2/a/blobs/uploads", "a", "uploads", OCI_UPLOADS},
+        {"/v2/a/blobs/uploads/", "a", "", OCI_UPLOADS},
+        {"/v2/blobs/blobs/uploads/x", "blobs", "x", OCI_UPLOAD},
+        {"/v2/a/blobs/uploads/blobs/x", "a/blobs/uploads", "x", OCI_BLOB},
+        {"/v2/a/tags/manifests/list", "a/tags", "list", OCI_MANIFEST},
+        {"/v2/a/manifests/tags/list", "a/manifests", "list", OCI_TAGS},
+        {"/v2/A/referrers/x", "", "x", OCI_REFERRERS},
+        {"/v2/a/manifests/", "", "", OCI_NOTHING},
+        {"/v2/a/tags/lists", "", "", OCI_NOTHING},
+        {"/v2/tags/list", "", "", OCI_NOTHING},
+        {"/v22/a/tags/list", "", "", OCI_NOTHING},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct oci_path path;
+        oci_path_parse(cases[i].path, &path);
+        assert_int_equal(path.resource, cases[i].resource);
+        assert_string_equal(path.name, cases[i].name);
+        assert_string_equal(path.reference, cases[i].reference);
+    }
+}
+
+static void a_range_includes_its_last_byte(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {"", "5", "5-", "-5", "5-4", "5-6x", "5-+6", "0-1000000000000000000"};
+    uint64_t from, len;
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_false(oci_range_parse(bad[i], &from, &len));
+    assert_true(oci_range_parse("5-5", &from, &len) && from == 5 && len == 1);
+    assert_true(oci_range_parse("0-999999999999999999", &from, &len) && from == 0 && len == 1000000000000000000);
+}
+
+static void a_hash_continues_from_any_saved_state(void **state)
+{
+    (void)state;
+    enum { LEN = 130 };
+    char saved[OCI_STATE_CAP], digest[OCI_DIGEST_CAP];
+    struct oci_hasher before, after;
+    for (size_t cut = 0; cut <= LEN; cut++) {
+        oci_hasher_init(&before);
+        oci_hasher_update(&before, noise, cut);
+        oci_hasher_save(&before, saved);
+        assert_false(oci_hasher_load(&after, saved, cut + 1));
+        assert_true(oci_hasher_load(&after, saved, cut));
+        oci_hasher_update(&after, noise + cut, LEN - cut);
+        oci_hasher_digest(&after, digest);
+        assert_string_equal(digest, digest_of((struct dsdn_view){noise, LEN}).s);
+    }
+}
+
+/* The length in bits has two words, and the upper one is first needed at 512 MiB. */
+static void a_saved_hash_keeps_a_length_of_many_gibibytes(void **state)
+{
+    (void)state;
+    const uint64_t size = (UINT64_C(11) << 29) + 128;
+    char saved[OCI_STATE_CAP], digest[OCI_DIGEST_CAP], expected[65];
+    crypto_hash_sha256_state reference;
+    struct oci_hasher hasher;
+    uint8_t hash[32];
+    crypto_hash_sha256_init(&reference);
+    reference.count = 8 * size;
+    crypto_hash_sha256_final(&reference, hash);
+    dsdn_hex_encode(hash, 32, expected);
+    oci_hasher_init(&hasher);
+    oci_hasher_save(&hasher, saved);
+    assert_true(oci_hasher_load(&hasher, saved, size));
+    oci_hasher_digest(&hasher, digest);
+    assert_string_equal(digest + strlen("sha256:"), expected);
+}
+
 #define OCI_TEST(name) cmocka_unit_test_setup_teardown(name, setup, gw_teardown)
 
 int main(void)
@@ -335,6 +425,11 @@ int main(void)
         OCI_TEST(lists_have_pages),                 OCI_TEST(referrers_follow_their_manifests),
         OCI_TEST(a_scope_reaches_nothing_else),     OCI_TEST(s3_cannot_forge_content),
         cmocka_unit_test(names_follow_the_grammar),
+        cmocka_unit_test(names_and_tags_have_limits),
+        cmocka_unit_test(a_path_is_read_from_its_end),
+        cmocka_unit_test(a_range_includes_its_last_byte),
+        cmocka_unit_test(a_hash_continues_from_any_saved_state),
+        cmocka_unit_test(a_saved_hash_keeps_a_length_of_many_gibibytes),
     };
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, seed);
