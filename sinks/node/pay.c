@@ -67,10 +67,7 @@ static struct claim *claim_add(struct dsdn_node *n, const struct dsdn_state *s, 
     struct dsdn_claim_due due = dsdn_claim_due(s, receipt);
     *c = (struct claim){.task = {.size = r->size, .tries = before.tries, .due = {due.block, due.blocks, true}}};
     memcpy(c->receipt, r->receipt, 32);
-    if (!due.chunk) { /* computing, or a node that has nothing: there is nothing to show */
-        node_ready(n, &c->task, now_ms);
-        return c;
-    }
+    if (!due.chunk) return c;
     uint32_t chunk = dsdn_chunk_find(s, due.chunk);
     memcpy(c->task.chunk, due.chunk, 32);
     memcpy(c->task.leaf_root, r->leaf_root, 32);
@@ -230,6 +227,10 @@ bool node_pay_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) {
         struct claim *c = &n->pay.claims[i];
         if (c->task.step != STEP_REST || c->task.next_ms > v->now_ms) continue;
+        if (dsdn_zero32(c->task.chunk)) { /* computing, or a node that has nothing: there is nothing to show */
+            node_ready(n, &c->task, v->now_ms);
+            continue;
+        }
         struct dsdn_node_job *job = node_job(WORK_CLAIM, &c->task, n->log_ms, 0);
         if (!job) return false;
         memcpy(job->receipt, c->receipt, 32);

@@ -399,6 +399,30 @@ static void a_further_node_minds_price_and_refusals(void **unused)
     finish_several(hosts);
 }
 
+/* The claim has no proof, so there is no file to read before it is submitted again. */
+static void a_claim_whose_nonce_was_taken_is_submitted_again(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    (void)order(key, 0);
+    const struct dsdn_node_computed r = result_of(&h, key);
+    (void)bill(&h, &r, 5000);
+    chain_at(&chain, dsdn_work_until(chain_state(&chain), key) + 1000);
+    receipt_sign(&chain, receipt_of(&chain, h.person, DSDN_RECEIPT_OPEN));
+    chain_at(&chain, chain.time_ms + 1000);
+    assert_int_equal(step(&h, 0).bundles, 1);
+    chain.nonces[h.person] = h.nonce - 1;
+    h.len = 0;
+    gives(OK, chain_transfer(&chain, h.person, key_bytes(&chain, DAVE), 1));
+    speaks(&h, 1);
+    assert_int_equal(said(dsdn_EVENT_claim_submitted, NULL), 1);
+    stays_idle(&h, 2);
+    assert_int_equal(counts_of(&h).troubles, 0);
+    finish(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -413,6 +437,7 @@ int main(void)
         cmocka_unit_test(assigned_anew),
         cmocka_unit_test(a_short_time_is_given_up_in_its_last_third),
         cmocka_unit_test(a_refused_result_is_said_again),
+        cmocka_unit_test(a_claim_whose_nonce_was_taken_is_submitted_again),
         cmocka_unit_test(the_first_node_waits_for_half_of_its_time),
         cmocka_unit_test(the_first_node_waits_as_long_as_it_helps),
         cmocka_unit_test(a_failure_waits_for_nobody),
