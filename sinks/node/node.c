@@ -171,7 +171,8 @@ void dsdn_node_full(struct dsdn_node *n, const uint8_t chunk[32], const char *wh
 
 void dsdn_node_retry(struct dsdn_node *n)
 {
-    for (uint32_t i = 0; i < n->task_cnt; i++) n->tasks[i].next_ms = 0;
+    for (uint32_t i = 0; i < n->task_cnt; i++)
+        if (n->tasks[i].step != STEP_OVER) n->tasks[i].next_ms = 0; /* for a file in the trash, that is how long it is remembered */
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) n->pay.claims[i].task.next_ms = 0;
     for (uint32_t i = 0; i < n->pay.parked_cap; i++) n->pay.parked[i].next_ms = 0;
     n->full_ms = 0;

@@ -429,6 +429,25 @@ static void an_incomplete_handover_keeps_the_file(void **unused)
     assert_int_equal(replica_on(reported, NODE_0)->state, DSDN_REPLICA_LIVE);
 }
 
+static void a_deletion_reaches_the_trash_after_a_retry(void **unused)
+{
+    (void)unused;
+    begin(1);
+    store_for_six_days(0);
+    add_spare();
+    const struct file *moved = await_handover();
+    assert_non_null(moved);
+    turn();
+    gives(OK, file_prove(&chain, moved, SPARE));
+    turns(10);
+    assert_true(on_disk(moved)->trash);
+    dsdn_node_retry(node);
+    turn();
+    gives(OK, file_delete(&chain, moved));
+    turn();
+    assert_null(on_disk(moved));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -442,6 +461,7 @@ int main(void)
         cmocka_unit_test_teardown(a_handover_forfeits_only_the_rent_since_a_fresh_collection, end),
         cmocka_unit_test_teardown(a_node_that_collects_on_request_waits_for_one, end),
         cmocka_unit_test_teardown(rent_too_small_for_a_receipt_does_not_stop_a_handover, end),
+        cmocka_unit_test_teardown(a_deletion_reaches_the_trash_after_a_retry, end),
         cmocka_unit_test_teardown(an_incomplete_handover_keeps_the_file, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
