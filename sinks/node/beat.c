@@ -62,13 +62,15 @@ void node_beat_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (!n->counts.twice && row != DSDN_NO_ROW && dsdn_sys_heartbeat_at(s, row)->applied_seq >= n->beats.known)
         n->counts.twice = n->beats.soon = true;
     n->beats.due = dsdn_node_beats(n, v) && v->root;
-    if (n->beats.due) memcpy(n->beats.root, v->root, 32);
+    if (!n->beats.due) return;
+    memcpy(n->beats.root, v->root, 32);
+    n->beats.sequence = dsdn_head(s)->sequence;
 }
 
 uint32_t node_beat_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s)
 {
     if (!n->beats.due) return 0;
-    uint64_t sequence = dsdn_head(v->state)->sequence;
+    uint64_t sequence = n->beats.sequence;
     node_put(s, dsdn_EVENT_node_heartbeat,
              &(struct dsdn_ev_node_heartbeat){n->options.key->public_key, sequence - 1, n->beats.root});
     n->beats.made_ms = v->now_ms;

@@ -319,6 +319,7 @@ struct dsdn_node {
         uint64_t begun_ms, made_ms; /* made: the newest one, by our ticks; 0: none yet */
         uint64_t known; /* heartbeats that name this batch, or a later one, are another program's */
         uint8_t root[32];
+        uint64_t sequence; /* of the head in the state with that root */
     } beats;
     struct {
         bool there, said; /* said: in the bundle that is under way */

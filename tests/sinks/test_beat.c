@@ -145,12 +145,37 @@ static void twins_notice_later(void **unused)
     chain_close(&chain);
 }
 
+static void a_heartbeat_names_the_batch_of_its_root(void **unused)
+{
+    (void)unused;
+    static const uint8_t root[32] = {2};
+    struct dsdn_node_out out;
+    begin();
+    chain_at(&chain, chain.time_ms + 20000);
+    struct dsdn_state *s = chain_state(&chain);
+    const struct dsdn_node_view view = {.state = s, .time_ms = chain.time_ms, .root = root};
+    uint64_t looked_at = dsdn_head(s)->sequence - 1;
+    assert_int_equal(dsdn_node_look(programs[0], &view, NULL), 0);
+    chain_at(&chain, chain.time_ms + 1000);
+    assert_true(dsdn_node_next(programs[0], &view, &out));
+    assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, out.bundle.bytes, out.bundle.len, NULL), 0);
+    chain_at(&chain, chain.time_ms + 1000);
+    const struct dsdn_sys_row_heartbeat *beat = dsdn_sys_heartbeat_at(s, dsdn_sys_heartbeat_find(s, key_bytes(&chain, NODE_0)));
+    assert_memory_equal(beat->applied_root, root, 32);
+    assert_int_equal(beat->applied_seq, looked_at);
+    pass_time(5);
+    assert_false(notices(0));
+    stop(0);
+    chain_close(&chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_is_alone_sees_nobody),
         cmocka_unit_test(a_clock_that_is_ahead), cmocka_unit_test(both_notice_soon),
         cmocka_unit_test(twins_notice_later), cmocka_unit_test(a_quarantined_node_beats_once_at_once),
+        cmocka_unit_test(a_heartbeat_names_the_batch_of_its_root),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
