@@ -39,6 +39,15 @@ int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsd
     return rc ? rc : dsdn_chunks_change(s, changes, KEPT_KINDS, error);
 }
 
+int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error)
+{
+    struct name day = *file;
+    *strrchr(day.text, '/') = 0;
+    if (s->io->mkdir(s->io->self, day.text, 0755) < 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "cannot create %s", day.text);
+    return dsdn_io_sync_parent(s->io, day.text, error);
+}
+
 /* The row goes first: between the two the file is one that nobody knows, and such files are looked for. */
 int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error)
 {
@@ -48,14 +57,10 @@ int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t t
     if (rc) return rc;
     if (dsdn_chunks_is_pinned(s, chunk, row.size)) time_ms = PINNED_MS;
     struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
-                to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms), day = to;
+                to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms);
     if (!dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &old, NULL)) /* an older one, of the same bytes */
         rc = remove_file(s, dsdn_chunks_file(s, KEPT_TRASH, chunk, old.time_ms).text, error); /* its row goes: nobody would find it */
-    if (rc) return rc;
-    *strrchr(day.text, '/') = 0;
-    if (s->io->mkdir(s->io->self, day.text, 0755) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot create %s", day.text);
-    rc = dsdn_io_sync_parent(s->io, day.text, error);
+    if (!rc) rc = dsdn_chunks_make_day(s, &to, error);
     row.time_ms = time_ms;
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk},
                                     {.op = KEPT_PUT, .kind = KEPT_TRASH, .chunk = chunk, .row = &row}};

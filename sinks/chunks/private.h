@@ -157,6 +157,8 @@ int dsdn_stage_map_write(struct dsdn_chunks *s, const struct stage *stage, struc
 /* The two ways of dsdn_chunks_drop, for a chunk that is not staged. */
 int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error);
 int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error);
+/* Creates the directory for a file of the trash, durably, unless it exists. */
+int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct dsdn_error *error);
 
 bool dsdn_chunks_is_pinned(const struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size);
 int dsdn_chunks_load_pins(struct dsdn_chunks *s, struct dsdn_error *error);

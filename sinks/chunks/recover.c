@@ -200,7 +200,8 @@ static int look_at(void *self, const char *name)
     bool in_trash = !dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &row, NULL);
     if (in_trash) {
         to = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
-        return dsdn_chunks_move(s, path.text, to.text, l->error);
+        int rc = dsdn_chunks_make_day(s, &to, l->error);
+        return rc ? rc : dsdn_chunks_move(s, path.text, to.text, l->error);
     }
     row = (struct kept_row){0};
     int rc = dsdn_chunks_judge(s, path.text, chunk, &row, ALL_LEAVES, l->bytes, l->error);

@@ -806,6 +806,28 @@ static void test_trash_that_was_emptied_by_hand(void **state)
     world_free(&w);
 }
 
+static void test_interrupted_move_to_a_day_that_is_gone(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w);
+    struct chunk c = chunk_make(1, SMALL);
+    char day[32];
+    snprintf(day, sizeof day, "trash/%llu", (unsigned long long)(NOW / DAY));
+    must(store(w.s, &c, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, c.id, DSDN_DROP_TRASH, NOW, test_error()));
+    dsdn_chunks_close(w.s);
+    assert_int_equal(rename(chunk_path(&w, &c, day).text, chunk_path(&w, &c, "objects").text), 0);
+    assert_int_equal(rmdir(sub(&w.dir, day).text), 0);
+    assert_int_equal(unlink(sub(&w.dir, "closed").text), 0);
+    world_open(&w);
+    for (unsigned folder = 0; folder <= c.id[0]; folder++) must(dsdn_chunks_scrub(w.s, NOW, 0, NULL, test_error()));
+    assert_true(exists(chunk_path(&w, &c, day)));
+    check_usage(&w);
+    free(c.bytes);
+    world_free(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -823,6 +845,7 @@ int main(void)
         cmocka_unit_test(test_resume_interrupted_commit),
         cmocka_unit_test(test_reserved_room_is_not_given_twice),
         cmocka_unit_test(test_trash_that_was_emptied_by_hand),
+        cmocka_unit_test(test_interrupted_move_to_a_day_that_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
