@@ -1,5 +1,6 @@
 #include "sinks/publish/publisher_private.h"
 
+#include "roles/gas/queries.h"
 #include "sinks/publish/volume.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
@@ -205,6 +206,16 @@ static bool all_kept(const struct dsdn_direct_selection *selection)
     return true;
 }
 
+/* An event runs only after the fee is paid.  The batch does not say whether duties were exempt, so they count as unpaid. */
+static bool paid_gas(const struct dsdn_publisher *p, const struct dsdn_state *s, const struct dsdn_prepared *batch,
+                     const struct dsdn_prepared_bundle *b)
+{
+    if (!dsdn_gas_price(s) || dsdn_weigh(p->options.catalogue->reducers, &b->bundle, batch->ops + b->first_op).duties) return false;
+    for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++)
+        if (DSDN_OUTCOME_NUMBER(batch->outcomes[op]) == DSDN_OUTCOME_OK) return true;
+    return false;
+}
+
 void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
@@ -218,7 +229,7 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
                 bytes += dsdn_authority_burden(s, batch->ops[op].event);
         if (b->bundle.kind == DSDN_BUNDLE_POOL && bytes)
             dsdn_pool_refused(p->options.pool, e, b->bundle.author, bytes, batch->batch.header.time_ms);
-        if (b->bundle.kind != DSDN_BUNDLE_POOL || !p->options.authority) continue;
+        if (b->bundle.kind != DSDN_BUNDLE_POOL || !p->options.authority || paid_gas(p, s, batch, b)) continue;
         size_t volume = dsdn_volume_of(batch, b);
         dsdn_pool_charge(p->options.pool, b->bundle.author, volume, batch->batch.header.time_ms);
         dsdn_pool_charge_shared(p->options.pool, s, b->bundle.author, volume, batch->batch.header.time_ms);

@@ -584,6 +584,28 @@ static void authors_without_stake_share_a_limit_while_gas_is_off(void **state)
     assert_string_equal(publish(100), "3.1");
 }
 
+static void only_what_pays_no_gas_counts_against_the_rate_limit(void **state)
+{
+    (void)state;
+    struct dsdn_publisher *publisher;
+    struct dsdn_authority *authority = dsdn_authority_new(&(struct dsdn_authority_options){0});
+    must(dsdn_publisher_new(&(struct dsdn_publisher_options){.catalogue = &dsdn_catalogue, .pool = pool, .authority = authority, .group = true},
+                            &publisher, test_error()));
+    dsdn_sys_founder_insert(room_for(&ahead, dsdn_sys_TABLE_founder, 1), key(ADA));
+    dsdn_sys_founder_insert(room_for(&follower, dsdn_sys_TABLE_founder, 1), key(ADA));
+    OFFER(ACCEPTED, ADA, 1);
+    dsdn_pool_charge(pool, key(ADA), DSDN_POOL_VOLUME_BURST, now_ms);
+    assert_string_equal(publish(100), "3.1");
+    dsdn_publisher_applied(publisher, ahead.engine, &ahead.prepared);
+    OFFER(ACCEPTED, ADA, 2, .duty = true);
+    assert_string_equal(publish(100), "3.2");
+    dsdn_publisher_applied(publisher, ahead.engine, &ahead.prepared);
+    OFFER(ACCEPTED, ADA, 3, .duty = true);
+    assert_string_equal(publish(100), "");
+    dsdn_publisher_free(publisher);
+    dsdn_authority_free(authority);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -601,6 +623,7 @@ int main(void)
                                        CASE(events_and_bytes_limit_a_batch),
                                        CASE(allowance_runs_out),
                                        CASE(authors_without_stake_share_a_limit_while_gas_is_off),
+                                       CASE(only_what_pays_no_gas_counts_against_the_rate_limit),
                                        CASE(replacement),
                                        CASE(a_restart_replaces_nothing_that_is_signed),
                                        CASE(eviction),
