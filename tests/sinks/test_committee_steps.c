@@ -395,7 +395,7 @@ static void a_seat_answers_only_requests_of_their_own_leader(void **unused)
     const struct dsdn_member_message bundles = {.kind = DSDN_MEMBER_BUNDLES, .from = 4, .body = {genesis, 20}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const struct dsdn_member_message m = {.kind = cases[i].kind, .from = 4, .about = {cases[i].subject, cases[i].leader}};
+        const struct dsdn_member_message m = {.kind = cases[i].kind, .from = 4, .about = {.subject = cases[i].subject, .leader = cases[i].leader}};
         expect_answer(answer_to(0, m), DSDN_MEMBER_REFUSED, cases[i].reason);
     }
     expect_answer(answer_to(1, bundles), DSDN_MEMBER_REFUSED, "");
@@ -456,12 +456,12 @@ static void a_list_of_signers_is_whole_long_enough_and_ascending(void **unused)
 
 static void a_leader_has_eight_sessions_at_a_seat(void **unused)
 {
-    struct dsdn_member_message commit = {.kind = DSDN_MEMBER_COMMIT, .from = 4, .about = {DSDN_SUBJECT_RECEIPT, 4}};
+    struct dsdn_member_message commit = {.kind = DSDN_MEMBER_COMMIT, .from = 4, .about = {.subject = DSDN_SUBJECT_RECEIPT, .leader = 4}};
     (void)unused;
     reach_signing();
     for (uint32_t place = 0; place < 2; place++) {
         for (commit.about.attempt = 0; commit.about.attempt < 7 + place; commit.about.attempt++) answer_to(place, commit);
-        answer_to(place, (struct dsdn_member_message){.kind = DSDN_MEMBER_COMMIT, .from = 3, .about = {DSDN_SUBJECT_RECEIPT, 3}});
+        answer_to(place, (struct dsdn_member_message){.kind = DSDN_MEMBER_COMMIT, .from = 3, .about = {.subject = DSDN_SUBJECT_RECEIPT, .leader = 3}});
         expect_answer(seat_answer(place, &t.members[place].question), place ? DSDN_MEMBER_REFUSED : DSDN_MEMBER_PARTIAL, "");
     }
 }
