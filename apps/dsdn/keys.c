@@ -5,6 +5,7 @@
 #include "log/ssh_agent.h"
 #include "log/typed.h"
 #include "sinks/files/shares.h"
+#include "views/address.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -179,4 +180,19 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) client_describe_name(answer_details(), "key_file", path);
     dsdn_sign_wipe(&key);
     return rc;
+}
+
+int command_address(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    char path[PATH_LEN], address[ADDRESS_TEXT_LEN], hex[65];
+    struct dsdn_sign_key key;
+    int rc = arguments->cnt ? address_parse("the argument", arguments->items[0], key.public_key, error) : key_path(options, path, error);
+    if (rc || (!arguments->cnt && (rc = show(options, path, NULL, 0, &key, error)))) return rc;
+    dsdn_hex_encode(key.public_key, 32, hex);
+    puts(address_text(key.public_key, address));
+    if (arguments->cnt) puts(hex);
+    dsdn_text_member_string(answer_details(), "address", address);
+    dsdn_text_member_string(answer_details(), "public_key", hex);
+    dsdn_sign_wipe(&key);
+    return DSDN_OK;
 }

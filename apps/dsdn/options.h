@@ -86,7 +86,7 @@ int dev_choose_home(struct options *o, struct dsdn_error *error);
 
 typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 command_fn command_init;                                                              /* home.c */
-command_fn command_keys;                                                              /* keys.c */
+command_fn command_keys, command_address;                                             /* keys.c */
 command_fn command_key, command_draft, command_approve, command_sign;                 /* say.c */
 command_fn command_upload, command_put, command_get, command_list, command_delete;    /* files.c */
 command_fn command_ls;                                                                /* files.c */
@@ -101,7 +101,7 @@ command_fn command_certify;                                                     
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_nonce, command_send;                              /* account.c */
 command_fn command_pay, command_transfer, command_delegate, command_undelegate, command_vote, command_validator, command_unjail, command_bump,
-    command_stake, command_address, command_validators, command_delegations, command_unbonding, command_tx, command_invoice; /* wallet.c */
+    command_stake, command_validators, command_delegations, command_unbonding, command_tx, command_invoice; /* wallet.c */
 command_fn command_faucet;                                                            /* faucet.c */
 command_fn command_manifest, command_blocked;                                         /* manifest.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */

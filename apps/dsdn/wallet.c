@@ -103,21 +103,6 @@ int command_stake(void *options, const struct cli_arguments *arguments, struct d
     return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
 }
 
-int command_address(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    struct session s = {.client = NULL};
-    char address[ADDRESS_TEXT_LEN], hex[65];
-    int rc = arguments->cnt ? address_parse("the argument", arguments->items[0], s.owner_key, error) : session_open(&s, options, error);
-    if (rc) return session_close(&s, rc);
-    const uint8_t *key = arguments->cnt ? s.owner_key : s.owner;
-    dsdn_hex_encode(key, 32, hex);
-    puts(address_text(key, address));
-    if (arguments->cnt) puts(hex);
-    dsdn_text_member_string(answer_details(), "address", address);
-    dsdn_text_member_string(answer_details(), "public_key", hex);
-    return session_close(&s, rc);
-}
-
 int command_validators(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct session s;

@@ -20,6 +20,15 @@ ends 0 "$dsdn" keys
 says "$public" out
 refuses 2 "home/key" "$dsdn" keys make
 
+# ---- the address needs no network
+ends 0 "$dsdn" address
+address=$(cat out)
+ends 0 "$dsdn" address "$address"
+says "$public" out
+ends 0 "$dsdn" address --home nowhere --key home/key
+says "$address" out
+refuses 2 "no key in nowhere/key" "$dsdn" address --home nowhere
+
 # ---- shares
 refuses 1 "-o FILE" "$dsdn" keys share
 refuses 2 "--output has no effect without \`share\`" "$dsdn" keys -o x --key nothing
