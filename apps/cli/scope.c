@@ -18,12 +18,12 @@ static bool option_listed(const char *words, const struct cli_option *option)
     return listed(words, word);
 }
 
-/* Returns whether one of the words is the first argument or an option that is set. */
+/* Returns whether one of the words is the first argument or an option that is set.  A name in capitals stands for any argument. */
 static bool any_present(const struct cli_usage *u, const char *words)
 {
     for (const struct cli_option *o = u->cli->options; o->name; o++)
         if (u->set[o - u->cli->options] && option_listed(words, o)) return true;
-    return u->arguments->cnt && listed(words, u->arguments->items[0]);
+    return u->arguments->cnt && ((*words >= 'A' && *words <= 'Z') || listed(words, u->arguments->items[0]));
 }
 
 static void warn(const struct cli_usage *u, const struct cli_option *option, const char *relation,

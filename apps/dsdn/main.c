@@ -615,6 +615,8 @@ static const struct cli_scope scopes[] = {
     {HOLDINGS, "--csv", "history", NULL},
     {INVOICE | HOLDINGS, "--csv", NULL, "--json"},
     {RECEIPT, "--output", NULL, "verify"},
+    {STAKE, "--withdraw --yes --dry-run", "NODE", NULL},
+    {CLAIM, "--output --author", "RECEIPT", NULL},
     {KEYS, "--shares --needed --output", "share", NULL},
     {.options = NULL}};
 

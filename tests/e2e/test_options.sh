@@ -82,6 +82,10 @@ ends 0 dsdn-coordinator object placement abc --rf 2
 [ ! -s err ] || fail "a warning about an option that is used: $(cat err)"
 refuses 2 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --log missing --da http://127.0.0.1:1 --listen 127.0.0.1:0
 stop coordinator
+refuses 1 "--withdraw has no effect without \`NODE\`" env -u DSDN_COORDINATOR_URL dsdn stake --withdraw
+refuses 1 "--output has no effect without \`RECEIPT\`" env -u DSDN_COORDINATOR_URL dsdn claim -o draft
+refuses 1 "must be followed by a number" dsdn stake abcdef01 --withdraw
+! grep -q "no effect" err || fail "a warning about an option that is used: $(cat err)"
 
 # ---- a ceremony finds out at once that it could not save its result ----
 ceremony=(dsdn-coordinator ceremony --key one.key)
