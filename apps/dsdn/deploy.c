@@ -3,7 +3,6 @@
 
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/places.h"
-#include "client/deploy/deploy.h"
 
 #include <stdlib.h>
 #include <unistd.h>

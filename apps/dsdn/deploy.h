@@ -3,6 +3,7 @@
 #define DSDN_APPS_DSDN_DEPLOY_H
 
 #include "apps/dsdn/session.h"
+#include "client/deploy/deploy.h"
 
 /* print_deployments only warns if they cannot be read, unless it is interrupted. */
 int print_deployments(struct session *s, struct dsdn_error *error);

@@ -81,7 +81,7 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
     if (rc != DSDN_E_NOT_FOUND || folder_is_address(name)) return rc;
     bool number = strlen(name) == 64 && dsdn_hex_decode(name, 32, id);
     if (!number && !client_names_resolve(s->client, s->owner, name, id, &why)) return rc; /* a file that the log has not */
-    rc = client_workloads_find(s->client, name, id, error);
+    rc = deploy_find_workload(s->client, s->options->space, name, id, error);
     *workload = !rc;
     if (rc != DSDN_E_NOT_FOUND) return rc;
     return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists your deployments and workloads, `dsdn list` your files",

@@ -2,6 +2,7 @@
 #include "client/deploy/private.h"
 
 #include "client/bucket_history.h"
+#include "client/workloads.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -134,6 +135,18 @@ int deploy_find(struct dsdn *client, const struct deploy_options *options, struc
 {
     struct store s;
     return store_close(&s, store_find(&s, client, options, false, d, error));
+}
+
+int deploy_find_workload(struct dsdn *client, uint32_t space, const char *text, uint8_t workload[32], struct dsdn_error *error)
+{
+    enum { CERTAIN_DIGITS = 8 }; /* with these, a workload is found without asking nodes for the buckets */
+    struct dsdn_error why = DSDN_ERROR_INIT, ignored = DSDN_ERROR_INIT;
+    struct deployment d;
+    int rc = client_workloads_find(client, text, workload, &why);
+    bool by_chance = rc != DSDN_E_NOT_FOUND && strlen(text) < CERTAIN_DIGITS;
+    if (by_chance && !deploy_find(client, &(struct deploy_options){.name = text, .space = space}, &d, &ignored))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "%s is a deployment, not a workload", text);
+    return rc ? client_fail(error, &why) : DSDN_OK;
 }
 
 /* The names of buckets, each with its zero byte. */

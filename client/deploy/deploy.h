@@ -74,6 +74,9 @@ int deploy_rollback(struct dsdn *client, const struct deploy_options *options, c
 
 /* NOT_FOUND: there is no such bucket, or it is not a deployment. */
 int deploy_find(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct dsdn_error *error);
+/* deploy_find_workload is client_workloads_find for a text that may also name a deployment in `space`.  A few digits match a workload
+ * by chance, so it fails with NOT_FOUND if they are such a name. */
+int deploy_find_workload(struct dsdn *client, uint32_t space, const char *text, uint8_t workload[32], struct dsdn_error *error);
 /* deploy_list gives the deployments in the order of their names.  *list is for free(). */
 int deploy_list(struct dsdn *client, const struct deploy_options *options, struct deployment **list, size_t *cnt, struct dsdn_error *error);
 

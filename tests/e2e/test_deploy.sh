@@ -205,7 +205,8 @@ programs() {
     printf 'type: ai\npriority: low\n' >job/dsdn.yaml
     ends 0 dsdn deploy job --name model --public --json
     detail_is '.output == "numbers\n" and .outcome == "succeeded"'
-    ends 0 dsdn status "$(jq -r .details.workload out)" --json
+    workload=$(jq -r .details.workload out)
+    ends 0 dsdn status "$workload" --json
     detail_is '.steps_max | tonumber > 4294967296'
     ends 0 dsdn logs model
     says "started with 0 arguments"
@@ -213,6 +214,16 @@ programs() {
     says numbers
     says "tokens for the run" err
     ! grep -qE '^(read [0-9]|sent;|stored$|this file)|paying' err || fail "the upload of each file is reported: $(<err)"
+
+    # A name that is also the beginning of a workload's ID means the deployment.
+    mkdir "${workload:0:7}"
+    echo namesake >"${workload:0:7}/index.html"
+    ends 0 dsdn deploy "${workload:0:7}"
+    ends 0 dsdn status "${workload:0:7}" --json
+    detail_is '.type == "deployment"'
+    refuses 1 "is a static site" dsdn logs "${workload:0:7}"
+    ends 0 dsdn status "${workload:0:6}" --json
+    detail_is '.type == "workload"'
 }
 if [ -e /usr/lib/wasm32-wasi/libc.a ] && command -v clang >/dev/null; then
     programs
