@@ -86,6 +86,59 @@ static void test_options_without_effect(void **state)
     refused("status", "{\"file\":\"a\",\"workload\":\"b\"}", false, "cannot be used with");
 }
 
+static void test_more_options_without_effect(void **state)
+{
+    (void)state;
+    refused("upload", "{\"name\":\"a\",\"erasure\":\"8+4\",\"copies\":2}", true, "\"erasure\" cannot be used with \"copies\"");
+    refused("get", "{\"bucket\":\"b\",\"key\":\"k\",\"replace\":true}", false, "\"replace\" needs \"path\"");
+    refused("list", "{\"prefix\":\"a\"}", false, "\"prefix\" needs \"bucket\"");
+    refused("list", "{\"recursive\":true}", false, "\"recursive\" needs \"bucket\"");
+    refused("remove", "{\"name\":\"a\",\"recursive\":true}", false, "\"recursive\" needs \"bucket\"");
+    refused("remove", "{\"name\":\"a\",\"key\":\"k\"}", false, "\"key\" needs \"bucket\"");
+    refused("remove", "{\"name\":\"a\",\"flush\":false}", false, "\"flush\" needs \"bucket\"");
+    refused("remove", "{\"name\":\"a\",\"bucket\":\"b\",\"key\":\"k\"}", false, "\"name\" cannot be used with \"bucket\"");
+    refused("remove", "{\"all\":true,\"bucket\":\"b\",\"key\":\"k\"}", false, "\"all\" needs \"name\"");
+    refused("status", "{\"workload\":\"a\",\"deployment\":\"b\"}", false, "cannot be used with");
+    refused("status", "{\"file\":\"a\",\"deployment\":\"b\"}", false, "cannot be used with");
+    refused("run", "{\"program\":\"a\",\"input_path\":\"b\"}", true, "bytes or a path, not both");
+}
+
+static void test_required_options(void **state)
+{
+    (void)state;
+    refused("send", NULL, false, "send needs the events");
+    refused("download", "{\"name\":null}", false, "needs the option \"name\"");
+    refused("get", "{\"key\":\"k\"}", false, "needs the option \"bucket\"");
+    refused("get", "{\"bucket\":\"b\"}", false, "needs the option \"key\"");
+    refused("sync", "{\"source\":\"a\"}", false, "needs the option \"destination\"");
+    refused("sync", "{\"destination\":\"a\"}", false, "needs the option \"source\"");
+    refused("run", NULL, true, "needs the option \"program\"");
+    refused("wait", NULL, false, "needs the option \"workload\"");
+    refused("cancel", NULL, false, "needs the option \"workload\"");
+    refused("deploy", NULL, false, "needs the option \"path\"");
+}
+
+static void test_each_number_reaches_its_own_member(void **state)
+{
+    struct sdk_options o;
+    (void)state;
+    assert_int_equal(sdk_options_read(&o, "run",
+                                      "{\"program\":\"a\",\"nodes\":3,\"steps\":4,\"seconds\":5,\"processes\":6,\"memory\":7,\"max_fee\":8,"
+                                      "\"time\":9,\"days\":10,\"copies\":16}",
+                                      false, NULL),
+                     DSDN_OK);
+    assert_true(o.nodes == 3 && o.steps == 4 && o.seconds == 5 && o.processes == 6 && o.memory == 7 && o.max_fee == 8);
+    assert_true(o.time == 9 && o.days == 10 && o.copies == 16);
+    sdk_options_free(&o);
+    assert_int_equal(sdk_options_read(&o, "connect", "{\"space\":65535,\"timeout\":1,\"gas_price\":2}", false, NULL), DSDN_OK);
+    assert_true(o.space == 65535 && o.timeout == 1 && o.gas_price == 2);
+    sdk_options_free(&o);
+    refused("connect", "{\"space\":65536}", false, "\"space\" must be");
+    refused("run", "{\"nodes\":4}", false, "\"nodes\" must be");
+    refused("run", "{\"seconds\":4294967296}", false, "\"seconds\" must be");
+    refused("run", "{\"memory\":4294967296}", false, "\"memory\" must be");
+}
+
 static void test_text_that_is_not_an_object(void **state)
 {
     static const char *const texts[] = {"", "[]", "{", "{\"home\":\"a\",\"home\":\"b\"}", "{\"home\":\"a\\u0000b\"}", "{\"home\":\"\xff\"}"};
@@ -101,6 +154,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_values_of_each_kind),    cmocka_unit_test(test_defaults),
                                        cmocka_unit_test(test_unknown_names),          cmocka_unit_test(test_wrong_values),
-                                       cmocka_unit_test(test_options_without_effect), cmocka_unit_test(test_text_that_is_not_an_object)};
+                                       cmocka_unit_test(test_options_without_effect), cmocka_unit_test(test_more_options_without_effect),
+                                       cmocka_unit_test(test_required_options),       cmocka_unit_test(test_each_number_reaches_its_own_member),
+                                       cmocka_unit_test(test_text_that_is_not_an_object)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
