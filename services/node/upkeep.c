@@ -162,15 +162,22 @@ static int empty_trash(struct step *s)
     return rc ? rc : dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
 }
 
+/* Records a failure.  A full disk does not end the step, because its later parts free space. */
+static bool goes_on(struct step *s, int rc)
+{
+    if (rc) s->code = rc;
+    return !rc || rc == DSDN_E_NO_SPACE;
+}
+
 static void step_run(struct work_item *item)
 {
     struct step *s = (struct step *)item;
     struct dsdn_chunks *store = s->program->store;
     if (s->tidy) dsdn_door_tidy_run(s->program->door); /* first: its list was made from the state just now */
-    s->code = dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error);
-    if (!s->code && s->tidy) s->code = dsdn_chunks_expire(store, s->time_ms, NULL, &s->error);
-    if (!s->code && s->contents) s->code = drop_orphans(s);
-    if (!s->code && s->existing) s->code = empty_trash(s);
+    bool more = goes_on(s, dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error));
+    if (more && s->tidy) more = goes_on(s, dsdn_chunks_expire(store, s->time_ms, NULL, &s->error));
+    if (more && s->contents) more = goes_on(s, drop_orphans(s));
+    if (more && s->existing) (void)goes_on(s, empty_trash(s));
 }
 
 static void step_done(struct work_item *item)

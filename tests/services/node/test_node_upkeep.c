@@ -224,6 +224,17 @@ static void nothing_is_removed_by_an_old_state(void **state)
     assert_string_equal(step_after(0), TIDY SWEEP);
 }
 
+static void a_full_disk_does_not_keep_space_from_being_freed(void **state)
+{
+    (void)state;
+    t.scrub_error = t.drop_error = DSDN_E_NO_SPACE;
+    t.orphans = (struct dsdn_chunks_orphans){.cnt = 1};
+    assert_string_equal(step_after(0), TIDY SWEEP);
+    assert_int_equal(node.upkeep.failed.code, DSDN_E_NO_SPACE);
+    t.scrub_error = DSDN_E_IO;
+    assert_string_equal(step_after(HOUR_MS), "list door scrub");
+}
+
 static void one_step_runs_at_a_time(void **state)
 {
     (void)state;
@@ -358,6 +369,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(it_scrubs_each_minute_and_sweeps_each_hour),
         TEST(nothing_is_removed_by_an_old_state),
+        TEST(a_full_disk_does_not_keep_space_from_being_freed),
         TEST(one_step_runs_at_a_time),
         TEST(a_full_scrub_goes_on_until_nothing_is_left),
         TEST(a_request_during_the_last_step_is_not_lost),
