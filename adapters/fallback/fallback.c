@@ -114,11 +114,11 @@ static void give_up(struct fallback_da *l, const char *why)
 /* Ends the open post when enough members have signed, or when its time is up. */
 static int conclude(struct fallback_da *l, struct dsdn_error *error)
 {
+    if (!l->sender) return DSDN_OK;
     uint8_t certificate[DSDN_CERTIFICATE_MAX];
     struct dsdn_view batch = dsdn_certify_batch(l->certify);
     struct dsdn_header header;
     size_t len;
-    if (!l->sender) return DSDN_OK;
     if (dsdn_certify_done(l->certify, certificate, &len)) {
         int rc = dsdn_header_decode(batch.bytes, batch.len, &header, error);
         if (!rc) rc = make_blob(&l->own, (struct dsdn_view){certificate, len}, batch, error);
