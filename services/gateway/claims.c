@@ -105,14 +105,13 @@ static dsdn_outcome read_event(const struct gateway *p, const struct dsdn_reques
 static dsdn_outcome read_bundle(const struct gateway *p, const struct dsdn_request *r,
                                 struct dsdn_text *accepted)
 {
+    if (!r->body_len) return NOT_THESE;
     const char *list = r->route->path + 1; /* "claims" */
     const uint8_t *at = r->body, *end = at + r->body_len;
     struct dsdn_bundle bundle;
     struct dsdn_frame frame;
     uint8_t message[32], id[32];
-    if (!r->body_len || dsdn_bundle_next(r->body, &at, end, &bundle, NULL) || at != end ||
-        bundle.kind != DSDN_BUNDLE_POOL)
-        return NOT_THESE;
+    if (dsdn_bundle_next(r->body, &at, end, &bundle, NULL) || at != end || bundle.kind != DSDN_BUNDLE_POOL) return NOT_THESE;
     dsdn_bundle_message(p->host.follower.genesis.hash, &bundle, message);
     if (!dsdn_verify(NULL, bundle.author, message, bundle.signature)) return DSDN_RESULT(BAD_SIGNATURE);
     dsdn_text_open(accepted, '{');
