@@ -11,8 +11,8 @@
 #include "phantom/node/vertices.h"
 #include "phantom/wallet/address.h"
 #include "tests/phantom/chain.h"
+#include "tests/support/scratch.h"
 
-#include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -124,12 +124,6 @@ static int get(struct phantom_vertices *s, uint64_t epoch, uint32_t number)
     return phantom_vertices_get(s, key_of(epoch, number), &value, NULL) ? -1 : value.bytes[0];
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-    (void)st, (void)type, (void)at;
-    return remove(path);
-}
-
 static uint64_t first_epoch(struct phantom_vertices *s)
 {
     uint64_t epoch;
@@ -139,12 +133,12 @@ static uint64_t first_epoch(struct phantom_vertices *s)
 
 static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
 {
-    char dir[] = "/tmp/phantom-node-XXXXXX";
+    const struct path dir = scratch_make();
     struct phantom_vertices_stats stats = {0};
     const struct phantom_vertices_options options = {.write = true, .header_cache = 4, .stats = &stats};
     struct phantom_vertices *s;
     (void)state;
-    assert_int_equal(phantom_vertices_open(mkdtemp(dir), &options, &s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_open(dir.text, &options, &s, NULL), DSDN_OK);
     for (uint32_t i = 0; i < 3 * 1500; i++) put(s, i / 1500, i % 1500, 7);
 
     static const uint32_t reads[] = {0, 1, 2, 3, 0, 4, 0, 1}; /* 4 replaces 1, the least recently used */
@@ -166,28 +160,28 @@ static void the_store_caches_prunes_and_keeps_what_was_synced(void **state)
     assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
     put(s, 3, 0, 9);
     phantom_vertices_close(s);
-    assert_int_equal(phantom_vertices_open(dir, &(struct phantom_vertices_options){0}, &s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_open(dir.text, &(struct phantom_vertices_options){0}, &s, NULL), DSDN_OK);
     assert_int_equal(get(s, 2, 0), 7);
     assert_int_equal(get(s, 3, 0), -1);
     assert_int_equal(first_epoch(s), 1);
     phantom_vertices_close(s);
-    assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+    scratch_remove(&dir);
 }
 
 static void the_store_outgrows_its_first_map(void **state)
 {
     static const uint8_t bytes[100000] = {7};
-    char dir[] = "/tmp/phantom-node-XXXXXX";
+    const struct path dir = scratch_make();
     struct phantom_vertices *s;
     (void)state;
-    assert_int_equal(phantom_vertices_open(mkdtemp(dir), &(struct phantom_vertices_options){.write = true, .room = 1 << 18}, &s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_open(dir.text, &(struct phantom_vertices_options){.write = true, .room = 1 << 18}, &s, NULL), DSDN_OK);
     for (uint32_t i = 0; i < 12; i++) {
         assert_int_equal(phantom_vertices_put(s, key_of(0, i), (struct dsdn_view){bytes, sizeof bytes}, NULL), DSDN_OK);
         assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
     }
     for (uint32_t i = 0; i < 12; i++) assert_int_equal(get(s, 0, i), 7);
     phantom_vertices_close(s);
-    assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+    scratch_remove(&dir);
 }
 
 static void a_liar_cannot_keep_a_node_from_an_honest_checkpoint(void **state)
@@ -312,15 +306,15 @@ static void reopen_log(struct phantom_log *log, const char *dir, const struct ch
 
 static void a_log_keeps_its_four_newest_checkpoints_and_the_one_at_which_it_began(void **state)
 {
-    char top[] = "/tmp/phantom-node-XXXXXX", whole[PATH_MAX], late[PATH_MAX], path[PATH_MAX];
+    const struct path top = scratch_make();
+    char whole[PATH_MAX], late[PATH_MAX], path[PATH_MAX];
     const struct phantom_row_profile profile = chain_profile();
     struct chain *c = chain_new(&profile, 1);
     struct phantom_log log = {0};
     struct dsdn_checkpoint_info info;
     struct dsdn_roots roots;
     (void)state;
-    assert_non_null(mkdtemp(top));
-    reopen_log(&log, phantom_home_path(top, "whole", whole), c);
+    reopen_log(&log, phantom_home_path(top.text, "whole", whole), c);
     grow_log(&log, c, 10);
     assert_int_equal(checkpoints_in(whole), 1 << 4 | 1 << 6 | 1 << 8 | 1 << 10);
     reopen_log(&log, whole, c);
@@ -329,7 +323,7 @@ static void a_log_keeps_its_four_newest_checkpoints_and_the_one_at_which_it_bega
     CHAIN_MUST(dsdn_engine_root(c->engine, 1, &roots, &chain_error));
     assert_int_not_equal(phantom_log_verify_checkpoint(phantom_log_checkpoint_path(whole, 8, path), roots.state, &info, &chain_error), 0);
     CHAIN_MUST(phantom_log_verify_checkpoint(phantom_log_checkpoint_path(whole, 10, path), roots.state, &info, &chain_error));
-    CHAIN_MUST(phantom_home_mkdir(phantom_home_path(top, "late", late), &chain_error));
+    CHAIN_MUST(phantom_home_mkdir(phantom_home_path(top.text, "late", late), &chain_error));
     assert_false(phantom_log_exists(late));
     CHAIN_MUST(phantom_log_create_from(late, &c->genesis, path, &info, &chain_error));
     assert_true(phantom_log_exists(late));
@@ -341,13 +335,14 @@ static void a_log_keeps_its_four_newest_checkpoints_and_the_one_at_which_it_bega
     assert_true(log.first == 10 && log.next == 21 && log.checkpointed == 20);
     phantom_log_close(&log);
     chain_free(c);
-    assert_int_equal(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+    scratch_remove(&top);
 }
 
 static void a_new_network_has_the_given_constants_note_and_payee(void **state)
 {
     static const char *const bad[] = {"seats", "seats=", "seats=4x", "seats=-1", "seats=65", "seats=4,", "nothing=1", "shard=1"};
-    char top[] = "/tmp/phantom-node-XXXXXX", first[PATH_MAX], second[PATH_MAX], path[PATH_MAX], text[PHANTOM_ADDRESS_CAP];
+    const struct path top = scratch_make();
+    char first[PATH_MAX], second[PATH_MAX], path[PATH_MAX], text[PHANTOM_ADDRESS_CAP];
     struct phantom_init init = {.dir = first, .note = "a note", .address = text};
     struct phantom_address payee = {.shard = 1};
     struct phantom_row_profile profile;
@@ -355,7 +350,7 @@ static void a_new_network_has_the_given_constants_note_and_payee(void **state)
     uint8_t network[32], seat[32], joined[32], other_seat[32], note[32];
     (void)state;
     CHAIN_MUST(dsdn_sign_self_test(&chain_error));
-    phantom_home_path(mkdtemp(top), "first", first);
+    phantom_home_path(top.text, "first", first);
     memcpy(payee.lock, chain_account(1).key, 32);
     phantom_address_format(&payee, text);
     assert_int_equal(phantom_init(&init, network, seat, &chain_error), DSDN_E_USAGE);
@@ -369,7 +364,7 @@ static void a_new_network_has_the_given_constants_note_and_payee(void **state)
     CHAIN_MUST(phantom_init(&init, network, seat, &chain_error));
     assert_int_equal(phantom_init(&init, joined, other_seat, &chain_error), DSDN_E_EXISTS);
 
-    init = (struct phantom_init){.dir = phantom_home_path(top, "second", second), .genesis = phantom_home_path(first, "genesis.json", path)};
+    init = (struct phantom_init){.dir = phantom_home_path(top.text, "second", second), .genesis = phantom_home_path(first, "genesis.json", path)};
     CHAIN_MUST(phantom_init(&init, joined, other_seat, &chain_error));
     assert_memory_equal(joined, network, 32);
     assert_memory_not_equal(other_seat, seat, 32);
@@ -379,7 +374,7 @@ static void a_new_network_has_the_given_constants_note_and_payee(void **state)
     assert_memory_equal(profile.note, note, 32);
     assert_memory_equal(profile.founder_lock, payee.lock, 32);
     dsdn_genesis_free(&genesis);
-    assert_int_equal(nftw(top, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+    scratch_remove(&top);
 }
 
 int main(void)
