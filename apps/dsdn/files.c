@@ -8,6 +8,7 @@
 #include "roles/storage/queries.h"
 #include "sinks/files/output.h"
 #include "views/address.h"
+#include "views/output.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -137,8 +138,7 @@ static int upload(const struct options *o, const char *path, bool hashes, struct
 
 bool is_folder(const char *path)
 {
-    struct stat st;
-    return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    return strcmp(path, "-") != 0 && is_directory(path);
 }
 
 static const char *file_name(const char *path)

@@ -44,7 +44,7 @@ int command_bucket_history(const struct options *o, const struct cli_arguments *
 
 /* files.c.  choose_output applies -o; `name` is the default.  *path becomes a file, a folder with a slash, or "-". */
 int choose_output(const struct options *o, const char *name, char buffer[PATH_MAX], const char **path, struct dsdn_error *error);
-bool is_folder(const char *path);
+bool is_folder(const char *path); /* "-" is standard input, never a folder */
 int share_file(const struct options *o, const char *file, struct dsdn_error *error);
 
 #endif
