@@ -150,10 +150,11 @@ static int read_all(struct reading *r, bool quiet, struct dsdn_error *error)
         busy = r->next > before ? 0 : busy + 1;
         if (open && busy) clock_sleep(BUSY_MS);
     }
-    for (uint32_t i = 0; i < cnt; i++) heard += r->members[i].state != LEFT_OUT;
+    for (uint32_t i = 0; i < cnt; i++) heard += r->members[i].state == DONE;
     for (uint32_t i = 0; i < cnt; i++) {
         struct member *m = &r->members[i];
-        if (m->state != LEFT_OUT) continue;
+        if (m->state == DONE) continue;
+        if (m->state == ASKED) dsdn_fail(&m->why, DSDN_E_IO, "still busy after %d requests", BUSY_MAX);
         if (!heard && !r->next)
             return dsdn_fail(error, m->why.code, "%s: %.400s", layer_member(r->layer, i), m->why.message);
         /* It may be the member's word. */

@@ -1,4 +1,4 @@
-/* link: --wrap=clock_ticks --wrap=clock_sleep */
+/* link: --wrap=clock_ticks --wrap=clock_sleep --wrap=layer_ask --wrap=layer_next */
 /* The commands of dsdn-replay, called as functions.  The tests are in commands/. */
 #include "tests/audit/commands/groups.h"
 
@@ -16,5 +16,6 @@ int main(void)
     failed += test_copies();
     failed += test_questions();
     failed += test_shards();
+    failed += test_fallback_sources();
     return failed != 0;
 }

@@ -13,5 +13,6 @@ int test_runs(void);
 int test_copies(void);
 int test_questions(void);
 int test_shards(void);
+int test_fallback_sources(void);
 
 #endif

@@ -487,6 +487,7 @@ void __wrap_clock_sleep(uint32_t ms)
     struct dsdn_record record;
     uint8_t hash[32];
     (void)ms;
+    if (!exists("growing")) return; /* a pause in another group of tests */
     stopped = grown_to == BATCHES;
     if (stopped || pause_cnt++ % 2 == 0) return;
     assert_int_equal(dsdn_store_open("growing", &(struct dsdn_store_options){.write = true}, &store, NULL, NULL), DSDN_OK);

@@ -1,0 +1,102 @@
+/* Reading the log from the members of a fallback layer.  The test answers in their place, one batch at a time. */
+#include "tests/audit/commands/rig.h"
+
+#include "adapters/fallback/layer.h"
+#include "audit/source.h"
+#include "tests/support/fail_call.h"
+
+#define FROM_BOTH ON("quorum:127.0.0.1:1,127.0.0.1:2", .genesis = "log.json")
+
+struct witness {
+    const char *log; /* NULL: it cannot be reached */
+    unsigned busy;   /* the number of requests that it turns away first */
+};
+
+static struct witness witnesses[2];
+static uint32_t asked_member;
+static struct dsdn_asked request;
+
+INSTEAD(int, layer_ask, (struct layer *layer, uint32_t member, struct dsdn_view head, struct dsdn_view body, uint32_t timeout_ms, ERROR))
+{
+    (void)layer, (void)body, (void)timeout_ms;
+    asked_member = member;
+    return dsdn_asked_decode(head.bytes, head.len, &request, why);
+}
+
+/* Returns the length of the item, or 0 if the log ends before the requested batch. */
+static size_t write_item(struct dsdn_source *source, uint8_t *item, size_t room)
+{
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    if (request.from >= source->count) return 0;
+    do assert_int_equal(source->ops->next(source, &buffer, &record, NULL), DSDN_OK);
+    while (record.sequence < request.from);
+    assert_in_range(record.len, 1, room - 8);
+    dsdn_store32(item, 0);
+    dsdn_store32(item + 4, (uint32_t)record.len);
+    memcpy(item + 8, record.batch, record.len);
+    dsdn_buffer_free(&buffer);
+    return 8 + record.len;
+}
+
+INSTEAD(bool, layer_next, (struct layer *layer, uint32_t *member, struct dsdn_view *frame, const char **why))
+{
+    static uint8_t response[4096];
+    struct witness *w = &witnesses[asked_member];
+    struct input input;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    (void)layer;
+    *member = asked_member;
+    *why = w->log ? NULL : "connection refused";
+    if (*why) return true;
+    assert_int_equal(input_open(&input, w->log, &OPTIONS(.quiet = true), &error), DSDN_OK);
+    dsdn_answered_encode(&(struct dsdn_answered){.answer = w->busy ? DSDN_ANSWER_WAITS : DSDN_ANSWER_BATCHES, .next = input.source->count}, response);
+    *frame = (struct dsdn_view){response, DSDN_WITNESS_ANSWER_LEN};
+    if (w->busy)
+        w->busy--;
+    else
+        frame->len += write_item(input.source, response + frame->len, sizeof response - frame->len);
+    input_close(&input);
+    return true;
+}
+
+static void one_good_member_is_enough(void **state)
+{
+    static const struct {
+        struct witness first, second;
+        bool skips_first;
+    } rows[] = {
+        {{"short", 0}, {"log", 0}, false}, {{"short", 0}, {"log", 299}, false}, {{NULL, 0}, {"log", 0}, true},
+        {{"forged", 0}, {"log", 0}, true}, {{"altered", 0}, {"log", 0}, true},  {{"log", 1000}, {"log", 0}, true},
+    };
+    (void)state;
+    make_log("short", (struct flaws){.missing = 5});
+    make_log("forged", (struct flaws){.signature = 1 << 3});
+    make_log("altered", (struct flaws){.body = 1 << 3});
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        witnesses[0] = rows[i].first;
+        witnesses[1] = rows[i].second;
+        succeeds(audit_replay, FROM_BOTH);
+        says(honest.roots[BATCHES - 1]);
+        assert_int_equal(count_of(last.err, "skipping"), rows[i].skips_first);
+        if (rows[i].skips_first) notes("127.0.0.1:1: ");
+    }
+}
+
+static void without_any_member_the_log_is_not_taken_for_empty(void **state)
+{
+    (void)state;
+    witnesses[0] = witnesses[1] = (struct witness){NULL, 0};
+    fails(audit_replay, FROM_BOTH, DSDN_E_IO, "connection refused");
+    witnesses[0] = (struct witness){"log", 1000};
+    fails(audit_replay, FROM_BOTH, DSDN_E_IO, "still busy after 300 requests");
+}
+
+int test_fallback_sources(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_good_member_is_enough),
+        cmocka_unit_test(without_any_member_the_log_is_not_taken_for_empty),
+    };
+    return cmocka_run_group_tests_name("fallback sources", tests, rig_open, rig_close);
+}
