@@ -56,12 +56,12 @@ static void consider(struct moves *m, const uint8_t author[32], const struct dsd
     const struct dsdn_row_replica *r = row == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, row);
     if (!r || r->state != DSDN_REPLICA_LIVE || r->deadline_ms || dsdn_chunk_to_go(s, move.chunk)) return;
     move.to = dsdn_handover_target(s, m->time_ms, move.chunk, move.from);
-    if (move.to == DSDN_NO_ROW && !may_vouch(m, move.from)) return;
     if (move.to != DSDN_NO_ROW && !passes_checks(m, move.to)) move.to = DSDN_NO_ROW;
     for (uint32_t i = 0; i < m->cnt; i++) {
         if (m->list[i].from == move.from) return; /* one for each node and batch */
         if (m->list[i].chunk == move.chunk) move.to = DSDN_NO_ROW;
     }
+    if (move.to == DSDN_NO_ROW && !may_vouch(m, move.from)) return;
     m->list[m->cnt++] = move;
 }
 

@@ -814,10 +814,8 @@ static void a_handover_is_no_way_around_a_proof(void **unused)
     }
 }
 
-static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
+static void hand_over_all_of_node_0(void)
 {
-    (void)unused;
-    network(3, 3, 1);
     struct world *w = net.w;
     for (uint32_t chunk = 0; chunk < STORED; chunk++) {
         ahead(w, &w->node[0], dsdn_EVENT_replica_missing_reported,
@@ -825,9 +823,27 @@ static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
         must(dsdn_authority_conclude(net.authority[0], state(w), w->time_ms, w->builder, &error));
         apply_all_accepted();
     }
+}
+
+static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    hand_over_all_of_node_0();
     assert_int_equal(live_on(0), 1);
     run(MINUTE);
     expect_whole();
+}
+
+static void a_handover_to_an_unchecked_node_is_no_move(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    join(3);
+    net.w->time_ms += MINUTE; /* they have been Active for long enough, but no probe has reached them */
+    hand_over_all_of_node_0();
+    assert_int_equal(net.copies, 0);
+    assert_int_equal(live_on(0), 1);
 }
 
 /* The newcomers stand for one party with many keys.  After the moves each reports its replicas lost, and proves them
@@ -978,6 +994,7 @@ int main(void)
         TEST(a_move_does_not_gather_replicas_with_one_operator),
         TEST(a_handover_is_no_way_around_a_proof),
         TEST(handovers_without_a_move_do_not_keep_questions_away),
+        TEST(a_handover_to_an_unchecked_node_is_no_move),
         TEST(newcomers_cannot_take_every_replica),
         TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
         TEST(repeated_partitions_are_not_held_against_the_nodes),
