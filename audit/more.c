@@ -78,7 +78,7 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         if (!options->follow) return rc;
         if (rc == DSDN_E_INTERRUPTED) return DSDN_OK; /* that is how it ends */
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
-        if (rc == DSDN_E_CHAIN && strstr(error->message, "was rolled back while it was read"))
+        if (rc == DSDN_E_CHAIN && strstr(error->message, "rolled back"))
             return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
         if (!rc) rc = idle(replay->self, error);
         if (rc || options_stopped(options) || session_next(s) >= replay->end) return rc;

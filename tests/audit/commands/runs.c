@@ -476,6 +476,7 @@ static void an_interruption_without_a_command_line_still_says_that_it_saved(void
 
 static uint64_t grown_to; /* batches that the directory "growing" has */
 static unsigned pause_cnt;
+static bool rolls_back; /* the last batch is replaced when the next ones come */
 
 /* Every second pause brings three batches, and the first one after the last batch a signal. */
 void __wrap_clock_sleep(uint32_t ms);
@@ -491,6 +492,7 @@ void __wrap_clock_sleep(uint32_t ms)
     stopped = grown_to == BATCHES;
     if (stopped || pause_cnt++ % 2 == 0) return;
     assert_int_equal(dsdn_store_open("growing", &(struct dsdn_store_options){.write = true}, &store, NULL, NULL), DSDN_OK);
+    if (rolls_back) assert_int_equal(dsdn_store_cut(store, --grown_to, NULL), DSDN_OK);
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, "log", 0, &source, NULL), DSDN_OK);
     assert_int_equal(dsdn_source_seek(source, grown_to, NULL), DSDN_OK);
     for (int i = 0; i < 3; i++, grown_to++) {
@@ -516,6 +518,19 @@ static void following_ends_at_its_limit_or_with_a_signal(void **state)
     succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .quiet = true));
     says("valid: batches 0 to 11 ");
     assert_string_equal(last.err, "");
+}
+
+static void a_rollback_while_following_is_not_a_broken_chain(void **state)
+{
+    (void)state;
+    struct path dir = sub(&work, "growing");
+    scratch_remove(&dir);
+    succeeds(audit_export, ON("log", .output = "growing/", .to = "seq:3"));
+    grown_to = 4;
+    rolls_back = true;
+    fails(audit_replay, ON("growing", .follow = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    fails(audit_replay, ON("growing", .follow = true, .verify = true), DSDN_E_AGAIN, "the latest batches were rolled back");
+    rolls_back = false;
 }
 
 /* ---- options and sources ---- */
@@ -685,6 +700,7 @@ int test_runs(void)
         cmocka_unit_test(progress_is_saved_only_where_it_can_be_used),
         cmocka_unit_test(an_interruption_without_a_command_line_still_says_that_it_saved),
         cmocka_unit_test(following_ends_at_its_limit_or_with_a_signal),
+        cmocka_unit_test(a_rollback_while_following_is_not_a_broken_chain),
         cmocka_unit_test(options_that_contradict_each_other_are_refused),
         cmocka_unit_test(a_pipe_is_read_once),
         cmocka_unit_test(a_wrong_source_is_explained),
