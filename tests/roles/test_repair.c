@@ -814,12 +814,12 @@ static void a_handover_is_no_way_around_a_proof(void **unused)
     }
 }
 
-static void hand_over_all_of_node_0(void)
+static void hand_over_all(int node)
 {
     struct world *w = net.w;
     for (uint32_t chunk = 0; chunk < STORED; chunk++) {
-        ahead(w, &w->node[0], dsdn_EVENT_replica_missing_reported,
-              &(struct dsdn_ev_replica_missing_reported){chunk_ids[chunk], id_of(0), DSDN_HANDOVER_MARK});
+        ahead(w, &w->node[node], dsdn_EVENT_replica_missing_reported,
+              &(struct dsdn_ev_replica_missing_reported){chunk_ids[chunk], id_of(node), DSDN_HANDOVER_MARK});
         must(dsdn_authority_conclude(net.authority[0], state(w), w->time_ms, w->builder, &error));
         apply_all_accepted();
     }
@@ -829,21 +829,27 @@ static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
 {
     (void)unused;
     network(3, 3, 1);
-    hand_over_all_of_node_0();
+    hand_over_all(0);
     assert_int_equal(live_on(0), 1);
     run(MINUTE);
     expect_whole();
 }
 
-static void a_handover_to_an_unchecked_node_is_no_move(void **unused)
+static void a_handover_to_a_failing_node_is_no_move(void **unused)
 {
     (void)unused;
     network(3, 3, 1);
-    join(3);
-    net.w->time_ms += MINUTE; /* they have been Active for long enough, but no probe has reached them */
-    hand_over_all_of_node_0();
+    join(NODES - 3);
+    run(2 * MINUTE);
+    for (int node = 3; node < NODES; node++) dsdn_liveness_find(&net.liveness[0], id_of(node))->passes = 0;
+    struct dsdn_state *s = state(net.w);
+    uint32_t movable = 0;
+    for (uint32_t i = 0; i < STORED; i++)
+        movable += dsdn_handover_target(s, net.w->time_ms, dsdn_chunk_find(s, chunk_ids[i]), dsdn_node_find(s, id_of(1))) != DSDN_NO_ROW;
+    assert_in_range(movable, 2, STORED);
+    hand_over_all(1);
     assert_int_equal(net.copies, 0);
-    assert_int_equal(live_on(0), 1);
+    assert_int_equal(live_on(1), 1);
 }
 
 /* The newcomers stand for one party with many keys.  After the moves each reports its replicas lost, and proves them
@@ -994,7 +1000,7 @@ int main(void)
         TEST(a_move_does_not_gather_replicas_with_one_operator),
         TEST(a_handover_is_no_way_around_a_proof),
         TEST(handovers_without_a_move_do_not_keep_questions_away),
-        TEST(a_handover_to_an_unchecked_node_is_no_move),
+        TEST(a_handover_to_a_failing_node_is_no_move),
         TEST(newcomers_cannot_take_every_replica),
         TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
         TEST(repeated_partitions_are_not_held_against_the_nodes),
