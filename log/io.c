@@ -173,7 +173,10 @@ int dsdn_io_sync_dir(const struct dsdn_io *io, const char *path, struct dsdn_err
 /* The directory part of path into out: "." when there is none, "/" for the root. */
 static bool parent_of(const char *path, char out[PATH_MAX])
 {
-    const char *slash = strrchr(path, '/');
+    size_t end = strlen(path);
+    while (end > 1 && path[end - 1] == '/') end--; /* "a/b/" names b, which is in a */
+    while (end && path[end - 1] != '/') end--;
+    const char *slash = end ? path + end - 1 : NULL;
     size_t len = slash ? (size_t)(slash - path) : 0;
     if (len >= PATH_MAX) return false;
     if (!slash)
