@@ -275,8 +275,9 @@ bool dsdn_typed_time(const char *p, uint64_t *ms)
     if (*p == 'T' || *p == ' ') {
         p++;
         if (!digits(&p, 2, 23, &hour) || *p++ != ':' || !digits(&p, 2, 59, &minute)) return false;
-        if (*p == ':' && (p++, !digits(&p, 2, 59, &second))) return false;
-        if (*p == '.' && (p++, !digits(&p, 3, 999, &milli))) return false;
+        bool has_seconds = *p == ':';
+        if (has_seconds && (p++, !digits(&p, 2, 59, &second))) return false;
+        if (has_seconds && *p == '.' && (p++, !digits(&p, 3, 999, &milli))) return false;
     }
     if (*p == 'Z') p++;
     uint64_t before = year - 1; /* whole years since year 1 */

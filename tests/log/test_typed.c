@@ -7,9 +7,14 @@
 
 #include "log/choice.h"
 #include "log/typed.h"
+#include "log/suggest.h"
+#include "log/text/number.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
 
 #define TEXT(text) (text), sizeof(text) - 1
 
@@ -23,14 +28,33 @@ static void plain_text(void **state)
     } cases[] = {
         {TEXT(""), "", NULL},
         {TEXT("a\n\xC3\xA9"), "a\n\xC3\xA9", NULL},
-        {TEXT("\xEF\xBB\xBF" "a\r\nb\r\n"), "a\nb\n", NULL},
-        {TEXT("\xEF\xBB\xBF\xEF\xBB\xBF" "a"), "a", NULL},
+        {TEXT("\xEF\xBB\xBF"
+              "a\r\nb\r\n"),
+         "a\nb\n", NULL},
+        {TEXT("\xEF\xBB\xBF\xEF\xBB\xBF"
+              "a"),
+         "a", NULL},
         {TEXT("a\rb\r"), "a\nb\n", NULL},
-        {TEXT("\xFF\xFE" "a\0\r\0\n\0\xE9\0"), "a\n\xC3\xA9", NULL},
+        {TEXT("\xFF\xFE"
+              "a\0\r\0\n\0\xE9\0"),
+         "a\n\xC3\xA9", NULL},
         {TEXT("\xFE\xFF\0a\x20\xAC"), "a\xE2\x82\xAC", NULL},
         {TEXT("a\0\x3D\xD8\x00\xDE"), "a\xF0\x9F\x98\x80", NULL}, /* a pair */
         {TEXT("\0a\0b"), "ab", NULL},
-        {TEXT("\xFF\xFE" "a\0\x3D\xD8"), NULL, "line 1 is not valid UTF-8"}, /* half of one */
+        {TEXT("\0\x7F\0\x80\x07\xFF\x08\0"), "\x7F\xC2\x80\xDF\xBF\xE0\xA0\x80", NULL},
+        {TEXT("\0a\xD8\0\xDC\0\xDB\xFF\xDF\xFF"), "a\xF0\x90\x80\x80\xF4\x8F\xBF\xBF", NULL},
+        {TEXT("\0a\xDC\0\xDC\0"), NULL, "not valid UTF-8"},
+        {TEXT("\0a\xD8\0\0b"), NULL, "not valid UTF-8"},
+        {TEXT("\xFF\xFE"), "", NULL},
+        {TEXT("\3757zXZ"), NULL, "xz-compressed"},
+        {TEXT("\x28\xB5\x2F\xFD"), NULL, "zstd-compressed"},
+        {TEXT("BZh"), NULL, "bzip2-compressed"},
+        {TEXT("\xD0\xCF\x11\xE0"), NULL, "an office document"},
+        {TEXT("%PDF-"), NULL, "a PDF"},
+        {TEXT("\0\0\xFE\xFF"), NULL, "UTF-32"},
+        {TEXT("\xFF\xFE"
+              "a\0\x3D\xD8"),
+         NULL, "line 1 is not valid UTF-8"}, /* half of one */
         {TEXT("a\nb\ncaf\xE9\n"), NULL, "line 3 is not valid UTF-8; save the text as UTF-8"},
         {TEXT("caf\xE9"), NULL, "line 1 is not valid UTF-8"},
         {TEXT("a\r\n\x1A"), "a\n", NULL}, /* as Windows' `copy con` ends it */
@@ -142,6 +166,12 @@ static void test_time(void **state)
                                       "2023-01-01T10:60",
                                       "2023-01-01T10:00:00.5Z",
                                       "2023-01-01X",
+                                      "2023-01-01T10:00.500",
+                                      "2023-01-01T10:00:60",
+                                      "2023-01-01T10-00",
+                                      "2023/01-01",
+                                      "2023-01/01",
+                                      "2023-01-0:",
                                       "2023-01-01T10:00+01:00"};
     uint64_t ms;
     (void)state;
@@ -167,10 +197,137 @@ static void test_choice(void **state)
     assert_false(dsdn_choice_name(NULL, 0, &name));
 }
 
+static void test_the_end_of_every_month(void **state)
+{
+    (void)state;
+    for (int year = 1999; year <= 2004; year++)
+        for (int month = 1; month <= 12; month++)
+            for (int day = 28; day <= 32; day++) {
+                struct tm date = {.tm_year = year - 1900, .tm_mon = month - 1, .tm_mday = day};
+                uint64_t midnight = (uint64_t)timegm(&date) * 1000, ms;
+                char text[64];
+                snprintf(text, sizeof text, "%d-%02d-%02dT23:59:59.999Z", year, month, day);
+                assert_int_equal(dsdn_typed_time(text, &ms), date.tm_mday == day);
+                if (date.tm_mday == day) assert_int_equal(ms, midnight + 86399999);
+            }
+}
+
+static void test_versions_and_numbers(void **state)
+{
+    static const char *const versions[] = {"",       "1.2",       "1.2.",      "1.2.3.",    "+1.2.3",
+                                           "1. 2.3", "65536.0.0", "1.65536.0", "1.0.65536", "4294967297.0.0"};
+    static const char *const numbers[] = {
+        "", "-1", "/", ":", "1 ", "18446744073709551616", "20000000000000000000"};
+    uint64_t value = 0;
+    (void)state;
+    assert_true(dsdn_typed_protocol("1.2.3", &value) && value == 0x100020003);
+    assert_true(dsdn_typed_protocol("65535.65535.65535", &value) && value == 0xffffffffffff);
+    for (size_t i = 0; i < sizeof versions / sizeof *versions; i++)
+        assert_false(dsdn_typed_protocol(versions[i], &value));
+    assert_true(text_number("18446744073709551615", &value) && value == UINT64_MAX);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        assert_false(text_number(numbers[i], &value));
+}
+
+static void test_the_edges_of_control_characters(void **state)
+{
+    static const char *const controls[] = {"\x1F", "\x7F", "\xC2\x9F", "\u200E", "\u2028", "\u2029"};
+    static const char *const others[] = {" ",      "~",      "\u061B", "\u2010",     "\u2027",
+                                         "\u202F", "\u2065", "\u206A", "\U00018700", "\x80\x80"};
+    unsigned character;
+    (void)state;
+    for (size_t i = 0; i < sizeof controls / sizeof *controls; i++)
+        assert_int_equal(dsdn_acts(controls[i], strlen(controls[i]), &character), strlen(controls[i]));
+    assert_int_equal(character, 0x2029);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_int_equal(dsdn_acts(others[i], strlen(others[i]), &character), 0);
+    assert_int_equal(dsdn_acts("\u2028", 2, &character), 0);
+}
+
+/* One byte beyond the limit is kept, so that the reader refuses the input instead of taking a part of it. */
+static void test_pipes_are_kept_up_to_their_limit(void **state)
+{
+    static const uint8_t content[4096];
+    (void)state;
+    for (size_t i = 0; i <= 16; i++) {
+        size_t max = sizeof content - 8 + i;
+        char name[32];
+        const char *path = name;
+        struct stat status;
+        int ends[2];
+        assert_int_equal(pipe(ends), 0);
+        assert_int_equal(write(ends[1], content, sizeof content), sizeof content);
+        close(ends[1]);
+        snprintf(name, sizeof name, "/proc/self/fd/%d", ends[0]);
+        assert_int_equal(dsdn_typed_keep(&path, max, NULL), i < 16 ? DSDN_OK : DSDN_E_USAGE);
+        close(ends[0]);
+        if (i == 16) break;
+        assert_int_equal(stat(path, &status), 0);
+        assert_int_equal(status.st_size, max < sizeof content ? max + 1 : sizeof content);
+        assert_int_equal(status.st_mode, S_IFREG | 0600);
+        const char *kept = path;
+        assert_true(!dsdn_typed_keep(&path, max, NULL) && path == kept);
+    }
+}
+
+static void test_suggestions(void **state)
+{
+    static const struct {
+        const char *typed, *first, *second, *meant;
+    } cases[] = {
+        {"a", "b", "ab", NULL},
+        {"ab", "xy", "ax", "ax"},
+        {"ab", "xy", "abcd", NULL},
+        {"abc", "xyz", "axy", "axy"},
+        {"abc", "xyz", "abcdefgh", NULL},
+        {"abcd", "abxy", "ABCDefgh", "ABCDefgh"},
+        {"abcd", "abcx", "abcy", "abcx"},
+        {"abcd", "abcde", "ABCD", "ABCD"},
+        {"abcdefgh", "abcdexyz", "", NULL},
+        {"abcdefghi", "abcdewxyz", "abcdefxyz", "abcdefxyz"},
+    };
+    char name[66] = "";
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_guess guess = dsdn_guess_for(cases[i].typed);
+        dsdn_guess_offer(&guess, cases[i].first);
+        dsdn_guess_offer(&guess, cases[i].second);
+        assert_string_equal(guess.name ? guess.name : "none", cases[i].meant ? cases[i].meant : "none");
+    }
+    memset(name, 'a', 65);
+    assert_int_equal(dsdn_name_distance(name + 1, name + 1), 0);
+    assert_int_equal(dsdn_name_distance(name, "a"), UINT32_MAX);
+    assert_int_equal(dsdn_name_distance("a", name), UINT32_MAX);
+}
+
+static void test_where_a_choice_ends(void **state)
+{
+    static const char doc[] = "0 red, or pink, 19 note: blue; 20 green";
+    uint64_t number;
+    struct dsdn_view name;
+    (void)state;
+    assert_true(dsdn_choice_number(doc, TEXT("red, or pink"), &number) && number == 0);
+    assert_true(dsdn_choice_number(doc, TEXT("note: blue"), &number) && number == 19);
+    assert_false(dsdn_choice_name(doc, 1, &name));
+    assert_false(dsdn_choice_name(doc, 20, &name));
+    assert_false(dsdn_choice_name("0 = none, 1 = all", 0, &name));
+    assert_false(dsdn_choice_name("1st, 2nd", 1, &name));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_time), cmocka_unit_test(test_choice),
-                                       cmocka_unit_test(plain_text), cmocka_unit_test(hex_digits),
-                                       cmocka_unit_test(shown)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_time),
+        cmocka_unit_test(test_choice),
+        cmocka_unit_test(plain_text),
+        cmocka_unit_test(hex_digits),
+        cmocka_unit_test(shown),
+        cmocka_unit_test(test_the_end_of_every_month),
+        cmocka_unit_test(test_versions_and_numbers),
+        cmocka_unit_test(test_the_edges_of_control_characters),
+        cmocka_unit_test(test_pipes_are_kept_up_to_their_limit),
+        cmocka_unit_test(test_suggestions),
+        cmocka_unit_test(test_where_a_choice_ends),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
