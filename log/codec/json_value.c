@@ -100,6 +100,7 @@ static int scan(const char *text, size_t len, struct dsdn_error *error)
     size_t at = 0;
     for (; at < len; at++, column++) {
         char c = text[at];
+        if (((uint8_t)c & 0xc0) == 0x80) column--; /* columns count characters */
         if (c == 0) {
             what = "a zero byte";
             break;

@@ -74,6 +74,7 @@ static void test_syntax(void **state)
         WRONG("[1E400]", 6, "real number overflow"),
         WRONG("[1\0]", 2, "column 3: a zero byte"),
         WRONG("[\"\\\0\"]", 3, "column 4: a zero byte"),
+        WRONG("[\"\xe2\x82\xac\"\0]", 6, "column 5: a zero byte"),
         WRONG("[]\0", 2, "column 3: a zero byte"),
         WRONG("[\n[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]", 17, "line 2, column 16: nested too deeply"),
         WRONG("[\"\\\\\",[[[[[[[[[[[[[[[{", 21, "nested too deeply"),
