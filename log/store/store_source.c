@@ -37,11 +37,26 @@ static int enter(struct log_source *s, size_t at, struct dsdn_error *error)
     return dsdn_io_open(io, here(s)->path, O_RDONLY, 0, &s->fd, error);
 }
 
-static int trimmed(const struct log_source *s, struct dsdn_error *error)
+static int trimmed(const struct log_source *s, uint64_t first, struct dsdn_error *error)
 {
-    return dsdn_fail_at(error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
-                        "the history before batch %llu was deleted while the log was being read; open it again",
-                        (unsigned long long)s->segments.durable.first_sequence);
+    return dsdn_fail_at(
+        error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
+        "the history before batch %llu was deleted while the log was being read; open it again",
+        (unsigned long long)first);
+}
+
+/* The list of segments cannot be refreshed once its last one has been trimmed away.  NOT_FOUND would tell
+ * the caller that the log lacks a batch which it may well hold. */
+static int explain_missing(const struct log_source *s, struct dsdn_error *error)
+{
+    const struct dsdn_segments *known = &s->segments;
+    struct dsdn_durable now;
+    struct dsdn_error ignored;
+    bool damaged;
+    if (dsdn_durable_read(known->io, known->durable_fd, known->durable_path, &now, &damaged, &ignored) ||
+        now.first_sequence <= known->durable.segment_first)
+        return DSDN_E_NOT_FOUND;
+    return trimmed(s, now.first_sequence, error);
 }
 
 /* The bytes of a log that is rolled back under a reader are torn away: say that instead of "truncated". */
@@ -49,8 +64,10 @@ static int explain(struct log_source *s, int rc, struct dsdn_error *error)
 {
     struct dsdn_error ignored;
     bool changed, cut = false;
-    if (dsdn_segments_refresh(&s->segments, &changed, &cut, &ignored)) return rc;
-    if (!cut) return rc == DSDN_E_NOT_FOUND && s->cursor.sequence < s->segments.durable.first_sequence ? trimmed(s, error) : rc;
+    if (dsdn_segments_refresh(&s->segments, &changed, &cut, &ignored))
+        return rc == DSDN_E_NOT_FOUND ? explain_missing(s, error) : rc;
+    uint64_t first = s->segments.durable.first_sequence;
+    if (!cut) return rc == DSDN_E_NOT_FOUND && s->cursor.sequence < first ? trimmed(s, first, error) : rc;
     return dsdn_fail_at(error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
                         "the log was rolled back while it was being read; open it again");
 }
@@ -166,7 +183,8 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
     bool changed, cut = false;
     int rc = dsdn_segments_refresh(&s->segments, &changed, &cut, error);
     if (rc || cut) return explain(s, rc ? rc : DSDN_E_CHAIN, error);
-    if (sequence >= base->first && sequence < s->segments.durable.first_sequence) return trimmed(s, error);
+    if (sequence >= base->first && sequence < s->segments.durable.first_sequence)
+        return trimmed(s, s->segments.durable.first_sequence, error);
     if (sequence < s->segments.durable.first_sequence || sequence > s->segments.durable.next_sequence) {
         dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->segments.dir, DSDN_NO_OFFSET,
                      "the log does not hold this batch");
