@@ -333,6 +333,11 @@ static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result 
 {
     const struct dsdn_replay_options *o = r->options;
     int rc = s->rc;
+    /* One record past the end is read.  Damage there does not concern this replay. */
+    if (rc && result->next >= o->end && dsdn_error_exit(rc) == 4) {
+        *done = true;
+        return DSDN_OK;
+    }
     if (rc) {
         if (error) *error = s->error;
         return rc;
