@@ -373,6 +373,10 @@ static int open_store(struct dsdn_follow *f, struct dsdn_follow_report *report, 
     } else if (rc && error) {
         *error = first;
     }
+    if (rc == DSDN_E_EXISTS && first.code == DSDN_E_NOT_FOUND) { /* there is a log, but it lacks a file */
+        if (error) *error = first;
+        return first.code;
+    }
     if (rc || o->genesis.len) return rc;
     struct dsdn_view genesis = dsdn_store_genesis(f->store);
     return dsdn_genesis_decode(&f->genesis, genesis.bytes, genesis.len, error);
@@ -518,6 +522,7 @@ int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *op
         len < sizeof f->dir ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the directory's name is too long");
     if (!rc) {
         memcpy(f->dir, options->dir, len + 1);
+        while (len > 1 && f->dir[len - 1] == '/') f->dir[--len] = 0; /* DIR.new must lie beside DIR */
         rc = start(f, report, error);
     }
     f->options.genesis = (struct dsdn_view){NULL, 0}; /* the caller's, not to be kept */

@@ -6,6 +6,7 @@
 #include "tests/support/io_fault.h"
 
 #include "statemachine/checkpoint.h"
+#include "statemachine/settled.h"
 
 /* The index does not write through a struct dsdn_io.  Its syncs count until a settled point is written, which
  * takes what it has for known. */
@@ -502,6 +503,60 @@ static void test_first_state_is_durable(void **state)
     end();
 }
 
+/* Opening replays batches 12 and 13, and reads the record after them. */
+static void test_damaged_header_of_the_first_unsettled_batch(void **state)
+{
+    struct dsdn_position position;
+    char name[64];
+    size_t len;
+    (void)state;
+    int tip = twenty();
+    need(dsdn_store_position(dsdn_follow_store(fol.f), 14, &position, &error));
+    fol_stop(&fol);
+    snprintf(name, sizeof name, "segments/%012llu.seg", (unsigned long long)position.segment_first);
+    uint8_t *bytes = slurp(sub(&fol.dir, name).text, &len);
+    bytes[position.offset + 8] ^= 1;
+    spew(sub(&fol.dir, name).text, bytes, len);
+    free(bytes);
+    fol_start(&fol);
+    fol_read(&fol, 120);
+    fol_is_at(&fol, tip);
+    end();
+}
+
+static void test_a_missing_segment_is_named(void **state)
+{
+    (void)state;
+    twenty();
+    fol_stop(&fol);
+    struct path segment = sub(&fol.dir, "segments/000000000000.seg"), moved = sub(&fol.dir, "moved");
+    assert_int_equal(rename(segment.text, moved.text), 0);
+    does_not_open(DSDN_E_NOT_FOUND, "cannot open");
+    assert_string_equal(error.file, segment.text);
+    assert_int_equal(rename(moved.text, segment.text), 0);
+    fol_start(&fol);
+    end();
+}
+
+static void test_others_read_the_settled_point(void **state)
+{
+    uint64_t next;
+    size_t len;
+    (void)state;
+    twenty();
+    struct path file = sub(&fol.dir, "follow");
+    need(dsdn_settled_read(fol.dir.text, &next, &error));
+    assert_int_equal(next, 14);
+    need(dsdn_settled_read(sub(&fol.dir, "segments").text, &next, &error));
+    assert_int_equal(next, 0);
+    assert_int_equal(dsdn_settled_read(file.text, &next, &error), DSDN_E_IO);
+    uint8_t *good = slurp(file.text, &len);
+    record_write(good, RECORD - 1, 1, len);
+    assert_int_equal(dsdn_settled_read(fol.dir.text, &next, &error), DSDN_E_CHECKSUM);
+    free(good);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -519,6 +574,9 @@ int main(void)
         cmocka_unit_test(test_pruned_after_a_restart),
         cmocka_unit_test(test_rollback_from_a_checkpoint),
         cmocka_unit_test(test_first_state_is_durable),
+        cmocka_unit_test(test_damaged_header_of_the_first_unsettled_batch),
+        cmocka_unit_test(test_a_missing_segment_is_named),
+        cmocka_unit_test(test_others_read_the_settled_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "log/store/durable.h"
 #include "log/trim.h"
+#include "statemachine/checkpoint.h"
 
 #include <dirent.h>
 
@@ -288,17 +289,61 @@ static void test_interrupted_at_every_call(void **state)
     assert_true(at > 40);
 }
 
+static void test_a_switch_keeps_the_period(void **state)
+{
+    struct path home = scratch_make(), file = sub(&home, "checkpoint");
+    struct dsdn_checkpoint_info info;
+    struct fol f;
+    (void)state;
+    need(dsdn_checkpoint_write(net_state(&net, FIRST_CUT - 1),
+                               (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1, &dsdn_io_system,
+                               file.text, &info, &error));
+    open_with(&f, retention);
+    need(dsdn_follow_switch(f.f, file.text, info.roots.state, &error));
+    f.next = f.settled = FIRST_CUT;
+    need(turn(&f, height_of(55)));
+    assert_int_equal(first_of(&f), 24);
+    fol_close(&f);
+    scratch_remove(&home);
+}
+
+static uint64_t needed_event;
+
+static uint64_t needs_one_event(const struct dsdn_state *s)
+{
+    (void)s;
+    return needed_event;
+}
+
+static void test_may_start_at_the_oldest_needed_event(void **state)
+{
+    (void)state;
+    for (uint64_t before = 0; before < 2; before++) {
+        struct fol f;
+        needed_event = dsdn_head(dsdn_engine_state(net_state(&net, 23)))->event_count - before;
+        open_with(
+            &f, (struct dsdn_retention){.period_ms = retention.period_ms, .oldest_needed = needs_one_event});
+        need(turn(&f, height_of(55)));
+        assert_int_equal(first_of(&f), before ? FIRST_CUT : 24);
+        fol_close(&f);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_keeps_one_to_two_periods),
-                                       cmocka_unit_test(test_keeps_everything_without_a_period),
-                                       cmocka_unit_test(test_keeps_events_that_are_needed),
-                                       cmocka_unit_test(test_keeps_batches_that_are_unread),
-                                       cmocka_unit_test(test_never_starts_at_a_damaged_checkpoint),
-                                       cmocka_unit_test(test_survives_losing_derived_files),
-                                       cmocka_unit_test(test_store_refuses_and_tells_readers),
-                                       cmocka_unit_test(test_rolls_back_across_a_cut_point),
-                                       cmocka_unit_test(test_interrupted_at_every_call)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_keeps_one_to_two_periods),
+        cmocka_unit_test(test_keeps_everything_without_a_period),
+        cmocka_unit_test(test_keeps_events_that_are_needed),
+        cmocka_unit_test(test_keeps_batches_that_are_unread),
+        cmocka_unit_test(test_never_starts_at_a_damaged_checkpoint),
+        cmocka_unit_test(test_survives_losing_derived_files),
+        cmocka_unit_test(test_store_refuses_and_tells_readers),
+        cmocka_unit_test(test_rolls_back_across_a_cut_point),
+        cmocka_unit_test(test_interrupted_at_every_call),
+        cmocka_unit_test(test_a_switch_keeps_the_period),
+        cmocka_unit_test(test_may_start_at_the_oldest_needed_event),
+    };
     make_chain();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     net_close(&net);

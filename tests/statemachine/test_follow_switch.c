@@ -1,5 +1,7 @@
 /* A follower switches to a checkpoint that is ahead of its log, loses nothing if it is killed meanwhile, and never goes
  * back.  It keeps the checkpoints whose roots are declared. */
+#include "tests/support/io_calls.h" /* before the global `error` is declared */
+
 #include "tests/support/follow_util.h"
 #include "tests/support/io_fault.h"
 
@@ -219,12 +221,95 @@ static void test_does_not_repeat_a_root(void **state)
     scene_close(&s);
 }
 
+static void test_one_batch_ahead_is_enough(void **state)
+{
+    struct scene s;
+    struct dsdn_follow_status status;
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    write_state((int)s.batches - 1, &s.late, s.late_root);
+    assert_int_equal(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error), DSDN_E_USAGE);
+    assert_int_equal(scratch_count(s.home.text), 3);
+    for (uint64_t switches = 1; switches <= 2; switches++) {
+        write_state((int)(s.batches + switches) - 1, &s.late, s.late_root);
+        need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+        dsdn_follow_status(s.f.f, &status);
+        assert_int_equal(status.first, s.batches + switches);
+        assert_int_equal(status.rollbacks, switches);
+        /* The empty log of the second round does not replace the one with batches. */
+        struct path kept = sub(&s.home, "log.before-000000000011");
+        assert_int_equal(log_in(&kept).next_sequence, s.batches);
+        assert_int_equal(scratch_count(s.home.text), 4);
+    }
+    scene_close(&s);
+}
+
+static void test_a_directory_name_that_ends_in_a_slash(void **state)
+{
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    s.f.dir = sub(&s.home, "log//");
+    fol_start(&s.f);
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    reaches_the_tip(&s.f);
+    scene_close(&s);
+}
+
+static void test_both_renames_are_durable_or_the_follower_halts(void **state)
+{
+    static const char *const failing[] = {NULL, "rename log", "names .", "rename log.new"};
+    (void)state;
+    for (size_t i = 0; i < sizeof failing / sizeof *failing; i++) {
+        struct scene s;
+        scene_open(&s);
+        calls.dir = s.home;
+        s.f.options.io = &calls_io;
+        fol_start(&s.f);
+        calls_begin(0);
+        calls.fail_on = failing[i];
+        assert_int_equal(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error),
+                         i ? DSDN_E_IO : DSDN_OK);
+        assert_int_equal(dsdn_follow_want(s.f.f) == DSDN_HEIGHT_NONE, i > 0);
+        if (!i) assert_non_null(strstr(calls.done, "rename log, names ., rename log.new, names ."));
+        fol_stop(&s.f);
+        s.f.settled = 0;
+        calls_begin(0);
+        fol_start(&s.f);
+        assert_int_equal(s.f.next == LATE + 1, i != 1);
+        assert_int_equal(strstr(calls.done, "rename log.new, names .") != NULL, i > 1);
+        scene_close(&s);
+    }
+}
+
+static void test_a_moved_checkpoint_is_durable(void **state)
+{
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    s.f.options.io = &calls_io;
+    fol_start(&s.f);
+    calls_begin(0);
+    need(switch_restored(&s, &s.late, s.late_root));
+    assert_non_null(strstr(calls.done, "sync late, rename late, names checkpoints"));
+    scene_close(&s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward), cmocka_unit_test(test_takes_a_restored_state_and_its_file),
-                                       cmocka_unit_test(test_keeps_one_old_log), cmocka_unit_test(test_killed_at_every_call),
-                                       cmocka_unit_test(test_declares_settled_roots_only),
-                                       cmocka_unit_test(test_does_not_repeat_a_root)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_forward),
+        cmocka_unit_test(test_takes_a_restored_state_and_its_file),
+        cmocka_unit_test(test_keeps_one_old_log),
+        cmocka_unit_test(test_killed_at_every_call),
+        cmocka_unit_test(test_declares_settled_roots_only),
+        cmocka_unit_test(test_does_not_repeat_a_root),
+        cmocka_unit_test(test_one_batch_ahead_is_enough),
+        cmocka_unit_test(test_a_directory_name_that_ends_in_a_slash),
+        cmocka_unit_test(test_both_renames_are_durable_or_the_follower_halts),
+        cmocka_unit_test(test_a_moved_checkpoint_is_durable),
+    };
     net_open(&net, true, (const struct net_parameter[]){{"attest_every", EVERY}, {NULL, 0}});
     tip = GENESIS;
     for (uint64_t height = START + 1; height <= LAST; height++) {
