@@ -429,6 +429,97 @@ static void as_in_the_manual(void **state)
     }
 }
 
+/* The dealer proves the package anew, so only the check of the changed field can refuse it. */
+static void test_bad_fields_under_a_good_proof(void **state)
+{
+    static struct dsdn_dkg_secret_dealer d;
+    uint8_t order_two[32], nonce[32];
+    uint8_t *const points[] = {d.commitments[0], d.commitments[2], d.one_time_key, NULL};
+    (void)state;
+    bad_point(2, order_two);
+    for (size_t i = 0; i < 4 * 16; i++) { /* about every other challenge cancels the added point */
+        uint8_t *point = points[i % 4];
+        d = g.dealers[0];
+        if (point)
+            assert_int_equal(crypto_core_ed25519_add(point, point, order_two), 0);
+        else
+            d.id = 0;
+        random_scalar(nonce);
+        dsdn_dkg_prove(&d, nonce);
+        struct dsdn_dkg_package package = dsdn_dkg_published(&d);
+        assert_false(dsdn_dkg_package_valid(&package));
+    }
+}
+
+/* The complaint of member 2 against dealer 0 as log/dkg.h defines it, with `added` in its shared point. */
+static void make_complaint(const uint8_t added[32], uint8_t complaint[DSDN_DKG_COMPLAINT_LEN])
+{
+    const uint8_t *one_time_key = g.packages[0].one_time_key;
+    uint8_t own[64], nonce[32], ids[4], points[64];
+    crypto_hash_sha512_state hash;
+    scalar_of_key(&g.members[2], own);
+    random_scalar(nonce);
+    assert_int_equal(crypto_scalarmult_ed25519_noclamp(complaint, own, one_time_key), 0);
+    assert_int_equal(crypto_core_ed25519_add(complaint, complaint, added), 0);
+    assert_int_equal(crypto_scalarmult_ed25519_base_noclamp(points, nonce), 0);
+    assert_int_equal(crypto_scalarmult_ed25519_noclamp(points + 32, nonce, one_time_key), 0);
+    dsdn_store16(ids, g.ids[0]);
+    dsdn_store16(ids + 2, g.ids[2]);
+    hash_tag(&hash, "dsdn/dkg/complaint/1");
+    crypto_hash_sha512_update(&hash, g.session, 32);
+    crypto_hash_sha512_update(&hash, ids, 4);
+    crypto_hash_sha512_update(&hash, one_time_key, 32);
+    crypto_hash_sha512_update(&hash, g.members[2].public_key, 32);
+    crypto_hash_sha512_update(&hash, complaint, 32);
+    crypto_hash_sha512_update(&hash, points, 64);
+    scalar_of_hash(&hash, complaint + 32);
+    crypto_core_ed25519_scalar_mul(complaint + 64, complaint + 32, own);
+    crypto_core_ed25519_scalar_add(complaint + 64, complaint + 64, nonce);
+}
+
+static void test_a_mixed_order_shared_point_under_a_good_proof(void **state)
+{
+    const uint8_t *key = g.members[2].public_key, sealed[32] = {9};
+    uint8_t order_two[32], complaint[DSDN_DKG_COMPLAINT_LEN];
+    (void)state;
+    bad_point(2, order_two);
+    for (int i = 0; i < 16; i++) {
+        make_complaint(i ? order_two : dsdn_curve_identity, complaint);
+        assert_int_equal(dsdn_dkg_complaint_holds(&g.packages[0], g.ids[2], key, sealed, complaint), !i);
+    }
+}
+
+static void test_shares_that_are_refused(void **state)
+{
+    uint8_t sealed[32], share[32], unreduced[32];
+    (void)state;
+    assert_false(dsdn_dkg_seal(&g.dealers[0], 0, g.members[2].public_key, sealed)); /* the dealer's secret */
+    assert_true(dsdn_dkg_seal(&g.dealers[0], g.ids[2], g.members[2].public_key, sealed));
+    assert_true(dsdn_dkg_open(&g.packages[0], g.ids[2], &g.members[2], sealed, share));
+    crypto_core_ed25519_scalar_negate(unreduced, (const uint8_t[32]){1});
+    sodium_increment(unreduced, 32);
+    sodium_add(unreduced, share, 32); /* share + L */
+    for (int i = 0; i < 32; i++) sealed[i] ^= (uint8_t)(share[i] ^ unreduced[i]);
+    assert_false(dsdn_dkg_open(&g.packages[0], g.ids[2], &g.members[2], sealed, share));
+}
+
+static void test_packages_that_make_no_group(void **state)
+{
+    struct dsdn_dkg_package pair[2] = {g.packages[0], g.packages[1]};
+    uint8_t key[32], share[32], cancelling[96], session[32] = {1};
+    (void)state;
+    assert_true(dsdn_dkg_group(pair, 2, g.ids, 1, key, share));
+    pair[1].session = session;
+    assert_false(dsdn_dkg_group(pair, 2, g.ids, 1, key, share));
+    pair[1] = g.packages[1];
+    pair[1].threshold = 2;
+    assert_false(dsdn_dkg_group(pair, 2, g.ids, 1, key, share));
+    pair[1] = g.packages[1];
+    pair[1].commitments = memcpy(cancelling, pair[0].commitments, sizeof cancelling);
+    cancelling[31] ^= 0x80;
+    assert_false(dsdn_dkg_group(pair, 2, g.ids, 0, key, share));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -444,6 +535,10 @@ int main(void)
         cmocka_unit_test(lists_out_of_order),
         cmocka_unit_test(a_share_too_few),
         cmocka_unit_test(as_in_the_manual),
+        cmocka_unit_test(test_bad_fields_under_a_good_proof),
+        cmocka_unit_test(test_a_mixed_order_shared_point_under_a_good_proof),
+        cmocka_unit_test(test_shares_that_are_refused),
+        cmocka_unit_test(test_packages_that_make_no_group),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, make_group, NULL);

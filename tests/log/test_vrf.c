@@ -2,6 +2,7 @@
 #include "tests/support/group_keys.h"
 
 #include "log/vrf.h"
+#include "log/schnorr/scalar.h"
 
 static bool as_published(const json_t *one)
 {
@@ -112,12 +113,67 @@ static void other_suites(void **state)
     assert_false(dsdn_vrf_verify((enum dsdn_vrf_suite)1, key.public_key, "z", 1, proof, NULL));
 }
 
+/* About every other challenge cancels the point of order 2, so only the check of the key can refuse these. */
+static void test_a_mixed_order_key_under_a_good_proof(void **state)
+{
+    struct dsdn_sign_key key;
+    uint8_t order_two[32], proof[DSDN_VRF_PROOF_LEN];
+    (void)state;
+    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){8});
+    bad_point(2, order_two);
+    assert_int_equal(crypto_core_ed25519_add(key.public_key, key.public_key, order_two), 0);
+    for (uint8_t input = 0; input < 16; input++) {
+        assert_true(dsdn_vrf_prove(DSDN_VRF_TAI, &key, &input, 1, proof));
+        assert_false(dsdn_vrf_verify(DSDN_VRF_TAI, key.public_key, &input, 1, proof, NULL));
+    }
+}
+
+/* Proves `input` again by RFC 9381, 5.1, with `added` in Gamma.  H is Gamma divided by the secret scalar. */
+static void prove_with(const struct dsdn_sign_key *key, uint8_t input, const uint8_t added[32],
+                       uint8_t *proof)
+{
+    uint8_t own[64], inverse[32], nonce[32], challenge[64], text[2 + 5 * 32 + 1] = {DSDN_VRF_TAI, 2};
+    uint8_t *h = text + 34, *gamma = text + 66, *u = text + 98, *v = text + 130;
+    assert_true(dsdn_vrf_prove(DSDN_VRF_TAI, key, &input, 1, proof));
+    scalar_of_key(key, own);
+    random_scalar(nonce);
+    memcpy(text + 2, key->public_key, 32);
+    assert_int_equal(crypto_core_ed25519_scalar_invert(inverse, own), 0);
+    assert_int_equal(crypto_scalarmult_ed25519_noclamp(h, inverse, proof), 0);
+    assert_int_equal(crypto_core_ed25519_add(gamma, proof, added), 0);
+    assert_int_equal(crypto_scalarmult_ed25519_base_noclamp(u, nonce), 0);
+    assert_int_equal(crypto_scalarmult_ed25519_noclamp(v, nonce, h), 0);
+    crypto_hash_sha512(challenge, text, sizeof text);
+    memset(challenge + 16, 0, 16);
+    memcpy(proof, gamma, 32);
+    memcpy(proof + 32, challenge, 16);
+    crypto_core_ed25519_scalar_mul(proof + 48, challenge, own);
+    crypto_core_ed25519_scalar_add(proof + 48, proof + 48, nonce);
+}
+
+static void test_a_mixed_order_gamma_under_a_good_proof(void **state)
+{
+    struct dsdn_sign_key key;
+    uint8_t added[32], proof[DSDN_VRF_PROOF_LEN];
+    (void)state;
+    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){8});
+    for (uint8_t input = 0; input < 16; input++) {
+        bad_point(input ? 2 : 0, added); /* of order 2, or the identity */
+        prove_with(&key, input, added, proof);
+        assert_int_equal(dsdn_vrf_verify(DSDN_VRF_TAI, key.public_key, &input, 1, proof, NULL), !input);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(published_cases),      cmocka_unit_test(any_input),
-        cmocka_unit_test(every_bit_of_a_proof), cmocka_unit_test(points_that_are_none),
+        cmocka_unit_test(published_cases),
+        cmocka_unit_test(any_input),
+        cmocka_unit_test(every_bit_of_a_proof),
+        cmocka_unit_test(points_that_are_none),
         cmocka_unit_test(other_suites),
+        cmocka_unit_test(test_a_mixed_order_key_under_a_good_proof),
+        cmocka_unit_test(test_a_mixed_order_gamma_under_a_good_proof),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
