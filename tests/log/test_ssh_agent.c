@@ -2,6 +2,7 @@
 #include "log/batch.h"
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
+#include "log/schnorr/scalar.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum fault { NONE, REFUSES, WRONG_SIGNATURE, HUGE_REPLY };
+enum fault { NONE, REFUSES, WRONG_SIGNATURE, HUGE_REPLY, TWO_KEYS, RANDOMIZED };
 
 static struct dsdn_sign_key held;
 static char dir[] = "/tmp/dsdn-agent-XXXXXX";
@@ -24,17 +25,40 @@ static struct sockaddr_un address = {.sun_family = AF_UNIX};
 
 #define BLOB(len) "\0\0\0\x0b" "ssh-ed25519" "\0\0\0" len
 
+/* A valid signature whose nonce is not that of RFC 8032. */
+static void sign_randomly(uint8_t signature[64], const uint8_t *message, size_t len)
+{
+    crypto_hash_sha512_state hash;
+    uint8_t nonce[32], own[64], *s = signature + 32;
+    crypto_core_ed25519_scalar_random(nonce);
+    (void)crypto_scalarmult_ed25519_base_noclamp(signature, nonce);
+    crypto_hash_sha512_init(&hash);
+    crypto_hash_sha512_update(&hash, signature, 32);
+    crypto_hash_sha512_update(&hash, held.public_key, 32);
+    crypto_hash_sha512_update(&hash, message, len);
+    scalar_of_hash(&hash, s);
+    scalar_of_key(&held, own);
+    crypto_core_ed25519_scalar_mul(s, s, own);
+    crypto_core_ed25519_scalar_add(s, s, nonce);
+}
+
 static void respond(int fd, const uint8_t *request, size_t len, enum fault fault)
 {
     enum { AT_MESSAGE = 60, FLAGS_LEN = 4 };
     uint8_t keys[68] = "\0\0\0\x40\x0c\0\0\0\x01\0\0\0\x33" BLOB("\x20"), signature[92] = "\0\0\0\x58\x0e\0\0\0\x53" BLOB("\x40");
     memcpy(keys + 32, held.public_key, 32);
-    if (request[0] == 11) {
+    if (request[0] == 11 && fault == TWO_KEYS) {
+        uint8_t first[68] = "\0\0\0\x7b\x0c\0\0\0\x02\0\0\0\x33" BLOB("\x20");
+        (void)send(fd, first, sizeof first, MSG_NOSIGNAL);
+        (void)send(fd, keys + 9, sizeof keys - 9, MSG_NOSIGNAL);
+    } else if (request[0] == 11) {
         (void)send(fd, keys, sizeof keys, MSG_NOSIGNAL);
     } else if (fault == REFUSES || fault == HUGE_REPLY) {
         (void)send(fd, fault == REFUSES ? "\0\0\0\x01\x05" : "HTTP/", 5, MSG_NOSIGNAL);
     } else {
         crypto_sign_detached(signature + 28, NULL, request + AT_MESSAGE, len - AT_MESSAGE - FLAGS_LEN, held.secret);
+        if (fault == RANDOMIZED)
+            sign_randomly(signature + 28, request + AT_MESSAGE, len - AT_MESSAGE - FLAGS_LEN);
         signature[40] ^= fault == WRONG_SIGNATURE;
         (void)send(fd, signature, sizeof signature, MSG_NOSIGNAL);
     }
@@ -133,10 +157,107 @@ static void test_key_file(void **state)
     assert_int_equal(load("ssh-agent /run/agent", &key), DSDN_E_USAGE);
 }
 
+static void test_linking(void **state)
+{
+    static const uint8_t absent[32] = {9};
+    static const struct {
+        enum fault fault;
+        int code;
+        const uint8_t *wanted;
+        const char *text;
+    } cases[] = {
+        {NONE, DSDN_OK, NULL, ""},
+        {TWO_KEYS, DSDN_OK, held.public_key, ""},
+        {TWO_KEYS, DSDN_E_USAGE, NULL, "has 2 Ed25519 keys"},
+        {NONE, DSDN_E_IO, absent, "does not have the key"},
+        {REFUSES, DSDN_E_IO, NULL, "refused to sign"},
+        {RANDOMIZED, DSDN_E_USAGE, NULL, "randomized"},
+    };
+    (void)state;
+    struct dsdn_sign_key key, previous = {.secret = {0}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        pid_t agent = start_agent(cases[i].fault, 3);
+        assert_int_equal(dsdn_agent_link(address.sun_path, cases[i].wanted, &key, &error), cases[i].code);
+        assert_non_null(strstr(error.message, cases[i].text));
+        waitpid(agent, NULL, 0);
+        if (cases[i].code) continue;
+        assert_memory_equal(key.public_key, held.public_key, 32);
+        assert_false(dsdn_equal32(key.secret, previous.secret));
+        previous = key;
+    }
+}
+
+static void count_key(void *self, const uint8_t public_key[32])
+{
+    *(unsigned *)self += public_key[0] == 'k';
+}
+
+/* -1: the reply is refused. */
+static int keys_in(const uint8_t *reply, size_t len)
+{
+    unsigned cnt = 0;
+    return dsdn_agent_read_keys((struct dsdn_view){reply, len}, count_key, &cnt) ? (int)cnt : -1;
+}
+
+static void test_truncated_and_changed_replies(void **state)
+{
+    uint8_t keys[64] = "\x0c\0\0\0\x01\0\0\0\x33" BLOB("\x20") "k";
+    uint8_t signature[89] = "\x0e\0\0\0\x53" BLOB("\x40");
+    (void)state;
+    for (size_t len = 0; len <= sizeof keys; len++) assert_int_equal(keys_in(keys, len), len == 64 ? 1 : -1);
+    for (size_t len = 0; len <= 88; len++)
+        assert_ptr_equal(dsdn_agent_read_signature((struct dsdn_view){signature, len}),
+                         len == 88 ? signature + 24 : NULL);
+    for (size_t at = 0; at < 28; at++) {
+        keys[at]++;
+        assert_int_equal(keys_in(keys, sizeof keys), at < 9 ? -1 : 0); /* other key types are skipped */
+        keys[at]--;
+    }
+    for (size_t at = 0; at < 24; at++) {
+        signature[at]++;
+        assert_null(dsdn_agent_read_signature((struct dsdn_view){signature, sizeof signature}));
+        signature[at]--;
+    }
+}
+
+static int reported_code;
+
+static void note_failure(const struct dsdn_error *error)
+{
+    reported_code = error->code;
+}
+
+static void test_an_absent_agent_and_the_limits(void **state)
+{
+    static const uint8_t zeros[1025];
+    struct dsdn_sign_key key;
+    char path[DSDN_AGENT_PATH_MAX + 1];
+    (void)state;
+    assert_int_equal(dsdn_agent_key("/a\nb", held.public_key, zeros, &key, NULL), DSDN_E_USAGE);
+    snprintf(path, sizeof path, "%s/%0*d", dir, DSDN_AGENT_PATH_MAX - (int)sizeof dir, 0);
+    assert_int_equal(dsdn_agent_key(path, held.public_key, zeros, &key, NULL), DSDN_OK);
+    dsdn_sign_on_failure(note_failure);
+    for (size_t len = 1024; len <= 1025; len++) {
+        uint8_t signature[64] = {1, [63] = 1};
+        int code = len == 1024 ? DSDN_E_IO : DSDN_E_TOO_LARGE;
+        assert_int_equal(dsdn_sign_message(&key, zeros, len, signature, NULL), code);
+        assert_int_equal(reported_code, code);
+        assert_memory_equal(signature, zeros, sizeof signature);
+    }
+    dsdn_sign_on_failure(NULL);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_signs_like_the_seed), cmocka_unit_test(test_no_batch_without_a_good_signature),
-                                       cmocka_unit_test(test_key_file)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_signs_like_the_seed),
+        cmocka_unit_test(test_no_batch_without_a_good_signature),
+        cmocka_unit_test(test_key_file),
+        cmocka_unit_test(test_linking),
+        cmocka_unit_test(test_truncated_and_changed_replies),
+        cmocka_unit_test(test_an_absent_agent_and_the_limits),
+    };
     if (dsdn_sign_self_test(NULL) || !mkdtemp(dir)) return 1;
     snprintf(address.sun_path, sizeof address.sun_path, "%s/socket", dir);
     dsdn_sign_key_from_seed(&held, (uint8_t[32]){42});
