@@ -453,6 +453,54 @@ static void test_whole_network(void **state)
     dsdn_genesis_free(&encoded);
 }
 
+static void test_supply(void **state)
+{
+    static const struct {
+        uint64_t stake, allocated;
+        int64_t rewards, subsidy, cap;
+        const char *message;
+    } cases[] = {
+        {1, 2, 4, 8, 15, NULL},
+        {1, 2, 4, 8, 14, "exceed supply_cap"},
+        {1, 2, 0, 0, 3, NULL},
+        {1, 2, 0, 0, 2, "exceed supply_cap"},
+        {DSDN_SUPPLY_MAX, 1, 0, 0, 0, NULL},
+        {DSDN_SUPPLY_MAX - 2, 1, 1, 0, 0, NULL},
+        {DSDN_SUPPLY_MAX - 2, 1, 0, 2, 0, "exceed the largest possible supply"},
+        {UINT64_MAX - 1, 1, 2, 0, 0, "exceed the largest possible supply"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t params[128], validators[64], allocation[66] = {0};
+        struct dsdn_ev_genesis_declared g = good;
+        g.version_major = 4;
+        g.params = put_param(params, g.params, "reward_pool", cases[i].rewards);
+        g.params = put_param(params, g.params, "subsidy_pool", cases[i].subsidy);
+        g.params = put_param(params, g.params, "supply_cap", cases[i].cap);
+        g.validators = put_validator(validators, g.validators, keys, cases[i].stake);
+        dsdn_store64(allocation + 33, cases[i].allocated);
+        g.allocations = (struct dsdn_list){allocation, 1, sizeof allocation};
+        refused(&g, cases[i].message);
+    }
+}
+
+static void test_tariff_bounds(void **state)
+{
+    static const char *const names[][2] = {{"tariff_compute_max", "tariff_compute_min"},
+                                           {"tariff_network_max", "tariff_network_min"},
+                                           {"tariff_storage_max", "tariff_storage_min"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        for (int64_t lowest = 1; lowest <= 2; lowest++) {
+            uint8_t params[128];
+            struct dsdn_ev_genesis_declared g = good;
+            g.version_major = 4;
+            g.params = put_param(params, g.params, names[i][0], 1);
+            g.params = put_param(params, g.params, names[i][1], lowest);
+            refused(&g, lowest == 1 ? NULL : names[i][1]);
+        }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +509,7 @@ int main(void)
         cmocka_unit_test(test_params),       cmocka_unit_test(test_accounts),
         cmocka_unit_test(test_operators),    cmocka_unit_test(test_committee),
         cmocka_unit_test(test_no_memory),    cmocka_unit_test(test_whole_network),
+        cmocka_unit_test(test_supply),       cmocka_unit_test(test_tariff_bounds),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

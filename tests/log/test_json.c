@@ -401,6 +401,73 @@ static void test_read_no_memory(void **state)
     assert_int_equal(len, (sizeof registered_hex - 1) / 2);
 }
 
+static void test_text_after_a_failure(void **state)
+{
+    struct dsdn_text t;
+    (void)state;
+    dsdn_text_init(&t, 16, 1);
+    dsdn_text_open(&t, '[');
+    dsdn_text_string(&t, "longer than the limit");
+    size_t len = t.len;
+    dsdn_text_put(&t, "x", 1);
+    assert_int_equal(t.len, len);
+    dsdn_text_clear(&t);
+    assert_string_equal(t.bytes, "");
+    dsdn_text_u64(&t, 1);
+    assert_string_equal(t.bytes, "1");
+    dsdn_text_free(&t);
+}
+
+/* A text that has room copies plain strings in one piece; one character must be enough to prevent that. */
+static void test_a_single_escape(void **state)
+{
+    static const char *const cases[][2] = {
+        {" ~", "[\" ~\""},   {"\x1f", "[\"\\u001f\""},       {"\x7f", "[\"\\u007f\""}, {"\"", "[\"\\\"\""},
+        {"\\", "[\"\\\\\""}, {"a\u2028b", "[\"a\\u2028b\""}, {"\x80", "[\"\uFFFD\""},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_text t;
+        dsdn_text_init(&t, 100, 0);
+        dsdn_text_open(&t, '[');
+        dsdn_text_string(&t, cases[i][0]);
+        assert_string_equal(t.bytes, cases[i][1]);
+        dsdn_text_free(&t);
+    }
+}
+
+static void test_the_longest_bytes_and_lists(void **state)
+{
+    static const struct {
+        const char *field, *item;
+        size_t max;
+    } cases[] = {{"\"some_bytes\":\"", "00", 200}, {"\"pairs\":[", ",{\"name\":\"\"}", 140}};
+    static const uint8_t zeros[64];
+    const struct dsdn_event_desc *desc = &kinds_event_table.events[kinds_EVENT_everything];
+    struct kinds_ev_everything e = {
+        .an_id = zeros, .a_hash = zeros, .an_addr = zeros, .a_sig = zeros, .a_ns = zeros};
+    uint8_t payload[2048];
+    uint32_t len;
+    struct dsdn_text empty, t;
+    (void)state;
+    dsdn_text_init(&empty, DOCUMENT_MAX, 0);
+    assert_int_equal(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, NULL), 0);
+    assert_int_equal(dsdn_json_write_payload(&empty, desc, 1, payload, len, NULL), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        for (size_t cnt = cases[i].max; cnt <= cases[i].max + 1; cnt++) {
+            const char *item = cases[i].item,
+                       *at = strstr(empty.bytes, cases[i].field) + strlen(cases[i].field);
+            dsdn_text_init(&t, DOCUMENT_MAX, 0);
+            dsdn_text_put(&t, empty.bytes, (size_t)(at - empty.bytes));
+            for (size_t k = 0; k < cnt; k++) dsdn_text_format(&t, "%s", item + (!k && *item == ','));
+            dsdn_text_format(&t, "%s", at);
+            int rc = dsdn_json_read_payload(desc, 1, t.bytes, t.len, payload, sizeof payload, &len, NULL);
+            assert_int_equal(rc, cnt == cases[i].max ? DSDN_OK : DSDN_E_MALFORMED);
+            dsdn_text_free(&t);
+        }
+    dsdn_text_free(&empty);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -413,6 +480,9 @@ int main(void)
         cmocka_unit_test(test_read_sets_and_amounts),
         cmocka_unit_test(test_no_memory),
         cmocka_unit_test(test_read_no_memory),
+        cmocka_unit_test(test_text_after_a_failure),
+        cmocka_unit_test(test_a_single_escape),
+        cmocka_unit_test(test_the_longest_bytes_and_lists),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

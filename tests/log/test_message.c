@@ -62,8 +62,50 @@ static void signatures_are_whole(void **state)
         assert_int_equal(!dsdn_answered_decode(frame, len, &b, NULL), len == DSDN_WITNESS_ANSWER_LEN + BODY);
 }
 
+/* The offsets of docs/formats/witness.md. */
+static void test_layout(void **state)
+{
+    static const uint8_t ask[48] = {'D', 'S', 'D', 'W', 1, 3, [8] = 1, [39] = 2, [40] = 7, [47] = 1};
+    static const uint8_t answer[64] = {
+        'D', 'S', 'D', 'W', 1, 2, [8] = 1, [39] = 2, [47] = 3, [55] = 4, [59] = 5};
+    uint8_t again[64];
+    struct dsdn_asked a = {0};
+    struct dsdn_answered b = {0};
+    (void)state;
+    assert_int_equal(dsdn_asked_decode(ask, sizeof ask - 1, &a, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_asked_decode(ask, sizeof ask, &a, NULL), DSDN_OK);
+    assert_true(a.ask == DSDN_ASK_READ && a.from == (1ull << 56 | 7) && a.body.bytes == ask + 48);
+    dsdn_asked_encode(&a, memset(again, 0xff, sizeof again));
+    assert_memory_equal(again, ask, sizeof ask);
+
+    assert_int_equal(dsdn_answered_decode(answer, sizeof answer - 1, &b, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_answered_decode(answer, sizeof answer, &b, NULL), DSDN_OK);
+    assert_true(b.next == 3ull << 56 && b.height == 4ull << 56 && b.set == 5u << 24);
+    dsdn_answered_encode(&b, memset(again, 0xff, sizeof again));
+    assert_memory_equal(again, answer, sizeof answer);
+}
+
+static void test_only_whole_batches_are_taken(void **state)
+{
+    static const uint8_t items[] = {2, 0, 0, 0, 3, 0, 0, 0, 'c', 'c', 'b', 'b', 'b', 0};
+    (void)state;
+    for (size_t len = 0; len <= sizeof items; len++) {
+        struct dsdn_view body = {items, len}, certificate, batch;
+        assert_int_equal(dsdn_batches_next(&body, &certificate, &batch), len >= 13);
+        if (len < 13) continue;
+        assert_true(certificate.bytes == items + 8 && certificate.len == 2);
+        assert_true(batch.bytes == items + 10 && batch.len == 3);
+        assert_true(body.bytes == items + 13 && body.len == len - 13);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(heads), cmocka_unit_test(signatures_are_whole)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(heads),
+        cmocka_unit_test(signatures_are_whole),
+        cmocka_unit_test(test_layout),
+        cmocka_unit_test(test_only_whole_batches_are_taken),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
