@@ -358,6 +358,76 @@ static int teardown(void **state)
     return 0;
 }
 
+static void test_every_fact_of_the_header_is_that_of_the_head_row(void **state)
+{
+    /* event count, time, origin height, and both ends of the batch hash and of the transcript */
+    static const size_t offsets[] = {32, 40, 48, 128, 156, 160, 188};
+    (void)state;
+    for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++)
+        hostile32(offsets[i], 0x01020304, DSDN_E_MALFORMED);
+}
+
+static void test_names_and_reserved_bytes(void **state)
+{
+    const size_t entry = find(bytes).directory, reserved[] = {223, 232, 251, entry + 28, entry + 31};
+    (void)state;
+    for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
+        hostile(reserved[i], "\1", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile(192, " ", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile(192, "\x7f", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile(192, "\0\0\0\0\0\0", 7, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile(192, "!~", 2, DSDN_E_FORMAT, DSDN_E_FORMAT);
+    hostile(7, "2", 1, DSDN_E_FORMAT, DSDN_E_FORMAT);
+    hostile32(224, 0, DSDN_E_TOO_LARGE);
+    hostile32(224, DSDN_GENESIS_MAX, DSDN_E_MALFORMED);
+    hostile32(224, DSDN_GENESIS_MAX + 1, DSDN_E_TOO_LARGE);
+}
+
+static void test_directory_entries(void **state)
+{
+    const struct places at = find(bytes);
+    const size_t last = at.blocks - 64;
+    const bool first_format = dsdn_load32(bytes + 8) == 1;
+    const int foreign = first_format ? DSDN_E_FORMAT : DSDN_E_MALFORMED;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    (void)state;
+    hostile(last, bytes + last - 64, 2, DSDN_E_MALFORMED, DSDN_E_MALFORMED); /* one id twice */
+    hostile(last + 24, "\0", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);         /* lengths of keys */
+    hostile(last + 24, "\0\1", 2, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile(last + 24, "\37", 1, foreign, foreign);
+    hostile(last + 26, &(uint8_t){(uint8_t)(bytes[last + 26] + 1)}, 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+    hostile32(at.blocks, 0, DSDN_E_TOO_LARGE);
+    hostile32(at.blocks, 262144, DSDN_E_MALFORMED);
+    hostile32(at.blocks, 262145, DSDN_E_TOO_LARGE);
+    if (!first_format) hostile(last + 32, (uint8_t[32]){0}, 32, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
+
+    for (size_t entry = at.directory; entry <= last; entry += 64) { /* a wrong root for each table */
+        bytes[entry + 63] ^= 1;
+        reroot(bytes, len);
+        done(restore(bytes, len, false, &error), &error);
+        assert_int_equal(restore(bytes, len, true, &error), DSDN_E_ROOT);
+        bytes[entry + 63] ^= 1;
+    }
+}
+
+static void test_a_table_of_another_id_or_role(void **state)
+{
+    (void)state;
+    for (int role = 0; role < 2; role++) {
+        struct dsdn_table_desc tables[2] = {fixture_neutral.tables[0], fixture_neutral.tables[1]};
+        struct dsdn_catalogue other = fixture_neutral;
+        other.tables = tables;
+        if (role)
+            tables[1].role++;
+        else
+            tables[1].id++;
+        catalogue = &other;
+        int rc = restore(bytes, len, false, NULL);
+        catalogue = &fixture_neutral;
+        assert_int_equal(rc, dsdn_load32(bytes + 8) == 1 ? DSDN_E_FORMAT : DSDN_E_MALFORMED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest of_format[] = {
@@ -367,6 +437,10 @@ int main(void)
         cmocka_unit_test_setup(test_false_rows, setup),
         cmocka_unit_test(test_left_over),
         cmocka_unit_test(test_seam),
+        cmocka_unit_test_setup(test_every_fact_of_the_header_is_that_of_the_head_row, setup),
+        cmocka_unit_test_setup(test_names_and_reserved_bytes, setup),
+        cmocka_unit_test_setup(test_directory_entries, setup),
+        cmocka_unit_test_setup(test_a_table_of_another_id_or_role, setup),
     };
     const struct CMUnitTest of_format_2[] = {cmocka_unit_test(test_idle_column)};
     return cmocka_run_group_tests_name("format 1", of_format, fixture_form_1, teardown) +

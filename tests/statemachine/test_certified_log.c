@@ -361,6 +361,60 @@ static void test_stories_get_their_certificates(void **unused)
     dsdn_story_close(&story);
 }
 
+/* The certificate of a later batch is verified ahead of its turn, while the old set is still in force. */
+static void test_a_replay_refuses_a_certificate_of_the_replaced_set(void **unused)
+{
+    (void)unused;
+    struct world w;
+    struct log *l = &w.log;
+    world_open(&w, 2);
+    struct dsdn_sign_key old = l->members[0];
+    hand_over(&w, 7);
+    l->members[0] = old;
+    l->member_cnt = MEMBERS;
+    dsdn_sys_head_edit(dsdn_engine_state_for_restore(l->engine), 0)->quorum_set = 0;
+    put_bundle(l, l->genesis.hash, 0, 1, 1);
+    seal(&w, MEMBERS);
+    keep(&w);
+    world_finish(&w);
+    assert_int_equal(replay(&w, ARCHIVE, NULL, 1, VERIFY), DSDN_E_AUTHORITY);
+    assert_int_equal(l->error.sequence, 1);
+    world_close(&w);
+}
+
+static void test_one_good_certificate_among_several_is_enough(void **unused)
+{
+    (void)unused;
+    struct world w;
+    struct log *l = &w.log;
+    world_open(&w, 2);
+    for (unsigned signers = 2; signers <= 3; signers++) {
+        seal(&w, signers);
+        log_must(l, dsdn_archive_append_blob(w.archive, DSDN_ARCHIVE_CERTIFICATE, 0, w.certificate,
+                                             w.certificate_len, &l->error));
+    }
+    seal(&w, 1);
+    keep(&w);
+    world_finish(&w);
+    assert_int_equal(replay(&w, ARCHIVE, NULL, 1, VERIFY), DSDN_OK);
+    assert_int_equal(replay(&w, DIRECTORY, NULL, 1, VERIFY), DSDN_E_SIGNATURE); /* it has only the last */
+    world_close(&w);
+}
+
+static void test_publisher_and_signature_must_each_be_zero(void **unused)
+{
+    (void)unused;
+    struct world w;
+    world_open(&w, 2);
+    seal(&w, 3);
+    w.log.prepared.batch.header.publisher[0] = 1;
+    assert_int_equal(judge(&w), DSDN_E_AUTHORITY);
+    seal(&w, 3);
+    ((uint8_t *)w.log.prepared.batch.signature)[0] = 1;
+    assert_int_equal(judge(&w), DSDN_E_AUTHORITY);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +425,9 @@ int main(void)
         cmocka_unit_test(test_a_missing_or_weak_certificate_stops_verification),
         cmocka_unit_test(test_the_first_failed_check_is_reported_and_only_when_verifying),
         cmocka_unit_test(test_stories_get_their_certificates),
+        cmocka_unit_test(test_a_replay_refuses_a_certificate_of_the_replaced_set),
+        cmocka_unit_test(test_one_good_certificate_among_several_is_enough),
+        cmocka_unit_test(test_publisher_and_signature_must_each_be_zero),
     };
     return cmocka_run_group_tests(tests, make_variant, NULL);
 }

@@ -220,6 +220,26 @@ static void test_long_approvals(void **state)
     }
 }
 
+/* Each bad signature is checked twice: the memory of good signatures must neither match it nor take it in. */
+static void test_only_the_same_good_signature_is_remembered(void **state)
+{
+    static struct dsdn_good_signatures good;
+    const struct dsdn_context c = {.good = &good};
+    struct dsdn_sign_key key;
+    uint8_t digest[32] = {1}, signature[64];
+    uint8_t *const changed[] = {key.public_key + 31, digest + 31, signature, signature + 63};
+    (void)state;
+    dsdn_sign_key_from_seed(&key, digest);
+    dsdn_sign(&key, digest, signature);
+    for (size_t i = 0; i < sizeof changed / sizeof *changed; i++) {
+        assert_true(dsdn_signature_valid(&c, key.public_key, digest, signature));
+        *changed[i] ^= 1;
+        assert_false(dsdn_signature_valid(&c, key.public_key, digest, signature));
+        assert_false(dsdn_signature_valid(&c, key.public_key, digest, signature));
+        *changed[i] ^= 1;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +247,7 @@ int main(void)
         cmocka_unit_test(test_bound_to_bundle),
         cmocka_unit_test(test_verdict_of_that_signature_only),
         cmocka_unit_test(test_long_approvals),
+        cmocka_unit_test(test_only_the_same_good_signature_is_remembered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "log/random_event.h"
 #include "roles/dsdn.h"
 #include "roles/neutral/neutral.h"
+#include "statemachine/gas.h"
 
 /* ---- judging ---- */
 
@@ -666,6 +667,27 @@ static void test_context(void **state)
     log_close(&l);
 }
 
+static void test_gas_of_frames_and_batches(void **state)
+{
+    static const uint32_t frames[][2] = {{127, 131}, {128, 133}, {16383, 16388}, {16384, 16390}};
+    static const struct {
+        int64_t bundles_max, gas_max;
+        uint64_t bundles, gas;
+        bool holds;
+    } cases[] = {{0, 0, 9, 99, true},  {3, 0, 3, 99, true},   {3, 0, 4, 0, false},
+                 {0, 50, 9, 50, true}, {0, 50, 2, 51, false}, {3, 50, 1, 51, true}};
+    static struct dsdn_state s;
+    (void)state;
+    for (size_t i = 0; i < sizeof frames / sizeof *frames; i++)
+        assert_int_equal(dsdn_frame_gas(&(struct dsdn_reducer){.gas = 7}, frames[i][0]),
+                         7 + 16 * frames[i][1]);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        s.parameters[DSDN_PARAMETER_batch_bundles] = cases[i].bundles_max;
+        s.parameters[DSDN_PARAMETER_batch_gas] = cases[i].gas_max;
+        assert_int_equal(dsdn_batch_holds(&s, cases[i].bundles, cases[i].gas), cases[i].holds);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -688,6 +710,7 @@ int main(void)
         cmocka_unit_test(test_expiry),
         cmocka_unit_test(test_author_class),
         cmocka_unit_test(test_context),
+        cmocka_unit_test(test_gas_of_frames_and_batches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,6 +115,14 @@ static void test_matches(void **state)
         {"seq >= 5", 1, 1},
         {"seq > -1", 1, 1},
         {"index == 2", 1, 0},
+        {"index == -0", 0, 1},
+        {"bundle == 1", 1, 0},
+        {"event == 0", 1, 1},
+        {"time == '1970-01-01T00:00:02Z'", 0, 1},
+        {"payload.zone == 'null'", 0, 0},
+        {"payload.address < 'host:10'", 1, 0},
+        {"payload.address == 'HOST:1'", 0, 0},
+        {"code =~ *ZONE", 0, 0},
         {"place == 5", 1, 0},
         {"place == 5.1", 1, 0},
         {"place == 5.1.0", 1, 0},
@@ -206,6 +214,9 @@ static void test_kinds(void **state)
         bool match;
     } cases[] = {
         {"payload.a_i32 == -5", 1},
+        {"outcome == OK && code == NONE", 1},
+        {"payload.some_bytes == deae", 0},
+        {"payload.some_bytes == dead00", 0},
         {"payload.a_i32 < -4", 1},
         {"payload.a_i32 > -4", 0},
         {"payload.a_i32 < 0", 1},
@@ -268,6 +279,20 @@ static void test_refused(void **state)
         {"seq == 5)", 9, "unmatched )"},
         {"seq == five", 8, "seq must be compared with a decimal number"},
         {"seq == '5'", 8, "seq must be compared with a decimal number"},
+        {"seq == -", 8, "decimal number"},
+        {"seq == -9223372036854775809", 8, "decimal number"},
+        {"seq == 20000000000000000000", 8, "decimal number"},
+        {"seq == 1970-01-01", 8, "decimal number"},
+        {"time == '5'", 9, "milliseconds or a time"},
+        {"place < 5", 9, "place has no order"},
+        {"place == 5-1", 10, "place must be"},
+        {"outcome == '7'", 12, "no outcome is called 7"},
+        {"outcome =~ 7", 12, "no outcome is called 7"},
+        {"author == 'authority'", 11, "unquoted hex digits"},
+        {"author =~ 'ab*'", 11, "unquoted hex digits"},
+        {"payload.profile == a*", 20, "unquoted hex digits"},
+        {"payload.capacity_gb == '1'", 24, "decimal number"},
+        {"payload.role < Validator", 16, "cannot be ordered by name"},
         {"seq =~ 5*", 8, "seq is a number"},
         {"seq == 18446744073709551616", 8, "seq must be compared with a decimal number"},
         {"sequ == 5", 1, "no field sequ; did you mean seq?"},
@@ -475,6 +500,32 @@ static void test_no_memory(void **state)
     dsdn_filter_free(filter);
 }
 
+static void test_many_negations(void **state)
+{
+    (void)state;
+    for (int tests = 7; tests <= 8; tests++) { /* each is nested as deeply as is allowed */
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_filter *filter;
+        char text[512] = "";
+        for (int i = 0; i < tests; i++) strcat(text, "||!!!!!!!!!!!!!!!!!!!!!!!!!!!!!!!!seq==5");
+        int rc = dsdn_filter_compile(text + 2, &dsdn_event_table, &names, &filter, &error);
+        assert_int_equal(rc, tests == 7 ? DSDN_OK : DSDN_E_USAGE);
+        assert_true(rc ? strstr(error.message, "too many parts") != NULL
+                       : dsdn_filter_match(filter, &registered));
+        dsdn_filter_free(filter);
+    }
+}
+
+static void test_the_caret_counts_characters(void **state)
+{
+    char caret[32];
+    (void)state;
+    dsdn_filter_caret("'\u20AC' x", &(struct dsdn_error){.offset = 6}, caret, sizeof caret);
+    assert_string_equal(caret, "'\u20AC' x\n    ^");
+    dsdn_filter_caret("ab", &(struct dsdn_error){.offset = DSDN_NO_OFFSET}, caret, sizeof caret);
+    assert_string_equal(caret, "ab\n  ^");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +537,8 @@ int main(void)
         cmocka_unit_test(test_random_words),
         cmocka_unit_test(test_glob),
         cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_many_negations),
+        cmocka_unit_test(test_the_caret_counts_characters),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

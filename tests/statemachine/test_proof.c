@@ -460,20 +460,226 @@ static void test_table_named(void **state)
     dsdn_engine_free(e);
 }
 
+/* Checks a copy in which `removed` bytes at `at` are replaced.  No root is expected, so only the form can
+ * fail. */
+static void refused(const struct dsdn_buffer *proof, size_t at, size_t removed, const void *added, size_t len,
+                    const char *message)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_buffer copy = {0};
+    struct dsdn_proof p;
+    done(dsdn_buffer_add(&copy, proof->bytes, at, &error), &error);
+    done(dsdn_buffer_add(&copy, added, len, &error), &error);
+    done(dsdn_buffer_add(&copy, proof->bytes + at + removed, proof->len - at - removed, &error), &error);
+    int rc = dsdn_proof_check_of(&fixture_neutral, copy.bytes, copy.len, NULL, &p, &error);
+    if (!rc || !strstr(error.message, message)) fail_msg("\"%s\" instead of \"%s\"", error.message, message);
+    dsdn_buffer_free(&copy);
+}
+
+static size_t path_offset(const struct dsdn_buffer *proof)
+{
+    return 24u + dsdn_load16(proof->bytes + 16) + dsdn_load16(proof->bytes + 18) +
+           dsdn_load16(proof->bytes + 20);
+}
+
+static void test_each_rule_of_the_form(void **state)
+{
+    static const uint8_t zeros[DSDN_PROOF_MAX];
+    static const struct {
+        size_t at;
+        uint16_t value;
+        const char *message;
+    } fields[] = {
+        {12, 0x0002, "a flag"},         {12, 0x0200, "a flag"},
+        {12, 0x0101, "a flag"},         {12, 0, "an invalid length"}, /* absent, but with a value */
+        {14, 257, "an invalid length"}, {16, 0, "an invalid length"},
+        {16, 256, "an invalid length"}, {18, DSDN_VALUE_MAX + 1, "an invalid length"},
+        {22, 65, "an invalid length"},  {22, 64, "ends too early"},
+        {22, 1, "is missing"},
+    };
+    struct dsdn_engine *e = fixture_engine(&fixture_neutral, 1, 0);
+    uint8_t key[DSDN_KEY_MAX];
+    struct dsdn_proof p;
+    (void)state;
+    fixture_key(&fixture_neutral.tables[1], 0, key);
+    struct dsdn_buffer proof = make(e, neutral_TABLE_chunk, key); /* its path is empty */
+    bool form_1 = proof.bytes[7] == '1';
+    size_t roles = path_offset(&proof), own_role = proof.len - 40, max = form_1 ? 32768 : 65536;
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        refused(&proof, fields[i].at, 2, &fields[i].value, 2, fields[i].message);
+    refused(&proof, proof.len, 0, zeros, max - proof.len, "bytes follow");
+    refused(&proof, proof.len, 0, zeros, max - proof.len + 1, "the limit is");
+    refused(&proof, 7, 1, form_1 ? "2" : "1", 1, "does not match the protocol version");
+    refused(&proof, own_role, 2, zeros, 2, "roles are not in ascending order");
+    refused(&proof, own_role + 2, 2, zeros, 2, "the wrong ones are listed");
+    refused(&proof, own_role + 2, 1, "\1", 1, "lacks a required table");
+    refused(&proof, own_role + 4, 34, "\x02\x1f", 2, "tables are not in ascending order");
+    refused(&proof, roles + 2, 4, &(uint16_t){(uint16_t)(proof.bytes[roles + 2] - 1)}, 2,
+            "lacks a required table");
+    if (!form_1) {
+        refused(&proof, own_role + 6, 32, zeros, 32, "a table without rows");
+        refused(&proof, 8, 1, "\7", 1, "the table does not exist");
+        refused(&proof, 10, 1, "\7", 1, "a different role");
+        refused(&proof, 16, 4, &(uint32_t){dsdn_load32(proof.bytes + 16) + 0xffff}, 4,
+                "a different role or key");
+        refused(&proof, 24 + 32 + 51, 1, "\13", 1, "column replicas");
+    }
+    assert_int_equal(dsdn_proof_check(proof.bytes, proof.len, NULL, &p, NULL),
+                     form_1 ? DSDN_OK : DSDN_E_UPGRADE_REQUIRED);
+    proof.bytes[22] = 1;
+    refused(&proof, roles, own_role - roles, zeros, 0, "is missing");
+    proof.bytes[14] = 1;
+    refused(&proof, roles, 0, zeros, 1, "longer than its subtree");
+    dsdn_store16(proof.bytes + 20, 1025);
+    refused(&proof, roles, 0, zeros, 1025, "the head row is too long");
+    dsdn_buffer_free(&proof);
+    dsdn_engine_free(e);
+}
+
+static void test_the_other_leaf_shares_every_bit_of_the_path(void **state)
+{
+    struct dsdn_engine *e = fixture_engine(&fixture_neutral, 200, 0);
+    unsigned deepest = 0;
+    (void)state;
+    for (uint8_t i = 0; i < 40; i++) {
+        struct dsdn_buffer proof = make(e, neutral_TABLE_chunk, (uint8_t[32]){i});
+        for (unsigned bit = 0; proof.bytes[13] && bit < dsdn_load16(proof.bytes + 14); bit++) {
+            size_t at = path_offset(&proof) + bit / 8;
+            refused(&proof, at, 1, &(uint8_t){(uint8_t)(proof.bytes[at] ^ 0x80 >> bit % 8)}, 1,
+                    "not on the path");
+            if (bit > deepest) deepest = bit;
+        }
+        dsdn_buffer_free(&proof);
+    }
+    assert_true(deepest >= 8);
+    dsdn_engine_free(e);
+}
+
+/* `value` is NULL for an added column at its default. */
+static void check_cell(const struct dsdn_cell *cell, const struct dsdn_text *text, const json_t *value)
+{
+    char got[4096], *dumped = value ? json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT) : NULL;
+    switch (cell->kind) {
+    case DSDN_CELL_NULL: snprintf(got, sizeof got, "%s", value ? "null" : ""); break;
+    case DSDN_CELL_NUMBER: snprintf(got, sizeof got, "%llu", (unsigned long long)cell->number); break;
+    case DSDN_CELL_SIGNED: snprintf(got, sizeof got, "%lld", (long long)cell->number); break;
+    default: snprintf(got, sizeof got, "%.*s", (int)cell->len, cell->len ? text->bytes + cell->at : "");
+    }
+    if (value) {
+        assert_string_equal(got, json_is_string(value) ? json_string_value(value) : dumped);
+        assert_int_equal(cell->kind == DSDN_CELL_JSON, json_is_array(value));
+    } else {
+        assert_int_equal(strspn(got, "0[]"), strlen(got));
+    }
+    if (cell->kind == DSDN_CELL_HEX) assert_int_equal(strspn(got, "0123456789abcdef"), cell->len);
+    free(dumped);
+}
+
+static void test_cells_equal_the_json(void **state)
+{
+    struct dsdn_engine *e = fixture_engine(&dsdn_catalogue, 6, 0);
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    struct dsdn_text text;
+    (void)state;
+    dsdn_text_init(&text, 1 << 20, 0);
+    for (uint32_t t = 0; t < s->table_cnt; t++)
+        for (uint32_t row = 0; row < s->tables[t].row_end; row++) {
+            const struct dsdn_column *columns = s->tables[t].desc->columns();
+            struct dsdn_cell cells[DSDN_CELLS_MAX];
+            dsdn_text_clear(&text);
+            dsdn_row_json(&text, s, t, row);
+            json_t *object = parse(&text);
+            uint32_t cnt = dsdn_row_cells(&text, s, t, row, cells);
+            assert_null(columns[cnt].name);
+            assert_int_equal(cells[0].at, 0);
+            for (uint32_t i = 0; i < cnt; i++)
+                check_cell(&cells[i], &text, json_object_get(object, columns[i].name));
+            json_decref(object);
+        }
+    dsdn_text_free(&text);
+    dsdn_engine_free(e);
+}
+
+static void test_values_that_are_not_canonical(void **state)
+{
+    static const struct {
+        uint32_t table, len, at;
+        uint8_t byte;
+        bool good;
+    } cases[] = {
+        {neutral_TABLE_node, 29 + 48, 28, 48, true}, /* the length of the address */
+        {neutral_TABLE_node, 29 + 49, 28, 49, false},
+        {neutral_TABLE_chunk, 52 + 10 * 32, 51, 10, true}, /* the number of replicas */
+        {neutral_TABLE_chunk, 52 + 11 * 32, 51, 11, false},
+        {dsdn_sys_TABLE_nonce, 24, 23, 1, true}, /* an added column */
+        {dsdn_sys_TABLE_nonce, 24, 23, 0, false},
+        {dsdn_sys_TABLE_nonce, 16, 0, 0, true},
+    };
+    const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
+    (void)state;
+    dsdn_catalogue_tables(&neutral_catalogue, tables);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t value[512] = {0};
+        value[cases[i].at] = cases[i].byte;
+        assert_int_equal(!dsdn_value_check(tables, cases[i].table, value, cases[i].len, NULL), cases[i].good);
+    }
+}
+
+static void test_texts_in_keys_and_references(void **state)
+{
+    const struct dsdn_table_desc *parameter = &dsdn_sys_tables[dsdn_sys_TABLE_parameter];
+    uint8_t key[48] = "azAZ09-._~:`{@[/", parsed[DSDN_KEY_MAX];
+    struct dsdn_text text;
+    (void)state;
+    dsdn_text_init(&text, 4096, 0);
+    dsdn_key_text(&text, parameter, key);
+    assert_string_equal(text.bytes, "azAZ09-._~:%60%7B%40%5B%2F");
+    dsdn_text_clear(&text);
+    dsdn_reference_text(&text, parameter, key);
+    assert_string_equal(text.bytes, (const char *)key);
+
+    memset(key, 'a', 24); /* escaped, it is as long as the column in hex digits */
+    memset(key + 24, ' ', 24);
+    dsdn_text_clear(&text);
+    dsdn_key_text(&text, parameter, key);
+    assert_int_equal(text.len, 2 * sizeof key);
+    assert_int_equal(dsdn_key_parse(parameter, text.bytes, parsed, NULL), DSDN_OK);
+    assert_memory_equal(parsed, key, sizeof key);
+    dsdn_text_free(&text);
+}
+
+static void test_a_table_name_in_two_roles(void **state)
+{
+    const struct dsdn_table_desc a = {.name = "t", .role_name = "a"}, b = {.name = "t", .role_name = "b"};
+    const struct dsdn_table_desc *tables[] = {&a, &b};
+    (void)state;
+    assert_int_equal(dsdn_table_named(tables, 2, "t"), -1);
+    assert_int_equal(dsdn_table_named(tables, 2, "b.t"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest of_form[] = {
-        cmocka_unit_test(test_every_key),      cmocka_unit_test(test_every_byte),
-        cmocka_unit_test(test_wrong_root),     cmocka_unit_test(test_other_table),
-        cmocka_unit_test(test_forged_absence), cmocka_unit_test(test_one_encoding),
+        cmocka_unit_test(test_every_key),
+        cmocka_unit_test(test_every_byte),
+        cmocka_unit_test(test_wrong_root),
+        cmocka_unit_test(test_other_table),
+        cmocka_unit_test(test_forged_absence),
+        cmocka_unit_test(test_one_encoding),
         cmocka_unit_test(test_later_version),
         cmocka_unit_test(test_row_json),
+        cmocka_unit_test(test_each_rule_of_the_form),
+        cmocka_unit_test(test_the_other_leaf_shares_every_bit_of_the_path),
+        cmocka_unit_test(test_cells_equal_the_json),
     };
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_key_text),
         cmocka_unit_test(test_key_forms),
         cmocka_unit_test(test_row_form),
         cmocka_unit_test(test_table_named),
+        cmocka_unit_test(test_values_that_are_not_canonical),
+        cmocka_unit_test(test_texts_in_keys_and_references),
+        cmocka_unit_test(test_a_table_name_in_two_roles),
     };
     return cmocka_run_group_tests_name("form 1", of_form, fixture_form_1, NULL) +
            cmocka_run_group_tests_name("form 2", of_form, fixture_form_2, NULL) +

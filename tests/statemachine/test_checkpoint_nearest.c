@@ -1,0 +1,117 @@
+/* Which checkpoint of a log directory a reader starts from. */
+#include "tests/support/state_fixture.h"
+
+static struct path dir;
+static struct dsdn_store *store;
+
+static void begin(bool same_network)
+{
+    struct dsdn_genesis genesis = fixture_genesis();
+    dir = scratch_make();
+    must(dsdn_store_create(dir.text, NULL, (struct dsdn_view){genesis.bytes, genesis.len},
+                           same_network ? genesis.hash : test_genesis_hash, NULL, test_error()));
+    must(dsdn_store_open(dir.text, &(struct dsdn_store_options){.write = true}, &store, NULL, test_error()));
+    dsdn_genesis_free(&genesis);
+}
+
+static void end(void)
+{
+    dsdn_store_close(store);
+    scratch_remove(&dir);
+}
+
+static void put_row(const struct dsdn_checkpoint_row *row)
+{
+    must(dsdn_index_put_checkpoint(dsdn_store_index(store), row, test_error()));
+}
+
+/* Writes and indexes a verified checkpoint of a state with so many batches. */
+static struct dsdn_checkpoint_row add_checkpoint(unsigned batches)
+{
+    struct dsdn_checkpoint_row row = {.sequence = batches - 1, .verified = true};
+    struct dsdn_checkpoint_info info;
+    struct dsdn_engine *e = fixture_engine(&neutral_catalogue, 0, 0);
+    snprintf(row.name, sizeof row.name, "%u", batches);
+    struct path folder = sub(&dir, "checkpoints"), file = sub(&folder, row.name);
+    dsdn_sys_head_edit(dsdn_engine_state_for_restore(e), 0)->sequence = batches;
+    must(dsdn_checkpoint_write(e, dsdn_store_genesis(store), 1, &dsdn_io_system, file.text, &info,
+                               test_error()));
+    dsdn_engine_free(e);
+    memcpy(row.root, info.roots.state, 32);
+    put_row(&row);
+    return row;
+}
+
+/* The number of batches in the chosen state; 0 if there is none. */
+static uint64_t nearest(uint64_t latest)
+{
+    struct dsdn_checkpoint_options options = {.verify = true};
+    struct dsdn_checkpoint_info info;
+    struct dsdn_engine *e = NULL;
+    char path[DSDN_CHECKPOINT_PATH];
+    int rc = dsdn_checkpoint_nearest(&neutral_catalogue, &options, store, dir.text, latest, &e, &info, path);
+    assert_int_equal(rc, e ? DSDN_OK : DSDN_E_NOT_FOUND);
+    dsdn_engine_free(e);
+    return rc ? 0 : dsdn_checkpoint_claimed_sequence(&dsdn_io_system, path);
+}
+
+static void test_the_newest_one_within_the_limit(void **state)
+{
+    static const uint64_t chosen[] = {0, 1, 1, 3, 4, 4};
+    (void)state;
+    begin(true);
+    add_checkpoint(1);
+    add_checkpoint(3);
+    add_checkpoint(4);
+    for (uint64_t latest = 0; latest < sizeof chosen / sizeof *chosen; latest++)
+        assert_int_equal(nearest(latest), chosen[latest]);
+    end();
+}
+
+static void test_unfit_ones_are_skipped(void **state)
+{
+    enum { UNVERIFIED, OTHER_ROOT, MISSING, NO_FILE_NAME, LATER_STATE, FAULTS };
+    (void)state;
+    begin(true);
+    add_checkpoint(3);
+    for (int fault = 0; fault < FAULTS; fault++) {
+        struct dsdn_checkpoint_row row = add_checkpoint(fault == LATER_STATE ? 5 : 4);
+        row.sequence = 3;
+        row.verified = fault != UNVERIFIED;
+        row.root[31] ^= fault == OTHER_ROOT;
+        if (fault == MISSING) snprintf(row.name, sizeof row.name, "none");
+        if (fault == NO_FILE_NAME) snprintf(row.name, sizeof row.name, "./4");
+        put_row(&row);
+        assert_int_equal(nearest(4), 3);
+    }
+    end();
+
+    begin(false);
+    add_checkpoint(3);
+    assert_int_equal(nearest(4), 0);
+    end();
+}
+
+static void test_the_sequence_of_an_incomplete_file(void **state)
+{
+    (void)state;
+    begin(true);
+    struct path file = sub(&dir, "checkpoints/3");
+    assert_int_equal(dsdn_checkpoint_claimed_sequence(&dsdn_io_system, file.text), 0);
+    add_checkpoint(3);
+    for (off_t len = 256; len >= 255; len--) {
+        assert_int_equal(truncate(file.text, len), 0);
+        assert_int_equal(dsdn_checkpoint_claimed_sequence(&dsdn_io_system, file.text), len == 256 ? 3 : 0);
+    }
+    end();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_newest_one_within_the_limit),
+        cmocka_unit_test(test_unfit_ones_are_skipped),
+        cmocka_unit_test(test_the_sequence_of_an_incomplete_file),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
