@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { FILE_MAX = 1 << 20, NAMES_MAX = 256 };
 
@@ -69,6 +70,13 @@ static bool line_read(struct env_file *file, char *line)
     return true;
 }
 
+/* A Python virtual environment is often named .env. */
+static bool is_folder(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 && S_ISDIR(about.st_mode);
+}
+
 int env_file_load(const char *path, struct env_file **out, struct dsdn_error *error)
 {
     uint8_t *text;
@@ -78,7 +86,8 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
     const char *found = NULL;
     *out = NULL;
     for (size_t i = 0; !path && rc == DSDN_E_NOT_FOUND && i < 2; i++)
-        rc = dsdn_typed_read(&dsdn_io_system, found = usual[i], FILE_MAX, &text, &len, error);
+        if (!is_folder(usual[i]))
+            rc = dsdn_typed_read(&dsdn_io_system, found = usual[i], FILE_MAX, &text, &len, error);
     if (!path && rc == DSDN_E_NOT_FOUND) {
         if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
         return DSDN_OK;
