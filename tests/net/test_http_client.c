@@ -1,0 +1,165 @@
+/* The HTTP client (net/http.h), against a loopback socket that the test answers by hand. */
+#include "net/http.h"
+#include "tests/support/scratch.h"
+
+#include <arpa/inet.h>
+
+#define COUNT(array)       (sizeof(array) / sizeof *(array))
+#define SIZED(status, len) "HTTP/1.1 " #status " X\r\nContent-Length: " #len "\r\n\r\n"
+#define UNSIZED            "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"
+
+static struct dsdn_http *http;
+static struct dsdn_http_call *call;
+static int port_fd;
+static char url[64], asked[1024];
+static size_t streamed;
+
+static int set_up(void **state)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof address;
+    (void)state;
+    port_fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    if (bind(port_fd, (struct sockaddr *)&address, len) ||
+        getsockname(port_fd, (struct sockaddr *)&address, &len))
+        return 1;
+    snprintf(url, sizeof url, "http://127.0.0.1:%u/path", ntohs(address.sin_port));
+    return listen(port_fd, 8) || dsdn_http_new(DSDN_HTTP_CONNECTIONS_MAX, &http, NULL);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    dsdn_http_end_call(http, call);
+    dsdn_http_free(http);
+    return close(port_fd);
+}
+
+/* The result lives until the next exchange. */
+static struct dsdn_http_answer exchange(struct dsdn_http_request request, const char *response)
+{
+    struct dsdn_http_answer answer;
+    int fd = -1;
+    request.url = url;
+    request.timeout_ms = 120000;
+    request.once = true;
+    dsdn_http_end_call(http, call);
+    assert_int_equal(dsdn_http_start(http, &request, &call, NULL), 0);
+    memset(asked, 0, sizeof asked);
+    while (!dsdn_http_done(call, &answer)) {
+        assert_int_equal(dsdn_http_run(http, 1, NULL), 0);
+        if (fd < 0) fd = accept(port_fd, NULL, NULL);
+        (void)recv(fd, asked + strlen(asked), sizeof asked - 1 - strlen(asked), MSG_DONTWAIT);
+        const char *blank = strstr(asked, "\r\n\r\n");
+        if (!response || !blank || strlen(blank + 4) < request.body.len) continue;
+        assert_int_equal(send(fd, response, strlen(response), 0), strlen(response));
+        shutdown(fd, SHUT_WR);
+        response = NULL;
+    }
+    close(fd);
+    return answer;
+}
+
+static bool count_bytes(void *self, const uint8_t *bytes, size_t len)
+{
+    *(size_t *)self += len;
+    return bytes[0] != '!';
+}
+
+static void each_response_has_its_end(void **state)
+{
+    static const struct {
+        const char *response, *end;
+        bool streams;
+        size_t kept, streamed;
+    } cases[] = {
+        {SIZED(500, 4) "abcd", "ANSWERED", false, 4, 0},  {SIZED(200, 5), "TOO_LARGE", false, 0, 0},
+        {UNSIZED "abcd", "ANSWERED", false, 4, 0},        {UNSIZED "abcde", "TOO_LARGE", false, 0, 0},
+        {SIZED(200, 4) "abc", "DROPPED", false, 0, 0},    {"", "DROPPED", false, 0, 0},
+        {"SSH-2.0\r\n", "PROTOCOL", false, 0, 0},         {UNSIZED "abcde", "ANSWERED", true, 0, 5},
+        {SIZED(200, 1) "!", "DROPPED", true, 0, 1},       {SIZED(404, 4) "abcd", "ANSWERED", true, 4, 0},
+        {SIZED(404, 5) "abcde", "TOO_LARGE", true, 0, 0}, {SIZED(200, 5) "abcde", "ANSWERED", true, 0, 5}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct dsdn_http_request request = {
+            .get = true, .answer_max = 4, .stream = cases[i].streams ? count_bytes : NULL, .self = &streamed};
+        streamed = 0;
+        const struct dsdn_http_answer a = exchange(request, cases[i].response);
+        if (strcmp(dsdn_http_end_name(a.end), cases[i].end) != 0 || a.body.len != cases[i].kept ||
+            streamed != cases[i].streamed || *a.detail)
+            fail_msg("case %zu: %s", i, dsdn_http_end_name(a.end));
+        assert_memory_equal(asked, "GET /path HTTP/1.1", 18);
+    }
+}
+
+static void a_post_uses_no_proxy_and_follows_no_redirect(void **state)
+{
+    struct dsdn_http_request request = {.body = {(const uint8_t *)"body", 3},
+                                        .authorization = "Authorization: Bearer t"};
+    (void)state;
+    setenv("http_proxy", url, 1);
+    unsetenv("no_proxy");
+    unsetenv("NO_PROXY");
+    struct dsdn_http_answer a = exchange(request, "HTTP/1.1 307 X\r\nLocation: /other\r\n\r\n");
+    assert_true(a.status == 307 && strstr(a.location, "/other"));
+    assert_memory_equal(asked, "POST /path HTTP/1.1", 19);
+    assert_true(strstr(asked, "\nAuthorization: Bearer t\r") && strstr(asked, "application/json"));
+    assert_string_equal(strstr(asked, "\r\n\r\n") + 4, "bod");
+    request.binary = true;
+    a = exchange(request, SIZED(200, 4) "abc");
+    assert_true(a.received == 3 && !a.location && strstr(asked, "application/octet-stream"));
+}
+
+static void urls_are_judged_and_shown_without_their_path(void **state)
+{
+    static const char *const refused[] = {"",           "host:80",   "ftp://h", "http://u@h", "http://:p@h",
+                                          "http://h?a", "http://h#a"};
+    static const struct {
+        const char *url, *shown;
+        bool exposed;
+    } cases[] = {{"http://h:1/", "http://h:1", true},
+                 {"HTTPS://h/k", "HTTPS://h/...", false},
+                 {"http://LOCALHOST", "http://LOCALHOST", false},
+                 {"http://[::1]:1", "http://[::1]:1", false},
+                 {"http://127.9.0.1", "http://127.9.0.1", false},
+                 {"http://128.0.0.1", "http://128.0.0.1", true},
+                 {"http://localhost.test", "http://localhost.test", true}};
+    char shown[64];
+    struct dsdn_http *other;
+    (void)state;
+    for (size_t i = 0; i < COUNT(refused); i++)
+        assert_int_equal(dsdn_http_check(refused[i], NULL), DSDN_E_USAGE);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        dsdn_http_shown(cases[i].url, shown, sizeof shown);
+        assert_string_equal(shown, cases[i].shown);
+        assert_true(!dsdn_http_check(cases[i].url, NULL) &&
+                    dsdn_http_exposed(cases[i].url) == cases[i].exposed);
+    }
+    assert_int_equal(dsdn_http_new(DSDN_HTTP_CONNECTIONS_MAX + 1, &other, NULL), DSDN_E_USAGE);
+}
+
+static void a_failed_handshake_gets_advice(void **state)
+{
+    static const char *const cases[][2] = {{"wrong version number", "TLS: write http://"},
+                                           {"SSL_ERROR_SYSCALL", "closed"},
+                                           {"unexpected eof", "closed"},
+                                           {"Connection reset", "closed"},
+                                           {"self-signed", "--ca-file"},
+                                           {"local issuer", "--ca-file"}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct dsdn_http_answer a = {.end = DSDN_HTTP_TLS, .detail = cases[i][0]};
+        assert_non_null(strstr(dsdn_http_tls_advice(&a), cases[i][1]));
+        a.end = DSDN_HTTP_DROPPED;
+        assert_string_equal(dsdn_http_tls_advice(&a), "");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_response_has_its_end),
+                                       cmocka_unit_test(a_post_uses_no_proxy_and_follows_no_redirect),
+                                       cmocka_unit_test(urls_are_judged_and_shown_without_their_path),
+                                       cmocka_unit_test(a_failed_handshake_gets_advice)};
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
