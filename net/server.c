@@ -109,7 +109,8 @@ static bool is_expendable(const struct connection *c)
 {
     const struct request *r = c->request;
     if (c->phase == PHASE_HEAD) return true;
-    return r && (r->expendable || (c->phase == PHASE_BODY && (r->refused.status || r->preflight)));
+    if (c->phase == PHASE_BODY && (r->refused.status || r->preflight || !r->route->body_max)) return true;
+    return r && r->expendable;
 }
 
 /* Room for the next one: whoever has been silent for longest goes. */
@@ -199,6 +200,7 @@ static void on_sweep(uv_timer_t *timer)
     struct dsdn_server *s = timer->data;
     renew_certificate(s);
     run(s); /* requests that arrived while the loop was busy are not late */
+    if (s->connection_cnt >= s->connection_max) make_room(s, s->connections); /* all were busy before */
     for (struct connection *c = s->connections, *next; c; c = next) {
         next = c->next;
         sweep(c, now_of(s));
