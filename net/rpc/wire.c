@@ -234,7 +234,7 @@ void dsdn_wire_close(struct dsdn_wire *w)
     }
     w->connection = NULL;
     w->in = w->out = NULL;
-    w->greeted = w->dry = false;
+    w->greeted = w->dry = w->widened = false;
     w->greeted_cnt = w->ahead_at = w->ahead_end = 0;
     w->low = 0;
 }

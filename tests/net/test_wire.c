@@ -154,10 +154,22 @@ static void a_new_connection_starts_afresh(void **unused)
     }
 }
 
+static void each_connection_is_widened_for_its_first_long_message(void **unused)
+{
+    (void)unused;
+    answers.widened = true;
+    reconnect();
+    assert_false(answers.widened);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_message_may_be_cut_anywhere), cmocka_unit_test(other_protocols_and_long_messages_end_the_connection),
-                                       cmocka_unit_test(only_messages_that_have_not_begun_are_dropped), cmocka_unit_test(a_new_connection_starts_afresh)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_message_may_be_cut_anywhere),
+        cmocka_unit_test(other_protocols_and_long_messages_end_the_connection),
+        cmocka_unit_test(only_messages_that_have_not_begun_are_dropped),
+        cmocka_unit_test(a_new_connection_starts_afresh),
+        cmocka_unit_test(each_connection_is_widened_for_its_first_long_message)};
     asks = (struct dsdn_wire){.side = DSDN_WIRE_ASKS, .over = on_over};
     answers = (struct dsdn_wire){.side = DSDN_WIRE_ANSWERS, .message_max = MESSAGE_MAX};
     for (size_t i = 0; i < sizeof text; i++) text[i] = (uint8_t)(i % 251);
