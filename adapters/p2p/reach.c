@@ -59,6 +59,7 @@ static void start_check(struct reach *r)
     uint8_t port[2];
     enum ip_scope scope = widest_scope(r);
     r->check.of_mapping = r->mapped.port && !r->check.skip_mapping;
+    r->check.mapped = r->mapped;
     r->check.skip_mapping = false;
     r->check.asked = r->check.reached = 0;
     r->started_ms = swarm_now(r->swarm);
@@ -86,7 +87,7 @@ static void end_check(struct reach *r)
         return;
     }
     if (!is_open && r->check.of_mapping && r->mapped.port != r->options.port) {
-        r->check.skip_mapping = true;
+        r->check.skip_mapping = ip_equal(&r->check.mapped, &r->mapped); /* a newer one is still untried */
         check_again_in(r, 0);
         return;
     }

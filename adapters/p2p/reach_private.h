@@ -49,6 +49,7 @@ struct reach {
     struct {
         uint32_t open, asked, reached;
         bool of_mapping, skip_mapping;
+        struct ip_port mapped; /* when it started */
         struct ip_port address;
     } check;
 
