@@ -13,6 +13,12 @@ static struct rate *rate_of(struct dht *d, const struct swarm_peer *peer)
     return &d->requests[registered][(by_key ? swarm_hash(d->swarm, peer->key, 32) : swarm_hash(d->swarm, &host, sizeof host)) % DHT_SENDERS];
 }
 
+/* As in peer_address_usable, a peer whose address a proxy has hidden does not count as loopback. */
+static enum ip_scope scope_of(const struct swarm_peer *peer)
+{
+    return ip_scope(&peer->address) == IP_INVALID ? IP_PRIVATE : ip_scope(&peer->address);
+}
+
 /* ---- PUT ---- */
 
 static void narrow(enum ip_scope *scope, const struct ip_port *a)
@@ -46,7 +52,7 @@ static bool put(struct dht *d, struct swarm_peer *peer, enum dht_type type, cons
     memcpy(v.target, target, 32);
     const char *wrong = describe(&v, bytes, &provider);
     if (wrong) swarm_disconnect(peer, BYE_MALFORMED, wrong);
-    if (wrong || !d->port || !dsdn_equal32(bytes.bytes, peer->key) || v.scope < ip_scope(&peer->address)) return false;
+    if (wrong || !d->port || !dsdn_equal32(bytes.bytes, peer->key) || v.scope < scope_of(peer)) return false;
     if (type == DHT_SERVICE && !dht_service_is_live(d, &provider)) return false;
     if (type == DHT_SERVICE ? dht_service_verify(bytes, target) : peer_record_verify(bytes)) return dht_store_put(d, &v, bytes);
     dht_reject(d, peer, "it published a record with a false signature");
@@ -70,7 +76,7 @@ static size_t write_contacts(const struct dht *d, const struct swarm_peer *peer,
 static size_t write_values(const struct dht *d, const struct swarm_peer *peer, enum dht_type type, const uint8_t target[32], uint8_t *out)
 {
     const struct dht_value *values[DHT_PROVIDERS];
-    enum ip_scope scope = ip_scope(&peer->address);
+    enum ip_scope scope = scope_of(peer);
     uint32_t cnt = dht_store_get(d, type, target, scope, values);
     size_t len = 0;
     for (const struct dht_publication *p = d->publications; p < d->publications + d->publication_cnt && cnt < DHT_PROVIDERS; p++) {

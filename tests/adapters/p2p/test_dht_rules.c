@@ -1,0 +1,337 @@
+/* The DHT, message by message (docs/formats/dht.md, docs/reference/dht.md). */
+#include "adapters/p2p/dht_private.h"
+#include "log/hash.h"
+#include "tests/support/peer_wire.h"
+
+#define REQUEST(port, target, type) U16(port), BYTES(target, 32), U8(type)
+#define NO_CONTACTS                 U16(P2P_PORT), U8(0)
+
+enum { HOUR_MS = 3600000 };
+
+static const uint8_t zero[32];
+static struct dht *dht;
+static struct dsdn_sign_key own_key;
+static struct peer_record own;
+static uint8_t service[32]; /* the target of "s3" */
+
+static const struct peer_record *own_record(void *self)
+{
+    (void)self;
+    return &own;
+}
+
+static uint16_t own_port(void *self)
+{
+    (void)self;
+    return P2P_PORT;
+}
+
+static struct dsdn_sign_key key_of(uint8_t seed)
+{
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){seed});
+    return key;
+}
+
+static int set_up(void **state)
+{
+    struct swarm_options options = {.port = 7};
+    (void)state;
+    own_key = key_of(0);
+    own = (struct peer_record){.class_ = CLASS_NONE};
+    memcpy(options.key, own_key.public_key, 32);
+    dsdn_tagged("dsdn/service/1", (const uint8_t[]){1, [32] = 's', '3'}, 34, service);
+    wire_open(&options);
+    return dht_open(wire.swarm,
+                    &(struct dht_options){.key = &own_key, .record = own_record, .reachable = own_port}, &dht,
+                    NULL);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    dht_close(dht);
+    wire_close();
+    return 0;
+}
+
+static struct far *signer(uint8_t seed, const char *address)
+{
+    const struct dsdn_sign_key key = key_of(seed);
+    struct far *far = far_new(address);
+    memcpy(far->key, key.public_key, 32);
+    return far;
+}
+
+static struct far *server(void)
+{
+    struct far *far = far_new(NULL);
+    far->hello.capabilities = 1 << 1;
+    return far_dial(far);
+}
+
+static struct dsdn_view service_record(uint8_t seed, int64_t ahead_ms, const char *text)
+{
+    const struct dsdn_sign_key key = key_of(seed);
+    struct ip_port address;
+    uint8_t digest[32], signature[64];
+    assert_true(ip_parse(text, 80, &address));
+    const struct dsdn_view message = BODY(BYTES(service, 32), BYTES(key.public_key, 32),
+                                          U64(swarm_time(wire.swarm) + (uint64_t)ahead_ms), ADDRESS(address));
+    dsdn_tagged("dsdn/service-record/1", message.bytes, message.len, digest);
+    dsdn_sign(&key, digest, signature);
+    return BODY(BYTES(message.bytes + 32, 58), BYTES(signature, 64));
+}
+
+static struct dsdn_view record_of(uint8_t seed, uint64_t counter, uint32_t address_cnt)
+{
+    static uint8_t bytes[PEER_RECORD_MAX];
+    const struct dsdn_sign_key key = key_of(seed);
+    struct peer_record r = {.counter = counter, .class_ = CLASS_NONE, .address_cnt = address_cnt};
+    for (uint32_t i = 0; i < address_cnt; i++) assert_true(ip_parse("12.0.0.1", 80, &r.addresses[i]));
+    return (struct dsdn_view){bytes, peer_record_sign(&r, &key, bytes)};
+}
+
+static bool put(struct far *far, const uint8_t *target, uint8_t type, struct dsdn_view value)
+{
+    return has_status(far_ask(far, KIND_DHT_PUT, BODY(REQUEST(0, target, type), VIEW(value))), SWARM_OK);
+}
+
+static bool offers(struct far *far, uint8_t kind, const uint8_t *target, uint8_t type)
+{
+    return far_ask(far, kind, BODY(REQUEST(0, target, type)))->body.len > 3;
+}
+
+static void answer_with(struct far *far, struct dsdn_view value)
+{
+    far_answer(far, far_next(far, KIND_DHT_GET), SWARM_OK, BODY(NO_CONTACTS, U16(value.len), VIEW(value)));
+}
+
+/* Links survive it, because the swarm takes it for a pause of its own. */
+static void jump(uint64_t ms)
+{
+    wire.now_ms += ms;
+    wire_pass(0);
+}
+
+/* ---- serving ---- */
+
+static void a_service_record_needs_a_known_type_and_a_recent_time(void **state)
+{
+    static const int cases[][3] = {/* type, time, stored */
+                                   {2, 0, false},      {1, -24 * HOUR_MS, false}, {1, 1 - 24 * HOUR_MS, true},
+                                   {1, 600001, false}, {1, 600000, true},         {1, 599999, false}};
+    struct far *far = far_accept(signer(1, NULL));
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++)
+        assert_int_equal(put(far, service, (uint8_t)cases[i][0], service_record(1, cases[i][1], "12.0.0.1")),
+                         cases[i][2]);
+    assert_false(offers(far, KIND_DHT_GET, service, 0) || offers(far, KIND_DHT_GET, service, 2) ||
+                 offers(far, KIND_FIND_NODE, service, 1));
+    const struct dsdn_view held = service_record(1, 600000, "12.0.0.1");
+    assert_response(far_ask(far, KIND_DHT_GET, BODY(REQUEST(0, service, 1), FILL(0, 64))), SWARM_OK,
+                    BODY(NO_CONTACTS, U16(122), VIEW(held)));
+}
+
+static void a_hidden_address_is_not_loopback(void **state)
+{
+    struct far *local = far_accept(signer(1, "127.0.0.1")), *hidden = far_accept(signer(2, "::"));
+    (void)state;
+    assert_false(put(hidden, service, 1, service_record(2, 0, "127.0.0.1")));
+    assert_true(put(local, service, 1, service_record(1, 0, "127.0.0.1")));
+    assert_true(offers(local, KIND_DHT_GET, service, 1) && !offers(hidden, KIND_DHT_GET, service, 1));
+    assert_true(put(hidden, service, 1, service_record(2, 0, "12.0.0.1")) &&
+                offers(hidden, KIND_DHT_GET, service, 1));
+}
+
+static void malformed_messages_end_the_link(void **state)
+{
+    struct far *fars[] = {far_stranger(), far_stranger(), far_accept(signer(1, NULL)),
+                          server(),       server(),       server()};
+    (void)state;
+    assert_null(far_ask(fars[0], KIND_DHT_GET, BODY(FILL(0, 34))));
+    assert_false(put(fars[1], service, 1, BODY(FILL(0, 123))) || put(fars[2], zero, 0, record_of(1, 1, 1)));
+    const struct dht_result *result = dht_result(dht_find_record(dht, zero));
+    answer_with(fars[3], record_of(1, 1, 1));
+    far_answer(fars[4], far_next(fars[4], KIND_DHT_GET), SWARM_OK, BODY(NO_CONTACTS, U8(0)));
+    far_answer(fars[5], far_next(fars[5], KIND_DHT_GET), SWARM_OK, BODY(U16(1), U8(1), FILL(0, 49)));
+    for (size_t i = 0; i < COUNT(fars); i++) assert_int_equal(far_bye(fars[i]), BYE_MALFORMED);
+    assert_false(result->found);
+}
+
+static void services_are_held_for_24_hours_and_records_for_36(void **state)
+{
+    struct far *far = far_accept(signer(1, NULL));
+    (void)state;
+    assert_true(put(far, far->key, 0, record_of(1, 1, 1)) &&
+                put(far, service, 1, service_record(1, 0, "12.0.0.1")));
+    jump(24 * HOUR_MS - 5000);
+    assert_true(dht_counters(dht).services == 1 && dht_counters(dht).served == 2);
+    jump(5000);
+    assert_int_equal(dht_counters(dht).services, 0);
+    jump(12 * HOUR_MS - 5000);
+    assert_int_equal(dht_counters(dht).records, 1);
+    jump(5000);
+    assert_int_equal(dht_counters(dht).records, 0);
+}
+
+static void a_contact_is_checked_when_new_and_after_a_silent_hour(void **state)
+{
+    struct far *far = far_stranger(), *neighbour = far_accept(far_new("10.0.0.1"));
+    (void)state;
+    (void)far_ask(far, KIND_FIND_NODE, BODY(REQUEST(9, zero, 0)));
+    wire_tick();
+    far_pick_up(wire_next_dial());
+    /* The neighbour is told the port behind the router. */
+    assert_response(far_ask(neighbour, KIND_FIND_NODE, BODY(REQUEST(0, zero, 0))), SWARM_OK,
+                    BODY(U16(7), U8(1), BYTES(far->key, 32), BYTES(far->address.ip, 16), U16(9)));
+    jump(HOUR_MS - 60000);
+    assert_null(wire_next_dial());
+    jump(60000);
+    far_hang_up(wire_next_dial());
+    assert_int_equal(dht_counters(dht).contacts, 0);
+}
+
+/* ---- lookups ---- */
+
+static void three_are_asked_until_one_stalls_or_the_nearest_answers(void **state)
+{
+    struct far *fars[8];
+    (void)state;
+    for (size_t i = 0; i < COUNT(fars); i++) fars[i] = server();
+    const struct dht_result *result = dht_result(dht_find_record(dht, zero));
+    wire_pass(999);
+    assert_int_equal(result->asked, 3);
+    wire_pass(1);
+    assert_int_equal(result->asked, 6);
+    for (size_t i = 0; i < COUNT(fars); i++) {
+        const struct sent *request = far_next(fars[i], KIND_DHT_GET);
+        assert_true(has_body(request, BODY(REQUEST(P2P_PORT, zero, 0))) && !result->done);
+        far_answer(fars[i], request, SWARM_OK, BODY(NO_CONTACTS));
+        assert_int_equal(result->asked, 8);
+    }
+    assert_true(result->done && !result->found && result->answered == 8);
+}
+
+static void at_most_64_lookups_wait_five_seconds_for_a_link(void **state)
+{
+    struct dht_lookup *first = dht_find_service(dht, "s3");
+    (void)state;
+    for (int i = 1; i <= 64; i++) assert_int_equal(dht_find_record(dht, zero) != NULL, i < 64);
+    wire_pass(4999);
+    assert_false(dht_result(first)->done);
+    wire_pass(1);
+    assert_true(dht_result(first)->done && dht_counters(dht).lookups == 64);
+}
+
+static void the_newest_and_then_the_fullest_record_wins(void **state)
+{
+    static const uint32_t cases[][3] = {/* counter, addresses, addresses of the result */ {5, 2, 2},
+                                        {4, 4, 2},
+                                        {5, 1, 2},
+                                        {5, 3, 3},
+                                        {6, 1, 1}};
+    const struct far *far = far_dialled();
+    struct dht_lookup *lookup = dht_find_record(dht, signer(1, NULL)->key);
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        assert_true(dht_result_take(lookup, far->peer, record_of(1, cases[i][0], cases[i][1])));
+        assert_int_equal(dht_result(lookup)->record.address_cnt, cases[i][2]);
+    }
+    assert_int_equal(dht_counters(dht).lookups_found, 1);
+}
+
+static void twenty_providers_are_ranked_by_registration_and_time(void **state)
+{
+    const struct far *far = far_dialled();
+    struct dht_lookup *lookup = dht_find_service(dht, "s3");
+    const struct dht_result *result = dht_result(lookup);
+    (void)state;
+    signer(1, NULL)->standing = standing_of(ROLE_STORAGE);
+    assert_true(dht_result_take(lookup, far->peer, service_record(1, 600001, "12.0.0.1")));
+    assert_true(dht_result_take(lookup, far->peer, service_record(1, 0, "10.0.0.1")) && !result->found);
+    for (uint8_t i = 0; i < 44; i++)
+        assert_true(
+            dht_result_take(lookup, far->peer, service_record((uint8_t)(1 + i % 22), i % 22, "12.0.0.1")));
+    assert_true(result->provider_cnt == 20 && result->providers[0].registered);
+    for (uint64_t i = 1; i < 20; i++)
+        assert_int_equal(result->providers[i].time_ms, swarm_time(wire.swarm) + 22 - i);
+}
+
+/* ---- publishing ---- */
+
+static void sixteen_services_with_valid_names_are_announced(void **state)
+{
+    static const char *const refused[] = {"", "S3", "a_b", "abcdefghijklmnopqrstuvwxyz-012349"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(refused); i++) assert_false(dht_announce(dht, refused[i], NULL));
+    for (int i = 1; i <= 17; i++) assert_int_equal(dht_announce(dht, refused[3] + i, NULL), i <= 16);
+    assert_true(dht_announce(dht, refused[3] + 16, NULL));
+}
+
+static void a_service_is_offered_where_the_asker_can_reach_it(void **state)
+{
+    static const char *const cases[][3] = {/* listener, our record, offered */
+                                           {"0.0.0.0:80", "", "11.0.0.1:80"},
+                                           {"0.0.0.0:80", "12.0.0.1:9", "12.0.0.1:80"},
+                                           {"13.0.0.1:81", "12.0.0.1:9", "13.0.0.1:81"},
+                                           {"10.0.0.1:80", "12.0.0.1:9", NULL},
+                                           {"", "12.0.0.1:9", "12.0.0.1:9"},
+                                           {"", "10.0.0.1:9", NULL}};
+    struct far *stranger = far_new(NULL);
+    struct ip_port at;
+    (void)state;
+    stranger->hello.seen.ip[15] = 66;
+    far_accept(stranger);
+    far_dialled();
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        own.address_cnt = ip_parse(cases[i][1], 0, own.addresses);
+        assert_true(dht_announce(dht, "s3", ip_parse(cases[i][0], 0, &at) ? &at : NULL));
+        const struct dsdn_view value = cases[i][2] ? service_record(0, 0, cases[i][2]) : NO_BODY;
+        assert_response(far_ask(stranger, KIND_DHT_GET, BODY(REQUEST(0, service, 1))), SWARM_OK,
+                        value.len ? BODY(NO_CONTACTS, U16(122), VIEW(value)) : BODY(NO_CONTACTS));
+    }
+}
+
+static void the_record_is_published_when_it_changes_and_at_growing_intervals(void **state)
+{
+    static const uint64_t pauses_s[] = {2, 8, 32, 128, 512, 2048, 3600, 0 /* it changes */, 2, 8};
+    struct far *far = server();
+    (void)state;
+    assert_null(far_next(far, KIND_FIND_NODE));
+    own.address_cnt = ip_parse("12.0.0.1", 80, own.addresses);
+    wire_tick();
+    for (size_t i = 0; i < COUNT(pauses_s); i++) {
+        const struct dsdn_view record = record_of(0, own.counter, 1);
+        far_answer(far, far_next(far, KIND_FIND_NODE), SWARM_OK, BODY(NO_CONTACTS));
+        const struct sent *request = far_next(far, KIND_DHT_PUT);
+        assert_body(request, BODY(REQUEST(P2P_PORT, own_key.public_key, 0), VIEW(record)));
+        far_answer(far, request, i ? SWARM_OK : SWARM_REFUSED, NO_BODY);
+        wire_tick();
+        assert_int_equal(dht_counters(dht).published, i);
+        jump(pauses_s[i] * 875);
+        assert_null(far_next(far, KIND_FIND_NODE));
+        own.counter += !pauses_s[i];
+        jump(pauses_s[i] * 125);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_service_record_needs_a_known_type_and_a_recent_time),
+        TEST(a_hidden_address_is_not_loopback),
+        TEST(malformed_messages_end_the_link),
+        TEST(services_are_held_for_24_hours_and_records_for_36),
+        TEST(a_contact_is_checked_when_new_and_after_a_silent_hour),
+        TEST(three_are_asked_until_one_stalls_or_the_nearest_answers),
+        TEST(at_most_64_lookups_wait_five_seconds_for_a_link),
+        TEST(the_newest_and_then_the_fullest_record_wins),
+        TEST(twenty_providers_are_ranked_by_registration_and_time),
+        TEST(sixteen_services_with_valid_names_are_announced),
+        TEST(a_service_is_offered_where_the_asker_can_reach_it),
+        TEST(the_record_is_published_when_it_changes_and_at_growing_intervals)};
+    return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
+}
