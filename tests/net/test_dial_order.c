@@ -7,6 +7,8 @@
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -19,30 +21,44 @@ static struct dial *dial;
 static const char *failures[WAY_CNT]; /* NULL: the way stays silent */
 static unsigned started;              /* a bit for each way */
 static enum connection_way asked;     /* for which way_find was called last */
-static int silent_fd;
+static uint8_t answers[WAY_CNT];      /* the first byte of the key that answers at once; 0: none */
+static char starts[256];              /* what has started, and how long after begun_ms */
+static uint64_t begun_ms;
 
 uint64_t clock_ticks(void)
 {
     return now_ms;
 }
 
+static void note_start(const char *what)
+{
+    size_t len = strlen(starts);
+    (void)snprintf(starts + len, sizeof starts - len, "%s %d, ", what, (int)(now_ms - begun_ms));
+}
+
 static void *start(const struct way_request *request, const char **why)
 {
-    (void)request;
+    note_start(asked == WAY_QUIC && request->relay[0] ? "punch" : connection_way_name(asked));
     started |= 1u << asked;
     *why = failures[asked];
-    return *why ? NULL : &silent_fd;
+    int *fd = *why ? NULL : malloc(sizeof *fd);
+    if (fd) *fd = eventfd(0, 0);
+    return fd;
 }
 
 static enum connection_state advance(void *attempt, struct way_step *step)
 {
     step->fd = *(int *)attempt;
-    return CONNECTION_WANTS_READ;
+    if (!answers[asked]) return CONNECTION_WANTS_READ;
+    const struct connection_stream stream = {.fd = -1, .remote.key = {answers[asked]}};
+    step->connection = connection_over(&stream, CONNECTION_PLAIN_RPC, NULL);
+    return CONNECTION_OPEN;
 }
 
 static void end(void *attempt)
 {
-    (void)attempt;
+    (void)close(*(int *)attempt);
+    free(attempt);
 }
 
 const struct way *__wrap_way_find(enum connection_way way);
@@ -58,7 +74,7 @@ static int set_up(void **state)
     (void)state;
     memset(failures, 0, sizeof failures);
     started = 0;
-    silent_fd = eventfd(0, 0);
+    memset(answers, 0, sizeof answers);
     dialer = dialer_new(0);
     dial = dial_new(dialer, &(struct dial_options){.protocol = CONNECTION_RPC, .key = {1}});
     return !dial;
@@ -69,14 +85,16 @@ static int tear_down(void **state)
     (void)state;
     dial_free(dial);
     dialer_free(dialer);
-    return close(silent_fd);
+    return 0;
 }
 
 static enum connection_state after(uint64_t ms)
 {
     struct connection *c;
     now_ms += ms;
-    return dial_advance(dial, &c);
+    enum connection_state state = dial_advance(dial, &c);
+    connection_close(c);
+    return state;
 }
 
 static void a_refusal_of_tcp_leaves_quic_a_short_time(void **state)
@@ -101,10 +119,104 @@ static void a_failed_punch_does_not_hide_the_reason_of_the_relay(void **state)
     assert_string_equal(dial_failure(dial), failures[WAY_RELAY]);
 }
 
+/* ---- order, delays and memory ---- */
+
+static void redial(enum connection_protocol protocol, uint8_t key, bool has_relay)
+{
+    const struct ip_port relay = {.ip = {[10] = 0xff, 0xff, 192, 0, 2, 2}, .port = 1};
+    dial_free(dial);
+    dial = dial_new(dialer, &(struct dial_options){.protocol = protocol, .key = {key}, .finds = true});
+    for (int i = 0; i < 2; i++) dial_add_address(dial, &address, 0);
+    if (has_relay) dial_add_relay(dial, (const uint8_t[32]){2}, &relay);
+    *starts = 0;
+    begun_ms = now_ms;
+}
+
+/* Runs the dial until it ends, for `ms` at most. */
+static const char *starts_within(uint64_t ms)
+{
+    for (uint64_t i = 0; i <= ms && after(i > 0) == CONNECTION_WANTS_READ;) i++;
+    return starts;
+}
+
+static void routes_start_in_the_documented_order(void **state)
+{
+    static const struct {
+        enum connection_protocol protocol;
+        uint8_t key;
+        bool has_relay;
+        const char *starts;
+    } cases[] = {{CONNECTION_PEER, 1, true, "quic 0, tcp 250, websocket 500, punch 750, relay 1250, "},
+                 {CONNECTION_PEER, 0, true, "quic 0, tcp 250, websocket 500, "},
+                 {CONNECTION_RPC, 1, false, "tcp 0, quic 500, websocket 750, "},
+                 {CONNECTION_RPC, 1, true, "tcp 0, punch 250, relay 750, quic 1000, websocket 1250, "},
+                 {CONNECTION_PLAIN_RPC, 1, true, "tcp 0, "}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        redial(cases[i].protocol, cases[i].key, cases[i].has_relay);
+        assert_string_equal(starts_within(1500), cases[i].starts);
+    }
+}
+
+static void a_late_winner_goes_first_for_its_key_for_five_minutes(void **state)
+{
+    (void)state;
+    answers[WAY_QUIC] = 1;
+    for (int i = 0; i < 2; i++, now_ms++) {
+        redial(CONNECTION_RPC, 1, false);
+        assert_string_equal(starts_within(1000), "tcp 0, quic 500, ");
+        now_ms += 299999;
+        redial(CONNECTION_RPC, 2, false);
+        assert_string_equal(starts_within(0), "tcp 0, ");
+        redial(CONNECTION_RPC, 1, false);
+        assert_string_equal(starts_within(0), "quic 0, ");
+    }
+}
+
+static void another_key_rules_out_its_address_but_not_the_relay(void **state)
+{
+    char text[128];
+    (void)state;
+    answers[WAY_TCP] = 9;
+    failures[WAY_QUIC] = "filtered";
+    redial(CONNECTION_PEER, 1, true);
+    assert_string_equal(starts_within(1000), "quic 0, tcp 0, punch 0, relay 0, ");
+    assert_string_equal(dial_failure(dial), "another key answers there");
+    assert_string_equal(dial_explain(dial, text, sizeof text),
+                        "tcp: another key answers there; quic: filtered; relay: no answer");
+}
+
+static bool search_in_vain(void *self, const uint8_t key[32], bool search, struct dial *d)
+{
+    (void)self, (void)key, (void)d;
+    if (search && now_ms - begun_ms < 600) note_start("search");
+    return true;
+}
+
+static void a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_seconds(void **state)
+{
+    (void)state;
+    dialer_set_finder(dialer, search_in_vain, NULL);
+    redial(CONNECTION_PLAIN_RPC, 1, false);
+    assert_string_equal(starts_within(600), "tcp 0, search 500, search 550, ");
+    failures[WAY_TCP] = "filtered";
+    for (uint8_t key = 0; key < 2; key++) {
+        redial(CONNECTION_PLAIN_RPC, key, false);
+        (void)starts_within(4000);
+        assert_int_equal(now_ms - begun_ms, key ? 3000 : 0);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_refusal_of_tcp_leaves_quic_a_short_time), TEST(a_failed_punch_does_not_hide_the_reason_of_the_relay)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_refusal_of_tcp_leaves_quic_a_short_time),
+        TEST(a_failed_punch_does_not_hide_the_reason_of_the_relay),
+        TEST(routes_start_in_the_documented_order),
+        TEST(a_late_winner_goes_first_for_its_key_for_five_minutes),
+        TEST(another_key_rules_out_its_address_but_not_the_relay),
+        TEST(a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_seconds)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

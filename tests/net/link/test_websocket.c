@@ -202,6 +202,32 @@ static void wrong_requests_are_told_why(void **state)
     }
 }
 
+/* The key and its digest are the example of RFC 6455. */
+static void a_response_is_checked_field_by_field(void **state)
+{
+    static const char digest[] = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=";
+    static const char *const cases[][5] = {
+        {"1.1 101", "WebSocket", digest, "dsdn-tls.1", "accepted"},
+        {"1.0 101", "websocket", digest, "dsdn-tls.1", "does not serve"},
+        {"1.1 200", "websocket", digest, "dsdn-tls.1", "does not serve"},
+        {"1.1 502", "", "", "", "reverse proxy"},
+        {"1.1 503", "", "", "", "reverse proxy"},
+        {"1.1 504", "", "", "", "reverse proxy"},
+        {"1.1 101", "h2c", digest, "dsdn-tls.1", "is wrong"},
+        {"1.1 101", "websocket", "s3pP", "dsdn-tls.1", "is wrong"},
+        {"1.1 101", "websocket", "s3pPLMBiTxaQ9kYGzzhZRbK+xOO=", "dsdn-tls.1", "is wrong"},
+        {"1.1 101", "websocket", digest, "dsdn-tls", "another protocol"}};
+    char head[256];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(head, sizeof head,
+                       "HTTP/%s X\r\nupgrade: %s\r\nSec-WebSocket-Accept:\t%s \r\nSec-WebSocket-Protocol: %s\r\n\r\n",
+                       cases[i][0], cases[i][1], cases[i][2], cases[i][3]);
+        const char *why = upgrade_check((struct dsdn_view){(uint8_t *)head, strlen(head)}, "dGhlIHNhbXBsZSBub25jZQ==");
+        if (!strstr(why ? why : "accepted", cases[i][4])) fail_msg("case %zu", i);
+    }
+}
+
 static void a_request_is_limited_in_size_and_time(void **state)
 {
     char request[UPGRADE_HEAD_MAX + 2];
@@ -368,6 +394,7 @@ int main(void)
         cmocka_unit_test(bytes_may_arrive_one_by_one),           cmocka_unit_test(no_websocket_counts_as_loopback),
         cmocka_unit_test(wrong_frames_are_told_why),             cmocka_unit_test(frames_without_data_are_limited),
         cmocka_unit_test(a_hidden_address_is_never_dialled),     cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
+        cmocka_unit_test(a_response_is_checked_field_by_field),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
