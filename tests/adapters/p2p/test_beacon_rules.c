@@ -1,0 +1,286 @@
+/* Beacons, message by message (docs/formats/peers.md), and the gates for transactions
+ * (docs/reference/peers.md). */
+#include "adapters/p2p/gate.h"
+#include "log/hash.h"
+#include "tests/support/peer_wire.h"
+
+enum { COORDINATOR, VALIDATOR, SIGNERS = 7 /* all but the first are validators */, WORK_BITS = 4 };
+
+static const uint8_t genesis[32] = {1}, head_hash[32] = {2, [31] = 3};
+static struct beacons *beacons;
+static struct gate gate;
+static struct dsdn_sign_key keys[SIGNERS];
+static uint8_t signer_cnt;
+static enum peer_role own_role;
+
+static enum peer_role role_of(int signer)
+{
+    return signer == COORDINATOR ? ROLE_COORDINATOR : ROLE_VALIDATOR;
+}
+
+static bool read_head(void *self, struct beacon_head *out)
+{
+    (void)self;
+    *out = (struct beacon_head){.genesis = {1}, .hash = {signer_cnt, [31] = 3}, .sequence = 77};
+    return true;
+}
+
+static uint32_t read_signers(void *self, struct beacon_signer *out)
+{
+    (void)self;
+    for (int i = 0; i < signer_cnt; i++) {
+        out[i].role = role_of(i);
+        memcpy(out[i].key, keys[i].public_key, 32);
+    }
+    return signer_cnt;
+}
+
+static const struct dsdn_sign_key *own_key(void *self, enum peer_role role)
+{
+    (void)self;
+    return role == own_role ? &keys[role == ROLE_VALIDATOR] : NULL;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < SIGNERS; i++) dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i});
+    signer_cnt = 2;
+    own_role = ROLE_NONE;
+    wire_open(NULL);
+    if (beacons_new(wire.swarm,
+                    &(struct beacon_log){.head = read_head, .signers = read_signers, .key = own_key},
+                    &beacons, NULL))
+        return 1;
+    gate_open(&gate, wire.swarm, beacons, &(struct gate_options){.work_bits = WORK_BITS});
+    wire_tick();
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    gate_close(&gate);
+    beacons_free(beacons);
+    wire_close();
+    return 0;
+}
+
+/* A message with one beacon, whose time is ahead_ms from now. */
+static struct dsdn_view beacon(int signer, int64_t ahead_ms, uint16_t age_s)
+{
+    uint8_t digest[32], signature[64];
+    size_t len = signer == COORDINATOR ? 65 : 25;
+    const struct dsdn_view fields =
+        BODY(BYTES(genesis, 32), U8(role_of(signer)), BYTES(keys[signer].public_key, 16),
+             U64(swarm_time(wire.swarm) + (uint64_t)ahead_ms), U64(77), BYTES(head_hash, 32));
+    dsdn_tagged("dsdn/beacon/1", fields.bytes, 32 + len, digest);
+    dsdn_sign(&keys[signer], digest, signature);
+    return BODY(U8(0), U16(age_s), BYTES(fields.bytes + 32, len), BYTES(signature, 64));
+}
+
+static struct beacon_status status(void)
+{
+    struct beacon_status s;
+    beacons_status(beacons, &s);
+    return s;
+}
+
+/* ---- beacons ---- */
+
+static void only_new_beacons_are_passed_on(void **state)
+{
+    static const int cases[][3] = {
+        /* signer, time, new */
+        {COORDINATOR, -660001, false}, {COORDINATOR, -660000, true}, {COORDINATOR, -655001, false},
+        {COORDINATOR, -655000, true},  {COORDINATOR, 600001, false}, {COORDINATOR, 600000, true},
+        {VALIDATOR, -675001, false},   {VALIDATOR, -675000, true},   {VALIDATOR, -660001, false},
+        {VALIDATOR, -660000, true},    {VALIDATOR + 1, 0, false}};
+    struct far *from = far_dialled(), *mesh = far_dialled(), *other = far_dialled();
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct dsdn_view message = beacon(cases[i][0], cases[i][1], 3);
+        far_tell(from, KIND_BEACONS, message);
+        if (has_body(far_next(mesh, KIND_BEACONS), message) != cases[i][2]) fail_msg("case %zu", i);
+    }
+    assert_true(far_is_up(from) && !far_next(from, KIND_BEACONS) && !far_next(other, KIND_BEACONS));
+    assert_true(status().sequence == 77 && status().coordinator_age_ms == 3000);
+}
+
+static void a_beacon_counts_for_its_lifetime(void **state)
+{
+    uint8_t newest[BEACON_SIGNED_LEN];
+    struct far *far = far_dialled();
+    (void)state;
+    far_tell(far, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    far_tell(far, KIND_BEACONS, beacon(VALIDATOR, 0, 0));
+    static const uint64_t ages_ms[] = {0, 9999, 10000, 60000, 60001, 75000, 75001, 600000, 600001};
+    for (size_t i = 1; i < COUNT(ages_ms); i++) {
+        wire_pass(ages_ms[i] - ages_ms[i - 1]);
+        assert_int_equal(status().quorum_known, ages_ms[i] >= 10000);
+        assert_int_equal(beacons_newest(beacons, newest), ages_ms[i] <= 60000);
+        assert_int_equal(far_next(far_dialled(), KIND_BEACONS) != NULL, ages_ms[i] <= 60000);
+        assert_int_equal(status().quorum_heard, ages_ms[i] <= 75000);
+        assert_int_equal(beacons_is_recent_head(beacons, head_hash), ages_ms[i] <= 600000);
+    }
+}
+
+static void a_copy_corrects_the_age_as_far_as_the_first_arrival(void **state)
+{
+    static const uint16_t cases[][3] = {/* stated, believed, passed on */ {20, 13, false},
+                                        {12, 12, false},
+                                        {11, 11, true},
+                                        {10, 10, false},
+                                        {0, 4, true}};
+    struct far *from = far_dialled(), *mesh = far_dialled();
+    (void)state;
+    far_tell(mesh, KIND_BEACONS, beacon(COORDINATOR, 0, 9));
+    wire_pass(4000);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        far_tell(from, KIND_BEACONS, beacon(COORDINATOR, -4000, cases[i][0]));
+        assert_int_equal(status().coordinator_age_ms, 1000 * cases[i][1]);
+        assert_int_equal(far_count(mesh, KIND_BEACONS), cases[i][2]);
+    }
+}
+
+static void each_role_signs_at_its_period(void **state)
+{
+    static const int cases[][3] = {
+        /* signer, signers, period */ {COORDINATOR, 2, 10000}, {VALIDATOR, 2, 30000}, {VALIDATOR, 7, 45000}};
+    struct far *far = far_dialled();
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        signer_cnt = (uint8_t)cases[i][1];
+        own_role = ROLE_NONE;
+        wire_pass(60000);
+        own_role = role_of(cases[i][0]);
+        for (int k = 0; k < 2; k++) {
+            wire_pass(250);
+            assert_body(far_next(far, KIND_BEACONS), beacon(cases[i][0], 0, 0));
+            wire_pass((uint64_t)cases[i][2] - 250);
+        }
+    }
+}
+
+static void an_overdue_beacon_is_sought_on_all_links(void **state)
+{
+    struct far *first = far_dialled(), *second = far_dialled();
+    (void)state;
+    far_tell(first, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    assert_body(far_next(second, KIND_FOLLOW), BODY(U8(2)));
+    struct far *helpful = far_dialled(), *other = far_dialled();
+    wire_pass(14750);
+    assert_null(far_next(helpful, KIND_FOLLOW));
+    wire_pass(250);
+    assert_body(far_next(helpful, KIND_FOLLOW), BODY(U8(1)));
+    assert_body(far_next(other, KIND_FOLLOW), BODY(U8(1)));
+    far_tell(helpful, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    far_tell(other, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    assert_body(far_next(helpful, KIND_FOLLOW), BODY(U8(2)));
+    assert_body(far_next(other, KIND_FOLLOW), BODY(U8(0)));
+    assert_body(far_next(second, KIND_FOLLOW), BODY(U8(0)));
+    const struct far *ranked[] = {second, first, other, helpful};
+    for (size_t i = 1; i < COUNT(ranked); i++)
+        assert_true(beacons_rank(beacons, ranked[i - 1]->peer) < beacons_rank(beacons, ranked[i]->peer));
+}
+
+static void a_follower_gets_what_it_asks_for(void **state)
+{
+    struct far *from = far_dialled();
+    (void)state;
+    far_dialled();
+    struct far *far = far_stranger();
+    far_tell(far, KIND_FOLLOW, BODY(U8(1), FILL(0, 15)));
+    far_tell(from, KIND_BEACONS, beacon(VALIDATOR, 0, 0));
+    far_tell(from, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    assert_body(far_next(far, KIND_BEACONS), beacon(COORDINATOR, 0, 0));
+    for (int i = 0; i < 5; i++) far_tell(far, KIND_FOLLOW, BODY(U8(2)));
+    assert_int_equal(far_count(far, KIND_BEACONS), 4);
+    for (int links = 4; links <= 6; links++) {
+        far = far_stranger();
+        assert_int_equal(far_count(far, KIND_BEACONS), 1);
+        far_tell(far, KIND_FOLLOW, BODY(U8(2)));
+        const struct sent *all = far_next(far, KIND_BEACONS);
+        assert_true(all && all->body.len == 1 + 131 + 91 && all->body.bytes[0] == (links > 5));
+    }
+}
+
+static void malformed_messages_end_the_link(void **state)
+{
+    static const uint8_t cases[][2] = {/* role, length */ {2, 0}, {2, 91}, {3, 131}, {1, 92}, {2, 93}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct far *far = far_stranger();
+        far_tell(far, KIND_BEACONS, BODY(FILL(cases[i][0], cases[i][1])));
+        assert_int_equal(far_bye(far), BYE_MALFORMED);
+    }
+}
+
+/* ---- gates ---- */
+
+struct admission {
+    uint32_t after_ms, id, len;
+    enum gate_refusal expected; /* for BAD_SIGNATURE, another key signs */
+};
+
+static void assert_admissions(bool established, const struct admission *cases, size_t cnt)
+{
+    for (size_t i = 0; i < cnt; i++) {
+        uint8_t signature[64];
+        struct gate_transaction t = {.bundle = {.author = keys[0].public_key, .signature = signature},
+                                     .facts.established = established,
+                                     .id = {(uint8_t)cases[i].id},
+                                     .len = cases[i].len};
+        struct work_proof work = {.nonce = 0};
+        memcpy(work.head, head_hash, 32);
+        assert_true(work_search(t.id, &work, WORK_BITS, 1024));
+        dsdn_sign(&keys[cases[i].expected == REFUSAL_BAD_SIGNATURE], t.id, signature);
+        wire_pass(cases[i].after_ms);
+        if (gate_admit(&gate, &t, &work) != cases[i].expected) fail_msg("case %zu", i);
+    }
+}
+
+static void an_author_has_128_kib_a_second_and_as_much_for_repeats(void **state)
+{
+    static const struct admission cases[] = {
+        {0, 1, 4 << 20, REFUSAL_BAD_SIGNATURE}, {0, 1, 4 << 20, REFUSAL_NONE},
+        {0, 2, 4 << 20, REFUSAL_NONE},          {0, 1, 4 << 20, REFUSAL_NONE},
+        {0, 1, 4 << 20, REFUSAL_NONE},          {0, 1, 200, REFUSAL_AUTHOR_RATE},
+        {62, 3, 200, REFUSAL_AUTHOR_RATE},      {1, 3, 200, REFUSAL_NONE}};
+    (void)state;
+    assert_admissions(true, cases, COUNT(cases));
+}
+
+static void strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times(void **state)
+{
+    static const struct admission cases[] = {{0, 1, 65537, REFUSAL_STRANGER_SIZE},
+                                             {0, 1, 65536, REFUSAL_BAD_SIGNATURE},
+                                             {0, 1, 65536, REFUSAL_NONE},
+                                             {0, 1, 65536, REFUSAL_NONE},
+                                             {209999, 2, 8192, REFUSAL_STRANGERS_RATE},
+                                             {1, 2, 8192, REFUSAL_NONE}};
+    (void)state;
+    far_tell(far_dialled(), KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    assert_admissions(false, cases, COUNT(cases));
+    for (int pass = 2; pass <= 9; pass++)
+        assert_admissions(false,
+                          &(struct admission){
+                              .id = 2, .len = 8192, .expected = pass <= 8 ? REFUSAL_NONE : REFUSAL_WORK_USED},
+                          1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(only_new_beacons_are_passed_on),
+                                       TEST(a_beacon_counts_for_its_lifetime),
+                                       TEST(a_copy_corrects_the_age_as_far_as_the_first_arrival),
+                                       TEST(each_role_signs_at_its_period),
+                                       TEST(an_overdue_beacon_is_sought_on_all_links),
+                                       TEST(a_follower_gets_what_it_asks_for),
+                                       TEST(malformed_messages_end_the_link),
+                                       TEST(an_author_has_128_kib_a_second_and_as_much_for_repeats),
+                                       TEST(strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times)};
+    return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,196 @@
+/* link: --wrap=dsdn_step_link_read --wrap=dsdn_step_anchor --wrap=dsdn_steps_are_close */
+/* Which heights and steps are kept, announced and served (docs/formats/peers.md, "Heights").  Steps are
+ * stand-ins without signatures. */
+#include "adapters/p2p/heights_private.h"
+#include "log/sign.h"
+#include "tests/support/peer_wire.h"
+
+enum { FIRST = 10 };
+
+struct fake_step {
+    uint64_t height, time_ms, validators, is_false;
+};
+
+static struct fake_step tip;
+static struct heights *heights;
+static struct proof_store *store;
+static struct far *peer;
+
+static struct fake_step step_in(struct dsdn_view bytes)
+{
+    struct fake_step step = {.height = 0};
+    if (bytes.len == sizeof step) memcpy(&step, bytes.bytes, sizeof step);
+    return step;
+}
+
+__typeof__(dsdn_step_link_read) __wrap_dsdn_step_link_read;
+bool __wrap_dsdn_step_link_read(struct dsdn_view step, struct dsdn_header_link *link)
+{
+    *link = (struct dsdn_header_link){.height = step_in(step).height, .time_ms = step_in(step).time_ms};
+    return true;
+}
+
+__typeof__(dsdn_step_anchor) __wrap_dsdn_step_anchor;
+enum dsdn_light_verdict __wrap_dsdn_step_anchor(struct dsdn_view step, const uint8_t hash[32],
+                                                const char *chain_id, struct dsdn_key_cache *keys,
+                                                struct dsdn_light_trusted *out, struct dsdn_error *error)
+{
+    (void)hash, (void)chain_id, (void)keys, (void)out, (void)error;
+    return step_in(step).is_false ? DSDN_LIGHT_FORGED : DSDN_LIGHT_VERIFIED;
+}
+
+__typeof__(dsdn_steps_are_close) __wrap_dsdn_steps_are_close;
+bool __wrap_dsdn_steps_are_close(struct dsdn_view a, struct dsdn_view b)
+{
+    return step_in(a).validators == step_in(b).validators;
+}
+
+/* The next height comes from a Celestia node.  Returns whether it was announced. */
+static bool grow(uint64_t block_ms, size_t proof_len, uint32_t blob_cnt)
+{
+    static uint8_t proof[4 << 20];
+    tip.height++;
+    tip.time_ms += block_ms;
+    keep_height(heights,
+                &(struct dsdn_da_height){.height = tip.height,
+                                         .time_ms = tip.time_ms,
+                                         .blob_cnt = blob_cnt,
+                                         .proof = {proof, proof_len},
+                                         .step = {(uint8_t *)&tip, sizeof tip}},
+                false);
+    keep_flush(heights);
+    wire_pass(50);
+    return peer && has_body(far_next(peer, KIND_SPANS), BODY(U64(tip.height)));
+}
+
+static bool is_kept(uint64_t height)
+{
+    return store->ops->find_step(store, height, height) != 0;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    wire_open(NULL);
+    store = proof_memory_new(2000, 16 << 20);
+    if (heights_new(wire.swarm, &(struct heights_options){.store = store}, &heights, NULL)) return 1;
+    tip = (struct fake_step){.height = FIRST - 1, .time_ms = 18000};
+    peer = NULL;
+    grow(0, 3, 0);
+    peer = far_dialled();
+    return !has_body(far_next(peer, KIND_SPANS), BODY(U64(FIRST), U64(FIRST)));
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    heights_free(heights);
+    proof_store_close(store);
+    wire_close();
+    return 0;
+}
+
+static const struct sent *ask(uint8_t kind, uint64_t height, uint32_t offset, uint32_t count)
+{
+    return far_ask(peer, kind, BODY(U64(height), U32(offset), U32(count)));
+}
+
+static void a_height_is_announced_for_blobs_time_distance_or_silence(void **state)
+{
+    (void)state;
+    assert_true(!grow(17999, 3, 0) && grow(1, 3, 0) && !grow(1, 3, 0) && grow(1, 3, 1));
+    for (int i = 1; i <= 9; i++) assert_int_equal(grow(1, 3, 0), i == 8);
+    assert_status(ask(KIND_PROOFS, tip.height, 0, 1), SWARM_NOT_FOUND);
+    assert_due_in(peer, KIND_SPANS, 10000 - 50);
+    assert_body(far_next(peer, KIND_SPANS), BODY(U64(tip.height)));
+}
+
+static void a_step_is_kept_for_distance_size_age_or_new_validators(void **state)
+{
+    static const uint64_t cases[][3] = {/* block time, bytes, kept */ {0, (4 << 20) - 1, false},
+                                        {0, 1, true},
+                                        {3599999, 1, false},
+                                        {1, 1, true},
+                                        {0, 1, false},
+                                        {0, 1, false}};
+    (void)state;
+    for (int i = 1; i <= 256; i++) {
+        grow(0, 3, 0);
+        assert_int_equal(is_kept(tip.height), i == 256);
+    }
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        grow(cases[i][0], cases[i][1], 0);
+        assert_int_equal(is_kept(tip.height), cases[i][2]);
+    }
+    tip.validators++;
+    grow(0, 3, 0);
+    assert_true(is_kept(tip.height) && is_kept(tip.height - 1) && !is_kept(tip.height - 2));
+}
+
+static void a_false_step_of_the_node_is_neither_kept_nor_announced(void **state)
+{
+    (void)state;
+    tip.is_false = true;
+    assert_false(grow(3600000, 3, 1) || is_kept(tip.height));
+    tip.is_false = false;
+    assert_true(grow(0, 3, 0) && is_kept(tip.height));
+}
+
+static void entries_and_steps_are_served_within_their_limits(void **state)
+{
+    static const uint64_t steps[][3] = {/* from, to, found */ {1, 300, FIRST},
+                                        {300, 1, 266},
+                                        {11, 265, 0},
+                                        {1035, 1100, 1100},
+                                        {1035, 1099, 0},
+                                        {1000, 1100, 1034},
+                                        {2123, 1, 1100},
+                                        {2124, 1, 0}};
+    (void)state;
+    while (tip.height < 1100) grow(0, 3, tip.height == 1099);
+    assert_response(ask(KIND_PROOFS, 1099, 1, 9), SWARM_OK,
+                    BODY(U32(3), U32(2), U32(0), FILL(0, 2), U32(3), U32(3), U32(sizeof tip), FILL(0, 3),
+                         BYTES(&tip, sizeof tip)));
+    assert_int_equal(ask(KIND_PROOFS, 11, 0, 2)->body.len, 2 * 15);
+    assert_int_equal(ask(KIND_PROOFS, 11, 0, 1025)->body.len, 1024 * 15 + 4 * sizeof tip);
+    assert_status(far_ask(peer, KIND_PROOFS, BODY(FILL(1, 15))), SWARM_REFUSED);
+    for (size_t i = 0; i < COUNT(steps); i++)
+        assert_int_equal(
+            step_in(far_ask(peer, KIND_STEP, BODY(U64(steps[i][0]), U64(steps[i][1])))->body).height,
+            steps[i][2]);
+    assert_status(ask(KIND_RECENT, 1100 - 64, 0, 1), SWARM_REFUSED);
+    assert_status(ask(KIND_RECENT, 1100 - 63, 0, 1), SWARM_OK);
+    assert_status(ask(KIND_RECENT, 1100 - 63, 2, 1), SWARM_REFUSED);
+}
+
+static void invalid_spans_end_the_link(void **state)
+{
+    static const uint64_t cases[][6] = {/* valid, number of fields, fields */
+                                        {true, 0},
+                                        {true, 4, 5, INT64_MAX - 1, 4, 4},
+                                        {false, 1, 5},
+                                        {false, 3, 5, 6, 1},
+                                        {false, 2, 0, 5},
+                                        {false, 2, 6, 5},
+                                        {false, 2, 1, INT64_MAX},
+                                        {false, 4, 5, 6, 1, 5}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct far *far = far_stranger();
+        far_tell(far, KIND_SPANS, BODY(BYTES(cases[i] + 2, 8 * cases[i][1])));
+        assert_int_equal(far_bye(far), cases[i][0] ? -1 : BYE_MALFORMED);
+        assert_int_equal(heights_claimed_by(far->peer), cases[i][0] ? cases[i][3] : 0);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(a_height_is_announced_for_blobs_time_distance_or_silence),
+                                       TEST(a_step_is_kept_for_distance_size_age_or_new_validators),
+                                       TEST(a_false_step_of_the_node_is_neither_kept_nor_announced),
+                                       TEST(entries_and_steps_are_served_within_their_limits),
+                                       TEST(invalid_spans_end_the_link)};
+    return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
+}
