@@ -202,10 +202,12 @@ static bool choose(struct dsdn_lead *l, struct session *s)
         struct dsdn_view found = stands[who].batch;
         for (uint32_t i = 0; !found.len && i < s->members.cnt; i++) /* a holder may withhold the batch */
             if (stands[i].heard && dsdn_equal32(stands[i].digest, stands[who].digest)) found = stands[i].batch;
-        s->body.len = 0;
+        struct dsdn_buffer copy = {NULL, 0, 0};
         if (dsdn_batch_decode(found.bytes, found.len, &batch, NULL) ||
-            dsdn_buffer_add(&s->body, found.bytes, found.len, &s->why))
+            dsdn_buffer_add(&copy, found.bytes, found.len, &s->why))
             return false;
+        dsdn_buffer_free(&s->body);
+        s->body = copy;
         s->work.height = batch.header.origin.height;
         memcpy(s->work.digest, stands[who].digest, 32);
         memcpy(s->about.digest, stands[who].digest, 32);

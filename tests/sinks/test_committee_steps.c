@@ -232,6 +232,21 @@ static void only_members_who_have_read_the_origin_are_asked_to_commit(void **unu
     expect_questions(100, DSDN_MEMBER_LOOK, ALL);
 }
 
+static void a_withheld_batch_leaves_the_leader_its_own(void **unused)
+{
+    (void)unused;
+    t.members[0].stand = (struct dsdn_stand){.state = DSDN_STAND_HOLDS, .digest = {1}};
+    t.members[2].stand.height = t.members[3].stand.height = 7;
+    lead((struct dsdn_lead_work){.look = true, .sequence = 1, .height = 7});
+    expect_questions(0, DSDN_MEMBER_LOOK, ALL);
+    answer(ALL);
+    expect_questions(250, DSDN_MEMBER_LOOK, ALL);
+    t.members[1].stand.height = 7;
+    answer(ALL);
+    expect_questions(0, DSDN_MEMBER_COMMIT, 0xe);
+    assert_int_equal(parse(&t.members[1].question).body.len, sizeof genesis);
+}
+
 static void commitments_are_waited_for_two_seconds(void **unused)
 {
     (void)unused;
@@ -558,6 +573,7 @@ int main(void)
         TEST(a_member_that_is_not_ready_is_asked_at_growing_intervals),
         TEST(only_members_who_have_read_the_origin_are_asked_to_commit),
         TEST(commitments_are_waited_for_two_seconds),
+        TEST(a_withheld_batch_leaves_the_leader_its_own),
         TEST(a_signer_has_a_second_and_is_then_the_last_choice_for_a_minute),
         TEST(a_commitment_to_an_earlier_attempt_makes_no_signer),
         TEST(a_few_fail_with_one_who_is_then_left_out_for_five_seconds),
