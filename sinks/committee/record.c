@@ -61,15 +61,15 @@ void dsdn_member_record_close(struct dsdn_member_record *r)
 void dsdn_member_record_add(struct dsdn_member_record *r, struct dsdn_view head, struct dsdn_view body)
 {
     struct dsdn_member_message m;
-    if (!r || !r->journal || dsdn_member_read(head.bytes, head.len, &m, NULL) ||
+    if (!r || dsdn_member_read(head.bytes, head.len, &m, NULL) ||
         (m.kind != DSDN_MEMBER_COMMIT && m.kind != DSDN_MEMBER_PARTIAL && m.kind != DSDN_MEMBER_SIGN))
         return;
     if (m.kind == DSDN_MEMBER_COMMIT && m.about.subject == DSDN_SUBJECT_BATCH && body.len > DSDN_HEADER_LEN)
         body.len = DSDN_HEADER_LEN;
-    if (dsdn_journal_bytes(r->journal) > r->half && rename(r->path, r->old) == 0) {
+    if (r->journal && dsdn_journal_bytes(r->journal) > r->half && rename(r->path, r->old) == 0) {
         dsdn_journal_close(r->journal);
         r->journal = NULL;
-        if (open_journal(r, NULL)) return;
     }
+    if (!r->journal && open_journal(r, NULL)) return;
     (void)dsdn_journal_append(r->journal, (const struct dsdn_view[]){head, body}, 2, NULL);
 }

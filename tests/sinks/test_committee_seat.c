@@ -1,3 +1,4 @@
+/* link: --wrap=dsdn_journal_open */
 /* Members sign together: with one of them away, silent or lying, several signatures at once; whoever lies is
  * convicted by his own words; and nonces are good for one signature, strangers for none. */
 #include "tests/support/committee_util.h"
@@ -6,6 +7,8 @@
 #include "sinks/committee/record.h"
 #include "sinks/committee/seat.h"
 #include "sinks/committee/stand.h"
+#include "sinks/publish/journal.h"
+#include "tests/support/fail_call.h"
 
 enum { N = 4, T = 3, LEADER = 1, LIMIT_MS = 8000 };
 
@@ -527,6 +530,27 @@ static void the_record(void **state)
     scratch_remove(&dir);
 }
 
+FAILS(dsdn_journal_open,
+      (const struct dsdn_journal_options *o, struct dsdn_journal **j, bool *created, uint64_t *cut, ERROR),
+      (o, j, created, cut, why))
+
+static void the_record_continues_after_a_failed_rotation(void **state)
+{
+    const struct path dir = scratch_make(), file = sub(&dir, "record");
+    struct dsdn_member_record *record;
+    uint8_t head[DSDN_MEMBER_HEAD_LEN];
+    (void)state;
+    dsdn_member_write(&(struct dsdn_member_message){.kind = DSDN_MEMBER_SIGN}, &group.keys[0], head);
+    assert_int_equal(dsdn_member_record_open(file.text, genesis, 400, &record, NULL), 0);
+    fail_call(1, DSDN_E_NO_SPACE);
+    for (int i = 0; i < 3; i++)
+        dsdn_member_record_add(record, (struct dsdn_view){head, sizeof head}, (struct dsdn_view){NULL, 0});
+    dsdn_member_record_close(record);
+    assert_true(call_failed());
+    assert_int_equal(size_of(file.text), DSDN_JOURNAL_HEADER_LEN + DSDN_JOURNAL_RECORD_LEN + sizeof head);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     group_make(&group, N, T);
@@ -540,6 +564,7 @@ int main(void)
                                        cmocka_unit_test(a_stopped_session_frees_its_place_and_takes_no_late_answer),
                                        cmocka_unit_test(who_failed_is_not_among_the_few_for_a_minute),
                                        cmocka_unit_test(turns),
-                                       cmocka_unit_test(the_record)};
+                                       cmocka_unit_test(the_record),
+                                       cmocka_unit_test(the_record_continues_after_a_failed_rotation)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
