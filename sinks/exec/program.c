@@ -2,13 +2,12 @@
 
 #include "sinks/exec/vm/image.h"
 
-
-/* No sandbox exists for any other processor (vm/filter.c). */
+/* A module can have the magic of an archive in its data, but starts with a zero instead of a file name. */
 bool dsdn_is_program(struct dsdn_view b)
 {
     enum { MAGIC = 257 }; /* of an archive (sinks/exec/vm/image.h) */
     return (b.len >= 4 && memcmp(b.bytes, "\177ELF", 4) == 0) ||
-           (b.len >= MAGIC + 5 && memcmp(b.bytes + MAGIC, "ustar", 5) == 0);
+           (b.len >= MAGIC + 5 && b.bytes[0] && memcmp(b.bytes + MAGIC, "ustar", 5) == 0);
 }
 
 int dsdn_program_load(struct dsdn_view image, struct dsdn_view input, struct dsdn_workload_ids *ids,
