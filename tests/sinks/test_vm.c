@@ -248,6 +248,14 @@ static void limits(void **state)
     assert_int_equal(dsdn_vm_start(&options, &vm, NULL), DSDN_E_USAGE);
 }
 
+static void settings(void **state)
+{
+    (void)state;
+    assert_true(signal(SIGUSR1, SIG_IGN) != SIG_ERR);
+    says("settings", "1048576 256 256 0 0 0 mounts 7 6, /tmp 1048576 272, processors 1, session 1, "
+                     "blocked 0, ignored 0");
+}
+
 static void prints(struct dsdn_vm_options options, const char *input, const char *expected)
 {
     const char *text;
@@ -741,7 +749,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results),    cmocka_unit_test(commitments),    cmocka_unit_test(bad_ends),
-        cmocka_unit_test(programs),   cmocka_unit_test(limits),
+        cmocka_unit_test(programs),   cmocka_unit_test(limits),         cmocka_unit_test(settings),
         cmocka_unit_test(runtimes), cmocka_unit_test(go_runtime), cmocka_unit_test(apparmor), cmocka_unit_test(processors),
         cmocka_unit_test(ends),       cmocka_unit_test(no_files),
         cmocka_unit_test(no_network), cmocka_unit_test(no_descriptors), cmocka_unit_test(no_powers),

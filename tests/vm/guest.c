@@ -12,7 +12,9 @@
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
@@ -235,6 +237,28 @@ static int powers(void)
     return 0;
 }
 
+/* Prints its own limits, and what it inherited. */
+static int settings(void)
+{
+    static const int resources[] = {RLIMIT_FSIZE, RLIMIT_NOFILE,  RLIMIT_SIGPENDING,
+                                    RLIMIT_CORE,  RLIMIT_MEMLOCK, RLIMIT_MSGQUEUE};
+    const unsigned long flags = ST_RDONLY | ST_NOSUID | ST_NODEV;
+    struct statvfs root, scratch;
+    struct rlimit limit;
+    cpu_set_t processors;
+    sigset_t blocked;
+    for (size_t i = 0; i < sizeof resources / sizeof *resources; i++)
+        if (getrlimit(resources[i], &limit) == 0) printf("%lu ", (unsigned long)limit.rlim_max);
+    if (statvfs("/", &root) || statvfs("/tmp", &scratch) || sigprocmask(SIG_BLOCK, NULL, &blocked) ||
+        sched_getaffinity(0, sizeof processors, &processors))
+        return 1;
+    printf("mounts %lu %lu, /tmp %lu %lu, processors %d, session %d, blocked %d, ignored %d",
+           root.f_flag & flags, scratch.f_flag & flags, (unsigned long)scratch.f_blocks * scratch.f_frsize,
+           (unsigned long)scratch.f_files, CPU_COUNT(&processors), (int)getsid(0),
+           sigismember(&blocked, SIGTERM), signal(SIGUSR1, SIG_DFL) == SIG_IGN);
+    return 0;
+}
+
 /* The named file of the image. */
 static int show(void)
 {
@@ -253,7 +277,7 @@ int main(void)
     } tries[] = {{"echo", echo}, {"code", code}, {"crash", crash}, {"burn", burn}, {"sleep", sleep_on}, {"flood", flood}, {"memory", memory}, {"hoard", hoard},
                  {"children", children}, {"bomb", bomb}, {"files", files}, {"connect", connect_to}, {"look", look},
                  {"descriptors", descriptors}, {"powers", powers}, {"show", show}, {"unseen", burn_unseen}, {"pipes", pipes},
-                 {"tmp", tmp}, {"threads", threads}, {"pairs", pairs}, {"reserve", reserve}};
+                 {"tmp", tmp}, {"threads", threads}, {"pairs", pairs}, {"reserve", reserve}, {"settings", settings}};
     char word[16] = "";
     if (scanf("%15s", word) != 1) return 99;
     getchar();

@@ -1,0 +1,168 @@
+/* link: dsdn_exec --wrap=prctl */
+/* The seccomp filters of the sandbox.  They are interpreted here instead of installed, so none of the calls
+ * is made. */
+#include "tests/support/scratch.h"
+
+#include "sinks/exec/vm/inside.h"
+#include "tests/support/fail_call.h"
+
+#include <errno.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#ifdef __aarch64__
+#define ARCH AUDIT_ARCH_AARCH64
+#else
+#define ARCH AUDIT_ARCH_X86_64
+#endif
+
+static struct sock_filter code[256];
+static size_t code_len;
+
+INSTEAD(int, prctl, (int option, ...))
+{
+    va_list arguments;
+    assert_int_equal(option, PR_SET_SECCOMP);
+    va_start(arguments, option);
+    assert_int_equal(va_arg(arguments, int), SECCOMP_MODE_FILTER);
+    const struct sock_fprog *program = va_arg(arguments, struct sock_fprog *);
+    va_end(arguments);
+    code_len = program->len;
+    assert_in_range(code_len, 1, sizeof code / sizeof *code);
+    memcpy(code, program->filter, code_len * sizeof *code);
+    return 0;
+}
+
+static uint32_t verdict(struct seccomp_data call)
+{
+    uint32_t a = 0;
+    for (size_t pc = 0; pc < code_len; pc++) {
+        const struct sock_filter *i = &code[pc];
+        switch (i->code) {
+        case BPF_ABS:
+            memcpy(&a, (const uint8_t *)&call + i->k, sizeof a);
+            break; /* BPF_LD, BPF_W and BPF_K are 0 */
+        case BPF_ALU | BPF_AND: a &= i->k; break;
+        case BPF_JMP | BPF_JEQ: pc += a == i->k ? i->jt : i->jf; break;
+        case BPF_JMP | BPF_JGT: pc += a > i->k ? i->jt : i->jf; break;
+        case BPF_JMP | BPF_JSET: pc += a & i->k ? i->jt : i->jf; break;
+        case BPF_RET: return i->k;
+        default: fail_msg("unknown instruction %#x", i->code);
+        }
+    }
+    fail_msg("the filter has no result");
+    return 0;
+}
+
+/* refusal: the errno, or 0 if the call is allowed. */
+static void expect(int number, uint64_t first, uint64_t second, uint32_t refusal)
+{
+    uint32_t got = verdict((struct seccomp_data){.nr = number, .arch = ARCH, .args = {first, second}});
+    if (got != (refusal ? SECCOMP_RET_ERRNO | refusal : SECCOMP_RET_ALLOW))
+        fail_msg("call %d (%#x, %#x): %#x", number, (unsigned)first, (unsigned)second, got);
+}
+
+static void exactly_the_listed_and_the_unknown_calls_are_missing(void **unused)
+{
+    enum { MEMFD_SECRET = 447, LAST_KNOWN = 450, X32_BIT = 0x40000000 };
+    static const int missing[] = {SYS_socket,
+                                  SYS_socketpair,
+                                  SYS_setsockopt,
+                                  SYS_unshare,
+                                  SYS_setns,
+                                  SYS_clone3,
+                                  SYS_mount,
+                                  SYS_umount2,
+                                  SYS_pivot_root,
+                                  SYS_chroot,
+                                  SYS_open_tree,
+                                  SYS_move_mount,
+                                  SYS_fsopen,
+                                  SYS_fsconfig,
+                                  SYS_fsmount,
+                                  SYS_fspick,
+                                  SYS_mount_setattr,
+                                  SYS_add_key,
+                                  SYS_request_key,
+                                  SYS_keyctl,
+                                  SYS_syslog,
+                                  SYS_shmget,
+                                  SYS_msgget,
+                                  SYS_semget,
+                                  SYS_memfd_create,
+                                  MEMFD_SECRET,
+                                  SYS_sched_setaffinity,
+                                  SYS_bpf,
+                                  SYS_perf_event_open,
+                                  SYS_userfaultfd,
+                                  SYS_io_uring_setup,
+                                  SYS_ptrace,
+                                  SYS_process_vm_readv,
+                                  SYS_process_vm_writev,
+                                  SYS_pidfd_getfd};
+    (void)unused;
+    assert_int_equal(dsdn_vm_filter(true), 0);
+    for (int number = 0; number <= LAST_KNOWN + 1; number++) {
+        bool refused = number > LAST_KNOWN;
+        for (size_t i = 0; i < sizeof missing / sizeof *missing; i++) refused |= number == missing[i];
+        expect(number, 0, 0, refused ? ENOSYS : 0);
+    }
+    expect(X32_BIT | SYS_read, 0, 0, ENOSYS);
+    assert_int_equal(verdict((struct seccomp_data){.nr = SYS_read, .arch = AUDIT_ARCH_I386}),
+                     SECCOMP_RET_KILL_PROCESS);
+}
+
+static void clone_makes_no_namespace(void **unused)
+{
+    static const uint64_t flags[] = {CLONE_NEWUSER, CLONE_NEWNS,  CLONE_NEWPID,   CLONE_NEWNET,
+                                     CLONE_NEWIPC,  CLONE_NEWUTS, CLONE_NEWCGROUP};
+    (void)unused;
+    assert_int_equal(dsdn_vm_filter(true), 0);
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) expect(SYS_clone, flags[i] | SIGCHLD, 0, EPERM);
+    expect(SYS_clone, CLONE_VM | CLONE_THREAD | SIGCHLD, UINT32_MAX, 0);
+    expect(SYS_read, CLONE_NEWUSER, 0, 0);
+}
+
+static void only_connected_unix_pairs_are_allowed(void **unused)
+{
+    (void)unused;
+    for (int allowed = 0; allowed < 2; allowed++) {
+        assert_int_equal(dsdn_vm_filter(allowed), 0);
+        expect(SYS_socketpair, AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, allowed ? 0 : ENOSYS);
+        expect(SYS_socketpair, AF_UNIX, SOCK_SEQPACKET, allowed ? 0 : ENOSYS);
+        expect(SYS_socketpair, AF_UNIX, SOCK_DGRAM, ENOSYS);
+        expect(SYS_socketpair, AF_INET, SOCK_STREAM, ENOSYS);
+    }
+}
+
+static void a_single_process_has_one_descriptor_table(void **unused)
+{
+    (void)unused;
+    assert_int_equal(dsdn_vm_stay_one_process(), 0);
+    expect(SYS_clone, CLONE_VM | CLONE_THREAD | CLONE_FILES, 0, 0);
+    expect(SYS_clone, CLONE_VM | CLONE_THREAD, 0, EAGAIN);
+    expect(SYS_clone, CLONE_VM | CLONE_FILES, 0, EAGAIN);
+    expect(SYS_close_range, 0, 0, ENOSYS);
+    expect(SYS_read, 0, 0, 0);
+#ifdef SYS_fork
+    expect(SYS_fork, 0, 0, EAGAIN);
+    expect(SYS_vfork, 0, 0, EAGAIN);
+#endif
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(exactly_the_listed_and_the_unknown_calls_are_missing),
+        cmocka_unit_test(clone_makes_no_namespace),
+        cmocka_unit_test(only_connected_unix_pairs_are_allowed),
+        cmocka_unit_test(a_single_process_has_one_descriptor_table),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
