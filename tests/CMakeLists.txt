@@ -148,8 +148,8 @@ foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_
   add_dependencies(${name} wasm_modules)
 endforeach()
 
-foreach(name link refusals dispute)
-  target_compile_definitions(test_wasi_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}")
+foreach(name wasi_link wasi_refusals wasi_dispute workload handler_requests)
+  target_compile_definitions(test_${name} PRIVATE DSDN_WAT2WASM="${WAT2WASM}")
 endforeach()
 
 add_dependencies(test_reexecute dsdn-replay test_schema)

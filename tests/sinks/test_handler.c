@@ -161,11 +161,116 @@ static void slow_sites_leave_turns_to_others(void **state)
     handlers_close(h);
 }
 
+static void headers_of_connections_and_proxies_are_withheld(void **state)
+{
+    static const char *const withheld[] = {"Connection", "Keep-Alive", "TE",       "Transfer-Encoding",
+                                           "Upgrade",    "Expect",     "Via",      "Proxy-Authorization",
+                                           "Forwarded",  "X-Real-IP",  "Odd.Name", ""};
+    struct dsdn_pair fields[121] = {{"Test", "1"}, {"TEST", "2"}};
+    struct dsdn_http_head head = {"GET", "/api/", fields, 120};
+    struct cgi_environment e;
+    (void)state;
+    for (size_t i = 2; i < 121; i++)
+        fields[i] = (struct dsdn_pair){withheld[i % (sizeof withheld / sizeof *withheld)], "x"};
+    assert_int_equal(cgi_environment_make(&head, "/", 0, &e, &error), 0);
+    assert_int_equal(e.cnt, 9);
+    assert_string_equal(e.variables[6], "QUERY_STRING=");
+    assert_string_equal(e.variables[8], "HTTP_TEST=1, 2");
+    dsdn_text_free(&e.text);
+}
+
+static void statuses_and_fields(void **state)
+{
+    static const struct {
+        const char *output;
+        unsigned status, field_cnt, body_len; /* status 0: refused */
+    } cases[] = {{"Status: 199\n\n", 0, 0, 0},
+                 {"Status: 600\n\n", 0, 0, 0},
+                 {"Status: 200x\n\n", 0, 0, 0},
+                 {"Status: 0200\n\n", 0, 0, 0},
+                 {": x\n\n", 0, 0, 0},
+                 {"ETag: \x7f\n\n", 0, 0, 0},
+                 {"ETag: \x1f\n\n", 0, 0, 0},
+                 {"Set-Cookie: a=1; Path=/,domain=x\n\n", 0, 0, 0},
+                 {"Status:\t599\n\nx", 599, 1, 1},
+                 {"Status: 304\n\nx", 304, 1, 0},
+                 {"Status: 200\nLocation: /\n\n", 200, 2, 0},
+                 {"Content-Type:\nX_Y: 1\ncache-control: \xc3\xa9\n\n", 200, 1, 0},
+                 {"Allow:\nContent-Disposition:\nContent-Encoding:\nContent-Language:\n\n", 200, 5, 0},
+                 {"ETag:\nLast-Modified:\nRetry-After:\nVary:\n\n", 200, 5, 0}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        if ((read_output(cases[i].output) ? 0 : response.status) != cases[i].status) fail_msg("case %zu", i);
+        if (!cases[i].status) continue;
+        assert_true(response.field_cnt == cases[i].field_cnt && response.body.len == cases[i].body_len);
+        assert_string_equal(response.type, "text/plain; charset=utf-8");
+    }
+}
+
+static void a_response_has_32_headers_in_8_kib(void **state)
+{
+    char output[9000];
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        char *at = output;
+        for (int i = 0; i < 32 + over; i++) at = stpcpy(at, "Set-Cookie: a=1\n");
+        memcpy(at, "\n", 2);
+        assert_int_equal(read_output(output), over ? DSDN_E_MALFORMED : 0);
+        (void)snprintf(output, sizeof output, "ETag: %0*d\n\n", 8192 - 8 + over, 0);
+        assert_int_equal(read_output(output), over ? DSDN_E_MALFORMED : 0);
+    }
+}
+
+static void a_proof_is_bound_to_its_time_and_form(void **state)
+{
+    static const size_t damaged[] = {0, 10, 11, 140}; /* scheme, time, space, end */
+    const uint8_t site[32] = {1};
+    struct dsdn_sign_key owner;
+    char proof[LOGBOOK_PROOF_CAP] = "";
+    (void)state;
+    dsdn_sign_key_from_seed(&owner, site);
+    logbook_prove(&owner, site, "a", 400000, proof);
+    assert_true(logbook_check(proof, owner.public_key, site, "a", 100000));
+    assert_false(logbook_check(proof, owner.public_key, site, "a", 99999));
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        proof[damaged[i]] ^= 1;
+        assert_false(logbook_check(proof, owner.public_key, site, "a", 400000));
+        proof[damaged[i]] ^= 1;
+    }
+}
+
+static void an_evicted_site_leaves_nothing_to_the_next(void **state)
+{
+    struct apps apps = {.cnt = 0};
+    (void)state;
+    for (unsigned i = 0; i < 256; i++) {
+        struct app *app = apps_take(&apps, (uint8_t[32]){(uint8_t)i});
+        app->last_turn = 1 + i;
+        assert_true(apps_reserve(&apps, app, 1));
+        app->tag[0] = 't';
+    }
+    for (unsigned i = 0; i < 256; i++) assert_int_equal(apps.all[i]->tag[0], i < 256 - 16 ? 0 : 't');
+    assert_true(apps_reserve(&apps, apps.all[0], (32 << 20) - 1));
+    assert_true(apps.all[255]->module && !apps.all[254]->module);
+    (void)logbook_add(&apps.all[0]->logbook, "private", 7);
+    const struct app *next = apps_take(&apps, (uint8_t[32]){0, 1});
+    assert_true(next == apps.all[0] && !next->module && !next->logbook.len);
+    apps_free(&apps);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(environment),       cmocka_unit_test(responses),
-                                       cmocka_unit_test(refused_responses), cmocka_unit_test(logbook_keeps_the_latest),
-                                       cmocka_unit_test(only_the_owner),    cmocka_unit_test(idle_modules_make_room),
-                                       cmocka_unit_test(slow_sites_leave_turns_to_others)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(environment),
+                                       cmocka_unit_test(responses),
+                                       cmocka_unit_test(refused_responses),
+                                       cmocka_unit_test(logbook_keeps_the_latest),
+                                       cmocka_unit_test(only_the_owner),
+                                       cmocka_unit_test(idle_modules_make_room),
+                                       cmocka_unit_test(slow_sites_leave_turns_to_others),
+                                       cmocka_unit_test(headers_of_connections_and_proxies_are_withheld),
+                                       cmocka_unit_test(statuses_and_fields),
+                                       cmocka_unit_test(a_response_has_32_headers_in_8_kib),
+                                       cmocka_unit_test(a_proof_is_bound_to_its_time_and_form),
+                                       cmocka_unit_test(an_evicted_site_leaves_nothing_to_the_next)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "tests/support/wasm_run.h"
 
 #include "sinks/exec/wasi/link.h"
+#include "sinks/exec/wasm/advice.h"
 #include "tests/support/wat.h"
 
 #define EXIT  WASI_IMPORT("proc_exit", "(param i32)")
@@ -178,6 +179,60 @@ static void a_truncated_module_is_refused(void **unused)
     }
 }
 
+static void a_module_without_wasi_is_checked_too(void **unused)
+{
+#define TABLES "(table 0 funcref) (table 0 funcref) (table 0 99999 funcref) (table 0 65530 funcref)"
+    static const struct {
+        const char *text;
+        int code;
+        const char *what;
+    } cases[] = {
+        {"(import \"env\" \"abort\" (func (param i32)))" RUN, DSDN_E_FORMAT, "not available"},
+        {"(import \"dsdn\" \"abort\" (global i32))" RUN, DSDN_E_FORMAT, "not available"},
+        {"(import \"dsdn\" \"abort\" (func (param i64)))" RUN, DSDN_E_FORMAT, "wrong type"},
+        {"(import \"dsdn\" \"abort\" (func (param i32 i32)))" RUN, DSDN_E_FORMAT, "wrong type"},
+        {"(import \"dsdn\" \"abort\" (func (param i32) (result i32)))" RUN, DSDN_E_FORMAT, "wrong type"},
+        {"(import \"a\" \"ab\" (func))" RUN, DSDN_E_FORMAT, "not available"},
+        {"(import \"env\" \"__linear_memory\" (memory 1))", DSDN_E_FORMAT, "object file"},
+        {"(import \"env\" \"__memory_base\" (global i32))", DSDN_E_FORMAT, "shared library"},
+        {"(func (export \"dsdn_run\") (result i64) (i64.const 0))", DSDN_E_FORMAT, "returns an i32"},
+        {"(func (param externref))" RUN, DSDN_E_FORMAT, "externref"},
+        {TABLES "(data) (elem func)" RUN, DSDN_OK, ""},
+        {TABLES "(data) (elem func) (global i32 (i32.const 0))" RUN, DSDN_E_TOO_LARGE, "262145 slots"}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        refused(wat("%s", cases[i].text), cases[i].code, cases[i].what, "");
+}
+
+static void wasi_is_found_behind_any_import(void **unused)
+{
+    (void)unused;
+    assert_true(
+        dsdn_wasi_wanted(wat("(import \"e\" \"m\" (memory 1 300)) (import \"e\" \"t\" (table 1 funcref))"
+                             "(import \"e\" \"g\" (global i32)) (import \"e\" \"f\" (func))" EXIT)));
+    assert_false(dsdn_wasi_wanted(wat(START RUN)));
+    assert_false(dsdn_wasi_is_linked(wat(EXIT "(memory (export \"dsdn_wasi_memory\") 1)" START)));
+    assert_int_equal(link_and_load(wat("(memory 1 65536) (data (i32.const 65535) \"x\")"
+                                       "(table 1 funcref) (elem (i32.const 0) 0)" START)),
+                     0);
+}
+
+static void opcodes_belong_to_their_proposals(void **unused)
+{
+    static const enum wasm_feature features[] = {WASM_FEATURE_EXCEPTIONS, WASM_FEATURE_TAIL_CALLS,
+                                                 WASM_FEATURE_GC, WASM_FEATURE_SIMD};
+    static const char *const opcodes[] = {"\6\7\x08\x09\x0A\x18\x19\x1F", "\x12\x13",
+                                          "\x14\x15\xD3\xD4\xD5\xD6\xFB", "\xFD"};
+    (void)unused;
+    for (uint32_t op = 1; op < 256; op++) {
+        for (size_t i = 0; i < sizeof features / sizeof *features; i++)
+            assert_int_equal(wasm_feature_of_opcode(0, op) == features[i],
+                             strchr(opcodes[i], (int)op) != NULL);
+        assert_int_equal(wasm_feature_of_opcode(0xFC, op) == WASM_FEATURE_WIDE_ARITHMETIC,
+                         op >= 19 && op <= 22);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(features_name_their_flag),
@@ -186,6 +241,9 @@ int main(void)
                                        cmocka_unit_test(linking_does_not_make_an_invalid_module_valid),
                                        cmocka_unit_test(limits_are_stated),
                                        cmocka_unit_test(functions_are_counted_after_linking),
-                                       cmocka_unit_test(a_truncated_module_is_refused)};
+                                       cmocka_unit_test(a_truncated_module_is_refused),
+                                       cmocka_unit_test(a_module_without_wasi_is_checked_too),
+                                       cmocka_unit_test(wasi_is_found_behind_any_import),
+                                       cmocka_unit_test(opcodes_belong_to_their_proposals)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

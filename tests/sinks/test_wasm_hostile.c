@@ -180,6 +180,53 @@ static void segments_fit_the_machine(void **state)
     free(before.bytes);
 }
 
+static void expect_limit(struct text t, bool over, const char *what)
+{
+    struct dsdn_wasm_program *program;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    int rc = dsdn_wasm_load(t.bytes, t.len, &program, &error);
+    if ((rc == DSDN_E_TOO_LARGE) != over || (over && !strstr(error.message, what)))
+        fail_msg("%s: %d, %s", what, rc, error.message);
+    dsdn_wasm_unload(program);
+    free(t.bytes);
+}
+
+/* A limit is checked while the module is read, so the rest of the module can be left out. */
+static void limits_are_exact(void **state)
+{
+    static const struct {
+        const char *what, *before;
+        size_t before_len;
+        const char *head; /* of the section, before the count */
+        size_t head_len;
+        const char *item;
+        size_t item_len, most;
+    } cases[] = {{"types", L("\1"), L(""), L("\x60\0\0"), 10000},
+                 {"parameters", L("\1"), L("\1\x60"), L("\x7F"), 1000},
+                 {"results", L("\1"), L("\1\x60\0"), L("\x7F"), 64},
+                 {"functions", L("\1\4\1\x60\0\0\3"), L(""), L("\0"), 10000},
+                 {"entries", L("\4"), L("\1\x70\0"), L(""), 65536},
+                 {"pages", L("\5"), L("\1\0"), L(""), 1024}};
+    (void)state;
+    for (uint32_t over = 0; over < 2; over++) {
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            struct text t = {.bytes = malloc(1 << 16)};
+            PUT(&t, "\0asm\1\0\0\0");
+            put(&t, cases[i].before, cases[i].before_len);
+            size_t section = t.len;
+            put(&t, cases[i].head, cases[i].head_len);
+            number(&t, cases[i].most + over);
+            for (size_t k = 0; k < cases[i].most + over; k++) put(&t, cases[i].item, cases[i].item_len);
+            PUT(&t, "\0");
+            close(&t, section);
+            expect_limit(t, over, cases[i].what);
+        }
+        expect_limit(module(L(RUN), 4096 + over, L(""), L(""), 0, L("\0\13")), over, "locals");
+        expect_limit(module(L(RUN), 0, L(""), L("\x41\0"), 1024 + over, L("\0\13")), over, "operands");
+        expect_limit(module(L(RUN), 0, L(""), L("\2\x40"), 1024 + over, L("\0\13")), over, "nested blocks");
+    }
+}
+
 static void malformed(void **state)
 {
     (void)state;
@@ -263,6 +310,7 @@ static void memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(too_large), cmocka_unit_test(malformed),
+                                       cmocka_unit_test(limits_are_exact),
                                        cmocka_unit_test(dead_code_has_a_bounded_stack), cmocka_unit_test(a_disputed_module_loads_as_before),
                                        cmocka_unit_test(segments_fit_the_machine), cmocka_unit_test(the_largest_module_runs),
                                        cmocka_unit_test(runs_on), cmocka_unit_test(memory)};

@@ -1,0 +1,367 @@
+/* link: dsdn_exec --wrap=syncfs --wrap=renameat2 --wrap=rename --wrap=dsdn_io_sync_parent
+   --wrap=dsdn_io_write_at */
+/* The limits of envelopes and images (docs/formats/wasi.md), and folders when the file system fails. */
+#include "tests/support/scratch.h"
+
+#include "log/hash.h"
+#include "sinks/exec/wasi/folder.h"
+#include "sinks/exec/workload.h"
+#include "tests/support/fail_call.h"
+
+#include <errno.h>
+
+static struct dsdn_error error;
+static struct dsdn_wasi_files files;
+static struct path dir;
+static uint8_t *bytes;
+static size_t len;
+static bool cannot_exchange, edited_during_sync;
+
+FAILS(dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR), (io, path, why))
+FAILS(dsdn_io_write_at,
+      (const struct dsdn_io *io, int fd, const void *p, size_t n, uint64_t at, const char *path, ERROR),
+      (io, fd, p, n, at, path, why))
+
+INSTEAD(int, syncfs, (int fd))
+{
+    (void)fd;
+    if (edited_during_sync) spew_private("data/edit", "x");
+    errno = EIO;
+    return call_fails("syncfs", NULL) ? -1 : 0;
+}
+
+INSTEAD(int, renameat2, (int a, const char *from, int b, const char *to, unsigned flags))
+{
+    errno = cannot_exchange ? EINVAL : EIO;
+    return cannot_exchange || call_fails("renameat2", NULL) ? -1 : __real_renameat2(a, from, b, to, flags);
+}
+
+INSTEAD(int, rename, (const char *from, const char *to))
+{
+    errno = EIO;
+    return call_fails("rename", NULL) ? -1 : __real_rename(from, to);
+}
+
+static int begin(void **unused)
+{
+    (void)unused;
+    files.bytes_max = 1 << 20;
+    cannot_exchange = edited_during_sync = false;
+    dir = scratch_make();
+    assert_int_equal(chdir(dir.text), 0);
+    assert_int_equal(mkdir("data", 0700), 0);
+    spew_private("data/old", "x");
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_wasi_files_free(&files);
+    free(bytes);
+    bytes = NULL;
+    scratch_remove(&dir);
+    return chdir("/");
+}
+
+/* content NULL: a directory. */
+static int add(const char *path, const char *content)
+{
+    return dsdn_wasi_files_add(
+        &files,
+        &(struct dsdn_wasi_file){path, !content, {(const uint8_t *)content, content ? strlen(content) : 0}},
+        &error);
+}
+
+static int pack(uint32_t alignment)
+{
+    free(bytes);
+    return dsdn_wasi_image_pack(&files, alignment, &bytes, &len, &error);
+}
+
+static int envelope(struct dsdn_wasi_call call)
+{
+    free(bytes);
+    return dsdn_wasi_envelope(&call, &bytes, &len, &error);
+}
+
+static void an_envelope_has_the_documented_layout(void **unused)
+{
+    static const char tail[] = "p\0ab\0A=\0DSDNDIR1\1\0\0\0\1\0\0\0\32\0\0\0\11\0\0\0xy\0\0\1\0\2\0\0\0fin";
+    uint8_t head[80] = {0, 'D',      'S',      'D',      'W',      'A',      'S',      'I',
+                        1, [12] = 2, [56] = 2, [60] = 5, [64] = 1, [68] = 3, [72] = 35};
+    const struct dsdn_wasi_call call = {.name = "p",
+                                        .arguments = (const char *[]){"ab"},
+                                        .argument_cnt = 1,
+                                        .environment = (const char *[]){"A="},
+                                        .environment_cnt = 1,
+                                        .input = {(const uint8_t *)"in", 2},
+                                        .files = &files,
+                                        .writable_root = true,
+                                        .seed = "seed",
+                                        .start_s = 9000000000};
+    (void)unused;
+    dsdn_store64(head + 16, 9000000000000000000);
+    dsdn_sha256("seed", 4, head + 24);
+    assert_int_equal(add("f", "xy"), DSDN_OK);
+    assert_int_equal(envelope(call), DSDN_OK);
+    assert_int_equal(len, sizeof head + sizeof tail - 1);
+    assert_memory_equal(bytes, head, sizeof head);
+    assert_memory_equal(bytes + sizeof head, tail, sizeof tail - 1);
+    assert_int_equal(envelope((struct dsdn_wasi_call){.with_data = true}), DSDN_OK);
+    assert_true(bytes[12] == 1 && dsdn_load64(bytes + 16) == 1767225600000000000 && dsdn_zero32(bytes + 24));
+    assert_string_equal((char *)bytes + 80, "program");
+}
+
+static void invalid_calls_are_refused(void **unused)
+{
+    static const struct {
+        const char *path, *content, *variable;
+        bool with_data, refused;
+    } cases[] = {{"data", NULL, "B=1", true, true},   {"data/x", "", "B=1", true, true},
+                 {"data/x", "", "B=1", false, false}, {"database", "", "B=1", true, false},
+                 {"tmp", "", "B=1", false, true},     {"tmp", NULL, "B=1", false, false},
+                 {"x", "", "=1", false, true},        {"x", "", "B", false, true}};
+    static uint8_t input[(16 << 20) - 88 + 1];
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, dsdn_wasi_files_free(&files)) {
+        const char *variables[] = {"A=1", cases[i].variable};
+        assert_int_equal(add(cases[i].path, cases[i].content), DSDN_OK);
+        int rc = envelope((struct dsdn_wasi_call){.environment = variables,
+                                                  .environment_cnt = 2,
+                                                  .files = &files,
+                                                  .with_data = cases[i].with_data});
+        assert_int_equal(rc, cases[i].refused ? DSDN_E_USAGE : DSDN_OK);
+    }
+    assert_int_equal(envelope((struct dsdn_wasi_call){.start_s = 9000000001}), DSDN_E_USAGE);
+    assert_int_equal(envelope((struct dsdn_wasi_call){.input = {input, sizeof input - 1}}), DSDN_OK);
+    assert_int_equal(envelope((struct dsdn_wasi_call){.input = {input, sizeof input}}), DSDN_E_TOO_LARGE);
+}
+
+static void expect_image(const uint8_t *image, size_t image_len, const char *refusal)
+{
+    assert_int_equal(dsdn_wasi_image_read((struct dsdn_view){image, image_len}, NULL, NULL, &error),
+                     refusal ? DSDN_E_MALFORMED : DSDN_OK);
+    if (refusal && !strstr(error.message, refusal)) fail_msg("expected \"%s\": %s", refusal, error.message);
+}
+
+static void writer_and_reader_have_the_same_limits_on_paths(void **unused)
+{
+    static const struct {
+        uint8_t depth, name_len;
+        const char *refusal;
+    } cases[] = {{64, 1, NULL},
+                 {65, 1, "invalid depth"},
+                 {4, 255, NULL} /* 1,023 bytes */,
+                 {5, 204, "too long"} /* 1,024 */};
+    char long_name[257] = "";
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t image[4096] =
+            {'D', 'S', 'D', 'N', 'D', 'I', 'R', '1', [9] = 4, [12] = cases[i].depth, [17] = 4},
+                *at = image + 1024;
+        char path[1100] = "", *name = path;
+        for (uint8_t depth = 0; depth < cases[i].depth; depth++) {
+            at = mempcpy(at, (uint8_t[8]){1, depth, cases[i].name_len}, 8);
+            at = mempcpy(at, memset(name, 'a', cases[i].name_len), cases[i].name_len);
+            name += cases[i].name_len;
+            *name++ = depth + 1 < cases[i].depth ? '/' : 0;
+        }
+        dsdn_store32(image + 20, (uint32_t)(at - image - 1024));
+        expect_image(image, sizeof image, cases[i].refusal);
+        assert_int_equal(add(path, NULL), cases[i].refusal ? DSDN_E_USAGE : DSDN_OK);
+    }
+    assert_int_equal(add(memset(long_name, 'a', 256), ""), DSDN_E_USAGE);
+    assert_int_equal(add(".../.a/a.", ""), DSDN_OK);
+}
+
+static void only_a_canonical_image_is_read(void **unused)
+{
+    static const struct {
+        size_t at;
+        uint8_t byte;
+        const char *refusal;
+    } cases[] = {{7, '2', "does not begin"},
+                 {9, 2, "header"},
+                 {12, 0, "header"},
+                 {14, 1, "header"},
+                 {17, 3, "header"},
+                 {20, 10, "no file"},
+                 {20, 11, "it is truncated"},
+                 {20, 8, "padding"},
+                 {24, 1, "padding"},
+                 {1023, 1, "padding"},
+                 {2047, 1, "padding"},
+                 {2048, 1, "entry is invalid"},
+                 {2050, 0, "name is invalid"},
+                 {2050, 2, "index is truncated"},
+                 {2051, 1, "entry is invalid"},
+                 {2052, 0, "no file"},
+                 {2053, 4, "into the index"},
+                 {2056, 0, "name is invalid"},
+                 {2056, '.', "name is invalid"},
+                 {2057, 1, "padding"},
+                 {2057, 0, NULL}};
+    (void)unused;
+    assert_int_equal(add("a", "x"), DSDN_OK);
+    assert_int_equal(pack(1024), DSDN_OK);
+    assert_int_equal(len, 2057);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t image[2058] = {0};
+        memcpy(image, bytes, len);
+        image[cases[i].at] = cases[i].byte;
+        expect_image(image, sizeof image, cases[i].refusal);
+    }
+    expect_image(bytes, 23, "does not begin");
+}
+
+static void bytes_and_entries_are_limited(void **unused)
+{
+    char name[16];
+    (void)unused;
+    files.bytes_max = 3;
+    assert_int_equal(add("a", "xx"), DSDN_OK);
+    assert_int_equal(add("b", "xx"), DSDN_E_TOO_LARGE);
+    assert_int_equal(add("c/d", "x"), DSDN_OK);
+    files.bytes_max = 24 + 3 + 3 * 9;
+    assert_int_equal(pack(1), DSDN_OK);
+    files.bytes_max--;
+    assert_int_equal(pack(1), DSDN_E_TOO_LARGE);
+    files.bytes_max = 1 << 20;
+    for (unsigned i = 3; i < 65536; i++) {
+        snprintf(name, sizeof name, "%04x", i);
+        assert_int_equal(add(name, ""), DSDN_OK);
+    }
+    assert_int_equal(pack(1024), DSDN_OK);
+    expect_image(bytes, len, NULL);
+    assert_int_equal(add("y", ""), DSDN_OK); /* the directory c counts only in the image */
+    assert_int_equal(pack(1024), DSDN_E_TOO_LARGE);
+    assert_int_equal(add("z", ""), DSDN_E_TOO_LARGE);
+}
+
+static void a_folder_is_mounted_where_the_option_says(void **unused)
+{
+    static const char *const cases[][2] = {{"data", "in/old"},  {"data/::/a/b//", "a/b/old"},
+                                           {"data::/", "old"},  {"link", "in/old"},
+                                           {"", NULL},          {"::/a", NULL},
+                                           {"data::", NULL},    {"data::ab", NULL},
+                                           {"data::/..", NULL}, {"data/old", NULL},
+                                           {".", NULL} /* has a link */};
+    (void)unused;
+    assert_int_equal(symlink("data", "link"), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, dsdn_wasi_files_free(&files)) {
+        struct dsdn_wasi_call call = {.files = &files};
+        assert_int_equal(dsdn_wasi_folder_mount(&call, cases[i][0], NULL, &error),
+                         cases[i][1] ? DSDN_OK : DSDN_E_USAGE);
+        if (cases[i][1]) assert_string_equal(files.items[files.cnt - 1].path, cases[i][1]);
+        assert_int_equal(call.writable_root, i == 2);
+    }
+    struct dsdn_wasi_call call = {.files = &files, .writable_root = true};
+    assert_int_equal(dsdn_wasi_folder_mount(&call, "missing", NULL, &error), DSDN_E_NOT_FOUND);
+    assert_int_equal(dsdn_wasi_folder_mount(&call, "data", "link/old", &error), DSDN_E_USAGE);
+    assert_true(call.writable_root);
+}
+
+static void keys_and_credentials_are_not_published(void **unused)
+{
+    static const struct {
+        const char *name;
+        size_t len;
+        bool secret;
+    } cases[] = {{"key", 65, true},     {"a.key", 65, true},   {"a.key", 64, false}, {"a.key", 66, false},
+                 {"monkey", 65, false}, {".envy", 0, false},   {".hg", 0, true},     {".svn", 0, true},
+                 {".gnupg", 0, true},   {".aws", 0, true},     {".netrc", 0, true},  {".npmrc", 0, true},
+                 {".dsdn", 0, true},    {".dsdn-dev", 0, true}};
+    const struct path data = sub(&dir, "data");
+    (void)unused;
+    spew_private("data.key", "beside the folder");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct path file = sub(&data, cases[i].name);
+        spew(file.text, (uint8_t[66]){0}, cases[i].len);
+        assert_int_equal(dsdn_wasi_folder_may_publish("data", "data.key", &error),
+                         cases[i].secret ? DSDN_E_USAGE : DSDN_OK);
+        assert_int_equal(unlink(file.text), 0);
+    }
+}
+
+static int replace_data(void)
+{
+    uint8_t before[32];
+    assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_OK);
+    dsdn_workload_hash((struct dsdn_view){bytes, len}, before);
+    assert_int_equal(add("new", "y"), DSDN_OK);
+    assert_int_equal(pack(1024), DSDN_OK);
+    return dsdn_wasi_folder_replace("data", (struct dsdn_view){bytes, len}, before, &error);
+}
+
+static void a_failed_replacement_loses_no_file(void **unused)
+{
+    static const struct {
+        bool cannot_exchange;
+        unsigned call;
+        const char *name, *kept;
+    } cases[] = {{false, 1, "dsdn_io_write_at", "data/old"},
+                 {false, 2, "syncfs", "data/old"},
+                 {false, 3, "renameat2", "data/old"},
+                 {true, 3, "rename", "data/old"},
+                 {true, 4, "rename", "data/old"},
+                 {true, 5, "dsdn_io_sync_parent", "data/new"}};
+    int claim;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(unused), begin(unused)) {
+        cannot_exchange = cases[i].cannot_exchange;
+        fail_call(cases[i].call, DSDN_E_IO);
+        assert_int_equal(replace_data(), DSDN_E_IO);
+        assert_string_equal(failed_name, cases[i].name);
+        assert_int_equal(dsdn_wasi_folder_claim("data", NULL, &claim, &error), DSDN_OK);
+        close(claim);
+        assert_true(access(cases[i].kept, F_OK) == 0 && scratch_count("data") == 1 &&
+                    scratch_count(".") == 1);
+    }
+    edited_during_sync = true;
+    assert_int_equal(replace_data(), DSDN_E_EXISTS);
+    assert_int_equal(scratch_count("data"), 2);
+}
+
+static int held = -1;
+
+static void release_held(const char *folder)
+{
+    (void)folder;
+    assert_int_equal(close(held), 0);
+    held = -1;
+}
+
+static void a_claim_waits_only_for_the_same_folder(void **unused)
+{
+    int claim;
+    (void)unused;
+    assert_int_equal(dsdn_wasi_folder_claim(".", NULL, &claim, &error), DSDN_E_USAGE);
+    assert_int_equal(dsdn_wasi_folder_claim("data/old", NULL, &claim, &error), DSDN_E_USAGE);
+    assert_int_equal(symlink("missing", "link"), 0);
+    assert_int_equal(dsdn_wasi_folder_claim("link", NULL, &claim, &error), DSDN_E_NOT_FOUND);
+    assert_int_equal(dsdn_wasi_folder_claim("data", NULL, &held, &error), DSDN_OK);
+    for (int same = 0; same < 2; same++) {
+        assert_int_equal(dsdn_wasi_folder_claim(same ? "./data/" : "other", release_held, &claim, &error),
+                         DSDN_OK);
+        assert_int_equal(held == -1, same);
+        close(claim);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(an_envelope_has_the_documented_layout),
+        TEST(invalid_calls_are_refused),
+        TEST(writer_and_reader_have_the_same_limits_on_paths),
+        TEST(only_a_canonical_image_is_read),
+        TEST(bytes_and_entries_are_limited),
+        TEST(a_folder_is_mounted_where_the_option_says),
+        TEST(keys_and_credentials_are_not_published),
+        TEST(a_failed_replacement_loses_no_file),
+        TEST(a_claim_waits_only_for_the_same_folder),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
