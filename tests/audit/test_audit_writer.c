@@ -169,6 +169,36 @@ static void test_file_is_lost_or_cut_while_running(void **state)
     file_is(file.text, expected);
 }
 
+/* The added record continues the chain, so only the log can refute it. */
+static void test_added_record_is_noticed(void **state)
+{
+    const struct path first = sub(&work, "audit.jsonl.1"), second = sub(&work, "audit.jsonl.2");
+    struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+    const struct dsdn_audit_progress *progress = dsdn_audit_writer_progress(w);
+    char prev[65], *forged;
+    (void)state;
+    spew_private(first.text, "set aside earlier");
+    need(catch_up(w, store, batches));
+    assert_int_equal(progress->next, batches);
+    dsdn_hex_encode(progress->last.tip.hash, 32, prev);
+    int len =
+        asprintf(&forged, "%s{\"record\":%u,\"batch\":%u,\"time\":\"\",\"type\":\"slash\",\"prev\":\"%s\"}\n",
+                 expected, (unsigned)progress->last.tip.records, (unsigned)batches - 1, prev);
+    spew(file.text, (const uint8_t *)forged, (size_t)len);
+    need(dsdn_audit_writer_step(w, store, batches + 1, &error));
+    assert_non_null(strstr(warned, "another program changed"));
+    need(catch_up(w, store, batches));
+    assert_non_null(strstr(warned, "is not in the log"));
+    need(dsdn_audit_writer_step(w, store, batches + 1, &error));
+    assert_false(progress->current); /* the store lacks a settled batch */
+    dsdn_audit_writer_free(w);
+    file_is(file.text, expected);
+    file_is(first.text, "set aside earlier");
+    file_is(second.text, forged);
+    unlink(second.text);
+    free(forged);
+}
+
 /* After a crash the follower can know fewer batches to be settled than the file has. */
 static void test_file_is_ahead_of_the_follower(void **state)
 {
@@ -281,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(test_crash_at_every_call),
                                        TEST(test_full_disk_at_every_call),
                                        TEST(test_torn_tail),
+                                       TEST(test_added_record_is_noticed),
                                        TEST(test_damaged_file_is_kept),
                                        TEST(test_file_of_another_network_is_kept),
                                        TEST(test_file_is_lost_or_cut_while_running),

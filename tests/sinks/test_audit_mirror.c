@@ -185,11 +185,30 @@ static void test_users_text_stays_text(void **unused)
     rig_close(&r);
 }
 
+static void test_only_a_current_file_is_posted_and_a_new_one_counts_anew(void **unused)
+{
+    struct rig r;
+    (void)unused;
+    rig_open(&r);
+    add_records(&r, DSDN_AUDIT_SLASH, 5);
+    for (uint64_t current = 0; current < 2; current++) {
+        r.file.current = current;
+        turn(&r, 60 * MINUTE_MS);
+        assert_true(r.entries == current && !r.mirror.mirrored);
+    }
+    r.file.last = (struct dsdn_audit_entry){.first_batch = 1};
+    add_records(&r, DSDN_AUDIT_STAKE, 1);
+    turn(&r, MINUTE_MS);
+    assert_true(r.entries == 2 && r.mirror.mirrored == 5);
+    rig_close(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_day_of_many_deletes), cmocka_unit_test(test_entries_do_not_cause_entries),
                                        cmocka_unit_test(test_entries_follow_the_epochs_whenever_the_validator_started),
                                        cmocka_unit_test(test_restarts_leave_half_of_the_allowance), cmocka_unit_test(test_users_text_stays_text),
-                                       cmocka_unit_test(test_lost_entry_is_posted_again)};
+                                       cmocka_unit_test(test_lost_entry_is_posted_again),
+                                       cmocka_unit_test(test_only_a_current_file_is_posted_and_a_new_one_counts_anew)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,6 +47,37 @@ static void test_numerics(void **unused)
     dsdn_text_free(&t);
 }
 
+static void test_keys(void **unused)
+{
+    static const struct dsdn_view names[256] = {[1] = {(const uint8_t *)"On", 2}};
+    static const struct {
+        enum dsdn_column_kind kind;
+        uint16_t len;
+        bool named;
+        const char *key, *bytes;
+    } cases[] = {{DSDN_COLUMN_u8, 1, false, "\xff", "00000002 00ff"},
+                 {DSDN_COLUMN_u16, 2, false, "\xff\1", "00000004 0000ff01"},
+                 {DSDN_COLUMN_u32, 4, false, "\xff\1\2\3", "00000008 00000000ff010203"},
+                 {DSDN_COLUMN_u8, 1, true, "\1", "00000002 4f6e"},
+                 {DSDN_COLUMN_u8, 1, true, "\2", "00000001 32"},
+                 {DSDN_COLUMN_u16, 2, true, "\1\0", "00000003 323536"},
+                 {DSDN_COLUMN_str, 3, false, "a\0\0", "00000001 61"},
+                 {DSDN_COLUMN_str, 2, false, "\0\0", "00000000"},
+                 {DSDN_COLUMN_str, 2, false, "\0a", "00000004 30303631"},
+                 {DSDN_COLUMN_str, 2, false, "\xff\0", "00000004 66663030"}};
+    struct dsdn_text t;
+    (void)unused;
+    dsdn_text_init(&t, 1024, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_column key = {.kind = cases[i].kind, .max = cases[i].len};
+        const struct dsdn_mirror_table table = {
+            .columns = {{.of = &key, .names = cases[i].named ? names : NULL}}, .column_cnt = 1, .key_cnt = 1};
+        dsdn_mirror_put_gone(&t, &table, (const uint8_t *)cases[i].key);
+        expect_bytes(&t, cases[i].bytes);
+    }
+    dsdn_text_free(&t);
+}
+
 static void test_arrays(void **unused)
 {
     struct dsdn_text t;
@@ -139,6 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_numerics),
                                        cmocka_unit_test(test_arrays),
+                                       cmocka_unit_test(test_keys),
                                        cmocka_unit_test(test_names_are_quoted),
                                        cmocka_unit_test(test_every_table_can_be_written),
                                        cmocka_unit_test(test_passwords_are_refused),
