@@ -127,6 +127,15 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error)
 
 /* ---- judging ---- */
 
+/* The last generation of this bucket that the writer saw.  Generations restart after the rent has run out, so `base` may be that of an
+ * earlier bucket.  The journal does not say of which one, so for its transactions the times decide. */
+static uint64_t seen_generation(const struct attempt *a, const struct transaction *t)
+{
+    uint64_t created_ms = a->commit.settings.created_ms;
+    bool replaced = t->bucket_created_ms ? t->bucket_created_ms != created_ms : t->header.time_ms < created_ms && created_ms <= a->commit.time_ms;
+    return replaced ? 0 : t->header.base;
+}
+
 static bool others_wrote_since(const struct bucket *b, uint64_t generation)
 {
     const struct bucket_commit *c = &b->commit;
@@ -165,7 +174,7 @@ static int judge_key(struct bucket *b, const struct change *c, bool contested, b
         *holds = is_expected(c, current);
     } else if (current.len) {
         struct bucket_version v = bucket_value_version(current.bytes);
-        *holds = v.generation <= c->transaction->header.base || space_has_origin(b->space, v.origin);
+        *holds = v.generation <= seen_generation(a, c->transaction) || space_has_origin(b->space, v.origin);
     }
     return DSDN_OK;
 }
@@ -231,7 +240,7 @@ static int add_change(struct bucket *b, const struct change *c, struct dsdn_erro
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
-    bool contested = others_wrote_since(b, t->header.base), deletes = t->header.which & BUCKET_SET_DELETED;
+    bool contested = others_wrote_since(b, seen_generation(a, t)), deletes = t->header.which & BUCKET_SET_DELETED;
     t->loses = deletes && contested && !a->commit.settings.deleted;
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];
@@ -244,6 +253,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     }
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) && (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
     bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
+    bool revives = !b->commit.generation && t->header.base && a->commit.settings.deleted;
     if (upkeep && a->commit.settings.deleted) t->loses = true;
     if (!upkeep && (!t->loses || (rescues && !deletes)) && !transaction_apply(t, &a->commit.settings))
         return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that writer deletes it",
@@ -252,6 +262,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
         (void)transaction_apply(t, &a->commit.settings);
         a->commit.settings.deleted = true;
     }
+    if (revives) a->commit.settings.created_ms = a->commit.time_ms; /* later than the old writes of other spools */
     if (deletes && !t->loses) clear(a, t);
     a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
     a->builder->forgets |= (t->header.flags & BUCKET_FORGET) != 0;

@@ -44,6 +44,7 @@ struct transaction {
     struct transaction_header header;
     struct dsdn_view record, settings;
     struct transaction *next; /* of its bucket */
+    uint64_t bucket_created_ms; /* as its writer saw it; 0: it was read from the journal */
     size_t memory;
     uint64_t published_in; /* the log's sequence number when it was seen under the head */
     bool was_published;    /* even if that has been rolled back */

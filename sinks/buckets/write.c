@@ -76,6 +76,7 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
     memcpy(header.head, b->id.head, 32);
     int rc = transaction_new(&header, settings, changes, cnt, &t, error);
     if (rc) return rc;
+    t->bucket_created_ms = settings->created_ms;
     size_t queued = s->journal.queue.len;
     bool introduced = s->journal.introduced;
     if (!journal_add(s, t) || !bucket_add(b, t)) {

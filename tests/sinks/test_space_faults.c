@@ -294,6 +294,92 @@ static void test_a_write_during_a_sync_waits_for_the_next(void **state)
     assert_int_equal(space_reached(s->space, NULL, during, BUCKET_SPOOL, NULL), DSDN_E_AGAIN);
 }
 
+/* ---- generations that restart ---- */
+
+static void commit_often(struct side *s, int cnt)
+{
+    for (int i = 0; i < cnt; i++, side_flush(s)) rig_put(s->bucket, "filler", "value");
+}
+
+static void end_the_lease(void)
+{
+    for (size_t i = rig.net->state.cnt; i--;)
+        if (rig.net->state.rows[i].key.kind != FAKE_NONCE) fake_erase(rig.net, &rig.net->state.rows[i]);
+    pass(DAY);
+}
+
+static void test_a_write_from_before_the_lease_ended_replaces_nothing_newer(void **state)
+{
+    static const struct {
+        bool restarts, revived; /* revived: by an even older write in the other spool */
+        int commits;            /* of the new bucket; the old one had 3 */
+    } cases[] = {{true, false, 1}, {true, false, 5}, {false, false, 1}, {true, true, 1}, {false, true, 5}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct side *a = side_start(0), *b = &rig.sides[1];
+        commit_often(a, 3);
+        if (cases[i].revived) rig_put(side_start(1)->bucket, "older", "value");
+        side_stop(b);
+        pass(MINUTE);
+        rig_put(a->bucket, "written", "old");
+        rig_put(a->bucket, "uncontested", "old");
+        rig_delete(a->bucket, "deleted");
+        if (cases[i].restarts) side_stop(a);
+        struct space *suspended = a->space;
+        a->space = NULL;
+        end_the_lease();
+        rig_put(side_start(1)->bucket, "written", "new");
+        rig_put(b->bucket, "deleted", "new");
+        commit_often(b, cases[i].commits);
+        a->space = suspended;
+        side_flush(suspended ? a : side_start(0));
+        rig_expect(b->bucket, "written", "new");
+        rig_expect(b->bucket, "deleted", "new");
+        rig_expect(b->bucket, "uncontested", "old");
+        assert_int_equal(status_of(a).conflicts, 2);
+        rig_put(a->bucket, "written", "seen");
+        side_flush(a);
+        rig_expect(b->bucket, "written", "seen");
+        rig_teardown(state);
+        rig_setup(state);
+    }
+}
+
+static void test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket(void **state)
+{
+    struct side *a = side_start(0), *b = &rig.sides[1];
+    int rc;
+    (void)state;
+    commit_often(a, 3);
+    RIG_OK(bucket_configure(a->bucket, BUCKET_SET_DELETED, bucket_settings(a->bucket), NULL, &rig.error));
+    side_stop(a);
+    end_the_lease();
+    commit_often(side_start(1), 1);
+    RIG_OK(side_try_start(a));
+    RIG_AWAIT(rc, reached(a));
+    assert_int_equal(rc, DSDN_E_EXISTS);
+    rig_expect(b->bucket, "filler", "value");
+}
+
+static void test_a_fast_clock_of_the_creator_causes_no_conflict(void **state)
+{
+    struct side *a = &rig.sides[0], *b = &rig.sides[1];
+    (void)state;
+    rig.net->time_ms += DAY;
+    side_start(0);
+    rig.net->time_ms -= DAY;
+    rig_put(a->bucket, "journal", "first");
+    rig_put(a->bucket, "memory", "first");
+    side_flush(a);
+    rig_put(side_start(1)->bucket, "journal", "second");
+    side_stop(b);
+    side_flush(side_start(1));
+    rig_put(b->bucket, "memory", "second");
+    pass(DAY);
+    side_flush(b);
+    rig_expect(a->bucket, "journal", "second");
+    rig_expect(a->bucket, "memory", "second");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +394,9 @@ int main(void)
         RIG_TEST(test_the_cache_gives_way_to_the_journal),
         RIG_TEST(test_a_lost_bucket_hides_no_other_and_can_be_deleted),
         RIG_TEST(test_a_write_during_a_sync_waits_for_the_next),
+        RIG_TEST(test_a_write_from_before_the_lease_ended_replaces_nothing_newer),
+        RIG_TEST(test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket),
+        RIG_TEST(test_a_fast_clock_of_the_creator_causes_no_conflict),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
