@@ -110,6 +110,9 @@ int folder_move(struct folders *f, const struct folder_place *from, const struct
     for (size_t i = 0; i < list.cnt && !rc; i++) rc = check_move(f, from, &target, list.items[i].file.name, error);
     if (!rc) rc = prepare(f, from, list.cnt, error);
     for (size_t i = 0; i < list.cnt && !rc; i++) rc = move_one(f, from, &target, list.items[i].file.name, error);
+    /* A new folder has nothing in it to clash with, so its first key stands for all. */
+    const struct folder_items checked = {.items = list.items, .cnt = to->exists || !list.cnt ? list.cnt : 1};
+    if (!rc) rc = folder_warn_of_clashes(f, &target, &checked, f->options.dry_run ? from->key : NULL, error);
     folder_items_free(&list);
     return rc;
 }

@@ -86,6 +86,12 @@ static int finish(struct sending *s, struct bucket_upload *upload, const struct 
     return rc ? fatal(s, rc) : write_entry(s, entry, file, NULL, error);
 }
 
+static int check_name(struct sending *s, const char *name, struct dsdn_error *error)
+{
+    struct folder_item item = {.file.name = name};
+    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL, error);
+}
+
 /* ---- files ---- */
 
 static bool is_unchanged(int fd, const struct stat *before)
@@ -196,6 +202,7 @@ static int send_stream(struct sending *s, const struct folder_source *source, co
     size_t len = 0;
     int rc = folder_key(s->place, source->name, key, error);
     if (!rc) rc = bucket_key_check(bucket_key_of(key), error);
+    if (!rc) rc = check_name(s, source->name, error);
     if (!rc && f->options.dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, 0);
     if (rc || f->options.dry_run || (rc = read_stream(s, source->fd, &len, error))) return rc;
     uint64_t paid = len < BUCKET_FEED_MAX ? len : STREAM_STEP;
@@ -227,6 +234,7 @@ int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *nam
     int rc = folder_check_bucket(f, place, want, NULL, error);
     if (!rc) rc = folder_key(place, name, key, error);
     if (!rc) rc = bucket_key_check(bucket_key_of(key), error);
+    if (!rc) rc = check_name(&s, name, error);
     if (!rc && f->options.dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, bytes.len);
     if (rc || f->options.dry_run) return rc;
     f->sending = true;
@@ -290,6 +298,8 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     folder_items_sort(&s->local);
     if (!rc) rc = index_destination(s, only_files, error);
     if (!rc) rc = folder_plan(s->f, s->place, &s->local, &s->remote, error);
+    /* `remote` shows neither what is above the place, nor the folders beside named files. */
+    if (!rc) rc = only_files ? folder_warn_of_clashes(s->f, s->place, &s->local, NULL, error) : check_name(s, "", error);
     for (size_t i = 0; s->f->options.type && i < s->local.cnt; i++) /* the type is not compared */
         if (S_ISREG(s->local.items[i].file.mode)) s->local.items[i].todo = FOLDER_TODO_COPY;
     if (s->f->options.type) s->f->totals.unchanged = 0;
@@ -307,7 +317,7 @@ static void warn_of_clashes(const struct sending *s)
         bool is_folder = S_ISDIR(file->mode);
         (void)snprintf(other, sizeof other, "%.*s%s", (int)strlen(file->name) - is_folder, file->name, is_folder ? "" : "/");
         if (is_folder ? folder_items_find(&s->remote, other) != NULL : folder_items_have_prefix(&s->remote, other))
-            folder_report(s->f, FOLDER_WARNING, file->name, "the bucket has a file and a folder of this name, and a download cannot have both; `sync --delete` removes the old one", 0);
+            folder_report(s->f, FOLDER_WARNING, file->name, FOLDER_CLASH "; `sync --delete` removes the old one", 0);
     }
 }
 

@@ -633,6 +633,60 @@ static void times(void **state)
     }
 }
 
+static void an_upload_warns_of_a_file_and_a_folder_of_one_name(void **state)
+{
+    static const struct {
+        const char *path, *name, *address, *events;
+    } cases[] = {
+        {"in/f", "d", "dsdn://test", "W:d U:d "},
+        {"in/f", "e", "dsdn://test/d", "W:d/e U:d/e "},
+        {"in/f", "x", "dsdn://test/f/g", "W:f/ U:f/g/x "},
+        {"in/d", "", "dsdn://test/f", "W:f/ U:f/e/x "},
+        {NULL, "d", "dsdn://test", "W:d U:d "},
+        {"in/f", "lo", "dsdn://test", "U:lo "},
+        {"in/f", "x", "dsdn://test/lo", "U:lo/x "},
+        {"in/f", "d", "dsdn://missing", "U:d "},
+    };
+    struct folder_place place;
+    (void)state;
+    put("in/d/e/x", "x");
+    put("in/f", "f");
+    put("in/long", "l");
+    RIG_OK(up("in", "dsdn://test"));
+    t.options.dry_run = true;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        RIG_OK(up_named(&(struct folder_source){cases[i].path, cases[i].name, -1}, 1, cases[i].address));
+        assert_string_equal(t.events, cases[i].events);
+    }
+    t.options.dry_run = false;
+    RIG_OK(up_named((struct folder_source[]){{"in/f", "a", -1}, {"in/f", "b", -1}}, 2, "dsdn://test/f"));
+    assert_string_equal(t.events, "W:f/ U:f/a U:f/b ");
+    RIG_OK(begin("dsdn://test", 0, &place));
+    RIG_OK(end(&place, folder_send_bytes(&t.f, bucket_key_of("bytes"), "d", &place, &t.bucket, &rig.error)));
+    assert_string_equal(t.events, "W:d U:d ");
+}
+
+static void a_move_warns_of_a_file_and_a_folder_of_one_name(void **state)
+{
+    static const char *const keys[] = {"a", "to/a/x", "b/x", "b/y", "to/b", "c/1", "c/2", "to/c/2/x", "d", "e", "f", "g/g"};
+    static const char *const cases[][3] = {
+        {"dsdn://test/a", "dsdn://test/to", "M:a W:to/a "},
+        {"dsdn://test/b", "dsdn://test/to", "M:b/x M:b/y W:to/b/ "},
+        {"dsdn://test/c", "dsdn://test/to", "M:c/1 M:c/2 W:to/c/2 "},
+        {"dsdn://test/d", "dsdn://test/e/", "M:d W:e/ "},
+        {"dsdn://test/f", "dsdn://test/f/", "M:f "},
+        {"dsdn://test/g/g", "dsdn://test", "M:g/g "},
+    };
+    (void)state;
+    open_test_bucket();
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) plant(keys[i], "x", NULL);
+    for (size_t i = 0; i < 2 * (sizeof cases / sizeof *cases); i++) {
+        t.options.dry_run = i % 2 == 0;
+        RIG_OK(move(cases[i / 2][0], cases[i / 2][1]));
+        assert_string_equal(t.events, cases[i / 2][2]);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
@@ -648,6 +702,8 @@ int main(void)
         TEST(a_named_folder_is_kept_like_any_other),
         TEST(checksums_cover_the_targets_of_links),
         TEST(a_named_file_whose_key_is_too_long_fails_alone),
+        TEST(an_upload_warns_of_a_file_and_a_folder_of_one_name),
+        TEST(a_move_warns_of_a_file_and_a_folder_of_one_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
