@@ -102,7 +102,8 @@ bool folder_is_public(const struct folder_place *place)
 /* ---- a file and a folder of one name ---- */
 
 /* The first `len` bytes of the key name the file itself, or one of its folders. */
-static int warn_of_clash(struct folders *f, struct bucket *bucket, const char *key, size_t len, struct dsdn_error *error)
+static int warn_of_clash(struct folders *f, struct bucket *bucket, const char *key, size_t len,
+                         struct dsdn_error *error)
 {
     struct bucket_entry *entry = NULL;
     char name[FOLDER_KEY_CAP];
@@ -110,10 +111,13 @@ static int warn_of_clash(struct folders *f, struct bucket *bucket, const char *k
     int rc;
     (void)snprintf(name, sizeof name, "%.*s/", (int)len, key);
     if (key[len])
-        FOLDER_AWAIT(rc, f, error, bucket_get(bucket, (struct dsdn_view){(const uint8_t *)key, len}, &entry, error));
+        FOLDER_AWAIT(rc, f, error,
+                     bucket_get(bucket, (struct dsdn_view){(const uint8_t *)key, len}, &entry, error));
     else
         rc = has_key(f, bucket, name, false, &has_folder, error);
-    if (entry || has_folder) folder_report(f, FOLDER_WARNING, entry ? name : key, FOLDER_CLASH "; rename or remove one of them", 0);
+    if (entry || has_folder)
+        folder_report(f, FOLDER_WARNING, entry ? name : key, FOLDER_CLASH "; rename or remove one of them",
+                      0);
     free(entry);
     return rc && rc != DSDN_E_NOT_FOUND ? rc : folder_work(f, FOLDER_ITEM_WORK, error);
 }
@@ -123,16 +127,18 @@ static bool is_on_path(const char *key, size_t len, const char *path)
     return path && strncmp(key, path, len) == 0 && (!path[len] || path[len] == '/');
 }
 
-int folder_warn_of_clashes(struct folders *f, const struct folder_place *place, const struct folder_items *list, const char *leaving,
-                           struct dsdn_error *error)
+int folder_warn_of_clashes(struct folders *f, const struct folder_place *place,
+                           const struct folder_items *list, const char *leaving, struct dsdn_error *error)
 {
     char key[FOLDER_KEY_CAP], previous[FOLDER_KEY_CAP] = "";
     int rc = DSDN_OK;
     for (size_t i = 0; place->bucket && i < list->cnt && !rc; i++) {
-        if (folder_key(place, list->items[i].file.name, key, error)) continue; /* the upload has reported it */
+        if (folder_key(place, list->items[i].file.name, key, error))
+            continue; /* the upload has reported it */
         for (size_t len = 1; key[len - 1] && !rc; len++) {
             bool ends_name = key[len - 1] != '/' && (!key[len] || key[len] == '/');
-            if (ends_name && !is_on_path(key, len, previous) && !is_on_path(key, len, leaving)) rc = warn_of_clash(f, place->bucket, key, len, error);
+            if (ends_name && !is_on_path(key, len, previous) && !is_on_path(key, len, leaving))
+                rc = warn_of_clash(f, place->bucket, key, len, error);
         }
         memcpy(previous, key, strlen(key) + 1);
     }

@@ -119,10 +119,11 @@ int folder_check_bucket(struct folders *f, const struct folder_place *place, con
 int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
                           uint64_t files, struct dsdn_error *error);
 int folder_check_writable(const struct folders *f, const struct folder_place *place, struct dsdn_error *error);
-/* folder_warn_of_clashes warns where the bucket has a folder with the name of a listed file, or a file with that of one of its folders.
- * The path of `leaving`, a key that a dry run has not moved away, is not checked; it may be NULL.  It fails only if the host does. */
-int folder_warn_of_clashes(struct folders *f, const struct folder_place *place, const struct folder_items *list, const char *leaving,
-                           struct dsdn_error *error);
+/* folder_warn_of_clashes warns where the bucket has a folder with the name of a listed file, or a file with
+ * that of one of its folders. The path of `leaving`, a key that a dry run has not moved away, is not checked;
+ * it may be NULL.  It fails only if the host does. */
+int folder_warn_of_clashes(struct folders *f, const struct folder_place *place,
+                           const struct folder_items *list, const char *leaving, struct dsdn_error *error);
 
 /* ---- edit.c ---- */
 

@@ -89,7 +89,8 @@ static int finish(struct sending *s, struct bucket_upload *upload, const struct 
 static int check_name(struct sending *s, const char *name, struct dsdn_error *error)
 {
     struct folder_item item = {.file.name = name};
-    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL, error);
+    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL,
+                                  error);
 }
 
 /* ---- files ---- */
@@ -299,7 +300,9 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     if (!rc) rc = index_destination(s, only_files, error);
     if (!rc) rc = folder_plan(s->f, s->place, &s->local, &s->remote, error);
     /* `remote` shows neither what is above the place, nor the folders beside named files. */
-    if (!rc) rc = only_files ? folder_warn_of_clashes(s->f, s->place, &s->local, NULL, error) : check_name(s, "", error);
+    if (!rc)
+        rc = only_files ? folder_warn_of_clashes(s->f, s->place, &s->local, NULL, error)
+                        : check_name(s, "", error);
     for (size_t i = 0; s->f->options.type && i < s->local.cnt; i++) /* the type is not compared */
         if (S_ISREG(s->local.items[i].file.mode)) s->local.items[i].todo = FOLDER_TODO_COPY;
     if (s->f->options.type) s->f->totals.unchanged = 0;
@@ -317,7 +320,8 @@ static void warn_of_clashes(const struct sending *s)
         bool is_folder = S_ISDIR(file->mode);
         (void)snprintf(other, sizeof other, "%.*s%s", (int)strlen(file->name) - is_folder, file->name, is_folder ? "" : "/");
         if (is_folder ? folder_items_find(&s->remote, other) != NULL : folder_items_have_prefix(&s->remote, other))
-            folder_report(s->f, FOLDER_WARNING, file->name, FOLDER_CLASH "; `sync --delete` removes the old one", 0);
+            folder_report(s->f, FOLDER_WARNING, file->name,
+                          FOLDER_CLASH "; `sync --delete` removes the old one", 0);
     }
 }
 

@@ -127,12 +127,14 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error)
 
 /* ---- judging ---- */
 
-/* The last generation of this bucket that the writer saw.  Generations restart after the rent has run out, so `base` may be that of an
- * earlier bucket.  The journal does not say of which one, so for its transactions the times decide. */
+/* The last generation of this bucket that the writer saw.  Generations restart after the rent has run out, so
+ * `base` may be that of an earlier bucket.  The journal does not say of which one, so for its transactions
+ * the times decide. */
 static uint64_t seen_generation(const struct attempt *a, const struct transaction *t)
 {
     uint64_t created_ms = a->commit.settings.created_ms;
-    bool replaced = t->bucket_created_ms ? t->bucket_created_ms != created_ms : t->header.time_ms < created_ms && created_ms <= a->commit.time_ms;
+    bool replaced = t->bucket_created_ms ? t->bucket_created_ms != created_ms
+                                         : t->header.time_ms < created_ms && created_ms <= a->commit.time_ms;
     return replaced ? 0 : t->header.base;
 }
 
@@ -240,7 +242,8 @@ static int add_change(struct bucket *b, const struct change *c, struct dsdn_erro
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
     struct attempt *a = b->attempt;
-    bool contested = others_wrote_since(b, seen_generation(a, t)), deletes = t->header.which & BUCKET_SET_DELETED;
+    bool contested = others_wrote_since(b, seen_generation(a, t)),
+         deletes = t->header.which & BUCKET_SET_DELETED;
     t->loses = deletes && contested && !a->commit.settings.deleted;
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];
@@ -262,7 +265,8 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
         (void)transaction_apply(t, &a->commit.settings);
         a->commit.settings.deleted = true;
     }
-    if (revives) a->commit.settings.created_ms = a->commit.time_ms; /* later than the old writes of other spools */
+    if (revives)
+        a->commit.settings.created_ms = a->commit.time_ms; /* later than the old writes of other spools */
     if (deletes && !t->loses) clear(a, t);
     a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
     a->builder->forgets |= (t->header.flags & BUCKET_FORGET) != 0;

@@ -668,7 +668,8 @@ static void an_upload_warns_of_a_file_and_a_folder_of_one_name(void **state)
 
 static void a_move_warns_of_a_file_and_a_folder_of_one_name(void **state)
 {
-    static const char *const keys[] = {"a", "to/a/x", "b/x", "b/y", "to/b", "c/1", "c/2", "to/c/2/x", "d", "e", "f", "g/g"};
+    static const char *const keys[] = {"a",   "to/a/x",   "b/x", "b/y", "to/b", "c/1",
+                                       "c/2", "to/c/2/x", "d",   "e",   "f",    "g/g"};
     static const char *const cases[][3] = {
         {"dsdn://test/a", "dsdn://test/to", "M:a W:to/a "},
         {"dsdn://test/b", "dsdn://test/to", "M:b/x M:b/y W:to/b/ "},
@@ -691,14 +692,27 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(many_files_take_one_commit), TEST(attributes_come_back), TEST(checksums_decide),
+        TEST(many_files_take_one_commit),
+        TEST(attributes_come_back),
+        TEST(checksums_decide),
         cmocka_unit_test(a_stranger_cannot_make_files_writable_for_others),
-        TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
-        TEST(an_unreadable_folder_is_not_taken_for_an_empty_one), TEST(what_is_replaced_after_the_scan_is_not_uploaded),
-        TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
-        TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
-        TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
-        TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts), cmocka_unit_test(times),
+        TEST(deleting_is_careful),
+        TEST(a_hostile_bucket_stays_inside),
+        TEST(folders_do_not_merge),
+        TEST(an_unreadable_folder_is_not_taken_for_an_empty_one),
+        TEST(what_is_replaced_after_the_scan_is_not_uploaded),
+        TEST(odd_files_are_reported),
+        TEST(interruptions_resume),
+        TEST(keys_move),
+        TEST(conflicts_are_counted_and_kept),
+        TEST(new_attributes_are_not_put_on_other_content),
+        TEST(a_failure_holds_back_deletions),
+        TEST(files_and_folders_trade_places),
+        TEST(excludes_ignore_the_unicode_form),
+        TEST(a_removed_reader_sees_no_shorter_list),
+        TEST(a_download_deletes_last),
+        cmocka_unit_test(texts),
+        cmocka_unit_test(times),
         TEST(a_named_folder_is_kept_like_any_other),
         TEST(checksums_cover_the_targets_of_links),
         TEST(a_named_file_whose_key_is_too_long_fails_alone),
