@@ -90,6 +90,7 @@ static int move_one(struct folders *f, const struct folder_place *from, const st
         moved.key = bucket_key_of(key);
         if (old) changes[1].expected = old->version;
         if (!f->options.dry_run) FOLDER_AWAIT(rc, f, error, bucket_write(from->bucket, changes, 2, BUCKET_NO_RESCUE, NULL, error));
+        if (!rc && !f->first_move) f->first_move = space_serial(f->space);
         if (!rc) folder_report(f, FOLDER_MOVE, (const char *)entry->key.bytes, key, entry->size);
     }
     free(entry);

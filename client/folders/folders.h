@@ -73,6 +73,7 @@ struct folders {
     struct folder_totals totals;
     uint64_t done, total; /* bytes */
     uint64_t work;        /* since the last turn */
+    uint64_t first_move;  /* the serial of the first move; 0: none */
     bool sending;
     bool stopped; /* the host has failed, so no further file is tried */
 };
@@ -163,7 +164,7 @@ int folder_share(struct folders *f, const struct folder_place *place, const uint
 
 /* ---- finishing (work.c) ---- */
 
-/* folder_finish waits until the log has all writes, and counts the conflicts. */
+/* folder_finish waits until the log has all writes, and counts the conflicts, including moves that lost. */
 int folder_finish(struct folders *f, struct dsdn_error *error);
 /* INCOMPLETE if a file was reported as failed. */
 int folder_check_complete(const struct folders *f, struct dsdn_error *error);

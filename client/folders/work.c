@@ -67,6 +67,9 @@ int folder_finish(struct folders *f, struct dsdn_error *error)
     if (!f->stopped) rc = f->host.flush(f->host.self, error); /* it pays what is missing, and reports any other failure again */
     space_status(f->space, NULL, &status);
     f->totals.conflicts = status.conflicts;
+    /* The space does not count a move that lost, because nothing of it is kept. */
+    for (uint64_t serial = f->first_move; !rc && serial && serial <= space_serial(f->space); serial++)
+        f->totals.conflicts += space_reached(f->space, NULL, serial, BUCKET_LOG, NULL) == DSDN_E_EXISTS;
     return rc;
 }
 

@@ -1,0 +1,310 @@
+/* link: dsdn_folders */
+/* Single keys, streams, sharing and payments of client/folders/, and its patterns, addresses and progress
+ * bar. */
+#include "client/folders/meter.h"
+#include "tests/support/folders_rig.h"
+
+#include <sys/file.h>
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+
+static struct folder_place place;
+
+static void a_move_that_loses_is_a_conflict(void **state)
+{
+    struct folder_place to;
+    (void)state;
+    put("in/d/a", "a");
+    put("in/d/b", "b");
+    RIG_OK(up("in", "dsdn://test"));
+    rig_put(side_start(1)->bucket, "d/a", "theirs");
+    t.side->writer->held_back = true;
+    RIG_OK(begin("dsdn://test/e", 0, &to));
+    RIG_OK(begin("dsdn://test/d", 0, &place));
+    RIG_OK(folder_move(&t.f, &place, &to, &rig.error));
+    side_flush(&rig.sides[1]);
+    t.side->writer->held_back = false;
+    folder_release(&to);
+    RIG_OK(end(&place, 0));
+    assert_int_equal(t.f.totals.conflicts, 1);
+    assert_string_equal(list("dsdn://test", true), "d/a e/b ");
+    RIG_OK(move("dsdn://test/d/a", "dsdn://test/e"));
+    assert_true(t.f.totals.moved == 1 && t.f.totals.conflicts == 0);
+}
+
+static int get(const char *address, uint64_t offset, uint64_t len, const char *path)
+{
+    RIG_OK(begin(address, 0, &place));
+    return end(&place, folder_get(&t.f, &place, offset, len, path, -1, &rig.error));
+}
+
+static void a_range_ends_with_the_file_and_has_no_attributes(void **state)
+{
+    static const struct {
+        uint64_t offset, len;
+        const char *text;
+    } ranges[] = {{1, 3, "ell"}, {1, 5, "ello"}, {0, 4, "hell"}, {5, 1, ""}, {0, UINT64_MAX, "hello"}};
+    uint8_t *bytes;
+    size_t len;
+    (void)state;
+    put("in/a", "hello");
+    set_time("in/a", 1000, 0);
+    RIG_OK(up("in", "dsdn://test"));
+    for (size_t i = 0; i < COUNT(ranges); i++) {
+        bool whole = strlen(ranges[i].text) == 5;
+        RIG_OK(get("dsdn://test/a", ranges[i].offset, ranges[i].len, "out"));
+        assert_string_equal(content("out"), ranges[i].text);
+        assert_int_equal(t.f.totals.bytes, strlen(ranges[i].text));
+        assert_int_equal(status_of("out").st_mode & 0777, whole ? 0644 : 0600);
+        assert_int_equal(status_of("out").st_mtim.tv_sec == 1000, whole);
+        RIG_OK(begin("dsdn://test/a", 0, &place));
+        RIG_OK(end(&place, folder_get_bytes(&t.f, &place, ranges[i].offset, ranges[i].len, &bytes, &len,
+                                            &rig.error)));
+        assert_true(len == strlen(ranges[i].text) && !memcmp(bytes, ranges[i].text, len));
+        free(bytes);
+    }
+    assert_int_equal(get("dsdn://test/a", 6, 1, "out"), DSDN_E_USAGE);
+    t.options.replaces = false;
+    assert_int_equal(get("dsdn://test/a", 0, 1, "out"), DSDN_E_EXISTS);
+    t.options.dry_run = true;
+    RIG_OK(get("dsdn://test/a", 0, 1, "other"));
+    assert_string_equal(content("other"), "(missing)");
+    assert_string_equal(content("out"), "hello");
+}
+
+static char payments[256];
+
+static int note_payment(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+{
+    (void)self, (void)error;
+    (void)snprintf(strchr(payments, 0), 64, "%u %u %u;", (unsigned)bytes, (unsigned)files, copies);
+    return DSDN_OK;
+}
+
+static int send_one(struct folder_source source)
+{
+    *payments = 0;
+    RIG_OK(begin("dsdn://test", FOLDER_NEW, &place));
+    t.f.host.fund = note_payment;
+    return end(&place, folder_send(&t.f, &source, 1, &place, &t.bucket, &rig.error));
+}
+
+static void only_changes_are_paid_for(void **state)
+{
+    const struct folder_source folder = {"in", "", -1};
+    (void)state;
+    put("in/a", "1");
+    put("in/b", "22");
+    RIG_OK(send_one(folder));
+    assert_string_equal(payments, "3 2 3;");
+    t.bucket.settings.copies = 5; /* only for a new bucket */
+    RIG_OK(send_one(folder));
+    assert_string_equal(payments, "");
+    put("in/b", "4444");
+    assert_int_equal(unlink("in/a"), 0);
+    t.options.deletes = true;
+    RIG_OK(send_one(folder));
+    assert_string_equal(payments, "4 2 3;");
+    t.bucket.which = BUCKET_SET_COPIES | BUCKET_SET_ENC;
+    t.bucket.settings.enc = DSDN_FILE_AES;
+    RIG_OK(send_one(folder));
+    assert_string_equal(payments, "0 0 5;");
+    const struct bucket_settings *settings = bucket_settings(side_start(1)->bucket);
+    assert_true(settings->copies == 5 && settings->enc == DSDN_FILE_AES);
+}
+
+static void a_stream_is_stored_whole_or_not_at_all(void **state)
+{
+    static const off_t sizes[] = {0, BUCKET_FEED_MAX - 1, BUCKET_FEED_MAX, BUCKET_FEED_MAX + 1};
+    int fd = open("stream", O_RDWR | O_CREAT, 0600);
+    (void)state;
+    for (size_t i = 0; i < COUNT(sizes); i++) {
+        assert_true(ftruncate(fd, sizes[i]) == 0 && lseek(fd, 0, SEEK_SET) == 0);
+        RIG_OK(send_one((struct folder_source){NULL, "whole", fd}));
+        assert_true(t.f.totals.copied == 1 && t.f.totals.bytes == (uint64_t)sizes[i]);
+        assert_true(strtol(payments, NULL, 10) >= sizes[i]);
+    }
+    assert_true(lseek(fd, -10, SEEK_END) > 0);
+    t.turns_left = 1;
+    assert_int_equal(send_one((struct folder_source){NULL, "cancelled", fd}), DSDN_E_INTERRUPTED);
+    close(fd);
+    fd = open(".", O_RDONLY);
+    assert_int_not_equal(send_one((struct folder_source){NULL, "unreadable", fd}), DSDN_OK);
+    close(fd);
+    assert_string_equal(list("dsdn://test", true), "whole ");
+}
+
+static void expect_type(const char *key, const char *type)
+{
+    struct bucket_entry *e;
+    RIG_OK(bucket_get(t.side->bucket, bucket_key_of(key), &e, &rig.error));
+    assert_string_equal(bucket_entry_attribute(e, "content-type"), type);
+    assert_int_equal(e->attribute_cnt, 3);
+    free(e);
+}
+
+static void a_given_type_replaces_the_guess_and_outlasts_a_new_mode(void **state)
+{
+    (void)state;
+    open_test_bucket();
+    put("in/a.png", "a");
+    RIG_OK(up("in", "dsdn://test"));
+    expect_type("a.png", "image/png");
+    t.options.type = "text/x";
+    RIG_OK(up("in", "dsdn://test"));
+    assert_true(t.f.totals.copied == 1 && t.f.totals.unchanged == 0);
+    t.options.type = NULL;
+    assert_int_equal(chmod("in/a.png", 0600), 0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_int_equal(t.f.totals.updated, 1);
+    expect_type("a.png", "text/x");
+}
+
+static void a_removal_takes_only_what_it_names(void **state)
+{
+    static const char *const keys[] = {"a", "a.b", "a/x", "a0", "ab/y"};
+    static const struct {
+        const char *address, *events;
+    } cases[] = {{"dsdn://test/a", "X:a "},
+                 {"dsdn://test/a", "X:a/x "},
+                 {"dsdn://test/a", ""},
+                 {"dsdn://test/a0/", ""},
+                 {"dsdn://test", "X:a.b X:a0 X:ab/y "}};
+    (void)state;
+    open_test_bucket();
+    for (size_t i = 0; i < COUNT(keys); i++) plant(keys[i], "x", NULL);
+    for (size_t i = 0; i < 2 * COUNT(cases); i++) {
+        t.options.dry_run = i % 2 == 0;
+        RIG_OK(begin(cases[i / 2].address, 0, &place));
+        assert_int_equal(end(&place, folder_remove(&t.f, &place, &rig.error)),
+                         *cases[i / 2].events ? DSDN_OK : DSDN_E_NOT_FOUND);
+        assert_string_equal(t.events, cases[i / 2].events);
+    }
+}
+
+static int share(const char *address, const uint8_t reader[32])
+{
+    RIG_OK(begin(address, 0, &place));
+    return end(&place, folder_share(&t.f, &place, reader, &rig.error));
+}
+
+static void only_a_whole_bucket_is_shared(void **state)
+{
+    struct dsdn_sign_key reader;
+    (void)state;
+    dsdn_sign_key_from_seed(&reader, (uint8_t[32]){7});
+    open_test_bucket();
+    plant("d/a", "a", NULL);
+    assert_int_equal(share("dsdn://test/d", reader.public_key), DSDN_E_USAGE);
+    assert_int_equal(share("dsdn://test", (uint8_t[32]){0}), DSDN_E_USAGE);
+    uint64_t serial = space_serial(t.side->space);
+    for (int i = 0; i < 2; i++) RIG_OK(share("dsdn://test", reader.public_key));
+    assert_int_equal(space_serial(t.side->space), serial + 1);
+    assert_int_equal(bucket_settings(t.side->bucket)->reader_cnt, 1);
+    assert_memory_equal(bucket_settings(t.side->bucket)->readers[0], reader.public_key, 32);
+}
+
+static void refused_commands_change_nothing(void **state)
+{
+    static const struct folder_source twins[] = {{"in/a", "x", -1}, {"in", "x", -1}};
+    (void)state;
+    put("in/a", "a");
+    put("out/" FOLDER_PART "1-0", "in use");
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(up("in", "dsdn://other"));
+    uint64_t serial = space_serial(t.side->space);
+    assert_int_equal(move("dsdn://test/a", "dsdn://other/b"), DSDN_E_USAGE);
+    assert_int_equal(move("dsdn://test", "dsdn://test/b"), DSDN_E_USAGE);
+    RIG_OK(begin("dsdn://test", 0, &place));
+    assert_int_equal(folder_send(&t.f, twins, 2, &place, &t.bucket, &rig.error), DSDN_E_USAGE);
+    place.foreign = true;
+    assert_int_equal(end(&place, folder_remove(&t.f, &place, &rig.error)), DSDN_E_LOCKED);
+    assert_int_equal(space_serial(t.side->space), serial);
+    int lock = open("out", O_RDONLY);
+    assert_int_equal(flock(lock, LOCK_EX), 0);
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_LOCKED);
+    assert_string_equal(content("out/" FOLDER_PART "1-0"), "in use");
+    close(lock);
+}
+
+static void patterns(void **state)
+{
+    static const struct {
+        const char *pattern, *excluded, *kept;
+    } cases[] = {{"a", "x/a/y", "x/ab"},    {"/a", "a/y", "x/a"},      {"./a", "a", "x/a"},
+                 {"a/", "x/a/", "x/a"},     {"a/b", "a/b/c", "x/a/b"}, {"a/*.c", "a/b.c", "a/b/c.c"},
+                 {"*.c", "a/.b.c", "a.c.h"}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct folders f = {.options = {.excludes = &cases[i].pattern, .exclude_cnt = 1}};
+        if (!folder_excluded(&f, cases[i].excluded) || folder_excluded(&f, cases[i].kept))
+            fail_msg("%s", cases[i].pattern);
+    }
+}
+
+static void lengths_of_addresses_and_names(void **state)
+{
+    static const struct {
+        int first, second;
+        bool valid;
+    } parts[] = {{2, 1, false},   {3, 1024, true}, {3, 1025, false}, {63, 1, true},
+                 {64, 63, false}, {64, 65, false}, {65, 64, false},  {64, 64, true}};
+    struct folder_address a;
+    char text[1200], name[BUCKET_NAME_MAX + 1];
+    (void)state;
+    for (size_t i = 0; i < COUNT(parts); i++) {
+        (void)snprintf(text, sizeof text, "dsdn://%0*d/%0*d", parts[i].first, 1, parts[i].second, 2);
+        assert_int_equal(folder_address_parse(text, &a, NULL) == DSDN_OK, parts[i].valid);
+    }
+    assert_true(!*a.name && !*a.key && a.id.owner[31] == 1 && a.id.head[31] == 2);
+    (void)snprintf(text, sizeof text, "%0256d", 0);
+    assert_true(folder_path_fault(text) && !folder_path_fault(text + 1) && !folder_path_fault(".../.a/b./"));
+    assert_true(!folder_bucket_name(text, name, NULL) && strlen(name) == 63);
+    assert_true(!folder_bucket_name("_AZ__az09", name, NULL) && !strcmp(name, "az-az09"));
+    assert_true(!folder_bucket_name("ABC", name, NULL) && !strcmp(name, "abc"));
+}
+
+static void the_rate_is_that_of_the_last_seconds(void **state)
+{
+    static const struct {
+        uint64_t ms, done, total;
+        const char *end;
+    } steps[] = {{0, 0, 2046, "] 0%"},
+                 {999, 1023, 2046, "] 50%"},
+                 {1000, 1023, 2046, "] 50% 1023 B/s ETA 0:01"},
+                 {2000, 2048, 3601 << 10, "] 0% 1.0 KiB/s ETA 59:59"},
+                 {2000, 2048, 3602 << 10, "] 0% 1.0 KiB/s ETA 1:00:00"},
+                 {2000, 2048, 1 << 30, "] 0% 1.0 KiB/s ETA 99:59:59"},
+                 {3000, 5000, 4000, "] 100%"},
+                 {4000, 40, 4000, "] 1%"}};
+    struct meter meter = {.cnt = 0};
+    char bar[METER_CAP];
+    (void)state;
+    for (size_t i = 0; i < COUNT(steps); i++) {
+        meter_draw(&meter, steps[i].ms, steps[i].done, steps[i].total, bar);
+        assert_string_equal(strchr(bar, ']'), steps[i].end);
+    }
+    for (uint64_t i = 0; i < METER_SAMPLES; i++) {
+        meter_draw(&meter, 5000 + 1000 * i, 2000 + 10 * i, 4000, bar);
+        assert_int_equal(strstr(bar, " 10 B/s") != NULL, i == METER_SAMPLES - 1);
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(a_move_that_loses_is_a_conflict),
+        TEST(a_range_ends_with_the_file_and_has_no_attributes),
+        TEST(only_changes_are_paid_for),
+        TEST(a_stream_is_stored_whole_or_not_at_all),
+        TEST(a_given_type_replaces_the_guess_and_outlasts_a_new_mode),
+        TEST(a_removal_takes_only_what_it_names),
+        TEST(only_a_whole_bucket_is_shared),
+        TEST(refused_commands_change_nothing),
+        cmocka_unit_test(patterns),
+        cmocka_unit_test(lengths_of_addresses_and_names),
+        cmocka_unit_test(the_rate_is_that_of_the_last_seconds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
