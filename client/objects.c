@@ -17,6 +17,13 @@ static enum dsdn_entry_state state_of(const struct dsdn_version *v, bool current
     return current ? DSDN_ENTRY_CURRENT : certain ? DSDN_ENTRY_OLD : DSDN_ENTRY_UNKNOWN;
 }
 
+static bool is_superseded(const struct dsdn_versions *versions, const struct dsdn_version *v)
+{
+    for (const struct dsdn_version *newer = versions->items; newer->declared_ms > v->declared_ms; newer++)
+        if (newer->state == DSDN_VERSION_COMPLETE && dsdn_version_has_name(newer, v->name_key)) return true;
+    return false;
+}
+
 /* name_key NULL: any name. */
 static int report_versions(const struct dsdn_versions *versions, const uint8_t *name_key, dsdn_entry_fn *each, void *self,
                            struct dsdn_error *error)
@@ -32,8 +39,11 @@ static int report_versions(const struct dsdn_versions *versions, const uint8_t *
         const struct dsdn_version *v = &versions->items[i];
         if (name_key && !dsdn_version_has_name(v, name_key)) continue;
         bool tied = (i && v[-1].declared_ms == v->declared_ms) || (i + 1 < versions->cnt && v[1].declared_ms == v->declared_ms);
-        struct dsdn_entry entry = {
-            .name = v->name, .size = v->size, .declared_ms = v->declared_ms, .state = state_of(v, current[i], i < first_unknown && !tied)};
+        bool certain = i < first_unknown && (current[i] || !tied || is_superseded(versions, v));
+        struct dsdn_entry entry = {.name = v->name,
+                                   .size = v->size,
+                                   .declared_ms = v->declared_ms,
+                                   .state = state_of(v, current[i], certain)};
         memcpy(entry.object, v->object, 32);
         each(self, &entry);
     }
