@@ -1,0 +1,500 @@
+/* link: dsdn_deploy --wrap=client_space_open --wrap=client_space_close --wrap=client_space_wait
+   --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
+   --wrap=remote_calls --wrap=agent_now --wrap=client_quote_placement --wrap=space_requests_ask
+   --wrap=clock_ticks */
+/* Deployments, CAR files and upkeep on a network in memory, beside a scripted gateway. */
+#include "client/bucket_history.h"
+#include "client/car.h"
+#include "client/deploy/record.h"
+#include "client/quote.h"
+#include "services/host/control/space_requests.h"
+#include "tests/support/fail_call.h"
+#include "tests/support/folders_rig.h"
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+
+struct scripted {
+    const char *request;
+    int rc;
+    struct space_reply reply;
+    bool foreign; /* it is the gateway of another space */
+};
+
+static struct {
+    struct dsdn client;
+    struct client_space space;
+    struct space_need paid; /* last */
+    unsigned payments, progress, notices[2];
+    uint32_t nodes;
+    int turn_rc;
+    int head_start; /* of another writer, in batches */
+    const struct scripted *script;
+    size_t script_left;
+    struct deploy_options options;
+    struct deployment d;
+} w;
+
+/* ---- the client's loop ---- */
+
+INSTEAD(int, client_space_open,
+        (struct dsdn * a, const struct client_space_options *options, struct client_space **space, ERROR))
+{
+    (void)a, (void)why;
+    w.space.options = *options;
+    *space = &w.space;
+    return DSDN_OK;
+}
+
+INSTEAD(void, client_space_close, (struct client_space * s))
+{
+    (void)s;
+}
+
+INSTEAD(int, client_space_wait, (struct client_space * s, ERROR))
+{
+    t.f.space = s->space;
+    return on_wait(NULL, why);
+}
+
+INSTEAD(int, client_space_turn, (struct client_space * s, ERROR))
+{
+    (void)s;
+    return w.turn_rc ? dsdn_fail(why, w.turn_rc, "stopped") : DSDN_OK;
+}
+
+INSTEAD(void, client_space_progress, (struct client_space * s))
+{
+    (void)s;
+    w.progress++;
+}
+
+INSTEAD(int, client_space_flush, (struct client_space * s, ERROR))
+{
+    int rc;
+    RIG_AWAIT(rc, space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, why));
+    return rc;
+}
+
+INSTEAD(int, client_space_fund, (struct client_space * s, const struct space_need *need, ERROR))
+{
+    (void)s, (void)why;
+    w.paid = *need;
+    w.payments++;
+    rig.net->too_poor = false;
+    if (t.on_fund) t.on_fund();
+    return DSDN_OK;
+}
+
+INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *remote))
+{
+    (void)remote;
+    return &t.side->writer->remote;
+}
+
+/* It stands still, so that deployments have to order themselves. */
+INSTEAD(uint64_t, agent_now, (const struct dsdn *a))
+{
+    (void)a;
+    return 5000;
+}
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return rig.now_ms;
+}
+
+INSTEAD(int, client_quote_placement,
+        (const struct dsdn *a, const struct dsdn_put_options *options, struct quote_placement *p, ERROR))
+{
+    (void)a, (void)why;
+    *p = (struct quote_placement){.copies = options->copies < w.nodes ? options->copies : w.nodes};
+    return DSDN_OK;
+}
+
+INSTEAD(int, space_requests_ask, (const char *dir, const char *request, struct space_reply *reply, ERROR))
+{
+    assert_string_equal(dir, "gateway");
+    if (!w.script_left--) fail_msg("unexpected request: %s", request);
+    const struct scripted *next = w.script++;
+    assert_string_equal(request, next->request);
+    if (next->rc) return dsdn_fail(why, next->rc, "no reply");
+    *reply = next->reply;
+    if (!next->foreign) memcpy(reply->key, rig.key.public_key, 32);
+    return DSDN_OK;
+}
+
+static void play(const struct scripted *script, size_t cnt)
+{
+    assert_int_equal(w.script_left, 0);
+    memcpy(w.space.gateway, "gateway", sizeof "gateway");
+    w.script = script;
+    w.script_left = cnt;
+}
+#define PLAY(...)                                                                                            \
+    play((const struct scripted[]){__VA_ARGS__}, COUNT(((const struct scripted[]){__VA_ARGS__})))
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self, (void)text;
+    w.notices[level]++;
+}
+
+static int start(void **state)
+{
+    setup(state);
+    memset(&w, 0, sizeof w);
+    w.client.options.notice = on_notice;
+    w.client.timeout_ms = 2500;
+    w.space = (struct client_space){
+        .client = &w.client, .space = t.side->space, .key = rig.key, .options.writes = true, .dir = "."};
+    w.nodes = 16;
+    w.options.name = "test";
+    return 0;
+}
+
+static int stop(void **state)
+{
+    assert_int_equal(w.script_left, 0);
+    return rig_teardown(state);
+}
+
+/* The bucket as another machine sees it. */
+static struct bucket *published(void)
+{
+    return (rig.sides[1].space ? &rig.sides[1] : side_start(1))->bucket;
+}
+
+/* ---- deployments ---- */
+
+static int deploy(const char *page)
+{
+    struct deploy_run run;
+    put("site/index.html", page);
+    return deploy_project(&w.client, "site", &w.options, &w.d, &run, &rig.error);
+}
+
+static void a_deployment_sends_only_what_differs(void **state)
+{
+    (void)state;
+    put("site/gone", "g");
+    put("site/same", "ss");
+    RIG_OK(deploy("one"));
+    assert_true(w.d.files == 3 && w.d.bytes == 6 && w.d.sent_files == 3 && w.d.time_ms == 5000 && !*w.d.url);
+    assert_true(w.paid.bytes == 6 + DEPLOY_RECORD_MAX && w.paid.files == 4 && w.paid.copies == 3);
+    assert_true(bucket_settings(published())->enc && bucket_settings(published())->keep_ms == 604800000);
+    RIG_OK(deploy("one"));
+    assert_true(w.payments == 1 && w.d.time_ms == 5000 && !w.d.sent_files);
+    RIG_OK(deploy("two"));
+    assert_true(w.d.sent_files == 1 && w.d.sent_bytes == 3 && w.d.time_ms == 5001);
+    assert_int_equal(unlink("site/gone"), 0);
+    RIG_OK(deploy("two"));
+    rig_expect(published(), "index.html", "two");
+    rig_expect(published(), "same", "ss");
+    rig_expect(published(), "gone", NULL);
+}
+
+static void more_copies_send_everything_again(void **state)
+{
+    static const struct {
+        const char *intent;
+        uint32_t nodes, copies, sent, warnings;
+    } steps[] = {{"priority: normal", 2, 2, 1, 1},
+                 {"priority: normal", 3, 3, 1, 0},
+                 {"priority: high", 4, 4, 1, 0},
+                 {"priority: low", 0, 3, 0, 0}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(steps); i++) {
+        put("site/dsdn.yaml", steps[i].intent);
+        w.nodes = steps[i].nodes;
+        w.notices[DSDN_NOTICE_WARNING] = 0;
+        RIG_OK(deploy("page"));
+        rig_expect(published(), "index.html", "page");
+        assert_int_equal(bucket_settings(published())->copies, steps[i].copies);
+        assert_int_equal(w.d.sent_files, steps[i].sent);
+        assert_int_equal(w.notices[DSDN_NOTICE_WARNING], steps[i].warnings);
+    }
+}
+
+static bool agree(void *self, const char *name)
+{
+    (void)self;
+    assert_string_equal(name, "open");
+    return true;
+}
+
+static void a_deployment_keeps_its_visibility_and_spares_other_buckets(void **state)
+{
+    static const struct {
+        struct deploy_options options;
+        int rc;
+    } refused[] = {{{.name = "test", .is_public = true}, DSDN_E_USAGE},
+                   {{.name = "open"}, DSDN_E_USAGE},
+                   {{.name = "files"}, DSDN_E_EXISTS},
+                   {{.name = "No"}, DSDN_E_USAGE},
+                   {{.name = "new", .gateway = "ftp://a.test"}, DSDN_E_USAGE}};
+    struct deployment *all;
+    size_t cnt;
+    (void)state;
+    RIG_OK(deploy("page"));
+    RIG_OK(up("site", "dsdn://files"));
+    w.options.may_publish = agree;
+    RIG_OK(deploy("page"));
+    w.options.name = "open";
+    RIG_OK(deploy("page"));
+    for (size_t i = 0; i < COUNT(refused); i++) {
+        w.options = refused[i].options;
+        assert_int_equal(deploy("other"), refused[i].rc);
+    }
+    put("site/dsdn.yaml", "visibility: private");
+    w.options = (struct deploy_options){.name = "new", .is_public = true};
+    assert_int_equal(deploy("other"), DSDN_E_USAGE);
+    assert_int_equal(w.payments, 2);
+    RIG_OK(deploy_list(&w.client, &w.options, &all, &cnt, &rig.error));
+    assert_true(cnt == 2 && !strcmp(all[0].name, "open") && *all[0].url && all[1].spec.encrypted);
+    assert_int_equal(w.notices[DSDN_NOTICE_WARNING], 0);
+    free(all);
+
+    RIG_OK(down("dsdn://open", "copy"));
+    RIG_OK(up("copy", "dsdn://new"));
+    assert_int_equal(deploy_find(&w.client, &w.options, &w.d, &rig.error), DSDN_E_MALFORMED);
+}
+
+static void each_rollback_goes_further_back(void **state)
+{
+    (void)state;
+    put("site/first", "f");
+    RIG_OK(deploy("one"));
+    assert_int_equal(rename("site/first", "site/later"), 0);
+    RIG_OK(deploy("two"));
+    RIG_OK(deploy("end"));
+    RIG_OK(bucket_snapshot_create(published(), "last", NULL, &rig.error));
+    side_flush(&rig.sides[1]);
+    for (int i = 0; i < 2; i++) {
+        RIG_OK(deploy_rollback(&w.client, &w.options, NULL, &w.d, &rig.error));
+        rig_expect(published(), "index.html", i ? "one" : "two");
+        rig_expect(published(), "first", i ? "f" : NULL);
+        rig_expect(published(), "later", i ? NULL : "f");
+        assert_int_equal(w.paid.files, i ? 4 : 2);
+    }
+    assert_int_equal(deploy_rollback(&w.client, &w.options, NULL, &w.d, &rig.error), DSDN_E_NOT_FOUND);
+    assert_int_equal(deploy_rollback(&w.client, &w.options, "none", &w.d, &rig.error), DSDN_E_NOT_FOUND);
+    RIG_OK(deploy_rollback(&w.client, &w.options, "last", &w.d, &rig.error));
+    rig_expect(published(), "index.html", "end");
+}
+
+static void write_record_elsewhere(void)
+{
+    rig_put(published(), DEPLOY_RECORD, rig_get(published(), DEPLOY_RECORD));
+    (void)space_reached(rig.sides[1].space, NULL, space_serial(rig.sides[1].space), BUCKET_LOG, NULL);
+    rig_turns(w.head_start);
+}
+
+static void an_overtaken_deployment_changes_nothing(void **state)
+{
+    (void)state;
+    RIG_OK(deploy("one"));
+    t.on_fund = write_record_elsewhere;
+    for (w.head_start = 2; w.head_start <= 3;
+         w.head_start++) { /* the other commit arrives after our write, or before it */
+        assert_int_equal(deploy("two"), DSDN_E_EXISTS);
+        assert_non_null(strstr(rig.error.message, "another machine"));
+        rig_expect(published(), "index.html", "one");
+        assert_null(strstr(list("dsdn://test", true), "conflicts"));
+    }
+}
+
+/* ---- CAR files, with blocks of one byte that their CIDs contain ---- */
+
+#define CAR_HEADER       "1aa265726f6f747381d82a460001550001616776657273696f6e01"
+#define BLOCK(cid, byte) "0601550001" #cid #byte
+#define CID_A            "bafkqaalb"
+
+static void on_root(const char *cid)
+{
+    assert_string_equal(cid, CID_A);
+    rig_expect(published(), "p/" CID_A, "a");
+}
+
+static int import(const char *hex, bool replace)
+{
+    uint8_t bytes[128];
+    assert_true(dsdn_hex_decode(hex, strlen(hex) / 2, bytes));
+    spew("in.car", bytes, strlen(hex) / 2);
+    return client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", replace, on_root},
+                             &t.bucket.settings, &rig.error);
+}
+
+static int export_to(const char *path, bool replace)
+{
+    return client_car_export(&w.space, &(struct car_job){"dsdn://test/p/", path, replace, NULL}, &rig.error);
+}
+
+static void a_car_file_is_checked_in_both_directions(void **state)
+{
+    static const char car[] = CAR_HEADER BLOCK(62, 62) BLOCK(61, 61) BLOCK(62, 62);
+    char hex[sizeof car];
+    size_t len;
+    (void)state;
+    w.turn_rc = DSDN_E_INTERRUPTED;
+    assert_int_equal(import(car, false), DSDN_E_INTERRUPTED);
+    w.turn_rc = 0;
+    assert_int_not_equal(import("00", false), DSDN_OK);
+    assert_int_equal(w.payments, 0);
+    assert_int_equal(import(CAR_HEADER BLOCK(62, 62) BLOCK(61, 63), false), DSDN_E_CHECKSUM);
+    assert_int_equal(rig.error.offset, 27 + 7);
+    assert_int_equal(export_to("out.car", false), DSDN_E_NOT_FOUND);
+    uint64_t serial = space_serial(w.space.space);
+    RIG_OK(import(car, false));
+    assert_int_equal(space_serial(w.space.space), serial + 2); /* one block and the outline */
+    assert_int_equal(import(car, false), DSDN_E_EXISTS);
+    assert_true(w.payments == 2 && w.paid.copies == 3);
+
+    rig_put(published(), "p/" CID_A, "x");
+    side_flush(&rig.sides[1]);
+    assert_int_equal(export_to("out.car", false), DSDN_E_CHECKSUM);
+    RIG_OK(import(car, true));
+    RIG_OK(export_to("out.car", false));
+    assert_int_equal(status_of("out.car").st_mode & 0777, 0600);
+    assert_int_equal(export_to("out.car", false), DSDN_E_EXISTS);
+    rig_delete(published(), "p/" CID_A);
+    side_flush(&rig.sides[1]);
+    assert_int_equal(export_to("out.car", true), DSDN_E_NOT_FOUND);
+    uint8_t *bytes = slurp("out.car", &len);
+    assert_int_equal(len, sizeof car / 2);
+    dsdn_hex_encode(bytes, len, hex);
+    assert_string_equal(hex, car);
+    free(bytes);
+}
+
+/* ---- the gateway; each pause takes a second and a batch ---- */
+
+static void a_command_waits_for_what_the_gateway_has_acknowledged(void **state)
+{
+    const struct scripted busy = {"flush", .rc = DSDN_E_AGAIN};
+    (void)state;
+    RIG_OK(client_space_flush_gateway(&w.space, &rig.error));
+    PLAY(busy, {"flush", .reply = {.serial = 7, .unstored_bytes = 90, .lacks_funds = true}},
+         {"flush 7", .reply = {.serial = 7, .unstored_bytes = 50}}, {"flush 7", .rc = DSDN_E_AGAIN},
+         {"flush 7", .reply = {.flushed = true, .sequence = 20}});
+    assert_int_equal(client_space_flush_gateway(&w.space, &rig.error), DSDN_OK);
+    assert_true(w.payments == 1 && w.paid.bytes == 90 && w.progress == 2);
+    assert_int_equal(rig.net->state.sequence, 20);
+    PLAY({"flush", .foreign = true}, {"flush", .reply.failed = true}, {"flush", .rc = DSDN_E_MALFORMED}, busy,
+         busy, busy, busy);
+    static const int results[] = {DSDN_OK, DSDN_E_IO, DSDN_E_MALFORMED, DSDN_E_AGAIN};
+    for (size_t i = 0; i < COUNT(results); i++)
+        assert_int_equal(client_space_flush_gateway(&w.space, &rig.error), results[i]);
+}
+
+static void a_gateway_that_lags_is_awaited_and_one_that_fails_is_a_warning(void **state)
+{
+    (void)state;
+    rig_turns(3);
+    const uint64_t now = rig.net->state.sequence;
+    PLAY({"space", .reply.sequence = now - 1}, {"space", .reply.sequence = now},
+         {"space", .rc = DSDN_E_NOT_FOUND}, {"space", .rc = DSDN_E_IO}, {"space", .rc = DSDN_E_INTERRUPTED});
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(client_space_await_gateway(&w.space, &rig.error),
+                         i < 3 ? DSDN_OK : DSDN_E_INTERRUPTED);
+        assert_int_equal(w.notices[DSDN_NOTICE_WARNING], i >= 2);
+    }
+}
+
+static void the_gateway_does_the_upkeep_of_its_buckets(void **state)
+{
+    const struct scripted started = {"compact test start",
+                                     .reply = {.upkeep_code = DSDN_E_AGAIN, .upkeep_work = 1}};
+    struct upkeep_report report;
+    (void)state;
+    rig.sides[1].options.claims = true;
+    side_flush(side_start(1));
+    PLAY({"compact test start", .rc = DSDN_E_AGAIN}, started,
+         {"compact test", .reply.upkeep.deleted_packs = 4});
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_OK);
+    assert_true(report.deleted_packs == 4 && w.progress == 1);
+    PLAY(started, {"compact test", .rc = DSDN_E_NOT_FOUND});
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_E_IO);
+
+    const struct scripted incomplete = {"compact test start", .reply.upkeep_code = DSDN_E_INCOMPLETE};
+    uint64_t bytes;
+    PLAY(incomplete, incomplete, {.request = "compact test start"});
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error),
+                     DSDN_E_INCOMPLETE);
+    rig.net->too_poor = true;
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_OK);
+    fake_pack_cnt(rig.net, NULL, &bytes);
+    assert_true(w.payments == 1 && w.paid.bytes == bytes && w.paid.copies == 3);
+}
+
+static void a_purge_ends_when_neither_side_deletes_more(void **state)
+{
+    const struct scripted runs = {"space", .reply.sequence = UINT64_MAX};
+    struct upkeep_report report;
+    (void)state;
+    RIG_OK(deploy("page"));
+    PLAY(runs, runs, {"sweep test start", .reply.upkeep = {.deleted_packs = 100, .deleted_bytes = 1 << 30}},
+         {"flush", .reply.flushed = true}, runs);
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_PURGE, &report, &rig.error), DSDN_OK);
+    assert_int_equal(report.deleted_packs, 100 + rig.net->count.deletes);
+    assert_true(report.deleted_bytes >= 1 << 30 && !report.spared_packs && !report.spared_bytes);
+}
+
+static void upkeep_spares_the_spool_of_a_stopped_gateway(void **state)
+{
+    const struct scripted stopped = {"space", .rc = DSDN_E_NOT_FOUND};
+    struct side *gateway = &rig.sides[1];
+    struct upkeep_report report;
+    (void)state;
+    RIG_OK(deploy("page"));
+    assert_int_equal(mkdir("gateway", 0700), 0);
+    memcpy(w.client.follower.genesis.hash, gateway->options.genesis, 32);
+    gateway->options.dir = "gateway/buckets";
+    rig_put(published(), "key", "value");
+    side_stop(gateway);
+    PLAY(stopped, stopped);
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error),
+                     DSDN_E_LOCKED);
+    rig.net->settle_lag = 3; /* the journal keeps the write */
+    side_flush(side_start(1));
+    side_stop(gateway);
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error), DSDN_OK);
+}
+
+static void a_writing_command_compacts_once_a_day(void **state)
+{
+    static const struct {
+        time_t hours_ago;
+        bool writes, compacts;
+    } cases[] = {
+        {23, true, false}, {25, true, true}, {25, false, false}, {-23, true, false}, {-25, true, true}};
+    (void)state;
+    client_space_tidy(&w.space);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        set_time("upkeep", time(NULL) - cases[i].hours_ago * 3600, 0);
+        w.space.options.writes = cases[i].writes;
+        client_space_tidy(&w.space);
+        client_space_tidy(&w.space);
+        assert_int_equal(w.notices[DSDN_NOTICE_INFO], cases[i].compacts);
+        w.notices[DSDN_NOTICE_INFO] = 0;
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+    const struct CMUnitTest tests[] = {
+        TEST(a_deployment_sends_only_what_differs),
+        TEST(more_copies_send_everything_again),
+        TEST(a_deployment_keeps_its_visibility_and_spares_other_buckets),
+        TEST(each_rollback_goes_further_back),
+        TEST(an_overtaken_deployment_changes_nothing),
+        TEST(a_car_file_is_checked_in_both_directions),
+        TEST(a_command_waits_for_what_the_gateway_has_acknowledged),
+        TEST(a_gateway_that_lags_is_awaited_and_one_that_fails_is_a_warning),
+        TEST(the_gateway_does_the_upkeep_of_its_buckets),
+        TEST(a_purge_ends_when_neither_side_deletes_more),
+        TEST(upkeep_spares_the_spool_of_a_stopped_gateway),
+        TEST(a_writing_command_compacts_once_a_day),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
