@@ -1,6 +1,8 @@
 /* The conditions, limits and refusals of the S3 operations, each on both sides of its boundary. */
 #include "tests/support/s3_rig.h"
 
+#include "sinks/buckets/history.h"
+
 #define ETAG_HELLO "\"5d41402abc4b2a76b9719d911017c592\""
 #define MD5_EMPTY  "d41d8cd98f00b204e9800998ecf8427e"
 #define LONG_AGO   "Sun, 06 Nov 1994 08:49:37 GMT"
@@ -409,6 +411,87 @@ static void buckets_are_listed_in_pages(void **state)
     ASK(400, "InvalidArgument", "GET /?max-buckets=0");
 }
 
+static void parameters_and_headers_are_checked(void **state)
+{
+    static const struct {
+        int status;
+        const char *text, *request;
+    } cases[] = {
+        {200, "<MaxKeys>1000<", "GET /test?max-keys=1001"},
+        {200, "<IsTruncated>false</IsTruncated><KeyCount>0<", "GET /test?list-type=2&max-keys=0"},
+        {400, "InvalidArgument", "GET /test?max-keys=-1"},
+        {400, "InvalidArgument", "GET /test?max-keys=1x"},
+        {400, "InvalidArgument", "GET /test?list-type=1"},
+        {400, "InvalidArgument", "GET /test?encoding-type=hex"},
+        {400, "InvalidArgument", "GET /test?list-type=2&continuation-token=616"},
+        {200, "<KeyCount>1<", "GET /test?list-type=2&continuation-token=61&start-after=z"},
+        {200, "<Size>5</Size><StorageClass>", "GET /test?list-type=2&fetch-owner=false"},
+        {200, "<Size>5</Size><Owner><ID>0123<", "GET /test?list-type=2&fetch-owner=true"},
+        {200, "<Size>5</Size><Owner>", "GET /test"},
+        {200, "<Prefix>a b<", "GET /test?encoding-type=url&prefix=a%20b"},
+        {200, "<Prefix>a%20b<", "GET /test?list-type=2&encoding-type=url&prefix=a%20b"},
+        {200, "<VersionId>null</VersionId><IsLatest>true<", "GET /test?versions"},
+        {200, "<Name>test<", "GET /?max-buckets=10000"},
+        {400, "InvalidArgument", "GET /?max-buckets=10001"},
+        {400, "InvalidBucketName", "PUT /ab"},
+        {405, "MethodNotAllowed", "DELETE /"},
+        {200, "hello", "GET /test/k?versionId=null"},
+        {206, "bytes 0-4/5", "GET /test/k?partNumber=1"},
+        {400, "InvalidArgument", "GET /test/k?partNumber=0"},
+        {400, "InvalidPart", "GET /test/k?partNumber=2"},
+        {416, "Content-Range: bytes */5", "GET /test/k\nrange:bytes=5-"},
+        {501, "NotImplemented", "DELETE /test/k?version=1"},
+        {404, "NoSuchKey", "GET /test/none?acl"},
+        {404, "NoSuchKey", "PUT /test/none?acl\nx-amz-acl:private"},
+        {404, "NoSuchKey", "DELETE /test/none?tagging"},
+        {404, "NoSuchKey", "PUT /test/new\nx-amz-copy-source:test/none"},
+        {404, "NoSuchBucket", "PUT /test/new\nx-amz-copy-source:none/k"},
+        {204, "", "DELETE /test/none\nif-match:*"},
+        {400, "MalformedXML", "PUT /test/k?acl"},
+        {200, "", "PUT /test/k?acl\nx-amz-acl:bucket-owner-full-control"},
+        {400, "AccessControlListNotSupported", "PUT /test/new\nx-amz-acl:read"},
+        {400, "AccessControlListNotSupported", "PUT /test/new\nx-amz-grant-read:id=1"},
+        {400, "InvalidStorageClass", "PUT /test/new\nx-amz-storage-class:GLACIER"},
+        {200, "", "PUT /test/k?x-id=CopyObject\nx-amz-copy-source:test/k\nx-amz-storage-class:STANDARD"},
+        {200, "encryption: AES256", "PUT /test/new\nx-amz-server-side-encryption:AES256"},
+        {400, "InvalidRequest", "PUT /public/new\nx-amz-server-side-encryption:AES256"},
+        {501, "NotImplemented", "PUT /other\nx-amz-bucket-object-lock-enabled:true"},
+        {200, "Location: /other", "PUT /other\nx-amz-bucket-object-lock-enabled:False"},
+    };
+    (void)state;
+    RIG_OK(space_create(gw.options.space, &(struct bucket_settings){.name = "public", .copies = 3}, NULL,
+                        NULL, &rig.error));
+    SEND(200, "", "hello", "PUT /test/k");
+    for (size_t i = 0; i < COUNT(cases); i++) ASK(cases[i].status, cases[i].text, "%s", cases[i].request);
+}
+
+static void one_request_deletes_at_most_a_thousand_keys(void **state)
+{
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/999");
+    SEND(400, "MalformedXML", "<Delete></Delete>", "POST /test?delete");
+    for (int cnt = 1001; cnt >= 1000; cnt--) {
+        *document = 0;
+        append("<Delete>");
+        for (int i = 0; i < cnt; i++) append("<Object><Key>%d</Key></Object>", i);
+        append("</Delete>");
+        SEND(cnt > 1000 ? 400 : 200, "", document, "POST /test?delete");
+        ASK(cnt > 1000 ? 200 : 404, "", "GET /test/999");
+    }
+}
+
+static void a_snapshot_keeps_a_bucket_and_an_open_upload_does_not(void **state)
+{
+    char id[GW_CAP];
+    (void)state;
+    start_upload("k", "", id);
+    side_flush(&rig.sides[0]);
+    RIG_OK(bucket_snapshot_create(rig.sides[0].bucket, "kept", NULL, &rig.error));
+    ASK(409, "has snapshots", "DELETE /test");
+    RIG_OK(bucket_snapshot_delete(rig.sides[0].bucket, "kept", NULL, &rig.error));
+    ASK(204, "", "DELETE /test");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -431,6 +514,9 @@ int main(void)
         GW_TEST(a_range_has_no_checksum),
         GW_TEST(an_acl_that_would_not_be_enforced_is_refused),
         GW_TEST(buckets_are_listed_in_pages),
+        GW_TEST(parameters_and_headers_are_checked),
+        GW_TEST(one_request_deletes_at_most_a_thousand_keys),
+        GW_TEST(a_snapshot_keeps_a_bucket_and_an_open_upload_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,422 @@
+/* The limits and refusals of the S3 protocol (sinks/s3), each beside the nearest input that is accepted. */
+#include "tests/support/scratch.h"
+
+#include "sinks/s3/dates.h"
+#include "sinks/s3/hmac.h"
+#include "sinks/s3/xml.h"
+#include "tests/support/s3_text.h"
+
+#include <openssl/hmac.h>
+#include <sodium.h>
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+
+enum { NOW = 1369353600 }; /* 20130524T000000Z */
+
+struct request_case {
+    enum s3_code code;
+    const char *text;
+};
+
+static struct received got;
+
+/* Valid until the next call. */
+__attribute__((format(printf, 1, 2))) static char *text_of(const char *format, ...)
+{
+    static char text[8192];
+    va_list args;
+    va_start(args, format);
+    assert_true(vsnprintf(text, sizeof text, format, args) < (int)sizeof text);
+    va_end(args);
+    return text;
+}
+
+static void expect(enum s3_code code, const char *text)
+{
+    for (size_t step = 1; step <= 1000; step *= 1000) {
+        enum s3_code found = (enum s3_code)receive(&got, text, strlen(text), NOW, step);
+        if (found != code)
+            fail_msg("%s instead of %s for\n%.400s", s3_code_name(found), s3_code_name(code), text);
+    }
+}
+
+#define PUT     "PUT /b/k\n"
+#define CHUNKED PUT "x-amz-content-sha256:STREAMING-UNSIGNED-PAYLOAD-TRAILER\n"
+#define CRC     "x-amz-checksum-crc32:y/Q5Jg==\n" /* of 123456789 */
+#define TRAILER "x-amz-trailer:X-Amz-Checksum-CRC32\n"
+#define DIGITS  "\n9\r\n123456789\r\n0\r\n"
+
+static void bodies(void **state)
+{
+    static const struct request_case cases[] = {
+        {S3_OK, PUT "content-length:9\n" CRC "\n123456789"},
+        {S3_OK, PUT "transfer-encoding:chunked\n\nabc"},
+        {S3_INCOMPLETE_BODY, PUT "\nabc"},
+        {S3_INCOMPLETE_BODY, PUT "content-length:2\n\nabc"},
+        {S3_INVALID_ARGUMENT, PUT "content-length:x"},
+        {S3_INVALID_ARGUMENT, PUT "content-length:18446744073709551615"},
+        {S3_INVALID_ARGUMENT, PUT "x-amz-content-sha256:" S3_EMPTY_SHA256 "0"},
+        {S3_INVALID_REQUEST, PUT "x-amz-content-sha256:STREAMING-AWS4-HMAC-SHA256-PAYLOAD"},
+        {S3_OK, PUT "content-md5:1B2M2Y8AsgTpgAmY7PhCfg=="},
+        {S3_BAD_DIGEST, PUT "content-md5:1B2M2Y8AsgTpgAmY7PhCfw=="},
+        {S3_INVALID_DIGEST, PUT "content-md5:1B2M2Y8AsgTpgAmY7PhC"},
+        {S3_OK, PUT "x-amz-checksum-crc32:AAAAAA==\nx-amz-checksum-mode:a\nx-amz-checksum-type:b"},
+        {S3_BAD_DIGEST, PUT "x-amz-checksum-crc32:AAAAAQ=="},
+        {S3_BAD_DIGEST, PUT "x-amz-checksum-crc32:AAAA"},
+        {S3_BAD_DIGEST, PUT "x-amz-checksum-crc32:AAAAAAA="},
+        {S3_BAD_DIGEST, PUT "x-amz-checksum-crc32:AAAAAA==-1"},
+        {S3_INVALID_REQUEST, PUT CRC "x-amz-checksum-crc32c:AAAAAA=="},
+        {S3_OK, PUT "x-amz-sdk-checksum-algorithm:sha256"},
+        {S3_INVALID_REQUEST, PUT "x-amz-sdk-checksum-algorithm:MD4"},
+        {S3_INVALID_REQUEST, PUT TRAILER},
+        {S3_INVALID_REQUEST, CHUNKED "x-amz-trailer:x-amz-meta-a"},
+        {S3_INVALID_REQUEST, CHUNKED TRAILER CRC},
+        {S3_OK, CHUNKED TRAILER DIGITS "X-Amz-Checksum-CRC32: \ty/Q5Jg=="},
+        {S3_MALFORMED_TRAILER, CHUNKED TRAILER DIGITS CRC CRC},
+        {S3_MALFORMED_TRAILER, CHUNKED TRAILER DIGITS CRC "x-amz-trailer-signature:0"},
+        {S3_MALFORMED_TRAILER, CHUNKED TRAILER DIGITS "x-amz-checksum-crc32"},
+        {S3_MALFORMED_TRAILER, CHUNKED "x-amz-sdk-checksum-algorithm:CRC32\n" DIGITS CRC},
+        {S3_OK, CHUNKED "x-amz-decoded-content-length:9\n" DIGITS},
+        {S3_INCOMPLETE_BODY, CHUNKED "x-amz-decoded-content-length:8\n" DIGITS},
+        {S3_INCOMPLETE_BODY, CHUNKED "x-amz-decoded-content-length:10\n" DIGITS},
+        {S3_OK, CHUNKED "\n000000000000000A;x=y\r\n0123456789\r\n0\r\n"},
+        {S3_INCOMPLETE_BODY, CHUNKED "\n00000000000000001\r\na\r\n0\r\n"},
+        {S3_INCOMPLETE_BODY, CHUNKED "\n1x\r\na\r\n0\r\n"},
+        {S3_INCOMPLETE_BODY, CHUNKED "\n1\r\nab\r\n0\r\n"},
+        {S3_INCOMPLETE_BODY, CHUNKED "\n1\r\na\r\n\r\n"},
+        {S3_INCOMPLETE_BODY, CHUNKED "\n1\r\na\r\n"},
+    };
+    char empty_lines[514] = "";
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) expect(cases[i].code, cases[i].text);
+    memset(empty_lines, '\n', 513);
+    for (int over = 0; over < 2; over++) {
+        expect(over ? S3_MALFORMED_TRAILER : S3_OK, text_of(CHUNKED DIGITS "%.*s", 512 + over, empty_lines));
+        expect(over ? S3_INCOMPLETE_BODY : S3_OK, text_of(CHUNKED "\n0;%0*d\n", 156 + over, 0));
+    }
+}
+
+#define CREDENTIAL "Credential=AKIAIOSFODNN7EXAMPLE/20130524/r/s3/aws4_request"
+#define V4         "GET /b/k\nhost:h\nauthorization:AWS4-HMAC-SHA256 "
+#define UNDATED    V4 CREDENTIAL ", SignedHeaders=host, Signature=0\n"
+#define DATE       "date:20130524T000000Z\n"
+#define QUERY      "GET /b/k?X-Amz-" CREDENTIAL "&X-Amz-SignedHeaders=host&X-Amz-Signature=0&X-Amz-Algorithm="
+#define V2         "?AWSAccessKeyId=AKIAIOSFODNN7EXAMPLE&Signature=0&Expires="
+
+/* A mismatch shows that all other checks have passed. */
+static void signatures(void **state)
+{
+    static const struct request_case cases[] = {
+        {S3_OK, "GET /b/k\nauthorization:"},
+        {S3_INVALID_REQUEST, "GET /b/k\nauthorization:AWS a:b"},
+        {S3_SIGNATURE_MISMATCH, UNDATED DATE "content-length:0"},
+        {S3_INVALID_REQUEST, UNDATED DATE "content-length:1"},
+        {S3_INVALID_REQUEST, UNDATED DATE "transfer-encoding:chunked"},
+        {S3_SIGNATURE_MISMATCH, UNDATED DATE "content-length:1\nx-amz-content-sha256:UNSIGNED-PAYLOAD"},
+        {S3_SIGNATURE_MISMATCH, UNDATED "date:20130524T001500Z"},
+        {S3_TIME_TOO_SKEWED, UNDATED DATE "x-amz-date:20130524T001501Z"},
+        {S3_ACCESS_DENIED, UNDATED},
+        {S3_ACCESS_DENIED, UNDATED "date:today"},
+        {S3_AUTHORIZATION_HEADER_MALFORMED, V4 "SignedHeaders=host,Signature=0\n" DATE},
+        {S3_AUTHORIZATION_HEADER_MALFORMED, V4 CREDENTIAL ",Signature=0\n" DATE},
+        {S3_AUTHORIZATION_HEADER_MALFORMED, V4 CREDENTIAL ",SignedHeaders=host\n" DATE},
+        {S3_AUTHORIZATION_HEADER_MALFORMED, V4 CREDENTIAL ",SignedHeaders=hosts,Signature=0\n" DATE},
+        {S3_AUTHORIZATION_QUERY_MALFORMED, "GET /b/k?X-Amz-Algorithm=AWS4-HMAC-SHA256"},
+        {S3_AUTHORIZATION_QUERY_MALFORMED, "GET /b/k?X-Amz-Signature=0"},
+        {S3_AUTHORIZATION_QUERY_MALFORMED, QUERY "other&X-Amz-Date=20130524T000000Z&X-Amz-Expires=1"},
+        {S3_AUTHORIZATION_QUERY_MALFORMED, QUERY "AWS4-HMAC-SHA256&X-Amz-Date=today&X-Amz-Expires=1"},
+        {S3_SIGNATURE_MISMATCH, QUERY "AWS4-HMAC-SHA256&X-Amz-Date=20130524T001500Z&X-Amz-Expires=604800"},
+        {S3_ACCESS_DENIED, QUERY "AWS4-HMAC-SHA256&X-Amz-Date=20130524T000000Z&X-Amz-Expires=604801"},
+        {S3_INVALID_ARGUMENT, "GET /b/k?X-Amz-Signature=0&x-amz-acl=a&X-Amz-Acl=b"},
+        {S3_INVALID_ARGUMENT, "GET /b/k?X-Amz-Signature=0\nauthorization:a"},
+        {S3_INVALID_ARGUMENT, "GET /b/k" V2 "1&X-Amz-Signature=0"},
+        {S3_SIGNATURE_MISMATCH, "HEAD /b/k" V2 "1369353601"},
+        {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353600"},
+        {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353601\nx-amz-acl:private"},
+        {S3_ACCESS_DENIED, "GET /b/k?AWSAccessKeyId=a&Expires=1369353601"},
+        {S3_INVALID_REQUEST, "GET /b" V2 "1369353601"},
+        {S3_INVALID_TOKEN, "GET /b/k" V2 "1369353601&x-amz-security-token=AAAA"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) expect(cases[i].code, cases[i].text);
+}
+
+/* `out` may be the key. */
+static void hmac(const void *key, size_t key_len, const void *bytes, size_t len, uint8_t out[32])
+{
+    uint8_t mac[32];
+    assert_non_null(HMAC(EVP_sha256(), key, (int)key_len, bytes, len, mac, NULL));
+    memcpy(out, mac, 32);
+}
+
+static void the_canonical_request_sorts_by_name_and_joins_blanks(void **state)
+{
+    static const char canonical[] =
+        "GET\n/b/~%20\na=2&a-b=1&b=\nhost:h\nx-amz-meta-a:1 2,3\n\nhost;x-amz-meta-a\n" S3_EMPTY_SHA256;
+    uint8_t hash[32], key[32];
+    char hex[65];
+    (void)state;
+    dsdn_sha256(canonical, strlen(canonical), hash);
+    dsdn_hex_encode(hash, 32, hex);
+    hmac(text_of("AWS4%s", example_key.secret), 44, "20130524", 8, key);
+    const char *steps[] = {
+        "r", "s3", "aws4_request",
+        text_of("AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/r/s3/aws4_request\n%s", hex)};
+    for (size_t i = 0; i < COUNT(steps); i++) hmac(key, 32, steps[i], strlen(steps[i]), key);
+    for (int variant = 0; variant < 3; variant++) { /* right, too long, and wrong in its last bit */
+        key[31] ^= variant == 2;
+        dsdn_hex_encode(key, 32, hex);
+        expect(variant ? S3_SIGNATURE_MISMATCH : S3_OK,
+               text_of("GET /b/%%7e%%20?b&a-b=1&&a=2\nX-Amz-Meta-A:\t1 \t 2\t\nhost:h\nx-amz-meta-a:3\n" DATE
+                       "authorization:AWS4-HMAC-SHA256 " CREDENTIAL
+                       ",SignedHeaders=host;x-amz-meta-a,Signature=%s%s",
+                       hex, variant == 1 ? "0" : ""));
+    }
+    for (size_t len = 63; len <= 65; len++) {
+        hmac(canonical, len, "text", 4, hash);
+        s3_hmac(canonical, len, "text", 4, key);
+        assert_memory_equal(hash, key, 32);
+    }
+}
+
+static void targets(void **state)
+{
+    static const char *const hosts[][2] = {
+        {"a.S3.TEST", "a"}, {"as3.test", "path"}, {"a.s3.test.other", "path"}, {"s3.test:1", "path"}};
+    static const char *const sources[] = {"",    "b",           "//k",
+                                          "b/%", "b/k?other=1", "b/k?versionId=1&versionId=2"};
+    static const char *const ranges[] = {"items=0-1", "bytes=1",   "bytes=1-",
+                                         "bytes=-1",  "bytes=2-1", "bytes=0-1,2-3"};
+    char query[512] = "";
+    struct s3_source source;
+    uint64_t from, len;
+    (void)state;
+    for (size_t i = 0; i < COUNT(hosts); i++) {
+        expect(S3_OK, text_of("GET /path/k?x-amz-acl=private\nhost:%s", hosts[i][0]));
+        assert_string_equal(got.request->bucket, hosts[i][1]);
+        assert_null(s3_header(got.request, "x-amz-acl"));
+    }
+    expect(S3_AUTHORIZATION_QUERY_MALFORMED,
+           "GET /b?X-Amz-Signature=0&X-Amz-Acl=query\nx-amz-acl:header\na:1");
+    assert_int_equal(got.request->field_cnt, 3);
+    assert_string_equal(s3_header(got.request, "x-amz-acl"), "query");
+    assert_string_equal(s3_header(got.request, "a"), "1");
+    expect(S3_INVALID_URI, "GET b/k");
+    expect(S3_INVALID_URI, "GET /b?a=%0");
+    expect(S3_INVALID_BUCKET_NAME, "GET //k");
+    for (int i = 0; i < 64; i++) (void)snprintf(strchr(query, 0), 16, "%d&", i);
+    for (int over = 0; over < 2; over++) {
+        expect(over ? S3_INVALID_URI : S3_OK, text_of("GET /b?%s%.*s", query, over, "x"));
+        expect(over ? S3_KEY_TOO_LONG : S3_OK, text_of("GET /b/%0*d", 1024 + over, 0));
+        assert_int_equal(s3_source_parse(text_of("b/%0*d", 1024 + over, 0), &source, &got.failure),
+                         over ? S3_KEY_TOO_LONG : S3_OK);
+        assert_int_equal(s3_source_parse(text_of("%0*d/k", 63 + over, 0), &source, &got.failure),
+                         over ? S3_INVALID_ARGUMENT : S3_OK);
+    }
+    for (size_t i = 0; i < COUNT(sources); i++)
+        assert_int_equal(s3_source_parse(sources[i], &source, &got.failure), S3_INVALID_ARGUMENT);
+    for (size_t i = 0; i < COUNT(ranges); i++)
+        assert_int_equal(s3_copy_range(ranges[i], 9, &from, &len, &got.failure), S3_INVALID_ARGUMENT);
+    assert_true(!s3_copy_range("bytes=8-8", 9, &from, &len, &got.failure) && from == 8 && len == 1);
+    assert_true(s3_content_encoding("aws, AWS-Chunked, br", query) && !strcmp(query, "aws, br"));
+}
+
+static void dates(void **state)
+{
+    static const struct {
+        const char *text;
+        uint64_t seconds;
+    } valid[] = {{"Sun, 6 Nov 1994 08:49:37 GMT", 784111777},
+                 {"Sun, 06 Nov 1994 08:49:37 UTC", 784111777},
+                 {"Sun, 06 Nov 1994 08:49:37 +0000", 784111777},
+                 {"Sun, 06 Nov 1994 08:49:37 -0000", 784111777},
+                 {"Wed Nov 16 08:49:37 1994", 784975777},
+                 {"Thursday, 01-Jan-70 00:00:01 GMT", 1},
+                 {"Tuesday, 31-Dec-69 23:59:59 GMT", 3155759999},
+                 {"19691231T235958Z", 0},
+                 {"20000229T000000Z", 951782400}};
+    static const char *const invalid[] = {"",
+                                          "20131301T000000Z",
+                                          "20130100T000000Z",
+                                          "20130101T240000Z",
+                                          "20130101T006000Z",
+                                          "20130101T000060Z",
+                                          "20130101T00000:Z",
+                                          "20130101T000000Zx",
+                                          "Su, 06 Nov 1994 08:49:37 GMT",
+                                          "Sun, 06 Now 1994 08:49:37 GMT",
+                                          "Sun, 06 Nov 1994 08:49:37 +0100"};
+    char text[S3_DATE_CAP];
+    uint64_t seconds;
+    (void)state;
+    for (size_t i = 0; i < COUNT(valid); i++)
+        if (!s3_date_parse(valid[i].text, &seconds) || seconds != valid[i].seconds)
+            fail_msg("%s", valid[i].text);
+    for (size_t i = 0; i < COUNT(invalid); i++)
+        if (s3_date_parse(invalid[i], &seconds)) fail_msg("%s", invalid[i]);
+    s3_date_iso(784111777999, text);
+    assert_string_equal(text, "1994-11-06T08:49:37.000Z");
+    s3_date_http(UINT64_MAX, text);
+    assert_string_equal(text, "Fri, 31 Dec 9999 23:59:59 GMT");
+}
+
+static void xml(void **state)
+{
+    static const char *const texts[][2] = {{"&#31;&#x1F;\x1f", "\x1f\x1f\x1f"},
+                                           {"&#xfffe;\xef\xbf\xbd", "\xef\xbf\xbe\xef\xbf\xbd"},
+                                           {"x<?c 65?><?d 1?>y", "xy"},
+                                           {"x<b>y</b>z", ""},
+                                           {"<![CDATA[<]]>&#1;", "<\1"}};
+    struct s3_xml *document;
+    struct dsdn_text t;
+    (void)state;
+    for (size_t i = 0; i < COUNT(texts); i++) {
+        const char *text = text_of("<a>%s</a>", texts[i][0]);
+        assert_int_equal(s3_xml_parse(text, strlen(text), NULL, &document, &got.failure), S3_OK);
+        assert_string_equal(document->text, texts[i][1]);
+        free(document);
+    }
+    dsdn_text_init(&t, 1 << 20, 0);
+    for (int over = 0; over < 2; over++, dsdn_text_clear(&t)) {
+        for (int i = 0; i < 15; i++) s3_xml_open(&t, "a");
+        for (int i = 15; i < 100000 + over; i++) dsdn_text_put(&t, "<b/>", 4);
+        for (int i = 0; i < 15; i++) s3_xml_close(&t, "a");
+        assert_int_equal(s3_xml_parse(t.bytes, t.len, "a", &document, &got.failure),
+                         over ? S3_MALFORMED_XML : S3_OK);
+        free(document);
+    }
+    s3_xml_key(&t, "a", (struct dsdn_view){(const uint8_t *)"\xff\0\xe0\xa0\x80\xf0\x90\x80\x80\xc3\xa9", 10},
+               false);
+    s3_xml_number(&t, "b", UINT64_MAX);
+    s3_xml_key(&t, "c", (struct dsdn_view){(const uint8_t *)"@AZ[`az{09:-._~", 15}, true);
+    assert_string_equal(t.bytes, "<a>\ufffd\ufffd\u0800\U00010000\ufffd</a><b>18446744073709551615</"
+                                 "b><c>%40AZ%5B%60az%7B09%3A-._~</c>");
+    dsdn_text_free(&t);
+}
+
+/* ---- access keys (docs/formats/s3-keys.md) ---- */
+
+/* Parses a file of two keys, with the first `from` replaced.  Single quotes stand for double ones. */
+static int parse_keys(const char *from, const char *to)
+{
+    static const char file[] = "{'version':1,'token_key':'" S3_EMPTY_SHA256 "','keys':["
+                               "{'id':'ID','secret':'12345678','name':'NAME','buckets':'*','prefix':'PREFIX',"
+                               "'write':true,'expires':0},"
+                               "{'id':'two','secret':'12345678','name':'second','buckets':'*','prefix':'','"
+                               "write':false,'expires':1}]}";
+    const char *at = strstr(file, from);
+    struct s3_keys keys;
+    char *text = text_of("%.*s%s%s", (int)(at - file), file, to, at + strlen(from));
+    for (char *c = text; (c = strchr(c, '\''));) *c = '"';
+    int rc = s3_keys_parse(text, strlen(text), &keys, NULL);
+    assert_int_equal(keys.cnt, rc ? 0 : 2);
+    s3_keys_free(&keys);
+    return rc;
+}
+
+static void a_file_of_keys_is_refused_for_one_wrong_member(void **state)
+{
+    static const char *const wrong[][2] = {{"ID", ""},
+                                           {"ID", "a/b"},
+                                           {"ID", "two"},
+                                           {"ID", "second"},
+                                           {"NAME", "two"},
+                                           {"NAME", "second"},
+                                           {"NAME", ""},
+                                           {"NAME", "\\u001f"},
+                                           {"PREFIX", "\\u007f"},
+                                           {"12345678", "1234567"},
+                                           {"*", ""},
+                                           {"*", "one,"},
+                                           {"*", "one,*"},
+                                           {"*", "One,two"},
+                                           {"true", "1"},
+                                           {":0}", ":-1}"},
+                                           {":0}", ":0,'x':0}"},
+                                           {"prefix", "prefixes"},
+                                           {"]}", "],'x':0}"},
+                                           {"e3b0", "e3"}};
+    static const struct {
+        const char *value;
+        int max;
+    } limits[] = {{"ID", 128}, {"12345678", 128}, {"NAME", 128}, {"PREFIX", 1024}};
+    char value[1100];
+    (void)state;
+    assert_int_equal(parse_keys("ID", "a-Z.0_"), DSDN_OK);
+    assert_int_equal(parse_keys("NAME", "a b~"), DSDN_OK);
+    assert_int_equal(parse_keys(":1,", ":2,"), DSDN_E_FORMAT);
+    for (size_t i = 0; i < COUNT(wrong); i++)
+        if (parse_keys(wrong[i][0], wrong[i][1]) != DSDN_E_MALFORMED)
+            fail_msg("%s as %s", wrong[i][0], wrong[i][1]);
+    for (size_t i = 0; i < 2 * COUNT(limits); i++) {
+        (void)snprintf(value, sizeof value, "%0*d", limits[i / 2].max + (int)(i % 2), 0);
+        assert_int_equal(parse_keys(limits[i / 2].value, value), i % 2 ? DSDN_E_MALFORMED : DSDN_OK);
+    }
+}
+
+static void keys_stay_sorted(void **state)
+{
+    struct s3_keys keys = {.cnt = 0};
+    (void)state;
+    for (const char *id = "cadb"; *id; id++)
+        assert_int_equal(
+            s3_keys_add(
+                &keys,
+                &(struct s3_key){.id = {*id}, .secret = "12345678", .name = {*id, '!'}, .scope.buckets = "*"},
+                NULL),
+            DSDN_OK);
+    assert_int_equal(s3_keys_remove(&keys, "b", NULL), DSDN_OK);
+    assert_int_equal(s3_keys_remove(&keys, "b!", NULL), DSDN_E_NOT_FOUND);
+    assert_true(keys.cnt == 3 && s3_keys_find(&keys, "a") && s3_keys_find(&keys, "c") &&
+                s3_keys_find(&keys, "d"));
+    s3_keys_free(&keys);
+}
+
+static void session_tokens_have_the_documented_form(void **state)
+{
+    static const char claims[] = "\1\1\2\1\0\0\0\0\0\0ID\0ana\0one\0home/";
+    uint8_t bytes[sizeof claims + 32], mac[32];
+    char token[S3_TOKEN_CAP], secret[41];
+    struct s3_key key;
+    (void)state;
+    memcpy(bytes, claims, sizeof claims);
+    for (int variant = 2; variant >= 0; variant--) { /* another version, no token key, and right */
+        const struct s3_keys keys = {.token_key = {variant != 1}};
+        bytes[0] = variant == 2 ? 2 : 1;
+        hmac(keys.token_key, 32, "token", 5, mac);
+        hmac(mac, 32, bytes, sizeof claims, bytes + sizeof claims);
+        sodium_bin2base64(token, sizeof token, bytes, sizeof bytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+        assert_int_equal(s3_keys_resolve(&keys, "ID", token, 257, &key, &got.failure),
+                         variant ? S3_INVALID_TOKEN : S3_OK);
+    }
+    hmac(example_keys.token_key, 32, "secret", 6, mac);
+    hmac(mac, 32, claims, sizeof claims, mac);
+    dsdn_hex_encode(mac, 20, secret);
+    assert_string_equal(key.secret, secret);
+    assert_string_equal(
+        text_of("%s %s %s %d", key.name, key.scope.buckets, key.scope.prefix, key.scope.write),
+        "ana one home/ 1");
+    assert_int_equal(s3_keys_issue(&(struct s3_keys){.cnt = 0}, &key, token, NULL), DSDN_E_USAGE);
+    key.expires = 0;
+    assert_int_equal(s3_keys_issue(&example_keys, &key, token, NULL), DSDN_E_USAGE);
+    assert_int_equal(s3_keys_resolve(&example_keys, "ID", token, 258, &key, &got.failure), S3_EXPIRED_TOKEN);
+    assert_false(*key.secret || *key.scope.buckets);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(bodies),
+        cmocka_unit_test(signatures),
+        cmocka_unit_test(the_canonical_request_sorts_by_name_and_joins_blanks),
+        cmocka_unit_test(targets),
+        cmocka_unit_test(dates),
+        cmocka_unit_test(xml),
+        cmocka_unit_test(a_file_of_keys_is_refused_for_one_wrong_member),
+        cmocka_unit_test(keys_stay_sorted),
+        cmocka_unit_test(session_tokens_have_the_documented_form),
+    };
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    received_free(&got);
+    return failed;
+}
