@@ -9,45 +9,37 @@
 
 /* ---- listing ---- */
 
-/* `certain`: its position among the versions is known. */
-static enum dsdn_entry_state state_of(const struct dsdn_version *v, bool current, bool certain)
+/* `certain`: the names of all newer versions are known. */
+static enum dsdn_entry_state state_of(const struct dsdn_version *v, enum dsdn_version_rank rank, bool certain)
 {
     if (v->state != DSDN_VERSION_COMPLETE) return v->state == DSDN_VERSION_EXPIRED ? DSDN_ENTRY_EXPIRED : DSDN_ENTRY_UNFINISHED;
     if (v->known && !v->name) return DSDN_ENTRY_OTHER;
-    return current ? DSDN_ENTRY_CURRENT : certain ? DSDN_ENTRY_OLD : DSDN_ENTRY_UNKNOWN;
-}
-
-static bool is_superseded(const struct dsdn_versions *versions, const struct dsdn_version *v)
-{
-    for (const struct dsdn_version *newer = versions->items; newer->declared_ms > v->declared_ms; newer++)
-        if (newer->state == DSDN_VERSION_COMPLETE && dsdn_version_has_name(newer, v->name_key)) return true;
-    return false;
+    if (rank == DSDN_RANK_CURRENT) return DSDN_ENTRY_CURRENT;
+    return rank == DSDN_RANK_SUPERSEDED && certain ? DSDN_ENTRY_OLD : DSDN_ENTRY_UNKNOWN;
 }
 
 /* name_key NULL: any name. */
 static int report_versions(const struct dsdn_versions *versions, const uint8_t *name_key, dsdn_entry_fn *each, void *self,
                            struct dsdn_error *error)
 {
-    bool *current = calloc(versions->cnt + 1, sizeof *current);
+    enum dsdn_version_rank *ranks = calloc(versions->cnt + 1, sizeof *ranks);
     size_t first_unknown = 0;
-    if (!current) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of files");
-    int rc = dsdn_versions_mark_current(versions, current, error);
+    if (!ranks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of files");
+    int rc = dsdn_versions_rank(versions, ranks, error);
     while (first_unknown < versions->cnt &&
            (versions->items[first_unknown].known || versions->items[first_unknown].state != DSDN_VERSION_COMPLETE))
         first_unknown++;
     for (size_t i = versions->cnt; i-- && !rc;) {
         const struct dsdn_version *v = &versions->items[i];
         if (name_key && !dsdn_version_has_name(v, name_key)) continue;
-        bool tied = (i && v[-1].declared_ms == v->declared_ms) || (i + 1 < versions->cnt && v[1].declared_ms == v->declared_ms);
-        bool certain = i < first_unknown && (current[i] || !tied || is_superseded(versions, v));
         struct dsdn_entry entry = {.name = v->name,
                                    .size = v->size,
                                    .declared_ms = v->declared_ms,
-                                   .state = state_of(v, current[i], certain)};
+                                   .state = state_of(v, ranks[i], i < first_unknown)};
         memcpy(entry.object, v->object, 32);
         each(self, &entry);
     }
-    free(current);
+    free(ranks);
     return rc;
 }
 

@@ -145,24 +145,27 @@ static int by_name_then_newest(const void *left, const void *right)
     return order ? order : newest_first(a, b);
 }
 
-int dsdn_versions_mark_current(const struct dsdn_versions *versions, bool *current, struct dsdn_error *error)
+int dsdn_versions_rank(const struct dsdn_versions *versions, enum dsdn_version_rank *ranks, struct dsdn_error *error)
 {
     const struct dsdn_version **named = calloc(versions->cnt + 1, sizeof *named), *unknown = NULL;
     size_t cnt = 0;
     if (!named) return out_of_memory(error);
     for (size_t i = 0; i < versions->cnt; i++) {
         const struct dsdn_version *v = &versions->items[i];
-        current[i] = false;
+        ranks[i] = DSDN_RANK_UNKNOWN;
         if (v->state != DSDN_VERSION_COMPLETE) continue;
         if (v->name) named[cnt++] = v;
         if (!v->known && !unknown) unknown = v;
     }
     qsort(named, cnt, sizeof *named, by_name_then_newest);
-    for (size_t i = 0; i < cnt; i++) {
+    for (size_t i = 0, newest = 0; i < cnt; i++) {
         const struct dsdn_version *v = named[i];
-        bool newest = !i || !dsdn_version_has_name(named[i - 1], v->name_key);
+        if (!dsdn_version_has_name(named[newest], v->name_key)) newest = i;
         bool tie = i + 1 < cnt && dsdn_version_has_name(named[i + 1], v->name_key) && named[i + 1]->declared_ms == v->declared_ms;
-        current[v - versions->items] = newest && !tie && (!unknown || unknown->declared_ms < v->declared_ms);
+        if (named[newest]->declared_ms > v->declared_ms)
+            ranks[v - versions->items] = DSDN_RANK_SUPERSEDED;
+        else if (i == newest && !tie && (!unknown || unknown->declared_ms < v->declared_ms))
+            ranks[v - versions->items] = DSDN_RANK_CURRENT;
     }
     free(named);
     return DSDN_OK;

@@ -56,8 +56,10 @@ enum dsdn_current {
 enum dsdn_current dsdn_versions_current(const struct dsdn_versions *versions, const uint8_t name_key[32],
                                         struct dsdn_version **version);
 
-/* dsdn_versions_mark_current sets current[i] to whether items[i] is known to be the current version of its name. */
-int dsdn_versions_mark_current(const struct dsdn_versions *versions, bool *current, struct dsdn_error *error);
+enum dsdn_version_rank { DSDN_RANK_UNKNOWN, DSDN_RANK_CURRENT, DSDN_RANK_SUPERSEDED };
+
+/* dsdn_versions_rank sets ranks[i] to what is known of the place of items[i] among the complete versions of its name. */
+int dsdn_versions_rank(const struct dsdn_versions *versions, enum dsdn_version_rank *ranks, struct dsdn_error *error);
 
 /* dsdn_object_replicated: the object (a row) exists and each of its chunks has all the live replicas that were requested. */
 bool dsdn_object_replicated(const struct dsdn_state *s, uint32_t object);

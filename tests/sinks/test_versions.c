@@ -83,14 +83,14 @@ static void expect(const char *name, enum dsdn_current wanted, const struct file
 {
     struct dsdn_version *v;
     uint8_t key[32];
-    bool marked[8];
+    enum dsdn_version_rank ranks[8];
     assert_true(dsdn_name_key(name, key));
     assert_int_equal(dsdn_versions_current(&versions, key, &v), wanted);
     if (f) assert_ptr_equal(v, version_of(f));
-    assert_int_equal(dsdn_versions_mark_current(&versions, marked, NULL), 0);
+    assert_int_equal(dsdn_versions_rank(&versions, ranks, NULL), 0);
     for (size_t i = 0; i < versions.cnt; i++)
         if (dsdn_version_has_name(&versions.items[i], key))
-            assert_int_equal(marked[i], wanted == DSDN_CURRENT_FOUND && v == &versions.items[i]);
+            assert_int_equal(ranks[i] == DSDN_RANK_CURRENT, wanted == DSDN_CURRENT_FOUND && v == &versions.items[i]);
 }
 
 static void store_later(struct file *f, uint32_t number)
