@@ -92,8 +92,8 @@ static dsdn_outcome read_event(const struct gateway *p, const struct dsdn_reques
     struct dsdn_ev_claim_submitted e;
     if (event < 0) return NOT_THESE;
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    if (strcmp(r->route->path, "/claims") != 0)
-        return strcmp(desc->family, "game") == 0 ? DSDN_RESULT(OK) : NOT_THESE;
+    bool is_dispute = strcmp(desc->family, "game") == 0 || event == dsdn_EVENT_task_challenged;
+    if (strcmp(r->route->path, "/claims") != 0) return is_dispute ? DSDN_RESULT(OK) : NOT_THESE;
     if (event != dsdn_EVENT_claim_submitted ||
         dsdn_event_decode(desc, frame->version, frame->payload, frame->len, &e, NULL))
         return NOT_THESE;
@@ -119,7 +119,10 @@ static dsdn_outcome read_bundle(const struct gateway *p, const struct dsdn_reque
     dsdn_text_open(accepted, '[');
     at = bundle.events;
     for (uint32_t i = 0; i < bundle.event_count; i++) {
-        if (dsdn_frame_next(r->body, &at, end, &frame, NULL) || frame.len < 32) return NOT_THESE;
+        if (dsdn_frame_next(r->body, &at, end, &frame, NULL)) return NOT_THESE;
+        bool is_offer = frame.type == dsdn_event_table.events[dsdn_EVENT_fee_offered].type;
+        if (is_offer && i == 0 && bundle.event_count > 1) continue;
+        if (frame.len < 32) return NOT_THESE;
         dsdn_outcome refusal = read_event(p, r, &bundle, &frame);
         if (refusal) return refusal;
         dsdn_event_id(message, i, id);
