@@ -18,8 +18,9 @@ static bool read_line(char *line, struct dsdn_gateway_denied *out, uint32_t *cnt
     if (!name || *name == '#') return true;
     if (!site_key_parse(name, strlen(name), out->name)) return false;
     out->law = word && strcmp(word, "law") == 0;
+    if (out->law) word = strtok_r(NULL, " \t", &rest);
     ++*cnt;
-    return !word || out->law || *word == '#';
+    return !word || *word == '#';
 }
 
 /* A lookup in the sorted list finds any one of equal names, and `law` on one line must hold for all of them. */

@@ -69,6 +69,17 @@ static void a_name_that_is_listed_twice_keeps_the_word_law(void **state)
     free(d.list);
 }
 
+static void only_a_comment_may_follow_the_word_law(void **state)
+{
+    struct denied d = {.list = NULL};
+    bool news;
+    (void)state;
+    assert_int_equal(denied_read(&d, with(ONE " law " TWO), &news, &why), DSDN_E_USAGE);
+    assert_int_equal(denied_read(&d, with(ONE " law\t# order 7\n" TWO " # law"), &news, &why), DSDN_OK);
+    assert_true(d.cnt == 2 && d.list[0].law && !d.list[1].law);
+    free(d.list);
+}
+
 static void host_names(void **state)
 {
     static const char *const wrong[] = {"c.test", "c.test " ZEROS, "c.test:80 " ONE, "c.test " ONE " more", "c.test " ONE "\nd.test " ONE "\nC.test " TWO};
@@ -90,6 +101,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(denied_files, begin, end),
         cmocka_unit_test_setup_teardown(a_name_that_is_listed_twice_keeps_the_word_law, begin, end),
+        cmocka_unit_test_setup_teardown(only_a_comment_may_follow_the_word_law, begin, end),
         cmocka_unit_test_setup_teardown(host_names, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
