@@ -205,6 +205,7 @@ static enum dsdn_pool_answer keep(struct dsdn_pool *pool, const struct dsdn_bund
         return DSDN_POOL_UNAVAILABLE;
     }
     if (old) pool_drop(pool, old, "REPLACED");
+    pool_evict(pool, bundle->author);
     return DSDN_POOL_ACCEPTED;
 }
 
@@ -242,7 +243,7 @@ static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_eng
     if (!priced && pool_full(pool, more, growth)) return DSDN_POOL_POOL_FULL;
     answer = judge_content(pool, e, bytes, len, id, error);
     if (answer != DSDN_POOL_ACCEPTED) return answer;
-    if (!pool_evict(pool, bundle->author, &judged.rank, more, growth)) return DSDN_POOL_POOL_FULL;
+    if (!pool_can_make_room(pool, bundle->author, &judged.rank, more, growth)) return DSDN_POOL_POOL_FULL;
     return keep(pool, bundle, (struct dsdn_view){bytes, len}, id, &judged, same, error);
 }
 

@@ -136,16 +136,39 @@ enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct 
     return DSDN_POOL_FEE_TOO_LOW;
 }
 
-bool pool_evict(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank, uint32_t bundles, size_t bytes)
+static bool yields_to(const struct pool_entry *entry, const struct pool_rank *rank)
 {
-    while (pool_full(pool, bundles, bytes)) {
-        struct pool_node *tails = pool_entries_tails(&pool->entries), *node = pool_tree_after(tails, NULL, pool_by_cheapness);
-        if (node && dsdn_equal32(POOL_ENTRY_OF(node, by_cheapness)->author->key, author))
-            node = pool_tree_after(tails, node, pool_by_cheapness);
-        if (!node) return false;
-        struct pool_entry *cheapest = POOL_ENTRY_OF(node, by_cheapness);
-        if (cheapest->rank.duty || (!rank->duty && cheapest->rank.price >= rank->price)) return false;
-        pool_drop(pool, cheapest, "EVICTED");
-    }
-    return true;
+    return entry && !entry->rank.duty && (rank->duty || entry->rank.price < rank->price);
+}
+
+/* Of the other authors' last bundles, the next in the order of eviction; the first if `after` is NULL. */
+static struct pool_entry *next_tail(struct dsdn_pool *pool, const uint8_t author[32],
+                                    const struct pool_entry *after)
+{
+    struct pool_node *tails = pool_entries_tails(&pool->entries);
+    struct pool_node *node = pool_tree_after(tails, after ? &after->by_cheapness : NULL, pool_by_cheapness);
+    if (node && dsdn_equal32(POOL_ENTRY_OF(node, by_cheapness)->author->key, author))
+        node = pool_tree_after(tails, node, pool_by_cheapness);
+    return node ? POOL_ENTRY_OF(node, by_cheapness) : NULL;
+}
+
+bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank,
+                        uint32_t bundles, size_t bytes)
+{
+    if (!pool_full(pool, bundles, bytes)) return true;
+    bundles += pool->entries.waiting.cnt + pool->entries.taken.cnt;
+    bytes += pool->entries.waiting.bytes + pool->entries.taken.bytes;
+    const struct pool_entry *tail = next_tail(pool, author, NULL);
+    for (; yields_to(tail, rank); tail = next_tail(pool, author, tail))
+        for (const struct pool_entry *entry = tail; yields_to(entry, rank); entry = entry->lower) {
+            bundles--;
+            bytes -= entry->len;
+            if (bundles <= pool->options.bundles_max && bytes <= pool->options.bytes_max) return true;
+        }
+    return false;
+}
+
+void pool_evict(struct dsdn_pool *pool, const uint8_t author[32])
+{
+    while (pool_full(pool, 0, 0)) pool_drop(pool, next_tail(pool, author, NULL), "EVICTED");
 }

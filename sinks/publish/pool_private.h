@@ -58,8 +58,11 @@ static inline bool pool_pays(const struct dsdn_pool *pool, const struct pool_ent
  * same nonce, or NULL. */
 enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32],
                                      struct pool_entry *offer, const struct pool_entry *old, struct dsdn_error *error);
-/* Drops cheaper bundles of other authors until there is room.  False: there are not enough. */
-bool pool_evict(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank, uint32_t bundles, size_t bytes);
+/* Is there room for this much more, if need be after cheaper bundles of other authors are dropped? */
+bool pool_can_make_room(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank,
+                        uint32_t bundles, size_t bytes);
+/* Drops them, after the bundle for which pool_can_make_room returned true has been added. */
+void pool_evict(struct dsdn_pool *pool, const uint8_t author[32]);
 
 /* ---- pool_order.c ---- */
 

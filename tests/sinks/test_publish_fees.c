@@ -1,11 +1,17 @@
-/* link: --wrap=dsdn_verify --wrap=dsdn_sign */
-/* The pool under protocol 3.0.0, with real engines: order, coverage of fees, replacement, eviction, and one end for each bundle.
- * Signatures are neither made nor checked.  DSDN_TEST_BUNDLES sets the length of the random run. */
+/* link: --wrap=dsdn_verify --wrap=dsdn_sign --wrap=dsdn_journal_append */
+/* The pool under protocol 3.0.0, with real engines: order, coverage of fees, replacement, eviction, and one
+ * end for each bundle. Signatures are neither made nor checked.  DSDN_TEST_BUNDLES sets the length of the
+ * random run. */
 #include "tests/support/publish_util.h"
 
 #include "roles/chain/queries.h"
 #include "roles/gas/queries.h"
 #include "roles/reducers.h"
+#include "sinks/publish/journal.h"
+#include "tests/support/fail_call.h"
+
+FAILS(dsdn_journal_append, (struct dsdn_journal * j, const struct dsdn_view *records, uint32_t cnt, ERROR),
+      (j, records, cnt, why))
 
 __typeof__(dsdn_verify) __wrap_dsdn_verify;
 bool __wrap_dsdn_verify(struct dsdn_key_cache *cache, const uint8_t key[32], const uint8_t message[32], const uint8_t signature[64])
@@ -460,6 +466,53 @@ static void eviction(void **state)
     assert_string_equal(publish(100), "0.1 1.1 4.1 5.1");
 }
 
+static uint64_t dropped(void)
+{
+    struct dsdn_pool_stats stats;
+    dsdn_pool_stats(pool, &stats);
+    return stats.ends[DSDN_POOL_DROPPED];
+}
+
+/* A transfer has 175 bytes, and 195 with an offer. */
+static void a_refused_bundle_evicts_nothing(void **state)
+{
+    (void)state;
+    options.bytes_max = 3 * 175 + 195;
+    restart();
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(ACCEPTED, ADA, 2, 20); /* it protects the one before it */
+    OFFER(ACCEPTED, ADA, 3);
+    OFFER(ACCEPTED, BERT, 1);
+    OFFER(POOL_FULL, BERT, 2, 20);
+    assert_int_equal(dropped(), 0);
+    fail_call(1, DSDN_E_NO_SPACE);
+    OFFER(UNAVAILABLE, BERT, 2, 21);
+    assert_int_equal(dropped(), 0);
+    OFFER(ACCEPTED, BERT, 2, 21);
+    assert_int_equal(dropped(), 2);
+    restart();
+    assert_string_equal(publish(100), "3.1 4.1 4.2");
+}
+
+static void eviction_frees_the_bytes_that_are_needed(void **state)
+{
+    (void)state;
+    options.bytes_max = 175 + 195 + 175;
+    restart();
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    assert_string_equal(publish(100), "3.1"); /* it keeps its room until the batch is settled */
+    OFFER(ACCEPTED, ADA, 2);
+    OFFER(ACCEPTED, BERT, 1);
+    OFFER(POOL_FULL, BERT, 2, 9);
+    OFFER(ACCEPTED, CORA, 1, 9);
+    assert_int_equal(dropped(), 2);
+    options.bytes_max = 195;
+    settle();
+    restart();
+    OFFER(ACCEPTED, BERT, 1, 10);
+    assert_string_equal(publish(100), "4.1");
+}
+
 static void expiry(void **state)
 {
     (void)state;
@@ -627,6 +680,8 @@ int main(void)
                                        CASE(replacement),
                                        CASE(a_restart_replaces_nothing_that_is_signed),
                                        CASE(eviction),
+                                       CASE(a_refused_bundle_evicts_nothing),
+                                       CASE(eviction_frees_the_bytes_that_are_needed),
                                        CASE(expiry),
                                        CASE(dropped_after_an_hour),
                                        CASE(rollback),
