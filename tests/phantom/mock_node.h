@@ -18,6 +18,7 @@ enum { NODE_SHARDS = 3, NODE_INDEX = 50, NODE_ITEMS = 80 };
 
 struct mock_node {
     uint8_t network;
+    char network_hash[65]; /* if it is empty, the hash is `network` followed by zeros */
     uint64_t fee_per_byte, now_ms;
     const char *statuses; /* of the next submissions: p pending, r rejected, i invalid, u unreachable; then they are applied */
     uint32_t coin_cnt, seat_cnt, submissions, applied_cnt, payjoin_calls, templates;
@@ -31,7 +32,10 @@ static char out[8192], err[8192]; /* what the latest command printed */
 
 static void node_write_status(struct dsdn_text *t)
 {
-    dsdn_text_format(t, "{\"network\":\"%02x%062d\",\"shards\":[", node->network, 0);
+    if (node->network_hash[0])
+        dsdn_text_format(t, "{\"network\":\"%s\",\"shards\":[", node->network_hash);
+    else
+        dsdn_text_format(t, "{\"network\":\"%02x%062d\",\"shards\":[", node->network, 0);
     for (int shard = 0; shard < NODE_SHARDS; shard++)
         dsdn_text_format(t, "%s{\"shard\":%d,\"index\":\"%d\",\"first\":\"0\",\"genesis\":\"%02x%02x%060d\"}", shard ? "," : "", shard,
                          NODE_INDEX, node->network, shard, 0);

@@ -2,6 +2,7 @@
 #include "tests/phantom/mock_node.h"
 
 #include "phantom/node/home.h"
+#include "phantom/node/init.h"
 #include "phantom/node/miner.h"
 
 #include <ftw.h>
@@ -226,6 +227,35 @@ static void test_a_payment_that_needs_too_many_coins_says_so_whatever_other_shar
     run(0, "Paid 63.9 PC", "pay %s 63.9", payee(0));
 }
 
+static void test_nothing_moves_for_a_payment_that_would_fail(void **state)
+{
+    (void)state;
+    for (uint8_t shard = 0; shard < NODE_SHARDS; shard++) give(PHANTOM_CHAIN_RECEIVE, shard, 2 * PC, 0);
+    run(2, "not enough coins", "pay %s 6", payee(0));
+    run(2, "not enough coins", "pay %s 5.99993",
+        payee(0)); /* enough for the fees of the moves or of the payment */
+    run(1, "above --max-fee", "pay %s 5 --max-fee 0.00004", payee(0));
+    assert_int_equal(node->submissions, 0);
+    run(0, "Paid 5.9999 PC", "pay %s 5.9999", payee(0));
+    assert_int_equal(node->applied_cnt, 3);
+}
+
+static void test_a_bond_is_only_for_a_node_of_the_same_network(void **state)
+{
+    (void)state;
+    uint8_t network[32], seat[32];
+    assert_int_equal(phantom_init(&(struct phantom_init){.dir = "foreign"}, network, seat, NULL), 0);
+    assert_int_equal(phantom_init(&(struct phantom_init){.dir = "node"}, network, seat, NULL), 0);
+    dsdn_hex_encode(network, 32, node->network_hash);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 101 * PC, 0);
+    run(3, "another network", "bond foreign --address seat.invalid:1 --draft d.json");
+    run(3, "another network", "bond foreign --address seat.invalid:1");
+    assert_int_equal(phantom_home_write_line("foreign", "genesis.json", "{", NULL), 0);
+    run(4, "genesis.json", "bond foreign --address seat.invalid:1");
+    assert_int_equal(node->submissions, 0);
+    run(0, "not complete", "bond node --address seat.invalid:1 --draft d.json");
+}
+
 static void test_a_wallet_changes_its_network_only_by_a_rescan(void **state)
 {
     (void)state;
@@ -413,6 +443,8 @@ int __wrap_main(void)
         TEST(test_an_interrupted_move_between_shards_is_not_reported_as_the_payment),
         TEST(test_a_shard_with_too_little_to_move_does_not_stop_a_payment),
         TEST(test_a_payment_that_needs_too_many_coins_says_so_whatever_other_shards_hold),
+        TEST(test_nothing_moves_for_a_payment_that_would_fail),
+        TEST(test_a_bond_is_only_for_a_node_of_the_same_network),
         TEST(test_a_wallet_changes_its_network_only_by_a_rescan),
         TEST(test_after_a_change_of_network_keys_are_issued_where_a_restored_wallet_searches),
         TEST(test_a_bond_is_locked_topped_up_and_unlocked_under_the_same_keys),

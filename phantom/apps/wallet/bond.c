@@ -125,6 +125,23 @@ static bool read_peer_address(const char *dir, char *address, size_t cap)
     return phantom_home_read_line(dir, "address", address, cap) && address[0];
 }
 
+/* A directory without a genesis, such as a copy of the node's keys, names no network. */
+static int check_node_network(const struct wallet *w, const char *dir, struct dsdn_error *error)
+{
+    struct dsdn_genesis genesis;
+    struct phantom_row_profile profile;
+    char path[PATH_MAX];
+    if (!phantom_home_has(dir, "genesis.json")) return 0;
+    int rc =
+        phantom_home_load_genesis(phantom_home_path(dir, "genesis.json", path), &genesis, &profile, error);
+    if (rc) return rc;
+    if (!dsdn_equal32(genesis.hash, w->book.network))
+        rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS,
+                       "the node in %s belongs to another network than the wallet", dir);
+    dsdn_genesis_free(&genesis);
+    return rc;
+}
+
 static int enrol(struct wallet *w, const char *dir, const struct phantom_home_keys *node, struct phantom_draft *draft,
                  struct dsdn_error *error)
 {
@@ -171,6 +188,7 @@ int wallet_bond(struct wallet *w, const struct cli_arguments *arguments, struct 
     if (!rc && !w->o->draft) rc = keyring_unlock(&w->o->keyring, &w->keys, roles, error);
     if (!rc) rc = wallet_sync(w, error);
     if (!rc) rc = wallet_settle(w, error);
+    if (!rc) rc = check_node_network(w, arguments->items[0], error);
     if (!rc) rc = enrol(w, arguments->items[0], &node, &draft, error);
     sodium_memzero(&node, sizeof node);
     if (rc) return rc;

@@ -76,15 +76,22 @@ static uint32_t richest_shard(const struct wallet *w, const struct wallet_source
     return best;
 }
 
-struct arrival {
+/* The transactions that bring coins into the payment's shard. */
+struct moves {
     uint32_t cnt;
-    struct phantom_draft_output outputs[PHANTOM_SHARDS_MAX];
+    struct phantom_draft drafts[PHANTOM_SHARDS_MAX];
 };
+
+static const struct phantom_draft_output *moved_output(const struct phantom_draft *draft)
+{
+    return &draft->outputs[draft->outputs[0].address.shard == draft->shard];
+}
 
 static bool has_arrived(const struct wallet *w, const void *goal)
 {
-    const struct arrival *arrival = goal;
-    for (const struct phantom_draft_output *output = arrival->outputs; output < arrival->outputs + arrival->cnt; output++) {
+    const struct moves *moves = goal;
+    for (const struct phantom_draft *draft = moves->drafts; draft < moves->drafts + moves->cnt; draft++) {
+        const struct phantom_draft_output *output = moved_output(draft);
         size_t i = 0;
         while (i < w->coin_cnt && (w->coins[i].shard != output->address.shard || w->coins[i].coin.value != output->value ||
                                    !dsdn_equal32(w->coins[i].coin.lock, output->address.lock)))
@@ -94,29 +101,71 @@ static bool has_arrived(const struct wallet *w, const void *goal)
     return true;
 }
 
-/* Sends `lacking`, or all there is, from one shard to a key of the wallet in the payment's shard.  Leaves *moved as it is if
- * the shard has too little for a transaction. */
-static int move(struct wallet *w, const struct payment *p, uint32_t from, uint64_t lacking, struct phantom_draft_output *moved,
-                struct dsdn_error *error)
+/* Drafts a move of `lacking`, or all there is, from one shard to a key of the wallet in the payment's shard.
+ * AGAIN if the shard has too little for a transaction. */
+static int draft_move(struct wallet *w, const struct payment *p, uint32_t from, uint64_t lacking,
+                      struct phantom_draft *draft, struct dsdn_error *error)
 {
-    struct payment own = {.source = p->source, .request.amount = lacking < w->rates.output_least ? w->rates.output_least : lacking};
-    struct phantom_draft draft;
+    struct payment own = {.source = p->source,
+                          .request.amount =
+                              lacking < w->rates.output_least ? w->rates.output_least : lacking};
     phantom_book_issue(&w->book, p->source.role == PHANTOM_ROLE_PAYOUT ? PHANTOM_CHAIN_PAYOUT : PHANTOM_CHAIN_CHANGE,
                        p->request.address.shard, &own.request.address);
-    int rc = p->sweep ? DSDN_E_AGAIN : fund_in(w, &own, from, &draft, error);
+    int rc = p->sweep ? DSDN_E_AGAIN : fund_in(w, &own, from, draft, error);
     own.sweep = true;
-    if (rc == DSDN_E_AGAIN) rc = fund_in(w, &own, from, &draft, error);
-    if (rc) return rc == DSDN_E_AGAIN ? 0 : rc;
-    *moved = draft.outputs[draft.outputs[0].address.shard == from];
-    fprintf(stderr, "Moving %s PC from shard %u to shard %u first.\n", phantom_amount(moved->value).text, from, moved->address.shard);
-    return wallet_send(w, &draft, error);
+    return rc == DSDN_E_AGAIN ? fund_in(w, &own, from, draft, error) : rc;
+}
+
+static int plan_moves(struct wallet *w, const struct payment *p, uint64_t lacking, struct moves *moves,
+                      struct dsdn_error *error)
+{
+    uint64_t moved = 0, emptied = UINT64_C(1) << p->request.address.shard;
+    for (uint32_t from;
+         moved < lacking && (from = richest_shard(w, &p->source, emptied)) < PHANTOM_SHARDS_MAX;) {
+        int rc = draft_move(w, p, from, lacking - moved, &moves->drafts[moves->cnt], error);
+        if (rc && rc != DSDN_E_AGAIN) return rc;
+        if (!rc) moved += moved_output(&moves->drafts[moves->cnt++])->value;
+        emptied |= UINT64_C(1) << from;
+    }
+    return 0;
+}
+
+/* Fails if the payment could not be funded after these moves, whose fees would then be wasted. */
+static int check_moves(struct wallet *w, const struct payment *p, const struct moves *moves,
+                       struct dsdn_error *error)
+{
+    struct phantom_draft draft;
+    size_t coin_cnt = w->coin_cnt;
+    int rc = 0;
+    for (uint32_t i = 0; !rc && i < moves->cnt; i++) {
+        const struct phantom_draft_output *output = moved_output(&moves->drafts[i]);
+        struct wallet_coin coin = {.coin.value = output->value, .shard = output->address.shard};
+        memcpy(coin.coin.lock, output->address.lock, 32);
+        rc = wallet_add_coin(w, coin, error);
+    }
+    if (!rc) rc = fund_in(w, p, p->request.address.shard, &draft, error);
+    w->coin_cnt = coin_cnt;
+    return rc;
+}
+
+static int send_moves(struct wallet *w, struct moves *moves, struct dsdn_error *error)
+{
+    for (struct phantom_draft *draft = moves->drafts; draft < moves->drafts + moves->cnt; draft++) {
+        const struct phantom_draft_output *moved = moved_output(draft);
+        fprintf(stderr, "Moving %s PC from shard %u to shard %u first.\n", phantom_amount(moved->value).text,
+                draft->shard, moved->address.shard);
+        int rc = wallet_send(w, draft, error);
+        if (rc) return rc;
+    }
+    return wallet_await(w, has_arrived, moves,
+                        "nothing was paid yet: your coins did not arrive in the receiver's shard", error);
 }
 
 /* Brings more coins into the payment's shard, if it lacks them and other shards have some. */
 static int gather(struct wallet *w, const struct payment *p, struct dsdn_error *error)
 {
     uint32_t to = p->request.address.shard;
-    uint64_t there = wallet_spendable(w, &p->source, to), total = 0, emptied = UINT64_C(1) << to;
+    uint64_t there = wallet_spendable(w, &p->source, to), total = 0;
     uint64_t wanted = p->request.amount + w->rates.fee_per_byte * LARGEST_PAYMENT_LEN + w->rates.output_least;
     for (uint32_t shard = 0; shard < PHANTOM_SHARDS_MAX; shard++) total += wallet_spendable(w, &p->source, shard);
     if (total == there || there >= wanted) return 0;
@@ -127,14 +176,13 @@ static int gather(struct wallet *w, const struct payment *p, struct dsdn_error *
     if (!w->shards[to].followed)
         return dsdn_fail(error, DSDN_E_AGAIN, "this payment must be made in shard %u, which is not open or not followed by the node", to);
 
-    struct arrival arrival = {0};
-    for (uint32_t from; there < wanted && (from = richest_shard(w, &p->source, emptied)) < PHANTOM_SHARDS_MAX;) {
-        int rc = move(w, p, from, wanted - there, &arrival.outputs[arrival.cnt], error);
-        if (rc) return rc;
-        if (arrival.outputs[arrival.cnt].value) there += arrival.outputs[arrival.cnt++].value;
-        emptied |= UINT64_C(1) << from;
-    }
-    return wallet_await(w, has_arrived, &arrival, "nothing was paid yet: your coins did not arrive in the receiver's shard", error);
+    struct moves *moves = calloc(1, sizeof *moves);
+    if (!moves) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the moves between shards");
+    int rc = plan_moves(w, p, wanted - there, moves, error);
+    if (!rc) rc = check_moves(w, p, moves, error);
+    if (!rc) rc = send_moves(w, moves, error);
+    free(moves);
+    return rc;
 }
 
 static int fund(struct wallet *w, const struct payment *p, struct phantom_draft *draft, struct dsdn_error *error)

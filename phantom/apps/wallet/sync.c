@@ -118,7 +118,7 @@ static struct wallet_coin read_coin(struct phantom_fields *f, const json_t *row,
     return coin;
 }
 
-static int add_coin(struct wallet *w, struct wallet_coin coin, struct dsdn_error *error)
+int wallet_add_coin(struct wallet *w, struct wallet_coin coin, struct dsdn_error *error)
 {
     const struct phantom_book_entry *entry = phantom_book_find(&w->book, coin.coin.lock);
     if (!entry || entry->kind != coin.coin.kind || entry->path.chain == PHANTOM_CHAIN_BOND) return 0;
@@ -143,7 +143,7 @@ static int fetch_coins(struct wallet *w, uint32_t shard, struct dsdn_error *erro
                                            left < LOCKS_PER_REQUEST ? left : LOCKS_PER_REQUEST, error);
         for (size_t i = 0; !f.rc && i < json_array_size(rows); i++) {
             struct wallet_coin coin = read_coin(&f, json_array_get(rows, i), shard);
-            if (!f.rc) f.rc = add_coin(w, coin, error);
+            if (!f.rc) f.rc = wallet_add_coin(w, coin, error);
         }
     }
     return f.rc;

@@ -88,6 +88,10 @@ int wallet_sign(struct wallet *w, struct phantom_draft *draft, struct dsdn_error
 /* wallet_sync scans new transactions, fetches the wallet's coins and saves the book. */
 int wallet_sync(struct wallet *w, struct dsdn_error *error);
 
+/* wallet_add_coin appends a coin to w->coins and sets its chain.  It ignores one that the wallet cannot
+ * spend. */
+int wallet_add_coin(struct wallet *w, struct wallet_coin coin, struct dsdn_error *error);
+
 /* wallet_await syncs until `reached` returns true.  AGAIN after --timeout, with a message that names `what`. */
 int wallet_await(struct wallet *w, bool (*reached)(const struct wallet *w, const void *goal), const void *goal,
                  const char *what, struct dsdn_error *error);
