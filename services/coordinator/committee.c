@@ -107,7 +107,8 @@ static int take_shares(struct committee *m, struct dsdn_error *error)
 static bool may_register(const struct committee *m)
 {
     return dsdn_registration_address(m->address) && strlen(m->address) <= 64 &&
-           strncmp(m->address, "0.0.0.0:", 8) != 0 && strncmp(m->address, "[::]:", 5) != 0;
+           strncmp(m->address, "*:", 2) != 0 && strncmp(m->address, "0.0.0.0:", 8) != 0 &&
+           strncmp(m->address, "[::]:", 5) != 0;
 }
 
 int committee_open(struct coordinator *c, struct dsdn_error *error)

@@ -24,13 +24,13 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
                                      : dsdn_fail(error, DSDN_E_USAGE, "--public-url must be one URL, such as https://a.example");
     }
     size_t len = (size_t)(strrchr(host, ':') - host);
-    if (strspn(host, "0.:[]") >= len) { /* all interfaces: clients find it where the other members do */
+    if (strspn(host, "*0.:[]") >= len) { /* all interfaces: clients find it where the other members do */
         const char *seat = c->committee ? committee_address(c->committee, c->committee->key.public_key, buffer) : NULL;
         host = seat ? seat : c->committee ? c->committee->address : "";
         len = strrchr(host, ':') ? (size_t)(strrchr(host, ':') - host) : 0;
     }
     bool bracket = *host != '[' && memchr(host, ':', len);
-    if (len && strspn(host, "0.:[]") < len)
+    if (len && strspn(host, "*0.:[]") < len)
         (void)snprintf(c->url, sizeof c->url, "%s://%s%.*s%s:%u", host_scheme(&c->host), bracket ? "[" : "", (int)len, host,
                        bracket ? "]" : "", port);
     return DSDN_OK;
