@@ -1,0 +1,356 @@
+/* The routes of a node that is the hub's only seat.  The replica and its files are real; the linker replaces
+ * the server and the clock. */
+#include "tests/support/scratch.h"
+
+#include "net/clock.h"
+#include "phantom/node/routes.h"
+#include "tests/phantom/chain.h"
+#include "tests/support/fail_call.h"
+#include "tests/support/logged_lines.h"
+
+static struct phantom_node node;
+static struct phantom_node_options options;
+static struct phantom_replica *hub;
+static struct path dir;
+static uint64_t now_ms = 1;
+
+struct call {
+    struct dsdn_request r;
+    unsigned status;
+    uint64_t wait_ms;
+    void (*timeout)(struct dsdn_request *r);
+    char text[1 << 14];
+};
+
+struct mint {
+    uint8_t payload[PHANTOM_MINT_LEN], id[32];
+    char lock[65];
+};
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return now_ms;
+}
+
+INSTEAD(uint32_t, phantom_peers_count, (const struct phantom_peers *peers))
+{
+    return (void)peers, 7;
+}
+
+INSTEAD(void, dsdn_answer_error,
+        (struct dsdn_request * r, unsigned status, const char *code, const char *message))
+{
+    struct call *call = (struct call *)r;
+    assert_int_equal(call->status, 0);
+    call->status = status;
+    (void)snprintf(call->text, sizeof call->text, "%s %s", code, message);
+}
+
+INSTEAD(void, dsdn_answer_text,
+        (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *text))
+{
+    __wrap_dsdn_answer_error(r, status, type, text->bytes);
+    dsdn_text_free(text);
+}
+
+INSTEAD(void, dsdn_request_after,
+        (struct dsdn_request * r, uint64_t ms, void (*then)(struct dsdn_request *r)))
+{
+    ((struct call *)r)->wait_ms = ms;
+    ((struct call *)r)->timeout = then;
+}
+
+INSTEAD(void, dsdn_request_address, (const struct dsdn_request *r, uint8_t out[16]))
+{
+    (void)r;
+    memset(out, 1, 16);
+}
+
+static const struct dsdn_state *state_of(void *self, uint32_t shard)
+{
+    return (void)self, hub && shard == PHANTOM_HUB ? phantom_replica_state(hub) : NULL;
+}
+
+static void restart(void)
+{
+    phantom_replica_close(hub);
+    hub = NULL;
+    CHAIN_MUST(phantom_replica_open(&node, PHANTOM_HUB, &node.genesis, &hub, &chain_error));
+    node.replicas[PHANTOM_HUB] = hub;
+}
+
+static int begin(void **state)
+{
+    const struct phantom_row_profile profile = chain_profile();
+    (void)state;
+    CHAIN_MUST(dsdn_sign_self_test(&chain_error));
+    dir = scratch_make();
+    options = (struct phantom_node_options){
+        .dir = dir.text, .witness_ms = 100, .checkpoint_every = 1000, .lines = logged_lines()};
+    memset(&node, 0, sizeof node);
+    node.options = &options;
+    node.keys.seat = chain_seat(0);
+    CHAIN_MUST(phantom_genesis_make(&node.genesis, &profile, node.keys.seat.public_key, 1, &chain_error));
+    CHAIN_MUST(phantom_home_mkdir(sub(&dir, "shards").text, &chain_error));
+    CHAIN_MUST(phantom_duties_new(&(struct phantom_duties_host){.state = state_of},
+                                  &(struct phantom_duties_options){.key = NULL}, &node.duties, &chain_error));
+    CHAIN_MUST(phantom_links_new(&(struct phantom_links_host){.state = state_of}, NULL, 0, &node.links,
+                                 &chain_error));
+    restart();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    phantom_replica_close(hub);
+    hub = NULL;
+    phantom_duties_free(node.duties);
+    phantom_links_free(node.links);
+    dsdn_genesis_free(&node.genesis);
+    scratch_remove(&dir);
+    return 0;
+}
+
+static void tick_after(uint64_t ms)
+{
+    now_ms += ms;
+    CHAIN_MUST(phantom_replica_tick(hub, &chain_error));
+    phantom_routes_wake(&node);
+}
+
+static void finalize(void)
+{
+    for (int i = 0; i < 12; i++) tick_after(100);
+}
+
+/* The last eight calls stay valid. */
+static struct call *request(const char *path, struct dsdn_request r)
+{
+    static struct call calls[8];
+    static unsigned cnt;
+    struct call *call = &calls[cnt++ % 8];
+    for (r.route = phantom_routes(&node.openapi); strcmp(r.route->path, path) != 0;) r.route++;
+    *call = (struct call){.r = r};
+    r.route->answer(&node, &call->r);
+    return call;
+}
+
+/* `text` and `number` are the parameter after the shard. */
+static struct call *get(const char *path, const char *text, uint64_t number)
+{
+    return request(
+        path, (struct dsdn_request){.values[1] = {.given = text != NULL, .text = text, .number = number}});
+}
+
+static struct call *submit_as(const char *type, uint8_t *payload, size_t len, uint64_t wait_s)
+{
+    const struct dsdn_request r = {
+        .values = {[1].number = wait_s, [2] = {.given = type != NULL, .text = type}},
+        .body = payload,
+        .body_len = len};
+    return request("/shards/{shard}/events", r);
+}
+
+static struct call *submit(struct mint *mint, uint64_t wait_s)
+{
+    return submit_as("MintSubmitted", mint->payload, sizeof mint->payload, wait_s);
+}
+
+static struct call *outcome_of(const struct mint *mint, uint64_t wait_s)
+{
+    struct dsdn_request r = {.values[2].number = wait_s};
+    memcpy(r.values[1].id, mint->id, 32);
+    return request("/shards/{shard}/events/{id}", r);
+}
+
+static struct call *expect(struct call *call, unsigned status, const char *text)
+{
+    if (call->status != status || !strstr(call->text, text))
+        fail_msg("expected %u with %s, got %u %s", status, text, call->status, call->text);
+    return call;
+}
+
+static unsigned count(const struct call *call, const char *text)
+{
+    unsigned cnt = 0;
+    assert_int_equal(call->status, 200);
+    for (const char *at = call->text; (at = strstr(at, text)); at++) cnt++;
+    return cnt;
+}
+
+static struct mint solve(uint32_t account)
+{
+    static struct chain view;
+    const struct chain_account owner = chain_account(account);
+    struct mint mint;
+    uint8_t hash[32];
+    uint32_t len;
+    view.s = phantom_replica_state(hub);
+    view.genesis = node.genesis;
+    const struct phantom_ev_mint_submitted event = chain_solve(&view, owner.key, hash);
+    CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_mint_submitted, &event, mint.payload, sizeof mint.payload,
+                                    &len, &chain_error));
+    phantom_event_id(PHANTOM_TYPE_mint_submitted, (struct dsdn_view){mint.payload, len}, mint.id);
+    dsdn_hex_encode(owner.key, 32, mint.lock);
+    return mint;
+}
+
+static struct mint mine(uint32_t account)
+{
+    struct mint mint = solve(account);
+    expect(submit(&mint, 0), 202, "\"pending\"");
+    finalize();
+    return mint;
+}
+
+static void one_of_two_rivals_is_applied_and_stays_so(void **state)
+{
+    struct mint first = solve(1), second = solve(2), late = solve(3);
+    (void)state;
+    expect(outcome_of(&first, 0), 404, "NOT_FOUND");
+    expect(submit(&first, 0), 202, "\"pending\"");
+    expect(submit(&second, 0), 202, "\"pending\"");
+    finalize();
+    expect(outcome_of(&first, 60), 200, "\"status\":\"applied\",\"outcome\":\"OK\",\"sequence\":");
+    expect(expect(outcome_of(&second, 0), 200, "\"rejected\""), 200, "\"message\":");
+    assert_int_equal(count(expect(submit(&late, 60), 200, "\"rejected\""), "\"sequence\""), 0);
+    assert_int_equal(count(get("/shards/{shard}/transactions", NULL, 0), "\"type\""), 1);
+    restart();
+    expect(submit(&first, 0), 200, "\"applied\"");
+}
+
+static void a_request_waits_for_at_most_a_minute_and_is_answered_once(void **state)
+{
+    struct mint mint = solve(1);
+    struct call *patient = submit(&mint, 61), *gone = outcome_of(&mint, 59), *hasty = outcome_of(&mint, 1);
+    (void)state;
+    phantom_routes_wake(&node);
+    assert_true(!patient->status && patient->wait_ms == 60000 && gone->wait_ms == 59000);
+    gone->r.gone(&gone->r);
+    hasty->timeout(&hasty->r);
+    finalize();
+    expect(hasty, 202, "\"pending\"");
+    expect(patient, 200, "\"applied\"");
+    patient->timeout(&patient->r);
+    patient->r.gone(&patient->r);
+    hasty->r.gone(&hasty->r);
+    assert_true(!gone->status && !node.waiters);
+}
+
+static void nothing_is_reported_before_its_batch_is_on_disk(void **state)
+{
+    struct mint mint = solve(1);
+    (void)state;
+    submit(&mint, 0);
+    for (int i = 0; i < 12; i++) CHAIN_MUST(phantom_seat_tick(hub->seat, now_ms += 100, &chain_error));
+    assert_int_equal(phantom_mint(phantom_replica_state(hub))->count, 1);
+    expect(outcome_of(&mint, 0), 202, "\"pending\"");
+    expect(get("/shards/{shard}/transactions", NULL, 0), 200,
+           "\"events\":[],\"next\":\"0\",\"sequence\":\"0\"");
+    expect(get("/status", NULL, 0), 200, "\"certified\":\"0\"");
+    tick_after(0);
+    expect(outcome_of(&mint, 0), 200, "\"applied\"");
+    expect(get("/metrics", NULL, 0), 200, "pc_node_finality_seconds_sum 1.2");
+}
+
+static void bad_requests_are_refused_with_their_cause(void **state)
+{
+    static const uint64_t shards[] = {1, PHANTOM_SHARDS_MAX, UINT64_C(1) << 32};
+    struct mint mint = solve(1);
+    (void)state;
+    for (size_t i = 0; i < sizeof shards / sizeof *shards; i++)
+        expect(request("/shards/{shard}/events", (struct dsdn_request){.values[0].number = shards[i]}), 404,
+               "NO_SUCH_SHARD");
+    expect(submit_as("Mint", mint.payload, sizeof mint.payload, 0), 400, "MALFORMED there is no event");
+    expect(submit_as("AnchorFinalized", mint.payload, 1, 0), 400, "cannot be submitted");
+    expect(submit_as("MintSubmitted", NULL, 0, 0), 400, "MALFORMED the payload is empty");
+    expect(submit_as("MintSubmitted", mint.payload, sizeof mint.payload - 1, 0), 400, "MALFORMED");
+    expect(submit_as(NULL, NULL, 0, 0), 400, "MALFORMED");
+    expect(get("/shards/{shard}/tables/{table}", "nothing", 0), 404, "NOT_FOUND");
+    expect(get("/payouts", NULL, 0), 400, "MALFORMED");
+    mint.payload[sizeof mint.payload - 1] ^= 1;
+    expect(submit(&mint, 0), 400, "INVALID");
+}
+
+static void outputs_are_listed_once_for_up_to_200_locks(void **state)
+{
+    static const char path[] = "/shards/{shard}/outputs";
+    static char locks[202 * 65];
+    const struct mint first = mine(1), second = mine(2);
+    (void)state;
+    assert_int_equal(count(get(path, NULL, 0), "\"lock\""), 2);
+    (void)snprintf(locks, sizeof locks, "%s,%s", first.lock, first.lock);
+    assert_int_equal(count(expect(get(path, locks, 0), 200, first.lock), "\"lock\""), 1);
+    expect(get(path, strcat(locks, "0"), 0), 400, "MALFORMED");
+    for (size_t i = 0; i < 199; i++) (void)snprintf(locks + 65 * i, 66, "%064zu,", i);
+    expect(get(path, locks, 0), 400, "MALFORMED");
+    expect(get(path, strcat(locks, second.lock), 0), 200, second.lock);
+    expect(get(path, strcat(strcat(locks, ","), first.lock), 0), 400, "MALFORMED");
+}
+
+static void a_scan_begins_at_the_given_batch(void **state)
+{
+    static const char path[] = "/shards/{shard}/transactions";
+    const struct mint first = mine(1), second = mine(2);
+    const uint64_t sequence = phantom_outcomes_find(hub->outcomes, first.id)->sequence;
+    char ending[80];
+    (void)state;
+    (void)snprintf(ending, sizeof ending, "\"next\":\"%u\",\"sequence\":\"%u\"}", (unsigned)hub->log.next,
+                   (unsigned)hub->log.next);
+    assert_int_equal(count(expect(get(path, "", sequence), 200, ending), "\"MintSubmitted\""), 2);
+    hub->log.first = sequence + 1;
+    assert_int_equal(count(expect(get(path, "", sequence + 1), 200, second.lock), "\"type\""), 1);
+    expect(get(path, "", sequence), 410, "PRUNED");
+}
+
+static void status_and_metrics_count_each_mint_once(void **state)
+{
+    static const char *const cases[][2] = {{"/status", "\"peers\":7"},
+                                           {"/status", "\"seats\":1,\"seated\":true"},
+                                           {"/mint_status", "\"reward\":\"12500000000\",\"mints\":\"2\""},
+                                           {"/mint_status", "\"cap\":\"5000000000000000\""},
+                                           {"/get_mint_template", "\"pow\":\"blake3\",\"number\":\"2\""},
+                                           {"/metrics", "\npc_node_events_total 2\n"},
+                                           {"/metrics", "\npc_node_finality_seconds_count 2\n"},
+                                           {"/metrics", "\npc_node_pending_events 0\n"}};
+    (void)state;
+    mine(1);
+    restart();
+    mine(2);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        expect(get(cases[i][0], NULL, 0), 200, cases[i][1]);
+    assert_int_equal(node.anchors, phantom_ledger(phantom_replica_state(hub))->anchors);
+}
+
+static void a_stalled_shard_is_reported_once_after_30_seconds(void **state)
+{
+    (void)state;
+    node.keys.seat = chain_seat(1);
+    options.witness_ms = 0;
+    restart();
+    expect(get("/status", NULL, 0), 200, "\"seated\":false");
+    tick_after(0);
+    tick_after(29999);
+    assert_false(logged("has waited"));
+    tick_after(1);
+    assert_true(logged("shard 0 has waited 30 s for batch 0"));
+    tick_after(30000);
+    assert_false(logged("has waited"));
+}
+
+int main(void)
+{
+#define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
+    const struct CMUnitTest tests[] = {
+        CASE(one_of_two_rivals_is_applied_and_stays_so),
+        CASE(a_request_waits_for_at_most_a_minute_and_is_answered_once),
+        CASE(nothing_is_reported_before_its_batch_is_on_disk),
+        CASE(bad_requests_are_refused_with_their_cause),
+        CASE(outputs_are_listed_once_for_up_to_200_locks),
+        CASE(a_scan_begins_at_the_given_batch),
+        CASE(status_and_metrics_count_each_mint_once),
+        CASE(a_stalled_shard_is_reported_once_after_30_seconds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
