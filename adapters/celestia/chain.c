@@ -358,6 +358,11 @@ uint64_t dsdn_chain_top(const struct dsdn_chain *chain)
     return (uint64_t)chain->light.trusted.height;
 }
 
+const uint8_t *dsdn_chain_top_hash(const struct dsdn_chain *chain)
+{
+    return chain->light.trusted.hash;
+}
+
 uint64_t dsdn_chain_wanted(struct dsdn_chain *chain, uint64_t target)
 {
     if (chain->light.trusted.height && chain->light.target != (int64_t)target)

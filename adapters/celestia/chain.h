@@ -49,6 +49,8 @@ int dsdn_chain_check_id(const struct dsdn_chain *chain, const struct dsdn_celest
 
 /* dsdn_chain_top is the highest height whose signatures were verified; 0 before the anchor was. */
 uint64_t dsdn_chain_top(const struct dsdn_chain *chain);
+/* The 32-byte hash of that header. */
+const uint8_t *dsdn_chain_top_hash(const struct dsdn_chain *chain);
 
 /* dsdn_chain_wanted is the height of the block to give next on the way up to target (above the top, or
  * anything before the anchor was verified): the target itself unless something has to come before it. */

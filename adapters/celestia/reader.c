@@ -108,7 +108,10 @@ int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *
 {
     if (!height || height > INT64_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "invalid block height: %llu", (unsigned long long)height);
+    /* The light client keeps its newest header, so an unfinished cross-check of it starts again. */
+    uint64_t unconfirmed = reader_confirmed(r) ? 0 : r->confirm_height;
     reader_forget_trust(r);
+    r->confirm_height = unconfirmed;
     reader_clear(r);
     reader_progress(r);
     r->too_old = false;

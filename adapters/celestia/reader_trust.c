@@ -255,12 +255,9 @@ static int start_descent(struct dsdn_reader *r, struct dsdn_error *error)
     uint64_t from = dsdn_chain_above(r->chain, r->next);
     if (!from) {
         /* what is remembered is below: the chain's top is where it begins anew */
-        struct slot *s = wanted_slot(r, dsdn_chain_top(r->chain));
-        int rc = s == &r->aux ? slot_run(r, s, false, error) : DSDN_OK;
-        if (rc || !s->block.memory) return rc;
-        rc = dsdn_chain_learn(r->chain, s->height, s->hash, error);
+        from = dsdn_chain_top(r->chain);
+        int rc = dsdn_chain_learn(r->chain, from, dsdn_chain_top_hash(r->chain), error);
         if (rc) return rc;
-        from = s->height;
     }
     reader_clear(r);
     r->descending = r->moved = true;

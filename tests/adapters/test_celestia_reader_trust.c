@@ -1,5 +1,6 @@
 /* Whom the reader believes: lies of a node, witnesses, pins, the clock, and what an earlier run verified. */
 #include "adapters/celestia/chain.h"
+#include "adapters/celestia/reader_private.h"
 #include "tests/support/reader_util.h"
 #include "tests/support/scratch.h"
 
@@ -254,6 +255,8 @@ static void test_witness(void **state)
     assert_non_null(strstr(error.message, d.url));
     assert_non_null(strstr(error.message, honest.url));
     assert_int_equal(trouble(r, &answer, &error), DSDN_E_EQUIVOCATION); /* it stays so */
+    assert_int_equal(dsdn_reader_seek(r, dsdn_reader_wanted(r), NULL), 0);
+    assert_int_equal(trouble(r, &answer, &error), DSDN_E_EQUIVOCATION);
     dsdn_reader_free(r);
     /* a witness that is behind is compared at its own head */
     for (int fork = 0; fork < 2; fork++) {
@@ -514,15 +517,48 @@ static void test_reset_before_data(void **state)
     devnet_stop(&d);
 }
 
+/* A seek discards the headers that were verified ahead, and the node may then send other ones. */
+static void test_fork_after_a_seek(void **state)
+{
+    struct devnet d;
+    struct dsdn_error error;
+    enum dsdn_da_answer answer;
+    struct seen s = {.blobs = 0};
+    (void)state;
+    start_chain(&d, 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.pin_height = 1;
+    header_hash(&d, 1, o.pin_hash);
+    struct dsdn_reader *r = reader_new(&o);
+    while (dsdn_chain_top(r->chain) < r->next && r->next < HEIGHTS) read_to(r, r->next, &s);
+    assert_true(devnet_fault(&d, "{\"kind\":\"fork\",\"text\":\"forger\",\"from\":2,\"to\":100000}") > 0);
+    assert_int_equal(dsdn_reader_seek(r, r->next, NULL), 0);
+    assert_int_not_equal(trouble(r, &answer, &error), 0);
+    assert_int_equal(answer, DSDN_DA_BAD_HEADER);
+
+    devnet_clear(&d);
+    assert_int_equal(dsdn_reader_seek(r, r->next, NULL), 0);
+    read_to(r, 30, &s);
+    dsdn_reader_free(r);
+    devnet_stop(&d);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lies),           cmocka_unit_test(test_lies_below),
-        cmocka_unit_test(test_pruned),         cmocka_unit_test(test_witness),
-        cmocka_unit_test(test_trust),          cmocka_unit_test(test_full_disk),
-        cmocka_unit_test(test_begun_anew),     cmocka_unit_test(test_state),
-        cmocka_unit_test(test_lie_at_the_top), cmocka_unit_test(test_witness_below_a_lie),
+        cmocka_unit_test(test_lies),
+        cmocka_unit_test(test_lies_below),
+        cmocka_unit_test(test_pruned),
+        cmocka_unit_test(test_witness),
+        cmocka_unit_test(test_trust),
+        cmocka_unit_test(test_full_disk),
+        cmocka_unit_test(test_begun_anew),
+        cmocka_unit_test(test_state),
+        cmocka_unit_test(test_lie_at_the_top),
+        cmocka_unit_test(test_witness_below_a_lie),
+        cmocka_unit_test(test_fork_after_a_seek),
         cmocka_unit_test(test_reset_before_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
