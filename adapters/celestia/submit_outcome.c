@@ -88,7 +88,8 @@ static bool by_code(const char *message, const char *lead, struct dsdn_submit_me
         next = strstr(part + strlen(lead), lead);
         while ((at = strstr(at, "code: ")) && (!next || at < next)) number = at += 6;
         if (!number || *number < '0' || *number > '9') return false;
-        unsigned long code = strtoul(number, NULL, 10);
+        unsigned long long code = strtoull(number, NULL, 10);
+        if (code > UINT32_MAX) return false;
         size_t row = 0;
         while (code < codes[row].first || code > codes[row].last) row++;
         if (!found || codes[row].meaning.outcome == DSDN_OUTCOME_UNKNOWN) *meaning = codes[row].meaning;

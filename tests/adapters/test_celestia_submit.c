@@ -140,7 +140,8 @@ static void test_submit_outcomes(void **state)
         const char *message, *advice; /* a part of it */
     } cases[] = {
         {DSDN_OUTCOME_UNKNOWN,
-         "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing: dial tcp "
+         "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing: "
+         "dial tcp "
          "127.0.0.1:9090: connect: connection refused\"",
          "cannot reach its --core.ip"},
         {DSDN_OUTCOME_LATER,
@@ -172,6 +173,9 @@ static void test_submit_outcomes(void **state)
         {DSDN_OUTCOME_LATER, "broadcast tx error: hash " HASH " error:  code: 20", "full"},
         {DSDN_OUTCOME_REFUSED, "broadcast tx error: hash " HASH " error:  code: 21", "smaller"},
         {DSDN_OUTCOME_REFUSED, "broadcast tx error: hash " HASH " error: blob(s) too large code: 11139", ""},
+        {DSDN_OUTCOME_REFUSED, "broadcast tx error: hash " HASH " error:  code: 4294967295", "look up"},
+        {DSDN_OUTCOME_UNKNOWN, "broadcast tx error: hash " HASH " error:  code: 4294967296", ""},
+        {DSDN_OUTCOME_UNKNOWN, "broadcast tx error: hash " HASH " error:  code: x", ""},
         /* three endpoints: one may have it */
         {DSDN_OUTCOME_UNKNOWN,
          "broadcast tx error: hash " HASH " error:  code: 20?broadcast tx error: hash " HASH
