@@ -129,12 +129,35 @@ static void each_option_overrides_its_own_variable(void **state)
     }
 }
 
+static void metrics_are_added_and_written(void **state)
+{
+    static const struct dsdn_endpoint_metrics more = {
+        .operations[DSDN_CELESTIA_ROW] =
+            {.calls = 1, .failures = 2, .microseconds = 3, .slowest = 7, .sent = 5, .received = 6},
+        .retries = 8,
+        .token_reads = 9};
+    struct dsdn_endpoint endpoint = {.url = "secret", .name = "shown"};
+    struct dsdn_text t;
+    (void)state;
+    dsdn_endpoint_add_metrics(&endpoint.metrics, &more);
+    dsdn_endpoint_add_metrics(&endpoint.metrics, &more);
+    dsdn_text_init(&t, 4096, 0);
+    dsdn_endpoint_write_metrics(&t, &endpoint);
+    assert_string_equal(t.bytes,
+                        "{\"url\":\"shown\",\"operations\":{\"share.GetRow\":{\"calls\":2,\"failures\":4,"
+                        "\"microseconds\":6,\"slowest\":7,\"sent\":10,\"received\":12}},"
+                        "\"answers\":{},\"retries\":16,\"token_reads\":18}");
+    dsdn_text_free(&t);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(retry_count, begin, end),
-                                       cmocka_unit_test_setup_teardown(retry_delay, begin, end),
-                                       cmocka_unit_test_setup_teardown(timeout, begin, end),
-                                       cmocka_unit_test_setup_teardown(each_option_overrides_its_own_variable, begin, end),
-                                       cmocka_unit_test_setup_teardown(bad_values, begin, end)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(retry_count, begin, end),
+        cmocka_unit_test_setup_teardown(retry_delay, begin, end),
+        cmocka_unit_test_setup_teardown(timeout, begin, end),
+        cmocka_unit_test_setup_teardown(each_option_overrides_its_own_variable, begin, end),
+        cmocka_unit_test(metrics_are_added_and_written),
+        cmocka_unit_test_setup_teardown(bad_values, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

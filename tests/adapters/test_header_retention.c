@@ -99,6 +99,92 @@ static void drops_what_came_before_a_switch(void **state)
     dsdn_chain_close(chain);
 }
 
+static void a_gap_of_65536_heights_is_bridged(void **state)
+{
+    static const struct {
+        uint64_t height;
+        bool keeps;
+    } cases[] = {{9, true}, {8, false}, {13, true}, {13 + 65536, true}, {14 + 65536, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_chain *chain = open_at(0);
+        learn(chain, 10, 12);
+        learn(chain, cases[i].height, cases[i].height);
+        dsdn_chain_close(chain);
+        chain = open_at(0);
+        assert_true(knows(chain, cases[i].height));
+        assert_int_equal(knows(chain, 10) + knows(chain, 12), 2 * cases[i].keeps);
+        dsdn_chain_close(chain);
+        assert_int_equal(unlink(sub(&dir, "headers").text), 0);
+    }
+}
+
+static void a_height_has_one_hash_and_one_record(void **state)
+{
+    static const uint64_t above[][2] = {{1, 10}, {9, 10}, {10, 12}, {11, 12}, {12, 14}, {14, 0}};
+    struct dsdn_chain *chain = open_at(0);
+    (void)state;
+    assert_int_equal(dsdn_chain_last_read(dir.text), 0);
+    learn(chain, 10, 10);
+    assert_int_equal(dsdn_chain_last_read(dir.text), 10);
+    learn(chain, 14, 14);
+    learn(chain, 12, 12);
+    learn(chain, 10, 10);
+    assert_int_equal(dsdn_chain_learn(chain, 12, (const uint8_t[32]){1}, NULL), DSDN_E_CHAIN);
+    assert_true(knows(chain, 12));
+    assert_int_equal(record_cnt(), 3);
+    for (size_t i = 0; i < sizeof above / sizeof *above; i++)
+        assert_int_equal(dsdn_chain_above(chain, above[i][0]), above[i][1]);
+    dsdn_chain_close(chain);
+
+    chain = open_at(13); /* nothing links the stored hashes to this pin */
+    dsdn_chain_set_anchor(chain, 20, (const uint8_t[32]){1});
+    assert_int_equal(dsdn_chain_anchor(chain).height, 13);
+    assert_int_equal(dsdn_chain_above(chain, 1), 0);
+    dsdn_chain_close(chain);
+}
+
+static void records_after_a_damaged_one_do_not_come_back(void **state)
+{
+    const struct path file = sub(&dir, "headers");
+    struct dsdn_chain *chain = open_at(0);
+    size_t len;
+    (void)state;
+    learn(chain, 1, 5);
+    dsdn_chain_close(chain);
+    uint8_t *bytes = slurp(file.text, &len);
+    bytes[FIXED_LEN + 3 * RECORD_LEN - 1] ^= 1;
+    spew(file.text, bytes, len);
+    dsdn_chain_close(open_at(0));
+    assert_int_equal(record_cnt(), 2);
+
+    spew(file.text, bytes, FIXED_LEN - 1);
+    chain = open_at(0);
+    assert_int_equal(dsdn_chain_anchor(chain).height, 0);
+    dsdn_chain_close(chain);
+
+    memset(bytes + 8, 'x', DSDN_CELESTIA_CHAIN_ID_MAX + 1);
+    spew(file.text, bytes, len);
+    assert_int_equal(dsdn_chain_open(&(struct dsdn_chain_options){.state_dir = dir.text}, &chain, NULL),
+                     DSDN_E_FORMAT);
+    free(bytes);
+}
+
+static void the_file_remembers_its_chain(void **state)
+{
+    static const char *const ids[] = {"devnet-1", "devnet-2", "devnet-", "devnet-11"};
+    struct dsdn_chain *chain = open_at(0);
+    (void)state;
+    learn(chain, 1, 1);
+    dsdn_chain_close(chain);
+    assert_int_equal(dsdn_chain_open(&(struct dsdn_chain_options){.state_dir = dir.text}, &chain, NULL), 0);
+    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
+        const struct dsdn_celestia_header header = {.chain_id = {(const uint8_t *)ids[i], strlen(ids[i])}};
+        assert_int_equal(dsdn_chain_check_id(chain, &header, NULL), i ? DSDN_E_WRONG_GENESIS : 0);
+    }
+    dsdn_chain_close(chain);
+}
+
 static int make_dir(void **state)
 {
     (void)state;
@@ -116,6 +202,10 @@ static int remove_dir(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_gap_of_65536_heights_is_bridged, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(a_height_has_one_hash_and_one_record, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(records_after_a_damaged_one_do_not_come_back, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(the_file_remembers_its_chain, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(stays_bounded, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(keeps_everything_after_the_final_batch, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(drops_what_came_before_a_switch, make_dir, remove_dir)};
