@@ -18,9 +18,12 @@ static bool read_line(char *line, struct dsdn_gateway_denied *out, uint32_t *cnt
     if (!name || *name == '#') return true;
     if (!site_key_parse(name, strlen(name), out->name)) return false;
     out->law = word && strcmp(word, "law") == 0;
-    if (out->law) word = strtok_r(NULL, " \t", &rest);
     ++*cnt;
-    return !word || *word == '#';
+    if (!out->law) return !word || *word == '#';
+    /* A remark may follow `law`, but a second name would silently stay unblocked. */
+    uint8_t second[32];
+    word = strtok_r(NULL, " \t", &rest);
+    return !word || !site_key_parse(word, strlen(word), second);
 }
 
 /* A lookup in the sorted list finds any one of equal names, and `law` on one line must hold for all of them. */

@@ -69,12 +69,14 @@ static void a_name_that_is_listed_twice_keeps_the_word_law(void **state)
     free(d.list);
 }
 
-static void only_a_comment_may_follow_the_word_law(void **state)
+static void a_remark_may_follow_the_word_law_but_no_name(void **state)
 {
     struct denied d = {.list = NULL};
     bool news;
     (void)state;
     assert_int_equal(denied_read(&d, with(ONE " law " TWO), &news, &why), DSDN_E_USAGE);
+    assert_int_equal(denied_read(&d, with(ONE " law court order 7"), &news, &why), DSDN_OK);
+    assert_true(d.cnt == 1 && d.list[0].law);
     assert_int_equal(denied_read(&d, with(ONE " law\t# order 7\n" TWO " # law"), &news, &why), DSDN_OK);
     assert_true(d.cnt == 2 && d.list[0].law && !d.list[1].law);
     free(d.list);
@@ -101,7 +103,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(denied_files, begin, end),
         cmocka_unit_test_setup_teardown(a_name_that_is_listed_twice_keeps_the_word_law, begin, end),
-        cmocka_unit_test_setup_teardown(only_a_comment_may_follow_the_word_law, begin, end),
+        cmocka_unit_test_setup_teardown(a_remark_may_follow_the_word_law_but_no_name, begin, end),
         cmocka_unit_test_setup_teardown(host_names, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
