@@ -111,7 +111,10 @@ static int take_step(struct dsdn_celestia_audit *a, struct dsdn_view *steps, str
         a->result.anchor_height = (uint64_t)b->header.height;
         memcpy(a->result.anchor_hash, hash, 32);
     }
-    if ((uint64_t)b->header.height == a->options.pin_height) a->rooted = true; /* or it fails here: */
+    if ((uint64_t)b->header.height == a->options.pin_height) {
+        a->rooted = true;  /* or meet_pin fails */
+        a->signed_end = 0; /* any one signer of the pin can forge earlier steps that lead to it */
+    }
     return meet_pin(a, (uint64_t)b->header.height, hash, error);
 }
 

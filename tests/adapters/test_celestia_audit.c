@@ -4,6 +4,7 @@
 #include "adapters/celestia/keep.h"
 #include "adapters/celestia/proof.h"
 #include "tests/support/archive_fixture.h"
+#include "tests/support/proof_chain.h"
 
 static struct dsdn_celestia_audit *audit_new(uint64_t pin_height, const uint8_t *pin_hash)
 {
@@ -180,12 +181,54 @@ static void test_an_archive_takes_a_full_square(void **state)
     free(proof);
 }
 
+static void scan_with_step(struct dsdn_celestia_audit *a, struct proof_chain *c, uint64_t height,
+                           struct dsdn_view step)
+{
+    static struct dsdn_devnet_described described;
+    struct dsdn_buffer proof = {.bytes = NULL};
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    assert_int_equal(dsdn_devnet_chain_describe(c->chain, height, &described, NULL), 0);
+    assert_int_equal(dsdn_celestia_proof_make(c->ns, step, 1, &described.block, NULL, 0, &proof, NULL), 0);
+    if (dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error))
+        fail_msg("%s", error.message);
+    dsdn_buffer_free(&proof);
+}
+
+/* One validator can sign a chain alone, and skip from there to any true header that has its vote. */
+static void test_a_step_to_the_pin_proves_nothing_below(void **state)
+{
+    struct dsdn_devnet_config config = proof_chain_config();
+    struct proof_chain *real = proof_chain_new(NULL, &config, 5);
+    struct dsdn_audit_result result;
+    (void)state;
+    config.validator_cnt = 1;
+    struct proof_chain *forged = proof_chain_new(NULL, &config, 5);
+    proof_chain_grow(real, 5, 0, 0);
+    proof_chain_grow(forged, 2, 0, 0);
+    struct dsdn_celestia_audit *a = audit_new(5, proof_chain_at(real, 5)->hash);
+    scan_with_step(a, forged, 1, proof_chain_at(forged, 1)->step);
+    scan_with_step(a, forged, 2, proof_chain_at(real, 5)->step);
+    dsdn_celestia_audit_result(a, &result);
+    assert_int_equal(result.trusted_end, 0);
+    dsdn_celestia_audit_free(a);
+
+    a = audit_new(3, proof_chain_at(real, 3)->hash);
+    for (uint64_t height = 1; height <= 5; height++)
+        scan_with_step(a, real, height, proof_chain_at(real, height | 1)->step);
+    dsdn_celestia_audit_result(a, &result);
+    assert_int_equal(result.trusted_end, 6);
+    dsdn_celestia_audit_free(a);
+    proof_chain_free(real);
+    proof_chain_free(forged);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_proofs),
         cmocka_unit_test(test_proofs_of_a_fork),
+        cmocka_unit_test(test_a_step_to_the_pin_proves_nothing_below),
         cmocka_unit_test(test_an_archive_takes_a_full_square),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
