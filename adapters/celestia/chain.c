@@ -23,6 +23,7 @@ struct dsdn_chain {
     uint8_t (*hashes)[32]; /* of heights [low, high), the first at place `at` */
     size_t at, cap;
     uint64_t low, high;
+    uint64_t stale_low; /* the file's lowest height, while it has hashes above an unknown pin; else 0 */
     int fd; /* -1: no file */
     uint64_t offset;
     uint8_t check[CHECK_LEN];
@@ -128,6 +129,22 @@ static void make_check(const uint8_t before[CHECK_LEN], const uint8_t record[40]
     memcpy(check, digest, CHECK_LEN);
 }
 
+/* A run with an unknown pin has descended into hashes of another fork.  Only the records of that descent
+ * stay. */
+static int keep_descent(struct dsdn_chain *c, const uint8_t *first, const uint8_t *last,
+                        struct dsdn_error *error)
+{
+    const uint8_t *record = last;
+    bool fresh;
+    int rc = DSDN_OK;
+    while (record > first && dsdn_load64(record - RECORD_LEN) == dsdn_load64(record) + 1)
+        record -= RECORD_LEN;
+    c->low = c->high = 0;
+    for (; !rc && record <= last; record += RECORD_LEN)
+        rc = remember(c, dsdn_load64(record), record + 8, &fresh, error);
+    return rc;
+}
+
 static int load(struct dsdn_chain *c, struct dsdn_error *error)
 {
     uint8_t *bytes = NULL, check[CHECK_LEN], fixed[FILE_FIXED] = {0};
@@ -154,6 +171,7 @@ static int load(struct dsdn_chain *c, struct dsdn_error *error)
         make_check(c->check, record, check);
         if (memcmp(check, record + 40, CHECK_LEN) != 0 || !dsdn_load64(record)) break; /* a torn tail */
         rc = remember(c, dsdn_load64(record), record + 8, &fresh, error);
+        if (rc == DSDN_E_CHAIN) rc = keep_descent(c, bytes + FILE_FIXED, record, error);
         memcpy(c->check, check, CHECK_LEN);
     }
     free(bytes);
@@ -190,14 +208,6 @@ static int write_record(struct dsdn_chain *c, uint64_t height, const uint8_t has
     return DSDN_OK;
 }
 
-int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t hash[32],
-                     struct dsdn_error *error)
-{
-    bool fresh;
-    int rc = remember(chain, height, hash, &fresh, error);
-    return rc || !fresh ? rc : write_record(chain, height, hash, error);
-}
-
 /* The contents of a file with the hashes from `low` on; `check` becomes that of its last record. */
 static size_t encode_from(const struct dsdn_chain *c, uint64_t low, uint8_t *bytes, uint8_t check[CHECK_LEN])
 {
@@ -232,6 +242,28 @@ static int rewrite_from(struct dsdn_chain *c, uint64_t low, struct dsdn_error *e
     c->offset = len;
     memcpy(c->check, check, CHECK_LEN);
     return DSDN_OK;
+}
+
+/* The next run would take the stored hashes above the pin for its descendants.  Those below it stay, for a
+ * restart with an older pin.  Nothing has been learned yet, so `hashes` is still as it was loaded. */
+static int drop_above_pin(struct dsdn_chain *c, struct dsdn_error *error)
+{
+    c->low = c->stale_low;
+    c->high = c->anchor.height > c->low ? c->anchor.height : c->low;
+    int rc = rewrite_from(c, c->low, error);
+    c->low = c->high = 0;
+    if (!rc) c->stale_low = 0;
+    return rc;
+}
+
+int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t hash[32],
+                     struct dsdn_error *error)
+{
+    bool fresh;
+    int rc = chain->stale_low ? drop_above_pin(chain, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = remember(chain, height, hash, &fresh, error);
+    return rc || !fresh ? rc : write_record(chain, height, hash, error);
 }
 
 int dsdn_chain_release(struct dsdn_chain *c, uint64_t height, struct dsdn_error *error)
@@ -279,6 +311,7 @@ static int choose_anchor(struct dsdn_chain *c, const struct dsdn_chain_options *
                             "height %llu: the given trusted header differs from the one that an earlier run verified",
                             (unsigned long long)o->pin_height);
     if (o->pin_height && !known) {
+        if (o->pin_height + 1 >= c->low && o->pin_height < c->high) c->stale_low = c->low;
         c->low = c->high = 0;
         start(c, DSDN_ANCHOR_PINNED, o->pin_height, o->pin_hash);
     } else if (c->high > c->low) {

@@ -185,6 +185,53 @@ static void the_file_remembers_its_chain(void **state)
     dsdn_chain_close(chain);
 }
 
+static void hashes_from_a_new_pin_replace_those_of_another_fork(void **state)
+{
+    struct dsdn_chain *chain = open_at(0);
+    (void)state;
+    for (uint64_t height = 1; height <= 5; height++)
+        assert_int_equal(dsdn_chain_learn(chain, height, (const uint8_t[32]){9}, NULL), 0);
+    dsdn_chain_close(chain);
+    chain = open_at(10);
+    for (uint64_t height = 10; height >= 4; height--) learn(chain, height, height);
+    learn(chain, 11, 12);
+    dsdn_chain_close(chain);
+
+    chain = open_at(10);
+    assert_int_equal(dsdn_chain_anchor(chain).height, 12);
+    assert_int_equal(dsdn_chain_above(chain, 0), 4);
+    for (uint64_t height = 4; height <= 12; height++) assert_true(knows(chain, height));
+    dsdn_chain_close(chain);
+}
+
+/* The file has the heights 10 and 20. */
+static void hashes_above_a_new_pin_do_not_come_back(void **state)
+{
+    static const struct {
+        uint64_t pin;
+        bool verified;
+        uint64_t lowest, anchor;
+    } cases[] = {{8, true, 8, 9},    {9, true, 9, 10},   {15, true, 10, 16},
+                 {30, true, 10, 31}, {9, false, 10, 20}, {15, false, 10, 20}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_chain *chain = open_at(0);
+        learn(chain, 10, 10);
+        learn(chain, 20, 20);
+        dsdn_chain_close(chain);
+        chain = open_at(cases[i].pin);
+        if (cases[i].verified) learn(chain, cases[i].pin, cases[i].pin + 1);
+        assert_int_equal(dsdn_chain_above(chain, 0), cases[i].verified ? cases[i].pin : 0);
+        dsdn_chain_close(chain);
+
+        chain = open_at(cases[i].lowest);
+        assert_int_equal(dsdn_chain_above(chain, 0), cases[i].lowest);
+        assert_int_equal(dsdn_chain_anchor(chain).height, cases[i].anchor);
+        dsdn_chain_close(chain);
+        assert_int_equal(unlink(sub(&dir, "headers").text), 0);
+    }
+}
+
 static int make_dir(void **state)
 {
     (void)state;
@@ -206,6 +253,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_height_has_one_hash_and_one_record, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(records_after_a_damaged_one_do_not_come_back, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(the_file_remembers_its_chain, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(hashes_from_a_new_pin_replace_those_of_another_fork, make_dir,
+                                        remove_dir),
+        cmocka_unit_test_setup_teardown(hashes_above_a_new_pin_do_not_come_back, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(stays_bounded, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(keeps_everything_after_the_final_batch, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(drops_what_came_before_a_switch, make_dir, remove_dir)};
