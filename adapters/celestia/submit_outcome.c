@@ -98,10 +98,20 @@ static bool by_code(const char *message, const char *lead, struct dsdn_submit_me
     return found;
 }
 
+/* The message without its prefix, which has the node's URL. */
+static const char *cause_of(const struct dsdn_rpc_end *end)
+{
+    static const char method[] = ": blob.Submit: ";
+    const char *at = strstr(end->error.message, method);
+    return at ? at + strlen(method) : end->error.message;
+}
+
 static struct dsdn_submit_meaning by_words(const struct dsdn_rpc_end *end)
 {
-    const char *message = end->error.message;
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+    const char *message = cause_of(end);
+    /* The details of a failed handshake are the TLS library's, and may quote the host name. */
+    bool is_handshake = strstr(message, dsdn_http_end_text(DSDN_HTTP_TLS)) == message;
+    for (size_t i = 0; !is_handshake && i < sizeof texts / sizeof *texts; i++) {
         const char *at = strstr(message, texts[i].words);
         if (at && (!texts[i].more || strstr(at, texts[i].more))) return texts[i].meaning;
     }
@@ -119,7 +129,7 @@ static struct dsdn_submit_meaning by_words(const struct dsdn_rpc_end *end)
 struct dsdn_submit_meaning dsdn_submit_meaning(const struct dsdn_rpc_end *end)
 {
     struct dsdn_submit_meaning meaning;
-    const char *message = end->error.message;
+    const char *message = cause_of(end);
     uint64_t height;
     if (end->meaning.answer == DSDN_DA_PRESENT) { /* a result that is no height says nothing */
         bool named = dsdn_span_u64(end->result, INT64_MAX, &height) && height;

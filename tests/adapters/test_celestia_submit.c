@@ -246,6 +246,15 @@ static void test_submit_outcomes(void **state)
         dsdn_fail(&failed.error, DSDN_E_AGAIN, "http://localhost:26658: blob.Submit: %s", dsdn_http_end_text(how));
         assert_int_equal(dsdn_submit_outcome(&failed), DSDN_OUTCOME_UNKNOWN);
     }
+    /* The host name means nothing, in the prefix or in the details of a failed handshake. */
+    for (enum dsdn_http_end how = DSDN_HTTP_RESOLVE; how < DSDN_HTTP_END_CNT; how++) {
+        struct dsdn_rpc_end failed = {.meaning = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF}};
+        dsdn_fail(&failed.error, DSDN_E_AGAIN, "https://node.invalid: blob.Submit: %s%s",
+                  dsdn_http_end_text(how),
+                  how == DSDN_HTTP_TLS ? ": SSL_ERROR_SYSCALL in connection to node.invalid:443" : "");
+        assert_int_equal(dsdn_submit_outcome(&failed),
+                         how <= DSDN_HTTP_TLS ? DSDN_OUTCOME_LATER : DSDN_OUTCOME_UNKNOWN);
+    }
     struct dsdn_rpc_end end = {.meaning = {DSDN_DA_MALFORMED, DSDN_RETRY_NEVER}}; /* -32602 */
     assert_int_equal(dsdn_submit_outcome(&end), DSDN_OUTCOME_REFUSED);
     end.meaning = (struct dsdn_rpc_meaning){DSDN_DA_PRESENT, DSDN_RETRY_NEVER};
