@@ -155,11 +155,36 @@ static void a_failed_handshake_gets_advice(void **state)
     }
 }
 
+/* The test's socket is also the proxy, which would get CONNECT instead of a TLS handshake. */
+static void https_on_loopback_uses_no_proxy(void **state)
+{
+    enum { TLS_HANDSHAKE = 22 };
+    char secure[sizeof url + 1], first = 0;
+    const struct dsdn_http_request request = {.url = secure, .get = true, .timeout_ms = 120000};
+    struct dsdn_http_answer answer;
+    int fd = -1;
+    (void)state;
+    snprintf(secure, sizeof secure, "https%s", url + strlen("http"));
+    setenv("https_proxy", url, 1);
+    unsetenv("no_proxy");
+    unsetenv("NO_PROXY");
+    dsdn_http_end_call(http, call);
+    assert_int_equal(dsdn_http_start(http, &request, &call, NULL), 0);
+    while (fd < 0 || recv(fd, &first, 1, MSG_DONTWAIT) != 1) {
+        assert_false(dsdn_http_done(call, &answer));
+        assert_int_equal(dsdn_http_run(http, 1, NULL), 0);
+        if (fd < 0) fd = accept(port_fd, NULL, NULL);
+    }
+    close(fd);
+    assert_int_equal(first, TLS_HANDSHAKE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_response_has_its_end),
                                        cmocka_unit_test(a_post_uses_no_proxy_and_follows_no_redirect),
                                        cmocka_unit_test(urls_are_judged_and_shown_without_their_path),
+                                       cmocka_unit_test(https_on_loopback_uses_no_proxy),
                                        cmocka_unit_test(a_failed_handshake_gets_advice)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -575,6 +575,145 @@ static void links_are_expected_until_dials_end_or_are_slow(void **state)
     assert_true(linked(newcomer, first) && linked(newcomer, named));
 }
 
+static void inbound_links_do_not_end_the_search(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *caller = in_group(1, ROLE_NONE);
+    (void)state;
+    node->options.outbound_max = 2;
+    caller->host->options.port = 0;
+    member_start(node, NULL);
+    member_start(caller, "11.0.0.1");
+    run(3000);
+    assert_false(linked(node, caller)->outbound);
+    struct member *seeded = member_new("11.2.0.1", ROLE_STORAGE);
+    world.names[0] = (struct dns_name){"seed.example", {NULL}, 0};
+    assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    world.names[0].addresses[0] = "11.2.0.1";
+    run_coarsely(MINUTE);
+    assert_non_null(linked(node, seeded));
+}
+
+static void a_static_peer_keeps_its_addresses_while_dns_fails(void **state)
+{
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, "hub.example"),
+                  *hub = member_new("11.1.0.1", ROLE_STORAGE);
+    (void)state;
+    world.names[0] = (struct dns_name){"hub.example", {"11.1.0.1"}, 0};
+    member_stop(hub);
+    run(1000);
+    world.names[0].addresses[0] = NULL;
+    run_coarsely(5 * MINUTE);
+    assert_in_range(world.names[0].asked, 10, 40);
+    peer_host_start(hub->host);
+    run_coarsely(MINUTE);
+    assert_non_null(linked(node, hub));
+}
+
+static void the_search_ends_at_half_of_the_outbound_places(void **state)
+{
+    static const struct {
+        uint32_t links, least, most; /* lookups in the second half hour */
+    } cases[] = {{0, 55, 62}, {1, 2, 3}, {2, 0, 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
+        node->options.outbound_max = 4;
+        for (uint32_t j = 1; j <= cases[i].links; j++) tell(node, in_group(j, ROLE_STORAGE));
+        member_start(node, NULL);
+        assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+        run_coarsely(30 * MINUTE);
+        world.names[0].name = "seed.example";
+        run_coarsely(30 * MINUTE);
+        assert_in_range(world.names[0].asked, cases[i].least, cases[i].most);
+        assert_int_equal(node->isolated[0] != 0, !cases[i].links);
+        world_close(state);
+        world_open(state);
+    }
+}
+
+static void resolve_later(void *self, const char *name, uint32_t lookup)
+{
+    (void)self, (void)name, (void)lookup;
+}
+
+static void a_slow_seed_is_asked_once_and_gives_32_addresses(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
+    struct ip_port addresses[40];
+    (void)state;
+    node->options.resolve = resolve_later;
+    struct discovery *d = member_start(node, NULL)->discovery;
+    assert_int_equal(discovery_add_seed(d, "seed.example", NULL), 0);
+    assert_int_equal(discovery_add_seed(d, "seed.example", NULL), 0);
+    assert_null(discovery_source(d, 1));
+    discovery_retry(d);
+    run(8000);
+    assert_true(discovery_expects_links(d));
+    assert_string_equal(node->isolated, "");
+    assert_int_equal(discovery_counters(d)->dns_resolves, 1);
+    for (uint32_t i = 0; i < 40; i++) addresses[i] = made_up(i, 1, 0).address;
+    discovery_resolved(d, 0, addresses, 40, NULL);
+    assert_int_equal(discovery_counters(d)->dns_latency_ms, 8000);
+    run_coarsely(2 * MINUTE);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 32);
+
+    discovery_resolved(d, 0, NULL, 0, NULL); /* a seed's old addresses are not dialled again */
+    run(3000);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 32);
+    assert_string_equal(discovery_source(d, 0)->failure, "the name has no usable address");
+}
+
+static void satisfying_and_insisting_expire(void **state)
+{
+    struct discovery *d = member_add("11.0.0.1", ROLE_STORAGE, NULL)->discovery;
+    (void)state;
+    world.has_state = true;
+    (void)in_group(1, ROLE_COORDINATOR);
+    run(1000);
+    discovery_satisfy(d, ROLE_COORDINATOR, 1000);
+    discovery_insist(d, ROLE_VALIDATOR, 1000);
+    run(990);
+    assert_int_equal(discovery_missing(d), 1 << ROLE_VALIDATOR);
+    run(10);
+    assert_int_equal(discovery_missing(d), 1 << ROLE_COORDINATOR);
+}
+
+static void a_retry_counts_again_after_5_seconds(void **state)
+{
+    static const uint32_t cases[][2] = {{1000, 1}, {4990, 0}, {10, 1}};
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL);
+    (void)state;
+    assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        run(cases[i][0]);
+        world.names[0] = (struct dns_name){"seed.example", {NULL}, 0};
+        discovery_retry(node->discovery);
+        assert_int_equal(world.names[0].asked, cases[i][1]);
+    }
+}
+
+static void our_own_name_is_resolved_every_30_minutes(void **state)
+{
+    static const char *const cases[][3] = {{"own.example", "11.5.0.1:7", "11.6.0.1:7"},
+                                           {"own.example:9", "11.5.0.1:9", "11.6.0.1:9"}};
+    struct member *node = member_new("11.0.0.1:7", ROLE_STORAGE);
+    char text[IP_TEXT_CAP];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        world.names[0] = (struct dns_name){"own.example", {NULL}, 0};
+        node->options.address = cases[i][0];
+        const struct peer_record *own = discovery_record(member_start(node, NULL)->discovery);
+        run_coarsely(MINUTE);
+        assert_in_range(world.names[0].asked, 5, 10);
+        world.names[0].addresses[0] = "11.5.0.1";
+        run_coarsely(MINUTE);
+        world.names[0].addresses[0] = "11.6.0.1";
+        run_coarsely(28 * MINUTE);
+        assert_string_equal(ip_format(&own->addresses[0], text), cases[i][1]);
+        run_coarsely(2 * MINUTE);
+        assert_string_equal(ip_format(&own->addresses[0], text), cases[i][2]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -599,6 +738,13 @@ int main(void)
         WORLD_TEST(suspicious_entries_come_last),
         WORLD_TEST(a_peer_that_drops_its_links_is_dialled_less_often),
         WORLD_TEST(an_address_that_never_answered_is_dialled_after_minutes),
+        WORLD_TEST(inbound_links_do_not_end_the_search),
+        WORLD_TEST(a_static_peer_keeps_its_addresses_while_dns_fails),
+        WORLD_TEST(the_search_ends_at_half_of_the_outbound_places),
+        WORLD_TEST(a_slow_seed_is_asked_once_and_gives_32_addresses),
+        WORLD_TEST(satisfying_and_insisting_expire),
+        WORLD_TEST(a_retry_counts_again_after_5_seconds),
+        WORLD_TEST(our_own_name_is_resolved_every_30_minutes),
         WORLD_TEST(links_rotate),
         WORLD_TEST(looking_further_reaches_every_peer_and_keeps_the_anchors),
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),

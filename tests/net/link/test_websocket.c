@@ -251,7 +251,13 @@ static void a_request_is_limited_in_size_and_time(void **state)
 
 static void bytes_may_arrive_one_by_one(void **state)
 {
-    static const char bytes[] = GUEST "\r\n" "\x02\x82\x01\x02\x03\x04" "ig" "\x89\x81\0\0\0\0" "?" "\x80\x83\0\0\0\0" "llo";
+    static const char bytes[] = GUEST "\r\n"
+                                      "\x02\x82\x01\x02\x03\x04"
+                                      "ig"
+                                      "\x89\x83\0\0\0\0"
+                                      "up?"
+                                      "\x80\x83\0\0\0\0"
+                                      "llo";
     uint8_t text[8];
     size_t len = 0;
     int fd = call("");
@@ -263,7 +269,8 @@ static void bytes_may_arrive_one_by_one(void **state)
     }
     UNTIL(taken && (len += (size_t)connection_read(taken, text + len, sizeof text - len)) == 5);
     assert_memory_equal(text, "hello", 5);
-    hear(fd, "\x8a\x01?");
+    UNTIL(has_heard(fd, BYTES("?")));
+    assert_true(has_heard(fd, BYTES("\x8a\x03up?")));
     hang_up(fd);
 }
 
