@@ -204,8 +204,13 @@ static int repeat(struct task *t)
     call_set_checksum(c, parts);
     bucket_entry_etag(c->entry, c->etag);
     bool conditional = s3_header(c->request, "if-match") || s3_header(c->request, "if-none-match");
-    uint64_t serial = c->entry->version.generation ? 0 : c->entry->version.serial;
-    return task_settle(t, c->bucket, serial, conditional ? TASK_CONDITIONAL : TASK_PLAIN, answer);
+    /* An object under the head may still lack copies.  Its serial may be from another spool, so this one may
+     * never reach it, or may have lost an unrelated write with that serial. */
+    uint64_t serial = c->entry->version.serial, newest = space_serial(t->tasks->options.space);
+    if (serial > newest) serial = newest;
+    rc = task_settle(t, c->bucket, serial, conditional ? TASK_CONDITIONAL : TASK_PLAIN, answer);
+    if (c->entry->version.generation) t->write = TASK_UNCHANGED;
+    return rc;
 }
 
 int op_complete_upload(struct task *t)

@@ -492,6 +492,43 @@ static void a_snapshot_keeps_a_bucket_and_an_open_upload_does_not(void **state)
     ASK(204, "", "DELETE /test");
 }
 
+/* The head moves without the last copy once that is overdue, but the level `log` promises all of them. */
+static void a_repeated_completion_waits_for_the_last_copy(void **state)
+{
+    char id[GW_CAP], list[512] = "", request[256];
+    struct bucket_entry *entry;
+    (void)state;
+    start_upload("k", "", id);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=1", id);
+    list_part(list, 1);
+    side_flush(&rig.sides[0]);
+    rig.net->live_max = 2;
+    SEND(200, "durability: spool", list, "POST /test/k?uploadId=%s", id);
+    rig.net->turn_ms = 60000;
+    rig_turns(8);
+    RIG_OK(bucket_get(rig.sides[0].bucket, bucket_key_of("k"), &entry, &rig.error));
+    assert_true(entry->version.generation);
+    free(entry);
+    SEND(200, "durability: spool", list, "POST /test/k?uploadId=%s", id);
+
+    gw.turns = false;
+    snprintf(request, sizeof request, "POST /test/k?uploadId=%s\nif-none-match:*", id);
+    int fd = gw_open(request, strlen(list));
+    gw_send(fd, bucket_key_of(list));
+    dsdn_text_clear(&gw.got);
+    GW_UNTIL(gw_receive_some(fd) || s3_api_stats(gw.api).waiting);
+    assert_int_equal(gw.got.len, 0);
+    rig.net->live_max = 0;
+    rig.net->turn_ms = 1000;
+    gw.turns = true;
+    assert_true(gw_close(fd) == 200 && gw_has("durability: log"));
+
+    gw_stop(); /* an empty spool has never reached the object's serial */
+    rig.sides[0].options.dir = rig.sides[1].options.dir;
+    gw_start();
+    SEND(200, "durability: log", list, "%s", request);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -517,6 +554,7 @@ int main(void)
         GW_TEST(parameters_and_headers_are_checked),
         GW_TEST(one_request_deletes_at_most_a_thousand_keys),
         GW_TEST(a_snapshot_keeps_a_bucket_and_an_open_upload_does_not),
+        GW_TEST(a_repeated_completion_waits_for_the_last_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
