@@ -15,6 +15,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 
 static struct dsdn_view guest; /* tests/vm/guest.c */
@@ -745,6 +746,26 @@ static void bad_images(void **state)
     assert_int_equal(dsdn_vm_start(&options, &vm, NULL), DSDN_E_TOO_LARGE);
 }
 
+static void on_alarm(int number)
+{
+    (void)number;
+}
+
+static void signals_during_the_start(void **state)
+{
+    const struct dsdn_vm_options options = options_of("sleep");
+    struct dsdn_vm *vm;
+    (void)state;
+    or_skip();
+    assert_int_equal(sigaction(SIGALRM, &(struct sigaction){.sa_handler = on_alarm}, NULL), 0);
+    assert_int_equal(setitimer(ITIMER_REAL, &(struct itimerval){{0, 500}, {0, 500}}, NULL), 0);
+    int rc = DSDN_OK;
+    for (int i = 0; i < 3 && !rc; i++)
+        if (!(rc = dsdn_vm_start(&options, &vm, NULL))) dsdn_vm_end(vm);
+    assert_int_equal(setitimer(ITIMER_REAL, &(struct itimerval){{0, 0}, {0, 0}}, NULL), 0);
+    assert_int_equal(rc, DSDN_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -757,6 +778,7 @@ int main(void)
         cmocka_unit_test(bad_images), cmocka_unit_test(group_memory),   cmocka_unit_test(group_processes),
         cmocka_unit_test(group_deadline), cmocka_unit_test(group_of_another), cmocka_unit_test(group_of_the_dead),
         cmocka_unit_test(unfit_groups),
+        cmocka_unit_test(signals_during_the_start),
     };
     const char *cgroup = getenv("DSDN_CGROUP");
     snprintf(given.text, sizeof given.text, "%s", cgroup ? cgroup : "");

@@ -114,6 +114,15 @@ static int refuse(const struct dsdn_vm_word *word, struct dsdn_error *error)
     return cannot_isolate(text, word->errno_value, error);
 }
 
+/* False: the process has gone.  A word is sent in one piece, so a signal cannot split it. */
+static bool receive_word(int talk, struct dsdn_vm_word *word)
+{
+    ssize_t n;
+    do n = recv(talk, word, sizeof *word, MSG_WAITALL);
+    while (n < 0 && errno == EINTR);
+    return n == (ssize_t)sizeof *word;
+}
+
 /* Talks with the new process until its program runs. */
 static int accompany(pid_t pid, int talk, struct dsdn_error *error)
 {
@@ -123,8 +132,7 @@ static int accompany(pid_t pid, int talk, struct dsdn_error *error)
         return refuse(&word, error);
     }
     for (;;) {
-        ssize_t n = send(talk, "", 1, MSG_NOSIGNAL) == 1 ? recv(talk, &word, sizeof word, MSG_WAITALL) : -1;
-        if (n != (ssize_t)sizeof word)
+        if (send(talk, "", 1, MSG_NOSIGNAL) != 1 || !receive_word(talk, &word))
             return dsdn_fail(error, DSDN_E_NO_MEMORY,
                              "a new process was killed before it ran its program: its memory may be too small for the image");
         if (word.errno_value) return refuse(&word, error);
