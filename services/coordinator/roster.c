@@ -3,6 +3,7 @@
 #include "log/io.h"
 #include "log/json.h"
 #include "log/json_value.h"
+#include "log/text/number.h"
 #include "log/typed.h"
 
 #include <stdlib.h>
@@ -13,7 +14,8 @@ enum { TEXT_MAX = 1 << 20 };
 static bool good_address(const char *address)
 {
     const char *colon = strrchr(address, ':');
-    return colon && colon != address && colon[1] && strspn(colon + 1, "0123456789") == strlen(colon + 1) &&
+    uint64_t port;
+    return colon && colon != address && text_number(colon + 1, &port) && port && port <= UINT16_MAX &&
            strlen(address) < ROSTER_ADDRESS;
 }
 

@@ -224,6 +224,9 @@ static void members_are_numbered_by_their_keys(void **state)
         KEY("01") "@a",
         KEY("01") "@a:",
         KEY("01") "@:1",
+        KEY("01") "@a:0",
+        KEY("01") "@a:65536",
+        KEY("01") "@a:18446744073709551617",
         KEY("01") "@a:1x"
     };
     char text[400];
@@ -241,6 +244,8 @@ static void members_are_numbered_by_their_keys(void **state)
         assert_int_equal(member->id, i + 1);
         assert_int_equal(strtoul(roster_address(&m.roster, member->key), NULL, 10), i + 1);
     }
+    m.roster.members.cnt = 0;
+    assert_true(roster_add(&m.roster, KEY("01") "@[::1]:65535"));
 }
 
 static void a_committee_file_is_written_once_and_needs_every_field(void **state)
