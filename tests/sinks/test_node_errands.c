@@ -423,6 +423,25 @@ static void a_claim_whose_nonce_was_taken_is_submitted_again(void **unused)
     finish(&h);
 }
 
+static void an_outage_postpones_giving_up(void **unused)
+{
+    (void)unused;
+    enum { OUTAGE_MS = 20000, LAST_MS = 60000 + OUTAGE_MS };
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    (void)order(key, 0);
+    work_edit(key)->due_ms = chain.time_ms + 90000;
+    assert_int_equal(step(&h, 0).runs, 1);
+    chain_at(&chain, chain.time_ms + OUTAGE_MS);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->outage_ms += OUTAGE_MS;
+    stays_idle(&h, OUTAGE_MS);
+    stays_idle(&h, LAST_MS - 1);
+    speaks(&h, LAST_MS);
+    gave_up(DSDN_NODE_TOO_SLOW);
+    finish(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -442,6 +461,7 @@ int main(void)
         cmocka_unit_test(the_first_node_waits_as_long_as_it_helps),
         cmocka_unit_test(a_failure_waits_for_nobody),
         cmocka_unit_test(a_further_node_minds_price_and_refusals),
+        cmocka_unit_test(an_outage_postpones_giving_up),
     };
     return cmocka_run_group_tests(tests, read_module, free_module);
 }

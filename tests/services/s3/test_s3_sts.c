@@ -1,0 +1,110 @@
+/* link: --wrap=jwt_verify --wrap=s3_keys_issue --wrap=s3_daemon_keys --wrap=dsdn_answer_header
+   --wrap=dsdn_answer_text --wrap=clock_time */
+/* Which requests get temporary credentials, and for how long.  Here a token is the JSON of its claims. */
+#include "tests/support/scratch.h"
+
+#include "net/clock.h"
+#include "services/s3/daemon_private.h"
+#include "sinks/s3/jwt.h"
+#include "tests/support/fail_call.h"
+
+enum { NOW = 1000000 }; /* seconds */
+
+static struct s3_key issued;
+static unsigned answered;
+
+INSTEAD(uint64_t, clock_time, (void))
+{
+    return (uint64_t)NOW * 1000;
+}
+
+INSTEAD(int, jwt_verify,
+        (const struct jwt_keys *keys, const char *token, const char *issuer, uint64_t now,
+         struct dsdn_json_document *claims, ERROR))
+{
+    (void)keys, (void)issuer;
+    assert_int_equal(now, NOW);
+    return dsdn_json_load(claims, (const uint8_t *)token, strlen(token), why);
+}
+
+INSTEAD(const struct s3_keys *, s3_daemon_keys, (void *self))
+{
+    return &((struct s3_daemon *)self)->keys;
+}
+
+INSTEAD(int, s3_keys_issue, (const struct s3_keys *keys, struct s3_key *key, char token[S3_TOKEN_CAP], ERROR))
+{
+    (void)keys, (void)why;
+    issued = *key;
+    *token = 0;
+    return DSDN_OK;
+}
+
+INSTEAD(void, dsdn_answer_header, (struct dsdn_request * r, const char *name, const char *value))
+{
+    (void)r, (void)name, (void)value;
+}
+
+INSTEAD(void, dsdn_answer_text,
+        (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *text))
+{
+    (void)r, (void)type;
+    answered = status;
+    dsdn_text_free(text);
+}
+
+#define ROLE(name, seconds)                                                                                  \
+    "{\"name\":\"" name                                                                                      \
+    "\",\"audience\":\"a\",\"buckets\":\"*\",\"claims\":{\"sub\":\"s\"},\"max_seconds\":" seconds "}"
+
+static void credentials_last_as_long_as_both_request_and_role_allow(void **state)
+{
+    static const struct {
+        const char *role, *name, *value;
+        unsigned status, seconds;
+    } cases[] = {
+        {"short", "DurationSeconds", "999", 200, 999},
+        {"short", "DurationSeconds", "1001", 200, 1000},
+        {"short", "Policy", "", 200, 1000},
+        {"arn:aws:iam::0:role/path/long", "Policy", "", 200, 3600},
+        {"long", "DurationSeconds", "899", 400, 0},
+        {"long", "DurationSeconds", "900", 200, 900},
+        {"long", "DurationSeconds", "43200", 200, 43200},
+        {"long", "DurationSeconds", "43201", 400, 0},
+        {"long", "DurationSeconds", "900s", 400, 0},
+        {"long", "Policy", "{}", 400, 0},
+        {"long", "PolicyArns.member.1.arn", "a", 400, 0},
+        {"other", "Policy", "", 403, 0},
+    };
+    static struct s3_daemon d;
+    const struct path dir = scratch_make(), roles = sub(&dir, "roles.json");
+    const struct s3_daemon_options options = {.oidc = "https://issuer.test", .oidc_roles = roles.text};
+    (void)state;
+    spew_private(roles.text, "[" ROLE("short", "1000") "," ROLE("long", "43200") "]");
+    d.options = &options;
+    d.host.lines.fd = -1;
+    assert_int_equal(s3_sts_open(&d, NULL), DSDN_OK);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_pair params[] = {{"Action", "AssumeRoleWithWebIdentity"},
+                                           {"WebIdentityToken", "{\"aud\":\"a\",\"sub\":\"s\"}\nignored"},
+                                           {"RoleArn", cases[i].role},
+                                           {cases[i].name, cases[i].value}};
+        struct dsdn_request r = {.state = NULL};
+        issued.expires = NOW;
+        answered = 0;
+        s3_sts_answer(&d, &r, params, 4);
+        r.gone(&r);
+        assert_int_equal(answered, cases[i].status);
+        assert_int_equal(issued.expires, NOW + cases[i].seconds);
+    }
+    s3_sts_close(&d);
+    d.options = NULL;
+    scratch_remove(&dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(credentials_last_as_long_as_both_request_and_role_allow)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
