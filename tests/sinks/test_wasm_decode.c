@@ -34,6 +34,7 @@ static void put_sized(struct bytes *b, const char *before, const struct bytes *c
  * i32 local, passive element segment and passive data segment, and a dsdn_run that returns 0. */
 struct parts {
     const char *first, *types, *table, *memory, *global, *elements, *data_count, *locals, *code, *data, *last;
+    bool helper; /* a second function, which is not exported */
 };
 
 static const char *or_else(const char *part, const char *otherwise)
@@ -49,11 +50,12 @@ static struct dsdn_wasm_program *load(struct parts p)
     put(&body, or_else(p.locals, "01 017f"));
     put(&body, or_else(p.code, "4100"));
     put(&body, "0b");
-    put_sized(&bodies, "01", &body);
+    put_sized(&bodies, p.helper ? "02" : "01", &body);
+    if (p.helper) put(&bodies, "04 00 4100 0b");
     put(&module, "0061736d 01000000");
     put(&module, or_else(p.first, ""));
     put(&module, or_else(p.types, "0105 01 6000017f"));
-    put(&module, "0302 01 00");
+    put(&module, p.helper ? "0303 02 0000" : "0302 01 00");
     put(&module, or_else(p.table, "0404 01 700001"));
     put(&module, or_else(p.memory, "0503 01 0001"));
     put(&module, or_else(p.global, "0606 01 7f01 41000b"));
@@ -299,6 +301,71 @@ static void later_features(void **state)
     REFUSED("imported global", .global = "060b 02 7f00 41000b 7f00 23000b");
 }
 
+/* ---- instructions ---- */
+
+static void ref_func_needs_a_declaration(void **state)
+{
+    (void)state;
+    REFUSED("undeclared function 1", .helper = true, .code = "d201 d1");
+    REFUSED("undeclared function 1", .helper = true, .code = "1001 00 d201 d1");
+    ACCEPTED(.helper = true, .code = "d200 d1", .elements = ""); /* by its export */
+    ACCEPTED(.helper = true, .code = "d201 d1", .elements = "0905 01 03000101");
+    ACCEPTED(.helper = true, .code = "d201 d1", .elements = "0907 01 077001 d2010b");
+    ACCEPTED(.helper = true, .code = "d201 d1", .global = "0606 01 7000 d2010b");
+}
+
+static void memory_instructions(void **state)
+{
+    static const char alignments[] = "23230011001122232301012"; /* the largest, from opcode 0x28 on */
+    static const char *const indexed[][2] = {{"3f", ""},     {"40", ""},     {"fc0800", ""},
+                                             {"fc0a", "00"}, {"fc0a00", ""}, {"fc0b", ""}};
+    char code[64];
+    (void)state;
+    for (int i = 0; alignments[i]; i++) {
+        (void)snprintf(code, sizeof code, "00 %02x 0%c 00 00", 0x28 + i, alignments[i]);
+        ACCEPTED(.code = code);
+        REFUSED("there is none", .code = code, .memory = "");
+        (void)snprintf(code, sizeof code, "00 %02x 0%c 00 00", 0x28 + i, alignments[i] + 1);
+        REFUSED("alignment", .code = code);
+    }
+    for (size_t i = 0; i < sizeof indexed / sizeof *indexed; i++) {
+        (void)snprintf(code, sizeof code, "00 %s 00 %s 00", indexed[i][0], indexed[i][1]);
+        REFUSED("there is none", .code = code, .memory = "");
+        (void)snprintf(code, sizeof code, "00 %s 01 %s 00", indexed[i][0], indexed[i][1]);
+        REFUSED("zero byte", .code = code);
+    }
+}
+
+static void operands_have_the_declared_types(void **state)
+{
+    static const char *const cases[][2] = {
+        /* valid, invalid */
+        {"2002", "2001"},                                               /* local.get */
+        {"4100 2400 4100", "4200 2400 4100"},                           /* global.set */
+        {"4100 110000", "4200 110000"},                                 /* call_indirect */
+        {"1000 45", "1000 50"},                                         /* call */
+        {"4100 0f", "4200 0f"},                                         /* return */
+        {"4100 4100 1a", "1a 4100"},                                    /* drop */
+        {"037f 0c00 0b", "027f 0c00 0b"},                               /* br to a loop and to a block */
+        {"4100 4100 0d00", "4100 4200 0d00"},                           /* br_if */
+        {"4100 4100 0e0000", "4100 4200 0e0000"},                       /* br_table */
+        {"4100 0440 0b 4100", "4200 0440 0b 4100"},                     /* if */
+        {"4100 047f 4100 05 4100 0b", "4100 047f 4200 05 4100 0b"},     /* else */
+        {"0200 4100 0b", "0200 4200 0b"},                               /* a block with a type index */
+    };
+    const char *locals = "02 027e 017f", *constant = "0606 01 7f00 41000b", *two = "0407 02 700001 6f0001";
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        ACCEPTED(.locals = locals, .code = cases[i][0]);
+        REFUSED("type mismatch", .locals = locals, .code = cases[i][1]);
+    }
+    ACCEPTED(.global = constant, .code = "2300");
+    REFUSED("immutable", .global = constant, .code = "4100 2400 4100");
+    REFUSED("table of funcref", .table = two, .code = "4100 110001");
+    REFUSED("source of its elements", .table = two, .code = "00 fc0e0001");
+    REFUSED("source of its elements", .table = two, .code = "00 fc0c0001");
+}
+
 /* ---- the interpreter ---- */
 
 static void no_progress_fails(void **state)
@@ -322,6 +389,9 @@ int main(void)
                                        cmocka_unit_test(typed_select),     cmocka_unit_test(custom_sections),
                                        cmocka_unit_test(other_sections),   cmocka_unit_test(later_features),
                                        cmocka_unit_test(no_progress_fails),
+                                       cmocka_unit_test(ref_func_needs_a_declaration),
+                                       cmocka_unit_test(memory_instructions),
+                                       cmocka_unit_test(operands_have_the_declared_types),
                                        cmocka_unit_test(indices_end_with_their_space)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
