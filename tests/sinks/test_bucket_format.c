@@ -233,6 +233,80 @@ static void commits_that_are_refused(void **state)
     }
 }
 
+static void each_field_of_a_commit_is_checked(void **state)
+{
+    enum { HEAD = 41, BODY = 57, DELETED = BODY + 64, COPIES, READERS, RUNS, ORIGINS };
+    enum { WRITER = ORIGINS + 17, NAME = WRITER + 2, RUN = NAME + 7 };
+    static const struct {
+        size_t at;
+        uint8_t byte;
+        const char *reason; /* NULL: it is valid */
+    } cases[] = {
+        {7, 'X', "magic"},
+        {8, 0, "version 0"},
+        {HEAD + 9, 3, "cipher"},
+        {BODY, 0, "generation"},
+        {DELETED, 1, NULL},
+        {DELETED, 2, "parsed"},
+        {COPIES, 0, "copies"},
+        {COPIES, 1, NULL},
+        {COPIES, 17, "copies"},
+        {READERS, 64, "parsed"},
+        {RUNS, 33, "parsed"},
+        {RUNS, 0, "parsed"}, /* bytes are left over */
+        {ORIGINS, 65, "parsed"},
+        {WRITER, 64, "parsed"},
+        {WRITER + 1, 0x1f, "ASCII"},
+        {WRITER + 1, 0x20, NULL},
+        {WRITER + 1, 0x7e, NULL},
+        {WRITER + 1, 0x7f, "ASCII"},
+        {NAME + 6, 0, "parsed"},
+        {RUN + 11, 1, "a run"}, /* it begins at the end of a full pack */
+        {RUN + 12, 0, "a run"},
+        {RUN + 48, 0, "a run"},
+    };
+    (void)state;
+    commit = (struct bucket_commit){.generation = 1, .time_ms = 2, .run_cnt = 1};
+    commit.settings = (struct bucket_settings){.name = "photos", .copies = 3, .created_ms = 4, .keep_ms = 5};
+    commit.settings.writer.name[0] = 'w';
+    commit.runs[0] = (struct bucket_run){.root = {5127, 0, 116}, .entry_cnt = 6, .bytes = 7};
+    assert_int_equal(bucket_commit_seal(&commit, &id, record, &record_len, &error), 0);
+    assert_true(record[BODY + 40] == 2 && record[BODY + 48] == 4);
+    assert_int_equal(open_record(&id, NULL), 0);
+    assert_true(opened.time_ms == 2 && opened.settings.created_ms == 4 && opened.settings.keep_ms == 5);
+    assert_true(opened.runs[0].entry_cnt == 6 && opened.runs[0].bytes == 7);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const uint8_t kept = record[cases[i].at];
+        record[cases[i].at] = cases[i].byte;
+        int rc = open_record(&id, NULL);
+        if (cases[i].reason ? !rc || !strstr(error.message, cases[i].reason) : rc) fail_msg("case %zu", i);
+        record[cases[i].at] = kept;
+    }
+    dsdn_file_head_set_erasure(record + HEAD, (struct dsdn_file_erasure){2, 1});
+    assert_int_equal(open_record(&id, NULL), DSDN_E_MALFORMED);
+    dsdn_file_head_set_erasure(record + HEAD, (struct dsdn_file_erasure){0, 0});
+    while (record_len--) {
+        if (record_len >= 4) dsdn_store32(record + record_len - 4, record_len);
+        assert_int_equal(open_record(&id, NULL), record_len >= 4 ? DSDN_E_MALFORMED : DSDN_E_CHECKSUM);
+    }
+}
+
+static void a_commit_beyond_the_limits_is_not_sealed(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 6; i++) {
+        fill_commit(DSDN_FILE_AES, 0);
+        if (i == 0) commit.settings.enc++;
+        if (i == 1) commit.runs[BUCKET_RUNS_MAX - 1].enc++;
+        if (i == 2) commit.settings.reader_cnt = BUCKET_READERS_MAX + 1;
+        if (i == 3) commit.run_cnt++;
+        if (i == 4) commit.progress_cnt++;
+        if (i == 5) commit.settings.writer.name[BUCKET_WRITER_NAME_MAX] = 'w';
+        assert_int_equal(bucket_commit_seal(&commit, &id, record, &record_len, &error), DSDN_E_USAGE);
+        assert_non_null(strstr(error.message, i < 2 ? "cipher" : i < 5 ? "too many" : "writer"));
+    }
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -245,6 +319,8 @@ int main(void)
         cmocka_unit_test(check_values), cmocka_unit_test(names_and_keys), cmocka_unit_test(entries), cmocka_unit_test(commits),
         cmocka_unit_test(a_commit_is_never_sealed_alike),
         cmocka_unit_test(commits_that_are_refused),
+        cmocka_unit_test(each_field_of_a_commit_is_checked),
+        cmocka_unit_test(a_commit_beyond_the_limits_is_not_sealed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -409,6 +409,47 @@ static void many_keys(void **state)
                (double)store.bytes / (double)cnt);
 }
 
+static int scan_block(const uint8_t *bytes, size_t len)
+{
+    return scan(run_store_forge(&store, bytes, len));
+}
+
+static void forged_blocks(void **state)
+{
+    static const struct {
+        uint32_t level, key_len, value_len, cut;
+        const char *reason; /* NULL: it is valid */
+    } items[] = {{0, 1280, 25, 0, NULL},        {0, 1281, 25, 0, "wrong length"},
+                 {0, 0, 25, 0, "empty"},        {0, 1, 26, 1, "truncated"},
+                 {0, 1, 25, 27, "truncated"},   {1, 1, 47, 0, "wrong length"},
+                 {1, 1, 49, 0, "wrong length"}, {1, 1, 48, 0, "out of range"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof items / sizeof *items; i++) {
+        uint8_t bytes[1400] = {RUN_RAW, (uint8_t)items[i].level};
+        uint8_t *end = dsdn_varint_put(dsdn_varint_put(bytes + 2, items[i].key_len), items[i].value_len);
+        end += items[i].key_len + items[i].value_len;
+        assert_int_equal(scan_block(bytes, (size_t)(end - bytes) - items[i].cut),
+                         items[i].reason ? DSDN_E_MALFORMED : 0);
+        if (items[i].reason) assert_non_null(strstr(error.message, items[i].reason));
+    }
+
+    uint8_t text[29] = {0, 1, 25, 'a'}, payload[200] = {RUN_ZSTD};
+    size_t len = 1 + ZSTD_compress(payload + 1, 99, text, sizeof text, 1);
+    size_t empty_frame = ZSTD_compress(payload + len, 100, text, 0, 1);
+    assert_int_equal(scan_block(payload, len), 0);
+    assert_int_equal(scan_block(payload, len + empty_frame), DSDN_E_MALFORMED);
+    assert_int_equal(scan_block(payload, 4), DSDN_E_MALFORMED);
+    payload[0] = 2;
+    assert_int_equal(scan_block(payload, len), DSDN_E_MALFORMED);
+
+    for (len = 3; len <= 5; len++) { /* around the length of an encrypted block's number */
+        struct bucket_run run = run_store_forge(&store, text, len);
+        run.enc = DSDN_FILE_AES;
+        assert_int_equal(scan(run), DSDN_E_MALFORMED);
+        assert_non_null(strstr(error.message, "decrypted"));
+    }
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -418,6 +459,7 @@ int main(void)
         TEST(against_model), TEST(sizes_at_the_limits),        TEST(writer_refuses),             TEST(waits_overlap), TEST(hidden_large_entry_is_not_read),
         TEST(cache_evicts),  TEST(cached_block_needs_its_key), TEST(missing_and_damaged_blocks), TEST(forged_trees),  TEST(many_keys),
         TEST(every_run_has_its_own_key),
+        TEST(forged_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -554,6 +554,73 @@ static void rounds_come_every_period_and_rarely_for_an_idle_bucket(void **state)
     assert_int_equal(status_of(other).upkeep_work, 0);
 }
 
+/* The pack is already chosen for deletion, and the write is still in the spool when the deletion is due. */
+static void a_write_during_a_round_keeps_the_pack_that_it_names(void **state)
+{
+    struct side *s = start_public(0);
+    struct upkeep_report report;
+    struct bucket_entry *old;
+    (void)state;
+    put_zeros(s, "key", 5000);
+    end_pack(s);
+    side_flush(s);
+    RIG_OK(bucket_get(s->bucket, bucket_key_of("key"), &old, &rig.error));
+    pass(2 * DAY);
+    rig.net->settle_lag = 100;
+    rig_delete(s->bucket, "key");
+    side_flush(s);
+    for (int i = 0; i < 5; i++, rig_turn())
+        (void)space_upkeep(s->space, "test", UPKEEP_SWEEP, &report, &rig.error);
+    assert_non_null(strstr(rig.error.message, "until the latest commit is settled"));
+
+    RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = old}, 1, 0, NULL, &rig.error));
+    free(old);
+    rig.net->turn_ms = 0;
+    rig.net->settle_lag = 0;
+    upkeep(s, UPKEEP_SWEEP);
+    assert_int_equal(status_of(s).unpublished_cnt, 1);
+    assert_false(row_of(s, "key")->pack.deleted);
+}
+
+static void a_pack_is_spared_while_a_transfer_holds_it(void **state)
+{
+    struct side *s = start_public(0);
+    struct bucket_entry *old;
+    (void)state;
+    put_zeros(s, "key", 5000);
+    end_pack(s);
+    side_flush(s);
+    RIG_OK(bucket_get(s->bucket, bucket_key_of("key"), &old, &rig.error));
+    struct packs_hold hold = {.bucket = bucket_id(s->bucket), .extents = old->extents, .extent_cnt = 1};
+    packs_hold(bucket_packs(s->bucket), &hold);
+    rig_delete(s->bucket, "key");
+    assert_int_equal(upkeep(s, UPKEEP_PURGE).spared_bytes, 5000);
+    packs_unhold(&hold);
+    free(old);
+    assert_int_equal(upkeep(s, UPKEEP_SWEEP).deleted_bytes, 5000);
+}
+
+static int cannot_pay(void *self, const struct remote_change *changes, uint32_t cnt, struct dsdn_error *error)
+{
+    (void)self, (void)changes, (void)cnt;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the balance is too low");
+}
+
+static void a_deletion_that_cannot_be_paid_ends_the_round(void **state)
+{
+    struct side *s = start_public(DAY);
+    struct upkeep_report report;
+    (void)state;
+    commit(s, "key", "value");
+    abandon_a_pack(s);
+    s->writer->remote.submit = cannot_pay;
+    expect_refusal(try_upkeep(s, "test", UPKEEP_SWEEP, &report), DSDN_E_INCOMPLETE, "balance");
+    s->writer->remote.submit = fake_submit;
+    rig_turns(3);
+    assert_int_equal(rig.net->count.deletes, 0);
+    assert_int_equal(upkeep(s, UPKEEP_SWEEP).deleted_bytes, 1000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +645,9 @@ int main(void)
         RIG_TEST(a_round_that_nobody_waits_for_fails_after_an_hour_without_progress),
         RIG_TEST(a_round_over_all_buckets_adds_up_and_leaves_those_of_gateways),
         RIG_TEST(rounds_come_every_period_and_rarely_for_an_idle_bucket),
+        RIG_TEST(a_write_during_a_round_keeps_the_pack_that_it_names),
+        RIG_TEST(a_pack_is_spared_while_a_transfer_holds_it),
+        RIG_TEST(a_deletion_that_cannot_be_paid_ends_the_round),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
