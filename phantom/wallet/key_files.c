@@ -94,14 +94,20 @@ static int cipher_key(uint8_t key[32], const struct secret_file *file, struct ds
     return 0;
 }
 
+static uint8_t secret_roles(const struct phantom_keys *keys)
+{
+    uint8_t roles = 0;
+    for (int role = 0; role < PHANTOM_ROLE_CNT; role++)
+        roles |= (uint8_t)(keys->accounts[role].has_secret << role);
+    return roles;
+}
+
 static int write_secret(const char *path, const struct phantom_keys *keys, struct dsdn_view passphrase,
                         struct dsdn_error *error)
 {
-    struct secret_file file = {.has_passphrase = passphrase.len > 0};
+    struct secret_file file = {.has_passphrase = passphrase.len > 0, .roles = secret_roles(keys)};
     uint8_t key[32], secrets[PHANTOM_ROLE_CNT][32];
     memcpy(file.magic, magic, sizeof magic);
-    for (int role = 0; role < PHANTOM_ROLE_CNT; role++)
-        file.roles |= (uint8_t)(keys->accounts[role].has_secret << role);
     if (!file.roles) return 0;
     randombytes_buf(file.salt, sizeof file.salt);
     randombytes_buf(file.nonce, sizeof file.nonce);
@@ -132,7 +138,11 @@ int phantom_keys_create(const char *dir, const struct phantom_keys *keys, struct
     int rc = dsdn_text_status(&text, error);
     if (!rc) rc = dsdn_io_sync_parent(&dsdn_io_system, dir, error);
     if (!rc) rc = write_secret(secret, keys, passphrase, error);
-    if (!rc) rc = dsdn_secret_write(watch, text.bytes, text.len, error);
+    if (!rc) {
+        rc = dsdn_secret_write(watch, text.bytes, text.len, error);
+        if (rc && secret_roles(keys))
+            unlink(secret); /* alone it cannot be opened, and would block the next attempt */
+    }
     if (text.bytes) sodium_memzero(text.bytes, text.len);
     dsdn_text_free(&text);
     return rc;

@@ -3,6 +3,8 @@
 
 #include <jansson.h>
 
+#include <signal.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 static void test_amounts(void **state)
@@ -321,6 +323,17 @@ static void test_the_sender_refuses_proposals_that_cost_more(void **state)
         FAILS(judge(&j, p), DSDN_E_USAGE, "another coin of yours");
         p = j.proposal, p.inputs[p.input_cnt++] = give(address_of(&carol, PHANTOM_CHAIN_RECEIVE), PC);
         FAILS(judge(&j, p), DSDN_E_USAGE, "has not signed");
+        p = j.proposal, p.outputs[0].address.kind = PHANTOM_LOCK_PREDICATE;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers or redirects");
+        p = j.proposal, p.outputs[0].datum.len = 1;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "lowers or redirects");
+        p = j.proposal, p.shard = 1;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "shard");
+        p = j.proposal, p.genesis[31] ^= 1;
+        FAILS(judge(&j, p), DSDN_E_USAGE, "shard");
+        p = j.proposal, p.signatures[0].bytes[0] ^= 1;
+        FAILS(phantom_payjoin_accept(&p, &j.original, &alice.book, rates, &error), DSDN_E_SIGNATURE,
+              "signature 0");
         p = j.proposal, p.not_before = 1;
         FAILS(judge(&j, p), DSDN_E_USAGE, "time");
         p = j.proposal;
@@ -339,12 +352,176 @@ static void test_the_receiver_refuses_originals_that_it_could_not_submit(void **
     FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_INCOMPLETE, "no signature");
     FAILS(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, (struct phantom_rates){11, 10000}, &error), DSDN_E_USAGE, "fee");
     FAILS(phantom_payjoin_examine(&j.sent, &j.request, &carol.book, rates, &error), DSDN_E_USAGE, "does not pay");
+    uint64_t change = j.sent.outputs[0].value;
+    OK(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, (struct phantom_rates){10, change}, &error));
+    FAILS(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, (struct phantom_rates){10, change + 1},
+                                  &error),
+          DSDN_E_USAGE, "too small");
+    d = j.sent, d.shard = 1;
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE,
+          "receiver's shard");
+    d = j.sent, d.policy.node_cnt = 1;
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "single key");
+    d = j.sent, d.outputs[0].address.shard = 1, d.signature_cnt = 0;
+    phantom_book_annotate(&alice.book, &d);
+    sign(&alice, &d);
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE,
+          "leaves the shard");
     d = payment(j.request.address, PC);
     fund(&bob, &d, &j.receiver_coin, 1);
     sign(&bob, &d);
     FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "does not pay");
     j.request.amount = PC;
     FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "coin of the receiver");
+}
+
+static void test_the_receiver_adds_only_an_own_coin_that_covers_its_fee(void **state)
+{
+    (void)state;
+    struct join j;
+    make_original(&j, false);
+    FAILS(phantom_payjoin_propose(&j.sent, &j.request, &bob.book, rates, &j.sender_coins[2], &error),
+          DSDN_E_USAGE, "no coin");
+    j.receiver_coin.datum.len = 2;
+    j.receiver_coin.value = 1449;
+    FAILS(phantom_payjoin_propose(&j.sent, &j.request, &bob.book, rates, &j.receiver_coin, &error),
+          DSDN_E_USAGE, "no coin");
+    j.receiver_coin.value = 1450;
+    OK(phantom_payjoin_propose(&j.sent, &j.request, &bob.book, rates, &j.receiver_coin, &error));
+    assert_int_equal(phantom_draft_fee(&j.sent), rates.fee_per_byte * phantom_draft_len(&j.sent));
+}
+
+/* One input and one output cost 1,970 units, change costs 430 more, and the smallest output is 10,000. */
+static void test_coin_selection_at_its_limits(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t coin;
+        bool immature, sweep;
+        uint32_t outputs; /* 0 if the coin does not suffice */
+    } cases[] = {{11969, false, false, 0}, {11970, false, false, 1}, {22399, false, false, 1},
+                 {22400, false, false, 2}, {13830, true, false, 1},  {13831, true, false, 0},
+                 {11969, false, true, 0},  {11970, false, true, 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct phantom_draft d = payment((struct phantom_address){0}, 10000);
+        assert_int_equal(select_from(&d, &cases[i].coin, 1, cases[i].immature, cases[i].sweep),
+                         cases[i].outputs ? 0 : DSDN_E_AGAIN);
+        assert_int_equal(d.input_cnt ? d.output_cnt : 0, cases[i].outputs);
+    }
+    struct phantom_coin coin = {.value = PC, .datum.len = PHANTOM_DATUM_MAX};
+    struct phantom_draft d = payment((struct phantom_address){0}, 10000);
+    fund(&alice, &d, &coin, 1);
+    assert_int_equal(phantom_draft_fee(&d), 1970 + 430 + 320);
+    d = payment((struct phantom_address){0}, PHANTOM_CAP_MAX + 1);
+    FAILS(select_from(&d, &coin.value, 1, false, false), DSDN_E_USAGE, "exceeds all coins");
+}
+
+static void test_requests_at_their_limits(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *query;
+        int zeros;
+        const char *problem;
+    } cases[] = {{"?pj=", 511, ""},          {"?pj=", 512, "511"},        {"?x=", 2048 - 76, ""},
+                 {"?x=", 2049 - 76, "2048"}, {"?PJ=a&pj=", 1, "twice"},   {"?pj=", 0, "empty"},
+                 {"?AMOUNT", 0, "empty"},    {"?REQ-x", 0, "req-"},       {"?request=", 1, ""},
+                 {"?pj=%21%7E", 0, ""},      {"?pj=%20", 0, "character"}, {"?pj=%7F", 0, "character"},
+                 {"?pj=%zz", 0, "character"}};
+    struct phantom_request r;
+    char query[2100];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        snprintf(query, sizeof query, "%s%.*d", cases[i].query, cases[i].zeros, 0);
+        FAILS(parse_request(&r, "phantom:", query), cases[i].problem[0] ? DSDN_E_USAGE : 0, cases[i].problem);
+    }
+    struct dsdn_text text;
+    dsdn_text_init(&text, PHANTOM_REQUEST_MAX, 0);
+    OK(parse_request(&r, "phantom:", "?pj=AZaz09-._~:/%25[@"));
+    phantom_request_format(&r, &text);
+    assert_string_equal(text.bytes + 73, "?pj=AZaz09-._~:/%25%5B%40");
+    dsdn_text_free(&text);
+}
+
+static void test_the_book_keeps_its_network_positions_and_policies(void **state)
+{
+    (void)state;
+    struct phantom_policy policy;
+    struct phantom_book loaded;
+    OK(phantom_policy_parse(&policy, "after(1)", 8, &error));
+    for (int i = 0; i < 2; i++) OK(phantom_book_add_policy(&alice.book, &policy, &error));
+    assert_int_equal(alice.book.entry_cnt, PHANTOM_BOOK_CHAINS * PHANTOM_GAP + 1);
+    struct phantom_address first = address_of(&alice, PHANTOM_CHAIN_BOND);
+    OK(phantom_book_mark(&alice.book, address_of(&alice, PHANTOM_CHAIN_BOND).lock, &error));
+    OK(phantom_book_mark(&alice.book, first.lock, &error));
+    for (int i = 0; i < 101; i++) address_of(&alice, PHANTOM_CHAIN_BOND);
+    alice.book.network[31] = 7;
+    alice.book.scanned[0] = 1;
+    alice.book.scanned[PHANTOM_SHARDS_MAX - 1] = UINT64_MAX;
+    OK(phantom_book_save(&alice.book, alice.dir, &error));
+    OK(phantom_book_load(&loaded, &alice.keys, alice.dir, &error));
+    assert_true(loaded.chains[PHANTOM_CHAIN_BOND].used == 2 &&
+                loaded.chains[PHANTOM_CHAIN_BOND].issued == 102);
+    assert_memory_equal(loaded.network, alice.book.network, 32);
+    assert_memory_equal(loaded.scanned, alice.book.scanned, sizeof loaded.scanned);
+    const struct phantom_book_entry *entry = phantom_book_find(&loaded, policy.lock);
+    assert_true(entry && entry->kind == PHANTOM_LOCK_PREDICATE && entry->path.chain == PHANTOM_CHAIN_SHARED &&
+                strcmp(entry->policy, "after(1)") == 0);
+    phantom_book_free(&loaded);
+
+    alice.book.chains[PHANTOM_CHAIN_BOND].issued++;
+    OK(phantom_book_save(&alice.book, alice.dir, &error));
+    FAILS(phantom_book_load(&loaded, &alice.keys, alice.dir, &error), DSDN_E_MALFORMED, "\"issued\"");
+    phantom_book_free(&loaded);
+}
+
+static void test_a_damaged_or_exposed_secret_is_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        size_t at;
+        uint8_t flip;
+        mode_t mode;
+        int code;
+    } cases[] = {{0, 0, 0600, 0},
+                 {0, 0, 0620, DSDN_E_USAGE},
+                 {0, 0, 0604, DSDN_E_USAGE},
+                 {7, 1, 0600, DSDN_E_FORMAT},
+                 {9, 2, 0600, DSDN_E_CHECKSUM},
+                 {10, 1, 0600, DSDN_E_CHECKSUM},
+                 {161, 1, 0600, DSDN_E_CHECKSUM}};
+    char path[128];
+    uint8_t *bytes;
+    size_t len;
+    snprintf(path, sizeof path, "%s/secret", alice.dir);
+    OK(phantom_keys_create(alice.dir, &alice.keys, (struct dsdn_view){0}, &error));
+    FAILS(phantom_keys_unlock(&alice.keys, alice.dir, 1, (struct dsdn_view){(const uint8_t *)"x", 1}, &error),
+          DSDN_E_USAGE, "no passphrase");
+    OK(dsdn_io_read_file(&dsdn_io_system, path, 200, &bytes, &len, &error));
+    assert_int_equal(len, 162);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        bytes[cases[i].at] ^= cases[i].flip;
+        OK(dsdn_io_write_file(&dsdn_io_system, path, bytes, len, &error));
+        bytes[cases[i].at] ^= cases[i].flip;
+        assert_int_equal(chmod(path, cases[i].mode), 0);
+        assert_int_equal(phantom_keys_unlock(&alice.keys, alice.dir, 1, (struct dsdn_view){0}, &error),
+                         cases[i].code);
+    }
+    free(bytes);
+}
+
+static void test_keys_can_be_created_after_a_failed_write(void **state)
+{
+    (void)state;
+    struct rlimit before;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+    assert_true(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+    /* The secret fits, and watch.json does not. */
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){.rlim_cur = 200, .rlim_max = before.rlim_max}),
+                     0);
+    int rc = phantom_keys_create(alice.dir, &alice.keys, (struct dsdn_view){0}, &error);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
+    assert_int_not_equal(rc, 0);
+    OK(phantom_keys_create(alice.dir, &alice.keys, (struct dsdn_view){0}, &error));
 }
 
 int main(void)
@@ -359,6 +536,12 @@ int main(void)
                                        TEST(test_a_silent_payment_is_found_and_spent),
                                        TEST(test_payjoin_excludes_its_original),
                                        TEST(test_the_sender_refuses_proposals_that_cost_more),
-                                       TEST(test_the_receiver_refuses_originals_that_it_could_not_submit)};
+                                       TEST(test_the_receiver_refuses_originals_that_it_could_not_submit),
+                                       TEST(test_the_receiver_adds_only_an_own_coin_that_covers_its_fee),
+                                       TEST(test_coin_selection_at_its_limits),
+                                       TEST(test_requests_at_their_limits),
+                                       TEST(test_the_book_keeps_its_network_positions_and_policies),
+                                       TEST(test_a_damaged_or_exposed_secret_is_refused),
+                                       TEST(test_keys_can_be_created_after_a_failed_write)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
