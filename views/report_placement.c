@@ -163,13 +163,15 @@ static const char *obstacle(const struct report *r, uint32_t chunk, uint32_t nod
     return among(node, nodes, dsdn_stripe_nodes(s, &stripe, nodes)) ? TR(r, "has another piece of its stripe") : "free";
 }
 
-static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_ms)
+static void print_refusals(const struct report *r, uint32_t chunk, const struct dsdn_placement *planned,
+                           uint64_t now_ms)
 {
     const struct dsdn_state *s = r->state;
     uint32_t size = dsdn_chunk_at(s, chunk)->size;
     for (uint32_t node = 0; node < s->tables[dsdn_TABLE_node].row_end; node++) {
         dsdn_outcome no = dsdn_gate_store(dsdn_node_at(s, node), size, now_ms);
-        if (dsdn_query_replica(s, chunk, node) != DSDN_NO_ROW) continue;
+        if (dsdn_query_replica(s, chunk, node) != DSDN_NO_ROW || among(node, planned->node, planned->cnt))
+            continue;
         fprintf(r->out, "    ");
         print_node(r, node);
         fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : obstacle(r, chunk, node));
@@ -213,7 +215,7 @@ static void print_missing(const struct report *r, uint32_t chunk)
     if (heal.targets.cnt >= want) return;
     fprintf(r->out, "chunk %u  ", index);
     report_line(r, TR(r, "%u more needed, but no other node can take it:"), want - heal.targets.cnt);
-    print_refusals(r, chunk, now_ms);
+    print_refusals(r, chunk, &heal.targets, now_ms);
 }
 
 int report_placement(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)

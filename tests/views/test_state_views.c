@@ -194,6 +194,11 @@ static void a_replica_that_nobody_can_take_names_each_obstacle(void **unused)
 {
     (void)unused;
     rig_replica('C', 'K', DSDN_REPLICA_SUSPECT);
+    succeeds(why(NULL));
+    mentions("chunk 0  node #N/16  zone zone  will be assigned next\n");
+    mentions("chunk 0  1 more needed, but no other node can take it:\n");
+    omits("free");
+
     EDIT(node, 'N')->retiring = 1;
     dsdn_node_ring(rig.s, dsdn_node_find(rig.s, KEY_OF('N')));
     dsdn_state_settle(rig.s);
