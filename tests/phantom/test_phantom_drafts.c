@@ -279,6 +279,27 @@ static void test_malformed_policies_name_the_cause(void **state)
     FAILS(parse(&p, "after(1)x"), DSDN_E_USAGE, "follows the end");
     FAILS(parse(&p, "before(1)"), DSDN_E_USAGE, "expected musig");
     FAILS(parse(&p, "%05000d", 1), DSDN_E_USAGE, "4096");
+    FAILS(parse(&p, "%04097d", 1), DSDN_E_USAGE, "4096");
+    FAILS(parse(&p, "%04096d", 1), DSDN_E_USAGE, "too long");
+    FAILS(parse(&p, "after(1\x7f)"), DSDN_E_USAGE, "printable");
+    FAILS(parse(&p, "after(%019d)", 1), DSDN_E_USAGE, "too large");
+    OK(parse(&p, "after(%018d)", 1));
+    FAILS(parse(&p, "thresh(257,after(1))"), DSDN_E_USAGE, "too large");
+    FAILS(parse(&p, "preimage(%065d)", 1), DSDN_E_USAGE, "64 hexadecimal");
+    FAILS(parse(&p, "preimage(%063dx)", 1), DSDN_E_USAGE, "64 hexadecimal");
+
+    struct phantom_address to = {.shard = 3, .kind = PHANTOM_LOCK_PREDICATE};
+    char address[PHANTOM_ADDRESS_CAP];
+    phantom_address_format(&to, address);
+    FAILS(parse(&p, "%s", address), DSDN_E_USAGE, "expected a key");
+    FAILS(parse(&p, "next(%s)", address), DSDN_E_USAGE, "comma");
+    FAILS(parse(&p, "next(%s,x)", address), DSDN_E_USAGE, "an amount");
+    OK(parse(&p, "next(%s,2)", address));
+    assert_true(p.nodes[0].shard == 3 && p.nodes[0].lock_kind == to.kind && p.nodes[0].number == 2 * PC &&
+                phantom_policy_is_open(&p));
+    phantom_book_silent_address(&bob.book, 0, &to);
+    phantom_address_format(&to, address);
+    FAILS(parse(&p, "next(%s,2)", address), DSDN_E_USAGE, "silent");
 }
 
 static void assert_shows(const struct phantom_draft *draft, const struct person *p, const char *words, bool expected)
@@ -343,11 +364,20 @@ static void test_only_the_bond_role_bonds_and_unbonds(void **state)
     fund(&alice, &bond, &coin, 1);
     assert_shows(&bond, &alice, "NOT your", false);
     assert_shows(&bond, &bob, "NOT your bond key", true);
+    assert_shows(&bond, &alice, "Address    127.0.0.1:1\nBond       100 PC\n", true);
+    FAILS(finish(&bond), DSDN_E_INCOMPLETE, "bond role has not signed");
     FAILS(try_sign(&alice, &bond, WALLET | PAYOUT, &dsdn_io_system), DSDN_E_USAGE, "bond role");
     OK(try_sign(&alice, &bond, BOND, &dsdn_io_system));
     FAILS(finish(&bond), DSDN_E_INCOMPLETE, "input 0");
     OK(try_sign(&alice, &bond, WALLET, &dsdn_io_system));
     assert_int_equal(submit(&bond), DSDN_OUTCOME_OK);
+
+    /* The bond uses the first key of each chain. */
+    FAILS(phantom_book_scan(&alice.book, bond.type, (struct dsdn_view){payload, payload_len - 1}, &error),
+          DSDN_E_MALFORMED, "malformed");
+    OK(phantom_book_scan(&alice.book, bond.type, (struct dsdn_view){payload, payload_len}, &error));
+    for (int chain = 0; chain < PHANTOM_BOOK_CHAINS; chain++)
+        assert_int_equal(alice.book.chains[chain].used, 1);
 
     struct phantom_draft unbond = payment(address_of(&alice, PHANTOM_CHAIN_CHANGE), 0);
     unbond.type = PHANTOM_TYPE_bond_unlocked;
@@ -360,6 +390,8 @@ static void test_only_the_bond_role_bonds_and_unbonds(void **state)
     struct phantom_draft posing = unbond;
     uint8_t secret[32], signature[64];
     memcpy(posing.enrolment.bond_key, e->payout_key, 32);
+    assert_shows(&posing, &alice, "NOT your bond key", true);
+    FAILS(finish(&posing), DSDN_E_INCOMPLETE, "bond key has not signed");
     FAILS(try_sign(&alice, &posing, PAYOUT, &dsdn_io_system), DSDN_E_USAGE, "only the seat's bond key");
     assert_true(phantom_keys_secret(&alice.keys, phantom_draft_path(&posing, e->payout_key), e->payout_key, secret));
     phantom_draft_id(&posing, message);
@@ -398,6 +430,21 @@ static void test_malformed_drafts_name_the_cause(void **state)
     FAILS(read_changed(t.bytes, "pc1q", "pc1p"), DSDN_E_MALFORMED, "output 0 has an invalid Phantom address");
     FAILS(read_changed(t.bytes, "\"shard\"", "\"\\u001b[2J\":1,\"shard\""), DSDN_E_MALFORMED, "\"?[2J\" is not a known member");
     FAILS(read_changed(t.bytes, "\"change\"", "\"other\""), DSDN_E_MALFORMED, "\"chain\"");
+    FAILS(read_changed(t.bytes, "UtxoTx", "Tx"), DSDN_E_MALFORMED, "\"type\"");
+    FAILS(read_changed(t.bytes, "\"shard\":0", "\"shard\":64"), DSDN_E_MALFORMED, "0 to 63");
+    FAILS(read_changed(t.bytes, "\"kind\":0", "\"kind\":2"), DSDN_E_MALFORMED, "0 to 1");
+    FAILS(read_changed(t.bytes, "\"change\",\"index\":0", "\"change\",\"index\":10000000"), DSDN_E_MALFORMED,
+          "0 to 9999999");
+    FAILS(read_changed(t.bytes, "{", "{\"bond\":{},"), DSDN_E_MALFORMED, "not a known member");
+    FAILS(read_changed(t.bytes, "[{", "[{\"val\":1,"), DSDN_E_MALFORMED, "not a known member");
+    FAILS(read_changed(t.bytes, "[{", "[{\"datum\":\"123\","), DSDN_E_MALFORMED, "\"datum\"");
+    FAILS(read_changed(t.bytes, "[{", "[1,{"), DSDN_E_MALFORMED, "wrong type");
+    FAILS(read_changed(t.bytes, "{", "{\"musig\":1,"), DSDN_E_MALFORMED, "must be an array");
+    FAILS(read_changed(t.bytes, "{", "{\"musig\":[{}],"), DSDN_E_MALFORMED, "too many");
+    FAILS(read_changed(t.bytes, "{", "{\"policy\":\"x()\","), DSDN_E_USAGE, "invalid policy");
+    FAILS(read_changed(t.bytes, "{", "{\"policy\":\"after(1)\","), DSDN_E_MALFORMED, "locks none");
+    FAILS(read_changed(t.bytes, "\"address\"", "\"lock\":\"\",\"address\""), DSDN_E_MALFORMED,
+          "only for a silent output");
     FAILS(phantom_draft_read(&changed, t.bytes, t.len / 2, &error), DSDN_E_MALFORMED, "line 1");
     dsdn_text_free(&t);
 
@@ -409,6 +456,110 @@ static void test_malformed_drafts_name_the_cause(void **state)
     changed = draft;
     changed.outputs[1].value = 5 * PC;
     FAILS(phantom_draft_check(&changed, &error), DSDN_E_MALFORMED, "worth more");
+}
+
+#define REFUSED(valid, member, value, words)                                                                 \
+    do {                                                                                                     \
+        changed = (valid);                                                                                   \
+        changed.member = (value);                                                                            \
+        FAILS(phantom_draft_check(&changed, &error), DSDN_E_MALFORMED, words);                               \
+    } while (0)
+
+static void test_each_kind_of_draft_has_its_form(void **state)
+{
+    (void)state;
+    struct phantom_draft changed, unlocking = {.type = PHANTOM_TYPE_bond_unlocked, .output_cnt = 1};
+    struct phantom_draft paying = {
+        .type = PHANTOM_TYPE_utxo_tx_submitted,
+        .input_cnt = 2,
+        .output_cnt = 3,
+        .inputs = {{.value = 2}, {.index = 1, .value = 2}},
+        .outputs = {{.value = 1}, {.value = 1}, {.value = 2, .address.silent = true}}};
+    OK(phantom_draft_check(&paying, &error));
+    FAILS(phantom_draft_finish(&paying, payload, &payload_len, &error), DSDN_E_INCOMPLETE,
+          "owner of the inputs");
+    REFUSED(paying, input_cnt, 0, "no inputs");
+    REFUSED(paying, output_cnt, 0, "no outputs");
+    REFUSED(paying, inputs[0].index, 2, "input 1 is repeated or out of order");
+    REFUSED(paying, inputs[1].kind, PHANTOM_LOCK_PREDICATE, "not the draft's policy");
+    REFUSED(paying, outputs[1].value, 0, "output 1 is out of order");
+    REFUSED(paying, outputs[2].value, 3, "worth more");
+    REFUSED(paying, outputs[0].address.silent, true, "silent");
+    REFUSED(paying, shard, 1, "silent");
+    REFUSED(paying, type, PHANTOM_TYPE_bond_locked, "silent");
+
+    OK(phantom_draft_check(&unlocking, &error));
+    REFUSED(unlocking, shard, 1, "only in shard 0");
+    REFUSED(unlocking, input_cnt, 1, "an unlocking");
+    REFUSED(unlocking, policy.node_cnt, 1, "an unlocking");
+    REFUSED(unlocking, not_before, 1, "an unlocking");
+    REFUSED(unlocking, output_cnt, 0, "an unlocking");
+    REFUSED(unlocking, output_cnt, 2, "an unlocking");
+    REFUSED(unlocking, outputs[0].value, 1, "an unlocking");
+    REFUSED(unlocking, outputs[0].datum.len, 1, "an unlocking");
+    REFUSED(unlocking, outputs[0].address.shard, 1, "an unlocking");
+
+    static const struct phantom_coin coins[] = {{.value = 2},
+                                                {.value = 3},
+                                                {.value = 2, .kind = 1},
+                                                {.value = 2, .lock = {1}},
+                                                {.value = 2, .datum.len = 1}};
+    for (size_t i = 0; i < sizeof coins / sizeof *coins; i++)
+        assert_int_equal(phantom_draft_spends(&paying, &coins[i]), i == 0);
+
+    char address[130] = "";
+    memset(address, '~', 129);
+    assert_false(phantom_draft_set_seat_address(&changed, address) ||
+                 phantom_draft_set_seat_address(&changed, "a b"));
+    assert_true(phantom_draft_set_seat_address(&changed, address + 1));
+}
+
+static void test_a_signer_is_shown_every_term(void **state)
+{
+    (void)state;
+    struct phantom_draft draft = pair_payment();
+    assert_shows(&draft, &alice, "Spends     5 PC of musig(", true);
+    assert_shows(&draft, &alice, "(back to the same policy)", true);
+    draft.not_before = 9;
+    draft.inputs[draft.input_cnt++] = (struct phantom_coin){.value = 2 * PC, .datum = {1, {0xcd}}};
+    draft.outputs[0] = (struct phantom_draft_output){
+        .value = PC, .address = address_of(&alice, PHANTOM_CHAIN_PAYOUT), .datum = {1, {0xab}}};
+    draft.outputs[0].address.shard = 3;
+    draft.outputs[1].address = address_of(&alice, PHANTOM_CHAIN_BOND);
+    phantom_book_annotate(&alice.book, &draft);
+    phantom_draft_sort(&draft);
+    transmit(&draft);
+    assert_shows(&draft, &alice, "Spends     2 PC of other keys\n", true);
+    assert_shows(&draft, &alice, " (your payout key 0) in shard 3 with datum ab\n", true);
+    assert_shows(&draft, &alice, "Valid      from anchor 9\n", true);
+    assert_shows(&draft, &alice, "same policy", false);
+    draft.outputs[0].address.kind =
+        PHANTOM_LOCK_PREDICATE; /* she can spend neither this nor a coin of her bond key */
+    assert_shows(&draft, &alice, "(your", false);
+}
+
+static void test_combining_collects_paths_signatures_and_preimages_once(void **state)
+{
+    (void)state;
+    struct phantom_policy policy;
+    uint8_t preimage[32] = {9}, hash[32];
+    char hex[65];
+    phantom_blake3(preimage, 32, hash);
+    dsdn_hex_encode(hash, 32, hex);
+    for (int needed = 1; needed <= 3; needed++) {
+        OK(parse(&policy, "thresh(%d,thresh(1,%s),preimage(%s),after(0))", needed, alice.key, hex));
+        assert_int_equal(phantom_policy_is_open(&policy), needed == 1);
+    }
+    struct phantom_draft draft = shared_payment(&policy, address_of(&carol, PHANTOM_CHAIN_RECEIVE)),
+                         other = draft, unsigned_copy = draft;
+    phantom_book_annotate(&carol.book, &other);
+    OK(phantom_draft_add_preimage(&other, preimage, &error));
+    sign(&alice, &other);
+    for (int i = 0; i < 2; i++) OK(phantom_draft_combine(&draft, &other, &error));
+    assert_true(draft.path_cnt == 1 && draft.signature_cnt == 1 && draft.preimage_cnt == 1);
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+    other.signatures[0].bytes[0] ^= 1;
+    FAILS(phantom_draft_combine(&unsigned_copy, &other, &error), DSDN_E_SIGNATURE, "signature 0");
 }
 
 int main(void)
@@ -424,6 +575,9 @@ int main(void)
                                        TEST(test_malformed_policies_name_the_cause),
                                        TEST(test_a_signer_verifies_what_a_draft_claims),
                                        TEST(test_only_the_bond_role_bonds_and_unbonds),
-                                       TEST(test_malformed_drafts_name_the_cause)};
+                                       TEST(test_malformed_drafts_name_the_cause),
+                                       TEST(test_each_kind_of_draft_has_its_form),
+                                       TEST(test_a_signer_is_shown_every_term),
+                                       TEST(test_combining_collects_paths_signatures_and_preimages_once)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
