@@ -545,6 +545,17 @@ static void test_write_faults(void **state)
         }
         assert_true(failed <= (faults[k].error == EINTR));
     }
+
+    /* A crash has left a temporary file that is longer than the next checkpoint. */
+    struct path temporary = sub(&dir, "checkpoint.tmp");
+    size_t written_len;
+    mkdir(dir.text, 0755);
+    assert_true(fresh_len > old_len);
+    spew(temporary.text, fresh_bytes, fresh_len);
+    free(fixture_export(old, path.text, &written_len));
+    assert_int_equal(written_len, old_len);
+    scratch_remove(&dir);
+
     free(old_bytes);
     free(fresh_bytes);
     dsdn_genesis_free(&genesis);
