@@ -237,6 +237,12 @@ static void test_actions_are_checked_early(void **unused)
     gives(NO(PROPOSAL_ACTION), propose(1, dsdn_EVENT_treasury_spent, &grant));
     grant.amount.units = 1;
     gives(NO(VESTING_SHAPE), propose(1, dsdn_EVENT_treasury_spent, &grant));
+    gives(NO(PROPOSAL_ACTION), propose_raw(1, (struct dsdn_proposed){.version = 1, .payload = text("")}));
+    grant.vest_len_s = grant.amount.asset = 1;
+    gives(NO(PROPOSAL_ACTION), propose(1, dsdn_EVENT_treasury_spent, &grant));
+    grant.amount.asset = 0;
+    chain_set(c, "proposal_deposit", FUNDS);
+    gives(OK, propose(1, dsdn_EVENT_treasury_spent, &grant));
 }
 
 static void test_a_vote_moves_one_ballot(void **unused)
@@ -380,12 +386,35 @@ static void test_the_lock_of_each_change(void **unused)
         const char *name;
         int64_t step;
         uint64_t lock_ms;
-    } cases[] = {{"slash_first_bps", 1, UNBONDING_MS}, {"slash_first_bps", -1, LOCK_MS},     {"slash_fraud_bps", 1, UNBONDING_MS},
-                 {"slash_burn_bps", 1, LOCK_MS},       {"slash_cooldown_ms", 1, LOCK_MS},    {"uptime_min_bps", 1, UNBONDING_MS},
-                 {"unbonding_ms", 1, UNBONDING_MS},    {"unbonding_ms", -1, UNBONDING_MS},   {"lock_ms", -1, UNBONDING_MS},
-                 {"vote_quorum_bps", 1, UNBONDING_MS}, {"max_validators", -1, UNBONDING_MS}, {"row_fee", 1, LOCK_MS},
-                 {"deadline_budget", 1, 0},            {"deadline_budget", -1, LOCK_MS},     {"clock_step_ms", -1, UNBONDING_MS},
-                 {"jail_ms", 1, UNBONDING_MS},         {"fault_window_ms", 1, UNBONDING_MS}, {"commission_notice_ms", -1, UNBONDING_MS}};
+    } cases[] = {{"slash_first_bps", 1, UNBONDING_MS},
+                 {"slash_first_bps", -1, LOCK_MS},
+                 {"slash_fraud_bps", 1, UNBONDING_MS},
+                 {"slash_burn_bps", 1, LOCK_MS},
+                 {"slash_cooldown_ms", 1, LOCK_MS},
+                 {"uptime_min_bps", 1, UNBONDING_MS},
+                 {"unbonding_ms", 1, UNBONDING_MS},
+                 {"unbonding_ms", -1, UNBONDING_MS},
+                 {"lock_ms", -1, UNBONDING_MS},
+                 {"vote_quorum_bps", 1, UNBONDING_MS},
+                 {"max_validators", -1, UNBONDING_MS},
+                 {"row_fee", 1, LOCK_MS},
+                 {"deadline_budget", 1, 0},
+                 {"deadline_budget", -1, LOCK_MS},
+                 {"clock_step_ms", -1, UNBONDING_MS},
+                 {"jail_ms", 1, UNBONDING_MS},
+                 {"fault_window_ms", 1, UNBONDING_MS},
+                 {"commission_notice_ms", -1, UNBONDING_MS},
+                 {"uptime_min_bps", -1, LOCK_MS},
+                 {"uptime_min_bps", 0, LOCK_MS},
+                 {"stake_min_validator", -1, UNBONDING_MS},
+                 {"duty_ms", -1, UNBONDING_MS},
+                 {"power_max_bps", -1, UNBONDING_MS},
+                 {"proposal_deposit", -1, UNBONDING_MS},
+                 {"vote_ms", -1, UNBONDING_MS},
+                 {"deadline_budget", 0, LOCK_MS},
+                 {"proposal_threshold", -1, UNBONDING_MS},
+                 {"validator_epoch_ms", -1, UNBONDING_MS},
+                 {"vote_approval_bps", -1, UNBONDING_MS}};
     OPEN(100);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct dsdn_ev_param_changed e = change(cases[i].name, 0);
@@ -577,6 +606,38 @@ static void test_validators_can_end_a_backlog(void **unused)
     assert_int_equal(rows(dsdn_sys_TABLE_deadline), 0);
 }
 
+static void test_the_class_of_each_action(void **unused)
+{
+    (void)unused;
+    static const uint8_t key[32];
+    const struct {
+        uint32_t event;
+        const void *fields;
+        uint64_t lock_ms;
+    } cases[] = {
+        {dsdn_EVENT_governance_mode_changed, &(struct dsdn_ev_governance_mode_changed){.mode = 2},
+         UNBONDING_MS},
+        {dsdn_EVENT_upgrade_scheduled, &(struct dsdn_ev_upgrade_scheduled){.migration = key}, LOCK_MS},
+        {dsdn_EVENT_treasury_spent, &(struct dsdn_ev_treasury_spent){.to = key, .purpose = text("")},
+         LOCK_MS},
+        {dsdn_EVENT_node_status_set,
+         &(struct dsdn_ev_node_status_set){.node_id = key, .status = DSDN_NODE_ACTIVE}, 0}};
+    OPEN(100);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(dsdn_action_lock_ms(chain_state(c), action_of(cases[i].event, cases[i].fields)),
+                         cases[i].lock_ms);
+    chain_set(c, "lock_ms", UNBONDING_MS + 1);
+    assert_int_equal(dsdn_action_lock_ms(chain_state(c), action_of(cases[0].event, cases[0].fields)),
+                     UNBONDING_MS + 1);
+
+    /* A change of the mode needs two thirds of all power. */
+    struct dsdn_row_proposal p = {
+        .action_type = dsdn_event_table.events[cases[0].event].type, .total = 300, .yes = 200};
+    assert_int_equal(dsdn_proposal_tally(chain_state(c), &p), DSDN_PROPOSAL_PASSED);
+    p.yes--;
+    assert_int_equal(dsdn_proposal_tally(chain_state(c), &p), DSDN_PROPOSAL_REJECTED);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, close_chain)
 
 int main(void)
@@ -600,6 +661,7 @@ int main(void)
         TEST(test_old_proposals_make_room),
         TEST(test_rejected_proposals_reserve_bounded_memory),
         TEST(test_validators_can_end_a_backlog),
+        TEST(test_the_class_of_each_action),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -381,6 +381,12 @@ static void a_model_earns_only_from_paid_inferences(void **unused)
     gives(DSDN_RESULT(NOT_AUTHORISED), chain_event(&chain, DAVE, dsdn_EVENT_model_published, &published));
     gives(OK, chain_event(&chain, BOB, dsdn_EVENT_model_published, &published));
     gives(DSDN_RESULT(NO_EFFECT), chain_event(&chain, BOB, dsdn_EVENT_model_published, &published));
+    struct dsdn_ev_model_published others[] = {published, published, published};
+    others[0].module = hash;
+    others[1].name.len--;
+    others[2].name.bytes = (const uint8_t *)"digitz";
+    for (int i = 0; i < 3; i++)
+        gives(DSDN_RESULT(CONFLICT), chain_event(&chain, BOB, dsdn_EVENT_model_published, &others[i]));
     published.royalty.units++;
     gives(DSDN_RESULT(CONFLICT), chain_event(&chain, BOB, dsdn_EVENT_model_published, &published));
     dsdn_model_key(key_bytes(&chain, BOB), hash, model);
@@ -512,6 +518,68 @@ static void each_kind_has_one_way_of_dispute(void **unused)
     gives(NO(WORKLOAD_KIND), chain_event(&chain, CAROL, dsdn_EVENT_challenge_opened, &game));
 }
 
+static void a_bid_may_use_all_capacity_funds_and_time(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    const uint8_t *node = key_bytes(&chain, NODE_0);
+    uint32_t row = dsdn_node_find(s, node);
+    for (int excess = 2; excess >= 0; excess--) {
+        struct dsdn_ev_workload_submitted e = task(DSDN_WORK_VM);
+        e.disk_gb = (uint32_t)dsdn_node_at(s, row)->capacity_gb + (excess == 2);
+        e.max_fee.units = 133346 + (excess == 1); /* the largest escrow whose bond is FUNDS */
+        gives(OK, submit(e));
+        gives(excess == 2 ? NO(BIDDER_UNSUITED) : excess ? NO(BALANCE_TOO_LOW) : OK, bid(NODE_0, 1000));
+    }
+    gives(NO(BID_BEATEN), bid_for(NODE_0, 1000, NEEDED_MS - 1));
+    gives(NO(BID_BEATEN), bid(NODE_0, 991));
+    gives(OK, bid(NODE_0, 990)); /* with the bond that it has given */
+
+    const struct dsdn_ev_bid_placed last = {.workload = key, .price = {0, 10}, .needed_ms = 1};
+    uint64_t closes_ms = auction()->closes_ms;
+    gives(OK, dsdn_bid_refusal(s, node, &last, chain.time_ms, closes_ms - 1));
+    gives(NO(AUCTION_CLOSED), dsdn_bid_refusal(s, node, &last, chain.time_ms, closes_ms));
+    dsdn_node_edit(s, row)->binding_expiry = 1;
+    gives(NO(BIDDER_UNSUITED), dsdn_bid_refusal(s, node, &last, chain.time_ms, closes_ms - 1));
+}
+
+static void a_new_round_needs_more_time_than_the_bidding_takes(void **unused)
+{
+    (void)unused;
+    for (uint64_t spare_ms = 0; spare_ms < 2; spare_ms++) {
+        struct dsdn_ev_workload_submitted e = task(DSDN_WORK_WASM);
+        e.deadline = chain.time_ms + 2 * BID_MS + spare_ms;
+        gives(OK, submit(e));
+        gives(OK, bid_for(NODE_0, 1000, BID_MS - 5));
+        pass(BID_MS);
+        assert_int_equal(work()->due_ms, e.deadline);
+        gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_workload_failed,
+                              &(struct dsdn_ev_workload_failed){key, 1}));
+        assert_int_equal(work()->state, spare_ms ? DSDN_WORK_QUEUED : DSDN_WORK_FAILED);
+        assert_int_equal(work()->price, spare_ms ? 0 : 1000);
+    }
+}
+
+static void a_challenge_needs_its_bond_and_a_voter_an_earlier_seat(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    gives(OK, submit(task(DSDN_WORK_VM)));
+    win(NODE_0, 1000);
+    deliver(NODE_0, 1);
+    for (int i = 0; i < 2; i++)
+        dsdn_sys_validator_edit(s, dsdn_sys_validator_find(s, key_bytes(&chain, VOTER_0 + i)))->since_ms =
+            chain.time_ms - (uint64_t)i;
+    chain_set(&chain, "challenge_bond", (int64_t)chain_balance(&chain, CAROL) + 1);
+    gives(NO(BALANCE_TOO_LOW), challenge(CAROL));
+    chain_set(&chain, "challenge_bond", (int64_t)chain_balance(&chain, CAROL));
+    gives(OK, challenge(CAROL));
+    gives(DSDN_RESULT(NOT_AUTHORISED), vote(VOTER_0, 1));
+    gives(OK, vote(VOTER_0 + 1, 1));
+    assert_int_equal(dsdn_task_dispute_at(s, dsdn_task_dispute_find(s, key))->power,
+                     50000 * TOKEN * (VOTERS - 1));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -535,6 +603,9 @@ int main(void)
         TEST(so_does_a_vote_without_a_quorum),
         TEST(validators_run_the_dearest_task_first_and_then_the_oldest),
         TEST(each_kind_has_one_way_of_dispute),
+        TEST(a_bid_may_use_all_capacity_funds_and_time),
+        TEST(a_new_round_needs_more_time_than_the_bidding_takes),
+        TEST(a_challenge_needs_its_bond_and_a_voter_an_earlier_seat),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
+#include "roles/work/queries.h"
 
 enum { WINDOW_MS = 900000, HOUR_MS = 4 * WINDOW_MS, NODE_1 = NODE_0 + 1, NODE_2 = NODE_0 + 2 };
 
@@ -287,6 +288,108 @@ static void a_window_is_good_with_a_heartbeat_and_no_miss_in_any_order(void **un
     }
 }
 
+static void an_offer_suits_only_its_class_tier_term_and_price(void **unused)
+{
+    (void)unused;
+    for (int named = 0; named < 2; named++) {
+        gives(OK, offer(NODE_0, 1, 24, TOKEN));
+        struct dsdn_ev_order_posted e = terms(1, 24, TOKEN);
+        e.expiry = 0;
+        if (named) e.node = key_bytes(&chain, NODE_0);
+        struct dsdn_ev_order_posted others[] = {e, e, e, e, e};
+        others[0].tier = DSDN_TIER_BRONZE;
+        others[1].tier = DSDN_TIER_SILVER;
+        others[2].programs = 1;
+        others[3].hours++;
+        others[4].price.units--;
+        for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+            gives(DSDN_RESULT(NO_EFFECT), order(BOB, others[i]));
+        gives(OK, order(BOB, e));
+        assert_int_equal(quotes(), 0);
+    }
+}
+
+static void an_order_may_reach_each_limit(void **unused)
+{
+    (void)unused;
+    const struct dsdn_state *s = chain_state(&chain);
+    uint64_t claim_ms = (uint64_t)DSDN_SETTING(s, claim_ms), least = dsdn_book_least_price(s);
+    const struct {
+        uint64_t price, lasts_ms;
+        dsdn_outcome outcome;
+    } cases[] = {{least, 1, OK},
+                 {least - 1, 1, NO(REWARD_TOO_SMALL)},
+                 {TOKEN, 0, NO(QUOTE_SHAPE)},
+                 {TOKEN, claim_ms, OK},
+                 {TOKEN, claim_ms + 1, NO(QUOTE_SHAPE)},
+                 {1000 * TOKEN, 1, OK},
+                 {1000 * TOKEN + 1, 1, NO(BALANCE_TOO_LOW)},
+                 {UINT64_C(1) << 48, 1, NO(BALANCE_TOO_LOW)},
+                 {(UINT64_C(1) << 48) + 1, 1, NO(QUOTE_SHAPE)}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_ev_order_posted e = terms(1, 1, cases[i].price);
+        e.expiry = chain.time_ms + cases[i].lasts_ms;
+        gives(cases[i].outcome, dsdn_order_refusal(s, key_bytes(&chain, BOB), &e, chain.time_ms));
+    }
+}
+
+static void a_seller_needs_a_processor_and_256_mib_and_must_not_retire(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    const uint8_t *node = key_bytes(&chain, NODE_0);
+    const struct dsdn_ev_offer_posted e = {
+        .id = id, .programs = 1, .slots = 1, .hours = 1, .price = {0, TOKEN}};
+    const struct {
+        uint8_t cpu, programs, retiring;
+        uint16_t memory_mb;
+        dsdn_outcome outcome;
+    } cases[] = {{1, 1, 0, 256, OK},
+                 {1, 1, 0, 255, NO(SLOTS_COMMITTED)},
+                 {0, 1, 0, 256, NO(SLOTS_COMMITTED)},
+                 {1, 0, 0, 256, NO(SLOTS_COMMITTED)},
+                 {1, 1, 1, 256, NO(NODE_STATUS)}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_row_worker *worker = dsdn_worker_edit(s, dsdn_worker_find(s, node));
+        worker->cpu = cases[i].cpu;
+        worker->programs = cases[i].programs;
+        worker->memory_mb = cases[i].memory_mb;
+        dsdn_node_edit(s, dsdn_node_find(s, node))->retiring = cases[i].retiring;
+        gives(cases[i].outcome, dsdn_offer_refusal(s, node, &e, chain.time_ms));
+    }
+}
+
+static void a_contract_takes_only_workloads_that_suit_it(void **unused)
+{
+    (void)unused;
+    static const struct dsdn_ev_workload_submitted suited = {.kind = DSDN_WORK_WASM, .replicas = 1};
+    static const struct dsdn_ev_workload_submitted unsuited[] = {
+        {.kind = DSDN_WORK_GPU},
+        {.kind = DSDN_WORK_VM},
+        {.kind = DSDN_WORK_WASM, .replicas = 2},
+        {.kind = DSDN_WORK_WASM, .max_fee.units = 1}};
+    struct dsdn_state *s = chain_state(&chain);
+    gives(OK, offer(NODE_0, 1, 1, TOKEN));
+    gives(OK, order(BOB, terms(1, 1, TOKEN)));
+    const struct dsdn_row_contract k = *contract_at(NODE_0);
+    gives(OK, dsdn_contract_refusal(s, k.contract, k.buyer, &suited, k.begun_ms + HOUR_MS - 1));
+    gives(NO(CONTRACT_ENDED), dsdn_contract_refusal(s, k.contract, k.buyer, &suited, k.begun_ms + HOUR_MS));
+    for (size_t i = 0; i < sizeof unsuited / sizeof *unsuited; i++)
+        gives(NO(CONTRACT_UNSUITED), dsdn_contract_refusal(s, k.contract, k.buyer, &unsuited[i], k.begun_ms));
+
+    struct dsdn_row_node *n = dsdn_node_edit(s, dsdn_node_find(s, k.node));
+    struct dsdn_row_workload w = {.kind = DSDN_WORK_WASM, .disk_gb = (uint32_t)n->capacity_gb + 1};
+    assert_int_equal(dsdn_contract_plan(s, k.contract, &w, chain.time_ms), DSDN_NO_ROW);
+    w.disk_gb--;
+    dsdn_contract_busy(s, k.contract, 1);
+    assert_int_equal(dsdn_contract_plan(s, k.contract, &w, chain.time_ms), DSDN_NO_ROW);
+    dsdn_contract_busy(s, k.contract, -1);
+    assert_int_equal(dsdn_contract_plan(s, k.contract, &w, chain.time_ms), dsdn_worker_find(s, k.node));
+    n->tls_not_after = 1;
+    assert_int_equal(dsdn_contract_plan(s, k.contract, &w, chain.time_ms), DSDN_NO_ROW);
+    assert_int_equal(dsdn_book_heartbeat_due(s, k.node, k.begun_ms + HOUR_MS), UINT64_MAX);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -303,6 +406,10 @@ int main(void)
         TEST(a_window_is_good_with_a_heartbeat_and_no_miss_in_any_order),
         TEST(an_outage_fails_no_window_but_silence_does),
         TEST(a_seller_whose_certificate_has_expired_earns_nothing),
+        TEST(an_offer_suits_only_its_class_tier_term_and_price),
+        TEST(an_order_may_reach_each_limit),
+        TEST(a_seller_needs_a_processor_and_256_mib_and_must_not_retire),
+        TEST(a_contract_takes_only_workloads_that_suit_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
