@@ -65,24 +65,29 @@ static void test_every_form_reads_the_same(void **state)
 
 static void test_errors_name_the_entry_and_the_cause(void **state)
 {
-    static const char *const texts[][2] = {{"1 2\n\n3 128", "m: line 3, entry 2, \"128\", is outside the range"},
-                                           {"1 2.5", "entry 2, \"2.5\", is not a whole number"},
-                                           {"x,y\n1,2", "line 1, entry 1, \"x\", is not a number"},
-                                           {"1e 2", "\"1e\", is not a number"},
-                                           {"1 \33[0m", "\"?[0m\", is not a number"},
-                                           {"1,,2", "entry 2, \"\", is empty"},
-                                           {"1\t\t2", "entry 2, \"\", is empty"},
-                                           {",0,1\n0,5,6", "without headings or row labels"},
-                                           {"1,2\n#N/A,3", "line 2, entry 1, \"#N/A\", is not a number"},
-                                           {"1,5\t3", "\"1,5\", is not a whole number"},
-                                           {"1.000;2", "a thousands separator"},
-                                           {"\"1,000\",2", "a thousands separator"},
-                                           {"1 000;2", "\"1 000\", is not a number"},
-                                           {"1 2\n3", "line 2 has a row of length 1, and the rows before it have length 2"},
-                                           {"# nothing\n", "has no entries"},
-                                           {"PK\3\4", "such as .npz"},
-                                           {"1\n\351", "m: line 2 is not valid UTF-8"},
-                                           {"\x93NUMPY\1", "ends within its .npy header"}};
+    static const char *const texts[][2] = {
+        {"1 2\n\n3 128", "m: line 3, entry 2, \"128\", is outside the range"},
+        {"-129", "is outside the range"},
+        {"1 -", "is not a number"},
+        {"00000000000000000000000000000000000000001", "is too long"},
+        {"1\n2 3", "line 2 has a row of length 2"},
+        {"1 2.5", "entry 2, \"2.5\", is not a whole number"},
+        {"x,y\n1,2", "line 1, entry 1, \"x\", is not a number"},
+        {"1e 2", "\"1e\", is not a number"},
+        {"1 \33[0m", "\"?[0m\", is not a number"},
+        {"1,,2", "entry 2, \"\", is empty"},
+        {"1\t\t2", "entry 2, \"\", is empty"},
+        {",0,1\n0,5,6", "without headings or row labels"},
+        {"1,2\n#N/A,3", "line 2, entry 1, \"#N/A\", is not a number"},
+        {"1,5\t3", "\"1,5\", is not a whole number"},
+        {"1.000;2", "a thousands separator"},
+        {"\"1,000\",2", "a thousands separator"},
+        {"1 000;2", "\"1 000\", is not a number"},
+        {"1 2\n3", "line 2 has a row of length 1, and the rows before it have length 2"},
+        {"# nothing\n", "has no entries"},
+        {"PK\3\4", "such as .npz"},
+        {"1\n\351", "m: line 2 is not valid UTF-8"},
+        {"\x93NUMPY\1", "ends within its .npy header"}};
     static const char *const files[][2] = {{CORPUS "uint8.npy", "uint8.npy: entry [0, 1], 254, is outside the range"},
                                            {CORPUS "nan.npy", "entry [1, 0], nan, is not a number"},
                                            {CORPUS "vector.npy", "this array has 1"},
@@ -97,6 +102,71 @@ static void test_errors_name_the_entry_and_the_cause(void **state)
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         struct dsdn_error error = DSDN_ERROR_INIT;
         assert_refused(client_matrix_load(files[i][0], &m, &error), &error, files[i][1]);
+    }
+}
+
+/* The header is padded to header_len, and the data is the bytes 0, 1, 2... modulo 128. */
+static int parse_npy(uint8_t version, const char *header, size_t header_len, size_t data_len,
+                     struct matrix *m, struct dsdn_error *error)
+{
+    uint8_t file[8192] = "\x93NUMPY";
+    size_t len = version == 1 ? 10 : 12;
+    file[6] = version;
+    dsdn_store16(file + 8, (uint16_t)header_len);
+    len += (size_t)snprintf((char *)file + len, sizeof file - len, "%-*s", (int)header_len, header);
+    for (size_t i = 0; i < data_len; i++) file[len++] = (uint8_t)(i % 128);
+    return client_matrix_parse("m", (struct dsdn_view){file, len}, m, error);
+}
+
+#define HEADER(type, order, shape) "{'descr': '" type "', 'fortran_order': " order ", 'shape': " shape ", }"
+
+static void test_tall_and_wide_arrays_are_read_in_either_order(void **state)
+{
+    static const char *const cases[][2] = {{HEADER("|i1", "True", "(3, 2)"), "\0\3\1\4\2\5"},
+                                           {HEADER("|i1", "True", "(2, 3)"), "\0\2\4\1\3\5"},
+                                           {HEADER("|i1", "False", "(3, 2)"), "\0\1\2\3\4\5"},
+                                           {HEADER("|u1", "False", "(2L, 3L)"), "\0\1\2\3\4\5"}};
+    struct matrix m;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(parse_npy(1, cases[i][0], 118, 6, &m, NULL), 0);
+        assert_memory_equal(m.entries, cases[i][1], 6);
+        free(m.entries);
+    }
+}
+
+static void test_npy_headers_are_checked(void **state)
+{
+    static const struct {
+        uint8_t version;
+        const char *header;
+        size_t header_len, data_len;
+        const char *refusal;
+    } cases[] = {{0, HEADER("|i1", "False", "(1, 2)"), 118, 2, "version 0"},
+                 {4, HEADER("|i1", "False", "(1, 2)"), 118, 2, "version 4"},
+                 {3, HEADER("|b1", "False", "(1, 2)"), 1024, 2, NULL},
+                 {3, HEADER("|b1", "False", "(1, 2)"), 1025, 2, "too long"},
+                 {1, HEADER("|i1", "False", "(1, 2)"), 118, 3, "the file has 3"},
+                 {1, HEADER("|i1", "None", "(1, 2)"), 118, 2, "no fortran_order"},
+                 {1, HEADER("<i16", "False", "(1, 2)"), 118, 2, "at most 64 bits"},
+                 {1, HEADER("|i1", "False", "None"), 118, 2, "no shape"},
+                 {1, HEADER("|i1", "False", "(1, 2, x)"), 118, 2, "not a list of numbers"},
+                 {1, HEADER("|i1", "False", "(1, 2, 1)"), 118, 2, "this array has 3"},
+                 {1, HEADER("|i1", "False", "(0, 2)"), 118, 0, "no entries"},
+                 {1, HEADER("|i1", "False", "(2, 0)"), 118, 0, "no entries"},
+                 {1, HEADER("|i1", "False", "(4096, 1)"), 118, 4096, NULL},
+                 {1, HEADER("|i1", "False", "(1, 4096)"), 118, 4096, NULL},
+                 {1, HEADER("|i1", "False", "(4097, 1)"), 118, 4097, "more than 4096 rows"},
+                 {1, HEADER("|i1", "False", "(1, 4097)"), 118, 4097, "more than 4096 columns"}};
+    struct matrix m;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        int rc =
+            parse_npy(cases[i].version, cases[i].header, cases[i].header_len, cases[i].data_len, &m, &error);
+        assert_int_equal(rc != 0, cases[i].refusal != NULL);
+        if (cases[i].refusal) assert_refused(rc, &error, cases[i].refusal);
+        free(m.entries);
     }
 }
 
@@ -134,7 +204,11 @@ static void test_products_are_written_as_numpy_does(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_form_reads_the_same), cmocka_unit_test(test_errors_name_the_entry_and_the_cause),
-                                       cmocka_unit_test(test_sides_end_at_4096), cmocka_unit_test(test_products_are_written_as_numpy_does)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_form_reads_the_same),
+                                       cmocka_unit_test(test_errors_name_the_entry_and_the_cause),
+                                       cmocka_unit_test(test_tall_and_wide_arrays_are_read_in_either_order),
+                                       cmocka_unit_test(test_npy_headers_are_checked),
+                                       cmocka_unit_test(test_sides_end_at_4096),
+                                       cmocka_unit_test(test_products_are_written_as_numpy_does)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,6 +84,7 @@ refuses 2 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --lo
 stop coordinator
 refuses 1 "--withdraw has no effect without \`NODE\`" env -u DSDN_COORDINATOR_URL dsdn stake --withdraw
 refuses 1 "--output has no effect without \`RECEIPT\`" env -u DSDN_COORDINATOR_URL dsdn claim -o draft
+refuses 1 "--from needs a daemon" env -u DSDN_COORDINATOR_URL dsdn watch --home home --from 1
 refuses 1 "must be followed by a number" dsdn stake abcdef01 --withdraw
 ! grep -q "no effect" err || fail "a warning about an option that is used: $(cat err)"
 

@@ -60,7 +60,7 @@ install -D "$bin/dsdn-node" installed/dsdn-node
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read --feature-level 2 \
     --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
     --parameter challenge_ms=3600000 --parameter challenge_max_ms=3600000 --parameter "$no_missed_challenges" -o genesis.json
-dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
+dsdn-coordinator serve --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
     --listen 127.0.0.1:0 >line 2>coordinator.log </dev/null &
 pid[coordinator]=$!
 wait_line line
@@ -95,6 +95,8 @@ stop_node a
 reads_back "after its only holder has retired"
 ends 0 operator node retire "${id[a]}"
 says "may be switched off"
+ends 0 operator node retire "${id[a]}" --json
+says '"left":true,"keep_data":false'
 operator rewards "${id[a]}" >out 2>err
 says paid
 
@@ -115,6 +117,8 @@ refuses 6 "use --force" dsdn node retire "${id[c]}" --home operator
 ends 0 operator node retire "${id[c]}" --force
 says "may be switched off"
 says "keep its data"
+ends 0 operator node retire "${id[c]}" --force --json
+says '"left":true,"keep_data":true'
 refuses 6 "may be switched off, but keep its data" dsdn node retire "${id[c]}" --home operator
 ends 0 operator why "${id[c]:0:8}"
 says "cannot register again while it has replicas"
@@ -158,4 +162,9 @@ pid[retire]=$!
 until_says "1 workload, running or still open to challenge" retire.err
 ends 0 operator node retire "${id[b]}" --no-wait
 says "is retiring and must keep running"
+ends 0 operator node retire "${id[b]}" --no-wait --json
+says '"left":false,"keep_data":true'
+
+# ---- a registration that the coordinator accepts and the log rejects is an error ----
+refuses 3 "the network rejected it: STAKE_MISSING" dsdn-coordinator node register --key user/key --id e --zone e --addr "127.0.0.1:$(free_port)"
 exit $failed
