@@ -146,6 +146,13 @@ static ssize_t read_task(struct dsdn_request *r, uint64_t at, char *out, size_t 
     return task_end(&p->task) ? DSDN_STREAM_END : DSDN_STREAM_BREAK;
 }
 
+/* An export that was stopped must not look complete. */
+static ssize_t read_export(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
+{
+    const struct playground *p = r->state;
+    return p->reader == r ? read_task(r, at, out, cap) : DSDN_STREAM_BREAK;
+}
+
 static void start_task(struct playground *p, struct dsdn_request *r, const struct task_program *program, const char *type)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -157,7 +164,7 @@ static void start_task(struct playground *p, struct dsdn_request *r, const struc
         p->reader = r;
         r->state = p;
         r->gone = on_reader_gone;
-        dsdn_answer_stream(r, 200, type, DSDN_STREAM_OPEN, read_task);
+        dsdn_answer_stream(r, 200, type, DSDN_STREAM_OPEN, program ? read_task : read_export);
     }
 }
 

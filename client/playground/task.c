@@ -246,7 +246,7 @@ int task_start(struct task *task, const struct playground_options *options, cons
         return rc;
     }
     (void)setpgid(pid, pid); /* the child does this too, but may be killed before it gets there */
-    *task = (struct task){.pid = pid, .output = ends[0]};
+    *task = (struct task){.pid = pid, .output = ends[0], .exports_log = !program};
     return DSDN_OK;
 }
 
@@ -258,5 +258,6 @@ bool task_end(struct task *task)
     while (waitpid(task->pid, &status, 0) < 0 && errno == EINTR) {}
     close(task->output);
     task->pid = 0;
-    return !WIFEXITED(status) || WEXITSTATUS(status) == 0;
+    /* A run reports its time limit in its output before it is killed.  An archive would just be cut short. */
+    return WIFEXITED(status) ? WEXITSTATUS(status) == 0 : !task->exports_log;
 }

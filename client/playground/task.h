@@ -20,6 +20,7 @@ struct task_program {
 struct task {
     pid_t pid; /* 0: none */
     int output; /* does not block */
+    bool exports_log;
 };
 
 /* task_start builds and runs a program.  The output is one JSON object per line, with one of these members: `stage`,
@@ -27,7 +28,8 @@ struct task {
  * If `program` is NULL, the output is an archive of the log. */
 int task_start(struct task *task, const struct playground_options *options, const struct task_program *program, struct dsdn_error *error);
 
-/* task_end kills what is left of a task, if there is one.  False: it had exited with a failure, so its output is not usable. */
+/* task_end kills what is left of a task, if there is one.  False: its output is not usable, because it had
+ * exited with a failure or was an export that did not finish. */
 bool task_end(struct task *task);
 
 #endif
