@@ -42,6 +42,13 @@ static int open_list(const char *home, char path[AGENT_PATH_LEN], FILE **f, stru
     return *f || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "opening %s", path);
 }
 
+static int close_list(FILE *f, const char *path, struct dsdn_error *error)
+{
+    int rc = ferror(f) ? dsdn_fail_errno(error, errno, "reading %s", path) : DSDN_OK;
+    fclose(f);
+    return rc;
+}
+
 int client_files_each(const char *home, bool (*each)(void *self, const struct file_entry *e), void *self,
                struct dsdn_error *error)
 {
@@ -51,8 +58,7 @@ int client_files_each(const char *home, bool (*each)(void *self, const struct fi
     int rc = open_list(home, path, &f, error);
     while (f && fgets(line, sizeof line, f))
         if (read_entry(line, &e) && !each(self, &e)) break;
-    if (f) fclose(f);
-    return rc;
+    return f ? close_list(f, path, error) : rc;
 }
 
 static void write_entry(struct dsdn_text *t, const struct file_entry *e)
@@ -90,9 +96,9 @@ static int rewrite(const char *home, const uint8_t object[32], const struct file
         strcpy(kept, line);
         if (read_entry(line, &e) && !dsdn_equal32(e.object, object)) dsdn_text_put(&t, kept, strlen(kept));
     }
-    if (f) fclose(f);
+    if (f) rc = close_list(f, path, error);
     if (entry) write_entry(&t, entry);
-    rc = dsdn_text_status(&t, error);
+    if (!rc) rc = dsdn_text_status(&t, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, t.bytes, t.len, error);
     dsdn_text_free(&t);
     return rc;

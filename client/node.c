@@ -43,8 +43,9 @@ int client_node_register(struct dsdn *a, const struct dsdn_registration *registr
     if (!rc) rc = agent_send(a, &draft, error);
     dsdn_draft_free(&draft);
     const struct dsdn_row_node *row = known(a, node); /* perhaps through the same command, which was interrupted */
-    *active = row && row->status == DSDN_NODE_ACTIVE;
-    return row ? DSDN_OK : rc;
+    bool ours = row && dsdn_equal32(row->operator, a->key.public_key);
+    *active = ours && row->status == DSDN_NODE_ACTIVE;
+    return ours ? DSDN_OK : rc;
 }
 
 /* Counts the nodes whose ID begins with `prefix`; *row is one of them. */

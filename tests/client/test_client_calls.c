@@ -463,6 +463,20 @@ static void append_to_cache(const char *object, const char *rest)
     assert_true(f && fprintf(f, "%s%s", object, rest) > 0 && fclose(f) == 0);
 }
 
+/* A link to a directory can be opened and replaced, but not read. */
+static void an_unreadable_cache_is_reported_and_kept(void **unused)
+{
+    const struct file_entry entry = {.object = {1}, .stored = true, .name = "a"};
+    const struct path path = sub(&rig.home, "files");
+    char text[512] = "";
+    (void)unused;
+    assert_int_equal(symlink(".", path.text), 0);
+    fails(IO, "reading", client_files_put(rig.home.text, entry.object, &entry, no_error()));
+    fails(IO, "reading", client_files_add(rig.home.text, &entry, no_error()));
+    fails(IO, "reading", client_files_each(rig.home.text, note_entry, text, no_error()));
+    assert_int_equal(readlink(path.text, text, sizeof text), 1);
+}
+
 static void the_cache_of_names_survives_damage(void **unused)
 {
     const struct file_entry begun = {{1}, 10, false, true, {7}, "a b"}, done = {{1}, 10, true, true, {8}, "a b"};
@@ -579,6 +593,24 @@ static void a_manifest_is_submitted_only_if_it_has_changed(void **unused)
 
 /* ---- nodes ---- */
 
+static void register_for_alice(void)
+{
+    chain_node(&chain, rig_key(9), DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
+}
+
+static void a_registration_fails_if_another_operator_comes_first(void **unused)
+{
+    const struct dsdn_registration r = {
+        .node = &chain.keys[9], .zone = "east", .address = "node.invalid:1", .capacity_gb = 10};
+    bool active = true;
+    (void)unused;
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(client_stake(rig.client, rig_key(9), TOKEN, false, no_error()));
+    rig.meanwhile = register_for_alice;
+    fails(AUTHORITY, "CONFLICT", client_node_register(rig.client, &r, &active, no_error()));
+    assert_false(active);
+}
+
 static void a_node_is_registered_once_and_behind_its_stake(void **unused)
 {
     const struct dsdn_registration r = {.node = &chain.keys[9], .zone = "east", .address = "node.invalid:1", .capacity_gb = 10};
@@ -619,11 +651,13 @@ int main(void)
         TEST(a_transaction_that_waits_for_half_a_minute_is_reported_once),
         TEST(a_nodes_key_leaves_nonces_for_its_duties),
         TEST(tables_are_read_in_key_order_or_by_key),
+        TEST(an_unreadable_cache_is_reported_and_kept),
         TEST(the_cache_of_names_survives_damage),
         TEST(twenty_unknown_spaces_end_the_search),
         TEST(a_new_bucket_is_private_with_three_copies_and_a_day_of_history),
         TEST(a_manifest_has_sorted_hashes_and_at_most_one_host),
         TEST(a_manifest_is_submitted_only_if_it_has_changed),
+        TEST(a_registration_fails_if_another_operator_comes_first),
         TEST(a_node_is_registered_once_and_behind_its_stake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
