@@ -319,7 +319,8 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
         all.chunks += q.chunks;
         files += q.chunks != 0;
     }
-    if (files) client_quote_money(a, &put, NULL, &all);
+    /* Explicit days also extend the rent of files that are stored already. */
+    if (files || put.days) client_quote_money(a, &put, NULL, &all);
     /* That has the row of one object; there are those of the others, and the workload's. */
     uint64_t rows = files ? files : 1, row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;

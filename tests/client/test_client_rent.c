@@ -7,11 +7,14 @@
 #include "tests/support/client_rig.h"
 
 #include "client/fee.h"
+#include "client/files.h"
+#include "client/job.h"
 #include "client/operator.h"
 #include "client/raw.h"
 #include "client/rent.h"
 #include "client/space.h"
 #include "roles/gas/queries.h"
+#include "roles/work/queries.h"
 
 enum { DAY_S = 86400, GRACE_S = 7 * DAY_S, ROW_FEE = 10000, GAS_PRICE = 3, COPIES = 3 };
 
@@ -221,6 +224,29 @@ static void bob_pays_from_another_command(void)
 static void bob_does_something_else(void)
 {
     rig_transfer(BOB, rig_key(ALICE), 1);
+}
+
+static void a_run_is_billed_for_more_days_of_files_that_are_stored(void **unused)
+{
+    struct job job = {.parts[JOB_PROGRAM] = {.bytes = {(const uint8_t *)"code", 4}, .name = "p"},
+                      .asks = {.kind = DSDN_WORK_WASM, .replicas = 1}};
+    struct file_entry entry = {.size = 4, .stored = true, .has_print = true, .name = "p"};
+    uint8_t fingerprinted[] = {[64] = true, COPIES, 'p'}; /* hash, owner, public, copies, name */
+    struct job_bill plain, longer;
+    (void)unused;
+    open_with_file(2, 10);
+    dsdn_sha256("code", 4, fingerprinted);
+    memcpy(fingerprinted + 32, rig_key(BOB), 32);
+    dsdn_sha256(fingerprinted, sizeof fingerprinted, entry.print);
+    memcpy(entry.object, file.id, 32);
+    succeeds(client_files_add(rig.home.text, &entry, no_error()));
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    succeeds(client_job_bill(&job, rig.client, &plain, no_error()));
+    assert_int_equal(plain.files, ROW_FEE);
+    job.options.days = 365;
+    succeeds(client_job_bill(&job, rig.client, &longer, no_error()));
+    assert_in_range(longer.files - plain.files, 355 * DAY_S * COPIES, 356 * DAY_S * COPIES);
+    assert_int_equal(longer.days, 365);
 }
 
 static void an_upload_pays_only_what_was_confirmed(void **unused)
@@ -488,6 +514,7 @@ int main(void)
         TEST(a_quote_is_what_the_upload_takes),
         TEST(without_deposits_an_upload_pays_beyond_the_grace_period),
         TEST(a_quote_has_gas_for_each_transaction),
+        TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
         TEST(an_upload_pays_only_what_was_confirmed),
         TEST(the_rent_is_described_until_the_files_are_deleted),
         TEST(a_payment_leaves_enough_for_its_fee),
