@@ -389,7 +389,7 @@ int wallet_send_plan(struct dsdn *a, struct wallet_plan *plan, const uint8_t int
     memcpy(w.intent, intent, 32);
     *repeated = false;
     if (!rc) rc = find_done(&w, repeated, error);
-    if (rc) return close_wallet(&w, rc);
+    if (rc || (!plan && !*repeated)) return close_wallet(&w, rc);
     const struct terms terms = *repeated ? (struct terms){0, 0} : choose_terms(&w, &plan->preview);
     return close_wallet(&w, conclude(&w, plan, terms, *repeated, d, error));
 }

@@ -121,10 +121,13 @@ static int plan_order(struct planning *p)
     if (!rc) rc = read_quote(p, t);
     if (rc || (p->request->node && (rc = find_node(p, node)))) return rc;
     match(p, t, node);
-    if (!t->matched_slots && !t->expiry_ms)
-        return dsdn_fail(p->error, DSDN_E_INCOMPLETE, "no %s offer %s Linux programs covers %s at that price.  `dsdn market book` lists the offers, and --expires lets an order wait",
-                         dsdn_tier_name(t->tier), t->programs ? "with" : "without", COUNTED(t->hours, "hour", "hours"));
     name_quote(p, node, id);
+    if (!t->matched_slots && !t->expiry_ms)
+        return dsdn_fail(p->error, DSDN_E_INCOMPLETE,
+                         "no %s offer %s Linux programs covers %s at that price.  `dsdn market book` lists "
+                         "the offers, and --expires lets an order wait",
+                         dsdn_tier_name(t->tier), t->programs ? "with" : "without",
+                         COUNTED(t->hours, "hour", "hours"));
     uint64_t slot = t->price * t->hours, waiting = t->expiry_ms ? slot * (t->slots - t->matched_slots) : 0;
     v->amount = slot * t->slots;
     v->returned = v->amount - t->matched_value - waiting;
@@ -261,14 +264,20 @@ bool trade_is_verb(const char *verb)
 int trade_send(struct dsdn *a, const struct trade_request *request, const struct wallet_dialogue *dialogue, struct dsdn_error *error)
 {
     const struct verb *verb = verb_named(request->verb);
-    struct planning p = {a, request, .plan.preview = {.kind = PREVIEW_TRADE, .trade.action = verb->action}, .error = error};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct planning p = {a, request, .plan.preview = {.kind = PREVIEW_TRADE, .trade.action = verb->action},
+                         .error = &why};
     struct wallet_dialogue d = *dialogue;
     bool repeated = false;
     int rc = client_market_needed(state_of(&p), error);
-    if (rc || (rc = verb->plan(&p))) return rc;
+    if (rc) return rc;
+    bool refused = verb->plan(&p) != DSDN_OK;
+    if (refused && dsdn_zero32(p.intent)) return client_fail(error, &why);
     if (dsdn_zero32(p.intent)) dsdn_sha256(p.plan.payload, p.plan.len, p.intent);
     d.report.state = state_of(&p);
-    rc = wallet_send_plan(a, &p.plan, p.intent, &d, &repeated, error);
+    /* An interrupted run of this command may be what has used up the offers, the slots or the balance. */
+    rc = wallet_send_plan(a, refused ? NULL : &p.plan, p.intent, &d, &repeated, error);
+    if (!rc && refused && !repeated) return client_fail(error, &why);
     if (rc || repeated || d.dry_run || a->soft.promise.held || verb->action != TRADE_ORDER) return rc;
     d.report.state = state_of(&p);
     if (!p.plan.preview.trade.matched_slots) d.report.out = NULL;

@@ -19,8 +19,9 @@ struct wallet_dialogue {
 /* wallet_send needs a call that writes.  *done is the preview; its amount is 0 if an earlier command has done the work. */
 int wallet_send(struct dsdn *a, struct wallet_order *order, const struct wallet_dialogue *dialogue, struct preview *done, struct dsdn_error *error);
 
-/* wallet_send_plan is the same for a plan that the caller has made.  Plans with the same intent count as one request.  *repeated: an
- * earlier command has done the work. */
+/* wallet_send_plan is the same for a plan that the caller has made.  Plans with the same intent count as one
+ * request.  *repeated: an earlier command has done the work.  If plan is NULL, it only looks for such a
+ * command. */
 int wallet_send_plan(struct dsdn *a, struct wallet_plan *plan, const uint8_t intent[32], const struct wallet_dialogue *dialogue, bool *repeated,
                      struct dsdn_error *error);
 

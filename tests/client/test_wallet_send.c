@@ -7,13 +7,14 @@
  * transactions of the market (client/wallet/trade.h). */
 #include "tests/support/client_rig.h"
 
+#include "client/operator.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/outbox.h"
 #include "client/wallet/trade.h"
 #include "roles/book/queries.h"
 #include "views/address.h"
 
-enum { GAS_PRICE = 20, VALIDATOR = 8 };
+enum { GAS_PRICE = 20, VALIDATOR = 8, WORKER = 9 };
 
 static struct printed printed;
 static struct preview preview;
@@ -552,6 +553,58 @@ static void an_order_pays_the_offers_price_and_holds_the_rest(void **unused)
     fails(USAGE, "is in its last hour", TRADE("cancel", hex_of(k.contract, 10)));
 }
 
+static void an_offer_earns_the_price_and_hours_of_waiting_orders(void **unused)
+{
+    (void)unused;
+    open_market();
+    succeeds(TRADE("order", "2", "1", .hours = 5, .expires_s = 7200));
+    succeeds(TRADE("order", "1", "2", .hours = 3, .expires_s = 7200));
+    rig_become(NODE_0);
+    succeeds(TRADE("offer", "3", "0.5"));
+    assert_has(printed.json.bytes, "\"matched_slots\":3,\"matched_value\":\"1600000000\"");
+}
+
+/* The nodes of open_market are not in the log, so the wallet's replay would not know them. */
+static void register_worker(void)
+{
+    const struct dsdn_registration r = {
+        .node = &chain.keys[WORKER], .zone = "east", .address = "node.invalid:1", .capacity_gb = 10};
+    const struct dsdn_ev_worker_declared worker = rent_worker(&chain, WORKER);
+    bool active = false;
+    rig_transfer(DAVE, rig_key(WORKER), TOKEN);
+    rig_become(DAVE);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(client_stake(rig.client, rig_key(WORKER), 900 * TOKEN, false, no_error()));
+    succeeds(agent_end(rig.client, client_node_register(rig.client, &r, &active, no_error())));
+    assert_true(active);
+    rig_event(WORKER, dsdn_EVENT_worker_declared, &worker);
+}
+
+static void an_interrupted_trade_is_shown_even_if_it_could_not_be_made_again(void **unused)
+{
+    static const struct {
+        struct trade_request request;
+        const char *refusal;
+    } cases[] = {{{"order", "2", "1", .hours = 5}, "no bronze offer"},
+                 {{"order", "10", "30", .hours = 2, .expires_s = 7200}, "BALANCE_TOO_LOW"}};
+    (void)unused;
+    register_worker();
+    rig_become(WORKER);
+    succeeds(TRADE("offer", "2", "0.5"));
+    rig_become(BOB);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        rig.stalled = true;
+        fails(INCOMPLETE, "may still be applied", trade(cases[i].request));
+        rig.stalled = false;
+        rig_publish();
+        rig.submitted_cnt = 0;
+        succeeds(trade(cases[i].request));
+        assert_has(printed.json.bytes, "\"repeated\":true");
+        fails(INCOMPLETE, cases[i].refusal, trade(cases[i].request));
+        assert_int_equal(rig.submitted_cnt, 0);
+    }
+}
+
 static void an_interrupted_order_is_posted_once(void **unused)
 {
     (void)unused;
@@ -635,6 +688,8 @@ int main(void)
         TEST(the_terms_of_an_order_are_checked),
         TEST(an_offer_lasts_a_day_and_only_its_node_cancels_it),
         TEST(an_order_pays_the_offers_price_and_holds_the_rest),
+        TEST(an_offer_earns_the_price_and_hours_of_waiting_orders),
+        TEST(an_interrupted_trade_is_shown_even_if_it_could_not_be_made_again),
         TEST(an_interrupted_order_is_posted_once),
         TEST(statistics_need_a_month_that_the_log_has_reached),
         TEST(older_networks_have_no_bumps_and_no_market),
