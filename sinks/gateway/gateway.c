@@ -126,6 +126,10 @@ static void describe(struct dsdn_get *get)
 static void answer(struct dsdn_get *get, uint64_t now_ms)
 {
     const struct dsdn_file *f = &get->head->file;
+    if (f->chunk_bytes && get->promised < DSDN_LEAF_BYTES) { /* the log describes it as a file of one chunk */
+        get->g->promised += DSDN_LEAF_BYTES - get->promised;
+        get->promised = DSDN_LEAF_BYTES;
+    }
     if (!choose(get)) {
         refuse(get, REFUSED_RANGE, 0);
         return;
@@ -192,8 +196,10 @@ static enum refusal look(struct dsdn_get *get)
         if (dsdn_hash_blocked(s, get->content) || dsdn_hash_blocked(s, o->object) || dsdn_hash_blocked(s, o->root)) return REFUSED_LAW;
         get->life = o->life;
         get->chunks = o->chunk_count;
-        get->promised = o->size < DSDN_FILE_MANIFEST_MAX ? o->size : DSDN_LEAF_BYTES;
-        if (first->ec_k && o->chunk_count == first->ec_n && first->size <= DSDN_FILE_MANIFEST_MAX) get->promised = first->size;
+        /* The size of the object is only its owner's claim. */
+        get->promised = first->size <= DSDN_FILE_MANIFEST_MAX ? first->size : 0;
+        if (o->chunk_count > (first->ec_k ? first->ec_n : 1u) && get->promised < DSDN_LEAF_BYTES)
+            get->promised = DSDN_LEAF_BYTES;
         no = dsdn_gateway_denied(g, get->content); /* it has more than one name */
         if (!no) no = dsdn_gateway_denied(g, o->object);
         if (!no) no = dsdn_gateway_denied(g, o->root);

@@ -945,6 +945,31 @@ static void memory(void **unused)
     gateway_close();
 }
 
+/* The log does not compare an object's size or erasure code with what its chunks hold. */
+static void a_wrong_declaration_does_not_avoid_the_memory_limit(void **unused)
+{
+    (void)unused;
+    uint32_t object = dsdn_object_find(&state, (uint8_t[32]){LARGE + 2, 9}),
+             first = dsdn_query_chunk(&state, object, 0);
+    for (uint8_t coded = 0; coded < 2; coded++) {
+        struct dsdn_get *open[8];
+        uint32_t refused = 0;
+        gateway_open(0, 3 << 20);
+        if (coded) assert_int_equal(status_of_name(files[LARGE].hash), 200);
+        dsdn_object_edit(&state, object)->size = 1;
+        dsdn_chunk_edit(&state, first)->ec_k = coded;
+        dsdn_chunk_edit(&state, first)->ec_n = (uint8_t)(coded * dsdn_object_at(&state, object)->chunk_count);
+        for (int i = 0; i < 8; i++) open[i] = ask_for(LARGE, &(struct dsdn_gateway_ask){.head = false});
+        dsdn_object_edit(&state, object)->size = BIG;
+        dsdn_chunk_edit(&state, first)->ec_k = 0;
+        dsdn_chunk_edit(&state, first)->ec_n = 0;
+        for (int i = 0; i < 8; i++) refused += answer_of(open[i])->status == 503;
+        for (int i = 0; i < 8; i++) dsdn_get_free(open[i]);
+        gateway_close();
+        assert_int_equal(refused, 2);
+    }
+}
+
 /* Who opens many files and does not read them leaves as much to all others as he has. */
 static void a_greedy_address(void **unused)
 {
@@ -1044,7 +1069,9 @@ int main(void)
                                        cmocka_unit_test(near_ones_first),
                                        cmocka_unit_test(two_gateways_choose_alike),
                                        cmocka_unit_test(a_hundred_in_a_minute),
-                                       cmocka_unit_test(memory), cmocka_unit_test(a_greedy_address),
+                                       cmocka_unit_test(memory),
+                                       cmocka_unit_test(a_greedy_address),
+                                       cmocka_unit_test(a_wrong_declaration_does_not_avoid_the_memory_limit),
                                        cmocka_unit_test(types),
                                        cmocka_unit_test(namesakes_cost_a_bounded_search)};
     return cmocka_run_group_tests(tests, setup, NULL);
