@@ -22,6 +22,7 @@ struct dsdn_journal {
     uint8_t genesis[32], salt[8];
     uint32_t payload_max;
     uint64_t end, durable;
+    bool replacing;           /* a rewrite: all of it is synced before anybody can read it */
     struct dsdn_error poison; /* code 0: sound */
 };
 
@@ -263,7 +264,7 @@ int dsdn_journal_append(struct dsdn_journal *j, const struct dsdn_view *parts, u
                          j->payload_max);
     dsdn_store32(head, RECORD_MAGIC);
     dsdn_store32(head + 4, (uint32_t)len);
-    dsdn_store64(head + 8, j->durable);
+    dsdn_store64(head + 8, j->replacing ? j->end : j->durable);
     dsdn_store32(head + 16, record_crc(j, head, parts, cnt));
     uint64_t at = j->end;
     for (; i < cnt && parts[i].len <= sizeof head - head_len; head_len += parts[i].len, i++)
@@ -298,6 +299,7 @@ int dsdn_journal_rewrite(struct dsdn_journal *j,
     int rc = poisoned(j, error);
     if (rc) return rc;
     to.fd = -1;
+    to.replacing = true;
     to.end = to.durable = DSDN_JOURNAL_HEADER_LEN;
     header_encode(&to, header);
     rc = dsdn_io_open(j->io, j->fresh, O_RDWR | O_CREAT | O_TRUNC, 0600, &to.fd, error);

@@ -14,6 +14,8 @@
  * nothing behind them tells.)  The salt is random, so that a payload that strangers made cannot pass for a
  * record.
  *
+ * A rewritten file is synced before it gets its name, so each of its records counts all before it as durable.
+ *
  * After a failed sync the handle is poisoned: every later write returns that error, because what is on disk
  * is not known.  A failed write is not: nothing was taken. */
 #ifndef DSDN_SINKS_PUBLISH_JOURNAL_H

@@ -246,6 +246,26 @@ static void damaged_at_each_byte(void **state)
         }
 }
 
+static int write_two(void *self, struct dsdn_journal *to, struct dsdn_error *error)
+{
+    (void)self;
+    int rc = add(to, "one", error);
+    return rc ? rc : add(to, "two", error);
+}
+
+/* A crash cannot tear a rewritten file, because it is synced before it gets its name. */
+static void damage_after_a_rewrite_is_not_cut_off(void **state)
+{
+    (void)state;
+    must(open_it(test_error()));
+    must(dsdn_journal_rewrite(journal, write_two, NULL, test_error()));
+    close_it();
+    int fd = open(file.text, O_WRONLY);
+    assert_int_equal(pwrite(fd, "x", 1, HEADER + RECORD), 1);
+    close(fd);
+    assert_int_equal(open_it(NULL), DSDN_E_CHECKSUM);
+}
+
 static void what_is_refused(void **state)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -367,7 +387,11 @@ static void steps(void **state)
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
-    const struct CMUnitTest tests[] = {CASE(bytes), CASE(torn_at_each_byte), CASE(damaged_at_each_byte),
-                                       CASE(what_is_refused), cmocka_unit_test(steps)};
+    const struct CMUnitTest tests[] = {CASE(bytes),
+                                       CASE(torn_at_each_byte),
+                                       CASE(damaged_at_each_byte),
+                                       CASE(damage_after_a_rewrite_is_not_cut_off),
+                                       CASE(what_is_refused),
+                                       cmocka_unit_test(steps)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
