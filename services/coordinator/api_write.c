@@ -130,14 +130,21 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
         api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: it must contain the event that this route submits");
     } else if (b->reporter && !dsdn_equal32(b->reporter, bundle.author)) {
         api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
+    } else if (!serve_takes_bundles(a->c)) {
+        api_refuse(r, API_UNAVAILABLE,
+                   "this coordinator cannot publish: it is not the sequencer, or it needs an upgrade");
     } else {
         enum dsdn_pool_answer answer = dsdn_pool_offer(a->c->pool, dsdn_follow_engine(a->c->follow),
                                                        clock_time(), bytes, len, &used, message, &why);
+        if (answer == DSDN_POOL_ACCEPTED) committee_share(coordinator_members(a->c), bytes, len);
+        /* Repeats are free, so they must not push other writes out of the trail. */
+        const struct trail_write *known =
+            answer == DSDN_POOL_KNOWN ? trail_write_find(a->trail, message) : NULL;
         int rc = answer > DSDN_POOL_KNOWN ? DSDN_E_AUTHORITY : dsdn_pool_sync(a->c->pool, &why);
         if (rc)
             refuse_why(r, rc, &why);
         else if (!b->reporter || scheduler_save_report(a, r, b->reporter, b->document.root))
-            answer_written(a, r, trail_wrote(a->trail, bundle.author, bundle.nonce, message));
+            answer_written(a, r, known ? known : trail_wrote(a->trail, bundle.author, bundle.nonce, message));
     }
     free(bytes);
 }

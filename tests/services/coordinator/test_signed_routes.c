@@ -1,6 +1,9 @@
-/* link: --wrap=dsdn_follow_engine --wrap=dsdn_follow_status --wrap=dsdn_answer_text --wrap=dsdn_pool_offer --wrap=dsdn_pool_sync
- * --wrap=trail_wrote --wrap=scheduler_save_report */
-/* The coordinator's routes that write, on a real network: only what the caller has signed reaches the pool. */
+/* link: --wrap=dsdn_follow_engine --wrap=dsdn_follow_status --wrap=dsdn_answer_text --wrap=dsdn_pool_offer
+ * --wrap=dsdn_pool_sync
+ * --wrap=trail_wrote --wrap=scheduler_save_report --wrap=trail_write_find --wrap=serve_takes_bundles
+ * --wrap=committee_share */
+/* The coordinator's routes that write, on a real network: only what the caller has signed reaches the pool.
+ */
 #include "tests/support/chain_util.h"
 
 #include "services/coordinator/api.h"
@@ -14,7 +17,9 @@ static struct chain chain;
 static struct coordinator c;
 static struct api api;
 static enum dsdn_pool_answer pool_answer;
-static unsigned status;
+static unsigned status, shared, recorded;
+static bool publishes;
+static const struct trail_write *earlier;
 static char answer[1024], steps[64];
 
 static void step(const char *name)
@@ -74,7 +79,27 @@ INSTEAD(const struct trail_write *, trail_wrote, (struct trail * t, const uint8_
     (void)t, (void)message;
     memcpy(w.author, author, 32);
     w.nonce = nonce;
+    recorded++;
     return &w;
+}
+
+INSTEAD(const struct trail_write *, trail_write_find, (const struct trail *t, const uint8_t id[32]))
+{
+    (void)t, (void)id;
+    return earlier;
+}
+
+INSTEAD(bool, serve_takes_bundles, (const struct coordinator *self))
+{
+    (void)self;
+    return publishes;
+}
+
+INSTEAD(void, committee_share, (struct committee * m, const uint8_t *bundle, size_t len))
+{
+    (void)m;
+    assert_int_equal(len, DSDN_BUNDLE_LEN + dsdn_load32(bundle + DSDN_BUNDLE_AT_EVENTS_LEN));
+    shared++;
 }
 
 static int begin(void **state)
@@ -84,6 +109,9 @@ static int begin(void **state)
     chain_node(&chain, key_bytes(&chain, NODE), 1, 0, DSDN_NODE_ACTIVE);
     c.api = &api;
     api.c = &c;
+    publishes = true;
+    earlier = NULL;
+    shared = recorded = 0;
     pool_answer = DSDN_POOL_ACCEPTED;
     return 0;
 }
@@ -156,12 +184,45 @@ static void a_route_takes_one_bundle_of_its_own_kind(void **state)
     expect(api_node_stats_post, "{\"bundle\":\"\"}", 400, "MALFORMED", "");
 }
 
+static void nothing_is_accepted_that_nobody_will_publish(void **state)
+{
+    (void)state;
+    publishes = false;
+    expect(api_node_stats_post, heartbeat(NODE, ""), 503, "UNAVAILABLE", "");
+}
+
+static void only_a_new_bundle_goes_to_the_committee(void **state)
+{
+    (void)state;
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    assert_int_equal(shared, 1);
+    pool_answer = DSDN_POOL_KNOWN;
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    pool_answer = DSDN_POOL_BAD_SIGNATURE;
+    expect(api_node_stats_post, heartbeat(NODE, ""), 403, "REFUSED", "offer ");
+    assert_int_equal(shared, 1);
+}
+
+static void a_repeated_bundle_is_recorded_once(void **state)
+{
+    static const struct trail_write first = {.nonce = 77};
+    (void)state;
+    pool_answer = DSDN_POOL_KNOWN; /* as after a restart */
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    earlier = &first;
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "\"nonce\":77", "offer sync report ");
+    assert_int_equal(recorded, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_the_node_can_report_its_statistics, begin, end),
         cmocka_unit_test_setup_teardown(only_what_is_durable_is_acknowledged, begin, end),
         cmocka_unit_test_setup_teardown(a_route_takes_one_bundle_of_its_own_kind, begin, end),
+        cmocka_unit_test_setup_teardown(nothing_is_accepted_that_nobody_will_publish, begin, end),
+        cmocka_unit_test_setup_teardown(only_a_new_bundle_goes_to_the_committee, begin, end),
+        cmocka_unit_test_setup_teardown(a_repeated_bundle_is_recorded_once, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
