@@ -233,10 +233,24 @@ bool api_node(struct api *a, struct dsdn_request *r, const char *name, uint32_t 
     return found == 1;
 }
 
+/* Several owners can use the same root.  Returns how many objects have it, counting to 2 at most. */
+static uint32_t find_by_root(const struct dsdn_state *s, const uint8_t root[32], uint32_t *row)
+{
+    enum { BY_ROOT = 0, INDEXED_BYTES = 8 };
+    struct dsdn_walk walk;
+    uint32_t found = 0;
+    dsdn_walk_begin(&walk, &s->tables[dsdn_TABLE_object], BY_ROOT, root, INDEXED_BYTES);
+    for (uint32_t i; found < 2 && (i = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        if (!dsdn_equal32(dsdn_object_at(s, i)->root, root)) continue;
+        found++;
+        *row = i;
+    }
+    return found;
+}
+
 bool api_object(struct api *a, struct dsdn_request *r, const char *name, uint32_t *row)
 {
     const struct dsdn_state *s = api_state(a);
-    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
     uint32_t found = 0;
     uint8_t id[32];
     if (!hex_id(name, id)) {
@@ -251,12 +265,7 @@ bool api_object(struct api *a, struct dsdn_request *r, const char *name, uint32_
         found = *row != DSDN_NO_ROW;
     }
     if (!found) found = (*row = dsdn_object_find(s, id)) != DSDN_NO_ROW;
-    for (uint32_t i = 0, first = found; !first && i < objects->row_end;
-         i++) { /* each owner has names of his own */
-        if (!dsdn_table_live(objects, i) || !dsdn_equal32(dsdn_object_at(s, i)->root, id)) continue;
-        found++;
-        *row = i;
-    }
+    if (!found) found = find_by_root(s, id, row);
     if (found != 1) api_refuse(r, found ? API_AMBIGUOUS : API_OBJECT_UNKNOWN, name);
     return found == 1;
 }

@@ -18,6 +18,13 @@
 #define API_AUDIT_MAX 256u /* events that one answer names */
 #define API_BODY_MAX  65536u
 
+enum { API_PENDING_MAX = 256 }; /* batches that /fallback/pending lists */
+
+struct api_batch {
+    uint8_t hash[32];
+    size_t len;
+};
+
 struct api {
     struct coordinator *c;
     struct trail *trail;
@@ -25,6 +32,7 @@ struct api {
     json_t *scheduler; /* scheduler.c: the files that were read, by name */
     struct trail_event behind[API_AUDIT_MAX];
     uint32_t behind_cnt;
+    struct api_batch pending[API_PENDING_MAX]; /* api_da.c: a cache, by sequence */
 };
 
 /* api_open sets c->api. */

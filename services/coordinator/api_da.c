@@ -1,8 +1,6 @@
 /* api_da.c: the DA layers: the primary, and what stands in for it. */
 #include "services/coordinator/api.h"
 
-enum { PENDING_MAX = 256 };
-
 static void put_fallback(const struct api *a, struct dsdn_text *t)
 {
     const struct coordinator_api *o = a->c->options->api;
@@ -139,25 +137,39 @@ void api_fallback_leave(void *self, struct dsdn_request *r)
     set_manual(self, r, false);
 }
 
-/* The tag says which layer vouches for the batch. */
-static void put_pending(const struct api *a, struct dsdn_text *t, uint64_t sequence)
+/* Anybody may ask, so a batch is read only once.  The length in its position may include a certificate. NULL:
+ * it cannot be read. */
+static const struct api_batch *pending_batch(struct api *a, uint64_t sequence)
 {
     struct dsdn_store *store = dsdn_follow_store(a->c->follow);
-    enum dsdn_finality finality = dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->follow), sequence);
+    struct api_batch *batch = &a->pending[sequence % API_PENDING_MAX];
     struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_position position;
     struct dsdn_record record;
-    uint8_t hash[32];
+    if (dsdn_store_position(store, sequence, &position, NULL)) return NULL;
+    if (dsdn_equal32(batch->hash, position.hash)) return batch;
+    int rc = dsdn_store_read(store, sequence, &buffer, &record, NULL);
+    dsdn_buffer_free(&buffer);
+    if (rc) return NULL;
+    memcpy(batch->hash, position.hash, 32);
+    batch->len = record.len;
+    return batch;
+}
+
+/* The tag says which layer vouches for the batch. */
+static void put_pending(struct api *a, struct dsdn_text *t, uint64_t sequence)
+{
+    const struct api_batch *batch = pending_batch(a, sequence);
+    enum dsdn_finality finality = dsdn_sequencer_finality(dsdn_follow_sequencer(a->c->follow), sequence);
     dsdn_text_open(t, '{');
     api_put(t, "original_sequence", sequence);
-    if (!dsdn_store_read(store, sequence, &buffer, &record, NULL)) {
-        dsdn_batch_hash(record.batch, hash);
-        api_put_hex(t, "hash", hash);
-        api_put(t, "bytes", record.len);
+    if (batch) {
+        api_put_hex(t, "hash", batch->hash);
+        api_put(t, "bytes", batch->len);
     }
     api_put_text(t, "source", finality == DSDN_FINALITY_EMERGENCY ? "emergency" : "quorum");
     api_put_text(t, "tag", finality == DSDN_FINALITY_EMERGENCY ? "emergency_pending" : "pending_reconcile");
     dsdn_text_close(t, '}');
-    dsdn_buffer_free(&buffer);
 }
 
 void api_fallback_pending(void *self, struct dsdn_request *r)
@@ -172,7 +184,8 @@ void api_fallback_pending(void *self, struct dsdn_request *r)
     api_details(&t);
     dsdn_text_key(&t, "blobs");
     dsdn_text_open(&t, '[');
-    for (uint64_t i = log.included; i < log.next && i < log.included + PENDING_MAX; i++) put_pending(a, &t, i);
+    for (uint64_t i = log.included; i < log.next && i < log.included + API_PENDING_MAX; i++)
+        put_pending(a, &t, i);
     dsdn_text_close(&t, ']');
     api_end(a, r, 200, &t);
 }
