@@ -278,6 +278,11 @@ static int audit(struct input *in, struct proofs *proofs, const struct audit_opt
     if (!rc) rc = compare_batches(in, log, &equal, error);
     dsdn_source_close(log);
     dsdn_follow_close(feed.follow);
+    /* The replay skips signatures and ends at the last proven batch.  Without one, it would have no end. */
+    if (!rc && place.kind == PLACE_HEIGHT && !in->da->next)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "nothing was checked: the archive proves no batch at height %llu or below",
+                         (unsigned long long)place.number);
     if (rc || place.kind == PLACE_HEIGHT) return rc;
     if (equal < in->source->count || trusted_end < end) explain_gap(in->da, proofs, equal);
     return DSDN_OK;

@@ -493,6 +493,9 @@ run 0 log.dsdn
 says "root:         $root" out
 run 0 --verify log.dsdn --genesis genesis.json --to height:$((start + 8)) --json
 says "\"batches\":$part," out
+"$bin/archive_cut" log.dsdn unsigned.dsdn 0 0 3 || fail "archive_cut"
+run 6 --verify unsigned.dsdn --genesis genesis.json --to "height:$start" --require authorised
+says "the archive proves no batch" err
 run 0 --verify log.dsdn --genesis genesis.json --trusted-header "$head:$hash"
 run 3 --verify log.dsdn --genesis genesis.json --trusted-header "$head:$(printf '%064d' 7)"
 run 6 --verify log.dsdn --genesis genesis.json --trusted-header "$((head + 9)):$hash"
