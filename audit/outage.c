@@ -360,6 +360,10 @@ static int work(struct outage *o, struct dsdn_error *error)
                        "outage requires the file that `dsdn-coordinator fallback proof` writes");
     if (!rc) rc = input_check(&o->input, error);
     if (!rc) rc = celestia_pin(options, &o->input.genesis, &pin_height, pin_hash, error);
+    if (!rc && !pin_height && options->trusted_header)
+        rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
+                       "outage contacts no node, so --trusted-header node would trust the file itself; pass "
+                       "HEIGHT:HASH");
     if (!rc) rc = read_sets(o, error);
     if (!rc) rc = read_batches(o, error);
     if (!rc) rc = proofs_open(options, o->input.source, &o->input.genesis, pin_height, pin_hash, &o->proofs, error);

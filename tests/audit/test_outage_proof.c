@@ -39,9 +39,9 @@ void input_close(struct input *in)
 int celestia_pin(const struct audit_options *o, const struct dsdn_genesis *genesis, uint64_t *height,
                  uint8_t hash[32], struct dsdn_error *why)
 {
-    *height = net.now;
+    *height = o->trusted_header ? 0 : net.now; /* only "node" is ever given */
     memcpy(hash, header_at(net.now).hash, 32);
-    return (void)o, (void)genesis, (void)why, DSDN_OK;
+    return (void)genesis, (void)why, DSDN_OK;
 }
 
 int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
@@ -251,6 +251,9 @@ static void heights(void **state)
     unproven = net.now;
     assert_int_equal(check(0, 4, false), DSDN_E_PROOF);
     unproven = 0;
+    options.trusted_header = "node";
+    assert_int_equal(check(0, 4, false), DSDN_E_UNVERIFIED);
+    options.trusted_header = NULL;
     net_close(&net);
 }
 
