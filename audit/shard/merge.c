@@ -45,11 +45,10 @@ static int read_result(struct merge *m, uint32_t task, struct dsdn_error *error)
     return m->plan->mode == SHARD_HEIGHTS ? heights_add(&m->heights, m->plan, r, error) : result_check_state(m->plan, r, error);
 }
 
-/* Trust runs down from the plan's last header, until a task is missing or faulty. */
-static void join_headers(struct merge *m)
+/* Trust runs down from `above`, the header before task `end`, until a task is missing or faulty. */
+static void join_headers(struct merge *m, uint32_t end, const uint8_t *above)
 {
-    const uint8_t *above = m->plan->top;
-    for (uint32_t task = m->plan->task_cnt; task-- && !m->repeat[task] && !m->results[task].faulty;) {
+    for (uint32_t task = end; task-- && !m->repeat[task] && !m->results[task].faulty;) {
         const struct range *range = &m->results[task].range;
         if (!dsdn_equal32(range->last_root, above)) {
             name_task(m, task, "its headers are not of the chain of the trusted header", true);
@@ -57,6 +56,38 @@ static void join_headers(struct merge *m)
         }
         above = range->first_root;
     }
+}
+
+static int verify_header(const struct merge *m, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
+{
+    struct dsdn_da_height verified;
+    struct celestia *node = calloc(1, sizeof *node);
+    if (!node) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    int rc = celestia_bind(node, m->options.arguments.items[0], &m->options, error);
+    struct feed_reader source = {.options = &m->options, .timeout_ms = node->timeout_ms};
+    if (!rc) rc = celestia_reader(node, height, height, false, NULL, &source.reader, error);
+    if (!rc) rc = feed_from_reader(&source, height, &verified, error);
+    if (!rc) memcpy(hash, verified.hash, 32);
+    dsdn_reader_free(source.reader);
+    celestia_release(node);
+    free(node);
+    return rc;
+}
+
+/* A faulty task cuts off the tasks below it from the plan's last header, so the node has to prove their last
+ * one. */
+static int join_below_doubted(struct merge *m, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t hash[32];
+    if (!m->doubted || m->doubted == m->plan->task_cnt) return DSDN_OK;
+    for (uint32_t task = 0; task < m->plan->task_cnt; task++)
+        if (m->repeat[task]) return DSDN_OK; /* nothing will be replayed */
+    int rc = verify_header(m, m->plan->tasks[m->doubted].first - 1, hash, &why);
+    m->unlinked = dsdn_error_exit(rc) == 3 || dsdn_error_exit(rc) == 4;
+    if (rc && !m->unlinked) return *error = why, rc;
+    if (!rc) join_headers(m, m->doubted, hash);
+    return DSDN_OK;
 }
 
 static int collect(void *self, struct dsdn_error *error)
@@ -73,7 +104,11 @@ static int collect(void *self, struct dsdn_error *error)
         if (rc) name_task(m, task, why.message, false);
         if (m->results[task].faulty && task < m->doubted) m->doubted = task;
     }
-    if (m->plan->mode == SHARD_HEIGHTS) join_headers(m);
+    if (m->plan->mode == SHARD_HEIGHTS) {
+        join_headers(m, m->plan->task_cnt, m->plan->top);
+        int rc = join_below_doubted(m, error);
+        if (rc) return rc;
+    }
     for (uint32_t task = 0; task < m->plan->task_cnt; task++) {
         if (m->repeat[task] && len < sizeof list - 16)
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%u", cnt ? ", " : "", task);
@@ -102,7 +137,7 @@ static int give_height(void *self, struct feed_reader *node, uint64_t height, st
     const struct plan *plan = m->plan;
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (height < plan->tasks[0].first) return feed_from_reader(node, height, out, error);
-    if (m->doubted < plan->task_cnt && height >= plan->tasks[m->doubted].first) {
+    if (m->doubted < plan->task_cnt && (m->unlinked || height >= plan->tasks[m->doubted].first)) {
         int rc = feed_from_reader(node, height, out, error);
         if (rc || height + 1 < plan->tasks[m->doubted].end) return rc;
         return merge_repeat(m, m->doubted, "it reported a problem that the node does not show now", error);

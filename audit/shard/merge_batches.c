@@ -2,6 +2,7 @@
 #include "audit/shard/merge.h"
 
 #include "audit/scan.h"
+#include "roles/dsdn.h"
 
 #define OTHER_BYTES "it read other batches than the source has now"
 #define NO_FAULT    "its result does not fit, but the merge found no problem in its range"
@@ -45,8 +46,32 @@ static int stop_past_doubted(void *self, const struct dsdn_record *record, struc
 
 /* ---- with checkpoints ---- */
 
-/* Reading an archive in order also checks its container. */
-static bool has_same_bytes(struct run *run, const struct range *range, struct dsdn_buffer *buffer)
+/* Whether a ValidatorReported contradicts a root of an earlier task, which the batch's own task could not
+ * know. */
+static bool reports_other_root(const struct run *run, const struct dsdn_record *record)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_validator_reported];
+    struct dsdn_ev_validator_reported e;
+    struct dsdn_bundle bundle;
+    struct dsdn_frame frame;
+    if (run->input.catalogue != &dsdn_catalogue || record->len < DSDN_BATCH_FIXED_LEN) return false;
+    const uint8_t *next = record->batch + DSDN_BATCH_FIXED_LEN, *batch_end = record->batch + record->len;
+    while (next < batch_end && !dsdn_bundle_next(record->batch, &next, batch_end, &bundle, NULL)) {
+        const uint8_t *at = bundle.events, *end = at + bundle.events_len;
+        while (at < end && !dsdn_frame_next(bundle.events, &at, end, &frame, NULL)) {
+            if (frame.type != desc->type ||
+                dsdn_event_decode(desc, frame.version, frame.payload, frame.len, &e, NULL))
+                continue;
+            const uint8_t *computed = e.sequence ? run_computed_root(run, e.sequence) : NULL;
+            if (computed && !dsdn_equal32(computed, e.root)) return true;
+        }
+    }
+    return false;
+}
+
+/* Reading an archive in order also checks its container.  `disputed` may be NULL; see reports_other_root. */
+static bool has_same_bytes(struct run *run, const struct range *range, struct dsdn_buffer *buffer,
+                           bool *disputed)
 {
     uint8_t digest[32] = {0};
     struct dsdn_record record;
@@ -55,6 +80,7 @@ static bool has_same_bytes(struct run *run, const struct range *range, struct ds
             dsdn_record_check(&record, NULL))
             return false;
         range_digest(digest, &record);
+        if (disputed && reports_other_root(run, &record)) *disputed = true;
         progress_at(&run->progress, sequence + 1 - run->first, run->events);
     }
     return dsdn_equal32(digest, range->digest);
@@ -137,7 +163,11 @@ static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *err
     if (!rc) rc = dsdn_engine_root(run->session.engine, 1, &start, error);
     for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted++) {
         const struct result *r = &m->results[m->doubted];
-        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) && has_same_bytes(run, &r->range, &buffer);
+        bool disputed = false;
+        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) &&
+                    has_same_bytes(run, &r->range, &buffer, &disputed);
+        m->only_gaps = fits && disputed; /* only a replay shows whether the report was accepted */
+        if (m->only_gaps) break;
         if (fits) rc = adopt(m, run, &r->range, &fits, error);
         if (!fits) break;
         root = r->range.last_root;
@@ -174,6 +204,21 @@ static int applied_signatures(void *self, const struct dsdn_record *record, stru
     return DSDN_OK;
 }
 
+/* A failure in the middle of a task comes before its digest is compared, so the batch may be one that nobody
+ * signed. */
+static int confirm_failure(struct merge *m, struct run *run, int rc, struct dsdn_error *error)
+{
+    const struct range *range = &m->results[m->current].range;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    bool same =
+        !dsdn_source_seek(run->input.source, range->first, NULL) && has_same_bytes(run, range, &buffer, NULL);
+    dsdn_buffer_free(&buffer);
+    progress_hide(&run->progress);
+    if (same) return rc;
+    if (options_stopped(run->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+    return merge_repeat(m, m->current, OTHER_BYTES, error);
+}
+
 /* If the state refused a batch in the middle of a task, the report needs the event ids of the batches before it. */
 static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_error *error)
 {
@@ -188,7 +233,7 @@ static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_err
     for (; !failed && sequence < run->next && !scan_next(&scan, &record, NULL); sequence++)
         add_sum(run, scan.prepared.event_id_sum);
     scan_close(&scan);
-    return rc;
+    return dsdn_error_exit(rc) == 3 ? confirm_failure(m, run, rc, error) : rc;
 }
 
 void merge_batches_hook(struct merge *m, struct run_hooks *hooks)

@@ -250,6 +250,18 @@ liar lying --fault "kind=wrong_dah,heights=$border-$border"
 plain 3 "celestia:$url" --genesis genesis.json
 sharded "celestia:$url" --genesis genesis.json --shards 3
 repeats 2 "it reported a problem that the node does not show now" p --source "$da"
+# The tasks below a faulty one must be of the trusted chain too.
+lying=$url
+liar foreign --fault kind=fork,heights=2-1000
+shard 0 run p 0 --force --source "celestia:$url"
+repeats 0 "its headers are not of the chain of the trusted header" p --source "$da"
+shard 0 run p 1 --force --source "celestia:$url"
+repeats 1 "its headers are not of the chain of the trusted header" p --source "$da"
+# If the merge's node cannot prove their last header, they are not used.
+url=$lying
+call devnet.Fault "[{\"kind\":\"wrong_dah\",\"from\":$((border - 1)),\"to\":$((border - 1))}]" >/dev/null
+plain 3 "celestia:$url" --genesis genesis.json
+merges p
 
 # A node that has pruned the first heights.
 succeeds dsdn-replay checkpoint create "$da" --genesis genesis.json --at seq:1 -o trusted

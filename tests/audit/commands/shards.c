@@ -362,6 +362,54 @@ static void the_merge_reports_what_verify_does(void **state)
     }
 }
 
+/* The root after batch 2 is known to the first task, and is reported in the third. */
+static void a_root_that_is_reported_in_a_later_task_is_compared(void **state)
+{
+    static const char story[] =
+        "title A late report\nwhy It is in another task.\n"
+        "protocol 4.0.0\nlevel 1\nkeys vera ada\nprimary mock-1 start=100\nvalidators vera\n"
+        "parameter duty_ms 60000\nparameter attest_every 2\n"
+        "batch time=0s origin=100 cursor=100.end\nbatch\nbatch\nbatch\nbatch\n";
+    static const struct {
+        const char *name, *author, *gives;
+        bool true_root;
+        int code;
+    } rows[] = {
+        {"true-report", "vera", "", true, DSDN_OK},
+        {"false-report", "vera", "", false, DSDN_E_ROOT},
+        {"rejected-report", "ada", "gives=VALIDATOR_INACTIVE", false, DSDN_OK},
+    };
+    struct dsdn_checkpoint_info info;
+    (void)state;
+    make_story("unreported", story, "");
+    succeeds(audit_replay, ON("unreported", .verify = true, .keep_checkpoints = "unreported.d"));
+    assert_int_equal(unlink("unreported.d/000000000000.checkpoint"), 0);
+    assert_int_equal(
+        dsdn_checkpoint_info(&dsdn_io_system, "unreported.d/000000000002.checkpoint", &info, NULL), DSDN_OK);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        make_story(rows[i].name, story,
+                   formatted("batch\n  bundle author=%s nonce=1\n"
+                             "    event ValidatorReported %s {\"window_end\": \"1767225660000\", "
+                             "\"sequence\": 2, \"root\": \"%s\"}\n",
+                             rows[i].author, rows[i].gives,
+                             rows[i].true_root ? hex(info.roots.state) : honest.genesis));
+        make_plan(PLANNING(rows[i].name, .shards = 3, .checkpoints = "unreported.d"));
+        run_tasks(3);
+        merge_equals_verify(rows[i].name, rows[i].code);
+    }
+}
+
+static void the_sequencer_is_not_blamed_for_a_batch_that_no_task_checked(void **state)
+{
+    (void)state;
+    make_log("forged", (struct flaws){.root = 1 << 6, .signature = 1 << 6});
+    make_plan(PLANNING("log", .shards = 3));
+    run_tasks(3);
+    fails(audit_shard, MERGING(.source = "forged"), DSDN_E_INCOMPLETE,
+          "repeat task 1 with --force: it read other batches");
+    has("findings", "[]");
+}
+
 static void a_log_that_has_grown_is_verified_as_planned(void **state)
 {
     (void)state;
@@ -499,6 +547,8 @@ int test_shards(void)
         cmocka_unit_test(progress_is_saved_every_half_minute),
         cmocka_unit_test(a_worker_builds_only_on_what_it_signed),
         cmocka_unit_test(the_merge_reports_what_verify_does),
+        cmocka_unit_test(a_root_that_is_reported_in_a_later_task_is_compared),
+        cmocka_unit_test(the_sequencer_is_not_blamed_for_a_batch_that_no_task_checked),
         cmocka_unit_test(a_log_that_has_grown_is_verified_as_planned),
         cmocka_unit_test(a_log_that_has_shrunk_is_not_valid),
         cmocka_unit_test(a_result_that_does_not_fit_is_repeated),
