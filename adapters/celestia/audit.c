@@ -4,7 +4,7 @@
 
 /* The headers of an archive are one chain: each scanned one names the one before it.  Beside it runs a light
  * client over the steps, from the first one on, whoever chose that.  What it says counts once it is rooted:
- * a step is the trusted header itself, or was scanned below it and so is linked to it.  A step that is only
+ * a step is the trusted header itself, or was scanned at most a trusting period below it.  A step that is only
  * above the trusted header roots nothing: anybody can sign a child of a true header with keys of his own. */
 struct dsdn_celestia_audit {
     struct dsdn_audit_options options;
@@ -13,6 +13,7 @@ struct dsdn_celestia_audit {
     struct dsdn_light_trusted trusted; /* the newest step; height 0: none yet */
     struct dsdn_audit_result result;
     uint64_t signed_end;   /* scanned heights below it are linked to a step that was verified */
+    int64_t signed_s;      /* the time of that step, in seconds */
     uint64_t pin_end;      /* scanned heights below it are linked to the pin itself */
     bool rooted;           /* the steps from the newest one on follow from the pin */
     uint8_t (*hashes)[32]; /* of result.first .. result.end */
@@ -164,10 +165,12 @@ int dsdn_celestia_audit_scan(struct dsdn_celestia_audit *a, struct dsdn_view pro
             return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: the header is not the one that was signed",
                              (long long)header.height);
         a->signed_end = a->result.end;
+        a->signed_s = header.time.seconds;
     }
     if ((uint64_t)header.height == a->options.pin_height) {
         a->pin_end = a->result.end;
-        if (a->signed_end) a->rooted = true;
+        /* The signers of an older step may have unbonded before the pin, and can sign any child of it. */
+        if (a->signed_end && (uint64_t)header.time.seconds - (uint64_t)a->signed_s <= a->light.period) a->rooted = true;
     }
     return DSDN_OK;
 }

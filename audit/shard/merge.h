@@ -20,8 +20,7 @@ struct merge {
 
     struct heights heights;
     struct given_heights given;
-    bool unlinked; /* the tasks below the doubted one have no trusted header, so their heights are read again
-                    */
+    bool unlinked; /* the tasks below the doubted one have no trusted header, so their heights are read again */
 
     struct run *run;
     uint32_t current;   /* SHARD_SIGNATURES: the task whose batches are being applied, */

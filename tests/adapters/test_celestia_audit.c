@@ -222,6 +222,36 @@ static void test_a_step_to_the_pin_proves_nothing_below(void **state)
     proof_chain_free(forged);
 }
 
+static uint64_t seconds_at(struct proof_chain *c, uint64_t height)
+{
+    static struct dsdn_devnet_described described;
+    assert_int_equal(dsdn_devnet_chain_describe(c->chain, height, &described, NULL), 0);
+    return (uint64_t)described.block.header.time.seconds;
+}
+
+/* Only the step at height 1 is compared with the chain of headers before the pin, so the later ones rest on its signers. */
+static void test_a_step_that_expired_before_the_pin_roots_nothing(void **state)
+{
+    enum { PIN = 8 };
+    struct dsdn_devnet_config config = proof_chain_config();
+    struct proof_chain *c = proof_chain_new(NULL, &config, PIN + 1);
+    (void)state;
+    proof_chain_grow(c, PIN + 1, 0, 0);
+    for (uint64_t late = 0; late <= 1; late++) {
+        struct dsdn_audit_options o = {.pin_height = PIN, .period = seconds_at(c, PIN) - seconds_at(c, 1) - late};
+        struct dsdn_celestia_audit *a;
+        struct dsdn_audit_result result;
+        memcpy(o.pin_hash, proof_chain_at(c, PIN)->hash, 32);
+        assert_int_equal(dsdn_celestia_audit_new(&o, &a, NULL), 0);
+        for (uint64_t height = 1; height <= PIN + 1; height++)
+            scan_with_step(a, c, height, proof_chain_at(c, height == 1 ? 1 : height == 2 ? 5 : PIN + 1)->step);
+        dsdn_celestia_audit_result(a, &result);
+        assert_int_equal(result.trusted_end, late ? PIN + 1 : PIN + 2);
+        dsdn_celestia_audit_free(a);
+    }
+    proof_chain_free(c);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
@@ -229,6 +259,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_proofs),
         cmocka_unit_test(test_proofs_of_a_fork),
         cmocka_unit_test(test_a_step_to_the_pin_proves_nothing_below),
+        cmocka_unit_test(test_a_step_that_expired_before_the_pin_roots_nothing),
         cmocka_unit_test(test_an_archive_takes_a_full_square),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
