@@ -58,7 +58,7 @@ endforeach()
 target_link_options(fuzz-committee PRIVATE LINKER:--wrap=getrandom)
 target_link_libraries(fuzz-coordinator PRIVATE dsdn_service_coordinator)
 target_link_options(fuzz-coordinator PRIVATE LINKER:--wrap=dsdn_answer_text,--wrap=dsdn_answer_error,--wrap=dsdn_request_after
-                    LINKER:--wrap=dsdn_request_is_admin,--wrap=clock_time,--wrap=clock_ticks,--wrap=mock_chunks)
+                    LINKER:--wrap=dsdn_request_is_admin,--wrap=clock_time,--wrap=clock_ticks,--wrap=mock_chunks,--wrap=serve_takes_bundles)
 set(handlers api.c api_write.c intake.c scheduler.c words.c)
 list(TRANSFORM handlers PREPEND ../../services/coordinator/)
 set_property(SOURCE ${handlers} TARGET_DIRECTORY dsdn_service_coordinator APPEND PROPERTY COMPILE_OPTIONS ${feedback})

@@ -62,6 +62,14 @@ void __wrap_dsdn_request_after(struct dsdn_request *r, uint64_t ms, void (*then)
     timeout = then;
 }
 
+/* This coordinator has no publisher to ask. */
+bool __wrap_serve_takes_bundles(const struct coordinator *c);
+bool __wrap_serve_takes_bundles(const struct coordinator *c)
+{
+    (void)c;
+    return true;
+}
+
 __typeof__(dsdn_request_is_admin) __wrap_dsdn_request_is_admin;
 bool __wrap_dsdn_request_is_admin(const struct dsdn_request *r)
 {
