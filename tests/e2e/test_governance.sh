@@ -124,7 +124,7 @@ stop node
 # ---- Bootstrap mode: votes are advice ----
 began=$SECONDS
 decide parameter lock_ms 1s
-vote_ms=$((3000 + 3000 * (SECONDS - began))) # long enough for this machine
+vote_ms=$((8000 + 3000 * (SECONDS - began))) # long enough for this machine, even if its load rises
 decide parameter vote_ms $vote_ms
 decide parameter duty_ms 3s
 await parameter_is vote_ms $vote_ms && await parameter_is duty_ms 3000 || fail "the founders' changes do not take effect"
