@@ -24,6 +24,8 @@ export class VerifierError extends Error {
  * @returns {Promise<(job: Job, onProgress: (progress: Progress) => void) => Outcome>}
  */
 async function instantiate(module) {
+  const builtin = 'node:crypto'; // Node 18 has no global `crypto`
+  /** @type {Crypto} */ const crypto = globalThis.crypto ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ builtin)).webcrypto;
   /** @type {Job['input']} */ let input;
   /** @type {(progress: Progress) => void} */ let report;
   /** @type {string | undefined} */ let json;
