@@ -96,7 +96,7 @@ says English
 ends 0 dsdn logs ai-inference
 says classified
 
-if GOOS=wasip1 GOARCH=wasm go list errors &>/dev/null; then
+if [[ $(go tool dist list 2>/dev/null) = *wasip1/wasm* ]]; then
     ends 0 dsdn init --template data-pipeline
     ends 0 dsdn deploy data-pipeline
     says Jakarta,290

@@ -86,6 +86,7 @@ ends 3 node --wasm-max-mem-pages=200 "$tests/tools/verify_in_node.mjs" "$dist" f
 says '"NOT CHECKED: NO_MEMORY'
 node "$tests/browser/verifier_logs.js" "$dist" "$bin" || fail "the verifier in Node"
 if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+    export LC_ALL=C.UTF-8 # Chromium needs it to open a file whose name is not ASCII
     node "$tests/browser/verifier_pages.js" "$dist" || fail "the pages in Chromium"
 else
     echo "[  SKIPPED ] verifier_pages: Chromium or the packages of tests/browser are missing (scripts/packages test)"
