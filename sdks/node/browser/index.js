@@ -154,7 +154,7 @@ function unescaped(text) {
 /** @param {Input} input @param {string} otherwise */
 function nameOf(input, otherwise) {
   if (typeof input === 'string' || input instanceof URL) return unescaped(String(input).replace(/[?#].*/, '').replace(/.*\//, '')) || otherwise;
-  return input instanceof File ? input.name : otherwise;
+  return globalThis.File && input instanceof File ? input.name : otherwise;
 }
 
 /** @param {Input} source */
@@ -213,6 +213,8 @@ export async function load(source = new URL('verifier.wasm', import.meta.url)) {
       if (!name) throw new VerifierError('PROOF', 'the response names no file; is this a DSDN gateway?');
       const result = await verifier.checkFile(blob, object, {...options, name: unescaped(name), type: headers.get('content-type') ?? ''});
       if (result.error) throw new VerifierError(result.error.code, result.verdict);
+      const builtin = 'node:buffer'; // Node 18 has no global `File`
+      const File = globalThis.File ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ builtin)).File;
       return new File([blob], result.name ?? '', {type: result.type});
     },
   };
