@@ -36,6 +36,7 @@ struct session {
     enum phase { LOOKING, COMMITTING, SIGNING, OVER } phase;
     uint32_t serial; /* of the phase: what was asked before it is of no use any more */
     uint64_t begun_ms, phase_ms;
+    uint32_t grace_ms; /* for late answers to LOOK; it doubles while the early ones are not enough */
     struct dsdn_members members;
     struct peer *peers;
     uint32_t self; /* this member's place: it is asked last, so that the others work meanwhile */
@@ -180,6 +181,18 @@ static void try_without(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
 
 /* ---- LOOK ---- */
 
+/* A member that holds another batch than the leader's is of use only if somebody sent that batch, and it has not expired.  A member that
+ * has stopped reading the DA layer holds an expired batch forever. */
+static bool is_usable(const struct session *s, const struct dsdn_stand *stands, struct dsdn_stand *stand)
+{
+    struct dsdn_batch batch;
+    if (stand->state != DSDN_STAND_HOLDS || dsdn_equal32(stand->digest, s->work.digest)) return true;
+    for (uint32_t i = 0; !stand->batch.len && i < s->members.cnt; i++)
+        if (stands[i].heard && dsdn_equal32(stands[i].digest, stand->digest)) stand->batch = stands[i].batch;
+    return stand->batch.len && !dsdn_batch_decode(stand->batch.bytes, stand->batch.len, &batch, NULL) &&
+           batch.header.origin.height >= s->work.expired_below;
+}
+
 /* Finds out which batch has to be proposed, and who can sign it.  False: nobody knows yet. */
 static bool choose(struct dsdn_lead *l, struct session *s)
 {
@@ -187,10 +200,11 @@ static bool choose(struct dsdn_lead *l, struct session *s)
     bool proven[DSDN_FROST_MEMBERS_MAX] = {false};
     for (uint32_t i = 0; i < s->members.cnt; i++) {
         struct dsdn_view body = {s->peers[i].stand.bytes, s->peers[i].stand.len};
-        if (s->peers[i].reply != ANSWERED || !dsdn_stand_read(&s->about, body, &stands[i])) {
+        if (s->peers[i].reply != ANSWERED || !dsdn_stand_read(&s->about, body, &stands[i]))
             stands[i] = (struct dsdn_stand){.heard = false};
-            continue;
-        }
+    }
+    for (uint32_t i = 0; i < s->members.cnt; i++) {
+        if (!is_usable(s, stands, &stands[i])) stands[i] = (struct dsdn_stand){.heard = false};
         proven[i] = stands[i].state == DSDN_STAND_HOLDS &&
                     dsdn_stand_proven(&s->members, l->options.genesis, &stands[i]);
     }
@@ -200,8 +214,6 @@ static bool choose(struct dsdn_lead *l, struct session *s)
     if (who >= 0) { /* what another leader began comes first */
         struct dsdn_batch batch;
         struct dsdn_view found = stands[who].batch;
-        for (uint32_t i = 0; !found.len && i < s->members.cnt; i++) /* a holder may withhold the batch */
-            if (stands[i].heard && dsdn_equal32(stands[i].digest, stands[who].digest)) found = stands[i].batch;
         struct dsdn_buffer copy = {NULL, 0, 0};
         if (dsdn_batch_decode(found.bytes, found.len, &batch, NULL) ||
             dsdn_buffer_add(&copy, found.bytes, found.len, &s->why))
@@ -225,14 +237,16 @@ static void look_on(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
         waits = waits || (!p->known->away && (p->reply == ASKED || (p->reply == DUE && now_ms >= p->again_ms)));
     }
     if (count(s, ANSWERED) < dsdn_stand_needed(&s->members, s->work.sequence) ||
-        (waits && now_ms < s->phase_ms + GRACE_MS))
+        (waits && now_ms < s->phase_ms + s->grace_ms))
         return;
     for (uint32_t i = 0; i < s->members.cnt; i++)
         s->peers[i].known->away |= s->peers[i].reply == ASKED;
-    if (choose(l, s))
+    if (choose(l, s)) {
         enter(l, s, COMMITTING, now_ms, 0);
-    else
-        enter(l, s, LOOKING, now_ms, LOOK_MS);
+        return;
+    }
+    if (count(s, ASKED) && s->grace_ms < COMMIT_MS) s->grace_ms *= 2;
+    enter(l, s, LOOKING, now_ms, LOOK_MS);
 }
 
 /* ---- COMMIT ---- */
@@ -393,6 +407,7 @@ int dsdn_lead_begin(struct dsdn_lead *l, const struct dsdn_members *members,
     s->self = dsdn_members_by_key(members, l->options.key->public_key) % members->cnt;
     s->work = *work;
     s->begun_ms = now_ms;
+    s->grace_ms = GRACE_MS;
     s->why = (struct dsdn_error)DSDN_ERROR_INIT;
     s->about = (struct dsdn_signing){.subject = (uint8_t)work->subject,
                                      .leader = members->list[s->self].id,

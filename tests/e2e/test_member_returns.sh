@@ -53,7 +53,13 @@ alone=127.0.0.1:$(free_port)
 dsdn key alone.key >/dev/null
 start alone dsdn-validator --genesis genesis.json --da "$url" --key alone.key --data alone --listen 127.0.0.1:0 --http "$alone"
 member c
-until_says "continuing from the checkpoint" c.log
+# A batch that is exactly origin_lag_max heights old can be neither posted nor replaced, so the chain must not stand still.
+moved=$SECONDS
+has_joined() {
+    [ $((SECONDS - moved)) -le 1 ] || { call devnet.Produce '[1]' >produced && moved=$SECONDS; }
+    file_has "continuing from the checkpoint" c.log
+}
+await has_joined || fail "the member got no checkpoint: $(cat c.log)"
 signs() { fetch -f "$(text listening <(tail -n 1 c.out))/ready" >ready; }
 await signs || fail "the member is not ready: $(cat ready)"
 

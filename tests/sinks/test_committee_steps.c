@@ -247,6 +247,58 @@ static void a_withheld_batch_leaves_the_leader_its_own(void **unused)
     assert_int_equal(parse(&t.members[1].question).body.len, sizeof genesis);
 }
 
+static void a_held_batch_comes_first_unless_it_expired_or_is_withheld(void **unused)
+{
+    static const struct {
+        uint64_t expired_below;
+        bool sent, chosen;
+    } cases[] = {{7, true, true}, {8, true, false}, {7, false, false}};
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_header header = {.sequence = 1, .origin = {.height = 7}};
+    struct dsdn_lead_work earlier = {.look = true, .sequence = 1};
+    struct dsdn_view batch;
+    assert_int_equal(dsdn_batch_builder_finish(builder, &header, &group.keys[0], &batch, NULL), DSDN_OK);
+    dsdn_batch_message(batch.bytes, earlier.digest);
+    lead(earlier);
+    expect_questions(0, DSDN_MEMBER_LOOK, ALL);
+    answer(ALL);
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    answer(0x7);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0x7);
+    const struct message sign = t.members[0].question;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        end(unused);
+        begin(unused);
+        struct dsdn_stand *held = &t.members[0].stand;
+        *held = (struct dsdn_stand){.state = DSDN_STAND_HOLDS, .signed_in = parse(&sign).about, .signers = parse(&sign).body};
+        memcpy(held->digest, earlier.digest, 32);
+        if (cases[i].sent) held->batch = batch;
+        for (uint32_t m = 0; m < N; m++) t.members[m].stand.height = 7;
+        lead((struct dsdn_lead_work){.look = true, .sequence = 1, .expired_below = cases[i].expired_below});
+        expect_questions(0, DSDN_MEMBER_LOOK, ALL);
+        answer(ALL);
+        expect_questions(0, DSDN_MEMBER_COMMIT, cases[i].chosen ? ALL : 0xe);
+        assert_int_equal(parse(&t.members[1].question).body.len, cases[i].chosen ? batch.len : sizeof genesis);
+    }
+    dsdn_batch_builder_free(builder);
+}
+
+static void a_distant_member_is_waited_for_if_a_near_one_cannot_sign(void **unused)
+{
+    struct dsdn_lead_out out;
+    (void)unused;
+    for (uint32_t m = 1; m < N; m++) t.members[m].stand.height = 7;
+    lead((struct dsdn_lead_work){.look = true, .sequence = 1, .height = 7});
+    for (int round = 0; round < 3; round++) { /* the leader waits for 100, 200 and 400 ms */
+        expect_questions(round ? 250 : 0, DSDN_MEMBER_LOOK, ALL);
+        answer(0xd);
+        t.now_ms += 300;
+        assert_false(dsdn_lead_next(t.lead, t.now_ms, &out));
+        answer(0x2);
+    }
+    expect_questions(0, DSDN_MEMBER_COMMIT, 0xe);
+}
+
 static void commitments_are_waited_for_two_seconds(void **unused)
 {
     (void)unused;
@@ -572,6 +624,8 @@ int main(void)
         TEST(the_first_batch_needs_every_member),
         TEST(a_member_that_is_not_ready_is_asked_at_growing_intervals),
         TEST(only_members_who_have_read_the_origin_are_asked_to_commit),
+        TEST(a_held_batch_comes_first_unless_it_expired_or_is_withheld),
+        TEST(a_distant_member_is_waited_for_if_a_near_one_cannot_sign),
         TEST(commitments_are_waited_for_two_seconds),
         TEST(a_withheld_batch_leaves_the_leader_its_own),
         TEST(a_signer_has_a_second_and_is_then_the_last_choice_for_a_minute),
