@@ -126,9 +126,15 @@ static void place_all(struct translation *t)
     settle(t);
 }
 
+/* Before the stack grows: places the operand that is about to leave the top WAITING. */
+static void make_room(struct translation *t)
+{
+    if (t->height >= WAITING) place(t, t->height - WAITING);
+}
+
 static void wait_for(struct translation *t, struct operand operand)
 {
-    if (t->height > WAITING) place(t, t->height - WAITING);
+    make_room(t);
     push(t, operand);
 }
 
@@ -187,6 +193,7 @@ static bool load_from_sum(struct translation *t, uint32_t id)
 {
     uint32_t form = t->open_id - WASM_FAST_i32_add;
     if (!t->open || t->held != t->below + t->height - 1 || form >= 2 * WASM_FORMS) return false;
+    if (t->stack[t->height - 1].kind != IN_PLACE) return false; /* the sum was dropped */
     uint64_t operands = t->words.at[t->open + 1];
     t->words.cnt -= 2;
     t->height--;
@@ -474,6 +481,7 @@ static bool translate(struct translation *t, const struct dsdn_wasm_cell *cell)
     case DSDN_WASM_local_set: return set_local(t, cell->a), true;
     case DSDN_WASM_local_tee: return tee_local(t, cell->a), true;
     case DSDN_WASM_global_get:
+        make_room(t);
         emit(t, WASM_GET_GLOBAL, 2)[0] = fields(t->below + t->height, 0, cell->a);
         return result(t, WASM_GET_GLOBAL, 2), true;
     case DSDN_WASM_global_set:
