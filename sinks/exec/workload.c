@@ -40,7 +40,8 @@ static void on_log(void *self, uint32_t level, const uint8_t *text, size_t len)
     at += dsdn_shown(line + at, len);
     if (w->log) w->log(w->self, line + hidden, at - hidden);
     line[at++] = '\n';
-    if (!w->lines || w->lines_len + at > DSDN_ANSWER_LOG) return;
+    w->lines_full |= w->lines_len + at > DSDN_ANSWER_LOG;
+    if (!w->lines || w->lines_full) return;
     memcpy(w->lines + w->lines_len, line, at);
     w->lines_len += at;
 }

@@ -26,6 +26,7 @@ struct dsdn_workload {
     struct dsdn_wasm_run *run;
     char *lines;
     size_t lines_len;
+    bool lines_full; /* a line did not fit, so no later one is kept */
 };
 
 /* dsdn_workload_load reads the module and says what the log has to name.  Errors: dsdn_wasm_load. */

@@ -119,6 +119,18 @@ static void the_log_keeps_whole_lines_up_to_its_limit(void **unused)
     }
 }
 
+static void the_log_ends_at_the_first_line_that_does_not_fit(void **unused)
+{
+    (void)unused;
+    run("", "i32.const 0 i32.const 120 i32.const 1024 memory.fill "
+            "(loop i32.const 1 i32.const 0 i32.const 1024 call $log "
+            "local.get 0 i32.const 1 i32.add local.tee 0 i32.const 64 i32.ne br_if 0) "
+            "i32.const 1 i32.const 0 i32.const 1 call $log");
+    assert_int_equal(answer.log.len, 63 * 1027);
+    assert_string_equal(shown, "1 x");
+    dsdn_workload_end(&w);
+}
+
 static void an_answer_has_a_fixed_head(void **unused)
 {
     static uint8_t head[65536], log[65513] = {'x'};
@@ -226,6 +238,7 @@ int main(void)
         cmocka_unit_test(only_a_run_that_returns_has_effects),
         cmocka_unit_test(a_logged_line_is_plain_text),
         cmocka_unit_test(the_log_keeps_whole_lines_up_to_its_limit),
+        cmocka_unit_test(the_log_ends_at_the_first_line_that_does_not_fit),
         cmocka_unit_test(an_answer_has_a_fixed_head),
         cmocka_unit_test(every_end_has_a_description),
         cmocka_unit_test(a_run_is_refused_beyond_its_limits),
