@@ -348,6 +348,33 @@ static void a_claim_waits_only_for_the_same_folder(void **unused)
     }
 }
 
+static void only_directories_keep_special_permissions(void **unused)
+{
+    static const struct {
+        const char *path;
+        mode_t before, after;
+    } cases[] = {{"data", 02770, 02770}, {"data/tmp", 01577, 01777}, {"data/old", 06755, 0755}};
+    uint8_t before[32];
+    struct stat old, st;
+    (void)unused;
+    assert_int_equal(mkdir("data/tmp", 0700), 0);
+    if (chown("data", (uid_t)-1, 1) != 0) assert_int_equal(chown("data", (uid_t)-1, getegid()), 0);
+    for (size_t i = 0; i < 3; i++) assert_int_equal(chmod(cases[i].path, cases[i].before), 0);
+    assert_int_equal(stat("data", &old), 0);
+    assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_OK);
+    dsdn_workload_hash((struct dsdn_view){bytes, len}, before);
+    free(bytes);
+    assert_true(!add("old", "changed") && !add("tmp", NULL));
+    assert_int_equal(dsdn_wasi_image_pack(&files, DSDN_WASI_BLOCK, &bytes, &len, &error), DSDN_OK);
+    assert_int_equal(dsdn_wasi_folder_replace("data", (struct dsdn_view){bytes, len}, before, &error),
+                     DSDN_OK);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(stat(cases[i].path, &st), 0);
+        assert_int_equal(st.st_mode & 07777, cases[i].after);
+        assert_int_equal(st.st_gid, old.st_gid);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -361,6 +388,7 @@ int main(void)
         TEST(a_folder_is_mounted_where_the_option_says),
         TEST(keys_and_credentials_are_not_published),
         TEST(a_failed_replacement_loses_no_file),
+        TEST(only_directories_keep_special_permissions),
         TEST(a_claim_waits_only_for_the_same_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

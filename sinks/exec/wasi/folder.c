@@ -228,7 +228,11 @@ static int keep_mode(const struct swap *s, const char *path, bool is_directory)
     struct stat old;
     if (s->old_fd < 0 || fstatat(s->old_fd, path, &old, AT_SYMLINK_NOFOLLOW) != 0) return 0;
     if (is_directory ? !S_ISDIR(old.st_mode) : !S_ISREG(old.st_mode)) return 0;
-    return fchmodat(s->new_fd, path, (old.st_mode & 0777) | (is_directory ? S_IRWXU : 0), 0);
+    /* The content of a file is untrusted, so it never gets a set-ID bit. */
+    mode_t mode = is_directory ? (old.st_mode & (S_ISVTX | 0777)) | S_IRWXU : old.st_mode & 0777;
+    if (is_directory && old.st_mode & S_ISGID && fchownat(s->new_fd, path, (uid_t)-1, old.st_gid, 0) == 0)
+        mode |= S_ISGID;
+    return fchmodat(s->new_fd, path, mode, 0);
 }
 
 /* The new folder is private and holds no links, and the paths of an image are checked, so this stays inside it. */
