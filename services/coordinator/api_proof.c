@@ -33,10 +33,11 @@ void api_fallback_proof(void *self, struct dsdn_request *r)
         if (fd && *fd >= 0) close(*fd);
         free(fd);
         if (known)
-            api_refuse(r, API_UNAVAILABLE, path);
-        else
+            api_refuse(r, API_UNAVAILABLE, "the file with the proof cannot be read");
+        else /* the cause can name local paths */
             api_refuse(r, API_OUTAGE_UNKNOWN,
-                       a->c->recovery.trouble.code ? a->c->recovery.trouble.message : NULL);
+                       a->c->recovery.trouble.code ? "the last attempt failed; see the coordinator's log"
+                                                   : NULL);
         return;
     }
     r->state = fd;

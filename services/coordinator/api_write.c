@@ -106,7 +106,16 @@ static void begin_events(struct dsdn_text *t)
     dsdn_text_open(t, '[');
 }
 
-/* What the caller signed; its first event has to be one that belongs to the route. */
+/* The message of a disk error names local paths, so it is not passed on. */
+static void refuse_offer(struct dsdn_request *r, enum dsdn_pool_answer answer, const struct dsdn_error *why)
+{
+    if (answer == DSDN_POOL_AUTHOR_FULL || answer == DSDN_POOL_POOL_FULL || answer == DSDN_POOL_UNAVAILABLE)
+        api_refuse(r, API_UNAVAILABLE, dsdn_pool_answer_text(answer));
+    else
+        api_refuse(r, API_REFUSED, why->message);
+}
+
+/* What the caller signed; its first event, after any FeeOffered, has to be one that belongs to the route. */
 static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, const char *hex, uint16_t type,
                         uint16_t other)
 {
@@ -124,9 +133,10 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
     bool good = len && strlen(hex) == 2 * len && dsdn_hex_decode(hex, len, bytes) &&
                 !dsdn_bundle_next(bytes, &p, bytes + len, &bundle, &why) && p == bytes + len;
     e = bundle.events;
-    good =
-        good && !dsdn_frame_next(bytes, &e, p, &frame, &why) && (frame.type == type || frame.type == other);
-    if (!good) {
+    good = good && !dsdn_frame_next(bytes, &e, p, &frame, &why);
+    if (good && e < p && frame.type == dsdn_event_table.events[dsdn_EVENT_fee_offered].type)
+        good = !dsdn_frame_next(bytes, &e, p, &frame, &why);
+    if (!good || (frame.type != type && frame.type != other)) {
         api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: it must contain the event that this route submits");
     } else if (b->reporter && !dsdn_equal32(b->reporter, bundle.author)) {
         api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
@@ -140,10 +150,12 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
         /* Repeats are free, so they must not push other writes out of the trail. */
         const struct trail_write *known =
             answer == DSDN_POOL_KNOWN ? trail_write_find(a->trail, message) : NULL;
-        int rc = answer > DSDN_POOL_KNOWN ? DSDN_E_AUTHORITY : dsdn_pool_sync(a->c->pool, &why);
-        if (rc)
-            refuse_why(r, rc, &why);
-        else if (!b->reporter || scheduler_save_report(a, r, b->reporter, b->document.root))
+        /* Anybody can repeat a heartbeat, and its signature does not cover the report. */
+        bool reports = b->reporter && answer == DSDN_POOL_ACCEPTED;
+        if (answer <= DSDN_POOL_KNOWN && dsdn_pool_sync(a->c->pool, &why)) answer = DSDN_POOL_UNAVAILABLE;
+        if (answer > DSDN_POOL_KNOWN)
+            refuse_offer(r, answer, &why);
+        else if (!reports || scheduler_save_report(a, r, b->reporter, b->document.root))
             answer_written(a, r, known ? known : trail_wrote(a->trail, bundle.author, bundle.nonce, message));
     }
     free(bytes);

@@ -134,9 +134,22 @@ static void an_object_is_found_by_key_or_by_a_unique_hash(void **state)
     dsdn_state_free(&world);
 }
 
+static void a_missing_proof_shows_no_local_path(void **state)
+{
+    (void)state;
+    c.recovery = (struct recovery){.dir = "/dev/null/secret"};
+    dsdn_fail(&c.recovery.trouble, DSDN_E_IO, "writing %s", c.recovery.dir);
+    for (; c.recovery.made.end < 2; c.recovery.made.end++) {
+        api_fallback_proof(&c, &(struct dsdn_request){.body = NULL});
+        assert_int_equal(status, c.recovery.made.end ? 503 : 404);
+        assert_null(strstr(answer, "secret"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_pending_batch_is_read_once),
+                                       cmocka_unit_test(a_missing_proof_shows_no_local_path),
                                        cmocka_unit_test(an_object_is_found_by_key_or_by_a_unique_hash)};
     api.c = &c;
     return cmocka_run_group_tests(tests, NULL, NULL);

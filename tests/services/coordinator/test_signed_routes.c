@@ -123,19 +123,24 @@ static int end(void **state)
     return 0;
 }
 
-/* A request body with a heartbeat that this person has signed, and `more` behind its hex digits. */
-static const char *heartbeat(int person, const char *more)
+static const char *request_body(const char *more)
 {
     static char body[1100];
     char hex[1024];
-    const uint8_t *id = key_bytes(&chain, person);
     struct dsdn_view batch;
-    dsdn_batch_builder_reset(chain.log.builder);
-    chain_add(&chain, person, dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){id, 0, id});
     assert_int_equal(dsdn_batch_builder_finish(chain.log.builder, &(struct dsdn_header){.sequence = 0}, NULL, &batch, NULL), 0);
     dsdn_hex_encode(batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, hex);
     (void)snprintf(body, sizeof body, "{\"cpu_free\":2,\"bundle\":\"%s%s\"}", hex, more);
     return body;
+}
+
+/* A request body with a heartbeat that this person has signed, and `more` behind its hex digits. */
+static const char *heartbeat(int person, const char *more)
+{
+    const uint8_t *id = key_bytes(&chain, person);
+    dsdn_batch_builder_reset(chain.log.builder);
+    chain_add(&chain, person, dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){id, 0, id});
+    return request_body(more);
 }
 
 static void expect(route *handler, const char *body, unsigned code, const char *text, const char *done)
@@ -163,11 +168,40 @@ static void only_what_is_durable_is_acknowledged(void **state)
 {
     (void)state;
     pool_answer = DSDN_POOL_KNOWN;
-    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync ");
     fail_call(1, DSDN_E_IO);
     expect(api_node_stats_post, heartbeat(NODE, ""), 503, "UNAVAILABLE", "offer sync ");
-    for (pool_answer = DSDN_POOL_KNOWN + 1; pool_answer < DSDN_POOL_ANSWER_CNT; pool_answer++)
-        expect(api_node_stats_post, heartbeat(NODE, ""), 403, "REFUSED", "offer ");
+    assert_null(strstr(answer, "was made to fail"));
+    for (pool_answer = DSDN_POOL_KNOWN + 1; pool_answer < DSDN_POOL_ANSWER_CNT; pool_answer++) {
+        bool later = pool_answer == DSDN_POOL_AUTHOR_FULL || pool_answer == DSDN_POOL_POOL_FULL ||
+                     pool_answer == DSDN_POOL_UNAVAILABLE;
+        expect(api_node_stats_post, heartbeat(NODE, ""), later ? 503 : 403, later ? "UNAVAILABLE" : "REFUSED",
+               "offer ");
+    }
+}
+
+/* A request body with the events F (FeeOffered) and H (NodeHeartbeat).  Only the pool reads their payloads.
+ */
+static const char *bundle_of(const char *events)
+{
+    struct dsdn_batch_builder *b = chain.log.builder;
+    const uint8_t *id = key_bytes(&chain, NODE);
+    dsdn_batch_builder_reset(b);
+    assert_int_equal(dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, id, 1, 0, NULL), 0);
+    for (; *events; events++)
+        assert_int_equal(dsdn_batch_builder_event(b, *events == 'F' ? 0x080F : 0x0105, 1, id, 16, NULL), 0);
+    assert_int_equal(dsdn_batch_builder_end(b, id, &chain.keys[NODE], NULL), 0);
+    return request_body("");
+}
+
+static void a_fee_offer_may_come_first(void **state)
+{
+    (void)state;
+    expect(api_node_stats_post, bundle_of("FH"), 202, "pending", "offer sync report ");
+    expect(api_node_stats_post, bundle_of("HF"), 202, "pending", "offer sync report ");
+    expect(api_node_stats_post, bundle_of("F"), 400, "the event that this route submits", "");
+    expect(api_node_stats_post, bundle_of("FFH"), 400, "the event that this route submits", "");
+    expect(api_register, bundle_of("FH"), 400, "the event that this route submits", "");
 }
 
 static void a_route_takes_one_bundle_of_its_own_kind(void **state)
@@ -197,7 +231,7 @@ static void only_a_new_bundle_goes_to_the_committee(void **state)
     expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
     assert_int_equal(shared, 1);
     pool_answer = DSDN_POOL_KNOWN;
-    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync ");
     pool_answer = DSDN_POOL_BAD_SIGNATURE;
     expect(api_node_stats_post, heartbeat(NODE, ""), 403, "REFUSED", "offer ");
     assert_int_equal(shared, 1);
@@ -208,9 +242,9 @@ static void a_repeated_bundle_is_recorded_once(void **state)
     static const struct trail_write first = {.nonce = 77};
     (void)state;
     pool_answer = DSDN_POOL_KNOWN; /* as after a restart */
-    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync report ");
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "pending", "offer sync ");
     earlier = &first;
-    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "\"nonce\":77", "offer sync report ");
+    expect(api_node_stats_post, heartbeat(NODE, ""), 202, "\"nonce\":77", "offer sync ");
     assert_int_equal(recorded, 1);
 }
 
@@ -219,6 +253,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_the_node_can_report_its_statistics, begin, end),
         cmocka_unit_test_setup_teardown(only_what_is_durable_is_acknowledged, begin, end),
+        cmocka_unit_test_setup_teardown(a_fee_offer_may_come_first, begin, end),
         cmocka_unit_test_setup_teardown(a_route_takes_one_bundle_of_its_own_kind, begin, end),
         cmocka_unit_test_setup_teardown(nothing_is_accepted_that_nobody_will_publish, begin, end),
         cmocka_unit_test_setup_teardown(only_a_new_bundle_goes_to_the_committee, begin, end),
