@@ -215,7 +215,7 @@ void node_leaf_done(struct dsdn_node *n, const struct dsdn_node_job *job, uint64
 void node_reserved(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_t now_ms)
 {
     struct slot *slot = node_slot(n, job->chunk);
-    if (!slot) return;
+    if (!slot || slot->hash_cnt != UINT32_MAX) return; /* a stopped slot's job has answered for it */
     slot->hash_cnt = 0;
     memcpy(slot->have, job->have.there, sizeof slot->have);
     slot->ended =

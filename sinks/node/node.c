@@ -151,6 +151,7 @@ void dsdn_node_lost(struct dsdn_node *n, const uint8_t content[32])
 void dsdn_node_stored(struct dsdn_node *n, const uint8_t chunk[32])
 {
     struct task *t = node_task(n, chunk);
+    if (t && t->step == STEP_WORK) t->uploaded = true;
     if (!t || t->step != STEP_REST) return;
     t->have = HAVE_UNKNOWN;
     t->next_ms = 0;
@@ -186,6 +187,7 @@ static bool work(struct dsdn_node *n, struct task *t, enum work what, struct dsd
     struct dsdn_node_job *job = node_job(what, t, n->log_ms, 0);
     if (!job) return false;
     if (what != WORK_RESERVE) t->step = STEP_WORK;
+    t->uploaded = false;
     n->jobs++;
     *out = (struct dsdn_node_out){.what = DSDN_NODE_WORK, .job = job};
     return true;
@@ -317,6 +319,10 @@ static void checked(struct dsdn_node *n, const struct dsdn_node_job *job)
 static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_job *job, uint64_t now_ms)
 {
     bool first = t->have == HAVE_UNKNOWN; /* and not after it was fetched */
+    if (t->uploaded) {                    /* the job may have looked too early */
+        node_rest(n, t);
+        return;
+    }
     t->have = HAVE_NO;
     if (t->aim == AIM_PROVE && t->due.bytes && t->due.leaves) dsdn_node_lost(n, t->content);
     if (first)
@@ -340,7 +346,11 @@ static void proved(struct dsdn_node *n, struct task *t, struct dsdn_node_job *jo
     case DSDN_E_NOT_FOUND:
     case DSDN_E_CHECKSUM:
     case DSDN_E_INCOMPLETE: absent(n, t, job, now_ms); return;
-    default: /* the log declares another hash than that of the bytes, or the disk fails */
+    case DSDN_E_IO: /* the file may be intact, and the only copy: the proof is tried again */
+    case DSDN_E_NO_SPACE:
+    case DSDN_E_NO_MEMORY:
+    case DSDN_E_AGAIN: node_fail(n, t, job->code, job->error.message, now_ms); return;
+    default: /* the log declares another hash than that of the bytes */
         t->have = HAVE_NO;
         if (job->code == DSDN_E_MALFORMED && node_refute(n, t, now_ms)) return;
         node_fail(n, t, job->code, job->error.message, now_ms);

@@ -247,7 +247,9 @@ bool node_pay_shown(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
     if (!c || c->task.step != STEP_WORK) return false;
     if (!dsdn_equal32(job->chunk, c->task.chunk) || !node_same_proof(&job->due, &c->task.due)) return false;
     if (job->code) {
-        dsdn_node_lost(n, c->task.content); /* what is live in the log is fetched again, and shown then */
+        /* A lost replica is reported, which forfeits its rent, and fetched again. */
+        if (job->code == DSDN_E_NOT_FOUND || job->code == DSDN_E_CHECKSUM || job->code == DSDN_E_INCOMPLETE)
+            dsdn_node_lost(n, c->task.content);
         node_fail(n, &c->task, job->code, job->error.message, now_ms);
         return false;
     }

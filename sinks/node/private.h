@@ -46,6 +46,7 @@ struct task {
     bool elsewhere; /* ... and one has it: to the trash */
     bool pressing;  /* a last replica that must be proved within abandon_ms: its proof goes before all others */
     bool unasked;   /* a suspect replica whose proof has no deadline */
+    bool uploaded;  /* its owner stored it while a job was out */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
     uint64_t since;    /* batches that were applied when it was to go */

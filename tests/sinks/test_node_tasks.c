@@ -1,0 +1,375 @@
+/* How a node reacts to the results of its jobs and transfers.  The test supplies them, so there is no store.
+ */
+#include "tests/support/placement_world.h"
+
+#include "roles/storage/queries.h"
+#include "sinks/node/private.h"
+
+enum { PAUSE_MS = 60000, HOUR_MS = 3600000, NODES = 4, ME = 0 };
+
+#define ID(number) ((const uint8_t[32]){number})
+
+static struct dsdn_state s;
+static struct dsdn_sign_key key;
+static struct dsdn_node *node;
+static struct dsdn_node_view view;
+static struct dsdn_node_out out;
+
+static int begin(void **unused)
+{
+    (void)unused;
+    dsdn_sign_key_from_seed(&key, ID(7));
+    world_begin(&s, 5);
+    room(&s, dsdn_sys_TABLE_head);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
+    for (uint32_t i = 0; i < NODES; i++) {
+        struct spot spot = spot_of(i, i);
+        if (i == ME) memcpy(spot.id, key.public_key, 32);
+        assert_int_equal(world_node(&s, &spot), i);
+    }
+    view = (struct dsdn_node_view){.state = &s, .time_ms = NOW, .now_ms = NOW};
+    node = dsdn_node_new(&(struct dsdn_node_options){.genesis = ID(7), .key = &key});
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_node_free(node);
+    dsdn_state_free(&s);
+    return 0;
+}
+
+static void look(void)
+{
+    assert_int_equal(dsdn_node_look(node, &view, NULL), DSDN_OK);
+}
+
+/* Gives the node a replica of a chunk that is live on `others` more nodes. */
+static struct dsdn_row_replica *give(uint8_t chunk, uint8_t state, uint32_t others)
+{
+    uint32_t row = world_chunk(&s, ID(1), ID(chunk), NODES);
+    for (uint32_t i = 1; i <= others; i++) world_replica(&s, row, i, DSDN_REPLICA_LIVE);
+    return dsdn_replica_edit(&s, world_replica(&s, row, ME, state));
+}
+
+static void expect(unsigned what)
+{
+    assert_true(dsdn_node_next(node, &view, &out));
+    assert_int_equal(out.what, what);
+}
+
+static void expect_nothing(void)
+{
+    assert_false(dsdn_node_next(node, &view, &out));
+}
+
+/* Nothing happens for exactly so long. */
+static void expect_pause(uint64_t ms)
+{
+    expect_nothing();
+    assert_int_equal(dsdn_node_due(node), view.now_ms + ms);
+    view.now_ms += ms - 1;
+    expect_nothing();
+    view.now_ms++;
+}
+
+static struct dsdn_node_job *job(enum work work, uint8_t chunk)
+{
+    expect(DSDN_NODE_WORK);
+    assert_int_equal(out.job->work, work);
+    assert_int_equal(out.job->chunk[0], chunk);
+    out.job->have.leaf_cnt = 1;
+    return out.job;
+}
+
+static void finish(struct dsdn_node_job *j, int code)
+{
+    j->code = code;
+    dsdn_node_done(node, j, view.now_ms);
+}
+
+static struct dsdn_bundle expect_bundle(uint32_t events)
+{
+    struct dsdn_bundle b;
+    expect(DSDN_NODE_SAY);
+    const uint8_t *at = out.bundle.bytes;
+    assert_int_equal(dsdn_bundle_next(at, &at, at + out.bundle.len, &b, NULL), DSDN_OK);
+    assert_int_equal(b.event_count, events);
+    return b;
+}
+
+static int trouble(void)
+{
+    struct dsdn_node_trouble t;
+    return dsdn_node_trouble(node, &(uint32_t){0}, &t) ? t.code : DSDN_OK;
+}
+
+static void use_nonce(uint64_t nonce)
+{
+    room(&s, dsdn_sys_TABLE_nonce);
+    struct dsdn_sys_row_nonce *row =
+        dsdn_sys_nonce_edit(&s, nonce == 1 ? dsdn_sys_nonce_insert(&s, key.public_key) : 0);
+    row->highest = nonce;
+    row->window = UINT64_MAX;
+    look();
+}
+
+/* ---- proofs ---- */
+
+static void the_only_copy_is_proved_after_temporary_errors(void **unused)
+{
+    static const int codes[] = {DSDN_E_IO, DSDN_E_NO_SPACE, DSDN_E_NO_MEMORY, DSDN_E_AGAIN};
+    (void)unused;
+    give(1, DSDN_REPLICA_SUSPECT, 0);
+    look();
+    for (int i = 0; i < 8; i++) {
+        finish(job(WORK_PROVE, 1), codes[i % 4]);
+        assert_int_equal(trouble(), codes[i % 4]);
+        expect_pause((uint64_t)PAUSE_MS << (i < 6 ? i : 6));
+    }
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    expect_bundle(1);
+}
+
+static void an_upload_that_overtakes_a_job_is_noticed(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    struct dsdn_node_job *early = job(WORK_PROVE, 1);
+    dsdn_node_stored(node, ID(1));
+    finish(early, DSDN_E_NOT_FOUND);
+    finish(job(WORK_PROVE, 1), DSDN_E_NOT_FOUND);
+    expect_nothing();
+    dsdn_node_stored(node, ID(1));
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    expect_bundle(1);
+}
+
+static void a_failed_claim_reports_only_a_real_loss(void **unused)
+{
+    static const int codes[] = {DSDN_E_NOT_FOUND, DSDN_E_CHECKSUM, DSDN_E_INCOMPLETE, DSDN_E_IO,
+                                DSDN_E_NO_MEMORY};
+    (void)unused;
+    node->pay.claims[node->pay.claim_cnt++].task.chunk[0] = 1;
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
+        node->lost_cnt = 0;
+        finish(job(WORK_CLAIM, 1), codes[i]);
+        assert_int_equal(node->lost_cnt, i < 3);
+        assert_int_equal(trouble(), codes[i]);
+        expect_nothing();
+        dsdn_node_retry(node);
+    }
+}
+
+static void sixteen_jobs_run_at_once_and_their_proofs_are_gathered(void **unused)
+{
+    struct dsdn_node_job *jobs[17];
+    (void)unused;
+    for (uint8_t i = 1; i <= 17; i++) give(i, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    for (uint8_t i = 1; i <= 16; i++) jobs[i] = job(WORK_PROVE, i);
+    expect_nothing();
+    for (int i = 1; i <= 16; i++) finish(jobs[i], DSDN_OK);
+    jobs[0] = job(WORK_PROVE, 17);
+    expect_pause(1000);
+    expect_bundle(16);
+    finish(jobs[0], DSDN_OK);
+    expect_pause(20000);
+    expect_bundle(16);
+}
+
+static void a_rejected_proof_is_repeated_at_once_only_the_first_time(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    for (uint64_t nonce = 1; nonce <= 2; nonce++) {
+        finish(job(WORK_PROVE, 1), DSDN_OK);
+        assert_int_equal(expect_bundle(1).nonce, nonce);
+        use_nonce(nonce);
+        assert_int_equal(trouble(), DSDN_E_AUTHORITY);
+    }
+    expect_pause(2ull * PAUSE_MS);
+}
+
+static void each_expired_transaction_doubles_the_validity_of_the_next(void **unused)
+{
+    static const uint64_t minutes[] = {10, 20, 40, 80, 160, 160};
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, 0);
+    struct dsdn_node_counts counts;
+    (void)unused;
+    head->time_ms = NOW;
+    dsdn_node_evidence(node, ID(1), ID(2), 32);
+    for (size_t i = 0; i < sizeof minutes / sizeof *minutes; i++) {
+        uint64_t until_ms = expect_bundle(1).valid_until;
+        assert_int_equal(until_ms, head->time_ms + minutes[i] * 60000);
+        head->time_ms = until_ms;
+        look();
+        expect_nothing();
+        head->time_ms++;
+        look();
+    }
+    expect_bundle(1);
+    dsdn_node_counts(node, &counts);
+    assert_true(counts.left_out && counts.bundles == 7);
+    use_nonce(1);
+    dsdn_node_counts(node, &counts);
+    assert_false(counts.left_out);
+    expect_nothing();
+}
+
+/* ---- fetches ---- */
+
+static void find_missing(uint8_t chunks)
+{
+    look();
+    for (uint8_t i = 1; i <= chunks; i++) finish(job(WORK_PROVE, i), DSDN_E_NOT_FOUND);
+}
+
+static void begin_fetch(uint8_t chunk)
+{
+    finish(job(WORK_RESERVE, chunk), DSDN_OK);
+    expect(DSDN_NODE_FETCH);
+    assert_int_equal(out.chunk[0], chunk);
+}
+
+static void the_rarest_chunks_are_fetched_first_from_the_named_source(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 3);
+    give(2, DSDN_REPLICA_ASSIGNED, 2)->heal_from = 2;
+    give(3, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(3);
+    begin_fetch(3);
+    begin_fetch(2);
+    assert_int_equal(out.source_cnt, 2);
+    for (uint32_t i = 0; i < 2; i++) assert_memory_equal(out.sources[i], dsdn_node_at(&s, 2 - i)->id, 32);
+    expect_nothing();
+    dsdn_node_fetched(node, ID(3), DSDN_E_IO, NULL, view.now_ms);
+    begin_fetch(1);
+}
+
+static void a_full_disk_pauses_every_fetch(void **unused)
+{
+    (void)unused;
+    for (uint8_t i = 1; i <= 2; i++) give(i, DSDN_REPLICA_ASSIGNED, i);
+    find_missing(2);
+    finish(job(WORK_RESERVE, 1), DSDN_E_NO_SPACE);
+    expect_pause(PAUSE_MS);
+    finish(job(WORK_RESERVE, 1), DSDN_E_NO_SPACE);
+    expect_pause(PAUSE_MS);
+    finish(job(WORK_RESERVE, 2), DSDN_E_NO_SPACE);
+    dsdn_node_retry(node);
+    begin_fetch(1);
+}
+
+static void a_fetch_ends_when_its_leaves_are_written(void **unused)
+{
+    struct dsdn_node_counts counts;
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(1);
+    for (int fails = 1; fails >= 0; fails--) {
+        begin_fetch(1);
+        struct dsdn_node_job *leaf = dsdn_node_leaf(node, ID(1), 0, key.public_key, 32);
+        dsdn_node_fetched(node, ID(1), DSDN_OK, NULL, view.now_ms);
+        assert_null(dsdn_node_leaf(node, ID(1), 0, key.public_key, 32));
+        expect_nothing();
+        finish(leaf, fails ? DSDN_E_IO : DSDN_OK);
+        if (fails) expect_pause(PAUSE_MS);
+    }
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    expect_bundle(1);
+    dsdn_node_counts(node, &counts);
+    assert_true(counts.fetched == 1 && counts.fetched_bytes == 32 && counts.proofs == 1 && !counts.fetching);
+}
+
+static void set_deleted(bool deleted)
+{
+    dsdn_sys_head_edit(&s, 0)->sequence++;
+    dsdn_chunk_edit(&s, 0)->deleted = deleted;
+    look();
+}
+
+static void a_rollback_during_a_reservation_starts_one_transfer(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(1);
+    struct dsdn_node_job *slow = job(WORK_RESERVE, 1);
+    set_deleted(true);
+    expect_nothing();
+    set_deleted(false);
+    find_missing(1);
+    begin_fetch(1);
+    finish(slow, DSDN_OK);
+    expect_nothing();
+    set_deleted(true);
+    expect(DSDN_NODE_STOP);
+    expect_nothing();
+}
+
+/* ---- stored replicas ---- */
+
+static void a_file_is_purged_once_its_deletion_is_settled(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_LIVE, 0);
+    set_deleted(true);
+    expect_nothing();
+    view.rollbacks = view.settled = 1; /* the deletion is in the second batch now */
+    set_deleted(true);
+    expect_nothing();
+    view.settled = 2;
+    look();
+    finish(job(WORK_PURGE, 1), DSDN_E_IO);
+    expect_pause(PAUSE_MS);
+    finish(job(WORK_PURGE, 1), DSDN_OK);
+    expect_bundle(1);
+    assert_int_equal(trouble(), DSDN_OK);
+}
+
+static void every_file_is_looked_for_each_hour(void **unused)
+{
+    (void)unused;
+    for (uint32_t i = 1; i <= 300; i++) {
+        const uint8_t id[32] = {(uint8_t)i, (uint8_t)(i >> 8)};
+        world_replica(&s, world_chunk(&s, ID(1), id, 1), ME, DSDN_REPLICA_LIVE);
+    }
+    for (int round = 0; round < 2; round++, view.now_ms++) {
+        for (int last = 0; last < 2; last++) {
+            look();
+            struct dsdn_node_job *check = job(WORK_CHECK, 0);
+            assert_int_equal(check->len, last ? 44 : 256);
+            check->len = 0;
+            finish(check, DSDN_OK);
+            assert_int_equal(dsdn_node_stale(node), !last);
+        }
+        view.now_ms += HOUR_MS - 1;
+        look();
+        expect_nothing();
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_only_copy_is_proved_after_temporary_errors),
+        TEST(an_upload_that_overtakes_a_job_is_noticed),
+        TEST(a_failed_claim_reports_only_a_real_loss),
+        TEST(sixteen_jobs_run_at_once_and_their_proofs_are_gathered),
+        TEST(a_rejected_proof_is_repeated_at_once_only_the_first_time),
+        TEST(each_expired_transaction_doubles_the_validity_of_the_next),
+        TEST(the_rarest_chunks_are_fetched_first_from_the_named_source),
+        TEST(a_full_disk_pauses_every_fetch),
+        TEST(a_fetch_ends_when_its_leaves_are_written),
+        TEST(a_rollback_during_a_reservation_starts_one_transfer),
+        TEST(a_file_is_purged_once_its_deletion_is_settled),
+        TEST(every_file_is_looked_for_each_hour),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
