@@ -1,7 +1,9 @@
 #include "sinks/chunks/private.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define CATCH_UP 2 /* leaves that a put hashes for others which came before their turn */
 
@@ -170,6 +172,16 @@ static int make_files(struct dsdn_chunks *s, const struct stage *stage, bool fre
     return rc ? rc : dsdn_stage_map_write(s, stage, error);
 }
 
+/* Was the file removed or truncated?  A commit trusts the leaves that this process wrote, so the stage must
+ * end. */
+static bool lost_its_file(const struct dsdn_chunks *s, const struct stage *stage)
+{
+    struct stat st;
+    if (stage->leaf_cnt == 1) return false;
+    if (stat(dsdn_chunks_staging(s, stage->chunk, "").text, &st) != 0) return errno == ENOENT;
+    return st.st_size != (off_t)stage->size;
+}
+
 /* ---- reserve ---- */
 
 static int no_room(struct dsdn_chunks *s, uint32_t size, const struct dsdn_chunks_usage *u,
@@ -280,14 +292,18 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
     pthread_mutex_unlock(&s->lock);
     if (rc) return rc;
 
-    if (stage->leaf_cnt > 1)
+    bool lost = !fresh && lost_its_file(s, stage);
+    if (lost)
+        rc = dsdn_fail(error, DSDN_E_AGAIN, "the staged file was removed or truncated: reserve again");
+    else if (stage->leaf_cnt > 1)
         rc = fresh || wider ? make_files(s, stage, fresh, error) : dsdn_stage_map_write(s, stage, error);
-    if (rc && fresh) (void)dsdn_stage_unlink(s, chunk, NULL);
+    bool ends = lost || (rc && fresh);
+    if (ends) (void)dsdn_stage_unlink(s, chunk, NULL);
     if (!rc) *place = DSDN_CHUNK_STAGED;
     pthread_mutex_lock(&s->lock);
     if (rc && wider) narrow(s, stage);
     if (!rc && stage->leaf_cnt > 1) allocated(s, stage);
-    dsdn_stage_release(s, stage, rc && fresh);
+    dsdn_stage_release(s, stage, ends);
     pthread_mutex_unlock(&s->lock);
     return rc;
 }

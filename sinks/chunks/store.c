@@ -261,8 +261,8 @@ static void mount_point(const char *dir, char out[PATH_MAX])
     snprintf(path, sizeof path, "%s", dir);
     while (!realpath(path, real)) {
         char *slash = strrchr(path, '/');
-        if (!slash)
-            snprintf(path, sizeof path, ".");
+        if (!slash) /* the working directory can be gone too */
+            snprintf(path, sizeof path, "%s", strcmp(path, ".") == 0 ? "/" : ".");
         else if (slash == path)
             path[1] = 0;
         else
