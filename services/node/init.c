@@ -53,12 +53,27 @@ static int find_operator(struct init *i, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* A store belongs to one network, so the node could not start with another genesis. */
+static int check_network(const struct init *i, const char *saved_path, struct dsdn_error *error)
+{
+    char store[4096];
+    struct dsdn_genesis saved;
+    if (node_path(i->o, "chunks/store.id", store, NULL) || access(store, F_OK) != 0) return DSDN_OK;
+    if (dsdn_genesis_load(&saved, &dsdn_io_system, saved_path, NULL)) return DSDN_OK;
+    bool same = dsdn_equal32(saved.hash, i->genesis.hash);
+    dsdn_genesis_free(&saved);
+    if (same) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
+                     "%.200s is the genesis of another network; use another --data", saved_path);
+}
+
 static int make_directory(struct init *i, struct dsdn_error *error)
 {
     char path[4096];
     if (mkdir(i->o->host.data, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making the directory %s", i->o->host.data);
     int rc = node_path(i->o, "genesis.json", path, error);
+    if (!rc) rc = check_network(i, path, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, i->genesis_text.bytes, i->genesis_text.len, error);
     if (!rc) rc = node_path(i->o, "key", path, error);
     if (rc) return rc;

@@ -464,6 +464,30 @@ static void init_keeps_the_key_and_signs_for_the_operator(void **state)
     assert_true(row->node_class == 1 && dsdn_equal32(row->operator, operator.public_key));
 }
 
+static void init_does_not_replace_the_genesis_of_a_store(void **state)
+{
+    static struct chain other;
+    const struct node_options o = init_options();
+    struct node_registration out;
+    struct dsdn_genesis saved;
+    struct dsdn_text text;
+    (void)state;
+    assert_int_equal(node_init(&o, &out, &error), 0);
+    chain_open(&other, &(struct chain_options){.parameters = {{"liveness_timeout_ms", 123456789}}});
+    dsdn_text_init(&text, 1 << 20, 0);
+    assert_int_equal(dsdn_genesis_write(&other.log.genesis, &text, NULL), 0);
+    assert_int_equal(unlink(t.genesis.text) | unlink(out.path), 0);
+    spew_private(t.genesis.text, text.bytes);
+    dsdn_text_free(&text);
+    chain_close(&other);
+    refuse_init(&o, DSDN_E_WRONG_GENESIS, "another network");
+    assert_int_equal(dsdn_genesis_load(&saved, &dsdn_io_system, sub(&t.data, "genesis.json").text, NULL), 0);
+    assert_memory_equal(saved.hash, out.genesis, 32);
+    dsdn_genesis_free(&saved);
+    assert_int_equal(unlink(sub(&t.data, "chunks/store.id").text), 0);
+    assert_int_equal(node_init(&o, &out, &error), 0);
+}
+
 static void queue_registration(void)
 {
     struct node_options o = init_options();
@@ -621,6 +645,7 @@ int main(void)
         TEST(a_rejected_registration_is_repeated_after_ten_minutes, without_stake),
         TEST(a_move_is_reported_with_the_command, without_stake),
         TEST(init_refuses_what_it_cannot_register, without_stake),
+        TEST(init_does_not_replace_the_genesis_of_a_store, without_stake),
         TEST(init_keeps_the_key_and_signs_for_the_operator, without_stake),
         TEST(a_queued_registration_is_repeated_until_it_is_applied, without_stake),
         TEST(a_queued_registration_that_cannot_succeed_is_dropped, without_stake),
