@@ -18,7 +18,7 @@ static const char *rule_name(uint8_t rule)
 /* The hash and the replicas of HASH[/RF]. */
 static int read_hash(const char *key, uint8_t hash[32], uint32_t *rf, struct dsdn_error *error)
 {
-    char digits[65], *end;
+    char *end;
     const char *slash = strchr(key, '/');
     size_t len = slash ? (size_t)(slash - key) : strlen(key);
     *rf = RF_DEFAULT;
@@ -29,9 +29,7 @@ static int read_hash(const char *key, uint8_t hash[32], uint32_t *rf, struct dsd
                              DSDN_RF_MAX, slash + 1);
         *rf = (uint32_t)number;
     }
-    snprintf(digits, sizeof digits, "%.*s", len < 64 ? (int)len : 64, key);
-    const char *text = len > 64 ? key : digits;
-    return dsdn_typed_hex("--key", text, strlen(text), hash, 32, error);
+    return dsdn_typed_hex("--key", key, len, hash, 32, error);
 }
 
 int view_placement(struct view_list *v, const char *key, struct dsdn_error *error)

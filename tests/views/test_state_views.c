@@ -75,6 +75,7 @@ static void placement_plans_three_replicas_unless_told_otherwise(void **unused)
     (void)unused;
     lists("placement", "#Z", "[{'hash':'#Z','rank':0,'zone':'zone','rule':'ring'},{'rank':1,'rule':'again'},{'rank':2}]");
     lists("placement", "#Z/64/1", "[{}]");
+    lists("placement", "0x#Z/64/1", "[{'hash':'#Z'}]");
     lists("placement", "#Z/64/16", "[{},{},{},{}]");
 }
 
