@@ -239,6 +239,9 @@ static void refunds_are_grouped_by_cause(void **unused)
     json_has(ASK(money, NEWEST), "{'all':{'given_back':{'units':'31','count':5}},'supply':{'receipts':'0'},'causes':[{'cause':'refuted','units':'1'},"
              "{'cause':'unsigned','units':'6','count':2},{'cause':'unclaimed','code':null,'units':'8'},{'cause':'unclaimed','code':'NODE_BANNED'}],"
              "'nodes':{'list':[{'node':{'id':'#L'}},{'node':{'id':'#K'}}]}}");
+    json_has(ASK(receipts, NEWEST, .has_key = true, .key = ID('e')),
+             "{'receipts':[{'cause':'unclaimed','code':'NODE_BANNED'}]}");
+    json_has(ASK(receipts, 0, .has_key = true, .key = ID('e')), "{'receipts':[{'cause':null,'code':null}]}");
 }
 
 static void a_receipt_whose_end_was_postponed_can_still_be_refuted(void **unused)

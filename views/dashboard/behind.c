@@ -1,6 +1,8 @@
 /* behind.c: the events behind a figure. */
 #include "views/dashboard/answer.h"
 
+#include "roles/dsdn.h"
+
 #include <stdlib.h>
 
 enum { REFUSED_MAX = 10, EVENTS_MAX = 50, POINTS_MAX = 64, TEXT_FULL = 256 << 10 };
@@ -67,7 +69,8 @@ struct search {
 static bool names(const struct search *f, const struct shown *e)
 {
     if (f->q->kind == QUESTION_PAYMENTS) {
-        if (strcmp(e->desc->family, "receipt") != 0) return false;
+        if (strcmp(e->desc->family, "receipt") != 0 && e->seen.event != dsdn_EVENT_contract_collected)
+            return false;
         if (f->q->has_key && bills_name(&f->bills, e)) return true;
     }
     if (f->q->kind == QUESTION_WORKS && f->q->has_key) return works_name(&f->works, e);

@@ -71,7 +71,8 @@ static enum work_state state_of(const struct dsdn_row_workload *row, const struc
     default: break;
     }
     if (row->done_ms) return WORK_REFUTED;
-    if (w->results) return WORK_DIFFERED;
+    /* An auction clears done_ms when its result is void. */
+    if (w->results) return row->pricing == DSDN_PRICING_AUCTION ? WORK_REFUTED : WORK_DIFFERED;
     return row->tries ? WORK_MISSED : WORK_EXPIRED;
 }
 
@@ -142,6 +143,10 @@ static int look_at_work(struct computing *c, const struct dsdn_state *s, const u
     if (!number--) return DSDN_OK;
     const struct dsdn_row_workload *row = dsdn_workload_at(s, dsdn_workload_find(s, workload));
     struct work_stage stage = stage_of(s, row, computing_work(c, number), number);
+    if (row->pricing == DSDN_PRICING_AUCTION && stage.state == WORK_ASSIGNED) { /* no event awards a round */
+        work_at(c, number)->holder = stage.nodes[0];
+        work_at(c, number)->results = 0;
+    }
     return set_stage(c, &stage, (const void *)spans_now(&c->stages, number), batch, point, error);
 }
 

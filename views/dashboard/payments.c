@@ -23,24 +23,33 @@ void bills_find(struct bills *bills, const struct reader *r, const uint8_t id[32
     }
 }
 
+/* The event that makes a receipt names the owner, the node, the workload or the contract instead. */
+static bool makes(const struct bills *bills, const struct money_receipt *r, const struct shown *e)
+{
+    bool storage = r->kind == DSDN_RECEIPT_STORAGE;
+    bool by_node =
+        r->node != DSDN_NO_ROW && dsdn_equal32(e->seen.author, dsdn_node_at(bills->state, r->node)->id);
+    switch (e->seen.event) {
+    case dsdn_EVENT_reward_collected: return by_node && storage;
+    case dsdn_EVENT_rent_collected:
+        return by_node && storage && dsdn_equal32(e->seen.payload, money_payer(bills->state, r));
+    case dsdn_EVENT_contract_collected: return by_node && !storage && !r->work;
+    case dsdn_EVENT_usage_proof_submitted: /* one node bills for all redundant executors */
+        return r->work &&
+               dsdn_equal32(e->seen.payload, computing_work(&bills->history->computing, r->work - 1)->key);
+    default: return false;
+    }
+}
+
 bool bills_name(const struct bills *bills, const struct shown *e)
 {
     const struct money *m = &bills->history->money;
     uint32_t batch = history_batch_of(bills->history, e->seen.seq);
-    bool pooled = e->seen.event == dsdn_EVENT_reward_collected;
-    bool makes =
-        pooled || e->seen.event == dsdn_EVENT_rent_collected || e->seen.event == dsdn_EVENT_usage_proof_submitted;
     if (e->seen.len < 32) return false;
     for (uint32_t i = 0; i < bills->cnt; i++) {
         const struct money_receipt *r = money_receipt(m, bills->receipts[i]);
         if (dsdn_equal32(e->seen.payload, money_key(m, bills->receipts[i]))) return true;
-        if (!makes || r->at[MONEY_OPEN] != batch || r->node == DSDN_NO_ROW) continue;
-        /* What made it names no receipt, but the owner or the workload. */
-        bool storage = r->kind == DSDN_RECEIPT_STORAGE;
-        if (dsdn_equal32(e->seen.author, dsdn_node_at(bills->state, r->node)->id) &&
-            (storage ? pooled || dsdn_equal32(e->seen.payload, money_payer(bills->state, r))
-                     : e->seen.event == dsdn_EVENT_usage_proof_submitted))
-            return true;
+        if (r->at[MONEY_OPEN] == batch && makes(bills, r, e)) return true;
     }
     return false;
 }
@@ -60,7 +69,7 @@ static void put_receipt(struct dsdn_text *t, const struct bills *bills, uint32_t
     dsdn_text_member_string(t, "stage", stages[stage]);
     dsdn_text_member_u64(t, "batch", bills->history->first + r->at[stage] - 1);
     dsdn_text_member_u64(t, "time_ms", time_of_batch(bills->history, r->at[stage]));
-    back_json(t, stage == MONEY_BACK ? r->back : 0, r->code);
+    back_json(t, stage == MONEY_BACK ? r->back : 0, stage == MONEY_BACK ? r->code : 0);
     dsdn_text_close(t, '}');
 }
 
