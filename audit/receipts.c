@@ -278,8 +278,10 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
         case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
         case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], place_of(r, key)->units); break;
         case dsdn_EVENT_claim_submitted: {
-            uint32_t row = dsdn_receipt_find(s, key); /* of computing it is paid later */
-            if (row == DSDN_NO_ROW || dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID) settle(r, PAID, key);
+            /* Computing is paid later.  A row that is gone has expired after its payment, or was refuted. */
+            uint32_t row = dsdn_receipt_find(s, key);
+            if (row == DSDN_NO_ROW ? has_ended(r, key) : dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID)
+                settle(r, PAID, key);
             break;
         }
         default: break;

@@ -521,6 +521,47 @@ static void a_void_matrix_product_gives_its_receipt_back(void **state)
     }
 }
 
+static void a_claim_that_is_refuted_in_its_batch_is_not_paid(void **state)
+{
+    static const char bill[] =
+        "  bundle author=node1 nonce=4\n"
+        "    event UsageProofSubmitted {\"workload\": \"%wrong_one\", \"period_start\": \"@-1s\", "
+        "\"period_end\": \"@+0s\"}\n"
+        "receipt pay node1 %wrong_one\nbatch time=+60s\nbatch\n  authority\n"
+        "    event ReceiptSigned {\"receipt\": \"%pay\", \"signers\": \"\", \"signature\": "
+        "\"sign:coordinator\"}\n"
+        "  bundle author=node1 nonce=5\n"
+        "    event ClaimSubmitted {\"receipt\": \"%pay\", \"proof_path\": [], \"block\": \"\"}\n";
+    static char claimed[16384];
+    const char *story = file_text(FIXTURE("v5-matrix") "/story.txt");
+    (void)state;
+    snprintf(claimed, sizeof claimed, "%.*s%s", (int)(strstr(story, "batch name=drawn") - story), story,
+             bill);
+    make_story("claimed", claimed, strstr(story, "  bundle author=node2 nonce=2"));
+    succeeds(audit_replay, ON("claimed", .receipts = true, .json = true));
+    has_number("receipts.signed.count", 1);
+    has_sum("paid", 0, 0);
+    has_number("receipts.given_back.count", 1);
+}
+
+static void receipts_add_up_from_any_batch(void **state)
+{
+    static const char *const stories[] = {"v3-claim-late", "v3-agreed-alone"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(stories); i++) {
+        succeeds(audit_export, ON(formatted(FIXTURE("%s"), stories[i]), .output = stories[i]));
+        for (long long first = 0, end = 0; first <= end; first++) {
+            succeeds(audit_replay,
+                     ON(stories[i], .receipts = true, .json = true, .from = formatted("seq:%lld", first)));
+            has("receipts.adds_up", "true");
+            end = json_integer_value(member("last_seq"));
+        }
+    }
+    succeeds(audit_replay, ON("v3-agreed-alone", .receipts = true, .json = true));
+    has_sum("made", 2, 2000000); /* one for each of the two executors */
+    has_sum("given_back", 2, 2000000);
+}
+
 static void receipts_add_up_however_they_end(void **state)
 {
     static const char *const stories[] = {"paid-leaves", "v3-drawn-deleted", "v3-agreed-alone", "v5-auction"};
@@ -561,6 +602,8 @@ int test_questions(void)
         cmocka_unit_test(a_contract_is_paid_by_receipts),
         cmocka_unit_test(a_result_that_is_voted_down_gives_its_receipt_back),
         cmocka_unit_test(a_void_matrix_product_gives_its_receipt_back),
+        cmocka_unit_test(a_claim_that_is_refuted_in_its_batch_is_not_paid),
+        cmocka_unit_test(receipts_add_up_from_any_batch),
         cmocka_unit_test(receipts_add_up_however_they_end),
         cmocka_unit_test(no_temporary_file_is_left),
     };
