@@ -2,6 +2,7 @@
 
 #include "audit/objects.h"
 #include "log/io.h"
+#include "log/source.h"
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
 #include "roles/work/queries.h"
@@ -13,7 +14,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { FURTHER = 2, LISTED_MAX = 10000 /* that a report names of each kind */ };
+enum { LISTED_MAX = 10000 /* that a report names of each kind */ };
 #define RUN_BYTES (UINT64_C(512) << 20) /* what one run takes at most, with its files and hashes */
 #define SLICE     (UINT64_C(1) << 26)   /* steps between two looks at whether we are to stop */
 #define UNKNOWN   UINT64_MAX
@@ -28,7 +29,8 @@ struct result {
     struct dsdn_workload_ids ids;
     uint64_t steps_max;
     struct dsdn_wasm_commitment said;
-    uint8_t seal[32]; /* zeros: of the first node */
+    bool sealed; /* false: of the first node */
+    uint8_t seal[32];
     uint8_t *list;    /* roots of its trace, when it had to name them in a game; else NULL */
 
     enum verdict verdict;
@@ -37,9 +39,15 @@ struct result {
     uint64_t first_step; /* after so many steps is the first state of its trace that is false, or UNKNOWN */
 };
 
+/* A sealed result whose workload has no commitment yet. */
+struct posted {
+    uint8_t workload[32], node[32], seal[32];
+};
+
 struct reexecution {
     struct result *results;
     size_t cnt, cap;
+    struct dsdn_buffer posted; /* of struct posted */
     struct objects *objects;
     const struct audit_options *options;
 };
@@ -76,6 +84,7 @@ void reexecution_free(struct reexecution *r)
     if (!r) return;
     for (size_t i = 0; i < r->cnt; i++) free(r->results[i].list);
     free(r->results);
+    dsdn_buffer_free(&r->posted);
     objects_free(r->objects);
     free(r);
 }
@@ -103,6 +112,65 @@ static void set_node(struct result *x, const struct dsdn_state *s, const uint8_t
     if (row != DSDN_NO_ROW) memcpy(x->operator, dsdn_node_at(s, row)->operator, 32);
 }
 
+static int note_seal(struct reexecution *r, const struct dsdn_state *s, const uint8_t node[32],
+                     const struct dsdn_ev_redundant_result_posted *e, struct dsdn_error *error)
+{
+    struct posted posted;
+    uint32_t row = dsdn_workload_find(s, e->workload);
+    if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->kind != DSDN_WORK_WASM) return DSDN_OK;
+    memcpy(posted.workload, e->workload, 32);
+    memcpy(posted.node, node, 32);
+    memcpy(posted.seal, e->result, 32);
+    return dsdn_buffer_add(&r->posted, (const uint8_t *)&posted, sizeof posted, error);
+}
+
+/* Drops the posted results of a workload. */
+static void forget_seals(struct reexecution *r, const uint8_t workload[32])
+{
+    struct posted *posted = (struct posted *)r->posted.bytes;
+    size_t kept = 0;
+    for (size_t i = 0; i < r->posted.len / sizeof *posted; i++)
+        if (!dsdn_equal32(posted[i].workload, workload)) posted[kept++] = posted[i];
+    r->posted.len = kept * sizeof *posted;
+}
+
+/* Adds a sealed result to those that follow results[first], unless it is among them. */
+static int add_sealed(struct reexecution *r, const struct dsdn_state *s, size_t first, const uint8_t node[32],
+                      const uint8_t seal[32], struct dsdn_error *error)
+{
+    struct result x = r->results[first];
+    if (dsdn_zero32(node)) return DSDN_OK;
+    for (size_t i = first + 1; i < r->cnt; i++)
+        if (dsdn_equal32(r->results[i].node, node) && dsdn_equal32(r->results[i].seal, seal)) return DSDN_OK;
+    set_node(&x, s, node);
+    x.sealed = true;
+    memcpy(x.seal, seal, 32);
+    return add(r, &x, error);
+}
+
+/* The row also has seals from before the span, but from protocol 3.0.0 on it drops those of nodes that
+ * disagree. */
+static int add_seals(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_row_workload *w,
+                     struct dsdn_error *error)
+{
+    const struct posted *posted = (const struct posted *)r->posted.bytes;
+    size_t first = r->cnt - 1;
+    int rc = add_sealed(r, s, first, w->second, w->second_result, error);
+    if (!rc) rc = add_sealed(r, s, first, w->third, w->third_result, error);
+    for (size_t i = 0; !rc && i < r->posted.len / sizeof *posted; i++)
+        if (dsdn_equal32(posted[i].workload, w->workload))
+            rc = add_sealed(r, s, first, posted[i].node, posted[i].seal, error);
+    forget_seals(r, w->workload);
+    return rc;
+}
+
+static const char *why_not_run(const struct dsdn_row_workload *w)
+{
+    if (!w) return "the workload ended in the same batch";
+    if (w->kind == DSDN_WORK_MATRIX) return "matrix products are not re-executed";
+    return "only redundant executors can confirm the result of a Linux program";
+}
+
 static int note(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_prepared *p, uint32_t op,
                 const struct dsdn_ev_execution_committed *e, struct dsdn_error *error)
 {
@@ -123,7 +191,7 @@ static int note(struct reexecution *r, const struct dsdn_state *s, const struct 
     x.said.steps = e->instructions;
     const struct dsdn_row_workload *w = row == DSDN_NO_ROW ? NULL : dsdn_workload_at(s, row);
     if (!w || w->kind != DSDN_WORK_WASM) {
-        x.why = w ? "only redundant executors can confirm the result of a Linux program" : "the workload ended in the same batch";
+        x.why = why_not_run(w);
         return add(r, &x, error);
     }
     memcpy(x.ids.program, w->program, 32);
@@ -131,14 +199,7 @@ static int note(struct reexecution *r, const struct dsdn_state *s, const struct 
     memcpy(x.ids.state_root, w->state_root_before, 32);
     x.steps_max = w->steps_max;
     int rc = add(r, &x, error);
-    const uint8_t *const further[FURTHER][2] = {{w->second, w->second_result}, {w->third, w->third_result}};
-    for (int i = 0; i < FURTHER && !rc; i++) {
-        if (dsdn_zero32(further[i][0])) continue;
-        set_node(&x, s, further[i][0]);
-        memcpy(x.seal, further[i][1], 32);
-        rc = add(r, &x, error);
-    }
-    return rc;
+    return rc ? rc : add_seals(r, s, w, error);
 }
 
 /* How many states the trace of a run with so many steps has. */
@@ -163,7 +224,7 @@ static int note_list(struct reexecution *r, const struct dsdn_list *roots, struc
     trace_hash(roots->items, roots->count, hash);
     for (size_t i = r->cnt; i-- > 0;) {
         struct result *x = &r->results[i];
-        if (x->list || !dsdn_zero32(x->seal) || states(x) != roots->count) continue;
+        if (x->list || x->sealed || states(x) != roots->count) continue;
         if (!dsdn_equal32(x->said.trace_root, hash)) continue;
         x->list = malloc(roots->len);
         if (!x->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of states");
@@ -181,14 +242,24 @@ int reexecution_batch(struct reexecution *r, const struct dsdn_state *s, const s
         union {
             struct dsdn_ev_execution_committed result;
             struct dsdn_ev_bisection_move move;
+            struct dsdn_ev_redundant_result_posted seal;
+            struct dsdn_ev_workload_submitted order;
         } e;
         bool result = op->event == dsdn_EVENT_execution_committed,
-             move = op->event == dsdn_EVENT_bisection_move;
-        if (p->outcomes[i] != DSDN_RESULT(OK) || !(result || move)) continue;
+             move = op->event == dsdn_EVENT_bisection_move,
+             seal = op->event == dsdn_EVENT_redundant_result_posted,
+             order = op->event == dsdn_EVENT_workload_submitted;
+        if (p->outcomes[i] != DSDN_RESULT(OK) || !(result || move || seal || order)) continue;
         rc = dsdn_event_decode(&dsdn_event_table.events[op->event], op->version, op->payload, op->len, &e,
                                error);
         if (!rc && result) rc = note(r, s, p, i, &e.result, error);
         if (!rc && move && !e.move.pick) rc = note_list(r, &e.move.roots, error);
+        if (!rc && seal) rc = note_seal(r, s, op->author, &e.seal, error);
+        if (!rc && order) { /* the key of an expired workload can be used for another program */
+            uint8_t key[32];
+            dsdn_work_key(op->author, e.order.workload, key);
+            forget_seals(r, key);
+        }
     }
     return rc;
 }
@@ -220,7 +291,7 @@ static uint64_t first_false(const struct result *x, const uint8_t *roots, uint32
 static void compare(struct result *x, const struct dsdn_wasm_commitment *c, const uint8_t *roots,
                     uint32_t cnt)
 {
-    if (dsdn_zero32(x->seal)) {
+    if (!x->sealed) {
         for (uint32_t i = 0; i < FIELDS; i++)
             if (memcmp((const char *)c + fields[i].at, (const char *)&x->said + fields[i].at,
                        fields[i].len) != 0)
@@ -316,7 +387,7 @@ static int run_all(struct reexecution *r, uint64_t threads, struct dsdn_error *e
     if (!jobs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", r->cnt);
     if (threads > 1) (void)workers_new((uint32_t)threads, no_wake, NULL, &workers, NULL); /* else on this thread */
     for (size_t from = 0, end; from < r->cnt; from = end) {
-        for (end = from + 1; end < r->cnt && !dsdn_zero32(r->results[end].seal);) end++;
+        for (end = from + 1; end < r->cnt && r->results[end].sealed;) end++;
         jobs[from] = (struct job){{.run = run_job, .done = job_done}, r, &r->results[from], end - from};
         if (workers)
             workers_add(workers, WORK_USER, &jobs[from].item);
@@ -424,7 +495,7 @@ static void line_result(struct dsdn_text *t, const struct result *x)
         dsdn_text_format(t, "%s%s", before, field_name(i));
         before = ", ";
     }
-    if (!dsdn_zero32(x->seal))
+    if (x->sealed)
         dsdn_text_format(t, " is wrong; it is sealed, so no details are available\n");
     else if (x->first_step == UNKNOWN)
         dsdn_text_format(t, "; the log does not show which state is the first wrong one\n");

@@ -2,6 +2,7 @@
  * computed them, an honest one among them.  The log is a story (docs/reference/fixtures.md) with real results, and the
  * program reads it with nothing but a folder of files. */
 #include "tests/support/scratch.h"
+#include "tests/support/audit_util.h"
 
 #include "log/hash.h"
 #include "log/sign.h"
@@ -118,14 +119,15 @@ static const char *hex(const uint8_t hash[32])
 }
 
 /* A network of nodes, each with an operator of its own; sara has work for them, dave doubts. */
-static FILE *story_begin(const char *name, int nodes, int workloads)
+static FILE *story_begin(const char *name, int protocol, int nodes, int workloads)
 {
     struct path dir = sub(&folder, name);
     assert_int_equal(mkdir(dir.text, 0777), 0);
     FILE *f = fopen(sub(&dir, "story.txt").text, "w");
     assert_non_null(f);
-    fprintf(f,
-            "title  Results\nwhy    An auditor runs them again.\nprotocol 2.0.0\nlevel  2\nkeys sara dave");
+    fprintf(f, "title  Results\nwhy    An auditor runs them again.\nprotocol %d.0.0\nlevel  2\n", protocol);
+    if (protocol > 2) fprintf(f, "parameter ring_wait_ms 0\n");
+    fprintf(f, "keys sara dave");
     for (int i = 0; i < nodes; i++) fprintf(f, " node%d olga%d", i, i);
     fprintf(f, "\nhashes tls film doubt");
     for (int i = 0; i < workloads; i++) fprintf(f, " job%d", i);
@@ -274,7 +276,7 @@ static int character_of(const json_t *result)
 
 static void write_characters(void)
 {
-    FILE *f = story_begin("log", CHARACTERS, WORKLOADS + 1);
+    FILE *f = story_begin("log", 2, CHARACTERS, WORKLOADS + 1);
     for (int k = 0; k < CHARACTERS; k++)
         compute(&truth[k], "a module", "an input", "a store", (enum character)k);
     for (int i = 0; i < WORKLOADS; i++) put_order(f, i, &truth[0], 1, i % SHARED ? 0 : 2);
@@ -397,7 +399,7 @@ static void a_game_shows_the_first_false_state(void **unused)
     s.c.output_hash[0] ^= 1;
     s.roots[2][0] ^= 1;
     finish(&s);
-    FILE *f = story_begin("long", 1, 1);
+    FILE *f = story_begin("long", 2, 1, 1);
     put_order(f, 0, &s, 1, 0);
     put_assignments(f, 1, 1);
     fprintf(f, "batch name=said time=+1m\n  bundle author=node0 nonce=2\n");
@@ -418,6 +420,102 @@ static void a_game_shows_the_first_false_state(void **unused)
     lie = json_array_get(json_object_get(results, "false"), 0);
     assert_int_equal(json_integer_value(json_object_get(lie, "first_step")), 2 * DSDN_WASM_INTERVAL);
     json_decref(results);
+}
+
+/* ---- the report as text ---- */
+
+static void reports(const char *story, const char *from, int code, const char *counts, const char *line)
+{
+    struct path source = sub(&folder, story);
+    struct audit_options o = {AUDIT_DEFAULTS,    .arguments = {{*story == '/' ? story : source.text}, 1},
+                              .from = from,      .verify = true,
+                              .reexecute = true, .objects = folder.text};
+    char *text = output_of(audit_replay, o, code);
+    if (!strstr(text, counts) || !strstr(text, line))
+        fail_msg("expected \"%s\" and \"%s\" in:\n%s", counts, line, text);
+    free(text);
+}
+
+/* Four batches, after which a workload for two nodes has its sealed result.  `sealed` NULL: the seal is all
+ * zeros. */
+static void put_attempt(FILE *f, int nonce, const struct said *order, const struct said *sealed)
+{
+    put_order(f, 0, order, 1, 2);
+    fprintf(f, "batch\nbatch\n");
+    put_assignments(f, 2, 1);
+    fprintf(f, "batch\n");
+    for (int k = 0; k < 2; k++) {
+        fprintf(f, "  bundle author=node%d nonce=%d\n", k, nonce);
+        if (sealed)
+            put_sealed(f, 0, k, sealed);
+        else
+            fprintf(f, "    event RedundantResultPosted {\"workload\": \"%%work0\", \"result\": \"%064d\"}\n",
+                    0);
+    }
+}
+
+static void end_with_result(FILE *f, const struct said *s)
+{
+    fprintf(f, "batch\n");
+    for (int k = 0; k < 2; k++) {
+        fprintf(f, "  bundle author=node%d nonce=4\n", k);
+        put_result(f, 0, s, true);
+    }
+    assert_int_equal(fclose(f), 0);
+}
+
+static void write_pair(const char *name, int protocol, enum character first, const struct said *sealed)
+{
+    FILE *f = story_begin(name, protocol, 2, 1);
+    put_attempt(f, 2, &truth[HONEST], sealed);
+    end_with_result(f, &truth[first]);
+}
+
+#define ONE_OF_TWO "2: 1 reproduced, 1 false, 0 not run\nfalse result: workload "
+
+static void nodes_that_agree_count_once_each(void **unused)
+{
+    (void)unused;
+    write_pair("agreed", 3, HONEST, &truth[HONEST]);
+    reports("agreed", NULL, DSDN_OK, "2: 2 reproduced, 0 false, 0 not run\n", "");
+    reports("agreed", "seq:5", DSDN_OK, "2: 2 reproduced, 0 false, 0 not run\n", "");
+}
+
+static void seals_are_checked_although_a_disagreement_discards_them(void **unused)
+{
+    (void)unused;
+    write_pair("second", 3, HONEST, &truth[FLIPS_OUTPUT]);
+    reports("second", NULL, DSDN_E_PROOF, ONE_OF_TWO, ": result is wrong; it is sealed");
+    write_pair("first", 3, SKIPS, &truth[HONEST]);
+    reports("first", NULL, DSDN_E_PROOF, ONE_OF_TWO,
+            "instructions, trace_root; the first wrong state is after 2 steps\n");
+}
+
+static void a_seal_of_zeros_is_false(void **unused)
+{
+    (void)unused;
+    write_pair("zeros", 2, HONEST, NULL);
+    reports("zeros", NULL, DSDN_E_PROOF, ONE_OF_TWO, "1 of 2 results failed re-execution");
+}
+
+static void a_seal_is_not_held_against_a_later_workload_with_the_same_key(void **unused)
+{
+    struct said other;
+    (void)unused;
+    compute(&other, "a module", "a store", "an input", HONEST);
+    FILE *f = story_begin("reused", 2, 2, 1);
+    put_attempt(f, 2, &other, &other);
+    fprintf(f, "batch time=+100d\nbatch\n  bundle author=sara nonce=3\n");
+    put_attempt(f, 3, &truth[HONEST], &truth[HONEST]);
+    end_with_result(f, &truth[HONEST]);
+    reports("reused", NULL, DSDN_OK, "2: 2 reproduced, 0 false, 0 not run\n", "");
+}
+
+static void a_matrix_product_is_named_as_such(void **unused)
+{
+    (void)unused;
+    reports(DSDN_SOURCE_DIR "/replay-fixtures/v5-matrix", NULL, DSDN_E_INCOMPLETE,
+            "3: 0 reproduced, 0 false, 3 not run\nnot run: ", ": matrix products are not re-executed\n");
 }
 
 static void copy(const char *from, const char *name)
@@ -455,8 +553,14 @@ static int teardown(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_liar_is_named),
-                                       cmocka_unit_test(what_cannot_be_run_is_counted),
-                                       cmocka_unit_test(a_game_shows_the_first_false_state)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_liar_is_named),
+        cmocka_unit_test(what_cannot_be_run_is_counted),
+        cmocka_unit_test(a_game_shows_the_first_false_state),
+        cmocka_unit_test(nodes_that_agree_count_once_each),
+        cmocka_unit_test(seals_are_checked_although_a_disagreement_discards_them),
+        cmocka_unit_test(a_seal_of_zeros_is_false),
+        cmocka_unit_test(a_seal_is_not_held_against_a_later_workload_with_the_same_key),
+        cmocka_unit_test(a_matrix_product_is_named_as_such)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }
