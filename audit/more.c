@@ -70,18 +70,36 @@ static int replay_once(struct session *s, const struct dsdn_replay_options *repl
     return dsdn_replay(s->engine, s->input->source, replay, &result, error);
 }
 
+/* Sets *past if the source has a next batch whose time is after end_ms. */
+static int look_ahead(struct session *s, uint64_t end_ms, bool *past, struct dsdn_error *error)
+{
+    struct dsdn_source *source = s->input->source;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    int rc = dsdn_source_seek(source, session_next(s), error);
+    if (!rc) rc = dsdn_source_next(source, &buffer, &record, error);
+    if (!rc) rc = dsdn_header_decode(record.batch, record.len, &header, error);
+    dsdn_buffer_free(&buffer);
+    if (rc) return rc == DSDN_E_AGAIN || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    *past = header.time_ms > end_ms;
+    return dsdn_source_seek(source, session_next(s), error);
+}
+
 int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
 {
     for (;;) {
         int rc = replay_once(s, replay, error);
         if (!options->follow) return rc;
+        bool past = session_next(s) >= replay->end;
+        if (!rc && !past && replay->end_time_ms) rc = look_ahead(s, replay->end_time_ms, &past, error);
         if (rc == DSDN_E_INTERRUPTED) return DSDN_OK; /* that is how it ends */
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
         if (rc == DSDN_E_CHAIN && strstr(error->message, "rolled back"))
             return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
         if (!rc) rc = idle(replay->self, error);
-        if (rc || options_stopped(options) || session_next(s) >= replay->end) return rc;
+        if (rc || options_stopped(options) || past) return rc;
         rc = input_more(s->input, options, error);
         if (rc || options_stopped(options)) return rc;
     }

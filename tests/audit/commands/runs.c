@@ -515,6 +515,9 @@ static void following_ends_at_its_limit_or_with_a_signal(void **state)
     succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .to = "seq:5"));
     assert_string_equal(last.err, "batch 2: 4 events so far, no problems\nbatch 5: 7 events so far, no problems\n");
     assert_int_equal(grown_to, 6);
+    succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .to = "time:16000"));
+    says("valid: batches 0 to 6 ");
+    assert_int_equal(grown_to, 9);
     succeeds(audit_replay, ON("growing", .follow = true, .verify = true, .quiet = true));
     says("valid: batches 0 to 11 ");
     assert_string_equal(last.err, "");
