@@ -30,6 +30,7 @@ struct da_facts {
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
     uint8_t root[32];                 /* state root behind batch next - 1, as the follower has it */
     uint64_t rollbacks, refused;
+    uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
     bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
     enum dsdn_anchor_source source;
     uint64_t header_height; /* of the trusted header */

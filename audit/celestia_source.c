@@ -270,6 +270,7 @@ static int audit(struct input *in, struct proofs *proofs, const struct audit_opt
                         .facts = in->da};
     if (options->to)
         options_place("to", options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
+    if (place.kind == PLACE_HEIGHT) in->da->to_height = place.number;
     if (place.kind == PLACE_HEIGHT && place.number < feed.to) feed.to = place.number;
     int rc = feed_follow(dir, &in->genesis, options, NULL, &feed.follow, error);
     if (!rc) progress_start(&progress, options, "auditing", end - first);

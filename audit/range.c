@@ -7,7 +7,7 @@
 struct ranging {
     const struct range_request *request;
     struct range *range;
-    size_t earlier_cap;
+    size_t earlier_cap, reported_cap;
 };
 
 void range_digest(uint8_t digest[32], const struct dsdn_record *record)
@@ -56,19 +56,31 @@ static int applied(void *self, const struct dsdn_record *record, struct dsdn_err
     return DSDN_OK;
 }
 
+static int append(struct declared **list, size_t *cnt, size_t *cap, const struct declared *item,
+                  struct dsdn_error *error)
+{
+    if (*cnt >= *cap) {
+        size_t more = 2 * *cnt + 16;
+        struct declared *grown = realloc(*list, more * sizeof *grown);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu declared roots", more);
+        *list = grown;
+        *cap = more;
+    }
+    (*list)[(*cnt)++] = *item;
+    return DSDN_OK;
+}
+
 static int earlier(void *self, const struct declared *declared, struct dsdn_error *error)
 {
     struct ranging *r = self;
-    struct range *range = r->range;
-    if (range->earlier_cnt >= r->earlier_cap) {
-        size_t cap = 2 * range->earlier_cnt + 16;
-        struct declared *grown = realloc(range->earlier, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu declared roots", cap);
-        range->earlier = grown;
-        r->earlier_cap = cap;
-    }
-    range->earlier[range->earlier_cnt++] = *declared;
-    return DSDN_OK;
+    return append(&r->range->earlier, &r->range->earlier_cnt, &r->earlier_cap, declared, error);
+}
+
+static int reported(void *self, const struct declared *report, struct dsdn_error *error)
+{
+    struct ranging *r = self;
+    if (report->sequence >= r->request->first) return DSDN_OK; /* a full run does not have that root either */
+    return append(&r->range->reported, &r->range->reported_cnt, &r->reported_cap, report, error);
 }
 
 static int collect(struct range *range, const struct run *run, struct dsdn_error *error)
@@ -115,7 +127,7 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
 {
     struct audit_options options = {AUDIT_DEFAULTS, .out = o->out, .err = o->err, .stop = o->stop, .progress = o->progress,
                                     .self = o->self, .quiet = o->quiet, .jobs = o->jobs, .verify = true};
-    struct ranging ranging = {request, range, range->earlier_cnt};
+    struct ranging ranging = {request, range, range->earlier_cnt, range->reported_cnt};
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     run->options = &options;
@@ -126,7 +138,8 @@ int range_verify(struct input *input, const struct audit_options *o, const struc
     run->end = request->end;
     run->checks = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES;
     run->attesting = dsdn_event_named(input->catalogue->events, "checkpoint_declared") >= 0;
-    run->hooks = (struct run_hooks){.self = &ranging, .begin = begin, .applied = applied, .earlier = earlier};
+    run->hooks = (struct run_hooks){
+        .self = &ranging, .begin = begin, .applied = applied, .earlier = earlier, .reported = reported};
     progress_start(&run->progress, &options, "verifying", request->end - request->first);
     int rc = verify(run, request, range, error);
     run->input = (struct input){.fd = -1}; /* it stays the caller's */
@@ -139,5 +152,6 @@ void range_free(struct range *range)
 {
     free(range->rooted);
     free(range->earlier);
+    free(range->reported);
     *range = (struct range){0};
 }

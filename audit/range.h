@@ -1,11 +1,13 @@
 /* range.h: verifies one range of batches from a checkpoint that nobody has to trust.
  *
- * The result is conditional: IF `first_root` is the true state root before the range, THEN the batches are valid and
- * lead to `last_root`.  The caller supplies the condition, from the range before or from a declared root.
+ * The result is conditional: IF `first_root` is the true state root before the range, THEN the batches are
+ * valid and lead to `last_root`.  The caller supplies the condition, from the range before or from a declared
+ * root.
  *
- * The root is recomputed from the checkpoint's rows, and the rows determine everything else in the file: position,
- * batch hash, protocol version and genesis.  Three things are outside the root and are left to the caller:
- *   - roots that are declared in the range for batches before it (`earlier`);
+ * The root is recomputed from the checkpoint's rows, and the rows determine everything else in the file:
+ * position, batch hash, protocol version and genesis.  Three things are outside the root and are left to the
+ * caller:
+ *   - roots that are declared or reported in the range for batches before it (`earlier`, `reported`);
  *   - the container around the batches (input_check);
  *   - that the source still has the same bytes later (`digest`). */
 #ifndef DSDN_AUDIT_RANGE_H
@@ -29,7 +31,8 @@ struct range {
     uint8_t digest[32];     /* range_digest of the batches */
     struct rooted *rooted;  /* roots after the multiples of attest_every */
     struct declared *earlier; /* not compared, and not counted in `attestations` */
-    size_t rooted_cnt, earlier_cnt;
+    struct declared *reported; /* by ValidatorReported; not compared */
+    size_t rooted_cnt, earlier_cnt, reported_cnt;
     struct gap gaps[GAPS_MAX]; /* what could not be checked */
     uint32_t gap_cnt;
 };

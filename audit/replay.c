@@ -234,6 +234,11 @@ static int judge(struct run *run, struct dsdn_error *error)
     if (run->end != UINT64_MAX && run->next < run->end)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %llu, before --to",
                          (unsigned long long)run->next - 1);
+    const struct da_facts *da = run->input.da;
+    if (da && da->complete < da->to_height)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the archive is proven up to height %llu, below --to height:%llu",
+                         (unsigned long long)da->complete, (unsigned long long)da->to_height);
     int cosigned = run->cosigners ? cosign_require(run, error) : DSDN_OK;
     if (cosigned) return cosigned;
     if (run->voucher_cnt && run->agree_cnt * UINT64_C(3) <= run->voucher_cnt * UINT64_C(2))

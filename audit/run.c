@@ -167,6 +167,13 @@ static int compare_reports(const struct run *run, const struct dsdn_prepared *p,
             !dsdn_decode_validator_reported(op->payload, op->payload + op->len, op->version, &e) || !e.sequence)
             continue;
         const uint8_t *computed = run_computed_root(run, e.sequence);
+        if (!computed && run->hooks.reported) {
+            struct declared report = {.sequence = e.sequence};
+            memcpy(report.signer, op->author, 32);
+            memcpy(report.root, e.root, 32);
+            int rc = run->hooks.reported(run->hooks.self, &report, error);
+            if (rc) return rc;
+        }
         if (!computed || dsdn_equal32(computed, e.root)) continue;
         dsdn_hex_encode(op->author, 32, signer);
         dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the one that %s reported", (unsigned long long)e.sequence, signer);
@@ -294,7 +301,8 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
     int class = dsdn_error_exit(rc);
     if (!rc || rc == DSDN_E_INTERRUPTED || class < 3 || class > 4) return rc;
     struct dsdn_error failure = *error, ignored = DSDN_ERROR_INIT;
-    int added = finding_add(run, &failure, &ignored);
+    bool known = run->finding_cnt && strcmp(run->findings[0].message, failure.message) == 0;
+    int added = known ? DSDN_OK : finding_add(run, &failure, &ignored);
     uint64_t faulty = session_next(&run->session);
     if (rc == DSDN_E_ROOT && failure.sequence < faulty) faulty--; /* the batch that declares a false root was applied */
     if (!added && run->finding_cnt < run->options->max_errors) added = findings_scan(run, faulty, &ignored);
@@ -306,7 +314,9 @@ static int note(struct run *run, int rc, struct dsdn_error *error)
 static int followed(void *self, struct dsdn_error *error)
 {
     struct run *run = self;
-    (void)error;
+    const struct da_facts *da = run->input.da;
+    if (da && da->found_cnt)
+        return *error = da->found[0], da->found[0].code; /* the next look at the node replaces it */
     if (run->next == run->told || run->options->quiet) return DSDN_OK;
     progress_hide(&run->progress);
     fprintf(run->options->err, "batch %llu: %s so far, no problems\n", (unsigned long long)run->next - 1,

@@ -55,6 +55,8 @@ struct run_hooks {
     int (*applied)(void *self, const struct dsdn_record *record, struct dsdn_error *error);
     /* Takes the roots that are declared for batches before the session, which are then not compared. */
     int (*earlier)(void *self, const struct declared *declared, struct dsdn_error *error);
+    /* Takes the roots that validators report for batches whose roots were not computed. */
+    int (*reported)(void *self, const struct declared *report, struct dsdn_error *error);
     /* Gets and may replace the outcome of the replay. */
     int (*ended)(void *self, struct run *run, int rc, struct dsdn_error *error);
     void (*json)(void *self, struct dsdn_text *text); /* adds members to the report */

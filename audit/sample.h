@@ -50,7 +50,7 @@ int sample_audit(const struct audit_options *options, struct dsdn_error *error);
 void sample_checkpoint(const struct sample *s, uint64_t sequence, char path[DSDN_CHECKPOINT_PATH + 64]);
 /* Verifies the tail, and fills in `roots`, `tail` and `log_events`. */
 int sample_roots(struct sample *s, struct dsdn_error *error);
-/* ROOT unless `roots` has every declaration that a verified range contains. */
+/* ROOT unless `roots` has every declaration that a verified range contains, and agrees with its reports. */
 int sample_compare(const struct sample *s, const struct range *range, struct dsdn_error *error);
 
 /* ---- sample_seed.c, sample_report.c ---- */

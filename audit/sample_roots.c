@@ -130,6 +130,21 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
                         (unsigned long long)s->tail.next, why.message);
 }
 
+static int compare_reports(const struct sample *s, const struct range *range, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < range->reported_cnt; i++) {
+        const struct declared *report = &range->reported[i], *listed = find(s, report->sequence);
+        char signer[65];
+        if (!listed || dsdn_equal32(listed->root, report->root)) continue;
+        dsdn_hex_encode(report->signer, 32, signer);
+        dsdn_fail(error, DSDN_E_ROOT,
+                  "the declared state root after batch %llu differs from the one that %s reported",
+                  (unsigned long long)report->sequence, signer);
+        return dsdn_error_in(error, report->sequence), DSDN_E_ROOT;
+    }
+    return DSDN_OK;
+}
+
 int sample_roots(struct sample *s, struct dsdn_error *error)
 {
     uint64_t sequence = 0;
@@ -145,7 +160,8 @@ int sample_roots(struct sample *s, struct dsdn_error *error)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET,
                             "the sequencer does not declare the root of the newest checkpoint, so there are no ranges to sample; "
                             "use a full --verify");
-    return merge_roots(s, error);
+    rc = merge_roots(s, error);
+    return rc ? rc : compare_reports(s, &s->tail, error);
 }
 
 int sample_compare(const struct sample *s, const struct range *range, struct dsdn_error *error)
@@ -157,5 +173,5 @@ int sample_compare(const struct sample *s, const struct range *range, struct dsd
                   (unsigned long long)range->first, (unsigned long long)range->next - 1, (unsigned long long)d->sequence);
         return dsdn_error_in(error, d->sequence), DSDN_E_ROOT;
     }
-    return DSDN_OK;
+    return compare_reports(s, range, error);
 }

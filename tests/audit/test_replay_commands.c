@@ -15,6 +15,7 @@ int main(void)
     int failed = test_runs();
     failed += test_copies();
     failed += test_questions();
+    failed += test_ranges();
     failed += test_shards();
     failed += test_fallback_sources();
     return failed != 0;

@@ -1,0 +1,147 @@
+/* Parts of a log: heights of an archive with proofs, followed batches, and sampled ranges that refer to
+ * earlier ones. */
+#include "tests/audit/commands/rig.h"
+
+#include "audit/run.h"
+
+#define RECORDED         DSDN_SOURCE_DIR "/tests/released/recorded.dsdn"
+#define RECORDED_GENESIS DSDN_SOURCE_DIR "/tests/released/genesis.json"
+
+static struct audit_options recorded_to(long long height)
+{
+    return ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true, .json = true,
+              .to = height ? formatted("height:%lld", height) : NULL);
+}
+
+static void an_archive_must_prove_the_height_that_is_asked_for(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, recorded_to(0));
+    long long end = json_integer_value(member("as_of.height"));
+    for (long long height = end - 1; height <= end; height++) {
+        succeeds(audit_replay, recorded_to(height));
+        has_number("as_of.height", height);
+        has_string("assurance", "canonical");
+    }
+    fails(audit_replay, recorded_to(end + 1), DSDN_E_INCOMPLETE,
+          formatted("proven up to height %lld, below --to height:%lld", end, end + 1));
+    has("complete", "false");
+}
+
+static void record_checks_its_arguments_before_it_asks_a_node(void **state)
+{
+    const struct refused rows[] = {
+        {ON("log", .output = "new"), DSDN_E_USAGE, "record requires a celestia:URL source"},
+        {ON("celestia:", .quiet = true), DSDN_E_USAGE, "record requires -o ARCHIVE"},
+        {ON("celestia:", .output = "new", .to = "seq:3"), DSDN_E_USAGE, "--to expects height:N"},
+    };
+    (void)state;
+    all_fail(audit_record, rows);
+    assert_false(exists("new.partial"));
+}
+
+/* Does what a look at the node does when it brings batch 11 and a second header for it. */
+static int find_evidence(void *self, const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct input *input = *(struct input **)self;
+    (void)error;
+    if (record->sequence != BATCHES - 1) return DSDN_OK;
+    assert_non_null(input->da = malloc(sizeof *input->da));
+    *input->da = (struct da_facts){.complete = DSDN_HEIGHT_NONE, .found = {DSDN_ERROR_INIT}, .found_cnt = 1};
+    dsdn_fail(input->da->found, DSDN_E_EQUIVOCATION, "two headers");
+    return DSDN_OK;
+}
+
+static int keep_input(void *self, struct run *opened, struct dsdn_error *error)
+{
+    (void)error;
+    *(struct input **)self = &opened->input;
+    return DSDN_OK;
+}
+
+static int replay_with_evidence(const struct audit_options *o, struct dsdn_error *error)
+{
+    struct input *input = NULL;
+    return replay_hooked(
+        o, &(struct run_hooks){.self = &input, .opened = keep_input, .applied = find_evidence}, error);
+}
+
+static void evidence_that_appears_while_following_is_a_finding(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON("log", .output = "followed/"));
+    fails(replay_with_evidence, ON("followed", .verify = true, .follow = true, .to = "seq:11", .json = true),
+          DSDN_E_EQUIVOCATION, "two headers");
+    assert_null(strstr(last.err, "no problems"));
+    has_string("findings.0.code", "EQUIVOCATION");
+    has_string("assurance", "none");
+}
+
+struct reporting {
+    const char *name, *author;
+    unsigned batch, sequence; /* in which it is made; that it is about */
+    bool true_root;
+    int code;
+};
+
+/* Writes the archive NAME.7, whose odd batches declare the root before them, and its checkpoints in NAME.d.
+ */
+static void make_reported(const struct reporting *r)
+{
+    char story[4096] =
+        "title A late report\nwhy It is in another range.\nprotocol 4.0.0\nlevel 1\nkeys vera ada\n"
+        "validators vera\nparameter duty_ms 60000\nparameter attest_every 2\n";
+    char roots[8][65], name[32];
+    struct dsdn_checkpoint_info info;
+    for (unsigned s = 0; s < COUNT(roots); s++) {
+        const char *declaration = "", *report = "";
+        if (s % 2)
+            declaration =
+                formatted("  authority\n    event CheckpointDeclared {\"sequence\": %u, \"root\": \"%s\"}\n",
+                          s - 1, roots[s - 1]);
+        if (s == r->batch)
+            report = formatted("  bundle author=%s nonce=1\n    event ValidatorReported "
+                               "{\"window_end\": \"1767225660000\", \"sequence\": %u, \"root\": \"%s\"}\n",
+                               r->author, r->sequence, r->true_root ? roots[r->sequence] : honest.genesis);
+        snprintf(story + strlen(story), sizeof story - strlen(story), "batch\n%s%s", declaration, report);
+        snprintf(name, sizeof name, "%s.%u", r->name, s);
+        if (s % 2 == 0 || s == 7) make_story(name, story, "");
+        if (s % 2) continue;
+        if (!s) assert_int_equal(mkdir(formatted("%s.d", r->name), 0777), 0);
+        const char *path = formatted("%s.d/%012u.checkpoint", r->name, s);
+        succeeds(audit_checkpoint, OPTIONS(.arguments = {{"create", name}, 2}, .output = path));
+        assert_int_equal(dsdn_checkpoint_info(&dsdn_io_system, path, &info, NULL), DSDN_OK);
+        dsdn_hex_encode(info.roots.state, 32, roots[s]);
+    }
+}
+
+static void a_sample_of_all_ranges_judges_reports_like_a_full_audit(void **state)
+{
+    static const struct reporting rows[] = {
+        {"true", "vera", 5, 2, true, DSDN_OK},        {"false", "vera", 5, 2, false, DSDN_E_ROOT},
+        {"tail", "vera", 7, 2, false, DSDN_E_ROOT},   {"rejected", "ada", 5, 2, false, DSDN_OK},
+        {"undeclared", "vera", 5, 3, false, DSDN_OK}, {"future", "vera", 3, 6, false, DSDN_OK},
+    };
+    (void)state;
+    for (const struct reporting *r = rows; r < rows + COUNT(rows); r++) {
+        const char *why = r->code ? "after batch 2 differs from the one that" : "";
+        make_reported(r);
+        struct audit_options o = ON(formatted("%s.7", r->name), .verify = true);
+        fails(audit_replay, o, r->code, why);
+        o.sample = 4;
+        o.checkpoints = formatted("%s.d", r->name);
+        fails(audit_replay, o, r->code, why);
+    }
+}
+
+int test_ranges(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_archive_must_prove_the_height_that_is_asked_for),
+        cmocka_unit_test(record_checks_its_arguments_before_it_asks_a_node),
+        cmocka_unit_test(evidence_that_appears_while_following_is_a_finding),
+        cmocka_unit_test(a_sample_of_all_ranges_judges_reports_like_a_full_audit),
+        cmocka_unit_test(no_temporary_file_is_left),
+    };
+    return cmocka_run_group_tests_name("ranges", tests, rig_open, rig_close);
+}
