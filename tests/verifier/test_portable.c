@@ -175,9 +175,138 @@ static void test_damaged_frames(void **state)
     free(decoder);
 }
 
+/* Decodes a frame that is given in hex, without its magic number.  What is accepted must agree with libzstd.
+ */
+static size_t decode_hex(struct unzstd *decoder, const char *hex, size_t cap)
+{
+    size_t frame_len = 0;
+    dsdn_store32(frame, UNZSTD_MAGIC);
+    assert_int_equal(sodium_hex2bin(frame + 4, sizeof frame - 4, hex, strlen(hex), " ", &frame_len, NULL), 0);
+    size_t len = unzstd(decoder, decoded, cap, frame, 4 + frame_len);
+    if (len == UNZSTD_INVALID) return len;
+    assert_int_equal(ZSTD_decompress(reference, CONTENT_MAX, frame, 4 + frame_len), len);
+    assert_true(memcmp(decoded, reference, len) == 0);
+    return len;
+}
+
+/* After RFC 8878.  The header 0000 means a window of 1 KiB.  Sequences of mode 54 have one code each for the
+ * length of the literals, the offset and the length of the match.  All frames share a decoder, which must
+ * forget their tables. */
+static void test_frames_at_the_limits(void **state)
+{
+    static const struct {
+        const char *name, *hex;
+        size_t len;
+    } rows[] = {
+        {"empty", "0000 010000", 0},
+        {"reserved flag", "0800 010000", UNZSTD_INVALID},
+        {"dictionary of one byte", "0100 010000", UNZSTD_INVALID},
+        {"dictionary of two bytes", "0200 010000", UNZSTD_INVALID},
+        {"window of 1 GiB", "00a0 010000", 0},
+        {"window of 2 GiB", "00a8 010000", UNZSTD_INVALID},
+        {"size in eight bytes", "c000 0100000000000000 090000 61", 1},
+        {"less than the size", "8000 02000000 090000 61", UNZSTD_INVALID},
+        {"more than the size", "8000 00000000 090000 61", UNZSTD_INVALID},
+        {"byte after the end", "0000 010000 00", UNZSTD_INVALID},
+        {"no last block", "0000 000000", UNZSTD_INVALID},
+        {"reserved block type", "0000 070000", UNZSTD_INVALID},
+        {"run of a window", "0000 032000 61", 1024},
+        {"run above a window", "0000 0b2000 61", UNZSTD_INVALID},
+        {"run of a window with a mantissa", "0001 032400 61", 1152},
+        {"run of 128 KiB", "0040 030010 61", 131072},
+        {"run above 128 KiB", "0040 0b0010 61", UNZSTD_INVALID},
+        {"literals of a window", "0000 250000 054061 00", 1024},
+        {"literals above a window", "0000 250000 154061 00", UNZSTD_INVALID},
+        {"literals above 128 KiB", "0040 2d0000 fdffff61 00", UNZSTD_INVALID},
+        {"byte after no sequences", "0000 250000 0861 00 00", UNZSTD_INVALID},
+        {"no sequences in two bytes", "0000 250000 0861 8000", UNZSTD_INVALID},
+        {"match from the start", "0000 450000 0861 0154 010200 04", 4},
+        {"tables of another frame", "0000 2d0000 0861 01fc 04", UNZSTD_INVALID},
+        {"tables of another block", "0000 440000 0861 0154 010200 04 2d0000 0862 01fc 04", 8},
+        {"match before the start", "0000 450000 0861 0154 010200 05", UNZSTD_INVALID},
+        {"reserved mode bits", "0000 450000 0861 0155 010200 04", UNZSTD_INVALID},
+        {"too few literals", "0000 450000 0861 0154 020200 04", UNZSTD_INVALID},
+        {"bit left over", "0000 450000 0861 0154 010200 08", UNZSTD_INVALID},
+        {"bit missing", "0000 450000 0861 0154 010200 02", UNZSTD_INVALID},
+        {"no end mark", "0000 450000 0861 0154 010000 00", UNZSTD_INVALID},
+        {"literal code 36", "0000 450000 0861 0154 240000 01", UNZSTD_INVALID},
+        {"match code 53", "0000 450000 0861 0154 010035 01", UNZSTD_INVALID},
+        {"initial offset 1", "0000 7d0000 400102030405060708 0154 080000 01", 11},
+        {"initial offset 4", "0000 7d0000 400102030405060708 0154 080100 02", 11},
+        {"initial offset 8", "0000 7d0000 400102030405060708 0154 080100 03", 11},
+        {"offset 0", "0000 080000 61 3d0000 00 0154 000100 03", UNZSTD_INVALID},
+        {"last offset less one", "0000 540000 18010203 0154 030200 06 3d0000 00 0154 000100 03", 9},
+        {"match up to a window", "0000 4d0000 0861 0154 01002d fc03", 1024},
+        {"match above a window", "0000 4d0000 0861 0154 01002d fd03", UNZSTD_INVALID},
+        {"count in three bytes", "0040 200000 01020304 4d0000 00 ff0100 54 000000 01", 4 + 3 * 0x7f01},
+        {"Huffman codes", "0000 3d0000 42c000 8010 15 00", 4},
+        {"codes of another frame", "0000 2d0000 434000 15 00", UNZSTD_INVALID},
+        {"codes of another block", "0000 3c0000 42c000 8010 15 00 2d0000 434000 16 00", 8},
+        {"code left over", "0000 3d0000 42c000 8010 25 00", UNZSTD_INVALID},
+        {"code missing", "0000 3d0000 42c000 8010 0d 00", UNZSTD_INVALID},
+        {"no weight", "0000 3d0000 42c000 8000 15 00", UNZSTD_INVALID},
+        {"no weight of 1", "0000 3d0000 42c000 8020 15 00", UNZSTD_INVALID},
+        {"incomplete codes", "0000 3d0000 12c000 8131 08 00", UNZSTD_INVALID},
+        {"codes of 11 bits", "0000 650000 120002 8aba9876543210 03 00", 1},
+        {"codes of 12 bits", "0000 650000 120002 8bcba987654321 03 00", UNZSTD_INVALID},
+        {"four streams of 6", "0000 850000 660003 8010 010001000100 05060701 00", 6},
+        {"four streams of 4", "0000 850000 460003 8010 010001000100 02030203 00", UNZSTD_INVALID},
+    };
+    struct unzstd *decoder = unzstd_new();
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        size_t len = decode_hex(decoder, rows[i].hex, CONTENT_MAX);
+        if (len != rows[i].len) fail_msg("%s: %zu bytes", rows[i].name, len);
+        if (!len || len == UNZSTD_INVALID) continue;
+        assert_int_equal(decode_hex(decoder, rows[i].hex, len - 1), UNZSTD_INVALID);
+        assert_int_equal(decode_hex(decoder, rows[i].hex, len), len);
+    }
+    free(decoder);
+}
+
+/* Each code is accepted with exactly one number of extra bits, and then means what it means to libzstd. */
+static void test_every_match_length_code(void **state)
+{
+    struct unzstd *decoder = unzstd_new();
+    (void)state;
+    for (unsigned code = 0; code < 53; code++) {
+        unsigned accepted = 0;
+        for (unsigned bits = 0; bits <= 16; bits++) {
+            char hex[128];
+            (void)snprintf(hex, sizeof hex, "0040 200000 01020304 %02x0000 00 0154 0000%02x %.*s%02x",
+                           (7 + bits / 8) << 3 | 5, code, (int)(bits / 8 * 2), "0000", 1u << bits % 8);
+            accepted += decode_hex(decoder, hex, CONTENT_MAX) != UNZSTD_INVALID;
+        }
+        assert_int_equal(accepted, 1);
+    }
+    free(decoder);
+}
+
+/* Noise of each length around the bases of the codes, followed by a run, makes libzstd use every code of
+ * literals. */
+static void test_every_literal_length_code(void **state)
+{
+    struct unzstd *decoder = unzstd_new();
+    (void)state;
+    for (size_t noise = 1; noise <= 65536; noise += noise < 64 ? 1 : noise) {
+        randombytes_buf(content, noise);
+        memset(content + noise, 0, 4096);
+        size_t frame_len = ZSTD_compress(frame, sizeof frame, content, noise + 4096, 5);
+        assert_int_equal(unzstd(decoder, decoded, CONTENT_MAX, frame, frame_len), noise + 4096);
+        assert_true(memcmp(decoded, content, noise + 4096) == 0);
+    }
+    free(decoder);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_hashes), cmocka_unit_test(test_scalars), cmocka_unit_test(test_base64),
-                                       cmocka_unit_test(test_frames_of_libzstd), cmocka_unit_test(test_damaged_frames)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_hashes),
+                                       cmocka_unit_test(test_scalars),
+                                       cmocka_unit_test(test_base64),
+                                       cmocka_unit_test(test_frames_of_libzstd),
+                                       cmocka_unit_test(test_damaged_frames),
+                                       cmocka_unit_test(test_frames_at_the_limits),
+                                       cmocka_unit_test(test_every_match_length_code),
+                                       cmocka_unit_test(test_every_literal_length_code)};
     return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }
