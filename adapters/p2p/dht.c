@@ -15,7 +15,8 @@ bool dht_is_registered(const struct dht *d, const uint8_t key[32])
 /* A mapped port exists only outside the router. */
 uint16_t dht_port_for(const struct dht *d, const struct swarm_peer *peer)
 {
-    return d->port && ip_scope(&peer->address) != IP_PUBLIC ? swarm_options(d->swarm)->port : d->port;
+    enum ip_scope scope = ip_scope(&peer->address);
+    return d->port && (scope == IP_LOOPBACK || scope == IP_PRIVATE) ? swarm_options(d->swarm)->port : d->port;
 }
 
 void dht_reject(struct dht *d, struct swarm_peer *peer, const char *why)

@@ -13,10 +13,10 @@ static struct rate *rate_of(struct dht *d, const struct swarm_peer *peer)
     return &d->requests[registered][(by_key ? swarm_hash(d->swarm, peer->key, 32) : swarm_hash(d->swarm, &host, sizeof host)) % DHT_SENDERS];
 }
 
-/* As in peer_address_usable, a peer whose address a proxy has hidden does not count as loopback. */
+/* As in peer_address_usable, a peer whose address a proxy has hidden counts as public. */
 static enum ip_scope scope_of(const struct swarm_peer *peer)
 {
-    return ip_scope(&peer->address) == IP_INVALID ? IP_PRIVATE : ip_scope(&peer->address);
+    return ip_scope(&peer->address) == IP_INVALID ? IP_PUBLIC : ip_scope(&peer->address);
 }
 
 /* ---- PUT ---- */

@@ -17,9 +17,10 @@ struct ip_port peer_address_decode(const uint8_t bytes[PEER_ADDRESS_LEN])
     return a;
 }
 
+/* A peer whose address a proxy has hidden can be anywhere. */
 bool peer_address_usable(const struct ip_port *a, enum ip_scope peer)
 {
-    return a->port && ip_scope(a) >= (peer == IP_INVALID ? IP_PRIVATE : peer);
+    return a->port && ip_scope(a) >= (peer == IP_INVALID ? IP_PUBLIC : peer);
 }
 
 static void digest_of(const uint8_t *bytes, size_t len, uint8_t digest[32])

@@ -316,6 +316,84 @@ static void the_record_is_published_when_it_changes_and_at_growing_intervals(voi
     }
 }
 
+static void a_hidden_address_is_not_on_the_local_network(void **state)
+{
+    struct far *near = far_dial(signer(1, "10.0.0.1")), *hidden = far_accept(signer(2, "::"));
+    (void)state;
+    (void)far_ask(near, KIND_FIND_NODE, BODY(REQUEST(P2P_PORT, zero, 0)));
+    assert_int_equal(dht_counters(dht).contacts, 1);
+    assert_false(put(hidden, service, 1, service_record(2, 0, "10.0.0.2")));
+    assert_response(far_ask(hidden, KIND_FIND_NODE, BODY(REQUEST(0, zero, 0))), SWARM_OK, BODY(NO_CONTACTS));
+    assert_true(put(near, service, 1, service_record(1, 0, "10.0.0.1")));
+    assert_true(offers(near, KIND_DHT_GET, service, 1) && !offers(hidden, KIND_DHT_GET, service, 1));
+}
+
+/* ---- the table ---- */
+
+static void a_confirmed_contact_moves_only_after_its_old_address_has_failed(void **state)
+{
+    struct far *far = server();
+    struct ip_port moved = far->address;
+    (void)state;
+    moved.port = 9;
+    dht_table_note(dht, far->peer, P2P_PORT);
+    dht_table_reached(dht, far->key, &moved, false);
+    dht_table_note(dht, far->peer, moved.port);
+    for (uint32_t round = 0; round < 2; round++) {
+        wire_tick();
+        struct far *check = wire_next_dial();
+        assert_true(ip_equal(&check->address, round ? &moved : &far->address) &&
+                    dht_counters(dht).contacts == !round);
+        if (round) far_pick_up(check);
+        far_hang_up(check);
+        dht_table_note(dht, far->peer, moved.port);
+    }
+    assert_int_equal(dht_counters(dht).contacts, 1);
+    dht_table_note(dht, far->peer, 0);
+    dht_table_note(dht, far_accept(far_new("::"))->peer, 9);
+    assert_int_equal(dht->contact_cnt, 0);
+}
+
+static void contacts_are_checked_twice_a_second_in_bursts_of_8(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 10; i++) dht_table_note(dht, far_stranger()->peer, 9);
+    wire_pass(499);
+    assert_int_equal(dht_counters(dht).dials, 8);
+    wire_pass(1);
+    assert_int_equal(dht_counters(dht).dials, 9);
+}
+
+static void the_20_nearest_are_named_and_then_the_8_nearest_registered(void **state)
+{
+    const struct dht_contact *nearest[DHT_NEAREST];
+    struct swarm_peer peer = {.address = far_new("10.0.0.1")->address, .outbound = true};
+    (void)state;
+    memcpy(peer.key, own_key.public_key, 32);
+    for (uint8_t distance = 40; distance; distance--) {
+        peer.key[0] = own_key.public_key[0] ^ distance;
+        peer.standing = standing_of(distance == 20 || distance > 30 ? ROLE_STORAGE : ROLE_NONE);
+        dht_table_note(dht, &peer, P2P_PORT);
+    }
+    assert_int_equal(dht_table_nearest(dht, own_key.public_key, IP_PRIVATE, nearest), 27);
+    for (int i = 0; i < 27; i++)
+        assert_int_equal(nearest[i]->key[0] ^ own_key.public_key[0], i < 20 ? i + 1 : i + 11);
+}
+
+static void a_silent_or_unsupporting_server_leaves_the_table_and_a_busy_one_stays(void **state)
+{
+    struct far *fars[] = {server(), server(), server()};
+    (void)state;
+    for (size_t i = 0; i < COUNT(fars); i++) dht_table_note(dht, fars[i]->peer, P2P_PORT);
+    assert_non_null(dht_find_record(dht, zero));
+    far_answer(fars[0], far_next(fars[0], KIND_DHT_GET), SWARM_BUSY, BODY(U32(1)));
+    far_answer(fars[1], far_next(fars[1], KIND_DHT_GET), SWARM_UNSUPPORTED, NO_BODY);
+    wire_pass(4999);
+    assert_int_equal(dht_counters(dht).contacts, 2);
+    wire_pass(1);
+    assert_int_equal(dht_counters(dht).contacts, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -332,6 +410,11 @@ int main(void)
         TEST(twenty_providers_are_ranked_by_registration_and_time),
         TEST(sixteen_services_with_valid_names_are_announced),
         TEST(a_service_is_offered_where_the_asker_can_reach_it),
-        TEST(the_record_is_published_when_it_changes_and_at_growing_intervals)};
+        TEST(the_record_is_published_when_it_changes_and_at_growing_intervals),
+        TEST(a_hidden_address_is_not_on_the_local_network),
+        TEST(a_confirmed_contact_moves_only_after_its_old_address_has_failed),
+        TEST(contacts_are_checked_twice_a_second_in_bursts_of_8),
+        TEST(the_20_nearest_are_named_and_then_the_8_nearest_registered),
+        TEST(a_silent_or_unsupporting_server_leaves_the_table_and_a_busy_one_stays)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }
