@@ -205,6 +205,7 @@ void dials_down(struct discovery *d, const struct swarm_peer *peer)
 /* An inbound peer does not enter the tried buckets, or anybody could fill them at will.  A bootstrap node has no links to lose. */
 static void probed(struct discovery *d, const struct swarm_end *end)
 {
+    if (dsdn_equal32(end->key, d->own.key)) return; /* an mDNS hint can name our own address */
     const struct book_entry added = entry_at(end->key, &end->address, SOURCE_INBOUND);
     const struct book_entry *e = book_connected(d->book, &added, d->role == ROLE_BOOTSTRAP, discovery_seconds(d));
     if (e) offers_probed(d, e);

@@ -236,12 +236,12 @@ void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
         link_end(l, BYE_INVALID_HANDSHAKE, "another key answers at this address");
         return;
     }
+    memcpy(peer->key, key, 32);
     if (l->peer.is_probe) {
         l->state = LINK_GREETING;
         link_end(l, BYE_PEX_COMPLETED, "the address was checked");
         return;
     }
-    memcpy(peer->key, key, 32);
     greet(l);
 }
 

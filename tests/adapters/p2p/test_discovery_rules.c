@@ -1,0 +1,456 @@
+/* Discovery, message by message (docs/formats/peers.md, docs/reference/peers.md). */
+#include "adapters/p2p/discovery_private.h"
+#include "tests/support/peer_wire.h"
+
+static struct discovery *discovery;
+static struct book book;
+static struct dsdn_sign_key own_key;
+
+static struct dsdn_sign_key key_of(uint8_t seed)
+{
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){seed});
+    return key;
+}
+
+static struct ip_port address_of(const char *text)
+{
+    struct ip_port a;
+    assert_true(ip_parse(text, 7, &a));
+    return a;
+}
+
+static int listen_at(const char *address)
+{
+    const struct discovery_options options = {.book = &book, .key = &own_key, .bound = address_of(address)};
+    struct swarm_options swarm = {.port = options.bound.port};
+    own_key = key_of(0);
+    memcpy(swarm.key, own_key.public_key, 32);
+    book = (struct book){.cnt = 0};
+    wire_open(&swarm);
+    return discovery_open(wire.swarm, &options, &discovery, NULL);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    return listen_at("::");
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    discovery_close(discovery);
+    wire_close();
+    book_clear(&book);
+    return 0;
+}
+
+static void restart_at(const char *address)
+{
+    assert_false(tear_down(NULL) || listen_at(address));
+}
+
+/* Port 0 keeps an inbound peer out of the book until it sends a record. */
+static struct far *signer(uint8_t seed, const char *address)
+{
+    const struct dsdn_sign_key key = key_of(seed);
+    struct far *far = far_new(address);
+    memcpy(far->key, key.public_key, 32);
+    far->address.port = 7;
+    far->hello.port = 0;
+    return far;
+}
+
+/* second may be NULL. */
+static struct dsdn_view record_of(uint8_t seed, uint64_t counter, const char *first, const char *second)
+{
+    static uint8_t bytes[PEER_RECORD_MAX];
+    const struct dsdn_sign_key key = key_of(seed);
+    struct peer_record r = {.counter = counter,
+                            .role = ROLE_STORAGE,
+                            .class_ = CLASS_DATACENTER,
+                            .address_cnt = 1,
+                            .addresses = {address_of(first)}};
+    if (second) r.addresses[r.address_cnt++] = address_of(second);
+    return (struct dsdn_view){bytes, peer_record_sign(&r, &key, bytes)};
+}
+
+/* An entry of the exchange, with the record's first address. */
+static struct dsdn_view offer_of(struct dsdn_view record, uint32_t seen_s)
+{
+    return BODY(BYTES(record.bytes + 45, 18), U32(seen_s), U16(record.len), VIEW(record));
+}
+
+static struct book_entry *entry_of(uint8_t seed)
+{
+    const struct dsdn_sign_key key = key_of(seed);
+    return book_find(&book, key.public_key);
+}
+
+/* A peer that has just answered, and is not dialled again. */
+static struct book_entry *add_reached(uint8_t seed, const char *address)
+{
+    const struct dsdn_view record = record_of(seed, 1, address, NULL);
+    struct book_entry added = {.address = address_of(address), .role = ROLE_STORAGE, .retry_ms = UINT64_MAX};
+    memcpy(added.key, record.bytes, 32);
+    struct book_entry *e = book_connected(&book, &added, true, discovery_seconds(discovery));
+    assert_true(book_set_record(&book, e, record));
+    return e;
+}
+
+static bool is_at(const struct ip_port *a, const char *text)
+{
+    const struct ip_port expected = address_of(text);
+    return ip_equal(a, &expected);
+}
+
+/* ---- the exchange ---- */
+
+static void addresses_are_exchanged_only_within_their_scope(void **state)
+{
+    static const struct {
+        const char *peer;
+        uint32_t cnt;
+    } cases[] = {{"127.0.0.9", 3}, {"10.0.0.9", 2}, {"12.0.0.9", 1}, {"::", 1}};
+    static const char *const addresses[] = {"13.0.0.1", "10.0.0.1", "127.0.0.1"};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        struct far *far = far_accept(signer(9, cases[i].peer));
+        for (uint8_t n = 1; n <= 3; n++) {
+            far_tell(far, KIND_PEER, offer_of(record_of(n, 1, addresses[n - 1], NULL), 0));
+            assert_int_equal(entry_of(n) != NULL, n <= cases[i].cnt);
+            add_reached(n, addresses[n - 1]);
+        }
+        (void)far_ask(far, KIND_GET_PEERS, BODY(U8(0), U16(9)));
+        wire_tick();
+        assert_int_equal(far_response(far, 1)->body.len, cases[i].cnt * (24 + 127));
+    }
+}
+
+static void a_response_rounds_times_and_omits_the_asker_and_failing_peers(void **state)
+{
+    struct far *far = far_accept(signer(9, NULL));
+    (void)state;
+    add_reached(1, "12.1.0.1");
+    add_reached(2, "12.2.0.1")->failures_in_row = 1;
+    add_reached(9, "12.9.0.1");
+    (void)far_ask(far, KIND_GET_PEERS, BODY(U8(0), U16(9), FILL(0, 13)));
+    wire_pass(1000);
+    assert_response(far_response(far, 1), SWARM_OK,
+                    offer_of(record_of(1, 1, "12.1.0.1", NULL), WIRE_EPOCH_MS / 1000));
+    assert_status(far_ask(far, KIND_PEER, NO_BODY), SWARM_REFUSED);
+}
+
+static void malformed_messages_end_the_link_and_forgers_are_banned(void **state)
+{
+    struct far *fars[7];
+    (void)state;
+    for (size_t i = 0; i < COUNT(fars); i++) fars[i] = far_accept(signer((uint8_t)(i + 1), NULL));
+    const struct dsdn_view record = record_of(7, 1, "12.0.0.1", NULL);
+    (void)far_ask(fars[0], KIND_GET_PEERS, BODY(U16(0)));
+    far_tell(fars[1], KIND_RECORD, record);
+    far_tell(fars[2], KIND_RECORD, BODY(FILL(0, 106)));
+    far_tell(fars[3], KIND_PEER, BODY(FILL(0, 23)));
+    far_tell(fars[4], KIND_PEER, BODY(FILL(0, 24)));
+    far_tell(fars[5], KIND_PEER, BODY(FILL(0, 22), U16(record.len + 1), VIEW(record)));
+    far_tell(fars[6], KIND_RECORD, BODY(BYTES(record.bytes, record.len - 64), FILL(0, 64)));
+    wire_tick();
+    for (size_t i = 0; i < COUNT(fars); i++)
+        assert_int_equal(far_bye(fars[i]), i < 6 ? BYE_MALFORMED : BYE_BANNED);
+    assert_int_equal(book.cnt, 0);
+}
+
+static void requests_have_their_limit_and_only_busy_allows_another(void **state)
+{
+    (void)state;
+    for (int listens = 1; listens >= 0; listens--, restart_at("[::]:0")) {
+        struct far *far = far_dialled();
+        const struct sent *request = far_next(far, KIND_GET_PEERS);
+        assert_body(request, BODY(U8(0), U16(listens ? 100 : 25)));
+        assert_int_equal(far_count(far, KIND_RECORD), listens);
+        far_answer(far, request, SWARM_BUSY, BODY(U32(1)));
+        assert_true(exchange_ask(discovery, far->peer));
+        far_answer(far, far_next(far, KIND_GET_PEERS), SWARM_REFUSED,
+                   offer_of(record_of(1, 1, "12.0.0.1", NULL), 0));
+        assert_false(exchange_ask(discovery, far->peer) || entry_of(1));
+    }
+}
+
+static void an_offer_cannot_change_what_a_dial_has_shown(void **state)
+{
+    struct far *far = far_accept(signer(9, "10.0.0.9"));
+    const uint32_t now_s = discovery_seconds(discovery);
+    (void)state;
+    far_tell(far, KIND_PEER, offer_of(record_of(1, 1, "12.0.0.1", NULL), now_s + 1));
+    const struct book_entry *e = entry_of(1);
+    assert_true(e->seen_s == now_s && e->scope == IP_PRIVATE && e->source_group == ip_group(&far->address));
+    assert_true(e->role == ROLE_STORAGE && e->class_ == CLASS_DATACENTER);
+    far_tell(far, KIND_PEER, offer_of(record_of(1, 2, "12.0.0.2", "12.0.0.1"), 5));
+    assert_true(e->seen_s == 5 && is_at(&e->address, "12.0.0.1"));
+    e = add_reached(2, "13.0.0.1");
+    far_tell(far, KIND_PEER, offer_of(record_of(2, 2, "13.0.0.2", NULL), 5));
+    assert_true(e->seen_s == now_s && is_at(&e->address, "13.0.0.1") && e->retry_ms == wire.now_ms + 60000);
+}
+
+static void an_inbound_peer_is_probed_unless_it_answered_within_the_hour(void **state)
+{
+    static const uint32_t cases[][3] = {
+        /* age, failures, probed */ {3599, 0, false}, {3600, 0, true}, {0, 1, true}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        struct far *far = far_accept(signer(1, "12.0.0.1"));
+        struct book_entry *e = add_reached(1, "12.0.0.1");
+        e->connected_s -= cases[i][0];
+        e->failures_in_row = (uint8_t)cases[i][1];
+        far_tell(far, KIND_RECORD, record_of(1, 0, "13.0.0.1", "12.0.0.1"));
+        const struct far *probe = wire_next_dial();
+        assert_int_equal(probe && is_at(&probe->address, "12.0.0.1"), cases[i][2]);
+        assert_int_equal(e->record_len, 147); /* its own record replaces any */
+    }
+}
+
+static void a_new_peer_is_announced_once_if_the_book_is_small_or_its_role_is_scarce(void **state)
+{
+    static const uint32_t cases[][3] = {/* entries, role, announced */
+                                        {32, ROLE_STORAGE, 1},
+                                        {33, ROLE_STORAGE, 0},
+                                        {33, ROLE_VALIDATOR, 1},
+                                        {33, ROLE_COORDINATOR, 1}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        struct far *other = far_accept(signer(9, NULL)), *far = signer(1, "12.0.0.1");
+        add_reached(1, "12.0.0.1");
+        for (struct book_entry e = {.address = address_of("10.0.0.1"), .retry_ms = UINT64_MAX};
+             book.cnt < cases[i][0];) {
+            e.key[0]++;
+            assert_non_null(book_add(&book, &e, discovery_seconds(discovery)));
+        }
+        far->standing = standing_of((enum peer_role)cases[i][1]);
+        far_accept(far);
+        wire_pass(3000);
+        assert_true(far_count(other, KIND_PEER) == cases[i][2] && !far_count(far, KIND_PEER));
+    }
+}
+
+/* ---- our own record ---- */
+
+static void the_own_record_depends_on_the_listening_address(void **state)
+{
+    static const char *const seen[] = {"127.0.0.1", "10.0.0.1", "2001:db8::1", "11.0.0.1"};
+    static const char *const cases[][6] = {{"::", "11.0.0.1:9", "2001:db8::1", "10.0.0.1", "127.0.0.1"},
+                                           {"10.0.0.5", "11.0.0.1:9", "2001:db8::1", "10.0.0.5"},
+                                           {"12.0.0.5", "12.0.0.5"},
+                                           {"127.0.0.5", "127.0.0.5"}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        restart_at(cases[i][0]);
+        for (size_t j = 0; j < COUNT(seen); j++) {
+            struct far *far = far_new("127.0.0.1");
+            far->hello.seen = address_of(seen[j]);
+            far_accept(far);
+        }
+        discovery_set_routes(discovery, 9, NULL, 0);
+        const struct peer_record *own = discovery_record(discovery);
+        uint32_t cnt = 0;
+        for (; cases[i][1 + cnt]; cnt++) assert_true(is_at(&own->addresses[cnt], cases[i][1 + cnt]));
+        assert_int_equal(own->address_cnt, cnt);
+    }
+}
+
+static void the_own_record_is_sent_when_relays_change_and_within_its_rate(void **state)
+{
+    struct peer_relay relays[] = {{{1}, address_of("10.0.0.1")}, {{2}, address_of("12.0.0.1")}};
+    struct far *far = far_stranger();
+    struct peer_record r;
+    (void)state;
+    assert_int_equal(far_count(far, KIND_RECORD), 1);
+    for (int i = 0; i < 4; i++) {
+        if (i == 2) relays[1].key[0]++;
+        if (i == 3) relays[1].address.port++;
+        discovery_set_routes(discovery, 0, relays, 2);
+        wire_tick();
+        assert_int_equal(far_count(far, KIND_RECORD), i == 0 || i == 2);
+    }
+    assert_due_in(far, KIND_RECORD, 10000);
+    assert_null(peer_record_decode(far_next(far, KIND_RECORD)->body, &r));
+    assert_true(r.relay_cnt == 1 && r.relays[0].key[0] == 3 && is_at(&r.relays[0].address, "12.0.0.1:8"));
+    assert_int_equal(r.counter, swarm_time(wire.swarm) - 10000 + 3);
+}
+
+static void the_own_counter_passes_that_of_an_old_record(void **state)
+{
+    struct far *far = far_stranger();
+    const uint64_t now_ms = swarm_time(wire.swarm),
+                   cases[][2] = {{now_ms, now_ms}, {now_ms + 1, now_ms + 2}, {UINT64_MAX, UINT64_MAX}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        far_tell(far, KIND_PEER, offer_of(record_of(0, cases[i][0], "12.0.0.1", NULL), 0));
+        assert_true(discovery_record(discovery)->counter == cases[i][1] && book.counter == cases[i][1] &&
+                    !entry_of(0));
+    }
+}
+
+static void a_peer_that_leaves_takes_its_vote_along(void **state)
+{
+    struct far *first = far_dialled(), *second = far_new(NULL);
+    (void)state;
+    second->hello.seen = address_of("11.0.0.2");
+    far_dial(second);
+    assert_true(is_at(discovery_record(discovery)->addresses, "11.0.0.1"));
+    far_hang_up(first);
+    assert_true(is_at(discovery_record(discovery)->addresses, "11.0.0.2"));
+}
+
+/* ---- dials ---- */
+
+static void a_failed_dial_counts_against_its_entry_or_removes_it(void **state)
+{
+    static const struct {
+        enum bye_reason reason;
+        bool has_answered;
+        int failures; /* -1: removed */
+    } cases[] = {{BYE_TIMEOUT, false, 1},
+                 {BYE_DUPLICATE, true, 0},
+                 {BYE_NETWORK_MISMATCH, true, -1},
+                 {BYE_INVALID_HANDSHAKE, true, 1},
+                 {BYE_INVALID_HANDSHAKE, false, -1},
+                 {BYE_PEX_COMPLETED, true, 1}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        struct book_entry *e = add_reached(1, "12.0.0.1");
+        e->retry_ms = 0;
+        if (!cases[i].has_answered) e->connected_s = 0;
+        assert_true(dials_entry(discovery, e, PURPOSE_PROBE));
+        assert_int_equal(e->retry_ms - wire.now_ms, cases[i].has_answered ? 1000 : 60000);
+        dials_ended(discovery,
+                    &(struct swarm_end){.address = e->address, .reason = cases[i].reason, .by_peer = true});
+        assert_int_equal(entry_of(1) ? (int)entry_of(1)->failures : -1, cases[i].failures);
+    }
+}
+
+static void after_a_failure_the_next_usable_address_is_dialled(void **state)
+{
+    static const struct {
+        uint8_t scope, failures, in_row;
+        const char *address;
+    } cases[] = {{IP_PRIVATE, 1, 1, "10.0.0.1"},
+                 {IP_PRIVATE, 2, 2, "12.0.0.1"},
+                 {IP_PRIVATE, 1, 0, "12.0.0.1"},
+                 {IP_PUBLIC, 1, 1, "12.0.0.1"},
+                 {IP_INVALID, 1, 1, "12.0.0.1"}};
+    struct book_entry *e = add_reached(1, "12.0.0.1");
+    struct ip_port next;
+    (void)state;
+    e->retry_ms = wire.now_ms;
+    assert_true(book_set_record(&book, e, record_of(1, 2, "12.0.0.1", "10.0.0.1")));
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        e->scope = cases[i].scope;
+        e->failures = cases[i].failures;
+        e->failures_in_row = cases[i].in_row;
+        assert_true(dials_address(discovery, e, &next) && is_at(&next, cases[i].address));
+    }
+    e->retry_ms++;
+    assert_false(dials_address(discovery, e, &next));
+}
+
+static void a_useful_outbound_link_is_a_second_success(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < 3; i++, restart_at("::")) {
+        struct far *far = i ? far_dialled() : far_stranger();
+        wire_pass(2000);
+        if (i != 1) swarm_useful(far->peer);
+        far_hang_up(far);
+        assert_int_equal(book_find(&book, far->key)->successes, i);
+        assert_int_equal(book_find(&book, far->key)->seen_s, discovery_seconds(discovery));
+    }
+}
+
+static void old_entries_are_collected_only_while_dials_succeed(void **state)
+{
+    struct book_entry *old = add_reached(1, "12.0.0.1");
+    (void)state;
+    old->connected_s = old->seen_s -= 31 * DAY_S;
+    wire_pass(600000);
+    assert_non_null(entry_of(1));
+    const struct book_entry *linked = book_find(&book, far_dialled()->key);
+    wire_pass(600000);
+    assert_null(entry_of(1));
+    assert_true(linked->seen_s == discovery_seconds(discovery) && linked->connected_s == linked->seen_s);
+}
+
+static void anchors_are_the_two_oldest_links_and_survive_an_outage(void **state)
+{
+    static const char *const addresses[] = {"12.1.0.1", "12.2.0.1", "12.3.0.1"};
+    struct far *fars[3];
+    (void)state;
+    for (uint8_t i = 0; i < 3; i++) {
+        const struct ip_port address = address_of(addresses[i]);
+        assert_non_null(dials_start(discovery, &address, NULL, PURPOSE_DRAW));
+        fars[i] = far_pick_up(wire_next_dial());
+    }
+    for (int i = 0; i < 3; i++) {
+        assert_true(dsdn_equal32(book.anchors[0], fars[i > 0]->key) &&
+                    dsdn_equal32(book.anchors[1], fars[1 + (i > 0)]->key));
+        far_hang_up(fars[i]);
+        wire_tick();
+    }
+}
+
+static void mdns_hints_that_add_nothing_are_not_dialled(void **state)
+{
+    const struct ip_port hinted = address_of("10.0.0.1"), multicast = address_of("224.0.0.251");
+    const struct far *near = far_accept(signer(1, "10.0.0.2")), *distant = far_accept(signer(2, NULL)),
+                     *banned = far_accept(signer(3, NULL));
+    (void)state;
+    swarm_ban(banned->peer, "test");
+    const uint8_t *const keys[] = {own_key.public_key, near->key, banned->key,
+                                   add_reached(4, "10.0.0.1")->key};
+    for (size_t i = 0; i < COUNT(keys); i++) discovery_nearby(discovery, keys[i], &hinted);
+    discovery_nearby(discovery, distant->key, &multicast);
+    assert_null(wire_next_dial());
+}
+
+static void the_local_address_of_a_linked_peer_is_stored_under_its_key(void **state)
+{
+    const struct far *linked = far_accept(signer(1, NULL));
+    (void)state;
+    for (uint32_t is_true = 0; is_true < 2; is_true++) {
+        const struct ip_port hinted = address_of(is_true ? "10.0.0.1" : "10.0.0.2");
+        discovery_nearby(discovery, linked->key, &hinted);
+        struct far *probe = wire_next_dial();
+        swarm_connected(probe->peer, is_true ? linked->key : own_key.public_key);
+        wire_tick();
+        assert_true(far_bye(probe) == BYE_PEX_COMPLETED && far_is_up(linked));
+        assert_int_equal(book.cnt, is_true);
+    }
+    assert_true(entry_of(1) && is_at(&entry_of(1)->address, "10.0.0.1"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(addresses_are_exchanged_only_within_their_scope),
+        TEST(a_response_rounds_times_and_omits_the_asker_and_failing_peers),
+        TEST(malformed_messages_end_the_link_and_forgers_are_banned),
+        TEST(requests_have_their_limit_and_only_busy_allows_another),
+        TEST(an_offer_cannot_change_what_a_dial_has_shown),
+        TEST(an_inbound_peer_is_probed_unless_it_answered_within_the_hour),
+        TEST(a_new_peer_is_announced_once_if_the_book_is_small_or_its_role_is_scarce),
+        TEST(the_own_record_depends_on_the_listening_address),
+        TEST(the_own_record_is_sent_when_relays_change_and_within_its_rate),
+        TEST(the_own_counter_passes_that_of_an_old_record),
+        TEST(a_peer_that_leaves_takes_its_vote_along),
+        TEST(a_failed_dial_counts_against_its_entry_or_removes_it),
+        TEST(after_a_failure_the_next_usable_address_is_dialled),
+        TEST(a_useful_outbound_link_is_a_second_success),
+        TEST(old_entries_are_collected_only_while_dials_succeed),
+        TEST(anchors_are_the_two_oldest_links_and_survive_an_outage),
+        TEST(mdns_hints_that_add_nothing_are_not_dialled),
+        TEST(the_local_address_of_a_linked_peer_is_stored_under_its_key),
+    };
+    return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
+}
