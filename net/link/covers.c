@@ -3,9 +3,10 @@
 #include <netdb.h>
 #include <stdio.h>
 
+static const uint8_t any[16] = {0}, any_v4[16] = {[10] = 0xff, 0xff};
+
 static bool includes(const struct ip_port *wide, const struct ip_port *narrow)
 {
-    static const uint8_t any[16] = {0}, any_v4[16] = {[10] = 0xff, 0xff};
     if (memcmp(wide->ip, any_v4, 16) == 0) return ip_is_v4(narrow);
     return memcmp(wide->ip, any, 16) == 0 || memcmp(wide->ip, narrow->ip, 16) == 0;
 }
@@ -30,7 +31,8 @@ bool listener_covers(const struct listener *l, const char *address, struct ip_po
     (void)snprintf(port, sizeof port, ":%u", own.port);
     if (!colon || strcmp(colon, port) != 0 || !resolve(address, (size_t)(colon - address), at)) return false;
     at->port = own.port;
-    return includes(&own, at) || strncmp(address, "*:", 2) == 0; /* without IPv6, * is bound as 0.0.0.0 */
+    /* Without IPv6, * is bound as 0.0.0.0. */
+    return includes(&own, at) || (strncmp(address, "*:", 2) == 0 && memcmp(own.ip, any_v4, 16) == 0);
 }
 
 bool listener_reached_at(int fd, const struct ip_port *at)
