@@ -25,7 +25,7 @@ int dsdn_rpc_read_answer(const void *text, size_t len, uint64_t id, struct dsdn_
     if (!version_ok(m[VERSION])) return dsdn_fail(error, DSDN_E_MALFORMED, "the response is not JSON-RPC 2.0");
     /* a request that could not be read is answered with the id null */
     bool same = dsdn_span_u64(m[ID], UINT64_MAX, &got) && got == id;
-    if (!same && !(dsdn_span_none(m[ID]) && m[FAILURE].len))
+    if (!same && !(dsdn_span_none(m[ID]) && !dsdn_span_none(m[FAILURE])))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the response is for another request");
     if (dsdn_span_none(m[FAILURE])) {
         if (m[RESULT].len) answer->result = m[RESULT];

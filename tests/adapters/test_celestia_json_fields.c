@@ -1,0 +1,276 @@
+/* Which values each field of a Celestia node's JSON accepts. */
+#include "adapters/celestia/base64.h"
+#include "adapters/celestia/json_objects.h"
+#include "adapters/celestia/json_rpc.h"
+#include "tests/support/scratch.h"
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+#define HEX20        "0000000000000000000000000000000000000000"
+#define HEX32        HEX20 "000000000000000000000000"
+#define ZEROS_BASE64 "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
+
+/* Replaces the first `from` of a valid text.  ' stands for ". */
+struct change {
+    const char *from, *to;
+    bool valid;
+};
+
+static void check(int (*parse)(struct dsdn_view), const char *valid, const struct change *changes, size_t cnt)
+{
+    for (const struct change *c = changes; c < changes + cnt; c++) {
+        char text[2000];
+        struct dsdn_view value;
+        const char *at = strstr(valid, c->from);
+        assert_non_null(at);
+        (void)snprintf(text, sizeof text, "%.*s%s%s", (int)(at - valid), valid, c->to, at + strlen(c->from));
+        for (char *quote = text; (quote = strchr(quote, '\''));) *quote = '"';
+        assert_int_equal(dsdn_span_check(text, strlen(text), &value, NULL), 0);
+        if (parse(value) != (c->valid ? 0 : DSDN_E_MALFORMED)) fail_msg("%s -> %s", c->from, c->to);
+    }
+}
+
+static int parse_block(struct dsdn_view value)
+{
+    struct dsdn_block_answer answer;
+    int rc = dsdn_json_read_block(value, &answer, NULL);
+    if (!rc) dsdn_block_answer_free(&answer);
+    return rc;
+}
+
+static void header_fields(void **state)
+{
+    static const char valid[] =
+        "{'header':{'version':{'block':11,'app':12},'chain_id':'c','height':13,'time':'2024-01-01T00:00:00Z',"
+        "'last_commit_hash':'','data_hash':'','validators_hash':'','next_validators_hash':'',"
+        "'consensus_hash':'','app_hash':'','last_results_hash':'','evidence_hash':'','proposer_address':'AA'}"
+        ","
+        "'commit':{'height':14,'round':15,'block_id':{'hash':'BB','parts':{'total':16,'hash':'CC'}},"
+        "'signatures':[{'block_id_flag':17,'validator_address':'DD','timestamp':'2025-01-01T00:00:00Z',"
+        "'signature':null}]},'validator_set':{'validators':[{'address':'EE','voting_power':18,"
+        "'pub_key':{'type':'tendermint/PubKeyEd25519','value':'" ZEROS_BASE64 "'}}]},"
+        "'dah':{'row_roots':[],'column_roots':[]}}";
+    static const struct change changes[] = {{"'block':11,'app':12", "", true},
+                                            {"11", "-1", false},
+                                            {"12", "-1", false},
+                                            {"'c'", "'" HEX20 "0123456789'", true},
+                                            {"'c'", "'" HEX20 "0123456789a'", false},
+                                            {"'c'", "'\\n'", false},
+                                            {"13", "1", true},
+                                            {"13", "0", false},
+                                            {"2024-01-01", "2024-12-31", true},
+                                            {"2024-01-01", "2024-12-32", false},
+                                            {"2024-01-01", "2100-02-29", false},
+                                            {"2024-01", "2024-00", false},
+                                            {"01T", "00T", false},
+                                            {"00:00Z", "60:00Z", false},
+                                            {"00Z", "0:Z", false},
+                                            {"00Z", "00z", false},
+                                            {"00Z", "00,1Z", false},
+                                            {"00Z", "00.xZ", false},
+                                            {"AA", "A", false},
+                                            {"AA", "AG", false},
+                                            {"14", "-1", false},
+                                            {"15", "-1", false},
+                                            {"15", "2147483648", false},
+                                            {"BB", HEX32, true},
+                                            {"BB", HEX32 "00", false},
+                                            {"CC", HEX32 "00", false},
+                                            {"16", "4294967295", true},
+                                            {"16", "4294967296", false},
+                                            {"17", "255", true},
+                                            {"17", "256", false},
+                                            {"DD", HEX20 "00", false},
+                                            {"2025", "x", false},
+                                            {"null", "'!'", false},
+                                            {"EE", HEX20 "00", false},
+                                            {"18", "0", true},
+                                            {"18", "-1", false},
+                                            {"Ed25519", "Sr25519", false},
+                                            {"Ed25519", "", false},
+                                            {ZEROS_BASE64, "AAAA", false},
+                                            {"[],", "['AAAA'],", false},
+                                            {"[]}}", "['AAAA']}}", false}};
+    (void)state;
+    check(parse_block, valid, changes, COUNT(changes));
+}
+
+static int parse_blobs(struct dsdn_view value)
+{
+    struct dsdn_blobs_answer answer;
+    int rc = dsdn_json_read_blobs(value, 1, &answer, NULL);
+    if (!rc) dsdn_blobs_answer_free(&answer);
+    return rc;
+}
+
+static void blob_fields(void **state)
+{
+    static const char valid[] = "[{'namespace':'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=','data':'BBBB',"
+                                "'share_version':1,'commitment':null,'index':2,'signer':'CCCC'}]";
+    static const struct change changes[] = {
+        {valid, "{}", false},      {"A=", "AA", false},        {"BBBB", "B", false},
+        {"1", "4294967295", true}, {"1", "4294967296", false}, {"null", "'AAAA'", false},
+        {"2", "-1", true},         {"2", "-2", false},         {"CCCC", "C", false}};
+    (void)state;
+    check(parse_blobs, valid, changes, COUNT(changes));
+}
+
+static int parse_proofs(struct dsdn_view value)
+{
+    struct dsdn_proofs_answer answer;
+    int rc = dsdn_json_read_proofs(value, 1, &answer, NULL);
+    if (!rc) dsdn_proofs_answer_free(&answer);
+    return rc;
+}
+
+static void proof_fields(void **state)
+{
+    static const char valid[] = "[{'nodes':['AAAA'],'leaf_hash':'BBBB'}]";
+    static const struct change changes[] = {
+        {valid, "null", true},
+        {valid, "{}", false},
+        {"AAAA", "A", false},
+        {"BBBB", "B", false},
+        {"'AAAA'", "'','','','','','','','','','','','','','','','','','','',''", true}};
+    (void)state;
+    check(parse_proofs, valid, changes, COUNT(changes));
+    assert_int_equal(parse_proofs((struct dsdn_view){(const uint8_t *)"[{},{}]", 7}), DSDN_E_TOO_LARGE);
+}
+
+static int parse_options(struct dsdn_view value)
+{
+    struct dsdn_tx_config config;
+    return dsdn_json_read_tx_config(value, &config, NULL);
+}
+
+static void option_fields(void **state)
+{
+    static const struct change changes[] = {{"x", "'gas_price':null", true},
+                                            {"x", "'gas_price':'1'", false},
+                                            {"x", "'is_gas_price_set':false", true},
+                                            {"x", "'is_gas_price_set':1", false},
+                                            {"x", "'max_gas_price':-1", false},
+                                            {"x", "'max_gas_price':2e10", false},
+                                            {"x", "'gas':18446744073709551620", false},
+                                            {"x", "'key_name':'\x7f'", false},
+                                            {"x", "'signer_address':1", false},
+                                            {"x", "'fee_granter_address':'\\n'", false},
+                                            {"x", "'':1", false}};
+    struct dsdn_tx_config config;
+    char member[sizeof config.key_name + 20];
+    (void)state;
+    check(parse_options, "{x}", changes, COUNT(changes));
+    for (int spare = 0; spare < 2; spare++) {
+        (void)snprintf(member, sizeof member, "'key_name':'%0*d'", (int)sizeof config.key_name - spare, 0);
+        check(parse_options, "{x}", &(struct change){"x", member, spare == 1}, 1);
+    }
+}
+
+static int parse_sync_state(struct dsdn_view value)
+{
+    struct dsdn_sync_state sync_state;
+    return dsdn_json_read_sync_state(value, &sync_state, NULL);
+}
+
+static void sync_state_fields(void **state)
+{
+    static const struct change changes[] = {{"x", "'from_hash':''", true},
+                                            {"x", "'start':'2024-01-01T00:00:00+01:00'", true},
+                                            {"x", "'to_hash':'" HEX32 "00'", false},
+                                            {"x", "'to_height':9223372036854775808", false},
+                                            {"x", "'id':'1:'", false}};
+    (void)state;
+    check(parse_sync_state, "{'height':1,x}", changes, COUNT(changes));
+}
+
+static int parse_response(struct dsdn_view value)
+{
+    struct dsdn_rpc_answer answer;
+    return dsdn_rpc_read_answer(value.bytes, value.len, 1, &answer, NULL);
+}
+
+static void only_an_error_may_lack_the_id_of_its_request(void **state)
+{
+    static const struct change changes[] = {{"x", "'id':null,'error':{'code':1,'message':''}", true},
+                                            {"x", "'id':2,'error':{'code':1,'message':''}", false},
+                                            {"x", "'id':null,'error':null,'result':7", false},
+                                            {"x", "'error':null", false}};
+    (void)state;
+    check(parse_response, "{'jsonrpc':'2.0',x}", changes, COUNT(changes));
+}
+
+static int parse_request(struct dsdn_view value)
+{
+    struct dsdn_rpc_request request;
+    return dsdn_rpc_read_request(value, &request, NULL);
+}
+
+static void request_fields(void **state)
+{
+    static const struct change changes[] = {{"7", "null", true},
+                                            {"7", "true", false},
+                                            {"2.0", "2.00", false},
+                                            {"x", "", false},
+                                            {"[]", "[1,2,3,4,5,6,7,8]", true},
+                                            {"x", HEX32, false},
+                                            {"x", HEX20 "01234567890123456789012", true}};
+    (void)state;
+    check(parse_request, "{'jsonrpc':'2.0','id':7,'method':'x','params':[]}", changes, COUNT(changes));
+}
+
+static void escapes_become_utf8_without_control_characters(void **state)
+{
+    static const char *const cases[][2] = {{"\\u001f \\u007f\\u009f\\u00a0", "? \?\?\xc2\xa0"},
+                                           {"\\u07ff\\u0800", "\xdf\xbf\xe0\xa0\x80"},
+                                           {"\\uffff\\ud800\\udc00", "\xef\xbf\xbf\xf0\x90\x80\x80"},
+                                           {"\\udbff\\udfff\\/\\\\", "\xf4\x8f\xbf\xbf/\\"},
+                                           {"abcde\xe0\xa0\x80", "abcde"},
+                                           {"abcd\xf0\x90\x80\x80", "abcd"},
+                                           {"\\ud800\\udbff", NULL},
+                                           {"\\ud800\\ue000", NULL},
+                                           {"\\udc00\\udc00", NULL},
+                                           {"abcdefg\x1f", NULL},
+                                           {"abcdefg\x80", NULL}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        char text[64], out[8];
+        struct dsdn_view value;
+        (void)snprintf(text, sizeof text, "\"%s\"", cases[i][0]);
+        assert_int_equal(dsdn_span_check(text, strlen(text), &value, NULL),
+                         cases[i][1] ? 0 : DSDN_E_MALFORMED);
+        if (!cases[i][1]) continue;
+        dsdn_span_text(value, out, sizeof out);
+        assert_string_equal(out, cases[i][1]);
+    }
+}
+
+/* The first 16 characters take the vector path. */
+static void base64_accepts_only_its_alphabet_at_every_position(void **state)
+{
+    static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    char text[24];
+    uint8_t out[18];
+    size_t len;
+    (void)state;
+    for (int i = 0; i < 20 * 256; i++) {
+        memset(text, 'A', sizeof text);
+        text[i % 20] = (char)(i / 20);
+        assert_int_equal(dsdn_base64_decode(text, sizeof text, out, &len),
+                         memchr(alphabet, i / 20, 64) != NULL);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(header_fields),
+        cmocka_unit_test(blob_fields),
+        cmocka_unit_test(proof_fields),
+        cmocka_unit_test(option_fields),
+        cmocka_unit_test(sync_state_fields),
+        cmocka_unit_test(only_an_error_may_lack_the_id_of_its_request),
+        cmocka_unit_test(request_fields),
+        cmocka_unit_test(escapes_become_utf8_without_control_characters),
+        cmocka_unit_test(base64_accepts_only_its_alphabet_at_every_position),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
