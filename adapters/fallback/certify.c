@@ -348,6 +348,9 @@ void dsdn_certify_take(struct dsdn_certify *c, uint32_t number, const uint8_t *f
         dsdn_fail(&m->seen.trouble, a.answer == DSDN_ANSWER_WAITS ? DSDN_E_AGAIN : DSDN_E_CHAIN, "%.*s",
                   a.body.len < 400 ? (int)a.body.len : 400, (const char *)a.body.bytes);
         m->again_ms = now_ms + (a.answer == DSDN_ANSWER_WAITS ? WAIT_MS : REFUSED_MS);
+    } else if ((asked == DSDN_ASK_SIGN && a.answer != DSDN_ANSWER_SIGNED) ||
+               (asked == DSDN_ASK_KEEP && a.answer != DSDN_ANSWER_KEPT)) {
+        dsdn_fail(&m->seen.trouble, DSDN_E_MALFORMED, "its response does not match the request");
     }
     if (m->seen.trouble.code && !m->again_ms) m->again_ms = now_ms + REFUSED_MS;
 }

@@ -414,14 +414,46 @@ static void in_vain(void **state)
     dsdn_certify_free(c);
 }
 
+static void a_response_of_the_wrong_kind_is_followed_by_a_pause(void **state)
+{
+    static const struct {
+        enum dsdn_witness_ask ask;
+        enum dsdn_witness_answer answer;
+    } rows[] = {{DSDN_ASK_SIGN, DSDN_ANSWER_KEPT},
+                {DSDN_ASK_SIGN, DSDN_ANSWER_BATCHES},
+                {DSDN_ASK_KEEP, DSDN_ANSWER_SIGNED},
+                {DSDN_ASK_KEEP, DSDN_ANSWER_BATCHES}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        uint64_t next = rows[i].ask == DSDN_ASK_KEEP ? SEQUENCE - 1 : SEQUENCE;
+        begin(1);
+        certify(1, 1, 67);
+        assert_int_equal(asks(0), DSDN_ASK_READ);
+        answers(0, DSDN_ANSWER_BATCHES, next, NULL, 0);
+        assert_int_equal(asks(0), rows[i].ask);
+        answers(0, rows[i].answer, next, members, rows[i].answer == DSDN_ANSWER_SIGNED ? 64 : 0);
+        assert_int_equal(pause(), 5000);
+        assert_int_equal(dsdn_certify_member(c, 0)->trouble.code, DSDN_E_MALFORMED);
+        dsdn_certify_free(c);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(enough),        cmocka_unit_test(of_no_use),
-                                       cmocka_unit_test(for_one_set),   cmocka_unit_test(petition),
-                                       cmocka_unit_test(a_late_answer), cmocka_unit_test(one_key_twice),
-                                       cmocka_unit_test(after_answers), cmocka_unit_test(after_silence),
-                                       cmocka_unit_test(quiet),         cmocka_unit_test(present),
-                                       cmocka_unit_test(one_reader),    cmocka_unit_test(in_vain),
-                                       cmocka_unit_test(a_late_signature), cmocka_unit_test(a_late_approval)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(enough),
+                                       cmocka_unit_test(of_no_use),
+                                       cmocka_unit_test(for_one_set),
+                                       cmocka_unit_test(petition),
+                                       cmocka_unit_test(a_late_answer),
+                                       cmocka_unit_test(one_key_twice),
+                                       cmocka_unit_test(after_answers),
+                                       cmocka_unit_test(after_silence),
+                                       cmocka_unit_test(quiet),
+                                       cmocka_unit_test(present),
+                                       cmocka_unit_test(one_reader),
+                                       cmocka_unit_test(in_vain),
+                                       cmocka_unit_test(a_late_signature),
+                                       cmocka_unit_test(a_late_approval),
+                                       cmocka_unit_test(a_response_of_the_wrong_kind_is_followed_by_a_pause)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
