@@ -108,6 +108,10 @@ struct heads call_heads(struct dsdn_devnet_call *call)
     struct heads heads;
     heads.network = n->chain->head > call->stale ? n->chain->head - call->stale : n->chain->head ? 1 : 0;
     heads.local = heads.network > call->lag ? heads.network - call->lag : heads.network ? 1 : 0;
+    /* A pruned block has no roots left, so it cannot be served as a head. */
+    uint64_t tail = dsdn_devnet_chain_tail(n->chain);
+    if (heads.network && heads.network < tail) heads.network = tail;
+    if (heads.local && heads.local < tail) heads.local = tail;
     return heads;
 }
 

@@ -73,6 +73,7 @@ void session_pump(struct dsdn_devnet_server *s)
         s->known_head = s->node->chain->head;
         s->known_faults = s->node->faults.cnt;
         s->known_fault_id = s->node->faults.last_id;
+        if (s->told_head < s->node->chain->pruned) s->told_head = s->node->chain->pruned;
         for (; s->told_head < s->known_head; s->told_head++)
             for (struct session *c = s->sessions; c; c = c->next) websocket_tell(c, s->told_head + 1);
         for (struct session *c = s->sessions; c; c = c->next) step_waiting(c);

@@ -27,6 +27,21 @@ static int frame_write(struct dsdn_devnet_store *s, const void *bytes, size_t le
     return rc;
 }
 
+/* No record is empty, but a power failure can leave zeros at the end of the file. */
+static int check_zeroed_end(struct dsdn_devnet_store *s, uint64_t size, struct dsdn_error *error)
+{
+    static const uint8_t zeros[4096];
+    uint8_t bytes[sizeof zeros];
+    for (uint64_t at = s->end; at < size; at += sizeof bytes) {
+        size_t len = size - at < sizeof bytes ? (size_t)(size - at) : sizeof bytes;
+        int rc = dsdn_io_read_at(s->io, s->fd, bytes, len, at, s->path, error);
+        if (rc) return rc;
+        if (memcmp(bytes, zeros, len) != 0)
+            return dsdn_fail_at(error, DSDN_E_CHECKSUM, s->path, s->end, "a record is empty");
+    }
+    return DSDN_OK;
+}
+
 /* Reads the frame at s->end; *bytes NULL at the end of the file, a cut or damaged last frame included. */
 static int frame_read(struct dsdn_devnet_store *s, uint64_t size, uint8_t **bytes, size_t *len,
                       struct dsdn_error *error)
@@ -38,6 +53,7 @@ static int frame_read(struct dsdn_devnet_store *s, uint64_t size, uint8_t **byte
     if (rc) return rc;
     *len = dsdn_load32(frame);
     uint64_t left = size - s->end - FRAME_LEN;
+    if (!dsdn_load64(frame)) return check_zeroed_end(s, size, error);
     if (*len > left) return DSDN_OK;
     if (*len > RECORD_MAX)
         return dsdn_fail_at(error, DSDN_E_TOO_LARGE, s->path, s->end, "a record of %zu bytes", *len);

@@ -482,6 +482,69 @@ static void speed(void **state)
     dsdn_devnet_chain_free(chain);
 }
 
+static void configurations_at_their_limits(void **state)
+{
+    static const struct {
+        uint32_t validators, square;
+        struct dsdn_celestia_time time;
+        const char *seed;
+        bool valid;
+    } cases[] = {{1, 1, {0, 0}, "a ~", true},
+                 {DSDN_DEVNET_VALIDATORS_MAX, 512, {UINT32_MAX, 999999999}, "a", true},
+                 {DSDN_DEVNET_VALIDATORS_MAX + 1, 1, {0, 0}, "a", false},
+                 {1, 0, {0, 0}, "a", false},
+                 {1, 1024, {0, 0}, "a", false},
+                 {1, 1, {-1, 0}, "a", false},
+                 {1, 1, {INT64_C(1) << 32, 0}, "a", false},
+                 {1, 1, {0, -1}, "a", false},
+                 {1, 1, {0, 1000000000}, "a", false},
+                 {1, 1, {0, 0}, " a", false},
+                 {1, 1, {0, 0}, "a\x7f", false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_devnet_chain *chain = NULL;
+        struct dsdn_devnet_config c = config(0, 0);
+        c.validator_cnt = cases[i].validators;
+        c.square_max = cases[i].square;
+        c.genesis_time = cases[i].time;
+        (void)snprintf(c.seed, sizeof c.seed, "%s", cases[i].seed);
+        assert_int_equal(dsdn_devnet_chain_new(&c, &chain, NULL), cases[i].valid ? 0 : DSDN_E_USAGE);
+        dsdn_devnet_chain_free(chain);
+    }
+}
+
+static void block_times_follow_the_clock_but_always_rise(void **state)
+{
+    static const struct dsdn_celestia_time cases[][2] = {/* clock, block */
+                                                         {{5, 7}, {5, 7}},
+                                                         {{5, 7}, {5, 1000007}},
+                                                         {{5, 999000001}, {5, 999000001}},
+                                                         {{4, 999999999}, {6, 1}}};
+    struct dsdn_devnet_config c;
+    (void)state;
+    dsdn_devnet_config_default(&c);
+    struct dsdn_devnet_chain *chain = new_chain(&c);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(dsdn_devnet_chain_produce(chain, cases[i][0], NULL), 0);
+        assert_int_equal(dsdn_devnet_chain_block(chain, i + 1)->time.seconds, cases[i][1].seconds);
+        assert_int_equal(dsdn_devnet_chain_block(chain, i + 1)->time.nanos, cases[i][1].nanos);
+    }
+    dsdn_devnet_chain_free(chain);
+}
+
+static void a_block_takes_200_transactions(void **state)
+{
+    struct dsdn_devnet_config c = config(0, 0);
+    struct dsdn_devnet_chain *chain = new_chain(&c);
+    (void)state;
+    for (int i = 0; i < 201; i++) submit(chain, 1, 1, 1);
+    produce(chain, 2);
+    assert_true(dsdn_devnet_chain_landed(chain, 200) == 1 && dsdn_devnet_chain_landed(chain, 201) == 2);
+    assert_true(dsdn_devnet_chain_landed(chain, 0) == UINT64_MAX &&
+                dsdn_devnet_chain_landed(chain, 202) == UINT64_MAX);
+    dsdn_devnet_chain_free(chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -499,6 +562,9 @@ int main(void)
         cmocka_unit_test(fault_scopes),
         cmocka_unit_test(bad_configurations),
         cmocka_unit_test(speed),
+        cmocka_unit_test(configurations_at_their_limits),
+        cmocka_unit_test(block_times_follow_the_clock_but_always_rise),
+        cmocka_unit_test(a_block_takes_200_transactions),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -360,13 +360,64 @@ static void garbage(void **state)
                  "does not fit in one block");
 }
 
+static void a_lagging_head_is_never_below_the_tail(void **state)
+{
+    static const char *const cases[][2] = {{"{\"kind\":\"stale_head\",\"value\":9}", "header.NetworkHead"},
+                                           {"{\"kind\":\"sync_lag\",\"value\":2}", "header.LocalHead"}};
+    (void)state;
+    start(2);
+    submit("AAAA", 1);
+    produce(2);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        fault(cases[i][0]);
+        struct reply r = ask(cases[i][1], "[]");
+        assert_non_null(strstr(r.text, "\"height\":\"2\""));
+        done(&r);
+        clear();
+    }
+}
+
+static void a_waiting_call_ends_when_its_fault_is_cleared(void **state)
+{
+    static const char *const cases[] = {"{\"kind\":\"stale_head\",\"value\":1}",
+                                        "{\"kind\":\"sync_lag\",\"value\":1}"};
+    struct dsdn_devnet_answer *answer;
+    (void)state;
+    start(0);
+    produce(3);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        fault(cases[i]);
+        struct dsdn_devnet_call *call =
+            begin(DSDN_DEVNET_ALL,
+                  "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"header.GetByHeight\",\"params\":[3]}");
+        for (int again = 0; again < 2; again++) assert_false(dsdn_devnet_call_step(call, &answer));
+        clear();
+        assert_true(dsdn_devnet_call_step(call, &answer));
+        dsdn_devnet_call_free(call);
+    }
+}
+
+static void at_most_256_faults_are_active(void **state)
+{
+    (void)state;
+    start(0);
+    for (uint64_t id = 1; id <= 256; id++) assert_int_equal(fault("{\"kind\":\"hide\"}"), id);
+    expect_error(ask("devnet.Fault", "[{\"kind\":\"hide\"}]"), 200, 1, "256 faults are already active");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(counts, stop),        cmocka_unit_test_teardown(transport_faults, stop),
-        cmocka_unit_test_teardown(header_faults, stop), cmocka_unit_test_teardown(head_faults, stop),
-        cmocka_unit_test_teardown(data_faults, stop),   cmocka_unit_test_teardown(submit_faults, stop),
+        cmocka_unit_test_teardown(counts, stop),
+        cmocka_unit_test_teardown(transport_faults, stop),
+        cmocka_unit_test_teardown(header_faults, stop),
+        cmocka_unit_test_teardown(head_faults, stop),
+        cmocka_unit_test_teardown(data_faults, stop),
+        cmocka_unit_test_teardown(submit_faults, stop),
         cmocka_unit_test_teardown(garbage, stop),
+        cmocka_unit_test_teardown(a_lagging_head_is_never_below_the_tail, stop),
+        cmocka_unit_test_teardown(a_waiting_call_ends_when_its_fault_is_cleared, stop),
+        cmocka_unit_test_teardown(at_most_256_faults_are_active, stop),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -472,6 +472,117 @@ static void rows_end_with_the_extended_square(void **state)
     expect_error(ask("share.GetRow", "[1,-1]"), 200, 1, "out of bounds");
 }
 
+/* Each row has a method, its parameters and a part of the response.  ' stands for ", and @ for the namespace.
+ */
+static void expect_responses(const char *const (*rows)[3], size_t cnt)
+{
+    for (size_t i = 0; i < cnt; i++) {
+        char params[300] = "", *at = params;
+        for (const char *c = rows[i][1]; *c; c++)
+            at = stpcpy(at, *c == '@' ? ns64 : *c == '\'' ? "\"" : (char[]){*c, 0});
+        struct reply r = ask(rows[i][0], "%s", params);
+        for (at = r.text; (at = strchr(at, '"'));) *at = '\'';
+        if (!strstr(r.text, rows[i][2])) fail_msg("%s%s: %.300s", rows[i][0], params, r.text);
+        done(&r);
+    }
+}
+
+static void small_methods_and_their_limits(void **state)
+{
+    static const char *const rows[][3] = {
+        {"node.Info", "[]", "'type':'Light'"},
+        {"node.Ready", "[]", "'result':true"},
+        {"node.AuthNew", "['read']", "no array of permissions"},
+        {"node.AuthNew", "[['rea']]", "unknown permission"},
+        {"node.AuthNewWithExpiry", "[['read'],-1]", "time.Duration"},
+        {"node.AuthVerify", "[1]", "no string"},
+        {"p2p.Network", "[]", "'result':'devnet-1'"},
+        {"p2p.NATStatus", "[]", "is not available here"},
+        {"state.BalanceForAddress", "['celestia1xyz']", "'amount':'0'"},
+        {"state.BalanceForAddress", "[1]", "must be a string"},
+        {"header.GetByHash", "['00']", "no hash of 32 bytes"},
+        {"header.WaitForHeight", "[0]", "height is equal to 0"},
+        {"header.GetByHeight", "[2]", "below Tail (3)"},
+        {"header.GetRangeByHeight", "[{},5]", "without a height"},
+        {"header.GetRangeByHeight", "[{'header':{'height':3}},68]", "requestedHeight: 67"},
+        {"header.GetRangeByHeight", "[{'header':{'height':3}},69]", "limit per 1 request"},
+        {"blob.Get", "[3,'@','!']", "blob.Commitment"},
+        {"blob.Get", "[3,1,'']", "cannot unmarshal number"},
+        {"blob.GetProof", "[3,'@','AAAA']", "blob: not found"},
+        {"blob.GetCommitmentProof", "[3,'@','AAAA']", "blob: not found"},
+        {"share.SharesAvailable", "[3]", "'result':null"},
+        {"share.SharesAvailable", "[9]", "from the future"},
+        {"das.SamplingStats", "[]", "'catch_up_done':true"},
+        {"devnet.Fault", "[{'kind':'hide','from':2,'to':1}]", "invalid scope"},
+        {"devnet.Fault", "[{'kind':'hide','every':0}]", "invalid scope"},
+        {"devnet.Fault", "[{'kind':'hide','value':'1'}]", "not a number"},
+        {"devnet.Fault", "[{'kind':'sync_lag','value':2}]", "'result':1}"},
+        {"devnet.Fault", "[{'kind':'withhold','from':2,'to':3,'times':4}]", "'result':2}"},
+        {"devnet.Faults", "[]",
+         "'id':2,'kind':'withhold','method':'','from':2,'to':3,'times':4,'every':1,'value':0"},
+        {"share.SharesAvailable", "[3]", "data not available"},
+        {"das.SamplingStats", "[]", "chain':3,'head_of_catchup':3,'network_head_height':5"},
+        {"header.SyncState", "[]", "'height':3,'from_height':4,'to_height':5"},
+        {"devnet.Clear", "[3]", "'result':false"},
+        {"devnet.Clear", "[4294967296]", "0 for all"},
+        {"devnet.Garbage", "['@',0,'blobs',1]", "1..100000"},
+        {"devnet.Garbage", "['@',1,'blobs',0]", "1..100000"},
+        {"devnet.Garbage", "['@',1,'blobs',65537]", "1..100000"},
+        {"devnet.Garbage", "['@',1,'blobs',65536]", "'result':6}"},
+        {"devnet.Restart", "[3600001]", "0 to 3600000 ms"},
+        {"devnet.Info", "[]", "'head':5,'tail':3,'mempool':1,'sequence':0,'spent':0"},
+        {"devnet.Restart", "[3600000]", "'result':null"},
+        {"devnet.Info", "[]", "'mempool':0,'sequence':0"}};
+    (void)state;
+    start(3);
+    produce(5);
+    expect_responses(rows, sizeof rows / sizeof *rows);
+}
+
+static void gas_and_balance_are_exact(void **state)
+{
+#define WITH(options) "[[{'namespace':'@','data':'AAAA'}],{" options "}]"
+    static const char *const rows[][3] = {
+        {"blob.Submit", WITH("'gas':4095"), "not enough gas"},
+        {"blob.Submit", WITH("'gas':4096"), "out of gas"},
+        {"blob.Submit", WITH("'gas':79795"), "out of gas"},
+        {"blob.Submit", WITH("'gas':'x'"), "state.TxConfig"},
+        {"blob.Submit", WITH("'gas':79796,'max_gas_price':0.004"), "'result':1}"},
+        {"blob.Submit", WITH("'gas':80001"), "320utia is smaller than 321utia"},
+        {"blob.Submit", WITH("'gas_price':0.004,'is_gas_price_set':true,'max_gas_price':0.001"),
+         "'result':2}"},
+        {"devnet.Info", "[]", "'sequence':2,'spent':640"},
+        {"state.Balance", "[]", "'amount':'0'"}};
+    (void)state;
+    start(0);
+    node->produce_on_submit = true;
+    node->chain->config.balance = 640;
+    expect_responses(rows, sizeof rows / sizeof *rows);
+}
+
+static void a_new_token_has_its_permissions_until_it_expires(void **state)
+{
+    (void)state;
+    start(0);
+    struct reply token = ask("node.AuthNewWithExpiry", "[[\"admin\",\"public\"],2000000000]");
+    for (int i = 0; i < 2; i++) {
+        node->now.seconds++;
+        struct reply r = ask("node.AuthVerify", "[\"%s\"]", json_string_value(token.result));
+        assert_non_null(strstr(r.text, i ? "invalid or expired" : "[\"public\",\"admin\"]"));
+        done(&r);
+    }
+    done(&token);
+}
+
+static void only_an_administrator_controls_the_devnet(void **state)
+{
+    const char *name, *permission;
+    (void)state;
+    for (uint32_t i = 0, cnt; dsdn_devnet_method(i, &name, &cnt, &permission); i++)
+        if (strncmp(name, "devnet.", 7) == 0)
+            assert_string_equal(permission, strcmp(name, "devnet.Info") == 0 ? "read" : "admin");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +597,10 @@ int main(void)
         cmocka_unit_test_teardown(a_proof_has_the_rows_of_its_blob, stop),
         cmocka_unit_test_teardown(rows_end_with_the_extended_square, stop),
         cmocka_unit_test_teardown(blobs, stop),
+        cmocka_unit_test_teardown(small_methods_and_their_limits, stop),
+        cmocka_unit_test_teardown(gas_and_balance_are_exact, stop),
+        cmocka_unit_test_teardown(a_new_token_has_its_permissions_until_it_expires, stop),
+        cmocka_unit_test_teardown(only_an_administrator_controls_the_devnet, stop),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

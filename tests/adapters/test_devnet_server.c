@@ -537,14 +537,83 @@ static void full_disk(void **state)
     scratch_remove(&folder);
 }
 
+static void subscribers_are_not_sent_pruned_blocks(void **state)
+{
+    struct devnet d;
+    (void)state;
+    assert_int_equal(
+        devnet_start(&d, &(struct devnet_options){.blocks = DEVNET_ON_DEMAND, .keep_heights = 2}), 0);
+    struct socket_client s = socket_open(&d, d.read_token);
+    socket_send(s, "{\"jsonrpc\":\"2.0\",\"id\":5,\"method\":\"header.Subscribe\",\"params\":[]}");
+    expect_message(s, "\"result\":1}");
+    assert_int_equal(devnet_produce(&d, 4), 4);
+    expect_message(s, "\"height\":\"3\"");
+    expect_message(s, "\"height\":\"4\"");
+    close(s.fd);
+    assert_int_equal(devnet_stop(&d), 0);
+}
+
+static void zeros_are_removed_only_at_the_end_of_the_file(void **state)
+{
+    struct path folder = scratch_make(), file = sub(&folder, "blocks");
+    struct dsdn_devnet_config config = devnet_config(&(struct devnet_options){.home = NULL});
+    struct dsdn_devnet_node *node;
+    (void)state;
+    for (uint64_t head = 0; head < 3; head++) {
+        assert_int_equal(dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL), 0);
+        assert_int_equal(node->chain->head, head);
+        assert_int_equal(lseek(node->store.fd, 0, SEEK_END), node->store.end);
+        assert_int_equal(dsdn_devnet_node_produce(node, 1, NULL), 0);
+        assert_int_equal(truncate(file.text, (off_t)node->store.end + 5000), 0);
+        if (head == 2) assert_int_equal(pwrite(node->store.fd, "x", 1, (off_t)node->store.end + 4999), 1);
+        dsdn_devnet_node_free(node);
+    }
+    assert_int_equal(dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL),
+                     DSDN_E_CHECKSUM);
+    scratch_remove(&folder);
+}
+
+static unsigned sync_cnt;
+
+static int failing_second_sync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    errno = EIO;
+    return ++sync_cnt == 2 ? -1 : 0;
+}
+
+static void blocks_are_synced_and_a_failed_sync_is_final(void **state)
+{
+    struct path folder = scratch_make();
+    struct dsdn_devnet_config config = devnet_config(&(struct devnet_options){.home = NULL});
+    struct dsdn_devnet_node *node;
+    struct dsdn_io io = dsdn_io_system;
+    (void)state;
+    assert_int_equal(dsdn_devnet_node_new(&config, &io, folder.text, &node, NULL), 0);
+    io.fsync = failing_second_sync;
+    assert_true(!dsdn_devnet_node_produce(node, 0, NULL) && sync_cnt == 0);
+    assert_true(!dsdn_devnet_node_produce(node, 3, NULL) && sync_cnt == 1);
+    for (int i = 0; i < 2; i++) assert_int_not_equal(dsdn_devnet_node_produce(node, 1, NULL), 0);
+    dsdn_devnet_node_free(node);
+    scratch_remove(&folder);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(statuses),         cmocka_unit_test(large_answers),
-        cmocka_unit_test(wire_faults),      cmocka_unit_test(waiting),
-        cmocka_unit_test(by_the_clock),     cmocka_unit_test(subscriptions),
-        cmocka_unit_test(damaged_files),    cmocka_unit_test(full_disk),
-        cmocka_unit_test(ahead_of_answers), cmocka_unit_test(kill_minus_nine),
+        cmocka_unit_test(statuses),
+        cmocka_unit_test(large_answers),
+        cmocka_unit_test(wire_faults),
+        cmocka_unit_test(waiting),
+        cmocka_unit_test(by_the_clock),
+        cmocka_unit_test(subscriptions),
+        cmocka_unit_test(damaged_files),
+        cmocka_unit_test(full_disk),
+        cmocka_unit_test(ahead_of_answers),
+        cmocka_unit_test(kill_minus_nine),
+        cmocka_unit_test(subscribers_are_not_sent_pruned_blocks),
+        cmocka_unit_test(zeros_are_removed_only_at_the_end_of_the_file),
+        cmocka_unit_test(blocks_are_synced_and_a_failed_sync_is_final),
     };
     user_namespace(ns, 77);
     if (dsdn_sign_self_test(NULL)) return 1;
