@@ -249,6 +249,155 @@ static void json_reloads_to_the_same_file(void **state)
     dsdn_buffer_free(&again);
 }
 
+static void malformed_records_are_refused_with_a_reason(void **state)
+{
+    static const struct {
+        uint8_t role, class_, transport, claimed, len;
+        const char *why;
+    } cases[] = {{1, 0, 1, 18, 18, "valid"},        {200, 9, 2, 50, 50, "valid"},
+                 {2, 0, 1, 18, 18, "does not fit"}, {1, 0, 1, 18, 17, "cut short"},
+                 {1, 0, 1, 17, 17, "not 18"},       {1, 0, 1, 19, 19, "not 18"},
+                 {1, 0, 2, 49, 49, "not 50"},       {1, 0, 2, 51, 51, "not 50"}};
+    struct peer_record r;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const uint8_t bytes[200] = {
+            [40] = cases[i].role, cases[i].class_, 1, cases[i].transport, cases[i].claimed};
+        const char *why = peer_record_decode((struct dsdn_view){bytes, 45u + cases[i].len + 64}, &r);
+        assert_non_null(strstr(why ? why : "valid", cases[i].why));
+    }
+}
+
+static void a_file_with_a_valid_checksum_is_still_checked(void **state)
+{
+    enum { FIRST = 136, SECOND = FIRST + 86 };
+    static const struct {
+        size_t at, len;
+        uint8_t value;
+        const char *why;
+    } cases[] = {{7, 1, 0, "version 1"},
+                 {8, 1, 2, "version 1"},
+                 {132, 1, 1, "its length"},
+                 {132, 1, 3, "its length"},
+                 {FIRST, 32, 0, "key is zero"},
+                 {FIRST + 48, 2, 0, "cannot be dialled"},
+                 {FIRST + 51, 1, 2, "role or class"},
+                 {SECOND + 50, 1, ROLE_CNT, "role or class"},
+                 {FIRST + 52, 1, 6, "source"},
+                 {FIRST + 53, 1, 4, "source"},
+                 {SECOND, 1, 0, "another key"},
+                 {SECOND + 84, 1, 128, "its length"},
+                 {SECOND + 86 + 42, 1, 9, "8 addresses"}};
+    struct dsdn_buffer file = example();
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct book read;
+    uint8_t bytes[500];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memcpy(bytes, file.bytes, file.len);
+        memset(bytes + cases[i].at, cases[i].value, cases[i].len);
+        dsdn_sha256(bytes, file.len - 32, bytes + file.len - 32);
+        assert_int_not_equal(book_decode((struct dsdn_view){bytes, file.len}, &read, &error), 0);
+        if (!strstr(error.message, cases[i].why) || read.cnt || read.counter)
+            fail_msg("case %zu: %s", i, error.message);
+    }
+    assert_int_equal(book_restore(&book, book.entries[0], (struct dsdn_view){NULL, 0}, NULL),
+                     DSDN_E_MALFORMED);
+    dsdn_buffer_free(&file);
+}
+
+static void every_field_survives_both_file_forms(void **state)
+{
+    struct dsdn_buffer file = example(), again = {NULL, 0, 0};
+    for (uint8_t at = 55; at < 84; at++) file.bytes[136 + at] = at;
+    dsdn_sha256(file.bytes, file.len - 32, file.bytes + file.len - 32);
+    clear(state);
+    assert_int_equal(book_decode((struct dsdn_view){file.bytes, file.len}, &book, NULL), 0);
+    char *json = book_to_json(&book);
+    clear(state);
+    assert_int_equal(book_from_json((struct dsdn_view){(const uint8_t *)json, strlen(json)}, &book, NULL), 0);
+    assert_int_equal(book_encode(&book, &again, NULL), 0);
+    assert_int_equal(again.len, file.len);
+    assert_memory_equal(again.bytes, file.bytes, file.len);
+    free(json);
+    dsdn_buffer_free(&file);
+    dsdn_buffer_free(&again);
+}
+
+static void json_errors_name_the_field(void **state)
+{
+    static const char *const cases[][2] = {{"genesis", "1"},
+                                           {"secret", "\"00\""},
+                                           {"counter", "\"1\""},
+                                           {"anchors", "[]"},
+                                           {"peers", "{}"},
+                                           {"address", "\"host\""},
+                                           {"role", "\"x\""},
+                                           {"source_group", "\"000000000000000000\""},
+                                           {"added", "4294967296"},
+                                           {"failures", "-1"},
+                                           {"failures_in_row", "256"},
+                                           {"record", "null"},
+                                           {"record", "\"00\""}};
+    struct dsdn_buffer file = example();
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct book read;
+    char *json = book_to_json(&book), name[40], text[4000];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(name, sizeof name, "\"%s\":", cases[i][0]);
+        const char *value = strstr(json, name) + strlen(name);
+        (void)snprintf(text, sizeof text, "%.*s%s,\"unused\":%s", (int)(value - json), json, cases[i][1],
+                       value);
+        assert_int_equal(
+            book_from_json((struct dsdn_view){(const uint8_t *)text, strlen(text)}, &read, &error),
+            DSDN_E_MALFORMED);
+        (void)snprintf(name, sizeof name, "%s is missing", cases[i][0]);
+        assert_non_null(strstr(error.message, name));
+    }
+    free(json);
+    dsdn_buffer_free(&file);
+}
+
+static void only_a_hopeless_entry_of_a_full_host_is_replaced(void **state)
+{
+    static const uint32_t cases[][3] = {/* failures in a row, seconds since the last link, replaced */
+                                        {9, DAY_S, false},
+                                        {10, 0, true},
+                                        {3, DAY_S + 1, true},
+                                        {2, 30 * DAY_S, false},
+                                        {0, 30 * DAY_S + 1, true}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, clear(state)) {
+        struct book_entry e = made_up(1, 1, 77);
+        e.failures_in_row = (uint8_t)cases[i][0];
+        e.connected_s = e.seen_s = NOW_S - cases[i][1];
+        for (e.key[9] = 0; e.key[9] < 4; e.key[9]++) assert_non_null(hear(e));
+        assert_int_equal(hear(e) != NULL, cases[i][2]);
+        assert_int_equal(book.cnt, 4);
+    }
+}
+
+static void an_answer_clears_failures_and_rivals_and_a_move_clears_the_answer(void **state)
+{
+    struct book_entry rival = made_up(1, 1, 1), *e = hear(rival);
+    const struct ip_port elsewhere = address_of("12.0.0.1");
+    (void)state;
+    rival.key[9] = 1;
+    assert_non_null(hear(rival));
+    uint64_t changes = book.changes;
+    for (int i = 0; i < 256; i++) book_failed(&book, e, NOW_S);
+    assert_true(e->failures == 256 && e->failures_in_row == 255 && book.changes > changes);
+    assert_ptr_equal(reach(*e, NOW_S + 1), e);
+    assert_true(book.cnt == 1 && e->tried && !e->failures_in_row && e->connected_s == NOW_S + 1 &&
+                e->seen_s == NOW_S + 1);
+    book_failed(&book, e, NOW_S);
+    assert_true(book_move(&book, e, &elsewhere, NOW_S + 2) && ip_equal(&e->address, &elsewhere));
+    assert_true(!e->tried && !e->failures_in_row && !e->connected_s && e->added_s == NOW_S + 2);
+    book.anchors[0][0] = book.challenged[0] = 1;
+    book_clear(&book);
+    assert_true(!book.anchors[0][0] && !book.challenged[0] && book.secret[0]);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, clear, clear)
 
 int main(void)
@@ -264,6 +413,12 @@ int main(void)
         TEST(entries_are_collected_after_30_days),
         TEST(the_file_has_these_bytes_and_notices_damage),
         TEST(json_reloads_to_the_same_file),
+        TEST(malformed_records_are_refused_with_a_reason),
+        TEST(a_file_with_a_valid_checksum_is_still_checked),
+        TEST(every_field_survives_both_file_forms),
+        TEST(json_errors_name_the_field),
+        TEST(only_a_hopeless_entry_of_a_full_host_is_replaced),
+        TEST(an_answer_clears_failures_and_rivals_and_a_move_clears_the_answer),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

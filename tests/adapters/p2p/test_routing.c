@@ -13,14 +13,15 @@ enum { ALICE = FUNDED, BOB = FUNDED + 1, STRANGER = 1, SMALL = 200, ANSWERED = 1
 static struct rogue {
     enum { DROPS, FORGES, SIGNS_ITSELF, REFUSES, REPLAYS } does;
     uint32_t requests, outcome, outcomes[WAITING];
-    uint8_t answer[400];
+    uint8_t refusal, last_head[SUBMIT_HEAD_LEN], answer[400];
     size_t answer_len;
 } rogue;
 
 static void rogue_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
 {
     const struct station *s = self;
-    uint8_t body[97] = {REFUSAL_NONCE_USED};
+    uint8_t body[97] = {rogue.refusal};
+    memcpy(rogue.last_head, m->body.bytes, SUBMIT_HEAD_LEN);
     rogue.requests++;
     if (rogue.does == REFUSES) swarm_respond(peer, m->kind, m->request, SWARM_REFUSED, (struct dsdn_view){body, 1});
     if (rogue.does == REPLAYS) swarm_respond(peer, m->kind, m->request, SWARM_OK, (struct dsdn_view){rogue.answer, rogue.answer_len});
@@ -117,7 +118,7 @@ static int open_world(void **unused)
 {
     (void)unused;
     world_open(2);
-    rogue = (struct rogue){.does = DROPS};
+    rogue = (struct rogue){.does = DROPS, .refusal = REFUSAL_NONCE_USED};
     c = world_add(ROLE_COORDINATOR);
     return 0;
 }
@@ -479,9 +480,112 @@ static void old_and_forged_transactions_stop_at_the_first_hop(void **unused)
     free_bundle(r.bytes);
 }
 
+/* ---- attempts and pieces ---- */
+
+static void a_refusal_is_retried_8_times_with_growing_pauses(void **state)
+{
+    static const uint8_t cases[][3] = {/* said, reported, work is done */
+                                       {REFUSAL_AUTHOR_RATE, REFUSAL_AUTHOR_RATE, false},
+                                       {REFUSAL_NONE, REFUSAL_NO_ANSWER, false},
+                                       {REFUSAL_CNT, REFUSAL_NO_ANSWER, false},
+                                       {REFUSAL_WORK_STALE, REFUSAL_WORK_STALE, true},
+                                       {REFUSAL_WORK_USED, REFUSAL_WORK_USED, true}};
+    struct station *user = world_attach(make_rogue(world_attach(c)));
+    (void)state;
+    run(2000);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        rogue = (struct rogue){.does = REFUSES, .refusal = cases[i][0]};
+        assert_int_equal(submit(user, ALICE, SMALL).refusal, cases[i][1]);
+        assert_int_equal(rogue.requests, 8);
+        assert_in_range(took_ms, 2800 + 800, 5000);
+        assert_int_equal(dsdn_equal32(rogue.last_head + 17, world.head.hash), cases[i][2]);
+    }
+}
+
+static void work_is_done_twice_at_most_and_the_reason_of_a_gate_is_kept(void **state)
+{
+    struct station *user = world_attach(make_rogue(world_attach(c)));
+    struct dsdn_view bundle = make_bundle(STRANGER, 1, SMALL, NULL);
+    struct delivery *d = delivery_start(user->routing, bundle);
+    uint64_t nonce = 0;
+    (void)state;
+    rogue.does = REFUSES;
+    for (uint32_t attempt = 1; attempt <= 8; attempt++) {
+        rogue.refusal = attempt == 1 || attempt == 8 ? REFUSAL_NO_STATE : REFUSAL_WORK_USED;
+        for (; rogue.requests < attempt; run(1)) assert_false(delivery_result(d)->end);
+        assert_int_equal(dsdn_load64(rogue.last_head + 49) != nonce, attempt == 1 || attempt == 3);
+        assert_int_equal(routing_is_obstructed(user->routing), attempt >= 4);
+        nonce = dsdn_load64(rogue.last_head + 49);
+    }
+    run(500);
+    assert_true(delivery_result(d)->end == DELIVERY_FAILED &&
+                delivery_result(d)->refusal == REFUSAL_WORK_USED);
+    delivery_end(d);
+    free_bundle(bundle);
+}
+
+static void a_delivery_ends_without_a_route_a_state_or_its_routing(void **state)
+{
+    struct station *user = world_add(ROLE_NONE);
+    struct dsdn_view bundle = make_bundle(ALICE, 1, SMALL, NULL);
+    (void)state;
+    for (int stranger = 0; stranger < 2; stranger++) {
+        assert_int_equal(submit(user, stranger ? STRANGER : ALICE, SMALL).refusal, REFUSAL_NO_ROUTE);
+        assert_in_range(took_ms, 4900, 5200);
+    }
+    struct delivery *d = delivery_start(user->routing, bundle);
+    user->stateless = true;
+    const struct delivery_result r = deliver(user, bundle);
+    assert_true(r.end == DELIVERY_FAILED && r.refusal == REFUSAL_NO_STATE);
+    make_rogue(user);
+    assert_int_equal(delivery_result(d)->end, DELIVERY_FAILED);
+    delivery_end(d);
+    free_bundle(bundle);
+}
+
+static void pieces_must_follow_each_other_within_one_attempt(void **state)
+{
+    enum { PIECE = SUBMIT_PIECE_MAX };
+    static const uint32_t cases[][4] = {/* attempt, offset, length, outcome */
+                                        {1, 0, 0, REFUSAL_MALFORMED},
+                                        {1, 0, PIECE - 1, REFUSAL_MALFORMED},
+                                        {1, 5 * PIECE, PIECE, REFUSAL_MALFORMED},
+                                        {1, 0, PIECE, PIECE_TAKEN},
+                                        {2, PIECE, PIECE, REFUSAL_BUSY},
+                                        {2, 0, PIECE, PIECE_TAKEN},
+                                        {2, 2 * PIECE, PIECE, REFUSAL_BUSY},
+                                        {2, PIECE, PIECE, PIECE_TAKEN},
+                                        {2, PIECE, PIECE, REFUSAL_BUSY},
+                                        {2, 2 * PIECE, PIECE, PIECE_TAKEN}};
+    static uint8_t piece[PIECE];
+    struct station *sender = make_rogue(world_attach(c));
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct request r = {
+            .bytes = {piece, cases[i][2]}, .total = 4 * PIECE, .offset = cases[i][1], .number = cases[i][0]};
+        run(4500); /* the 10 seconds count from the last piece */
+        assert_int_equal(ask(sender, c, &r), cases[i][3]);
+    }
+}
+
+static void a_member_that_refuses_an_author_is_avoided(void **state)
+{
+    struct station *other = world_add(ROLE_COORDINATOR), *user = world_attach(c);
+    (void)state;
+    world_dial(user, other);
+    run(2000);
+    for (uint8_t code = 1; code <= 2; code++) {
+        c->code = other->code = code;
+        c->offered = other->offered = 0;
+        for (int i = 0; i < 2; i++) assert_int_equal(submit(user, ALICE, SMALL).answer.code, code);
+        assert_int_equal(c->offered == 1, code == 2);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
     const struct CMUnitTest tests[] = {TEST(three_hops),
                                        TEST(at_most_16_hops),
                                        TEST(long_transactions_travel_in_pieces),
@@ -500,6 +604,11 @@ int main(void)
                                        TEST(the_submitter_works_if_a_relay_lags),
                                        TEST(sybils_without_stake_or_work_are_refused),
                                        TEST(each_author_has_a_rate_that_others_cannot_use_up),
-                                       TEST(old_and_forged_transactions_stop_at_the_first_hop)};
+                                       TEST(old_and_forged_transactions_stop_at_the_first_hop),
+                                       TEST(a_refusal_is_retried_8_times_with_growing_pauses),
+                                       TEST(work_is_done_twice_at_most_and_the_reason_of_a_gate_is_kept),
+                                       TEST(a_delivery_ends_without_a_route_a_state_or_its_routing),
+                                       TEST(pieces_must_follow_each_other_within_one_attempt),
+                                       TEST(a_member_that_refuses_an_author_is_avoided)};
     return dsdn_sign_self_test(NULL) ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
