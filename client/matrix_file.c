@@ -38,12 +38,14 @@ static int too_large(const struct reader *r, const char *what)
     return dsdn_fail(r->error, DSDN_E_TOO_LARGE, "%.200s has more than %u %s", r->name, SIDE_MAX, what);
 }
 
+static const char NOT_WHOLE[] = "is not a whole number; scale and round the matrix first";
+
 /* NULL: the value can be an entry. */
 static const char *flaw_of(double value)
 {
     if (value != value) return "is not a number";
     if (value < INT8_MIN || value > INT8_MAX) return "is outside the range from -128 to 127";
-    return value == (int8_t)value ? NULL : "is not a whole number; scale and round the matrix first";
+    return value == (int8_t)value ? NULL : NOT_WHOLE;
 }
 
 /* ---- .npy ---- */
@@ -206,6 +208,14 @@ static size_t next_entry(struct line *l, uint8_t separator, char text[NUMBER_MAX
     return len;
 }
 
+/* Whether a digit after the first `whole` ones is not zero.  strtod rounds 1e-999 to a whole number. */
+static bool has_fraction(const char *digits, long whole)
+{
+    for (; *digits != 'e'; digits++)
+        if (whole-- <= 0 && *digits != '0') return true;
+    return false;
+}
+
 /* strtod would follow the locale of a program that uses the library.  Returns NULL, or what is wrong. */
 static const char *read_entry(const char *text, uint8_t separator, uint8_t *entry)
 {
@@ -221,8 +231,9 @@ static const char *read_entry(const char *text, uint8_t separator, uint8_t *entr
         return "may have decimals or a thousands separator; save the numbers without either";
     if (*fraction) (void)snprintf(plain, sizeof plain, "%.*s%.*se%ld", (int)(sign + whole), text, (int)places, fraction, exponent - (long)places);
     double value = *fraction ? strtod(plain, NULL) : (double)strtol(text, NULL, 10);
-    if (!flaw_of(value)) *entry = (uint8_t)(int8_t)value;
-    return flaw_of(value);
+    if (flaw_of(value)) return flaw_of(value);
+    *entry = (uint8_t)(int8_t)value;
+    return *fraction && has_fraction(plain + sign, (long)whole + exponent) ? NOT_WHOLE : NULL;
 }
 
 /* Empty entries at the end of a row do not count. */

@@ -39,6 +39,7 @@ static void test_every_form_reads_the_same(void **state)
     static const char *const files[] = {CORPUS "int8.npy",    CORPUS "int64.npy",   CORPUS "big-endian.npy", CORPUS "fortran.npy", CORPUS "float16.npy",
                                         CORPUS "float32.npy", CORPUS "float64.npy", CORPUS "version2.npy",   CORPUS "savetxt"};
     static const char *const texts[] = {"1 -2 3\n127\t0  -128",
+                                        "10e-1 -.02e2 3e0\n127 0e-999 -12800e-2",
                                         "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n",
                                         "# two rows\n+1 -2. .3e1 # first\n12.7E+1 0.0 -128\n",
                                         "1,\t-2,\t3\r127,\t0,\t-128\r",
@@ -72,6 +73,10 @@ static void test_errors_name_the_entry_and_the_cause(void **state)
         {"00000000000000000000000000000000000000001", "is too long"},
         {"1\n2 3", "line 2 has a row of length 2"},
         {"1 2.5", "entry 2, \"2.5\", is not a whole number"},
+        {"1e-999", "is not a whole number"},
+        {"-.5e-400", "is not a whole number"},
+        {"126.99999999999999999999", "is not a whole number"},
+        {"100000000000000000001e-20", "is not a whole number"},
         {"x,y\n1,2", "line 1, entry 1, \"x\", is not a number"},
         {"1e 2", "\"1e\", is not a number"},
         {"1 \33[0m", "\"?[0m\", is not a number"},
