@@ -4,6 +4,7 @@
 #include "log/hash.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { SPREAD_MS = 2000 /* in which a promise reaches every peer */ };
 
@@ -80,6 +81,8 @@ uint64_t client_soft_nonce(const struct dsdn *a)
     if (!a->peers.p2p || nonce_path(a, path, NULL) || dsdn_io_read_file(&dsdn_io_system, path, 8, &bytes, &len, NULL)) return 0;
     uint64_t nonce = len == 8 ? dsdn_load64(bytes) : 0;
     free(bytes);
+    /* Without the lock, another command may be recording a later nonce. */
+    if (a->lock >= 0 && nonce < agent_next(a, a->key.public_key)) (void)unlink(path);
     return nonce;
 }
 

@@ -18,7 +18,8 @@ int client_soft_allow(struct dsdn *a, struct dsdn_error *error);
 /* client_soft_check looks for a submitted transaction, and sets a->soft.promise.  If it is found, its nonce is recorded in the home,
  * because the log does not show it to the next command yet. */
 int client_soft_check(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error);
-/* client_soft_nonce is the highest nonce of our key that was recorded in that way; 0: none. */
+/* client_soft_nonce is the highest nonce of our key that was recorded in that way; 0: none.
+ * A call that writes removes the record once the log has reached it. */
 uint64_t client_soft_nonce(const struct dsdn *a);
 
 /* client_soft_search gives the peers a moment to send their promises, and opens *tx if a soft batch has a transaction whose ID

@@ -384,6 +384,36 @@ static void a_transaction_that_waits_for_half_a_minute_is_reported_once(void **u
     assert_string_equal(rig.notices, "waiting for the coordinator: the coordinator says no\n");
 }
 
+/* The next nonce of a client that has joined a peer network. */
+static uint64_t nonce_among_peers(enum agent_use use)
+{
+    succeeds(agent_begin(rig.client, use, no_error()));
+    rig.client->peers.p2p = &(struct p2p){.soft = NULL};
+    uint64_t nonce = agent_nonce(rig.client);
+    rig.client->peers.p2p = NULL;
+    succeeds(agent_end(rig.client, DSDN_OK));
+    return nonce;
+}
+
+static void a_promised_nonce_is_recorded_until_the_log_has_it(void **unused)
+{
+    uint8_t both[64], hash[32];
+    char name[32];
+    (void)unused;
+    memcpy(both, chain.log.genesis.hash, 32);
+    memcpy(both + 32, rig_key(BOB), 32);
+    dsdn_sha256(both, sizeof both, hash);
+    (void)snprintf(name, sizeof name, "nonce.%.16s", hex_of(hash, 16));
+    const struct path record = sub(&rig.home, name);
+    spew(record.text, (const uint8_t[8]){1}, 8);
+    assert_int_equal(nonce_among_peers(AGENT_WRITES), 2);
+    rig_transfer(BOB, rig_key(ALICE), 1);
+    assert_int_equal(nonce_among_peers(AGENT_READS), 2);
+    assert_int_equal(access(record.text, F_OK), 0);
+    assert_int_equal(nonce_among_peers(AGENT_WRITES), 2);
+    assert_int_not_equal(access(record.text, F_OK), 0);
+}
+
 static void a_nodes_key_leaves_nonces_for_its_duties(void **unused)
 {
     (void)unused;
@@ -649,6 +679,7 @@ int main(void)
         TEST(a_signed_transaction_is_sent_as_it_is),
         TEST(the_default_timeout_is_ten_minutes),
         TEST(a_transaction_that_waits_for_half_a_minute_is_reported_once),
+        TEST(a_promised_nonce_is_recorded_until_the_log_has_it),
         TEST(a_nodes_key_leaves_nonces_for_its_duties),
         TEST(tables_are_read_in_key_order_or_by_key),
         TEST(an_unreadable_cache_is_reported_and_kept),
