@@ -118,12 +118,18 @@ int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32]
     return DSDN_OK;
 }
 
-/* Copies that the lease counts already, of an upload that goes on: the live ones, and from protocol 3.0.0 on all declared ones. */
-static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t *object)
+uint32_t client_quote_object(const struct dsdn *a, const uint8_t *object)
 {
-    uint32_t row = !object || dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, owner, object);
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row =
+        !object || dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, a->key.public_key, object);
+    return row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row)) ? DSDN_NO_ROW : row;
+}
+
+/* Copies that the lease counts already, of an upload that goes on: the live ones, and from protocol 3.0.0 on all declared ones. */
+static uint64_t kept(const struct dsdn_state *s, uint32_t row)
+{
     uint64_t bytes = 0;
-    if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return 0;
     if (row != DSDN_NO_ROW && dsdn_rent_deposits(s)) return dsdn_object_at(s, row)->declared_bytes;
     for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(s, row)->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
@@ -132,12 +138,22 @@ static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const 
     return bytes;
 }
 
+static uint32_t undeclared_chunks(const struct dsdn_state *s, uint32_t row, uint32_t chunks)
+{
+    uint32_t declared = 0;
+    for (uint32_t i = 0; row != DSDN_NO_ROW && i < chunks; i++) {
+        uint32_t chunk = dsdn_query_chunk(s, row, i);
+        declared += chunk != DSDN_NO_ROW && !dsdn_chunk_to_go(s, chunk);
+    }
+    return chunks - declared;
+}
+
 /* The most that gas costs: chunks may be declared one by one, as they are read. */
-static uint64_t gas_fees(const struct dsdn *a, const struct quote *q)
+static uint64_t gas_fees(const struct dsdn *a, const struct quote *q, uint32_t objects, uint32_t chunks)
 {
     enum { PAYLOAD_LEN = 120 }; /* none of these events is longer */
-    uint64_t fees = client_fee_bound(a, dsdn_EVENT_chunk_declared, PAYLOAD_LEN, q->chunks);
-    fees = dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_object_declared, PAYLOAD_LEN, 1));
+    uint64_t fees = client_fee_bound(a, dsdn_EVENT_chunk_declared, PAYLOAD_LEN, chunks);
+    fees = dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_object_declared, PAYLOAD_LEN, objects));
     return dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_rent_paid, PAYLOAD_LEN, q->pay != 0));
 }
 
@@ -146,7 +162,9 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     const struct dsdn_state *s = follower_state(&a->follower);
     const uint8_t *owner = a->key.public_key;
     struct dsdn_lease_now lease;
-    uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, owner, object), now_ms = agent_now(a);
+    uint32_t row = client_quote_object(a, object);
+    uint32_t objects = row == DSDN_NO_ROW, chunks = undeclared_chunks(s, row, q->chunks);
+    uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, row), now_ms = agent_now(a);
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
     uint64_t seconds = (uint64_t)(put->days ? put->days : UPLOAD_DAYS) * DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
@@ -157,10 +175,11 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     q->pay = dsdn_rent_needed(&view, bytes > there ? bytes - there : 0, seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
-    uint64_t rows = 1 + q->chunks * (2 + copies) + ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
+    uint64_t rows = objects + chunks * (2 + copies) +
+                    ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
     q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;
-    q->fee = dsdn_capped_add(q->fee, gas_fees(a, q));
-    q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), q->chunks * copies));
+    q->fee = dsdn_capped_add(q->fee, gas_fees(a, q, objects, chunks));
+    q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), chunks * copies));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
 }
 

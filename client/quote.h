@@ -24,6 +24,9 @@ int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
 /* client_quote_cut computes only the bytes and chunks of an upload with prepared options. */
 int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error);
 
+/* client_quote_object is the row of one of our objects; DSDN_NO_ROW: it is not declared, or is gone. */
+uint32_t client_quote_object(const struct dsdn *a, const uint8_t *object);
+
 /* client_quote_money brings the amounts up to date.  `object` is what is already being uploaded; NULL or zeros: nothing. */
 void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q);
 

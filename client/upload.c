@@ -42,6 +42,7 @@ struct sending {
     uint8_t current[32];      /* a private version that differs at most in its content ... */
     uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
     bool paid;
+    uint8_t credited[32]; /* the declared object whose fees the quote left out; zeros: none */
     int stage; /* that was reported last */
     uint8_t refuses[8]; /* a node that is waited for and takes no connections: how its id begins */
 };
@@ -286,15 +287,32 @@ static int is_superseded(struct sending *s, const uint8_t object[32], bool *supe
     return rc;
 }
 
+/* The upload would otherwise declare the object again and again, and pay gas each time.
+ * object NULL: it has to be declared in any case. */
+static int check_price(const struct sending *s, const uint8_t *object, struct dsdn_error *error)
+{
+    const struct dsdn_state *state = follower_state(&s->agent->follower);
+    if (s->known || !dsdn_rent_known(state) || !dsdn_storage_price(state) ||
+        !dsdn_tariff_refusal(state, dsdn_head(state)->time_ms) ||
+        client_quote_object(s->agent, object) != DSDN_NO_ROW)
+        return DSDN_OK;
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE, "%s",
+        TR(s->agent,
+           "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
+}
+
 /* Versions are ordered by their declaration, so a superseded object has to be declared again to become current.  A public one keeps
  * its name, and with it its URL, which requires deleting it first. */
 static int declare_again(struct sending *s, const uint8_t object[32], bool resumed, struct dsdn_error *error)
 {
     bool is_public = s->put.is_public;
-    int rc = DSDN_OK;
+    int rc = check_price(s, NULL, error);
+    if (rc) return rc;
     agent_info(s->agent, "%s", TR(s->agent, "a newer version has this name; storing this content again to make it the current version"));
     if (is_public) {
         s->paid = true;
+        memset(s->credited, 0, 32);
         client_quote_money(s->agent, &s->put, NULL, &s->quote);
         rc = client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
     }
@@ -341,25 +359,17 @@ static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
     return rc;
 }
 
-/* The upload would otherwise declare the object again and again, and pay gas each time. */
-static int check_price(const struct sending *s, const struct dsdn_upload_status *status, struct dsdn_error *error)
-{
-    const struct dsdn_state *state = follower_state(&s->agent->follower);
-    if (s->known || !dsdn_rent_known(state) || !dsdn_storage_price(state) || !dsdn_tariff_refusal(state, dsdn_head(state)->time_ms) ||
-        dsdn_object_find(state, status->object) != DSDN_NO_ROW)
-        return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s",
-                     TR(s->agent, "the network takes no new files until its validators report a token price again (STALE_PRICE)"));
-}
-
 static int pay_ahead(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_upload_status status;
     dsdn_upload_status(s->upload, &status);
     if (s->alike && status.phase == DSDN_UPLOAD_READING) return DSDN_OK;
-    int rc = check_price(s, &status, error);
-    if (rc || s->paid || (s->known && !s->put.days)) return rc;
+    int rc = check_price(s, status.object, error);
+    bool restarted = !dsdn_zero32(s->credited) && !dsdn_equal32(s->credited, status.object);
+    if (rc || (s->paid && !restarted) || (s->known && !s->put.days)) return rc;
     s->paid = true;
+    memset(s->credited, 0, 32);
+    if (client_quote_object(s->agent, status.object) != DSDN_NO_ROW) memcpy(s->credited, status.object, 32);
     client_quote_money(s->agent, &s->put, s->known ? s->noted : status.object, &s->quote);
     rc = s->known ? DSDN_OK : warn_of_few_nodes(s, error);
     return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);

@@ -1,9 +1,12 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open
+ --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
-/* Quotes and rent, against what the reducers then take (client/quote.h, client/rent.h), and the retirement of a node.  A copy of a
- * small file costs one base unit a second. */
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=dsdn_client_push --wrap=agent_open_transfers */
+/* Quotes and rent, against what the reducers then take (client/quote.h, client/rent.h), and the retirement of
+ * a node.  A copy of a small file costs one base unit a second. */
 #include "tests/support/client_rig.h"
 
 #include "client/fee.h"
@@ -208,7 +211,81 @@ static void a_quote_has_gas_for_each_transaction(void **unused)
                                           COPIES * dsdn_proof_fee(rig_state()));
 }
 
+static void a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared(void **unused)
+{
+    struct quote two = {.paid = 2 * DSDN_RENT_LEAST, .chunks = 2};
+    (void)unused;
+    open_with_file(3, 300);
+    chain_set(&chain, "gas_price_min", GAS_PRICE);
+    assert_int_equal(quote_of(30, file.id).fee, 0);
+    client_quote_money(rig.client, &put, file.id, &two);
+    assert_int_equal(two.fee, (2 + COPIES) * ROW_FEE +
+                                  client_fee_bound(rig.client, dsdn_EVENT_chunk_declared, 120, 1) +
+                                  COPIES * dsdn_proof_fee(rig_state()));
+    chain_set(&chain, "gas_price_min", 0);
+    rig_event(BOB, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = file.id});
+    assert_int_equal(quote_of(30, file.id).fee, quote_of(30, NULL).fee);
+}
+
 /* ---- paying for an upload ---- */
+
+/* No node gets the bytes, so the upload stalls once it is declared. */
+INSTEAD(int, dsdn_client_push,
+        (struct dsdn_client * c, const struct dsdn_push *push, uint64_t now_ms, dsdn_transfer_id *id, ERROR))
+{
+    (void)c, (void)push, (void)now_ms, (void)id, (void)why;
+    return DSDN_OK;
+}
+
+INSTEAD(int, agent_open_transfers, (struct dsdn * a, ERROR))
+{
+    (void)a, (void)why;
+    return DSDN_OK;
+}
+
+static int upload(const char *source, const char *content)
+{
+    const struct path path = sub(&rig.home, source);
+    spew_private(path.text, content);
+    dsdn_set_timeout(rig.client, 5);
+    return dsdn_put_file(rig.client,
+                         &(struct dsdn_put_options){
+                             .struct_size = sizeof put, .path = path.text, .name = "name", .is_public = true},
+                         NULL, no_error());
+}
+
+static void a_resumed_upload_asks_again_only_if_the_file_has_changed(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    rig.declines = true;
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    fails(INTERRUPTED, "declined", upload("a", "two"));
+}
+
+static void without_a_token_price_a_declared_upload_goes_on(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    chain_set(&chain, "tariff_mode", 2);
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    fails(INCOMPLETE, "STALE_PRICE", upload("a", "two"));
+}
+
+static void without_a_token_price_an_older_version_is_not_deleted(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    rig_pass(SECOND_MS);
+    fails(INCOMPLETE, "again to resume", upload("b", "two"));
+    chain_set(&chain, "tariff_mode", 2);
+    const uint64_t before = nonce_of(BOB);
+    fails(INCOMPLETE, "STALE_PRICE", upload("a", "one"));
+    assert_int_equal(nonce_of(BOB), before);
+}
 
 static int pay_ahead(struct quote q, bool confirm)
 {
@@ -514,6 +591,10 @@ int main(void)
         TEST(a_quote_is_what_the_upload_takes),
         TEST(without_deposits_an_upload_pays_beyond_the_grace_period),
         TEST(a_quote_has_gas_for_each_transaction),
+        TEST(a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared),
+        TEST(a_resumed_upload_asks_again_only_if_the_file_has_changed),
+        TEST(without_a_token_price_a_declared_upload_goes_on),
+        TEST(without_a_token_price_an_older_version_is_not_deleted),
         TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
         TEST(an_upload_pays_only_what_was_confirmed),
         TEST(the_rent_is_described_until_the_files_are_deleted),
