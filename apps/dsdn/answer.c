@@ -252,11 +252,11 @@ int answer_begin(const char *command, bool json, uint32_t level, struct dsdn_err
 
 int answer_end(const char *program, int rc, const struct dsdn_error *error)
 {
-    struct dsdn_error failure = DSDN_ERROR_INIT;
-    if (rc && error->code) failure = *error;
+    struct dsdn_error failure = rc && error->code ? *error : (struct dsdn_error)DSDN_ERROR_INIT;
     if (rc && !error->code) (void)dsdn_fail(&failure, rc, "%s", dsdn_error_text(rc));
     failure.code = rc;
-    if (fflush(stdout) != 0 && !rc) (void)dsdn_fail_errno(&failure, errno, "cannot write to standard output");
+    int unwritten = fflush(stdout) != 0 ? errno : ferror(stdout) ? EIO : 0;
+    if (unwritten && !rc) (void)dsdn_fail_errno(&failure, unwritten, "cannot write to standard output");
     if (answer.json && (failure.code || !answer.is_sent)) print_json(&failure);
     if (failure.code && (!rc || error->code)) print_failure(program, &failure);
     if (!answer.json && answer.level != ANSWER_NO_LEVEL) print_levels(&failure);
