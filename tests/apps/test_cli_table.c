@@ -165,6 +165,41 @@ static void first_source_counts(void **state)
     scratch_remove(&dir);
 }
 
+static void lists_and_arguments_have_limits(void **state)
+{
+    static char name[] = "list", word[65537];
+    char *argv[] = {name, name, word};
+    (void)state;
+#define FOUR_PEERS " --peer=a --peer=b --peer=c --peer=d"
+    assert_int_equal(read_line("some-tool serve" FOUR_PEERS FOUR_PEERS), 0);
+    refused("some-tool serve --peer=a" FOUR_PEERS FOUR_PEERS, "more than 8 times");
+    assert_int_equal(read_line("some-tool list -h a b c"), 0);
+    assert_int_equal(read_line("some-tool list -h"), 0);
+    memset(word, 'a', 65535);
+    assert_int_equal(cli_parse(&cli, 3, argv, &read_as, &command, &arguments, &helped, &error), 0);
+    word[65535] = 'a';
+    assert_int_equal(cli_parse(&cli, 3, argv, &read_as, &command, &arguments, &helped, &error), DSDN_E_USAGE);
+}
+
+static void a_file_passes_on_the_variables_of_the_celestia_client(void **state)
+{
+    static const char *const cases[][3] = {/* name, before, after */
+                                           {"DA_AUTH_TOKEN", "", "1"},
+                                           {"DA_TIMEOUT_MS", NULL, "2"},
+                                           {"DA_RETRY_COUNT", "own", "own"},
+                                           {"DA_RETRY_DELAY_MS", NULL, "4"}};
+    const struct path dir = scratch_make(), file = sub(&dir, "env");
+    (void)state;
+    spew_private(file.text, "DA_AUTH_TOKEN=1\nDA_TIMEOUT_MS=2\nDA_RETRY_COUNT=3\nDA_RETRY_DELAY_MS=4\n");
+    setenv("DSDN_ENV_FILE", file.text, 1);
+    for (size_t i = 0; i < 4; i++)
+        assert_int_equal(cases[i][1] ? setenv(cases[i][0], cases[i][1], 1) : unsetenv(cases[i][0]), 0);
+    assert_int_equal(read_line("some-tool serve"), 0);
+    for (size_t i = 0; i < 4; i++) assert_string_equal(getenv(cases[i][0]), cases[i][2]);
+    unsetenv("DSDN_ENV_FILE");
+    scratch_remove(&dir);
+}
+
 static char *printed(void (*print)(FILE *))
 {
     char *text;
@@ -219,7 +254,12 @@ static void tells_itself(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(options_are_read), cmocka_unit_test(aliases_are_read),
-                                       cmocka_unit_test(first_source_counts), cmocka_unit_test(tells_itself)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(options_are_read),
+        cmocka_unit_test(aliases_are_read),
+        cmocka_unit_test(lists_and_arguments_have_limits),
+        cmocka_unit_test(a_file_passes_on_the_variables_of_the_celestia_client),
+        cmocka_unit_test(first_source_counts),
+        cmocka_unit_test(tells_itself)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

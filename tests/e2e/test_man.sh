@@ -24,6 +24,11 @@ for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator ds
     { grep -oE 'Fl -[a-z][a-z-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
     diff said written >differ || { echo "FAIL: $program --help (<) and $program.1 (>) differ:"; grep '^[<>]' differ; failed=1; }
 done
+# No command loses an option.  Each line of the list has a program, commands that are joined by commas, and options.
+released=$man/../../tests/released/options.txt
+cut -d' ' -f1 "$released" | uniq | while read -r program; do "$bin/$program" help --man | sed "s/^/$program /"; done >taken
+awk '{ for (c = split($2, commands, ","); c; c--) for (i = 3; i <= NF; i++) print $1, commands[c], $i }' "$released" >promised
+! grep -vxFf taken promised || { echo "FAIL: these commands no longer take these options"; failed=1; }
 if command -v mandoc >/dev/null; then
     mandoc -T lint -W warning "$man"/*.1 || failed=1
 fi

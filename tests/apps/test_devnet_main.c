@@ -1,0 +1,82 @@
+/* link: --wrap=dsdn_devnet_server_new --wrap=time */
+/* The command line of dsdn-devnet (docs/man/dsdn-devnet.1). */
+#include "tests/support/command_lines.h"
+
+#include "adapters/devnet/server.h"
+#include "apps/devnet/options.h"
+
+#define OPTIONS struct options
+
+/* Nothing listens: the status is 5 once the node is ready. */
+INSTEAD(int, dsdn_devnet_server_new,
+        (struct dsdn_devnet_node * node, const struct dsdn_devnet_server_options *o,
+         struct dsdn_devnet_server **server, ERROR))
+{
+    const struct dsdn_devnet_config *c = &node->chain->config;
+    struct stat st;
+    (void)server;
+    TRACE("%s:%u every=%d submit=%d step=%d", o->host, o->port, (int)o->block_every_ms,
+          node->produce_on_submit, (int)c->step_ms);
+    TRACE("chain=%s seed=%s validators=%d rotate=%d replace=%d", c->chain_id, c->seed, (int)c->validator_cnt,
+          (int)c->rotate_every, (int)c->replace_at);
+    TRACE("square=%d keep=%d balance=%" PRIu64 " open=%d bridge=%d", (int)c->square_max, (int)c->keep_heights,
+          c->balance, node->skip_auth, node->bridge);
+    TRACE("head=%d time=%lld", (int)node->chain->head, (long long)c->genesis_time.seconds);
+    if (!stat("t.admin", &st)) TRACE("mode=%o", st.st_mode & 0777);
+    return dsdn_fail(why, DSDN_E_INTERRUPTED, "ready");
+}
+
+INSTEAD(time_t, time, (time_t * out))
+{
+    return out ? *out = 1000086400 : 1000086400;
+}
+
+static const struct field fields[] = {
+    PARSED("listen"),
+    PLAIN("home", home),
+    PARSED("blocks"),
+    RANGE("first-blocks", first_blocks, 0, 1000000),
+    RANGE("keep", keep_heights, 0, INT64_MAX),
+    PLAIN("chain-id", chain_id),
+    PLAIN("seed", seed),
+    PARSED("genesis-time"),
+    RANGE("time-step", step_ms, 0, 86400000),
+    RANGE("validators", validator_cnt, 0, UINT32_MAX - 1),
+    RANGE("rotate-every", rotate_every, 0, UINT32_MAX - 1),
+    RANGE("replace-at", replace_at, 0, INT64_MAX),
+    RANGE("square-max", square_max, 0, UINT32_MAX),
+    RANGE("balance", balance, 0, INT64_MAX),
+    PLAIN("token-file", token_file),
+    PLAIN("skip-auth", skip_auth),
+    PLAIN("bridge", bridge),
+    PARSED("fault"),
+};
+
+static const struct command_line lines[] = {
+    {"", 5,
+     "127.0.0.1:26658 every=1000 submit=0 step=0|chain=devnet-1 seed=devnet validators=4 rotate=0 "
+     "replace=0|square=256 keep=0 balance=1000000000000 open=0 bridge=0|head=0 time=1000086400"},
+    {"--blocks demand --skip-auth --token-file t", 5,
+     "every=0 submit=0 step=2600|open=1 bridge=0|time=1000000000|mode=600"},
+    {"--blocks submit --bridge --square-max 8 --keep 9 --balance 7", 5,
+     "every=0 submit=1|square=8 keep=9 balance=7 open=0 bridge=1"},
+    {"--blocks every=3600000 --listen h{63}:65535", 5, "h{63}:65535 every=3600000"},
+    {"--home h --chain-id c --seed s --validators 2 --rotate-every 5 --replace-at 6 --time-step 7 "
+     "--first-blocks 2 --genesis-time 2000-02-29T00:00:01Z",
+     5, "head=2 time=951782401"},
+    {"--home h --first-blocks 2", 5,
+     "step=7|chain=c seed=s validators=2 rotate=5 replace=6|head=2 time=951782401"},
+    {"--blocks every=3600001", 1, "--blocks"},
+    {"--blocks every=0", 1, "--blocks"},
+    {"--blocks never", 1, "--blocks"},
+    {"--listen h{64}:1", 1, "--listen"},
+    {"--listen h:65536", 1, "--listen"},
+    {"--listen :1", 1, "--listen"},
+    {"--genesis-time 2001-02-29T00:00:00Z", 1, "--genesis-time"},
+    {"--genesis-time 2001-02-28T00:00:00Zx", 1, "--genesis-time"},
+    {"--seed s{999}", 1, "--seed is too long"},
+    {"--chain-id s{999}", 1, "--chain-id is too long"},
+    {"--fault kind=nonsense", 1, "--fault"},
+};
+
+COMMAND_LINES_MAIN(fields, lines)

@@ -1,0 +1,420 @@
+/* link: --wrap=dsdn_put_file --wrap=client_names_resolve --wrap=client_names_find --wrap=dsdn_get_file
+   --wrap=dsdn_stat_file --wrap=dsdn_list_files --wrap=client_delete_file --wrap=dsdn_get_status
+   --wrap=client_space_open --wrap=client_space_tidy --wrap=client_space_close --wrap=folder_resolve
+   --wrap=folder_send --wrap=folder_receive --wrap=folder_get --wrap=folder_remove --wrap=folder_move
+   --wrap=folder_list --wrap=folder_finish --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep
+   --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up
+   --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
+   --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
+   --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
+   --wrap=submission_end */
+/* The command line of dsdn: files and folders (docs/man/dsdn.1). */
+#include "tests/apps/dsdn_rig.h"
+
+#include "client/names.h"
+
+INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, uint8_t object[32], ERROR))
+{
+    (void)a;
+    TRACE("put %s name=%s type=%s public=%d copies=%u days=%u cipher=%s code=%zu+%zu", or_dash(o->path),
+          or_dash(o->name), or_dash(o->type), o->is_public, o->copies, o->days, or_dash(o->cipher),
+          o->erasure_data, o->erasure_parity);
+    for (size_t i = 0; i < o->reader_cnt; i++) TRACE("reader %s", who(o->readers + 32 * i));
+    memset(object, 0x11, 32);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_names_resolve,
+        (struct dsdn * a, const uint8_t *owner, const char *text, uint8_t object[32], ERROR))
+{
+    (void)a, (void)why;
+    TRACE("resolve %s of %s", text, who(owner));
+    memset(object, 0x11, 32);
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_names_find,
+        (struct dsdn * a, const uint8_t *owner, const char *text, uint8_t object[32], uint32_t *row, ERROR))
+{
+    (void)a, (void)text, (void)why;
+    memcpy(object, file.id, 32);
+    *row = dsdn_query_object(rig_state(), owner, object);
+    return DSDN_OK;
+}
+
+INSTEAD(int, dsdn_get_file,
+        (struct dsdn * a, const struct dsdn_get_options *o, struct dsdn_file_info *info, ERROR))
+{
+    (void)a, (void)info;
+    TRACE("get of %s to (%s) replace=%d from=%d len=%d", who(o->owner), or_dash(o->path), o->replace,
+          (int)o->offset, (int)o->len);
+    if (o->write) (void)o->write(o->self, "content\n", 8);
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_stat_file,
+        (struct dsdn * a, const char *name, const uint8_t *owner, struct dsdn_file_info *info, ERROR))
+{
+    (void)a, (void)name, (void)owner;
+    *info = (struct dsdn_file_info){.name = "stored", .is_public = scripted("PUBLIC")};
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_list_files, (struct dsdn * a, const uint8_t *owner, dsdn_entry_fn *each, void *self, ERROR))
+{
+    (void)owner;
+    TRACE("timeout=%d", (int)a->timeout_ms);
+    each(self, &(struct dsdn_entry){.name = "here", .size = 1, .declared_ms = 2000});
+    each(self, &(struct dsdn_entry){.name = "half", .state = DSDN_ENTRY_UNFINISHED});
+    each(self, &(struct dsdn_entry){.name = "lost", .state = DSDN_ENTRY_EXPIRED});
+    each(self, &(struct dsdn_entry){.size = 77, .state = DSDN_ENTRY_OTHER});
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_delete_file, (struct dsdn * a, const struct dsdn_delete_options *o, bool dry_run, ERROR))
+{
+    (void)a;
+    TRACE("%s all=%d dry=%d", o->file, o->all_versions, dry_run);
+    o->deleted(o->self, (const uint8_t[32]){0});
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_get_status,
+        (struct dsdn * a, const struct dsdn_status_options *o, struct dsdn_file_status *status, ERROR))
+{
+    (void)a;
+    TRACE("of %s verify=%d", who(o->owner), o->verify);
+    *status = (struct dsdn_file_status){.wanted = 3,
+                                        .copies = scripted("COPIES"),
+                                        .zones = 4,
+                                        .operators = 5,
+                                        .challenged = 7,
+                                        .passed = 6,
+                                        .verified = 1,
+                                        .unreachable = scripted("AWAY"),
+                                        .repairing = scripted("REPAIRING"),
+                                        .deleted = scripted("DELETED"),
+                                        .erasure_data = scripted("DATA"),
+                                        .erasure_parity = 2};
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_space_open,
+        (struct dsdn * a, const struct client_space_options *o, struct client_space **space, ERROR))
+{
+    (void)a;
+    static struct client_space opened;
+    TRACE("space=%u writes=%d days=%u", o->number, o->writes, o->days);
+    opened.options = *o;
+    *space = &opened;
+    return scripted_result(why);
+}
+
+INSTEAD(void, client_space_tidy, (struct client_space * s))
+{
+    (void)s;
+    TRACE("%s", "tidy");
+}
+
+INSTEAD(void, client_space_close, (struct client_space * s))
+{
+    (void)s;
+    TRACE("%s", "close");
+}
+
+/* The bucket is dsdn://abc. */
+INSTEAD(int, folder_resolve,
+        (struct folders * f, const char *address, unsigned flags, struct folder_place *place, ERROR))
+{
+    (void)why;
+    const struct folder_options *o = &f->options;
+    const char *key = strchr(address + strlen("dsdn://"), '/');
+    TRACE("%s prefix=%d new=%d", address, !!(flags & FOLDER_PREFIX), !!(flags & FOLDER_NEW));
+    TRACE("dry=%d deletes=%d checksum=%d replaces=%d type=%s excludes=%u rewinds=%d", o->dry_run, o->deletes,
+          o->checksum, o->replaces, or_dash(o->type), o->exclude_cnt, f->host.rewind != NULL);
+    *place = (struct folder_place){.name = "abc",
+                                   .is_folder = flags & FOLDER_PREFIX || !key || key[strlen(key) - 1] == '/',
+                                   .exists = !scripted("MISSING"),
+                                   .foreign = scripted("FOREIGN")};
+    (void)snprintf(place->key, sizeof place->key, "%s", key ? key + 1 : "");
+    f->totals = (struct folder_totals){.updated = 2,
+                                       .deleted = 3,
+                                       .unchanged = 4,
+                                       .moved = scripted("MOVED"),
+                                       .conflicts = scripted("CONFLICTS"),
+                                       .failed = scripted("FAILED")};
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_send,
+        (struct folders * f, const struct folder_source *sources, uint32_t cnt, struct folder_place *place,
+         const struct folder_bucket *b, ERROR))
+{
+    (void)f, (void)place, (void)why;
+    for (uint32_t i = 0; i < cnt; i++) TRACE("send %s as (%s)", or_dash(sources[i].path), sources[i].name);
+    TRACE("exclusive=%d copies=%d sets_copies=%d sets_cipher=%d", b->exclusive, b->settings.copies,
+          !!(b->which & BUCKET_SET_COPIES), !!(b->which & BUCKET_SET_ENC));
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_receive, (struct folders * f, const struct folder_place *place, const char *path, ERROR))
+{
+    (void)f, (void)place, (void)why;
+    TRACE("receive (%s)", path);
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_get,
+        (struct folders * f, const struct folder_place *place, uint64_t offset, uint64_t len,
+         const char *path, int fd, ERROR))
+{
+    (void)f, (void)place, (void)fd, (void)why;
+    TRACE("fetch (%s) from=%d len=%d", or_dash(path), (int)offset, (int)len);
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_remove, (struct folders * f, const struct folder_place *place, ERROR))
+{
+    (void)f, (void)why;
+    TRACE("remove %s", place->key);
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_move,
+        (struct folders * f, const struct folder_place *from, const struct folder_place *to, ERROR))
+{
+    (void)f, (void)why;
+    TRACE("move %s to %s", from->key, to->key);
+    return DSDN_OK;
+}
+
+INSTEAD(int, folder_list,
+        (struct folders * f, const struct folder_place *place, bool recursive, folder_list_fn *each,
+         void *self, ERROR))
+{
+    (void)f, (void)place;
+    TRACE("recursive=%d", recursive);
+    (void)each(self, &(struct folder_file){.name = "sub/", .mode = S_IFDIR}, NULL, why);
+    return each(self, &(struct folder_file){.name = "x", .size = 5, .mode = S_IFLNK | 0651, .has_mode = true},
+                NULL, why);
+}
+
+INSTEAD(int, folder_finish, (struct folders * f, ERROR))
+{
+    (void)f, (void)why;
+    TRACE("%s", "finish");
+    return DSDN_OK;
+}
+
+static void uploads_get_their_options(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"upload a", 0,
+         "put a name=- type=- public=0 copies=0 days=0 cipher=- code=0+0|1{64} a|paid until 1970-04-04|grace "
+         "period until 1970-04-11"},
+        {"upload a --name n --type t --copies 2 --days 9 --cipher aes --reader CAROL --reader DAVE", 0,
+         "name=n type=t public=0 copies=2 days=9 cipher=aes|reader CAROL\nreader DAVE"},
+        {"upload a --open --reader CAROL --erasure 2+1 --copies 2", 0,
+         "public=1 copies=0|code=2+1|!reader CAROL|--reader has no|--copies has no"},
+        {"upload a -n", 0, "upload a|!put"},
+        {"upload a -n --json", 0, "\"dry_run\":true|\"id\":null,\"name\":\"a\",\"size\":7,\"public\":false"},
+        {"upload - --name n", 0, "put - name=n"},
+        {"put a", 0, "put a|!1{64}"},
+        {"FAILS=INCOMPLETE upload a key", 6, "!put key|!1{64}"},
+        {"upload a --reader x", 1, "--reader"},
+        {"upload a --public --encrypt", 1, "contradict"},
+        {"upload -", 1, "needs --name"},
+        {"upload - a", 1, "together with files"},
+        {"upload a key --name n", 1, "--name is for one"},
+        {"upload a d/a", 1, "the same name"},
+        {"upload a missing", 2, "!put"},
+        {"upload a --exclude x", 1, "--exclude is for"},
+        {"upload dsdn://abc", 1, "in front of the address"},
+        {"estimate --file a --copies 2 --days 200 --json", 0,
+         "\"size\":7,\"chunks\":1|\"copies\":2,\"zones\":1,\"nodes\":3|\"days\":200,\"rent\":\"34560000\""},
+        {"estimate a --days 1", 0, "786432 bytes for rent|for 1 day, already paid|3 copies, in 1 zone"},
+        {"estimate a --copies 4", 6, "--copies 3 would succeed"},
+        {"estimate a --erasure 2+2", 6, "needs 4 nodes"},
+        {"estimate", 1, "name one file"},
+        {"estimate a --file a", 1, "name one file"},
+        {"estimate a b", 1, "is not a program"},
+        {"estimate a --measure", 1, "needs a program"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void downloads_choose_their_path(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"get x", 0, "get of BOB to (x) replace=0 from=0 len=-1"},
+        {"download x -o y --force --from 2 --bytes 3 --owner CAROL", 0,
+         "resolve x of CAROL|get of CAROL to (y) replace=1 from=2 len=3"},
+        {"get x -o d", 0, "to (d/)"},
+        {"get x -o -", 0, "to (-)|content"},
+        {"get x -o /dev/null", 0, "to (-)|!content"},
+        {"FULL=1 get x -o -", 2, "standard output"},
+        {"get -", 0, "to (./-)"},
+        {"get 1{7}", 0, "to (./)"},
+        {"get 1{6}", 0, "to (1{6})"},
+        {"get 1{7} --owner CAROL", 1, "needs -o FILE"},
+        {"get x -o - --json", 1, "cannot both go"},
+        {"get x -o /dev/null --json", 1, "must be a regular file"},
+        {"get x -n", 0, "download stored|!get of"},
+        {"FAILS=EXISTS get x", 2, "use --force"},
+        {"get x --at s", 1, "--at is for buckets"},
+        {"get x --exclude y", 1, "--exclude is for"},
+        {"share x", 0, "the file is private"},
+        {"PUBLIC=1 share x", 0, "!private"},
+        {"share x CAROL", 1, "a bucket is written"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void files_are_listed_checked_and_deleted(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"list", 0,
+         "timeout=600000|1 here\n|half  (not stored yet|!lost|!77|also shows buckets|also shows expired"},
+        {"list -l", 0, "1 1970-01-01T00:00:02Z current here|0 - unfinished|!lost"},
+        {"list --all", 0, "77|!lost"},
+        {"list --all -l", 0, "expired lost|!also shows expired"},
+        {"LOG_FAILS=IO list", 0, "cached names only"},
+        {"LOG_FAILS=INCOMPLETE list --json", 0, "\"cached\":true"},
+        {"LOG_FAILS=IO list --all", 2, "!cached"},
+        {"LOG_FAILS=ROOT list", 3, "!cached"},
+        {"list -r", 1, "-r needs an address"},
+        {"list --at s", 1, "--at needs an address"},
+        {"rm x --all", 0, "x all=1 dry=0|deleted"},
+        {"delete x -n", 0, "x all=0 dry=1|delete 0{64}|!deleted"},
+        {"delete x -r", 1, "need an address"},
+        {"delete x --exclude y", 1, "need an address"},
+        {"COPIES=3 status x --min-days 100", 0,
+         "of BOB verify=0|3 of 3 copies, 4 zones\n|held by 5 operators"},
+        {"COPIES=2 status x --min-days 101", 6, "2 of 3 copies|no further copy|--min-days 101"},
+        {"AWAY=1 FAILS=INCOMPLETE status x --owner CAROL", 6, "of CAROL|do not respond"},
+        {"REPAIRING=1 status x", 0, "more are being made"},
+        {"DELETED=1 status x", 0, "deleted by its owner|!held by"},
+        {"DATA=8 COPIES=2 status x", 0, "code 8+2, 4 zones: 1 more"},
+        {"DATA=8 status x", 0, "too few pieces"},
+        {"FAILS=PROOF verify x --owner CAROL", 3, "of CAROL verify=1|6 of 7 chunk replicas|1 of 3 copies"},
+        {"FAILS=INCOMPLETE DATA=8 verify x", 6, "6 of 7 pieces|0 more"},
+        {"FAILS=IO verify x", 2, "!passed"},
+        {"verify x --min-days 101", 6, "--min-days 101"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void folders_get_their_options(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"upload d --name abc --space 2 --days 9 --copies 5 --type t --exclude x", 0,
+         "space=2 writes=1 days=9|dsdn://abc prefix=1 new=1|type=t excludes=1|send d as ()|exclusive=1 "
+         "copies=5 sets_copies=1 sets_cipher=0|new private bucket|finish|tidy|close"},
+        {"upload a d/ dsdn://abc/k --cipher aes", 0,
+         "prefix=1|send a as (a)|send d/ as (d)|exclusive=0 copies=3 sets_copies=0 sets_cipher=1"},
+        {"upload a d/. dsdn://abc --public", 0, "as (d)|new public bucket"},
+        {"upload a dsdn://abc/k", 0, "prefix=0|send a as ()"},
+        {"upload - dsdn://abc --name n", 0, "send - as (n)"},
+        {"upload - dsdn://abc", 1, "needs a key"},
+        {"upload a dsdn://abc/k --name n", 1, "leave out --name"},
+        {"upload d --erasure 2+1", 1, "buckets have copies"},
+        {"upload d --reader CAROL", 1, "--reader is for single"},
+        {"sync d dsdn://abc --delete -n", 0,
+         "writes=0|dry=1 deletes=1 checksum=0|!finish|2 with a new time or mode, 3 deleted, 4 unchanged (dry "
+         "run"},
+        {"sync dsdn://abc/k e --checksum --at s", 0,
+         "writes=0|prefix=1 new=0|deletes=0 checksum=1 replaces=1|rewinds=1|receive (e)"},
+        {"FAILED=1 sync d dsdn://abc", 6, "finish"},
+        {"CONFLICTS=1 sync d dsdn://abc", 0, "another writer changed 1 file"},
+        {"sync d e", 1, "between a local folder and"},
+        {"sync a dsdn://abc", 1, "not a folder"},
+        {"sync e dsdn://abc", 2, "opening e"},
+        {"sync d dsdn://abc --at s", 1, "--at is for downloads"},
+        {"sync dsdn://abc d --public", 1, "are for uploads"},
+        {"sync dsdn://abc d --copies 1", 1, "are for uploads"},
+        {"sync dsdn://abc d --cipher aes", 1, "are for uploads"},
+        {"sync dsdn://abc d --days 1", 1, "are for uploads"},
+        {"get dsdn://abc", 0, "writes=0|replaces=0|rewinds=0|receive (abc)"},
+        {"FOREIGN=1 get dsdn://abc/k/l/ --force", 0, "replaces=1|receive (l)"},
+        {"FOREIGN=1 get dsdn://abc", 1, "needs -o DIR"},
+        {"MISSING=1 get dsdn://abc/k", 2, "!fetch"},
+        {"get dsdn://abc/k/l -o d --from 2 --bytes 3", 0, "fetch (d/l) from=2 len=3"},
+        {"get dsdn://abc/k -o -", 0, "fetch (-)|!unchanged"},
+        {"get dsdn://abc/../", 1, "cannot be a file's name"},
+        {"get dsdn://abc/k --exclude x", 1, "this is one file"},
+        {"get dsdn://abc --from 1", 1, "this is a folder"},
+        {"get dsdn://abc --bytes 1", 1, "this is a folder"},
+        {"get dsdn://abc -o -", 1, "this is a folder"},
+        {"get dsdn://abc --owner CAROL", 1, "--owner is for single"},
+        {"ls dsdn://abc", 0, "writes=0|recursive=0|- sub/\n5 x"},
+        {"ls dsdn://abc -lr", 0, "recursive=1|d?{9}|lrw-r-x--x"},
+        {"ls dsdn://abc --all", 1, "--all is for"},
+        {"MISSING=1 ls dsdn://abc/k", 2, "!recursive"},
+        {"rm dsdn://abc/k/", 1, "is a folder|!remove"},
+        {"rm dsdn://abc/k/ -r", 0, "writes=1|remove k/|finish"},
+        {"rm dsdn://abc/k --all", 1, "--all is for"},
+        {"MOVED=1 mv dsdn://abc/k dsdn://abc/l", 0, "writes=1|move k to l|1 moved"},
+        {"MOVED=1 CONFLICTS=1 mv dsdn://abc/k dsdn://abc/l", 6, "were not moved"},
+        {"mv dsdn://abc/k l", 1, "two addresses"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void only_commands_that_write_lock_the_space(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"FAILS=IO bucket flush", 2, "writes=1"},
+        {"FAILS=IO bucket set abc --keep 0", 2, "writes=1"},
+        {"FAILS=IO bucket share abc CAROL", 2, "writes=1"},
+        {"FAILS=IO bucket unshare abc CAROL", 2, "writes=1"},
+        {"FAILS=IO bucket take-over abc", 2, "writes=1"},
+        {"FAILS=IO bucket release abc", 2, "writes=1"},
+        {"FAILS=IO bucket delete abc", 2, "writes=1"},
+        {"FAILS=IO bucket withdraw all", 2, "writes=1"},
+        {"FAILS=IO bucket compact abc", 2, "writes=1"},
+        {"FAILS=IO bucket purge abc", 2, "writes=1"},
+        {"FAILS=IO bucket snapshot create abc s", 2, "writes=1"},
+        {"FAILS=IO bucket snapshot delete abc s", 2, "writes=1"},
+        {"FAILS=IO share dsdn://abc CAROL", 2, "writes=1"},
+        {"FAILS=IO car import a dsdn://abc", 2, "writes=1"},
+        {"FAILS=IO bucket list", 2, "writes=0"},
+        {"FAILS=IO bucket status", 2, "writes=0"},
+        {"FAILS=IO bucket fund 1", 2, "writes=0"},
+        {"FAILS=IO bucket history abc", 2, "writes=0"},
+        {"FAILS=IO bucket verify abc", 2, "writes=0"},
+        {"FAILS=IO bucket snapshot list abc", 2, "writes=0"},
+        {"FAILS=IO share dsdn://abc", 2, "writes=0"},
+        {"FAILS=IO bucket create dsdn://abc/ --space 2 --days 9", 2, "space=2 writes=1 days=9"},
+        {"FAILS=IO car export dsdn://abc --space 2", 2, "space=2 writes=0"},
+        {"FAILS=IO s3 init --space 2", 0, "space=2 writes=0|was not funded"},
+        {"bucket create abc --keep 1", 1, "--keep needs"},
+        {"bucket set abc", 1, "usage"},
+        {"bucket set abc --copies 1 --public", 1, "cannot be changed"},
+        {"bucket list abc", 1, "usage"},
+        {"bucket share abc", 1, "usage"},
+        {"bucket share abc x", 1, "the reader"},
+        {"bucket fund all", 1, "not a number of tokens"},
+        {"bucket purge abc/k", 1, "a whole bucket"},
+        {"bucket snapshot create abc", 1, "usage"},
+        {"car import dsdn://abc", 1, "usage"},
+        {"car export dsdn://abc --json", 1, "cannot both go"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(uploads_get_their_options),
+        cmocka_unit_test(downloads_choose_their_path),
+        cmocka_unit_test(files_are_listed_checked_and_deleted),
+        cmocka_unit_test(folders_get_their_options),
+        cmocka_unit_test(only_commands_that_write_lock_the_space),
+    };
+    return cmocka_run_group_tests(tests, open_home, rig_end);
+}

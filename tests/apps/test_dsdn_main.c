@@ -1,0 +1,317 @@
+/* link: --wrap=dsdn_open --wrap=control_await --wrap=control_watch --wrap=clock_ticks --wrap=clock_time
+   --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
+   --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+   --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
+   --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
+   --wrap=submission_end */
+/* The command line of dsdn: options, output, keys and peers (docs/man/dsdn.1). */
+#include "tests/apps/dsdn_rig.h"
+
+#include "services/host/control/client.h"
+
+INSTEAD(int, dsdn_open, (const struct dsdn_options *o, struct dsdn **client, ERROR))
+{
+    if (scripted("SIGNAL")) (void)raise((int)scripted("SIGNAL"));
+    if (scripted("SHOW")) {
+        TRACE("coordinator=%s da=%s token=%s public=%s fallback=%s header=%s state=%s", o->coordinator, o->da,
+              or_dash(o->token_file), or_dash(o->public_da), or_dash(o->fallback), or_dash(o->trusted_header),
+              or_dash(o->trusted_state));
+        TRACE("timeout=%u gas=%d environment=%d cancelled=%d", o->timeout_s, (int)o->gas_price,
+              o->use_environment, o->cancelled(o->self));
+        o->notice(o->self, DSDN_NOTICE_INFO, "remark");
+        o->notice(o->self, DSDN_NOTICE_WARNING, "caution");
+        o->progress(o->self, &(struct dsdn_progress){.text = "step"});
+        o->progress(o->self, &(struct dsdn_progress){.text = "stage", .milestone = true});
+    }
+    return getenv("FAILS") ? scripted_result(why) : __real_dsdn_open(o, client, why);
+}
+
+INSTEAD(int, control_await, (const char *dir, const char *request, struct dsdn_text *reply, ERROR))
+{
+    TRACE("%s (%s)", dir, request);
+    dsdn_text_format(reply, "%s", getenv("REPLY") ? getenv("REPLY") : "{}");
+    return scripted_result(why);
+}
+
+INSTEAD(int, control_watch, (const char *dir, const struct control_watcher *w, ERROR))
+{
+    struct dsdn_json_document message;
+    const char *text = "{\"number\":4,\"topic\":\"t\",\"run\":1,\"on\":true,\"list\":[1,\"x\"]}";
+    int cnt = 1;
+    assert_int_equal(dsdn_json_load(&message, text, strlen(text), why), 0);
+    while (w->message(w->self, message.root) && cnt < 9) cnt++;
+    TRACE("%s from=%d messages=%d", dir, (int)w->from, cnt);
+    return scripted_result(why);
+}
+
+static const struct field fields[] = {
+    PLAIN("home DSDN_HOME", home),
+    PLAIN("genesis", genesis),
+    PLAIN("join DSDN_JOIN", join),
+    PLAIN("template", template_name),
+    PLAIN("genesis-hash", genesis_hash),
+    PLAIN("public-da DSDN_PUBLIC_DA", public_da),
+    PLAIN("trusted-header", trusted_header),
+    PLAIN("trusted-header DSDN_TRUSTED_HEADER", trusted_header),
+    PLAIN("trusted-state", trusted_state),
+    PLAIN("da DSDN_DA", da),
+    PLAIN("coordinator DSDN_COORDINATOR_URL", coordinator),
+    PLAIN("fallback DSDN_FALLBACK", fallback),
+    PARSED("ca-file DSDN_CA_FILE"),
+    PLAIN("token-file DSDN_TOKEN_FILE", token_file),
+    PLAIN("key", key),
+    RANGE("copies", copies, 1, 16),
+    PLAIN("cipher", cipher),
+    PLAIN("keep", keep),
+    PLAIN("public", is_public),
+    PLAIN("force", force),
+    RANGE("days", days, 1, 3650),
+    PLAIN("check", check),
+    PLAIN("output -o", output),
+    PLAIN("erasure", erasure),
+    RANGE("min-days", min_days, 1, 3650),
+    PLAIN("metrics", metrics),
+    PLAIN("encrypt", encrypt),
+    PLAIN("name", name),
+    PLAIN("rollback", rollback),
+    PLAIN("at", at),
+    PLAIN("gateway DSDN_GATEWAY_URL", ingress),
+    RANGE("port", port, 1, 65535),
+    PLAIN("input", work_input),
+    PLAIN("type", type),
+    PLAIN("reader", readers),
+    PLAIN("owner", owner),
+    RANGE("space DSDN_SPACE", space, 0, 65535),
+    RANGE("from", offset, 0, UINT64_MAX - 1),
+    RANGE("bytes", len, 1, UINT64_MAX - 1),
+    RANGE("timeout", timeout_s, 1, 31536000),
+    PLAIN("wait", wait),
+    RANGE("gas-price", gas_price, 1, 1000000000),
+    PLAIN("zone", zone),
+    PLAIN("addr", address),
+    RANGE("capacity-gb", capacity_gb, 1, 1 << 24),
+    PLAIN("datacenter", datacenter),
+    PLAIN("id", id),
+    PLAIN("month", month),
+    PLAIN("server-cost", server_cost),
+    PLAIN("bandwidth-cost", bandwidth_cost),
+    PLAIN("node-key", node_key),
+    PLAIN("store", store),
+    PLAIN("store-after", store_after),
+    PLAIN("dir", wasi.folders),
+    PLAIN("data", wasi.data),
+    PARSED("env"),
+    PLAIN("seed", wasi.seed),
+    RANGE("time", wasi.start_s, 1, 9000000000),
+    RANGE("reserve", reserve_mb, 1, 63),
+    RANGE("steps", steps, 1, 1ull << 35),
+    RANGE("seconds", seconds, 1, 1800),
+    RANGE("processes", processes, 1, 64),
+    RANGE("memory", memory_mb, 8, 1 << 20),
+    PLAIN("fee", fee),
+    RANGE("nodes", nodes, 1, 3),
+    PLAIN("auction", market.auction),
+    PLAIN("contract", market.contract),
+    PLAIN("model", market.model),
+    PLAIN("refute", refute),
+    RANGE("hours", market.hours, 1, 720),
+    PLAIN("price", market.price),
+    PLAIN("tier", market.tier),
+    PLAIN("linux", market.programs),
+    PLAIN("node", market.node),
+    RANGE("expires", market.expires_s, 1, 31536000),
+    PLAIN("royalty", market.royalty),
+    PLAIN("all", all),
+    PLAIN("local", local),
+    PLAIN("no-wait", no_wait),
+    PLAIN("quiet -q", quiet),
+    PLAIN("long -l", long_form),
+    PLAIN("recursive -r", recursive),
+    PLAIN("delete", deletes),
+    PLAIN("checksum", checksum),
+    PLAIN("exclude", excludes),
+    PLAIN("dry-run -n", dry_run),
+    PLAIN("withdraw", withdraw),
+    PLAIN("measure", measure),
+    PLAIN("follow -f", follow),
+    PLAIN("yes -y", yes),
+    PLAIN("reference", reference),
+    PLAIN("website", website),
+    PLAIN("description", description),
+    PLAIN("csv", csv),
+    PLAIN("file", input),
+    RANGE("egress", egress_gib, 1, 1 << 30),
+    RANGE("shares", shares, 2, 255),
+    RANGE("needed", needed, 2, 255),
+    PLAIN("author", author),
+    PLAIN("with", with),
+    RANGE("nonce", nonce, 1, UINT64_MAX),
+    RANGE("valid-until", valid_until, 0, UINT64_MAX),
+    PARSED("protocol"),
+    PLAIN("data -d", data),
+    PLAIN("data -d DSDN_S3_DATA", data),
+    PLAIN("bucket", s3.buckets),
+    PLAIN("prefix", s3.prefix),
+    PLAIN("read-only", s3.read_only),
+    PLAIN("no-fund", s3.no_fund),
+    PLAIN("endpoint DSDN_S3_ENDPOINT", s3.endpoint),
+    PLAIN("access-key", s3.access_key),
+    RANGE("expires", s3.expires_s, 1, 604800),
+    PLAIN("put", s3.put),
+    PLAIN("role", role),
+    PLAIN("class", node_class),
+    RANGE("from", offset, 1, INT64_MAX),
+    RANGE("count", count, 1, INT64_MAX),
+    PLAIN("json", json),
+    RANGE("level", level, 0, 3),
+    PARSED("language DSDN_LANGUAGE"),
+    PARSED("env-file DSDN_ENV_FILE"),
+};
+
+static void the_client_gets_its_settings_and_signals(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"SHOW=1 nonce", 0,
+         "coordinator=http://coordinator.invalid da=http://da.invalid|timeout=600 gas=0 environment=1 "
+         "cancelled=0|remark|caution|stage|!step|.nonce=1|.shares=3|.needed=2"},
+        {"SHOW=1 FAILS=IO DSDN_DA=d rent --coordinator c --token-file t --public-da p --fallback f "
+         "--trusted-header h --trusted-state s --patience 7 --gas-price 8",
+         2, "coordinator=c da=d token=t public=p fallback=f header=h state=s|timeout=7 gas=8"},
+        {"SHOW=1 FAILS=IO SIGNAL=1 nonce", 2, "cancelled=1"},
+        {"SHOW=1 FAILS=IO SIGNAL=2 nonce", 2, "cancelled=1"},
+        {"SHOW=1 FAILS=IO SIGNAL=15 nonce", 2, "cancelled=1"},
+        {"SHOW=1 FAILS=IO SIGNAL=13 nonce", 2, "cancelled=0"},
+        {"SHOW=1 FAILS=IO SIGNAL=1 NOHUP=1 nonce", 2, "cancelled=0"},
+        {"send a --wait later", 1, "soft or applied"},
+        {"send a --wait soft", 1, "needs the peer network"},
+        {"rent --wait soft", 1, "leave out --wait"},
+        {"rent --wait applied", 0, "lasts until"},
+        {"nonce --owner x", 1, "--owner"},
+        {"nonce --home h{4096}", 1, "too long"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void the_level_and_the_language_choose_the_output(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"SHOW=1 nonce -q", 0, "!remark|caution|!stage"},
+        {"SHOW=1 nonce --level 0", 0, "!remark|!status"},
+        {"nonce --level 1", 0, "status: succeeded, 0.000 s"},
+        {"SHOW=1 nonce --json --owner CAROL", 0,
+         "\"command\":\"nonce\",\"ok\":true,\"exit_status\":0,\"elapsed_ms\":0,\"error\":null,\"warnings\":["
+         "\"caution\"]|\"nonce\":\"1\""},
+        {"FAILS=ROOT nonce --level 0", 3, "shows the cause|troubleshooting.md#root|!scripted"},
+        {"FAILS=ROOT nonce --level 1", 3, "!shows the cause|scripted failure|status: failed"},
+        {"FAILS=ROOT nonce --level 0 --json", 3, "\"ok\":false,\"exit_status\":3,\"error\"|!\"cause\""},
+        {"FAILS=ROOT nonce --level 1 --json", 3, "\"cause\":\"scripted failure\"|elapsed_ms"},
+        {"FAILS=CHECKSUM LANG=id_ID nonce", 4, "Datanya rusak"},
+        {"FAILS=CHECKSUM LANG=id_ID nonce --language en", 4, "!Datanya rusak|!The data is damaged"},
+        {"nonce --language fr", 1, "--language"},
+        {"nonsense --json", 1, "\"command\":null"},
+        {"nonsense -- --json", 1, "!summary"},
+        {"FULL=1 address", 2, "cannot write to standard output"},
+        {"FULL=1 balance", 2, "cannot write to standard output"},
+        {"FULL=1 nonce", 2, "cannot write to standard output"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void keys_are_split_and_never_replaced(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"keys share", 1, "needs -o FILE"},
+        {"keys share -o s --shares 4 --needed 3 --json", 0, "\"needed\":3|\"s-1\"|\"s-4\"|!\"s-5\""},
+        {"keys recover s-1 s-2 s-4 --key back", 0, ""},
+        {"nonce --key back --json", 0, "\"nonce\":\"3\""},
+        {"keys import @CAROL", 2, "already exists"},
+        {"key t-2", 0, ""},
+        {"keys share -o t", 2, "t-2"},
+        {"keys recover t-1 --key none", 2, "t-1"},
+        {"keys --key none", 2, "dsdn keys make"},
+        {"keys import", 1, "takes one file"},
+        {"keys make a", 1, "takes no file"},
+        {"keys link a b c", 1, "takes the socket"},
+        {"keys burn", 1, "unknown subcommand"},
+        {"keys --shares 2", 0, "without `share`"},
+        {"draft a --author BOB", 1, "needs --genesis and --author"},
+        {"sign a", 1, "--key is missing"},
+        {"link a", 1, "-o FILE"},
+        {"init", 2, "already set up"},
+        {"init --home new", 1, "needs the URL"},
+        {"init --home new host", 1, "starts with http://"},
+        {"init --home new --join 127.0.0.1:1 --genesis http://g.invalid", 1, "must be a file"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void s3_keys_have_a_scope(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"s3 key add r --no-fund --read-only --bucket one --bucket two --prefix p/", 0,
+         "AWS_ENDPOINT_URL='http://127.0.0.1:45875'|45875/one/p/ init|no_check_bucket=true"},
+        {"s3 presign two/p/x", 0, "45875/two/p/x|X-Amz-Expires=3600"},
+        {"s3 presign two/p/x --put", 1, "no access key may write"},
+        {"s3 presign two/x", 1, "no access key may read"},
+        {"s3 key add w --endpoint https://h:443/", 0, "AWS_ENDPOINT_URL='https://h'|!no_check_bucket"},
+        {"s3 key list", 0, "read-only  one,two  p/|read-write *"},
+        {"s3 presign s3://two/x --put --expires 5 --endpoint http://h:80 --json", 0,
+         "http://h/two/x|X-Amz-Expires=5|\"method\":\"PUT\""},
+        {"s3 presign dsdn://two/x{1024} --endpoint https://h:80", 0, "https://h:80/two"},
+        {"s3 presign two/x{1025}", 1, "takes BUCKET/KEY"},
+        {"s3 presign two/", 1, "takes BUCKET/KEY"},
+        {"s3 presign two/x --access-key r", 1, "no access key named r"},
+        {"s3 key remove w", 0, ""},
+        {"s3 key list", 0, "!read-write"},
+        {"s3 key add x --prefix p{1025}", 1, "longer than 1024"},
+        {"s3 key list --endpoint http://h/path", 1, "--endpoint must be"},
+        {"s3 key add", 1, "s3 takes"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void replies_of_a_daemon_are_printed(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"peers list -d d", 0, "d (list any any)"},
+        {"REPLY={\"peers\":[{\"ip\":\"i\",\"port\":7,\"connected\":true,\"score\":3}]} peers list -d d "
+         "--role r --class c",
+         0, "(list r c)|yes        3      -"},
+        {"REPLY={\"connected\":{\"total\":2},\"dns_age_ms\":119999,\"pex_age_ms\":120000,\"received_bytes\":"
+         "5,\"sent_bytes\":6} peers stats -d d",
+         0, "Connected: 2|resolve: 119 s ago|PEX: 2 min ago|5 bytes received, 6 sent"},
+        {"REPLY={\"known\":{\"by_class\":{\"reguler\":1,\"datacenter\":2},\"by_role\":{\"validator\":3,"
+         "\"none\":4}}} peers stats -d d",
+         0, "Reguler=1, DataCenter=2|Validator: 3|Other: 4|no daemon is running"},
+        {"REPLY={\"added\":\"x\"} peers add x -d d", 0, "(add x)|added x for the next start"},
+        {"REPLY={\"removed\":2,\"running\":true} peers reset -d d", 0, "(entries: 2), lifted all bans"},
+        {"REPLY={\"attempts\":[{\"time_ms\":1000,\"outbound\":true,\"address\":\"x\"}]} peers why -d d", 0,
+         "1970-01-01T00:00:01Z attempt to x (key unknown)|seen here"},
+        {"FAILS=IO peers stats -d d", 2, "scripted failure"},
+        {"peers stats x -d d", 1, "takes no argument"},
+        {"peers other -d d", 1, "not \"other\""},
+        {"watch -d d --from 4 --count 2", 0, "4 t on=yes list=1,x|d from=4 messages=2"},
+        {"watch -d d --json", 0, "\"run\":1|messages=9|!summary"},
+        {"FULL=1 watch -d d", 2, "messages=1"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(options_have_their_fields_limits_and_variables),
+        cmocka_unit_test(the_client_gets_its_settings_and_signals),
+        cmocka_unit_test(the_level_and_the_language_choose_the_output),
+        cmocka_unit_test(keys_are_split_and_never_replaced),
+        cmocka_unit_test(s3_keys_have_a_scope),
+        cmocka_unit_test(replies_of_a_daemon_are_printed),
+    };
+    USE_FIELDS(fields);
+    return cmocka_run_group_tests(tests, open_home, rig_end);
+}

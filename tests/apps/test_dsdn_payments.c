@@ -1,0 +1,385 @@
+/* link: --wrap=wallet_send --wrap=trade_send --wrap=client_faucet --wrap=dsdn_pay_rent
+   --wrap=dsdn_withdraw_rent --wrap=dsdn_renew_rent --wrap=client_node_register --wrap=client_node_update
+   --wrap=client_node_retire --wrap=wallet_node_stats --wrap=client_certify --wrap=client_run_on_terms
+   --wrap=client_multiply --wrap=dsdn_get_result --wrap=deploy_project --wrap=deploy_rollback
+   --wrap=deploy_exec --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply
+   --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
+   --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+   --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+   --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
+#include "tests/apps/dsdn_rig.h"
+
+#include "client/certify.h"
+#include "client/deploy/deploy.h"
+#include "client/faucet.h"
+#include "client/job.h"
+#include "client/operator.h"
+#include "client/product.h"
+#include "client/wallet/node_stats.h"
+#include "client/wallet/trade.h"
+#include "client/workloads.h"
+
+INSTEAD(int, wallet_send,
+        (struct dsdn * a, struct wallet_order *order, const struct wallet_dialogue *d, struct preview *done,
+         ERROR))
+{
+    static const char *const kinds[] = {"pay",          "delegate", "undelegate", "node-stake",
+                                        "node-unstake", "stake",    "unstake",    "unjail",
+                                        "commission",   "describe", "vote",       "bump"};
+    const struct wallet_request *r = &order->request;
+    TRACE("kind=%s value=%s reference=%s name=%s website=%s description=%s", kinds[r->kind],
+          or_dash(r->value), or_dash(r->reference), or_dash(r->name), or_dash(r->website),
+          or_dash(r->description));
+    TRACE("writes=%d dry=%d preview=%d", a->use == AGENT_WRITES, d->dry_run,
+          d->preview ? fileno(d->preview) : 0);
+    *done = (struct preview){.amount = TOKEN, .fee = 2, .gas = 3};
+    return d->confirm && !d->dry_run ? d->confirm(why) : scripted_result(why);
+}
+
+INSTEAD(int, trade_send,
+        (struct dsdn * a, const struct trade_request *r, const struct wallet_dialogue *d, ERROR))
+{
+    TRACE("%s %s price=%s royalty=%s tier=%s node=%s name=%s hours=%d expires=%d linux=%d writes=%d asks=%d",
+          r->verb, r->target, or_dash(r->price), or_dash(r->royalty), or_dash(r->tier), or_dash(r->node),
+          or_dash(r->name), (int)r->hours, (int)r->expires_s, r->programs, a->use == AGENT_WRITES,
+          d->confirm != NULL);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_faucet,
+        (struct dsdn * a, const uint8_t to[32], uint64_t units, struct faucet_payment *paid, ERROR))
+{
+    (void)a;
+    TRACE("faucet %s %" PRIu64, who(to), units);
+    *paid = (struct faucet_payment){.units = 7};
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_pay_rent, (struct dsdn * a, const uint8_t *owner, uint64_t units, ERROR))
+{
+    TRACE("pay %s %" PRIu64 " writes=%d", who(owner), units, a->use == AGENT_WRITES);
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_withdraw_rent, (struct dsdn * a, uint64_t units, ERROR))
+{
+    (void)a;
+    TRACE("withdraw %" PRIu64, units);
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_renew_rent,
+        (struct dsdn * a, const uint8_t *owner, uint32_t days, uint64_t limit, uint64_t *paid, ERROR))
+{
+    (void)a;
+    TRACE("renew %s days=%u limit=%" PRIu64, who(owner), days, limit);
+    *paid = TOKEN;
+    return dsdn_equal32(owner, rig_key(BOB)) ? scripted_result(why) : DSDN_OK;
+}
+
+INSTEAD(int, client_node_register, (struct dsdn * a, const struct dsdn_registration *r, bool *active, ERROR))
+{
+    (void)a;
+    TRACE("%s zone=%s address=%s label=%s gb=%d datacenter=%d", who(r->node->public_key), r->zone, r->address,
+          or_dash(r->label), (int)r->capacity_gb, r->datacenter);
+    *active = r->datacenter;
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_node_update,
+        (struct dsdn * a, uint32_t row, const char *zone, const char *address, uint64_t gb, ERROR))
+{
+    (void)a;
+    TRACE("%s zone=%s address=%s gb=%d", who(dsdn_node_at(rig_state(), row)->id), or_dash(zone),
+          or_dash(address), (int)gb);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_node_retire,
+        (struct dsdn * a, const struct retire_request *r, struct retire_result *result, ERROR))
+{
+    (void)a;
+    TRACE("%s force=%d no_wait=%d", r->prefix, r->force, r->no_wait);
+    *result = (struct retire_result){.left = !r->no_wait, .liable = r->force, .staked = TOKEN};
+    return scripted_result(why);
+}
+
+INSTEAD(int, wallet_node_stats,
+        (struct dsdn * a, const struct node_stats_request *r, const struct report *report, ERROR))
+{
+    (void)a, (void)report;
+    TRACE("%s month=%s server=%s bandwidth=%s", r->node, r->month, r->server_cost, r->bandwidth_cost);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_certify,
+        (struct dsdn * a, const uint8_t node[32], struct certify_check checks[CERTIFY_CHECKS], ERROR))
+{
+    (void)a, (void)node;
+    for (int i = 0; i < CERTIFY_CHECKS; i++)
+        checks[i] = (struct certify_check){.name = "good", .result = CERTIFY_PASSED};
+    if (scripted("FAILED")) checks[1] = (struct certify_check){.name = "bad", .result = CERTIFY_FAILED};
+    if (scripted("UNTESTED")) checks[5] = (struct certify_check){.name = "open", .result = CERTIFY_UNTESTED};
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_run_on_terms,
+        (struct dsdn * a, const struct dsdn_run_options *o, const struct work_terms *t, uint8_t workload[32],
+         ERROR))
+{
+    (void)a;
+    TRACE("run %s arguments=%zu first=%s input=%s store=%s wanted=%d", or_dash(o->program), o->argument_cnt,
+          o->argument_cnt ? *o->arguments : "-", or_dash(o->input), or_dash(o->store), o->store_wanted);
+    TRACE("steps=%d seconds=%u processes=%u memory=%u nodes=%u copies=%u days=%u fee=%d", (int)o->steps,
+          o->seconds, o->processes, o->memory_mb, o->nodes, o->copies, o->days, (int)o->max_fee);
+    TRACE("variables=%zu folders=%zu data=%s seed=%s time=%d reserve=%zu", o->environment_cnt, o->folder_cnt,
+          or_dash(o->data), or_dash(o->seed), (int)o->start_s, o->reserve_mb);
+    TRACE("auction=%d contract=%s model=%s", t->auction, or_dash(t->contract), or_dash(t->model));
+    memset(workload, scripted("UNSENT") ? 0 : 0x11, 32);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_multiply,
+        (struct dsdn * a, const struct multiply_options *o, uint8_t (*workloads)[32], uint32_t *cnt, ERROR))
+{
+    (void)a;
+    TRACE("paths=%u auction=%d contract=%s fee=%d copies=%u days=%u", o->path_cnt, o->terms.auction,
+          or_dash(o->terms.contract), (int)o->max_fee, o->copies, o->days);
+    memset(workloads[0], 0x11, 32);
+    *cnt = 1;
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_get_result,
+        (struct dsdn * a, const uint8_t workload[32], bool with_store, struct dsdn_result **result, ERROR))
+{
+    (void)a, (void)workload;
+    struct work_result *r = calloc(1, sizeof *r);
+    TRACE("with_store=%d", with_store);
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"answer\n",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"remark\n",
+                                     .log_len = 7,
+                                     .store = (const uint8_t *)"kept\n",
+                                     .store_len = 5,
+                                     .has_stderr = true,
+                                     .failure = DSDN_ERROR_INIT};
+    if (scripted("TRAPS")) dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "trapped");
+    *result = &r->result;
+    return scripted("STOPPED") ? dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped") : DSDN_OK;
+}
+
+INSTEAD(int, deploy_project,
+        (struct dsdn * a, const char *dir, const struct deploy_options *o, struct deployment *d,
+         struct deploy_run *run, ERROR))
+{
+    (void)a, (void)d, (void)run;
+    TRACE("deploy %s name=%s gateway=%s space=%u days=%u public=%d asks=%d", dir, or_dash(o->name),
+          or_dash(o->gateway), o->space, o->days, o->is_public, o->may_publish != NULL);
+    return scripted_result(why);
+}
+
+INSTEAD(int, deploy_rollback,
+        (struct dsdn * a, const struct deploy_options *o, const char *at, struct deployment *d, ERROR))
+{
+    (void)a, (void)d;
+    TRACE("rollback %s at=%s", o->name, or_dash(at));
+    return scripted_result(why);
+}
+
+INSTEAD(int, deploy_exec,
+        (struct dsdn * a, const struct deploy_options *o, const char *const *arguments, uint32_t cnt,
+         const char *input, struct deploy_run *run, ERROR))
+{
+    (void)a;
+    TRACE("exec %s arguments=%u first=%s input=%s", o->name, cnt, cnt ? *arguments : "-", or_dash(input));
+    *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
+                               .output_len = 7,
+                               .log = (uint8_t *)strdup("remark\n"),
+                               .log_len = 7,
+                               .exit_code = (int32_t)scripted("EXIT"),
+                               .failure = DSDN_ERROR_INIT};
+    if (run->exit_code) dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "trapped");
+    return scripted_result(why);
+}
+
+static void only_transfer_and_stake_sign_without_consent(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"pay CAROL 1 -q", 1, "no terminal to ask on|preview=2"},
+        {"pay CAROL 1 -y --reference r", 0,
+         "kind=pay value=1 reference=r|writes=1 dry=0 preview=2|!are left"},
+        {"pay CAROL 1 -yq", 0, "preview=0"},
+        {"pay CAROL 1 -n", 0, "writes=0 dry=1 preview=1"},
+        {"pay CAROL 1 -n --json", 0, "preview=2|\"dry_run\":true|!\"balance\""},
+        {"transfer CAROL 1", 0, "kind=pay|sent 1.00000000 tokens for a fee of 0.00000005"},
+        {"FAILS=INCOMPLETE transfer CAROL 1", 6, "!sent"},
+        {"stake NODE 2", 0, "kind=node-stake value=2|!sent"},
+        {"stake NODE 2 --withdraw", 0, "kind=node-unstake"},
+        {"delegate CAROL 1", 1, "kind=delegate"},
+        {"undelegate CAROL all", 1, "kind=undelegate"},
+        {"vote 1 yes", 1, "kind=vote value=yes"},
+        {"unjail", 1, "kind=unjail"},
+        {"bump 1{8}", 1, "kind=bump"},
+        {"validator stake 1", 1, "kind=stake value=1"},
+        {"validator unstake 1", 1, "kind=unstake"},
+        {"validator commission 5", 1, "kind=commission"},
+        {"validator describe --name n --website w --description d", 1,
+         "kind=describe|name=n website=w description=d"},
+        {"validator stake", 1, "`validator` takes"},
+        {"validator describe x", 1, "`validator` takes"},
+        {"delegations x", 1, "takes only `history`"},
+        {"market order 2 --price p --tier t --node n --hours 3 --expires 4 --linux", 0,
+         "order 2 price=p royalty=- tier=t node=n name=- hours=3 expires=4 linux=1 writes=1 asks=1|!warning"},
+        {"market publish f --name n --royalty r -n", 0, "royalty=r|name=n|writes=0|!warning"},
+        {"market order", 1, "`market` takes"},
+        {"market book x", 1, "`market` takes"},
+        {"market --owner CAROL", 1, "--owner is for the lists"},
+        {"market cancel x --owner CAROL", 1, "--owner is for the lists"},
+        {"faucet", 0, "faucet BOB 0"},
+        {"faucet 2", 0, "faucet BOB 200000000"},
+        {"faucet CAROL --json", 0, "faucet CAROL 0|\"amount\":\"7\""},
+        {"faucet CAROL 2", 0, "faucet CAROL 200000000"},
+        {"faucet CAROL x", 1, "not a number of tokens"},
+        {"balance", 0, "space 1 has 5.00000000 tokens"},
+        {"balance --owner CAROL", 0, "1000.00000000|!space 1"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void rent_covers_the_spaces_within_one_limit(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"rent --min-days 100", 0,
+         "786432 bytes|lasts until  1970-04-11|grace from   1970-04-04|space 1      5.00000000 tokens "
+         "available|!warning"},
+        {"rent --min-days 101", 6, "runs out on 1970-04-11"},
+        {"DAYS_LATER=95 rent", 0, "tokens are owed|is in arrears|will be deleted on|!grace from"},
+        {"rent pay 2 --owner CAROL", 0, "pay CAROL 200000000 writes=1|!space 1"},
+        {"rent withdraw 2", 0, "withdraw 200000000"},
+        {"rent withdraw all", 0, "withdraw 0"},
+        {"rent renew", 0,
+         "renew BOB days=0 limit=0|renew other days=0 limit=0|2.00000000 tokens paid|lasts until"},
+        {"rent renew 3 --days 9 -q", 0,
+         "renew BOB days=9 limit=300000000|renew other days=9 limit=200000000|!lasts until"},
+        {"rent renew 1", 0, "!renew other"},
+        {"rent renew --owner CAROL", 0, "renew CAROL|!renew other"},
+        {"FAILS=INCOMPLETE rent renew --metrics -", 6, "renew other|scripted failure|dsdn_rent_debt_units"},
+        {"FAILS=INTERRUPTED rent renew", 5, "!renew other"},
+        {"rent --metrics missing/file", 2, "missing"},
+        {"rent --metrics - --json", 1, "cannot both go"},
+        {"rent dismiss", 2, "no file was lost"},
+        {"rent dismiss 1", 1, "takes no amount"},
+        {"rent dismiss --owner CAROL", 1, "only the owner"},
+        {"rent withdraw 1 --owner CAROL", 1, "only the owner"},
+        {"rent withdraw", 1, "or `all`"},
+        {"rent pay all", 1, "needs a number"},
+        {"rent pay 1 --days 9", 1, "--days is for"},
+        {"rent other", 1, "unknown subcommand"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void each_node_command_takes_its_own_options(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"node register --zone z --addr h:1", 0,
+         "BOB zone=z address=h:1 label=- gb=100 datacenter=0|once the network admits it"},
+        {"node register --zone z --addr h:1 --id i --capacity-gb 7 --datacenter --node-key @DAVE", 0,
+         "DAVE zone=z address=h:1 label=i gb=7 datacenter=1|and active"},
+        {"node register --zone z", 1, "needs --zone and --addr"},
+        {"node register --addr h:1", 1, "needs --zone and --addr"},
+        {"node register n", 1, "takes no NODE"},
+        {"node update NODE --key @ALICE --zone z{32} --addr h{62}:1", 0,
+         "NODE zone=z{32} address=h{62}:1 gb=0"},
+        {"node update --node-key @NODE --key @ALICE --capacity-gb 7", 0, "NODE zone=- address=- gb=7"},
+        {"node update --zone z{33}", 1, "1 to 32 bytes"},
+        {"node update --addr h{63}:1", 1, "at most 64 bytes"},
+        {"node update --addr h", 1, "HOST:PORT"},
+        {"node update", 1, "needs --addr, --zone or"},
+        {"node update --datacenter", 1, "takes no --datacenter"},
+        {"node update --id i", 1, "takes no --id"},
+        {"node update --force", 1, "takes no --force"},
+        {"node update --no-wait", 1, "takes no --no-wait"},
+        {"node retire --zone z", 1, "takes no --zone"},
+        {"node retire --month m", 1, "takes no --month"},
+        {"node retire n --node-key k", 1, "not both"},
+        {"node retire --force --no-wait", 1, "not both"},
+        {"node retire n m", 1, "only one NODE"},
+        {"node retire n", 0, "n force=0 no_wait=0|may be switched off|1.00000000 --withdraw|!keep its data"},
+        {"node retire n --force", 0, "force=1 no_wait=0|keep its data"},
+        {"node retire n --no-wait", 0, "must keep running|!--withdraw"},
+        {"node retire n --no-wait --json", 0, "\"left\":false,\"keep_data\":true"},
+        {"node retire n --force --json", 0, "\"left\":true,\"keep_data\":true"},
+        {"node stats n --month m --server-cost s --bandwidth-cost b", 0, "n month=m server=s bandwidth=b"},
+        {"node adopt --id i{64}", 1, "needs the code"},
+        {"node adopt --id i{65}", 1, "limited to 64"},
+        {"node adopt a b --addr h:1", 1, "only one code"},
+        {"node other", 1, "unknown subcommand"},
+        {"certify NODE", 0, "result    passed"},
+        {"UNTESTED=1 certify NODE", 6, "result    untested|`open` is untested"},
+        {"UNTESTED=1 FAILED=1 certify NODE", 3, "result    failed|`bad` failed"},
+        {"certify verify a", 1, "use `certify NODE`"},
+        {"claim 1{64} --author CAROL", 1, "names another key"},
+        {"receipt verify", 1, "use `receipt WORKLOAD`"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void workloads_get_their_options_and_pass_on_their_status(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"run p x y --input i --store s --store-after -", 0,
+         "run p arguments=2 first=x input=i store=s wanted=1|with_store=1|workload "
+         "1{64}|remark\nanswer\nkept"},
+        {"run p -q --steps 4 --seconds 5 --processes 6 --memory 9 --nodes 2 --copies 7 --days 8 --fee 1", 0,
+         "steps=4 seconds=5 processes=6 memory=9 nodes=2 copies=7 days=8 fee=100000000|with_store=0|!remark"},
+        {"run p --no-wait --env A=1 --env B=2 --dir d --data e --seed s --time 3 --reserve 4 --contract c", 0,
+         "variables=2 folders=1 data=e seed=s time=3 reserve=4|auction=0 contract=c|1{64}|!with_store"},
+        {"run --model m --auction x -o out", 0,
+         "run - arguments=1 first=x|auction=1 contract=- model=m|!answer"},
+        {"TRAPS=1 run p", 6, "answer|trapped"},
+        {"STOPPED=1 run p", 5, "`dsdn result 1{64}`"},
+        {"FAILS=INTERRUPTED run p", 5, "`dsdn status 1{64}`"},
+        {"FAILS=INTERRUPTED UNSENT=1 run p", 5, "scripted failure"},
+        {"run p -o d", 1, "not a valid path|!run p"},
+        {"run p --store-after missing/file", 2, "!run p"},
+        {"run p --fee 0", 1, "--fee must be"},
+        {"run p --env A", 1, "--env"},
+        {"run p --env =1", 1, "--env"},
+        {"run", 1, "needs a PROGRAM"},
+        {"run --model m --here", 1, "without --local"},
+        {"FAILS=IO multiply a b c --no-wait --auction --contract c --fee 1 --copies 2 --days 4", 2,
+         "paths=3 auction=1 contract=c fee=100000000 copies=2 days=4|1{64}"},
+        {"multiply a b", 0, "answer"},
+        {"multiply a b c", 1, "need --no-wait"},
+        {"multiply a b c --no-wait --local", 1, "need --no-wait"},
+        {"FAILS=IO deploy", 2, "deploy . name=- gateway=- space=0 days=0 public=0 asks=0|!Deployed"},
+        {"FAILS=IO deploy d --name n --gateway g --space 2 --days 3 --public", 2,
+         "deploy d name=n gateway=g space=2 days=3 public=1"},
+        {"FAILS=IO deploy --rollback n --at s", 2, "rollback n at=s"},
+        {"deploy --rollback", 1, "needs the name"},
+        {"deploy --at s", 1, "--at is for --rollback"},
+        {"exec n x y --input i", 0, "exec n arguments=2 first=x input=i|remark\nanswer"},
+        {"EXIT=7 exec n -q", 7, "answer|!remark"},
+        {"EXIT=256 exec n --json", 255, "\"ok\":true,\"exit_status\":255|\"exit_code\":256"},
+        {"EXIT=-1 exec n --json", 6, "\"exit_code\":null|trapped"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_transfer_and_stake_sign_without_consent),
+        cmocka_unit_test(rent_covers_the_spaces_within_one_limit),
+        cmocka_unit_test(each_node_command_takes_its_own_options),
+        cmocka_unit_test(workloads_get_their_options_and_pass_on_their_status),
+    };
+    return cmocka_run_group_tests(tests, open_home, rig_end);
+}

@@ -1,0 +1,135 @@
+/* link: --wrap=node_run --wrap=node_init --wrap=node_request --wrap=node_compute */
+/* The command line of dsdn-node (docs/man/dsdn-node.1). */
+#include "tests/support/daemon_fields.h"
+
+#include "services/node/node.h"
+
+#define OPTIONS struct options
+
+struct options {
+    struct node_options node;
+    bool retry, now;
+};
+
+REPLACED(node_run, const struct node_options)
+
+INSTEAD(int, node_init, (const struct node_options *o, struct node_registration *out, ERROR))
+{
+    *out = (struct node_registration){.node = {1},
+                                      .genesis = {2},
+                                      .path = "file",
+                                      .is_signed = o->operator_key != NULL,
+                                      .is_queued = scripted("QUEUED")};
+    return scripted_result(why);
+}
+
+INSTEAD(int, node_request, (const struct node_options *o, const char *route, char **response, ERROR))
+{
+    (void)o;
+    TRACE("(%s)", route);
+    *response = strdup("response");
+    return scripted_result(why);
+}
+
+INSTEAD(int, node_compute, (const struct node_options *o, const char *folder, const uint64_t range[3], ERROR))
+{
+    (void)o;
+    TRACE("compute %s", folder);
+    if (range) TRACE("range %d %d %d", (int)range[0], (int)range[1], (int)range[2]);
+    return scripted_result(why);
+}
+
+static const struct field fields[] = {
+    PLAIN("data -d DSDN_NODE_DATA", node.host.data),
+    PLAIN("genesis -g DSDN_GENESIS", node.host.genesis),
+    PLAIN("genesis-hash", node.genesis_hash),
+    PARSED("ca-file DSDN_CA_FILE"),
+    PARSED("env-file DSDN_ENV_FILE"),
+    PEER_FIELDS(node.host, "DSDN_NODE"),
+    PLAIN("mode DSDN_NODE_MODE", node.mode),
+    PLAIN("network DSDN_NODE_NETWORK", node.host.peering.network),
+    DA_FIELDS(node.host),
+    PLAIN("fallback DSDN_FALLBACK", node.host.fallback),
+    PLAIN("coordinator DSDN_COORDINATOR_URL", node.host.coordinator),
+    RANGE("post-budget DSDN_NODE_POST_BUDGET", node.post_budget, 0, 100000),
+    PLAIN("listen -l DSDN_NODE_LISTEN", node.listen),
+    PARSED("plain DSDN_PLAIN"),
+    PLAIN("unpin DSDN_NODE_UNPIN", node.unpinned),
+    PLAIN("http DSDN_NODE_HTTP", node.http),
+    HTTPS_FIELDS(node.host),
+    PLAIN("admin-from DSDN_ADMIN_FROM", node.host.admin_from),
+    RANGE("quota DSDN_NODE_QUOTA", node.quota_gb, 1, 1 << 24),
+    RANGE("threads", node.threads, 2, 16),
+    RANGE("collect DSDN_NODE_COLLECT", node.collect_s, 0, 31536000),
+    PLAIN("claim-by-hand DSDN_NODE_CLAIM_BY_HAND", node.by_hand),
+    RANGE("compute DSDN_NODE_COMPUTE", node.computes, 0, 16),
+    RANGE("compute-memory DSDN_NODE_COMPUTE_MEMORY", node.compute_mb, 1, 1 << 20),
+    PLAIN("compute-linux DSDN_NODE_COMPUTE_LINUX", node.programs),
+    PLAIN("compute-cgroup DSDN_NODE_COMPUTE_CGROUP", node.cgroup),
+    RANGE("bid DSDN_NODE_BID", node.bid_percent, 1, 1000000),
+    PLAIN("bid-bonds DSDN_NODE_BID_BONDS", node.bid_bonds),
+    PLAIN("bid-linux DSDN_NODE_BID_LINUX", node.bid_programs),
+    PLAIN("offer-price DSDN_NODE_OFFER_PRICE", node.offer_price),
+    RANGE("offer-slots DSDN_NODE_OFFER_SLOTS", node.offer_slots, 1, 16),
+    RANGE("offer-hours DSDN_NODE_OFFER_HOURS", node.offer_hours, 1, 720),
+    PLAIN("offer-tier DSDN_NODE_OFFER_TIER", node.offer_tier),
+    PLAIN("offer-linux DSDN_NODE_OFFER_LINUX", node.offer_programs),
+    PLAIN("matrix-kernel DSDN_NODE_COMPUTE_KERNEL", node.kernel),
+    PLAIN("attest DSDN_NODE_COMPUTE_ATTEST", node.attests),
+    RANGE("watch DSDN_NODE_WATCH", node.watches, 0, 1 << 20),
+    RANGE("keep-log", node.host.keep_log_days, 0, 36500),
+    PLAIN("state-dir DSDN_STATE_DIR", node.host.state_dir),
+    LOG_FIELDS(node.host),
+    PLAIN("zone -z", node.zone),
+    PLAIN("address -a", node.address),
+    RANGE("capacity -c", node.capacity_gb, 1, 1 << 24),
+    PLAIN("datacenter", node.datacenter),
+    PLAIN("label", node.label),
+    PLAIN("operator", node.operator_id),
+    PLAIN("operator-key", node.operator_key),
+    RANGE("nonce", node.nonce, 1, INT64_MAX),
+    PLAIN("output -o", node.output),
+    PLAIN("post", node.post),
+    PLAIN("retry", retry),
+    PLAIN("now", now),
+    DERIVED(node.host.tls_only),
+};
+
+static const struct command_line lines[] = {
+    {"", 1, "usage|!node_run"},
+    {"run", 0,
+     "node_run|.node.host.data=node|.node.threads=2|.node.post_budget=400|.node.compute_mb=512|.node.nonce=1|"
+     ".node.collect_s=18446744073709551615|.node.host.tls_only=0"},
+    {"FAILS=IO run --plain off", 2, ".node.host.tls_only=1"},
+    {"run --plain on", 0, ".node.host.tls_only=0"},
+    {"run --plain no", 1, "--plain"},
+    {"--data d", 1, "a command is missing"},
+    {"--join t", 0, "node_run"},
+    {"--mode bootstrap --network n", 0, "node_run|!warning"},
+    {"run --network n --quota 1", 0, "--network has no effect without `--mode`|--quota has no effect with"},
+    {"run --compute-memory 1 --attest --bid-linux", 0,
+     "without `--compute` or `--watch`|--attest has no|--bid-linux has no"},
+    {"run --compute-memory 1 --watch 1 --bid 1 --bid-linux", 0, "!warning"},
+    {"DSDN_NODE_COMPUTE_LINUX=0 run --compute-cgroup g", 0, "without `--compute-linux`"},
+    {"init --coordinator c", 0,
+     "{\"node\":\"010{62}\",\"registration\":\"file\",\"signed\":false,\"posted\":false,\"genesis\":\"020{62}"
+     "\"}|without `--post`"},
+    {"init --post --operator-key k", 0, "\"signed\":true,\"posted\":true|!queued"},
+    {"QUEUED=1 init --post", 0, "\"posted\":false,\"queued\":true"},
+    {"FAILS=EXISTS init", 2, "!registration"},
+    {"status", 0, "(/status)|response"},
+    {"FAILS=IO status", 2, "!response"},
+    {"errors", 0, "(/errors)"},
+    {"errors --retry", 0, "(/errors/retry)"},
+    {"scrub", 0, "(/status)"},
+    {"scrub --now", 0, "(/scrub)"},
+    {"collect", 0, "(/collect)"},
+    {"retry", 1, "`dsdn-node errors --retry`"},
+    {"compute f", 0, "compute f|!range"},
+    {"compute f 4 5 1", 0, "compute f|range 4 5 1"},
+    {"compute f 5 5 1", 1, "LO below HI"},
+    {"compute f 4 5 0", 1, "LO below HI"},
+    {"compute f 4 5", 1, "LO below HI"},
+};
+
+COMMAND_LINES_MAIN(fields, lines)

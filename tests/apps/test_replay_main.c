@@ -1,0 +1,186 @@
+/* link: --wrap=audit_inspect --wrap=audit_query --wrap=audit_why --wrap=audit_whatif --wrap=audit_exec
+   --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay */
+/* The command line of dsdn-replay (docs/man/dsdn-replay.1). */
+#include "tests/support/command_lines.h"
+
+#include "apps/replay/options.h"
+#include "audit/audit.h"
+
+#define OPTIONS struct options
+
+REPLACED(audit_inspect, const struct audit_options)
+REPLACED(audit_query, const struct audit_options)
+REPLACED(audit_why, const struct audit_options)
+REPLACED(audit_whatif, const struct audit_options)
+REPLACED(audit_exec, const struct audit_options)
+REPLACED(audit_shard, const struct audit_options)
+REPLACED(audit_prove, const struct audit_options)
+REPLACED(audit_checkpoint, const struct audit_options)
+
+INSTEAD(int, audit_replay, (const struct audit_options *o, ERROR))
+{
+    if (scripted("SIGNAL")) (void)raise((int)scripted("SIGNAL"));
+    TRACE("(%s) stop=%d bar=%d", o->command_line, (int)*o->stop, o->progress != NULL);
+    if (o->progress)
+        o->progress(o->self, &(struct audit_step){.verb = "reading",
+                                                  .done = 1,
+                                                  .total = scripted("TOTAL"),
+                                                  .events = scripted("EVENTS"),
+                                                  .elapsed_ms = scripted("MS")});
+    return scripted_result(why);
+}
+
+static const struct field fields[] = {
+    PLAIN("verify", audit.verify),
+    PLAIN("hashes", audit.hashes),
+    PLAIN("from", audit.from),
+    PLAIN("to", audit.to),
+    ONCE("type", audit.types),
+    ONCE("validator", audit.validator),
+    PLAIN("at", audit.at),
+    PLAIN("roles", audit.roles),
+    PLAIN("genesis", audit.genesis),
+    PLAIN("trusted-header", audit.trusted_header),
+    PLAIN("trusted-state", audit.trusted_state),
+    PLAIN("trusted-validators", audit.trusted_validators),
+    PARSED("ca-file DSDN_CA_FILE"),
+    PLAIN("token-file", audit.token_file),
+    PLAIN("witness", witness),
+    RANGE("timeout", audit.timeout, 1, 86400),
+    PLAIN("expect-root", audit.expect_root),
+    ONCE("cosigners", audit.cosigners),
+    ONCE("cosignatures", audit.cosignatures),
+    RANGE("sample", audit.sample, 1, UINT32_MAX),
+    PLAIN("confidence", audit.confidence),
+    PLAIN("of", audit.of),
+    ONCE("checkpoints", audit.checkpoints),
+    RANGE("seed", audit.seed, 0, UINT64_MAX - 1),
+    PLAIN("seed-from", audit.seed_from),
+    ONCE("key", audit.key),
+    PLAIN("keep-checkpoints", audit.keep_checkpoints),
+    RANGE("root-every", audit.root_every, 1, UINT64_MAX),
+    PLAIN("fingerprint", audit.fingerprint),
+    PLAIN("digest", audit.digest),
+    PLAIN("receipts", audit.receipts),
+    PLAIN("reexecute", audit.reexecute),
+    PLAIN("objects", audit.objects),
+    RANGE("jobs -j", audit.jobs, 1, 64),
+    RANGE("max-errors", audit.max_errors, 1, 1000000),
+    RANGE("repeat", audit.repeat, 1, 1000000),
+    PLAIN("perturb", audit.perturb),
+    PLAIN("require", audit.require),
+    PLAIN("events-out", audit.events_out),
+    PLAIN("state", audit.state),
+    PLAIN("state-dir", state_dir),
+    PLAIN("data", audit.state),
+    PLAIN("resume", audit.resume),
+    RANGE("archive-format", audit.archive_format, 1, 2),
+    PLAIN("follow", audit.follow),
+    RANGE("shards", audit.shards, 1, 1000),
+    PLAIN("source", audit.source),
+    PLAIN("expect-plan", audit.expect_plan),
+    PLAIN("worker-key", audit.worker_key),
+    ONCE("workers", audit.workers),
+    PLAIN("input", inputs),
+    PLAIN("store", audit.store),
+    RANGE("steps", audit.steps, 1, 1ull << 35),
+    PLAIN("dir", folders),
+    PLAIN("data", audit.wasi.data),
+    PARSED("env"),
+    PLAIN("seed", audit.wasi.seed),
+    RANGE("time", audit.wasi.start_s, 1, 9000000000),
+    RANGE("reserve", audit.wasi.reserve_mb, 1, 63),
+    PLAIN("listen", listen),
+    PLAIN("where", audit.where),
+    PLAIN("format", audit.format),
+    PLAIN("table", audit.table),
+    PLAIN("view", audit.view),
+    PLAIN("key", audit.key),
+    PLAIN("event", audit.event),
+    PLAIN("set", set),
+    PLAIN("without", without),
+    PLAIN("batches", audit.batches),
+    PLAIN("check", audit.check),
+    PLAIN("root", audit.root),
+    PLAIN("expect-root", audit.root),
+    RANGE("events", audit.events, 1, UINT64_C(1) << 40),
+    RANGE("signed", audit.signatures, 0, 100),
+    PLAIN("families", audit.families),
+    PLAIN("protocol", audit.protocol),
+    RANGE("events-per-batch", audit.per_batch, 1, 65535),
+    PLAIN("output -o", audit.output),
+    PLAIN("force", audit.force),
+    PLAIN("json", audit.json),
+    PLAIN("progress", progress),
+    PLAIN("verbose -v", audit.verbose),
+    PLAIN("quiet -q", quiet),
+    PLAIN("no-color", no_color),
+    DERIVED(audit.quiet),
+    DERIVED(audit.force_progress),
+    DERIVED(audit.all_hashes),
+    DERIVED(audit.witness.items[0]),
+    DERIVED(audit.without.items[0]),
+    DERIVED(audit.set.items[0]),
+    DERIVED(audit.inputs.items[1]),
+    DERIVED(audit.wasi.folders.items[0]),
+    DERIVED(audit.wasi.variables[1]),
+    DERIVED(audit.wasi.argument_cnt),
+    DERIVED(audit.arguments.cnt),
+};
+
+static const struct command_line lines[] = {
+    {"", 1, "usage"},
+    {"log", 0,
+     "stop=0 "
+     "bar=0|.audit.max_errors=1|.audit.repeat=1|.audit.signatures=10|.audit.steps=10000000000|.listen=127.0."
+     "0.1:45832|.audit.all_hashes=1|.audit.force_progress=0"},
+    {"SIGNAL=1 log", 0, "stop=1"},
+    {"SIGNAL=2 log", 0, "stop=1"},
+    {"SIGNAL=15 log", 0, "stop=1"},
+    {"SIGNAL=13 log", 0, "stop=0"},
+    {"it's --resume -q --witness w", 0,
+     "(dsdn-replay 'it'\\''s' -q --witness w)|.audit.quiet=1|.audit.witness.items[0]=w"},
+    {"celestia:http://h/secret?n=1 --witness http://w/", 0,
+     "'celestia:http://h/...?n=1' --witness http://w/)"},
+    {"x{8180}", 0, "()"},
+    {"FAILS=ROOT log", 3, "scripted failure|explain ROOT"},
+    {"FAILS=ROOT log -q", 3, "scripted failure|!explain"},
+    {"FAILS=INTERRUPTED log", 5, "!explain"},
+    {"FAILS=NOT_FOUND inspcet", 1, "did you mean inspect|!explain"},
+    {"FAILS=NOT_FOUND inspect log", 2, "explain NOT_FOUND"},
+    {"--json inspect log", 1, "the command must come before its options"},
+    {"log --progress sometimes", 1, "auto, always or never"},
+    {"log --progress never", 0, "bar=0"},
+    {"EVENTS=999 MS=61000 log --progress always", 0, "999 events  16/s  1:01|.audit.force_progress=1"},
+    {"EVENTS=1000 MS=3600000 log --progress always", 0, "1.0k events  0/s  1h00m"},
+    {"EVENTS=2500000 MS=2000 TOTAL=4 log --progress always", 0, "25%  2.5M events  1.2M/s  0:06 left"},
+    {"inspect log --json", 0, "audit_inspect|.audit.format=json"},
+    {"why log --json", 0, "audit_why|.audit.format=json"},
+    {"query log --json --format json", 0, "audit_query"},
+    {"query log --json --format csv", 1, "contradicts"},
+    {"whatif log --set s --without w", 0, "audit_whatif|.audit.set.items[0]=s|.audit.without.items[0]=w"},
+    {"exec run m 3 4 5 6 7 8 9 --input a --input b --dir d --env A=1 --env B=", 0,
+     ".audit.inputs.items[1]=b|.audit.wasi.folders.items[0]=d|.audit.wasi.variables[1]=B=|.audit.wasi."
+     "argument_cnt=9|.audit.arguments.cnt=8"},
+    {"exec run m -- --version", 0, "audit_exec"},
+    {"exec run m --env A", 1, "--env"},
+    {"exec run m --env =1", 1, "--env"},
+    {"exec run m -x", 1, "Arguments for your program go after --"},
+    {"shard merge d --shards 1 --worker-key k --force --json -j1", 0,
+     "--shards has no|--worker-key has no|--force has no|!--json|!--jobs"},
+    {"shard plan d --shards 1 --force --json -j1", 0, "!--shards|!--force|--json has no|--jobs has no"},
+    {"prove --root r", 0, "audit_prove|without `--check`"},
+    {"checkpoint list . --force", 0, "audit_checkpoint|without `create`"},
+    {"explain ROOT", 0, "exit status 3|!To see why"},
+    {"explain ok", 0, "outcome 0|!To see why"},
+    {"explain conflict", 0, "To see why"},
+    {"explain PRECONDITION:NODE_UNKNOWN", 0, "NODE_UNKNOWN: code|To see why"},
+    {"explain row_fee", 0, "row_fee: parameter, 10000"},
+    {"explain Transfer", 0, "Transfer: event|max_fee"},
+    {"explain nonsense", 1, "unknown name"},
+    {"FULL=1 explain ROOT", 2, "cannot write to standard output"},
+    {"fixture play d", 1, "expected fixture check"},
+    {"fixture check a b", 2, "2 of 2 stories failed|(file a)|(file b)"},
+};
+
+COMMAND_LINES_MAIN(fields, lines)

@@ -1,0 +1,79 @@
+/* link: --wrap=s3_daemon_run */
+/* The command line of dsdn-s3 (docs/man/dsdn-s3.1). */
+#include "tests/support/daemon_fields.h"
+
+#include "services/s3/daemon.h"
+#include "sinks/files/format.h"
+
+#define OPTIONS struct s3_daemon_options
+
+INSTEAD(int, s3_daemon_run, (const OPTIONS *o, ERROR))
+{
+    TRACE("ack=%s aes=%d xchacha=%d",
+          o->ack == S3_ACK_LOG     ? "log"
+          : o->ack == S3_ACK_SPOOL ? "spool"
+                                   : "auto",
+          o->defaults.enc == DSDN_FILE_AES, o->defaults.enc == DSDN_FILE_XCHACHA);
+    return scripted_result(why);
+}
+
+static const struct field fields[] = {
+    PLAIN("data -d DSDN_S3_DATA", host.data),
+    PLAIN("listen -l DSDN_S3_LISTEN", listen),
+    HTTPS_FIELDS(host),
+    PLAIN("proxy DSDN_S3_PROXY", proxy),
+    PLAIN("domain DSDN_S3_DOMAIN", domains),
+    PLAIN("registry DSDN_S3_REGISTRY", registry),
+    PLAIN("registry-bucket DSDN_S3_REGISTRY_BUCKET", registry_bucket),
+    PLAIN("admin-from DSDN_ADMIN_FROM", host.admin_from),
+    PARSED("ack DSDN_S3_ACK"),
+    RANGE("spool DSDN_S3_SPOOL", spool_mib, 64, 1 << 30),
+    RANGE("cache DSDN_S3_CACHE", cache_mib, 1, 1 << 30),
+    RANGE("commit-every DSDN_S3_COMMIT_EVERY", commit_every_s, 1, 86400),
+    RANGE("flush-timeout DSDN_S3_FLUSH_TIMEOUT", flush_timeout_s, 0, 86400),
+    RANGE("copies DSDN_S3_COPIES", copies, 1, 16),
+    PARSED("cipher DSDN_S3_CIPHER"),
+    PARSED("keep DSDN_S3_KEEP"),
+    PLAIN("take-over", take_over),
+    PLAIN("oidc DSDN_S3_OIDC", oidc),
+    PLAIN("oidc-roles DSDN_S3_OIDC_ROLES", oidc_roles),
+    RANGE("gas-price DSDN_S3_GAS_PRICE", gas_price, 1, 1000000000),
+    PLAIN("join DSDN_JOIN", host.peering.join),
+    PLAIN("da DSDN_DA", host.da),
+    PLAIN("public-da DSDN_PUBLIC_DA", public_da),
+    PLAIN("token-file DSDN_TOKEN_FILE", host.token_file),
+    PLAIN("coordinator DSDN_COORDINATOR_URL", host.coordinator),
+    PLAIN("fallback DSDN_FALLBACK", host.fallback),
+    RANGE("poll", host.poll_ms, 10, 600000),
+    PARSED("trusted-header DSDN_TRUSTED_HEADER"),
+    PLAIN("trusted-state", host.trusted),
+    PARSED("ca-file DSDN_CA_FILE"),
+    PARSED("env-file DSDN_ENV_FILE"),
+    RANGE("keep-log", host.keep_log_days, 0, 36500),
+    PLAIN("state-dir DSDN_STATE_DIR", host.state_dir),
+    LOG_FIELDS(host),
+    DERIVED(defaults.keep_ms),
+};
+
+static const struct command_line lines[] = {
+    {"", 0,
+     "ack=auto "
+     "aes=1|.listen=127.0.0.1:45875|.copies=3|.spool_mib=8192|.cache_mib=1024|.commit_every_s=60|.flush_"
+     "timeout_s=60|.defaults.keep_ms=86400000|.host.data=./.dsdn/s3"},
+    {"FAILS=INCOMPLETE DSDN_HOME=h", 6, ".host.data=h/s3"},
+    {"DSDN_HOME=", 0, ".host.data=./.dsdn/s3"},
+    {"--ack log --cipher xchacha --keep 0", 0, "ack=log|xchacha=1|.defaults.keep_ms=0"},
+    {"--ack spool --cipher xchacha20-poly1305 --keep 7s", 0, "ack=spool|xchacha=1|.defaults.keep_ms=7000"},
+    {"--ack auto --cipher aes --keep 7m", 0, "ack=auto aes=1|.defaults.keep_ms=420000"},
+    {"--cipher aes-256-gcm --keep 2h", 0, "aes=1|.defaults.keep_ms=7200000"},
+    {"--keep 36500d", 0, ".defaults.keep_ms=3153600000000"},
+    {"--keep 3153600001s", 1, "--keep"},
+    {"--keep 213503982335d", 1, "--keep"},
+    {"--keep 7", 1, "--keep"},
+    {"--keep d", 1, "--keep"},
+    {"--keep 7ms", 1, "--keep"},
+    {"--ack never", 1, "--ack"},
+    {"--cipher des", 1, "--cipher"},
+};
+
+COMMAND_LINES_MAIN(fields, lines)
