@@ -123,12 +123,32 @@ static void describe(struct dsdn_get *get)
     header(get, "Cache-Control", FOR_FILES);
 }
 
+/* Raises the request's reservation to `bytes`, if there is room.  Where addresses are counted, one gets no
+ * more than stays free for all others, however slowly it reads. */
+static bool reserve(struct dsdn_get *get, uint64_t bytes)
+{
+    struct dsdn_gateway *g = get->g;
+    if (bytes <= get->promised) return true;
+    uint64_t own = 0, taken = g->promised - get->promised + bytes, most = g->o.memory_max / 2;
+    uint64_t from = dsdn_address_network(get->ask.address);
+    if (taken > most) return false;
+    for (const struct dsdn_get *other = g->gets; g->limit && other; other = other->next)
+        if (other != get && dsdn_address_network(other->ask.address) == from) own += other->promised;
+    if (own && own + bytes > most - taken) return false;
+    g->promised = taken;
+    get->promised = bytes;
+    return true;
+}
+
 static void answer(struct dsdn_get *get, uint64_t now_ms)
 {
     const struct dsdn_file *f = &get->head->file;
-    if (f->chunk_bytes && get->promised < DSDN_LEAF_BYTES) { /* the log describes it as a file of one chunk */
-        get->g->promised += DSDN_LEAF_BYTES - get->promised;
-        get->promised = DSDN_LEAF_BYTES;
+    /* The file may need more memory than its declaration in the log implies. */
+    if (!reserve(get, f->chunk_bytes ? DSDN_LEAF_BYTES : get->head->len)) {
+        head_drop(get->head);
+        get->head = NULL;
+        refuse(get, REFUSED_MEMORY, refusals[REFUSED_MEMORY].retry_s);
+        return;
     }
     if (!choose(get)) {
         refuse(get, REFUSED_RANGE, 0);
@@ -176,8 +196,8 @@ const struct dsdn_gateway_denied *dsdn_gateway_denied(const struct dsdn_gateway 
     return g->denied_cnt ? bsearch(name, g->denied, g->denied_cnt, sizeof *g->denied, by_name) : NULL;
 }
 
-/* What the log says of the name; REFUSAL_CNT: it is a public file. */
-static enum refusal look(struct dsdn_get *get)
+/* What the log says of the name; REFUSAL_CNT: it is a public file, and needs *memory bytes. */
+static enum refusal look(struct dsdn_get *get, uint64_t *memory)
 {
     static const enum refusal refused[] = {[DSDN_FOUND_NOTHING] = REFUSED_UNKNOWN,
                                            [DSDN_FOUND_DELETED] = REFUSED_DELETED,
@@ -197,28 +217,15 @@ static enum refusal look(struct dsdn_get *get)
         get->life = o->life;
         get->chunks = o->chunk_count;
         /* The size of the object is only its owner's claim. */
-        get->promised = first->size <= DSDN_FILE_MANIFEST_MAX ? first->size : 0;
-        if (o->chunk_count > (first->ec_k ? first->ec_n : 1u) && get->promised < DSDN_LEAF_BYTES)
-            get->promised = DSDN_LEAF_BYTES;
+        *memory = first->size <= DSDN_FILE_MANIFEST_MAX ? first->size : 0;
+        if (o->chunk_count > (first->ec_k ? first->ec_n : 1u) && *memory < DSDN_LEAF_BYTES)
+            *memory = DSDN_LEAF_BYTES;
         no = dsdn_gateway_denied(g, get->content); /* it has more than one name */
         if (!no) no = dsdn_gateway_denied(g, o->object);
         if (!no) no = dsdn_gateway_denied(g, o->root);
     }
     if (no) return no->law ? REFUSED_LAW : REFUSED_DENIED;
     return found == DSDN_FOUND_FILE ? REFUSAL_CNT : refused[found];
-}
-
-/* Is there room for one more?  Where addresses are counted one gets no more of it than stays for all others, however slowly it
- * reads what it opened. */
-static bool has_room(const struct dsdn_get *get)
-{
-    const struct dsdn_gateway *g = get->g;
-    uint64_t own = 0, taken = g->promised + get->promised, most = g->o.memory_max / 2;
-    uint64_t from = dsdn_address_network(get->ask.address);
-    if (taken > most) return false;
-    for (const struct dsdn_get *other = get->next; g->limit && other; other = other->next)
-        if (dsdn_address_network(other->ask.address) == from) own += other->promised;
-    return !own || own + get->promised <= most - taken;
 }
 
 bool dsdn_gateway_admit(struct dsdn_gateway *g, const uint8_t address[16], uint64_t now_ms, uint32_t *wait_s)
@@ -235,9 +242,9 @@ static void begin(struct dsdn_get *get, uint64_t now_ms)
         refuse(get, REFUSED_RATE, wait_s);
         return;
     }
-    enum refusal why = look(get);
+    uint64_t memory = 0;
+    enum refusal why = look(get, &memory);
     if (why != REFUSAL_CNT) {
-        get->promised = 0;
         refuse(get, why, 0);
         return;
     }
@@ -252,19 +259,15 @@ static void begin(struct dsdn_get *get, uint64_t now_ms)
         get->answer.size = get->head ? get->head->file.size : DSDN_GET_SIZE_UNKNOWN;
         get->told = true;
         describe(get);
-    } else if (!has_room(get)) {
-        get->promised = 0;
+    } else if (!reserve(get, memory)) {
         refuse(get, REFUSED_MEMORY, refusals[REFUSED_MEMORY].retry_s);
     } else {
-        g->promised += get->promised;
         get->head = head_find(g, get->content);
         if (get->head)
             answer(get, now_ms);
         else
             body_begin(get, now_ms);
-        return;
     }
-    get->promised = 0;
 }
 
 struct dsdn_get *dsdn_gateway_get(struct dsdn_gateway *g, const struct dsdn_gateway_ask *ask, uint64_t now_ms)

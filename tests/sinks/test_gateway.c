@@ -970,6 +970,49 @@ static void a_wrong_declaration_does_not_avoid_the_memory_limit(void **unused)
     }
 }
 
+/* All requests begin before the manifest shows that the file has more chunks. */
+static void a_burst_with_a_wrong_erasure_code_keeps_to_the_memory_limit(void **unused)
+{
+    static const struct {
+        uint32_t rate, served;
+    } cases[] = {{0, 6}, {100, 3}};
+    uint32_t object = dsdn_object_find(&state, (uint8_t[32]){LARGE + 2, 9}),
+             first = dsdn_query_chunk(&state, object, 0);
+    (void)unused;
+    for (size_t c = 0; c < sizeof cases / sizeof *cases; c++) {
+        struct dsdn_get *open[8];
+        uint32_t served = 0;
+        gateway_open(cases[c].rate, (3 << 20) + 8192);
+        dsdn_chunk_edit(&state, first)->ec_k = 1;
+        dsdn_chunk_edit(&state, first)->ec_n = (uint8_t)dsdn_object_at(&state, object)->chunk_count;
+        for (int i = 0; i < 8; i++) open[i] = ask_for(LARGE, &(struct dsdn_gateway_ask){.head = false});
+        dsdn_chunk_edit(&state, first)->ec_k = 0;
+        dsdn_chunk_edit(&state, first)->ec_n = 0;
+        for (int i = 0; i < 8; i++) served += answer_of(open[i])->status != 503;
+        for (int i = 0; i < 8; i++) dsdn_get_free(open[i]);
+        gateway_close();
+        assert_int_equal(served, cases[c].served);
+    }
+}
+
+/* A request keeps a cached manifest in memory, whatever size the log gives it. */
+static void a_cached_file_is_charged_its_real_size(void **unused)
+{
+    uint32_t first = dsdn_query_chunk(&state, dsdn_object_find(&state, (uint8_t[32]){SMALL + 2, 9}), 0);
+    uint32_t size = dsdn_chunk_at(&state, first)->size, served = 0;
+    struct dsdn_get *open[4];
+    (void)unused;
+    gateway_open(0, (size_t)6 * size);
+    assert_int_equal(status_of_name(files[SMALL].hash), 200);
+    dsdn_chunk_edit(&state, first)->size = 1;
+    for (int i = 0; i < 4; i++) open[i] = ask_for(SMALL, &(struct dsdn_gateway_ask){.head = false});
+    dsdn_chunk_edit(&state, first)->size = size;
+    for (int i = 0; i < 4; i++) served += answer_of(open[i])->status == 200;
+    for (int i = 0; i < 4; i++) dsdn_get_free(open[i]);
+    gateway_close();
+    assert_int_equal(served, 3);
+}
+
 /* Who opens many files and does not read them leaves as much to all others as he has. */
 static void a_greedy_address(void **unused)
 {
@@ -1049,30 +1092,33 @@ static int setup(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_rule),
-                                       cmocka_unit_test(a_block_of_one_name_hides_the_file_under_all),
-                                       cmocka_unit_test(denying_one_name_hides_the_file_under_all),
-                                       cmocka_unit_test(a_denied_file_reserves_no_memory),
-                                       cmocka_unit_test(head_reads_the_first_chunk_alone),
-                                       cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
-                                       cmocka_unit_test(range_boundaries),
-                                       cmocka_unit_test(the_first_live_namesake_is_served),
-                                       cmocka_unit_test(holders_in_order),
-                                       cmocka_unit_test(a_minute_ends_to_the_millisecond),
-                                       cmocka_unit_test(one_node_is_enough),
-                                       cmocka_unit_test(nobody_gives_it),
-                                       cmocka_unit_test(dead_ones_are_told_soon),
-                                       cmocka_unit_test(lost_on_the_way),
-                                       cmocka_unit_test(back_in_time),
-                                       cmocka_unit_test(whole_files_have_their_hash),
-                                       cmocka_unit_test(other_chunks_are_found_out),
-                                       cmocka_unit_test(near_ones_first),
-                                       cmocka_unit_test(two_gateways_choose_alike),
-                                       cmocka_unit_test(a_hundred_in_a_minute),
-                                       cmocka_unit_test(memory),
-                                       cmocka_unit_test(a_greedy_address),
-                                       cmocka_unit_test(a_wrong_declaration_does_not_avoid_the_memory_limit),
-                                       cmocka_unit_test(types),
-                                       cmocka_unit_test(namesakes_cost_a_bounded_search)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_rule),
+        cmocka_unit_test(a_block_of_one_name_hides_the_file_under_all),
+        cmocka_unit_test(denying_one_name_hides_the_file_under_all),
+        cmocka_unit_test(a_denied_file_reserves_no_memory),
+        cmocka_unit_test(head_reads_the_first_chunk_alone),
+        cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
+        cmocka_unit_test(range_boundaries),
+        cmocka_unit_test(the_first_live_namesake_is_served),
+        cmocka_unit_test(holders_in_order),
+        cmocka_unit_test(a_minute_ends_to_the_millisecond),
+        cmocka_unit_test(one_node_is_enough),
+        cmocka_unit_test(nobody_gives_it),
+        cmocka_unit_test(dead_ones_are_told_soon),
+        cmocka_unit_test(lost_on_the_way),
+        cmocka_unit_test(back_in_time),
+        cmocka_unit_test(whole_files_have_their_hash),
+        cmocka_unit_test(other_chunks_are_found_out),
+        cmocka_unit_test(near_ones_first),
+        cmocka_unit_test(two_gateways_choose_alike),
+        cmocka_unit_test(a_hundred_in_a_minute),
+        cmocka_unit_test(memory),
+        cmocka_unit_test(a_greedy_address),
+        cmocka_unit_test(a_wrong_declaration_does_not_avoid_the_memory_limit),
+        cmocka_unit_test(types),
+        cmocka_unit_test(namesakes_cost_a_bounded_search),
+        cmocka_unit_test(a_burst_with_a_wrong_erasure_code_keeps_to_the_memory_limit),
+        cmocka_unit_test(a_cached_file_is_charged_its_real_size)};
     return cmocka_run_group_tests(tests, setup, NULL);
 }
