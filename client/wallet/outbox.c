@@ -117,8 +117,9 @@ static int make_directory(const struct outbox *box, struct dsdn_error *error)
     char path[AGENT_PATH_LEN];
     int rc = client_path(box->home, "wallet", path, error);
     if (rc) return rc;
-    if (mkdir(path, 0700) == 0) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
-    return errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "creating %s", path);
+    if (mkdir(path, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating %s", path);
+    /* The command that created it may have failed or been killed before its sync. */
+    return dsdn_io_sync_parent(&dsdn_io_system, path, error);
 }
 
 int outbox_put(struct outbox *box, const struct outbox_entry *entry, struct dsdn_error *error)
