@@ -157,6 +157,7 @@ static bool is_loopback(const char *address)
 {
     char host[TICKET_ADDRESS_CAP];
     const char *colon = strrchr(address, ':');
+    if (colon && strchr(colon, ']')) colon = NULL; /* a Host header leaves out the default port */
     size_t len = colon ? (size_t)(colon - address) : strlen(address), bracket = *address == '[' && len >= 2;
     struct ip_port at;
     (void)snprintf(host, sizeof host, "%.*s", (int)(len - 2 * bracket), address + bracket);

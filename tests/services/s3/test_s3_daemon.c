@@ -58,8 +58,46 @@ static void a_page_with_another_name_is_no_admin(void **state)
     }
 }
 
+static void the_host_header_matters_only_on_plain_loopback(void **state)
+{
+    static const struct {
+        const char *listen, *admin_from, *host;
+        bool admin;
+    } cases[] = {{"[::1]:80", NULL, "[::1]", true},         {"[::1]:80", NULL, "[::2]", false},
+                 {"127.0.0.1:80", NULL, "127.0.0.1", true}, {"127.0.0.1:80", NULL, NULL, true},
+                 {"127.0.0.1:80", NULL, "s3.test", false},  {"127.0.0.1:80", "192.0.2.0/24", "s3.test", true},
+                 {"0.0.0.0:80", NULL, "s3.test", true}};
+    static struct s3_daemon_options o;
+    static struct s3_daemon d;
+    (void)state;
+    d.options = &o;
+    from_admin = true;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        o.listen = cases[i].listen;
+        o.host.admin_from = cases[i].admin_from;
+        host_header = cases[i].host;
+        if (s3_daemon_is_admin(&d, NULL) != cases[i].admin) fail_msg("case %zu", i);
+    }
+}
+
+static void addresses_need_a_port_and_the_registry_a_valid_bucket(void **state)
+{
+    static const struct s3_daemon_options wrong[] = {
+        {.listen = "localhost"},
+        {.listen = "localhost:1", .registry = "localhost"},
+        {.listen = "localhost:1", .registry_bucket = "images"},
+        {.listen = "localhost:1", .registry = "localhost:2", .registry_bucket = "Images"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(s3_daemon_check_address(&wrong[i], NULL), DSDN_E_USAGE);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(clear_text_stays_on_loopback), cmocka_unit_test(a_page_with_another_name_is_no_admin)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(clear_text_stays_on_loopback),
+        cmocka_unit_test(a_page_with_another_name_is_no_admin),
+        cmocka_unit_test(the_host_header_matters_only_on_plain_loopback),
+        cmocka_unit_test(addresses_need_a_port_and_the_registry_a_valid_bucket)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
