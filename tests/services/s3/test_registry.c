@@ -317,6 +317,273 @@ static void s3_cannot_forge_content(void **state)
     OCI(200, "\r\n\r\nhello", "GET /v2/team/blobs/" HELLO);
 }
 
+/* For free(); NULL: the registry's bucket has no such key. */
+static struct bucket_entry *stored(const char *key)
+{
+    struct bucket_entry *entry = NULL;
+    struct bucket *b;
+    RIG_OK(space_find(gw.options.space, "registry", &b, &rig.error));
+    int rc = bucket_get(b, bucket_key_of(key), &entry, &rig.error);
+    assert_true(!rc || rc == DSDN_E_NOT_FOUND);
+    bucket_release(b);
+    return entry;
+}
+
+/* `value` NULL: the entry or the attribute is missing. */
+static void expect_attribute(const char *prefix, const char *rest, const char *name, const char *value)
+{
+    char key[2 * CAP];
+    (void)snprintf(key, sizeof key, "%s%s", prefix, rest);
+    struct bucket_entry *entry = stored(key);
+    const char *found = entry ? bucket_entry_attribute(entry, name) : NULL;
+    assert_string_equal(found ? found : "(none)", value ? value : "(none)");
+    free(entry);
+}
+
+static void store(struct bucket_entry entry)
+{
+    struct bucket *b;
+    entry.kind = BUCKET_OBJECT;
+    RIG_OK(space_find(gw.options.space, "registry", &b, &rig.error));
+    RIG_OK(bucket_write(b, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
+    bucket_release(b);
+}
+
+static void entries_have_the_documented_format(void **state)
+{
+    (void)state;
+    const struct text signature = push("a", "v1", SUBJECT), plain = push("a", NULL, "");
+    assert_true(gw_has("Location: /v2/a/manifests/sha256:") && !gw_has("OCI-Subject"));
+    assert_string_equal(header("Docker-Content-Digest: ", "\r").s, plain.s);
+    expect_attribute("a/_blobs/", HELLO, ":oci-digest", HELLO);
+    expect_attribute("a/_manifests/", plain.s, "content-type", IMAGE);
+    expect_attribute("a/_manifests/", plain.s, ":oci-type", IMAGE);
+    expect_attribute("a/_manifests/", plain.s, ":oci-subject", NULL);
+    expect_attribute("a/_manifests/", signature.s, ":oci-subject", HELLO);
+    expect_attribute("a/_tags/", "v1", "x-amz-meta-digest", signature.s);
+    expect_attribute("a/_tags/", plain.s, "x-amz-meta-digest", NULL);
+    expect_attribute("a/_referrers/" HELLO "/", signature.s, ":oci-type", "a/b+json");
+    struct bucket_entry *listed = stored("\377coci/a");
+    assert_non_null(listed);
+    free(listed);
+    OCI(202, "x-dsdn-durability: spool", "DELETE /v2/a/manifests/%s", signature.s);
+    expect_attribute("a/_referrers/" HELLO "/", signature.s, ":oci-type", NULL);
+}
+
+static void s3_sees_chunks_as_parts(void **state)
+{
+    (void)state;
+    push("a", "v1", "");
+    const struct text at = open_upload("b"), empty = digest_of(bucket_key_of(""));
+    assert_string_equal(header("Docker-Upload-UUID: ", "\r").s, strrchr(at.s, '/') + 1);
+    OCI_SEND(202, "Range: 0-1\r", "he", "PATCH %s", at.s);
+    OCI(202, "Range: 0-1\r", "PATCH %s", at.s);
+    OCI_SEND(416, "Range: 0-1\r", "llo", "PATCH %s\ncontent-range:3-5", at.s);
+    OCI_SEND(416, "Range: 0-1\r", "llo", "PATCH %s\ncontent-range:2-", at.s);
+    OCI_SEND(400, "SIZE_INVALID", "llo", "PATCH %s\ncontent-range:2-5", at.s);
+    OCI(404, "BLOB_UPLOAD_UNKNOWN", "GET %s0", at.s);
+    OCI_SEND(202, "Range: 0-4\r", "llo", "PATCH %s\ncontent-range:2-4", at.s);
+    OCI(201, "Docker-Content-Digest: " HELLO, "PUT %s?digest=" HELLO, at.s);
+    OCI(201, "", "POST /v2/b/blobs/uploads/?digest=%s", empty.s);
+    gw.as = GW_OWNER;
+    ASK(206, "\"69550038a8792ffbdd7e8621f07de912-2\"", "GET /registry/b/_blobs/" HELLO "?partNumber=2");
+    expect_body(bucket_key_of("llo"));
+    ASK(200, "\"5d41402abc4b2a76b9719d911017c592\"", "HEAD /registry/a/_blobs/" HELLO);
+    ASK(200, "\"d41d8cd98f00b204e9800998ecf8427e\"", "HEAD /registry/a/_tags/v1");
+    ASK(200, "\"d41d8cd98f00b204e9800998ecf8427e\"", "HEAD /registry/b/_blobs/%s", empty.s);
+}
+
+static void each_request_has_its_status_and_headers(void **state)
+{
+    static const struct {
+        int status;
+        const char *text, *request;
+    } cases[] = {
+        {200, "\r\n\r\n{}", "GET /v2/"},
+        {200, "Docker-Distribution-API-Version: registry/2.0", "HEAD /v2/"},
+        {404, "{\"errors\":[{\"code\":\"UNSUPPORTED\",\"message\":\"", "GET /v2/a"},
+        {400, "UNSUPPORTED", "GET /v2/a/tags/list?n=%zz"},
+        {400, "UNSUPPORTED", "GET /v2/a/tags/list?n=-1"},
+        {400, "UNSUPPORTED", "GET /v2/_catalog?n=x"},
+        {200, "[\"v1\"]", "GET /v2/a/tags/list?n=1"},
+        {200, "[]", "GET /v2/_catalog?n=0"},
+        {404, "NAME_UNKNOWN", "GET /v2/0/tags/list"},
+        {200, "{\"schemaVersion\":2,\"mediaType\":\"" OCI_INDEX_TYPE "\",", "GET /v2/a/referrers/" HELLO},
+        {200, "X-Content-Type-Options: nosniff", "GET /v2/a/blobs/" HELLO},
+        {200, "Content-Type: application/octet-stream", "GET /v2/a/blobs/" HELLO},
+        {200, "Docker-Content-Digest: " HELLO, "HEAD /v2/a/blobs/" HELLO},
+        {200, "ETag: \"" HELLO "\"", "HEAD /v2/a/blobs/" HELLO},
+        {200, "Accept-Ranges: bytes", "HEAD /v2/a/blobs/" HELLO},
+        {206, "\r\n\r\nllo", "GET /v2/a/blobs/" HELLO "\nrange:bytes=2-\nif-range:\"" HELLO "\""},
+        {200, "\r\n\r\nhello", "GET /v2/a/blobs/" HELLO "\nrange:bytes=2-\nif-range:\"other\""},
+        {400, "DIGEST_INVALID", "GET /v2/a/blobs/" HELLO "0"},
+        {400, "DIGEST_INVALID", "GET /v2/a/manifests/sha256:0"},
+        {400, "DIGEST_INVALID", "PUT /v2/a/manifests/sha256:0"},
+        {400, "DIGEST_INVALID", "POST /v2/a/blobs/uploads/?digest=sha256:0"},
+        {202, "Range: 0-0", "POST /v2/b/blobs/uploads/?mount=sha256:0&from=a"},
+        {404, "MANIFEST_UNKNOWN", "DELETE /v2/a/manifests/v2"},
+        {404, "MANIFEST_UNKNOWN", "DELETE /v2/a/manifests/" HELLO},
+    };
+    struct bucket *b;
+    (void)state;
+    OCI(404, "NAME_UNKNOWN", "GET /v2/a/tags/list");
+    assert_int_equal(space_find(gw.options.space, "registry", &b, &rig.error), DSDN_E_NOT_FOUND);
+    push("a", "v1", "");
+    RIG_OK(space_find(gw.options.space, "registry", &b, &rig.error));
+    assert_true(bucket_settings(b)->enc == DSDN_FILE_XCHACHA && bucket_settings(b)->copies == 3);
+    bucket_release(b);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        OCI(cases[i].status, cases[i].text, "%s", cases[i].request);
+        assert_false(gw_has("Link:") || gw_has("Retry-After") || gw_has("OCI-Filters-Applied"));
+    }
+    assert_int_equal(gw.failures, 0);
+}
+
+static void every_operation_needs_its_permission(void **state)
+{
+    static const struct {
+        const char *request;
+        bool writes;
+    } cases[] = {{"GET /v2/a/tags/list", false},      {"GET /v2/a/referrers/x", false},
+                 {"GET /v2/a/blobs/x", false},        {"HEAD /v2/a/manifests/x", false},
+                 {"DELETE /v2/a/blobs/x", true},      {"POST /v2/a/blobs/uploads/", true},
+                 {"GET /v2/a/blobs/uploads/x", true}, {"PATCH /v2/a/blobs/uploads/x", true},
+                 {"PUT /v2/a/blobs/uploads/x", true}, {"DELETE /v2/a/blobs/uploads/x", true},
+                 {"PUT /v2/a/manifests/x", true},     {"DELETE /v2/a/manifests/x", true}};
+    char request[CAP + sizeof authorization];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        log_in(TEAM);
+        OCI(403, "", "%s", cases[i].request);
+        log_in(GUEST);
+        (void)snprintf(request, sizeof request, "%s%s", cases[i].request, authorization);
+        assert_int_equal(gw_close(gw_open(request, 0)) == 403, cases[i].writes);
+    }
+}
+
+static void lists_leave_out_what_s3_has_changed(void **state)
+{
+    (void)state;
+    const struct text plain = push("a", "v1", ""), gone = push("a", NULL, SUBJECT);
+    gw.as = GW_OWNER;
+    ASK(200, "", "PUT /registry/a/_tags/.hidden\nx-amz-meta-digest:%s", plain.s);
+    ASK(200, "", "PUT /registry/a/_tags/empty");
+    ASK(200, "", "PUT /registry/a/_referrers/" HELLO "/" HELLO);
+    ASK(200, "",
+        "PUT /registry/a/_referrers/" HELLO "/%s\nx-amz-copy-source:registry/a/_referrers/" HELLO "/%s",
+        plain.s, gone.s);
+    ASK(200, "", "PUT /registry/a/_manifests/" HELLO "\nx-amz-copy-source:registry/a/_blobs/" HELLO);
+    ASK(204, "", "DELETE /registry/a/_manifests/%s", gone.s);
+    log_in(GW_OWNER);
+    OCI(200, "\"tags\":[\"v1\"]", "GET /v2/a/tags/list");
+    OCI(200, "\"manifests\":[]", "GET /v2/a/referrers/" HELLO);
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/a/manifests/" HELLO);
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/a/manifests/.hidden");
+    OCI(202, "", "DELETE /v2/a/manifests/%s", plain.s);
+    expect_attribute("a/_tags/", ".hidden", "x-amz-meta-digest", plain.s);
+}
+
+static void an_upload_has_at_most_ten_thousand_chunks(void **state)
+{
+#define UPLOAD_ID "0123456789abcdef0123456789abcdef"
+    static const uint8_t key[] = "\377up" UPLOAD_ID "\0";
+    static struct bucket_extent empty[9999];
+    struct bucket_attribute attributes[] = {{":oci-name", "a"}, {":oci-state", "damaged"}};
+    const struct bucket_entry upload = {.key = {key, sizeof key},
+                                        .attribute_cnt = 2,
+                                        .attributes = attributes,
+                                        .extent_cnt = 9999,
+                                        .extents = empty};
+    (void)state;
+    open_upload("a");
+    store(upload);
+    OCI_SEND(400, "BLOB_UPLOAD_INVALID", "hello", "PATCH /v2/a/blobs/uploads/" UPLOAD_ID);
+    attributes[1].value = "6a09e667bb67ae853c6ef372a54ff53a510e527f9b05688c1f83d9ab5be0cd19"; /* FIPS 180-4 */
+    store(upload);
+    OCI_SEND(202, "Range: 0-4", "hello", "PATCH /v2/a/blobs/uploads/" UPLOAD_ID);
+    OCI_SEND(400, "BLOB_UPLOAD_INVALID", "!", "PATCH /v2/a/blobs/uploads/" UPLOAD_ID);
+    OCI(201, "", "PUT /v2/a/blobs/uploads/" UPLOAD_ID "?digest=" HELLO);
+}
+
+/* Sends a body without announcing its length, and returns the status. */
+static int send_chunked(const char *request, struct dsdn_view body)
+{
+    char head[CAP + sizeof authorization];
+    int fd = gw_connect();
+    (void)snprintf(head, sizeof head,
+                   "%s HTTP/1.1\r%s\r\nHost: s3.test\r\nConnection: close\r\nContent-Type: " IMAGE "\r\n"
+                   "Transfer-Encoding: chunked\r\n\r\n%zx\r\n",
+                   request, authorization, body.len);
+    gw_send(fd, bucket_key_of(head));
+    gw_send(fd, body);
+    gw_send(fd, bucket_key_of("\r\n0\r\n\r\n"));
+    return gw_close(fd);
+}
+
+static void a_manifest_may_have_four_mebibytes(void **state)
+{
+    static uint8_t padded[4 * MIB + 1];
+    (void)state;
+    memset(padded, ' ', sizeof padded);
+    memcpy(padded, image(""), strlen(image("")));
+    assert_int_equal(send_chunked("POST /v2/a/blobs/uploads/?digest=" HELLO, bucket_key_of("hello")), 201);
+    OCI_VIEW(201, "", ((struct dsdn_view){padded, sizeof padded - 1}),
+             "PUT /v2/a/manifests/v1\ncontent-type:" IMAGE);
+    assert_int_equal(send_chunked("PUT /v2/a/manifests/v1", (struct dsdn_view){padded, sizeof padded}), 413);
+}
+
+/* Sends the head of a request whose body will be "hello". */
+static int begin_blob(const char *method, const char *path)
+{
+    char request[2 * CAP + sizeof authorization];
+    (void)snprintf(request, sizeof request, "%s %s?digest=" HELLO "%s", method, path, authorization);
+    GW_UNTIL(!s3_api_stats(gw.api).active);
+    int fd = gw_open(request, 5);
+    GW_UNTIL(s3_api_stats(gw.api).active);
+    return fd;
+}
+
+static void a_chunk_outlives_neither_its_upload_nor_its_bucket(void **state)
+{
+    (void)state;
+    const struct text at = open_upload("a");
+    int fd = begin_blob("PUT", at.s);
+    OCI(204, "", "DELETE %s", at.s);
+    gw_send(fd, bucket_key_of("hello"));
+    assert_int_equal(gw_close(fd), 404);
+
+    fd = begin_blob("POST", "/v2/a/blobs/uploads/");
+    gw.as = GW_OWNER;
+    ASK(204, "", "DELETE /registry");
+    rig_turn();
+    ASK(200, "", "PUT /registry");
+    gw_send(fd, bucket_key_of("hello"));
+    assert_true(gw_close(fd) == 503 && gw_has("UNAVAILABLE") && gw_has("Retry-After: 5"));
+    assert_true(gw.failures == 1 && !gw_has("may still take effect"));
+    assert_null(stored("a/_blobs/" HELLO));
+}
+
+static void a_low_balance_and_another_writer_deny_a_push(void **state)
+{
+    struct bucket *b;
+    (void)state;
+    push("a", "v1", "");
+    side_flush(&rig.sides[0]);
+    rig.net->too_poor = true;
+    OCI(403, "the balance is too low", "POST /v2/a/blobs/uploads/");
+    OCI(202, "", "DELETE /v2/a/manifests/v1");
+    rig.net->too_poor = false;
+    RIG_OK(space_find(gw.options.space, "registry", &b, &rig.error));
+    RIG_OK(bucket_configure(b, BUCKET_SET_WRITER,
+                            &(struct bucket_settings){.writer = rig.sides[1].options.writer}, NULL,
+                            &rig.error));
+    bucket_release(b);
+    OCI(403, "host-b", "DELETE /v2/a/blobs/" HELLO);
+    assert_true(gw_has("DENIED") && !gw.failures && !s3_api_stats(gw.api).slowed);
+    GW_UNTIL(!s3_api_stats(gw.api).active);
+    assert_int_equal(s3_api_stats(gw.api).answers[4], 2);
+}
+
 static void names_follow_the_grammar(void **state)
 {
     (void)state;
@@ -421,15 +688,27 @@ int main(void)
 {
     static const uint8_t seed[randombytes_SEEDBYTES] = {4};
     const struct CMUnitTest tests[] = {
-        OCI_TEST(chunks_resume_after_a_restart),    OCI_TEST(manifests_are_checked_and_kept_exactly),
-        OCI_TEST(lists_have_pages),                 OCI_TEST(referrers_follow_their_manifests),
-        OCI_TEST(a_scope_reaches_nothing_else),     OCI_TEST(s3_cannot_forge_content),
+        OCI_TEST(chunks_resume_after_a_restart),
+        OCI_TEST(manifests_are_checked_and_kept_exactly),
+        OCI_TEST(lists_have_pages),
+        OCI_TEST(referrers_follow_their_manifests),
+        OCI_TEST(a_scope_reaches_nothing_else),
+        OCI_TEST(s3_cannot_forge_content),
         cmocka_unit_test(names_follow_the_grammar),
         cmocka_unit_test(names_and_tags_have_limits),
         cmocka_unit_test(a_path_is_read_from_its_end),
         cmocka_unit_test(a_range_includes_its_last_byte),
         cmocka_unit_test(a_hash_continues_from_any_saved_state),
         cmocka_unit_test(a_saved_hash_keeps_a_length_of_many_gibibytes),
+        OCI_TEST(entries_have_the_documented_format),
+        OCI_TEST(s3_sees_chunks_as_parts),
+        OCI_TEST(each_request_has_its_status_and_headers),
+        OCI_TEST(every_operation_needs_its_permission),
+        OCI_TEST(lists_leave_out_what_s3_has_changed),
+        OCI_TEST(an_upload_has_at_most_ten_thousand_chunks),
+        OCI_TEST(a_manifest_may_have_four_mebibytes),
+        OCI_TEST(a_chunk_outlives_neither_its_upload_nor_its_bucket),
+        OCI_TEST(a_low_balance_and_another_writer_deny_a_push),
     };
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, seed);
