@@ -1,9 +1,10 @@
 /* link: --wrap=jwt_verify --wrap=s3_keys_issue --wrap=s3_daemon_keys --wrap=dsdn_answer_header
-   --wrap=dsdn_answer_text --wrap=clock_time */
+   --wrap=dsdn_answer_text --wrap=clock_time --wrap=issuer_refresh */
 /* Which requests get temporary credentials, and for how long.  Here a token is the JSON of its claims. */
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
+#include "services/s3/daemon_issuer.h"
 #include "services/s3/daemon_private.h"
 #include "sinks/s3/jwt.h"
 #include "tests/support/fail_call.h"
@@ -12,6 +13,15 @@ enum { NOW = 1000000 }; /* seconds */
 
 static struct s3_key issued;
 static unsigned answered;
+static char body[2048];
+static int verdict; /* of jwt_verify */
+static struct issuer *refreshed;
+
+INSTEAD(bool, issuer_refresh, (struct issuer * i))
+{
+    refreshed = i;
+    return true;
+}
 
 INSTEAD(uint64_t, clock_time, (void))
 {
@@ -24,6 +34,7 @@ INSTEAD(int, jwt_verify,
 {
     (void)keys, (void)issuer;
     assert_int_equal(now, NOW);
+    if (verdict) return verdict;
     return dsdn_json_load(claims, (const uint8_t *)token, strlen(token), why);
 }
 
@@ -50,6 +61,7 @@ INSTEAD(void, dsdn_answer_text,
 {
     (void)r, (void)type;
     answered = status;
+    (void)snprintf(body, sizeof body, "%s", text->bytes);
     dsdn_text_free(text);
 }
 
@@ -102,9 +114,61 @@ static void credentials_last_as_long_as_both_request_and_role_allow(void **state
     scratch_remove(&dir);
 }
 
+/* Returns the status, or 0 if the request waits. */
+static unsigned assume(struct s3_daemon *d, struct dsdn_request *r, const char *action)
+{
+    const struct dsdn_pair params[] = {{"Action", action},
+                                       {"WebIdentityToken", "{\"aud\":\"a\",\"sub\":\"s ~\\n\",\"team\":1}"}};
+    answered = 0;
+    s3_sts_answer(d, r, params, 2);
+    if (answered && r->gone) r->gone(r);
+    return answered;
+}
+
+static void requests_wait_once_for_the_keys_of_the_issuer(void **state)
+{
+    static const char action[] = "AssumeRoleWithWebIdentity";
+    static struct dsdn_request r[257];
+    static struct s3_daemon_options options = {.oidc = "https://issuer.test"};
+    static struct s3_daemon d;
+    static struct path dir;
+    struct figure figures[3];
+    (void)state;
+    dir = scratch_make();
+    options.host.data = dir.text;
+    d.options = &options;
+    d.host.lines.fd = -1;
+    spew_private(sub(&dir, "roles.json").text,
+                 "[{\"name\":\"r\",\"audience\":\"a\",\"buckets\":\"one\",\"claims\":{\"team\":1}}]");
+    assert_int_equal(s3_sts_open(&d, NULL), DSDN_OK);
+    assert_int_equal(assume(&d, r, "AssumeRole"), 400);
+    assert_non_null(strstr(body, "<Type>Sender</Type><Code>InvalidAction<"));
+
+    verdict = DSDN_E_NOT_FOUND;
+    for (int i = 0; i < 257; i++) assert_int_equal(assume(&d, &r[i], action), i < 256 ? 0 : 503);
+    for (int i = 0; i < 255; i++) r[i].gone(&r[i]);
+    refreshed->fetched(refreshed->self);
+    assert_non_null(strstr(body, "<Type>Receiver</Type><Code>IDPCommunicationError<"));
+
+    assert_int_equal(assume(&d, r, action), 0);
+    verdict = DSDN_OK;
+    refreshed->fetched(refreshed->self);
+    r[0].gone(&r[0]);
+    r[255].gone(&r[255]);
+    assert_true(strstr(body, "<Expiration>1970-01-12T14:46:40.000Z<") && strstr(body, "<Audience>a<"));
+    assert_string_equal(issued.name, "s ~?");
+    assert_string_equal(issued.scope.buckets, "one");
+    refreshed->trouble.on = true;
+    assert_int_equal(s3_sts_figures(&d, figures), 3);
+    assert_true(figures[0].value == 1 && figures[1].value == 3 && figures[2].value == 1);
+    s3_sts_close(&d);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(credentials_last_as_long_as_both_request_and_role_allow)};
+        cmocka_unit_test(credentials_last_as_long_as_both_request_and_role_allow),
+        cmocka_unit_test(requests_wait_once_for_the_keys_of_the_issuer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
