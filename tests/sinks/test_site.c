@@ -317,12 +317,75 @@ static void labels_and_hosts(void **state)
     for (size_t i = 0; i < sizeof bad_hosts / sizeof *bad_hosts; i++) assert_false(site_host_parse(bad_hosts[i], host));
 }
 
+static void the_values_of_headers_have_limits(void **state)
+{
+    static const struct {
+        const char *name;
+        int len;
+        bool kept;
+    } cases[] = {{"cache-control", 256, true},
+                 {"cache-control", 257, false},
+                 {"content-type", 159, true},
+                 {"content-type", 160, false}};
+    char value[300];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(value, sizeof value, "a/b; ~%0*d", cases[i].len - 6, 0);
+        put_entry("404.html", &(struct bucket_attribute){cases[i].name, value}, 1, NULL, 0);
+        side_flush(t.side);
+        assert_int_equal(ASK(.path = "404.html"), 200);
+        assert_int_equal(*header("Cache-Control") == 'a' || *t.answer->type == 'a', cases[i].kept);
+        assert_int_equal(ASK(.path = "nothing"), 404);
+        assert_string_equal(header("Cache-Control"), "no-cache");
+    }
+}
+
+static void an_exact_path_has_no_substitute(void **state)
+{
+    (void)state;
+    rig_put(t.bucket, "404.html", "lost");
+    rig_put(t.bucket, ".dsdn/file", "hidden");
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = ".dsdn/file", .exact = true), 200);
+    assert_int_equal(ASK(.path = "a b", .exact = true), 404);
+    assert_string_equal(header("Cache-Control"), "no-store");
+    assert_string_equal(header("Retry-After"), "none");
+    begin((struct site_ask){.path = "", .http = {.head = true, .range = "bytes=0-1"}});
+    assert_non_null(t.answer = site_get_answer(t.get));
+    assert_true(t.answer->status == 200 && t.answer->len == 13);
+}
+
+static void a_lookup_may_take_twenty_seconds(void **state)
+{
+    struct dsdn_gateway_counts counts;
+    (void)state;
+    rig.net->nodes_slow = true;
+    for (uint64_t ms = 19999; ms <= 20000; ms++) {
+        begin((struct site_ask){.path = ""});
+        sites_step(t.sites, rig.now_ms += ms);
+        assert_int_equal(site_get_answer(t.get) != NULL, ms == 20000);
+    }
+    assert_int_equal(finish(), 504);
+    assert_string_equal(header("Retry-After"), "10");
+    sites_counts(t.sites, &counts);
+    assert_true(counts.requests == 2 && counts.open == 1 && !counts.memory && !counts.broken &&
+                !counts.refused);
+}
+
 #define SITE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {SITE_TEST(paths_find_files),           SITE_TEST(conditions_and_ranges), SITE_TEST(few_attributes_become_headers),
-                                       SITE_TEST(a_response_stays_at_one_commit), SITE_TEST(costly_entries_are_refused), SITE_TEST(absent_nodes),
-                                       SITE_TEST(a_page_with_many_assets),    cmocka_unit_test(labels_and_hosts)};
+    const struct CMUnitTest tests[] = {SITE_TEST(paths_find_files),
+                                       SITE_TEST(conditions_and_ranges),
+                                       SITE_TEST(few_attributes_become_headers),
+                                       SITE_TEST(a_response_stays_at_one_commit),
+                                       SITE_TEST(costly_entries_are_refused),
+                                       SITE_TEST(absent_nodes),
+                                       SITE_TEST(a_page_with_many_assets),
+                                       cmocka_unit_test(labels_and_hosts),
+                                       SITE_TEST(the_values_of_headers_have_limits),
+                                       SITE_TEST(an_exact_path_has_no_substitute),
+                                       SITE_TEST(a_lookup_may_take_twenty_seconds)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -457,6 +457,127 @@ static void forms_go_to_the_token_service(void **state)
     SEND_VIEW(400, "MaxMessageLengthExceeded", some(0, 40000), "POST /");
 }
 
+/* ---- the fields of answers ---- */
+
+static void an_object_of_two_parts_describes_each(void **state)
+{
+#define ATTRIBUTES "GET /test/k?attributes\nx-amz-object-attributes:"
+    static const struct {
+        int status;
+        const char *text, *request;
+    } cases[] = {
+        {200, "\"1a1761a0c87a46829d8a65122ae36c1a-2\"", "HEAD /test/k"},
+        {200, "x-amz-checksum-crc32: MiNFzg==-2\r", "HEAD /test/k\nx-amz-checksum-mode:ENABLED"},
+        {200, "x-amz-checksum-type: COMPOSITE", "HEAD /test/k\nx-amz-checksum-mode:ENABLED"},
+        {206, "x-amz-checksum-crc32: NhCmhg==\r", "GET /test/k?partNumber=2\nx-amz-checksum-mode:ENABLED"},
+        {206, "bytes 0-5242879/5242885", "HEAD /test/k?partNumber=1"},
+        {206, "Content-Length: 5\r", "HEAD /test/k?partNumber=2"},
+        {400, "InvalidPart<", "GET /test/k?partNumber=10000"},
+        {400, "InvalidArgument", "GET /test/k?partNumber=10001"},
+        {200, "<ChecksumAlgorithm>CRC32</ChecksumAlgorithm><ChecksumType>COMPOSITE<", "GET /test"},
+        {200, "\"><ETag>1a1761a0c87a46829d8a65122ae36c1a-2</ETag></Get", ATTRIBUTES "ETag"},
+        {200, "MiNFzg==-2</ChecksumCRC32><ChecksumType>COMPOSITE<", ATTRIBUTES "Checksum"},
+        {200, "<StorageClass>STANDARD<", ATTRIBUTES "StorageClass"},
+        {200, "<PartsCount>2<", ATTRIBUTES "ObjectParts\nx-amz-max-parts:1"},
+        {200, ">1</NextPartNumberMarker><MaxParts>1</MaxParts><IsTruncated>true",
+         ATTRIBUTES "ObjectParts\nx-amz-max-parts:1"},
+        {200, "<MaxParts>1000<", ATTRIBUTES "ObjectParts\nx-amz-max-parts:1001"},
+        {200, "false</IsTruncated><Part><PartNumber>2</PartNumber><Size>5<",
+         ATTRIBUTES "ObjectParts\nx-amz-part-number-marker:1"},
+        {200, "false</IsTruncated></ObjectParts>", ATTRIBUTES "ObjectParts\nx-amz-part-number-marker:3"},
+        {400, "InvalidArgument", ATTRIBUTES "ObjectParts\nx-amz-part-number-marker:x"},
+        {400, "InvalidArgument", ATTRIBUTES "ObjectParts\nx-amz-max-parts:x"},
+        {200, "MiNFzg==-2</ChecksumCRC32><ChecksumType>COMPOSITE<",
+         "PUT /test/copy\nx-amz-copy-source:test/k"},
+        {200, "MiNFzg==-2\r", "HEAD /test/copy\nx-amz-checksum-mode:ENABLED"},
+    };
+    static uint8_t zeros[BIG];
+    char id[GW_CAP], list[512] = "";
+    (void)state;
+    start_upload("k", "\nx-amz-checksum-algorithm:CRC32", id);
+    for (size_t len = BIG - 1; len <= BIG; len++) {
+        *list = 0;
+        SEND_VIEW(200, "", ((struct dsdn_view){zeros, len}), "PUT /test/k?uploadId=%s&partNumber=1", id);
+        list_part(list, 1);
+        SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=2", id);
+        list_part(list, 2);
+        SEND(400, len < BIG ? "EntityTooSmall" : "BadDigest", list,
+             "POST /test/k?uploadId=%s\nx-amz-checksum-crc32:MiNFzg==-3", id);
+    }
+    for (int i = 0; i < 2; i++)
+        SEND(200, "1a1761a0c87a46829d8a65122ae36c1a-2&quot;</ETag><ChecksumCRC32>MiNFzg==-2<", list,
+             "POST /test/k?uploadId=%s\nx-amz-checksum-crc32:MiNFzg==", id);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ASK(cases[i].status, cases[i].text, "%s", cases[i].request);
+    SEND(404, "NoSuchUpload", list, "POST /test/copy?uploadId=%s", id);
+    SEND(404, "NoSuchUpload", list, "POST /test/k?uploadId=%032d", 0);
+
+    static const struct {
+        const char *range, *md5;
+    } ranges[] = {{"5242880-5242884", "5d41402abc4b2a76b9719d911017c592"},
+                  {"5242880-5242883", "4229d691b07b13341da53f17ab9f2416"},
+                  {"5242879-5242883", "5f547ad1af07dfe63d1c7dc1a6e0a68e"}};
+    start_upload("joined", "", id);
+    for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++) {
+        ASK(200, ranges[i].md5,
+            "PUT "
+            "/test/joined?uploadId=%s&partNumber=1\nx-amz-copy-source:test/"
+            "k\nx-amz-copy-source-range:bytes=%s",
+            id, ranges[i].range);
+        assert_false(gw_has("<Checksum"));
+    }
+}
+
+static void parts_and_uploads_are_listed_in_pages(void **state)
+{
+    static const struct {
+        const char *query, *text;
+    } cases[] = {
+        {"max-parts=1", ">2</NextPartNumberMarker><MaxParts>1</MaxParts><IsTruncated>true"},
+        {"max-parts=2", ">10000</NextPartNumberMarker><MaxParts>2</MaxParts><IsTruncated>false"},
+        {"max-parts=0", "<MaxParts>0</MaxParts><IsTruncated>false"},
+        {"max-parts=1001", "<MaxParts>1000<"},
+        {"part-number-marker=2", "COMPOSITE</ChecksumType><Part><PartNumber>10000<"},
+        {"part-number-marker=9999", "<Size>5</Size><ChecksumCRC32>NhCmhg==<"},
+        {"part-number-marker=65536", "</ChecksumType><PartNumberMarker>65536<"},
+    };
+    char id[GW_CAP], next[GW_CAP];
+    (void)state;
+    start_upload("l/m", "", id);
+    start_upload("k", "\nx-amz-checksum-algorithm:CRC32", id);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=2", id);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=10000", id);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ASK(200, cases[i].text, "GET /test/k?uploadId=%s&%s", id, cases[i].query);
+    ASK(404, "NoSuchUpload", "GET /test/k?uploadId=%s0", id);
+    ASK(200, "<NextKeyMarker>k<", "GET /test?uploads&max-uploads=1");
+    assert_true(gw_between(NULL, "<NextUploadIdMarker>", "<", next, sizeof next));
+    assert_string_equal(next, id);
+    ASK(200, "l/</NextKeyMarker><NextUploadIdMarker></", "GET /test?uploads&delimiter=/");
+    ASK(200, "<Key>l/m<", "GET /test?uploads&key-marker=k&upload-id-marker=%s", id);
+    assert_false(gw_has("<Key>k<"));
+}
+
+static void a_completion_checks_its_condition_and_checksum(void **state)
+{
+    char id[GW_CAP], list[512] = "";
+    (void)state;
+    start_upload("k", "\nx-amz-tagging:a=b", id);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=1\nx-amz-checksum-crc32:NhCmhg==", id);
+    list_part(list, 1);
+    SEND(200, "", "old", "PUT /test/k");
+    SEND(412, "PreconditionFailed", list, "POST /test/k?uploadId=%s\nif-none-match:*", id);
+    SEND(400, "has no checksum", list, "POST /test/k?uploadId=%s\nx-amz-checksum-crc32c:NhCmhg==", id);
+    SEND(400, "InvalidArgument", list, "POST /test/k?uploadId=%s\nx-amz-mp-object-size:x", id);
+    SEND(400, "MalformedXML",
+         "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber></Part></CompleteMultipartUpload>",
+         "POST /test/k?uploadId=%s", id);
+    SEND(200, "FULL_OBJECT", list, "POST /test/k?uploadId=%s\nx-amz-checksum-crc32:NhCmhg==\nif-match:*", id);
+    assert_true(gw_has("durability: log"));
+    ASK(200, "x-amz-tagging-count: 1", "HEAD /test/k");
+    assert_false(gw_has("x-amz-checksum"));
+}
+
 int main(void)
 {
     static const uint8_t seed[randombytes_SEEDBYTES] = {3};
@@ -476,6 +597,9 @@ int main(void)
         GW_TEST(a_download_that_fails_is_cut_short),
         GW_TEST(another_writer_is_named),
         GW_TEST(forms_go_to_the_token_service),
+        GW_TEST(an_object_of_two_parts_describes_each),
+        GW_TEST(parts_and_uploads_are_listed_in_pages),
+        GW_TEST(a_completion_checks_its_condition_and_checksum),
     };
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, seed);

@@ -113,10 +113,39 @@ static void a_lock_that_lost_among_thousands_is_not_granted(void **state)
     ASK(200, "theirs", "GET /test/lock");
 }
 
+static void every_kind_of_limited_key_has_a_share(void **state)
+{
+    static const struct s3_scope scopes[] = {
+        {"*", "", true}, {"*", "", false}, {"test", "", true}, {"*", "k", true}};
+    static const char *const ids[] = {"ALL00000", "READER00", "BUCKET00", "PREFIX00"};
+    (void)state;
+    for (size_t i = 0; i < TASK_SHARES; i++) s3_api_tasks(gw.api)->shares[i] = 256;
+    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
+        gw_add_key(gw.as = ids[i], scopes[i]);
+        ASK(i ? 503 : 404, "", "GET /test/k");
+    }
+    assert_true(s3_api_stats(gw.api).slowed == 3 && !gw.failures);
+}
+
+/* The low balance is noticed after the size, so no body is sent. */
+static void one_request_uploads_at_most_five_gibibytes(void **state)
+{
+    (void)state;
+    rig.net->too_poor = true;
+    for (size_t over = 0; over < 2; over++) {
+        gw_close(gw_open("PUT /test/k\nexpect:100-continue", ((size_t)5 << 30) + over));
+        assert_true(gw_has(over ? "EntityTooLarge" : "AccountProblem"));
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {GW_TEST(strangers_make_room), GW_TEST(a_limited_key_has_a_share_of_the_requests),
-                                       GW_TEST(a_presigned_url_has_a_share_too), GW_TEST(a_presigned_page_has_its_own_origin),
-                                       GW_TEST(a_lock_that_lost_among_thousands_is_not_granted)};
+    const struct CMUnitTest tests[] = {GW_TEST(strangers_make_room),
+                                       GW_TEST(a_limited_key_has_a_share_of_the_requests),
+                                       GW_TEST(a_presigned_url_has_a_share_too),
+                                       GW_TEST(a_presigned_page_has_its_own_origin),
+                                       GW_TEST(a_lock_that_lost_among_thousands_is_not_granted),
+                                       GW_TEST(every_kind_of_limited_key_has_a_share),
+                                       GW_TEST(one_request_uploads_at_most_five_gibibytes)};
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -529,6 +529,102 @@ static void a_repeated_completion_waits_for_the_last_copy(void **state)
     SEND(200, "durability: log", list, "%s", request);
 }
 
+static void every_kept_header_comes_back_and_can_be_overridden(void **state)
+{
+    static const char *const names[][2] = {{"content-type", "Content-Type"},
+                                           {"cache-control", "Cache-Control"},
+                                           {"content-disposition", "Content-Disposition"},
+                                           {"content-encoding", "Content-Encoding"},
+                                           {"content-language", "Content-Language"},
+                                           {"expires", "Expires"}};
+    char line[GW_CAP];
+    (void)state;
+    for (size_t i = 0; i < COUNT(names); i++) {
+        ASK(200, "", "PUT /test/k\n%s:stored", names[i][0]);
+        (void)snprintf(line, sizeof line, "\n%s: stored\r", names[i][1]);
+        ASK(200, line, "HEAD /test/k");
+        (void)snprintf(line, sizeof line, "\n%s: other\r", names[i][1]);
+        ASK(200, line, "HEAD /test/k?response-%s=other", names[i][0]);
+        assert_false(gw_has("Content-Security-Policy"));
+    }
+    ASK(200, "", "PUT /test/k\ncontent-encoding:aws-chunked,gzip\nx-amz-website-redirect-location:/l");
+    ASK(200, "Content-Encoding: gzip\r", "HEAD /test/k");
+    assert_true(gw_has("x-amz-website-redirect-location: /l\r") && gw_has("Accept-Ranges: bytes"));
+    ASK(200, "", "PUT /test/k\ncontent-encoding:aws-chunked\ncontent-type:");
+    ASK(200, "Content-Type: binary/octet-stream", "GET /test/k?partNumber=1");
+    assert_false(gw_has("Content-Encoding") || gw_has("Content-Range"));
+}
+
+static void each_configuration_has_its_answer(void **state)
+{
+    static const struct {
+        int status;
+        const char *text, *request;
+    } cases[] = {
+        {404, "ServerSideEncryptionConfigurationNotFoundError", "GET /test?encryption"},
+        {404, "NoSuchLifecycleConfiguration", "GET /test?lifecycle"},
+        {404, "OwnershipControlsNotFoundError", "GET /test?ownershipControls"},
+        {404, "ReplicationConfigurationNotFoundError", "GET /test?replication"},
+        {404, "NoSuchWebsiteConfiguration", "GET /test?website"},
+        {404, "ObjectLockConfigurationNotFoundError", "GET /test?object-lock"},
+        {404, "NoSuchPublicAccessBlockConfiguration", "GET /test?publicAccessBlock"},
+        {200, "\"></VersioningConfiguration>", "GET /test?versioning"},
+        {200, "\"CanonicalUser\"><ID>0123<", "GET /test?acl"},
+        {200, "\"></LocationConstraint>", "GET /other?location"},
+        {501, "NotImplemented", "PUT /test/k\nx-amz-copy-source-server-side-encryption-customer-key:x"},
+    };
+    (void)state;
+    SEND(200, "",
+         "<CreateBucketConfiguration><LocationConstraint>us-east-1</LocationConstraint></"
+         "CreateBucketConfiguration>",
+         "PUT /other");
+    for (size_t i = 0; i < COUNT(cases); i++) ASK(cases[i].status, cases[i].text, "%s", cases[i].request);
+    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"*", "a/", true});
+    ASK(403, "cannot create buckets", "PUT /third");
+}
+
+static void an_xml_body_is_limited_and_verified(void **state)
+{
+    static char padded[65538];
+    (void)state;
+    (void)snprintf(padded, sizeof padded, "%-65536s", "<Tagging><TagSet/></Tagging>");
+    SEND(204, "", padded, "PUT /test?tagging");
+    padded[65536] = ' ';
+    SEND(400, "MaxMessageLengthExceeded", padded, "PUT /test?tagging");
+    (void)snprintf(padded, sizeof padded, "%-65537s",
+                   "<Delete><Quiet>false</Quiet><Object><Key>k</Key></Object></Delete>");
+    SEND(200, "<Deleted>", padded, "POST /test?delete");
+    SEND(400, "BadDigest", padded, "POST /test?delete\ncontent-md5:XUFAKrxLKna5cZ2REBfFkg==");
+    SEND(400, "MalformedXML", "<Tagging/>", "PUT /test?tagging");
+    SEND(400, "MalformedXML", "<Tagging><TagSet><Tag><Key>k</Key></Tag></TagSet></Tagging>",
+         "PUT /test?tagging");
+    ASK(400, "InvalidTag", "PUT /test/k\nx-amz-tagging:a=%%ff");
+    ASK(400, "InvalidTag", "PUT /test/k\nx-amz-tagging:a=%%z");
+    for (size_t len = 1024; len <= 1025; len++) {
+        *document = 0;
+        append("<Delete><Object><Key>%s</Key><VersionId>null</VersionId></Object></Delete>",
+               repeated("k", len));
+        SEND(200, len == 1024 ? "<Deleted>" : "<Code>KeyTooLong", document, "POST /test?delete");
+    }
+}
+
+static void tags_keep_the_time_of_an_object_and_a_copy_does_not(void **state)
+{
+    const struct bucket_entry old = {
+        .key = bucket_key_of("k"), .kind = BUCKET_OBJECT, .time_ms = 784111777999};
+    (void)state;
+    RIG_OK(bucket_write(rig.sides[0].bucket, &(struct bucket_change){.entry = &old}, 1, 0, NULL, &rig.error));
+    put_tag(200, "a", "b");
+    ASK(200, "Last-Modified: " LONG_AGO, "GET /test/k?attributes\nx-amz-object-attributes:ETag");
+    ASK(200, "", "PUT /test/l\nx-amz-copy-source:test/k?versionId=null\nx-amz-metadata-directive:COPY");
+    ASK(200, "", "GET /test/l\nif-modified-since:" LONG_AGO);
+    ASK(200, "<NextKeyMarker>k</NextKeyMarker><NextVersionIdMarker>null<", "GET /test?versions&max-keys=1");
+    assert_true(gw_has("<LastModified>1994-11-06T08:49:37.000Z<"));
+    ASK(412, "", "DELETE /test/k\nx-amz-if-match-last-modified-time:1994-11-06T08:49:38Z");
+    ASK(412, "", "DELETE /test/k\nx-amz-if-match-last-modified-time:Sun, 06 Nov 1994 08:49:38 GMT");
+    ASK(204, "durability: log", "DELETE /test/k\nx-amz-if-match-last-modified-time:1994-11-06T08:49:37Z");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -555,6 +651,10 @@ int main(void)
         GW_TEST(one_request_deletes_at_most_a_thousand_keys),
         GW_TEST(a_snapshot_keeps_a_bucket_and_an_open_upload_does_not),
         GW_TEST(a_repeated_completion_waits_for_the_last_copy),
+        GW_TEST(every_kept_header_comes_back_and_can_be_overridden),
+        GW_TEST(each_configuration_has_its_answer),
+        GW_TEST(an_xml_body_is_limited_and_verified),
+        GW_TEST(tags_keep_the_time_of_an_object_and_a_copy_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
