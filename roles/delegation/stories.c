@@ -14,7 +14,8 @@ static struct author *any_validator(struct generator *g)
 
 static bool put_delegation(struct generator *g, struct author *owner, const uint8_t validator[32])
 {
-    uint64_t units = dsdn_whole(DSDN_SETTING(world(g), delegation_min)) * (1 + below(g, 20)) + below(g, 1000);
+    uint64_t units = dsdn_whole(DSDN_SETTING(world(g), delegation_min)) * (1 + below(g, 20));
+    units += below(g, 1000);
     uint32_t rows;
     if (dsdn_delegation_refusal(world(g), owner->key.public_key, validator, units, &rows) || !can_pay(g, owner, units, rows)) return true;
     return put(g, owner, dsdn_EVENT_delegated, &(struct dsdn_ev_delegated){validator, {0, units}});

@@ -109,7 +109,7 @@ static void tell_paid_story(struct generator *g)
 {
     static story *const stories[] = {story_rent, story_receipts, story_work,  story_receipts,
                                      story_rent, story_receipts, story_games, story_receipts};
-    static story *const market_stories[] = {story_market, story_matrix, story_attestation};
+    static story *const market_stories[] = {story_market, story_book, story_matrix, story_attestation};
     if (g->options.protocol >= DSDN_PROTOCOL(5, 0, 0) && below(g, 2))
         TELL_ONE(g, market_stories);
     else

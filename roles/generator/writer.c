@@ -18,7 +18,7 @@ static const struct dsdn_sign_key *signer(const struct author *author)
 
 static void bundle_close(struct generator *g)
 {
-    if (!g->bundle_open) return;
+    if (g->rc || !g->bundle_open) return;
     g->bundle_open = false;
     g->rc = dsdn_batch_builder_end(g->builder, g->genesis.hash, signer(g->bundle_author), g->error);
 }
@@ -125,7 +125,7 @@ bool put(struct generator *g, struct author *author, int event, const void *e)
     if (!bundle_ready(g, author) || !encode(g, event, e, payload, &len) || !append(g, event, payload, len))
         return false;
     world_event(g, author, event, payload, len, false);
-    return true;
+    return !g->rc;
 }
 
 /* The key that a SIGNED_BY line asks for signed. */
@@ -154,7 +154,7 @@ bool put_sealed(struct generator *g, struct author *author, int event, const voi
     for (uint32_t i = 0; i < cnt; i++) dsdn_sign(seals[i].key, digest, seals[i].signature);
     if (!encode(g, event, e, payload, &len) || !append(g, event, payload, len)) return false;
     world_event(g, author, event, payload, len, !genuine(g, event, payload, len, seals[0].key));
-    return true;
+    return !g->rc;
 }
 
 struct dsdn_list approvals_make(const struct author *const *parties, uint32_t cnt,

@@ -37,7 +37,7 @@ static void propose(struct generator *g)
     struct dsdn_ev_proposal_submitted e = {.action = {reason.bytes, 0}, .title = reason, .description = reason};
     uint8_t payload[255];
     uint32_t kind = below(g, 3), len = 0;
-    if (kind) {
+    if (kind && !g->rc) {
         const struct dsdn_event_desc *desc = &dsdn_event_table.events[kind == 1 ? dsdn_EVENT_emergency_action_taken : dsdn_EVENT_param_changed];
         g->rc = dsdn_event_encode(desc, 1, kind == 1 ? (const void *)&pause : &change, payload, sizeof payload, &len, g->error);
         e.action_type = desc->type;

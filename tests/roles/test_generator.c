@@ -409,15 +409,98 @@ static void test_emit_stops(void **unused)
     assert_string_equal(error.message, "full");
 }
 
+static int fail_one_batch(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *e)
+{
+    uint64_t *sequence = self;
+    if (batch->sequence != *sequence) return DSDN_OK;
+    *sequence = UINT64_MAX;
+    return dsdn_fail(e, DSDN_E_NO_SPACE, "full");
+}
+
+/* Batch 107 is emitted just before a proposal is encoded. */
+static void test_no_story_clears_a_failure(void **unused)
+{
+    (void)unused;
+    for (uint64_t i = 100; i < 110; i++) {
+        uint64_t sequence = i;
+        const struct dsdn_generator_options o = {.events = i + 2,
+                                                 .events_per_batch = 1,
+                                                 .signed_percent = 50,
+                                                 .families = DSDN_GENERATE_CHAIN,
+                                                 .protocol = DSDN_PROTOCOL(4, 0, 0),
+                                                 .emit = fail_one_batch,
+                                                 .self = &sequence};
+        assert_int_equal(dsdn_generate(&o, &error), DSDN_E_NO_SPACE);
+    }
+}
+
+static void test_slots_are_traded(void **unused)
+{
+    static const int events[] = {dsdn_EVENT_offer_posted, dsdn_EVENT_order_posted,
+                                 dsdn_EVENT_quote_cancelled};
+    const struct dsdn_generator_options o = {.seed = 4,
+                                             .events = 10000,
+                                             .signed_percent = 10,
+                                             .events_per_batch = 100,
+                                             .protocol = DSDN_PROTOCOL(5, 0, 0),
+                                             .families = DSDN_GENERATE_CHUNK | DSDN_GENERATE_PAID};
+    uint8_t hash[32];
+    (void)unused;
+    struct sink *s = generate(o, true, false, hash);
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) assert_true(s->by_event[events[i]] > 0);
+    assert_true(dsdn_supply_sound(dsdn_engine_state(s->engine)));
+    sink_free(s);
+}
+
+/* The same options give the same bytes with every compiler and on every machine.  These recorded hashes
+ * change whenever a story does. */
+static void test_recorded_logs(void **unused)
+{
+    enum { EVERYTHING = DSDN_GENERATE_ALL | DSDN_GENERATE_PAID };
+    static const struct {
+        uint32_t major, families, percent, events;
+        uint64_t hash;
+    } logs[] = {
+        {1, DSDN_GENERATE_ALL, 10, 10000, 0x07cb50c1b7f18566},
+        {1, DSDN_GENERATE_ALL, 0, 3000, 0x942c7eb530af3bc9},
+        {2, EVERYTHING, 10, 10000, 0x80a356452f26ea8e},
+        {2, DSDN_GENERATE_INCOME, 10, 1000, 0x597bb9535a7e3407},
+        {3, EVERYTHING, 10, 10000, 0xa4b073646c815e95},
+        {3, DSDN_GENERATE_ALL, 0, 3000, 0x6c139144cbf10580},
+        {3, DSDN_GENERATE_INCOME, 10, 1000, 0xa4354af126efd1ca},
+        {4, DSDN_GENERATE_CHAIN, 33, 6000, 0x3936eb1698041fbc},
+        {5, EVERYTHING, 10, 20000, 0xbf61da8084ba88ab},
+    };
+    (void)unused;
+    for (size_t i = 0; i < sizeof logs / sizeof *logs; i++) {
+        const struct dsdn_generator_options o = {.seed = 1,
+                                                 .events = logs[i].events,
+                                                 .signed_percent = logs[i].percent,
+                                                 .families = logs[i].families,
+                                                 .events_per_batch = 50,
+                                                 .protocol = DSDN_PROTOCOL(logs[i].major, 0, 0)};
+        uint8_t hash[32];
+        sink_free(generate(o, false, false, hash));
+        assert_int_equal(dsdn_load64_be(hash), logs[i].hash);
+    }
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(&error)) return 1;
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_generator_repeats),  cmocka_unit_test(test_generated_logs),
-        cmocka_unit_test(test_everything_happens), cmocka_unit_test(test_generated_checkpoints),
+        cmocka_unit_test(test_generator_repeats),
+        cmocka_unit_test(test_generated_logs),
+        cmocka_unit_test(test_everything_happens),
+        cmocka_unit_test(test_generated_checkpoints),
         cmocka_unit_test(test_validators_report_and_owners_delegate),
-        cmocka_unit_test(test_cuts_do_not_matter), cmocka_unit_test(test_generator_usage),
-        cmocka_unit_test(test_no_memory),          cmocka_unit_test(test_emit_stops),
+        cmocka_unit_test(test_cuts_do_not_matter),
+        cmocka_unit_test(test_generator_usage),
+        cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_emit_stops),
+        cmocka_unit_test(test_no_story_clears_a_failure),
+        cmocka_unit_test(test_slots_are_traded),
+        cmocka_unit_test(test_recorded_logs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
