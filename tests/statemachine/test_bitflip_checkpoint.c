@@ -428,6 +428,35 @@ static void test_a_table_of_another_id_or_role(void **state)
     }
 }
 
+/* The rows are counted against their bytes before memory is reserved for them. */
+static void test_rows_must_fit_their_block(void **state)
+{
+    const size_t count = find(bytes).directory + 64u * neutral_TABLE_node + 4;
+    const uint32_t counts[] = {1, dsdn_load32(bytes + count + 12) / 40}; /* a row has 61 to 109 bytes */
+    (void)state;
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        dsdn_store32(bytes + count, counts[i]);
+        reseal(bytes, len);
+        assert_int_equal(restore(bytes, len, false, &error), DSDN_E_MALFORMED);
+        assert_non_null(strstr(error.message, "rows of table node cannot have"));
+    }
+}
+
+static void test_genesis_and_block_size_belong_to_the_rows(void **state)
+{
+    const struct places at = find(bytes);
+    const size_t rows_per_block = at.directory + 8, genesis_in_head_row = at.rows + 1 + 8 + 32;
+    (void)state;
+    hostile32(rows_per_block, dsdn_load32(bytes + rows_per_block) - 1,
+              dsdn_load32(bytes + 8) == 1 ? DSDN_E_FORMAT : DSDN_E_MALFORMED);
+    assert_memory_equal(bytes + genesis_in_head_row, bytes + 64, 32);
+    hostile32(genesis_in_head_row + 28, 0x01020304, DSDN_E_MALFORMED);
+    const size_t version = genesis_in_head_row + 32 + 3 * 8 + 32 + 8 + 4 + 8;
+    assert_memory_equal(bytes + version, bytes + 56, 8);
+    hostile32(version, 1, DSDN_E_MALFORMED);
+}
+
 int main(void)
 {
     const struct CMUnitTest of_format[] = {
@@ -440,6 +469,8 @@ int main(void)
         cmocka_unit_test_setup(test_every_fact_of_the_header_is_that_of_the_head_row, setup),
         cmocka_unit_test_setup(test_names_and_reserved_bytes, setup),
         cmocka_unit_test_setup(test_directory_entries, setup),
+        cmocka_unit_test_setup(test_rows_must_fit_their_block, setup),
+        cmocka_unit_test_setup(test_genesis_and_block_size_belong_to_the_rows, setup),
         cmocka_unit_test_setup(test_a_table_of_another_id_or_role, setup),
     };
     const struct CMUnitTest of_format_2[] = {cmocka_unit_test(test_idle_column)};

@@ -295,6 +295,11 @@ static void test_states_that_no_log_makes(void **state)
         {"deadline_budget", UINT32_MAX, false, DSDN_E_MALFORMED},
         {"attest_every", 0, true, DSDN_E_MALFORMED},
         {"attest_every", 7, true, DSDN_OK},
+        {"attest_every", 1, true, DSDN_OK},
+        {"max_validators", 1024, true, DSDN_OK},
+        {"max_validators", 1025, true, DSDN_E_MALFORMED},
+        {"max_validators", 1024, false, DSDN_OK},
+        {"max_validators", 1025, false, DSDN_E_MALFORMED},
         {"somebody_elses", 0, false, DSDN_OK},
         {NULL, 0, false, DSDN_E_MALFORMED}, /* a head of another key */
     };
@@ -651,6 +656,30 @@ static int teardown(void **state)
     return 0;
 }
 
+static void test_thread_limit_and_first_fault(void **state)
+{
+    struct dsdn_engine *e = fixture_engine(&neutral_catalogue, 10, 0), *back = NULL;
+    size_t len;
+    uint8_t *bytes = fixture_export(e, file.text, &len);
+    size_t rows =
+        260 + dsdn_load32(bytes + 224) + 64 * dsdn_load32(bytes + 12) + 8 * dsdn_load32(bytes + 228);
+    (void)state;
+    memset(bytes + rows, 0xff, len - rows);
+    spew(file.text, bytes, len);
+    for (unsigned threads = 0; threads <= 17; threads++) {
+        const struct dsdn_checkpoint_options options = {.verify = true, .threads = threads};
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_checkpoint_info info = {.bytes = 0};
+        int rc = dsdn_checkpoint_restore(&neutral_catalogue, &options, &dsdn_io_system, file.text, &back,
+                                         &info, &error);
+        assert_int_equal(rc, threads <= 16 ? DSDN_E_CHECKSUM : DSDN_E_USAGE);
+        if (threads <= 16) assert_true(error.offset == rows && info.bytes == len);
+        assert_null(back);
+    }
+    free(bytes);
+    dsdn_engine_free(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest of_form[] = {
@@ -665,6 +694,7 @@ int main(void)
         cmocka_unit_test(test_write_faults),
         cmocka_unit_test(test_read_faults),
         cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_thread_limit_and_first_fault),
     };
     return cmocka_run_group_tests_name("format 1", of_form, setup, teardown) +
            cmocka_run_group_tests_name("format 2", of_form, setup_2, teardown) +

@@ -28,6 +28,7 @@ static const struct shape shapes[] = {
     {"nothing but the last bytes", 20, 16, 16, 0},
     {"shorter than a head", 5, 0, 1, 0xff},
     {"as long as a head", 8, 0, 4, 0x0f},
+    {"ends inside the second word", 12, 0, 1, 0x01},
 };
 
 struct model {
