@@ -18,10 +18,15 @@ struct selection {
 };
 
 /* A coin's value less the fee for spending it. */
+static uint64_t coin_worth(const struct selection *s, const struct phantom_coin *coin)
+{
+    uint64_t cost = s->rate * (s->input_len + coin->datum.len);
+    return coin->value > cost ? coin->value - cost : 0;
+}
+
 static uint64_t worth(const struct selection *s, size_t i)
 {
-    uint64_t cost = s->rate * (s->input_len + s->coins[i].datum.len);
-    return s->coins[i].value > cost ? s->coins[i].value - cost : 0;
+    return coin_worth(s, &s->coins[i]);
 }
 
 static void choose(struct selection *s, size_t i)
@@ -30,10 +35,10 @@ static void choose(struct selection *s, size_t i)
     s->sum += worth(s, i);
 }
 
-static int by_descending_value(const void *a, const void *b)
+static int by_descending_worth(const void *a, const void *b, void *selection)
 {
-    const struct phantom_coin *first = a, *second = b;
-    return (first->value < second->value) - (first->value > second->value);
+    uint64_t first = coin_worth(selection, a), second = coin_worth(selection, b);
+    return (first < second) - (first > second);
 }
 
 /* A bounded depth-first search for coins that are worth from `least` to `most`. */
@@ -90,7 +95,7 @@ int phantom_draft_fund(struct phantom_draft *draft, const struct phantom_funding
                           .input_len = PHANTOM_KEY_INPUT_LEN - 65 + dsdn_varint_len(witness_len) + witness_len};
     s.input_max = (PHANTOM_TX_MAX - base_len - OUTPUT_LEN) / (s.input_len + PHANTOM_DATUM_MAX);
     if (s.input_max > PHANTOM_TX_ITEMS_MAX) s.input_max = PHANTOM_TX_ITEMS_MAX;
-    if (s.coin_cnt) qsort(funding->coins, s.coin_cnt, sizeof *funding->coins, by_descending_value);
+    if (s.coin_cnt) qsort_r(funding->coins, s.coin_cnt, sizeof *funding->coins, by_descending_worth, &s);
 
     uint64_t needed = draft->amount + s.rate * base_len, change_fee = s.rate * OUTPUT_LEN;
     for (uint32_t i = 0; !funding->sweep && i < draft->output_cnt; i++) {

@@ -524,12 +524,30 @@ static void test_keys_can_be_created_after_a_failed_write(void **state)
     OK(phantom_keys_create(alice.dir, &alice.keys, (struct dsdn_view){0}, &error));
 }
 
+/* An input costs 14,300 units here, and 3,200 more with a full datum. */
+static void test_a_coin_with_a_costly_datum_does_not_hide_smaller_coins(void **state)
+{
+    (void)state;
+    for (int sweep = 0; sweep < 2; sweep++) {
+        struct phantom_coin coins[] = {{.index = 0, .value = PC},
+                                       {.index = 1, .value = 17500, .datum.len = 32},
+                                       {.index = 2, .value = 17000}};
+        const struct phantom_funding funding = {
+            .coins = coins, .coin_cnt = 3, .rates = {100, 10000}, .sweep = sweep};
+        struct phantom_draft d = payment((struct phantom_address){0}, PC - 18000);
+        OK(phantom_draft_fund(&d, &funding, &error));
+        assert_int_equal(d.input_cnt, 2);
+        assert_int_equal(d.inputs[1].value, 17000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_amounts),
                                        TEST(test_requests),
                                        TEST(test_key_files),
                                        TEST(test_coin_selection_prefers_no_change_and_few_coins),
+                                       TEST(test_a_coin_with_a_costly_datum_does_not_hide_smaller_coins),
                                        TEST(test_coin_selection_never_underpays_or_wastes),
                                        TEST(test_a_restored_wallet_finds_keys_beyond_the_gap),
                                        TEST(test_a_wrong_counter_in_the_book_is_refused_at_once),
