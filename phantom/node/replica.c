@@ -267,6 +267,7 @@ static int open_seat(struct phantom_replica *r, struct dsdn_error *error)
     if (!options.witness_ms) options.witness_ms = r->shard == PHANTOM_HUB ? HUB_WITNESS_MS : SHARD_WITNESS_MS;
     if (n->options->keep_vertices) options.patience_ms = KEEPER_PATIENCE_MS;
     int rc = phantom_vertices_first_epoch(r->store, &options.first_epoch, error);
+    if (!rc) rc = phantom_vertices_finish_pruning(r->store, r->epoch, error);
     if (!rc) rc = phantom_seat_new(r->log.engine, &host, &options, &r->seat, error);
     for (uint32_t peer = 0; !rc && n->peers && peer < PHANTOM_PEERS_MAX; peer++)
         if (phantom_peers_is_up(n->peers, peer)) phantom_seat_peer(r->seat, peer, true);

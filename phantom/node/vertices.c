@@ -13,7 +13,7 @@
 
 #define MAP_ROOM ((size_t)64 << 30)
 
-enum { PRUNE_KEYS = 1024 };
+enum { PRUNE_KEYS = 1024, TRANSACTION_KEYS = 65536 };
 enum table { VERTICES, EPOCHS, APPLIED, PRUNED, TABLE_CNT };
 
 struct phantom_vertices {
@@ -202,15 +202,15 @@ int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint6
     return put(s, EPOCHS, value_of(key, sizeof key), value_of(&batches, sizeof batches), error);
 }
 
-/* Deletes the first key if it is of this epoch or an earlier one; otherwise MDB_NOTFOUND. */
-static int delete_oldest(struct phantom_vertices *s, uint64_t epoch)
+/* Deletes the first key of the epochs from `first` to `last`; MDB_NOTFOUND if they have none. */
+static int delete_oldest(struct phantom_vertices *s, uint64_t first, uint64_t last)
 {
     uint8_t copy[PHANTOM_STORE_KEY_LEN];
     MDB_val key, value;
-    int status = seek(s, VERTICES, 0, &key, &value);
+    int status = seek(s, VERTICES, first, &key, &value);
     if (status) return status;
     if (key.mv_size != sizeof copy) return MDB_CORRUPTED;
-    if (dsdn_load64_be(key.mv_data) > epoch) return MDB_NOTFOUND;
+    if (dsdn_load64_be(key.mv_data) > last) return MDB_NOTFOUND;
     key.mv_data = memcpy(copy, key.mv_data, sizeof copy);
     forget(s, copy);
     return mdb_del(s->txn, s->tables[VERTICES], &key, NULL);
@@ -244,8 +244,19 @@ int phantom_vertices_prune(struct phantom_vertices *s, uint64_t batches, struct 
     if (dsdn_load64(value.mv_data) > batches) return DSDN_OK;
     int rc = note_pruned(s, dsdn_load64_be(oldest), error);
     if (rc) return rc;
-    for (size_t i = 0; i < PRUNE_KEYS && !status; i++) status = delete_oldest(s, dsdn_load64_be(oldest));
+    for (size_t i = 0; i < PRUNE_KEYS && !status; i++) status = delete_oldest(s, 0, dsdn_load64_be(oldest));
     return result(s, status == MDB_NOTFOUND ? mdb_del(s->txn, s->tables[EPOCHS], &key, NULL) : status, error);
+}
+
+int phantom_vertices_finish_pruning(struct phantom_vertices *s, uint64_t epoch, struct dsdn_error *error)
+{
+    uint64_t intact;
+    int rc = phantom_vertices_first_epoch(s, &intact, error);
+    for (int status = 0; !rc && !status && epoch < intact;) {
+        for (size_t i = 0; i < TRANSACTION_KEYS && !status; i++) status = delete_oldest(s, epoch, intact - 1);
+        rc = status && status != MDB_NOTFOUND ? result(s, status, error) : phantom_vertices_sync(s, error);
+    }
+    return rc;
 }
 
 /* ---- applied events ---- */

@@ -50,6 +50,9 @@ int phantom_vertices_list(struct phantom_vertices *s, enum phantom_store_kind ki
 int phantom_vertices_end_epoch(struct phantom_vertices *s, uint64_t epoch, uint64_t batches, struct dsdn_error *error);
 /* Deletes a bounded number of vertices of the epochs that ended with at most this many batches. */
 int phantom_vertices_prune(struct phantom_vertices *s, uint64_t batches, struct dsdn_error *error);
+/* Deletes all that is left of the pruned epochs from this one on.  A seat that fetches its log again passes
+ * through them, and would take a partly deleted epoch for a damaged one. */
+int phantom_vertices_finish_pruning(struct phantom_vertices *s, uint64_t epoch, struct dsdn_error *error);
 /* The first epoch of which nothing was deleted.  In earlier ones the seat no longer knows what it has signed. */
 int phantom_vertices_first_epoch(struct phantom_vertices *s, uint64_t *epoch, struct dsdn_error *error);
 

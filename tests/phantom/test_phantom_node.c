@@ -5,6 +5,8 @@
 #include "phantom/node/home.h"
 #include "phantom/node/init.h"
 #include "phantom/node/log.h"
+#include "phantom/node/node.h"
+#include "phantom/node/offer.h"
 #include "phantom/node/outcomes.h"
 #include "phantom/node/packets.h"
 #include "phantom/node/peers.h"
@@ -377,6 +379,61 @@ static void a_new_network_has_the_given_constants_note_and_payee(void **state)
     scratch_remove(&top);
 }
 
+static void pruning_is_finished_from_an_epoch_on(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make();
+    struct phantom_vertices *s;
+    CHAIN_MUST(
+        phantom_vertices_open(dir.text, &(struct phantom_vertices_options){.write = true}, &s, &chain_error));
+    /* A log that is fetched again ends earlier epochs again. */
+    for (uint64_t epoch = 2; epoch > 0; epoch--) {
+        assert_int_equal(phantom_vertices_end_epoch(s, epoch, 10, NULL), DSDN_OK);
+        assert_int_equal(phantom_vertices_prune(s, 10, NULL), DSDN_OK);
+        assert_int_equal(first_epoch(s), 3);
+    }
+    for (uint64_t epoch = 0; epoch < 4; epoch++) put(s, epoch, 0, 7);
+    for (uint32_t i = 1; i < 65536; i++) put(s, 1, __builtin_bswap32(i), 7); /* one transaction's worth */
+    assert_int_equal(phantom_vertices_finish_pruning(s, 1, NULL), DSDN_OK);
+    for (uint64_t epoch = 0; epoch < 4; epoch++) assert_int_equal(get(s, epoch, 0), epoch % 3 ? -1 : 7);
+    phantom_vertices_close(s);
+    scratch_remove(&dir);
+}
+
+static void checkpoints_are_offered_newest_first_and_not_for_the_hub(void **state)
+{
+    (void)state;
+    static struct phantom_replica replica = {.shard = 63};
+    static struct phantom_node node;
+    static struct checkpoint_list list;
+    const struct path top = scratch_make();
+    const struct phantom_row_profile profile = chain_profile();
+    const uint64_t shard = UINT64_C(63) << 56;
+    struct chain *c = chain_new(&profile, 1);
+    char path[PATH_MAX];
+    uint8_t part[8];
+    size_t len;
+    node.replicas[PHANTOM_HUB] = node.replicas[63] = &replica;
+    reopen_log(&replica.log, phantom_home_path(top.text, "log", path), c);
+    grow_log(&replica.log, c, 6);
+    assert_int_equal(unlink(phantom_log_checkpoint_path(replica.log.dir, 4, path)), 0);
+    uint8_t *file = slurp(phantom_log_checkpoint_path(replica.log.dir, 6, path), &len);
+    assert_true(phantom_offer_list(&node, &list) && list.cnt == 2);
+    assert_true(list.items[0].sequence == shard + 6 && list.items[0].bytes == len &&
+                list.items[1].sequence == shard + 2);
+    assert_int_equal(phantom_offer_read(&node, shard + 6, false, len - 8, part, 8), len);
+    assert_memory_equal(part, file + len - 8, 8);
+    assert_int_equal(phantom_offer_read(&node, shard + 6, false, len - 7, part, 8), 0);
+    assert_int_equal(phantom_offer_read(&node, shard + 6, true, 0, part, 8), 0);
+    const uint64_t absent[] = {6, shard + 4, phantom_offer_name(1, 6), phantom_offer_name(64, 6)};
+    for (size_t i = 0; i < 4; i++)
+        assert_int_equal(phantom_offer_read(&node, absent[i], false, 0, part, 8), 0);
+    free(file);
+    phantom_log_close(&replica.log);
+    chain_free(c);
+    scratch_remove(&top);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +450,8 @@ int main(void)
         cmocka_unit_test(the_cache_counts_the_bytes_that_it_holds),
         cmocka_unit_test(the_store_outgrows_its_first_map),
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
+        cmocka_unit_test(pruning_is_finished_from_an_epoch_on),
+        cmocka_unit_test(checkpoints_are_offered_newest_first_and_not_for_the_hub),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

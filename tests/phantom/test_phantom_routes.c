@@ -4,7 +4,7 @@
 
 #include "net/clock.h"
 #include "phantom/node/routes.h"
-#include "tests/phantom/chain.h"
+#include "tests/phantom/sim/hub.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 
@@ -339,6 +339,88 @@ static void a_stalled_shard_is_reported_once_after_30_seconds(void **state)
     assert_false(logged("has waited"));
 }
 
+static void a_log_can_be_removed_while_an_epoch_is_partly_pruned(void **state)
+{
+    (void)state;
+    uint8_t key[PHANTOM_STORE_KEY_LEN] = {[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_HEADER};
+    const uint8_t later[PHANTOM_STORE_KEY_LEN] = {[7] = 1};
+    const struct path shard = sub(&dir, "shards/0"), vertices = sub(&shard, "vertices"),
+                      saved = sub(&dir, "saved");
+    struct phantom_seat_status status;
+    struct dsdn_view value = {key, 1};
+    finalize();
+    phantom_seat_status(hub->seat, &status);
+    /* One call deletes 1,024 keys: all headers, and nothing else. */
+    for (uint64_t n = status.vertices; n < 1024; n++) {
+        dsdn_store64(key + PHANTOM_STORE_AT_KIND + 1, n);
+        CHAIN_MUST(phantom_vertices_put(hub->store, key, value, &chain_error));
+    }
+    CHAIN_MUST(phantom_vertices_put(hub->store, later, value, &chain_error));
+    CHAIN_MUST(phantom_vertices_end_epoch(hub->store, 0, hub->log.next, &chain_error));
+    CHAIN_MUST(phantom_vertices_prune(hub->store, hub->log.next, &chain_error));
+    CHAIN_MUST(phantom_vertices_sync(hub->store, &chain_error));
+    phantom_replica_close(hub);
+    hub = NULL;
+
+    assert_int_equal(rename(vertices.text, saved.text), 0);
+    scratch_remove(&shard);
+    CHAIN_MUST(phantom_home_mkdir(shard.text, &chain_error));
+    assert_int_equal(rename(saved.text, vertices.text), 0);
+    restart();
+    expect(get("/status", NULL, 0), 200, "\"seated\":false");
+    assert_int_equal(phantom_vertices_get(hub->store, later, &value, NULL), DSDN_OK);
+}
+
+static void vertices_are_pruned_after_the_unbonding_time_unless_they_are_kept(void **state)
+{
+    (void)state;
+    struct phantom_row_profile profile = chain_profile();
+    const struct path shard = sub(&dir, "shards/0");
+    uint64_t intact;
+    profile.epoch_anchors = 4;
+    profile.unbonding_anchors = 3;
+    phantom_replica_close(hub);
+    hub = NULL;
+    scratch_remove(&shard);
+    dsdn_genesis_free(&node.genesis);
+    CHAIN_MUST(phantom_genesis_make(&node.genesis, &profile, node.keys.seat.public_key, 1, &chain_error));
+    restart();
+    for (uint64_t batches = 2; batches <= 16; batches++) {
+        options.keep_vertices = batches > 11;
+        tick_after(100);
+        assert_int_equal(hub->log.durable, batches);
+        CHAIN_MUST(phantom_vertices_first_epoch(hub->store, &intact, &chain_error));
+        assert_int_equal(intact, (batches >= 4 + 3) + (batches >= 8 + 3));
+    }
+}
+
+static void each_frame_gets_its_own_status(void **state)
+{
+    (void)state;
+    const struct mint late = solve(1), applied = mine(2);
+    struct mint mints[] = {solve(3), late, solve(4), applied};
+    uint8_t body[1024];
+    struct dsdn_request r = {.body = body};
+    mints[2].payload[PHANTOM_MINT_LEN - 1] ^= 1;
+    for (size_t i = 0; i < 4; i++)
+        r.body_len +=
+            hub_frame(PHANTOM_TYPE_mint_submitted, mints[i].payload, PHANTOM_MINT_LEN, body + r.body_len);
+    expect(request("/shards/{shard}/frames", r), 202, "[\"accepted\",\"rejected\",\"invalid\",\"accepted\"]");
+    r.body_len--;
+    expect(request("/shards/{shard}/frames", r), 400, "MALFORMED");
+}
+
+static void a_second_copy_of_an_event_does_not_change_its_outcome(void **state)
+{
+    (void)state;
+    const struct mint mint = mine(1);
+    CHAIN_MUST(phantom_seat_submit(hub->seat, PHANTOM_TYPE_mint_submitted, 1, mint.payload, PHANTOM_MINT_LEN,
+                                   &chain_error));
+    finalize();
+    assert_int_equal(node.events, 2);
+    expect(outcome_of(&mint, 0), 200, "\"applied\"");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -351,6 +433,10 @@ int main(void)
         CASE(a_scan_begins_at_the_given_batch),
         CASE(status_and_metrics_count_each_mint_once),
         CASE(a_stalled_shard_is_reported_once_after_30_seconds),
+        CASE(a_log_can_be_removed_while_an_epoch_is_partly_pruned),
+        CASE(vertices_are_pruned_after_the_unbonding_time_unless_they_are_kept),
+        CASE(each_frame_gets_its_own_status),
+        CASE(a_second_copy_of_an_event_does_not_change_its_outcome),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
