@@ -237,6 +237,46 @@ static void vertices_with_wrong_parents_are_refused(void **state)
     phantom_dag_free(dag);
 }
 
+static struct phantom_step *add_and_copy(struct phantom_dag *dag, struct phantom_dag_vertex vertex)
+{
+    const struct phantom_step *step;
+    assert_int_equal(phantom_dag_add(dag, &vertex, &step), PHANTOM_DAG_OK);
+    struct phantom_step *copy = malloc(phantom_step_size(step->lane_cnt));
+    if (!copy) abort();
+    return memcpy(copy, step, phantom_step_size(step->lane_cnt));
+}
+
+static void links_are_chosen_by_their_new_steps_and_foreign_steps_are_unknown(void **state)
+{
+    (void)state;
+    struct phantom_dag *dag = phantom_dag_new(4, 2, 10);
+    struct phantom_step *steps[5];
+    for (uint32_t i = 0; i < 4; i++) steps[i] = add_and_copy(dag, (struct phantom_dag_vertex){.seat = i});
+    steps[4] = add_and_copy(dag, (struct phantom_dag_vertex){
+                                     .seat = 3, .self_parent = steps[3], .links = {steps[1]}, .link_cnt = 1});
+    const struct phantom_step *candidates[] = {NULL, steps[1], steps[2], steps[4]};
+    struct phantom_dag_vertex draft = {.self_parent = steps[0]};
+    uint32_t chosen[PHANTOM_DAG_LINKS_MAX];
+    phantom_dag_choose(dag, candidates, 4, 3, &draft, chosen);
+    assert_true(draft.link_cnt == 2 && chosen[0] == 3 && chosen[1] == 2);
+    assert_true(phantom_step_informs(steps[4], steps[2]) && !phantom_step_informs(steps[4], steps[1]));
+
+    struct phantom_step *step = steps[1];
+    uint32_t *fields[] = {
+        &step->round,    &step->seat,     &step->lane,
+        &step->position, &step->lane_cnt, (uint32_t *)(step->lanes + 8) + 1 /* its own place in the clock */};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        assert_true(phantom_dag_knows(dag, step));
+        ++*fields[i];
+        assert_false(phantom_dag_knows(dag, step));
+        --*fields[i];
+    }
+    step->round++;
+    assert_true(phantom_step_informs(steps[4], step) && !phantom_step_informs(step, steps[4]));
+    for (size_t i = 0; i < 5; i++) free(steps[i]);
+    phantom_dag_free(dag);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) orders = (int)strtol(argv[1], NULL, 10);
@@ -247,6 +287,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(random_graphs_agree_with_the_literal_rule),
         cmocka_unit_test(a_single_seat_makes_an_anchor_of_each_vertex),
         cmocka_unit_test(vertices_with_wrong_parents_are_refused),
+        cmocka_unit_test(links_are_chosen_by_their_new_steps_and_foreign_steps_are_unknown),
     };
     int failures = cmocka_run_group_tests(tests, NULL, NULL);
     json_decref(vectors);

@@ -498,6 +498,131 @@ static void test_the_signers_of_a_second_relayed_link_are_found(void **state)
     }
 }
 
+static void test_the_lowest_ranks_attest_until_their_draw_is_paid(void **state)
+{
+    (void)state;
+    uint32_t seats[ATTESTORS];
+    uint8_t ranks[SEATS + 1][32], text[81] = {[32] = 1}, expected[32], message[32];
+    next_link(seats);
+    const struct phantom_row_attested_link link = *link_1();
+    assert_int_equal(phantom_shard(hub->s, 1)->links, 5);
+    assert_int_equal(link.draw, link.requested_at / 16 - 1);
+    for (uint32_t n = 1; n <= SEATS; n++) {
+        memcpy(text, phantom_ticket(hub->s, link.draw, net->nodes[n].key.public_key)->ticket, 32);
+        phantom_blake3_tagged("phantom/attestor/1", text, 33, ranks[n]);
+        if (phantom_member_find(hub->s, 1, link.epoch, net->nodes[n].key.public_key) >= 0)
+            memset(ranks[n], 0xff, 32);
+    }
+    for (uint32_t i = 0; i < ATTESTORS; i++) {
+        uint32_t lower = 0;
+        for (uint32_t n = 1; n <= SEATS; n++) lower += memcmp(ranks[n], ranks[seats[i]], 32) < 0;
+        assert_int_equal(lower, i);
+    }
+    text[33] = 2, text[41] = 3, text[80] = 4;
+    phantom_blake3_tagged("phantom/attest/1", text, sizeof text, expected);
+    phantom_attest_message(text, 1, 2, 3, text + 49, message);
+    assert_memory_equal(message, expected, 32);
+
+    /* No seat signs a root that its log does not have. */
+    t.hashes[link.sequence - 1][0] ^= 1;
+    for (uint32_t i = 0; i < ATTESTORS; i++) phantom_duties_tick(t.duties[seats[i]], net->now_ms);
+    assert_int_equal(t.sent, 0);
+
+    const struct seats_event good = aggregate(seats, 1, 1, link.data_root);
+    static const struct {
+        size_t at; /* of the sequence, the draw, and both halves of the map */
+        dsdn_outcome outcome;
+    } changes[] = {{1, PHANTOM_REFUSE(NO_LINK)},
+                   {9, PHANTOM_REFUSE(NO_LINK)},
+                   {49, PHANTOM_REFUSE(BAD_MAP)},
+                   {57, PHANTOM_REFUSE(BAD_MAP)}};
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        struct seats_event e = good;
+        e.payload[changes[i].at] ^= 1;
+        assert_int_equal(phantom_preview(hub->s, e.type, e.payload, e.len), changes[i].outcome);
+        assert_int_equal(seats_check(hub, e), changes[i].at == 49 ? DSDN_E_MALFORMED : DSDN_OK);
+    }
+    chain_wait(hub, 16 * (link.draw + 3) - 1 - phantom_ledger(hub->s)->index);
+    assert_int_equal(seats_apply(hub, good), DSDN_OUTCOME_OK);
+    assert_int_equal(seats_apply(hub, good), PHANTOM_REFUSE(NO_LINK));
+    assert_int_equal(phantom_ticket(hub->s, link.draw, net->nodes[seats[0]].key.public_key)->weight, 1);
+}
+
+/* Delivers a message after a seat has flipped bits of one byte and signed it. */
+static int deliver_changed(struct message m, uint32_t signer, size_t at, uint8_t bits)
+{
+    uint8_t text[32 + sizeof m.bytes], digest[32];
+    m.bytes[at] ^= bits;
+    memcpy(text, hub->genesis.hash, 32);
+    memcpy(text + 32, m.bytes, m.len - 64);
+    phantom_blake3_tagged("phantom/session/1", text, 32 + m.len - 64, digest);
+    dsdn_sign(&net->nodes[signer].key, digest, m.bytes + m.len - 64);
+    return phantom_duties_receive(t.duties[m.to], m.bytes, m.len, net->now_ms, NULL);
+}
+
+static void test_a_session_refuses_signed_messages_that_are_wrong(void **state)
+{
+    (void)state;
+    enum { AT_SEQUENCE = 2, AT_DRAW = 10, AT_BODY = AT_NONCE + 66 };
+    static const uint8_t malformed[][2] = {{0, 3},         {AT_SHARD, 1 ^ 64},
+                                           {AT_SENDER, 5}, {AT_SENDER, 5 ^ ATTESTORS},
+                                           {AT_NONCE, 8},  {AT_NONCE + 33, 8}};
+    const struct message *offers = t.messages, *challenges = offers + 5, *partial = challenges + 5;
+    uint32_t seats[ATTESTORS];
+    next_link(seats);
+    for (uint32_t i = 0; i < ATTESTORS; i++) phantom_duties_tick(t.duties[seats[i]], net->now_ms);
+    for (size_t i = 0; i < 4; i++) assert_int_equal(deliver_changed(offers[i], seats[i + 1], 0, 0), DSDN_OK);
+    for (size_t i = 0; i < sizeof malformed / sizeof *malformed; i++)
+        assert_int_equal(deliver_changed(offers[4], seats[5], malformed[i][0], malformed[i][1]),
+                         DSDN_E_MALFORMED);
+    struct message misdirected = offers[4];
+    misdirected.to = seats[1];
+    assert_int_equal(deliver_changed(misdirected, seats[5], 0, 0), DSDN_E_MALFORMED);
+    assert_int_equal(deliver_changed(offers[4], seats[5], AT_SEQUENCE, 1), DSDN_OK);
+    assert_int_equal(deliver_changed(offers[4], seats[5], AT_DRAW, 1), DSDN_OK);
+    assert_int_equal(t.sent, 5);
+    assert_int_equal(deliver_changed(offers[4], seats[5], 0, 0), DSDN_OK);
+
+    /* A map without the receiver, or with an unknown attestor, uses up the nonce. */
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(deliver_changed(challenges[i], seats[0], AT_BODY, i ? 1 << ATTESTORS : 2),
+                         DSDN_E_MALFORMED);
+        assert_int_equal(deliver_changed(challenges[i], seats[0], 0, 0), DSDN_OK);
+    }
+    assert_int_equal(deliver_changed(challenges[2], seats[1], AT_SENDER, 1), DSDN_E_MALFORMED);
+    assert_int_equal(deliver_changed(challenges[2], seats[0], AT_NONCE, 1), DSDN_OK);
+    assert_int_equal(t.sent, 10);
+    assert_int_equal(deliver_changed(challenges[2], seats[0], 0, 0), DSDN_OK);
+    assert_int_equal(deliver_changed(offers[2], seats[3], AT_NONCE, 1), DSDN_OK); /* too late to count */
+    assert_int_equal(deliver_changed(*partial, seats[3], AT_NONCE, 1), DSDN_OK);
+    assert_int_equal(deliver_changed(*partial, seats[3], AT_BODY + 31, 1), DSDN_E_SIGNATURE);
+}
+
+static void test_two_batches_are_reported_by_others_and_not_by_their_signer(void **state)
+{
+    (void)state;
+    static const uint8_t hashes[2][32] = {{1}, {2}};
+    uint8_t message[32], signatures[2][64];
+    const uint32_t epoch = (uint32_t)phantom_epoch(hub->s);
+    const uint32_t offender = seat_of(phantom_member(hub->s, PHANTOM_HUB, epoch, 0)->seat);
+    const struct phantom_equivocation two = {.seat = net->nodes[offender].key.public_key,
+                                             .batches = true,
+                                             .set_id = epoch,
+                                             .sequence = 7,
+                                             .hashes = {hashes[0], hashes[1]},
+                                             .signatures = {signatures[0], signatures[1]}};
+    for (size_t i = 0; i < 2; i++) {
+        dsdn_certificate_message(hub->genesis.hash, epoch, 7, hashes[i], message);
+        dsdn_sign(&net->nodes[offender].key, message, signatures[i]);
+    }
+    phantom_duties_equivocated(t.duties[offender], PHANTOM_HUB, &two);
+    step();
+    expect_bonds(0, 0);
+    phantom_duties_equivocated(t.duties[offender % SEATS + 1], PHANTOM_HUB, &two);
+    step();
+    expect_bonds(offender, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -513,6 +638,10 @@ int main(void)
         cmocka_unit_test_setup(test_two_data_roots_of_an_attestor_are_found, fresh_network),
         cmocka_unit_test_setup(test_a_second_link_is_found_among_refused_events, fresh_network),
         cmocka_unit_test_setup(test_the_signers_of_a_second_relayed_link_are_found, fresh_network),
+        cmocka_unit_test_setup(test_the_lowest_ranks_attest_until_their_draw_is_paid, fresh_network),
+        cmocka_unit_test_setup(test_a_session_refuses_signed_messages_that_are_wrong, fresh_network),
+        cmocka_unit_test_setup(test_two_batches_are_reported_by_others_and_not_by_their_signer,
+                               fresh_network),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -184,16 +184,93 @@ static void test_no_changed_evidence_is_accepted(void **state)
         }
 }
 
+static void test_a_penalty_is_rounded_up_and_limited_to_what_is_left(void **state)
+{
+    (void)state;
+    static const uint64_t left[] = {750, 249, 0};
+    struct phantom_row_profile p = seats_profile();
+    p.bond = 1001, p.offence_anchors = 3;
+    chain_free(hub);
+    hub = seats_hub(&p, 4, &coin);
+    for (uint64_t i = 0; i < 3; i++) {
+        assert_int_equal(seats_apply(hub, seats_conflict(hub, 3, 3, 1, i)), DSDN_OUTCOME_OK);
+        assert_int_equal(seats_row(hub, 3)->bond, left[i]);
+    }
+    assert_int_equal(seats_apply(hub, seats_conflict(hub, 3, 3, 1, 3)), PHANTOM_REFUSE(PUNISHED));
+
+    /* After 3 anchors an offence no longer counts, but it stays punished as long as evidence is accepted. */
+    for (uint64_t i = 1; i <= 2; i++, chain_wait(hub, 2)) {
+        assert_int_equal(seats_apply(hub, seats_conflict(hub, 4, 4, 1, i)), DSDN_OUTCOME_OK);
+        assert_int_equal(seats_row(hub, 4)->bond, 1001 - 251 * i);
+    }
+    const struct seats_event again = seats_conflict(hub, 4, 4, 1, 1);
+    wait_until(40 + 25 - 1);
+    assert_int_equal(seats_apply(hub, again), PHANTOM_REFUSE(PUNISHED));
+    assert_int_equal(seats_apply(hub, again), PHANTOM_REFUSE(EVIDENCE_LATE));
+    wait_until(70);
+    assert_int_equal(hub->s->tables[phantom_TABLE_fault].live_cnt, 0);
+}
+
+static void test_an_offence_counts_after_the_time_for_its_evidence(void **state)
+{
+    (void)state;
+    wait_until(60);
+    assert_int_equal(taken_by(seats_conflict(hub, OFFENDER, OFFENDER, 0, 1)), BOND / 4);
+    wait_until(100);
+    assert_int_equal(taken_by(seats_conflict(hub, OFFENDER, OFFENDER, 1, 1)), BOND / 2);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 4, 0)), DSDN_OUTCOME_OK);
+}
+
+static void test_evidence_does_not_accuse_the_innocent(void **state)
+{
+    (void)state;
+    enum { VALID, NOT_NAMED, OTHER_EPOCH, OTHER_SHARD, LONG_HEADER, FORGED, CASE_CNT };
+    const struct dsdn_sign_key key = chain_seat(2);
+    const struct seats_event vote = seats_invalid_vote(hub, 1, 2, 1, seats_heartbeat(hub, 1, false));
+    for (int n = 0; n < CASE_CNT; n++) {
+        struct phantom_ev_invalid_vote_evidence e;
+        struct phantom_vertex child;
+        uint8_t header[PHANTOM_VERTEX_HEADER_MAX] = {0};
+        CHAIN_MUST(!phantom_decode_invalid_vote_evidence(vote.payload, vote.payload + vote.len, 1, &e));
+        CHAIN_MUST(phantom_vertex_decode(e.child.bytes, e.child.len, &child, &chain_error));
+        child.parents[1][31] ^= n == NOT_NAMED;
+        child.epoch += n == OTHER_EPOCH;
+        child.genesis[31] ^= n == OTHER_SHARD;
+        phantom_vertex_sign(&child, &key);
+        child.signature[0] ^= n == FORGED;
+        e.child = (struct dsdn_view){header, phantom_vertex_encode(&child, header) + (n == LONG_HEADER)};
+        assert_int_equal(seats_check(hub, seats_encode(vote.type, &e)), n == VALID    ? DSDN_OK
+                                                                        : n == FORGED ? DSDN_E_SIGNATURE
+                                                                                      : DSDN_E_MALFORMED);
+    }
+
+    /* The same aggregate twice. */
+    enum { AGGREGATE_LEN = 161 };
+    struct seats_event same = seats_conflict(hub, OFFENDER, OFFENDER, 1, 1);
+    uint8_t *second = same.payload + same.len - AGGREGATE_LEN;
+    memcpy(second, second - AGGREGATE_LEN, AGGREGATE_LEN);
+    assert_int_equal(seats_check(hub, same), DSDN_E_MALFORMED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_an_equivocation_costs_the_bond_and_every_other_seat_claims_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_late_claim_is_refused_and_its_value_joins_the_pot, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_equivocation_costs_the_bond_and_every_other_seat_claims_once,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_late_claim_is_refused_and_its_value_joins_the_pot, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_batches_and_links_count_and_nothing_else_does, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_evidence_counts_until_an_unlocked_bond_could_be_paid, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_evidence_counts_until_an_unlocked_bond_could_be_paid, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_invalid_votes_cost_half_and_then_all, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_conflicting_attestations_cost_a_quarter_half_and_all, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_conflicting_attestations_cost_a_quarter_half_and_all, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_no_changed_evidence_is_accepted, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_penalty_is_rounded_up_and_limited_to_what_is_left, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_an_offence_counts_after_the_time_for_its_evidence, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_evidence_does_not_accuse_the_innocent, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -181,6 +181,78 @@ static void test_profile(void **state)
     assert_profile_refused(p, "100 percent");
 }
 
+static void test_limits_of_a_profile(void **state)
+{
+    (void)state;
+    struct phantom_row_profile good = chain_profile(), p = good;
+    for (const struct phantom_constant *k = phantom_constants; k->name; k++) {
+        assert_int_equal(phantom_profile_set(&p, k->name, k->least - 1, NULL), DSDN_E_USAGE);
+        assert_int_equal(phantom_profile_set(&p, k->name, k->least, NULL), 0);
+        assert_int_equal(phantom_profile_set(&p, k->name, k->most, NULL), 0);
+    }
+    good.coin_round = 6, good.first_votes = 3, good.judge_pct = 70;
+    good.mint_reward = 4, good.halving_mints = 2, good.cap = 14;
+    p = good, p.cap--;
+    assert_profile_refused(p, "more than cap");
+    p = good, p.mint_reward = PHANTOM_CAP_MAX, p.halving_mints = 256;
+    assert_int_equal(phantom_mint_schedule_sum(&p), UINT64_MAX);
+    p = good, p.coin_round--;
+    assert_profile_refused(p, "first_votes + 3");
+    p = good, p.hub[31] = 1;
+    assert_profile_refused(p, "the hub's genesis");
+    p.shard = p.shards = 2;
+    assert_profile_refused(p, "below shards");
+
+    struct chain *c = chain_new(&good, 1);
+    struct dsdn_ev_genesis_declared bad[5];
+    for (size_t i = 0; i < 5; i++) bad[i] = c->genesis.event;
+    bad[0].profile.bytes++;
+    bad[1].profile.len--;
+    bad[2].profile.len++;
+    bad[3].quorum_members.count = 0;
+    bad[4].quorum_members.count = 65;
+    for (size_t i = 0; i < 5; i++)
+        assert_int_equal(phantom_profile_decode(&bad[i], &p, NULL), i ? DSDN_E_MALFORMED : DSDN_E_FORMAT);
+    chain_free(c);
+}
+
+static void test_a_period_of_no_time_raises_the_difficulty_to_its_limit(void **state)
+{
+    (void)state;
+    static const uint64_t cases[][2] = {{3, 12}, {UINT64_C(1) << 55, UINT64_C(1) << 56}};
+    static const uint8_t zero[32];
+    for (size_t i = 0; i < 2; i++) {
+        struct phantom_row_profile p = chain_profile();
+        p.difficulty = cases[i][0];
+        p.retarget_mints = 1;
+        struct chain *c = chain_new(&p, 1);
+        const struct phantom_ev_mint_submitted mint = {
+            c->genesis.hash, PHANTOM_POW_BLAKE3, p.seed, PHANTOM_LOCK_PREDICATE, zero, 0, zero};
+        c->unchecked = true;
+        assert_int_equal(chain_apply(c, PHANTOM_TYPE_mint_submitted, &mint), DSDN_OUTCOME_OK);
+        assert_int_equal(phantom_mint(c->s)->difficulty, cases[i][1]);
+        assert_int_equal(phantom_output_at(c->s, 0)->kind, PHANTOM_LOCK_PREDICATE);
+        chain_free(c);
+    }
+}
+
+static void test_the_previous_key_follows_each_change(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = chain_profile();
+    p.epoch_anchors = 2, p.key_epochs = 1, p.seed[0] = 1;
+    struct chain *c = chain_new(&p, 1);
+    uint8_t key[32] = {1};
+    assert_memory_equal(phantom_mint(c->s)->previous_key, key, 32);
+    for (int epoch = 1; epoch <= 2; epoch++) {
+        chain_wait(c, 2);
+        assert_memory_equal(phantom_mint(c->s)->previous_key, key, 32);
+        phantom_blake3_tagged("phantom/seed/1", key, 32, key);
+        assert_memory_equal(phantom_mint(c->s)->key, key, 32);
+    }
+    chain_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +263,9 @@ int main(void)
         cmocka_unit_test(test_key_changes_with_the_seed),
         cmocka_unit_test(test_randomx_mint_is_spent_at_maturity_and_not_before),
         cmocka_unit_test(test_profile),
+        cmocka_unit_test(test_limits_of_a_profile),
+        cmocka_unit_test(test_a_period_of_no_time_raises_the_difficulty_to_its_limit),
+        cmocka_unit_test(test_the_previous_key_follows_each_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

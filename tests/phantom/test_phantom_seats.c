@@ -454,21 +454,176 @@ static void test_the_supply_is_exact_and_the_state_bounded_in_a_random_run(void 
     assert_true(chain_balance(hub, OWNER, NULL) > 0);
 }
 
+static dsdn_outcome lock_outcome(const struct phantom_enrolment *enrolment, uint64_t amount, uint64_t fee)
+{
+    seats_add_lock(hub, coin, enrolment, amount, fee);
+    return chain_anchor(hub);
+}
+
+static void test_a_top_up_repeats_the_whole_enrolment(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    hub = seats_hub(&p, 1, &coin);
+    const struct phantom_enrolment good = seats_enrolment(hub, 1, 1);
+    struct phantom_enrolment other[5] = {good, good, good, good, good};
+    memcpy(other[0].attest_key, coin.owner.key, 32);
+    memcpy(other[1].bond_key, coin.owner.key, 32);
+    memcpy(other[2].payout_key, coin.owner.key, 32);
+    other[3].address[4] = '-';
+    other[4].address[4] = 0;
+    for (int i = 0; i < 5; i++) {
+        seats_add_lock(hub, coin, &other[i], 1, CHAIN_FEE);
+        assert_int_equal(chain_try_anchor(hub), DSDN_E_SIGNATURE);
+        seats_sign(&other[i], hub, 1, 1);
+        assert_int_equal(lock_outcome(&other[i], 1, CHAIN_FEE), PHANTOM_REFUSE(SEAT_DIFFERS));
+    }
+    assert_int_equal(lock_outcome(&good, 0, CHAIN_FEE), PHANTOM_REFUSE(WRONG_AMOUNT));
+    seats_add_unlock(hub, 1, SEATS_BOND + 1, OWNER);
+    assert_int_equal(lock_outcome(&good, 1, CHAIN_FEE), PHANTOM_REFUSE(LEAVING));
+    coin.owner.secret[31] ^= 1;
+    seats_add_lock(hub, coin, &good, 1, CHAIN_FEE);
+    assert_int_equal(chain_try_anchor(hub), DSDN_E_SIGNATURE);
+}
+
+static void test_only_an_immature_bond_has_a_limit_on_its_fee_and_shards(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.maturity = 4;
+    hub = chain_new(&p, 1);
+    coin = chain_mine(hub, 1);
+    struct phantom_enrolment enrolment = seats_enrolment(hub, 1, 1);
+    struct phantom_tx tx = {.input_cnt = 1,
+                            .inputs = {chain_input(&coin)},
+                            .output_cnt = 1,
+                            .outputs = {{.value = PHANTOM_COIN, .shard = 1, .lock = coin.owner.key}}};
+    uint8_t prefix[PHANTOM_BOND_PREFIX_MAX], id[32];
+    CHAIN_MUST(phantom_bond_begin(&tx, &enrolment, BOND, prefix, &chain_error));
+    chain_add_tx(hub, &tx, &coin.owner, id);
+    assert_int_equal(chain_anchor(hub), PHANTOM_REFUSE(IMMATURE));
+    const uint64_t most = 2 * p.fee_per_byte * phantom_tx_len(&tx);
+    assert_int_equal(lock_outcome(&enrolment, BOND, most + 1), PHANTOM_REFUSE(FEE_TOO_HIGH));
+    coin = seats_add_lock(hub, coin, &enrolment, BOND, most);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+
+    /* The change is mature now, and a bond needs no output. */
+    enrolment = seats_enrolment(hub, 2, 2);
+    tx = (struct phantom_tx){.input_cnt = 1, .inputs = {chain_input(&coin)}};
+    CHAIN_MUST(phantom_bond_begin(&tx, &enrolment, BOND, prefix, &chain_error));
+    chain_add_tx(hub, &tx, &coin.owner, id);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_OK);
+}
+
+/* One seat is too few for a committee, so its last duty is its ticket of epoch 1, until index 40. */
+static void test_a_ticket_holds_a_bond_which_then_goes_to_the_signed_lock(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    hub = seats_hub(&p, 1, &coin);
+    const struct phantom_row_seat seat = *seats_row(hub, 1);
+    uint8_t text[129] = {[96] = PHANTOM_LOCK_PREDICATE, 7}, message[32], signature[64];
+    memcpy(text, hub->genesis.hash, 32);
+    memcpy(text + 32, seat.key, 32);
+    memcpy(text + 64, seat.bond_id, 32);
+    phantom_blake3_tagged("phantom/unlock/1", text, sizeof text, message);
+    assert_true(phantom_schnorr_sign(chain_account(SEATS_BOND + 1).secret, message, NULL, signature));
+    const struct phantom_ev_bond_unlocked e = {seat.key, seat.bond_id, seat.bond_key,
+                                               text[96], text + 97,    signature};
+    seats_add_heartbeat(hub, 1); /* this ticket is erased when the epoch ends */
+    assert_int_equal(chain_apply(hub, PHANTOM_TYPE_bond_unlocked, &e), DSDN_OUTCOME_OK);
+
+    struct chain_coin paid = {.index = 0};
+    phantom_blake3_tagged("phantom/unbond/1", seat.bond_id, 32, paid.id);
+    chain_wait(hub, 40 + 25 - 1 - now());
+    assert_null(phantom_ticket(hub->s, 2, seat.key));
+    assert_int_equal(seats_apply(hub, seats_conflict(hub, 1, 1, 1, 1)), DSDN_OUTCOME_OK);
+    assert_null(chain_output(hub, &paid));
+    assert_int_equal(chain_apply(hub, PHANTOM_TYPE_bond_unlocked, &e), PHANTOM_REFUSE(NO_SEAT));
+    const struct phantom_row_output *output = chain_output(hub, &paid);
+    assert_true(output && output->kind == PHANTOM_LOCK_PREDICATE && output->value == BOND / 4 * 3);
+
+    /* Rows stay for the 60 anchors in which their payouts can be claimed. */
+    for (; now() <= 100; chain_anchor(hub)) {
+        assert_int_equal(phantom_ticket(hub->s, 1, seat.key) != NULL, now() < 40 + 60);
+        assert_int_equal(size(PHANTOM_HUB, 1), now() < 20 + 60);
+        assert_int_equal(position(0, PHANTOM_HUB, 1) == 0, now() < 20 + 60);
+    }
+}
+
+static void test_a_payee_needs_a_key_and_the_smallest_output(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t fee;
+        bool has_key, paid;
+    } cases[] = {{10000, true, true}, {9999, true, false}, {10000, false, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct phantom_row_profile p = seats_profile();
+        p.judge_pct = 100, p.proposer_pct = p.bonus_pct = p.maturity = 0;
+        if (!cases[i].has_key) memset(p.founder_lock, 0, 32);
+        if (i) chain_free(hub);
+        hub = chain_new(&p, 1);
+        coin = chain_mine(hub, 1);
+        add_fee(cases[i].fee);
+        seats_epoch(hub, 0);
+        struct seats_claims own = {0}, foreign = {0};
+        phantom_claims(hub->s, NULL, p.founder_lock, seats_on_claim, &own);
+        phantom_claims(hub->s, NULL, coin.owner.key, seats_on_claim, &foreign);
+        assert_true(own.cnt == cases[i].paid && !foreign.cnt);
+        assert_int_equal(phantom_seating(hub->s)->pot, cases[i].paid ? 0 : cases[i].fee);
+        if (!cases[i].paid) continue;
+        const struct phantom_ev_payout_claimed padded = {1, 0, p.founder_lock, 10000, {coin.id, 1, 32}};
+        assert_int_equal(chain_apply(hub, PHANTOM_TYPE_payout_claimed, &padded), PHANTOM_REFUSE(BAD_PATH));
+        for (; now() <= 9 + 60; chain_anchor(hub))
+            assert_int_equal(seats_claims(hub, 0, NULL, false).cnt, now() < 9 + 60);
+    }
+}
+
+static void test_a_ticket_selects_its_shard_by_its_last_bytes(void **state)
+{
+    (void)state;
+    enum { SEATS = 8 };
+    struct phantom_row_profile p = seats_profile();
+    p.shards = SEATS, p.hub_seats = p.seats = 1;
+    hub = seats_hub(&p, SEATS, &coin);
+    const struct phantom_row_ticket *tickets[SEATS], *ascending[SEATS];
+    for (uint32_t i = 0; i < SEATS; i++) tickets[i] = phantom_ticket(hub->s, 0, chain_seat(i + 1).public_key);
+    for (uint32_t i = 0; i < SEATS; i++) {
+        uint32_t rank = 0;
+        for (uint32_t j = 0; j < SEATS; j++) rank += memcmp(tickets[j]->ticket, tickets[i]->ticket, 32) < 0;
+        ascending[rank] = tickets[i];
+    }
+    for (uint32_t rank = 1, full = 1; rank < SEATS; rank++) {
+        uint32_t shard = ascending[rank]->ticket[31] % SEATS;
+        while (full >> shard & 1) shard = (shard + 1) % SEATS;
+        full |= 1u << shard;
+        assert_int_equal(phantom_member_find(hub->s, shard, 0, ascending[rank]->seat), 0);
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) random_anchors = strtoull(argv[1], NULL, 10);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_the_example_of_the_fee_split_holds_to_the_unit, teardown),
         cmocka_unit_test_teardown(test_a_bond_needs_four_keys_two_signatures_and_the_exact_amount, teardown),
-        cmocka_unit_test_teardown(test_only_the_bond_key_unlocks_and_the_time_counts_from_the_last_committee, teardown),
+        cmocka_unit_test_teardown(test_only_the_bond_key_unlocks_and_the_time_counts_from_the_last_committee,
+                                  teardown),
         cmocka_unit_test_teardown(test_nothing_that_comes_out_of_an_immature_bond_is_mature, teardown),
         cmocka_unit_test_teardown(test_a_bond_matures_with_the_latest_coin_in_it, teardown),
         cmocka_unit_test_teardown(test_four_active_seats_take_over_and_absent_ones_cool_down, teardown),
         cmocka_unit_test_teardown(test_shards_open_when_full_shrink_evenly_and_do_not_hoard_seats, teardown),
-        cmocka_unit_test_teardown(test_withholding_a_ticket_changes_the_seed_only_if_it_is_among_the_12_lowest, teardown),
+        cmocka_unit_test_teardown(
+            test_withholding_a_ticket_changes_the_seed_only_if_it_is_among_the_12_lowest, teardown),
         cmocka_unit_test_teardown(test_a_committee_has_one_seat_of_an_operator, teardown),
         cmocka_unit_test_teardown(test_the_full_network_is_drawn_and_the_example_of_a_slash_holds, teardown),
         cmocka_unit_test_teardown(test_the_supply_is_exact_and_the_state_bounded_in_a_random_run, teardown),
+        cmocka_unit_test_teardown(test_a_top_up_repeats_the_whole_enrolment, teardown),
+        cmocka_unit_test_teardown(test_only_an_immature_bond_has_a_limit_on_its_fee_and_shards, teardown),
+        cmocka_unit_test_teardown(test_a_ticket_holds_a_bond_which_then_goes_to_the_signed_lock, teardown),
+        cmocka_unit_test_teardown(test_a_payee_needs_a_key_and_the_smallest_output, teardown),
+        cmocka_unit_test_teardown(test_a_ticket_selects_its_shard_by_its_last_bytes, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

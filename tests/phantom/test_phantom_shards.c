@@ -1,6 +1,8 @@
 /* Payments between shards, and what the hub and the shards refuse to believe. */
 #include "tests/phantom/linked.h"
 
+#include "log/hash.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -250,6 +252,287 @@ static void test_a_flood_of_links_brings_no_more_attestations(void **state)
     assert_int_equal(requests, 2);
 }
 
+/* ---- the reducers, on events without signatures ---- */
+
+static const uint8_t zeros[64];
+
+/* The list is valid until the next call. */
+static struct dsdn_list signers_of(uint32_t shard, uint64_t epoch)
+{
+    static uint8_t bytes[4][33];
+    for (uint32_t i = 0; i < 4; i++) memcpy(bytes[i], phantom_member(hub->s, shard, epoch, i)->seat, 32);
+    return (struct dsdn_list){(const uint8_t *)bytes, 4, sizeof bytes};
+}
+
+static struct phantom_ev_shard_linked next_link(void)
+{
+    const struct phantom_row_shard *shard = phantom_shard(hub->s, 1);
+    hub->unchecked = true;
+    return (struct phantom_ev_shard_linked){.state_root = alice.id,
+                                            .data_root = alice.owner.key,
+                                            .pot = shard->pot,
+                                            .shard = 1,
+                                            .genesis = net->shards[1]->genesis.hash,
+                                            .epoch = (uint32_t)shard->epoch,
+                                            .sequence = shard->sequence + 1,
+                                            .signers = signers_of(1, shard->epoch)};
+}
+
+static dsdn_outcome link_routes(const struct phantom_rec_traffic *routes, uint32_t cnt)
+{
+    uint8_t bytes[2][57];
+    struct phantom_ev_shard_linked e = next_link();
+    for (uint32_t i = 0; i < cnt; i++) {
+        bytes[i][0] = routes[i].peer;
+        dsdn_store64(bytes[i] + 1, routes[i].count);
+        dsdn_store64(bytes[i] + 9, routes[i].total);
+        memcpy(bytes[i] + 17, routes[i].chain, 32);
+        dsdn_store64(bytes[i] + 49, routes[i].imported);
+    }
+    e.routes = (struct dsdn_list){(const uint8_t *)bytes, cnt, 57 * cnt};
+    return chain_apply(hub, PHANTOM_TYPE_shard_linked, &e);
+}
+
+static void test_the_hub_checks_every_route_and_the_origin_of_a_link(void **state)
+{
+    (void)state;
+    const uint64_t half = 5 * PHANTOM_COIN;
+    const struct {
+        struct phantom_rec_traffic routes[2];
+        dsdn_outcome outcome;
+    } cases[] = {
+        {{{2, 1, 1, zeros, 0}, {0, 1, 1, zeros, 0}}, PHANTOM_REFUSE(BAD_ROUTE)},
+        {{{2, 1, 1, zeros, 0}, {2, 2, 2, zeros, 0}}, PHANTOM_REFUSE(BAD_ROUTE)},
+        {{{0, 1, 1, zeros, 0}, {2, 0, 1, zeros, 0}}, PHANTOM_REFUSE(BAD_ROUTE)},
+        {{{0, 1, 1, zeros, 0}, {2, 0, 0, alice.id, 0}}, PHANTOM_REFUSE(BAD_ROUTE)},
+        {{{0, 1, half, zeros, 0}, {2, 1, half + 1, zeros, 0}}, PHANTOM_REFUSE(OVERDRAWN)},
+        {{{0, 1, 3 * half, zeros, 0}, {2, 1, 1, zeros, 0}}, PHANTOM_REFUSE(OVERDRAWN)},
+        {{{0, 1, half, zeros, 9}, {2, 1, half, zeros, 0}}, DSDN_OUTCOME_OK},
+    };
+    const uint64_t hub_epoch = phantom_shard(hub->s, 1)->hub_epoch;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(link_routes(cases[i].routes, 2), cases[i].outcome);
+    assert_int_equal(phantom_route(hub->s, PHANTOM_HUB, 1)->imported, 1);
+    assert_int_equal(phantom_shard(hub->s, 1)->hub_epoch, hub_epoch);
+    assert_memory_equal(phantom_shard(hub->s, 1)->state_root, alice.id, 32);
+    assert_memory_equal(phantom_shard(hub->s, 1)->data_root, alice.owner.key, 32);
+
+    struct phantom_ev_shard_linked e = next_link();
+    e.pot++;
+    assert_int_equal(phantom_shard_linked_judge(hub->s, &e), PHANTOM_REFUSE(OVERDRAWN));
+    e.signers.count--;
+    assert_int_equal(phantom_shard_linked_judge(hub->s, &e), PHANTOM_REFUSE(WRONG_COMMITTEE));
+    e.genesis = hub->genesis.hash;
+    for (e.shard = 0; e.shard <= 3; e.shard++)
+        assert_int_equal(phantom_shard_linked_judge(hub->s, &e), PHANTOM_REFUSE(WRONG_SHARD));
+
+    /* A link that skips a committee ends both, and names the absent members of the later one. */
+    chain_wait(hub, 32);
+    e = next_link(), e.epoch += 2, e.absent = 2, e.signers = signers_of(1, e.epoch);
+    assert_int_equal(chain_apply(hub, PHANTOM_TYPE_shard_linked, &e), DSDN_OUTCOME_OK);
+    for (uint32_t age = 0; age <= 2; age++) {
+        assert_int_equal(phantom_committee(hub->s, 1, e.epoch - age)->ended, age > 0);
+        assert_int_equal(phantom_committee(hub->s, 1, e.epoch - age)->absent, age == 1 ? 2 : 0);
+    }
+}
+
+static void test_outputs_are_imported_backwards_one_range_at_a_time(void **state)
+{
+    (void)state;
+    /* Output 5 does not continue the chain of the outputs before it, and output 6 is dust. */
+    enum { OUTPUTS = 7, OUTPUT_LEN = 43 };
+    static const struct {
+        uint32_t proven, first, cnt;
+        dsdn_outcome outcome;
+    } steps[] = {
+        {3, 0, 2, PHANTOM_REFUSE(NOT_AT_CURSOR)},
+        {3, 3, 0, PHANTOM_REFUSE(NOT_AT_CURSOR)},
+        {3, 2, 1, DSDN_OUTCOME_OK},
+        {5, 3, 2, PHANTOM_REFUSE(NOT_AT_CURSOR)},
+        {5, 0, 2, DSDN_OUTCOME_OK},
+        {5, 2, 3, PHANTOM_REFUSE(NOT_AT_CURSOR)},
+        {5, 3, 2, DSDN_OUTCOME_OK},
+        {7, 6, 1, PHANTOM_REFUSE(DUST)},
+        {7, 5, 2, PHANTOM_REFUSE(WRONG_CHAIN)},
+    };
+    uint8_t outputs[OUTPUTS * OUTPUT_LEN], chains[OUTPUTS + 1][32] = {{0}}, text[32 + OUTPUT_LEN];
+    for (size_t n = 0; n < OUTPUTS; n++) {
+        memcpy(text, n == 5 ? zeros : chains[n], 32);
+        phantom_output_put(&(struct phantom_rec_output){.value = n == 6 ? 9999 : 10000, .lock = alice.id},
+                           text + 32);
+        memcpy(outputs + n * OUTPUT_LEN, text + 32, OUTPUT_LEN);
+        phantom_blake3_tagged("phantom/route/1", text, sizeof text, chains[n + 1]);
+    }
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        const uint64_t proven = steps[i].proven, first = steps[i].first;
+        const struct phantom_rec_traffic route = {PHANTOM_HUB, proven, 10000 * proven, chains[proven], 0};
+        const struct phantom_ev_outputs_imported e = {
+            1,
+            first,
+            first == 5 ? zeros : chains[first],
+            {outputs + first * OUTPUT_LEN, steps[i].cnt, steps[i].cnt * OUTPUT_LEN}};
+        assert_int_equal(link_routes(&route, 1), DSDN_OUTCOME_OK);
+        assert_int_equal(chain_apply(hub, PHANTOM_TYPE_outputs_imported, &e), steps[i].outcome);
+    }
+    assert_int_equal(phantom_import(hub->s, 1)->total, 50000);
+    for (uint8_t n = 0; n < OUTPUTS; n++) {
+        uint8_t name[41] = {[32] = 1, n};
+        struct chain_coin coin = {.index = 0};
+        memcpy(name, hub->genesis.hash, 32);
+        phantom_blake3_tagged("phantom/import/1", name, sizeof name, coin.id);
+        assert_int_equal(chain_output(hub, &coin) != NULL, n < 5);
+    }
+}
+
+static void test_a_shard_follows_only_the_announced_committees_of_its_hub(void **state)
+{
+    (void)state;
+    struct chain *shard = chain_shard(hub, 1);
+    const uint32_t first = (uint32_t)phantom_profile(shard->s)->first_epoch;
+    static const struct {
+        uint32_t epoch, signers; /* counted from the shard's first epoch */
+        dsdn_outcome outcome;
+    } steps[] = {
+        {0, 1, PHANTOM_REFUSE(WRONG_COMMITTEE)},
+        {1, 1, PHANTOM_REFUSE(WRONG_COMMITTEE)},
+        {0, 0, DSDN_OUTCOME_OK},
+        {0, 0, PHANTOM_REFUSE(OLD_LINK)},
+        {1, 0, PHANTOM_REFUSE(WRONG_COMMITTEE)},
+        {2, 1, PHANTOM_REFUSE(WRONG_COMMITTEE)},
+    };
+    uint8_t next[32];
+    phantom_signers_hash(signers_of(PHANTOM_HUB, first + 1), next);
+    shard->unchecked = true;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        const struct phantom_ev_hub_committee_announced e = {
+            next, hub->genesis.hash, first + steps[i].epoch,
+            signers_of(PHANTOM_HUB, first + steps[i].signers)};
+        assert_int_equal(chain_apply(shard, PHANTOM_TYPE_hub_committee_announced, &e), steps[i].outcome);
+    }
+
+    struct phantom_ev_hub_linked e = {.shard = 1,
+                                      .shards_open = 3,
+                                      .index = 50,
+                                      .state_root = zeros,
+                                      .genesis = hub->genesis.hash,
+                                      .epoch = first + 1,
+                                      .sequence = 1,
+                                      .signers = signers_of(PHANTOM_HUB, first + 1)};
+    assert_int_equal(phantom_ledger(shard->s)->shards_open, 2);
+    for (; e.sequence <= 2; e.sequence++, e.index--, e.shards_open--) {
+        assert_int_equal(chain_apply(shard, PHANTOM_TYPE_hub_linked, &e), DSDN_OUTCOME_OK);
+        assert_true(phantom_ledger(shard->s)->index == 50 && phantom_ledger(shard->s)->shards_open == 3);
+    }
+    assert_true(dsdn_zero32(phantom_linking(shard->s)->next_committee));
+    static const uint8_t without_payout_key[50] = {[16] = 1, 1};
+    struct phantom_ev_hub_linked bad[5] = {e, e, e, e, e};
+    bad[0].shard = 2;
+    bad[1].genesis = shard->genesis.hash;
+    bad[2].epoch = first;
+    bad[3].rosters = (struct dsdn_list){zeros, 1, 18};
+    bad[4].rosters = (struct dsdn_list){without_payout_key, 1, 50};
+    const dsdn_outcome outcomes[] = {PHANTOM_REFUSE(WRONG_SHARD), PHANTOM_REFUSE(WRONG_SHARD),
+                                     PHANTOM_REFUSE(OLD_LINK), PHANTOM_REFUSE(BAD_FORM),
+                                     PHANTOM_REFUSE(BAD_FORM)};
+    for (size_t i = 0; i < 5; i++) assert_int_equal(phantom_hub_linked_judge(shard->s, &bad[i]), outcomes[i]);
+
+    const struct phantom_enrolment enrolment = seats_enrolment(shard, 20, 20);
+    seats_add_lock(shard, alice, &enrolment, PHANTOM_COIN / 2, CHAIN_FEE);
+    assert_int_equal(chain_anchor(shard), PHANTOM_REFUSE(WRONG_SHARD));
+    assert_int_equal(phantom_mint_judge(shard->s, &(struct phantom_ev_mint_submitted){.prev_mint_id = zeros}),
+                     PHANTOM_REFUSE(WRONG_SHARD));
+    chain_free(shard);
+}
+
+static void test_a_link_takes_signatures_until_it_has_enough_or_is_32_links_old(void **state)
+{
+    (void)state;
+    struct chain *shard = chain_shard(hub, 1);
+    const struct phantom_link_name name = {4, 0};
+    shard->unchecked = true;
+    chain_wait(shard, 8);
+    /* Member 0 signs another hash for the second link, which therefore needs member 3. */
+    for (uint32_t n = 0; n < 8; n++) {
+        const struct phantom_ev_link_signed e = {n < 4 ? 4 : 8, 0, phantom_member(hub->s, 1, 0, n % 4)->seat,
+                                                 n == 4 ? alice.id : zeros, zeros};
+        assert_int_equal(chain_apply(shard, PHANTOM_TYPE_link_signed, &e),
+                         n == 3 ? PHANTOM_REFUSE(NOT_REQUESTED) : DSDN_OUTCOME_OK);
+    }
+    for (uint64_t batches = 17; batches <= 136; batches++) {
+        chain_anchor(shard);
+        assert_int_equal(phantom_link_made(shard->s), batches % 4 == 0);
+        assert_int_equal(phantom_signature_row(shard->s, name, NULL) != NULL, batches < 136);
+    }
+    chain_free(shard);
+
+    /* An announcement can be signed only for the next committee. */
+    seats_epoch(hub, 0);
+    const struct phantom_link_name announcement = {0, (uint32_t)phantom_epoch(hub->s)};
+    const struct phantom_row_link_signature *row = phantom_signature_row(hub->s, announcement, NULL);
+    struct phantom_ev_link_signed e = {0, announcement.epoch, row->seat, row->hash, zeros};
+    assert_int_equal(phantom_link_signed_judge(hub->s, &e), DSDN_OUTCOME_OK);
+    e.hash = zeros;
+    assert_int_equal(phantom_link_signed_judge(hub->s, &e), PHANTOM_REFUSE(NOT_REQUESTED));
+}
+
+static void test_a_datum_a_predicate_and_absences_cross_shards(void **state)
+{
+    (void)state;
+    struct chain *source = net->shards[1];
+    const struct chain_account bob = chain_account(BOB);
+    struct phantom_tx tx = {.input_cnt = 1,
+                            .inputs = {chain_input(&alice)},
+                            .output_cnt = 1,
+                            .outputs = {{PHANTOM_COIN, 2, PHANTOM_LOCK_PREDICATE, bob.key, {alice.id, 32}}}};
+    const uint64_t epoch = phantom_epoch(source->s) + 1;
+    struct chain_coin arrived;
+    source->absent = 4;
+    chain_add_tx(source, &tx, &alice.owner, arrived.id);
+    linked_run(net, 40);
+    assert_int_equal(chain_balance(net->shards[2], BOB, &arrived), PHANTOM_COIN);
+    const struct phantom_row_output *output = chain_output(net->shards[2], &arrived);
+    assert_true(output->kind == PHANTOM_LOCK_PREDICATE && output->datum_len == 32);
+    assert_memory_equal(output->datum, alice.id, 32);
+    assert_int_equal(phantom_committee(hub->s, 1, epoch)->absent, 4);
+    assert_memory_equal(phantom_committee(source->s, 1, 0)->roster, phantom_committee(hub->s, 1, 0)->roster,
+                        32);
+    assert_memory_equal(phantom_member(source->s, 1, 0, 3)->payout_key,
+                        phantom_member(hub->s, 1, 0, 3)->payout_key, 32);
+}
+
+static void test_signers_are_ascending_and_more_than_two_thirds(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t order[3], signed_cnt, sequence;
+        int code;
+    } cases[] = {{{0, 1, 2}, 3, 5, DSDN_OK},
+                 {{0, 1, 2}, 3, 0, DSDN_OK},
+                 {{0, 1, 2}, 2, 5, DSDN_E_SIGNATURE},
+                 {{0, 1, 1}, 3, 5, DSDN_E_MALFORMED},
+                 {{0, 2, 1}, 3, 5, DSDN_E_MALFORMED}};
+    struct phantom_members members = {.cnt = 3};
+    struct dsdn_sign_key keys[3];
+    for (uint32_t i = 0; i < 3; i++) memcpy(members.keys[i], chain_seat(i).public_key, 32);
+    phantom_members_sort(&members);
+    for (uint32_t i = 0; i < 3; i++)
+        keys[phantom_members_find(&members, chain_seat(i).public_key)] = chain_seat(i);
+    for (size_t n = 0; n < sizeof cases / sizeof *cases; n++) {
+        const uint8_t text[76] = {1, [32] = 2, [36] = cases[n].sequence, [44] = 4};
+        uint8_t message[32], bytes[3][97];
+        dsdn_tagged(cases[n].sequence ? "phantom/link/1" : "phantom/announcement/1", text, sizeof text,
+                    message);
+        for (size_t i = 0; i < 3; i++) {
+            memcpy(bytes[i], members.keys[cases[n].order[i]], 32);
+            bytes[i][32] = i < cases[n].signed_cnt;
+            dsdn_sign(&keys[cases[n].order[i]], message, bytes[i] + 33);
+        }
+        const struct dsdn_list signers = {(const uint8_t *)bytes, 3, 3 * 33 + 64u * cases[n].signed_cnt};
+        const struct phantom_link_name name = {cases[n].sequence, 2};
+        assert_int_equal(phantom_signers_check(signers, text, name, text + 44, NULL), cases[n].code);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -261,6 +544,12 @@ int main(void)
         TEST(test_a_captured_shard_cannot_export_more_than_it_holds),
         TEST(test_a_committee_links_only_from_its_start_until_its_successor_has),
         TEST(test_a_flood_of_links_brings_no_more_attestations),
+        TEST(test_the_hub_checks_every_route_and_the_origin_of_a_link),
+        TEST(test_outputs_are_imported_backwards_one_range_at_a_time),
+        TEST(test_a_shard_follows_only_the_announced_committees_of_its_hub),
+        TEST(test_a_link_takes_signatures_until_it_has_enough_or_is_32_links_old),
+        TEST(test_a_datum_a_predicate_and_absences_cross_shards),
+        cmocka_unit_test(test_signers_are_ascending_and_more_than_two_thirds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

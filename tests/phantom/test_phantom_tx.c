@@ -291,14 +291,165 @@ static void test_limits_of_a_predicate(void **state)
     assert_shape(p, "16 leaves");
 }
 
+static void test_inputs_and_outputs_are_ordered_field_by_field(void **state)
+{
+    (void)state;
+    static const uint8_t low[32] = {1, 1}, high[32] = {1, 1, [31] = 1}, nine[1] = {9};
+    const struct phantom_rec_output outputs[] = {{1, 1, 1, high, {high, 32}},   {256, 0, 1, high, {high, 32}},
+                                                 {256, 1, 0, high, {high, 32}}, {256, 1, 1, low, {high, 32}},
+                                                 {256, 1, 1, high, {nine, 1}},  {256, 1, 1, high, {low, 32}},
+                                                 {256, 1, 1, high, {high, 32}}};
+    for (int i = 0; i < 7; i++)
+        for (int j = 0; j < 7; j++) {
+            int order = phantom_output_compare(&outputs[i], &outputs[j]);
+            assert_true((order < 0) == (i < j) && (order > 0) == (i > j));
+        }
+    struct phantom_tx tx = {.input_cnt = 3,
+                            .inputs = {{.id = high}, {.id = low, .index = 256}, {.id = low, .index = 1}},
+                            .witnesses = {{low, 2}, {low, 1}, {low, 0}}};
+    phantom_tx_sort(&tx);
+    assert_true(tx.inputs[0].index == 1 && tx.inputs[2].id == high);
+    for (size_t i = 0; i < 3; i++) assert_int_equal(tx.witnesses[i].len, i);
+}
+
+static void test_an_input_repeats_the_kind_and_datum_and_has_a_witness(void **state)
+{
+    (void)state;
+    uint8_t id[32], datum[32] = {1};
+    struct phantom_tx tx = payment();
+    encode(tx);
+    len -= 65;
+    payload[len - 66] = 1;
+    assert_int_equal(check(), DSDN_E_MALFORMED);
+    assert_non_null(strstr(chain_error.message, "one witness for each input"));
+    tx.witnesses[0] = (struct dsdn_view){payload + 4096, 65};
+    assert_invalid(tx, DSDN_E_MALFORMED, "has 65 bytes");
+    tx = payment(), tx.outputs[1].value += CHAIN_FEE;
+    assert_int_equal(outcome_of(tx), PHANTOM_REFUSE(FEE_TOO_LOW));
+
+    tx.outputs[0].value = PHANTOM_COIN;
+    tx.outputs[0].datum = (struct dsdn_view){datum, 32};
+    tx.outputs[1] = tx.outputs[0]; /* equal outputs are in order */
+    assert_int_equal(outcome_of(tx), DSDN_OUTCOME_OK);
+    phantom_tx_id(&tx, c->genesis.hash, id);
+    tx = payment(), tx.input_cnt = tx.output_cnt = 1;
+    tx.inputs[0] = (struct phantom_rec_input){
+        id, 1, PHANTOM_COIN, PHANTOM_LOCK_PREDICATE, coins[0].owner.key, {datum, 32}};
+    c->unchecked = true;
+    assert_int_equal(outcome_of(tx), PHANTOM_REFUSE(INPUT_DIFFERS));
+    tx.inputs[0].kind = PHANTOM_LOCK_KEY;
+    datum[31] = 1;
+    assert_int_equal(outcome_of(tx), PHANTOM_REFUSE(INPUT_DIFFERS));
+    datum[31] = 0;
+    assert_int_equal(outcome_of(tx), DSDN_OUTCOME_OK);
+}
+
+static void test_a_transaction_has_at_most_65000_bytes(void **state)
+{
+    (void)state;
+    static uint8_t bytes[65001];
+    struct phantom_tx tx = payment();
+    for (tx.input_cnt = 0; tx.input_cnt < 31; tx.input_cnt++) {
+        tx.inputs[tx.input_cnt] = chain_input(&coins[0]);
+        tx.inputs[tx.input_cnt].index = tx.input_cnt;
+        tx.witnesses[tx.input_cnt] = (struct dsdn_view){payload, 2048};
+    }
+    const uint32_t last = 2048 - (phantom_tx_len(&tx) - 65000);
+    tx.witnesses[30].len = last + 1;
+    assert_int_equal(phantom_tx_encode(&tx, bytes, sizeof bytes, &len, NULL), DSDN_E_TOO_LARGE);
+    tx.witnesses[30].len = last;
+    assert_int_equal(phantom_tx_encode(&tx, bytes, sizeof bytes, &len, NULL), DSDN_OK);
+    assert_int_equal(phantom_tx_decode(bytes, 65000, &tx, NULL), DSDN_OK);
+    assert_int_equal(phantom_preview(c->s, PHANTOM_TYPE_utxo_tx_submitted, bytes, 65000),
+                     DSDN_OUTCOME_CONFLICT);
+    dsdn_varint_put(bytes + 65000 - last - 2, last + 1);
+    assert_int_equal(phantom_tx_decode(bytes, 65001, &tx, NULL), DSDN_E_TOO_LARGE);
+    assert_int_equal(phantom_preview(c->s, PHANTOM_TYPE_utxo_tx_submitted, bytes, 65001),
+                     PHANTOM_REFUSE(BAD_FORM));
+}
+
+static void test_the_encoding_of_a_predicate(void **state)
+{
+    (void)state;
+    /* One of after(5) and after(7). */
+    uint8_t bytes[22] = {0, 0, 1, 2, 3, 5, [13] = 3, 7}, lock[32], expected[32];
+    struct phantom_predicate p;
+    for (size_t n = 0; n <= sizeof bytes; n++)
+        assert_int_equal(phantom_predicate_decode(bytes, n, &p, NULL),
+                         n < sizeof bytes ? DSDN_E_MALFORMED : 0);
+    phantom_predicate_lock(&p, lock);
+    phantom_blake3_tagged("phantom/predicate/1", bytes, sizeof bytes, expected);
+    assert_memory_equal(lock, expected, 32);
+    for (uint64_t at = 4; at <= 8; at++)
+        assert_int_equal(phantom_predicate_verify(&p, lock, at, NULL, NULL), at < 5 ? DSDN_E_SIGNATURE : 0);
+    bytes[0] = 1;
+    assert_int_equal(phantom_predicate_decode(bytes, sizeof bytes, &p, NULL), DSDN_E_MALFORMED);
+    bytes[0] = 0, bytes[4] = 5;
+    assert_int_equal(phantom_predicate_decode(bytes, sizeof bytes, &p, NULL), DSDN_E_MALFORMED);
+    p = (struct phantom_predicate){1, {{.kind = PHANTOM_NODE_NEXT, .output = {.value = 5, .lock = lock}}}};
+    assert_int_equal(phantom_predicate_verify(&p, lock, 0, &p.nodes[0].output, NULL), 0);
+    assert_int_equal(phantom_predicate_verify(&p, lock, 0, NULL, NULL), DSDN_E_SIGNATURE);
+}
+
+static void test_derived_events_must_fit_the_committee(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t mask, cnt, distances[2];
+        bool valid;
+    } anchors[] = {{1, 1, {1}, true},  {1, 1, {8}, true},  {1, 1, {0}, false},   {1, 1, {9}, false},
+                   {2, 1, {1}, false}, {1, 0, {1}, false}, {1, 2, {1, 1}, false}};
+    for (size_t i = 0; i < sizeof anchors / sizeof *anchors; i++) {
+        const struct phantom_ev_anchor_finalized e = {
+            0, anchors[i].mask, {anchors[i].distances, anchors[i].cnt}};
+        chain_start_bundle(c, PHANTOM_TYPE_anchor_finalized, &e);
+        chain_anchor(c);
+        assert_int_equal(c->prepared.outcomes[0],
+                         anchors[i].valid ? DSDN_OUTCOME_OK : PHANTOM_REFUSE(BAD_FORM));
+    }
+    chain_vertex(c, 1);
+    chain_anchor(c);
+    assert_int_equal(c->prepared.outcomes[0], PHANTOM_REFUSE(BAD_FORM));
+    assert_int_equal(phantom_preview(c->s, PHANTOM_TYPE_vertex_ordered, payload, 33),
+                     DSDN_OUTCOME_NOT_AUTHORISED);
+}
+
+static void test_the_supply_check_covers_the_balances_and_the_cap(void **state)
+{
+    (void)state;
+    struct dsdn_state *s = dsdn_engine_state_for_restore(c->engine);
+    struct phantom_supply supply;
+    phantom_profile_edit(s, 0)->cap = phantom_ledger(s)->minted;
+    uint64_t *figures[] = {&phantom_shard_row(s, PHANTOM_HUB)->balance, &phantom_profile_edit(s, 0)->cap};
+    for (size_t i = 0; i < 2; i++) {
+        --*figures[i];
+        assert_int_equal(phantom_supply_check(s, &supply, NULL), DSDN_E_ROOT);
+        ++*figures[i];
+    }
+    phantom_profile_edit(s, 0)->cap *= 2;
+    const struct chain_coin coin = chain_mine(c, 1);
+    for (int age = 1; age <= 3; age++, chain_anchor(c))
+        assert_int_equal(chain_supply(c).immature, age < 3 ? coin.value : 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_invalid_transactions_say_why), TEST(test_every_byte_is_bound), TEST(test_refusals_leave_the_coins),
-        TEST(test_the_supply_check_notices_one_unit), TEST(test_hash_time_lock), TEST(test_next_fixes_the_first_output),
+        TEST(test_invalid_transactions_say_why),
+        TEST(test_every_byte_is_bound),
+        TEST(test_refusals_leave_the_coins),
+        TEST(test_the_supply_check_notices_one_unit),
+        TEST(test_hash_time_lock),
+        TEST(test_next_fixes_the_first_output),
         TEST(test_limits_of_a_predicate),
+        TEST(test_inputs_and_outputs_are_ordered_field_by_field),
+        TEST(test_an_input_repeats_the_kind_and_datum_and_has_a_witness),
+        TEST(test_a_transaction_has_at_most_65000_bytes),
+        TEST(test_the_encoding_of_a_predicate),
+        TEST(test_derived_events_must_fit_the_committee),
+        TEST(test_the_supply_check_covers_the_balances_and_the_cap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
