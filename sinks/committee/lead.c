@@ -36,6 +36,7 @@ struct session {
     enum phase { LOOKING, COMMITTING, SIGNING, OVER } phase;
     uint32_t serial; /* of the phase: what was asked before it is of no use any more */
     uint64_t begun_ms, phase_ms;
+    uint64_t expired_below; /* a batch with a lower da_origin can no longer be included */
     uint32_t grace_ms; /* for late answers to LOOK; it doubles while the early ones are not enough */
     struct dsdn_members members;
     struct peer *peers;
@@ -181,16 +182,21 @@ static void try_without(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
 
 /* ---- LOOK ---- */
 
+/* A holder may withhold the batch that another one sends. */
+static void fill_withheld(struct dsdn_stand *stand, const struct dsdn_stand *stands, uint32_t cnt)
+{
+    for (uint32_t i = 0; stand->state == DSDN_STAND_HOLDS && !stand->batch.len && i < cnt; i++)
+        if (stands[i].heard && dsdn_equal32(stands[i].digest, stand->digest)) stand->batch = stands[i].batch;
+}
+
 /* A member that holds another batch than the leader's is of use only if somebody sent that batch, and it has not expired.  A member that
  * has stopped reading the DA layer holds an expired batch forever. */
-static bool is_usable(const struct session *s, const struct dsdn_stand *stands, struct dsdn_stand *stand)
+static bool is_usable(const struct session *s, const struct dsdn_stand *stand)
 {
     struct dsdn_batch batch;
     if (stand->state != DSDN_STAND_HOLDS || dsdn_equal32(stand->digest, s->work.digest)) return true;
-    for (uint32_t i = 0; !stand->batch.len && i < s->members.cnt; i++)
-        if (stands[i].heard && dsdn_equal32(stands[i].digest, stand->digest)) stand->batch = stands[i].batch;
     return stand->batch.len && !dsdn_batch_decode(stand->batch.bytes, stand->batch.len, &batch, NULL) &&
-           batch.header.origin.height >= s->work.expired_below;
+           batch.header.origin.height >= s->expired_below;
 }
 
 /* Finds out which batch has to be proposed, and who can sign it.  False: nobody knows yet. */
@@ -204,7 +210,8 @@ static bool choose(struct dsdn_lead *l, struct session *s)
             stands[i] = (struct dsdn_stand){.heard = false};
     }
     for (uint32_t i = 0; i < s->members.cnt; i++) {
-        if (!is_usable(s, stands, &stands[i])) stands[i] = (struct dsdn_stand){.heard = false};
+        fill_withheld(&stands[i], stands, s->members.cnt);
+        if (!is_usable(s, &stands[i])) stands[i] = (struct dsdn_stand){.heard = false};
         proven[i] = stands[i].state == DSDN_STAND_HOLDS &&
                     dsdn_stand_proven(&s->members, l->options.genesis, &stands[i]);
     }
@@ -408,6 +415,7 @@ int dsdn_lead_begin(struct dsdn_lead *l, const struct dsdn_members *members,
     s->work = *work;
     s->begun_ms = now_ms;
     s->grace_ms = GRACE_MS;
+    s->expired_below = work->height > work->lag_max ? work->height - work->lag_max : 0;
     s->why = (struct dsdn_error)DSDN_ERROR_INIT;
     s->about = (struct dsdn_signing){.subject = (uint8_t)work->subject,
                                      .leader = members->list[s->self].id,

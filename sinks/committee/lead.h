@@ -48,7 +48,7 @@ struct dsdn_lead_work {
     uint64_t height;       /* ... of its da_origin, which signers must have read */
     bool few;              /* the members are those of dsdn_lead_few: it is over when one of them fails */
     uint64_t until_ms;     /* it is given up then */
-    uint64_t expired_below; /* BATCH: a batch with a lower da_origin can no longer be included */
+    uint64_t lag_max;      /* BATCH: a batch whose da_origin is further below `height` has expired */
 };
 
 /* dsdn_lead_few chooses as many members as a signature takes, for what names its signers before they sign: this one, and of

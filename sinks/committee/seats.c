@@ -262,7 +262,6 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         batch.header.sequence != dsdn_head(state_of(s))->sequence || /* the log went on since it was made */
         !dsdn_equal32(batch.header.publisher, here.members->group_key))
         return rc;
-    const uint64_t lag = (uint64_t)DSDN_SETTING(state_of(s), origin_lag_max);
     struct dsdn_lead_work work = {
         .subject = DSDN_SUBJECT_BATCH,
         .sequence = batch.header.sequence,
@@ -270,7 +269,7 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         .body = proposal,
         .look = true,
         .height = batch.header.origin.height,
-        .expired_below = batch.header.origin.height > lag ? batch.header.origin.height - lag : 0,
+        .lag_max = (uint64_t)DSDN_SETTING(state_of(s), origin_lag_max),
         .until_ms = now_ms + (here.turn.ends_ms > time_ms ? here.turn.ends_ms - time_ms : 0)};
     dsdn_batch_message(batch.bytes, work.digest);
     s->session_next = work.sequence;

@@ -403,7 +403,8 @@ static void a_held_batch_is_signed_with_its_own_origin(void **state)
             .genesis = genesis, .key = &group.keys[i], .share = &group.shares[i], .subjects = &subjects[i], .subject_cnt = 1});
     }
     const struct dsdn_lead_work own = {
-        .subject = DSDN_SUBJECT_BATCH, .sequence = 5, .digest = {1}, .body = {genesis, 32}, .look = true, .height = 100, .until_ms = LIMIT_MS};
+        .subject = DSDN_SUBJECT_BATCH, .sequence = 5, .digest = {1}, .body = {genesis, 32}, .look = true,
+        .height = 100, .lag_max = 100, .until_ms = LIMIT_MS};
     assert_int_equal(dsdn_lead_begin(table.lead, &group.members, &own, 0, &id, NULL), 0);
     assert_int_equal(finish(1, &end), 1);
     assert_memory_equal(end.work.digest, told[0].digest, 32);

@@ -250,9 +250,9 @@ static void a_withheld_batch_leaves_the_leader_its_own(void **unused)
 static void a_held_batch_comes_first_unless_it_expired_or_is_withheld(void **unused)
 {
     static const struct {
-        uint64_t expired_below;
-        bool sent, chosen;
-    } cases[] = {{7, true, true}, {8, true, false}, {7, false, false}};
+        uint64_t lag_max;
+        bool sent, sent_by_another, chosen;
+    } cases[] = {{3, true, false, true}, {2, true, false, false}, {3, false, false, false}, {3, false, true, true}};
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_header header = {.sequence = 1, .origin = {.height = 7}};
     struct dsdn_lead_work earlier = {.look = true, .sequence = 1};
@@ -273,8 +273,12 @@ static void a_held_batch_comes_first_unless_it_expired_or_is_withheld(void **unu
         *held = (struct dsdn_stand){.state = DSDN_STAND_HOLDS, .signed_in = parse(&sign).about, .signers = parse(&sign).body};
         memcpy(held->digest, earlier.digest, 32);
         if (cases[i].sent) held->batch = batch;
-        for (uint32_t m = 0; m < N; m++) t.members[m].stand.height = 7;
-        lead((struct dsdn_lead_work){.look = true, .sequence = 1, .expired_below = cases[i].expired_below});
+        if (cases[i].sent_by_another) {
+            t.members[2].stand = *held;
+            t.members[2].stand.batch = batch;
+        }
+        for (uint32_t m = 0; m < N; m++) t.members[m].stand.height = 10;
+        lead((struct dsdn_lead_work){.look = true, .sequence = 1, .height = 10, .lag_max = cases[i].lag_max});
         expect_questions(0, DSDN_MEMBER_LOOK, ALL);
         answer(ALL);
         expect_questions(0, DSDN_MEMBER_COMMIT, cases[i].chosen ? ALL : 0xe);

@@ -620,6 +620,25 @@ static void a_receipt_is_signed_however_long_others_led(void **unused)
     assert_true(dsdn_lead_next(dsdn_seats_lead(chairs), now_ms, &out));
 }
 
+static void a_leader_knows_which_batches_have_expired(void **unused)
+{
+    (void)unused;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_header header = {.sequence = dsdn_head(state)->sequence, .origin = {.height = 77}};
+    struct dsdn_view proposal;
+    struct dsdn_lead_end ended;
+    uint64_t time_ms = dsdn_head(state)->time_ms;
+    uint32_t receipts = 0;
+    memcpy(header.publisher, members.group_key, 32);
+    need(dsdn_batch_builder_finish(builder, &header, NULL, &proposal, &error));
+    for (int i = 0; i < 60 && !dsdn_seats_view(chairs).leads; i++) dsdn_seats_look(chairs, time_ms += 1000);
+    need(dsdn_seats_work(chairs, proposal, time_ms, 1, &error));
+    assert_true(dsdn_seats_ended(chairs, 60000, &ended, &receipts));
+    assert_int_equal(ended.work.height, 77);
+    assert_int_equal(ended.work.lag_max, DSDN_SETTING(state, origin_lag_max));
+    dsdn_batch_builder_free(builder);
+}
+
 /* Each key ceremony gives a share, also when its committee does not take over. */
 static void a_seat_outlasts_committees_that_do_not_come_about(void **unused)
 {
@@ -677,6 +696,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leader_has_room_for_new_receipts, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(nothing_is_signed_after_the_handoff, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_receipt_is_signed_however_long_others_led, begin_chairs, end_chairs),
+        cmocka_unit_test_setup_teardown(a_leader_knows_which_batches_have_expired, begin_chairs, end_chairs),
         cmocka_unit_test_setup_teardown(a_seat_outlasts_committees_that_do_not_come_about, begin_chairs, end_chairs),
         cmocka_unit_test_setup_teardown(bundles_are_taken_only_from_participants, begin_chairs, end_chairs),
     };

@@ -351,7 +351,7 @@ static void propose(struct member *m)
                                   .body = proposal,
                                   .look = true,
                                   .height = batch.header.origin.height,
-                                  .expired_below = batch.header.origin.height > LAG ? batch.header.origin.height - LAG : 0,
+                                  .lag_max = LAG,
                                   .until_ms = m->s->now_ms + turn.ends_ms - unix_ms(m)};
     dsdn_batch_message(batch.bytes, work.digest);
     m->session_next = work.sequence;
