@@ -100,8 +100,8 @@ struct step {
     uint32_t content_cnt;
     uint8_t *existing; /* the contents of all chunks that former holders keep; NULL: the trash is not emptied */
     uint32_t existing_cnt;
-    int code;
-    struct dsdn_error error;
+    struct dsdn_error error;  /* calls that succeed may also write to it */
+    struct dsdn_error failed; /* the latest failure; code 0: none */
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
     uint64_t dropped_cnt;
@@ -162,11 +162,13 @@ static int empty_trash(struct step *s)
     return rc ? rc : dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
 }
 
-/* Records a failure.  A full disk does not end the step, because its later parts free space. */
+/* Records a failure.  Neither a full disk nor a skipped chunk ends the step: its later parts free space. */
 static bool goes_on(struct step *s, int rc)
 {
-    if (rc) s->code = rc;
-    return !rc || rc == DSDN_E_NO_SPACE;
+    if (!rc) return true;
+    s->failed = s->error;
+    s->failed.code = rc;
+    return rc == DSDN_E_NO_SPACE || rc == DSDN_E_AGAIN;
 }
 
 static void step_run(struct work_item *item)
@@ -190,11 +192,15 @@ static void step_done(struct work_item *item)
     u->read_cnt += s->scrubbed.cnt;
     u->read_bytes += s->scrubbed.bytes;
     u->lost_cnt += s->scrubbed.lost_cnt;
-    u->failed = s->error;
-    u->failed.code = s->code;
-    if (u->all && !u->sweep && !s->code && !s->scrubbed.cnt && !s->scrubbed.lost_cnt && s->time_ms == u->all_ms) {
+    u->failed = s->failed;
+    bool skipped = s->failed.code == DSDN_E_AGAIN, complete = !s->failed.code || skipped;
+    if (u->all && !u->sweep && complete && !s->scrubbed.cnt && !s->scrubbed.lost_cnt &&
+        s->time_ms == u->all_ms) {
         u->all = false;
-        dsdn_line(lines, DSDN_INFO, "store", "all chunks were scrubbed");
+        if (skipped)
+            dsdn_line(lines, DSDN_WARN, "store", "not all chunks could be scrubbed: %s", s->failed.message);
+        else
+            dsdn_line(lines, DSDN_INFO, "store", "all chunks were scrubbed");
     }
     if (s->contents && s->orphans.too_many) {
         char text[200];

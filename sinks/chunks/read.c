@@ -328,12 +328,27 @@ static int scrub_one(struct dsdn_chunks *s, const struct kept_entry *entry, uint
     return learned ? store_row(s, entry->chunk, &row, error) : DSDN_OK;
 }
 
+/* A missing file is a lost chunk.  Other causes, such as wrong permissions, say nothing about the data. */
+static bool cannot_open(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *skipped)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct name path = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
+    int fd, rc = dsdn_io_open(s->io, path.text, O_RDONLY, 0, &fd, &why);
+    if (!rc) s->io->close(s->io->self, fd);
+    if (!rc || rc == DSDN_E_NOT_FOUND) return false;
+    dsdn_fail(skipped, DSDN_E_AGAIN, "%s: %s", why.file, why.message);
+    return true;
+}
+
+/* A chunk that cannot be opened stays among the oldest, so every step tries it again, and returns AGAIN after
+ * checking the others. */
 int dsdn_chunks_scrub(struct dsdn_chunks *s, uint64_t time_ms, uint64_t budget_bytes,
                       struct dsdn_chunks_scrubbed *scrubbed, struct dsdn_error *error)
 {
     struct dsdn_chunks_scrubbed unread;
     struct kept_entry entries[OLDEST];
     struct kept_change changes[OLDEST];
+    struct dsdn_error skipped = DSDN_ERROR_INIT;
     uint8_t *bytes = malloc(DSDN_LEAF_BYTES);
     if (!scrubbed) scrubbed = &unread;
     *scrubbed = (struct dsdn_chunks_scrubbed){0};
@@ -347,6 +362,7 @@ int dsdn_chunks_scrub(struct dsdn_chunks *s, uint64_t time_ms, uint64_t budget_b
         done = cnt == 0;
         for (uint32_t i = 0; !rc && !done && i < cnt; i++) {
             done = entries[i].time_ms >= time_ms;
+            if (!done && cannot_open(s, entries[i].chunk, &skipped)) continue;
             if (!done)
                 rc = scrub_one(s, &entries[i], time_ms, bytes, &changes[checked], &done, scrubbed, error);
             if (!rc && !done) checked++;
@@ -358,5 +374,6 @@ int dsdn_chunks_scrub(struct dsdn_chunks *s, uint64_t time_ms, uint64_t budget_b
         if (!rc) rc = noted;
     }
     free(bytes);
-    return rc;
+    if (!rc && skipped.code && error) *error = skipped;
+    return rc ? rc : skipped.code;
 }

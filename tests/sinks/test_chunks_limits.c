@@ -172,6 +172,25 @@ static void a_removed_working_directory_has_no_store(void **unused)
     assert_true(before >= 0 && fchdir(before) == 0 && close(before) == 0);
 }
 
+static void a_file_that_cannot_be_opened_does_not_stop_the_scrub(void **unused)
+{
+    const struct path file = chunk_path(&w, &small, "objects"), aside = sub(&w.dir, "aside");
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_chunks_scrubbed scrubbed;
+    (void)unused;
+    must(store(w.s, &small, NOW, test_error()));
+    must(store(w.s, &big, NOW + 1, test_error()));
+    assert_true(rename(file.text, aside.text) == 0 &&
+                symlink(file.text, file.text) == 0); /* also stops root */
+    for (uint64_t budget = 0; budget <= BIG; budget += BIG) {
+        assert_int_equal(dsdn_chunks_scrub(w.s, NOW + DAY, budget, &scrubbed, &error), DSDN_E_AGAIN);
+        assert_true(scrubbed.bytes == budget && !w.lost_cnt && strstr(error.message, "/objects/"));
+    }
+    assert_int_equal(rename(aside.text, file.text), 0);
+    must(dsdn_chunks_scrub(w.s, NOW + DAY, SMALL, &scrubbed, test_error()));
+    assert_int_equal(scrubbed.bytes, SMALL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -184,6 +203,7 @@ int main(void)
         TEST(files_expire_on_time_and_not_when_time_goes_back),
         TEST(damaged_trash_is_neither_served_nor_taken_back),
         TEST(a_removed_working_directory_has_no_store),
+        TEST(a_file_that_cannot_be_opened_does_not_stop_the_scrub),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);

@@ -86,7 +86,8 @@ INSTEAD(int, dsdn_chunks_scrub, (struct dsdn_chunks *store, uint64_t time_ms, ui
 
 INSTEAD(int, dsdn_chunks_expire, (struct dsdn_chunks *store, uint64_t time_ms, struct dsdn_chunks_expired *out, ERROR))
 {
-    (void)store, (void)out, (void)why;
+    (void)store, (void)out;
+    dsdn_fail(why, DSDN_E_NOT_FOUND, "a harmless lookup");
     assert_int_equal(time_ms, t.scrub_ms);
     note("expire");
     return DSDN_OK;
@@ -363,6 +364,17 @@ static void the_most_serious_trouble_of_the_disk_is_given(void **state)
     expect_disk(NULL);
 }
 
+static void a_skipped_chunk_is_reported_and_stops_nothing(void **state)
+{
+    (void)state;
+    t.scrub_error = DSDN_E_AGAIN;
+    assert_string_equal(step_after(0), TIDY SWEEP);
+    expect_disk("bad sector");
+    upkeep_all(&node);
+    assert_string_equal(step_after(1), "scrub" SWEEP);
+    assert_true(!node.upkeep.all && logged("not all chunks could be scrubbed: bad sector"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -377,6 +389,7 @@ int main(void)
         TEST(the_hourly_sweep_waits_for_a_full_scrub),
         TEST(many_orphans_stay_unless_the_node_has_left),
         TEST(the_most_serious_trouble_of_the_disk_is_given),
+        TEST(a_skipped_chunk_is_reported_and_stops_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
