@@ -159,7 +159,7 @@ add_executable(link-compare official/link_compare.c)
 target_link_libraries(link-compare PRIVATE PkgConfig::CMOCKA)
 target_link_libraries(wasm-official PRIVATE PkgConfig::JANSSON)
 target_link_libraries(wasm-compare PRIVATE PkgConfig::CMOCKA)
-foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_errands test_node_market test_node_play test_node_work test_reexecute test_wasm_decode test_wasm_run test_wasm_hostile test_wasi_local wasm-official wasm-compare
+foreach(name test_accused test_node_beat test_node_bid test_node_crew test_node_errands test_node_market test_node_play test_node_work test_reexecute test_wasm_decode test_wasm_generated test_wasm_run test_wasm_hostile test_wasi_local wasm-official wasm-compare
              link-compare test_wasi_link test_wasi_refusals test_wasi_dispute)
   target_link_libraries(${name} PRIVATE dsdn_exec)
   target_compile_definitions(${name} PRIVATE DSDN_WASM_FILES="${wasm_files}")
