@@ -10,6 +10,7 @@
 #include "log/hash.h"
 #include "roles/dsdn.h"
 #include "sinks/publish/draft.h"
+#include "sinks/publish/registration.h"
 
 static const uint64_t v1 = DSDN_PROTOCOL(1, 0, 0), v2 = DSDN_PROTOCOL(2, 0, 0);
 static struct dsdn_sign_key ada, bert, cora;
@@ -166,12 +167,66 @@ static void test_payloads_of_earlier_versions(void **state)
     }
 }
 
+static void test_head_of_a_draft(void **state)
+{
+    static const char *const heads[] = {
+        "\"nonce\":\"3\",\"valid_until\":\"4\"", "\"nonce\":\"-3\",\"valid_until\":\"4\"",
+        "\"nonce\":\"3\",\"valid_until\":\"-4\"", "\"nonce\":\"3\",\"valid_until\":\"4\",\"fee\":1"};
+    (void)state;
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+        struct dsdn_draft d = {.catalogue = &dsdn_catalogue};
+        char text[1024];
+        snprintf(text, sizeof text,
+                 "{\"genesis\":\"%s\",\"author\":\"%s\",%s,\"events\":[{\"type\":\"CheckpointDeclared\","
+                 "\"payload\":{\"sequence\":\"1\",\"root\":\"%064d\"}}]}",
+                 hex_of(&bert), hex_of(&ada), heads[i], 1);
+        assert_int_equal(dsdn_draft_read(&d, v1, text, strlen(text), &error), i ? DSDN_E_MALFORMED : DSDN_OK);
+        if (i) continue;
+        struct dsdn_batch_builder *b = dsdn_batch_builder_new();
+        struct dsdn_view bundle;
+        struct dsdn_text sent;
+        dsdn_text_init(&sent, 1 << 20, 0);
+        dsdn_draft_write(&d, &sent);
+        assert_true(strstr(sent.bytes, heads[0]) && dsdn_equal32(d.genesis, bert.public_key));
+        assert_int_equal(dsdn_draft_seal(&d, &ada, b, &bundle, &error), DSDN_OK);
+        assert_int_equal(dsdn_load64(bundle.bytes + DSDN_BUNDLE_AT_VALID_UNTIL), 4);
+        dsdn_text_free(&sent);
+        dsdn_batch_builder_free(b);
+        dsdn_draft_free(&d);
+    }
+}
+
+static void test_limits_of_a_registration(void **state)
+{
+    static const char *const wrong[] = {"a",    ":1",    "a:",    "a:0",   "a:65536", "a:000001",
+                                        "a:1x", "a b:1", "a/b:1", "a\t:1", "a\n:1"};
+    char zone[34], address[66], label[66];
+    (void)state;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_false(dsdn_registration_address(wrong[i]));
+    assert_true(dsdn_registration_address("[::1]:65535"));
+    for (int fault = 0; fault < 5; fault++) {
+        const struct dsdn_registration r = {
+            .node = &bert, .zone = zone, .address = address, .label = label, .capacity_gb = fault != 4};
+        struct dsdn_draft d = {.catalogue = &dsdn_catalogue};
+        snprintf(zone, sizeof zone, "%0*d", 32 + (fault == 1), 0);
+        snprintf(address, sizeof address, "%0*d:1", 62 + (fault == 2), 0);
+        snprintf(label, sizeof label, "%0*d", 64 + (fault == 3), 0);
+        assert_int_equal(dsdn_registration_write(&r, v2, 1, &d, &error), fault ? DSDN_E_USAGE : DSDN_OK);
+        dsdn_draft_free(&d);
+    }
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(&error)) return 1;
     key_make(&ada, 'a'), key_make(&bert, 'b'), key_make(&cora, 'c');
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_approvals), cmocka_unit_test(test_named_signers),
-                                       cmocka_unit_test(test_refused), cmocka_unit_test(test_versions),
-                                       cmocka_unit_test(test_payloads_of_earlier_versions)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_approvals),
+                                       cmocka_unit_test(test_named_signers),
+                                       cmocka_unit_test(test_refused),
+                                       cmocka_unit_test(test_versions),
+                                       cmocka_unit_test(test_payloads_of_earlier_versions),
+                                       cmocka_unit_test(test_head_of_a_draft),
+                                       cmocka_unit_test(test_limits_of_a_registration)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,12 +171,63 @@ static void a_transaction_fits_one_free_step(void **unused)
     assert_in_range(out.bundle.len, 15000, 16384 - 36);
 }
 
+static void pauses_double_up_to_an_hour(void **unused)
+{
+    struct dsdn_duty d = duty(1, false);
+    (void)unused;
+    open_with(NULL, 0);
+    turn(0, &d, 1);
+    for (unsigned i = 0; i < 16; i++) {
+        use(i + 1);
+        assert_string_equal(turn(0, &d, 1), "");
+        assert_string_equal(turn((i < 14 ? 250u << i : 3600000) - 1, &d, 1), "");
+        assert_int_equal(strtoul(turn(1, &d, 1), NULL, 10), i + 2);
+    }
+}
+
+static void a_transaction_lives_for_three_hours_or_63_nonces(void **unused)
+{
+    struct dsdn_duty d = duty(1, true);
+    (void)unused;
+    open_with(NULL, 0);
+    d.force_after_ms = DSDN_DUTY_NEVER_FORCED;
+    view.cut_off = true;
+    view.time_ms -= 1000; /* the log's time counts if it is later */
+    assert_string_equal(turn(0, &d, 1), "1");
+    assert_string_equal(turn(3 * 3600000 + 1000, &d, 1), "1");
+    assert_string_equal(turn(1, &d, 1), "2");
+    use(65);
+    assert_string_equal(turn(5000, &d, 1), "2");
+    use(66);
+    assert_string_equal(turn(0, &d, 1), "67");
+}
+
+static void duties_with_the_same_subject_differ_by_their_event(void **unused)
+{
+    struct dsdn_duty d = duty(1, false), other = {.event = dsdn_EVENT_vote_cast, .subject = 1};
+    (void)unused;
+    open_with(NULL, 0);
+    for (int paused = 0; paused < 2; paused++) {
+        assert_string_equal(turn(0, &d, 1), paused ? "2" : "1");
+        if (paused) use(2);
+        dsdn_outbox_turn(box, &view);
+        assert_true(dsdn_outbox_begin(box, &other));
+        assert_false(dsdn_outbox_end(box)); /* without events it takes no nonce */
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, close_all)
-    const struct CMUnitTest tests[] = {TEST(repeats_forces_and_expires),   TEST(a_refused_duty_makes_way),
-                                       TEST(rollbacks_and_other_programs), TEST(routine_duties_leave_the_gas),
-                                       TEST(routine_duties_leave_forced_inclusion), TEST(a_transaction_fits_one_free_step),
-                                       TEST(the_sequencer_cannot_use_up_the_copy)};
+    const struct CMUnitTest tests[] = {TEST(repeats_forces_and_expires),
+                                       TEST(a_refused_duty_makes_way),
+                                       TEST(rollbacks_and_other_programs),
+                                       TEST(routine_duties_leave_the_gas),
+                                       TEST(routine_duties_leave_forced_inclusion),
+                                       TEST(a_transaction_fits_one_free_step),
+                                       TEST(the_sequencer_cannot_use_up_the_copy),
+                                       TEST(pauses_double_up_to_an_hour),
+                                       TEST(a_transaction_lives_for_three_hours_or_63_nonces),
+                                       TEST(duties_with_the_same_subject_differ_by_their_event)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

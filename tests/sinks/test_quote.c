@@ -114,9 +114,41 @@ static void median(void **state)
     assert_int_equal(used, 0);
 }
 
+static void limits(void **state)
+{
+    static char text[(256 << 10) + 1];
+    struct dsdn_quote_source source;
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        (void)snprintf(text, sizeof text, "%0*d#price=a", 2047 + over, 0);
+        assert_int_equal(parse(text, &source), over ? DSDN_E_USAGE : DSDN_OK);
+        (void)snprintf(text, sizeof text, "u#price=%0*d", 199 + over, 0);
+        assert_int_equal(parse(text, &source), over ? DSDN_E_USAGE : DSDN_OK);
+    }
+    assert_true(parse("u#price=\x7f", &source) && parse("u#price=\\\x1f", &source) &&
+                !parse("u#price=a \\ ", &source));
+    (void)snprintf(text, sizeof text, "%*s", 256 << 10, "[1]");
+    assert_true(price_in("price=0", text));
+    assert_int_equal(price_in("price=0,exponent=1", "[2e999,-999]"), 2000000000);
+    refused("price=0,exponent=1", "[2e999,-1000]", "up to three digits");
+    refused("price=0,exponent=1", "[2,1.5]", "up to three digits");
+    refused("price=0,exponent=1", "[2,\"-\"]", "up to three digits");
+    refused("price=0,exponent=1", "[2]", "has no 1; the first element");
+    refused("price=a[0]", "{\"a\":[2]}", "the first element");
+    refused("price=0", "[[]]", "is an array");
+    refused("price=0", "[true]", "is a boolean");
+    assert_true(price_in("price=0,time=1", "[1,1798761660000]"));
+    refused("price=0,time=1", "[1,1798761660001]", "in the future");
+    refused("price=0,time=1", "[1,99999999999]", "in the future");
+    refused("price=0,time=1", "[1,100000000000]", "minutes old");
+    refused("price=0,time=1", "[1,\"1969-01-01T00:00:00Z\"]", "minutes old");
+    refused("price=0,time=1", "[1,\"2027-01-01T00:00:00Zx\"]", "RFC 3339");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sources), cmocka_unit_test(numbers_are_exact), cmocka_unit_test(paths),
-                                       cmocka_unit_test(times), cmocka_unit_test(median)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(sources), cmocka_unit_test(numbers_are_exact),
+                                       cmocka_unit_test(paths),   cmocka_unit_test(times),
+                                       cmocka_unit_test(median),  cmocka_unit_test(limits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

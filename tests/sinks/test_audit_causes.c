@@ -1,0 +1,166 @@
+/* link: --wrap=dsdn_watch_take --wrap=dsdn_json_write_payload --wrap=dsdn_prepared_position */
+/* The audit records of row changes and outcomes that are rare in logs (docs/formats/audit-log.md). */
+#include "tests/support/placement_world.h"
+
+#include "sinks/audit/private.h"
+#include "tests/support/fail_call.h"
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+#define ZEROS    "00000000000000000000000000000000000000000000000000000000000000"
+
+static struct dsdn_state s;
+static struct dsdn_watched watched;
+static char found[4096]; /* the records, without quotation marks */
+
+INSTEAD(int, dsdn_watch_take, (struct dsdn_watch * w, struct dsdn_watched *out, ERROR))
+{
+    *out = watched;
+    return (void)w, (void)why, DSDN_OK;
+}
+
+INSTEAD(int, dsdn_json_write_payload,
+        (struct dsdn_text * t, const struct dsdn_event_desc *desc, uint8_t version, const uint8_t *payload,
+         uint32_t len, ERROR))
+{
+    dsdn_text_null(t);
+    return (void)desc, (void)version, (void)payload, (void)len, (void)why, DSDN_OK;
+}
+
+INSTEAD(void, dsdn_prepared_position,
+        (const struct dsdn_prepared *batch, uint32_t op, uint32_t *bundle, uint32_t *index))
+{
+    (void)batch;
+    *bundle = *index = op;
+}
+
+static int take(void *self, const struct dsdn_audit_line *line, ERROR)
+{
+    char *to = found + strlen(found);
+    for (size_t i = 0; i < line->text.len; i++)
+        if (line->text.bytes[i] != '"') *to++ = (char)line->text.bytes[i];
+    *to = 0;
+    return (void)self, (void)why, DSDN_OK;
+}
+
+/* With NULL, there must be no record. */
+static void expect(struct dsdn_prepared *batch, const char *text)
+{
+    struct dsdn_audit_records r = {.take = take, .watch.state = &s};
+    *found = 0;
+    batch->batch.header.sequence = 1;
+    dsdn_text_init(&r.text, 2048, 0);
+    assert_int_equal(dsdn_audit_records_batch(&r, batch, NULL), DSDN_OK);
+    dsdn_audit_records_free(&r);
+    if (text ? !strstr(found, text) : *found)
+        fail_msg("expected %s, found %s", text ? text : "nothing", found);
+}
+
+static void event_gives(uint16_t event, dsdn_outcome outcome, const char *text)
+{
+    struct dsdn_prepared batch = {.op_cnt = 1,
+                                  .ops = &(struct dsdn_op){.event = event},
+                                  .outcomes = &outcome,
+                                  .bundles =
+                                      &(struct dsdn_prepared_bundle){.bundle.kind = DSDN_BUNDLE_AUTHORITY}};
+    watched.change_cnt = 0;
+    expect(&batch, text);
+}
+
+static void change_gives(uint32_t table, const void *before, const void *after, const char *text)
+{
+    static const struct dsdn_watch_step step = {.kind = DSDN_STEP_DEADLINE,
+                                                .number = DSDN_DEADLINE_validator_epoch};
+    static struct dsdn_watch_change change;
+    change = (struct dsdn_watch_change){
+        .table = table, .before = before, .after = after, .key = after ? after : before};
+    watched = (struct dsdn_watched){&step, &change, 1};
+    expect(&(struct dsdn_prepared){.op_cnt = 0}, text);
+    change = (struct dsdn_watch_change){.table = 0};
+}
+
+static void events_that_need_a_decision(void **unused)
+{
+    const uint16_t events[] = {dsdn_EVENT_param_changed,          dsdn_EVENT_upgrade_scheduled,
+                               dsdn_EVENT_upgrade_cancelled,      dsdn_EVENT_upgrade_adopted,
+                               dsdn_EVENT_dispute_resolved,       dsdn_EVENT_treasury_spent,
+                               dsdn_EVENT_subsidy_extended,       dsdn_EVENT_governance_mode_changed,
+                               dsdn_EVENT_emergency_action_taken, dsdn_EVENT_proposal_vetoed};
+    const dsdn_outcome unpaid[] = {DSDN_RESULT(DUPLICATE), DSDN_RESULT(STALE), DSDN_RESULT(EXPIRED),
+                                   DSDN_UNMET(FEE_TOO_LOW), DSDN_UNMET(OUT_OF_GAS)};
+    (void)unused;
+    for (size_t i = 0; i < COUNT(events); i++) {
+        event_gives(events[i], DSDN_RESULT(OK), "type:governance,action:decided,subject:null");
+        event_gives(events[i], DSDN_RESULT(NO_EFFECT), "author:null,outcome:NO_EFFECT,payload");
+        event_gives(events[i], unpaid[i % COUNT(unpaid)], NULL);
+    }
+    event_gives(dsdn_EVENT_vote_cast, DSDN_RESULT(OK), NULL);
+}
+
+static void steps_of_a_proposal(void **unused)
+{
+    static const char *const actions[] = {NULL,          ":passed,", ":executed,", ":rejected,",
+                                          ":no_quorum,", ":vetoed,", ":lapsed,",   ":unknown,"};
+    const struct dsdn_row_proposal voting = {.status = 0};
+    (void)unused;
+    for (size_t i = 0; i < COUNT(actions); i++)
+        change_gives(dsdn_TABLE_proposal, &voting, &(struct dsdn_row_proposal){.status = (uint8_t)i},
+                     actions[i]);
+    change_gives(dsdn_TABLE_proposal, &voting, &(struct dsdn_row_proposal){.unlocked = 1}, ":unlocked,");
+    change_gives(dsdn_TABLE_proposal, &voting, NULL, NULL);
+}
+
+static void members_of_disputes_and_blocks(void **unused)
+{
+    const struct dsdn_row_game game = {
+        .game = {1}, .workload = {2}, .challenger = {3}, .node = {4}, .bond = 5};
+    const struct dsdn_row_game next = {.seat = 1, .node = {6}};
+    const struct dsdn_row_task_dispute vote = {.bond = 1, .power = 2, .wrong = 3, .right = 4};
+    const struct dsdn_row_block block = {.basis = 1, .until_ms = 2};
+    (void)unused;
+    change_gives(dsdn_TABLE_game, NULL, &game, "bond:5,prev");
+    change_gives(dsdn_TABLE_game, &game, &game, NULL);
+    change_gives(dsdn_TABLE_game, &game, &next,
+                 "continued,subject:01" ZEROS ",cause:validator_epoch,workload:02" ZEROS
+                 ",challenger:03" ZEROS ",defender:04" ZEROS ",bond:5,defender_slashed:0,next_defender:06");
+    change_gives(dsdn_TABLE_task_dispute, &vote, NULL, "bond:1,power:2,wrong:3,right:4");
+    change_gives(dsdn_TABLE_block, &(struct dsdn_row_block){.basis = 3}, &block, "basis:1,until:2");
+}
+
+static void either_the_key_or_the_epoch_makes_a_rotation(void **unused)
+{
+    const struct dsdn_sys_row_head first = {.authority = {1}}, other = {.authority = {2}},
+                                   later = {.authority = {1}, .authority_epoch = 3};
+    (void)unused;
+    change_gives(dsdn_sys_TABLE_head, &first, &first, NULL);
+    change_gives(dsdn_sys_TABLE_head, &first, &other,
+                 "02" ZEROS ",cause:validator_epoch,epoch:0,previous:01");
+    change_gives(dsdn_sys_TABLE_head, &first, &later, "epoch:3");
+}
+
+static void every_part_of_a_pool_counts(void **unused)
+{
+    const struct dsdn_row_delegation_pool pool = {.bonded = 1, .leaving = 2, .pending = 4};
+    (void)unused;
+    change_gives(dsdn_TABLE_delegation_pool, &pool, NULL,
+                 "slashed:7,delegations:{bonded:[1,0],leaving:[2,0],pending:[4,0]}");
+    change_gives(dsdn_TABLE_delegation_pool, NULL, &pool, "type:stake,action:rewarded");
+    change_gives(dsdn_TABLE_delegation_pool, &pool, &pool, NULL);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(events_that_need_a_decision),
+        cmocka_unit_test(steps_of_a_proposal),
+        cmocka_unit_test(members_of_disputes_and_blocks),
+        cmocka_unit_test(either_the_key_or_the_epoch_makes_a_rotation),
+        cmocka_unit_test(every_part_of_a_pool_counts),
+    };
+    world_begin(&s, 5);
+    room(&s, dsdn_sys_TABLE_head);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->sequence = 2;
+    s.parameters[DSDN_PARAMETER_attest_every] = 2;
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    dsdn_state_free(&s);
+    return failed;
+}
