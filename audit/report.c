@@ -132,6 +132,15 @@ static uint64_t holds_from(const struct run *run, uint8_t root[32])
     return first;
 }
 
+/* Batches after the end of an archive that its own proofs contain. */
+static uint64_t missing_batches(const struct run *run)
+{
+    const struct input *in = &run->input;
+    if (!in->da || in->kind != INPUT_ARCHIVE) return 0;
+    uint64_t end = in->source->first + in->source->count;
+    return in->da->next > end ? in->da->next - end : 0;
+}
+
 /* What the next levels of assurance would add; NULL at the highest. */
 static const char *not_proven(const struct run *run)
 {
@@ -167,7 +176,13 @@ static void shown_good(const struct run *run, char *out, size_t cap)
         snprintf(span, sizeof span, "the contents of batch %llu", first);
     else
         snprintf(span, sizeof span, "batches %llu to %llu", first, last);
-    int len = snprintf(out, cap, means[run_assurance(run)], span);
+    uint64_t missing = missing_batches(run);
+    int len = missing && run_assurance(run) == ASSURANCE_CANONICAL
+                  ? snprintf(out, cap, "valid: %s are part of the network's canonical log, in order", span)
+                  : snprintf(out, cap, means[run_assurance(run)], span);
+    if (missing)
+        len += snprintf(out + len, cap - (size_t)len, "; the proofs show %s that the archive lacks",
+                        COUNTED(missing, "further batch", "further batches"));
     if (run->results)
         len += snprintf(out + len, cap - (size_t)len, "; re-execution reproduced %s",
                         COUNTED(reexecution_good(run->results), "workload result", "workload results"));
@@ -187,7 +202,7 @@ static void shown_good(const struct run *run, char *out, size_t cap)
 
 int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
 {
-    char good[480];
+    char good[640];
     struct dsdn_text text;
     shown_good(run, good, sizeof good);
     dsdn_text_init(&text, REPORT_MAX, 0);
@@ -273,8 +288,9 @@ static uint64_t proved_heights(const struct run *run)
     return da && da->complete != DSDN_HEIGHT_NONE ? da->complete + 1 - da->start : 0;
 }
 
-static void put_as_of(struct dsdn_text *t, const struct da_facts *da)
+static void put_as_of(struct dsdn_text *t, const struct run *run)
 {
+    const struct da_facts *da = run->input.da;
     dsdn_text_key(t, "as_of");
     if (!da || da->complete == DSDN_HEIGHT_NONE) {
         dsdn_text_null(t);
@@ -289,6 +305,7 @@ static void put_as_of(struct dsdn_text *t, const struct da_facts *da)
         dsdn_text_null(t);
     dsdn_text_member_u64(t, "included", da->included);
     dsdn_text_member_u64(t, "settled", da->settled);
+    if (missing_batches(run)) dsdn_text_member_u64(t, "missing", missing_batches(run));
     dsdn_text_close(t, '}');
 }
 
@@ -383,7 +400,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     else
         dsdn_text_null(t);
     put_holds_from(t, run);
-    put_as_of(t, run->input.da);
+    put_as_of(t, run);
     put_anchor(t, run);
 }
 
@@ -405,7 +422,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_key(t, "ok");
     dsdn_text_bool(t, !rc);
     dsdn_text_key(t, "complete");
-    dsdn_text_bool(t, !rc && !run->gap_cnt);
+    dsdn_text_bool(t, !rc && !run->gap_cnt && !missing_batches(run));
     put_network(t, run);
     put_span(t, run);
     put_rejected(t, run);
@@ -424,7 +441,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
-    char good[480];
+    char good[640];
     shown_good(run, good, sizeof good);
     verdict_member(t, run->input.untouched ? DSDN_E_IO : rc, failure, good);
     dsdn_text_key(t, "error");
@@ -541,11 +558,17 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
 static void lines_primary(struct dsdn_text *t, const struct run *run)
 {
     const struct da_facts *da = run->input.da;
+    uint64_t missing = missing_batches(run);
     char hex[65];
     if (!da || da->complete == DSDN_HEIGHT_NONE) return;
-    dsdn_text_format(t, "%-13s heights %llu..%llu complete, %s included, %llu final\n",
+    dsdn_text_format(t, "%-13s heights %llu..%llu %s, %s included, %llu final\n",
                      "primary:", (unsigned long long)da->start, (unsigned long long)da->complete,
-                     COUNTED(da->included, "batch", "batches"), (unsigned long long)da->settled);
+                     missing ? "proven" : "complete", COUNTED(da->included, "batch", "batches"),
+                     (unsigned long long)da->settled);
+    if (missing)
+        dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the archive\n",
+                         "missing:", COUNTED(missing, "batch", "batches"),
+                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1);
     if (!da->header_height) return;
     dsdn_hex_encode(da->header_hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,

@@ -28,6 +28,60 @@ static void an_archive_must_prove_the_height_that_is_asked_for(void **state)
     has("complete", "false");
 }
 
+/* Copies the proofs of the recorded archive, but not its one batch. */
+static void copy_proofs(const char *name)
+{
+    struct dsdn_source *source;
+    struct dsdn_archive_writer *w;
+    struct dsdn_archive_blob blob;
+    struct dsdn_buffer buffer = {.len = 0};
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, RECORDED, 0, &source, NULL), DSDN_OK);
+    struct dsdn_archive_options options = {.genesis = source->genesis, .version = DSDN_ARCHIVE_VERSION};
+    assert_int_equal(dsdn_archive_create(&dsdn_io_system, name, &options, &w, NULL), DSDN_OK);
+    for (uint64_t at = 0;
+         !dsdn_archive_blob_next(source, &at, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL);)
+        assert_int_equal(
+            dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, blob.key, blob.bytes, blob.len, NULL), DSDN_OK);
+    assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
+    dsdn_archive_writer_close(w);
+    dsdn_source_close(source);
+    dsdn_buffer_free(&buffer);
+}
+
+static int prove_two_more(void *self, struct run *opened, struct dsdn_error *error)
+{
+    (void)self, (void)error;
+    opened->input.da->next += 2;
+    opened->input.da->included += 2;
+    return DSDN_OK;
+}
+
+static int replay_with_longer_proofs(const struct audit_options *o, struct dsdn_error *error)
+{
+    return replay_hooked(o, &(struct run_hooks){.opened = prove_two_more}, error);
+}
+
+static void batches_that_only_the_proofs_have_are_counted(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, recorded_to(0));
+    has("complete", "true");
+    says("complete and in order");
+    assert_null(member("as_of.missing"));
+    copy_proofs("proofs");
+    fails(audit_replay, ON("proofs", .genesis = RECORDED_GENESIS, .verify = true, .json = true),
+          DSDN_E_INCOMPLETE, "no batches");
+    has_number("as_of.missing", 1);
+    succeeds(replay_with_longer_proofs, recorded_to(0));
+    has_string("assurance", "canonical");
+    has("complete", "false");
+    has_number("as_of.missing", 2);
+    succeeds(replay_with_longer_proofs, ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
+    says("missing:      2 batches (1..2) in the proofs");
+    says("canonical log, in order; the proofs show 2 further batches that the archive lacks\n");
+    omits("complete");
+}
+
 static void record_checks_its_arguments_before_it_asks_a_node(void **state)
 {
     const struct refused rows[] = {
@@ -138,6 +192,7 @@ int test_ranges(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_archive_must_prove_the_height_that_is_asked_for),
+        cmocka_unit_test(batches_that_only_the_proofs_have_are_counted),
         cmocka_unit_test(record_checks_its_arguments_before_it_asks_a_node),
         cmocka_unit_test(evidence_that_appears_while_following_is_a_finding),
         cmocka_unit_test(a_sample_of_all_ranges_judges_reports_like_a_full_audit),
