@@ -21,8 +21,8 @@ enum { LISTED_MAX = 10000 /* that a report names of each kind */ };
 
 enum verdict { NOT_RUN, GOOD, WRONG, VERDICTS };
 
-/* What a node said about a workload.  A further node's result is sealed, and follows that of the first one.
- */
+/* What a node said about a workload.  A further node's result is sealed, and follows that of the first one
+ * if there is any. */
 struct result {
     uint64_t sequence;
     uint8_t workload[32], node[32], operator[32];
@@ -39,15 +39,10 @@ struct result {
     uint64_t first_step; /* after so many steps is the first state of its trace that is false, or UNKNOWN */
 };
 
-/* A sealed result whose workload has no commitment yet. */
-struct posted {
-    uint8_t workload[32], node[32], seal[32];
-};
-
 struct reexecution {
     struct result *results;
     size_t cnt, cap;
-    struct dsdn_buffer posted; /* of struct posted */
+    struct dsdn_buffer posted; /* of struct result: sealed ones whose workloads have no commitment yet */
     struct objects *objects;
     const struct audit_options *options;
 };
@@ -112,22 +107,50 @@ static void set_node(struct result *x, const struct dsdn_state *s, const uint8_t
     if (row != DSDN_NO_ROW) memcpy(x->operator, dsdn_node_at(s, row)->operator, 32);
 }
 
-static int note_seal(struct reexecution *r, const struct dsdn_state *s, const uint8_t node[32],
-                     const struct dsdn_ev_redundant_result_posted *e, struct dsdn_error *error)
+static struct result result_of(const struct dsdn_state *s, const struct dsdn_prepared *p, uint32_t op,
+                               const uint8_t workload[32])
 {
-    struct posted posted;
+    struct result x = {
+        .sequence = p->batch.header.sequence, .why = "re-execution stopped before it", .first_step = UNKNOWN};
+    memcpy(x.workload, workload, 32);
+    set_node(&x, s, p->ops[op].author);
+    return x;
+}
+
+static void set_program(struct result *x, const struct dsdn_row_workload *w)
+{
+    memcpy(x->ids.program, w->program, 32);
+    memcpy(x->ids.input_hash, w->input_hash, 32);
+    memcpy(x->ids.state_root, w->state_root_before, 32);
+    x->steps_max = w->steps_max;
+}
+
+static int note_seal(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_prepared *p,
+                     uint32_t op, const struct dsdn_ev_redundant_result_posted *e, struct dsdn_error *error)
+{
     uint32_t row = dsdn_workload_find(s, e->workload);
     if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->kind != DSDN_WORK_WASM) return DSDN_OK;
-    memcpy(posted.workload, e->workload, 32);
-    memcpy(posted.node, node, 32);
-    memcpy(posted.seal, e->result, 32);
-    return dsdn_buffer_add(&r->posted, (const uint8_t *)&posted, sizeof posted, error);
+    struct result x = result_of(s, p, op, e->workload);
+    set_program(&x, dsdn_workload_at(s, row));
+    x.sealed = true;
+    memcpy(x.seal, e->result, 32);
+    return dsdn_buffer_add(&r->posted, (const uint8_t *)&x, sizeof x, error);
+}
+
+/* Adds the posted results of a workload, or with NULL of all, that no commitment will follow. */
+static int add_uncommitted(struct reexecution *r, const uint8_t *workload, struct dsdn_error *error)
+{
+    const struct result *posted = (const struct result *)r->posted.bytes;
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < r->posted.len / sizeof *posted; i++)
+        if (!workload || dsdn_equal32(posted[i].workload, workload)) rc = add(r, &posted[i], error);
+    return rc;
 }
 
 /* Drops the posted results of a workload. */
 static void forget_seals(struct reexecution *r, const uint8_t workload[32])
 {
-    struct posted *posted = (struct posted *)r->posted.bytes;
+    struct result *posted = (struct result *)r->posted.bytes;
     size_t kept = 0;
     for (size_t i = 0; i < r->posted.len / sizeof *posted; i++)
         if (!dsdn_equal32(posted[i].workload, workload)) posted[kept++] = posted[i];
@@ -153,7 +176,7 @@ static int add_sealed(struct reexecution *r, const struct dsdn_state *s, size_t 
 static int add_seals(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_row_workload *w,
                      struct dsdn_error *error)
 {
-    const struct posted *posted = (const struct posted *)r->posted.bytes;
+    const struct result *posted = (const struct result *)r->posted.bytes;
     size_t first = r->cnt - 1;
     int rc = add_sealed(r, s, first, w->second, w->second_result, error);
     if (!rc) rc = add_sealed(r, s, first, w->third, w->third_result, error);
@@ -174,13 +197,8 @@ static const char *why_not_run(const struct dsdn_row_workload *w)
 static int note(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_prepared *p, uint32_t op,
                 const struct dsdn_ev_execution_committed *e, struct dsdn_error *error)
 {
-    struct result x = {
-        .sequence = p->batch.header.sequence, .why = "re-execution stopped before it", .first_step = UNKNOWN};
-    uint32_t bundle, index, row = dsdn_workload_find(s, e->workload),
-                            execution = dsdn_execution_find(s, e->workload);
-    dsdn_prepared_position(p, op, &bundle, &index);
-    memcpy(x.workload, e->workload, 32);
-    set_node(&x, s, p->bundles[bundle].bundle.author);
+    struct result x = result_of(s, p, op, e->workload);
+    uint32_t row = dsdn_workload_find(s, e->workload), execution = dsdn_execution_find(s, e->workload);
     if (execution != DSDN_NO_ROW) memcpy(x.operator, dsdn_execution_at(s, execution)->operator, 32);
     memcpy(x.said.input_hash, e->input_hash, 32);
     memcpy(x.said.output_hash, e->output_hash, 32);
@@ -194,10 +212,7 @@ static int note(struct reexecution *r, const struct dsdn_state *s, const struct 
         x.why = why_not_run(w);
         return add(r, &x, error);
     }
-    memcpy(x.ids.program, w->program, 32);
-    memcpy(x.ids.input_hash, w->input_hash, 32);
-    memcpy(x.ids.state_root, w->state_root_before, 32);
-    x.steps_max = w->steps_max;
+    set_program(&x, w);
     int rc = add(r, &x, error);
     return rc ? rc : add_seals(r, s, w, error);
 }
@@ -254,10 +269,11 @@ int reexecution_batch(struct reexecution *r, const struct dsdn_state *s, const s
                                error);
         if (!rc && result) rc = note(r, s, p, i, &e.result, error);
         if (!rc && move && !e.move.pick) rc = note_list(r, &e.move.roots, error);
-        if (!rc && seal) rc = note_seal(r, s, op->author, &e.seal, error);
+        if (!rc && seal) rc = note_seal(r, s, p, i, &e.seal, error);
         if (!rc && order) { /* the key of an expired workload can be used for another program */
             uint8_t key[32];
             dsdn_work_key(op->author, e.order.workload, key);
+            rc = add_uncommitted(r, key, error);
             forget_seals(r, key);
         }
     }
@@ -380,6 +396,11 @@ static void no_wake(void *self)
     (void)self;
 }
 
+static bool shares_run(const struct result *first, const struct result *x)
+{
+    return x->sealed && x->steps_max == first->steps_max && memcmp(&x->ids, &first->ids, sizeof x->ids) == 0;
+}
+
 static int run_all(struct reexecution *r, uint64_t threads, struct dsdn_error *error)
 {
     struct workers *workers = NULL;
@@ -387,7 +408,7 @@ static int run_all(struct reexecution *r, uint64_t threads, struct dsdn_error *e
     if (!jobs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", r->cnt);
     if (threads > 1) (void)workers_new((uint32_t)threads, no_wake, NULL, &workers, NULL); /* else on this thread */
     for (size_t from = 0, end; from < r->cnt; from = end) {
-        for (end = from + 1; end < r->cnt && r->results[end].sealed;) end++;
+        for (end = from + 1; end < r->cnt && shares_run(&r->results[from], &r->results[end]);) end++;
         jobs[from] = (struct job){{.run = run_job, .done = job_done}, r, &r->results[from], end - from};
         if (workers)
             workers_add(workers, WORK_USER, &jobs[from].item);
@@ -432,11 +453,12 @@ int reexecution_run(struct reexecution *r, const struct audit_options *options, 
     uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
              room = memory / 2 / RUN_BYTES;
     uint64_t threads = options_jobs(options);
+    int rc = add_uncommitted(r, NULL, error);
+    if (rc || !r->cnt) return rc;
     if (threads > room) threads = room;
     if (threads > r->cnt) threads = r->cnt;
-    if (!r->cnt) return DSDN_OK;
     r->options = options;
-    int rc = objects_open(options, &r->objects, error);
+    rc = objects_open(options, &r->objects, error);
     if (!rc) rc = run_all(r, threads, error);
     if (rc) return rc;
     return options_stopped(r->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted during re-execution")

@@ -508,7 +508,23 @@ static void a_seal_is_not_held_against_a_later_workload_with_the_same_key(void *
     fprintf(f, "batch time=+100d\nbatch\n  bundle author=sara nonce=3\n");
     put_attempt(f, 3, &truth[HONEST], &truth[HONEST]);
     end_with_result(f, &truth[HONEST]);
-    reports("reused", NULL, DSDN_OK, "2: 2 reproduced, 0 false, 0 not run\n", "");
+    reports("reused", NULL, DSDN_OK, "3: 3 reproduced, 0 false, 0 not run\n", "");
+}
+
+static void seals_without_a_commitment_are_checked(void **unused)
+{
+    struct said other;
+    (void)unused;
+    compute(&other, "a module", "a store", "an input", HONEST);
+    for (int lie = 0; lie < 2; lie++) {
+        FILE *f = story_begin(lie ? "lone lie" : "lone", 2, 2, 1);
+        put_attempt(f, 2, &other, &other);
+        fprintf(f, "batch time=+100d\nbatch\n  bundle author=sara nonce=3\n");
+        put_attempt(f, 3, &truth[HONEST], &truth[lie ? SKIPS : HONEST]);
+        assert_int_equal(fclose(f), 0);
+    }
+    reports("lone", NULL, DSDN_OK, "2: 2 reproduced, 0 false, 0 not run\n", "");
+    reports("lone lie", NULL, DSDN_E_PROOF, ONE_OF_TWO, ": result is wrong; it is sealed");
 }
 
 static void a_matrix_product_is_named_as_such(void **unused)
@@ -561,6 +577,7 @@ int main(void)
         cmocka_unit_test(seals_are_checked_although_a_disagreement_discards_them),
         cmocka_unit_test(a_seal_of_zeros_is_false),
         cmocka_unit_test(a_seal_is_not_held_against_a_later_workload_with_the_same_key),
+        cmocka_unit_test(seals_without_a_commitment_are_checked),
         cmocka_unit_test(a_matrix_product_is_named_as_such)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }
