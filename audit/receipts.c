@@ -207,6 +207,17 @@ static void owed_now(struct receipts *r, const struct dsdn_prepared *p, uint32_t
     made(r, p, about, dsdn_workload_at(s, row)->third);
 }
 
+/* An upheld dispute stands in for the signature of its receipt. */
+static void count_upheld(struct receipts *r, const struct dsdn_op *op)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    struct dsdn_ev_dispute_resolved e;
+    if (!dsdn_decode_dispute_resolved(op->payload, op->payload + op->len, op->version, &e) || !e.upheld)
+        return;
+    uint32_t row = dsdn_dispute_find(s, e.dispute);
+    if (row != DSDN_NO_ROW) count(&r->sums[SIGNED], place_of(r, dsdn_dispute_at(s, row)->receipt)->units);
+}
+
 static bool has_ended(const struct receipts *r, const uint8_t key[32])
 {
     for (size_t i = 0; i < r->ended_cnt; i++)
@@ -277,6 +288,7 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
         case dsdn_EVENT_entry_refuted:
         case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
         case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], place_of(r, key)->units); break;
+        case dsdn_EVENT_dispute_resolved: count_upheld(r, &p->ops[i]); break;
         case dsdn_EVENT_claim_submitted: {
             /* Computing is paid later.  A row that is gone has expired after its payment, or was refuted. */
             uint32_t row = dsdn_receipt_find(s, key);

@@ -484,6 +484,21 @@ static void a_missed_draw_is_deducted(void **state)
     has("receipts.proofs", "{'good':1,'wrong':0}");
 }
 
+/* Of the story's two disputes, the one about the receipt of node1 is upheld. */
+static void an_upheld_dispute_stands_in_for_a_signature(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON(FIXTURE("dispute-missing"), .output = "disputed"));
+    succeeds(audit_replay, ON("disputed", .receipts = true, .json = true));
+    has_sum("signed", 1, 2441406);
+    has_sum("paid", 1, 2441406);
+    has("receipts.signatures", "{'good':0,'wrong':0}");
+    succeeds(audit_inspect, ON("disputed", .where = "type == ClaimSubmitted", .format = "json"));
+    const char *receipt = formatted("%s", json_string_value(member("0.payload.receipt")));
+    succeeds(audit_why, ON("disputed", .table = "receipt", .key = receipt, .format = "story"));
+    says("nobody signed it, but governance upheld a dispute");
+}
+
 static void a_contract_is_paid_by_receipts(void **state)
 {
     (void)state;
@@ -599,6 +614,7 @@ int test_questions(void)
         cmocka_unit_test(every_long_command_can_be_interrupted),
         cmocka_unit_test(receipts_are_followed_to_their_payment),
         cmocka_unit_test(a_missed_draw_is_deducted),
+        cmocka_unit_test(an_upheld_dispute_stands_in_for_a_signature),
         cmocka_unit_test(a_contract_is_paid_by_receipts),
         cmocka_unit_test(a_result_that_is_voted_down_gives_its_receipt_back),
         cmocka_unit_test(a_void_matrix_product_gives_its_receipt_back),
