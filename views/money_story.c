@@ -26,6 +26,7 @@ enum step {
     VOUCHED,
     SIGNED,
     SIGNED_BY_SEATS,
+    SIGNED_BY_MANY,
     UPHELD,
     DRAWN,
     DRAWN_NOTHING,
@@ -96,6 +97,8 @@ static const struct {
     [SIGNED] = {"signed", "the sequencer of epoch %s signed it", "otoritas epoch %s menandatanganinya"},
     [SIGNED_BY_SEATS] = {"signed", "the committee of epoch %s signed it: %s",
                          "komite epoch %s menandatanganinya: %s"},
+    [SIGNED_BY_MANY] = {"signed", "the committee of epoch %s signed it: %s and %s more",
+                        "komite epoch %s menandatanganinya: %s dan %s lainnya"},
     [UPHELD] = {"signed", "nobody signed it, but governance upheld a dispute and accepted it",
                 "tidak ada yang menandatanganinya, tetapi tata kelola mengabulkan sengketa dan menerimanya"},
     [DRAWN] = {"drawn", "block %s of %s of chunk %s was sampled for the storage proof",
@@ -300,10 +303,14 @@ static void tell_signed(struct money_story *m, const struct dsdn_state *s, const
 {
     char names[256] = "";
     struct words w;
-    size_t len = 0;
-    for (uint32_t i = 0; i < 8 * sizeof r->signers && len + 20 < sizeof names; i++) {
+    size_t len = 0, unnamed = 0;
+    for (uint32_t i = 0; i < 8 * sizeof r->signers; i++) {
         uint8_t seat[10];
         if (!(r->signers[i / 8] >> i % 8 & 1)) continue;
+        if (len + 20 >= sizeof names) {
+            unnamed++;
+            continue;
+        }
         dsdn_store64_be(seat, r->epoch);
         seat[8] = (uint8_t)(i >> 8);
         seat[9] = (uint8_t)i;
@@ -313,7 +320,9 @@ static void tell_signed(struct money_story *m, const struct dsdn_state *s, const
                                     ? "a former member"
                                     : key(&w, 0, dsdn_sys_committee_member_at(s, row)->coordinator_id));
     }
-    if (len)
+    if (unnamed)
+        tell(m, SIGNED_BY_MANY, r->signed_ms, number(&w, 0, r->epoch), names, number(&w, 1, unnamed));
+    else if (len)
         tell(m, SIGNED_BY_SEATS, r->signed_ms, number(&w, 0, r->epoch), names);
     else if (is_upheld(s, r->receipt))
         tell(m, UPHELD, r->signed_ms);

@@ -107,6 +107,20 @@ static void the_signers_of_a_committee_are_named(void **unused)
     text_has(told(), "signed -20: the committee of epoch 3 signed it: #B/16, #C/16, a former member\n");
 }
 
+static void signers_beyond_fourteen_are_counted(void **unused)
+{
+    static const char *const endings[] = {"#M/16, #N/16\n", "#N/16 and 1 more\n", "#N/16 and 2 more\n"};
+    struct dsdn_row_receipt r = paid(receipt_in(0, DSDN_RECEIPT_COMPUTE));
+    (void)unused;
+    for (uint8_t i = 0, name = 'A'; i < 16; i++, name++) {
+        r.signers[i / 8] |= (uint8_t)(1u << i % 8);
+        PUT_SYS(committee_member, .epoch = BE64(3), .position = {0, i}, .coordinator_id = ID(name));
+        money_story_receipt(new_story(), rig.s, put_receipt(r), NULL);
+        if (i >= 13) text_has(told(), endings[i - 13]);
+    }
+    text_has(story.lines[2].id, "#N/16 dan 2 lainnya");
+}
+
 static void a_storage_receipt_tells_its_draw(void **unused)
 {
     struct dsdn_row_receipt signed_one = receipt_in(DSDN_RECEIPT_SIGNED, DSDN_RECEIPT_STORAGE), r = receipt_in(DSDN_RECEIPT_READY, DSDN_RECEIPT_STORAGE);
@@ -579,6 +593,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         VIEW_TEST(a_paid_receipt_tells_every_step_once),
         VIEW_TEST(the_signers_of_a_committee_are_named),
+        VIEW_TEST(signers_beyond_fourteen_are_counted),
         VIEW_TEST(a_storage_receipt_tells_its_draw),
         VIEW_TEST(the_next_step_has_its_deadline),
         VIEW_TEST(a_refund_has_its_cause),
