@@ -195,7 +195,7 @@ int main(int argc, char **argv)
     options.audit.err = stderr;
     int rc = cli_run(&cli, argc, argv, &options, &error);
     if (rc == DSDN_E_NOT_FOUND) rc = not_found(&options, argv[1], &error);
-    bool written = fflush(stdout) == 0;
+    bool written = fflush(stdout) == 0 && !ferror(stdout);
     if (unread) end_unread();
     if (!written && !rc) rc = dsdn_fail(&error, DSDN_E_IO, "cannot write to standard output");
     if (!rc) return 0;

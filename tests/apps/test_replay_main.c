@@ -20,6 +20,7 @@ REPLACED(audit_checkpoint, const struct audit_options)
 INSTEAD(int, audit_replay, (const struct audit_options *o, ERROR))
 {
     if (scripted("SIGNAL")) (void)raise((int)scripted("SIGNAL"));
+    if (scripted("FULL") && fputs("lost", o->out) >= 0) (void)fflush(o->out);
     TRACE("(%s) stop=%d bar=%d", o->command_line, (int)*o->stop, o->progress != NULL);
     if (o->progress)
         o->progress(o->self, &(struct audit_step){.verb = "reading",
@@ -179,6 +180,7 @@ static const struct command_line lines[] = {
     {"explain Transfer", 0, "Transfer: event|max_fee"},
     {"explain nonsense", 1, "unknown name"},
     {"FULL=1 explain ROOT", 2, "cannot write to standard output"},
+    {"FULL=1 log", 2, "cannot write to standard output"},
     {"fixture play d", 1, "expected fixture check"},
     {"fixture check a b", 2, "2 of 2 stories failed|(file a)|(file b)"},
 };
