@@ -130,10 +130,24 @@ static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info
     return rc;
 }
 
+static int compare_root(const uint8_t expected[32], const uint8_t root[32], struct dsdn_error *error)
+{
+    char hex[65];
+    if (dsdn_equal32(expected, root)) return DSDN_OK;
+    dsdn_hex_encode(root, 32, hex);
+    return dsdn_fail(error, DSDN_E_ROOT, "the state root is %s, not the expected one", hex);
+}
+
 static int info(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
-    int rc = o->cosigners ? check_rows(o, &found, error) : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
+    uint8_t expected[32];
+    int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = o->cosigners || o->expect_root
+             ? check_rows(o, &found, error)
+             : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
+    if (!rc && o->expect_root) rc = compare_root(expected, found.roots.state, error);
     if (!rc) rc = cosigned(o, &found, error);
     return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
 }
@@ -148,12 +162,23 @@ static int create(const struct audit_options *o, struct dsdn_error *error)
     char file[OUTPUT_PATH_MAX];
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create requires -o FILE");
     struct spool spool = {.target = NULL};
-    int rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error) : output_file(o->output, o->force, file, error);
+    uint8_t expected[32];
+    int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error)
+                                     : output_file(o->output, o->force, file, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return spool_close(&spool, rc, error);
     struct dsdn_view genesis = {input.genesis.bytes, input.genesis.len};
-    rc = dsdn_checkpoint_write(session.engine, genesis, options_jobs(o) > 1 ? 2 : 1, &dsdn_io_system,
-                               spool.target ? spool.file : file, &made, error);
+    unsigned threads = options_jobs(o) > 1 ? 2 : 1;
+    if (o->expect_root) {
+        struct dsdn_roots roots;
+        rc = dsdn_engine_root(session.engine, threads, &roots, error);
+        if (!rc) rc = compare_root(expected, roots.state, error);
+    }
+    if (!rc)
+        rc = dsdn_checkpoint_write(session.engine, genesis, threads, &dsdn_io_system,
+                                   spool.target ? spool.file : file, &made, error);
     rc = spool_close(&spool, rc, error);
     if (!rc) rc = show(o, o->output, &made, output_is_standard(o->output) ? o->err : o->out, error);
     session_end(&session);

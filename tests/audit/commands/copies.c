@@ -244,6 +244,24 @@ static void a_checkpoint_describes_its_state(void **state)
     fails(audit_checkpoint, VERB("create", "log", .at = "seq:12", .output = "-"), DSDN_E_NOT_FOUND, "batch 12 is not in the source");
 }
 
+static void a_checkpoint_must_have_the_expected_root(void **state)
+{
+    const struct refused rows[] = {
+        {VERB("info", AFTER_8, .expect_root = honest.roots[4]), DSDN_E_ROOT, honest.roots[8]},
+        {VERB("info", AFTER_8, .expect_root = "1"), DSDN_E_USAGE, "--expect-root"},
+        {VERB("create", "log", .output = "expected", .expect_root = honest.roots[8]), DSDN_E_ROOT,
+         honest.roots[11]},
+        {VERB("create", "log", .output = "expected", .expect_root = "1"), DSDN_E_USAGE, "--expect-root"},
+    };
+    (void)state;
+    all_fail(audit_checkpoint, rows);
+    succeeds(audit_checkpoint, VERB("create", "log", .output = "expected", .expect_root = honest.roots[11]));
+    succeeds(audit_checkpoint, VERB("info", "expected", .expect_root = honest.roots[11]));
+    flip("expected", -33);
+    assert_int_equal(
+        dsdn_error_exit(run(audit_checkpoint, VERB("info", "expected", .expect_root = honest.roots[11]))), 4);
+}
+
 static void only_a_snapshot_is_read_to_its_end(void **state)
 {
     (void)state;
@@ -522,6 +540,7 @@ int test_copies(void)
         cmocka_unit_test(an_interrupted_export_continues_to_the_same_bytes),
         cmocka_unit_test(generate_needs_all_of_its_arguments),
         cmocka_unit_test(a_checkpoint_describes_its_state),
+        cmocka_unit_test(a_checkpoint_must_have_the_expected_root),
         cmocka_unit_test(only_a_snapshot_is_read_to_its_end),
         cmocka_unit_test(an_import_must_fit_the_log),
         cmocka_unit_test(only_a_verified_checkpoint_shortens_a_replay),
