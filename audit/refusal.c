@@ -232,6 +232,9 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
     if (!rc && place->sequence < s->session.begin)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is not in the source, which starts at batch %llu",
                          (unsigned long long)place->sequence, (unsigned long long)s->session.begin);
+    if (!rc && place->sequence >= s->end)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is after @seq:%llu",
+                         (unsigned long long)place->sequence, (unsigned long long)s->end - 1);
     if (!rc && all) watch_genesis(r, dsdn_engine_state(s->session.engine));
     while (!rc) {
         rc = side_next(s, error);
