@@ -398,6 +398,12 @@ static int begin(struct why *w, const struct conditions *conditions, struct dsdn
     const struct dsdn_state *s = dsdn_engine_state(w->session.engine);
     w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
     look(w, s, w->value, &w->value_len, &w->present);
+    if (catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) {
+        /* A trimmed log can start with the row, and the first change is told relative to that. */
+        why_money_step(&w->money, s, w->table, w->key, &(struct dsdn_step){.kind = DSDN_STEP_HEAD},
+                       &w->words);
+        dsdn_text_clear(&w->words);
+    }
     dsdn_engine_observe(w->session.engine, stepped, w);
     return DSDN_OK;
 }

@@ -324,6 +324,21 @@ static void the_proof_of_a_change_points_at_its_event(void **state)
     free(batch);
 }
 
+/* The lease gets 10 tokens in batch 1, and a node collects from it in batch 4. */
+static void a_lease_from_before_a_trimmed_log_is_not_paid_in_again(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON(FIXTURE("paid-work"), .to = "seq:4", .output = "rented"));
+    succeeds(audit_checkpoint, BOTH("create", "rented", .at = "seq:3", .output = "rented.3"));
+    trim_log("rented", "rented.3", "rented.d");
+    succeeds(audit_query, ON("rented", .table = "lease", .format = "json"));
+    const char *owner = formatted("%s", json_string_value(member("0.owner")));
+    succeeds(audit_why, ON("rented.d", .table = "lease", .key = owner, .format = "story"));
+    says("0.02441406 tokens were taken from the lease, which now has 9.97558594\n");
+    omits("paid into");
+    says("Now:\n");
+}
+
 static void a_history_has_each_change_once(void **state)
 {
     (void)state;
@@ -608,6 +623,7 @@ int test_questions(void)
         cmocka_unit_test(why_sees_an_earlier_event_of_the_same_transaction),
         cmocka_unit_test(why_explains_refused_nonces),
         cmocka_unit_test(the_proof_of_a_change_points_at_its_event),
+        cmocka_unit_test(a_lease_from_before_a_trimmed_log_is_not_paid_in_again),
         cmocka_unit_test(a_history_has_each_change_once),
         cmocka_unit_test(inspect_lists_the_events_of_a_range),
         cmocka_unit_test(query_shows_the_state_after_a_batch),

@@ -350,22 +350,31 @@ static inline struct made make_log(const char *name, struct flaws flaws)
 #define AFTER_4 "log.d/000000000004.checkpoint"
 #define AFTER_8 "log.d/000000000008.checkpoint"
 
-/* A log directory with batches 5 to 11 and a verified checkpoint before them, as a follower leaves it that deletes old history. */
-static inline void make_trimmed(const char *dir)
+/* A log directory with a verified checkpoint and the batches after it, as a follower leaves it that deletes
+ * old history. */
+static inline void trim_log(const char *source, const char *checkpoint, const char *dir)
 {
     struct dsdn_store *store;
     struct dsdn_checkpoint_info info;
-    succeeds(audit_export, ON("log", .from = "seq:5", .output = formatted("%s/", dir)));
-    assert_int_equal(dsdn_checkpoint_info(&dsdn_io_system, AFTER_4, &info, NULL), DSDN_OK);
-    struct dsdn_checkpoint_row row = {.sequence = 4, .bytes = info.bytes, .verified = true, .name = "000000000004.checkpoint"};
+    assert_int_equal(dsdn_checkpoint_info(&dsdn_io_system, checkpoint, &info, NULL), DSDN_OK);
+    succeeds(audit_export, ON(source, .from = formatted("seq:%u", (unsigned)info.sequence),
+                              .output = formatted("%s/", dir)));
+    struct dsdn_checkpoint_row row = {.sequence = info.sequence - 1, .bytes = info.bytes, .verified = true};
+    snprintf(row.name, sizeof row.name, "%012u.checkpoint", (unsigned)row.sequence);
     memcpy(row.root, info.roots.state, 32);
     memcpy(row.sha256, info.file_hash, 32);
     (void)mkdir(formatted("%s/checkpoints", dir), 0777);
-    copy_file(AFTER_4, formatted("%s/checkpoints/%s", dir, row.name));
+    copy_file(checkpoint, formatted("%s/checkpoints/%s", dir, row.name));
     assert_int_equal(dsdn_store_open(dir, &(struct dsdn_store_options){.write = true}, &store, NULL, NULL), DSDN_OK);
     assert_int_equal(dsdn_index_put_checkpoint(dsdn_store_index(store), &row, NULL), DSDN_OK);
     assert_int_equal(dsdn_index_sync(dsdn_store_index(store), NULL), DSDN_OK);
     dsdn_store_close(store);
+}
+
+/* Batches 5 to 11 of "log". */
+static inline void make_trimmed(const char *dir)
+{
+    trim_log("log", AFTER_4, dir);
 }
 
 /* Plays a story (docs/reference/fixtures.md) into the archive NAME. */
