@@ -177,8 +177,9 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
 static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, const char *typed,
                     struct dsdn_error *error)
 {
-    char list[400] = "";
+    char list[200] = ""; /* the message must fit an error */
     size_t len = 0;
+    uint32_t unlisted = 0;
     const char *best = NULL;
     uint32_t distance = UINT32_MAX;
     for (uint32_t i = 0; i < cnt; i++) {
@@ -190,9 +191,15 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
         }
         if (len + strlen(name) + 3 < sizeof list)
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", len ? ", " : "", name);
+        else
+            unlisted++;
     }
     if (best)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best);
+    if (unlisted)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "unknown table \"%.80s\"; the tables are %s and %u more, which the manual lists",
+                         typed, list, unlisted);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; the tables are %s", typed, list);
 }
 

@@ -396,6 +396,7 @@ static void query_shows_the_state_after_a_batch(void **state)
     says(hex(key_of(1).public_key)); /* in full, as --key wants it */
     fails(audit_query, ON("log", .table = "object", .key = ZEROS), DSDN_E_NOT_FOUND, "prints the column root, not the key");
     fails(audit_query, ON("log", .table = "xyzzyplugh"), DSDN_E_USAGE, "the tables are ");
+    fails(audit_query, ON("log", .table = ZEROS ZEROS), DSDN_E_USAGE, " more, which the manual lists");
 }
 
 static void no_command_answers_with_a_later_state_than_it_was_asked_for(void **state)
