@@ -16,6 +16,7 @@ int main(void)
     failed += test_copies();
     failed += test_questions();
     failed += test_ranges();
+    failed += test_programs();
     failed += test_shards();
     failed += test_fallback_sources();
     return failed != 0;

@@ -1,9 +1,11 @@
 /* The commands that write files: export, generate, checkpoint and cosign; and the policy for cosignatures. */
 #include "tests/audit/commands/rig.h"
 
+#include "audit/audit_log.h"
 #include "audit/cosignature.h"
 #include "audit/index_copy.h"
 #include "audit/source.h"
+#include "log/hash.h"
 #include "log/key_file.h"
 
 #define VERB(verb, argument, ...)  OPTIONS(.arguments = {{verb, argument}, 2}, __VA_ARGS__)
@@ -197,6 +199,13 @@ static void an_interrupted_export_continues_to_the_same_bytes(void **state)
     fails(audit_export, ON("long", .output = "copy", .resume = true, .archive_format = 1), DSDN_E_USAGE, "has format 2");
     succeeds(audit_export, ON("long", .output = "copy", .resume = true));
     assert_true(same_files("copy", "long") && !exists("copy.partial"));
+}
+
+static void an_avail_source_needs_the_genesis_of_such_a_network(void **state)
+{
+    (void)state;
+    fails(audit_export, ON("avail:", .output = "never"), DSDN_E_USAGE, "requires --genesis");
+    fails(audit_export, ON("avail:", .output = "never", .genesis = "log.json"), DSDN_E_USAGE, "not on Avail");
 }
 
 static void generate_needs_all_of_its_arguments(void **state)
@@ -499,6 +508,51 @@ static void an_audit_log_is_printed_from_a_batch_on(void **state)
     all_fail(audit_audit, rows);
 }
 
+/* The log has one record, in batch 0.  The validator posts its entry in batch 1 (docs/formats/audit-log.md,
+ * "The mirror"). */
+static void an_entry_of_the_mirror_must_match_in_every_field(void **state)
+{
+    static const char start[] = "title Mirror\nwhy For entries.\nlevel 1\nkeys vera\nvalidators "
+                                "vera\nprimary mock-1 start=100\nbatch\n";
+    static const struct {
+        unsigned first_batch, batch, records, other_type, other_hash, position;
+        int code;
+        const char *line;
+    } rows[] = {
+        {.records = 1, .line = "mirrored: 1 record, by 1 entry\n"},
+        {.records = 2, .code = DSDN_E_CHAIN, .line = "0 records, by 0 entries; wrong entries: 1\n"},
+        {.records = 1, .batch = 1, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
+        {.records = 1, .other_type = 1, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
+        {.records = 1, .other_hash = 1, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
+        {.records = 1, .first_batch = 1, .code = DSDN_E_INCOMPLETE, .line = "at another batch: 1\n"},
+        {.records = 1, .position = 1, .code = DSDN_E_INCOMPLETE, .line = "by 0 entries\n"}, /* rejected */
+    };
+    uint8_t hash[32];
+    char name[16], vera[65];
+    (void)state;
+    make_story("unmirrored", start, "");
+    succeeds(audit_query, ON("unmirrored", .table = "validator", .format = "json"));
+    snprintf(vera, sizeof vera, "%s", json_string_value(member("0.id")));
+    succeeds(audit_audit, ON("unmirrored", .quiet = true));
+    spew_private("mirrored", last.out);
+    assert_int_equal(count_of(last.out, "\n"), 2);
+    const char *record = strchr(last.out, '\n') + 1;
+    dsdn_sha256(record, strlen(record) - 1, hash);
+    for (unsigned i = 0; i < COUNT(rows); i++) {
+        snprintf(name, sizeof name, "mirror%u", i);
+        make_story(name, start,
+                   formatted("batch\n  bundle author=vera nonce=1\n    event AuditRecordPosted {\"seq\": %u, "
+                             "\"log_type\": %u, \"ref\": \"6473646e61756431%016x%016x%016x\", "
+                             "\"prev\": \"" ZEROS "\", \"body_hash\": \"%s\"}\n",
+                             rows[i].position, DSDN_AUDIT_DA_SYNC + rows[i].other_type, rows[i].first_batch,
+                             rows[i].records, rows[i].batch, rows[i].other_hash ? ZEROS : hex(hash)));
+        fails(audit_audit, VERB("mirrored", name, .validator = vera), rows[i].code,
+              rows[i].code == DSDN_E_CHAIN ? "in batch 1 the validator committed" : "");
+        says(rows[i].line);
+        succeeds(audit_audit, VERB("mirrored", name, .quiet = true));
+    }
+}
+
 static void the_check_of_an_audit_log_counts_its_records(void **state)
 {
     (void)state;
@@ -538,6 +592,7 @@ int test_copies(void)
         cmocka_unit_test(nothing_is_replaced_unasked),
         cmocka_unit_test(an_archive_can_go_to_standard_output),
         cmocka_unit_test(an_interrupted_export_continues_to_the_same_bytes),
+        cmocka_unit_test(an_avail_source_needs_the_genesis_of_such_a_network),
         cmocka_unit_test(generate_needs_all_of_its_arguments),
         cmocka_unit_test(a_checkpoint_describes_its_state),
         cmocka_unit_test(a_checkpoint_must_have_the_expected_root),
@@ -550,6 +605,7 @@ int test_copies(void)
         cmocka_unit_test(cosigners_stand_in_for_an_expected_root),
         cmocka_unit_test(cosign_signs_only_a_whole_run),
         cmocka_unit_test(an_audit_log_is_printed_from_a_batch_on),
+        cmocka_unit_test(an_entry_of_the_mirror_must_match_in_every_field),
         cmocka_unit_test(the_check_of_an_audit_log_counts_its_records),
         cmocka_unit_test(no_temporary_file_is_left),
     };

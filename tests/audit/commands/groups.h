@@ -13,6 +13,7 @@ int test_runs(void);
 int test_copies(void);
 int test_questions(void);
 int test_ranges(void);
+int test_programs(void);
 int test_shards(void);
 int test_fallback_sources(void);
 

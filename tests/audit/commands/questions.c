@@ -409,6 +409,40 @@ static void no_command_answers_with_a_later_state_than_it_was_asked_for(void **s
     assert_false(exists("never"));
 }
 
+static void questions_need_exactly_their_arguments(void **state)
+{
+    const struct refused proofs[] = {
+        {OPTIONS(.check = "p"), DSDN_E_USAGE, "requires --root"},
+        {ON("log", .check = "p", .root = ZEROS), DSDN_E_USAGE, "no other arguments"},
+        {OPTIONS(.check = "p", .root = ZEROS, .output = "o"), DSDN_E_USAGE, "no other arguments"},
+        {OPTIONS(.check = "p", .root = ZEROS, .table = "head"), DSDN_E_USAGE, "no other arguments"},
+        {OPTIONS(.check = "p", .root = ZEROS, .key = "0"), DSDN_E_USAGE, "no other arguments"},
+        {OPTIONS(.check = "p", .root = ZEROS, .at = "tip"), DSDN_E_USAGE, "no other arguments"},
+        {OPTIONS(.table = "head", .key = "0", .output = "o"), DSDN_E_USAGE, "prove requires"},
+        {ON("log", .key = "0", .output = "o"), DSDN_E_USAGE, "prove requires"},
+        {ON("log", .table = "head", .output = "o"), DSDN_E_USAGE, "prove requires"},
+        {ON("log", .table = "head", .key = "0"), DSDN_E_USAGE, "prove requires"},
+    };
+    const struct refused whys[] = {
+        {ON("log", .table = "head"), DSDN_E_USAGE, "why requires"},
+        {ON("log", .key = "0"), DSDN_E_USAGE, "why requires"},
+        {ON("log", .event = "1.0.0", .table = "head"), DSDN_E_USAGE, "why takes either"},
+        {ON("log", .event = "1.0.0", .key = "0"), DSDN_E_USAGE, "why takes either"},
+        {ON("log", .event = "1.0"), DSDN_E_USAGE, "the position of one event"},
+        {ON("log", .event = "1.0.0", .format = "csv"), DSDN_E_USAGE, "why supports"},
+        {ON("trimmed", .event = "4.0.0"), DSDN_E_NOT_FOUND, "starts at batch 5"},
+        {ON("trimmed", .event = "5.0.0"), DSDN_OK, ""},
+        {ON("log", .table = "head", .key = "0", .at = "seq:11"), DSDN_OK, ""},
+        {ON("log", .table = "head", .key = "0", .at = "seq:12"), DSDN_E_NOT_FOUND, "ends before batch 12"},
+    };
+    (void)state;
+    all_fail(audit_prove, proofs);
+    all_fail(audit_why, whys);
+    succeeds(audit_prove, ON("log", .table = "head", .key = "0", .output = "-"));
+    spew("printed", (const uint8_t *)last.out, last.out_len);
+    succeeds(audit_prove, OPTIONS(.check = "printed", .root = honest.roots[11]));
+}
+
 static void a_proof_holds_for_its_root_only(void **state)
 {
     (void)state;
@@ -629,6 +663,7 @@ int test_questions(void)
         cmocka_unit_test(inspect_lists_the_events_of_a_range),
         cmocka_unit_test(query_shows_the_state_after_a_batch),
         cmocka_unit_test(no_command_answers_with_a_later_state_than_it_was_asked_for),
+        cmocka_unit_test(questions_need_exactly_their_arguments),
         cmocka_unit_test(a_proof_holds_for_its_root_only),
         cmocka_unit_test(every_long_command_can_be_interrupted),
         cmocka_unit_test(receipts_are_followed_to_their_payment),

@@ -169,6 +169,88 @@ static void make_reported(const struct reporting *r)
     }
 }
 
+/* The ranges of "log" are batch 0, batches 1 to 4 and batches 5 to 8. */
+#define SAMPLE(...) ON("log", .verify = true, .sample = 3, .checkpoints = "log.d", __VA_ARGS__)
+
+static void a_sample_refuses_what_it_would_ignore(void **state)
+{
+    const struct refused rows[] = {
+        {SAMPLE(.cosigners = "x"), DSDN_E_USAGE, "--cosigners cannot"},
+        {SAMPLE(.cosignatures = "x"), DSDN_E_USAGE, "--cosignatures cannot"},
+        {SAMPLE(.keep_checkpoints = "x"), DSDN_E_USAGE, "--keep-checkpoints cannot"},
+        {SAMPLE(.receipts = true), DSDN_E_USAGE, "--receipts cannot"},
+        {SAMPLE(.reexecute = true), DSDN_E_USAGE, "--reexecute cannot"},
+        {SAMPLE(.objects = "x"), DSDN_E_USAGE, "--objects cannot"},
+        {SAMPLE(.follow = true), DSDN_E_USAGE, "--follow cannot"},
+        {SAMPLE(.resume = true), DSDN_E_USAGE, "--resume cannot"},
+        {SAMPLE(.state = "x"), DSDN_E_USAGE, "--state cannot"},
+        {SAMPLE(.repeat = 2), DSDN_E_USAGE, "--repeat cannot"},
+        {SAMPLE(.perturb = true), DSDN_E_USAGE, "--perturb cannot"},
+        {SAMPLE(.root_every = 1), DSDN_E_USAGE, "--root-every cannot"},
+        {SAMPLE(.roles = "x"), DSDN_E_USAGE, "--roles cannot"},
+        {SAMPLE(.fingerprint = true), DSDN_E_USAGE, "--fingerprint cannot"},
+        {SAMPLE(.digest = true), DSDN_E_USAGE, "--digest cannot"},
+        {SAMPLE(.events_out = "x"), DSDN_E_USAGE, "--events-out cannot"},
+        {SAMPLE(.max_errors = 2), DSDN_E_USAGE, "--max-errors cannot"},
+        {SAMPLE(.trusted_state = "x"), DSDN_E_USAGE, "--trusted-state cannot"},
+        {SAMPLE(.trusted_validators = "x"), DSDN_E_USAGE, "--trusted-validators cannot"},
+        {SAMPLE(.trusted_header = "node"), DSDN_E_USAGE, "only for --seed-from"},
+        {SAMPLE(.witness = {{"x"}, 1}), DSDN_E_USAGE, "only for --seed-from"},
+        {SAMPLE(.token_file = "x"), DSDN_E_USAGE, "only for --seed-from"},
+        {SAMPLE(.seed_from = "celestia:"), DSDN_E_USAGE, "--seed-from expects"},
+        {SAMPLE(.seed_from = "x", .genesis = "log.json"), DSDN_E_USAGE, "--seed-from expects"},
+        {SAMPLE(.seed_from = "celestia:", .genesis = "log.json", .seed = 0), DSDN_E_USAGE,
+         "--seed-from expects"},
+        {SAMPLE(.confidence = "0.5"), DSDN_E_USAGE, "give only one"},
+        {SAMPLE(.of = "5"), DSDN_E_USAGE, "--of expects"},
+        {SAMPLE(.checkpoints = NULL), DSDN_E_USAGE, "requires --checkpoints"},
+        {SAMPLE(.to = "seq:12"), DSDN_E_INCOMPLETE, "ends before batch 12"},
+        {SAMPLE(.from = "seq:6"), DSDN_E_INCOMPLETE, "no range between declared roots"},
+        {ON("log", .sample = 1), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("log", .confidence = "1"), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("log", .of = "1"), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("log", .checkpoints = "log.d"), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("log", .seed_from = "x"), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("log", .seed = 0), DSDN_E_USAGE, "requires --verify and either"},
+        {ON("celestia:", .verify = true, .sample = 1), DSDN_E_USAGE, "an archive file or a log directory"},
+        {ON(piped("log"), .verify = true, .sample = 1), DSDN_E_USAGE, "an archive file or a log directory"},
+        {ON("trimmed", .verify = true, .sample = 1, .from = "seq:4"), DSDN_E_INCOMPLETE, "add --from seq:5"},
+    };
+    (void)state;
+    make_trimmed("trimmed");
+    all_fail(audit_replay, rows);
+}
+
+static void a_sample_reports_what_it_covered(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, SAMPLE(.from = "seq:5", .to = "seq:11", .seed = 7, .json = true));
+    has("sample",
+        "{'first_seq':5,'tail_seq':9,'last_seq':11,'claimed_root':'%s','ranges':1,'seed':'7',"
+        "'seed_source':'option','batches':7,'events':10,'log_events':16,"
+        "'drawn':[{'from':5,'to':8,'result':'passed'}]}",
+        honest.roots[11]);
+    has("ok", "true");
+    has("complete", "false");
+    has_string("genesis", honest.genesis);
+    says("every range was drawn\"");
+    succeeds(audit_replay, SAMPLE(.sample = 1, .of = "0.34", .json = true));
+    has("bound", "{'wrong_ranges':2,'found_ppm':666666,'single_found_ppm':333333}");
+    has_string("sample.seed_source", "system");
+    omits("could not know --seed");
+    succeeds(audit_replay, SAMPLE(.sample = 1, .from = "seq:1", .seed = 7));
+    says("ranges:       1 of 2, in batches 1..8\ntail:         9..11, verified in full\n");
+    says("seed:         7 (--seed)\ncovered:      7 of 12 batches");
+    says(formatted("repeat with:  --seed 7 --to seq:11 --expect-root %s\n", honest.roots[11]));
+    says("can be missed (probability 0.5); this holds only if");
+    says("not proven:");
+    make_log("forged", (struct flaws){.signature = 1 << 1});
+    fails(audit_replay, ON("forged", .verify = true, .sample = 3, .checkpoints = "log.d", .verbose = true),
+          DSDN_E_SIGNATURE, "");
+    says("0..0 passed\nrange:        1..4 failed\nrange:        5..8 not_reached\ncovered:      4 of 12");
+    omits("not proven:");
+}
+
 static void a_sample_of_all_ranges_judges_reports_like_a_full_audit(void **state)
 {
     static const struct reporting rows[] = {
@@ -195,6 +277,8 @@ int test_ranges(void)
         cmocka_unit_test(batches_that_only_the_proofs_have_are_counted),
         cmocka_unit_test(record_checks_its_arguments_before_it_asks_a_node),
         cmocka_unit_test(evidence_that_appears_while_following_is_a_finding),
+        cmocka_unit_test(a_sample_refuses_what_it_would_ignore),
+        cmocka_unit_test(a_sample_reports_what_it_covered),
         cmocka_unit_test(a_sample_of_all_ranges_judges_reports_like_a_full_audit),
         cmocka_unit_test(no_temporary_file_is_left),
     };
