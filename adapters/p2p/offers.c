@@ -22,9 +22,21 @@ static bool is_confirmed(const struct discovery *d, const struct book_entry *e)
            peer_record_names(&r, &e->address);
 }
 
+/* A record is signed as a whole, so it cannot be passed on without some of its addresses. */
+static bool is_in_scope(const struct book_entry *e, enum ip_scope scope)
+{
+    struct peer_record r;
+    bool usable = book_record(e, &r);
+    for (uint32_t i = 0; usable && i < r.address_cnt; i++)
+        usable = peer_address_usable(&r.addresses[i], scope);
+    for (uint32_t i = 0; usable && i < r.relay_cnt; i++)
+        usable = peer_address_usable(&r.relays[i].address, scope);
+    return usable;
+}
+
 static bool may_pass(const struct discovery *d, const struct book_entry *e, const struct swarm_peer *to)
 {
-    return !dsdn_equal32(e->key, to->key) && peer_address_usable(&e->address, ip_scope(&to->address)) && is_confirmed(d, e) &&
+    return !dsdn_equal32(e->key, to->key) && is_in_scope(e, ip_scope(&to->address)) && is_confirmed(d, e) &&
            !swarm_is_banned(d->swarm, e->key, &e->address);
 }
 

@@ -428,6 +428,36 @@ static void the_local_address_of_a_linked_peer_is_stored_under_its_key(void **st
     assert_true(entry_of(1) && is_at(&entry_of(1)->address, "10.0.0.1"));
 }
 
+static void a_record_is_passed_on_only_within_the_scope_of_all_its_addresses(void **state)
+{
+    static const struct {
+        const char *peer, *address, *relay;
+        bool passed;
+    } cases[] = {{"12.9.0.1", "13.0.0.1", "14.0.0.1", true},
+                 {"12.9.0.1", "10.0.0.1", "14.0.0.1", false},
+                 {"12.9.0.1", "13.0.0.1", "10.0.0.1", false},
+                 {"10.9.0.1", "10.0.0.1", "10.0.0.2", true},
+                 {"10.9.0.1", "127.0.0.1", "14.0.0.1", false}};
+    const struct dsdn_sign_key key = key_of(1);
+    uint8_t bytes[PEER_RECORD_MAX];
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        const struct peer_record r = {.class_ = CLASS_NONE,
+                                      .address_cnt = 2,
+                                      .addresses = {address_of("12.0.0.1"), address_of(cases[i].address)},
+                                      .relay_cnt = 1,
+                                      .relays = {{.address = address_of(cases[i].relay)}}};
+        struct far *far = far_accept(signer(9, cases[i].peer));
+        assert_true(book_set_record(&book, add_reached(1, "12.0.0.1"),
+                                    (struct dsdn_view){bytes, peer_record_sign(&r, &key, bytes)}));
+        far_accept(signer(1, "12.0.0.1"));
+        (void)far_ask(far, KIND_GET_PEERS, BODY(U8(0), U16(9)));
+        wire_pass(3000);
+        assert_int_equal(far_response(far, 1)->body.len != 0, cases[i].passed);
+        assert_int_equal(far_count(far, KIND_PEER), cases[i].passed);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -451,6 +481,7 @@ int main(void)
         TEST(anchors_are_the_two_oldest_links_and_survive_an_outage),
         TEST(mdns_hints_that_add_nothing_are_not_dialled),
         TEST(the_local_address_of_a_linked_peer_is_stored_under_its_key),
+        TEST(a_record_is_passed_on_only_within_the_scope_of_all_its_addresses),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
