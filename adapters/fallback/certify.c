@@ -394,12 +394,20 @@ const struct dsdn_certify_member *dsdn_certify_member(const struct dsdn_certify 
     return &c->members[member].seen;
 }
 
-uint32_t dsdn_certify_present(const struct dsdn_certify *c, uint64_t now_ms)
+static bool is_present(const struct dsdn_certify *c, const uint8_t key[32], uint64_t now_ms)
+{
+    for (const struct member *m = c->members; m < c->members + c->options.members; m++)
+        if (m->seen.heard_ms && now_ms - m->seen.heard_ms < PRESENT_MS && !m->lost_ms &&
+            dsdn_equal32(m->seen.key, key))
+            return true;
+    return false;
+}
+
+uint32_t dsdn_certify_present(const struct dsdn_certify *c, const struct dsdn_signer_set *set,
+                              uint64_t now_ms)
 {
     uint32_t cnt = 0;
-    for (uint32_t i = 0; i < c->options.members; i++)
-        cnt += c->members[i].seen.heard_ms && now_ms - c->members[i].seen.heard_ms < PRESENT_MS &&
-               !c->members[i].lost_ms;
+    for (size_t i = 0; i < set->count; i++) cnt += is_present(c, set->members + 32 * i, now_ms);
     return cnt;
 }
 

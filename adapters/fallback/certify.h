@@ -96,8 +96,10 @@ struct dsdn_certify_member {
     struct dsdn_error trouble; /* why it did not sign or answer last time; code 0: it did */
 };
 const struct dsdn_certify_member *dsdn_certify_member(const struct dsdn_certify *c, uint32_t member);
-/* Members that answered within a minute and a half; how many a certificate of the newest set needs. */
-uint32_t dsdn_certify_present(const struct dsdn_certify *c, uint64_t now_ms);
+/* How many keys of the set have answered within a minute and a half. */
+uint32_t dsdn_certify_present(const struct dsdn_certify *c, const struct dsdn_signer_set *set,
+                              uint64_t now_ms);
+/* How many signatures a certificate of the newest set needs. */
 uint32_t dsdn_certify_needed(const struct dsdn_certify *c);
 
 #endif

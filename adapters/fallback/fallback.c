@@ -261,8 +261,9 @@ static struct dsdn_da_health health(const struct dsdn_da *da)
     struct dsdn_signer_set set;
     uint64_t height;
     uint32_t id;
-    bool enough = l->log.signers(l->log.self, da->kind, DSDN_FALLBACK_NEXT, &id, &set) &&
-                  dsdn_certify_present(l->certify, clock_ticks()) >= dsdn_quorum_needed(set.count, set.percent);
+    bool enough =
+        l->log.signers(l->log.self, da->kind, DSDN_FALLBACK_NEXT, &id, &set) &&
+        dsdn_certify_present(l->certify, &set, clock_ticks()) >= dsdn_quorum_needed(set.count, set.percent);
     return (struct dsdn_da_health){.responses = l->responses, .cannot_read = !newest_of(l, &height), .cannot_post = !enough};
 }
 

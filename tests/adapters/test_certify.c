@@ -325,14 +325,15 @@ static void quiet(void **state)
 /* Who is there: that decides whether batches go to the quorum. */
 static void present(void **state)
 {
+    const struct dsdn_signer_set set = {.members = members[0], .count = 3};
     (void)state;
     begin(3);
-    assert_int_equal(dsdn_certify_present(c, now_ms), 0);
+    assert_int_equal(dsdn_certify_present(c, &set, now_ms), 0);
     all_are_here(3);
-    assert_int_equal(dsdn_certify_present(c, now_ms + 89999), 3);
-    assert_int_equal(dsdn_certify_present(c, now_ms + 90000), 0);
+    assert_int_equal(dsdn_certify_present(c, &set, now_ms + 89999), 3);
+    assert_int_equal(dsdn_certify_present(c, &set, now_ms + 90000), 0);
     dsdn_certify_lost(c, 1, "no connection", now_ms);
-    assert_int_equal(dsdn_certify_present(c, now_ms), 2);
+    assert_int_equal(dsdn_certify_present(c, &set, now_ms), 2);
     dsdn_certify_free(c);
 }
 

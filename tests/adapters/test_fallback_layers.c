@@ -567,6 +567,18 @@ static void the_minute_of_a_layer_counts_only_while_batches_are_offered(void **s
     }
 }
 
+static void a_key_counts_towards_the_quorum_once_and_only_if_it_is_in_the_set(void **state)
+{
+    (void)state;
+    memcpy(keys[1], keys[0], 32);
+    keys[2][0] ^= 1;
+    all_have(WANTED - 1);
+    memcpy(keys[1], members[1].key.public_key, 32);
+    assert_false(dsdn_da_health(da).cannot_post);
+    keys[2][0] ^= 1;
+    assert_true(dsdn_da_health(da).cannot_post);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -591,6 +603,7 @@ int main(void)
         TEST(another_post_takes_the_place_and_a_cancelled_one_is_not_signed),
         TEST(what_a_fallback_layer_cannot_do_is_refused),
         TEST(the_minute_of_a_layer_counts_only_while_batches_are_offered),
+        TEST(a_key_counts_towards_the_quorum_once_and_only_if_it_is_in_the_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -521,15 +521,19 @@ static void far_ahead(void **state)
 /* Who is there: that decides whether batches go to the quorum. */
 static void who_is_there(void **state)
 {
+    struct dsdn_signer_set set;
+    uint32_t id;
     static uint8_t none[DSDN_CERTIFICATE_MAX];
     size_t len;
     (void)state;
     first_batch();
     exchange(50, none, &len);
-    assert_int_equal(dsdn_certify_present(certify, now_ms), MEMBERS);
+    assert_true(dsdn_follow_signers(authority.f, DSDN_SET_QUORUM, &id, &set));
+    assert_int_equal(dsdn_certify_present(certify, &set, now_ms), MEMBERS);
     dsdn_certify_lost(certify, 1, "no connection", now_ms);
-    assert_int_equal(dsdn_certify_present(certify, now_ms), MEMBERS - 1);
-    assert_int_equal(dsdn_certify_present(certify, now_ms + 90000), 0); /* nobody was heard for so long */
+    assert_int_equal(dsdn_certify_present(certify, &set, now_ms), MEMBERS - 1);
+    assert_int_equal(dsdn_certify_present(certify, &set, now_ms + 90000),
+                     0); /* nobody was heard for so long */
 }
 
 /* One that begins anew lacks batches that are settled long ago: what another one lacks is told all the same. */
