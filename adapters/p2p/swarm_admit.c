@@ -36,6 +36,8 @@ void swarm_ban(struct swarm_peer *peer, const char *why)
     }
     link_drop_output(l);
     link_end(l, BYE_BANNED, why);
+    for (struct link *other = s->links; other; other = other->next)
+        if (link_is_open(other) && dsdn_equal32(other->peer.key, peer->key)) link_end(other, BYE_BANNED, why);
 }
 
 bool swarm_is_banned(const struct swarm *s, const uint8_t *key, const struct ip_port *address)

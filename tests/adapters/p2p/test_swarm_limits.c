@@ -568,6 +568,62 @@ static void a_ban_lasts_a_day_or_until_10000_more(void **state)
     bans_clear(&bans);
 }
 
+static void a_ban_ends_every_link_to_the_key(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct far *lasting = far_stranger(), *other = far_stranger();
+        struct far *links[] = {lasting, accept_short(with_key_of(lasting, NULL)),
+                               far_knock(with_key_of(lasting, NULL))};
+        swarm_ban(links[i]->peer, "it lied");
+        far_greet(links[2]);
+        for (size_t k = 0; k < COUNT(links); k++) assert_int_equal(far_bye(links[k]), BYE_BANNED);
+        assert_true(far_is_up(other) && swarm_counters(wire.swarm)->bans == i + 1);
+    }
+}
+
+static void short_links_have_the_shares_of_an_address_and_a_group(void **state)
+{
+    static const struct {
+        const char *network;
+        int hosts, admitted;
+    } cases[] = {
+        {"12.1.0", 1, 4}, {"12.1.0", 17, 16}, {"10.1.0", 1, 4}, {"10.1.0", 17, 17}, {"127.0.0", 1, 17}};
+    char address[32];
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        reopen_with((struct swarm_options){.port = 0});
+        for (int n = 0; n < 17; n++) {
+            (void)snprintf(address, sizeof address, "%s.%d", cases[i].network, 1 + n % cases[i].hosts);
+            assert_int_equal(far_bye(accept_short(far_new(address))) < 0, n < cases[i].admitted);
+        }
+        assert_int_equal(far_bye(accept_short(far_with_role(address, ROLE_STORAGE))), -1);
+    }
+}
+
+static void a_used_rate_follows_the_address_of_a_stranger_and_the_key_of_a_node(void **state)
+{
+    static const struct {
+        const char *first, *second;
+        enum peer_role role;
+        bool outbound, inherited;
+    } cases[] = {{"12.0.0.1", "12.0.0.1", ROLE_NONE, false, true},
+                 {"12.0.0.1", "12.0.0.2", ROLE_NONE, false, false},
+                 {"12.0.0.1", "12.0.0.2", ROLE_STORAGE, false, true},
+                 {"12.0.0.1", "12.0.0.1", ROLE_NONE, true, false},
+                 {"127.0.0.1", "127.0.0.1", ROLE_NONE, false, false}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        reopen_with((struct swarm_options){.port = 0});
+        struct far *first = far_accept(far_with_role(cases[i].first, cases[i].role)),
+                   *second = with_key_of(first, cases[i].second);
+        for (int n = 0; n < 8; n++) far_tell(first, UPLOAD, BODY(FILL(0, 512 * (size_t)KIB)));
+        far_hang_up(first);
+        (cases[i].outbound ? far_dial : far_accept)(second);
+        assert_status(far_ask(second, NEWS, BODY(FILL(0, 100))), cases[i].inherited ? SWARM_BUSY : SWARM_OK);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -602,6 +658,9 @@ int main(void)
         TEST(short_links_of_strangers_give_way_first),
         TEST(a_ban_spares_private_addresses_and_registered_neighbours),
         TEST(a_ban_lasts_a_day_or_until_10000_more),
+        TEST(a_ban_ends_every_link_to_the_key),
+        TEST(short_links_have_the_shares_of_an_address_and_a_group),
+        TEST(a_used_rate_follows_the_address_of_a_stranger_and_the_key_of_a_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
