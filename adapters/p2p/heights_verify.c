@@ -327,6 +327,9 @@ bool verify_next(struct peer_reader *r)
     else if (rc)
         verify_refuse(r, s->peer, r->next, why.message);
     if (rc) return false;
+    /* As in link_window, which does not see a height whose hash came from STEP or HEADERS. */
+    if (r->next > r->trusted.height && verify_knows(r, r->next - 1) && !link_down(r, s->peer, &s->link))
+        return false;
     r->blobs.height.step = r->separate.height == r->next ? step_view(&r->separate) : slot_step(s);
     struct swarm_peer *peer = s->step_len ? swarm_find_id(r->heights->swarm, s->peer) : NULL;
     if (peer) {
