@@ -311,6 +311,182 @@ static void a_link_with_256_kib_waiting_gets_announcements(void **state)
     assert_true(far_count(far, PUSH) == 8 && far_count(far, IHAVE) == 2);
 }
 
+/* ---- limits ---- */
+
+static void a_message_of_the_wrong_length_ends_the_link(void **state)
+{
+    static const struct {
+        uint8_t kind;
+        bool asks;
+        uint8_t len, bitmap_len;
+        bool valid;
+    } cases[] = {{IHAVE, false, 34, 0, true},  {IHAVE, false, 18, 0, false}, {GRAFT, false, 17, 0, false},
+                 {GRAFT, true, 16, 0, false},  {PRUNE, false, 0, 0, false},  {HAVE, false, 17, 0, false},
+                 {HAVE, false, 18, 0, true},   {HAVE, false, 49, 32, false}, {HAVE, false, 50, 32, true},
+                 {HAVE, false, 51, 33, false}, {WANT, true, 18, 0, false},   {WANT, true, 19, 0, true},
+                 {WANT, false, 19, 0, false}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const uint8_t bytes[64] = {8, [17] = cases[i].bitmap_len};
+        struct far *far = far_dialled();
+        far_write(far, cases[i].kind, false, cases[i].asks, BODY(BYTES(bytes, cases[i].len)));
+        assert_true(far_bye(far) == (cases[i].valid ? -1 : BYE_MALFORMED) && !far_next(far, GRAFT));
+    }
+}
+
+static void heads_and_bodies_have_their_limits(void **state)
+{
+    static const uint32_t cases[][4] = {
+        /* length of the head, bytes sent, banned, accepted */
+        {0, 0, true, 0},        {1, 1, false, 1},         {2, 1, true, 0},
+        {2, 3, true, 0},        {32, 32, true, 0},        {8196, 8196, false, 1},
+        {8228, 8228, false, 0}, {12288, 12288, false, 0}, {12289, 12289, true, 0}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const uint64_t before = counters->accepted;
+        struct far *far = far_dialled();
+        far_tell(far, PUSH, BODY(U8(TOPIC), U16(cases[i][0]), FILL(0, cases[i][1])));
+        assert_true(far_is_banned(far) == cases[i][2] && counters->accepted - before == cases[i][3]);
+    }
+    assert_int_equal(gossip_publish(gossip, &topic, NO_BODY, NO_BODY, NULL), DSDN_E_USAGE);
+    gossip_leave(gossip, &topic);
+    assert_false(counters->live || counters->live_bytes);
+    assert_int_equal(gossip_publish(gossip, &topic, BODY(U8(1)), NO_BODY, NULL), DSDN_E_USAGE);
+}
+
+static void a_neighbour_has_256_open_announcements_for_a_minute(void **state)
+{
+    struct far *far = far_dialled();
+    uint32_t asked = 0;
+    (void)state;
+    for (uint32_t i = 0; i < 257; i++) announce(far, note_of(i, 0));
+    for (const struct sent *graft; (graft = far_next(far, GRAFT)); asked++, wire_tick())
+        far_answer(far, graft, SWARM_NOT_FOUND, NO_BODY);
+    assert_true(asked == 256 && counters->grafts == 256);
+    for (uint32_t busy_ms = 59999; busy_ms <= 60000; busy_ms++) {
+        far = far_dialled();
+        announce(far, note_of(busy_ms, 0));
+        far_answer(far, far_next(far, GRAFT), SWARM_BUSY, BODY(U32(busy_ms)));
+        wire_pass(busy_ms);
+        assert_int_equal(far_count(far, GRAFT), busy_ms < 60000);
+    }
+}
+
+static void after_600_announcements_a_neighbour_gets_the_inventory(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    for (uint32_t i = 0; i < 601; i++) publish(i, 0);
+    assert_int_equal(far_count(far, IHAVE), 600);
+    wire_pass(1000);
+    const struct sent *inventory = far_next(far, IHAVE);
+    const struct note oldest = note_of(601 - 256, 0);
+    assert_true(inventory->body.len == (size_t)256 * 17 &&
+                memcmp(inventory->body.bytes, oldest.name, 17) == 0);
+}
+
+/* Only a reliable neighbour is asked before the next tick.  There must be no other parent. */
+static bool is_reliable(struct far *far)
+{
+    static uint32_t number = 1000;
+    far_count(far, GRAFT);
+    announce(far, note_of(number++, 0));
+    return far_count(far, GRAFT);
+}
+
+static void a_neighbour_is_doubtful_for_a_minute_or_until_it_responds_in_time(void **state)
+{
+    static const uint32_t cases[][4] = {/* delay, status, pause, reliable */
+                                        {0, SWARM_REFUSED, 59999, false},
+                                        {0, SWARM_REFUSED, 60000, true},
+                                        {399, SWARM_OK, 0, true},
+                                        {400, SWARM_OK, 0, false}};
+    (void)state;
+    for (uint32_t i = 0; i < COUNT(cases); i++) {
+        const struct note n = note_of(i, 0);
+        struct far *far = far_dialled();
+        announce(far, n);
+        wire_pass(cases[i][0]);
+        far_answer(far, far_next(far, GRAFT), (enum swarm_status)cases[i][1], BODY(HEAD(n)));
+        wire_pass(cases[i][2]);
+        assert_int_equal(is_reliable(far), cases[i][3]);
+        far_hang_up(far);
+    }
+    struct far *stranger = far_stranger();
+    assert_false(is_reliable(stranger));
+    push(stranger, note_of(9, 0));
+    assert_true(is_reliable(stranger));
+    far_tell(stranger, PRUNE, BODY(U8(TOPIC)));
+    assert_true(is_reliable(far_dialled()));
+}
+
+static void a_piece_moves_on_and_its_late_copy_is_a_duplicate(void **state)
+{
+    const struct note n = note_of(1, 2);
+    struct far *slow = offer(far_dialled(), n, 1), *stranger = far_stranger();
+    (void)state;
+    push(slow, n);
+    offer(stranger, n, 1);
+    assert_due_in(stranger, WANT, 200);
+    far_answer(stranger, far_next(stranger, WANT), SWARM_BUSY, BODY(U32(70)));
+    assert_due_in(stranger, WANT, 70);
+    far_answer(stranger, far_next(stranger, WANT), SWARM_OK, BODY(FILL(0, PIECE)));
+    far_answer(slow, far_next(slow, WANT), SWARM_OK, BODY(FILL(0, PIECE)));
+    assert_true(counters->body_bytes == PIECE && counters->duplicate_bytes == PIECE && !counters->delivered);
+    assert_true(stranger->peer->useful_ms && !far_next(slow, WANT));
+    assert_status(far_ask(slow, WANT, BODY(NAME(n), U16(256))), SWARM_NOT_FOUND);
+    far_hang_up(slow);
+    assert_true(is_reliable(stranger));
+}
+
+static void the_allowance_of_a_neighbour_shrinks_when_messages_expire(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    publish(1, 1);
+    wire_pass(LIFETIME_MS - 1);
+    const struct note n = publish(2, 0);
+    assert_int_equal(counters->live, 2);
+    wire_pass(1);
+    for (int i = 0; i < 3; i++)
+        assert_status(far_ask(far, GRAFT, BODY(NAME(n))), i < 2 ? SWARM_OK : SWARM_REFUSED);
+}
+
+static void a_second_copy_of_an_early_message_stands_in_for_the_first(void **state)
+{
+    struct far *first = far_dialled(), *second = far_dialled();
+    (void)state;
+    verdict = GOSSIP_LATER;
+    push(first, note_of(1, 0));
+    push(second, note_of(1, 0));
+    push(second, note_of(2, 0));
+    wire_tick();
+    assert_null(far_next(second, GRAFT));
+    far_hang_up(first);
+    assert_int_equal(far_count(second, GRAFT), 1);
+    verdict = GOSSIP_ACCEPT;
+    publish(3, 0);
+    assert_int_equal(counters->accepted, 2);
+}
+
+/* A push of one piece takes 13 ms at 20 Mbit/s, and one round trip more than an announcement. */
+static void a_long_push_may_come_later_before_the_parent_changes(void **state)
+{
+    struct far *parent = far_dialled(), *other = far_dialled();
+    (void)state;
+    push(parent, note_of(9, 0));
+    other->peer->rtt_ms = 20;
+    for (uint32_t faster = 0; faster < 2; faster++) {
+        const struct note n = note_of(faster, 1);
+        announce(other, n);
+        wire_pass(10 + 13 + 20 + faster);
+        for (int copy = 0; copy < 2; copy++) far_tell(parent, PUSH, BODY(HEAD(n), FILL(0, PIECE)));
+        assert_true(far_count(other, GRAFT) == faster && counters->grafts == faster);
+    }
+    assert_true(counters->body_bytes == 2 * (size_t)PIECE &&
+                counters->duplicate_bytes == counters->body_bytes);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -328,6 +504,15 @@ int main(void)
         TEST(a_piece_is_announced_and_served_once_it_is_verified),
         TEST(doubtful_neighbours_are_asked_for_four_pieces_that_nobody_else_offers),
         TEST(strangers_get_an_eighth_while_registered_peers_pull),
-        TEST(a_link_with_256_kib_waiting_gets_announcements)};
+        TEST(a_link_with_256_kib_waiting_gets_announcements),
+        TEST(a_message_of_the_wrong_length_ends_the_link),
+        TEST(heads_and_bodies_have_their_limits),
+        TEST(a_neighbour_has_256_open_announcements_for_a_minute),
+        TEST(after_600_announcements_a_neighbour_gets_the_inventory),
+        TEST(a_neighbour_is_doubtful_for_a_minute_or_until_it_responds_in_time),
+        TEST(a_piece_moves_on_and_its_late_copy_is_a_duplicate),
+        TEST(the_allowance_of_a_neighbour_shrinks_when_messages_expire),
+        TEST(a_second_copy_of_an_early_message_stands_in_for_the_first),
+        TEST(a_long_push_may_come_later_before_the_parent_changes)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

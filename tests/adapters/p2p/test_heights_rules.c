@@ -183,6 +183,61 @@ static void invalid_spans_end_the_link(void **state)
     }
 }
 
+static void announcements_are_50_ms_apart(void **state)
+{
+    (void)state;
+    assert_true(grow(0, 3, 1));
+    tip.height++;
+    heights->announced_ms = wire.now_ms;
+    keep_height(heights,
+                &(struct dsdn_da_height){
+                    .height = tip.height, .proof = BODY(U8(0)), .step = BODY(BYTES(&tip, sizeof tip))},
+                true);
+    assert_due_in(peer, KIND_SPANS, 50);
+    assert_body(far_next(peer, KIND_SPANS), BODY(U64(tip.height)));
+}
+
+static void while_the_rate_is_used_up_inbound_peers_hear_of_64_kib_in_turn(void **state)
+{
+    struct far *fars[] = {far_stranger(), far_stranger(), far_stranger()};
+    (void)state;
+    far_tell(fars[2], KIND_SPANS, BODY(U64(1), U64(FIRST + 2)));
+    heights_charge_relay(heights, 10 << 20);
+    assert_true(grow(0, 65535, 1) && grow(0, 65536, 1));
+    for (size_t i = 0; i < COUNT(fars); i++) assert_int_equal(far_count(fars[i], KIND_SPANS), i == 1 ? 2 : 3);
+    wire_pass(400);
+    assert_due_in(fars[1], KIND_SPANS, 50);
+    assert_body(far_next(fars[1], KIND_SPANS), BODY(U64(FIRST + 2)));
+}
+
+static void the_spans_of_both_stores_are_joined_where_they_touch(void **state)
+{
+    struct proof_store *spare = heights->options.spare = proof_memory_new(16, 4096);
+    (void)state;
+    for (uint64_t at = FIRST - 2; at < FIRST; at++) {
+        assert_true(spare->ops->add(spare, at, 0, BODY(U8(7)), BODY(U8(8))));
+        heights_announce(heights);
+        wire_pass(50);
+    }
+    assert_body(far_next(peer, KIND_SPANS), BODY(U64(FIRST), U64(FIRST), U64(FIRST - 2), U64(FIRST - 2)));
+    assert_body(far_next(peer, KIND_SPANS), BODY(U64(FIRST - 2), U64(FIRST)));
+    assert_response(ask(KIND_PROOFS, FIRST - 1, 0, 1), SWARM_OK, BODY(U32(1), U32(1), U32(1), U8(7), U8(8)));
+    assert_response(far_ask(peer, KIND_STEP, BODY(U64(1), U64(FIRST))), SWARM_OK, BODY(U8(8)));
+    assert_true(heights->status.served == 1 && heights->status.served_bytes == 15);
+    proof_store_close(spare);
+}
+
+static void recent_serves_each_byte_of_a_long_proof_once(void **state)
+{
+    (void)state;
+    assert_true(grow(0, 1 << 20, 1));
+    assert_status(ask(KIND_RECENT, FIRST, 0, 1), SWARM_REFUSED);
+    assert_status(ask(KIND_RECENT, FIRST + 2, 0, 1), SWARM_NOT_FOUND);
+    const uint32_t piece = dsdn_load32(ask(KIND_RECENT, FIRST + 1, 0, 9)->body.bytes + 4);
+    assert_status(ask(KIND_RECENT, FIRST + 1, piece - 1, 1), SWARM_REFUSED);
+    assert_int_equal(ask(KIND_RECENT, FIRST + 1, piece, 1)->body.len, 12 + (1 << 20) - piece + sizeof tip);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -191,6 +246,10 @@ int main(void)
                                        TEST(a_step_is_kept_for_distance_size_age_or_new_validators),
                                        TEST(a_false_step_of_the_node_is_neither_kept_nor_announced),
                                        TEST(entries_and_steps_are_served_within_their_limits),
-                                       TEST(invalid_spans_end_the_link)};
+                                       TEST(invalid_spans_end_the_link),
+                                       TEST(announcements_are_50_ms_apart),
+                                       TEST(while_the_rate_is_used_up_inbound_peers_hear_of_64_kib_in_turn),
+                                       TEST(the_spans_of_both_stores_are_joined_where_they_touch),
+                                       TEST(recent_serves_each_byte_of_a_long_proof_once)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

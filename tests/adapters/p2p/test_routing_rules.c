@@ -1,0 +1,263 @@
+/* link: --wrap=beacons_status --wrap=beacons_rank --wrap=beacons_is_recent_head
+ * --wrap=beacons_is_coordinator --wrap=dsdn_verify */
+/* A relay of transactions, message by message (docs/reference/peers.md, "Transactions").  Older outbound
+ * links are better routes, and a signature is valid if it begins with 0. */
+#include "adapters/p2p/routing_private.h"
+#include "tests/support/peer_wire.h"
+
+enum { SMALL = 256, KIB = 1024, PIECE = 256 * KIB };
+
+static struct routing *routing;
+static struct far *route, *sender;
+static struct gate_facts facts;
+static uint64_t beacon_age_ms, serial;
+
+__typeof__(beacons_status) __wrap_beacons_status;
+__typeof__(beacons_rank) __wrap_beacons_rank;
+__typeof__(beacons_is_coordinator) __wrap_beacons_is_coordinator, __wrap_beacons_is_recent_head;
+__typeof__(dsdn_verify) __wrap_dsdn_verify;
+
+void __wrap_beacons_status(const struct beacons *b, struct beacon_status *out)
+{
+    (void)b;
+    *out = (struct beacon_status){.coordinator_age_ms = beacon_age_ms};
+}
+
+uint64_t __wrap_beacons_rank(const struct beacons *b, const struct swarm_peer *peer)
+{
+    (void)b;
+    return peer->outbound ? 1000 - peer->id : 0;
+}
+
+bool __wrap_beacons_is_coordinator(const struct beacons *b, const uint8_t key[32])
+{
+    (void)b;
+    return !key[0];
+}
+
+bool __wrap_beacons_is_recent_head(const struct beacons *b, const uint8_t hash[32])
+{
+    (void)b, (void)hash;
+    return true;
+}
+
+bool __wrap_dsdn_verify(struct dsdn_key_cache *cache, const uint8_t key[32], const uint8_t message[32],
+                        const uint8_t signature[64])
+{
+    (void)cache, (void)key, (void)message;
+    return !signature[0];
+}
+
+static bool read_facts(void *self, const struct dsdn_bundle *bundle, struct gate_facts *out)
+{
+    (void)self, (void)bundle;
+    *out = facts;
+    return true;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    wire_open(NULL);
+    route = far_dialled();
+    sender = far_stranger();
+    facts = (struct gate_facts){.size_max = 2 * PIECE, .established = true};
+    beacon_age_ms = 60000;
+    return routing_new(wire.swarm, NULL, &(struct gate_options){.facts = read_facts, .work_bits = 1},
+                       &routing, NULL);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    routing_free(routing);
+    wire_close();
+    return 0;
+}
+
+static struct dsdn_view bundle_of(uint8_t author, size_t len)
+{
+    static uint8_t bytes[PIECE + 1] = {
+        DSDN_BUNDLE_POOL, [DSDN_BUNDLE_AT_SCHEME] = 1, [DSDN_BUNDLE_AT_EVENT_COUNT] = 1};
+    bytes[DSDN_BUNDLE_AT_AUTHOR] = author;
+    dsdn_store64(bytes + DSDN_BUNDLE_AT_NONCE, ++serial);
+    dsdn_store32(bytes + DSDN_BUNDLE_AT_EVENTS_LEN, (uint32_t)(len - DSDN_BUNDLE_LEN));
+    return (struct dsdn_view){bytes, len};
+}
+
+/* The reason for which its last request was refused; REFUSAL_NONE: it was not. */
+static int refusal(struct far *far)
+{
+    const struct sent *response = far_response(far, far->request);
+    return has_status(response, SWARM_REFUSED) ? response->body.bytes[0] : REFUSAL_NONE;
+}
+
+static int submit_piece(struct far *far, struct dsdn_view bundle, size_t at)
+{
+    size_t len = bundle.len - at < PIECE ? bundle.len - at : PIECE;
+    far_ask(far, KIND_SUBMIT,
+            BODY(U8(16), U64(7), U32(bundle.len), U32(at), FILL(0, 40), BYTES(bundle.bytes + at, len)));
+    return refusal(far);
+}
+
+static int submit(struct far *far, uint8_t author)
+{
+    return submit_piece(far, bundle_of(author, SMALL), 0);
+}
+
+static int submit_long(uint64_t pause_ms)
+{
+    const struct dsdn_view bundle = bundle_of(1, PIECE + 1);
+    assert_int_equal(submit_piece(sender, bundle, 0), REFUSAL_NONE);
+    wire_pass(pause_ms);
+    return submit_piece(sender, bundle, PIECE);
+}
+
+static void respond(struct far *far, enum swarm_status status, size_t len)
+{
+    far_answer(far, far_next(far, KIND_SUBMIT), status, BODY(FILL(0, len)));
+}
+
+static void a_request_is_checked_and_passed_on_with_one_hop_less(void **state)
+{
+    static const uint32_t cases[][4] = {
+        /* hops, total, offset, refusal */
+        {0, SMALL, 0, REFUSAL_HOPS},           {1, SMALL, 0, REFUSAL_HOPS},
+        {17, SMALL, 0, REFUSAL_HOPS},          {2, SMALL + 1, 0, REFUSAL_MALFORMED},
+        {2, 4 << 20, 0, REFUSAL_MALFORMED},    {2, (4 << 20) + 1, 0, REFUSAL_TOO_LARGE},
+        {2, 0, 0u - SMALL, REFUSAL_MALFORMED}, {2, SMALL, 0, REFUSAL_NONE}};
+    const struct dsdn_view bundle = bundle_of(1, SMALL);
+    (void)state;
+    facts.size_max = SMALL;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        far_ask(sender, KIND_SUBMIT,
+                BODY(U8(cases[i][0]), U64(7), BYTES(cases[i] + 1, 8), FILL(5, 40), VIEW(bundle)));
+        assert_int_equal(refusal(sender), cases[i][3]);
+    }
+    assert_body(far_next(route, KIND_SUBMIT),
+                BODY(U8(1), U64(7), U32(SMALL), U32(0), FILL(5, 40), VIEW(bundle)));
+    assert_int_equal(submit_piece(sender, BODY(VIEW(bundle), U8(0)), 0), REFUSAL_MALFORMED);
+    beacon_age_ms++;
+    assert_int_equal(submit(sender, 1), REFUSAL_NO_ROUTE);
+    facts.expired = true;
+    assert_int_equal(submit(sender, 1), REFUSAL_EXPIRED);
+    facts.size_max--;
+    assert_int_equal(submit(sender, 1), REFUSAL_TOO_LARGE);
+}
+
+static void only_a_signed_answer_or_a_known_reason_is_passed_back(void **state)
+{
+    static const uint8_t cases[][4] = {
+        /* status, every byte, length, refusal */
+        {SWARM_OK, 0, 97, REFUSAL_NONE},           {SWARM_OK, 0, 96, REFUSAL_NO_ANSWER},
+        {SWARM_OK, 1, 97, REFUSAL_NO_ANSWER},      {SWARM_BUSY, 0, 4, REFUSAL_BUSY},
+        {SWARM_REFUSED, 3, 1, REFUSAL_NONCE_USED}, {SWARM_REFUSED, 0, 97, REFUSAL_NO_ANSWER},
+        {SWARM_REFUSED, 18, 1, REFUSAL_NO_ANSWER}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        submit(sender, 1);
+        far_answer(route, far_next(route, KIND_SUBMIT), (enum swarm_status)cases[i][0],
+                   BODY(FILL(cases[i][1], cases[i][2])));
+        assert_true(far_response(sender, sender->request) && refusal(sender) == cases[i][3] &&
+                    far_is_up(route));
+    }
+    submit(sender, 1);
+    wire_pass(6000 + 4 * SMALL / 128 - 1);
+    assert_int_equal(refusal(sender), REFUSAL_NONE);
+    wire_pass(1);
+    assert_int_equal(refusal(sender), REFUSAL_NO_ANSWER);
+}
+
+static void a_link_carries_24_transactions_and_keeps_8_places_for_modest_senders(void **state)
+{
+    static const int passed[] = {8, 8, 2, 2, 2, 2, 0};
+    (void)state;
+    for (size_t i = 0; i < COUNT(passed); i++) {
+        struct far *far = far_stranger();
+        for (int n = 0; n <= passed[i]; n++)
+            assert_int_equal(submit(far, (uint8_t)(i ? n + 1 : 0)),
+                             n < passed[i] ? REFUSAL_NONE : REFUSAL_BUSY);
+    }
+}
+
+static void a_route_that_is_slow_or_fails_is_avoided_for_that_author(void **state)
+{
+    struct far *second = far_dialled(), *third = far_dialled();
+    (void)state;
+    submit(sender, 1);
+    wire_pass(1500 + SMALL / 128 - 1);
+    assert_false(submit(sender, 1) || far_next(second, KIND_SUBMIT));
+    wire_pass(1);
+    submit(sender, 1);
+    respond(second, SWARM_REFUSED, 0);
+    submit(sender, 2);
+    for (int i = 0; i < 3; i++) respond(route, SWARM_REFUSED, 0);
+    wire_pass(299999);
+    assert_true(!submit(sender, 1) && far_next(third, KIND_SUBMIT));
+    assert_true(!submit(sender, 3) && far_next(route, KIND_SUBMIT));
+    wire_pass(1);
+    assert_true(!submit(sender, 1) && far_next(route, KIND_SUBMIT));
+    assert_true(!submit(route, 1) && far_next(second, KIND_SUBMIT));
+}
+
+static void a_piece_may_take_ten_seconds_and_a_link_carries_one_long_transaction(void **state)
+{
+    (void)state;
+    assert_int_equal(submit_long(10001), REFUSAL_BUSY);
+    assert_int_equal(submit_long(10000), REFUSAL_NONE);
+    assert_true(submit_long(0) == REFUSAL_BUSY && routing->sending == PIECE + 1);
+    respond(route, SWARM_OK, 0);
+    assert_true(!routing->sending && !routing->receiving && submit_long(0) == REFUSAL_NONE);
+    submit_piece(sender, bundle_of(1, PIECE + 1), 0);
+    far_hang_up(sender);
+    far_hang_up(route);
+    assert_false(routing->sending || routing->receiving);
+}
+
+static enum gate_refusal admit(uint8_t id, size_t len)
+{
+    static const uint8_t zeros[64];
+    const struct gate_transaction t = {
+        .bundle = {.author = zeros, .signature = zeros}, .facts = facts, .id = {id}, .len = len};
+    struct work_proof work = {.head = {1}};
+    assert_true(work_search(t.id, &work, 1, 256));
+    return gate_admit(&routing->gate, &t, &work);
+}
+
+static void the_gates_have_their_exact_rates(void **state)
+{
+    static const uint32_t cases[][5] = {/* established, pause, id, bytes, refusal */
+                                        {true, 0, 1, 8184 * KIB, REFUSAL_NONE},
+                                        {true, 0, 2, 1, REFUSAL_NONE},
+                                        {true, 62, 3, 1, REFUSAL_AUTHOR_RATE},
+                                        {true, 0, 2, 1, REFUSAL_NONE},
+                                        {true, 1, 3, 1, REFUSAL_NONE},
+                                        {false, 0, 4, 64 * KIB + 1, REFUSAL_STRANGER_SIZE},
+                                        {false, 0, 4, 64 * KIB, REFUSAL_NONE},
+                                        {false, 0, 4, 64 * KIB, REFUSAL_NONE},
+                                        {false, 209999, 5, 8 * KIB, REFUSAL_STRANGERS_RATE},
+                                        {false, 1, 5, 8 * KIB, REFUSAL_NONE}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        facts.established = cases[i][0];
+        wire_pass(cases[i][1]);
+        if (admit((uint8_t)cases[i][2], cases[i][3]) != cases[i][4]) fail_msg("case %zu", i);
+    }
+    for (int pass = 2; pass <= 9; pass++)
+        assert_int_equal(admit(5, 1), pass <= 8 ? REFUSAL_NONE : REFUSAL_WORK_USED);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_request_is_checked_and_passed_on_with_one_hop_less),
+        TEST(only_a_signed_answer_or_a_known_reason_is_passed_back),
+        TEST(a_link_carries_24_transactions_and_keeps_8_places_for_modest_senders),
+        TEST(a_route_that_is_slow_or_fails_is_avoided_for_that_author),
+        TEST(a_piece_may_take_ten_seconds_and_a_link_carries_one_long_transaction),
+        TEST(the_gates_have_their_exact_rates),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
