@@ -1,8 +1,10 @@
+/* link: --wrap=clock_gettime */
 /* The HTTP client (net/http.h), against a loopback socket that the test answers by hand. */
 #include "net/http.h"
 #include "tests/support/scratch.h"
 
 #include <arpa/inet.h>
+#include <time.h>
 
 #define COUNT(array)       (sizeof(array) / sizeof *(array))
 #define SIZED(status, len) "HTTP/1.1 " #status " X\r\nContent-Length: " #len "\r\n\r\n"
@@ -13,6 +15,16 @@ static struct dsdn_http_call *call;
 static int port_fd;
 static char url[64], asked[1024];
 static size_t streamed;
+static time_t now_s = 1000;
+
+/* libcurl keeps the real clock. */
+__typeof__(clock_gettime) __wrap_clock_gettime;
+int __wrap_clock_gettime(clockid_t clock, struct timespec *t)
+{
+    (void)clock;
+    *t = (struct timespec){.tv_sec = now_s};
+    return 0;
+}
 
 static int set_up(void **state)
 {
@@ -179,12 +191,45 @@ static void https_on_loopback_uses_no_proxy(void **state)
     assert_int_equal(first, TLS_HANDSHAKE);
 }
 
+static void run_unfinished(void)
+{
+    struct dsdn_http_answer answer;
+    assert_false(dsdn_http_run(http, 1, NULL) || dsdn_http_done(call, &answer));
+}
+
+static void silence_lasts_until_16_kib_or_a_streamed_byte_arrive(void **state)
+{
+    (void)state;
+    for (int streams = 0; streams < 2; streams++) {
+        const struct dsdn_http_request request = {.url = url,
+                                                  .get = true,
+                                                  .timeout_ms = 120000,
+                                                  .stream = streams ? count_bytes : NULL,
+                                                  .self = &streamed};
+        int fd;
+        dsdn_http_end_call(http, call);
+        assert_false(dsdn_http_start(http, &request, &call, NULL) || dsdn_http_silent_ms(call));
+        while ((fd = accept(port_fd, NULL, NULL)) < 0) run_unfinished();
+        while (recv(fd, asked, sizeof asked, MSG_DONTWAIT) <= 0) run_unfinished();
+        now_s += 3;
+        assert_int_equal(dsdn_http_silent_ms(call), 0);
+        dprintf(fd, UNSIZED "%*s", streams ? 0 : 16383, "");
+        for (int i = 0; i < 4; i++) run_unfinished();
+        assert_int_equal(dsdn_http_silent_ms(call), 3000);
+        dprintf(fd, " ");
+        while (dsdn_http_silent_ms(call)) run_unfinished();
+        close(fd);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_response_has_its_end),
-                                       cmocka_unit_test(a_post_uses_no_proxy_and_follows_no_redirect),
-                                       cmocka_unit_test(urls_are_judged_and_shown_without_their_path),
-                                       cmocka_unit_test(https_on_loopback_uses_no_proxy),
-                                       cmocka_unit_test(a_failed_handshake_gets_advice)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_response_has_its_end),
+        cmocka_unit_test(a_post_uses_no_proxy_and_follows_no_redirect),
+        cmocka_unit_test(urls_are_judged_and_shown_without_their_path),
+        cmocka_unit_test(https_on_loopback_uses_no_proxy),
+        cmocka_unit_test(a_failed_handshake_gets_advice),
+        cmocka_unit_test(silence_lasts_until_16_kib_or_a_streamed_byte_arrive)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -409,6 +409,54 @@ static void a_feed_holds_only_what_is_unread_and_within_its_limit(void **state)
     assert_true(!*hear(fd) && !is_open(fd) && !feed.listeners);
 }
 
+static void a_handler_can_end_its_request_in_several_ways(void **state)
+{
+    struct dsdn_text text;
+    (void)state;
+    restart(0, NULL);
+    int fd = ask(HEAD("GET http://x/park?a", ""));
+    assert_string_equal(dsdn_request_head(last)->target, "/park?a");
+    dsdn_answer_header(last, "A", "~\x7f\x1f!\n");
+    dsdn_text_init(&text, 4, 0);
+    dsdn_text_put(&text, "too long", 8);
+    dsdn_answer_text(last, 200, "text/plain", &text);
+    assert_true(status_of(fd) == 503 && strstr(heard, "\nA: ~  ! \r") && strstr(heard, "application/json"));
+    say(fd, HEAD("GET /park", ""));
+    dsdn_request_cut(last);
+    assert_true(!status_of(fd) && !is_open(fd));
+}
+
+static void time_in_which_the_server_holds_a_body_does_not_count_against_it(void **state)
+{
+    (void)state;
+    restart(0, NULL);
+    int fd = ask(UNFINISHED("PUT /slow") "a");
+    pass(100000);
+    dsdn_answer_error(&server->connections->request->open, 422, "ENOUGH", "");
+    settle();
+    assert_true(ends_in(fd, 30000));
+}
+
+static void unusual_heads_get_their_responses(void **state)
+{
+    static const char *const cases[][2] = {
+        {HEAD("GET /nowhere", "Content-Length: 0\r\ntransfer-encoding: chunked\r\n"), "NOT_FOUND"},
+        {HEAD("PUT /", "Content-Length: 4000\r\nExpect: 100-continue\r\n"), "100 Continue"},
+        {HEAD("OPTIONS /", "Content-Length: 1\r\n") "a", "Access-Control-Max-Age: 86400\r"},
+        {HEAD("POST /", ""),
+         "Expose-Headers: Accept-Ranges, Content-Disposition, Content-Range, ETag, Retry-After\r"},
+        {HEAD("GET /socket", "Upgrade: h2c\r\nSec-WebSocket-Key: a\r\nSec-WebSocket-Version: 13\r\n"),
+         " 426 "},
+        {HEAD("GET /socket",
+              "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: a" HEX16 HEX16 HEX16
+                  HEX16 "\r\n"),
+         " 426 "}};
+    (void)state;
+    restart(0, NULL);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        if (!strstr(hear(ask(cases[i][0])), cases[i][1])) fail_msg("%s%s", cases[i][0], heard);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -422,7 +470,10 @@ int main(void)
                                        TEST(routes_are_matched_and_admitted),
                                        TEST(a_silent_websocket_is_pinged_and_then_closed),
                                        TEST(a_listener_resumes_or_hears_of_the_gap),
-                                       TEST(a_feed_holds_only_what_is_unread_and_within_its_limit)};
+                                       TEST(a_feed_holds_only_what_is_unread_and_within_its_limit),
+                                       TEST(a_handler_can_end_its_request_in_several_ways),
+                                       TEST(time_in_which_the_server_holds_a_body_does_not_count_against_it),
+                                       TEST(unusual_heads_get_their_responses)};
     signal(SIGPIPE, SIG_IGN);
     return uv_loop_init(&loop) || cmocka_run_group_tests(tests, NULL, NULL) || uv_loop_close(&loop);
 }
