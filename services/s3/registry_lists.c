@@ -129,7 +129,8 @@ static int add_referrer(struct oci_call *c, const char *digest)
     if (!descriptor || !type || !oci_digest_valid(digest) || !strstr(descriptor, digest) || (*c->filter && strcmp(c->filter, type) != 0))
         return DSDN_OK;
     int rc = oci_find_content(c, c->path.name, MANIFEST_KEYS, digest); /* S3 may have deleted it */
-    if (rc || !c->entry) return rc;
+    const char *subject = c->entry ? bucket_entry_attribute(c->entry, OCI_SUBJECT) : NULL;
+    if (!subject || strcmp(subject, c->digest) != 0) return rc; /* S3 may have copied the entry here */
     c->partial = c->cnt && c->text.len + strlen(descriptor) + 3 > OCI_MANIFEST_MAX;
     if (c->partial) return SCAN_STOP;
     dsdn_text_format(&c->text, "%s%s", c->cnt++ ? "," : "", descriptor);

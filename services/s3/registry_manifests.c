@@ -121,11 +121,25 @@ int oci_put_manifest(struct task *t)
 
 /* ---- DELETE ---- */
 
+static task_step remove_tags;
+
+/* c->entry is the manifest. */
+static int start_removing_tags(struct oci_call *c)
+{
+    c->version = c->entry->version;
+    c->within = oci_key(c->path.name, TAG_KEYS, "");
+    int rc = oci_seek(c, NULL);
+    return rc ? rc : task_then(&c->task, remove_tags);
+}
+
 static int remove_manifest(struct task *t)
 {
     struct oci_call *c = oci_of(t);
     int rc = find_manifest(c);
     if (rc) return rc;
+    /* A push during the scan may have added a tag that the cursor had passed. */
+    if (c->entry->version.origin != c->version.origin || c->entry->version.serial != c->version.serial)
+        return start_removing_tags(c);
     const char *subject = bucket_entry_attribute(c->entry, OCI_SUBJECT);
     const struct raw_key key = oci_key(c->path.name, MANIFEST_KEYS, c->digest),
                          referrer = oci_referrer_key(c->path.name, subject ? subject : "", c->digest);
@@ -153,10 +167,7 @@ int oci_delete_manifest(struct task *t)
     struct oci_call *c = oci_of(t);
     int rc = by_digest(c) ? find_manifest(c) : resolve(c);
     if (rc) return rc;
-    if (by_digest(c)) {
-        c->within = oci_key(c->path.name, TAG_KEYS, "");
-        return (rc = oci_seek(c, NULL)) ? rc : task_then(t, remove_tags);
-    }
+    if (by_digest(c)) return start_removing_tags(c);
     const struct raw_key key = oci_key(c->path.name, TAG_KEYS, c->path.reference);
     const struct bucket_entry gone = oci_tombstone(&key);
     return oci_write(c, &gone, 1, oci_answer_202);

@@ -39,6 +39,7 @@ struct oci_call {
 
     struct bucket *bucket; /* NULL: it does not exist, and the request does not create it */
     uint64_t created_ms;
+    struct bucket_version version; /* of the manifest whose tags are being deleted */
     struct bucket_entry *entry, *listed;
     struct bucket_cursor *cursor, *probe;
     struct raw_key within; /* of the cursor */
