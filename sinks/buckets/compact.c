@@ -169,6 +169,12 @@ static bool is_expired_upload(struct dsdn_view key, uint64_t now_ms)
     return dsdn_hex_decode((const char *)id, 6, start + 2) && dsdn_load64_be(start) + (uint64_t)UPLOAD_DAYS * UPKEEP_DAY_MS < now_ms;
 }
 
+/* False for a part.  An upload to the registry is a single entry, with the key of part 0. */
+static bool is_upload_itself(struct dsdn_view key)
+{
+    return key.bytes[2] == 'k' || !memcmp(key.bytes + key.len - 2, "\0\0", 2);
+}
+
 /* *end: there are no more entries. */
 static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn_error *error)
 {
@@ -180,7 +186,7 @@ static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn
     if (!c->entry && (rc = bucket_entry_decode(key, value, &c->entry, error))) return rc;
     if (c->entry->kind != BUCKET_DELETED && is_expired_upload(c->entry->key, c->survey->log.time_ms)) {
         if ((rc = replace(c, &(struct bucket_entry){.key = c->entry->key, .kind = BUCKET_DELETED}, error))) return rc;
-        c->report->expired_uploads += c->entry->key.bytes[2] == 'k';
+        c->report->expired_uploads += is_upload_itself(c->entry->key);
     } else if ((rc = move_entry(c, work, error))) {
         return rc;
     }

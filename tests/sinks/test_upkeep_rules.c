@@ -379,6 +379,23 @@ static void only_uploads_expire_and_only_after_their_seventh_day(void **state)
     rig_expect(s->bucket, other, "");
 }
 
+static void an_expired_registry_upload_is_counted_and_a_part_is_not(void **state)
+{
+    static const uint8_t parts[][2] = {{0, 0}, {0, 1}, {1, 0}};
+    struct side *s = start_public(DAY);
+    char key[64];
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        size_t len = (size_t)snprintf(key, sizeof key, "\xffup%012" PRIx64 "%020d", rig.net->time_ms, i);
+        memcpy(key + len, parts[i], 2);
+        const struct bucket_entry e = {.key = {(uint8_t *)key, len + 2}, .kind = BUCKET_OBJECT};
+        RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = &e}, 1, 0, NULL, &rig.error));
+    }
+    side_flush(s);
+    pass((uint64_t)8 * DAY);
+    assert_int_equal(upkeep(s, UPKEEP_COMPACT).expired_uploads, 1);
+}
+
 /* ---- rewriting ---- */
 
 static uint64_t fee;
@@ -648,6 +665,7 @@ int main(void)
         RIG_TEST(a_write_during_a_round_keeps_the_pack_that_it_names),
         RIG_TEST(a_pack_is_spared_while_a_transfer_holds_it),
         RIG_TEST(a_deletion_that_cannot_be_paid_ends_the_round),
+        RIG_TEST(an_expired_registry_upload_is_counted_and_a_part_is_not),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
