@@ -1,7 +1,11 @@
-/* link: --wrap=natsConnection_RequestString --wrap=natsConnection_PublishMsg --wrap=natsSubscription_NextMsg --wrap=natsConnection_Connect
-   --wrap=natsConnection_SubscribeSync --wrap=natsConnection_GetLastError --wrap=natsConnection_GetMaxPayload --wrap=natsConnection_Close
-   --wrap=natsConnection_Destroy --wrap=natsOptions_SetSecure --wrap=natsOptions_SetUserInfo --wrap=natsOptions_SetToken
-   --wrap=host_call --wrap=clock_ticks */
+/* link: --wrap=natsConnection_RequestString --wrap=natsConnection_PublishMsg --wrap=natsSubscription_NextMsg
+   --wrap=natsConnection_Connect
+   --wrap=natsConnection_SubscribeSync --wrap=natsConnection_GetLastError --wrap=natsConnection_GetMaxPayload
+   --wrap=natsConnection_Close
+   --wrap=natsConnection_Destroy --wrap=natsOptions_SetSecure --wrap=natsOptions_SetUserInfo
+   --wrap=natsOptions_SetToken
+   --wrap=host_call --wrap=clock_ticks
+   --wrap=dsdn_follow_store */
 /* Publishing a log to NATS (docs/formats/nats-messages.md): real logs, and a JetStream server in memory. */
 #include "tests/support/jetstream_fake.h"
 
@@ -651,6 +655,77 @@ static void a_directory_without_a_settled_batch_is_reported_once(void **state)
     assert_int_equal(nth("dsdn.start", 0), js.last);
 }
 
+static void a_log_that_begins_too_late_publishes_nothing(void **state)
+{
+    const struct dsdn_store_options writing = {.write = true};
+    struct dsdn_store_start from = {.sequence = 2, .event = 2};
+    const struct path shorter = sub(&dir, "shorter");
+    (void)state;
+    append(2, 1);
+    need(step());
+    publisher_disconnect(publisher);
+    dsdn_store_close(store);
+    memcpy(from.prev, hash_before(2), 32);
+    need(dsdn_store_create(shorter.text, &writing, (struct dsdn_view){net.genesis.bytes, net.genesis.len},
+                           net.genesis.hash, &from, &error));
+    need(dsdn_store_open(shorter.text, &writing, &store, NULL, &error));
+    publisher->store = store;
+    assert_refused(step(), DSDN_E_AGAIN, "no batches yet", "wait");
+    append(1, 1);
+    need(step());
+    assert_int_equal(nth("dsdn.batch", 2), js.last);
+    publisher_disconnect(publisher);
+    js_truncate(nth("dsdn.batch", 1) - 1);
+    assert_refused(step(), DSDN_E_INCOMPLETE, "needs batch 1, but the log begins at batch 2", "longer log");
+}
+
+static void an_expired_initial_state_is_continued_even_with_unsettled(void **state)
+{
+    (void)state;
+    publisher->unsettled = true;
+    js.breaks_at = 3;
+    assert_int_equal(step(), DSDN_E_AGAIN);
+    js.removed = js.last;
+    publisher->unsettled = false;
+    need(step());
+    assert_int_equal(nth("dsdn.start", 0), js.last);
+}
+
+static void a_failure_without_advice_ends_the_service(void **state)
+{
+    (void)state;
+    js_store("dsdn.start", "t1.0.0.0.000102030405060708090a0b0c0d0e0f.1011121314151617", "", 0);
+    assert_int_equal(mirror_nats_tick(&mirror, &error), DSDN_E_WRONG_GENESIS);
+    assert_has(error.message, "another network");
+}
+
+INSTEAD(struct dsdn_store *, dsdn_follow_store, (struct dsdn_follow * f))
+{
+    return (void)f, store;
+}
+
+static void a_followers_batches_are_published_once_settled_and_durable(void **state)
+{
+    (void)state;
+    options.log = NULL;
+    append(3, 1);
+    tick_after(0);
+    assert_int_equal(js.connections, 0);
+    mirror.host.has_state = true;
+    mirror.host.log = (struct dsdn_follow_status){.next = 3, .settled = 1, .durable = 1};
+    tick_after(0);
+    assert_true(mirror_nats_done(&mirror) && publisher->counts.next == 1);
+    mirror.host.log.settled = 2;
+    tick_after(0);
+    assert_false(mirror_nats_done(&mirror));
+    mirror.host.log.durable = 3;
+    tick_after(0);
+    assert_true(mirror_nats_done(&mirror) && publisher->counts.next == 2 && mirror.host.log.next == 3);
+    publisher->unsettled = true;
+    tick_after(0);
+    assert_int_equal(publisher->counts.next, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_DA(name) cmocka_unit_test_setup_teardown(name, set_up_with_da, tear_down)
 
@@ -682,6 +757,10 @@ int main(void)
         TEST(a_rollback_of_the_log_makes_it_find_its_place_again),
         TEST(lost_messages_and_rollbacks_are_reported),
         TEST_WITH_DA(a_directory_without_a_settled_batch_is_reported_once),
+        TEST(a_log_that_begins_too_late_publishes_nothing),
+        TEST(an_expired_initial_state_is_continued_even_with_unsettled),
+        TEST(a_failure_without_advice_ends_the_service),
+        TEST_WITH_DA(a_followers_batches_are_published_once_settled_and_durable),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     (void)nats_CloseAndWait(0); /* libnats frees messages in a thread of its own */
