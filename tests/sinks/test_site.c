@@ -372,6 +372,58 @@ static void a_lookup_may_take_twenty_seconds(void **state)
                 !counts.refused);
 }
 
+static void a_redirect_keeps_a_query_of_2048_bytes(void **state)
+{
+    static char query[2050];
+    (void)state;
+    for (size_t len = 2048; len <= 2049; len++) {
+        assert_int_equal(ASK(.path = NULL, .query = memset(query, 'q', len)), 301);
+        assert_int_equal(strlen(header("Location")), 2 + 64 + 1 + (len == 2048 ? 1 + len : 0));
+        assert_string_equal(header("Cache-Control"), "no-cache");
+    }
+}
+
+static void a_body_outlasts_a_short_outage_and_a_long_one_is_counted(void **state)
+{
+    static uint8_t bytes[BODY_MAX];
+    struct dsdn_gateway_counts counts;
+    (void)state;
+    put_bytes("film", (struct dsdn_view){bytes, sizeof bytes});
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = "film", .http.range = "bytes=0-0"), 206);
+    rig.net->nodes_away = true;
+    assert_int_equal(ASK(.path = "film"), 0);
+    const size_t sent = 1 + t.len;
+    begin((struct site_ask){.path = "film"});
+    for (int i = 0; i < 300; i++) step(); /* the client is slow */
+    t.len = (size_t)site_get_read(t.get, bytes, sizeof bytes, rig.now_ms);
+    for (int i = 0; i < 100; i++) step();
+    rig.net->nodes_away = false;
+    assert_int_equal(finish(), 200);
+    sites_counts(t.sites, &counts);
+    assert_true(counts.broken == 1 && counts.bytes == sent + sizeof bytes && !counts.refused);
+}
+
+static void a_request_that_finds_no_memory_in_time_is_refused(void **state)
+{
+    struct site_get *unread[RATE * SITE_RATE_FACTOR - 2];
+    struct dsdn_gateway_counts before, after;
+    (void)state;
+    assert_int_equal(ASK(.path = ""), 200);
+    site_get_free(t.get);
+    t.get = NULL;
+    for (size_t i = 0; i < RATE * SITE_RATE_FACTOR - 2; i++)
+        unread[i] = sites_get(t.sites, &(struct site_ask){.path = ""}, rig.now_ms);
+    assert_int_equal(ASK(.path = ""), 503);
+    assert_string_equal(header("Retry-After"), "5");
+    sites_counts(t.sites, &before);
+    assert_int_equal(ASK(.path = ""), 429);
+    assert_string_equal(header("Retry-After"), "40");
+    sites_counts(t.sites, &after);
+    assert_true(before.refused && after.refused == before.refused + 1 && !after.broken);
+    for (size_t i = 0; i < RATE * SITE_RATE_FACTOR - 2; i++) site_get_free(unread[i]);
+}
+
 #define SITE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -386,6 +438,9 @@ int main(void)
                                        cmocka_unit_test(labels_and_hosts),
                                        SITE_TEST(the_values_of_headers_have_limits),
                                        SITE_TEST(an_exact_path_has_no_substitute),
-                                       SITE_TEST(a_lookup_may_take_twenty_seconds)};
+                                       SITE_TEST(a_lookup_may_take_twenty_seconds),
+                                       SITE_TEST(a_redirect_keeps_a_query_of_2048_bytes),
+                                       SITE_TEST(a_body_outlasts_a_short_outage_and_a_long_one_is_counted),
+                                       SITE_TEST(a_request_that_finds_no_memory_in_time_is_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
