@@ -27,6 +27,8 @@ static long check_confined(void)
                            is_refused(open("/dev/null", O_RDONLY)),
                            is_refused(socket(AF_UNIX, SOCK_STREAM, 0)),
                            is_refused(socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC)),
+                           is_refused(socket(AF_INET6, SOCK_DGRAM, 0)),
+                           is_refused(ioctl(fd, FIOSETOWN, &own)),
                            is_refused(kill(own, 0)),
                            is_refused(syscall(SYS_execve, "", NULL, NULL)),
                            is_refused(syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0))};
