@@ -14,6 +14,7 @@ static struct {
     struct dsdn_upload_options options;
     struct dsdn_upload_seen seen; /* what the log says of every chunk */
     uint32_t bundles;
+    int submit_result;
 } t;
 
 static int begin(void **unused)
@@ -58,7 +59,7 @@ static int count_bundle(void *self, const uint8_t *bundle, size_t len, struct ds
 {
     (void)self, (void)bundle, (void)len, (void)e;
     t.bundles++;
-    return DSDN_OK;
+    return t.submit_result;
 }
 
 static int open_upload(const struct dsdn_upload_options *options)
@@ -354,6 +355,68 @@ static void each_status_has_its_sentence(void **unused)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         dsdn_upload_say(&cases[i].status, NULL, said, sizeof said);
         assert_string_equal(said, cases[i].text);
+    }
+}
+
+static void a_declaration_that_was_not_taken_is_repeated_after_a_second(void **unused)
+{
+    (void)unused;
+    t.submit_result = DSDN_E_AGAIN;
+    start_small_upload();
+    after(SECOND - 1);
+    assert_int_equal(t.bundles, 1);
+    after(1);
+    assert_int_equal(t.bundles, 2);
+}
+
+static void a_chunk_without_a_node_is_tried_again_after_a_second(void **unused)
+{
+    (void)unused;
+    t.seen.node_cnt = 0;
+    start_small_upload();
+    t.seen.node_cnt = 1;
+    expect_parcel_after(SECOND, 0);
+}
+
+static void a_delivered_chunk_forgets_earlier_failures(void **unused)
+{
+    (void)unused;
+    t.seen.node_cnt = 1;
+    start_small_upload();
+    for (int i = 0; i < 2; i++) {
+        answer(DSDN_E_NO_SPACE);
+        expect_parcel_after(SECOND, 0);
+        answer(DSDN_OK);
+        expect_parcel_after((uint64_t)5 * MINUTE, 0);
+        assert_false(upload_status().full);
+    }
+}
+
+/* A private object that the log lacks is declared, deleted and replaced.  A public one is only replaced. */
+static void a_file_that_grew_between_two_runs_is_uploaded_anew(void **unused)
+{
+    (void)unused;
+    for (t.options.enc = DSDN_FILE_PLAIN; t.options.enc <= DSDN_FILE_XCHACHA; t.options.enc++) {
+        start_small_upload();
+        t.n->size++;
+        t.bundles = 0;
+        must(open_upload(&t.options));
+        after(0);
+        assert_true(upload_status().changed == 1 && upload_status().size == 101);
+        assert_int_equal(t.bundles, t.options.enc ? 3 : 1);
+        must(unlink(t.journal.text));
+    }
+}
+
+static void a_fixed_chunk_size_limits_the_size_of_a_file(void **unused)
+{
+    enum dsdn_upload_next next;
+    (void)unused;
+    t.options.enc = DSDN_FILE_PLAIN;
+    for (uint64_t over = 0; over < 2; over++) {
+        t.n->size = (uint64_t)(DSDN_FILE_CHUNKS_MAX - 1) * DSDN_LEAF_BYTES + over;
+        must(open_upload(&t.options));
+        assert_int_equal(dsdn_upload_step(t.upload, 0, &next, &error), over ? DSDN_E_TOO_LARGE : DSDN_OK);
     }
 }
 
@@ -681,6 +744,11 @@ int main(void)
         TEST(parity_does_not_count_towards_the_size_of_an_object),
         TEST(data_that_is_declared_as_parity_counts_once_the_manifest_is_read),
         TEST(names_are_composed_decomposed_or_folded),
+        TEST(a_declaration_that_was_not_taken_is_repeated_after_a_second),
+        TEST(a_chunk_without_a_node_is_tried_again_after_a_second),
+        TEST(a_delivered_chunk_forgets_earlier_failures),
+        TEST(a_file_that_grew_between_two_runs_is_uploaded_anew),
+        TEST(a_fixed_chunk_size_limits_the_size_of_a_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

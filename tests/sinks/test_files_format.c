@@ -367,6 +367,120 @@ static void shares(void **state)
     assert_int_equal(dsdn_shares_join(all, 2, got, &error), DSDN_E_PROOF);
 }
 
+static void chunk_sizes_and_counts_have_limits(void **state)
+{
+    enum { KIB = 1 << 10, MIB = 1 << 20, MOST = DSDN_FILE_CHUNKS_MAX };
+    static const struct {
+        uint32_t chunk_bytes, data_chunks;
+        uint8_t enc, coded; /* as 1+1 */
+        bool valid;
+    } cases[] = {
+        {256 * KIB, 9, 0, 0, true},      {128 * KIB, 9, 0, 0, false},  {768 * KIB, 9, 0, 0, false},
+        {64 * MIB, 9, 0, 0, true},       {128 * MIB, 9, 0, 0, false},  {MIB, 1, 0, 0, false},
+        {MIB, MOST - 1, 0, 0, true},     {MIB, MOST, 0, 0, false},     {64 * KIB, 20, 0, 1, true},
+        {64 * KIB - 1, 20, 0, 1, false}, {64 * MIB, 9, 0, 1, true},    {64 * MIB + 1, 9, 0, 1, false},
+        {MIB, MOST / 2 - 1, 0, 1, true}, {MIB, MOST / 2, 0, 1, false}, {MIB + 16, 9, 0, 1, true},
+        {MIB + 16, 9, 1, 1, false},      {MIB + 17, 9, 1, 1, true},    {MIB, 9, 1, 1, true}};
+    uint8_t head[DSDN_FILE_HEAD_MAX], bytes[512];
+    struct dsdn_view inside;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_file f = {.size = (uint64_t)cases[i].chunk_bytes * cases[i].data_chunks,
+                              .chunk_bytes = cases[i].chunk_bytes,
+                              .enc = cases[i].enc,
+                              .erasure = {cases[i].coded, cases[i].coded},
+                              .name = "a"};
+        struct dsdn_file_cipher *c = dsdn_file_cipher_new(f.enc, file_key, object);
+        uint32_t len = dsdn_file_head(f.enc, file_key, object, ada.public_key, 1, head);
+        dsdn_file_head_set_erasure(head, f.erasure);
+        len = dsdn_file_manifest(&f, head, len, NULL, c, bytes);
+        int rc = dsdn_file_read_manifest(bytes, len, dsdn_file_chunks(&f), c, &f, &inside, &error);
+        dsdn_file_cipher_free(c);
+        if (rc != (cases[i].valid ? DSDN_OK : DSDN_E_MALFORMED)) fail_msg("case %zu: %d", i, rc);
+    }
+    struct dsdn_file f = {.size = 16ull << 30};
+    assert_true(!dsdn_file_cut(&f, &error) && f.chunk_bytes == 32 * MIB);
+    f.size = (uint64_t)(MOST - 1) * 64 * MIB;
+    assert_int_equal(dsdn_file_cut(&f, &error), DSDN_OK);
+    f.size++;
+    assert_int_equal(dsdn_file_cut(&f, &error), DSDN_E_TOO_LARGE);
+}
+
+static void each_byte_of_a_manifest_has_its_range(void **state)
+{
+    enum { TYPE = 16 + 48 + 3 };
+    static const struct {
+        uint8_t at, value;
+        int code;
+    } cases[] = {{7, 'X', DSDN_E_FORMAT},        {8, 0, DSDN_E_FORMAT},         {8, 3, DSDN_E_FORMAT},
+                 {9, 3, DSDN_E_FORMAT},          {12, 1, DSDN_E_MALFORMED},     {15, 1, DSDN_E_MALFORMED},
+                 {31, 1, DSDN_E_MALFORMED},      {TYPE, ' ', DSDN_OK},          {TYPE, '~', DSDN_OK},
+                 {TYPE, 0x1f, DSDN_E_MALFORMED}, {TYPE, 0x7f, DSDN_E_MALFORMED}};
+    static uint8_t locks[DSDN_FILE_HEAD_MAX + 2 * DSDN_FILE_LOCK] = "DSDNFILE\1\1";
+    char type[DSDN_FILE_TYPE_MAX + 1] = "";
+    struct made m = make(5, DSDN_FILE_PLAIN, "..a", memset(type, 't', DSDN_FILE_TYPE_MAX));
+    struct dsdn_view inside;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t before = m.chunk[cases[i].at];
+        m.chunk[cases[i].at] = cases[i].value;
+        if (dsdn_file_read_manifest(m.chunk, m.len, 1, NULL, &m.file, &inside, &error) != cases[i].code)
+            fail_msg("case %zu", i);
+        m.chunk[cases[i].at] = before;
+    }
+    m.chunk[TYPE - 2] = 'a';
+    m.chunk[28]--; /* the type gains the last byte of the name */
+    m.chunk[29]++;
+    assert_int_equal(dsdn_file_read_manifest(m.chunk, m.len, 1, NULL, &m.file, &inside, &error),
+                     DSDN_E_MALFORMED);
+    assert_non_null(strstr(error.message, "media type"));
+    free(m.chunk);
+    locks[10] = 64;
+    assert_int_equal(dsdn_file_enc_of(locks, DSDN_FILE_HEAD_MAX), -1);
+    assert_int_equal(
+        dsdn_file_read_manifest(locks, DSDN_FILE_HEAD_MAX + 1, 1, NULL, &m.file, &inside, &error),
+        DSDN_E_NOT_FOUND);
+    locks[10] = 65;
+    assert_int_equal(dsdn_file_enc_of(locks, sizeof locks), -1);
+}
+
+static void each_field_of_a_share_is_checked(void **state)
+{
+    static const struct {
+        uint8_t at, flipped; /* in the second share, which begins with 1, 2, 3, 2 */
+        int code;
+    } cases[] = {{0, 3, DSDN_E_MALFORMED}, {1, 3, DSDN_E_MALFORMED}, {1, 6, DSDN_E_MALFORMED},
+                 {3, 2, DSDN_E_MALFORMED}, {3, 6, DSDN_E_MALFORMED}, {1, 1, DSDN_E_USAGE},
+                 {2, 1, DSDN_E_USAGE},     {19, 1, DSDN_E_USAGE},    {67, 1, DSDN_E_USAGE},
+                 {51, 1, DSDN_E_PROOF}};
+    static uint8_t all[256 * DSDN_SHARE_LEN];
+    uint8_t *second = all + DSDN_SHARE_LEN, secret[32];
+    (void)state;
+    assert_int_equal(dsdn_shares_make(file_key, 2, 256, all, &error), DSDN_E_USAGE);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(dsdn_shares_make(file_key, 2, 3, all, &error), DSDN_OK);
+        second[cases[i].at] ^= cases[i].flipped;
+        assert_int_equal(dsdn_shares_join(all, 2, secret, &error), DSDN_E_CHECKSUM);
+        assert_non_null(strstr(error.message, "share 2"));
+        dsdn_store32(second + 68, dsdn_crc32c(0, second, 68));
+        assert_int_equal(dsdn_shares_join(all, 2, secret, &error), cases[i].code);
+        assert_true(dsdn_zero32(secret));
+    }
+}
+
+/* With a polynomial of too low a degree, shares that claim a lower threshold would give the key. */
+static void fewer_shares_than_needed_do_not_determine_the_key(void **state)
+{
+    uint8_t all[3 * DSDN_SHARE_LEN], secret[32];
+    (void)state;
+    assert_int_equal(dsdn_shares_make(file_key, 3, 3, all, &error), DSDN_OK);
+    for (uint8_t *share = all; share < all + sizeof all; share += DSDN_SHARE_LEN) {
+        share[1] = 2;
+        dsdn_store32(share + 68, dsdn_crc32c(0, share, 68));
+    }
+    assert_int_equal(dsdn_shares_join(all, 2, secret, &error), DSDN_E_PROOF);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -374,9 +488,19 @@ int main(void)
     dsdn_sign_key_from_seed(&bert, (uint8_t[32]){2});
     dsdn_sign_key_from_seed(&cora, (uint8_t[32]){3});
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cut),          cmocka_unit_test(span),     cmocka_unit_test(xchacha_is_xchacha),
-        cmocka_unit_test(known_values), cmocka_unit_test(segments), cmocka_unit_test(manifests),
-        cmocka_unit_test(strangers),    cmocka_unit_test(hostile),  cmocka_unit_test(shares),
+        cmocka_unit_test(cut),
+        cmocka_unit_test(span),
+        cmocka_unit_test(xchacha_is_xchacha),
+        cmocka_unit_test(known_values),
+        cmocka_unit_test(segments),
+        cmocka_unit_test(manifests),
+        cmocka_unit_test(strangers),
+        cmocka_unit_test(hostile),
+        cmocka_unit_test(shares),
+        cmocka_unit_test(chunk_sizes_and_counts_have_limits),
+        cmocka_unit_test(each_byte_of_a_manifest_has_its_range),
+        cmocka_unit_test(each_field_of_a_share_is_checked),
+        cmocka_unit_test(fewer_shares_than_needed_do_not_determine_the_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
