@@ -164,6 +164,7 @@ static bool keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, u
             continue;
         }
         if (dsdn_state_v3(s) ? outranked(s, chunk, plan, i, kept, avoided, avoided_cnt) : again && zone_open) continue;
+        plan->rule[kept] = plan->rule[i];
         plan->node[kept++] = plan->node[i];
     }
     for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], kept);
@@ -370,6 +371,27 @@ static bool rebuild(struct dsdn_authority *a, const struct dsdn_state *s, uint64
     return assign(a, s, chunk, to, until(a, s, time_ms, chunk, to));
 }
 
+/* Removes the nodes that already receive `most` copies from a plan, and those that the reducer accepts only
+ * after one of them. */
+static void keep_free(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk,
+                      struct dsdn_placement *plan, uint32_t most)
+{
+    uint32_t busy[DSDN_PLACEMENT_MAX], busy_cnt = 0, kept = 0;
+    bool zone_open = false;
+    for (uint32_t i = 0; i < plan->cnt; i++) {
+        bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
+        if (a->under_way[1][plan->node[i]] >= most) {
+            busy[busy_cnt++] = plan->node[i];
+            zone_open |= !again;
+            continue;
+        }
+        if (dsdn_state_v3(s) ? outranked(s, chunk, plan, i, kept, busy, busy_cnt) : again && zone_open)
+            continue;
+        plan->node[kept++] = plan->node[i];
+    }
+    plan->cnt = kept;
+}
+
 /* HealAssigned needs a live source.  Without one the chunk is assigned like a new one, and its new holder fetches it from
  * the suspect replicas. */
 static bool heal(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk)
@@ -382,10 +404,11 @@ static bool heal(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t 
     dsdn_pieces_replan(&a->pieces, s, time_ms, chunk, &plan.targets);
     if (source == DSDN_NO_ROW) return rebuild(a, s, time_ms, chunk, &plan.targets, most);
     keep_healthy(a, s, chunk, &plan.targets);
+    keep_free(a, s, chunk, &plan.targets, most);
     for (uint32_t i = 0; i < plan.targets.cnt; i++) {
         uint32_t to = plan.targets.node[i];
         uint8_t *out = &a->under_way[0][source], *in = &a->under_way[1][to];
-        if (*out >= most || *in >= most) continue;
+        if (*out >= most) break;
         struct dsdn_ev_heal_assigned e = {.chunk = k->chunk,
                                           .from = dsdn_node_at(s, source)->id,
                                           .to = dsdn_node_at(s, to)->id,
