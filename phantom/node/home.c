@@ -60,12 +60,26 @@ int phantom_home_keys(const char *dir, bool create, struct phantom_home_keys *ke
     return rc ? rc : phantom_home_key(dir, "attest.key", create, &keys->attest, error);
 }
 
+/* The network's name, its profile and its seats determine all other fields. */
+static int check_fixed_fields(const struct dsdn_genesis *genesis, const struct phantom_row_profile *profile,
+                              struct dsdn_error *error)
+{
+    const struct dsdn_list *seats = &genesis->event.quorum_members;
+    uint8_t hash[32];
+    phantom_genesis_hash(profile, seats->items, seats->count, hash);
+    if (dsdn_equal32(hash, genesis->hash)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_MALFORMED,
+                     "a fixed field of this Phantom genesis was changed; use the genesis.json that "
+                     "`dsdn-dag-node init` wrote");
+}
+
 int phantom_home_load_genesis(const char *path, struct dsdn_genesis *genesis, struct phantom_row_profile *profile, struct dsdn_error *error)
 {
     int rc = dsdn_genesis_load(genesis, &dsdn_io_system, path, error);
     if (rc) return rc;
     rc = phantom_profile_decode(&genesis->event, profile, error);
     if (!rc && profile->shard != PHANTOM_HUB) rc = dsdn_fail(error, DSDN_E_USAGE, "this is the genesis of a shard; a node needs that of the hub");
+    if (!rc) rc = check_fixed_fields(genesis, profile, error);
     if (!rc) return DSDN_OK;
     dsdn_error_at(error, path, DSDN_NO_OFFSET);
     dsdn_genesis_free(genesis);

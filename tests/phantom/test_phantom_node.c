@@ -434,6 +434,33 @@ static void checkpoints_are_offered_newest_first_and_not_for_the_hub(void **stat
     scratch_remove(&top);
 }
 
+static void a_genesis_with_a_changed_fixed_field_is_refused(void **state)
+{
+    (void)state;
+    struct phantom_row_profile profile = chain_profile();
+    struct chain *c = chain_new(&profile, PHANTOM_SEATS_MAX);
+    struct dsdn_ev_genesis_declared events[7];
+    for (size_t i = 0; i < 7; i++) events[i] = c->genesis.event;
+    events[1].quorum_threshold_pct = 100;
+    events[2].version_major = 1;
+    events[3].chain_profile = 2;
+    events[4].genesis_time = 1;
+    events[5].feature_level = 1;
+    events[6].coordinator = events[6].quorum_members.items + 32;
+    for (size_t i = 0; i < 7; i++) {
+        const struct path dir = scratch_make(), file = sub(&dir, "genesis.json");
+        struct dsdn_genesis genesis;
+        CHAIN_MUST(dsdn_genesis_encode(&genesis, &events[i], &chain_error));
+        CHAIN_MUST(phantom_home_save_genesis(dir.text, &genesis, &chain_error));
+        dsdn_genesis_free(&genesis);
+        int rc = phantom_home_load_genesis(file.text, &genesis, &profile, &chain_error);
+        if (!rc) dsdn_genesis_free(&genesis);
+        scratch_remove(&dir);
+        assert_int_equal(rc, i ? DSDN_E_MALFORMED : DSDN_OK);
+    }
+    chain_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -452,6 +479,7 @@ int main(void)
         cmocka_unit_test(the_store_caches_prunes_and_keeps_what_was_synced),
         cmocka_unit_test(pruning_is_finished_from_an_epoch_on),
         cmocka_unit_test(checkpoints_are_offered_newest_first_and_not_for_the_hub),
+        cmocka_unit_test(a_genesis_with_a_changed_fixed_field_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
