@@ -2,6 +2,7 @@
 #include "net/address.h"
 #include "net/clock.h"
 #include "phantom/node/routes.h"
+#include "phantom/rules/seats/hooks.h"
 
 #include <stdlib.h>
 
@@ -115,18 +116,26 @@ static int check_form(const struct dsdn_frame *event, struct dsdn_error *error)
     return dsdn_event_decode(&phantom_catalogue.events->events[index], event->version, event->payload, event->len, decoded, error);
 }
 
+/* A clock of the work on an event.  An aggregate's signature is verified against the state, outside the
+ * stateless check, so all the time for a costly event counts. */
+static uint64_t work_ns(const struct dsdn_frame *event)
+{
+    return phantom_seats_costly(event->type) ? phantom_clock_ns() : phantom_replica_check_ns();
+}
+
 /* The errors are those of phantom_replica_submit.  AGAIN also stands for a client that has wasted too much time. */
 static int submit(struct dsdn_request *r, struct phantom_replica *replica, const struct dsdn_frame *event, uint8_t id[32],
                   dsdn_outcome *refusal, struct dsdn_error *error)
 {
     uint8_t address[16];
     dsdn_request_address(r, address);
-    uint64_t mixed = dsdn_address_network(address) * UINT64_C(0x9e3779b97f4a7c15), before_ns = phantom_replica_check_ns();
+    uint64_t mixed = dsdn_address_network(address) * UINT64_C(0x9e3779b97f4a7c15), before_ns = work_ns(event);
     struct rate *waste = &replica->node->waste[__builtin_bswap64(mixed) % PHANTOM_CLIENT_GROUPS];
     if (rate_wait_ms(waste, waste_rate, 0, clock_ticks())) return dsdn_fail(error, DSDN_E_AGAIN, "too many invalid events came from this address");
     int rc = check_form(event, error);
     if (!rc) rc = phantom_replica_submit(replica, event, id, refusal, error);
-    if (rc) rate_charge(waste, waste_rate, (phantom_replica_check_ns() - before_ns) / 1000, clock_ticks());
+    if (rc || *refusal != DSDN_OUTCOME_OK)
+        rate_charge(waste, waste_rate, (work_ns(event) - before_ns) / 1000, clock_ticks());
     return rc;
 }
 

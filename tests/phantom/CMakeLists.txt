@@ -14,7 +14,7 @@ endforeach()
 target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
 target_link_options(test_phantom_routes PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=dsdn_answer_text,--wrap=dsdn_answer_error,--wrap=dsdn_request_after
-                    LINKER:--wrap=dsdn_request_address,--wrap=phantom_peers_count)
+                    LINKER:--wrap=dsdn_request_address,--wrap=phantom_peers_count,--wrap=phantom_clock_ns)
 file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/*.c)
 target_sources(test_phantom_commands PRIVATE ${wallet_sources})
 target_link_libraries(test_phantom_commands PRIVATE phantom_keyring)

@@ -13,6 +13,8 @@ static struct phantom_node_options options;
 static struct phantom_replica *hub;
 static struct path dir;
 static uint64_t now_ms = 1;
+static uint64_t step_ns; /* between two readings of the clock that times work */
+static uint8_t client;
 
 struct call {
     struct dsdn_request r;
@@ -30,6 +32,12 @@ struct mint {
 INSTEAD(uint64_t, clock_ticks, (void))
 {
     return now_ms;
+}
+
+INSTEAD(uint64_t, phantom_clock_ns, (void))
+{
+    static uint64_t now_ns;
+    return now_ns += step_ns;
 }
 
 INSTEAD(uint32_t, phantom_peers_count, (const struct phantom_peers *peers))
@@ -63,7 +71,7 @@ INSTEAD(void, dsdn_request_after,
 INSTEAD(void, dsdn_request_address, (const struct dsdn_request *r, uint8_t out[16]))
 {
     (void)r;
-    memset(out, 1, 16);
+    memset(out, 1 + client, 16);
 }
 
 static const struct dsdn_state *state_of(void *self, uint32_t shard)
@@ -88,6 +96,7 @@ static int begin(void **state)
     options = (struct phantom_node_options){
         .dir = dir.text, .witness_ms = 100, .checkpoint_every = 1000, .lines = logged_lines()};
     memset(&node, 0, sizeof node);
+    step_ns = client = 0;
     node.options = &options;
     node.keys.seat = chain_seat(0);
     CHAIN_MUST(phantom_genesis_make(&node.genesis, &profile, node.keys.seat.public_key, 1, &chain_error));
@@ -421,6 +430,48 @@ static void a_second_copy_of_an_event_does_not_change_its_outcome(void **state)
     expect(outcome_of(&mint, 0), 200, "\"applied\"");
 }
 
+static void an_address_may_waste_two_seconds_and_then_a_fiftieth_of_the_time(void **state)
+{
+    struct mint late = solve(1), good, bad;
+    (void)state;
+    step_ns = 1000000000;
+    mine(2);
+    good = bad = solve(3);
+    bad.payload[PHANTOM_MINT_LEN - 1] ^= 1;
+    for (int i = 0; i < 3; i++) {
+        expect(submit(&late, 0), 200, "\"rejected\"");
+        expect(submit(&bad, 0), 400, "INVALID");
+    }
+    now_ms += 49999;
+    expect(submit(&good, 0), 503, "BUSY too many invalid events");
+    uint8_t body[256];
+    size_t len = hub_frame(PHANTOM_TYPE_mint_submitted, good.payload, PHANTOM_MINT_LEN, body);
+    expect(request("/shards/{shard}/frames", (struct dsdn_request){.body = body, .body_len = len}), 202,
+           "[\"busy\"]");
+    client = 1;
+    expect(submit(&good, 0), 202, "\"pending\"");
+    client = 0;
+    now_ms++;
+    expect(submit(&good, 0), 202, "\"pending\"");
+    expect(get("/metrics", NULL, 0), 200, "\npc_node_pending_events 1\n");
+}
+
+static void rejected_aggregates_count_as_wasted_time(void **state)
+{
+    static const uint8_t zero[64];
+    const struct phantom_ev_attestor_aggregate_posted forged = {
+        .shard = 1, .data_root = zero, .map_low = 1, .signature = zero};
+    uint8_t payload[256];
+    uint32_t len;
+    (void)state;
+    CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_attestor_aggregate_posted, &forged, payload, sizeof payload,
+                                    &len, &chain_error));
+    step_ns = 1000000000;
+    for (int i = 0; i < 3; i++)
+        expect(submit_as("AttestorAggregatePosted", payload, len, 0), 200, "\"rejected\"");
+    expect(submit_as("AttestorAggregatePosted", payload, len, 0), 503, "BUSY");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -437,6 +488,8 @@ int main(void)
         CASE(vertices_are_pruned_after_the_unbonding_time_unless_they_are_kept),
         CASE(each_frame_gets_its_own_status),
         CASE(a_second_copy_of_an_event_does_not_change_its_outcome),
+        CASE(an_address_may_waste_two_seconds_and_then_a_fiftieth_of_the_time),
+        CASE(rejected_aggregates_count_as_wasted_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
