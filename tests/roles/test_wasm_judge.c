@@ -383,13 +383,95 @@ static void impossible_machines(void **state)
     free(witness);
 }
 
+static bool is_judged(struct machine *m, const struct place *pages, uint32_t cnt)
+{
+    static uint8_t witness[WITNESS_ROOM];
+    uint8_t before[32], after[32] = {0};
+    machine_root(m, before);
+    bool judged = dsdn_wasm_judge(before, witness, witness_of(m, pages, cnt, witness), after);
+    assert_int_equal(dsdn_zero32(after), !judged);
+    return judged;
+}
+
+static void each_limit_of_a_step_is_exact(void **state)
+{
+    (void)state;
+    enum { IMPOSSIBLE = 255 };
+    static const struct {
+        struct dsdn_wasm_cell cell;
+        uint64_t in[ROOM];
+        uint32_t in_cnt, sp;
+        uint8_t status;
+    } rows[] = {
+        {CELL(enter, 0, 0, 0), .sp = 65536 - 1152},
+        {CELL(enter, 0, 0, 0), .sp = 65536 - 1151, .status = DSDN_WASM_TRAPPED},
+        {CELL(const, 0, 0, 0), .sp = 65535},
+        {CELL(const, 0, 0, 0), .sp = 65536, .status = IMPOSSIBLE},
+        {CELL(br, 64, 0, 1ull << 32), .sp = 64},
+        {CELL(br, 65, 0, 0), .sp = 65, .status = IMPOSSIBLE},
+        {CELL(br, 0, 0, 3), .sp = 2, .status = IMPOSSIBLE},
+        {CELL(call, 2, 0, 0), .sp = 2},
+        {CELL(drop, 0, 0, 0), .sp = 1},
+        {CELL(i64_load, 0, 0, 1ull << 32), .sp = 1},
+        {CELL(i64_store, 0, 0, 1ull << 32), .sp = 2},
+        {CELL(i64_store, 0, 0, UINT32_MAX), IN(1, 0), .sp = 2, .status = DSDN_WASM_TRAPPED},
+        {CELL(memory_grow, 0, 0, 1025), IN(1), .sp = 1, .status = IMPOSSIBLE},
+        {CELL(output_write, 0, 0, UINT32_MAX), IN(0, 1), .sp = 2, .status = IMPOSSIBLE},
+        {CELL(output_write, 0, 0, 0), IN(UINT32_MAX, 1), .sp = 2, .status = DSDN_WASM_TRAPPED},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct place pages[] = {{DSDN_WASM_CODE, 77777 / 256},
+                                      {DSDN_WASM_STACK, (rows[i].sp - 1) / PAGE_SLOTS},
+                                      {DSDN_WASM_MEMORY, 0}};
+        struct machine *m = machine_at_limits(rows[i].cell, rows[i].sp, rows[i].in, rows[i].in_cnt);
+        m->image.step = m->image.steps_max - 1;
+        assert_int_equal(is_judged(m, pages, 3), rows[i].status != IMPOSSIBLE);
+        assert_int_equal(dsdn_wasm_step(&m->image) ? m->image.status : IMPOSSIBLE, rows[i].status);
+        machine_free(m);
+    }
+}
+
+static void a_state_that_hashes_correctly_can_still_be_refused(void **state)
+{
+    (void)state;
+    const struct place pages[] = {{DSDN_WASM_CODE, 77777 / 256}, {DSDN_WASM_OUTPUT, 1}};
+    struct machine *m = machine_at_limits((struct dsdn_wasm_cell){.op = DSDN_WASM_next}, 65536, NULL, 0);
+    for (uint32_t area = 0; area < DSDN_WASM_AREAS; area++) {
+        m->image.len[area]++;
+        assert_false(is_judged(m, pages, 1));
+        m->image.len[area]--;
+    }
+    machine_write(m, DSDN_WASM_OUTPUT, 8191, "x", 1);
+    static const uint64_t lens[] = {8192, 8191, 4096, 0};
+    for (size_t i = 0; i < 4; i++) {
+        m->image.len[DSDN_WASM_OUTPUT] = lens[i];
+        assert_int_equal(is_judged(m, pages, 2), i == 0);
+    }
+
+    /* The start does not commit to STACK and OUTPUT, so it cannot be shown as a running state. */
+    for (uint64_t used = 0; used < 3; used++) {
+        m->image.step = 0;
+        m->image.len[DSDN_WASM_STACK] = 8 * (used & 1);
+        m->image.len[DSDN_WASM_OUTPUT] = used & 2;
+        assert_false(is_judged(m, pages, 0));
+        assert_int_equal(dsdn_wasm_step(&m->image), !used);
+    }
+    machine_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(largest_witnesses), cmocka_unit_test(states_without_pages),
-        cmocka_unit_test(every_byte),        cmocka_unit_test(no_false_zeros),
-        cmocka_unit_test(freed_stack),       cmocka_unit_test(impossible_machines),
-        cmocka_unit_test(areas_too_long),    cmocka_unit_test(pages_of_traps),
+        cmocka_unit_test(largest_witnesses),
+        cmocka_unit_test(states_without_pages),
+        cmocka_unit_test(every_byte),
+        cmocka_unit_test(no_false_zeros),
+        cmocka_unit_test(freed_stack),
+        cmocka_unit_test(impossible_machines),
+        cmocka_unit_test(areas_too_long),
+        cmocka_unit_test(pages_of_traps),
+        cmocka_unit_test(each_limit_of_a_step_is_exact),
+        cmocka_unit_test(a_state_that_hashes_correctly_can_still_be_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
