@@ -15,11 +15,34 @@ target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
 target_link_options(test_phantom_routes PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=dsdn_answer_text,--wrap=dsdn_answer_error,--wrap=dsdn_request_after
                     LINKER:--wrap=dsdn_request_address,--wrap=phantom_peers_count,--wrap=phantom_clock_ns)
+target_link_options(test_phantom_dialling PRIVATE
+                    LINKER:--wrap=clock_ticks,--wrap=phantom_clock_ns,--wrap=dns_start,--wrap=dns_cancel
+                    LINKER:--wrap=p2p_open,--wrap=p2p_watch,--wrap=p2p_turn,--wrap=p2p_close
+                    LINKER:--wrap=swarm_add,--wrap=swarm_state,--wrap=swarm_find,--wrap=swarm_dial
+                    LINKER:--wrap=swarm_send,--wrap=swarm_disconnect,--wrap=swarm_ban)
+target_link_options(test_phantom_download PRIVATE
+                    LINKER:--wrap=clock_ticks,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory
+                    LINKER:--wrap=checkpoint_start,--wrap=dsdn_io_sync,--wrap=phantom_replica_scan)
+target_sources(test_phantom_client PRIVATE
+               ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/sync.c ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/wallet.c)
+target_link_options(test_phantom_client PRIVATE
+                    LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call
+                    LINKER:--wrap=clock_sleep,--wrap=clock_ticks)
 file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/*.c)
 target_sources(test_phantom_commands PRIVATE ${wallet_sources})
 target_link_libraries(test_phantom_commands PRIVATE phantom_keyring)
 target_link_options(test_phantom_commands PRIVATE
-                    LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks)
+                    LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks
+                    LINKER:--wrap=dsdn_server_new,--wrap=dsdn_server_port,--wrap=dsdn_server_free
+                    LINKER:--wrap=dsdn_answer_text,--wrap=loop_turn)
+foreach(program node miner)
+  target_sources(test_phantom_${program}_main PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/${program}/main.c)
+  target_link_libraries(test_phantom_${program}_main PRIVATE dsdn_cli)
+  target_link_options(test_phantom_${program}_main PRIVATE
+                      LINKER:--wrap=main,--wrap=cli_main,--wrap=cli_run,--wrap=dsdn_sign_self_test)
+endforeach()
+target_link_options(test_phantom_node_main PRIVATE LINKER:--wrap=phantom_node_run,--wrap=phantom_cache_bench,--wrap=fork)
+target_link_options(test_phantom_miner_main PRIVATE LINKER:--wrap=phantom_miner_mint,--wrap=clock_sleep)
 
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)

@@ -1,9 +1,12 @@
 /* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that nothing is paid twice. */
 #include "tests/phantom/mock_node.h"
 
+#include "net/loop.h"
+#include "net/server.h"
 #include "phantom/node/home.h"
 #include "phantom/node/init.h"
 #include "phantom/node/miner.h"
+#include "tests/support/fail_call.h"
 
 #include <ftw.h>
 #include <sys/mman.h>
@@ -431,6 +434,152 @@ static void test_the_miner_reports_only_a_mint_that_is_applied(void **state)
     phantom_client_close(&client);
 }
 
+static void add_seat(uint8_t operator_key, uint64_t bond, bool leaving)
+{
+    uint8_t key = (uint8_t)node->seat_cnt++;
+    node->seats[key] = (struct wallet_seat){
+        .keys = {.seat = {key}, .operator_key = {operator_key}}, .bond = bond, .leaving = leaving};
+    if (!key) memcpy(node->seats[0].keys.bond_key, address_at(&own, PHANTOM_CHAIN_BOND, 0, 0).lock, 32);
+}
+
+static void test_unbonding_warns_while_too_few_full_bonds_remain(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < 4; i++) add_seat(i, 100 * PC, false);
+    add_seat(3, 100 * PC, false);
+    add_seat(4, 100 * PC - 1, false);
+    add_seat(5, 100 * PC, true);
+    run(0, "4 different operators, and the network has 3 without it", "unbond %064d", 0);
+    for (uint8_t i = 0; i < 7; i++) add_seat(6, 100 * PC, false);
+    run(0, "needs 12 seats, and the network has 11 without it", "unbond %064d", 0);
+    add_seat(6, 100 * PC, false);
+    run(0, "not complete", "unbond %064d --draft d.json", 0);
+    assert_true(!*err && node->submissions == 2);
+}
+
+static void test_the_balance_names_shards_the_next_maturity_and_seats(void **state)
+{
+    (void)state;
+    static const uint64_t mature_at[] = {70, 60, 80, 0};
+    for (size_t i = 0; i < 4; i++) give(PHANTOM_CHAIN_RECEIVE, 0, PC, mature_at[i]);
+    give(PHANTOM_CHAIN_CHANGE, 2, 4 * PC, 7);
+    give(PHANTOM_CHAIN_PAYOUT, 1, 8 * PC, 55);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 16 * PC, 0);
+    node->coins[6].coin.kind = PHANTOM_LOCK_PREDICATE; /* no key can spend it */
+    add_seat(0, 9 * PC, true);
+    add_seat(1, 100 * PC, false);
+    memcpy(node->seats[1].keys.bond_key, node->coins[0].coin.lock, 32);
+    run(0,
+        "spendable  5 PC\n  shard 0  1 PC\n  shard 2  4 PC\nimmature   3 PC (the first at anchor 60; now "
+        "50)\n"
+        "payouts    8 PC\nbonded     9 PC\n  seat 00",
+        "balance");
+    assert_non_null(strstr(out, "00 9 PC (unbonding)\n"));
+    run(0, "\"bonded\":\"900000000\",\"index\":\"50\"", "balance --json");
+    assert_non_null(strstr(out, "\"mature_at\":\"7\",\"chain\":\"change\""));
+    assert_non_null(strstr(out, "00\",\"bond\":\"900000000\",\"leaving\":true}]"));
+}
+
+static void test_a_bond_mixes_ages_as_a_last_resort_and_pays_only_the_wallet(void **state)
+{
+    (void)state;
+    struct phantom_home_keys keys;
+    assert_int_equal(phantom_home_keys("node", true, &keys, NULL), 0);
+    assert_int_equal(phantom_home_write_line("node", "address", "", NULL), 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 60 * PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 60 * PC, NODE_INDEX + 1);
+    run(1, "listens on all interfaces", "bond node");
+    run(0, "Bonded 100 PC", "bond node --address seat.invalid");
+    node->seats[node->seat_cnt++] = (struct wallet_seat){.keys = node->applied.enrolment, .bond = 99 * PC};
+    node->seats[0].keys.payout_key[0] ^= 1;
+    run(1, "payout key of this seat is not the wallet's", "bond node");
+}
+
+/* ---- the endpoint of `receive`, without a socket ---- */
+
+static struct dsdn_server_options endpoint;
+static const char *turns; /* one each second: o posts the original, . does nothing; then a signal comes */
+
+INSTEAD(int, dsdn_server_new, (const struct dsdn_server_options *o, struct dsdn_server **server, ERROR))
+{
+    endpoint = *o;
+    *server = NULL;
+    return (void)why, 0;
+}
+
+INSTEAD(uint16_t, dsdn_server_port, (const struct dsdn_server *server))
+{
+    return (void)server, 7;
+}
+
+INSTEAD(void, dsdn_server_free, (struct dsdn_server * server))
+{
+    (void)server;
+}
+
+INSTEAD(void, dsdn_answer_text,
+        (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *text))
+{
+    static struct phantom_draft proposal;
+    (void)r, (void)type;
+    printf("%u ", status);
+    if (!phantom_draft_read(&proposal, text->bytes, text->len, NULL))
+        printf("spends %s PC, ", phantom_amount(proposal.inputs[0].value + proposal.inputs[1].value).text);
+    dsdn_text_free(text);
+}
+
+INSTEAD(void, loop_turn, (struct loop * loop, bool wait))
+{
+    char body[8192];
+    (void)wait;
+    node->now_ms += 1000;
+    loop->stopped = !*turns;
+    if (loop->stopped || *turns++ != 'o') return;
+    read_text("wallet/pending.json", body, sizeof body);
+    endpoint.routes->answer(endpoint.self,
+                            &(struct dsdn_request){.body = (uint8_t *)body, .body_len = strlen(body)});
+}
+
+static void receive(int status, const char *words, const char *script, const char *options)
+{
+    turns = script;
+    node->now_ms = 0;
+    (void)unlink("wallet/book.json"); /* so that every request has the same address */
+    run(status, words, "receive 1 --listen 127.0.0.1:0 %s", options);
+}
+
+static void test_a_receiver_shows_one_small_coin_and_falls_back_to_the_original(void **state)
+{
+    (void)state;
+    struct phantom_keys sender;
+    const struct phantom_address to = address_at(&own, PHANTOM_CHAIN_RECEIVE, 0, 0);
+    char address[PHANTOM_ADDRESS_CAP];
+    phantom_address_format(&to, address);
+    assert_int_equal(phantom_keys_from_seed(&sender, (uint8_t[32]){3}, PHANTOM_ALL_ROLES, NULL), 0);
+    assert_int_equal(phantom_keys_create("sender", &sender, (struct dsdn_view){0}, NULL), 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    memcpy(node->coins[0].coin.lock, address_at(&sender, PHANTOM_CHAIN_RECEIVE, 0, 0).lock, 32);
+    run(0, "", "draft create wallet/pending.json %s 1 --wallet sender",
+        address); /* where the mock reads it */
+    run(0, "is complete", "draft sign wallet/pending.json --yes --wallet sender");
+    for (uint64_t i = 0; i < 3; i++) give(PHANTOM_CHAIN_CHANGE, 0, (4 + (i ^ 1)) * PC, 0);
+    give(PHANTOM_CHAIN_CHANGE, 0, 1430, 0); /* the fee of an input */
+    give(PHANTOM_CHAIN_CHANGE, 0, PC, NODE_INDEX + 1);
+    give(PHANTOM_CHAIN_CHANGE, 1, PC, 0);
+    give(PHANTOM_CHAIN_PAYOUT, 0, PC, 0);
+
+    node->statuses = "r";
+    receive(2, "200 spends 14 PC, 503", "oo.....", "--timeout 3 --max-fee 0.0000143");
+    assert_true(strstr(err, "spent otherwise") && node->now_ms == 4000);
+    node->coins[0].mature_at = NODE_INDEX + 1;
+    receive(5, "https://127.0.0.1:7/payjoin\n400", "o", "--tls-cert c --tls-key k");
+    node->coins[0].mature_at = 0;
+    receive(1, "must use https", "", "--public-url http://shop.invalid/");
+    receive(2, "shard 3 is not open", "", "--shard 3");
+    receive(0, "503 Received 1 PC.", "o", "--max-fee 0.00001429");
+    assert_int_equal(node->submissions, 2);
+}
+
 int __wrap_main(void);
 int __wrap_main(void)
 {
@@ -453,6 +602,10 @@ int __wrap_main(void)
         TEST(test_a_draft_is_submitted_only_to_its_own_network),
         TEST(test_a_seed_is_kept_private_and_restores_the_same_addresses),
         TEST(test_the_miner_reports_only_a_mint_that_is_applied),
+        TEST(test_unbonding_warns_while_too_few_full_bonds_remain),
+        TEST(test_the_balance_names_shards_the_next_maturity_and_seats),
+        TEST(test_a_bond_mixes_ages_as_a_last_resort_and_pays_only_the_wallet),
+        TEST(test_a_receiver_shows_one_small_coin_and_falls_back_to_the_original),
     };
     node = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (node == MAP_FAILED || dsdn_sign_self_test(NULL) || phantom_keys_from_seed(&own, (uint8_t[32]){1}, PHANTOM_ALL_ROLES, NULL) ||
