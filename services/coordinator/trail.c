@@ -224,7 +224,7 @@ static int take(struct trail *t, const struct dsdn_record *record, struct dsdn_e
     const uint8_t *p = batch.body, *end = p + batch.header.body_len;
     while (p < end) {
         if ((rc = dsdn_bundle_next(batch.bytes, &p, end, &bundle, error))) return rc;
-        if (bundle.kind == DSDN_BUNDLE_POOL) resolve(t, &bundle, t->ordinal);
+        if (bundle.kind != DSDN_BUNDLE_AUTHORITY) resolve(t, &bundle, t->ordinal);
         const uint8_t *e = bundle.events, *last = e + bundle.events_len;
         for (; e < last; t->ordinal++) {
             rc = dsdn_frame_next(batch.bytes, &e, last, &frame, error);

@@ -172,6 +172,17 @@ static void a_replaced_write_is_a_duplicate(void **state)
     assert_true(replaced->outcome == OK && newer->outcome == DSDN_RESULT(DUPLICATE));
 }
 
+static void forced_inclusion_decides_a_write_too(void **state)
+{
+    const struct trail_write *w = accept_transfers(1, one);
+    (void)state;
+    add_transfers(1, one);
+    apply();
+    batches[0].bytes[DSDN_BATCH_FIXED_LEN] = DSDN_BUNDLE_DIRECT;
+    turn();
+    assert_true(w->state == TRAIL_APPLIED && w->judged && w->outcome == OK && !trail->pending);
+}
+
 static void an_outcome_that_nobody_watched_is_unknown(void **state)
 {
     (void)state;
@@ -278,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(a_write_is_pending_then_applied_then_final),
                                        TEST(the_first_rejected_event_decides),
                                        TEST(a_replaced_write_is_a_duplicate),
+                                       TEST(forced_inclusion_decides_a_write_too),
                                        TEST(an_outcome_that_nobody_watched_is_unknown),
                                        TEST(a_rollback_makes_a_write_pending_again),
                                        TEST(the_newest_4096_writes_are_known),
