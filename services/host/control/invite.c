@@ -3,6 +3,7 @@
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
+#include "services/host/p2p/pipes.h"
 
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -50,14 +51,23 @@ static bool has_peer(const struct ticket *ticket, const uint8_t key[32])
     return false;
 }
 
+/* A link that went through a relay keeps the address at which the peer did not answer. */
+static bool was_reached(const struct p2p *p, const struct swarm_peer *peer)
+{
+    const struct connection_remote *remote = pipes_remote(p->pipes, peer);
+    return peer->outbound && !(remote && remote->way == WAY_RELAY);
+}
+
 /* Only addresses that we have dialled are known to work.  Registered peers come first, because they stay. */
-static void add_other_peers(const struct swarm *swarm, struct ticket *ticket)
+static void add_other_peers(const struct p2p *p, struct ticket *ticket)
 {
     struct ip_port own;
     enum ip_scope least = !ticket->peer_cnt ? IP_LOOPBACK : ip_parse(ticket->peers[0].address, P2P_PORT, &own) ? ip_scope(&own) : IP_PUBLIC;
     for (int strangers = 0; strangers < 2; strangers++)
-        for (const struct swarm_peer *peer = NULL; ticket->peer_cnt < TICKET_PEERS && (peer = swarm_next(swarm, peer));) {
-            if (!peer->outbound || ip_scope(&peer->address) < least || has_peer(ticket, peer->key)) continue;
+        for (const struct swarm_peer *peer = NULL;
+             ticket->peer_cnt < TICKET_PEERS && (peer = swarm_next(p->swarm, peer));) {
+            if (!was_reached(p, peer) || ip_scope(&peer->address) < least || has_peer(ticket, peer->key))
+                continue;
             if (!strangers && peer->standing.role == ROLE_NONE) continue;
             struct ticket_peer *added = &ticket->peers[ticket->peer_cnt++];
             memcpy(added->key, peer->key, 32);
@@ -91,7 +101,7 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
     (void)snprintf(ticket.name, sizeof ticket.name, "%s", o->name ? o->name : "");
     memcpy(ticket.peers[0].key, o->key->public_key, 32);
     ticket.peer_cnt = peers_own_address(h, ticket.peers[0].address);
-    add_other_peers(h->p2p->swarm, &ticket);
+    add_other_peers(h->p2p, &ticket);
     if (!ticket.peer_cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "this %s knows no address to put into a ticket: restart it with --address HOST", h->service->name);
     add_trust(h, &ticket);

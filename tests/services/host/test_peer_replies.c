@@ -3,9 +3,10 @@
    --wrap=discovery_counters --wrap=discovery_required --wrap=discovery_retry --wrap=gossip_counters
    --wrap=soft_counters --wrap=soft_at --wrap=dht_counters --wrap=reach_status --wrap=p2p_relay_counters
    --wrap=heights_status --wrap=heights_claimed_by --wrap=beacons_status --wrap=partition_step
-   --wrap=p2p_look_up --wrap=p2p_end_lookup --wrap=discovery_score */
+   --wrap=p2p_look_up --wrap=p2p_end_lookup --wrap=discovery_score --wrap=pipes_remote */
 /* What a daemon reports about its peers: replies to `dsdn peers`, tickets, metrics and readiness.  The p2p
  * never turns, so it connects to none of these addresses. */
+#include "services/host/p2p/pipes.h"
 #include "tests/support/chain_util.h"
 #include "tests/support/host_says.h"
 
@@ -27,6 +28,7 @@ static struct path dir;
 
 static struct {
     struct swarm_peer peers[8];
+    const struct swarm_peer *relayed;
     struct swarm_end ends[2];
     uint32_t peer_cnt, retries, steps, lookups_ended;
     struct book book;
@@ -44,6 +46,13 @@ static struct {
     struct dht_result result;
     bool away, wants_retry, lookups_full;
 } mock;
+
+INSTEAD(const struct connection_remote *, pipes_remote,
+        (const struct pipes *pipes, const struct swarm_peer *peer))
+{
+    static const struct connection_remote relay = {.way = WAY_RELAY};
+    return peer && peer == mock.relayed ? &relay : __real_pipes_remote(pipes, peer);
+}
 
 #define RETURNS(type, name, owner, value)                                                                    \
     INSTEAD(type, name, (const struct owner *self))                                                          \
@@ -397,6 +406,9 @@ static void a_ticket_names_dialled_peers_that_are_no_more_local(void **unused)
     add_link(6, "10.0.0.6", true, ROLE_NONE);
     mock.record = (struct peer_record){.address_cnt = 1, .addresses = {ip("10.0.0.9")}};
     assert_has(ask("invite"), "['10.0.0.9:9','10.0.0.4:9','10.0.0.3:9','10.0.0.5:9']");
+    mock.relayed = &mock.peers[3];
+    assert_has(ask("invite"), "['10.0.0.9:9','10.0.0.3:9','10.0.0.5:9','10.0.0.6:9']");
+    mock.relayed = NULL;
     host.p2p->options.address = "10.0.0.8";
     assert_has(ask("invite"), "['10.0.0.8:%u',", host_peer_port(&host));
     host.p2p->options.address = "node.invalid";
