@@ -182,7 +182,7 @@ static int match_by_id(struct restore *r, struct dsdn_error *error)
         while (number < r->state->table_cnt && r->state->tables[number].desc->id != t->id) number++;
         if (number == r->state->table_cnt)
             return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, place_of(info, i),
-                                "this protocol version has no table 0x%04x", t->id);
+                                "this catalogue has no table 0x%04x", t->id);
         const struct dsdn_table_desc *desc = r->state->tables[number].desc;
         uint32_t born = dsdn_ckp_rows(desc, 0).columns, all = dsdn_ckp_rows(desc, UINT32_MAX).columns;
         if (t->role != desc->role || t->key_len != desc->key_len || t->columns < born || t->columns > all ||
