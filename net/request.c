@@ -1,4 +1,5 @@
 /* request.c: a request from its head to the end of its answer. */
+#include "log/text/paths.h"
 #include "net/address.h"
 #include "net/expendable.h"
 #include "net/forwarded.h"
@@ -28,6 +29,23 @@ void request_refuse(struct request *r, unsigned status, const char *code, const 
     va_start(args, format);
     vsnprintf(r->refused.message, sizeof r->refused.message, format, args);
     va_end(args);
+}
+
+/* Sends the message unchanged: the server's own refusals quote the path of the request. */
+static void answer_error(struct dsdn_request *r, unsigned status, const char *code, const char *message)
+{
+    struct dsdn_text t;
+    dsdn_text_init(&t, 4096, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_string(&t, "code", code);
+    dsdn_text_member_string(&t, "message", message);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    if (t.failed)
+        dsdn_request_cut(r);
+    else
+        dsdn_answer_text(r, status, "application/json", &t);
+    dsdn_text_free(&t);
 }
 
 /* ---- what the client sent ---- */
@@ -301,7 +319,7 @@ static void ask(struct request *r)
     connection_phase(r->connection, PHASE_ANSWER);
     if (r->response) return; /* route->take knew it before */
     if (r->refused.status)
-        dsdn_answer_error(&r->open, r->refused.status, r->refused.code, r->refused.message);
+        answer_error(&r->open, r->refused.status, r->refused.code, r->refused.message);
     else if (r->preflight)
         dsdn_answer(&r->open, 204, NULL, "", 0);
     else if (r->route->begin || admitted(r))
@@ -458,18 +476,7 @@ void dsdn_answer_text(struct dsdn_request *r, unsigned status, const char *type,
 
 void dsdn_answer_error(struct dsdn_request *r, unsigned status, const char *code, const char *message)
 {
-    struct dsdn_text t;
-    dsdn_text_init(&t, 4096, 0);
-    dsdn_text_open(&t, '{');
-    dsdn_text_member_string(&t, "code", code);
-    dsdn_text_member_string(&t, "message", message);
-    dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    if (t.failed)
-        dsdn_request_cut(r);
-    else
-        dsdn_answer_text(r, status, "application/json", &t);
-    dsdn_text_free(&t);
+    answer_error(r, status, code, WITHOUT_PATHS(message));
 }
 
 static ssize_t on_read(void *self, uint64_t at, char *out, size_t cap)

@@ -1,5 +1,6 @@
 #include "services/coordinator/api.h"
 
+#include "log/text/paths.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 
@@ -63,7 +64,7 @@ void api_refuse(struct dsdn_request *r, enum api_error error, const char *detail
     api_put_text(&t, "code", errors[error].code);
     api_put_text(&t, "message_id", errors[error].id);
     api_put_text(&t, "message_en", errors[error].en);
-    api_put_text(&t, "detail", detail);
+    api_put_text(&t, "detail", detail && errors[error].status >= 500 ? WITHOUT_PATHS(detail) : detail);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, errors[error].status, "application/json", &t);

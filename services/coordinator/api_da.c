@@ -1,6 +1,8 @@
 /* api_da.c: the DA layers: the primary, and what stands in for it. */
 #include "services/coordinator/api.h"
 
+#include "log/text/paths.h"
+
 static void put_fallback(const struct api *a, struct dsdn_text *t)
 {
     const struct coordinator_api *o = a->c->options->api;
@@ -62,7 +64,7 @@ void api_da_routing(void *self, struct dsdn_request *r)
     api_details(&t);
     api_put_text(&t, "primary", a->c->da->name);
     api_put_bool(&t, "healthy", !a->c->host.health.code);
-    api_put_text(&t, "trouble", a->c->host.health.code ? a->c->host.health.message : NULL);
+    api_put_text(&t, "trouble", a->c->host.health.code ? WITHOUT_PATHS(a->c->host.health.message) : NULL);
     api_end(a, r, 200, &t);
 }
 
@@ -97,7 +99,7 @@ void api_fallback_status(void *self, struct dsdn_request *r)
     else
         api_put_text(&t, "pending", NULL); /* certified batches may not be applied again yet */
     api_details(&t);
-    api_put_text(&t, "reason", a->c->host.health.code ? a->c->host.health.message : NULL);
+    api_put_text(&t, "reason", a->c->host.health.code ? WITHOUT_PATHS(a->c->host.health.message) : NULL);
     api_put(&t, "celestia_last_blob_height", a->c->host.health.head);
     api_put(&t, "celestia_last_success", clock_time() - (now - worked)); /* Unix time in ms */
     api_put(&t, "celestia_latency_ms", a->c->host.health.interval_ms);             /* between blocks */

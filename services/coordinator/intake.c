@@ -1,6 +1,7 @@
 #include "services/coordinator/intake.h"
 
 #include "adapters/p2p/routing.h"
+#include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/committee_private.h"
 
@@ -99,7 +100,7 @@ static void write_refusal(struct dsdn_text *t, uint64_t index, const uint8_t id[
     dsdn_text_key(t, "code");
     dsdn_text_string(t, dsdn_pool_answer_name(answer));
     dsdn_text_key(t, "message");
-    dsdn_text_string(t, why->message);
+    dsdn_text_string(t, WITHOUT_PATHS(why->message));
     dsdn_text_close(t, '}');
 }
 

@@ -1,5 +1,6 @@
 #include "services/coordinator/markers.h"
 
+#include "log/text/paths.h"
 #include "services/coordinator/coordinator.h"
 #include "roles/dsdn.h"
 #include "roles/governance/queries.h"
@@ -172,7 +173,7 @@ void markers_write(const struct coordinator *c, struct dsdn_text *t)
         dsdn_text_hex(t, dsdn_fallback_at(s, row)->activation_id, 32);
     dsdn_text_key(t, "trouble");
     if (c->markers.trouble.code)
-        dsdn_text_string(t, c->markers.trouble.message);
+        dsdn_text_string(t, WITHOUT_PATHS(c->markers.trouble.message));
     else
         dsdn_text_null(t);
     dsdn_text_close(t, '}');

@@ -1,9 +1,12 @@
 #include "services/coordinator/serve.h"
 
 #include "adapters/p2p/soft.h"
+#include "log/text/paths.h"
 #include "services/coordinator/api.h"
 #include "services/coordinator/node_health.h"
 #include "views/explorer/http.h"
+
+#include <stdlib.h>
 
 /* A publisher that is not at work yet says nothing about its key; the log does. */
 static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
@@ -131,7 +134,11 @@ void serve_events(void *self, struct dsdn_request *r)
 
 static void on_line(void *self, const char *line, size_t len)
 {
-    dsdn_feed_tell(self, "line", line, len);
+    char *shown = malloc(len + 1);
+    if (!shown) return;
+    without_paths(shown, len + 1, line);
+    dsdn_feed_tell(self, "line", shown, strlen(shown));
+    free(shown);
 }
 
 /* ---- the dashboard ---- */

@@ -1,6 +1,7 @@
 /* status.c: where a coordinator stands, as JSON. */
 #include "services/coordinator/coordinator.h"
 
+#include "log/text/paths.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/queries.h"
 
@@ -21,7 +22,7 @@ static void status_follow(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_u64(t, "refused", status.refused);
     dsdn_text_key(t, "trouble"); /* with the node, until the next height; or null */
     if (c->host.reading.on)
-        dsdn_text_string(t, c->host.reading.message);
+        dsdn_text_string(t, WITHOUT_PATHS(c->host.reading.message));
     else
         dsdn_text_null(t);
     dsdn_text_close(t, '}');
@@ -86,7 +87,7 @@ static void status_trouble(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_key(t, "outcome");
     dsdn_text_string(t, dsdn_submit_outcome_name(trouble->meaning.outcome));
     dsdn_text_key(t, "message");
-    dsdn_text_string(t, trouble->error.message);
+    dsdn_text_string(t, WITHOUT_PATHS(trouble->error.message));
     dsdn_text_key(t, "advice");
     dsdn_text_string(t, trouble->meaning.advice);
     dsdn_text_close(t, '}');

@@ -1,5 +1,6 @@
 #include "services/host/health.h"
 
+#include "log/text/paths.h"
 #include "net/service.h"
 
 #include <stdarg.h>
@@ -179,7 +180,7 @@ void health_write(const struct health *h, uint64_t now_ms, struct dsdn_text *t)
         return;
     }
     const char *const members[][2] = {
-        {"code", h->code}, {"message", h->message}, {"advice", h->advice ? h->advice : ""}};
+        {"code", h->code}, {"message", WITHOUT_PATHS(h->message)}, {"advice", h->advice ? h->advice : ""}};
     dsdn_text_open(t, '{');
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
         dsdn_text_key(t, members[i][0]);

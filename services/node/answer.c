@@ -1,4 +1,5 @@
 /* answer.c: what a node tells by HTTP: whether it lives, whether it is ready, what it does and what fails. */
+#include "log/text/paths.h"
 #include "services/host/pages.h"
 #include "services/node/private.h"
 
@@ -119,7 +120,7 @@ static void on_errors(void *self, struct dsdn_request *r)
         dsdn_text_key(&t, "code");
         dsdn_text_string(&t, dsdn_error_name(trouble.code));
         dsdn_text_key(&t, "message");
-        dsdn_text_string(&t, trouble.why);
+        dsdn_text_string(&t, WITHOUT_PATHS(trouble.why));
         put(&t, "tries", trouble.tries);
         put(&t, "next_try_ms", trouble.next_ms > now ? trouble.next_ms - now : 0);
         dsdn_text_close(&t, '}');

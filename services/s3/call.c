@@ -1,6 +1,8 @@
 /* call.c: the errors, lookups and answers that all operations share. */
 #include "services/s3/call.h"
 
+#include "log/text/paths.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,7 +47,9 @@ static void fail(struct task *t, int code)
     if (code != TASK_REFUSED && !c->authenticated)
         s3_fail(&c->failure, code_of(c, code));
     else if (code != TASK_REFUSED)
-        s3_fail_with(&c->failure, code_of(c, code), "%s%s", stays ? "the write is not confirmed, but may still take effect: " : "", t->error.message);
+        s3_fail_with(&c->failure, code_of(c, code), "%s%s",
+                     stays ? "the write is not confirmed, but may still take effect: " : "",
+                     WITHOUT_PATHS(t->error.message));
     unsigned status = s3_code_status(c->failure.code);
     if (code != TASK_REFUSED && status >= 500 && o->failed) o->failed(o->self, t->name, t->error.message);
     t->tasks->stats.slowed += c->failure.code == S3_SLOW_DOWN;

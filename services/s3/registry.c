@@ -1,6 +1,7 @@
 /* registry.c: takes a request to the registry from its head to its operation, and has what the operations share. */
 #include "services/s3/registry_private.h"
 
+#include "log/text/paths.h"
 #include "net/clock.h"
 #include "sinks/gateway/http.h"
 
@@ -302,7 +303,7 @@ static void fail(struct task *t, int code)
     bool denied = code == DSDN_E_LOCKED || (code == DSDN_E_INCOMPLETE && c->operation && c->operation->action == S3_MAY_WRITE && !t->written);
     if (code != TASK_REFUSED)
         oci_refuse(c, denied ? 403 : code == DSDN_E_AGAIN ? 429 : 503, denied ? "DENIED" : code == DSDN_E_AGAIN ? "TOOMANYREQUESTS" : "UNAVAILABLE",
-                   "%s%.340s", t->written ? "the write is not confirmed, but may still take effect: " : "", t->error.message);
+                   "%s%.340s", t->written ? "the write is not confirmed, but may still take effect: " : "", WITHOUT_PATHS(t->error.message));
     if (code != TASK_REFUSED && !denied && o->failed) o->failed(o->self, t->name, t->error.message);
     t->tasks->stats.slowed += code == DSDN_E_AGAIN;
     t->status = c->refusal.status;

@@ -1,4 +1,5 @@
 /* answer.c: what a validator tells by HTTP, and frames of those who come by HTTP: the emergency store is reached so. */
+#include "log/text/paths.h"
 #include "services/host/pages.h"
 #include "services/validator/private.h"
 #include "net/address.h"
@@ -67,7 +68,7 @@ static void on_status(void *self, struct dsdn_request *r)
     page_figures(f, host_figures(&p->host, f), &t);
     dsdn_text_key(&t, "refusal");
     if (witness.refusal.code)
-        dsdn_text_string(&t, witness.refusal.message);
+        dsdn_text_string(&t, WITHOUT_PATHS(witness.refusal.message));
     else
         dsdn_text_null(&t);
     dsdn_text_key(&t, "others");

@@ -1,6 +1,7 @@
 /* reports.c: the report of each window, leaving jail, and what the operator is told about both. */
 #include "services/validator/private.h"
 
+#include "log/text/paths.h"
 #include "roles/duty/queries.h"
 #include "sinks/validator/report.h"
 #include "statemachine/clock.h"
@@ -118,7 +119,7 @@ static void write_warning(struct dsdn_text *t, const char *message, uint32_t *cn
         dsdn_text_key(t, "warnings");
         dsdn_text_open(t, '[');
     }
-    dsdn_text_string(t, message);
+    dsdn_text_string(t, WITHOUT_PATHS(message));
 }
 
 void validator_write_warnings(const struct validator *p, struct dsdn_text *t)

@@ -1,6 +1,7 @@
 #include "sinks/fallback/witness.h"
 
 #include "log/fork_choice.h"
+#include "log/text/paths.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/past.h"
 #include "sinks/fallback/takeover.h"
@@ -440,9 +441,9 @@ int dsdn_witness_answer(struct dsdn_witness *w, uint64_t from, const uint8_t *fr
     memcpy(a.witness, w->options.key->public_key, 32);
     dsdn_answered_encode(&a, out->bytes);
     if (a.answer == DSDN_ANSWER_SIGNED) return dsdn_buffer_add(out, signature, sizeof signature, error);
-    if (a.answer == DSDN_ANSWER_WAITS || a.answer == DSDN_ANSWER_REFUSED)
-        return dsdn_buffer_add(out, (const uint8_t *)why.message, strlen(why.message), error);
-    return DSDN_OK;
+    if (a.answer != DSDN_ANSWER_WAITS && a.answer != DSDN_ANSWER_REFUSED) return DSDN_OK;
+    const char *reason = WITHOUT_PATHS(why.message);
+    return dsdn_buffer_add(out, (const uint8_t *)reason, strlen(reason), error);
 }
 
 void dsdn_witness_saw(struct dsdn_witness *w, const uint8_t *bytes, size_t len)

@@ -173,7 +173,7 @@ static void a_decision_precedes_the_body(void **state)
     say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: later\r\nContent-Length: 5\r\n\r\nhello");
     expect(fd, 403, "refused later");
     say_text(fd, "GET /k HTTP/1.1\r\nHost: x\r\nX-Begin: refuse\r\n\r\n");
-    expect(fd, 403, "refused at once");
+    expect(fd, 403, "\"file: refused at once\"");
     say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: later\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n");
     expect(fd, 403, "refused later");
     expect_end(fd);

@@ -135,6 +135,7 @@ static void forms_of_requests(void **state)
     ask(p, "GET http://x:80/who HTTP/1.1\r\nHost: x:80\r\n\r\n", 200, "127.0.0.1");
     ask(p, "GET HTTPS://[::1]/letters?len=3 HTTP/1.1\r\nHost: [::1]\r\n\r\n", 200, "abc");
     ask(p, "GET http://x HTTP/1.1\r\nHost: x\r\n\r\n", 404, "no such path: /\"");
+    ask(p, "GET /a/b HTTP/1.1\r\nHost: x\r\n\r\n", 404, "no such path: /a/b\"");
     stop(p);
 }
 

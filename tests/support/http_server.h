@@ -213,7 +213,7 @@ static inline bool begin_any(void *self, struct dsdn_request *r)
     r->gone = free_state;
     if (!what) return true;
     if (strcmp(what, "refuse") == 0)
-        dsdn_answer_error(r, 403, "REFUSED", "refused at once");
+        dsdn_answer_error(r, 403, "REFUSED", "/srv/dsdn/file: refused at once");
     else
         dsdn_request_after(r, 0, strcmp(what, "hold") == 0 ? dsdn_request_more : refuse_later);
     return false;

@@ -1,5 +1,6 @@
 #include "views/dashboard/answer.h"
 
+#include "log/text/paths.h"
 #include "views/reasons.h"
 
 void offer(struct first_few *f, const void *item)
@@ -103,7 +104,7 @@ void answer_place(struct dsdn_text *t, const struct reader *r, const struct poin
     dsdn_text_member_u64(t, "height", p->height);
     dsdn_text_key(t, "trouble");
     if (r->trouble.code)
-        dsdn_text_string(t, r->trouble.message);
+        dsdn_text_string(t, WITHOUT_PATHS(r->trouble.message));
     else
         dsdn_text_null(t);
 }

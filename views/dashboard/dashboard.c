@@ -1,5 +1,6 @@
 #include "views/dashboard/dashboard.h"
 
+#include "log/text/paths.h"
 #include "net/events.h"
 #include "views/explorer/http.h"
 
@@ -92,7 +93,7 @@ static void open_live(struct dashboard *d, bool nodes, struct dsdn_text *t)
     put_known(t, "soft_transactions", live.soft_transactions);
     dsdn_text_key(t, "trouble");
     if (live.trouble)
-        dsdn_text_string(t, live.trouble);
+        dsdn_text_string(t, WITHOUT_PATHS(live.trouble));
     else
         dsdn_text_null(t);
     dsdn_text_key(t, "nodes");

@@ -303,6 +303,9 @@ static void the_reason_is_in_the_status_and_the_metrics(void **unused)
     assert_has(figures_text(), "\ndsdn_unready{reason='DISK'} 1\n");
     health_write(&health, view.now_ms + 250, t = fresh_text());
     assert_has(t->bytes, "'ready':false,'reason':{'code':'DISK','message':'it is broken','advice':'mend it','for_ms':250}");
+    health_because(&health, "DISK", NULL, "writing /srv/dsdn/log: no space");
+    health_write(&health, view.now_ms, t = fresh_text());
+    assert_has(t->bytes, "'message':'writing log: no space','advice':''");
 }
 
 static void figures_are_grouped_and_counters_end_in_total(void **unused)
