@@ -303,7 +303,7 @@ static bool whole(const struct intake *in, size_t at)
     size_t left = in->len - at;
     if (left < DSDN_BUNDLE_LEN) return in->ended;
     return in->ended || dsdn_load32(in->bytes + at + DSDN_BUNDLE_AT_EVENTS_LEN) <= left - DSDN_BUNDLE_LEN ||
-           left > DSDN_BATCH_LIMIT;
+           left >= DSDN_BATCH_LIMIT;
 }
 
 static void show(const struct coordinator *c, const struct intake *in, size_t at,
