@@ -7,7 +7,7 @@ static void only_paths_are_shortened(void **unused)
 {
     static const char *const cases[][2] = {
         {"writing /srv/dsdn/pool: Input/output error", "writing pool: Input/output error"},
-        {"/a/b is damaged, see docs/x/y.md", "b is damaged, see docs/x/y.md"},
+        {"/a/b is damaged, see notes/x/y", "b is damaged, see notes/x/y"},
         {"cannot rename /a/b.tmp to /a/b; 1/2", "cannot rename b.tmp to b; 1/2"},
         {"/home/A B/dsdn (2)/log is locked", "log is locked"},
         {"(file /a//b/) 1/2", "(file b/) 1/2"},

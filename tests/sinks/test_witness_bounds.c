@@ -17,8 +17,16 @@ FAILS(dsdn_follow_blob,
        ERROR),
       (a, b, c, d, e, why))
 FAILS(dsdn_follow_sync, (struct dsdn_follow * a, ERROR), (a, why))
-FAILS(dsdn_shelf_put, (struct dsdn_shelf * a, uint64_t b, const uint8_t c[32], struct dsdn_view d, ERROR),
-      (a, b, c, d, why))
+
+/* Its message has directories, which a response must leave out. */
+INSTEAD(int, dsdn_shelf_put,
+        (struct dsdn_shelf * a, uint64_t b, const uint8_t c[32], struct dsdn_view d, ERROR))
+{
+    int rc = call_fails("dsdn_shelf_put", why);
+    return rc ? dsdn_fail(why, rc, "/srv/dsdn/%s was made to fail", failed_name)
+              : __real_dsdn_shelf_put(a, b, c, d, why);
+}
+
 FAILS(dsdn_shelf_settled, (struct dsdn_shelf * a, uint64_t b, ERROR), (a, b, why))
 FAILS(dsdn_signer_settled, (struct dsdn_signer_file * a, uint64_t b, ERROR), (a, b, why))
 FAILS(dsdn_signer_vouch,
