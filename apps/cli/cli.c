@@ -512,7 +512,8 @@ int cli_main(const struct cli *cli, int argc, char **argv, void *options)
     struct dsdn_error error = DSDN_ERROR_INIT;
     dsdn_sign_on_failure(end_unsigned);
     int rc = cli_run(cli, argc, argv, options, &error);
-    if (fflush(stdout) != 0 && !rc) rc = dsdn_fail_errno(&error, errno, "cannot write to standard output");
+    int unwritten = fflush(stdout) != 0 ? errno : ferror(stdout) ? EIO : 0;
+    if (unwritten && !rc) rc = dsdn_fail_errno(&error, unwritten, "cannot write to standard output");
     if (!rc) return 0;
     if (error.code) print_error(cli->program, &error);
     return dsdn_error_exit(rc);

@@ -38,5 +38,5 @@ bool daemon_read_plain(void *options, const char *text)
 void daemon_announce(const char *line)
 {
     puts(line);
-    fflush(stdout);
+    if (fflush(stdout) != 0 || ferror(stdout)) clearerr(stdout); /* a daemon works without this line */
 }

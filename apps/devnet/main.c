@@ -137,7 +137,7 @@ static void announce(const struct options *o, const struct dsdn_devnet_node *nod
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     if (!t.failed) fwrite(t.bytes, 1, t.len, stdout);
-    fflush(stdout);
+    if (fflush(stdout) != 0 || ferror(stdout)) clearerr(stdout); /* a daemon works without this line */
     dsdn_text_free(&t);
 }
 

@@ -8,6 +8,8 @@
 #include "apps/cli/cli.h"
 #include "tests/support/scratch.h"
 
+#include <sys/wait.h>
+
 struct options {
     bool quick;
     const char *url;
@@ -252,6 +254,30 @@ static void tells_itself(void **state)
     free(fish);
 }
 
+static int run_print(void *self, const struct cli_arguments *given, struct dsdn_error *why)
+{
+    (void)self, (void)given, (void)why;
+    puts("lost");
+    (void)fflush(stdout);
+    return DSDN_OK;
+}
+
+static void output_that_was_lost_before_the_end_is_an_error(void **state)
+{
+    const struct cli_command printing[] = {{"", SERVE, 0, 0, "", "", run_print}, {.name = NULL}};
+    const struct cli printer = {.program = "printer", .commands = printing, .options = options};
+    char name[] = "printer", *argv[] = {name, NULL};
+    int status;
+    (void)state;
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (!child && (clearenv() || !freopen("/dev/full", "w", stdout) || !freopen("/dev/null", "w", stderr)))
+        _exit(99);
+    if (!child) _exit(cli_main(&printer, 1, argv, &read_as));
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(WEXITSTATUS(status), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +286,7 @@ int main(void)
         cmocka_unit_test(lists_and_arguments_have_limits),
         cmocka_unit_test(a_file_passes_on_the_variables_of_the_celestia_client),
         cmocka_unit_test(first_source_counts),
-        cmocka_unit_test(tells_itself)};
+        cmocka_unit_test(tells_itself),
+        cmocka_unit_test(output_that_was_lost_before_the_end_is_an_error)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

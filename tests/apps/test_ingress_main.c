@@ -2,11 +2,17 @@
 /* The command line of dsdn-ingress (docs/man/dsdn-ingress.1). */
 #include "tests/support/daemon_fields.h"
 
+#include "apps/cli/daemon.h"
 #include "services/gateway/gateway.h"
 
 #define OPTIONS struct gateway_options
 
-REPLACED(gateway_run, const OPTIONS)
+INSTEAD(int, gateway_run, (const OPTIONS *o, ERROR))
+{
+    (void)o;
+    daemon_announce("gateway_run");
+    return scripted_result(why);
+}
 
 static const struct field fields[] = {
     PLAIN("genesis -g DSDN_GENESIS", host.genesis),
@@ -44,6 +50,7 @@ static const struct command_line lines[] = {
     {"FAILS=CHECKSUM", 4, "dsdn-ingress: error|scripted failure"},
     {"BAD_SIGNER=1", 3, "!gateway_run"},
     {"DSDN_CPU=nonsense", 1, "!gateway_run"},
+    {"FULL=1", 0, "!cannot write"},
     {"FULL=1 --version", 2, "cannot write to standard output"},
     {"extra", 1, "unknown command"},
     {"proxy", 1, "did you mean --proxy"},
