@@ -1,5 +1,4 @@
-/* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md).
- */
+/* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md). */
 #include "apps/dsdn/options.h"
 
 #include "log/genesis.h"
@@ -98,8 +97,7 @@ static int say_draft(const struct options *o, struct dsdn_draft *d, struct dsdn_
     uint8_t author[32];
     if (!o->genesis || !o->author)
         return dsdn_fail(error, DSDN_E_USAGE, "draft needs --genesis and --author");
-    int rc =
-        address_parse("--author", o->author, author, error);
+    int rc = address_parse("--author", o->author, author, error);
     if (!rc) rc = read_draft(o, author, d, error);
     return rc ? rc : write_draft(o, d, error);
 }
