@@ -124,12 +124,21 @@ static int publish(struct dsdn_output *out, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int sync_and_publish(struct dsdn_output *out, struct dsdn_error *error)
+{
+    if (!out->is_open) return dsdn_fail(error, DSDN_E_IO, "the data for %.280s was discarded", out->path);
+    int rc = dsdn_io_sync(out->io, out->fd, out->path, error);
+    if (rc) dsdn_output_close(out); /* a second fsync could succeed although the data is lost */
+    if (!rc && !out->temporary[0]) rc = name_temporary(out, error);
+    if (!rc) rc = publish(out, error);
+    out->is_published = !rc;
+    return rc;
+}
+
 int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error)
 {
     char directory[PATH_MAX];
-    int rc = dsdn_io_sync(out->io, out->fd, out->path, error);
-    if (!rc && !out->temporary[0]) rc = name_temporary(out, error);
-    if (!rc) rc = publish(out, error);
+    int rc = out->is_published ? DSDN_OK : sync_and_publish(out, error);
     if (rc) return rc;
     dsdn_output_close(out);
     /* A drop box can be written, but not opened for a sync. */

@@ -21,7 +21,7 @@ enum {
 struct dsdn_output {
     const struct dsdn_io *io;
     unsigned flags;
-    bool is_open;
+    bool is_open, is_published;
     int fd;
     char path[PATH_MAX];
     char temporary[PATH_MAX]; /* "" while it has no name */
@@ -34,7 +34,8 @@ int dsdn_output_prepare(struct dsdn_output *out, const struct dsdn_io *io, const
 /* dsdn_output_open creates the temporary file.  The caller writes to out->fd. */
 int dsdn_output_open(struct dsdn_output *out, bool is_private, struct dsdn_error *error);
 
-/* dsdn_output_commit syncs the file and gives it its name.  EXISTS if a file appeared there and may not be replaced. */
+/* dsdn_output_commit syncs the file and gives it its name.  EXISTS if a file appeared there and may not be
+ * replaced. It can be repeated after a failure, but keeps failing once the sync of the file has failed. */
 int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error);
 
 /* dsdn_output_close discards whatever was not committed.  A zeroed output is fine. */

@@ -199,48 +199,61 @@ static void directories_that_cannot_be_synced(void **state)
     assert_int_equal(dsdn_io_sync_dir(&dsdn_io_system, file.text, NULL), DSDN_E_NOT_FOUND);
 }
 
-static int fail_file_sync(void *self, int fd)
+static int failing_fsync(void *self, int fd)
 {
     (void)self, (void)fd;
-    return errno = EIO, -1;
+    errno = EIO;
+    return -1;
 }
 
-static int fail_directory_sync(void *self, const char *path)
+static int failing_sync_dir(void *self, const char *path)
 {
-    return (void)path, fail_file_sync(self, -1);
+    (void)path;
+    return failing_fsync(self, -1);
 }
 
-static void the_file_is_synced_before_it_gets_its_name_and_the_directory_after(void **state)
+static void a_repeated_commit_syncs_the_directory_again(void **state)
 {
+    struct dsdn_output out;
     (void)state;
-    for (int named = 0; named < 2; named++) {
-        struct dsdn_io failing = io;
-        struct dsdn_output out;
-        if (named)
-            failing.sync_dir = fail_directory_sync;
-        else
-            failing.fsync = fail_file_sync;
-        begin(&out, file.text, 0, false, "new");
-        out.io = &failing;
-        assert_int_equal(dsdn_output_commit(&out, NULL), DSDN_E_IO);
-        dsdn_output_close(&out);
-        assert_int_equal(scratch_count(folder.text), named);
-    }
+    begin(&out, file.text, 0, false, "new");
+    io.sync_dir = failing_sync_dir;
+    for (int i = 0; i < 2; i++) assert_int_equal(dsdn_output_commit(&out, NULL), DSDN_E_IO);
+    io.sync_dir = dsdn_io_system.sync_dir;
+    assert_int_equal(dsdn_output_commit(&out, NULL), 0);
+    holds(file.text, "new");
+    assert_int_equal(scratch_count(folder.text), 1);
+}
+
+static void a_file_whose_sync_failed_is_never_published(void **state)
+{
+    struct dsdn_output out;
+    (void)state;
+    spew_private(file.text, "old");
+    begin(&out, file.text, FORCE, false, "new");
+    io.fsync = failing_fsync;
+    assert_int_equal(dsdn_output_commit(&out, NULL), DSDN_E_IO);
+    io.fsync = dsdn_io_system.fsync;
+    int reused = open(file.text, O_RDONLY);
+    assert_int_equal(dsdn_output_commit(&out, NULL), DSDN_E_IO);
+    close(reused);
+    holds(file.text, "old");
+    assert_int_equal(scratch_count(folder.text), 1);
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(overlapping_outputs),
-        TEST(a_file_that_appears_meanwhile_stays),
-        TEST(permissions_never_widen),
-        TEST(access_control_lists_never_widen),
-        TEST(links_and_special_files),
-        TEST(the_longest_name),
-        TEST(whole_files_leave_their_neighbours_alone),
-        TEST(directories_that_cannot_be_synced),
-        TEST(the_file_is_synced_before_it_gets_its_name_and_the_directory_after)};
+    const struct CMUnitTest tests[] = {TEST(overlapping_outputs),
+                                       TEST(a_file_that_appears_meanwhile_stays),
+                                       TEST(permissions_never_widen),
+                                       TEST(access_control_lists_never_widen),
+                                       TEST(links_and_special_files),
+                                       TEST(the_longest_name),
+                                       TEST(whole_files_leave_their_neighbours_alone),
+                                       TEST(directories_that_cannot_be_synced),
+                                       TEST(a_repeated_commit_syncs_the_directory_again),
+                                       TEST(a_file_whose_sync_failed_is_never_published)};
     io = dsdn_io_system;
     int failed = cmocka_run_group_tests_name("unnamed temporary files", tests, NULL, NULL);
     io.open = other_open;
