@@ -307,25 +307,30 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_put_options put = {.path = NULL};
     struct quote all = {0};
-    uint64_t files = 0;
+    uint64_t files = 0, objects = 0; /* to upload, and to declare */
     for (int i = 0; i < JOB_PARTS; i++) {
         struct quote q = {0};
+        enum upload_extent extent;
         if (!j->parts[i].bytes.len) continue;
         put = client_job_upload_options(j, i);
         int rc = client_quote_prepare(&put, error);
-        if (!rc) rc = client_upload_quote(a, &put, j->parts[i].bytes, &q, error);
+        if (!rc) rc = client_upload_quote(a, &put, j->parts[i].bytes, &q, &extent, error);
         if (rc) return rc;
         all.paid += q.paid;
         all.chunks += q.chunks;
-        files += q.chunks != 0;
+        files += extent != UPLOAD_NOTHING;
+        objects += extent == UPLOAD_ALL;
     }
     /* Explicit days also extend the rent of files that are stored already. */
     if (files || put.days) client_quote_money(a, &put, NULL, &all);
     /* That has the row of one object; there are those of the others, and the workload's. */
-    uint64_t rows = files ? files : 1, row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
+    uint64_t rows = files ? objects : 1,
+             row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
-    /* Each file may need a payment of rent and has an object; then comes the workload.  None of these events has 512 bytes. */
-    uint64_t gas = client_fee_bound(a, dsdn_EVENT_workload_submitted, 512, files ? 2 * files - 1 : 1);
+    /* Each file may need a payment of rent and an object; then comes the workload.  None of these events has
+     * 512 bytes. */
+    uint64_t gas = client_fee_bound(a, dsdn_EVENT_workload_submitted, 512,
+                                    (files ? files : 1) + (objects ? objects - 1 : 0));
     *bill = (struct job_bill){.least = least,
                               .most = most > least ? most : least,
                               .files = all.pay + all.fee + rows * row_fee + gas,

@@ -148,6 +148,15 @@ static uint32_t undeclared_chunks(const struct dsdn_state *s, uint32_t row, uint
     return chunks - declared;
 }
 
+void client_quote_deduct(const struct dsdn *a, const struct dsdn_put_options *put, uint32_t row,
+                         struct quote *q)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint64_t counted = kept(s, row) / put->copies;
+    q->paid -= counted < q->paid ? counted : q->paid;
+    q->chunks = undeclared_chunks(s, row, q->chunks);
+}
+
 /* The most that gas costs: chunks may be declared one by one, as they are read. */
 static uint64_t gas_fees(const struct dsdn *a, const struct quote *q, uint32_t objects, uint32_t chunks)
 {

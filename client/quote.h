@@ -27,6 +27,10 @@ int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32]
 /* client_quote_object is the row of one of our objects; DSDN_NO_ROW: it is not declared, or is gone. */
 uint32_t client_quote_object(const struct dsdn *a, const uint8_t *object);
 
+/* client_quote_deduct takes what the object in that row has paid for out of `paid` and `chunks`. */
+void client_quote_deduct(const struct dsdn *a, const struct dsdn_put_options *put, uint32_t row,
+                         struct quote *q);
+
 /* client_quote_money brings the amounts up to date.  `object` is what is already being uploaded; NULL or zeros: nothing. */
 void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q);
 

@@ -201,7 +201,8 @@ static void describe(const struct sending *s, const struct dsdn_upload_status *s
 struct earlier {
     const struct dsdn *agent;
     struct file_entry wanted; /* by its print, or else by name and size; of any object unless one is set */
-    bool found;
+    bool found;               /* with all its copies */
+    uint8_t declared[32];     /* a match that the log has, perhaps unfinished; zeros: none */
 };
 
 static bool is_earlier(void *self, const struct file_entry *e)
@@ -213,6 +214,7 @@ static bool is_earlier(void *self, const struct file_entry *e)
     if (t->wanted.has_print ? !e->has_print || !dsdn_equal32(e->print, t->wanted.print)
                             : e->size != t->wanted.size || strcmp(e->name, t->wanted.name) != 0)
         return true;
+    if (client_quote_object(a, e->object) != DSDN_NO_ROW) memcpy(t->declared, e->object, 32);
     t->found = dsdn_object_replicated(s, dsdn_query_object(s, a->key.public_key, e->object));
     return !t->found;
 }
@@ -266,7 +268,7 @@ static int find_alike(struct sending *s, uint64_t size, struct dsdn_error *error
     struct earlier t = {.agent = s->agent, .wanted = {.size = size, .name = s->put.name}};
     if (!s->put.is_public) return find_current(s, size, error);
     int rc = client_files_each(s->agent->options.home, is_earlier, &t, error);
-    s->alike = t.found;
+    s->alike = t.found || (s->for_workload && !dsdn_zero32(t.declared)); /* as in client_upload_quote */
     return rc;
 }
 
@@ -569,7 +571,8 @@ int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *op
     return put_file(a, options, true, object, error);
 }
 
-int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes, struct quote *q, struct dsdn_error *error)
+int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,
+                        struct quote *q, enum upload_extent *extent, struct dsdn_error *error)
 {
     struct earlier t = {.agent = a, .wanted.has_print = true};
     uint8_t hash[32];
@@ -577,5 +580,8 @@ int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put
     print_of(put, a->key.public_key, hash, put->name, t.wanted.print);
     *q = (struct quote){0};
     int rc = client_files_each(a->options.home, is_earlier, &t, error);
-    return rc || t.found ? rc : client_quote_cut(put, a->key.public_key, q, error);
+    *extent = t.found ? UPLOAD_NOTHING : dsdn_zero32(t.declared) ? UPLOAD_ALL : UPLOAD_REST;
+    if (!rc && !t.found) rc = client_quote_cut(put, a->key.public_key, q, error);
+    if (!rc && *extent == UPLOAD_REST) client_quote_deduct(a, put, client_quote_object(a, t.declared), q);
+    return rc;
 }

@@ -7,7 +7,11 @@
 /* client_upload_for_workload stores a file whose price the user has confirmed.  It does not wait for a node that is unavailable. */
 int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error);
 
-/* client_upload_quote is client_quote_cut for prepared options and the file's bytes, or zeros if that upload is already stored. */
-int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes, struct quote *q, struct dsdn_error *error);
+enum upload_extent { UPLOAD_NOTHING, UPLOAD_REST /* of a declared object */, UPLOAD_ALL };
+
+/* client_upload_quote is client_quote_cut for prepared options and the file's bytes, less what an earlier
+ * upload of them has paid for. */
+int client_upload_quote(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_view bytes,
+                        struct quote *q, enum upload_extent *extent, struct dsdn_error *error);
 
 #endif

@@ -16,6 +16,7 @@
 #include "client/raw.h"
 #include "client/rent.h"
 #include "client/space.h"
+#include "client/upload.h"
 #include "roles/gas/queries.h"
 #include "roles/work/queries.h"
 
@@ -326,6 +327,45 @@ static void a_run_is_billed_for_more_days_of_files_that_are_stored(void **unused
     assert_int_equal(longer.days, 365);
 }
 
+static uint64_t bill_of(const struct job *job)
+{
+    struct job_bill bill;
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    succeeds(agent_end(rig.client, client_job_bill(job, rig.client, &bill, no_error())));
+    return bill.files;
+}
+
+/* Returns what it has cost. */
+static uint64_t begin_upload(const struct job *job, int part)
+{
+    const uint64_t before = chain_balance(&chain, BOB);
+    put = client_job_upload_options(job, part);
+    dsdn_set_timeout(rig.client, 5);
+    fails(INCOMPLETE, "again to resume", client_upload_for_workload(rig.client, &put, NULL, no_error()));
+    return before - chain_balance(&chain, BOB);
+}
+
+static void a_run_is_not_billed_again_for_an_unfinished_upload(void **unused)
+{
+    struct job job = {.parts[JOB_PROGRAM] = {.bytes = {(const uint8_t *)"code", 4}, .name = "p"},
+                      .asks = {.kind = DSDN_WORK_WASM, .replicas = 1}};
+    (void)unused;
+    open_network(5);
+    uint64_t bill = bill_of(&job);
+    assert_int_equal(begin_upload(&job, JOB_PROGRAM) + ROW_FEE, bill);
+    assert_int_equal(bill_of(&job), ROW_FEE);
+
+    const struct path copy = sub(&rig.home, "p"); /* another path has another journal */
+    spew_private(copy.text, "code");
+    job.parts[JOB_PROGRAM].path = copy.text;
+    assert_int_equal(bill_of(&job), ROW_FEE);
+    assert_int_equal(begin_upload(&job, JOB_PROGRAM), 0);
+
+    job.parts[JOB_INPUT] = (struct job_part){.bytes = {(const uint8_t *)"data", 4}, .name = "i"};
+    bill = bill_of(&job);
+    assert_int_equal(begin_upload(&job, JOB_INPUT) + ROW_FEE, bill);
+}
+
 static void an_upload_pays_only_what_was_confirmed(void **unused)
 {
     struct quote q = {.rented = true, .days = 5, .cost = TOKEN, .pay = 2 * TOKEN, .fee = TOKEN, .spendable = 3 * TOKEN - 1};
@@ -596,6 +636,7 @@ int main(void)
         TEST(without_a_token_price_a_declared_upload_goes_on),
         TEST(without_a_token_price_an_older_version_is_not_deleted),
         TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
+        TEST(a_run_is_not_billed_again_for_an_unfinished_upload),
         TEST(an_upload_pays_only_what_was_confirmed),
         TEST(the_rent_is_described_until_the_files_are_deleted),
         TEST(a_payment_leaves_enough_for_its_fee),
