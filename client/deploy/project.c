@@ -148,13 +148,18 @@ static bool is_hidden(const struct project *p, const struct source *source, cons
     return source->real && has_hidden_part(source->real) && (name == source->name || !is_top_folder_a_link(p, source->name));
 }
 
+static bool has_name_of_key(const char *path)
+{
+    const char *name = last_part(path), *dot = strrchr(name, '.');
+    return strncmp(name, "id_", 3) == 0 || (dot && (strcmp(dot, ".pem") == 0 || strcmp(dot, ".key") == 0));
+}
+
 /* Only the names that TLS and SSH keys usually have are read, so a page may show a key. */
 static bool is_private_key(struct project *p, const struct source *source)
 {
     static const char mark[] = "PRIVATE KEY-----";
-    const char *name = last_part(source->real), *dot = strrchr(name, '.');
     uint8_t *text = NULL;
-    if (strncmp(name, "id_", 3) != 0 && (!dot || (strcmp(dot, ".pem") != 0 && strcmp(dot, ".key") != 0))) return false;
+    if (!has_name_of_key(source->name) && !has_name_of_key(source->real)) return false;
     bool found = !sources_read(&p->sources, source, PEM_MAX, &text, &(struct dsdn_error){0}) && memmem(text, (size_t)source->size, mark, sizeof mark - 1);
     free(text);
     return found;

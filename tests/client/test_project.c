@@ -443,19 +443,199 @@ static void damaged_modules(void **state)
     assert_says(error.message, "2 .wasm files");
 }
 
+static void a_private_key_is_found_by_the_name_of_its_link_or_its_own(void **state)
+{
+    (void)state;
+    put("public/index.html", "");
+    put(INTENT_FILE, "visibility: public\n");
+    put("tls", "-----BEGIN PRIVATE KEY-----\n");
+    assert_int_equal(symlink("../tls", "public/server.key"), 0);
+    assert_int_equal(look(true), DSDN_E_USAGE);
+    assert_true(!rename("tls", "tls.pem") && !symlink("../tls.pem", "public/notes"));
+    assert_int_equal(look(true), DSDN_E_USAGE);
+}
+
+static void a_key_is_known_by_name_mode_or_value(void **state)
+{
+    static const struct {
+        const char *name;
+        mode_t mode;
+        uint32_t space;
+        bool is_key;
+    } cases[] = {{"key", 0644, 20, true}, {"a.key", 0644, 20, true}, {"monkey", 0644, 20, false},
+                 {"a", 0600, 20, true},   {"a", 0640, 20, false},    {"a", 0604, 20, false},
+                 {"a", 0644, 0, true},    {"a", 0644, 19, true}};
+    (void)state;
+    put("index.html", "");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_sign_key key;
+        char hex[65];
+        bucket_space_key(&client.key, cases[i].space, &key);
+        dsdn_hex_encode(key.secret, 32, hex);
+        put(cases[i].name, hex);
+        assert_int_equal(chmod(cases[i].name, cases[i].mode), 0);
+        assert_int_equal(look(false), cases[i].is_key ? DSDN_E_USAGE : 0);
+        assert_int_equal(unlink(cases[i].name), 0);
+    }
+}
+
+static void unusable_settings_and_names_stop_the_deployment(void **state)
+{
+    static const struct {
+        const char *name, *line; /* line NULL: a pipe */
+        int repeats, rc;
+    } cases[] = {{INTENT_FILE, NULL, 0, DSDN_E_USAGE},
+                 {INTENT_FILE, "x: y", 1, DSDN_E_USAGE},
+                 {INTENT_FILE, "#", 65536, 0},
+                 {INTENT_FILE, "#", 65537, DSDN_E_TOO_LARGE},
+                 {".dsdnignore", NULL, 0, DSDN_E_USAGE},
+                 {".dsdnignore", "\t#**", 1, 0},
+                 {".dsdnignore", "**/a/", 1, 0},
+                 {".dsdnignore", "**/a/b", 1, DSDN_E_USAGE},
+                 {".dsdnignore", "a\n", 1021, 0},
+                 {".dsdnignore", "a\n", 1022, DSDN_E_TOO_LARGE},
+                 {"package.json", "{", 1, DSDN_E_MALFORMED},
+                 {"caf\xe9", "", 0, DSDN_E_USAGE}};
+    static char text[65538];
+    (void)state;
+    put("index.html", "");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *end = stpcpy(text, "");
+        for (int j = 0; j < cases[i].repeats; j++) end = stpcpy(end, cases[i].line);
+        if (cases[i].line)
+            put(cases[i].name, text);
+        else
+            assert_int_equal(mkfifo(cases[i].name, 0600), 0);
+        if (look(false) != cases[i].rc) fail_msg("case %zu: %s", i, error.message);
+        assert_int_equal(unlink(cases[i].name), 0);
+    }
+}
+
+static void a_source_is_read_only_at_the_size_that_was_scanned(void **state)
+{
+    struct sources s;
+    uint8_t *bytes;
+    (void)state;
+    put("a", "12");
+    assert_int_equal(sources_scan(&s, &client, ".", &error), 0);
+    assert_int_equal(sources_read(&s, s.files, 1, &bytes, &error), DSDN_E_TOO_LARGE);
+    put("a", "123");
+    assert_int_equal(sources_read(&s, s.files, 2, &bytes, &error), DSDN_E_IO);
+    sources_free(&s);
+}
+
+static void put_tool(const char *path, const char *commands)
+{
+    char script[512];
+    (void)snprintf(script, sizeof script, "#!/bin/sh\necho \"$GOOS/$GOARCH $*.\" >&2\n%s\n", commands);
+    put(path, script);
+    assert_int_equal(chmod(path, 0755), 0);
+}
+
+/* Each row adds a file to the project, and replaces a tool. */
+static void each_language_is_built_by_its_tool(void **state)
+{
+#define EXECUTABLE "echo '{\"executable\":\"b.c\"}';"
+    static const struct {
+        const char *file, *tool, *commands;
+        int rc;
+        const char *said; /* in the error, or else in the tool's arguments */
+    } steps[] = {
+        {"a.c", "../sdk/bin/clang", "exit 1", DSDN_E_USAGE, "status 1"},
+        {".c.c", "../sdk/bin/clang", "printf built >$5", 0,
+         "--target=wasm32-wasi -O2 -Wl,--stack-first,-z,stack-size=1048576 -o"},
+        {"b.c", "../bin/cargo", "echo text; echo '{\"executable\":null}';" EXECUTABLE, 0,
+         ".wasm ./a.c ./b.c -lm."},
+        {"Cargo.toml", "../bin/rustc", "echo /", DSDN_E_NOT_FOUND, "chosen, which is not installed"},
+        {"a.c", "../bin/chosen", "echo missing", DSDN_E_NOT_FOUND, "rustup target add"},
+        {"a.c", "../bin/chosen", "echo /; [ $4 = wasm32-wasi ]", 0, "--release --target wasm32-wasi "},
+        {"a.c", "../bin/chosen", "echo /", 0, "--release --target wasm32-wasip1 "},
+        {"a.c", "../bin/cargo", "", DSDN_E_USAGE, "0 programs"},
+        {"a.c", "../bin/cargo", EXECUTABLE EXECUTABLE, DSDN_E_USAGE, "2 programs"},
+        {"a.c", "../bin/cargo", EXECUTABLE "exit 2", DSDN_E_USAGE, "status 2"},
+        {"go.mod", "../bin/go", "printf built >$5", 0, "wasip1/wasm build -trimpath -buildvcs=false -o"},
+        {"a.c", "../bin/go", "printf '!<arch>' >$5", DSDN_E_USAGE, "not package main"}};
+    char *path = strdup(getenv("PATH"));
+    (void)state;
+    assert_false(setenv("PATH", "../bin", 1) || setenv("WASI_SDK_PATH", "../sdk", 1) ||
+                 setenv("RUSTC", "chosen", 1));
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        struct project p;
+        put(steps[i].file, "built");
+        put_tool(steps[i].tool, steps[i].commands);
+        *notices = 0;
+        assert_int_equal(project_open(&p, &client, ".", &error), 0);
+        assert_int_equal(project_compile(&p, &error), steps[i].rc);
+        assert_says(steps[i].rc ? error.message : notices, steps[i].said);
+        assert_true(steps[i].rc || (p.program_len == 5 && !memcmp(p.program, "built", 5)));
+        assert_null(strstr(notices, "target-libdir"));
+        project_close(&p);
+    }
+    put("package.json", "{\"scripts\":{\"build\":\"vite\"}}");
+    put_tool("../bin/npm", "exit 4");
+    for (int installed = 0; installed < 2; installed++) {
+        assert_int_equal(look(true), DSDN_E_USAGE);
+        assert_says(error.message, installed ? "status 4" : "npm install");
+        put("node_modules/a", "");
+    }
+    assert_false(setenv("PATH", path, 1) || unsetenv("WASI_SDK_PATH") || unsetenv("RUSTC"));
+    free(path);
+}
+
+static void a_record_has_a_fixed_form_and_limits(void **state)
+{
+    static const char record[] =
+        "{\"format\":1,\"intent\":{\"type\":\"batch\",\"priority\":\"low\",\"visibility\":\"public\"},"
+        "\"spec\":{\"encrypted\":false,\"site\":false,\"runs\":\"nodes\",\"copies\":16,\"nodes\":3,"
+        "\"steps\":10000000000,\"heavy\":false,\"patient\":true},\"time_ms\":55,\"files\":66,\"bytes\":77,"
+        "\"program\":\"" HEX "\",\"outcome\":\"succeeded\"}\n";
+    static const char *const damage[][2] = {{"format", "x"}, {"public", "x"}, {"16", "17"},
+                                            {"3,", "4"},     {"55", "-1"},    {"66", "-1"},
+                                            {"77", "-1"},    {HEX, "x"},      {"outcome", "workload\":\""}};
+    struct deployment d;
+    struct dsdn_text t;
+    (void)state;
+    assert_int_equal(record_read((const uint8_t *)record, strlen(record), &d, &error), 0);
+    assert_true(d.files == 66 && d.bytes == 77 && d.outcome == DEPLOY_SUCCEEDED);
+    dsdn_text_init(&t, DEPLOY_RECORD_MAX, 0);
+    record_write(&d, &t);
+    assert_string_equal(t.bytes, record);
+    for (size_t i = 0; i < sizeof damage / sizeof *damage; i++) {
+        memcpy(t.bytes, record, t.len);
+        memcpy(strstr(t.bytes, damage[i][0]), damage[i][1], strlen(damage[i][1]));
+        assert_int_equal(record_read((uint8_t *)t.bytes, t.len, &d, &error), DSDN_E_MALFORMED);
+    }
+    dsdn_text_free(&t);
+}
+
 int main(void)
 {
 #define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter, leave)
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_combinations), cmocka_unit_test(defaults_are_private), cmocka_unit_test(ordinary_spellings),
-                                       cmocka_unit_test(mistakes_are_named), cmocka_unit_test(records), cmocka_unit_test(site_urls),
-                                       IN_FOLDER(detection), IN_FOLDER(what_is_left_out), IN_FOLDER(links_stay_inside),
-                                       IN_FOLDER(keys_are_refused), IN_FOLDER(secrets_of_other_tools), IN_FOLDER(tools), IN_FOLDER(damaged_modules),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(all_combinations),
+                                       cmocka_unit_test(defaults_are_private),
+                                       cmocka_unit_test(ordinary_spellings),
+                                       cmocka_unit_test(mistakes_are_named),
+                                       cmocka_unit_test(records),
+                                       cmocka_unit_test(site_urls),
+                                       IN_FOLDER(detection),
+                                       IN_FOLDER(what_is_left_out),
+                                       IN_FOLDER(links_stay_inside),
+                                       IN_FOLDER(keys_are_refused),
+                                       IN_FOLDER(secrets_of_other_tools),
+                                       IN_FOLDER(tools),
+                                       IN_FOLDER(damaged_modules),
                                        IN_FOLDER(private_keys_of_any_listed_name_and_size),
                                        IN_FOLDER(links_show_nothing_of_hidden_folders),
                                        IN_FOLDER(pages_may_lie_in_a_hidden_folder),
                                        IN_FOLDER(input_is_limited_to_what_is_deployed),
                                        IN_FOLDER(pages_come_from_the_first_folder_that_has_an_index),
                                        IN_FOLDER(packages_are_left_out_only_beside_their_manifest),
-                                       IN_FOLDER(an_intent_that_cannot_be_followed_is_refused)};
+                                       IN_FOLDER(an_intent_that_cannot_be_followed_is_refused),
+                                       IN_FOLDER(a_private_key_is_found_by_the_name_of_its_link_or_its_own),
+                                       IN_FOLDER(a_key_is_known_by_name_mode_or_value),
+                                       IN_FOLDER(unusable_settings_and_names_stop_the_deployment),
+                                       IN_FOLDER(a_source_is_read_only_at_the_size_that_was_scanned),
+                                       IN_FOLDER(each_language_is_built_by_its_tool),
+                                       IN_FOLDER(a_record_has_a_fixed_form_and_limits)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
