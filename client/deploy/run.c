@@ -7,6 +7,7 @@
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/link.h"
+#include "sinks/files/output.h"
 #include "sinks/handler/handlers.h"
 
 #include <stdlib.h>
@@ -37,7 +38,7 @@ static int copy_input_file(struct store *s, const char *key, struct folder_tree 
     int rc = fault ? dsdn_fail(error, DSDN_E_MALFORMED, "%.200s: %s", key, fault) : folder_tree_enter(tree, name, true, &leaf, error);
     if (!rc) rc = client_path(tree->path, name, path, error);
     if (!rc) rc = store_read(s, s->bucket, key, DSDN_WASM_INPUT_MAX, &bytes, &len, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
+    if (!rc) rc = dsdn_output_write_file(path, bytes, len, error);
     free(bytes);
     return rc;
 }
