@@ -47,6 +47,14 @@ static bool is_on_path(const char *tool)
     return false;
 }
 
+static bool is_installed(const char *tool)
+{
+    const char *sdk = getenv("WASI_SDK_PATH");
+    char path[4096];
+    if (!sdk || !*sdk || strcmp(tool, "clang") != 0) return is_on_path(tool);
+    return snprintf(path, sizeof path, "%s/bin/clang", sdk) < (int)sizeof path && access(path, X_OK) == 0;
+}
+
 void languages_describe(struct dsdn_text *t)
 {
     dsdn_text_key(t, "languages");
@@ -57,7 +65,7 @@ void languages_describe(struct dsdn_text *t)
         dsdn_text_member_string(t, "title", l->title);
         dsdn_text_member_string(t, "file", l->source_file);
         dsdn_text_member_string(t, "tool", l->tool);
-        client_describe_bool(t, "installed", is_on_path(l->tool));
+        client_describe_bool(t, "installed", is_installed(l->tool));
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');

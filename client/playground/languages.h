@@ -6,7 +6,7 @@
 
 struct language {
     const char *id, *title;
-    const char *tool; /* must be on PATH */
+    const char *tool; /* on PATH, or for C in WASI_SDK_PATH */
     const char *source_file;
     const char *manifest_file, *manifest; /* what else makes a folder a project; may be NULL */
 };
