@@ -1,7 +1,9 @@
-/* link: dsdn_folders */
+/* link: dsdn_folders --wrap=renameat2 */
 /* Single keys, streams, sharing and payments of client/folders/, and its patterns, addresses and progress
  * bar. */
+#include "client/folders/measure.h"
 #include "client/folders/meter.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
 
 #include <sys/file.h>
@@ -290,6 +292,145 @@ static void the_rate_is_that_of_the_last_seconds(void **state)
     }
 }
 
+static void measuring_counts_what_an_upload_stores(void **state)
+{
+    uint64_t bytes = 9, entries = 9;
+    (void)state;
+    put("in/group/a", "1");
+    put("in/private/b", "22");
+    put("in/home/key", "secret");
+    put("in/" FOLDER_PART "1-0", "unfinished");
+    assert_false(chmod("in/group", 0775) || chmod("in/private", 0750) || symlink("four", "in/link"));
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(folder_measure(&t.f, "in", &bytes, &entries, &rig.error));
+    assert_true(bytes == 7 && entries == 4 && t.f.totals.bytes == 7 && t.f.totals.copied == 4);
+    assert_string_equal(content("in/" FOLDER_PART "1-0"), "unfinished");
+    assert_int_equal(folder_measure(&t.f, "in/home", &bytes, &entries, &rig.error), DSDN_E_USAGE);
+}
+
+static void keys_without_attributes_get_the_modes_of_their_bucket(void **state)
+{
+    (void)state;
+    for (int is_public = 0; is_public < 2; is_public++) {
+        const char *address = is_public ? "dsdn://open" : "dsdn://test";
+        struct bucket_entry *e;
+        if (is_public) t.bucket.settings.enc = DSDN_FILE_PLAIN;
+        RIG_OK(begin(address, FOLDER_NEW, &place));
+        *payments = 0;
+        t.f.host.fund = note_payment;
+        assert_int_not_equal(folder_send_bytes(&t.f, bucket_key_of("12"), "", &place, &t.bucket, &rig.error),
+                             0);
+        RIG_OK(folder_send_bytes(&t.f, bucket_key_of("12"), "a", &place, &t.bucket, &rig.error));
+        assert_string_equal(payments, "2 1 3;");
+        RIG_OK(folder_entry(&t.f, &place, "a", &e, &rig.error));
+        e->time_ms = 5250;
+        const struct folder_file file = folder_file_of_entry(&place, "a", e);
+        assert_true(!file.has_mode && file.time.tv_sec == 5 && file.time.tv_nsec == 250000000);
+        free(e);
+        RIG_OK(end(&place, 0));
+        for (int i = 0; i < 2; i++) RIG_OK(down(address, "out"));
+        assert_int_equal(t.f.totals.unchanged, 1);
+        assert_int_equal(status_of("out").st_mode & 0777, is_public ? 0755 : 0700);
+        assert_int_equal(status_of("out/a").st_mode & 0777, is_public ? 0644 : 0600);
+        assert_false(unlink("out/a") || rmdir("out"));
+    }
+}
+
+static void a_download_changes_modes_only_if_it_may_replace(void **state)
+{
+    (void)state;
+    open_test_bucket();
+    plant("d/", "", "40550");
+    plant("d/a", "a", "100640");
+    t.options.dry_run = true;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(t.events, "D:d/ D:d/a ");
+    assert_int_equal(access("out", F_OK), -1);
+    t.options.dry_run = false;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(status_of("out/d").st_mode & 0777, 0750);
+    assert_int_equal(chmod("out/d/a", 0600), 0);
+    put("out/" FOLDER_PART "1-0", "");
+    for (int step = 0; step < 3; step++) {
+        t.options = (struct folder_options){.dry_run = step == 0, .replaces = step != 1};
+        RIG_OK(down("dsdn://test", "out"));
+        assert_string_equal(t.events, step == 1 ? "" : "T:d/a ");
+        assert_int_equal(status_of("out/d/a").st_mode & 0777, step == 2 ? 0640 : 0600);
+        assert_int_equal(count_entries("out"), step ? 1 : 2);
+    }
+    t.options.deletes = true; /* which spares the entry of the folder itself */
+    RIG_OK(up("out/d", "dsdn://test/d"));
+    assert_string_equal(t.events, "");
+}
+
+static void size_and_kind_count_at_the_same_time_stamp(void **state)
+{
+    (void)state;
+    for (int step = 0; step < 3; step++) {
+        put("in/a", step ? "22" : "1");
+        if (step == 2) assert_false(unlink("in/a") || symlink("22", "in/a"));
+        assert_int_equal(
+            utimensat(AT_FDCWD, "in/a", (struct timespec[]){{9, 0}, {9, 0}}, AT_SYMLINK_NOFOLLOW), 0);
+        RIG_OK(up("in", "dsdn://test"));
+        assert_string_equal(t.events, "U:a ");
+    }
+}
+
+static bool lacks_noreplace;
+
+/* Another program creates the file "taken" just before it would get that name. */
+INSTEAD(int, renameat2, (int from_dir, const char *from, int to_dir, const char *to, unsigned flags))
+{
+    if (!strcmp(to, "taken")) put("out/taken", "theirs");
+    errno = EINVAL;
+    return lacks_noreplace ? -1 : __real_renameat2(from_dir, from, to_dir, to, flags);
+}
+
+static void a_file_that_appears_during_a_download_stays(void **state)
+{
+    (void)state;
+    put("in/free", "ours");
+    put("in/taken", "ours");
+    RIG_OK(up("in", "dsdn://test"));
+    for (int i = 0; i < 2; i++) {
+        lacks_noreplace = !i;
+        assert_int_equal(down("dsdn://test", "out"), DSDN_E_INCOMPLETE);
+        assert_string_equal(t.events, "D:free F:taken ");
+        assert_string_equal(content("out/taken"), "theirs");
+        assert_false(unlink("out/free") || unlink("out/taken") || rmdir("out"));
+    }
+}
+
+static void a_full_disk_or_lack_of_memory_stops_the_other_files(void **state)
+{
+    (void)state;
+    RIG_OK(begin("dsdn://test", FOLDER_NEW, &place));
+    assert_int_equal(folder_excuse(&t.f, "a", DSDN_E_NO_SPACE, &rig.error), DSDN_E_NO_SPACE);
+    assert_int_equal(folder_excuse(&t.f, "b", DSDN_E_NO_MEMORY, &rig.error), DSDN_E_NO_MEMORY);
+    assert_int_equal(folder_excuse(&t.f, "c", DSDN_E_IO, &rig.error), DSDN_OK);
+    t.turns_left = 1;
+    RIG_OK(folder_work(&t.f, (1 << 20) - 1, &rig.error));
+    assert_int_equal(folder_excuse(&t.f, "d", folder_work(&t.f, 1, &rig.error), &rig.error),
+                     DSDN_E_INTERRUPTED);
+    assert_string_equal(t.events, "F:c ");
+}
+
+static void folders_merge_and_a_refused_move_moves_nothing(void **state)
+{
+    static const char *const keys[] = {"d/", "d/a", "d/b", "to/d/", "to/d/b", "e\xcc\x81"};
+    (void)state;
+    open_test_bucket();
+    for (size_t i = 0; i < COUNT(keys); i++) plant(keys[i], "", NULL);
+    t.options.replaces = false;
+    assert_int_equal(move("dsdn://test/d", "dsdn://test/to"), DSDN_E_EXISTS);
+    assert_string_equal(t.events, "");
+    RIG_OK(move("dsdn://test/d/b", "dsdn://test/d/bb"));
+    RIG_OK(move("dsdn://test/d", "dsdn://test/to"));
+    RIG_OK(move("dsdn://test/\xc3\xa9", "dsdn://test/\xc3\xa8"));
+    assert_string_equal(list("dsdn://test", true), "to/d/ to/d/a to/d/b to/d/bb \xc3\xa8 ");
+    assert_string_equal(list("dsdn://test/to/d/b", false), "b ");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
@@ -305,6 +446,13 @@ int main(void)
         cmocka_unit_test(patterns),
         cmocka_unit_test(lengths_of_addresses_and_names),
         cmocka_unit_test(the_rate_is_that_of_the_last_seconds),
+        TEST(measuring_counts_what_an_upload_stores),
+        TEST(keys_without_attributes_get_the_modes_of_their_bucket),
+        TEST(a_download_changes_modes_only_if_it_may_replace),
+        TEST(size_and_kind_count_at_the_same_time_stamp),
+        TEST(a_file_that_appears_during_a_download_stays),
+        TEST(a_full_disk_or_lack_of_memory_stops_the_other_files),
+        TEST(folders_merge_and_a_refused_move_moves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
