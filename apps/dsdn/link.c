@@ -6,9 +6,9 @@
 #include "log/io.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasm.h"
+#include "sinks/files/output.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 static int link_file(const char *path, uint32_t reserve_bytes, struct dsdn_wasi_linked *linked, struct dsdn_error *error)
 {
@@ -37,7 +37,7 @@ static void report(const struct options *o, const struct dsdn_wasi_linked *linke
     if (hash) {
         char hex[65];
         dsdn_hex_encode(hash, 32, hex);
-        fprintf(strcmp(o->output, "-") != 0 ? stdout : stderr, "%s\n", hex);
+        fprintf(dsdn_output_is_stdout(o->output) ? stderr : stdout, "%s\n", hex);
     }
     if (linked->len > DSDN_WASM_MODULE_MAX_V2)
         fprintf(stderr, "%s\n", spoken("warning: the module is larger than 4 MiB, so a network needs protocol 3.0.0 to run it"));

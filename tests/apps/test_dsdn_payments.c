@@ -6,7 +6,8 @@
    --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
    --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
    --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
-   --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+   --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+   --wrap=adoption_code_parse --wrap=client_adopt_plan --wrap=client_adopt */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -373,6 +374,48 @@ static void workloads_get_their_options_and_pass_on_their_status(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, adoption_code_parse, (const char *text, struct adoption_code *code, ERROR))
+{
+    memcpy(code->node, rig_key(NODE_0), 32);
+    return strcmp(text, "bad") != 0 ? DSDN_OK : dsdn_fail(why, DSDN_E_USAGE, "mistyped");
+}
+
+INSTEAD(int, client_adopt_plan,
+        (struct dsdn * a, const struct adopt_changes *c, struct adopt_node *nodes, uint32_t cnt,
+         struct dsdn_price *price, ERROR))
+{
+    (void)a, (void)why;
+    TRACE("codes=%u zone=%s address=%s label=%s gb=%d", cnt, or_dash(c->zone), or_dash(c->address),
+          or_dash(c->label), (int)c->capacity_gb);
+    nodes->terms = (struct adoption_terms){.zone = "z\033", .address = "h:2", .capacity_gb = 4};
+    nodes->stake = TOKEN;
+    nodes->registered = scripted("KNOWN");
+    *price = (struct dsdn_price){.amount = nodes->registered ? 0 : 2 * TOKEN, .balance = 3 * TOKEN};
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_adopt, (struct dsdn * a, struct adopt_node *nodes, uint32_t cnt, ERROR))
+{
+    (void)a, (void)cnt;
+    nodes->registered = true;
+    return scripted_result(why);
+}
+
+static void adoption_shows_its_plan_and_what_was_registered(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"node adopt c --zone y --addr h:1 --id i --capacity-gb 7 --json", 0,
+         "codes=1 zone=y address=h:1 label=i gb=7|!z\033|address h:2, capacity 4 GiB, stake 1.00000000|up to "
+         "2.00000000 of your 3.00000000|\"nodes\":[{"},
+        {"KNOWN=1 node adopt c", 0, "registered and active|!stake"},
+        {"FAILS=IO node adopt c d", 2, "codes=2|registered and active"},
+        {"node adopt c bad", 1, "code 2: mistyped|!codes=2"},
+        {"node adopt bad", 1, "mistyped|!code 1"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -380,6 +423,7 @@ int __wrap_main(void)
         cmocka_unit_test(rent_covers_the_spaces_within_one_limit),
         cmocka_unit_test(each_node_command_takes_its_own_options),
         cmocka_unit_test(workloads_get_their_options_and_pass_on_their_status),
+        cmocka_unit_test(adoption_shows_its_plan_and_what_was_registered),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);
 }
