@@ -63,6 +63,7 @@ struct dsdn_chunks {
     /* Directories of objects/ from this one on may hold files that the index does not know.  Whoever fails
      * between a name and its row sets it to 0. */
     uint32_t unseen;
+    bool unreadable[FANOUT]; /* so may these, which could not be read completely */
     struct pin *pins; /* sorted */
     uint32_t pin_cnt, pin_cap;
 
@@ -174,8 +175,10 @@ int dsdn_chunks_load_stages(struct dsdn_chunks *s, struct dsdn_chunks_report *re
                             struct dsdn_error *error);
 /* Fill an empty index from names and sizes. */
 int dsdn_chunks_rebuild(struct dsdn_chunks *s, struct dsdn_error *error);
-/* Look through directory s->unseen for files that the index does not know. */
-int dsdn_chunks_look(struct dsdn_chunks *s, uint64_t *found_cnt, struct dsdn_error *error);
+/* Look through directory s->unseen, and the first unreadable one, for files that the index does not know.
+ * What cannot be read is not a failure, and is described in *skipped.  `bytes` has room for a leaf. */
+int dsdn_chunks_look(struct dsdn_chunks *s, uint8_t *bytes, uint64_t *found_cnt, struct dsdn_error *skipped,
+                     struct dsdn_error *error);
 
 /* ---- read.c ---- */
 

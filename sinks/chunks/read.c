@@ -355,7 +355,7 @@ int dsdn_chunks_scrub(struct dsdn_chunks *s, uint64_t time_ms, uint64_t budget_b
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
     dsdn_chunks_see(s, time_ms);
     earn(s, budget_bytes);
-    int rc = dsdn_chunks_look(s, &scrubbed->found_cnt, error);
+    int rc = dsdn_chunks_look(s, bytes, &scrubbed->found_cnt, &skipped, error);
     for (bool done = false; !rc && !done;) {
         uint32_t cnt, checked = 0;
         rc = dsdn_kept_oldest(s->kept, KEPT_STORED, entries, OLDEST, &cnt, error);

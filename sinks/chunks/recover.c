@@ -182,15 +182,17 @@ struct looker {
     struct dsdn_error *error;
     uint8_t *bytes;
     uint64_t found_cnt;
+    struct dsdn_error unreadable; /* a file of the current directory, or the directory itself; code 0: none */
+    int rc;                       /* a failure that ends the step */
 };
 
 /* A crash came between a name and its row: a commit, or a move to trash/ or bad/, that nobody was told of.
  * The bytes decide: what is whole is kept (whoever does not want it drops it again), what is not is set
  * aside. */
-static int look_at(void *self, const char *name)
+static int look_at(struct looker *l, const char *name)
 {
-    struct looker *l = self;
     struct dsdn_chunks *s = l->s;
+    struct dsdn_error why = DSDN_ERROR_INIT;
     struct kept_row row;
     uint8_t chunk[32];
     if (strlen(name) != 64 || !dsdn_chunks_parse(name, "", chunk)) return DSDN_OK;
@@ -204,8 +206,11 @@ static int look_at(void *self, const char *name)
         return rc ? rc : dsdn_chunks_move(s, path.text, to.text, l->error);
     }
     row = (struct kept_row){0};
-    int rc = dsdn_chunks_judge(s, path.text, chunk, &row, ALL_LEAVES, l->bytes, l->error);
-    if (rc && rc != DSDN_E_CHECKSUM) return rc;
+    int rc = dsdn_chunks_judge(s, path.text, chunk, &row, ALL_LEAVES, l->bytes, &why);
+    if (rc && rc != DSDN_E_CHECKSUM) {
+        dsdn_fail(&l->unreadable, rc, "%s: %s", path.text, why.message);
+        return DSDN_OK;
+    }
     row.time_ms = row.stored_ms = dsdn_chunks_see(s, 0);
     if (rc) {
         if (!row.size)
@@ -220,22 +225,37 @@ static int look_at(void *self, const char *name)
     return rc ? rc : dsdn_chunks_change(s, &change, 1, l->error);
 }
 
-int dsdn_chunks_look(struct dsdn_chunks *s, uint64_t *found_cnt, struct dsdn_error *error)
+static int look_at_name(void *self, const char *name)
 {
-    struct looker l = {.s = s, .error = error};
+    struct looker *l = self;
+    return l->rc = look_at(l, name);
+}
+
+static void look_through(struct looker *l, uint32_t directory, struct dsdn_error *skipped)
+{
     char sub[32];
-    int rc = DSDN_OK;
+    snprintf(sub, sizeof sub, "objects/%02x", directory);
+    l->unreadable = (struct dsdn_error)DSDN_ERROR_INIT;
+    (void)dsdn_chunks_list(l->s, sub, look_at_name, l, &l->unreadable); /* each failure is recorded in *l */
+    if (l->rc) return;
+    l->s->unreadable[directory] = l->unreadable.code != 0;
+    if (l->unreadable.code && !skipped->code) dsdn_fail(skipped, DSDN_E_AGAIN, "%s", l->unreadable.message);
+}
+
+int dsdn_chunks_look(struct dsdn_chunks *s, uint8_t *bytes, uint64_t *found_cnt, struct dsdn_error *skipped,
+                     struct dsdn_error *error)
+{
+    struct looker l = {.s = s, .error = error, .bytes = bytes};
+    uint32_t again = 0;
     pthread_mutex_lock(&s->names);
-    if (s->unseen < FANOUT) {
-        l.bytes = malloc(DSDN_LEAF_BYTES);
-        if (!l.bytes) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
-        snprintf(sub, sizeof sub, "objects/%02x", s->unseen);
-        if (!rc) rc = dsdn_chunks_list(s, sub, look_at, &l, error);
-        if (!rc && ++s->unseen == FANOUT) /* every row has been read, and did no harm */
+    while (again < s->unseen && !s->unreadable[again]) again++;
+    if (again < s->unseen) look_through(&l, again, skipped);
+    if (!l.rc && s->unseen < FANOUT) {
+        look_through(&l, s->unseen, skipped);
+        if (!l.rc && ++s->unseen == FANOUT) /* every row has been read, and did no harm */
             (void)dsdn_chunks_unlink(s, dsdn_chunks_sub(s, "doubt").text, NULL);
-        free(l.bytes);
     }
     pthread_mutex_unlock(&s->names);
     *found_cnt = l.found_cnt;
-    return rc;
+    return l.rc;
 }

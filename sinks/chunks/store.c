@@ -423,7 +423,7 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
             free(stage->leaves);
             free(stage);
         }
-    if (s->unseen == FANOUT) mark(s, "closed", NULL);
+    if (s->unseen == FANOUT && !memchr(s->unreadable, true, sizeof s->unreadable)) mark(s, "closed", NULL);
     if (s->lock_fd >= 0) s->io->close(s->io->self, s->lock_fd);
     pthread_cond_destroy(&s->idle);
     pthread_mutex_destroy(&s->lock);

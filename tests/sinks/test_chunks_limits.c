@@ -191,6 +191,51 @@ static void a_file_that_cannot_be_opened_does_not_stop_the_scrub(void **unused)
     assert_int_equal(scrubbed.bytes, SMALL);
 }
 
+/* Leaves a file that the index does not know, as a crash during a commit does. */
+static void leave_unindexed(const struct chunk *c)
+{
+    FILE *file = fopen(chunk_path(&w, c, "objects").text, "w");
+    assert_true(file && fwrite(c->bytes, c->size, 1, file) == 1 && fclose(file) == 0);
+    dsdn_chunks_close(w.s);
+    (void)unlink(sub(&w.dir, "closed").text);
+    world_open(&w);
+}
+
+static void recovery_skips_what_it_cannot_read_and_returns_to_it(void **unused)
+{
+    const struct chunk *first = small.id[0] < big.id[0] ? &small : &big,
+                       *last = first == &big ? &small : &big;
+    const struct path aside = sub(&w.dir, "aside");
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_chunks_scrubbed scrubbed;
+    (void)unused;
+    for (int directory = 0; directory < 2; directory++) {
+        struct path path = chunk_path(&w, first, "objects");
+        if (directory) *strrchr(path.text, '/') = 0;
+        leave_unindexed(first);
+        leave_unindexed(last);
+        assert_true(rename(path.text, aside.text) == 0 && symlink(path.text, path.text) == 0);
+        for (int restarted = 0; restarted < 2; restarted++) {
+            world_reopen(&w);
+            assert_true(w.report.unclean);
+            for (int i = 0; i <= 256; i++) {
+                assert_int_equal(dsdn_chunks_scrub(w.s, NOW, 0, &scrubbed, &error),
+                                 i < first->id[0] ? DSDN_OK : DSDN_E_AGAIN);
+                assert_int_equal(scrubbed.found_cnt, !restarted && i == last->id[0]);
+            }
+        }
+        assert_int_equal(dsdn_chunks_scrub(w.s, NOW + DAY, BIG, &scrubbed, &error), DSDN_E_AGAIN);
+        assert_true(scrubbed.cnt == 1 && strstr(error.message, "/objects/"));
+        assert_true(unlink(path.text) == 0 && rename(aside.text, path.text) == 0);
+        must(dsdn_chunks_scrub(w.s, NOW, 0, &scrubbed, test_error()));
+        assert_int_equal(scrubbed.found_cnt, 1);
+        for (int i = 0; i < 2; i++)
+            must(dsdn_chunks_drop(w.s, i ? big.id : small.id, DSDN_DROP_PURGE, NOW, test_error()));
+        world_reopen(&w);
+        assert_false(w.report.unclean);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -204,6 +249,7 @@ int main(void)
         TEST(damaged_trash_is_neither_served_nor_taken_back),
         TEST(a_removed_working_directory_has_no_store),
         TEST(a_file_that_cannot_be_opened_does_not_stop_the_scrub),
+        TEST(recovery_skips_what_it_cannot_read_and_returns_to_it),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);
