@@ -37,7 +37,7 @@ static void look_at_game(struct dsdn_node *n, const struct dsdn_node_view *v, co
     if (!same) {
         node_errand_forget(e);
         e->step = STEP_REST;
-        e->next_ms = 0;
+        e->next_ms = e->tries = 0;
         e->moves = g->moves;
         memcpy(e->workload, g->workload, 32);
         e->question = (struct dsdn_node_question){.lo = g->lo, .hi = g->hi, .part = dsdn_game_part(g)};

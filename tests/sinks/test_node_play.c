@@ -403,6 +403,29 @@ static void each_watcher_has_a_sample_of_its_own(void **unused)
     finish(&h);
 }
 
+/* The node may see its own move and the reply in one look. */
+static void each_move_starts_with_the_shortest_pause(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32], game[32];
+    uint64_t now_ms = 0;
+    begin_alone(&h, 1);
+    result_stands(&h, key);
+    challenge(key, 0, game);
+    for (int move = 0; move < 2; move++) {
+        if (move) carol_picks(game, false);
+        assert_int_equal(step(&h, now_ms).replays, 1);
+        dsdn_node_not_computed(h.node, key, DSDN_NODE_BROKEN, now_ms);
+        now_ms += 4000;
+        const struct asked a = step(&h, now_ms);
+        assert_int_equal(a.replays, 1);
+        replays(&h, &a);
+        speaks(&h, now_ms);
+    }
+    finish(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -417,6 +440,7 @@ int main(void)
         cmocka_unit_test(a_watcher_runs_only_what_it_could_challenge),
         cmocka_unit_test(who_cannot_recall_challenges_nobody),
         cmocka_unit_test(each_watcher_has_a_sample_of_its_own),
+        cmocka_unit_test(each_move_starts_with_the_shortest_pause),
     };
     return cmocka_run_group_tests(tests, read_module, free_module);
 }
