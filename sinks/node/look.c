@@ -74,6 +74,15 @@ static bool watch(struct look *l, const struct task *old)
     return true;
 }
 
+/* After a rollback, the reason to remove a file may be in a later batch, or may no longer exist. */
+static void reconsider(const struct look *l, struct task *t)
+{
+    uint32_t row = dsdn_chunk_find(l->v->state, t->chunk);
+    t->since = l->applied;
+    t->searched = false;
+    if (row != DSDN_NO_ROW && !dsdn_chunk_to_go(l->v->state, row)) t->reason = REMOVED_SURPLUS;
+}
+
 /* No duty speaks of this replica any more.  What it left behind goes, once that is settled. */
 static void vanish(struct look *l, struct task *old)
 {
@@ -83,6 +92,7 @@ static void vanish(struct look *l, struct task *old)
         struct task *t = append(l);
         if (t) {
             *t = *old;
+            if (l->anew) reconsider(l, t);
             if (!leaves) return;
             node_forget(l->n, t);
             t->aim = AIM_TRASH;

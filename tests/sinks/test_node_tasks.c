@@ -353,6 +353,237 @@ static void every_file_is_looked_for_each_hour(void **unused)
     }
 }
 
+/* ---- lost files ---- */
+
+/* Answers the hourly search for files. */
+static void find_lost(bool lost)
+{
+    look();
+    struct dsdn_node_job *check = job(WORK_CHECK, 0);
+    check->len = lost;
+    finish(check, DSDN_OK);
+    assert_int_equal(dsdn_node_stale(node), lost);
+    look();
+}
+
+static struct dsdn_node_counts counted(void)
+{
+    struct dsdn_node_counts counts;
+    dsdn_node_counts(node, &counts);
+    return counts;
+}
+
+static void a_lost_file_is_fetched_even_if_its_report_is_rejected(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_LIVE, 1);
+    find_lost(true);
+    begin_fetch(1);
+    expect_bundle(1);
+    assert_true(counted().reports == 1 && counted().wanted == 1 && counted().fetching == 1 &&
+                !counted().held);
+    dsdn_node_fetched(node, ID(1), DSDN_E_IO, NULL, view.now_ms);
+    assert_int_equal(trouble(), DSDN_OK);
+    use_nonce(1);
+    expect_pause(PAUSE_MS);
+    begin_fetch(1);
+    dsdn_node_fetched(node, ID(1), DSDN_OK, NULL, view.now_ms);
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    expect_nothing();
+    assert_int_equal(counted().wanted, 0);
+    look();
+    assert_true(counted().held == 1 && counted().fetched == 1);
+}
+
+static void more_than_4096_losses_start_a_new_search(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_LIVE, 0);
+    find_lost(false);
+    for (int more = 0; more < 2; more++) {
+        expect_nothing();
+        for (int i = 0; i < 4096 + more; i++) dsdn_node_lost(node, ID(9));
+        look();
+    }
+    finish(job(WORK_CHECK, 0), DSDN_OK);
+}
+
+static void a_file_that_is_bad_after_its_fetch_is_fetched_again_after_a_pause(void **unused)
+{
+    static const int codes[] = {DSDN_E_NOT_FOUND, DSDN_E_CHECKSUM, DSDN_E_INCOMPLETE, DSDN_E_MALFORMED};
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(1);
+    for (int i = 0; i < 4; i++) {
+        struct dsdn_node_job *reserve = job(WORK_RESERVE, 1); /* it finds nothing left to transfer */
+        reserve->have.place = i % 2 ? DSDN_CHUNK_STORED : DSDN_CHUNK_STAGED;
+        reserve->have.there_cnt = i % 2 == 0;
+        finish(reserve, DSDN_OK);
+        finish(job(WORK_PROVE, 1), codes[i]);
+        assert_true(trouble() == codes[i] && counted().troubles == 1 && !counted().fetched);
+        expect_pause((uint64_t)PAUSE_MS << i);
+    }
+}
+
+static void a_refused_upload_is_a_trouble_until_there_is_a_source(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 0);
+    find_missing(1);
+    dsdn_node_full(node, ID(1), "full", view.now_ms);
+    expect_pause(120000);
+    assert_int_equal(trouble(), DSDN_E_NO_SPACE);
+    expect_nothing();
+    assert_int_equal(trouble(), DSDN_OK);
+    dsdn_node_full(node, ID(1), "full", view.now_ms);
+    world_replica(&s, 0, 1, DSDN_REPLICA_SUSPECT);
+    look();
+    dsdn_node_full(node, ID(1), "full", view.now_ms);
+    begin_fetch(1);
+    assert_int_equal(out.source_cnt, 1);
+}
+
+static void one_content_is_fetched_once_and_only_from_live_holders(void **unused)
+{
+    (void)unused;
+    for (uint8_t i = 1; i <= 2; i++) {
+        give(i, DSDN_REPLICA_ASSIGNED, 1);
+        dsdn_chunk_edit(&s, i - 1u)->content[0] = 9;
+    }
+    world_replica(&s, 0, 2, DSDN_REPLICA_ASSIGNED);
+    world_replica(&s, 0, 3, DSDN_REPLICA_SUSPECT);
+    find_missing(2);
+    struct dsdn_node_job *reserve = job(WORK_RESERVE, 1);
+    reserve->have.there[31] = 0x80;
+    finish(reserve, DSDN_OK);
+    expect(DSDN_NODE_FETCH);
+    assert_true(out.source_cnt == 1 && out.size == 10000 && out.have[31] == 0x80);
+    expect_nothing();
+    finish(dsdn_node_leaf(node, ID(1), 0, key.public_key, 32), DSDN_E_CHECKSUM);
+    dsdn_node_fetched(node, ID(1), DSDN_E_IO, NULL, view.now_ms);
+    assert_int_equal(trouble(), DSDN_E_CHECKSUM); /* the first cause */
+    begin_fetch(2);
+}
+
+static void a_proof_that_is_no_longer_asked_for_is_not_sent(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    struct dsdn_node_job *proof = job(WORK_PROVE, 1);
+    for (int field = 0; field < 3; field++) {
+        proof->due.leaf += field == 0;
+        proof->due.leaves += field == 1;
+        proof->due.bytes ^= field == 2;
+        finish(proof, DSDN_OK);
+        proof = job(WORK_PROVE, 1);
+    }
+    set_deleted(true);
+    finish(proof, DSDN_OK);
+    expect_nothing();
+    assert_true(counted().leaving == 1 && !counted().wanted);
+}
+
+static void only_a_piece_that_decodes_wrongly_is_refuted(void **unused)
+{
+    static const struct {
+        int transfer, job;
+        bool rebuilds, refuted;
+    } cases[] = {{DSDN_E_CHECKSUM, 0, true, true},
+                 {0, DSDN_E_PROOF, true, true},
+                 {0, DSDN_E_IO, true, false},
+                 {0, DSDN_E_PROOF, false, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(unused), begin(unused)) {
+        give(1, DSDN_REPLICA_ASSIGNED, 1);
+        find_missing(1);
+        begin_fetch(1);
+        struct task *t = node_task(node, ID(1));
+        t->rebuilds = cases[i].rebuilds;
+        dsdn_node_decoded_leaf(node, ID(1), 0, key.public_key, 32);
+        struct dsdn_node_job *write = dsdn_node_decoded(node, ID(1), cases[i].transfer, NULL, view.now_ms);
+        assert_int_equal(!write, cases[i].transfer != 0);
+        if (write) {
+            assert_true(write->slot->decoded[0] == 1 && dsdn_equal32(write->slot->piece, key.public_key));
+            finish(write, cases[i].job);
+        }
+        assert_int_equal(t->refutes && t->step == STEP_READY, cases[i].refuted);
+        assert_int_equal(trouble(), cases[i].refuted ? DSDN_OK : cases[i].job);
+    }
+}
+
+/* ---- files that are no longer needed ---- */
+
+static void settle(void)
+{
+    view.settled = dsdn_head(&s)->sequence;
+    look();
+}
+
+static void a_purge_waits_for_two_attempts_at_a_claim(void **unused)
+{
+    (void)unused;
+    give(1, DSDN_REPLICA_LIVE, 0);
+    set_deleted(true);
+    settle();
+    node->pay.claims[node->pay.claim_cnt++].task = (struct task){.chunk = {1}, .content = {1}};
+    assert_false(node_pay_needs(node, ID(2)));
+    for (int i = 0; i < 2; i++) {
+        dsdn_node_retry(node);
+        struct dsdn_node_job *claim = job(WORK_CLAIM, 1);
+        expect_nothing();
+        finish(claim, DSDN_E_IO);
+        if (!i) expect_nothing();
+    }
+    finish(job(WORK_PURGE, 1), DSDN_OK);
+}
+
+/* The node gives up a surplus replica, and moves its file to the trash once that is settled. */
+static void trash_surplus(void)
+{
+    give(1, DSDN_REPLICA_SUSPECT, 1);
+    dsdn_object_edit(&s, 0)->rf = 1;
+    look();
+    expect_bundle(1);
+    dsdn_replica_erase(&s, dsdn_query_replica(&s, 0, ME));
+    dsdn_chunk_edit(&s, 0)->suspects_cnt = 0;
+    dsdn_state_settle(&s);
+    dsdn_sys_head_edit(&s, 0)->sequence++;
+    use_nonce(1);
+    expect_nothing();
+    settle();
+    finish(job(WORK_TRASH, 1), DSDN_OK);
+    expect_nothing();
+}
+
+static void a_deletion_reaches_the_trash_for_a_week(void **unused)
+{
+    for (unsigned late = 0; late < 2; late++, end(unused), begin(unused)) {
+        trash_surplus();
+        view.now_ms += 7u * 24 * HOUR_MS - 1 + late;
+        set_deleted(true);
+        expect_nothing();
+        settle();
+        if (!late) finish(job(WORK_PURGE, 1), DSDN_OK);
+        expect_nothing();
+        look();
+        assert_int_equal(node->task_cnt, 0);
+    }
+}
+
+static void a_deletion_that_is_rolled_back_leaves_the_trash_alone(void **unused)
+{
+    for (int repeated = 0; repeated < 2; repeated++, end(unused), begin(unused)) {
+        trash_surplus();
+        set_deleted(true);
+        view.rollbacks++;
+        view.settled = dsdn_head(&s)->sequence; /* the batch that replaced the deletion */
+        set_deleted(repeated);
+        expect_nothing();
+        settle();
+        finish(job(repeated ? WORK_PURGE : WORK_TRASH, 1), DSDN_OK);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -370,6 +601,16 @@ int main(void)
         TEST(a_rollback_during_a_reservation_starts_one_transfer),
         TEST(a_file_is_purged_once_its_deletion_is_settled),
         TEST(every_file_is_looked_for_each_hour),
+        TEST(a_lost_file_is_fetched_even_if_its_report_is_rejected),
+        TEST(more_than_4096_losses_start_a_new_search),
+        TEST(a_file_that_is_bad_after_its_fetch_is_fetched_again_after_a_pause),
+        TEST(a_refused_upload_is_a_trouble_until_there_is_a_source),
+        TEST(one_content_is_fetched_once_and_only_from_live_holders),
+        TEST(a_proof_that_is_no_longer_asked_for_is_not_sent),
+        TEST(only_a_piece_that_decodes_wrongly_is_refuted),
+        TEST(a_purge_waits_for_two_attempts_at_a_claim),
+        TEST(a_deletion_reaches_the_trash_for_a_week),
+        TEST(a_deletion_that_is_rolled_back_leaves_the_trash_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
