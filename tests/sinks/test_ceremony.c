@@ -2,6 +2,7 @@
  * whoever lies is named by all others, and a wrong key is told from a damaged file. */
 #include "tests/support/committee_util.h"
 
+#include "log/hash.h"
 #include "sinks/committee/message.h"
 #include "sinks/committee/share.h"
 
@@ -106,6 +107,7 @@ static void liars_are_named(void **state)
     /* He tells all of them the same, and it is wrong. */
     run(1, bend_proof, N - 1, "invalid proof");
     run(2, bend_first_share, N - 1, "wrong share");
+    run(3, bend_proof, N - 1, "different transcript");
 }
 
 /* The last member ends with a complaint of its own making.  Nobody else may be blamed for it. */
@@ -268,10 +270,140 @@ static void share_file(void **state)
     scratch_remove(&dir);
 }
 
+/* The first member hears a board of the second with this one word.  Returns whether it answers. */
+static bool shows(const struct group *g, struct dsdn_ceremony *c, struct dsdn_member_message board,
+                  const struct dsdn_member_message *word, uint32_t signer)
+{
+    uint8_t bytes[2 * DSDN_MEMBER_HEAD_LEN + 4 + 64] = {0}, *list = bytes + DSDN_MEMBER_HEAD_LEN;
+    struct dsdn_buffer answer = {NULL, 0, 0};
+    dsdn_store32(list, DSDN_MEMBER_HEAD_LEN + (uint32_t)word->body.len);
+    dsdn_member_write(word, &g->keys[signer], list + 4);
+    board.body = (struct dsdn_view){list, 4 + dsdn_load32(list)};
+    dsdn_member_write(&board, &g->keys[board.from != 1], bytes);
+    assert_int_equal(dsdn_ceremony_hear(c, (struct dsdn_view){bytes, DSDN_MEMBER_HEAD_LEN + board.body.len},
+                                        &answer, NULL),
+                     0);
+    const bool answers = answer.len != 0;
+    dsdn_buffer_free(&answer);
+    return answers;
+}
+
+static void each_field_of_a_board_and_its_words_is_checked(void **state)
+{
+    enum {
+        BOARD_KIND,
+        OWN_BOARD,
+        BOARD_OF_NOBODY,
+        KIND,
+        STAGE,
+        NOBODY,
+        GROUP,
+        SESSION,
+        SHORT,
+        LONG,
+        SIGNER,
+        NOTHING
+    };
+    static const uint8_t zeros[33];
+    static struct group g;
+    struct dsdn_ceremony *c[N];
+    uint8_t named[2 + 32 * N] = {T};
+    (void)state;
+    group_open(&g, N, T, c);
+    memcpy(named + 2, g.ids, sizeof named - 2);
+    for (int wrong = 0; wrong <= NOTHING; wrong++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        struct dsdn_member_message board = {.kind =
+                                                wrong == BOARD_KIND ? DSDN_MEMBER_WORD : DSDN_MEMBER_BOARD,
+                                            .from = wrong == OWN_BOARD         ? 1
+                                                    : wrong == BOARD_OF_NOBODY ? 0
+                                                                               : 2};
+        struct dsdn_member_message word = {
+            .kind = wrong == KIND ? DSDN_MEMBER_BOARD : DSDN_MEMBER_WORD,
+            .from = wrong == NOBODY ? 0 : 3,
+            .about = {.sequence = wrong == STAGE ? 4 : 0, .digest = {wrong == SESSION}},
+            .body = {zeros, 32u + (wrong == LONG) - (wrong == SHORT)}};
+        dsdn_tagged("dsdn/ceremony/1", named, sizeof named, board.genesis);
+        if (wrong != GROUP) memcpy(word.genesis, board.genesis, 32);
+        assert_int_equal(shows(&g, c[0], board, &word, wrong == SIGNER ? 1 : 2), wrong >= KIND);
+        assert_int_equal(dsdn_ceremony_step(c[0], &why), DSDN_E_AGAIN);
+        assert_string_equal(why.message, wrong == NOTHING ? "stage 1 of 4 is waiting for member 2 4"
+                                                          : "stage 1 of 4 is waiting for member 2 3 4");
+    }
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+}
+
+/* Returns the length of the board that was sent. */
+static size_t tell(struct dsdn_ceremony *const *c, uint32_t from)
+{
+    struct dsdn_buffer ask = {NULL, 0, 0};
+    assert_int_equal(dsdn_ceremony_ask(c[from], !from, &ask, NULL), 0);
+    dsdn_ceremony_take(c[!from], (struct dsdn_view){ask.bytes, ask.len});
+    const size_t len = ask.len - DSDN_MEMBER_HEAD_LEN;
+    dsdn_buffer_free(&ask);
+    return len;
+}
+
+static int keep_nothing(void *self, const struct dsdn_frost_secret_share *share,
+                        const uint8_t public_share[32], struct dsdn_error *error)
+{
+    (void)self, (void)share, (void)public_share;
+    return dsdn_fail(error, DSDN_E_NO_SPACE, "full");
+}
+
+static void nobody_finishes_before_every_share_is_stored(void **state)
+{
+    static struct group g;
+    struct dsdn_ceremony *c[N];
+    (void)state;
+    group_open(&g, 2, 2, c);
+    dsdn_ceremony_free(c[1]);
+    const struct dsdn_ceremony_options o = {.key = &g.keys[1],
+                                            .members = (const uint8_t(*)[32])g.ids,
+                                            .cnt = 2,
+                                            .threshold = 2,
+                                            .keep = keep_nothing};
+    assert_int_equal(dsdn_ceremony_new(&o, &c[1], NULL), 0);
+    for (int stage = 0; stage < 3; stage++) {
+        assert_true(tell(c, 0) && tell(c, 1));
+        assert_false(dsdn_ceremony_told(c[0]) || dsdn_ceremony_told(c[1]));
+        assert_int_equal(tell(c, 0), 0); /* the other one has it all */
+        assert_true(dsdn_ceremony_told(c[0]) && dsdn_ceremony_told(c[1]));
+        assert_int_equal(dsdn_ceremony_step(c[0], NULL), DSDN_E_AGAIN);
+        assert_int_equal(dsdn_ceremony_step(c[1], NULL), stage < 2 ? DSDN_E_AGAIN : DSDN_E_NO_SPACE);
+    }
+    tell(c, 1);
+    assert_int_equal(dsdn_ceremony_step(c[0], NULL), DSDN_E_AGAIN);
+    for (int i = 0; i < 2; i++) dsdn_ceremony_free(c[i]);
+}
+
+static void members_are_valid_distinct_and_ascending(void **state)
+{
+    static const uint16_t cases[][3] = {
+        {0, 0, 1}, {1, 0, 1}, {2, 0, 1}, {0, 1, 0}}; /* two members and a threshold */
+    static struct group g;
+    struct dsdn_ceremony *c[N];
+    uint8_t ids[2][32];
+    (void)state;
+    group_open(&g, 2, 2, c);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_ceremony_options o = {
+            .key = g.keys, .members = (const uint8_t(*)[32])ids, .cnt = 2, .threshold = cases[i][2]};
+        for (int k = 0; k < 2; k++) memcpy(ids[k], g.ids[cases[i][k]], 32);
+        assert_int_equal(dsdn_ceremony_new(&o, &c[2], NULL), DSDN_E_USAGE);
+    }
+    for (int i = 0; i < 2; i++) dsdn_ceremony_free(c[i]);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named), cmocka_unit_test(other_options),
-                                       cmocka_unit_test(a_false_complaint_names_its_author), cmocka_unit_test(who_may_take_part),
-                                       cmocka_unit_test(share_file)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named),
+                                       cmocka_unit_test(other_options),
+                                       cmocka_unit_test(a_false_complaint_names_its_author),
+                                       cmocka_unit_test(who_may_take_part),
+                                       cmocka_unit_test(share_file),
+                                       cmocka_unit_test(each_field_of_a_board_and_its_words_is_checked),
+                                       cmocka_unit_test(nobody_finishes_before_every_share_is_stored),
+                                       cmocka_unit_test(members_are_valid_distinct_and_ascending)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

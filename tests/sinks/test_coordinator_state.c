@@ -451,6 +451,26 @@ static void only_a_whole_batch_of_a_known_sequencer_is_admitted(void **unused)
     }
 }
 
+static void a_registration_waits_for_rotation_and_two_row_fees(void **unused)
+{
+    struct dsdn_applicant *a = applicant_of(&w->validator, "host:1");
+    const uint8_t *key = w->validator.key.public_key;
+    (void)unused;
+    dsdn_sys_head_edit(s, 0)->feature_level = 1;
+    s->parameters[DSDN_PARAMETER_row_fee] = 50;
+    make_room(dsdn_TABLE_account);
+    if (dsdn_account_find(s, key) == DSDN_NO_ROW) dsdn_account_insert(s, key);
+    dsdn_state_settle(s);
+    for (uint64_t i = 0; i < 4; i++) {
+        s->parameters[DSDN_PARAMETER_rotation] = i % 2 == 0;
+        dsdn_account_edit(s, dsdn_account_find(s, key))->balance = 99 + i / 2;
+        dsdn_sys_head_edit(s, 0)->batch_hash[0]++; /* a new batch at the same height */
+        assert_int_equal(word_at(a, 10).len != 0, i == 2);
+        assert_int_equal(dsdn_applicant_lacks(a), i == 0);
+    }
+    dsdn_applicant_free(a);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -469,6 +489,7 @@ int main(void)
         TEST(a_validator_that_runs_a_coordinator_elsewhere_does_not_register),
         TEST(a_takeover_continues_the_head_and_has_no_publisher),
         TEST(only_a_whole_batch_of_a_known_sequencer_is_admitted),
+        TEST(a_registration_waits_for_rotation_and_two_row_fees),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

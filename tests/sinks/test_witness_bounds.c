@@ -490,6 +490,37 @@ static void every_failure(void **state)
         }
 }
 
+static void a_stored_answer_ends_the_report_of_a_full_disk(void **state)
+{
+    (void)state;
+    for (int keeps = 0; keeps < 2; keeps++) {
+        fail_call(2, DSDN_E_NO_SPACE);
+        assert_int_equal(sign(tip), WAITS);
+        turn(false);
+        assert_int_equal(ask(DSDN_ASK_READ, 0, NULL, 0), DSDN_ANSWER_BATCHES);
+        assert_true(stats_of().full);
+        assert_int_equal(keeps ? keep(tip) : sign(tip), keeps ? KEPT : SIGNED);
+        assert_false(stats_of().full);
+    }
+    assert_true(stats_of().signed_cnt == 1 && stats_of().read == 2 && !stats_of().refused &&
+                !stats_of().refusal.code);
+}
+
+static void a_takeover_waits_again_after_a_new_batch(void **state)
+{
+    (void)state;
+    block(READ + TIMEOUT_MS / BLOCK_MS);
+    tip = child(tip, .origin = net.now, .pool = 1);
+    net_block(&net, net.now + 1);
+    net_post(&net, tip, false);
+    block(net.now + 1);
+    refused_for(net_takeover(&net, tip), "batch 1 is not final yet");
+    block(net.now + TIMEOUT_MS / BLOCK_MS - 1);
+    assert_int_equal(takeover(), REFUSED);
+    block(net.now + 1);
+    assert_int_equal(takeover(), SIGNED);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -505,6 +536,8 @@ int main(void)
                                        CASE(ahead),
                                        CASE(its_past),
                                        CASE(the_past_of_others),
-                                       cmocka_unit_test(every_failure)};
+                                       cmocka_unit_test(every_failure),
+                                       CASE(a_stored_answer_ends_the_report_of_a_full_disk),
+                                       CASE(a_takeover_waits_again_after_a_new_batch)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
