@@ -483,6 +483,18 @@ static void the_owner_reads_the_log_from_a_position(void **unused)
     expect_log(&owner, last, 200, tail);
 }
 
+static void the_log_has_200_bytes_of_a_path(void **unused)
+{
+    static char target[202];
+    char expected[220];
+    (void)unused;
+    (void)snprintf(target, sizeof target, "/api/%0196d", 1);
+    (void)snprintf(expected, sizeof expected, "POST %.200s 200, ", target);
+    t.head.target = target;
+    run("\n");
+    assert_non_null(strstr(t.lines, expected));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -499,6 +511,7 @@ int main(void)
         TEST(four_fetch_and_four_run_at_a_time),
         TEST(open_requests_are_limited),
         TEST(the_owner_reads_the_log_from_a_position),
+        TEST(the_log_has_200_bytes_of_a_path),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

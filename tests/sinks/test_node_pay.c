@@ -448,6 +448,87 @@ static void a_deletion_reaches_the_trash_after_a_retry(void **unused)
     assert_null(on_disk(moved));
 }
 
+/* ---- claims that do not go through at once ---- */
+
+static void refused_receipts_are_summed_and_a_node_may_leave_claims_to_its_operator(void **unused)
+{
+    (void)unused;
+    struct file f;
+    begin(1);
+    store(&f, BOB, 1, 10 * TOKEN);
+    struct dsdn_state *s = chain_state(&chain);
+    collect_by_hand(BOB, 1);
+    const uint64_t first_end_ms = dsdn_receipt_at(s, receipt_of(&chain, NODE_0, DSDN_RECEIPT_READY))->end_ms;
+    collect_by_hand(BOB, 4);
+    dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0)))->cooldown_until = chain.time_ms + 1;
+    node = dsdn_node_new(&(struct dsdn_node_options){
+        .genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .by_hand = true});
+    turn();
+    const struct dsdn_node_unpaid u = dsdn_node_unpaid(node);
+    assert_true(u.receipts == 5 && u.units == signed_units && u.end_ms == first_end_ms &&
+                u.why == NO(NODE_COOLDOWN));
+    turns(2);
+    assert_true(!dsdn_node_unpaid(node).receipts && !paid_receipts());
+}
+
+/* Returns how many jobs the node ran.  Its bundle does not reach the log. */
+static uint32_t jobs_at(uint64_t now_ms)
+{
+    const struct dsdn_node_view view = {
+        .state = chain_state(&chain), .time_ms = chain.time_ms, .now_ms = now_ms};
+    uint32_t jobs = 0;
+    assert_int_equal(dsdn_node_look(node, &view, NULL), 0);
+    for (struct dsdn_node_out out; dsdn_node_next(node, &view, &out);) {
+        if (out.what != DSDN_NODE_WORK) continue;
+        dsdn_node_work(&disk, out.job);
+        dsdn_node_done(node, out.job, now_ms);
+        jobs++;
+    }
+    return jobs;
+}
+
+static void a_claim_that_gives_up_its_place_keeps_its_pause(void **unused)
+{
+    (void)unused;
+    struct file f;
+    begin(1);
+    store(&f, BOB, 1, 10 * TOKEN);
+    collect_by_hand(BOB, 65);
+    gives(OK, file_delete(&chain, &f));
+    gives(OK, file_remove(&chain, &f, AUTHORITY, NODE_0, 0));
+    file_remove_from_disk(on_disk(&f));
+    start(DSDN_NODE_ASKED);
+    for (uint64_t now_ms = 0, pause_ms = 60000; pause_ms <= 240000; now_ms += pause_ms, pause_ms *= 2) {
+        assert_int_equal(jobs_at(now_ms), 64);
+        assert_int_equal(jobs_at(now_ms), 1);
+        assert_int_equal(jobs_at(now_ms + pause_ms - 1), 0);
+    }
+    dsdn_node_retry(node);
+    assert_int_equal(jobs_at(419999), 64);
+    assert_int_equal(jobs_at(419999), 1);
+}
+
+static void an_expired_claim_is_sent_again_and_a_rejected_one_is_proved_again(void **unused)
+{
+    (void)unused;
+    struct file f;
+    struct dsdn_node_counts counts;
+    begin(1);
+    store(&f, BOB, 1, 10 * TOKEN);
+    collect_by_hand(BOB, 1);
+    start(DSDN_NODE_ASKED);
+    jobs_at(1);
+    chain_at(&chain, chain.time_ms + 600001);
+    assert_int_equal(jobs_at(1), 0);
+    for (int again = 0; again < 2; again++) {
+        (void)chain_transfer(&chain, NODE_0, key_bytes(&chain, DAVE), 1); /* it takes the nonce */
+        assert_int_equal(jobs_at(1), !again);
+    }
+    dsdn_node_counts(node, &counts);
+    assert_true(counts.claimed == 3 && counts.troubles == 1);
+    assert_int_equal(jobs_at(120001), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -462,6 +543,10 @@ int main(void)
         cmocka_unit_test_teardown(a_node_that_collects_on_request_waits_for_one, end),
         cmocka_unit_test_teardown(rent_too_small_for_a_receipt_does_not_stop_a_handover, end),
         cmocka_unit_test_teardown(a_deletion_reaches_the_trash_after_a_retry, end),
-        cmocka_unit_test_teardown(an_incomplete_handover_keeps_the_file, end)};
+        cmocka_unit_test_teardown(an_incomplete_handover_keeps_the_file, end),
+        cmocka_unit_test_teardown(refused_receipts_are_summed_and_a_node_may_leave_claims_to_its_operator,
+                                  end),
+        cmocka_unit_test_teardown(a_claim_that_gives_up_its_place_keeps_its_pause, end),
+        cmocka_unit_test_teardown(an_expired_claim_is_sent_again_and_a_rejected_one_is_proved_again, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -659,6 +659,118 @@ static void only_what_pays_no_gas_counts_against_the_rate_limit(void **state)
     dsdn_authority_free(authority);
 }
 
+/* ---- exact limits ---- */
+
+static void duties_get_a_quarter_of_the_bytes_events_and_gas(void **state)
+{
+    enum { BYTES, EVENTS, GAS_LIMIT };
+    for (int limit = BYTES; limit <= GAS_LIMIT; limit++)
+        for (uint32_t more = 0; more < 2; more++, end(state), begin(state)) {
+            struct dsdn_pool_stats one;
+            OFFER(ACCEPTED, 0, 1, .duty = true);
+            dsdn_pool_stats(pool, &one);
+            OFFER(ACCEPTED, 0, 2, .duty = true);
+            OFFER(ACCEPTED, ADA, 1);
+            if (limit == GAS_LIMIT) set_parameter(DSDN_PARAMETER_batch_gas, 4 * 29136 + more);
+            publish_batch((struct dsdn_pool_batch){
+                .bytes_max = limit == BYTES ? 4 * (one.waiting_bytes + more) : SIZE_MAX,
+                .events_max = limit == EVENTS ? 3 + more : 100});
+            assert_string_equal(order, more ? "0.1 0.2 3.1" : "0.1 3.1 0.2");
+        }
+}
+
+static void a_half_full_batch_ends_after_64_bundles_that_do_not_fit(void **state)
+{
+    for (uint32_t misses = 63; misses <= 64; misses++, end(state), begin(state)) {
+        for (uint32_t i = 0; i <= misses; i++) OFFER(ACCEPTED, 10 + i, 1, PRICE);
+        OFFER(ACCEPTED, ADA, 1);
+        publish_batch((struct dsdn_pool_batch){.bytes_max = 195 + 175, .events_max = 100});
+        assert_string_equal(order, misses < 64 ? "10.1 3.1" : "10.1");
+    }
+}
+
+static void what_waits_behind_a_gap_counts_as_held(void **state)
+{
+    struct dsdn_pool_stats stats;
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(ACCEPTED, ADA, 3, PRICE);
+    OFFER(ACCEPTED, ADA, 4);
+    for (int again = 0; again < 2; again++) {
+        assert_string_equal(publish(100), again ? "" : "3.1");
+        dsdn_pool_stats(pool, &stats);
+        assert_true(stats.held_bytes == 195 + 175 && stats.held_events == 3);
+    }
+}
+
+static void a_replacement_needs_room_only_for_its_growth(void **state)
+{
+    (void)state;
+    options.bundles_max = options.author_bundles_max = 1;
+    options.author_bytes_max = 194;
+    restart();
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(AUTHOR_FULL, ADA, 1, 100);
+    options.bytes_max = options.author_bytes_max = 195;
+    restart();
+    OFFER(ACCEPTED, ADA, 1, 100, now_ms);
+    OFFER(NONCE_TAKEN, ADA, 1, 109);
+    OFFER(ACCEPTED, ADA, 1, 110, now_ms);
+    dsdn_pool_set_unsure(pool, true);
+    now_ms++; /* one that has expired is replaced at any price */
+    OFFER(EXPIRED, ADA, 1, 110, now_ms - 1);
+    OFFER(ACCEPTED, ADA, 1);
+    assert_string_equal(publish(100), "3.1");
+    settle();
+    now_ms--; /* the log's time counts too */
+    OFFER(EXPIRED, BERT, 1, 0, now_ms);
+}
+
+static void a_rollback_revives_an_expired_bundle_unless_its_nonce_was_reused(void **state)
+{
+    struct dsdn_pool_stats stats;
+    struct dsdn_view found;
+    (void)state;
+    OFFER(ACCEPTED, BERT, 1, 0, now_ms);
+    OFFER(ACCEPTED, ADA, 1, 0, now_ms);
+    const struct fate *replaced = last;
+    now_ms++;
+    publish(100);
+    follow();
+    OFFER(ACCEPTED, ADA, 1);
+    for (uint32_t undone = 0; undone < 2; undone++) {
+        dsdn_pool_rolled_back(pool, 1 - undone);
+        dsdn_pool_stats(pool, &stats);
+        assert_true(stats.waiting == 1 + undone && stats.expired == 2 && replaced->ends == undone);
+        assert_int_equal(dsdn_pool_find(pool, key(BERT), 1, now_ms - 1, &found), undone);
+    }
+    assert_ended(replaced, DSDN_POOL_DROPPED, "REPLACED");
+}
+
+static void only_a_due_change_of_the_gas_price_reprices(void **state)
+{
+    static const char *const names[] = {"gas_price_mi", "gas_price_max", "gas_price_min"};
+    struct dsdn_pool_filled filled;
+    struct dsdn_state *s = room_for(&ahead, dsdn_sys_TABLE_pending_param, 3);
+    (void)state;
+    for (uint8_t i = 0; i < 3; i++) {
+        struct dsdn_sys_row_pending_param *p =
+            dsdn_sys_pending_param_edit(s, dsdn_sys_pending_param_insert(s, (uint8_t[12]){[7] = i}));
+        p->name_len = (uint8_t)strlen(names[i]);
+        memcpy(p->name, names[i], p->name_len);
+        p->value = PRICE + 1;
+    }
+    dsdn_state_settle(s);
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    for (uint64_t height = 1; height <= 2; height++) {
+        const struct dsdn_pool_batch batch = {
+            .time_ms = now_ms, .height = height, .bytes_max = SIZE_MAX, .events_max = 9};
+        log_begin(&ahead);
+        must(dsdn_pool_fill_batch(pool, ahead.engine, &batch, ahead.builder, &filled, test_error()));
+        assert_int_equal(filled.bundles, height < 2);
+    }
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -685,6 +797,12 @@ int main(void)
                                        CASE(expiry),
                                        CASE(dropped_after_an_hour),
                                        CASE(rollback),
-                                       CASE(each_ends_once)};
+                                       CASE(each_ends_once),
+                                       CASE(duties_get_a_quarter_of_the_bytes_events_and_gas),
+                                       CASE(a_half_full_batch_ends_after_64_bundles_that_do_not_fit),
+                                       CASE(what_waits_behind_a_gap_counts_as_held),
+                                       CASE(a_replacement_needs_room_only_for_its_growth),
+                                       CASE(a_rollback_revives_an_expired_bundle_unless_its_nonce_was_reused),
+                                       CASE(only_a_due_change_of_the_gas_price_reprices)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "tests/support/wasm_run.h"
 
 #include "sinks/exec/wasi/link.h"
+#include "sinks/exec/wasi/link_bytes.h"
 #include "tests/support/wat.h"
 
 #define RESERVE DSDN_WASI_RESERVE_DEFAULT
@@ -315,22 +316,128 @@ static void linking_twice_changes_nothing(void **unused)
     dsdn_wasi_linked_free(&again);
 }
 
+/* ---- the bytes of the result, which decide its id ---- */
+
+static void sixteen_zeros_separate_data_segments(void **unused)
+{
+    (void)unused;
+    for (uint32_t zeros = 15; zeros <= 16; zeros++) {
+        link_with(wat("(memory 1) (data (i32.const 8) \"\\00a\") (data (i32.const %u) \"b\\00\")" START ")",
+                      10 + zeros),
+                  probe);
+        struct link_cursor data =
+            link_find_section((struct dsdn_view){linked.module, linked.len}, SECTION_DATA, NULL);
+        assert_int_equal(link_u32(&data), zeros < 16 ? 3 : 4);
+        assert_memory_equal(data.at, "\1\0\0\x41\x89\x80\x80\2\x0B",
+                            9); /* an empty one, and one at RESERVE + 9 */
+        assert_int_equal(data.at[9], zeros < 16 ? 17 : 1);
+    }
+}
+
+static void integers_have_their_shortest_encoding(void **unused)
+{
+    static const int64_t values[] = {63, 64, -64, -65};
+    struct link_writer w = {.len = 0};
+    (void)unused;
+    for (int i = 0; i < 4; i++) link_put_signed(&w, values[i]);
+    link_put_u32(&w, 127);
+    link_put_u32(&w, 128);
+    assert_int_equal(w.len, 9);
+    assert_memory_equal(w.bytes, "\x3F\xC0\0\x40\xBF\x7F\x7F\x80\1", 9);
+    free(w.bytes);
+}
+
+static void a_function_keeps_its_first_name_of_up_to_200_bytes(void **unused)
+{
+    enum { FIRST = 2 }; /* after the probe's imports of dsdn */
+    (void)unused;
+    link_with(wat(IMPORTS "(func $own (export \"other\")) (func $%0201d) (func (export \"\"))" START ")", 0),
+              probe);
+    assert_string_equal(dsdn_wasi_function_name(&linked, FIRST), "own");
+    assert_int_equal(strlen(dsdn_wasi_function_name(&linked, FIRST + 1)), 200);
+    assert_null(dsdn_wasi_function_name(&linked, FIRST + 2));
+    assert_string_equal(dsdn_wasi_function_name(&linked, FIRST + 3), "_start");
+    assert_string_equal(dsdn_wasi_function_name(&linked, linked.name_cnt - 1), "dsdn_run");
+    assert_null(dsdn_wasi_function_name(&linked, 0));
+    assert_null(dsdn_wasi_function_name(&linked, linked.name_cnt));
+}
+
+/* ---- other adapters ---- */
+
+#define EXIT "(func (export \"proc_exit\") (param i32))"
+#define RUN  "(func (export \"dsdn_run\") (result i32) (i32.const 0))"
+
+/* Keeps a module beyond the next call of wat(). */
+static struct dsdn_view kept(struct dsdn_view module)
+{
+    static uint8_t bytes[1024];
+    assert_true(module.len <= sizeof bytes);
+    return (struct dsdn_view){memcpy(bytes, module.bytes, module.len), module.len};
+}
+
+static void an_adapter_is_checked_too(void **unused)
+{
+    static const struct {
+        const char *text;
+        uint32_t pages;
+        int code;
+    } cases[] = {{"(memory 2)" EXIT RUN, 2, DSDN_OK},
+                 {"(memory 2)" EXIT RUN, 1, DSDN_E_USAGE},
+                 {EXIT RUN, 1024, DSDN_OK},
+                 {EXIT RUN, 1025, DSDN_E_USAGE},
+                 {EXIT, 1, DSDN_E_FORMAT},
+                 {RUN, 1, DSDN_E_FORMAT},
+                 {"(func) (start 0)" EXIT RUN, 1, DSDN_E_FORMAT},
+                 {"(import \"guest\" \"main\" (func))" EXIT RUN, 1, DSDN_E_FORMAT},
+                 {"(import \"env\" \"_start\" (func))" EXIT RUN, 1, DSDN_E_FORMAT},
+                 {"(import \"dsdn\" \"abort\" (global i32))" EXIT RUN, 1, DSDN_E_FORMAT},
+                 {"(memory 1) (data (i32.const 65536) \"x\")" EXIT RUN, 1, DSDN_E_MALFORMED}};
+    const struct dsdn_view module = kept(wat(START ")"));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, release(unused))
+        assert_int_equal(
+            dsdn_wasi_link_with(module, wat("%s", cases[i].text), cases[i].pages * PAGE, &linked, NULL),
+            cases[i].code);
+}
+
+static void the_tables_segments_and_types_of_an_adapter_follow_those_of_the_program(void **unused)
+{
+    const struct dsdn_view module =
+        kept(wat("(table 0 funcref) (elem func) (elem func) (memory 1) (data \"x\")" START ")"));
+    (void)unused;
+    link_with(module,
+              wat("(import \"guest\" \"reserve\" (func $reserve (result i32))) (memory 1) (data $d \"mark\")"
+                  "(table 2 funcref) (elem $e func $reserve)" EXIT "(func (export \"dsdn_run\") (result i32)"
+                  "(memory.init $d (i32.const 12) (i32.const 0) (i32.const 4))"
+                  "(table.init $e (i32.const 0) (i32.const 0) (i32.const 1)) (elem.drop $e)"
+                  "(table.copy (i32.const 1) (i32.const 0) (i32.const 1))"
+                  "(call_indirect (result i32) (i32.const 1))"
+                  "(block (param i32) (result i32) (i32.add (table.size 0))))"));
+    run_with(0);
+    expect_exit(RESERVE + 2, NULL, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, release)
-    const struct CMUnitTest tests[] = {TEST(no_address_reaches_the_reserve),
-                                       TEST(the_program_sees_only_its_own_pages),
-                                       TEST(later_segments_overwrite_earlier_ones),
-                                       TEST(many_segments_are_joined),
-                                       TEST(extended_constants_are_folded),
-                                       TEST(exit_deep_in_a_call_keeps_the_output),
-                                       TEST(exit_unwinds_through_every_kind_of_reference),
-                                       TEST(the_start_function_runs_first_and_may_exit),
-                                       TEST(only_calls_that_can_exit_are_checked),
-                                       TEST(a_trap_names_its_function),
-                                       TEST(custom_sections_change_nothing_and_do_not_count),
-                                       TEST(the_stack_warning_is_about_the_program),
-                                       TEST(linking_twice_changes_nothing)};
+    const struct CMUnitTest tests[] = {
+        TEST(no_address_reaches_the_reserve),
+        TEST(the_program_sees_only_its_own_pages),
+        TEST(later_segments_overwrite_earlier_ones),
+        TEST(many_segments_are_joined),
+        TEST(extended_constants_are_folded),
+        TEST(exit_deep_in_a_call_keeps_the_output),
+        TEST(exit_unwinds_through_every_kind_of_reference),
+        TEST(the_start_function_runs_first_and_may_exit),
+        TEST(only_calls_that_can_exit_are_checked),
+        TEST(a_trap_names_its_function),
+        TEST(custom_sections_change_nothing_and_do_not_count),
+        TEST(the_stack_warning_is_about_the_program),
+        TEST(linking_twice_changes_nothing),
+        TEST(sixteen_zeros_separate_data_segments),
+        TEST(integers_have_their_shortest_encoding),
+        TEST(a_function_keeps_its_first_name_of_up_to_200_bytes),
+        TEST(an_adapter_is_checked_too),
+        TEST(the_tables_segments_and_types_of_an_adapter_follow_those_of_the_program)};
     uint8_t *bytes = file_bytes(DSDN_WASM_FILES "/link_probe.wasm", &probe.len);
     probe.bytes = bytes;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
