@@ -123,10 +123,19 @@ int oci_list_repositories(struct task *t)
 
 /* ---- referrers ---- */
 
+/* The registry writes a descriptor's digest before any text that a client chooses. */
+static bool describes(const char *descriptor, const char *digest)
+{
+    static const char key[] = "\"digest\":\"";
+    const char *first = strstr(descriptor, key);
+    return first && !strncmp(first + strlen(key), digest, strlen(digest));
+}
+
 static int add_referrer(struct oci_call *c, const char *digest)
 {
     const char *descriptor = bucket_entry_attribute(c->listed, OCI_DESCRIPTOR), *type = bucket_entry_attribute(c->listed, OCI_TYPE);
-    if (!descriptor || !type || !oci_digest_valid(digest) || !strstr(descriptor, digest) || (*c->filter && strcmp(c->filter, type) != 0))
+    if (!descriptor || !type || !oci_digest_valid(digest) || !describes(descriptor, digest) ||
+        (*c->filter && strcmp(c->filter, type) != 0))
         return DSDN_OK;
     int rc = oci_find_content(c, c->path.name, MANIFEST_KEYS, digest); /* S3 may have deleted it */
     const char *subject = c->entry ? bucket_entry_attribute(c->entry, OCI_SUBJECT) : NULL;

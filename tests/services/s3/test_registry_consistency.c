@@ -119,6 +119,23 @@ static void a_page_has_at_most_ten_thousand_tags(void **state)
     ASK(200, "\"t10000\"]", "GET /v2/a/tags/list?n=10001%s", login);
 }
 
+static void an_annotation_does_not_stand_in_for_the_digest_of_a_referrer(void **state)
+{
+    char named[GW_CAP], manifest[3 * GW_CAP];
+    (void)state;
+    push("named", SIGNED);
+    memcpy(named, digest, sizeof named);
+    (void)snprintf(manifest, sizeof manifest, "{\"annotations\":{\"digest\":\"%s\"},%s", named, &SIGNED[1]);
+    push("annotated", manifest);
+    gw.as = GW_OWNER;
+    ASK(200, "",
+        "PUT /registry/a/_referrers/" SUBJECT "/%s\nx-amz-copy-source:registry/a/_referrers/" SUBJECT "/%s",
+        named, digest);
+    gw.as = NULL;
+    ASK(202, "", "DELETE /v2/a/manifests/%s%s", digest, login);
+    ASK(200, "\"manifests\":[]", "GET /v2/a/referrers/" SUBJECT "%s", login);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, gw_teardown)
 
 int main(void)
@@ -127,6 +144,7 @@ int main(void)
         TEST(a_tag_pushed_during_a_deletion_does_not_outlive_its_manifest),
         TEST(a_referrer_is_listed_only_under_its_own_subject),
         TEST(a_page_has_at_most_ten_thousand_tags),
+        TEST(an_annotation_does_not_stand_in_for_the_digest_of_a_referrer),
     };
     return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }
