@@ -49,7 +49,7 @@ static int begin_anew(struct dsdn_upload *u, enum dsdn_upload_next *next, struct
         uint64_t nonce;
         int rc = u->world.look(u->world.self, u->r.object, &u->r.chunks[0], &seen, error);
         /* An earlier process's declaration may still be on its way.  Repeating it makes the deletion valid either way. */
-        if (!rc && u->rechecks && !seen.object && !seen.deleted && !u->submitted) {
+        if (!rc && u->inherited && !seen.object && !seen.deleted && !u->submitted) {
             rc = u->world.nonce(u->world.self, &nonce, error);
             if (!rc) rc = dsdn_declare(u->builder, &u->r, u->key, nonce, true, NULL, 0, &bundle, error);
             if (!rc) rc = u->world.submit(u->world.self, bundle.bytes, bundle.len, error);
@@ -526,6 +526,7 @@ static int journal_take(struct dsdn_upload *u, const struct dsdn_upload_options 
     if (u->early) upload_read_anew(u);
     u->rechecks = found.read; /* chunks that were sent are not read again, so nothing else would notice a change */
     dsdn_sha256_init(&u->whole);
+    for (uint32_t i = 0; i < found.chunk_cnt; i++) u->inherited |= found.chunks[i].size != 0;
     u->resumed = true;
     u->fresh = false;
     return size == found.file.size ? upload_parity_reset(u, error) : upload_changes(u);

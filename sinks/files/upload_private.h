@@ -51,6 +51,7 @@ struct dsdn_upload {
     uint32_t changed;
     bool resumed, changing, submitted, fresh; /* fresh: reading has not begun */
     bool read_first, early;                   /* the option; early: chunks are sent while the file is read */
+    bool inherited;                           /* an earlier process may have declared the object */
     struct dsdn_error refused;
 
     /* READING */

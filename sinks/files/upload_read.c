@@ -15,6 +15,7 @@ void upload_read_anew(struct dsdn_upload *u)
     u->through = u->survey_ms = 0;
     u->declare_ms = u->now_ms + UPLOAD_SURVEY_MS;
     u->rechecks = u->changing = u->submitted = u->fresh = u->object = u->in_vain = u->full = false;
+    u->inherited = false;
 }
 
 int upload_parity_reset(struct dsdn_upload *u, struct dsdn_error *error)

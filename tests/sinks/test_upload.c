@@ -564,17 +564,53 @@ static void widening_keeps_to_the_memory_limit(void **unused)
     net_free(n);
 }
 
+static void changes_while_an_earlier_declaration_is_under_way(void **unused)
+{
+    (void)unused;
+    for (int shrinks = 0; shrinks < 2; shrinks++) {
+        struct net *n = net_new(3, 6 * (uint64_t)PART, 1);
+        struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_XCHACHA);
+        const struct dsdn_upload_world world = upload_world(n);
+        struct dsdn_upload *u;
+        enum dsdn_upload_next next;
+        must(dsdn_upload_open(&o, &world, &u, &error));
+        while (!n->bundle_cnt) must(dsdn_upload_step(u, n->now_ms += 1000, &next, &error));
+        assert_false(u->r.read);
+        dsdn_upload_free(u);
+        n->parcel_cnt = 0;
+        n->now_ms = 0;
+        if (shrinks)
+            n->size--;
+        else
+            n->file[0] ^= 1;
+        upload_all(n, folder.text, DSDN_FILE_XCHACHA);
+        assert_int_equal(objects(n), 1);
+        net_free(n);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sizes),          cmocka_unit_test(trouble),       cmocka_unit_test(too_few_nodes),
-        cmocka_unit_test(silent_node),    cmocka_unit_test(small_to_all),  cmocka_unit_test(sent_while_read),
-        cmocka_unit_test(nobody_answers), cmocka_unit_test(changes),       cmocka_unit_test(never_still),
+        cmocka_unit_test(sizes),
+        cmocka_unit_test(trouble),
+        cmocka_unit_test(too_few_nodes),
+        cmocka_unit_test(silent_node),
+        cmocka_unit_test(small_to_all),
+        cmocka_unit_test(sent_while_read),
+        cmocka_unit_test(nobody_answers),
+        cmocka_unit_test(changes),
+        cmocka_unit_test(never_still),
         cmocka_unit_test(changes_after_power_loss),
         cmocka_unit_test(changes_after_everything_was_sent),
-        cmocka_unit_test(kills),          cmocka_unit_test(kills_between), cmocka_unit_test(journals),
-        cmocka_unit_test(deleted),        cmocka_unit_test(refused),       cmocka_unit_test(widened_midway),
+        cmocka_unit_test(kills),
+        cmocka_unit_test(kills_between),
+        cmocka_unit_test(journals),
+        cmocka_unit_test(deleted),
+        cmocka_unit_test(refused),
+        cmocka_unit_test(widened_midway),
         cmocka_unit_test(widening_keeps_to_the_memory_limit),
+        cmocka_unit_test(changes_while_an_earlier_declaration_is_under_way),
     };
     folder = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
