@@ -3,6 +3,7 @@
 #include "net/clock.h"
 #include "phantom/node/node.h"
 #include "phantom/rules/ledger/mint.h"
+#include "phantom/rules/seats/hooks.h"
 #include "phantom/rules/shards/link.h"
 
 #include <inttypes.h>
@@ -351,7 +352,10 @@ int phantom_replica_submit(struct phantom_replica *r, const struct dsdn_frame *e
     struct phantom_outcome *o = phantom_outcomes_find(r->outcomes, id);
     *refusal = DSDN_OUTCOME_OK;
     if (o && !o->pending && o->outcome == DSDN_OUTCOME_OK) return DSDN_OK;
-    *refusal = phantom_preview(phantom_replica_state(r), event->type, event->payload, event->len);
+    /* An accepted event costs its sender nothing, so a costly one is previewed only once while it waits. */
+    bool previewed = o && o->pending && phantom_seats_costly(event->type);
+    if (!previewed)
+        *refusal = phantom_preview(phantom_replica_state(r), event->type, event->payload, event->len);
     if (*refusal != DSDN_OUTCOME_OK) return DSDN_OK;
     int rc = phantom_seat_submit(r->seat, event->type, event->version, event->payload, event->len, error);
     if (rc) return rc;

@@ -14,7 +14,7 @@ endforeach()
 target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
 target_link_options(test_phantom_routes PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=dsdn_answer_text,--wrap=dsdn_answer_error,--wrap=dsdn_request_after
-                    LINKER:--wrap=dsdn_request_address,--wrap=phantom_peers_count,--wrap=phantom_clock_ns)
+                    LINKER:--wrap=dsdn_request_address,--wrap=phantom_peers_count,--wrap=phantom_clock_ns,--wrap=phantom_preview)
 target_link_options(test_phantom_dialling PRIVATE
                     LINKER:--wrap=clock_ticks,--wrap=phantom_clock_ns,--wrap=dns_start,--wrap=dns_cancel
                     LINKER:--wrap=p2p_open,--wrap=p2p_watch,--wrap=p2p_turn,--wrap=p2p_close

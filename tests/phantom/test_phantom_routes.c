@@ -15,6 +15,7 @@ static struct path dir;
 static uint64_t now_ms = 1;
 static uint64_t step_ns; /* between two readings of the clock that times work */
 static uint8_t client;
+static unsigned passing_previews; /* so many more events pass whatever the state says */
 
 struct call {
     struct dsdn_request r;
@@ -38,6 +39,14 @@ INSTEAD(uint64_t, phantom_clock_ns, (void))
 {
     static uint64_t now_ns;
     return now_ns += step_ns;
+}
+
+INSTEAD(dsdn_outcome, phantom_preview,
+        (const struct dsdn_state *s, uint16_t type, const uint8_t *payload, uint32_t len))
+{
+    if (!passing_previews) return __real_phantom_preview(s, type, payload, len);
+    passing_previews--;
+    return DSDN_OUTCOME_OK;
 }
 
 INSTEAD(uint32_t, phantom_peers_count, (const struct phantom_peers *peers))
@@ -96,7 +105,7 @@ static int begin(void **state)
     options = (struct phantom_node_options){
         .dir = dir.text, .witness_ms = 100, .checkpoint_every = 1000, .lines = logged_lines()};
     memset(&node, 0, sizeof node);
-    step_ns = client = 0;
+    step_ns = passing_previews = client = 0;
     node.options = &options;
     node.keys.seat = chain_seat(0);
     CHAIN_MUST(phantom_genesis_make(&node.genesis, &profile, node.keys.seat.public_key, 1, &chain_error));
@@ -472,6 +481,25 @@ static void rejected_aggregates_count_as_wasted_time(void **state)
     expect(submit_as("AttestorAggregatePosted", payload, len, 0), 503, "BUSY");
 }
 
+static void a_pending_aggregate_is_not_verified_again(void **state)
+{
+    static const uint8_t zero[64];
+    const struct phantom_ev_attestor_aggregate_posted aggregate = {
+        .shard = 1, .data_root = zero, .map_low = 1, .signature = zero};
+    uint8_t payload[256];
+    uint32_t len;
+    (void)state;
+    CHAIN_MUST(phantom_event_encode(PHANTOM_TYPE_attestor_aggregate_posted, &aggregate, payload,
+                                    sizeof payload, &len, &chain_error));
+    passing_previews = 2;
+    for (int i = 0; i < 2; i++)
+        expect(submit_as("AttestorAggregatePosted", payload, len, 0), 202, "\"pending\"");
+    assert_int_equal(passing_previews, 1);
+    passing_previews = 0;
+    finalize();
+    expect(submit_as("AttestorAggregatePosted", payload, len, 0), 200, "\"rejected\"");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -490,6 +518,7 @@ int main(void)
         CASE(a_second_copy_of_an_event_does_not_change_its_outcome),
         CASE(an_address_may_waste_two_seconds_and_then_a_fiftieth_of_the_time),
         CASE(rejected_aggregates_count_as_wasted_time),
+        CASE(a_pending_aggregate_is_not_verified_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
