@@ -35,6 +35,12 @@ target_link_options(test_phantom_commands PRIVATE
                     LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks
                     LINKER:--wrap=dsdn_server_new,--wrap=dsdn_server_port,--wrap=dsdn_server_free
                     LINKER:--wrap=dsdn_answer_text,--wrap=loop_turn)
+target_link_options(test_phantom_pow_keys PRIVATE
+                    LINKER:--wrap=randomx_get_flags,--wrap=randomx_alloc_cache,--wrap=randomx_init_cache,--wrap=randomx_release_cache
+                    LINKER:--wrap=randomx_create_vm,--wrap=randomx_destroy_vm,--wrap=randomx_calculate_hash)
+target_sources(test_phantom_signer PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/signer/main.c)
+target_link_libraries(test_phantom_signer PRIVATE phantom_keyring)
+target_link_options(test_phantom_signer PRIVATE LINKER:--wrap=main,--wrap=isatty)
 foreach(program node miner)
   target_sources(test_phantom_${program}_main PRIVATE ${PROJECT_SOURCE_DIR}/phantom/apps/${program}/main.c)
   target_link_libraries(test_phantom_${program}_main PRIVATE dsdn_cli)

@@ -206,10 +206,64 @@ static void test_addresses_that_would_lose_coins_are_refused(void **state)
     assert_refused(text, "shard");
 }
 
+static void test_a_silent_address_has_the_scan_key_first_and_needs_both_keys(void **state)
+{
+    struct phantom_address address;
+    char text[200];
+    uint8_t bytes[67] = {5};
+    (void)state;
+    assert_true(phantom_point_of(bytes + 1, (uint8_t[32]){1}) &&
+                phantom_point_of(bytes + 34, (uint8_t[32]){2}));
+    phantom_bech32m_encode(text, "pc", 1, bytes, 67);
+    assert_int_equal(phantom_address_parse(&address, text, NULL), 0);
+    assert_memory_equal(address.scan_key, bytes + 1, 33);
+    for (size_t at = 1; at < 67; at += 33) {
+        bytes[at] ^= 8;
+        phantom_bech32m_encode(text, "pc", 1, bytes, 67);
+        assert_refused(text, "not on the curve");
+        bytes[at] ^= 8;
+    }
+}
+
+static void test_padding_is_short_and_zero_and_the_bytes_must_fit(void **state)
+{
+    static const struct {
+        uint8_t groups, last, cap;
+        int len;
+    } cases[] = {{2, 4, 1, 1}, {2, 2, 1, -1}, {2, 1, 1, -1}, {4, 0, 2, 2}, {4, 0, 1, -1}, {9, 0, 5, -1}};
+    uint8_t bytes[8];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct phantom_bech32m code = {.group_cnt = cases[i].groups};
+        code.groups[cases[i].groups - 1] = cases[i].last;
+        assert_int_equal(phantom_bech32m_bytes(&code, 0, bytes, cases[i].cap), cases[i].len);
+    }
+}
+
+static void test_an_outpoint_is_little_endian_and_a_repeated_silent_key_is_found_twice(void **state)
+{
+    struct phantom_silent_inputs inputs = {0};
+    struct phantom_silent_candidate candidates[2] = {{.found = false}, {.found = false}};
+    const uint8_t least[36] = {7, [33] = 1};
+    uint8_t point[33], tweak[32];
+    (void)state;
+    phantom_silent_coin(&inputs, least, 1, NULL);
+    phantom_silent_coin(&inputs, least, 256, NULL);
+    assert_memory_equal(inputs.least_outpoint, least, 36);
+    assert_true(phantom_point_of(point, least));
+    for (int i = 0; i < 2; i++) assert_true(phantom_silent_output(candidates[i].key, tweak, point, point, 0));
+    assert_int_equal(phantom_silent_scan(candidates, 2, point, point, NULL, 0), 2);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_vectors),
-                                       cmocka_unit_test(test_addresses_survive_copying_but_no_typing_error),
-                                       cmocka_unit_test(test_addresses_that_would_lose_coins_are_refused)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_vectors),
+        cmocka_unit_test(test_addresses_survive_copying_but_no_typing_error),
+        cmocka_unit_test(test_addresses_that_would_lose_coins_are_refused),
+        cmocka_unit_test(test_a_silent_address_has_the_scan_key_first_and_needs_both_keys),
+        cmocka_unit_test(test_padding_is_short_and_zero_and_the_bytes_must_fit),
+        cmocka_unit_test(test_an_outpoint_is_little_endian_and_a_repeated_silent_key_is_found_twice),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

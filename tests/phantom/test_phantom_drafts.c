@@ -1,6 +1,8 @@
 /* Drafts on the real ledger: policies, the rounds of MuSig2 and their nonces, roles, and damaged files. */
 #include "tests/phantom/wallet_world.h"
 
+#include "phantom/wallet/bech32m.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <sys/wait.h>
@@ -562,22 +564,134 @@ static void test_combining_collects_paths_signatures_and_preimages_once(void **s
     FAILS(phantom_draft_combine(&unsigned_copy, &other, &error), DSDN_E_SIGNATURE, "signature 0");
 }
 
+static void test_keys_and_groups_of_a_policy_have_limits(void **state)
+{
+    (void)state;
+    struct phantom_policy p;
+    char text[4096] = "", key[PHANTOM_ADDRESS_CAP];
+    uint8_t point[33], seed[32];
+    for (uint32_t i = 0; i < 33; i++) {
+        if (i == 32) OK(parse(&p, "musig(%s)", text + 1));
+        assert_true(phantom_keys_point(&alice.keys, &(struct phantom_path){.index = i}, point));
+        text[strlen(text)] = ',';
+        phantom_policy_key_format(point + 1, text + strlen(text));
+    }
+    FAILS(parse(&p, "musig(%s)", text + 1), DSDN_E_USAGE, "at most 32 members");
+    phantom_bech32m_encode(key, "pckey", 1, point + 1, 32);
+    FAILS(parse(&p, "%s", key), DSDN_E_USAGE, "expected a key");
+    phantom_seed_format(point + 1, key);
+    FAILS(parse(&p, "%s", key), DSDN_E_USAGE, "expected a key");
+    phantom_policy_key_format((uint8_t[32]){0}, key);
+    FAILS(parse(&p, "%s", key), DSDN_E_USAGE, "expected a key");
+    for (uint8_t version = 0; version < 2; version++) {
+        phantom_bech32m_encode(key, "pcseed", version, point, 31u + version);
+        FAILS(phantom_seed_parse(seed, key, strlen(key), &error), DSDN_E_USAGE, "has 66");
+    }
+    for (size_t i = 0; i < PHANTOM_PREDICATE_NODES; i++) memcpy(text + 9 * i, ",after(1)", 10);
+    FAILS(parse(&p, "thresh(1%s)", text), DSDN_E_USAGE, "too many parts");
+}
+
+static void test_a_round_of_musig_needs_valid_nonces_of_the_listed_members(void **state)
+{
+    (void)state;
+    struct phantom_draft draft = pair_payment(), changed;
+    struct dsdn_text t;
+    struct stat status;
+    char path[512], member[2][65], preimage[128];
+    sign(&alice, &draft);
+    assert_true(nonce_file(path) && stat(path, &status) == 0 && (status.st_mode & 077) == 0);
+    const struct phantom_draft begun = draft;
+    const int hers = draft.members[1].has_nonce;
+    for (size_t half = 0; half < 66; half += 33) {
+        changed = draft;
+        changed.members[hers].nonce[half] = 4;
+        FAILS(phantom_draft_check(&changed, &error), DSDN_E_SIGNATURE, "invalid MuSig2 nonce");
+    }
+    sign(&bob, &draft);
+    changed = draft;
+    changed.members[hers].has_nonce = false;
+    FAILS(phantom_draft_check(&changed, &error), DSDN_E_SIGNATURE, bob.key);
+    OK(dsdn_io_write_file(&dsdn_io_system, path, draft.genesis, 32, &error));
+    NONCE_IS_GONE(&draft);
+    changed = begun;
+    OK(parse(&changed.policy, "musig(%s,%s)", bob.key, alice.key));
+    FAILS(phantom_draft_combine(&changed, &draft, &error), DSDN_E_USAGE, "different transactions");
+
+    dsdn_text_init(&t, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_write(&begun, &t);
+    for (int i = 0; i < 2; i++) dsdn_hex_encode(begun.policy.members[i] + 1, 32, member[i]);
+    FAILS(read_changed(t.bytes, member[0], member[1]), DSDN_E_MALFORMED, "in their order");
+    FAILS(read_changed(t.bytes, "\"nonce\"", "\"partial\""), DSDN_E_MALFORMED, "\"nonce\" must be");
+    (void)snprintf(preimage, sizeof preimage, "{\"preimages\":[{\"preimage\":\"%064d\"}],", 0);
+    FAILS(read_changed(t.bytes, "{", preimage), DSDN_E_MALFORMED, "fits no leaf");
+    dsdn_text_free(&t);
+}
+
+static void test_a_silent_payment_needs_every_key_and_a_tweak_is_a_scalar(void **state)
+{
+    (void)state;
+    struct phantom_coin coins[] = {give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), PC),
+                                   give(address_of(&carol, PHANTOM_CHAIN_RECEIVE), PC)};
+    struct phantom_address silent;
+    struct dsdn_text t;
+    phantom_book_silent_address(&bob.book, 0, &silent);
+    struct phantom_draft draft = payment(silent, PC);
+    fund(&alice, &draft, coins, 2);
+    phantom_book_annotate(&carol.book, &draft);
+    FAILS(try_sign(&alice, &draft, 1, &dsdn_io_system), DSDN_E_USAGE, "keys of all inputs");
+    FAILS(try_sign(&carol, &draft, 1, &dsdn_io_system), DSDN_E_USAGE, "keys of all inputs");
+    draft.paths[0].path.chain = PHANTOM_CHAIN_SILENT;
+    memset(draft.paths[0].path.tweak, 0xff, 32);
+    dsdn_text_init(&t, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_write(&draft, &t);
+    FAILS(phantom_draft_read(&draft, t.bytes, t.len, &error), DSDN_E_MALFORMED, "\"tweak\" is too large");
+    dsdn_text_free(&t);
+}
+
+static void test_a_bond_and_its_unlocking_show_each_of_their_keys(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *words;
+        bool locking, unlocking;
+    } cases[] = {{"Bond in shard 0", true, false}, {"Unlocking of a bond", false, true},
+                 {"Seat       01", true, true},    {"Bond key   02", true, true},
+                 {"Payout key 03", true, false},   {"Operator   04", true, false},
+                 {"Attest key 05", true, false},   {"Pays       the bond to", false, true}};
+    struct phantom_draft draft = {
+        .output_cnt = 1,
+        .enrolment = {
+            .seat = {1}, .bond_key = {2}, .payout_key = {3}, .operator_key = {4}, .attest_key = {5}}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        draft.type = PHANTOM_TYPE_bond_locked;
+        assert_shows(&draft, &alice, cases[i].words, cases[i].locking);
+        draft.type = PHANTOM_TYPE_bond_unlocked;
+        assert_shows(&draft, &alice, cases[i].words, cases[i].unlocking);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(test_two_signers_need_three_steps),
-                                       TEST(test_a_predicate_names_the_group_that_has_begun),
-                                       TEST(test_three_signers_work_in_parallel),
-                                       TEST(test_a_restored_backup_does_not_bring_a_nonce_back),
-                                       TEST(test_only_one_of_several_processes_gets_a_nonce),
-                                       TEST(test_nothing_is_signed_until_the_nonce_is_erased_and_synced),
-                                       TEST(test_a_nonce_serves_only_its_own_draft),
-                                       TEST(test_each_branch_of_a_predicate_can_be_spent),
-                                       TEST(test_malformed_policies_name_the_cause),
-                                       TEST(test_a_signer_verifies_what_a_draft_claims),
-                                       TEST(test_only_the_bond_role_bonds_and_unbonds),
-                                       TEST(test_malformed_drafts_name_the_cause),
-                                       TEST(test_each_kind_of_draft_has_its_form),
-                                       TEST(test_a_signer_is_shown_every_term),
-                                       TEST(test_combining_collects_paths_signatures_and_preimages_once)};
+    const struct CMUnitTest tests[] = {
+        TEST(test_two_signers_need_three_steps),
+        TEST(test_a_predicate_names_the_group_that_has_begun),
+        TEST(test_three_signers_work_in_parallel),
+        TEST(test_a_restored_backup_does_not_bring_a_nonce_back),
+        TEST(test_only_one_of_several_processes_gets_a_nonce),
+        TEST(test_nothing_is_signed_until_the_nonce_is_erased_and_synced),
+        TEST(test_a_nonce_serves_only_its_own_draft),
+        TEST(test_each_branch_of_a_predicate_can_be_spent),
+        TEST(test_malformed_policies_name_the_cause),
+        TEST(test_a_signer_verifies_what_a_draft_claims),
+        TEST(test_only_the_bond_role_bonds_and_unbonds),
+        TEST(test_malformed_drafts_name_the_cause),
+        TEST(test_each_kind_of_draft_has_its_form),
+        TEST(test_a_signer_is_shown_every_term),
+        TEST(test_combining_collects_paths_signatures_and_preimages_once),
+        TEST(test_keys_and_groups_of_a_policy_have_limits),
+        TEST(test_a_round_of_musig_needs_valid_nonces_of_the_listed_members),
+        TEST(test_a_silent_payment_needs_every_key_and_a_tweak_is_a_scalar),
+        TEST(test_a_bond_and_its_unlocking_show_each_of_their_keys),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

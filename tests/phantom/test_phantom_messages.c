@@ -1,6 +1,8 @@
 /* The messages and timers of one seat.  The test speaks for its peers; peer i holds chain_seat(i). */
 #include "tests/phantom/sim/hub.h"
 
+#include "phantom/seat/internal.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -64,7 +66,7 @@ static void expect_after(uint64_t ms, int type, uint32_t peers)
 static void start(uint32_t seats, bool seated)
 {
     struct phantom_row_profile profile = chain_profile();
-    profile.parents = 3, profile.vertex_events = 2, profile.epoch_anchors = 70;
+    profile.parents = 3, profile.vertex_events = 2, profile.epoch_anchors = 70, profile.distance_max = 2;
     sim = sim_new(1);
     sim->disk_bytes = sim->log_bytes = 1 << 20;
     sim->options.pool_bytes = 8192;
@@ -516,6 +518,140 @@ static void a_seat_links_to_no_faulty_seat_and_is_silent_after_its_own_fork(void
     expect_after(1000, VERTEX, 0);
 }
 
+static bool all_but_signatures(struct sim_node *from, struct sim_node *to, const uint8_t *bytes, size_t len)
+{
+    (void)from, (void)to, (void)len;
+    return bytes[0] != SIGNATURE;
+}
+
+static uint32_t spreads; /* a bit for each difference that was seen between the generations of two judges */
+
+static void check_distances(struct sim_node *at, const struct dsdn_prepared *batch)
+{
+    const struct phantom_anchor *anchor = &at->seat->epoch.anchor;
+    const struct dsdn_op *last = &batch->ops[batch->op_cnt - 1];
+    struct phantom_ev_anchor_finalized e;
+    uint32_t least = UINT32_MAX, cnt = 0;
+    CHAIN_MUST(!phantom_decode_anchor_finalized(last->payload, last->payload + last->len, 1, &e));
+    for (uint32_t i = 0; i < 4; i++)
+        if (e.vote_mask >> i & 1 && anchor->generations[i] < least) least = anchor->generations[i];
+    for (uint32_t i = 0; i < 4; i++) {
+        if (!(e.vote_mask >> i & 1)) continue;
+        uint32_t spread = anchor->generations[i] - least;
+        assert_int_equal(e.distances.bytes[cnt++], spread < 3 ? 1 : 2);
+        spreads |= 1u << (spread < 6 ? spread : 6);
+    }
+}
+
+/* Runs four seats, with these delays, until the last has derived so many batches. */
+static void derive_without_certificates(uint64_t batches, uint32_t delay_most_ms)
+{
+    start(4, true);
+    sim->passes = all_but_signatures;
+    sim->applied = check_distances;
+    sim->delay_most_ms = delay_most_ms;
+    for (uint32_t i = 0; i < 3; i++) sim_start(hub->nodes[i]);
+    for (; sim_status(node).applied < batches; sim_tick(sim)) assert_true(sim->now_ms < 600000);
+    sim->passes = record;
+}
+
+static void a_distance_grows_every_three_generations_up_to_its_limit(void **state)
+{
+    (void)state;
+    derive_without_certificates(24, 500);
+    assert_int_equal(spreads & 0x4c, 0x4c); /* 2, 3, and 6 or more */
+}
+
+static void up_to_eight_signatures_are_sent_again_after_250_ms(void **state)
+{
+    (void)state;
+    derive_without_certificates(10, 100);
+    const uint64_t newest = sim_status(node).applied - 1;
+    sim->now_ms = node->seat->now_ms + 249;
+    CHAIN_MUST(status(0, 0, newest, 0, 0) || status(1, 0, 0, 1, 1));
+    assert_int_equal(receivers(SIGNATURE), 0);
+    sim->now_ms++;
+    CHAIN_MUST(status(0, 0, newest, 0, 0));
+    assert_int_equal(receivers(SIGNATURE), 1);
+    CHAIN_MUST(status(0, 0, 1, 0, 0));
+    assert_int_equal(dsdn_load64(sent[SIGNATURE].bytes + 9), 8);
+}
+
+static void a_light_follower_ignores_vertices_and_fetches_batches_at_once(void **state)
+{
+    (void)state;
+    start(1, true);
+    struct sim_node *seated = node, *light = sim_add_node(hub, NULL);
+    phantom_seat_peer(node->seat, 1, true);
+    begin(WANT_BATCHES, 0);
+    CHAIN_MUST(receive(1, 9));
+
+    light->options.batches_only = true;
+    sim_start(node = light);
+    offer_first(1);
+    CHAIN_MUST(status(0, 9, 1, 0, 0) || tick(0));
+    assert_int_equal(receivers(WANT_BATCHES), 1);
+    receivers(STATUS);
+    memcpy(message, sent[BATCHES].bytes, sent[BATCHES].len);
+    CHAIN_MUST(receive(0, sent[BATCHES].len));
+    assert_true(receivers(STATUS) == 1 && sent[STATUS].bytes[17] == 1 && sent[STATUS].bytes[26] == 1);
+    assert_int_equal(sim_status(node).vertices, 0);
+
+    /* The seat announces its next batch without waiting for the period. */
+    node = seated;
+    CHAIN_MUST(status(1, 0, 1, NO_POSITION, 1));
+    first[0] = node->seat->epoch.tips[0].vertex;
+    first[0] = child_of(&first[0], NULL);
+    CHAIN_MUST(receive(1, sign(0, &first[0], 0)));
+    assert_true(receivers(STATUS) == 2 && sent[STATUS].bytes[17] == 2 && !receivers(SIGNATURE));
+    node = light;
+    expect_after(500, WANT_PAGE, 0);
+}
+
+static void a_seat_does_not_resume_from_a_store_with_short_records(void **state)
+{
+    static const struct {
+        uint8_t kind;
+        size_t cut;
+        const char *problem;
+    } cases[] = {{PHANTOM_STORE_ORDER, 1, "at position 0"},
+                 {PHANTOM_STORE_HEADER, 1, "does not match"},
+                 {PHANTOM_STORE_HEADER, FIRST_VERTEX_LEN, "too short"}};
+    for (size_t i = 0, len; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t key[PHANTOM_STORE_KEY_LEN] = {[PHANTOM_STORE_AT_KIND] = cases[i].kind};
+        if (i) tear_down(state);
+        start(4, true);
+        const struct phantom_vertex own = newest_vertex();
+        sim_kill(node);
+        if (cases[i].kind == PHANTOM_STORE_HEADER) memcpy(key + 9, own.id, 32);
+        const uint8_t *value = sim_disk_get(&node->disk, key, &len);
+        sim_disk_put(&node->disk, key, value, len - cases[i].cut);
+        sim_start(node);
+        assert_int_equal(tick(0), DSDN_E_CHECKSUM);
+        assert_non_null(strstr(chain_error.message, cases[i].problem));
+    }
+}
+
+static void coins_vary_and_events_of_an_earlier_epoch_are_ignored(void **state)
+{
+    unsigned coins = 0;
+    (void)state;
+    start(1, true);
+    sim_add_node(hub, NULL);
+    phantom_seat_peer(node->seat, 1, true);
+    for (int i = 0; i < 70; i++) {
+        CHAIN_MUST(tick(250));
+        coins |= 1u << newest_vertex().coins;
+    }
+    assert_int_equal(coins, 0xff);
+    assert_int_equal(sim_status(node).epoch, 1);
+    for (uint32_t epoch = 0; epoch <= 2; epoch++) {
+        begin(EVENTS, epoch);
+        CHAIN_MUST(receive(1, 9 + put_transaction(epoch, true, message + 9)));
+        assert_int_equal(sim_status(node).pool_events, epoch);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, tear_down)
 
 int main(void)
@@ -536,6 +672,11 @@ int main(void)
         TEST(a_seat_paces_its_vertices_unless_they_are_full),
         TEST(a_seat_that_cannot_sync_sends_no_vertex),
         TEST(a_seat_links_to_no_faulty_seat_and_is_silent_after_its_own_fork),
+        TEST(a_distance_grows_every_three_generations_up_to_its_limit),
+        TEST(up_to_eight_signatures_are_sent_again_after_250_ms),
+        TEST(a_light_follower_ignores_vertices_and_fetches_batches_at_once),
+        TEST(a_seat_does_not_resume_from_a_store_with_short_records),
+        TEST(coins_vary_and_events_of_an_earlier_epoch_are_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

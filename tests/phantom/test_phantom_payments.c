@@ -541,25 +541,58 @@ static void test_a_coin_with_a_costly_datum_does_not_hide_smaller_coins(void **s
     }
 }
 
+static void test_payjoin_keeps_a_high_fee_equal_outputs_and_the_kind_of_lock(void **state)
+{
+    (void)state;
+    struct join j;
+    make_original(&j, false);
+    struct phantom_draft d = j.original;
+    d.outputs[0].value -= 1430; /* the fee of the receiver's input */
+    OK(phantom_payjoin_accept(&j.proposal, &d, &alice.book, rates, &error));
+    d.outputs[0].value--;
+    FAILS(phantom_payjoin_accept(&j.proposal, &d, &alice.book, rates, &error), DSDN_E_USAGE,
+          "lowers the fee");
+    d.outputs[0].value /= 2;
+    d.outputs[d.output_cnt++] = d.outputs[0];
+    FAILS(phantom_payjoin_accept(&j.proposal, &d, &alice.book, rates, &error), DSDN_E_USAGE, "drops");
+    d = j.proposal, d.type = PHANTOM_TYPE_bond_locked;
+    FAILS(phantom_payjoin_accept(&d, &j.original, &alice.book, rates, &error), DSDN_E_USAGE, "the kind");
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "not a payment");
+    d = j.proposal, d.policy.node_cnt = 1;
+    FAILS(phantom_payjoin_accept(&d, &j.original, &alice.book, rates, &error), DSDN_E_USAGE, "the kind");
+
+    d = j.original, d.outputs[1].address.kind = PHANTOM_LOCK_PREDICATE, d.signature_cnt = 0;
+    sign(&alice, &d);
+    FAILS(phantom_payjoin_examine(&d, &j.request, &bob.book, rates, &error), DSDN_E_USAGE, "does not pay");
+    FAILS(phantom_payjoin_propose(&d, &j.request, &bob.book, rates, &j.receiver_coin, &error), DSDN_E_USAGE,
+          "no coin");
+    j.sent.input_cnt = PHANTOM_TX_ITEMS_MAX;
+    FAILS(phantom_payjoin_propose(&j.sent, &j.request, &bob.book, rates, &j.receiver_coin, &error),
+          DSDN_E_USAGE, "no coin");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_amounts),
-                                       TEST(test_requests),
-                                       TEST(test_key_files),
-                                       TEST(test_coin_selection_prefers_no_change_and_few_coins),
-                                       TEST(test_a_coin_with_a_costly_datum_does_not_hide_smaller_coins),
-                                       TEST(test_coin_selection_never_underpays_or_wastes),
-                                       TEST(test_a_restored_wallet_finds_keys_beyond_the_gap),
-                                       TEST(test_a_wrong_counter_in_the_book_is_refused_at_once),
-                                       TEST(test_a_silent_payment_is_found_and_spent),
-                                       TEST(test_payjoin_excludes_its_original),
-                                       TEST(test_the_sender_refuses_proposals_that_cost_more),
-                                       TEST(test_the_receiver_refuses_originals_that_it_could_not_submit),
-                                       TEST(test_the_receiver_adds_only_an_own_coin_that_covers_its_fee),
-                                       TEST(test_coin_selection_at_its_limits),
-                                       TEST(test_requests_at_their_limits),
-                                       TEST(test_the_book_keeps_its_network_positions_and_policies),
-                                       TEST(test_a_damaged_or_exposed_secret_is_refused),
-                                       TEST(test_keys_can_be_created_after_a_failed_write)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_amounts),
+        TEST(test_requests),
+        TEST(test_key_files),
+        TEST(test_coin_selection_prefers_no_change_and_few_coins),
+        TEST(test_a_coin_with_a_costly_datum_does_not_hide_smaller_coins),
+        TEST(test_coin_selection_never_underpays_or_wastes),
+        TEST(test_a_restored_wallet_finds_keys_beyond_the_gap),
+        TEST(test_a_wrong_counter_in_the_book_is_refused_at_once),
+        TEST(test_a_silent_payment_is_found_and_spent),
+        TEST(test_payjoin_excludes_its_original),
+        TEST(test_the_sender_refuses_proposals_that_cost_more),
+        TEST(test_the_receiver_refuses_originals_that_it_could_not_submit),
+        TEST(test_the_receiver_adds_only_an_own_coin_that_covers_its_fee),
+        TEST(test_coin_selection_at_its_limits),
+        TEST(test_requests_at_their_limits),
+        TEST(test_the_book_keeps_its_network_positions_and_policies),
+        TEST(test_a_damaged_or_exposed_secret_is_refused),
+        TEST(test_keys_can_be_created_after_a_failed_write),
+        TEST(test_payjoin_keeps_a_high_fee_equal_outputs_and_the_kind_of_lock),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

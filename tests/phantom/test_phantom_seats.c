@@ -602,6 +602,62 @@ static void test_a_ticket_selects_its_shard_by_its_last_bytes(void **state)
     }
 }
 
+/* The aggregate of one attestor for link 1 of shard 1. */
+static dsdn_outcome attest(const struct phantom_row_ticket *ticket, uint32_t place)
+{
+    const struct phantom_row_attested_link *link = phantom_attested_link(hub->s, 1);
+    uint8_t message[32], signature[64];
+    uint64_t map[2] = {0};
+    uint32_t n = 1;
+    while (!dsdn_equal32(chain_seat(n).public_key, ticket->seat)) n++;
+    map[place / 64] = UINT64_C(1) << place % 64;
+    phantom_attest_message(hub->genesis.hash, 1, 1, link->draw, link->data_root, message);
+    seats_aggregate(&n, 1, message, signature);
+    const struct phantom_ev_attestor_aggregate_posted e = {.shard = 1,
+                                                           .sequence = 1,
+                                                           .draw = link->draw,
+                                                           .data_root = link->data_root,
+                                                           .map_low = map[0],
+                                                           .map_high = map[1],
+                                                           .signature = signature};
+    return seats_apply(hub, seats_encode(PHANTOM_TYPE_attestor_aggregate_posted, &e));
+}
+
+static void test_attestors_and_payees_beyond_the_64th_count_once(void **state)
+{
+    (void)state;
+    struct phantom_row_profile p = seats_profile();
+    p.shards = 2, p.hub_seats = p.seats = p.attest_links = 1;
+    hub = seats_hub(&p, 68, &coin);
+    uint8_t signer[33] = {0};
+    memcpy(signer, phantom_member(hub->s, 1, 0, 0)->seat, 32);
+    const struct phantom_ev_shard_linked link = {.state_root = coin.id,
+                                                 .data_root = coin.id,
+                                                 .shard = 1,
+                                                 .genesis = phantom_shard(hub->s, 1)->genesis,
+                                                 .sequence = 1,
+                                                 .signers = {signer, 1, sizeof signer}};
+    hub->unchecked = true;
+    assert_int_equal(chain_apply(hub, PHANTOM_TYPE_shard_linked, &link), DSDN_OUTCOME_OK);
+    hub->unchecked = false;
+    for (uint32_t i = 0; i < 6; i++) {
+        const struct phantom_row_ticket *attestors[PHANTOM_ATTESTORS_MAX];
+        const uint32_t place = 63 + i % 3;
+        assert_int_equal(phantom_attestors(hub->s, phantom_attested_link(hub->s, 1), attestors), 67);
+        const struct phantom_row_ticket ticket = *attestors[place];
+        assert_int_equal(attest(&ticket, place), i < 3 ? DSDN_OUTCOME_OK : PHANTOM_REFUSE(BAD_MAP));
+        assert_int_equal(phantom_ticket(hub->s, 1, ticket.seat)->attestations, 1);
+    }
+
+    assert_int_equal(seats_apply(hub, seats_conflict(hub, 3, 3, 1, 2)), DSDN_OUTCOME_OK);
+    const uint64_t payout = phantom_seating(hub->s)->payouts;
+    assert_int_equal(seats_claims(hub, payout, NULL, true).cnt, 67);
+    chain_anchor(hub);
+    assert_int_equal(phantom_payout(hub->s, payout)->unclaimed, 0);
+    chain_wait(hub, 70);
+    assert_int_equal(hub->s->tables[phantom_TABLE_claimed].live_cnt, 0);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) random_anchors = strtoull(argv[1], NULL, 10);
@@ -624,6 +680,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(test_a_ticket_holds_a_bond_which_then_goes_to_the_signed_lock, teardown),
         cmocka_unit_test_teardown(test_a_payee_needs_a_key_and_the_smallest_output, teardown),
         cmocka_unit_test_teardown(test_a_ticket_selects_its_shard_by_its_last_bytes, teardown),
+        cmocka_unit_test_teardown(test_attestors_and_payees_beyond_the_64th_count_once, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
