@@ -487,6 +487,92 @@ static void a_failed_sync_stops_all_writing(void **state)
     fault_free(f);
 }
 
+static struct path cached_file(uint64_t id)
+{
+    char name[200];
+    (void)snprintf(name, sizeof name, "cache/01%062d-02%062d-%016llx", 0, 0, (unsigned long long)id);
+    return sub(&w.dir, name);
+}
+
+static void set_time(uint64_t id, time_t seconds)
+{
+    const struct timespec times[2] = {{.tv_sec = seconds}, {.tv_sec = seconds}};
+    assert_int_equal(utimensat(AT_FDCWD, cached_file(id).text, times, 0), 0);
+}
+
+static void file_times_keep_the_order_of_use_and_small_files_are_limited(void **state)
+{
+    static const uint64_t pauses[] = {0, 59999, 1};
+    struct stat file;
+    (void)state;
+    w.options.cache_max = 64 << 10; /* one file beyond the first 256 */
+    for (uint64_t id = 1; id <= 258; id++) {
+        spew(cached_file(id).text, data, 1);
+        set_time(id, id == 100 ? 1 : 2);
+    }
+    reopen();
+    assert_int_equal(files_in("cache"), 257);
+    assert_int_equal(packs_place(w.packs, &bucket, 100), PACKS_ELSEWHERE);
+    for (size_t i = 0; i < 3; i++) {
+        set_time(1, 1);
+        step(pauses[i]);
+        expect((struct bucket_span){1, 0, 1}, 0);
+        assert_int_equal(stat(cached_file(1).text, &file), 0);
+        assert_int_equal(file.st_mtime == 1, i == 1);
+    }
+}
+
+static void memory_evicts_the_least_recently_read(void **state)
+{
+    static const uint32_t reads[][2] = {{0, 1}, {1, 1}, {0, 0}, {2, 1}, {0, 0}, {1, 1}}; /* leaf, fetches */
+    const uint64_t id = far_pack(3 * (size_t)LEAF);
+    (void)state;
+    w.options.dir = NULL;
+    w.options.memory_max = 2 * (size_t)LEAF;
+    reopen();
+    for (size_t i = 0; i < sizeof reads / sizeof *reads; i++) {
+        const struct bucket_span span = {id, reads[i][0] * LEAF, 1};
+        assert_int_equal(expect(span, span.offset), reads[i][1]);
+    }
+}
+
+static void a_read_is_bulk_with_more_than_2_mib_ahead(void **state)
+{
+    (void)state;
+    for (uint32_t over = 0; over < 2; over++) {
+        const struct bucket_span span = {far_pack(10), 0, 10};
+        assert_int_equal(try_read(span, 2 * MIB + over), DSDN_E_AGAIN);
+        expect(span, 0);
+        assert_int_equal(status().cache_bytes, 10);
+        assert_int_equal(packs_place(w.packs, &bucket, span.pack), PACKS_ELSEWHERE);
+    }
+}
+
+static void only_deleted_packs_of_the_named_bucket_leave_the_cache(void **state)
+{
+    struct stat file;
+    (void)state;
+    const struct bucket_span kept = append(NULL, 0, 1, PACKS_LAST), deleted = append(NULL, 0, 2, PACKS_LAST);
+    turns(2);
+    assert_true(stat(cached_file(kept.pack).text, &file) == 0 && (file.st_mode & 077) == 0);
+    fake_find(w.net, FAKE_PACK, &bucket, deleted.pack)->pack.deleted = true;
+    packs_discard_deleted(w.packs, &(struct bucket_id){{1}, {3}});
+    assert_int_equal(status().cache_bytes, 3);
+    packs_discard_deleted(w.packs, &bucket);
+    assert_int_equal(status().cache_bytes, 1);
+}
+
+static void packs_leave_the_spool_and_are_read_without_a_cache_directory(void **state)
+{
+    const struct bucket_span span = append(NULL, 0, 10, PACKS_LAST);
+    (void)state;
+    assert_int_equal(rmdir(sub(&w.dir, "cache").text), 0);
+    turns(2);
+    assert_true(files_in("spool") == 0 && status().cache_bytes == 0);
+    assert_int_equal(expect(span, 0), 1);
+    assert_int_equal(status().cache_bytes, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -508,6 +594,11 @@ int main(void)
         TEST(a_bulk_read_is_cached_the_second_time),
         TEST(torn_leaves_in_the_cache_are_fetched_again),
         TEST(a_failed_sync_stops_all_writing),
+        TEST(file_times_keep_the_order_of_use_and_small_files_are_limited),
+        TEST(memory_evicts_the_least_recently_read),
+        TEST(a_read_is_bulk_with_more_than_2_mib_ahead),
+        TEST(only_deleted_packs_of_the_named_bucket_leave_the_cache),
+        TEST(packs_leave_the_spool_and_are_read_without_a_cache_directory),
     };
     return cmocka_run_group_tests(tests, fill_data, NULL);
 }

@@ -439,6 +439,259 @@ static void what_a_power_cut_leaves_is_removed_except_by_a_reader(void **state)
     }
 }
 
+/* ---- a disk that fails ---- */
+
+static struct {
+    int open_errno, sync_errno; /* for the next call */
+    int syncs;
+} disk;
+
+static int fail_once(int *number)
+{
+    errno = *number;
+    *number = 0;
+    return -1;
+}
+
+static int open_or_fail(void *self, const char *path, int flags, mode_t mode)
+{
+    return disk.open_errno ? fail_once(&disk.open_errno) : dsdn_io_system.open(self, path, flags, mode);
+}
+
+static int sync_or_fail(void *self, int fd)
+{
+    (void)self, (void)fd;
+    if (disk.sync_errno) return fail_once(&disk.sync_errno);
+    disk.syncs++;
+    return 0;
+}
+
+static void use_failing_disk(void)
+{
+    static struct dsdn_io io;
+    io = dsdn_io_system;
+    io.open = open_or_fail;
+    io.fsync = sync_or_fail;
+    w.options.io = &io;
+    reopen();
+    step(0);
+    memset(&disk, 0, sizeof disk);
+}
+
+static void expect_waiting(struct bucket_span span, const char *reason)
+{
+    assert_int_equal(stored(span), DSDN_E_AGAIN);
+    if (!strstr(test_error()->message, reason)) fail_msg("'%s' lacks '%s'", test_error()->message, reason);
+}
+
+static void only_a_sync_that_may_have_lost_bytes_breaks_the_spool(void **state)
+{
+    static const struct {
+        int open_errno, sync_errno;
+        int first, second; /* the results of two syncs */
+        int syncs;
+    } cases[] = {
+        {EINTR, 0, 0, 0, 1},
+        {EMFILE, 0, 0, 0, 1},
+        {ENFILE, 0, 0, 0, 1},
+        {ENOENT, 0, 0, 0, 0},
+        {EIO, 0, DSDN_E_IO, 0, 1},
+        {0, EINTR, 0, 0, 1},
+        {0, ENOENT, DSDN_E_IO, DSDN_E_IO, 0},
+        {0, ENOSPC, DSDN_E_NO_SPACE, DSDN_E_NO_SPACE, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        use_failing_disk();
+        const struct bucket_span a = append(NULL, 0, 10, PACKS_WHOLE);
+        disk.open_errno = cases[i].open_errno;
+        disk.sync_errno = cases[i].sync_errno;
+        assert_int_equal(sync_all(), cases[i].first);
+        assert_int_equal(sync_all(), cases[i].second);
+        assert_int_equal(disk.syncs, cases[i].syncs);
+        packs_seal(w.packs, &bucket, a.pack);
+        expect_waiting(a, cases[i].second ? "cannot sync the spool" : "synced and hashed");
+        packs_discard(w.packs, &bucket, a.pack);
+    }
+}
+
+static void a_pack_that_cannot_be_opened_is_hashed_and_pushed_a_second_later(void **state)
+{
+    (void)state;
+    use_failing_disk();
+    const struct bucket_span a = append(NULL, 0, 10, PACKS_LAST);
+    disk.open_errno = EIO;
+    step(0);
+    step(SECOND - 1);
+    expect_waiting(a, "waiting to store");
+    assert_true(step(1));
+    expect_waiting(a, "declared in the log");
+    must(sync_all());
+    assert_int_equal(disk.syncs, 1);
+    disk.open_errno = EIO;
+    turn();
+    step(SECOND - 1);
+    expect_waiting(a, "waiting to store");
+    assert_int_equal(w.net->count.pushes, 0);
+    assert_true(step(1));
+    end_transfers();
+    expect_waiting(a, "0 of 3 copies");
+}
+
+static void a_damaged_or_removed_spool_is_an_io_error(void **state)
+{
+    struct bucket_span a = append(NULL, 0, 10, PACKS_LAST);
+    char id[17];
+    uint32_t size;
+    (void)state;
+    assert_true(packs_size(w.packs, &bucket, a.pack, &size) && size == 10);
+    assert_int_equal(try_read((struct bucket_span){a.pack, 1, 10}, 0), DSDN_E_TRUNCATED);
+    (void)snprintf(id, sizeof id, "%016llx", (unsigned long long)a.pack);
+    assert_int_equal(truncate(file_of("spool", 1, id).text, 9), 0);
+    assert_int_equal(try_read(a, 0), DSDN_E_IO);
+    turn();
+    assert_true(w.net->count.declares == 0 && files_in("spool") == 1);
+    packs_discard(w.packs, &bucket, a.pack);
+    assert_int_equal(rmdir(sub(&w.dir, "spool").text), 0);
+    assert_int_equal(packs_append(w.packs, &bucket, NULL, (struct dsdn_view){data, 1}, PACKS_WHOLE, &a, NULL),
+                     DSDN_E_IO);
+}
+
+/* ---- limits of transfers ---- */
+
+static void a_failed_push_holds_up_the_other_packs_for_a_second(void **state)
+{
+    (void)state;
+    w.net->nodes_away = true;
+    for (int i = 0; i < 9; i++) append(NULL, 0, 1, PACKS_LAST);
+    turn();
+    end_transfers();
+    step(SECOND - 1);
+    assert_int_equal(w.net->count.pushes, 8);
+    step(1);
+    assert_int_equal(w.net->count.pushes, 16);
+}
+
+static void nodes_get_a_minute_to_copy_and_a_fallback_keeps_the_spool(void **state)
+{
+    struct packs_status of_bucket;
+    (void)state;
+    w.net->settle_lag = 100;
+    w.net->live_max = 2;
+    const struct bucket_span a = append(NULL, 0, 100, PACKS_LAST);
+    turns(2);
+    expect_push_after(MINUTE);
+    packs_make_room(w.packs, 1);
+    assert_true(packs_mostly_stored(w.packs, &bucket, a.pack));
+    w.net->live_max = 0;
+    w.net->fallback = true;
+    turn();
+    assert_false(packs_mostly_stored(w.packs, &bucket, a.pack));
+    packs_make_room(w.packs, 1);
+    packs_status(w.packs, &bucket, &of_bucket);
+    assert_true(of_bucket.spool_bytes == 100 && of_bucket.stored_bytes == 100);
+    reopen();
+    must(stored(a));
+    assert_int_equal(status().stored_bytes, 0);
+}
+
+static void only_64_lanes_hold_a_pack_unless_they_are_fresh(void **state)
+{
+    struct packs_lane lanes[66] = {[65].fresh = true};
+    (void)state;
+    for (int i = 0; i < 66; i++) {
+        append(&lanes[i], 0, 1, PACKS_SPLIT);
+        assert_int_equal(lanes[i].pack != 0, i != 64);
+    }
+    packs_release(w.packs, &bucket, &lanes[0]);
+    packs_seal(w.packs, &bucket, lanes[1].pack);
+    append(&lanes[64], 0, 1, PACKS_SPLIT);
+    assert_true(lanes[64].pack && !lanes[0].pack);
+}
+
+/* A pack that only the log has. */
+static void declare(const struct bucket_id *owner, uint64_t id, uint32_t size)
+{
+    fake_put(w.net, FAKE_PACK, owner, id)->pack = (struct remote_pack){.id = id, .size = size};
+}
+
+static void fetching_ahead_goes_in_runs_of_at_most_eight_leaves(void **state)
+{
+    static const struct {
+        uint32_t memory, ahead;   /* in leaves */
+        uint32_t fetches, leaves; /* beside the one for the read */
+    } cases[] = {{128, 0, 0, 0},   {128, 3, 1, 3}, {128, 15, 1, 8},
+                 {128, 16, 2, 16}, {32, 8, 2, 8},  {16, 20, 4, 8}};
+    (void)state;
+    declare(&bucket, 1, BUCKET_PACK_MAX);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        use_memory_only(cases[i].memory);
+        w.net->count = (struct fake_counters){0};
+        assert_int_equal(try_read((struct bucket_span){1, 0, LEAF}, cases[i].ahead * LEAF), DSDN_E_AGAIN);
+        assert_int_equal(w.net->count.fetches, 1 + cases[i].fetches);
+        assert_int_equal(w.net->count.fetched_bytes / LEAF, 1 + cases[i].leaves);
+    }
+    use_memory_only(256);
+    w.net->count.fetches = 0;
+    for (uint64_t id = 1; id <= 65; id++) {
+        declare(&bucket, id, 1);
+        packs_prefetch(w.packs, &bucket, (struct bucket_span){id, 0, 1});
+    }
+    assert_int_equal(w.net->count.fetches, 64);
+}
+
+static void a_stalled_fetch_yields_after_three_seconds_and_only_to_another_owner(void **state)
+{
+    static const struct {
+        struct bucket_id reader;
+        uint32_t ms;
+        bool yields;
+    } cases[] = {{{{9}, {2}}, 2999, false}, {{{9}, {2}}, 3000, true}, {{{1}, {3}}, MINUTE, false}};
+    const struct bucket_span span = {1, 0, 3 * LEAF};
+    (void)state;
+    declare(&bucket, 1, 4 * LEAF);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        declare(&cases[i].reader, 1, span.len);
+        use_memory_only(4);
+        w.net->count.fetches = 0;
+        assert_int_equal(try_read(span, 0), DSDN_E_AGAIN);
+        step(cases[i].ms);
+        assert_int_equal(packs_read(w.packs, &cases[i].reader, span, 0, got, NULL), DSDN_E_AGAIN);
+        /* Nothing is fetched ahead after a failure, or while a reader waits for memory. */
+        assert_int_equal(try_read(span, LEAF), cases[i].yields ? DSDN_E_IO : DSDN_E_AGAIN);
+        assert_int_equal(w.net->count.fetches, 1 + cases[i].yields);
+    }
+}
+
+static void a_slow_fetch_stays_for_its_reader_who_then_admits_the_next(void **state)
+{
+    const uint64_t id = far_pack(LEAF + 1);
+    const struct bucket_span first = {id, 0, 1}, second = {id, LEAF, 1};
+    (void)state;
+    use_memory_only(1);
+    assert_int_equal(try_read(first, 0), DSDN_E_AGAIN);
+    step(MINUTE);
+    end_transfers();
+    step(SECOND);
+    assert_int_equal(try_read(second, 0), DSDN_E_AGAIN);
+    must(try_read(first, 0));
+    assert_int_equal(w.net->count.fetches, 2);
+}
+
+static void a_small_piece_counts_as_8_kib_of_memory(void **state)
+{
+    struct bucket_span spans[3];
+    (void)state;
+    for (int i = 0; i < 3; i++) spans[i] = (struct bucket_span){far_pack(10), 0, 10};
+    w.options.dir = NULL;
+    for (size_t lacks = 0; lacks < 2; lacks++) {
+        w.options.memory_max = LEAF + 16 * KIB - lacks;
+        reopen();
+        for (int i = 0; i < 3; i++) assert_int_equal(expect(spans[i], 0), 1);
+        assert_int_equal(expect(spans[0], 0), lacks);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -464,6 +717,16 @@ int main(void)
         TEST(a_pack_larger_than_the_cache_evicts_nothing),
         TEST(only_files_with_the_names_of_packs_are_taken),
         TEST(what_a_power_cut_leaves_is_removed_except_by_a_reader),
+        TEST(only_a_sync_that_may_have_lost_bytes_breaks_the_spool),
+        TEST(a_pack_that_cannot_be_opened_is_hashed_and_pushed_a_second_later),
+        TEST(a_damaged_or_removed_spool_is_an_io_error),
+        TEST(a_failed_push_holds_up_the_other_packs_for_a_second),
+        TEST(nodes_get_a_minute_to_copy_and_a_fallback_keeps_the_spool),
+        TEST(only_64_lanes_hold_a_pack_unless_they_are_fresh),
+        TEST(fetching_ahead_goes_in_runs_of_at_most_eight_leaves),
+        TEST(a_stalled_fetch_yields_after_three_seconds_and_only_to_another_owner),
+        TEST(a_slow_fetch_stays_for_its_reader_who_then_admits_the_next),
+        TEST(a_small_piece_counts_as_8_kib_of_memory),
     };
     return cmocka_run_group_tests(tests, fill_data, NULL);
 }
