@@ -578,6 +578,68 @@ static void a_completion_checks_its_condition_and_checksum(void **state)
     assert_false(gw_has("x-amz-checksum"));
 }
 
+static void responses_repeat_what_was_asked(void **state)
+{
+    static const char *const cases[][2] = {
+        {"GET /test?marker=a&delimiter=-", "<Name>test</Name><Prefix></Prefix><Delimiter>-</Delimiter>"},
+        {"GET /test?marker=a%20&encoding-type=url", "<EncodingType>url</EncodingType><Marker>a%20<"},
+        {"GET /test?list-type=2&continuation-token=61&start-after=b",
+         ">61</ContinuationToken><StartAfter>b<"},
+        {"GET /test?versions&key-marker=a&version-id-marker=b", ">a</KeyMarker><VersionIdMarker>b<"},
+        {"GET /test?versions", "<ChecksumType>FULL_OBJECT</ChecksumType><Size>5</Size><Owner>"},
+        {"GET /test?versions&prefix=%20&encoding-type=url", "<Prefix>%20<"},
+        {"GET /test?uploads&prefix=%20&encoding-type=url",
+         "<Bucket>test</Bucket><Prefix>%20</Prefix><MaxUploads>"},
+        {"GET /test?uploads&key-marker=a&upload-id-marker=b", ">a</KeyMarker><UploadIdMarker>b<"},
+        {"GET /?prefix=t",
+         "<CreationDate>2027-01-15T08:00:00.000Z</CreationDate></Bucket></Buckets><Prefix>t<"},
+        {"POST /test/k?uploads", "<Bucket>test</Bucket><Key>k</Key><UploadId>"},
+        {"POST /test/k?uploads\nx-amz-checksum-algorithm:SHA1", "x-amz-checksum-algorithm: SHA1\r"},
+        {"GET /test?uploads", "</Initiated><Initiator><ID>0123<"},
+        {"PUT /test/k\nx-amz-copy-source:test/k\nx-amz-server-side-encryption:AES256",
+         "<ChecksumCRC32>NhCmhg==<"},
+        {"PUT /test/k\nx-amz-copy-source:test/k\nx-amz-checksum-algorithm:CRC32C",
+         "<ChecksumCRC32C>mnG7TA==<"},
+        {"PUT /test/k\nx-amz-acl:bucket-owner-read\nx-amz-storage-class:", "x-amz-request-id: "},
+    };
+    (void)state;
+    SEND(200, "x-amz-checksum-crc32: NhCmhg==\r", "hello", "PUT /test/k\nx-amz-checksum-crc32:NhCmhg==");
+    assert_true(gw_has("x-amz-checksum-type: FULL_OBJECT"));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) ASK(200, cases[i][1], "%s", cases[i][0]);
+    assert_int_equal(s3_api_stats(gw.api).received_bytes, 5);
+    SEND(200, "<VersionId>3</VersionId><Code>NoSuchVersion<",
+         "<Delete><Object><Key>k</Key><VersionId>3</VersionId></Object><Object><Key/></Object></Delete>",
+         "POST /test?delete");
+    assert_true(gw_has("<Key></Key><Code>InvalidArgument<"));
+}
+
+/* Upkeep takes the age of an upload from its ID. */
+static void an_upload_is_stored_as_documented(void **state)
+{
+    char id[GW_CAP], key[4 + GW_CAP] = "\377ukk", list[512] = "";
+    struct bucket_entry *e;
+    (void)state;
+    gw_stop();
+    gw.options.https = true;
+    gw_start();
+    start_upload("k", "\nx-amz-checksum-algorithm:CRC32", id);
+    memcpy(key + 5, id, 32);
+    RIG_OK(bucket_get(rig.sides[0].bucket, (struct dsdn_view){(uint8_t *)key, 37}, &e, &rig.error));
+    key[5 + 12] = 0;
+    assert_int_equal(strtoull(key + 5, NULL, 16), e->time_ms);
+    assert_string_equal(bucket_entry_attribute(e, ":checksum-type"), "COMPOSITE");
+    free(e);
+    SEND(200, "", "hello", "PUT /test/k?uploadId=%s&partNumber=7", id);
+    list_part(list, 7);
+    SEND(200, ">https://s3.test/test/k</Location><Bucket>test</Bucket><Key>k<", list,
+         "POST /test/k?uploadId=%s", id);
+    RIG_OK(bucket_get(rig.sides[0].bucket, bucket_key_of("k"), &e, &rig.error));
+    assert_null(bucket_entry_attribute(e, ":checksum-type"));
+    assert_true(e->extents->part == 7 && e->extents->note.len == 21);
+    assert_memory_equal(e->extents->note.bytes + 15, "\x92\x01\x36\x10\xa6\x86", 6);
+    free(e);
+}
+
 int main(void)
 {
     static const uint8_t seed[randombytes_SEEDBYTES] = {3};
@@ -600,6 +662,8 @@ int main(void)
         GW_TEST(an_object_of_two_parts_describes_each),
         GW_TEST(parts_and_uploads_are_listed_in_pages),
         GW_TEST(a_completion_checks_its_condition_and_checksum),
+        GW_TEST(responses_repeat_what_was_asked),
+        GW_TEST(an_upload_is_stored_as_documented),
     };
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, seed);

@@ -138,14 +138,74 @@ static void one_request_uploads_at_most_five_gibibytes(void **state)
     }
 }
 
+static void store(struct bucket_entry entry)
+{
+    entry.kind = BUCKET_OBJECT;
+    RIG_OK(
+        bucket_write(rig.sides[0].bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
+}
+
+static void a_response_has_at_most_16_kib_of_stored_headers(void **state)
+{
+    static char value[16385];
+    const struct bucket_attribute attributes[] = {
+        {"expires", "0"}, {"x-amz-meta-a", value}, {"x-amz-meta-b", "b"}};
+    (void)state;
+    for (size_t over = 0; over < 2; over++) {
+        memset(value, 'v', 16384 - 1 - 12 - 13 + over);
+        store((struct bucket_entry){.key = bucket_key_of("k"), .attributes = attributes, .attribute_cnt = 3});
+        ASK(200, over ? "x-amz-missing-meta: 1\r" : "x-amz-meta-b: b\r", "HEAD /test/k");
+    }
+}
+
+static void the_first_rule_that_matches_allows_at_most_64_headers(void **state)
+{
+    char headers[2 * 65];
+    (void)state;
+    SEND(200, "",
+         "<CORSConfiguration><CORSRule><ID>first</ID><AllowedOrigin>*.test</AllowedOrigin>"
+         "<AllowedMethod>HEAD</AllowedMethod><AllowedMethod>POST</AllowedMethod>"
+         "<AllowedMethod>DELETE</AllowedMethod><AllowedHeader>*</AllowedHeader></CORSRule>"
+         "<CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>HEAD</AllowedMethod></CORSRule>"
+         "</CORSConfiguration>",
+         "PUT /test?cors");
+    for (size_t i = 0; i < sizeof headers; i++) headers[i] = i % 2 ? ',' : 'a';
+    for (int cnt = 64; cnt <= 65; cnt++)
+        ASK(cnt == 64 ? 200 : 403, "",
+            "OPTIONS /test\norigin:a.test\naccess-control-request-method:POST\n"
+            "access-control-request-headers:%.*s",
+            2 * cnt, headers);
+    ASK(200, "Allow-Methods: HEAD, POST, DELETE\r",
+        "HEAD /test\norigin:A.TEST\naccess-control-request-headers:a");
+    assert_false(gw_has("Origin: *") || gw_has("Allow-Headers") || gw_has("Expose-Headers"));
+    ASK(400, "BadRequest", "OPTIONS /test\naccess-control-request-method:POST");
+    ASK(200, "<Name>test<", "GET /\norigin:a.test");
+}
+
+static void numbers_and_continuation_tokens_have_a_longest_form(void **state)
+{
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        ASK(over ? 400 : 200, "", "GET /test?max-keys=%0*d", 18 + over, 1);
+        ASK(over ? 400 : 200, "", "GET /test?list-type=2&continuation-token=%0*d",
+            2 * ((int)BUCKET_RAW_KEY_MAX + over), 1);
+    }
+    ASK(400, "InvalidArgument", "GET /test?max-keys=");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {GW_TEST(strangers_make_room),
-                                       GW_TEST(a_limited_key_has_a_share_of_the_requests),
-                                       GW_TEST(a_presigned_url_has_a_share_too),
-                                       GW_TEST(a_presigned_page_has_its_own_origin),
-                                       GW_TEST(a_lock_that_lost_among_thousands_is_not_granted),
-                                       GW_TEST(every_kind_of_limited_key_has_a_share),
-                                       GW_TEST(one_request_uploads_at_most_five_gibibytes)};
+    const struct CMUnitTest tests[] = {
+        GW_TEST(strangers_make_room),
+        GW_TEST(a_limited_key_has_a_share_of_the_requests),
+        GW_TEST(a_presigned_url_has_a_share_too),
+        GW_TEST(a_presigned_page_has_its_own_origin),
+        GW_TEST(a_lock_that_lost_among_thousands_is_not_granted),
+        GW_TEST(every_kind_of_limited_key_has_a_share),
+        GW_TEST(one_request_uploads_at_most_five_gibibytes),
+        GW_TEST(a_response_has_at_most_16_kib_of_stored_headers),
+        GW_TEST(the_first_rule_that_matches_allows_at_most_64_headers),
+        GW_TEST(numbers_and_continuation_tokens_have_a_longest_form),
+    };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
