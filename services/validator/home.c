@@ -36,15 +36,18 @@ static int line_of(int fd, char out[LINE])
     return 0;
 }
 
+/* A rename keeps the inode, and a crash cannot leave a partial file that would look like a copy. */
 static int settle(const char *path, struct dsdn_error *error)
 {
-    char line[LINE];
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    char line[LINE], temporary[4096];
+    snprintf(temporary, sizeof temporary, "%.4090s.tmp", path);
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int failed = fd < 0 ? errno : line_of(fd, line);
     if (!failed && write(fd, line, strlen(line)) != (ssize_t)strlen(line)) failed = errno ? errno : ENOSPC;
     if (!failed && fsync(fd) != 0) failed = errno;
     if (fd >= 0) close(fd);
-    if (failed) (void)unlink(path);
+    if (!failed && rename(temporary, path) != 0) failed = errno;
+    if (failed) (void)unlink(temporary);
     return failed ? dsdn_fail_errno(error, failed, "cannot write %s", path)
                   : dsdn_io_sync_parent(&dsdn_io_system, path, error);
 }
@@ -59,9 +62,10 @@ int home_check(const struct validator_options *o, struct dsdn_error *error)
     if (fd < 0)
         return errno == ENOENT ? settle(path, error) : dsdn_fail_errno(error, errno, "cannot read %s", path);
     int failed = line_of(fd, line);
-    bool here = !failed && read(fd, said, LINE - 1) > 0 && strcmp(line, said) == 0;
+    if (!failed && read(fd, said, LINE - 1) < 0) failed = errno;
     close(fd);
-    if (here) return DSDN_OK;
+    if (failed) return dsdn_fail_errno(error, failed, "cannot read %s", path);
+    if (strcmp(line, said) == 0) return DSDN_OK;
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
         "%.200s is a copy, or was restored or moved, so the key may have signed more than is recorded there. If it was moved "

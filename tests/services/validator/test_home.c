@@ -1,8 +1,12 @@
+/* link: --wrap=fsync */
 /* What a validator's key signed is known in one directory only: a copy of that is told from the original, and
  * from one that was moved. */
 #include "tests/support/scratch.h"
 
 #include "services/validator/private.h"
+#include "tests/support/fail_call.h"
+
+#include <errno.h>
 
 static int check(const char *dir, bool moved)
 {
@@ -50,8 +54,59 @@ static void another_machine(void **state)
     scratch_remove(&dir);
 }
 
+static struct path watched;
+static unsigned syncs, syncs_before_name;
+
+INSTEAD(int, fsync, (int fd))
+{
+    (void)fd;
+    syncs++;
+    syncs_before_name += access(watched.text, F_OK) != 0;
+    return call_fails("fsync", NULL) ? errno = EIO, -1 : 0;
+}
+
+/* Otherwise a crash could leave it empty, which looks like a copy. */
+static void the_file_gets_its_name_once_it_is_durable(void **state)
+{
+    static const uint8_t leftover[100] = "left by a crash";
+    struct path dir = scratch_make(), temporary = sub(&dir, "home.tmp");
+    (void)state;
+    watched = sub(&dir, "home");
+    spew(temporary.text, leftover, sizeof leftover);
+    syncs = syncs_before_name = 0;
+    assert_int_equal(check(dir.text, false), 0);
+    assert_true(syncs == 2 && syncs_before_name == 1);
+    assert_int_equal(check(dir.text, false), 0);
+    for (unsigned sync = 1; sync <= 2; sync++) {
+        fail_call(sync, DSDN_E_IO);
+        assert_int_equal(check(dir.text, true), DSDN_E_IO);
+        assert_int_equal(access(temporary.text, F_OK), -1);
+        assert_int_equal(check(dir.text, false), 0);
+    }
+    scratch_remove(&dir);
+}
+
+static void a_read_error_is_not_reported_as_a_copy(void **state)
+{
+    struct path dir = scratch_make();
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    (void)state;
+    assert_int_equal(mkdir(sub(&dir, "home").text, 0700), 0);
+    for (int moved = 0; moved < 2; moved++) {
+        assert_int_not_equal(
+            home_check(&(struct validator_options){.host.data = dir.text, .moved = moved}, &error), 0);
+        assert_non_null(strstr(error.message, moved ? "cannot replace" : "cannot read"));
+    }
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(copies), cmocka_unit_test(another_machine)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(copies),
+        cmocka_unit_test(another_machine),
+        cmocka_unit_test(the_file_gets_its_name_once_it_is_durable),
+        cmocka_unit_test(a_read_error_is_not_reported_as_a_copy),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
