@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,14 +74,41 @@ int dsdn_key_file_load(const char *path, struct dsdn_sign_key *key, struct dsdn_
     return dsdn_key_file_read(path, key, error);
 }
 
+static int fill_and_close(int fd, const char *path, const char *text, size_t len, struct dsdn_error *error)
+{
+    int rc = dsdn_io_write_at(&dsdn_io_system, fd, text, len, 0, path, error);
+    if (!rc) rc = dsdn_io_sync(&dsdn_io_system, fd, path, error);
+    close(fd);
+    return rc;
+}
+
+/* Names the file only once it is durable, so that a crash cannot leave an empty key.  Success without *named
+ * leaves the case to open(): the name is taken or unusable, or the file system cannot rename without
+ * replacing. */
+static int write_and_rename(const char *path, const char *text, size_t len, bool *named,
+                            struct dsdn_error *error)
+{
+    char temporary[PATH_MAX];
+    bool fits = snprintf(temporary, sizeof temporary, "%s.tmp-XXXXXX", path) < (int)sizeof temporary;
+    int fd = fits && access(path, F_OK) != 0 ? mkostemp(temporary, O_CLOEXEC) : -1;
+    if (fd < 0) return DSDN_OK;
+    int rc = fill_and_close(fd, path, text, len, error);
+    *named = !rc && renameat2(AT_FDCWD, temporary, AT_FDCWD, path, RENAME_NOREPLACE) == 0;
+    if (*named) return DSDN_OK;
+    if (!rc && errno == EIO) rc = dsdn_fail_errno(error, errno, "cannot create %.200s", path);
+    unlink(temporary);
+    return rc;
+}
+
 int dsdn_secret_write(const char *path, const char *text, size_t len, struct dsdn_error *error)
 {
-    int fd, rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_EXCL, 0600, &fd, error);
+    bool named = false;
+    int fd = -1, rc = write_and_rename(path, text, len, &named, error);
+    if (!rc && !named)
+        rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_EXCL, 0600, &fd, error);
     if (rc) return rc;
-    rc = dsdn_io_write_at(&dsdn_io_system, fd, text, len, 0, path, error);
-    if (!rc) rc = dsdn_io_sync(&dsdn_io_system, fd, path, error);
+    if (!named) rc = fill_and_close(fd, path, text, len, error);
     if (!rc) rc = dsdn_io_sync_parent(&dsdn_io_system, path, error);
-    close(fd);
     if (rc) unlink(path); /* the next call would take a secret that the disk may not have */
     return rc;
 }

@@ -1,4 +1,4 @@
-/* link: --wrap=fsync */
+/* link: --wrap=fsync --wrap=renameat2 */
 /* Key files are private and durable, and are never overwritten. */
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
@@ -9,6 +9,17 @@
 static char synced[8];      /* f: a file with content, d: a directory */
 static size_t failing_sync; /* counted from 1 */
 
+static const char *unfinished; /* may not exist while a file is synced */
+static int rename_errno;
+static bool rival; /* another process creates the file just before the rename */
+
+__typeof__(renameat2) __real_renameat2, __wrap_renameat2;
+int __wrap_renameat2(int from_dir, const char *from, int to_dir, const char *to, unsigned flags)
+{
+    if (rival) spew(to, (const uint8_t *)"x", 1);
+    return rename_errno ? errno = rename_errno, -1 : __real_renameat2(from_dir, from, to_dir, to, flags);
+}
+
 int __wrap_fsync(int fd);
 int __wrap_fsync(int fd)
 {
@@ -16,6 +27,7 @@ int __wrap_fsync(int fd)
     size_t cnt = strlen(synced);
     assert_int_equal(fstat(fd, &status), 0);
     if (cnt + 1 < sizeof synced) synced[cnt] = S_ISDIR(status.st_mode) ? 'd' : status.st_size ? 'f' : '?';
+    if (unfinished && !S_ISDIR(status.st_mode)) assert_int_equal(access(unfinished, F_OK), -1);
     errno = EIO;
     return cnt + 1 == failing_sync ? -1 : 0;
 }
@@ -90,12 +102,44 @@ static void test_external_keys(void **state)
     scratch_remove(&dir);
 }
 
+static void test_a_key_is_named_once_it_is_durable(void **state)
+{
+    static const struct {
+        int rename_errno;
+        bool rival;
+        size_t failing_sync;
+        int code;
+        off_t size; /* 0: there is no file */
+    } cases[] = {{0, false, 0, DSDN_OK, 65},          {0, true, 0, DSDN_E_EXISTS, 1},
+                 {EIO, false, 0, DSDN_E_IO, 0},       {EINVAL, false, 0, DSDN_OK, 65},
+                 {EINVAL, true, 0, DSDN_E_EXISTS, 1}, {EINVAL, false, 2, DSDN_E_IO, 0},
+                 {ENOSYS, false, 3, DSDN_E_IO, 0}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct path dir = scratch_make(), file = sub(&dir, "key");
+        struct dsdn_sign_key key;
+        struct stat status;
+        memset(synced, 0, sizeof synced);
+        rename_errno = cases[i].rename_errno, rival = cases[i].rival, failing_sync = cases[i].failing_sync;
+        unfinished = rename_errno ? NULL : file.text;
+        assert_int_equal(dsdn_key_file_make(file.text, &key, NULL), cases[i].code);
+        assert_int_equal(scratch_count(dir.text), cases[i].size != 0);
+        assert_int_equal(stat(file.text, &status) == 0 ? status.st_size : 0, cases[i].size);
+        if (!cases[i].code) assert_int_equal(status.st_mode & 0777, 0600);
+        failing_sync = strlen(synced) + 1;
+        if (cases[i].size) assert_int_equal(dsdn_key_file_make(file.text, &key, NULL), DSDN_E_EXISTS);
+        scratch_remove(&dir);
+    }
+    rename_errno = 0, failing_sync = 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_key_is_durable_or_absent),
         cmocka_unit_test(test_a_key_is_private_and_never_replaced),
         cmocka_unit_test(test_external_keys),
+        cmocka_unit_test(test_a_key_is_named_once_it_is_durable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
