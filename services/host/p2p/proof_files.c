@@ -227,12 +227,22 @@ static uint32_t spans(const struct proof_store *store, struct height_span *out, 
 
 /* ---- writing ---- */
 
+/* The file was deleted, or ends within its index. */
+static bool is_lost(const struct files *s, const struct file *f)
+{
+    char path[PATH_CAP];
+    struct stat status;
+    return stat(path_of(s, f, path), &status) == 0 ? status.st_size < DATA_AT : errno == ENOENT;
+}
+
 static void prune(struct files *s)
 {
     uint8_t time[8];
     while (s->options.keep_ms && s->cnt > 1) {
         const struct open_file *o = open_file(s, &s->list[0]);
-        if (!o || !read_at(s, o, time, sizeof time, 0) || dsdn_load64(time) + s->options.keep_ms >= s->time_ms) return;
+        bool has_time = o && read_at(s, o, time, sizeof time, 0);
+        if (has_time ? dsdn_load64(time) + s->options.keep_ms >= s->time_ms : !is_lost(s, &s->list[0]))
+            return;
         delete_file(s, 0);
     }
 }

@@ -1,5 +1,6 @@
 /* The store of proofs on disk: what it reads back, crashes, damage, a full disk and pruning.  The one in memory: its limits. */
 #include "services/host/p2p/proof_files.h"
+#include "tests/support/logged_lines.h"
 #include "tests/support/scratch.h"
 
 #include <errno.h>
@@ -280,18 +281,123 @@ static void memory_is_bounded_and_begins_with_a_step(void **state)
     expect_span(1, 201, 330);
 }
 
+static int refuse_old_files(void *self, const char *path, int flags, mode_t mode)
+{
+    return flags & O_CREAT ? dsdn_io_system.open(self, path, flags, mode) : (errno = EMFILE, -1);
+}
+
+static void pruning_passes_over_a_deleted_or_truncated_file(void **state)
+{
+    (void)state;
+    for (uint64_t height = 1; height <= 301; height += 100) add_all(height, height);
+    reopen(250 * BLOCK_MS, 0);
+    io.open = refuse_old_files;
+    add_all(401, 401);
+    expect_span(4, 401, 401);
+    assert_int_equal(scratch_count(dir.text), 5);
+    io.open = dsdn_io_system.open;
+    assert_int_equal(unlink(sub(&dir, "000000000001-000000000001").text), 0);
+    assert_int_equal(truncate(sub(&dir, "000000000101-000000000101").text, 100), 0);
+    add_all(501, 501);
+    expect_span(3, 501, 501);
+    assert_int_equal(scratch_count(dir.text), 3);
+}
+
+static void a_file_stays_for_the_whole_retention(void **state)
+{
+    for (uint32_t kept = 0; kept < 2; kept++) {
+        end(state);
+        begin(state);
+        reopen(100 * BLOCK_MS - 1 + kept, 0);
+        add_all(1, 1);
+        add_all(101, 101);
+        expect_span(1 + kept, 101, 101);
+    }
+}
+
+static int failing_sync(void *self, int fd)
+{
+    return (void)self, (void)fd, errno = EIO, -1;
+}
+
+static void a_file_is_synced_before_it_is_complete(void **state)
+{
+    static struct dsdn_lines lines;
+    (void)state;
+    lines = logged_lines();
+    proof_store_close(store);
+    assert_int_equal(
+        proof_files_open(&(struct proof_files_options){.dir = dir.text, .io = &io, .lines = &lines}, &store,
+                         NULL),
+        0);
+    add_all(1, 2);
+    io.fsync = failing_sync;
+    assert_true(!add(101) && logged("is not being stored"));
+    assert_true(!add(201) && !*logged_text);
+    assert_int_equal(unlink(sub(&dir, "000000000001").text), 0); /* its absence does not stop the next file */
+    io.fsync = dsdn_io_system.fsync;
+    assert_true(add(301) && logged("stored again"));
+    assert_true(add(302) && !*logged_text);
+}
+
+static void foreign_and_overlapping_names_are_ignored(void **state)
+{
+    static const char *const names[] = {
+        "+20-21", "30-31.bak", "0-5", "41-40", "100-1636", "3-9", "9223372036854775807-9223372036854775807"};
+    (void)state;
+    add_all(1, 3);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) spew(sub(&dir, names[i]).text, pattern, 1);
+    spew(sub(&dir, "000000005000").text, pattern, 1); /* without an intact height, so it is deleted */
+    reopen(0, 0);
+    expect_span(1, 1, 3);
+    assert_int_equal(scratch_count(dir.text), 8);
+}
+
+static void a_damaged_step_ends_the_recovered_heights(void **state)
+{
+    struct dsdn_buffer out = {NULL, 0, 0};
+    (void)state;
+    add_all(1, 3);
+    assert_true(store->ops->add_step(store, 2, step_of(2)));
+    flip_from_end("000000000001", 1);
+    assert_false(store->ops->read_step(store, 2, &out));
+    assert_false(store->ops->read(store, 1, 600, 1, &out) || store->ops->read(store, 1, 1, 0, &out) ||
+                 out.len);
+    dsdn_buffer_free(&out);
+    reopen(0, 0);
+    expect_span(1, 1, 1);
+}
+
+static void a_step_begins_a_file_after_1024_heights(void **state)
+{
+    (void)state;
+    add_all(1, 1023);
+    for (uint64_t height = 1024; height <= 1025; height++) {
+        assert_true(store->ops->add(store, height, 1, proof_of(height), step_of(height)));
+        assert_int_equal(scratch_count(dir.text), height - 1023);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(heights_and_late_steps_survive_a_restart),
-                                       TEST(a_late_step_leaves_a_long_proof_intact),
-                                       TEST(a_file_without_steps_ends_too),
-                                       TEST(a_crash_loses_only_the_end),
-                                       TEST(damage_is_never_served),
-                                       TEST(a_piece_costs_only_its_own_blocks),
-                                       TEST(a_full_disk_ends_a_span),
-                                       TEST(a_gap_is_filled_also_after_a_crash),
-                                       TEST(old_files_are_deleted),
-                                       TEST(memory_is_bounded_and_begins_with_a_step)};
+    const struct CMUnitTest tests[] = {
+        TEST(heights_and_late_steps_survive_a_restart),
+        TEST(a_late_step_leaves_a_long_proof_intact),
+        TEST(a_file_without_steps_ends_too),
+        TEST(a_crash_loses_only_the_end),
+        TEST(damage_is_never_served),
+        TEST(a_piece_costs_only_its_own_blocks),
+        TEST(a_full_disk_ends_a_span),
+        TEST(a_gap_is_filled_also_after_a_crash),
+        TEST(old_files_are_deleted),
+        TEST(memory_is_bounded_and_begins_with_a_step),
+        TEST(pruning_passes_over_a_deleted_or_truncated_file),
+        TEST(a_file_stays_for_the_whole_retention),
+        TEST(a_file_is_synced_before_it_is_complete),
+        TEST(foreign_and_overlapping_names_are_ignored),
+        TEST(a_damaged_step_ends_the_recovered_heights),
+        TEST(a_step_begins_a_file_after_1024_heights),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
