@@ -1,7 +1,7 @@
 /* link: --wrap=dsdn_follow_status --wrap=dsdn_follow_store --wrap=dsdn_outage_blobs --wrap=dsdn_submitter_new
  * --wrap=dsdn_submitter_free_to_post --wrap=dsdn_submitter_post --wrap=dsdn_submitter_run
  * --wrap=dsdn_submitter_state
- * --wrap=dsdn_submitter_spent */
+ * --wrap=dsdn_submitter_spent --wrap=dsdn_submitter_saw */
 /* Parallel reconciliation: which batches each lane posts.  Batches 100 to 134 are pending, and a group has
  * ten. */
 #include "tests/support/scratch.h"
@@ -13,6 +13,7 @@
 static struct dsdn_submitter {
     struct dsdn_submit state;
     bool paused;
+    unsigned heights;
 } submitters[BACKFILL_LANES];
 static size_t submitter_cnt;
 static struct coordinator c;
@@ -79,6 +80,12 @@ INSTEAD(struct dsdn_submitter_spent, dsdn_submitter_spent, (const struct dsdn_su
 {
     (void)s;
     return (struct dsdn_submitter_spent){.submissions = 1, .blobs = 2, .bytes = 3, .gas = 4, .utia = 5};
+}
+
+INSTEAD(void, dsdn_submitter_saw, (struct dsdn_submitter * s, const struct dsdn_da_height *height))
+{
+    (void)height;
+    s->heights++;
 }
 
 static int save(void *self, const uint8_t *record, size_t len, ERROR)
@@ -156,12 +163,36 @@ static void the_error_of_a_lane_is_passed_on(void **state)
     assert_int_equal(backfill_run(&c, 1, NULL), DSDN_E_NO_MEMORY);
 }
 
+static void only_open_submissions_see_heights(void **state)
+{
+    (void)state;
+    open_lanes(true);
+    submitters[1].paused = true;
+    post(10);
+    backfill_saw(&c.backfill, NULL);
+    assert_true(submitters[0].heights == 1 && !submitters[1].heights && submitters[2].heights == 1);
+}
+
+static void a_group_size_above_the_limit_gives_a_warning(void **state)
+{
+    (void)state;
+    for (unsigned excess = 0; excess < 2; excess++) {
+        open_lanes(false);
+        c.options = &(struct coordinator_options){
+            .api = &(struct coordinator_api){.reconcile_batch = DSDN_OUTAGE_BATCHES + excess}};
+        assert_int_equal(backfill_open(&c, (struct dsdn_submitter_options){.save = NULL}, NULL), DSDN_OK);
+        assert_int_equal(logged("--reconcile-batch-size"), excess);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(free_lanes_take_the_groups_after_the_first),
         cmocka_unit_test(a_group_that_has_landed_is_not_posted_again),
         cmocka_unit_test(the_error_of_a_lane_is_passed_on),
+        cmocka_unit_test(only_open_submissions_see_heights),
+        cmocka_unit_test(a_group_size_above_the_limit_gives_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,13 +4,14 @@
  * --wrap=dsdn_isolation_holders
  * --wrap=dsdn_isolation_done --wrap=dsdn_hold_begin --wrap=dsdn_hold_poll --wrap=dsdn_hold_release
  * --wrap=dsdn_hold_end
- * --wrap=dsdn_check_begin --wrap=dsdn_check_poll --wrap=dsdn_check_end */
+ * --wrap=dsdn_check_begin --wrap=dsdn_check_poll --wrap=dsdn_check_end --wrap=dsdn_authority_anew */
 /* How the coordinator runs probes and isolation trials, and which results count.  Node i has the key {i}.
  * Node 0 is probed; nodes 1 and 2 have live replicas of the chunk, and node 3 has one that is not live. */
 #include "tests/support/chain_util.h"
 
 #include "services/coordinator/coordinator.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/logged_lines.h"
 
 enum { NODES = 4, NOTHING = -1 };
 
@@ -24,11 +25,13 @@ static struct script {
     unsigned due, agreeing; /* probes; bits of nodes */
     bool holders_silent;
     struct dsdn_check check;
+    struct dsdn_follow_status log;
+    const struct dsdn_node_health *after; /* of node 0, once its probe has ended */
 } given;
 
 static struct observed {
     int result, kind;
-    bool passed;
+    bool passed, replanned;
     unsigned holds, releases, checks; /* the first and the last count what is open */
     const struct dsdn_sign_key *key;
 } seen;
@@ -46,7 +49,13 @@ INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *out))
 {
     (void)f;
-    memset(out, 0, sizeof *out);
+    *out = given.log;
+}
+
+INSTEAD(void, dsdn_authority_anew, (struct dsdn_authority * a))
+{
+    (void)a;
+    seen.replanned = true;
 }
 
 INSTEAD(uint64_t, clock_ticks, (void))
@@ -74,6 +83,7 @@ INSTEAD(void, dsdn_liveness_done,
         (struct dsdn_liveness * l, const struct dsdn_probe *probe, enum dsdn_probe_result result))
 {
     (void)l, (void)probe;
+    if (given.after) nodes[0] = *given.after;
     nodes[0].due_ticks = now_ms + 30000;
     seen.result = (int)result;
 }
@@ -318,6 +328,72 @@ static void the_next_probe_comes_up_to_a_third_early(void **state)
     assert_in_range(early, 1, 63);
 }
 
+static void a_change_of_health_is_logged_once(void **state)
+{
+    static const struct {
+        struct dsdn_node_health after;
+        const char *line;
+    } steps[] = {{{.misses = 2, .strikes = 1}, NULL},
+                 {{.misses = 3}, "does not answer"},
+                 {{.misses = 4}, NULL},
+                 {{.misses = 0}, "reachable again"},
+                 {{.stalled = true, .strikes = 1}, "stopped following"},
+                 {{.stalled = true, .strikes = 2}, NULL},
+                 {{.doubt_cnt = 1, .doubts = {{.strikes = 3}}}, "failed the spot check"},
+                 {{.doubt_cnt = 1, .doubts = {{.strikes = 4}}}, NULL},
+                 {{.isolation.evidence = DSDN_ISOLATION_EVIDENCE - 1}, NULL},
+                 {{.isolation.evidence = DSDN_ISOLATION_EVIDENCE}, "isolation probes"},
+                 {{.isolation.evidence = DSDN_ISOLATION_EVIDENCE}, NULL}};
+    (void)state;
+    c.host.lines = logged_lines();
+    c.lines = &c.host.lines;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        plan(DSDN_TRIAL_PLAIN);
+        given.after = &steps[i].after;
+        nodes[0].watched = true;
+        nodes[0].wanted = i % 2;
+        turn_after(1);
+        assert_true(steps[i].line ? logged(steps[i].line) : !*logged_text);
+        assert_int_equal(seen.replanned, i % 2);
+    }
+}
+
+static void the_network_clock_is_the_later_of_batch_and_header(void **state)
+{
+    static const uint64_t cases[][3] = {{7, T0 + 1, T0 + 1}, {7, T0 - 1, T0}, {DSDN_HEIGHT_NONE, T0 + 1, T0}};
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        given = (struct script){.log = {.complete = cases[i][0], .newest.time_ms = cases[i][1]}};
+        turn_after(1);
+        assert_int_equal(c.prober.liveness.now.log_ms, cases[i][2]);
+    }
+}
+
+static void a_single_run_and_a_mock_network_do_not_probe(void **state)
+{
+    static struct dsdn_text events;
+    static struct coordinator_api real, mock = {.mock = true};
+    static const struct coordinator_options options[] = {
+        {.api = NULL}, {.api = &real}, {.api = &mock}, {.once = &events}};
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        struct dsdn_authority_options authority = {.liveness = NULL};
+        bool probes = i < 2;
+        memset(&c.prober, 0, sizeof c.prober);
+        c.options = &options[i];
+        assert_int_equal(prober_open(&c, &authority, NULL), 0);
+        assert_true(authority.heals_node == 32 && authority.heal_bytes == 4 << 20);
+        assert_ptr_equal(authority.liveness, probes ? &c.prober.liveness : NULL);
+        assert_true(!probes || (c.prober.liveness.random && c.prober.liveness.probes_max == 32));
+        plan(DSDN_TRIAL_PLAIN);
+        given.check.over = false;
+        turn_after(1);
+        assert_int_equal(seen.checks, probes);
+        prober_close(&c.prober);
+        assert_int_equal(seen.checks, 0);
+    }
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -330,6 +406,9 @@ int main(void)
         CASE(only_the_sequencer_runs_trials),
         CASE(probes_need_a_state_and_a_free_slot),
         CASE(the_next_probe_comes_up_to_a_third_early),
+        CASE(a_change_of_health_is_logged_once),
+        CASE(the_network_clock_is_the_later_of_batch_and_header),
+        CASE(a_single_run_and_a_mock_network_do_not_probe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,286 @@
+/* link: --wrap=dsdn_follow_engine --wrap=dsdn_follow_store --wrap=dsdn_submitter_trouble
+   --wrap=dsdn_submitter_spent --wrap=dsdn_fee_totals --wrap=outage_pending --wrap=outage_is_manual
+   --wrap=outage_routes --wrap=fallback_quorum_percent --wrap=fallback_quorum --wrap=dsdn_follow_status
+   --wrap=dsdn_publisher_status --wrap=dsdn_pool_stats --wrap=dsdn_da_write --wrap=dsdn_answer_text
+   --wrap=clock_ticks --wrap=clock_time */
+/* The coordinator's /status, /da and /fallback responses: each member has its own source, and no message has
+ * a local path. */
+#include "tests/support/chain_util.h"
+
+#include "roles/gas/queries.h"
+#include "services/coordinator/api.h"
+#include "tests/support/host_says.h"
+
+static struct chain chain;
+static struct coordinator c;
+static struct coordinator_api settings;
+static struct fallback *const layers = &c.host.follower.fallback;
+static char output[8192];
+static struct {
+    struct dsdn_follow_status log;
+    struct dsdn_publisher_status publisher;
+    struct dsdn_pool_stats pool;
+    struct dsdn_submitter_trouble posting;
+    uint64_t pending;
+    bool away, manual, quorum;
+} mock;
+
+#define RETURNS(type, name, parameter, ...)                                                                  \
+    INSTEAD(type, name, (parameter))                                                                         \
+    {                                                                                                        \
+        (void)self;                                                                                          \
+        return __VA_ARGS__;                                                                                  \
+    }
+
+#define FILLS(name, owner, value)                                                                            \
+    INSTEAD(void, name, (const struct owner *self, struct name *out))                                        \
+    {                                                                                                        \
+        (void)self;                                                                                          \
+        *out = value;                                                                                        \
+    }
+
+RETURNS(struct dsdn_engine *, dsdn_follow_engine, struct dsdn_follow *self, chain.log.engine)
+RETURNS(struct dsdn_store *, dsdn_follow_store, struct dsdn_follow *self, NULL)
+RETURNS(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, const struct dsdn_submitter *self,
+        &mock.posting)
+RETURNS(struct dsdn_submitter_spent, dsdn_submitter_spent, const struct dsdn_submitter *self,
+        (struct dsdn_submitter_spent){.submissions = 51, .bytes = 52, .utia = 53})
+RETURNS(struct dsdn_row_fee_total, dsdn_fee_totals, const struct dsdn_state *self,
+        (struct dsdn_row_fee_total){.fees = 61, .publisher_fees = 62, .publisher_rewards = 63})
+RETURNS(uint64_t, outage_pending, const struct coordinator *self, mock.pending)
+RETURNS(bool, outage_is_manual, const struct coordinator *self, mock.manual)
+RETURNS(bool, outage_routes, const struct outage *self, mock.away)
+RETURNS(uint8_t, fallback_quorum_percent, const struct fallback *self, 67)
+RETURNS(struct dsdn_da *, fallback_quorum, const struct fallback *self, mock.quorum ? c.da : NULL)
+FILLS(dsdn_follow_status, dsdn_follow, mock.log)
+FILLS(dsdn_publisher_status, dsdn_publisher, mock.publisher)
+FILLS(dsdn_pool_stats, dsdn_pool, mock.pool)
+
+INSTEAD(void, dsdn_da_write, (const struct dsdn_da *da, struct dsdn_text *t))
+{
+    (void)da;
+    dsdn_text_null(t);
+}
+
+INSTEAD(void, dsdn_answer_text,
+        (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *t))
+{
+    (void)r, (void)type;
+    (void)snprintf(output, sizeof output, "%u %s", status, t->bytes);
+    dsdn_text_free(t);
+}
+
+static int begin(void **unused)
+{
+    static const struct coordinator_options options = {.api = &settings};
+    static struct dsdn_da da = {.name = "primary.test"};
+    static struct api api;
+    (void)unused;
+    chain_open(&chain, NULL);
+    memset(&c, 0, sizeof c);
+    memset(&mock, 0, sizeof mock);
+    settings = (struct coordinator_api){.fallback_type = "none"};
+    api.c = &c;
+    c.api = &api;
+    c.options = &options;
+    c.da = &da;
+    c.genesis = chain.log.genesis;
+    layers->router = &c.host.follower.router;
+    ticks_ms = 1000, unix_ms = 5000;
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_text_free(fresh_text());
+    chain_close(&chain);
+    return 0;
+}
+
+static const char *get(void (*route)(void *self, struct dsdn_request *r))
+{
+    route(&c, &(struct dsdn_request){.body = NULL});
+    return output;
+}
+
+static const char *status(void)
+{
+    struct dsdn_text *t = fresh_text();
+    coordinator_status(&c, t);
+    return t->bytes;
+}
+
+static void the_status_has_each_counter(void **unused)
+{
+    (void)unused;
+    mock.log.complete = DSDN_HEIGHT_NONE;
+    assert_has(status(), "'height':0,'head':0,'head_age_ms':0,");
+    mock.log =
+        (struct dsdn_follow_status){.next = 1, .settled = 2, .complete = 3, .rollbacks = 6, .refused = 7};
+    mock.pool = (struct dsdn_pool_stats){
+        .waiting = 11, .waiting_bytes = 12, .taken = 13, .settled = 14, .expired = 15, .ends = {16, 17, 18}};
+    for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++) mock.pool.answers[i] = 100 + i;
+    mock.publisher = (struct dsdn_publisher_status){.next = 21,
+                                                    .flight = 22,
+                                                    .flight_bytes = 23,
+                                                    .made = 24,
+                                                    .resumed = 25,
+                                                    .included = 26,
+                                                    .abandoned = 27,
+                                                    .posting = true};
+    mock.pending = 31;
+    c.host.health = (struct health){.begun_ms = 100, .head = 4, .head_ms = 800};
+    dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 5;
+    const char *text = status();
+    assert_has(text, "'uptime_ms':900,");
+    assert_has(text, "{'next':1,'settled':2,'height':3,'head':4,'head_age_ms':200,'events':5,'rollbacks':6,'"
+                     "refused':7,'trouble':null}");
+    assert_has(text, "{'waiting':11,'waiting_bytes':12,'taken':13,'settled':14,'expired':15,");
+    assert_has(text, "'tx_confirmed':16,'tx_failed':17,'tx_dropped':18,");
+    for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)
+        assert_has(text, "'%s':%u", dsdn_pool_answer_name((enum dsdn_pool_answer)i), 100 + i);
+    assert_has(text, "'next':21,'flight':22,'flight_bytes':23,'made':24,'resumed':25,'included':26,");
+    assert_has(text,
+               "'abandoned':27,'posting':true,'submissions':51,'blob_bytes':52,'utia':53,'trouble':null}");
+    assert_has(text, "'collected':61,'publisher_fees':62,'publisher_rewards':63,");
+    assert_has(text,
+               "'pending':31,'markers':{'state':'closed','activation':null,'trouble':null},'drill':null");
+    assert_has(get(api_da_metrics),
+               "{'submissions':51,'blob_bytes':52,'utia':53,'last_sequence':null,'last_ordinal':4}");
+}
+
+static void the_status_has_the_last_drill(void **unused)
+{
+    struct dsdn_drill *d = &c.drills.rules;
+    (void)unused;
+    d->told.ended_ms = 1, c.drills.ended_time_ms = 2, d->told.sequence = 3, d->told.certified_ms = 4;
+    d->told.total_ms = 5, d->told.done = 6, d->told.failed = 7;
+    assert_has(status(),
+               "{'time_ms':2,'batch':3,'certified_ms':4,'total_ms':5,'trouble':null,'done':6,'failed':7}");
+    d->told.sequence = DSDN_DRILL_NO_BATCH;
+    d->told.trouble = "late";
+    assert_has(status(), "'batch':null,'certified_ms':4,'total_ms':5,'trouble':'late',");
+}
+
+static void messages_have_no_local_paths(void **unused)
+{
+    (void)unused;
+    c.host.health = (struct health){.code = "DISK", .message = "writing /srv/dsdn/a"};
+    c.host.reading = (struct dsdn_trouble){.on = true, .message = "writing /srv/dsdn/b"};
+    mock.posting = (struct dsdn_submitter_trouble){.cnt = 2, .meaning.advice = "pay"};
+    dsdn_fail(&mock.posting.error, DSDN_E_IO, "writing /srv/dsdn/c");
+    dsdn_fail(&c.markers.trouble, DSDN_E_IO, "writing /srv/dsdn/d");
+    for (const char *file = "abcd"; *file; file++) assert_has(status(), "'writing %c'", *file);
+    assert_has(status(), "'trouble':{'times':2,");
+    assert_has(status(), "'advice':'pay'}");
+    assert_has(get(api_da_routing), "'healthy':false,'trouble':'writing a'");
+    assert_has(get(api_fallback_status), "'reason':'writing a'");
+    c.host.health.code = NULL;
+    assert_has(get(api_da_routing), "'primary':'primary.test','healthy':true,'trouble':null");
+    assert_has(get(api_fallback_status), "'reason':null");
+
+    api_refuse(NULL, API_UNAVAILABLE, "writing /srv/dsdn/e");
+    assert_has(output, "'detail':'writing e'");
+    api_refuse(NULL, API_UNAVAILABLE, NULL);
+    assert_has(output, "'detail':null");
+    api_refuse(NULL, API_MALFORMED, "/from/the/request");
+    assert_has(output, "'detail':'/from/the/request'");
+}
+
+static void the_route_has_a_reason(void **unused)
+{
+    static const struct {
+        uint8_t layers, pending;
+        bool manual, away;
+        const char *routing, *reconcile;
+    } cases[] = {{0, 0, true, true, "no fallback layer", "nothing to reconcile"},
+                 {1, 0, true, false, "entered manually", "nothing to reconcile"},
+                 {1, 1, false, true, "is unavailable", "when it returns"},
+                 {1, 1, false, false, "is available", "are being posted"}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        layers->cnt = cases[i].layers;
+        mock.pending = cases[i].pending, mock.manual = cases[i].manual, mock.away = cases[i].away;
+        assert_has(get(api_da_routing), "%s", cases[i].routing);
+        assert_has(get(api_fallback_reconcile), "%s", cases[i].reconcile);
+        assert_has(get(api_fallback_status), "'fallback_active':%s,'manual':%s", mock.away ? "true" : "false",
+                   mock.manual ? "true" : "false");
+        assert_int_equal(count_in(output, "no fallback layer is configured"), !layers->cnt);
+    }
+}
+
+static void the_fallback_status_has_the_values_in_effect(void **unused)
+{
+    struct dsdn_monitor *m = &c.outage.rules.monitor;
+    (void)unused;
+    c.host.health.begun_ms = 100;
+    assert_has(get(api_fallback_status), "'enabled':false,'type':'none','configured':false");
+    assert_has(output, "'pending':null");
+    assert_has(output, "'celestia_last_success':4100,");
+    settings.fallback = true;
+    assert_has(get(api_fallback_status), "'enabled':true,'type':'none','configured':false");
+    settings = (struct coordinator_api){.quorum_validators = "q", .emergency_url = "e"};
+    layers->cnt = 1;
+    assert_has(get(api_fallback_status), "'enabled':true,'type':'emergency','configured':true");
+    mock.quorum = c.host.has_state = true;
+    c.host.health = (struct health){.head = 7, .head_ms = 800, .interval_ms = 6};
+    m->options.warning_ms = 1, m->options.fallback_ms = 2000, m->options.emergency_ms = 3000;
+    m->options.look_ms = 4, m->since_ms = 300, c.outage.rules.options.batches = 5;
+    assert_has(get(api_fallback_status), "'type':'quorum'");
+    assert_has(output, "'pending':0}");
+    assert_has(output, "'celestia_last_blob_height':7,'celestia_last_success':4800,'celestia_latency_ms':6,");
+    assert_has(output, "'since_ms':700,'quorum_validators':'q','quorum_threshold':67,'emergency_da_url':'e'");
+    assert_has(output, "{'warning_latency_ms':1,'fallback_trigger_secs':2,'emergency_trigger_secs':3,");
+    assert_has(output, "'health_check_interval_ms':4,'reconcile_batch_size':5}");
+}
+
+static void reconciling_ends_the_pause(void **unused)
+{
+    (void)unused;
+    c.outage.rules = (struct dsdn_outage){.again_ms = 9000, .reconciled = 1, .given_up = 3};
+    mock.pending = 2, c.outage.reconciled_ms = 4;
+    settings = (struct coordinator_api){
+        .reconcile_batch = 5, .reconcile_retries = 6, .reconcile_delay_ms = 7, .reconcile_parallel = true};
+    assert_has(get(api_fallback_reconcile), "200 {'summary':{'reconciled':1,'pending':2,");
+    assert_has(
+        output,
+        "'failed':3,'last_reconcile':4,'batch_size':5,'max_retries':6,'retry_delay_ms':7,'parallel':true");
+    assert_int_equal(c.outage.rules.again_ms, 0);
+}
+
+static void consistency_is_unknown_until_something_is_compared(void **unused)
+{
+    static const struct {
+        uint8_t layers, compared, differ;
+        const char *consistent, *at, *message;
+    } cases[] = {{0, 0, 0, "null", "null", "no fallback layer"},
+                 {1, 0, 0, "null", "null", "compared yet"},
+                 {2, 5, 0, "true", "null", "compared with this log"},
+                 {2, 5, 1, "false", "9", "compared with this log"}};
+    (void)unused;
+    layers->differ_at = 9;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        layers->cnt = cases[i].layers, layers->compared = cases[i].compared, layers->differ = cases[i].differ;
+        assert_has(get(api_fallback_consistency), "{'layers':%d,'consistent':%s,", cases[i].layers + 1,
+                   cases[i].consistent);
+        assert_has(output, "'compared':%d,'differ':%d,'differ_at':%s,", cases[i].compared, cases[i].differ,
+                   cases[i].at);
+        assert_has(output, "%s", cases[i].message);
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {
+        TEST(the_status_has_each_counter),
+        TEST(the_status_has_the_last_drill),
+        TEST(messages_have_no_local_paths),
+        TEST(the_route_has_a_reason),
+        TEST(the_fallback_status_has_the_values_in_effect),
+        TEST(reconciling_ends_the_pause),
+        TEST(consistency_is_unknown_until_something_is_compared),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
