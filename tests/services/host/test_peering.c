@@ -263,12 +263,164 @@ static void mainnet_has_one_port(void **unused)
     assert_int_equal(peering_genesis(&g, NULL, &fetch, &error), 0);
 }
 
+static void each_number_and_string_has_its_limit(void **unused)
+{
+    static const struct {
+        const char *key;
+        int most;
+        bool is_string;
+    } cases[] = {{"bootstrap.port", 65535, false},
+                 {"bootstrap.max_outbound_connections", 64, false},
+                 {"bootstrap.max_inbound_connections", 10000, false},
+                 {"bootstrap.dns_resolve_timeout_secs", 600, false},
+                 {"bootstrap.peer_connect_timeout_secs", 600, false},
+                 {"peers.history", 36500, false},
+                 {"peers.serve_mbit", 1000000, false},
+                 {"peers.relay_mbit", 1000000, false},
+                 {"peers.strangers", 1000000, false},
+                 {"node.capacity_gib", 1 << 24, false},
+                 {"bootstrap.network_id", NETWORK_NAME_CAP - 1, true},
+                 {"bootstrap.peers_file", 255, true},
+                 {"peers.host", 255, true},
+                 {"peers.address", TICKET_ADDRESS_CAP - 1, true},
+                 {"node.zone", 255, true},
+                 {"node.label", 255, true}};
+    char text[512];
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const int values[] = {0, 1, cases[i].most, cases[i].most + 1};
+        for (size_t k = 0; k < 4; k++) {
+            int len = cases[i].is_string
+                          ? snprintf(text, sizeof text, "%s = '%*s'", cases[i].key, values[k], "")
+                          : snprintf(text, sizeof text, "%s = %d", cases[i].key, values[k]);
+            assert_int_equal(parse(text, (size_t)len), k == 1 || k == 2 ? DSDN_OK : DSDN_E_USAGE);
+        }
+    }
+}
+
+static void values_of_the_wrong_form_are_refused(void **unused)
+{
+    static const char *const texts[] = {
+        "peers.history = 'off'",
+        "peers.relay_mbit = 'all'",
+        "peers.transports = ['udp']",
+        "peers.transports = 'tcp'",
+        "peers.mdns = ' or '",
+        "peers.host = \"\\u007f\"",
+        "peers.host = \"\\u001f\"",
+        "bootstrap.dns_seeds = ['']",
+        "network.validators = ['11']",
+        "network.validators = 1",
+        "network.trusted_header_time_ms = 0",
+        "network.checkpoint = '1'",
+        "network.checkpoint = '1:11'",
+        ("network.genesis = '" ONES "1'"),
+        ("network.trusted_header = '0:" ONES "'"),
+        "network.genesis = '0000000000000000000000000000000000000000000000000000000000000000'"};
+    (void)unused;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        assert_int_equal(parse(texts[i], strlen(texts[i])), DSDN_E_USAGE);
+        expect_words(" must be ");
+    }
+    assert_int_equal(config_add(dir.text, true, ONES "@host", NULL), DSDN_E_USAGE);
+    assert_int_equal(config_save(sub(&dir, "f").text, CONFIG_SETTINGS, &(struct config){.port = 65536}, NULL),
+                     DSDN_E_USAGE);
+    assert_int_equal(scratch_count(dir.text), 0);
+}
+
+static void a_key_without_effect_is_refused(void **unused)
+{
+    static const enum peering_program programs[] = {PEERING_NODE, PEERING_VALIDATOR, PEERING_BOOTSTRAP,
+                                                    PEERING_CLIENT};
+    static const struct {
+        const char *text;
+        size_t accepting; /* the first programs */
+    } cases[] = {{"node.zone = 'a'", 1},          {"node.label = 'a'", 1},
+                 {"node.capacity_gib = 1", 1},    {"bootstrap.node_class = 'reguler'", 1},
+                 {"peers.history = 1", 2},        {"peers.strangers = 1", 2},
+                 {"bootstrap.port = 1", 3},       {"peers.host = 'a'", 3},
+                 {"peers.address = 'a.test'", 3}, {"bootstrap.max_inbound_connections = 1", 3},
+                 {"peers.mdns = 'on'", 3},        {"peers.port_mapping = 'on'", 3},
+                 {"peers.serve_mbit = 1", 4}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        put("dsdn.toml", cases[i].text);
+        for (size_t k = 0; k < 4; k++)
+            assert_int_equal(resolve(programs[k], (struct peering_options){.join = NULL}),
+                             k < cases[i].accepting ? DSDN_OK : DSDN_E_USAGE);
+    }
+}
+
+static void options_are_checked_and_saved(void **unused)
+{
+    static const struct peering_options wrong[] = {
+        {.listen = "a"},    {.listen = ":1"}, {.listen = "a:x"},     {.listen = "a:65536"},
+        {.address = "a b"}, {.mdns = "yes"},  {.port_mapping = "no"}};
+    const struct peering_options first = {.listen = "a:65535",
+                                          .network = "net",
+                                          .mdns = "on",
+                                          .port_mapping = "off",
+                                          .history_days = P2P_HISTORY_ALL,
+                                          .relay_mbit = CONFIG_RATE_OFF,
+                                          .strangers_kib = 3};
+    (void)unused;
+    assert_int_equal(resolve(PEERING_NODE, first), 0);
+    assert_true(config_list_add(&g.config.transports, "tcp") &&
+                config_list_add(&g.config.transports, "relay"));
+    assert_int_equal(peering_save(&g, 1, &error), 0);
+    assert_false(g.is_first || peering_is_bootstrap(dir.text));
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.network = "net"}), 0);
+    struct p2p_options o = peering_p2p_options(&g, NULL);
+    assert_true(o.mdns == P2P_ON && o.port_mapping == P2P_OFF && o.ways == (1 << WAY_TCP | 1 << WAY_RELAY));
+    assert_true(o.history_days == P2P_HISTORY_ALL && o.relay_mbit == CONFIG_RATE_OFF && o.strangers_kib == 3);
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.mdns = "auto"}), 0);
+    assert_int_equal(peering_p2p_options(&g, NULL).mdns, P2P_AUTO);
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.network = "other"}),
+                     DSDN_E_WRONG_GENESIS);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(resolve(PEERING_NODE, wrong[i]), DSDN_E_USAGE);
+}
+
+static void a_network_file_replaces_what_it_names(void **unused)
+{
+    (void)unused;
+    put("dsdn.toml",
+        "[network]\ntrusted_header = '9:" ONES "'\ncheckpoint = '0:" ONES "'\nvalidators = ['" ONES "']");
+    put("alpha.toml", "[network]\ngenesis = '" ONES "'\ntrusted_header = '9:" TWOS "'\ncheckpoint = '0:" TWOS
+                      "'\nvalidators = ['" TWOS "']");
+    for (int named = 0; named < 2; named++) {
+        uint8_t byte = named ? 0x22 : 0x11;
+        assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.join = "localhost",
+                                                                        .network = named ? "alpha" : NULL}),
+                         0);
+        struct follower_options f = trust((struct follower_options){.url = NULL});
+        assert_true(f.pin_hash[0] == byte && f.start.pinned.root[0] == byte && !f.start.whole_history);
+        assert_true(f.start.validator_cnt == 1 && f.start.validators[0][0] == byte);
+    }
+    put("alpha.toml", "");
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.network = "alpha"}), DSDN_E_USAGE);
+    expect_words("has no genesis");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(every_key_has_an_effect), TEST(has_defaults_for_each_program), TEST(errors_have_line_and_column),
-                                       TEST(limits_size_and_depth), TEST(remembers_the_first_start), TEST(an_old_header_is_kept_from_a_celestia_node),
-                                       TEST(joins_by_name), TEST(added_peers_survive_a_restart), TEST(mainnet_has_one_port)};
+    const struct CMUnitTest tests[] = {
+        TEST(every_key_has_an_effect),
+        TEST(has_defaults_for_each_program),
+        TEST(errors_have_line_and_column),
+        TEST(limits_size_and_depth),
+        TEST(remembers_the_first_start),
+        TEST(an_old_header_is_kept_from_a_celestia_node),
+        TEST(joins_by_name),
+        TEST(added_peers_survive_a_restart),
+        TEST(mainnet_has_one_port),
+        TEST(each_number_and_string_has_its_limit),
+        TEST(values_of_the_wrong_form_are_refused),
+        TEST(a_key_without_effect_is_refused),
+        TEST(options_are_checked_and_saved),
+        TEST(a_network_file_replaces_what_it_names),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
