@@ -1,5 +1,6 @@
-/* link: --wrap=fallocate --wrap=fallocate64 --wrap=fstatfs --wrap=fstatfs64 --wrap=malloc */
-/* A state in scratch files gives the results of a state in memory, and survives a full disk at every allocation. */
+/* link: --wrap=fallocate --wrap=fallocate64 --wrap=fstatfs --wrap=fstatfs64 --wrap=malloc --wrap=madvise */
+/* A state in scratch files gives the results of a state in memory, and survives a full disk at every
+ * allocation. */
 #include "tests/support/follow_util.h"
 
 #include "roles/fixture/fixture_story.h"
@@ -48,6 +49,24 @@ void *__wrap_malloc(size_t size)
 {
     if (size > __atomic_load_n(&largest_malloc, __ATOMIC_RELAXED)) __atomic_store_n(&largest_malloc, size, __ATOMIC_RELAXED);
     return __real_malloc(size);
+}
+
+static struct {
+    const uint8_t *base; /* NULL: nothing is recorded */
+    int kind;
+    char ranges[64];
+} advice;
+
+int __wrap_madvise(void *start, size_t len, int kind);
+int __real_madvise(void *start, size_t len, int kind);
+int __wrap_madvise(void *start, size_t len, int kind)
+{
+    if (!advice.base) return __real_madvise(start, len, kind);
+    size_t used = strlen(advice.ranges);
+    (void)snprintf(advice.ranges + used, sizeof advice.ranges - used, "%td+%zu ",
+                   (const uint8_t *)start - advice.base, len);
+    advice.kind = kind;
+    return 0;
 }
 
 /* from 0: in memory. */
@@ -384,13 +403,92 @@ static void test_a_full_disk_at_every_allocation(void **state)
     net_close(&net);
 }
 
+/* ---- sizes and advice ---- */
+
+static void test_files_begin_at_the_limit_and_grow_by_a_quarter(void **state)
+{
+    enum { LIMIT = 256 << 10 };
+    struct dsdn_pages below = {0}, p = {0};
+    (void)state;
+    use_files(LIMIT);
+    need(dsdn_pages_grow(&below, LIMIT - 1, "an array", &error));
+    for (int i = 0; i < 2; i++) need(dsdn_pages_grow(&p, LIMIT, "an array", &error));
+    assert_true(!dsdn_pages_in_files(&below) && dsdn_pages_in_files(&p) && allocations == 1);
+    const void *start = p.start;
+    need(dsdn_pages_grow(&p, LIMIT + 1, "an array", &error));
+    assert_int_equal(p.len, LIMIT + LIMIT / 4);
+    need(dsdn_pages_grow(&p, 1 << 20, "an array", &error));
+    assert_ptr_equal(p.start, start);
+
+    uint64_t refusals = dsdn_pages_refusals();
+    full_from = 1, full_errno = ENOMEM;
+    assert_int_equal(dsdn_pages_grow(&p, 2 << 20, "an array", &error), DSDN_E_NO_MEMORY);
+    assert_int_equal(dsdn_pages_refusals(), refusals);
+    full_errno = ENOSPC;
+    dsdn_pages_free(&below);
+    dsdn_pages_free(&p);
+}
+
+static void test_a_refused_directory_is_not_used(void **state)
+{
+    static const long types[] = {0x3434, 0xca451a4e}; /* NILFS, bcachefs */
+    struct dsdn_pages p = {0};
+    (void)state;
+    use_files(0);
+    for (size_t i = 0; i < 2; i++) {
+        file_system = types[i];
+        assert_int_equal(dsdn_pages_use_files(state_dir.text, 1, &error), DSDN_E_USAGE);
+    }
+    file_system = 0;
+    need(dsdn_pages_grow(&p, 1, "an array", &error));
+    assert_false(dsdn_pages_in_files(&p));
+    dsdn_pages_free(&p);
+}
+
+static void test_read_ahead_is_aligned_and_stays_in_the_array(void **state)
+{
+    static const struct {
+        size_t at, len;
+        const char *ranges;
+    } cases[] = {{65537, 9, "65536+10 "},
+                 {0, 131072, "0+131072 "},
+                 {65536, SIZE_MAX, "65536+131072 196608+65536 "},
+                 {262145, 1, ""}};
+    (void)state;
+    for (size_t in_files = 0; in_files < 2; in_files++) {
+        struct dsdn_pages p = {0};
+        use_files(in_files);
+        need(dsdn_pages_grow(&p, 262144, "an array", &error));
+        advice.base = p.start;
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            advice.ranges[0] = 0;
+            dsdn_pages_read_ahead(&p, cases[i].at, cases[i].len);
+            assert_string_equal(advice.ranges, in_files ? cases[i].ranges : "");
+        }
+        assert_int_equal(advice.kind, in_files ? MADV_WILLNEED : 0);
+        for (int scattered = 0; scattered < 2; scattered++) {
+            dsdn_pages_expect(&p, scattered);
+            assert_int_equal(advice.kind, in_files && scattered ? MADV_RANDOM : MADV_NORMAL);
+        }
+        advice.base = NULL;
+        dsdn_pages_free(&p);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_an_array_grows_in_place), cmocka_unit_test(test_unfit_directories_are_refused),
-                                       cmocka_unit_test(test_a_directory_that_fails_later), cmocka_unit_test(test_fixtures_play_alike),
-                                       cmocka_unit_test(test_an_index_is_built_without_room),
-                                       cmocka_unit_test(test_a_checkpoint_takes_no_heap_of_its_size),
-                                       cmocka_unit_test(test_a_full_disk_at_every_allocation)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_array_grows_in_place),
+        cmocka_unit_test(test_unfit_directories_are_refused),
+        cmocka_unit_test(test_a_directory_that_fails_later),
+        cmocka_unit_test(test_fixtures_play_alike),
+        cmocka_unit_test(test_an_index_is_built_without_room),
+        cmocka_unit_test(test_a_checkpoint_takes_no_heap_of_its_size),
+        cmocka_unit_test(test_a_full_disk_at_every_allocation),
+        cmocka_unit_test(test_files_begin_at_the_limit_and_grow_by_a_quarter),
+        cmocka_unit_test(test_a_refused_directory_is_not_used),
+        cmocka_unit_test(test_read_ahead_is_aligned_and_stays_in_the_array),
+    };
     state_dir = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     scratch_remove(&state_dir);
