@@ -38,7 +38,7 @@ struct sending {
     bool known;           /* the same upload was stored before, and is the current version */
     struct quote quote;
     struct kept_census census;
-    bool alike;               /* a file of this name and size is stored: it may be this one */
+    bool alike;               /* a file of this name and size is declared: it may be this one */
     uint8_t current[32];      /* a private version that differs at most in its content ... */
     uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
     bool paid;
@@ -268,7 +268,7 @@ static int find_alike(struct sending *s, uint64_t size, struct dsdn_error *error
     struct earlier t = {.agent = s->agent, .wanted = {.size = size, .name = s->put.name}};
     if (!s->put.is_public) return find_current(s, size, error);
     int rc = client_files_each(s->agent->options.home, is_earlier, &t, error);
-    s->alike = t.found || (s->for_workload && !dsdn_zero32(t.declared)); /* as in client_upload_quote */
+    s->alike = !dsdn_zero32(t.declared); /* as in client_upload_quote */
     return rc;
 }
 

@@ -265,6 +265,19 @@ static void a_resumed_upload_asks_again_only_if_the_file_has_changed(void **unus
     fails(INTERRUPTED, "declined", upload("a", "two"));
 }
 
+static void an_unfinished_public_file_is_not_paid_again_from_another_path(void **unused)
+{
+    (void)unused;
+    open_network(5);
+    fails(INCOMPLETE, "again to resume", upload("a", "one"));
+    const uint64_t before = chain_balance(&chain, BOB);
+    fails(INCOMPLETE, "again to resume", upload("b", "one"));
+    assert_int_equal(chain_balance(&chain, BOB), before);
+    rig.declines = true;
+    fails(INTERRUPTED, "declined", upload("c", "two"));
+    assert_int_equal(chain_balance(&chain, BOB), before);
+}
+
 static void without_a_token_price_a_declared_upload_goes_on(void **unused)
 {
     (void)unused;
@@ -633,6 +646,7 @@ int main(void)
         TEST(a_quote_has_gas_for_each_transaction),
         TEST(a_resumed_upload_is_quoted_only_the_chunks_that_are_not_declared),
         TEST(a_resumed_upload_asks_again_only_if_the_file_has_changed),
+        TEST(an_unfinished_public_file_is_not_paid_again_from_another_path),
         TEST(without_a_token_price_a_declared_upload_goes_on),
         TEST(without_a_token_price_an_older_version_is_not_deleted),
         TEST(a_run_is_billed_for_more_days_of_files_that_are_stored),
