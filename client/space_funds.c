@@ -89,11 +89,11 @@ static int fund(struct client_space *s, uint64_t bytes, uint64_t ahead, uint8_t 
     char tokens[3][CLI_TOKENS_LEN], key[65];
     uint64_t wanted = shortfall(s, dsdn_capped_add(bytes, ahead), copies, &quote);
     uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
-    uint64_t units = dsdn_capped_add(wanted, quote.spare), fees = fees_of_transfer(s, units);
+    uint64_t units = dsdn_capped_add(wanted, quote.spare);
     a->sent.end = TRACKER_PENDING;
     if (!lacks) return DSDN_OK;
-    if (dsdn_capped_add(units, fees) > balance) units = lacks;
-    uint64_t all = dsdn_capped_add(units, fees);
+    if (dsdn_capped_add(units, fees_of_transfer(s, units)) > balance) units = lacks;
+    uint64_t all = dsdn_capped_add(units, fees_of_transfer(s, units));
     if (all > balance) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,

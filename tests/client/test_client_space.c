@@ -1,0 +1,599 @@
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply
+ --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
+ --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+ --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=agent_open_transfers_as --wrap=dsdn_client_due --wrap=workers_new --wrap=workers_done
+ --wrap=remote_open --wrap=remote_applied --wrap=remote_turn --wrap=remote_status --wrap=remote_quote
+ --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open --wrap=space_step --wrap=space_serial
+ --wrap=space_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
+ --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
+ --wrap=client_space_flush_gateway --wrap=client_space_await_gateway */
+/* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
+ * of a byte costs one base unit. */
+#include "tests/support/client_rig.h"
+
+#include "client/bucket_history.h"
+#include "client/bucket_report.h"
+#include "client/space_quote.h"
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+
+enum { FEES = 50, SPARE = 700, TRANSFER_FEE = 9, ROW_FEE = 10000, FIRST_FEES = TRANSFER_FEE + ROW_FEE };
+
+static struct client_space *space;
+static struct {
+    struct space_options options;
+    struct remote_options remote_options;
+    struct space_status status;
+    struct remote_status remote;
+    struct bucket_settings buckets[3]; /* those with copies exist */
+    struct bucket_past commits[3];
+    uint64_t serial;
+    int list_rc, afford_rc, survey_rc, visit_rc, reached[3];
+    unsigned flushed_cnt, awaited_cnt, reached_cnt, released_cnt, overtake_cnt;
+    bool applies;
+    uint8_t visited;
+} t;
+
+/* ---- the space and its remote ---- */
+
+INSTEAD(int, agent_open_transfers_as,
+        (struct dsdn * a, const struct dsdn_sign_key *key, bool refusals, ERROR))
+{
+    (void)why;
+    assert_true(refusals && key != &a->key);
+    return DSDN_OK;
+}
+
+INSTEAD(uint64_t, dsdn_client_due, (const struct dsdn_client *c))
+{
+    (void)c;
+    return 0;
+}
+
+INSTEAD(int, workers_new, (uint32_t threads, void (*wake)(void *), void *self, struct workers **jobs, ERROR))
+{
+    (void)threads, (void)wake, (void)self, (void)jobs, (void)why;
+    return DSDN_OK;
+}
+
+INSTEAD(void, workers_done, (struct workers * jobs))
+{
+    (void)jobs;
+}
+
+INSTEAD(int, remote_open, (const struct remote_options *o, struct remote **r, ERROR))
+{
+    (void)r, (void)why;
+    t.remote_options = *o;
+    return DSDN_OK;
+}
+
+INSTEAD(void, remote_applied, (struct remote * r, const struct dsdn_prepared *batch))
+{
+    (void)r, (void)batch;
+}
+
+INSTEAD(bool, remote_turn, (struct remote * r, uint64_t now_ms))
+{
+    (void)r, (void)now_ms;
+    return false;
+}
+
+INSTEAD(void, remote_status, (const struct remote *r, struct remote_status *status))
+{
+    (void)r;
+    *status = t.remote;
+}
+
+INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t bytes, uint8_t copies))
+{
+    (void)r;
+    return (struct remote_quote){.rent = bytes * copies, .fees = FEES, .spare = SPARE, .days = 20};
+}
+
+INSTEAD(int, remote_withdraw, (struct remote * r, const uint8_t to[32], uint64_t *units, ERROR))
+{
+    (void)r, (void)units, (void)why;
+    assert_memory_equal(to, rig_key(BOB), 32);
+    return DSDN_OK;
+}
+
+static int submitted(void *self, ERROR)
+{
+    (void)self, (void)why;
+    t.remote.transactions += t.applies;
+    return DSDN_OK;
+}
+
+static int afford(void *self, uint64_t bytes, uint8_t copies, ERROR)
+{
+    (void)self, (void)copies, (void)why;
+    assert_int_equal(bytes, t.status.packs.undeclared_bytes);
+    return t.afford_rc;
+}
+
+static void prices(void *self, uint32_t size, uint8_t copies, uint64_t *rent, uint64_t *fees)
+{
+    (void)self;
+    *rent = (uint64_t)size * copies;
+    *fees = FEES;
+}
+
+static void packs(void *self, const struct bucket_id *id, void (*each)(void *, const struct remote_pack *),
+                  void *user)
+{
+    (void)self, (void)id;
+    for (uint8_t live = 0; live < 4; live++)
+        each(user,
+             &(struct remote_pack){.size = 100, .copies = 2, .live = live, .held = 2, .deleted = live == 3});
+}
+
+INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *r))
+{
+    static const struct bucket_remote calls = {
+        .packs = packs, .submitted = submitted, .afford = afford, .prices = prices};
+    (void)r;
+    return &calls;
+}
+
+INSTEAD(int, space_open, (const struct space_options *o, struct space **s, ERROR))
+{
+    (void)s, (void)why;
+    t.options = *o;
+    return DSDN_OK;
+}
+
+INSTEAD(bool, space_step, (struct space * s, uint64_t now_ms, uint64_t time_ms))
+{
+    (void)s;
+    assert_true(now_ms == rig.ticks && time_ms == chain.time_ms);
+    rig.ticks += 50;
+    return false;
+}
+
+INSTEAD(uint64_t, space_serial, (const struct space *s))
+{
+    (void)s;
+    return t.serial;
+}
+
+INSTEAD(void, space_status, (const struct space *s, const struct bucket *b, struct space_status *status))
+{
+    (void)s, (void)b;
+    *status = t.status;
+}
+
+INSTEAD(int, space_list, (struct space * s, void (*each)(void *, struct bucket *), void *self, ERROR))
+{
+    (void)s;
+    for (size_t i = 0; i < COUNT(t.buckets) && t.buckets[i].copies; i++)
+        each(self, (struct bucket *)&t.buckets[i]);
+    return t.list_rc ? dsdn_fail(why, t.list_rc, "unreadable") : DSDN_OK;
+}
+
+INSTEAD(int, space_reached,
+        (struct space * s, struct bucket *b, uint64_t serial, enum bucket_level level, ERROR))
+{
+    (void)s, (void)why;
+    assert_true(!b && serial == t.serial && level == BUCKET_LOG && t.reached_cnt < COUNT(t.reached));
+    return t.reached[t.reached_cnt++];
+}
+
+INSTEAD(int, space_visit,
+        (struct space * s, const struct bucket_id *id, const uint8_t *root, struct bucket **b, ERROR))
+{
+    (void)s, (void)id, (void)why;
+    t.visited = *root;
+    *b = (struct bucket *)t.buckets;
+    return t.visit_rc;
+}
+
+INSTEAD(const struct bucket_settings *, bucket_settings, (const struct bucket *b))
+{
+    return (const struct bucket_settings *)b;
+}
+
+INSTEAD(const struct bucket_id *, bucket_id, (const struct bucket *b))
+{
+    static const struct bucket_id id = {.owner = {0xaa}, .head = {0xbb}};
+    (void)b;
+    return &id;
+}
+
+INSTEAD(void, bucket_release, (struct bucket * b))
+{
+    t.released_cnt += !b;
+}
+
+INSTEAD(int, bucket_survey_run, (struct bucket * b, struct bucket_survey **s, struct bucket_usage *u, ERROR))
+{
+    (void)b, (void)s;
+    *u = (struct bucket_usage){.commits = 11,
+                               .snapshots = 12,
+                               .objects = 13,
+                               .object_bytes = 14,
+                               .live_bytes = 15,
+                               .snapshot = {1, 16, 17},
+                               .history = {1, 18, 19},
+                               .unused = {0, 20, 21}};
+    return t.survey_rc ? dsdn_fail(why, t.survey_rc, "no survey") : DSDN_OK;
+}
+
+INSTEAD(int, bucket_history_read, (struct bucket * b, struct bucket_history *h, ERROR))
+{
+    (void)b, (void)why;
+    h->commits = malloc(sizeof t.commits);
+    assert_non_null(h->commits);
+    memcpy(h->commits, t.commits, sizeof t.commits);
+    h->commit_cnt = COUNT(t.commits);
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_space_flush_gateway, (struct client_space * s, ERROR))
+{
+    (void)s, (void)why;
+    t.flushed_cnt++;
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_space_await_gateway, (struct client_space * s, ERROR))
+{
+    (void)s, (void)why;
+    t.awaited_cnt++;
+    return DSDN_OK;
+}
+
+static int reopen(uint32_t number, bool writes)
+{
+    client_space_close(space);
+    return client_space_open(rig.client,
+                             &(struct client_space_options){.number = number, .writes = writes, .days = 20},
+                             &space, no_error());
+}
+
+static int start(void **unused)
+{
+    (void)unused;
+    memset(&t, 0, sizeof t);
+    rig_begin();
+    rent_open(&chain, (struct chain_options){.version = 5});
+    chain.unchecked = true;
+    chain_set(&chain, "transfer_fee", TRANSFER_FEE);
+    rig_become(BOB);
+    return reopen(1, false);
+}
+
+static int stop(void **unused)
+{
+    client_space_close(space);
+    space = NULL;
+    assert_true(!rig.client->depth && !rig.client->applied);
+    return rig_end(unused);
+}
+
+/* ---- opening and waiting ---- */
+
+static void only_a_writer_makes_a_directory_and_a_reader_prefers_the_gateways(void **unused)
+{
+    char dir[64];
+    (void)unused;
+    assert_true(!t.options.dir && t.options.read_only && !t.remote_options.coordinators && !t.flushed_cnt);
+    rig.client->options.gas_price = 7;
+    succeeds(reopen(1, true));
+    (void)snprintf(dir, sizeof dir, "buckets/%s-1", hex_of(rig_key(BOB), 16));
+    assert_string_equal(t.options.dir, sub(&rig.home, dir).text);
+    assert_true(!t.options.read_only && t.remote_options.coordinators && t.flushed_cnt == 1);
+    assert_true(t.remote_options.days == 20 && t.remote_options.gas_price == 7 && *t.options.writer.name);
+    assert_true(t.options.reader == &rig.client->key && t.options.key == &space->key);
+
+    assert_int_equal(mkdir(sub(&rig.home, "s3").text, 0700), 0);
+    succeeds(dsdn_key_file_write(sub(&rig.home, "s3/space.key").text, &space->key, no_error()));
+    succeeds(reopen(1, false));
+    assert_has(t.options.dir, dir);
+    assert_int_equal(mkdir(sub(&rig.home, "s3/buckets").text, 0700), 0);
+    succeeds(reopen(1, false));
+    assert_has(t.options.dir, "s3/buckets");
+    succeeds(reopen(1, true));
+    assert_has(t.options.dir, dir);
+    succeeds(reopen(CLIENT_SPACE_GAP + 1, false));
+    assert_true(!t.options.dir && !*space->gateway);
+    fails(USAGE, "", client_space_deposit(space, 1, no_error()));
+    fails(USAGE, "", reopen(CLIENT_SPACE_GAP + 1, true));
+    assert_null(space);
+}
+
+static int wait_for(uint64_t ms)
+{
+    int rc = DSDN_OK;
+    for (uint64_t i = 0; i < ms / 100 && !rc; i++) {
+        dsdn_fail(no_error(), DSDN_E_AGAIN, "a node");
+        rc = client_space_wait(space, &rig.error);
+    }
+    return rc;
+}
+
+static void any_progress_or_a_pause_restarts_the_timeout(void **unused)
+{
+    uint64_t *const signs[] = {&t.remote.transactions,
+                               &t.remote.fetched_bytes,
+                               &t.remote.pushed_bytes,
+                               &t.status.commits,
+                               &t.status.packs.stored_bytes,
+                               &t.status.upkeep_work,
+                               &t.serial,
+                               &rig.ticks};
+    (void)unused;
+    client_space_progress(space);
+    succeeds(wait_for(2900));
+    assert_string_equal(rig.notices, "");
+    succeeds(wait_for(100));
+    assert_string_equal(rig.notices, "a node\n");
+    for (size_t i = 0; i < COUNT(signs); i++) {
+        *signs[i] += 1001;
+        succeeds(wait_for(10000));
+    }
+    fails(IO, "no progress for 10 seconds: a node", wait_for(100));
+    assert_lacks(rig.error.message, "resumes");
+    assert_string_equal(rig.notices, "a node\n");
+}
+
+static void a_flush_funds_the_space_and_waits_for_the_gateway(void **unused)
+{
+    (void)unused;
+    t.reached[0] = DSDN_E_AGAIN;
+    t.reached[1] = DSDN_E_INCOMPLETE;
+    rig.declines = true;
+    fails(INTERRUPTED, "declined", client_space_flush(space, no_error()));
+    t.reached_cnt = rig.declines = false;
+    succeeds(client_space_flush(space, no_error()));
+    t.reached[t.reached_cnt = 0] = DSDN_E_IO;
+    fails(IO, "", client_space_flush(space, no_error()));
+    assert_true(t.awaited_cnt == 1 && rig.asked_cnt == 2);
+}
+
+/* ---- funds ---- */
+
+#define FUND(ahead, ...) client_space_fund_ahead(space, &(struct space_need){__VA_ARGS__}, ahead, no_error())
+
+static uint64_t space_balance(void)
+{
+    return dsdn_chain_spendable(rig_state(), space->key.public_key, chain.time_ms);
+}
+
+static void leave_bob(uint64_t units)
+{
+    chain_set(&chain, "row_fee", 0);
+    rig_transfer(BOB, rig_key(ALICE), chain_balance(&chain, BOB) - units - TRANSFER_FEE);
+    chain_set(&chain, "row_fee", ROW_FEE);
+}
+
+static void a_transfer_covers_the_spool_and_the_most_copies(void **unused)
+{
+    const uint64_t bytes = 1000 + 10 + 7 + (2 + 3) * 1024;
+    (void)unused;
+    t.status = (struct space_status){.packs.unstored_bytes = 7, .unpublished_cnt = 3};
+    rig.declines = true;
+    fails(INTERRUPTED, "", FUND(0, .bytes = 1000, .files = 2));
+    assert_int_equal(rig.price.amount, 3 * bytes + FEES + SPARE + FIRST_FEES);
+    assert_true(rig.price.balance == 1000 * TOKEN && rig.price.days == 20 && !space_balance());
+    t.buckets[0].copies = t.buckets[2].copies = 1;
+    t.buckets[1].copies = 2;
+    t.list_rc = DSDN_E_IO;
+    fails(IO, "unreadable", FUND(0, .bytes = 1));
+    t.list_rc = DSDN_E_INCOMPLETE;
+    rig.declines = false;
+    succeeds(FUND(5, .bytes = 1000, .files = 2));
+    succeeds(FUND(TOKEN, .bytes = 1000, .files = 2));
+    assert_int_equal(space_balance(), 2 * (bytes + 5) + FEES + SPARE);
+    succeeds(FUND(0, .bytes = 1000, .files = 2, .copies = 4));
+    assert_int_equal(space_balance(), 4 * bytes + FEES + SPARE);
+    assert_int_equal(rig.client->lock, -1);
+}
+
+static void a_short_account_pays_only_what_is_needed(void **unused)
+{
+    (void)unused;
+    chain_set(&chain, "affinity_transfer_min", SPARE); /* a larger transfer pays for one more row */
+    leave_bob(10 + FEES + FIRST_FEES);
+    fails(INCOMPLETE, "0.00000001 are missing", FUND(0, .bytes = 11, .copies = 1));
+    succeeds(FUND(0, .bytes = 10, .copies = 1));
+    assert_true(space_balance() == 10 + FEES && !chain_balance(&chain, BOB));
+    t.status.packs.undeclared_bytes = 5;
+    succeeds(FUND(0, .files = 1));
+    t.afford_rc = DSDN_E_INCOMPLETE;
+    fails(INCOMPLETE, "are missing", FUND(0, .files = 1));
+}
+
+static void overtake(void)
+{
+    rig_transfer(BOB, rig_key(ALICE), 1);
+    if (--t.overtake_cnt) rig.meanwhile = overtake;
+}
+
+static void an_overtaken_transfer_is_tried_three_times_and_a_withdrawal_once(void **unused)
+{
+    uint64_t units = 1;
+    (void)unused;
+    rig.meanwhile = overtake;
+    t.overtake_cnt = 5;
+    fails(INCOMPLETE, "", FUND(0, .bytes = 1));
+    assert_int_equal(t.overtake_cnt, 2);
+    succeeds(FUND(0, .bytes = 1));
+    assert_int_equal(space_balance(), 3 + FEES + SPARE);
+    fails(INCOMPLETE, "nothing was withdrawn", client_space_withdraw(space, &units, no_error()));
+    t.applies = true;
+    succeeds(client_space_withdraw(space, &units, no_error()));
+}
+
+static void a_quote_counts_packs_of_data_and_of_the_index(void **unused)
+{
+    struct dsdn_put_options refused[] = {{.erasure_data = 2}, {.reader_cnt = 1}, {.cipher = "none"}},
+                            put = {.copies = 0};
+    struct quote q;
+    (void)unused;
+    chain_set(&chain, "storage_price", PRICE);
+    for (size_t i = 0; i < COUNT(refused); i++)
+        fails(USAGE, "", client_space_quote(space, 1, 1, &refused[i], &q, no_error()));
+    succeeds(client_space_quote(space, BUCKET_PACK_MAX, 2, &put, &q, no_error()));
+    assert_int_equal(q.stored, BUCKET_PACK_MAX + BUCKET_PACK_MAX / 100 + 2048);
+    assert_int_equal(q.paid, BUCKET_PACK_MAX + 2 * DSDN_RENT_LEAST);
+    assert_int_equal(q.cost, 66 * 3 * 20 * 86400);
+    assert_true(q.rented && q.chunks == 3 && q.days == 20 && q.pay == 3 * q.stored &&
+                q.spendable == 1000 * TOKEN);
+    succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
+    assert_true(!q.chunks && !q.paid && q.fee == FEES + FIRST_FEES);
+    succeeds(client_space_deposit(space, FEES, no_error()));
+    chain_set(&chain, "storage_price", 0);
+    succeeds(client_space_quote(space, 0, 0, &put, &q, no_error()));
+    assert_true(q.fee == FEES && !q.rented);
+}
+
+/* ---- reports ---- */
+
+static struct printed p;
+
+/* Leaves the JSON with single quotation marks. */
+static int describe(struct bucket_settings *bucket)
+{
+    FILE *out = printed_open(&p)->out;
+    int rc = bucket ? client_bucket_report(space, (struct bucket *)bucket, out, &p.json, no_error())
+                    : client_space_report(space, out, &p.json, no_error());
+    for (char *c; (c = strchr(p.json.bytes, '"'));) *c = '\'';
+    return printed_close(&p, rc);
+}
+
+static void reports_have_each_figure_in_its_place(void **unused)
+{
+    static const char *const lines[] = {"dsdn://aa00",
+                                        "00/bb00",
+                                        "cipher:      aes",
+                                        "copies:      4",
+                                        "writer:      desk",
+                                        "reader:      cc00",
+                                        "commit:      8,",
+                                        "300 bytes in 3 packs",
+                                        "18 bytes for the history",
+                                        "16 bytes for snapshots",
+                                        "14 bytes in 13 files",
+                                        "2 packs with too few copies, 1 of",
+                                        "5 changes and 7 bytes"};
+    (void)unused;
+    t.buckets[0] = (struct bucket_settings){.name = "b",
+                                            .enc = DSDN_FILE_AES,
+                                            .copies = 4,
+                                            .keep_ms = 30,
+                                            .created_ms = 31,
+                                            .writer.name = "desk",
+                                            .reader_cnt = 1,
+                                            .readers = {{0xcc}}};
+    t.status = (struct space_status){.unpublished_cnt = 5,
+                                     .unpublished_age_ms = 6,
+                                     .packs.unstored_bytes = 7,
+                                     .generation = 8,
+                                     .moved_ms = 9};
+    succeeds(describe(t.buckets));
+    for (size_t i = 0; i < COUNT(lines); i++) assert_has(p.text, lines[i]);
+    assert_lacks(p.text, "no commit needs");
+    assert_has(p.json.bytes, "'public':false,'cipher':'aes','copies':4,'keep_ms':30,'created_ms':31,'writer':"
+                             "'desk','readers':['cc00");
+    assert_has(p.json.bytes, "'generation':8,'committed_ms':9,'packs':3,'stored_bytes':300,"
+                             "'packs_short_of_copies':2,'packs_without_copies':1,'rent_per_day':'600',"
+                             "'objects':13,'object_bytes':14,'live_bytes':15,'commits':11,"
+                             "'history_bytes':18,'history_rent_per_day':'19','snapshots':12,"
+                             "'snapshot_bytes':16,'snapshot_rent_per_day':'17','unused_bytes':20,"
+                             "'unused_rent_per_day':'21','unpublished':5,'unpublished_age_ms':6,"
+                             "'unstored_bytes':7");
+    t.status = (struct space_status){.generation = 0};
+    t.survey_rc = DSDN_E_IO;
+    succeeds(describe(&t.buckets[1]));
+    assert_has(rig.notices, "not known: no survey");
+    assert_has(p.json.bytes, "'public':true,'cipher':'none'");
+    assert_lacks(p.json.bytes, "objects");
+    assert_has(p.text, "any machine that has the key\nstored:");
+    assert_lacks(p.text, "content:");
+    t.survey_rc = DSDN_E_INTERRUPTED;
+    fails(INTERRUPTED, "no survey", describe(t.buckets));
+
+    t.remote = (struct remote_status){.balance = 2, .paid_bytes = 3, .deletion_ms = 4};
+    succeeds(describe(NULL));
+    assert_has(p.json.bytes, hex_of(space->key.public_key, 64));
+    assert_has(p.json.bytes, "'buckets':1,'balance':'2','paid_bytes':3,'deletion_ms':4,'unpublished':0");
+    assert_has(p.text, "3 bytes\nlasts until:");
+    t.remote.deletion_ms = UINT64_MAX;
+    t.list_rc = DSDN_E_INCOMPLETE;
+    succeeds(describe(NULL));
+    assert_has(rig.notices, "unreadable");
+    assert_has(p.text, "3 bytes\nunpublished: nothing");
+    t.list_rc = DSDN_E_IO;
+    fails(IO, "unreadable", describe(NULL));
+    printed_free(&p);
+}
+
+/* ---- history ---- */
+
+static int rewind_to(struct client_moment moment)
+{
+    struct bucket *bucket = NULL;
+    t.visited = 0;
+    t.released_cnt = 0;
+    int rc = client_bucket_rewind(space, &moment, &bucket, no_error());
+    assert_true(rc ? !bucket && !t.released_cnt : bucket && t.released_cnt == 1);
+    return rc;
+}
+
+static void batches_of_one_time_are_told_apart_by_their_roots(void **unused)
+{
+    /* The commit whose root a batch has, and the one that it selects.  Commit 3 was submitted twice. */
+    static const struct {
+        uint8_t later, has, selects;
+        int rc;
+    } batches[] = {{1, 0, 0, DSDN_E_NOT_FOUND},  {1, 1, 1, 0}, {1, 0, 1, 0}, {0, 2, 2, 0},
+                   {0, 3, 0, DSDN_E_INCOMPLETE}, {0, 3, 3, 0}, {0, 0, 3, 0}, {1, 0, 3, 0}};
+    const uint64_t first = dsdn_head(rig_state())->sequence;
+    uint64_t sequence;
+    (void)unused;
+    for (size_t i = 0; i < COUNT(batches); i++) {
+        struct bucket_past commit = {.generation = batches[i].has,
+                                     .time_ms = chain.time_ms += batches[i].later};
+        memset(commit.root, batches[i].has, 32);
+        (void)chain_transfer(&chain, ALICE, commit.root, 1);
+        if (batches[i].has) t.commits[batches[i].has - 1] = commit;
+    }
+    for (size_t i = 0; i < COUNT(batches); i++) {
+        assert_int_equal(rewind_to((struct client_moment){.kind = MOMENT_BATCH, .number = first + i}),
+                         batches[i].rc);
+        assert_int_equal(t.visited, batches[i].selects);
+    }
+    fails(NOT_FOUND, "has no batch",
+          rewind_to((struct client_moment){.kind = MOMENT_BATCH, .number = first + COUNT(batches)}));
+    fails(NOT_FOUND, "no snapshot named x;",
+          rewind_to((struct client_moment){.kind = MOMENT_SNAPSHOT, .name = "x"}));
+    t.visit_rc = DSDN_E_NOT_FOUND;
+    fails(NOT_FOUND, "not shared", rewind_to((struct client_moment){.number = t.commits[1].time_ms}));
+    assert_int_equal(t.visited, 3);
+    succeeds(client_commit_batch(space, &t.commits[2], &sequence, no_error()));
+    assert_int_equal(sequence, first + 5);
+    t.commits[2].time_ms--;
+    fails(INCOMPLETE, "does not have the batch",
+          client_commit_batch(space, &t.commits[2], &sequence, no_error()));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(only_a_writer_makes_a_directory_and_a_reader_prefers_the_gateways),
+        TEST(any_progress_or_a_pause_restarts_the_timeout),
+        TEST(a_flush_funds_the_space_and_waits_for_the_gateway),
+        TEST(a_transfer_covers_the_spool_and_the_most_copies),
+        TEST(a_short_account_pays_only_what_is_needed),
+        TEST(an_overtaken_transfer_is_tried_three_times_and_a_withdrawal_once),
+        TEST(a_quote_counts_packs_of_data_and_of_the_index),
+        TEST(reports_have_each_figure_in_its_place),
+        TEST(batches_of_one_time_are_told_apart_by_their_roots),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
