@@ -86,7 +86,7 @@ static int serve(struct serve *s, struct dsdn_error *error)
     loop_catch(&s->loop);
     printf("{\"listening\":\"http://%.*s:%u\",\"pid\":%d}\n", (int)(strrchr(address, ':') - address), address,
            dsdn_server_port(s->server), (int)getpid());
-    fflush(stdout);
+    if (fflush(stdout) != 0 || ferror(stdout)) clearerr(stdout); /* a daemon works without this line */
     while (!s->loop.stopped) uv_run(&s->loop.uv, UV_RUN_ONCE);
     return DSDN_OK;
 }

@@ -1,10 +1,12 @@
 /* link: --wrap=audit_inspect --wrap=audit_query --wrap=audit_why --wrap=audit_whatif --wrap=audit_exec
-   --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay */
+   --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay
+   --wrap=loop_catch */
 /* The command line of dsdn-replay (docs/man/dsdn-replay.1). */
 #include "tests/support/command_lines.h"
 
 #include "apps/replay/options.h"
 #include "audit/audit.h"
+#include "net/loop.h"
 
 #define OPTIONS struct options
 
@@ -16,6 +18,11 @@ REPLACED(audit_exec, const struct audit_options)
 REPLACED(audit_shard, const struct audit_options)
 REPLACED(audit_prove, const struct audit_options)
 REPLACED(audit_checkpoint, const struct audit_options)
+
+INSTEAD(void, loop_catch, (struct loop * loop))
+{
+    loop->stopped = true;
+}
 
 INSTEAD(int, audit_replay, (const struct audit_options *o, ERROR))
 {
@@ -181,8 +188,27 @@ static const struct command_line lines[] = {
     {"explain nonsense", 1, "unknown name"},
     {"FULL=1 explain ROOT", 2, "cannot write to standard output"},
     {"FULL=1 log", 2, "cannot write to standard output"},
+    {"FULL=1 serve --listen 127.0.0.1:0 @log", 0, "!cannot write"},
     {"fixture play d", 1, "expected fixture check"},
     {"fixture check a b", 2, "2 of 2 stories failed|(file a)|(file b)"},
 };
 
-COMMAND_LINES_MAIN(fields, lines)
+static const char *expand(const char *word)
+{
+    return strcmp(word, "@log") == 0 ? DSDN_SOURCE_DIR "/tests/released/log.dsdn" : word;
+}
+
+static void command_lines_have_their_effect(void **unused)
+{
+    (void)unused;
+    program.expand = expand;
+    RUN_LINES(lines, NULL);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(options_have_their_fields_limits_and_variables),
+                                       cmocka_unit_test(command_lines_have_their_effect)};
+    USE_FIELDS(fields);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

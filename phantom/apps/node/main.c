@@ -95,7 +95,7 @@ static int prepare(void *options, const struct cli_command *command, struct cli_
 static void announce(const char *url)
 {
     puts(url);
-    fflush(stdout);
+    if (fflush(stdout) != 0 || ferror(stdout)) clearerr(stdout); /* a daemon works without this line */
 }
 
 static int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
