@@ -116,7 +116,7 @@ static void print_report(const struct upkeep_report *r)
     struct dsdn_text *t = answer_details();
     say_line(spoken("deleted:     %llu bytes in %s"), (unsigned long long)r->deleted_bytes, SPOKEN_COUNTED(r->deleted_packs, "pack", "packs"));
     say_line(spoken("moved:       %llu bytes out of %s"), (unsigned long long)r->moved_bytes, SPOKEN_COUNTED(r->rewritten_packs, "pack", "packs"));
-    if (r->expired_uploads) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_uploads, "multipart upload", "multipart uploads"));
+    if (r->expired_uploads) say_line(spoken("expired:     %s"), SPOKEN_COUNTED(r->expired_uploads, "unfinished upload", "unfinished uploads"));
     if (r->spared_packs)
         say_line(spoken("left:        %llu bytes in %s that a writer may still need"), (unsigned long long)r->spared_bytes,
                  SPOKEN_COUNTED(r->spared_packs, "pack", "packs"));

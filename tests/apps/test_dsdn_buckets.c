@@ -268,7 +268,7 @@ static void history_and_upkeep_are_reported(void **unused)
          "purge=0|\"deleted_packs\":1,\"deleted_bytes\":2,\"rewritten_packs\":3,\"moved_bytes\":4,\"expired_"
          "uploads\":5,\"left_packs\":6,\"left_bytes\":7,\"snapshot_bytes\":8"},
         {"bucket purge abc", 0,
-         "purge=1|2 bytes in 1 pack|4 bytes out of 3 packs|5 multipart uploads|!left|!kept"},
+         "purge=1|2 bytes in 1 pack|4 bytes out of 3 packs|5 unfinished uploads|!left|!kept"},
         {"SPARED=1 HELD=8 bucket purge abc", 6, "7 bytes in 1 pack|hold 8 old bytes|kept|purge again later"},
         {"FIND=NOT_FOUND HELD=8 bucket purge abc", 0, "abc purge=1|!kept"},
         {"FAILS=IO bucket purge abc", 2, "!deleted"},
