@@ -7,7 +7,9 @@
    --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
    --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
    --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
-   --wrap=adoption_code_parse --wrap=client_adopt_plan --wrap=client_adopt */
+   --wrap=adoption_code_parse --wrap=client_adopt_plan --wrap=client_adopt --wrap=client_accuse
+   --wrap=dsdn_program_load --wrap=dsdn_program_check_processor --wrap=client_job_measure
+   --wrap=client_job_bill --wrap=dsdn_wasm_traffic */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -265,6 +267,7 @@ static void rent_covers_the_spaces_within_one_limit(void **unused)
          "renew BOB days=0 limit=0|renew other days=0 limit=0|2.00000000 tokens paid|lasts until"},
         {"rent renew 3 --days 9 -q", 0,
          "renew BOB days=9 limit=300000000|renew other days=9 limit=200000000|!lasts until"},
+        {"rent renew --json", 0, "\"renewed\":\"200000000\""},
         {"rent renew 1", 0, "!renew other"},
         {"rent renew --owner CAROL", 0, "renew CAROL|!renew other"},
         {"FAILS=INCOMPLETE rent renew --metrics -", 6, "renew other|scripted failure|dsdn_rent_debt_units"},
@@ -416,6 +419,102 @@ static void adoption_shows_its_plan_and_what_was_registered(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, dsdn_program_load,
+        (struct dsdn_view image, struct dsdn_view input, struct dsdn_workload_ids *ids, ERROR))
+{
+    (void)image, (void)input, (void)ids;
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_program_check_processor, (struct dsdn_view image, bool here, ERROR))
+{
+    (void)image, (void)here, (void)why;
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_job_measure, (struct job * j, struct job_measures *took, ERROR))
+{
+    (void)j, (void)why;
+    *took = (struct job_measures){.run_ms = 4, .processor_ms = 5};
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_job_bill, (const struct job *j, const struct dsdn *a, struct job_bill *bill, ERROR))
+{
+    (void)j, (void)a, (void)why;
+    *bill = (struct job_bill){.least = 1, .most = 20, .files = 3};
+    return DSDN_OK;
+}
+
+INSTEAD(struct dsdn_wasm_traffic, dsdn_wasm_traffic, (const struct dsdn_wasm_run *run))
+{
+    (void)run;
+    return (struct dsdn_wasm_traffic){.read = 6, .written = 7};
+}
+
+static void an_estimate_of_a_program_includes_its_run(void **unused)
+{
+    /* (module (memory 1) (func (export "dsdn_run") (result i32) i32.const 0 drop i32.const 0)) */
+    static const uint8_t module[] = "\0asm\1\0\0\0\1\5\1\x60\0\1\x7f\3\2\1\0\5\3\1\0\1\7\14\1\10dsdn_run\0\0"
+                                    "\12\11\1\7\0\x41\0\x1a\x41\0\13";
+    static const struct command_line lines[] = {
+        {"estimate module --json", 0,
+         "\"memory_bytes\":65536,\"read_bytes\":6,\"written_bytes\":7,\"steps_max\"|"
+         "\"heavy\":false,\"run_cost_max\":\"20\",\"run_files_cost\":\"3\",\"cannot_run\"|"
+         "\"free_bytes\":\"322122544200\"|\"rent_due\":\"0\""},
+        {"estimate module --measure --nodes 3", 0,
+         "0.00000020 tokens, on 3 nodes|0.00000023 tokens, including 0.00000003|not now|!pass "
+         "--steps|!limits"},
+        {"estimate module --steps 1", 6, "does not finish within --steps 1"},
+        {"estimate cut", 4, "!cannot run"},
+        {"estimate elf", 0, "on 2 nodes|!measured"},
+        {"estimate elf --measure --json", 0,
+         "\"run_ms\":4,\"processor_ms\":5,\"seconds\":60,\"memory_mb\":256,\"processes\":1"},
+        {"FAILS=FORMAT estimate elf --json", 0, "\"cannot_run\":\"scripted failure\""},
+        {"FAILS=MALFORMED estimate elf", 0, "cannot run|!in all"},
+        {"FAILS=TOO_LARGE estimate elf", 0, "cannot run"},
+        {"FAILS=IO estimate elf", 2, ""},
+        {"FAILS=FORMAT estimate elf --measure", 4, ""},
+        {"FAILS=FORMAT estimate elf --input a", 4, ""},
+        {"FAILS=FORMAT estimate elf --steps 1", 4, ""},
+        {"FAILS=FORMAT estimate elf --seconds 1", 4, ""},
+        {"FAILS=FORMAT estimate elf --processes 1", 4, ""},
+        {"FAILS=FORMAT estimate elf --memory 64", 4, ""},
+        {"FAILS=FORMAT estimate elf --nodes 1", 4, ""},
+    };
+    (void)unused;
+    spew(sub(&rig.home, "module").text, module, sizeof module - 1);
+    spew(sub(&rig.home, "cut").text, module, 12);
+    spew_private(sub(&rig.home, "elf").text, "\177ELF");
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(int, client_accuse,
+        (struct dsdn * a, const char *const *journals, uint32_t cnt,
+         void (*convicted)(void *, const struct dsdn_accusation *, uint64_t), void *self, ERROR))
+{
+    TRACE("%s writes=%d", journals[cnt - 1], a->use == AGENT_WRITES);
+    if (cnt > 1)
+        convicted(self, &(struct dsdn_accusation){.kind = DSDN_DISPUTE_BATCHES, .of.member = {0xab}}, 5);
+    return scripted_result(why);
+}
+
+static void accusations_and_manifests_have_their_members(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"accuse j --json", 0, "j writes=1|\"convicted\":[]|no new misbehavior"},
+        {"accuse j k --json", 0, "\"member\":\"ab0{62}\",\"fault\"|\"slashed\":\"5\"|!no new"},
+        {"FAILS=IO accuse j", 2, "!no new"},
+        {"blocked 1{64} a.example --json", 0,
+         "\"targets\":[{\"target\":\"1{64}\",\"entry\"|\"a.example\"|\"status\":\"allowed\"}"},
+        {"blocked host a.example", 1, "is not a hash|!allowed"},
+        {"manifest m a.example", 1, "needs 1 to"},
+        {"manifest m 1{64} --json", 0, "\"manifest\":\"|\"flagged\":false"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -424,6 +523,8 @@ int __wrap_main(void)
         cmocka_unit_test(each_node_command_takes_its_own_options),
         cmocka_unit_test(workloads_get_their_options_and_pass_on_their_status),
         cmocka_unit_test(adoption_shows_its_plan_and_what_was_registered),
+        cmocka_unit_test(an_estimate_of_a_program_includes_its_run),
+        cmocka_unit_test(accusations_and_manifests_have_their_members),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);
 }
