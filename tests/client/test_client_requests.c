@@ -346,6 +346,7 @@ static void a_receipt_must_be_that_of_the_workload(void **unused)
 
     succeeds(report_receipt(document));
     assert_has(printed.json.bytes, "\"stage\":\"optimistic\"");
+    assert_has(printed.json.bytes, "\"signers\":0,\"challenged\":false,\"challenge_until_ms\":\"");
     assert_has(printed.text, "optimistic: ");
     receipt_sign(&chain, row);
     succeeds(report_receipt(document));

@@ -8,6 +8,7 @@
 /* Workloads from their options to their results, against the reducers.  The nodes and the sandbox of Linux programs are mocks. */
 #include "tests/support/client_rig.h"
 
+#include "client/describe.h"
 #include "client/job.h"
 #include "client/probe.h"
 #include "client/product.h"
@@ -635,6 +636,15 @@ static void commit(struct dsdn_ev_execution_committed e)
     rig_event(worker(), dsdn_EVENT_execution_committed, &e);
 }
 
+static void assert_described(const char *members, const uint8_t *id)
+{
+    char text[256];
+    assert_true(client_describe_workload(printed_open(&printed)->json, rig.client, key));
+    printed_close(&printed, 0);
+    (void)snprintf(text, sizeof text, "%s%s", members, id ? hex_of(id, 64) : "");
+    assert_has(printed.json.bytes, text);
+}
+
 static void a_result_is_checked_against_the_log(void **unused)
 {
     static uint8_t bytes[DSDN_ANSWER_HEAD + 3];
@@ -645,7 +655,12 @@ static void a_result_is_checked_against_the_log(void **unused)
     rent_workers(&chain);
     succeeds(run(PROGRAM(succeeding, PLAIN)));
     fails(INCOMPLETE, "no result yet: waiting for a node", get_result(false));
+    assert_described("\"state\":\"queued\",\"kind\":\"wasm\",\"pricing\":\"tariff\",\"submitter\":\"",
+                     rig_key(BOB));
+    assert_described("\"nodes\":[],\"steps_max\":", NULL);
+    assert_described("\"program_hash\":\"", workload()->program);
     assign();
+    assert_described("\"nodes\":[\"", workload()->node);
     fails(INCOMPLETE, "no result yet: running on a node", get_result(false));
 
     dsdn_answer_head(&answer, bytes);
@@ -655,6 +670,8 @@ static void a_result_is_checked_against_the_log(void **unused)
     dsdn_wasm_area_root((const uint8_t *)"store", 5, store.root);
     dsdn_wasm_bytes_hash(&store, store_hash);
     commit((struct dsdn_ev_execution_committed){.output_hash = output_hash, .state_root_after = store_hash, .output_bytes = 3, .instructions = 3});
+    assert_described("\"steps\":3,\"output_bytes\":3,\"output_hash\":\"", output_hash);
+    assert_lacks(printed.json.bytes, "reason");
     uint64_t begun = rig.ticks;
     fails(NOT_FOUND, "the node lacks it", get_result(false));
     assert_true(!result && rig.ticks - begun < SECOND_MS);
@@ -781,6 +798,9 @@ static void a_wrong_product_is_refuted_only_on_request(void **unused)
     assert_int_equal(result->failure.code, DSDN_E_PROOF);
     fails(PROOF, "--refute` proves that", reject(false));
     assert_has(rig.error.message, "entry [3, 5]");
+    client_product_describe(&printed.json, client_product_of(result));
+    assert_has(printed.json.bytes,
+               "\"matrix\":{\"rows\":20,\"columns\":20,\"checked\":true,\"wrong_row\":3,\"wrong_column\":5}");
     assert_int_equal(workload()->state, DSDN_WORK_DONE);
     rig.response = SUBMISSION_REFUSED;
     fails(PROOF, "The refutation failed", reject(true));

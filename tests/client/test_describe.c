@@ -3,6 +3,7 @@
 
 #include "client/describe.h"
 #include "client/explain.h"
+#include "client/folders/folders.h"
 #include "client/trail.h"
 #include "statemachine/prepare.h"
 
@@ -125,11 +126,159 @@ static void a_path_stays_one_word_of_a_command(void **state)
     json_decref(audit);
 }
 
+/* Compares with single quotation marks, and IDs without their last 62 zeros. */
+static void assert_short(char *got, const char *expected)
+{
+    char *to = got;
+    for (const char *from = got; *from; from++) {
+        *to++ = (char)(*from == '"' ? '\'' : *from);
+        if (strspn(from + 1, "0") == 62) from += 62;
+    }
+    *to = 0;
+    assert_string_equal(got, expected);
+}
+
+static void assert_members(const char *expected)
+{
+    assert_short(text.bytes + 1, expected);
+    dsdn_text_free(&text);
+}
+
+static void files_and_folders_have_the_documented_members(void **state)
+{
+    static const struct folder_place folder = {.key = "d/", .is_folder = true}, single = {.key = "d/x"};
+    (void)state;
+    client_describe_file(begin(),
+                         &(struct dsdn_file_info){.object = {1}, .sha256 = {2}, .size = 3, .name = "n"});
+    assert_members("'id':'01','name':'n','size':3,'sha256':'02','media_type':null,'public':false");
+    client_describe_entry(begin(), &(struct dsdn_entry){.size = 1, .state = DSDN_ENTRY_OTHER});
+    assert_members("'type':'file','id':null,'name':null,'size':1,'time_ms':null,'state':'other'");
+    client_describe_file_status(begin(),
+                                &(struct dsdn_file_status){.wanted = 1,
+                                                           .copies = 2,
+                                                           .zones = 3,
+                                                           .operators = 4,
+                                                           .unreachable = true,
+                                                           .erasure_data = 5,
+                                                           .erasure_parity = 6,
+                                                           .challenged = 7,
+                                                           .passed = 8,
+                                                           .verified = 9},
+                                true);
+    assert_members("'id':null,'deleted':false,'copies_wanted':1,'copies':2,'zones':3,'operators':4,"
+                   "'unreachable':true,'repairing':false,'erasure':{'data':5,'parity':6},"
+                   "'challenged':7,'passed':8,'copies_verified':9");
+    client_describe_copy(
+        begin(), &(struct dsdn_copy){.chunk = 1, .state = DSDN_COPY_SUSPECT, .node = {2}, .zone = "z"});
+    assert_members("'chunk':1,'state':'suspect','node':'02','zone':'z'");
+    client_describe_key(begin(), &folder, &(struct folder_file){.name = "e/", .mode = S_IFDIR}, NULL);
+    assert_members("'type':'folder','name':'e/','key':'d/e/'");
+    client_describe_key(begin(), &single,
+                        &(struct folder_file){.name = "x", .mode = S_IFLNK | 04751, .has_mode = true}, NULL);
+    assert_members("'type':'link','name':'x','key':'d/x','mode':'0751'");
+    client_describe_folder_event(begin(), &(struct folder_event){FOLDER_MOVE, "a", "b", 1});
+    assert_members("'action':'move','name':'a','to':'b','size':1");
+    client_describe_folder_event(begin(), &(struct folder_event){FOLDER_FAILED, "a", "b", 1});
+    assert_members("'action':'failed','name':'a','reason':'b'");
+    client_describe_folder_totals(begin(), &(struct folder_totals){1, 2, 3, 4, 5, 6, 7, 8});
+    assert_members(
+        "'copied':1,'bytes':2,'updated':3,'moved':5,'deleted':4,'unchanged':6,'failed':7,'conflicts':8");
+}
+
+static void rent_and_results_have_the_documented_members(void **state)
+{
+    (void)state;
+    client_describe_rent(begin(), &(struct dsdn_rent_info){.price = 1,
+                                                           .paid = 2,
+                                                           .unused = 3,
+                                                           .debt = 4,
+                                                           .bytes = 5,
+                                                           .arrears_ms = 6,
+                                                           .deletion_ms = UINT64_MAX,
+                                                           .renew_soon = true,
+                                                           .expired_cnt = 7});
+    assert_members("'price':'1','paid':'2','unused':'3','debt':'4','bytes':5,'arrears_ms':6,"
+                   "'deletion_ms':null,'renew_soon':true,'used_up':false,'expired_files':7");
+    client_describe_submitted(
+        begin(), &(struct dsdn_submitted){
+                     .outcome = DSDN_SUBMITTED_OVERTAKEN, .nonce = 1, .event_cnt = 2, .rejected_cnt = 3});
+    assert_members("'outcome':'overtaken','nonce':'1','events':2,'rejected_events':3");
+    client_describe_result(
+        begin(),
+        &(struct dsdn_result){
+            .exited = true, .steps = 2, .output_len = 3, .log = (const uint8_t *)"\xff", .log_len = 1});
+    assert_members("'succeeded':true,'exit_code':0,'steps':2,'output_bytes':3,'log':null,"
+                   "'log_base64':'/w==','failure':null");
+}
+
+static void assert_printed(const struct trail *trail, unsigned level, const char *expected)
+{
+    char lines[2048] = "";
+    FILE *out = fmemopen(lines, sizeof lines, "w");
+    assert_non_null(out);
+    client_trail_print(trail, level, out, NULL);
+    assert_int_equal(fclose(out), 0);
+    assert_short(lines, expected);
+}
+
+static void each_level_of_a_trail_adds_evidence(void **state)
+{
+    static struct trail trail = {.has_log = true,
+                                 .genesis = {1},
+                                 .head = {.sequence = 2, .hash = {3}, .time_ms = 4, .origin_height = 5},
+                                 .has_root = true,
+                                 .root = {6},
+                                 .dir = "d",
+                                 .transaction_cnt = 1};
+    (void)state;
+    trail.transactions[0] =
+        (struct trail_transaction){.batch = {.hash = {9},
+                                             .finality = TRAIL_SETTLED,
+                                             .is_placed = true,
+                                             .place = {.source = 1, .height = 2, .commitment = {3}}},
+                                   .author = {7},
+                                   .nonce = 8,
+                                   .event_cnt = 2,
+                                   .rejected_cnt = 1};
+    for (int i = 0; i < 2; i++) client_trail_add_subject(&trail, "node", trail.genesis);
+    client_trail_describe(&trail, 1, begin());
+    client_trail_describe(&trail, TRAIL_PROOFS, &text);
+    assert_members("'genesis':'01','batch':{'sequence':2,'hash':'03','time_ms':4,'finality':'provisional',"
+                   "'da_origin':5},'subjects':[{'table':'node','key':'01'}],'state_root':'06',"
+                   "'transactions':[{'author':'07','nonce':'8','events':2,'rejected_events':1,"
+                   "'batch':{'sequence':0,'hash':'09','time_ms':null,'finality':'settled','da_origin':0,"
+                   "'da_source':1,'da_height':2,'da_commitment':'03'}}],"
+                   "'commands':['dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06',"
+                   "'dsdn-replay why 'd/log' --table node --key 01']");
+#define REFERENCES "node: 01\ngenesis: 01\nbatch: 2 03 (provisional)\nDA: after height 5\n"
+    assert_printed(&trail, 1, "");
+    assert_printed(&trail, TRAIL_REFERENCES, REFERENCES);
+    trail.omitted = 1;
+    assert_printed(&trail, TRAIL_PROOFS,
+                   REFERENCES "state root: 06\ntransaction: nonce 8 of 07, 2 events, 1 rejected\n"
+                              "  batch: 0 09 (settled)\n  DA: height 2, commitment 03\n"
+                              "check: dsdn-replay --verify 'd/log' --to seq:2 --expect-root 06\n"
+                              "check: dsdn-replay why 'd/log' --table node --key 01\nnot shown: 1 more\n");
+    for (int i = 0; i < TRAIL_SUBJECTS; i++)
+        client_trail_add_subject(&trail, "object", (uint8_t[32]){(uint8_t)i});
+    client_trail_describe(&trail, TRAIL_REFERENCES, begin());
+    json_t *audit = end();
+    assert_int_equal(json_integer_value(json_object_get(audit, "omitted")), 2);
+    assert_null(json_object_get(audit, "commands"));
+    json_decref(audit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_code_has_its_own_texts),         cmocka_unit_test(an_error_has_its_place), cmocka_unit_test(no_byte_is_lost),
-        cmocka_unit_test(a_trail_forgets_what_was_rolled_back), cmocka_unit_test(a_path_stays_one_word_of_a_command),
+        cmocka_unit_test(every_code_has_its_own_texts),
+        cmocka_unit_test(an_error_has_its_place),
+        cmocka_unit_test(no_byte_is_lost),
+        cmocka_unit_test(a_trail_forgets_what_was_rolled_back),
+        cmocka_unit_test(a_path_stays_one_word_of_a_command),
+        cmocka_unit_test(files_and_folders_have_the_documented_members),
+        cmocka_unit_test(rent_and_results_have_the_documented_members),
+        cmocka_unit_test(each_level_of_a_trail_adds_evidence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,14 @@
-/* link: --wrap=follower_state --wrap=agent_turn --wrap=client_notice --wrap=client_probe_nodes --wrap=dsdn_client_push
- --wrap=dsdn_upload_make */
-/* Which refusals of a spare copy an upload accepts without a warning (client/spare.h).  The network is a mock. */
+/* link: --wrap=follower_state --wrap=agent_turn --wrap=client_notice --wrap=client_probe_nodes
+ --wrap=dsdn_client_push
+ --wrap=dsdn_upload_make --wrap=dsdn_client_fetch --wrap=clock_ticks */
+/* Which refusals of a spare copy an upload accepts without a warning (client/spare.h).  The network is a
+ * mock. */
 #include "tests/support/rent_util.h"
 
 #include "client/probe.h"
 #include "client/spare.h"
+#include "tests/support/fail_call.h"
+#include "tests/support/scratch.h"
 
 static struct chain chain;
 static struct file file;
@@ -13,6 +17,31 @@ static struct kept_census kept;
 static void *pusher;
 static int response; /* of every node */
 static uint32_t pushes, warnings;
+static uint64_t ticks;
+static struct circumstances {
+    bool unreachable, known, changed; /* the nodes; the file was stored before; the local file differs */
+    bool holder_lies;
+} given;
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return ticks;
+}
+
+INSTEAD(int, dsdn_client_fetch,
+        (struct dsdn_client * c, const struct dsdn_fetch *fetch, uint64_t now_ms, dsdn_transfer_id *id,
+         ERROR))
+{
+    (void)c, (void)now_ms, (void)why;
+    assert_true(given.changed && fetch->node_cnt == 1);
+    *id = 1;
+    pusher = fetch->user;
+    agent.out(agent.self, &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAF,
+                                                    .user = pusher,
+                                                    .offset = 1,
+                                                    .bytes = {file.block + 1, !given.holder_lies}});
+    return DSDN_OK;
+}
 
 const struct dsdn_state *__wrap_follower_state(const struct follower *f);
 int __wrap_agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *why);
@@ -30,7 +59,8 @@ const struct dsdn_state *__wrap_follower_state(const struct follower *f)
 
 int __wrap_agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *why)
 {
-    (void)wait_ms, (void)why;
+    (void)why;
+    ticks += wait_ms;
     a->out(a->self, &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE, .user = pusher, .code = response});
     return DSDN_OK;
 }
@@ -44,7 +74,8 @@ void __wrap_client_notice(const struct dsdn_options *options, int level, const c
 int __wrap_client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *why)
 {
     (void)a, (void)timeout_ms, (void)why;
-    for (uint32_t i = 0; i < cnt; i++) probes[i].result = PROBE_REACHABLE;
+    for (uint32_t i = 0; i < cnt; i++)
+        probes[i].result = given.unreachable ? PROBE_UNREACHABLE : PROBE_REACHABLE;
     return DSDN_OK;
 }
 
@@ -61,6 +92,7 @@ bool __wrap_dsdn_upload_make(struct dsdn_upload *upload, const struct dsdn_file_
 {
     (void)upload;
     memcpy(bytes, file.block, chunk->size);
+    if (given.changed) bytes[1]++;
     return true;
 }
 
@@ -104,7 +136,7 @@ static uint32_t upload(uint8_t late, int nodes_say)
     agent.key = key_of(BOB);
     response = nodes_say;
     pushes = warnings = 0;
-    assert_int_equal(client_spare_copies(&agent, file.id, NULL, &kept, false, NULL), DSDN_OK);
+    assert_int_equal(client_spare_copies(&agent, file.id, NULL, &kept, given.known, NULL), DSDN_OK);
     free(kept.census.nodes);
     chain_close(&chain);
     return warnings;
@@ -134,9 +166,48 @@ static void a_node_that_late_nodes_pushed_out_is_not_excused(void **unused)
     assert_int_equal(pushes, 1);
 }
 
+static void the_census_is_kept_as_long_as_a_chunk_is_exposed(void **unused)
+{
+    static const struct {
+        struct circumstances given;
+        bool fresh;
+        int response;
+        uint32_t pushes, warnings;
+    } cases[] = {
+        {{.changed = true}, false, DSDN_OK, 1, 0},
+        {{.changed = true, .holder_lies = true}, false, DSDN_OK, 0, 1},
+        {{.unreachable = true}, false, DSDN_OK, 0, 0},
+        {{.known = true}, true, DSDN_OK, 0, 0},
+        {{.known = true}, false, DSDN_OK, 1, 0},
+        {{.known = false}, true, DSDN_E_AUTHORITY, 4 * NODES, 1}, /* each node gets 5 s to catch up */
+    };
+    const struct path dir = scratch_make();
+    (void)unused;
+    (void)snprintf(kept.path, sizeof kept.path, "%s", sub(&dir, "census").text);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        given = cases[i].given;
+        kept.fresh = cases[i].fresh;
+        spew_private(kept.path, "x");
+        assert_int_equal(upload(1, cases[i].response), cases[i].warnings);
+        assert_int_equal(pushes, cases[i].pushes);
+        assert_int_equal(access(kept.path, F_OK) == 0, cases[i].warnings);
+    }
+    rent_open(&chain, (struct chain_options){.version = 3});
+    for (uint8_t run = 0; run < 3; run++) { /* resumes from the damaged file, starts anew, resumes */
+        kept.fresh = false;
+        assert_int_equal(client_census_open(&agent, &kept, run != 1, NULL), run ? DSDN_OK : DSDN_E_TRUNCATED);
+        assert_true(kept.fresh == (run == 1) && kept.census.cnt == (run ? NODES : 0));
+        free(kept.census.nodes);
+    }
+    chain_close(&chain);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_full_node_is_excused), cmocka_unit_test(a_small_network_excuses_no_other_refusal),
-                                       cmocka_unit_test(a_node_that_late_nodes_pushed_out_is_not_excused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_full_node_is_excused),
+                                       cmocka_unit_test(a_small_network_excuses_no_other_refusal),
+                                       cmocka_unit_test(a_node_that_late_nodes_pushed_out_is_not_excused),
+                                       cmocka_unit_test(the_census_is_kept_as_long_as_a_chunk_is_exposed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -531,11 +531,63 @@ static void the_estimate_shows_usd_first(void **unused)
     says(w.text, "Current rate: 1 NUSA = $0.05\n");
 }
 
+static void ids_and_texts_have_their_limits(void **unused)
+{
+    struct wallet_request r;
+    const struct {
+        enum preview_kind kind;
+        const char **text;
+        size_t accepted, refused;
+    } cases[] = {{PREVIEW_BUMP, &r.target, 8, 7},
+                 {PREVIEW_BUMP, &r.target, 64, 65},
+                 {PREVIEW_DESCRIBE, &r.name, 64, 65},
+                 {PREVIEW_DESCRIBE, &r.website, 128, 129},
+                 {PREVIEW_DESCRIBE, &r.description, 255, 256}};
+    struct wallet_order order;
+    char text[257] = "";
+    (void)unused;
+    memset(text, 'A', 256);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        r = (struct wallet_request){.kind = cases[i].kind};
+        *cases[i].text = text + 256 - cases[i].refused;
+        assert_int_equal(wallet_read(&r, &order, NULL), DSDN_E_USAGE);
+        *cases[i].text = text + 256 - cases[i].accepted;
+        assert_int_equal(wallet_read(&r, &order, NULL), DSDN_OK);
+        if (r.target) assert_int_equal(strspn(order.id, "a"), cases[i].accepted);
+    }
+    assert_int_equal(wallet_read(&(struct wallet_request){.kind = PREVIEW_DESCRIBE}, &order, NULL),
+                     DSDN_E_USAGE);
+    assert_int_equal(wallet_read_id("12345678g", order.id, NULL), DSDN_E_USAGE);
+}
+
+static void orders_that_differ_in_anything_are_not_repeats(void **unused)
+{
+    static const struct wallet_order orders[] = {{.vote = 0},
+                                                 {.vote = 1},
+                                                 {.request.kind = PREVIEW_VOTE},
+                                                 {.amount.unit = AMOUNT_USD},
+                                                 {.amount.value = 1},
+                                                 {.number = 1},
+                                                 {.target[31] = 1},
+                                                 {.reference[31] = 1},
+                                                 {.request.name = "a"},
+                                                 {.request.website = "a"},
+                                                 {.request.description = "a"}};
+    uint8_t intents[sizeof orders / sizeof *orders][32];
+    (void)unused;
+    for (size_t i = 0; i < sizeof orders / sizeof *orders; i++) {
+        wallet_intent(&orders[i], intents[i]);
+        for (size_t k = 0; k < i; k++) assert_false(dsdn_equal32(intents[k], intents[i]));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(ids_and_texts_have_their_limits),
+        cmocka_unit_test(orders_that_differ_in_anything_are_not_repeats),
         TEST(payments),
         TEST(all_at_the_threshold_of_links),
         TEST(usd_needs_a_fresh_price),

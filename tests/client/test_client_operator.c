@@ -1,0 +1,271 @@
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply
+ --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
+ --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+ --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close --wrap=swarm_add --wrap=swarm_find
+ --wrap=discovery_source --wrap=adoption_terms_read --wrap=dsdn_retire_progress */
+/* Adopting and retiring nodes (client/operator.h), whose responses and progress are scripted. */
+#include "tests/support/client_rig.h"
+
+#include "adapters/p2p/discovery.h"
+#include "client/operator.h"
+#include "roles/chain/queries.h"
+#include "roles/duties/retire.h"
+#include "roles/registry/queries.h"
+
+#define PUBLIC "203.0.113.7:1" /* nothing is dialled here */
+
+enum { FIRST = 10 /* the person of the first new node */, STAKE = 500, ROW_FEE = 10000 };
+
+static struct {
+    struct adopt_node nodes[2];
+    struct dsdn_price price;
+    enum swarm_status status;
+    bool malformed, cheats;
+    struct adopter *adopter;
+    char address[TICKET_ADDRESS_CAP]; /* the hosts "down" and "mute" do not respond */
+} t;
+
+INSTEAD(int, p2p_open, (const struct p2p_options *o, const struct dsdn_lines *lines, struct p2p **p, ERROR))
+{
+    static struct p2p peer;
+    (void)lines, (void)why;
+    (void)snprintf(t.address, sizeof t.address, "%s", o->static_peers[0] + 65);
+    *p = &peer;
+    return DSDN_OK;
+}
+
+INSTEAD(void, p2p_close, (struct p2p * p))
+{
+    (void)p;
+    t.adopter = NULL;
+}
+
+INSTEAD(int, swarm_add, (struct swarm * s, const struct swarm_protocol *protocol, void *self, ERROR))
+{
+    (void)s, (void)protocol, (void)why;
+    t.adopter = self;
+    return DSDN_OK;
+}
+
+INSTEAD(struct swarm_peer *, swarm_find, (const struct swarm *s, const uint8_t key[32]))
+{
+    (void)s, (void)key;
+    return *t.address == 'd' ? NULL : (struct swarm_peer *)&t;
+}
+
+INSTEAD(const struct discovery_source *, discovery_source, (const struct discovery *d, uint32_t index))
+{
+    static const struct discovery_source source = {.failure = "refused"};
+    (void)d, (void)index;
+    return &source;
+}
+
+INSTEAD(bool, adoption_terms_read, (struct dsdn_view body, struct adoption_terms *terms))
+{
+    (void)body;
+    *terms = (struct adoption_terms){.capacity_gb = 40, .zone = "own", .address = PUBLIC};
+    return !t.malformed;
+}
+
+static void sign_registration(struct adopter *a)
+{
+    const struct adoption_terms *terms = &a->request.terms;
+    const struct dsdn_registration r = {.node = &chain.keys[*a->request.secret],
+                                        .zone = terms->zone,
+                                        .address = terms->address,
+                                        .capacity_gb = terms->capacity_gb + t.cheats};
+    struct dsdn_draft d = {.catalogue = &dsdn_catalogue, .nonce = a->request.nonce};
+    memcpy(d.author, a->request.operator, 32);
+    memcpy(d.genesis, chain.log.genesis.hash, 32);
+    assert_int_equal(dsdn_registration_write(&r, dsdn_head(rig_state())->version, chain.time_ms, &d, NULL),
+                     0);
+    a->response = (struct adoption_body){.bytes = {d.events->version}, .len = 1 + (size_t)d.events->len};
+    memcpy(a->response.bytes + 1, d.events->payload, d.events->len);
+    dsdn_draft_free(&d);
+}
+
+INSTEAD(bool, p2p_turn, (struct p2p * p, uint32_t wait_ms))
+{
+    (void)p;
+    rig.ticks += wait_ms;
+    t.adopter->done = *t.address != 'd' && *t.address != 'm';
+    t.adopter->status = t.status;
+    t.adopter->response = (struct adoption_body){.bytes = "no\033", .len = 3};
+    if (t.adopter->kind == KIND_ADOPT) sign_registration(t.adopter);
+    return false;
+}
+
+static void set_code(int i, int person, const char *first, const char *second)
+{
+    t.nodes[i] = (struct adopt_node){.code.secret = {(uint8_t)person}};
+    memcpy(t.nodes[i].code.node, rig_key(person), 32);
+    adoption_code_add(&t.nodes[i].code, first);
+    adoption_code_add(&t.nodes[i].code, second);
+}
+
+#define PLAN(cnt, ...)                                                                                       \
+    client_adopt_plan(rig.client, &(struct adopt_changes){__VA_ARGS__}, t.nodes, cnt, &t.price, no_error())
+
+static int start(void **unused)
+{
+    (void)unused;
+    memset(&t, 0, sizeof t);
+    rig_begin();
+    rent_open(&chain, (struct chain_options){.version = 5});
+    chain_set(&chain, "stake_min_reguler", STAKE);
+    rig_become(BOB);
+    for (int i = 0; i < 2; i++) set_code(i, FIRST + i, "down:1", PUBLIC);
+    return agent_begin(rig.client, AGENT_WRITES, NULL);
+}
+
+static void each_failure_of_a_node_is_explained(void **unused)
+{
+    static const struct {
+        enum swarm_status status;
+        int rc;
+        const char *text;
+    } cases[] = {{SWARM_TIMEOUT, DSDN_E_IO, "(down:1: refused; " PUBLIC ": no response)"},
+                 {SWARM_BUSY, DSDN_E_IO, "is busy"},
+                 {SWARM_CLOSED, DSDN_E_IO, "(" PUBLIC ": no response)"},
+                 {SWARM_UNSUPPORTED, DSDN_E_USAGE, "does not support"},
+                 {SWARM_REFUSED, DSDN_E_AUTHORITY, "refuses: no"},
+                 {SWARM_OK, DSDN_E_MALFORMED, "malformed zone"}};
+    (void)unused;
+    t.malformed = true;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        t.status = cases[i].status;
+        assert_int_equal(PLAN(1, .zone = NULL), cases[i].rc);
+        assert_has(rig.error.message, cases[i].text);
+        assert_lacks(rig.error.message, "\033");
+    }
+    const uint64_t begun = rig.ticks;
+    set_code(0, FIRST, "mute:1", "down:1");
+    fails(IO, "(mute:1: no response; down:1: refused)", PLAN(1, .zone = NULL));
+    assert_in_range(rig.ticks - begun, 30000, 30100);
+}
+
+static void a_plan_refuses_what_the_log_would(void **unused)
+{
+    (void)unused;
+    set_code(1, FIRST, PUBLIC, PUBLIC);
+    fails(USAGE, "codes 1 and 2", PLAN(2, .zone = NULL));
+    set_code(1, NODE_0, PUBLIC, PUBLIC);
+    fails(EXISTS, "another operator", PLAN(2, .zone = NULL));
+    chain_node(&chain, rig_key(FIRST + 1), 1, 0, DSDN_NODE_CLOSED);
+    set_code(1, FIRST + 1, PUBLIC, PUBLIC);
+    fails(EXISTS, "has left", PLAN(2, .zone = NULL));
+    const int64_t most = (int64_t)(1000 * TOKEN) - (int64_t)3 * ROW_FEE;
+    chain_set(&chain, "stake_min_reguler", most);
+    succeeds(PLAN(1, .zone = NULL));
+    chain_set(&chain, "stake_min_reguler", most + 1);
+    fails(INCOMPLETE, "nothing was done", PLAN(1, .zone = NULL));
+    chain_set(&chain, "gate_pilot", 1);
+    fails(AUTHORITY, "admits only", PLAN(1, .zone = NULL));
+    assert_string_equal(rig.notices, "");
+}
+
+static void the_operators_terms_replace_the_nodes(void **unused)
+{
+    const struct adoption_terms *terms = &t.nodes[0].terms;
+    (void)unused;
+    succeeds(PLAN(1, .zone = "z", .address = "10.0.0.1:2", .label = "l", .capacity_gb = 7));
+    assert_true(*terms->zone == 'z' && *terms->label == 'l' && terms->capacity_gb == 7);
+    assert_has(rig.notices, "10.0.0.1:2 is a private address");
+    assert_lacks(rig.notices, "untested");
+    succeeds(PLAN(1, .address = "down:3"));
+    assert_has(rig.notices, "reached at 10.0.0.1:2, so its address down:3 is untested");
+}
+
+static void one_transaction_stakes_what_is_missing_and_registers_all(void **unused)
+{
+    (void)unused;
+    succeeds(client_stake(rig.client, rig_key(FIRST), STAKE, false, no_error()));
+    succeeds(PLAN(2, .zone = NULL));
+    assert_int_equal(t.price.amount, STAKE + 6 * ROW_FEE);
+    t.cheats = true;
+    fails(SIGNATURE, "signed another", client_adopt(rig.client, t.nodes, 2, no_error()));
+    t.cheats = false;
+    for (int run = 0; run < 2; run++) succeeds(client_adopt(rig.client, t.nodes, 2, no_error()));
+    assert_true(rig.submitted_cnt == 2 && t.nodes[0].registered && t.nodes[1].registered);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(dsdn_stake_of(rig_state(), rig_key(FIRST + i), rig_key(BOB), DSDN_NODE_ROLE_STORAGE),
+                         STAKE);
+    for (unsigned i = 0; i < 5; i++) {
+        *rig.notices = 0;
+        succeeds(PLAN(2, .zone = i == 1 ? "z" : NULL, .address = i == 2 ? PUBLIC : NULL,
+                      .label = i == 3 ? "l" : NULL, .capacity_gb = i == 4));
+        assert_true(!t.price.amount && !*rig.notices == !i);
+    }
+    set_code(1, NODE_0, PUBLIC, PUBLIC);
+    fails(EXISTS, "meanwhile", client_adopt(rig.client, t.nodes, 2, no_error()));
+}
+
+/* ---- retiring ---- */
+
+static struct dsdn_retire_progress progress;
+static uint32_t *rising; /* one of its counts, which changes at each look */
+
+INSTEAD(struct dsdn_retire_progress, dsdn_retire_progress, (const struct dsdn_state *s, uint32_t node))
+{
+    (void)s, (void)node;
+    if (rising) ++*rising;
+    return progress;
+}
+
+static void a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline(void **unused)
+{
+    static const struct {
+        struct dsdn_retire_progress progress;
+        uint32_t *rising;
+        bool force;
+        const char *notice, *failure; /* NULL: it waits until it is cancelled */
+    } cases[] = {
+        {{.placeable = true}, NULL, false, "stop accepting", "no progress for 1 s"},
+        {{.chunks = 3, .bytes = 9, .last_copies = 1, .stuck = 2},
+         NULL,
+         false,
+         "3 chunks (9 bytes) left to move; 1 without",
+         "with 3 chunks left"},
+        {{.chunks = 1, .workloads = 1}, NULL, false, "1 chunk", "no progress"},
+        {{.rewards = 2}, NULL, false, "2 rewards to be", "2 rewards were not claimed"},
+        {{.chunks = 1, .collecting = true}, NULL, false, "collect its rent", NULL},
+        {{.workloads = 2}, NULL, false, "2 workloads", NULL},
+        {{.chunks = 1, .stuck = 1, .workloads = 1}, NULL, true, "1 workload", NULL},
+        {{.chunks = 1}, &progress.chunks, false, "left to move", NULL},
+        {{.chunks = 9}, &progress.last_copies, true, "left to move", NULL},
+        {{.rewards = 1}, &progress.rewards, false, "to be claimed", NULL},
+    };
+    struct retire_result result;
+    (void)unused;
+    rig.options.timeout_s = 1;
+    rig_become(ALICE);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct retire_request request = {.prefix = hex_of(rig_key(NODE_0), 8), .force = cases[i].force};
+        progress = cases[i].progress;
+        rising = cases[i].rising;
+        rig.cancels_at = rig.ticks + 3500;
+        *rig.notices = 0;
+        assert_int_equal(client_node_retire(rig.client, &request, &result, no_error()),
+                         cases[i].failure ? DSDN_E_INCOMPLETE : DSDN_E_INTERRUPTED);
+        if (cases[i].failure) assert_has(rig.error.message, cases[i].failure);
+        assert_has(rig.notices, cases[i].notice);
+        assert_int_equal(strchr(rig.notices, '\n') == strrchr(rig.notices, '\n'), !rising);
+    }
+    assert_int_equal(rig.submitted_cnt, 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, rig_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_failure_of_a_node_is_explained),
+        TEST(a_plan_refuses_what_the_log_would),
+        TEST(the_operators_terms_replace_the_nodes),
+        TEST(one_transaction_stakes_what_is_missing_and_registers_all),
+        TEST(a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
