@@ -169,7 +169,7 @@ int heights_get(struct heights *all, const struct plan *plan, uint64_t height, s
     return rc;
 }
 
-void heights_free(struct heights *all)
+void heights_release(struct heights *all)
 {
     free(all->blocks);
     dsdn_buffer_free(&all->loaded);

@@ -200,7 +200,7 @@ int shard_merge(const struct audit_options *o, struct dsdn_error *error)
     int rc = o->workers ? read_workers(m, o->workers, error) : DSDN_OK;
     if (!rc) rc = plan_open(o, &m->plan, &m->options, error);
     if (!rc) rc = merge(m, error);
-    heights_free(&m->heights);
+    heights_release(&m->heights);
     plan_close(m->plan);
     free(m->results);
     free(m->workers);

@@ -115,7 +115,7 @@ int heights_add(struct heights *heights, const struct plan *plan, const struct r
 /* The height must be in a file that was added.  It lives until the next call.  CHECKSUM if the file has changed. */
 int heights_get(struct heights *heights, const struct plan *plan, uint64_t height, struct dsdn_da_height *out,
                 struct dsdn_error *error);
-void heights_free(struct heights *heights);
+void heights_release(struct heights *heights);
 
 /* ---- the commands ---- */
 

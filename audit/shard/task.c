@@ -200,7 +200,7 @@ static bool load_earlier(struct worker *w)
                                 !dsdn_equal32(info.roots.state, r->range.first_root)))
         return false;
     int rc = w->plan->mode == SHARD_HEIGHTS ? heights_add(&heights, w->plan, r, NULL) : result_check_state(w->plan, r, NULL);
-    heights_free(&heights);
+    heights_release(&heights);
     return !rc;
 }
 

@@ -134,11 +134,11 @@ int feed_reach(struct feed *f, uint64_t next, struct dsdn_error *error)
     if (!head || !head->sequence || head->sequence > next || feed_hash(f, head->sequence, hash, NULL) ||
         !dsdn_equal32(hash, head->batch_hash))
         return feed_seek(f, next, error);
-    return head->sequence == next ? DSDN_OK : feed_run(f, next, NULL, NULL, error);
+    return head->sequence == next ? DSDN_OK : feed_apply(f, next, NULL, NULL, error);
 }
 
-int feed_run(struct feed *f, uint64_t end,
-             int (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
+int feed_apply(struct feed *f, uint64_t end,
+               int (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                             const struct dsdn_record *record, struct dsdn_error *error),
              void *self, struct dsdn_error *error)
 {

@@ -64,7 +64,7 @@ static int advance(struct publisher *p, struct dsdn_error *error)
     int rc = find_end(p, &end, error);
     if (rc || end <= head_of(p)->sequence) return rc;
     p->slice_end_ms = clock_ticks() + SLICE_MS;
-    rc = feed_run(&p->feed, end, on_batch, p, error);
+    rc = feed_apply(&p->feed, end, on_batch, p, error);
     if (rc == DSDN_E_INTERRUPTED) p->caught_up = false;
     if (rc != DSDN_E_AGAIN && rc != DSDN_E_LOCKED) p->stream.advice = NULL; /* the log has failed, not the stream */
     return rc && rc != DSDN_E_INTERRUPTED ? rc : finish(p, error);

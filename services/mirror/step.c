@@ -131,7 +131,7 @@ void mirror_advance(void *self)
     struct mirror *p = self;
     struct dsdn_error *error = &p->failed;
     int rc = p->begun ? DSDN_OK : begin(p, error);
-    if (!rc && !p->live) rc = feed_run(&p->feed, UINT64_MAX, on_batch, p, error);
+    if (!rc && !p->live) rc = feed_apply(&p->feed, UINT64_MAX, on_batch, p, error);
     if (!rc && dsdn_mirror_waits(p->mirror)) rc = commit(p, error);
     if (!rc) join(p);
     error->code = rc;

@@ -67,7 +67,7 @@ static void any_order(void **state)
     write_task(1, 1, &other);
     assert_int_equal(heights_get(&all, &plan, END - 1, &h, NULL), DSDN_E_CHECKSUM);
     assert_int_equal(heights_add(&all, &plan, &results[1], NULL), DSDN_E_CHECKSUM);
-    heights_free(&all);
+    heights_release(&all);
     temporary_remove(dir);
 }
 

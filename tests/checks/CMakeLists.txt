@@ -19,6 +19,7 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
                        -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
     endforeach()
   endif()
+  add_test(NAME check_unique_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_unique_symbols.sh ${PROJECT_BINARY_DIR})
   add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
   add_test(NAME check_sdk_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_sdk_symbols.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:dsdn_sdk>)

@@ -63,7 +63,7 @@ static const struct explorer_route {
     {"accounts", route_accounts, EXPLORER_SCAN, TAKES_NOTHING},
 };
 
-bool parse_number(const char *text, uint64_t *number)
+bool parse_decimal(const char *text, uint64_t *number)
 {
     char *end;
     errno = 0;
@@ -78,7 +78,7 @@ int explorer_parse(struct explorer_query *query, const char *route, const char *
     for (size_t i = 0; i < sizeof routes / sizeof *routes; i++)
         if (strcmp(routes[i].name, route) == 0) query->route = &routes[i];
     if (!query->route) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the explorer has no such route");
-    if (cursor && !parse_number(cursor, &query->cursor))
+    if (cursor && !parse_decimal(cursor, &query->cursor))
         return dsdn_fail(error, DSDN_E_USAGE, "cursor must be the member \"next\" of the previous page");
     if (len >= sizeof query->text) return dsdn_fail(error, DSDN_E_USAGE, "the query is longer than %d bytes", EXPLORER_TEXT_MAX - 1);
     bool names_id = query->route->input == TAKES_ID || (query->route->input == MAY_TAKE_ID && len);

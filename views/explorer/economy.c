@@ -103,7 +103,7 @@ int route_charts(struct reply *r)
 {
     struct batch_record first = r->e->last, b;
     uint64_t end_ms = r->e->last.time_ms, span_ms = UINT64_MAX;
-    if (*r->query->text && !parse_number(r->query->text, &span_ms))
+    if (*r->query->text && !parse_decimal(r->query->text, &span_ms))
         return dsdn_fail(r->error, DSDN_E_USAGE, "q must be the length of the period in milliseconds");
     (void)batch_at(r->e, r->e->first, &first);
     if (span_ms > end_ms - first.time_ms) span_ms = end_ms - first.time_ms;

@@ -56,7 +56,7 @@ int route_proposal(struct reply *r)
     struct batch_record batch;
     int rc = put_rules(r);
     if (rc) return rc;
-    if (!parse_number(r->query->text, &number)) return dsdn_fail(r->error, DSDN_E_USAGE, "id must be the number of a proposal");
+    if (!parse_decimal(r->query->text, &number)) return dsdn_fail(r->error, DSDN_E_USAGE, "id must be the number of a proposal");
     const struct dsdn_row_proposal *p = dsdn_proposal_of(r->s, number);
     if (!p) return dsdn_fail(r->error, DSDN_E_NOT_FOUND, "no proposal has this number, or it is no longer kept");
     put_proposal(r, p);

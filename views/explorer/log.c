@@ -182,7 +182,7 @@ static int load_transaction(struct reply *r, struct loaded *b, uint32_t *op)
                    : dsdn_fail(r->error, DSDN_E_NOT_FOUND, "no transaction with this ID is in the log; it may not have been published yet");
     char *dot = strchr(text, '.');
     if (dot) *dot = 0;
-    if (!dot || !parse_number(text, &sequence) || !parse_number(dot + 1, &number))
+    if (!dot || !parse_decimal(text, &sequence) || !parse_decimal(dot + 1, &number))
         return dsdn_fail(r->error, DSDN_E_USAGE, "id must be 64 hex digits, or a place such as 12.0");
     int rc = load_batch(r, b, sequence);
     if (rc) return rc;
@@ -254,7 +254,7 @@ int route_batch(struct reply *r)
     if (strlen(text) == 64 && dsdn_hex_decode(text, 32, hash)) {
         if (!index_values(r->e->index, INDEX_BATCH, hash, UINT64_MAX, &sequence, 1))
             return dsdn_fail(r->error, DSDN_E_NOT_FOUND, "no batch has this hash");
-    } else if (!parse_number(text, &sequence)) {
+    } else if (!parse_decimal(text, &sequence)) {
         return dsdn_fail(r->error, DSDN_E_USAGE, "id must be the number or the hash of a batch");
     }
     int rc = load_batch(r, &b, sequence);

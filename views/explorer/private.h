@@ -131,8 +131,8 @@ void put_named(const struct reply *r, const char *key, const uint8_t id[32]);
 /* close_page closes the array of a list and writes the member "next". */
 void close_page(struct dsdn_text *t, bool more, uint64_t next);
 
-/* parse_number returns false unless the text is a decimal number of 64 bits. */
-bool parse_number(const char *text, uint64_t *number);
+/* parse_decimal returns false unless the text is a decimal number of 64 bits. */
+bool parse_decimal(const char *text, uint64_t *number);
 
 /* One page of a table's rows by descending score, and by key among equal scores.  The cursor is the rank of the first. */
 struct ranking {

@@ -117,7 +117,7 @@ static void find_place(struct search *f)
     struct batch_record batch;
     memcpy(text, f->text, sizeof text);
     while (rest && cnt < 3)
-        if (!parse_number(strsep(&rest, "."), &numbers[cnt++])) return;
+        if (!parse_decimal(strsep(&rest, "."), &numbers[cnt++])) return;
     if (rest || !batch_at(f->r->e, numbers[0], &batch)) return;
     if (cnt == 1) put_number(f, "batch", numbers[0], batch.hash, no_name);
     if (cnt == 1 || numbers[1] >= batch.transactions) return;
@@ -130,7 +130,7 @@ static void find_proposals(struct search *f)
     const struct dsdn_table *proposals = &f->r->s->tables[dsdn_TABLE_proposal];
     uint64_t wanted;
     uint32_t before = f->found;
-    bool numbered = parse_number(f->text, &wanted);
+    bool numbered = parse_decimal(f->text, &wanted);
     for (uint32_t row = proposals->row_end; row-- && f->found - before < HITS_MAX;) {
         if (!dsdn_table_live(proposals, row)) continue;
         const struct dsdn_row_proposal *p = dsdn_proposal_at(f->r->s, row);

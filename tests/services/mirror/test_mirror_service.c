@@ -254,7 +254,7 @@ static int pass_batch(void *self, const struct dsdn_engine *e, const struct dsdn
 static void follow(unsigned cnt, bool reported)
 {
     append(cnt, 1);
-    need(feed_run(&follower, UINT64_MAX, pass_batch, reported ? fake.host : NULL, &error));
+    need(feed_apply(&follower, UINT64_MAX, pass_batch, reported ? fake.host : NULL, &error));
     fake.host->log.next = batches;
 }
 
