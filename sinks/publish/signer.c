@@ -291,6 +291,7 @@ int dsdn_signer_vouch(struct dsdn_signer_file *f, const struct dsdn_batch *batch
         if (!rc) rc = write_down(f, &whole, error);
         if (rc) return rc;
         fill(lock, &batch->header, batch->bytes, NULL, 0);
+        f->fresh = false;
     }
     dsdn_certificate_message(f->options.genesis, set, batch->header.sequence, batch->hash, digest);
     dsdn_sign(f->options.key, digest, signature);
@@ -354,8 +355,10 @@ static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *er
 {
     struct dsdn_signer_file *f = self;
     uint8_t settled[9] = {RECORD_SETTLED}, head[1 + DSDN_HEADER_LEN];
+    /* A fresh file starts with a record that settles nothing (see recall). */
+    int rc = f->fresh ? dsdn_journal_append(to, &(struct dsdn_view){settled, sizeof settled}, 1, error) : DSDN_OK;
     dsdn_store64(settled + 1, f->floor);
-    int rc = dsdn_journal_append(to, &(struct dsdn_view){settled, sizeof settled}, 1, error);
+    if (!rc) rc = dsdn_journal_append(to, &(struct dsdn_view){settled, sizeof settled}, 1, error);
     for (uint32_t i = 0; i < f->cnt && !rc; i++) {
         const struct dsdn_signed *lock = &f->locks[i];
         if (lock->lock.sequence == UINT64_MAX) continue;

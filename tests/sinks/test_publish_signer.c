@@ -317,12 +317,39 @@ static void test_lost(void **state)
     signing_close(&s);
 }
 
+/* A signer that lost its file replays months of batches before it may sign. */
+static void test_fresh_after_rewrite(void **unused)
+{
+    (void)unused;
+    for (int waited = 0; waited < 2; waited++) {
+        struct signing s;
+        struct stat file;
+        signing_open(&s);
+        signing_start(&s);
+        if (waited) assert_int_equal(dsdn_signer_begins(s.f, NULL), 0);
+        uint64_t next = 1;
+        off_t before;
+        assert_int_equal(stat(s.file.text, &file), 0);
+        do {
+            before = file.st_size;
+            for (int i = 0; i < 10000; i++) assert_int_equal(dsdn_signer_settled(s.f, next++, NULL), 0);
+            assert_int_equal(stat(s.file.text, &file), 0);
+            assert_true(next < 1000000);
+        } while (file.st_size >= before);
+        signing_stop(&s);
+        signing_start(&s);
+        assert_int_equal(s.report.fresh, !waited);
+        signing_close(&s);
+    }
+}
+
 int main(void)
 {
     assert_int_equal(dsdn_sign_self_test(NULL), 0);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rule),   cmocka_unit_test(test_saw),    cmocka_unit_test(test_settled),
         cmocka_unit_test(test_damage), cmocka_unit_test(test_memory), cmocka_unit_test(test_lost),
+        cmocka_unit_test(test_fresh_after_rewrite),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
