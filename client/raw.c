@@ -39,8 +39,10 @@ void client_raw_quote(const struct dsdn *a, const struct raw_upload *u, struct q
     }
     client_quote_money(a, &u->put, NULL, q);
     client_quote_money(a, &u->put, NULL, &one);
-    q->fee = missing ? dsdn_capped_add(q->fee, dsdn_capped_mul(one.fee, missing - 1)) : 0;
-    if (!missing) q->pay = 0;
+    if (missing)
+        q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(one.fee, missing - 1));
+    else if (!u->put.days || !q->pay) /* explicit days also extend the rent of stored objects */
+        q->fee = q->pay = 0;
 }
 
 /* ---- declaring ---- */

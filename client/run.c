@@ -99,6 +99,8 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, r->objects, sizeof r->objects);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
+    if (r->terms.auction) dsdn_sha256_update(&all, "auction", 7);
+    if (r->terms.contract) dsdn_sha256_update(&all, r->terms.contract_key, 32);
     if (r->terms.model) dsdn_sha256_update(&all, r->terms.model_key, 32);
     dsdn_sha256_final(&all, name);
 }

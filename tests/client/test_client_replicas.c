@@ -543,6 +543,10 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     assert_true(nonce_of(BOB) == 2 && net.push_cnt == 33 && net.out_max == 16);
     client_raw_quote(rig.client, &u, &q);
     assert_true(!q.paid && !q.fee && !q.pay);
+    struct raw_upload longer = u;
+    longer.put.days = UINT32_MAX; /* more than the lease has */
+    client_raw_quote(rig.client, &longer, &q);
+    assert_true(!q.paid && q.pay);
 
     u.cnt = 1;
     rig.ticks += 20 * SECOND_MS;

@@ -514,6 +514,19 @@ static int run_on(struct work_terms terms, const struct dsdn_run_options *option
     return client_run_on_terms(rig.client, options, &terms, key, no_error());
 }
 
+static void a_pending_run_does_not_stand_in_for_one_with_other_pricing(void **unused)
+{
+    uint8_t first[32];
+    (void)unused;
+    rent_workers(&chain);
+    dsdn_set_timeout(rig.client, 1);
+    rig.stalled = true;
+    fails(INCOMPLETE, "not in the log yet", run(PROGRAM(succeeding, PLAIN, .max_fee = TOKEN)));
+    memcpy(first, key, 32);
+    fails(INCOMPLETE, "not in the log yet", run_on((struct work_terms){.auction = true}, PROGRAM(succeeding, PLAIN, .max_fee = TOKEN)));
+    assert_memory_not_equal(key, first, 32);
+}
+
 static int cancel(void)
 {
     return dsdn_cancel_workload(rig.client, key, no_error());
@@ -830,6 +843,7 @@ int main(void)
         TEST(the_log_gets_the_files_and_limits_of_the_workload),
         TEST(a_run_that_is_repeated_on_its_way_is_the_same_workload),
         TEST(an_auction_has_one_node_and_time_for_bids),
+        TEST(a_pending_run_does_not_stand_in_for_one_with_other_pricing),
         TEST(a_contract_serves_only_its_buyer_and_what_its_node_can_run),
         TEST(only_a_waiting_workload_is_cancelled_and_only_by_its_submitter),
         TEST(own_workloads_are_found_by_a_prefix_and_listed_oldest_first),
