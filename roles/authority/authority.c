@@ -145,20 +145,16 @@ static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct d
     return false;
 }
 
-/* Leaves the nodes in a plan that may be given the chunk now.  While one of them is being probed none is left, so that the
- * assignments of a chunk share a batch.  The reducer accepts a second node of a zone only after every other zone has one.
- * Returns true while a node is being probed. */
-static bool keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan)
+/* Removes the marked nodes from a plan, and those that the reducer accepts only after one of them, such as a
+ * second node of a zone.  Writes the marked nodes to `avoided` and returns their number. */
+static uint32_t remove_marked(const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan,
+                              const bool marked[DSDN_PLACEMENT_MAX], uint32_t avoided[DSDN_PLACEMENT_MAX])
 {
-    struct dsdn_liveness *l = a->options.liveness;
-    uint32_t avoided[DSDN_PLACEMENT_MAX], avoided_cnt = 0, kept = 0;
-    bool wait = false, zone_open = false;
-    if (!l) return false;
+    uint32_t avoided_cnt = 0, kept = 0;
+    bool zone_open = false;
     for (uint32_t i = 0; i < plan->cnt; i++) {
-        enum dsdn_target target = dsdn_repair_target(l, dsdn_node_at(s, plan->node[i]));
         bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
-        wait |= target == DSDN_TARGET_WAIT;
-        if (target == DSDN_TARGET_AVOID) {
+        if (marked[i]) {
             avoided[avoided_cnt++] = plan->node[i];
             zone_open |= !again;
             continue;
@@ -167,8 +163,27 @@ static bool keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, u
         plan->rule[kept] = plan->rule[i];
         plan->node[kept++] = plan->node[i];
     }
-    for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], kept);
-    plan->cnt = wait ? 0 : kept;
+    plan->cnt = kept;
+    return avoided_cnt;
+}
+
+/* Leaves the nodes in a plan that may be given the chunk now.  While one of them is being probed none is
+ * left, so that the assignments of a chunk share a batch.  Returns true while a node is being probed. */
+static bool keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk,
+                         struct dsdn_placement *plan)
+{
+    struct dsdn_liveness *l = a->options.liveness;
+    uint32_t avoided[DSDN_PLACEMENT_MAX];
+    bool wait = false, unhealthy[DSDN_PLACEMENT_MAX] = {false};
+    if (!l) return false;
+    for (uint32_t i = 0; i < plan->cnt; i++) {
+        enum dsdn_target target = dsdn_repair_target(l, dsdn_node_at(s, plan->node[i]));
+        wait |= target == DSDN_TARGET_WAIT;
+        unhealthy[i] = target == DSDN_TARGET_AVOID;
+    }
+    uint32_t avoided_cnt = remove_marked(s, chunk, plan, unhealthy, avoided);
+    for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], plan->cnt);
+    if (wait) plan->cnt = 0;
     return wait;
 }
 
@@ -376,20 +391,10 @@ static bool rebuild(struct dsdn_authority *a, const struct dsdn_state *s, uint64
 static void keep_free(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk,
                       struct dsdn_placement *plan, uint32_t most)
 {
-    uint32_t busy[DSDN_PLACEMENT_MAX], busy_cnt = 0, kept = 0;
-    bool zone_open = false;
-    for (uint32_t i = 0; i < plan->cnt; i++) {
-        bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
-        if (a->under_way[1][plan->node[i]] >= most) {
-            busy[busy_cnt++] = plan->node[i];
-            zone_open |= !again;
-            continue;
-        }
-        if (dsdn_state_v3(s) ? outranked(s, chunk, plan, i, kept, busy, busy_cnt) : again && zone_open)
-            continue;
-        plan->node[kept++] = plan->node[i];
-    }
-    plan->cnt = kept;
+    uint32_t avoided[DSDN_PLACEMENT_MAX];
+    bool busy[DSDN_PLACEMENT_MAX] = {false};
+    for (uint32_t i = 0; i < plan->cnt; i++) busy[i] = a->under_way[1][plan->node[i]] >= most;
+    remove_marked(s, chunk, plan, busy, avoided);
 }
 
 /* HealAssigned needs a live source.  Without one the chunk is assigned like a new one, and its new holder fetches it from
