@@ -870,6 +870,29 @@ static void two_words_that_are_no_fault(void **unused)
     chain_close(&chain);
 }
 
+/* A member's signature covers only the digest, so the content must be checked against it. */
+static void the_content_of_a_word_must_match_its_digest(void **unused)
+{
+    enum { SUBJECT = 6, EPOCH = 44, DIGEST = 68, CONTENT = 262 };
+    static const uint16_t places[] = {SUBJECT, EPOCH, DIGEST + 31, CONTENT};
+    uint8_t evidence[2 * WORD_MOST];
+    struct word_share share;
+    (void)unused;
+    open_seated(0);
+    uint32_t len = two_words(1, 70, 3, evidence);
+    evidence[DIGEST + 31] ^= 1;
+    gives(NO(EVIDENCE_SHAPE), open_by(BOB, TWO_BATCHES, evidence, len));
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        len = receipt_word(1, 3, evidence, &share);
+        memcpy(evidence + len, share.list, share.list_len);
+        evidence[places[i]] ^= 1;
+        gives(NO(EVIDENCE_SHAPE), open_by(BOB, WRONG_PARTIAL, evidence, len + share.list_len));
+    }
+    evidence[CONTENT] ^= 1;
+    gives(OK, open_by(BOB, WRONG_PARTIAL, evidence, len + share.list_len));
+    chain_close(&chain);
+}
+
 /* Anybody can write a member's name on a word, or a byte behind it. */
 static void each_word_needs_its_signature(void **unused)
 {
@@ -1047,6 +1070,7 @@ int main(void)
         cmocka_unit_test(a_second_takeover_frees_no_stake),
         cmocka_unit_test(a_row_is_as_the_page_says),
         cmocka_unit_test(two_words_that_are_no_fault),
+        cmocka_unit_test(the_content_of_a_word_must_match_its_digest),
         cmocka_unit_test(each_word_needs_its_signature),
         cmocka_unit_test(a_receipt_is_missed_only_while_the_log_runs),
         cmocka_unit_test(when_the_rows_of_a_committee_go),

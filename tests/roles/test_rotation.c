@@ -392,6 +392,8 @@ static void what_members_may_say(void **unused)
     gives(OK, say(&t, a));
     assert_int_equal(look(&t, a, &later), DSDN_DEALING_WAITS);
     gives(DSDN_RESULT(NO_EFFECT), put(&t, (int)a, now.event, now.payload, now.len));
+    now.payload[now.len - 1] ^= 1; /* the proof */
+    gives(DSDN_RESULT(CONFLICT), put(&t, (int)a, now.event, now.payload, now.len));
     gives(DSDN_RESULT(CONFLICT), tell(&t, (int)a, dsdn_EVENT_dkg_round1_published, &package));
     gives(OK, say(&t, b));
     gives(OK, say(&t, c));
@@ -406,6 +408,7 @@ static void what_members_may_say(void **unused)
     gives(NO(CEREMONY_STATE), tell(&t, (int)a, dsdn_EVENT_dkg_complaint, &complaint)); /* nothing was sent */
     gives(OK, say(&t, a));
     gives(DSDN_RESULT(NO_EFFECT), put(&t, (int)a, now.event, now.payload, now.len));
+    assert_int_equal(look(&t, a, &later), DSDN_DEALING_WAITS);
     gives(DSDN_RESULT(CONFLICT), tell(&t, (int)a, dsdn_EVENT_dkg_round2_published, &shares));
     complaint.dealer = 1;
     gives(NO(CEREMONY_STATE), tell(&t, (int)a, dsdn_EVENT_dkg_complaint, &complaint)); /* of itself */
@@ -642,6 +645,30 @@ static void every_lie_names_its_author(void **unused)
     }
 }
 
+static void a_wrong_share_from_the_last_dealer_is_reported_and_never_used(void **unused)
+{
+    (void)unused;
+    static struct stage t;
+    struct dsdn_dealing now;
+    open_stage(&t, 3, 3, 1);
+    assert_int_equal(look(&t, 0, &now), DSDN_DEALING_NONE);
+    gives(OK, start(&t, 1));
+    uint32_t liar = member(&t, 0), victim = member(&t, 1), other = member(&t, 2);
+    all_say(&t);
+    all_say_but(&t, liar);
+    assert_int_equal(look(&t, liar, &now), DSDN_DEALING_SAYS);
+    now.payload[33] ^= 4; /* the first share */
+    gives(OK, put(&t, (int)liar, now.event, now.payload, now.len));
+    assert_int_equal(ceremony(&t)->state, DSDN_CEREMONY_OBJECTIONS);
+    assert_int_equal(look(&t, other, &now), DSDN_DEALING_WAITS);
+    assert_int_equal(look(&t, victim, &now), DSDN_DEALING_SAYS);
+    assert_int_equal(now.event, dsdn_EVENT_dkg_complaint);
+    pass(&t, 10 * MINUTE);
+    assert_int_equal(look(&t, other, &now), DSDN_DEALING_SHARE);
+    assert_int_equal(look(&t, victim, &now), DSDN_DEALING_NONE);
+    chain_close(&t.c);
+}
+
 /* Without money a lie costs the seat; and a ceremony that has lost too many rests. */
 static void who_is_left(void **unused)
 {
@@ -771,6 +798,7 @@ int main(void)
         cmocka_unit_test(what_a_committee_must_be),
         cmocka_unit_test(whole_ceremonies),
         cmocka_unit_test(every_lie_names_its_author),
+        cmocka_unit_test(a_wrong_share_from_the_last_dealer_is_reported_and_never_used),
         cmocka_unit_test(who_is_left),
         cmocka_unit_test(another_authority_comes),
         cmocka_unit_test(called_while_users_speak),

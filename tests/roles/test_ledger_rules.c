@@ -1,0 +1,329 @@
+/* Conditions of stake, governance, the economy and committees that random logs rarely reach.  The rows are
+ * written by hand. */
+#include "tests/support/rules_rig.h"
+
+#include "roles/chain/queries.h"
+#include "roles/committee/rotation.h"
+#include "roles/delegation/queries.h"
+#include "roles/disputes/queries.h"
+#include "roles/duty/duty.h"
+#include "roles/economy/economy.h"
+#include "roles/gas/queries.h"
+#include "roles/governance/queries.h"
+#include "roles/registry/queries.h"
+#include "roles/system/queries.h"
+
+static int begin(void **unused)
+{
+    rig_begin(unused);
+    rig_node('K', 'k');
+    PUT_SYS(validator, .id = ID('V'), .status = DSDN_VALIDATOR_ACTIVE, .stake = 1);
+    return 0;
+}
+
+/* ---- stake ---- */
+
+static void an_operator_cannot_suspend_a_node_with_replicas_twice_in_a_row(void **unused)
+{
+    static const struct {
+        uint8_t major, staker, earlier, replicas;
+        uint64_t active_ms, units;
+    } cases[] = {{3, 'k', 1, 1, 8999, 11}, /* only this is refused */
+                 {2, 'k', 1, 1, 8999, 11}, {3, 'x', 1, 1, 8999, 11}, {3, 'k', 0, 1, 8999, 11},
+                 {3, 'k', 1, 0, 8999, 11}, {3, 'k', 1, 1, 9000, 11}, {3, 'k', 1, 1, 8999, 10}};
+    (void)unused;
+    setting("stake_min_reguler", 100);
+    setting("unbonding_ms", 9000);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        uint8_t id = (uint8_t)(1 + i);
+        struct dsdn_row_node *n = dsdn_node_edit(rig.s, rig_node(id, 'k'));
+        n->replica_cnt = cases[i].replicas;
+        n->status_ms = T(0) - cases[i].active_ms;
+        rig_head()->version = DSDN_PROTOCOL(cases[i].major, 0, 0);
+        PUT(stake, .beneficiary = ID(id), .staker = ID(cases[i].staker), .amount = 110,
+            .unbonding_cnt = cases[i].earlier, .role = DSDN_NODE_ROLE_STORAGE);
+        assert_int_equal(REDUCE(stake_withdraw_requested, cases[i].staker, id, .beneficiary = KEY_OF(id),
+                                .amount = {.units = cases[i].units}),
+                         i ? DSDN_RESULT(OK) : DSDN_RESULT(LIMIT));
+    }
+}
+
+static void only_the_operator_keeps_a_reserve(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'K')->liable_cnt = 1;
+    assert_int_equal(dsdn_reserve_payable(rig.s, KEY_OF('K'), KEY_OF('k')), 0);
+    assert_int_equal(dsdn_reserve_payable(rig.s, KEY_OF('K'), KEY_OF('x')), UINT64_MAX);
+}
+
+static void a_withdrawal_is_paid_down_to_the_reserve_while_the_node_is_liable(void **unused)
+{
+    uint8_t subject[72] = ID('K');
+    (void)unused;
+    memset(subject + 32, 'k', 32);
+    setting("stake_min_reguler", 100);
+    setting("slash_abandon_bps", 3000);
+    PUT(account, .account = ID('k'));
+    PUT(stake, .beneficiary = ID('K'), .staker = ID('k'), .unbonding = 100, .unbonding_cnt = 1);
+    PUT(unbonding, .beneficiary = ID('K'), .staker = ID('k'), .amount = 100);
+    for (uint32_t released = 0; released < 2; released++) {
+        EDIT(node, 'K')->liable_cnt = !released;
+        dsdn_fire_unbonding_end(rules_context(0, 0, 0), subject);
+        assert_int_equal(EDIT(account, 'k')->balance, released ? 100 : 70);
+        assert_int_equal(dsdn_unbonding_find(rig.s, subject) == DSDN_NO_ROW, released);
+    }
+}
+
+static void a_pool_that_lost_more_than_half_takes_no_delegation(void **unused)
+{
+    uint32_t rows;
+    (void)unused;
+    setting("delegation_min", 1);
+    setting("power_max_bps", 10000);
+    PUT(delegation_pool, .validator = ID('V'), .bonded = 5, .bonded_shares = 10, .leaving = 3,
+        .leaving_shares = 6);
+    struct dsdn_row_delegation_pool *pool = EDIT(delegation_pool, 'V');
+#define DELEGATE dsdn_delegation_refusal(rig.s, KEY_OF('D'), KEY_OF('V'), 1, &rows)
+    succeeds(DELEGATE);
+    WITH(pool->bonded_shares, 11, DELEGATE, DSDN_UNMET(POOL_DEPLETED));
+    WITH(pool->leaving_shares, 7, DELEGATE, DSDN_UNMET(POOL_DEPLETED));
+    WITH(pool->pending, (UINT64_C(1) << 57) - 9, DELEGATE, DSDN_RESULT(OK));
+    WITH(pool->pending, (UINT64_C(1) << 57) - 8, DELEGATE, DSDN_RESULT(LIMIT));
+}
+
+static void the_audit_finds_diluted_pools_and_empty_rows(void **unused)
+{
+    uint64_t units;
+    (void)unused;
+    PUT(delegation_pool, .validator = ID('V'), .bonded = 2, .bonded_shares = 65, .leaving = 2,
+        .leaving_shares = 128, .delegators = 1);
+    PUT(delegation_pool, .validator = ID('W'));
+    PUT(delegation, .delegator = ID('D'), .validator = ID('V'), .shares = 65);
+    PUT(undelegation, .delegator = ID('D'), .validator = ID('V'), .shares = 128);
+#define SOUND dsdn_delegations_sound(rig.s, &units)
+    assert_true(SOUND);
+    WITH(EDIT(delegation_pool, 'V')->bonded, 1, SOUND, false);
+    WITH(EDIT(delegation_pool, 'V')->leaving, 1, SOUND, false);
+    WITH(EDIT(delegation_pool, 'V')->bonded, UINT64_MAX, SOUND, false);
+    WITH(EDIT(delegation_pool, 'W')->bonded, 1, SOUND, false);
+    uint32_t empty = PUT(undelegation, .delegator = ID('D'), .validator = ID('W'));
+    assert_false(SOUND);
+    dsdn_undelegation_erase(rig.s, empty);
+    PUT(delegation, .delegator = ID('D'), .validator = ID('W'));
+    WITH(EDIT(delegation_pool, 'W')->delegators, 1, SOUND, false);
+}
+
+static void a_fault_counts_from_its_time_to_the_end_of_the_window(void **unused)
+{
+    static const uint64_t cases[][2] = {{T(0) + 1, 0}, {T(0), 1}, {T(-9), 1}, {T(-9) - 1, 0}};
+    (void)unused;
+    setting("fault_window_ms", 9000);
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        WITH(EDIT(node, 'K')->fault3_ms, cases[i][0],
+             dsdn_gate_slashing_status(rig.s, T(0), KEY_OF('K')).faults, cases[i][1]);
+    WITH(EDIT(node, 'K')->status, DSDN_NODE_CLOSED, dsdn_gate_node_role(rig.s, KEY_OF('K')), 0);
+    WITH(EDIT(node, 'K')->node_class, DSDN_NO_CLASS, dsdn_gate_node_class(rig.s, KEY_OF('K')), -1);
+}
+
+static void an_earlier_jailing_counts_to_the_end_of_the_window(void **unused)
+{
+    (void)unused;
+    setting("fault_window_ms", 9000);
+    setting("uptime_min_bps", 7500); /* allows 16 misses */
+    for (uint64_t past = 0; past < 2; past++) {
+        PUT(standing, .validator = ID('V'), .misses = 0x7fff, .offence_ms = T(-9) - past);
+        struct dsdn_context *c = rules_context(0, 0, 0);
+        c->has_primary = true;
+        dsdn_validator_judge(c, KEY_OF('V'), true);
+        assert_int_equal(EDIT(standing, 'V')->offences, 0);
+        dsdn_validator_judge(c, KEY_OF('V'), true);
+        assert_int_equal(EDIT(standing, 'V')->offences, 2 - past);
+    }
+}
+
+static void an_allowance_needs_half_the_minimum_stake(void **unused)
+{
+    (void)unused;
+    setting("stake_min_reguler", 100);
+    EDIT(node, 'K')->status = DSDN_NODE_QUARANTINED;
+    for (uint64_t amount = 49; amount <= 50; amount++) {
+        PUT(stake, .beneficiary = ID('K'), .staker = ID('k'), .amount = amount,
+            .role = DSDN_NODE_ROLE_STORAGE);
+        assert_int_equal(dsdn_gas_exempt(rig.s, KEY_OF('K'), T(0), 0), amount == 50);
+    }
+    setting("duty_gas", 0);
+    assert_false(dsdn_gas_exempt(rig.s, KEY_OF('K'), T(0), 0));
+}
+
+/* ---- governance and the economy ---- */
+
+static void a_proposal_is_executable_once_unlocked_in_its_own_mode(void **unused)
+{
+    (void)unused;
+    rig_head()->founder_m = 1;
+    for (uint8_t mode = DSDN_MODE_BOOTSTRAP; mode <= DSDN_MODE_FULL; mode++) {
+        struct dsdn_row_proposal p = {
+            .status = DSDN_PROPOSAL_PASSED, .unlocked = 1, .mode = mode, .urgent = 1};
+        PUT(governance, .mode = mode);
+        assert_int_equal(dsdn_proposal_executable(rig.s, &p), mode != DSDN_MODE_BOOTSTRAP);
+        WITH(p.urgent, 0, dsdn_proposal_executable(rig.s, &p), mode == DSDN_MODE_FULL);
+        WITH(p.unlocked, 0, dsdn_proposal_executable(rig.s, &p), false);
+        WITH(p.status, DSDN_PROPOSAL_EXECUTED, dsdn_proposal_executable(rig.s, &p), false);
+        WITH(p.mode, DSDN_MODE_BOOTSTRAP, dsdn_proposal_executable(rig.s, &p), false);
+    }
+}
+
+static void the_subsidy_ends_when_ten_targets_are_earned_to_more_than_four_fifths(void **unused)
+{
+    static const uint64_t cases[][3] = {{1000, 801, 1}, {1000, 800, 0}, {999, 999, 0}};
+    (void)unused;
+    setting("subsidy_target", 100);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct dsdn_row_economy economy = {.day = 30,
+                                           .month = 1,
+                                           .claims_end = READING + 1,
+                                           .claimed_targets = cases[i][0],
+                                           .claimed_earnings = cases[i][1]};
+        dsdn_subsidy_month(rules_context(0, 0, 0), &economy);
+        assert_int_equal(economy.month, 1);
+        economy.claims_end = READING;
+        dsdn_subsidy_month(rules_context(0, 0, 0), &economy);
+        assert_true(economy.month == 2 && economy.subsidy_ended == cases[i][2]);
+    }
+}
+
+static void a_claim_needs_95_percent_uptime_and_half_the_capacity_in_use(void **unused)
+{
+    struct dsdn_subsidy_claim claim;
+    (void)unused;
+    PUT(stake, .beneficiary = ID('K'), .staker = ID('k'), .amount = 1, .role = DSDN_NODE_ROLE_STORAGE);
+    PUT(economy, .month = 2, .last_month = 1, .month_start = 1000, .windows = 1000,
+        .claims_end = READING + 1);
+    PUT(service, .node = ID('K'), .month = 2, .last_windows = 950, .last_stored = 50, .last_offered = 100,
+        .proven_month = 1);
+#define CLAIM dsdn_subsidy_claim(rig.s, KEY_OF('K'), T(0), &claim)
+    succeeds(CLAIM);
+    WITH(EDIT(service, 'K')->last_windows, 949, CLAIM, DSDN_UNMET(SUBSIDY_UPTIME));
+    WITH(EDIT(service, 'K')->last_offered, 101, CLAIM, DSDN_UNMET(SUBSIDY_USAGE));
+    WITH(EDIT(economy, 0)->claims_end, READING, CLAIM, DSDN_UNMET(SUBSIDY_CLOSED));
+}
+
+static void prices_and_grants_age_to_the_millisecond(void **unused)
+{
+    uint64_t price;
+    (void)unused;
+    setting("price_stale_ms", 1000);
+    setting("price_emergency", 0);
+    setting("day_ms", 1000);
+    rig_price();
+    PUT(economy, .grants = 30, .grants_since_ms = T(-30) + 1);
+    EDIT(supply, 0)->treasury = 970;
+    for (uint64_t past = 0; past < 2; past++) {
+        WITH(EDIT(tariff, 0)->price_at, READING - 1000 - past, dsdn_token_price(rig.s, &price),
+             past ? DSDN_PRICE_STALE : DSDN_PRICE_FRESH);
+        WITH(EDIT(tariff, 0)->price_at, READING - 2000 - past, dsdn_token_price(rig.s, &price),
+             past ? DSDN_PRICE_NONE : DSDN_PRICE_STALE);
+        assert_int_equal(dsdn_grant_limit(rig.s, T(0) + past), past ? 97 : 70);
+    }
+}
+
+/* ---- committees and failover ---- */
+
+static void the_lowest_coordinator_of_a_validator_is_drawn(void **unused)
+{
+    struct dsdn_drawn drawn[DSDN_DEALERS_MOST];
+    (void)unused;
+    for (const char *id = "BAC"; *id; id++)
+        dsdn_node_edit(rig.s, rig_node((uint8_t)*id, 'V'))->role = DSDN_NODE_ROLE_COORDINATOR;
+    assert_int_equal(dsdn_committee_draw(rig.s, KEY_OF('S'), 0, drawn), 0);
+    assert_int_equal(dsdn_committee_draw(rig.s, KEY_OF('S'), 1, drawn), 1);
+    assert_int_equal(drawn[0].coordinator[0], 'A');
+}
+
+static void dealers_and_the_next_sequencer_have_a_seat(void **unused)
+{
+    (void)unused;
+    assert_false(dsdn_system_answers(rig.s, KEY_OF(0)));
+    PUT(dealer, .coordinator_id = ID('A'), .validator_id = ID('C'));
+    memset(rig_head()->next_authority, 'B', 32);
+    for (uint8_t id = 'A'; id <= 'C'; id++)
+        assert_int_equal(dsdn_system_answers(rig.s, KEY_OF(id)), id != 'C');
+}
+
+static void a_committee_is_that_of_its_ceremony(void **unused)
+{
+    struct dsdn_ev_committee_formed e = {
+        .epoch = 1, .group_public = KEY_OF('G'), .seed = KEY_OF('S'), .members = {.items = KEY_OF(0)}};
+    (void)unused;
+    PUT(ceremony, .epoch = 1, .state = DSDN_CEREMONY_DONE, .group_public = ID('G'), .seed = ID('S'));
+    succeeds(dsdn_committee_made(rig.s, &e));
+    WITH(e.epoch, 2, dsdn_committee_made(rig.s, &e), DSDN_UNMET(CEREMONY_STATE));
+    WITH(e.members.count, 1, dsdn_committee_made(rig.s, &e), DSDN_UNMET(CEREMONY_RESULT));
+}
+
+static void emergency_members_have_a_seat(void **unused)
+{
+    (void)unused;
+    PUT_SYS(quorum_member, .set_id = BE32(DSDN_EMERGENCY_SET), .member = ID('A'));
+    PUT_SYS(quorum_member, .set_id = BE32(7), .member = ID('B'));
+    assert_true(dsdn_system_answers(rig.s, KEY_OF('A')));
+    assert_false(dsdn_system_answers(rig.s, KEY_OF('B')));
+}
+
+static void the_node_its_operator_and_the_payer_can_report_a_missing_signature(void **unused)
+{
+    (void)unused;
+    setting("dispute_bond", 1);
+    PUT(receipt, .receipt = ID('R'), .node = ID('K'), .payer = ID('P'), .made_ms = T(0));
+    for (const uint8_t *author = (const uint8_t *)"KkPx"; *author; author++)
+        assert_int_equal(
+            REDUCE(dispute_opened, *author, 0, .kind = DSDN_DISPUTE_MISSING, .evidence = {KEY_OF('R'), 32}),
+            *author == 'x' ? DSDN_RESULT(NOT_AUTHORISED) : DSDN_UNMET(RECEIPT_NOT_DUE));
+}
+
+static void only_the_newest_audit_segment_can_be_sealed_again(void **unused)
+{
+    (void)unused;
+    PUT(audit_chain, .author = ID('K'), .segments = 2, .sealed = 9, .sealed_root = ID('R'));
+    for (uint64_t segment = 0; segment < 2; segment++)
+        assert_int_equal(
+            REDUCE(worm_segment_sealed, 'K', 0, .segment = segment, .last = 8, .root = KEY_OF('R')),
+            segment ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT));
+}
+
+static void a_repeated_reconciliation_must_have_the_same_time(void **unused)
+{
+    (void)unused;
+    PUT(fallback, .activation_id = ID('A'), .state = 3 /* reconciled */, .completed_at = 5);
+    for (uint64_t at = 5; at <= 6; at++)
+        assert_int_equal(
+            REDUCE(reconciliation_completed, 0, 0, .activation_id = KEY_OF('A'), .completed_at = at),
+            at == 5 ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT));
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
+    const struct CMUnitTest tests[] = {
+        TEST(an_operator_cannot_suspend_a_node_with_replicas_twice_in_a_row),
+        TEST(only_the_operator_keeps_a_reserve),
+        TEST(a_withdrawal_is_paid_down_to_the_reserve_while_the_node_is_liable),
+        TEST(a_pool_that_lost_more_than_half_takes_no_delegation),
+        TEST(the_audit_finds_diluted_pools_and_empty_rows),
+        TEST(a_fault_counts_from_its_time_to_the_end_of_the_window),
+        TEST(an_earlier_jailing_counts_to_the_end_of_the_window),
+        TEST(an_allowance_needs_half_the_minimum_stake),
+        TEST(a_proposal_is_executable_once_unlocked_in_its_own_mode),
+        TEST(the_subsidy_ends_when_ten_targets_are_earned_to_more_than_four_fifths),
+        TEST(a_claim_needs_95_percent_uptime_and_half_the_capacity_in_use),
+        TEST(prices_and_grants_age_to_the_millisecond),
+        TEST(the_lowest_coordinator_of_a_validator_is_drawn),
+        TEST(dealers_and_the_next_sequencer_have_a_seat),
+        TEST(a_committee_is_that_of_its_ceremony),
+        TEST(emergency_members_have_a_seat),
+        TEST(the_node_its_operator_and_the_payer_can_report_a_missing_signature),
+        TEST(only_the_newest_audit_segment_can_be_sealed_again),
+        TEST(a_repeated_reconciliation_must_have_the_same_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
