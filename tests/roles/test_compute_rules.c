@@ -9,7 +9,7 @@
 #include "roles/market/effects.h"
 #include "roles/matrix/queries.h"
 #include "roles/work/effects.h"
-#include "roles/work/queries.h"
+#include "roles/work/work.h"
 
 /* The worker K has passed a benchmark at 2,000 MFLOP/s.  W is a workload of P with the module F. */
 static int begin(void **unused)
@@ -475,6 +475,27 @@ static void a_program_is_light_up_to_512_mib_and_a_minute_of_cpu_time(void **unu
     WITH(w.gpu, 1, dsdn_work_heavy(&w), true);
 }
 
+static void only_a_storage_node_is_on_the_ring_of_workers(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'K')->role = DSDN_NODE_ROLE_VALIDATOR;
+    dsdn_worker_ring(rig.s, EDIT(node, 'K'));
+    assert_false(EDIT(worker, 'K')->on_ring);
+}
+
+static void a_silent_worker_falls_behind_only_if_it_had_time_to_answer(void **unused)
+{
+    (void)unused;
+    setting("answer_ms", 30000);
+    for (uint64_t ms = 999; ms <= 1000; ms++) {
+        const struct dsdn_row_workload w = {.assigned_ms = T(0) - ms, .due_ms = T(0)};
+        dsdn_worker_silent(rules_context(0, 0, 0), &w, KEY_OF('K'));
+        assert_int_equal(EDIT(worker, 'K')->behind_ms, ms == 1000 ? T(30) : 0);
+    }
+    assert_true(dsdn_worker_silenced(rules_context(0, 0, 0), KEY_OF('K'), T(0)));
+    assert_false(dsdn_worker_silenced(rules_context(0, 0, 0), KEY_OF('K'), T(0)));
+}
+
 static void gpu_and_matrix_work_goes_only_to_attested_workers(void **unused)
 {
     (void)unused;
@@ -562,6 +583,8 @@ int main(void)
         TEST(a_range_is_split_into_parts_of_65536_or_256_steps_or_one),
         TEST(only_the_challenger_picks_a_part),
         TEST(a_program_is_light_up_to_512_mib_and_a_minute_of_cpu_time),
+        TEST(only_a_storage_node_is_on_the_ring_of_workers),
+        TEST(a_silent_worker_falls_behind_only_if_it_had_time_to_answer),
         TEST(gpu_and_matrix_work_goes_only_to_attested_workers),
         TEST(a_worker_needs_the_disk_space_however_it_is_chosen),
         TEST(redundant_work_goes_to_workers_from_before_its_submission),

@@ -2,7 +2,9 @@
  * written by hand. */
 #include "tests/support/rules_rig.h"
 
+#include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
 #include "roles/delegation/queries.h"
 #include "roles/disputes/queries.h"
@@ -89,6 +91,38 @@ static void a_pool_that_lost_more_than_half_takes_no_delegation(void **unused)
     WITH(pool->leaving_shares, 7, DELEGATE, DSDN_UNMET(POOL_DEPLETED));
     WITH(pool->pending, (UINT64_C(1) << 57) - 9, DELEGATE, DSDN_RESULT(OK));
     WITH(pool->pending, (UINT64_C(1) << 57) - 8, DELEGATE, DSDN_RESULT(LIMIT));
+}
+
+static void delegators_are_slashed_only_if_the_validator_has_half_the_minimum(void **unused)
+{
+    (void)unused;
+    setting("stake_min_validator", 1000);
+    PUT(delegation_pool, .validator = ID('V'), .bonded = 70, .bonded_shares = 70);
+    for (uint64_t own = 499; own <= 500; own++) {
+        PUT(stake, .beneficiary = ID('V'), .staker = ID('V'), .amount = own,
+            .role = DSDN_NODE_ROLE_VALIDATOR);
+        assert_int_equal(dsdn_stake_slash(rules_context(0, 0, 0), KEY_OF('V'), 1000), own == 500 ? 57 : 49);
+    }
+}
+
+static void evidence_of_a_double_signature_consists_of_batch_headers(void **unused)
+{
+    enum { FIRST = 4, SECOND = FIRST + DSDN_HEADER_LEN + 64, LEN = SECOND + DSDN_HEADER_LEN + 64 };
+    (void)unused;
+    for (uint8_t format = 1; format <= 2; format++) {
+        uint32_t well_formed = 0; /* of the two orders */
+        for (int order = 0; order < 2; order++) {
+            uint8_t bytes[LEN] = {
+                [FIRST] = 'D', 'S', 'D', 'B', format, [SECOND] = 'D', 'S', 'D', 'B', format};
+            const struct dsdn_ev_slash_evidence_submitted e = {
+                .target = KEY_OF('X'), .kind = 5, .evidence = {bytes, LEN}};
+            bytes[(order ? FIRST : SECOND) + 100] = 1;
+            struct dsdn_context *c = rules_context('P', 'X', 0);
+            c->genesis = e.evidence.bytes + FIRST + 5;
+            well_formed += dsdn_reduce_slash_evidence_submitted(c, &e) != DSDN_UNMET(EVIDENCE_SHAPE);
+        }
+        assert_int_equal(well_formed, format == 1);
+    }
 }
 
 static void the_audit_finds_diluted_pools_and_empty_rows(void **unused)
@@ -240,6 +274,18 @@ static void the_lowest_coordinator_of_a_validator_is_drawn(void **unused)
     assert_int_equal(drawn[0].coordinator[0], 'A');
 }
 
+static void a_sequencer_is_overdue_from_its_timeout_on_and_never_under_version_2(void **unused)
+{
+    (void)unused;
+    setting("rotation", 1);
+    setting("committee_epoch_ms", 5000);
+    setting("authority_timeout_ms", 4000);
+    PUT_SYS(committee, .handoff_start = T(-9));
+    assert_false(dsdn_sequencer_overdue(rig.s, T(0) - 1));
+    assert_true(dsdn_sequencer_overdue(rig.s, T(0)));
+    WITH(rig_head()->version, DSDN_PROTOCOL(2, 0, 0), dsdn_sequencer_overdue(rig.s, T(0)), false);
+}
+
 static void dealers_and_the_next_sequencer_have_a_seat(void **unused)
 {
     (void)unused;
@@ -309,6 +355,8 @@ int main(void)
         TEST(only_the_operator_keeps_a_reserve),
         TEST(a_withdrawal_is_paid_down_to_the_reserve_while_the_node_is_liable),
         TEST(a_pool_that_lost_more_than_half_takes_no_delegation),
+        TEST(delegators_are_slashed_only_if_the_validator_has_half_the_minimum),
+        TEST(evidence_of_a_double_signature_consists_of_batch_headers),
         TEST(the_audit_finds_diluted_pools_and_empty_rows),
         TEST(a_fault_counts_from_its_time_to_the_end_of_the_window),
         TEST(an_earlier_jailing_counts_to_the_end_of_the_window),
@@ -318,6 +366,7 @@ int main(void)
         TEST(a_claim_needs_95_percent_uptime_and_half_the_capacity_in_use),
         TEST(prices_and_grants_age_to_the_millisecond),
         TEST(the_lowest_coordinator_of_a_validator_is_drawn),
+        TEST(a_sequencer_is_overdue_from_its_timeout_on_and_never_under_version_2),
         TEST(dealers_and_the_next_sequencer_have_a_seat),
         TEST(a_committee_is_that_of_its_ceremony),
         TEST(emergency_members_have_a_seat),

@@ -8,7 +8,9 @@
 #include "roles/receipts/receipts.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
+#include "roles/registry/queries.h"
 #include "roles/rent/effects.h"
+#include "roles/storage/chunk.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/spread.h"
@@ -110,6 +112,42 @@ static void under_version_2_zones_beyond_the_walk_are_taken_by_name(void **unuse
         beyond += rf < 5 && plan.rule[rf - 1] == DSDN_PLACEMENT_ZONE;
     }
     assert_true(beyond >= 4);
+}
+
+static void a_node_is_on_the_ring_while_the_largest_chunk_fits(void **unused)
+{
+    (void)unused;
+    for (uint64_t over = 0; over < 2; over++) {
+        EDIT(node, 'M')->used_bytes = (UINT64_C(100) << 30) - (64 << 20) + over;
+        dsdn_node_ring(rig.s, M);
+        assert_int_equal(EDIT(node, 'M')->on_ring, !over);
+        assert_int_equal(dsdn_gate_store(EDIT(node, 'M'), 64 << 20, T(0)),
+                         over ? DSDN_UNMET(CAPACITY_FULL) : DSDN_RESULT(OK));
+    }
+}
+
+static void an_assignment_can_name_a_zone_of_32_bytes(void **unused)
+{
+    struct dsdn_ev_replica_assigned e = {
+        .chunk = KEY_OF('C'), .node = KEY_OF('M'), .zone = {KEY_OF('z'), 32}, .deadline = T(1000)};
+    uint32_t zone = PUT(zone, .name = ID('z'), .node_cnt = 1, .ring_cnt = 1);
+    (void)unused;
+    dsdn_node_edit_indexed(rig.s, M)->zone = zone;
+    succeeds(dsdn_table_reserve(&rig.s->tables[dsdn_TABLE_replica], 1, NULL));
+#define ASSIGN dsdn_reduce_replica_assigned(rules_context(0, 'C', 'M'), &e)
+    WITH(e.zone.len, 31, ASSIGN, DSDN_UNMET(ZONE_MISMATCH));
+    succeeds(ASSIGN);
+}
+
+static void an_object_does_not_replace_one_of_another_owner_with_its_key(void **unused)
+{
+    struct dsdn_row_object older = {.owner = ID('Q')}; /* under 1.0.0 an owner chose the key */
+    (void)unused;
+    dsdn_object_key(KEY_OF('P'), KEY_OF('G'), older.object);
+    rig_put(dsdn_TABLE_object, &older);
+    assert_int_equal(REDUCE(object_declared, 'P', 'G', .object = KEY_OF('G'), .owner = KEY_OF('P'), .size = 1,
+                            .chunk_count = 1, .rf = 3),
+                     DSDN_RESULT(CONFLICT));
 }
 
 /* ---- replicas ---- */
@@ -478,6 +516,9 @@ int main(void)
         TEST(a_replica_moves_only_to_an_operator_with_fewer),
         TEST(a_successor_is_in_the_ideal_plan_and_no_replica_moves_back),
         TEST(under_version_2_zones_beyond_the_walk_are_taken_by_name),
+        TEST(a_node_is_on_the_ring_while_the_largest_chunk_fits),
+        TEST(an_assignment_can_name_a_zone_of_32_bytes),
+        TEST(an_object_does_not_replace_one_of_another_owner_with_its_key),
         TEST(a_lost_replica_goes_before_a_newer_leaving_one),
         TEST(a_protected_replica_finds_room_among_eight_suspects),
         TEST(a_release_beyond_the_quota_must_be_paid_for),
