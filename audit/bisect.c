@@ -4,10 +4,12 @@
  * hashes are enough to find where they part.  A copy can be damaged behind them, so two logs are called equal only when
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
 #include "audit/audit.h"
+#include "audit/celestia.h"
 #include "views/output.h"
 #include "audit/session.h"
 
 #include "log/json.h"
+#include "log/text/number.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -68,6 +70,15 @@ static int own_root(const struct audit_options *o, struct half *h, uint64_t sequ
     return rc;
 }
 
+/* A file that was given as a pipe is kept in a descriptor (dsdn_typed_keep), which exec would close. */
+static void inherit_kept(posix_spawn_file_actions_t *actions, const char *path)
+{
+    static const char prefix[] = "/proc/self/fd/";
+    uint64_t fd;
+    if (strncmp(path, prefix, strlen(prefix)) == 0 && text_number(path + strlen(prefix), &fd))
+        posix_spawn_file_actions_adddup2(actions, (int)fd, (int)fd);
+}
+
 /* What the program prints with --json, up to its end. */
 static int ask(const char *engine, char *const arguments[], struct dsdn_text *answer,
                struct dsdn_error *error)
@@ -79,6 +90,7 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
     if (pipe2(ends, O_CLOEXEC) != 0) return dsdn_fail_errno(error, errno, "cannot create a pipe");
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+    for (size_t i = 1; arguments[i]; i++) inherit_kept(&actions, arguments[i]);
     failed = posix_spawnp(&child, engine, &actions, NULL, arguments, environ);
     posix_spawn_file_actions_destroy(&actions);
     close(ends[1]);
@@ -91,16 +103,35 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
     }
     while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
+    if (WIFSIGNALED(status))
+        return dsdn_fail_at(error, DSDN_E_IO, engine, DSDN_NO_OFFSET, "the engine was killed by signal %d",
+                            WTERMSIG(status));
+    if (WEXITSTATUS(status))
+        return dsdn_fail_at(error, DSDN_E_IO, engine, DSDN_NO_OFFSET, "the engine exited with status %d",
+                            WEXITSTATUS(status));
     return dsdn_text_status(answer, error);
 }
 
 static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struct dsdn_error *error)
 {
-    char to[40], program[OUTPUT_PATH_MAX], json[] = "--json", quiet[] = "--quiet", option[] = "--to";
-    char *const arguments[] = {program, h->name, option, to, json, quiet, NULL};
+    enum { FIXED = 6, PASSED = 4 };
+    const struct audit_options *o = h->input.options;
+    bool celestia = celestia_named(h->name);
+    const char *const passed[PASSED][2] = {{"--genesis", o->genesis},
+                                           {"--token-file", o->token_file},
+                                           {"--trusted-header", celestia ? o->trusted_header : NULL},
+                                           {"--trusted-state", celestia ? o->trusted_state : NULL}};
+    char to[40];
+    const char *words[FIXED + 2 * PASSED + 1] = {h->engine, h->name, "--to", to, "--json", "--quiet"};
+    char *arguments[sizeof words / sizeof *words];
     static const char key[] = "\"root\":\"";
     struct dsdn_text answer;
-    snprintf(program, sizeof program, "%s", h->engine);
+    for (size_t i = 0, cnt = FIXED; i < PASSED; i++) {
+        if (!passed[i][1]) continue;
+        words[cnt++] = passed[i][0];
+        words[cnt++] = passed[i][1];
+    }
+    memcpy(arguments, words, sizeof words); /* posix_spawnp lacks const, but changes no string */
     snprintf(to, sizeof to, "seq:%llu", (unsigned long long)sequence);
     dsdn_text_init(&answer, ANSWER_MAX, 0);
     int rc = ask(h->engine, arguments, &answer, error);
@@ -123,7 +154,9 @@ static int same(struct bisection *b, uint64_t sequence, bool *equal, struct dsdn
              : h->engine ? engine_root(h, sequence, b->marks[i], error)
                          : own_root(b->options, h, sequence, b->marks[i], error);
     }
-    if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+    /* Ctrl-C also makes an engine fail. */
+    if (options_stopped(b->options))
+        rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     *equal = !rc && dsdn_equal32(b->marks[0], b->marks[1]);
     b->steps++;
     return rc;

@@ -58,6 +58,9 @@ static void both_find_the_first_batch_that_differs(void **state)
         has_string("what", "batch");
         has_string("a.root", honest.roots[s]);
         has_string("b.root", fork.roots[s]);
+        has("equal", "false");
+        has_string("b.source", name);
+        has_number("b.batches", s + 1);
         has_string("b.batch_hash", fork.hashes[s]);
     }
     succeeds(audit_bisect, BOTH("log", "fork7", .to = "seq:6"));
@@ -83,6 +86,13 @@ static void a_log_that_ends_earlier_differs_in_length(void **state)
         has_string(swapped ? "b.root" : "a.root", honest.roots[11]);
         has_string(swapped ? "a.root" : "b.root", honest.roots[8]);
     }
+    fails(audit_bisect, BOTH("log", "short", .json = true), DSDN_E_CHAIN, "");
+    has("equal", "false");
+    has_string("verdict", "equal up to batch 8, where one log ends");
+    fails(audit_diff, BOTH("log", "short", .quiet = true), DSDN_E_ROOT, "");
+    says(formatted("a: log: 12 batches, root %s\nb: short: 9 batches, root %s\n", honest.roots[11],
+                   honest.roots[8]));
+    says("verdict: different: one log ends before batch 9,");
     succeeds(audit_bisect, BOTH("log", "short", .to = "seq:8"));
     succeeds(audit_diff, BOTH("log@seq:8", "short", .quiet = true));
     succeeds(audit_diff, BOTH("log@seq:10", "short", .to = "seq:8"));
@@ -162,6 +172,45 @@ static void sources_that_cannot_be_compared_are_refused(void **state)
     spew_private("mute", "#!/bin/sh\necho '{\"root\":null}'\n");
     assert_int_equal(chmod("mute", 0700), 0);
     if (access("mute", X_OK) == 0) fails(audit_bisect, BOTH("log", "log@engine=./mute", .quiet = true), DSDN_E_NOT_FOUND, "no root after batch 11");
+}
+
+/* An engine that has the true root after batch 11, and then runs `rest`. */
+static void make_engine(const char *rest)
+{
+    spew_private("engine", formatted("#!/bin/sh\necho '{\"root\":\"%s\"}'\n%s\n", honest.roots[11], rest));
+    assert_int_equal(chmod("engine", 0700), 0);
+    if (access("engine", X_OK) != 0) skip();
+}
+
+static void the_root_of_an_engine_that_fails_does_not_count(void **state)
+{
+    const struct audit_options o = BOTH("log@engine=./engine", "log", .quiet = true);
+    (void)state;
+    make_engine("exit 0");
+    succeeds(audit_bisect, o);
+    says("verdict: equal: the same state root after batch 11\n");
+    make_engine("exit 6");
+    fails(audit_bisect, o, DSDN_E_IO, "exited with status 6");
+    stopped = 1;
+    fails(audit_bisect, o, DSDN_E_INTERRUPTED, "interrupted");
+    make_engine("kill -9 $$");
+    fails(audit_bisect, o, DSDN_E_IO, "signal 9");
+}
+
+static void an_engine_gets_the_genesis(void **state)
+{
+    char kept[32];
+    (void)state;
+    make_engine("echo \"$@\" >given; cat \"$7\" >read");
+    succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = "log.json", .token_file = "token",
+                                .trusted_state = "x"));
+    assert_string_equal(file_text("given"),
+                        "log --to seq:11 --json --quiet --genesis log.json --token-file token\n");
+    int fd = open("log.json", O_RDONLY | O_CLOEXEC);
+    (void)snprintf(kept, sizeof kept, "/proc/self/fd/%d", fd);
+    succeeds(audit_bisect, BOTH("log", "log@engine=./engine", .genesis = kept));
+    close(fd);
+    assert_true(same_files("read", "log.json"));
 }
 
 /* ---- whatif ---- */
@@ -675,6 +724,8 @@ int test_questions(void)
         cmocka_unit_test(a_claim_that_is_refuted_in_its_batch_is_not_paid),
         cmocka_unit_test(receipts_add_up_from_any_batch),
         cmocka_unit_test(receipts_add_up_however_they_end),
+        cmocka_unit_test(the_root_of_an_engine_that_fails_does_not_count),
+        cmocka_unit_test(an_engine_gets_the_genesis),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("questions", tests, set_up, rig_close);
