@@ -1,6 +1,7 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
 #include "audit/audit.h"
 #include "audit/cosignature.h"
+#include "audit/ignored.h"
 #include "audit/index_copy.h"
 #include "views/output.h"
 #include "audit/session.h"
@@ -328,6 +329,8 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
         if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
         if ((o->cosigners || o->cosignatures) && verbs[i].run != import && verbs[i].run != info)
             return dsdn_fail(error, DSDN_E_USAGE, "--cosigners applies only to checkpoint import and checkpoint info");
+        if (verbs[i].run != create) warn_source_options(o);
+        if (verbs[i].run == list && o->expect_root) warn_ignored(o, "--expect-root", "this command");
         if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
         return dsdn_fail(error, DSDN_E_USAGE,
                          "checkpoint %s takes %s; see `dsdn-replay help checkpoint`", verbs[i].name,

@@ -1,5 +1,6 @@
 /* prove.c: `prove`: a proof of one row, or of its absence, and its check. */
 #include "audit/audit.h"
+#include "audit/ignored.h"
 #include "views/names.h"
 #include "views/output.h"
 #include "audit/session.h"
@@ -82,6 +83,7 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_proof proof;
     if (!o->root || o->arguments.cnt || o->output || o->table || o->key || o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE requires --root HEX and takes no other arguments");
+    warn_source_options(o);
     int rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, o->check, DSDN_PROOF_MAX, &bytes, &len, error);
     if (rc) return rc;

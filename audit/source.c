@@ -2,6 +2,7 @@
 
 #include "audit/avail.h"
 #include "audit/celestia.h"
+#include "audit/ignored.h"
 #include "audit/witnesses.h"
 #include "log/archive.h"
 #include "log/batch.h"
@@ -137,6 +138,8 @@ static int open_container(struct input *in, const struct audit_options *options,
     struct stat st;
     if (strcmp(in->name, "-") == 0) return open_stream(in, STDIN_FILENO, error);
     if (stat(in->name, &st) == 0) {
+        if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
+        if (options->witness.cnt && !options->seed_from) warn_ignored(options, "--witness", in->name);
         if (S_ISDIR(st.st_mode))
             return is_fixture(in->name) ? open_fixture(in, error) : open_log(in, quiet, error);
         if (S_ISREG(st.st_mode)) return open_file(in, options->verify, error);

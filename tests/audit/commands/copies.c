@@ -271,6 +271,33 @@ static void a_checkpoint_must_have_the_expected_root(void **state)
         dsdn_error_exit(run(audit_checkpoint, VERB("info", "expected", .expect_root = honest.roots[11]))), 4);
 }
 
+static void an_option_that_has_no_effect_gets_a_warning(void **state)
+{
+    const struct {
+        command *function;
+        struct audit_options options;
+        const char *ignored;
+    } rows[] = {
+        {audit_export, ON("log", .output = "warned/", .trusted_state = "x"), "--trusted-state"},
+        {audit_prove, ON("warned", .table = "head", .key = "0", .output = "row", .witness = {{"x"}, 1}),
+         "--witness"},
+        {audit_prove, OPTIONS(.check = "row", .root = honest.roots[11], .genesis = "x"), "--genesis"},
+        {audit_checkpoint, VERB("list", "warned", .expect_root = ZEROS, .quiet = true), "--expect-root"},
+        {audit_checkpoint, VERB("list", "warned", .trusted_header = "node"), "--trusted-header"},
+        {audit_checkpoint, VERB("info", AFTER_4, .trusted_state = "x"), "--trusted-state"},
+        {audit_checkpoint, VERB("info", AFTER_4, .witness = {{"x"}, 1}), "--witness"},
+        {audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .genesis = "x"),
+         "--genesis"},
+        {audit_checkpoint, VERB("create", "log", .output = "unwarned", .genesis = "log.json"), NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        succeeds(rows[i].function, rows[i].options);
+        assert_int_equal(count_of(last.err, "warning"), rows[i].ignored != NULL);
+        if (rows[i].ignored) notes(formatted("warning: %s has no effect", rows[i].ignored));
+    }
+}
+
 static void only_a_snapshot_is_read_to_its_end(void **state)
 {
     (void)state;
@@ -607,6 +634,7 @@ int test_copies(void)
         cmocka_unit_test(an_audit_log_is_printed_from_a_batch_on),
         cmocka_unit_test(an_entry_of_the_mirror_must_match_in_every_field),
         cmocka_unit_test(the_check_of_an_audit_log_counts_its_records),
+        cmocka_unit_test(an_option_that_has_no_effect_gets_a_warning),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("copies", tests, rig_open, rig_close);
