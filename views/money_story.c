@@ -3,7 +3,6 @@
 
 #include "views/tokens.h"
 #include "views/reasons.h"
-#include "log/hash.h"
 #include "roles/chain/queries.h"
 #include "roles/disputes/queries.h"
 #include "roles/dsdn.h"
@@ -287,17 +286,6 @@ static const char *number(struct words *w, int i, uint64_t n)
 
 /* ---- receipts ---- */
 
-/* The key of a dispute about a missing signature has no member, epoch or sequence (docs/formats/disputes.md). */
-static bool is_upheld(const struct dsdn_state *s, const uint8_t receipt[32])
-{
-    enum { RECEIPT_AT = 1 + 32 + 8 + 8, PROVEN = 1 };
-    uint8_t columns[RECEIPT_AT + 32] = {DSDN_DISPUTE_MISSING}, dispute[32];
-    memcpy(columns + RECEIPT_AT, receipt, 32);
-    dsdn_tagged("dsdn/dispute/2", columns, sizeof columns, dispute);
-    uint32_t row = dsdn_dispute_find(s, dispute);
-    return row != DSDN_NO_ROW && dsdn_dispute_at(s, row)->result == PROVEN;
-}
-
 /* Whose seats have a bit; without a committee it was one key. */
 static void tell_signed(struct money_story *m, const struct dsdn_state *s, const struct dsdn_row_receipt *r)
 {
@@ -324,7 +312,7 @@ static void tell_signed(struct money_story *m, const struct dsdn_state *s, const
         tell(m, SIGNED_BY_MANY, r->signed_ms, number(&w, 0, r->epoch), names, number(&w, 1, unnamed));
     else if (len)
         tell(m, SIGNED_BY_SEATS, r->signed_ms, number(&w, 0, r->epoch), names);
-    else if (is_upheld(s, r->receipt))
+    else if (dsdn_dispute_upheld(s, r->receipt))
         tell(m, UPHELD, r->signed_ms);
     else
         tell(m, SIGNED, r->signed_ms, number(&w, 0, r->epoch));

@@ -176,6 +176,14 @@ static dsdn_outcome accuse(struct dsdn_context *c, const struct dsdn_ev_dispute_
     return DSDN_RESULT(OK);
 }
 
+bool dsdn_dispute_upheld(const struct dsdn_state *s, const uint8_t receipt[32])
+{
+    uint8_t key[32];
+    key_of(&(struct fault){.kind = DSDN_DISPUTE_MISSING, .member = none, .receipt = receipt}, key);
+    uint32_t row = dsdn_dispute_find(s, key);
+    return row != DSDN_NO_ROW && dsdn_dispute_at(s, row)->result == PROVEN;
+}
+
 struct dsdn_dispute_losses dsdn_dispute_losses(const struct dsdn_state *s, const uint8_t key[32])
 {
     const struct dsdn_table *t = &s->tables[dsdn_TABLE_dispute];

@@ -28,6 +28,9 @@ bool dsdn_dispute_proves(const struct dsdn_state *s, const uint8_t genesis[32], 
 struct dsdn_row_receipt;
 uint64_t dsdn_dispute_waiting_since(const struct dsdn_state *s, const struct dsdn_row_receipt *r);
 
+/* dsdn_dispute_upheld says whether a dispute about this receipt's missing signature was upheld. */
+bool dsdn_dispute_upheld(const struct dsdn_state *s, const uint8_t receipt[32]);
+
 /* dsdn_dispute_losses: how often a key was convicted, or paid for who was, and the base units that it took.
  * Looks at every row. */
 struct dsdn_dispute_losses {
