@@ -11,12 +11,22 @@ static struct explorer *explorer;
 static struct explorer_query query;
 static struct path directory;
 
+/* Only the newest batch is kept, so a request for an earlier one meets a rollback. */
+static int read_newest(void *self, uint64_t sequence, const struct dsdn_prepared **batch,
+                       struct dsdn_error *error)
+{
+    (void)self, (void)sequence, (void)error;
+    *batch = &rig.chain.log.prepared;
+    return DSDN_OK;
+}
+
 static int begin(void **unused)
 {
     rig_begin(unused);
     directory = scratch_make();
-    return explorer_new(&(struct explorer_options){.directory = directory.text}, rig.chain.log.engine,
-                        &explorer, NULL);
+    succeeds(dsdn_engine_track(rig.chain.log.engine, NULL));
+    return explorer_new(&(struct explorer_options){.directory = directory.text, .read = read_newest},
+                        rig.chain.log.engine, &explorer, NULL);
 }
 
 static int end(void **unused)
@@ -199,6 +209,250 @@ static void the_market_is_not_searched_while_it_is_for_listed_accounts(void **un
     json_has(get("search", "#C/4", NULL), "{'results':[]}");
 }
 
+static void the_fallback_page_has_the_current_quorum_and_the_latest_activation_first(void **unused)
+{
+    (void)unused;
+    json_has(get("fallback", NULL, NULL), "{'origin_height':null,'outage_ms':60000,'list':[]}");
+    rig_head()->has_primary = 1;
+    rig_head()->origin_height = 140;
+    rig_head()->quorum_pct = 75;
+    rig_head()->quorum_set = 2;
+    PUT_SYS(quorum_member, .set_id = BE32(0), .member = ID('O'));
+    PUT_SYS(quorum_member, .set_id = BE32(2), .member = ID('Q'));
+    PUT_SYS(quorum_member, .set_id = BE32(DSDN_EMERGENCY_SET), .member = ID('E'));
+    PUT(fallback, .activation_id = ID('A'), .activated_ms = 1, .activated_at = 9);
+    PUT(fallback, .activation_id = ID('B'), .activated_ms = 2);
+    json_has(get("fallback", NULL, NULL),
+             "{'origin_height':140,'quorum_pct':75,'quorum':[{'validator':{'id':'#Q'}}],"
+             "'emergency':[{'validator':{'id':'#E'}}],'list':[{'activation_id':'#B'},{}]}");
+}
+
+static void each_committee_has_its_own_members(void **unused)
+{
+    (void)unused;
+    memset(rig_head()->authority, 'S', 32);
+    rig_head()->authority_epoch = 255;
+    PUT(ceremony, .session = ID('X'));
+    PUT_SYS(committee, .epoch = BE64(255));
+    PUT_SYS(committee, .epoch = BE64(256));
+    PUT_SYS(committee_member, .epoch = BE64(256), .coordinator_id = ID('C'), .validator_id = ID('V'),
+            .share_index = 3);
+    dsdn_sys_committee_member_erase(rig.s, PUT_SYS(committee_member, .epoch = BE64(255)));
+    dsdn_state_settle(rig.s);
+    json_has(get("committee", NULL, NULL),
+             "{'sequencer':'#S','epoch':255,'ceremony':{'session':'#X'},'list':["
+             "{'members':[{'id':'#C','share_index':3,'validator':{'id':'#V'}}]},{'members':[]}]}");
+}
+
+static void proposals_have_their_rules_and_are_found_by_title(void **unused)
+{
+    (void)unused;
+    setting("vote_quorum_bps", 4100);
+    setting("vote_approval_bps", 5200);
+    setting("vote_ms", 63000);
+    setting("lock_ms", 74000);
+    for (unsigned n = 1; n <= 26; n++)
+        PUT(proposal, .number = BE64(n), .proposer = ID('V'), TEXT(title, "Lower 7 fees"));
+    json_has(get("proposals", NULL, NULL),
+             "{'rules':{'quorum_bps':4100,'approval_bps':5200,'vote_ms':63000,'lock_ms':74000},'next':25}");
+    json_has(get("proposal", "2", NULL), "{'validator':{'id':'#V'},'submission':null,'history':{'list':[]}}");
+    text_has(get("proposal", "27", NULL), "no proposal has this number");
+    text_has(get("proposal", "2x", NULL), "id must be");
+    json_has(get("search", "\tLOWER\t", NULL), "{'results':[{'id':'26'}," EIGHT_MORE "{'id':'17'}]}");
+    json_has(get("search", "7", NULL), "{'results':[{'kind':'proposal','id':'7','name':'Lower 7 fees'}]}");
+}
+
+static void a_search_has_ten_results_of_each_kind(void **unused)
+{
+    (void)unused;
+    for (uint8_t i = 0; i < 11; i++) {
+        PUT_SYS(validator, .id = {0xab, 0xcd, i});
+        PUT(model, .model = {0xab, 0xcd, i});
+    }
+    json_has(get("search", "abcd", NULL),
+             "{'results':[" EIGHT_MORE "{},{'kind':'validator'},{'kind':'market'}," EIGHT_MORE "{}]}");
+    PUT(model, .model = ID('M'), TEXT(name, "tiny"));
+    json_has(get("search", "tin", NULL), "{'results':[{'id':'#M','name':'tiny'}]}");
+    ERASE(model, 'M');
+    json_has(get("search", "#M/8", NULL), "{'results':[]}");
+}
+
+static void an_account_shows_vesting_and_its_first_100_stakes(void **unused)
+{
+    (void)unused;
+    rig_node('K', 'O');
+    memcpy(EDIT(node, 'K')->label, "rack", EDIT(node, 'K')->label_len = 4);
+    PUT(account, .account = ID('K'), .balance = 9, .vest_total = 4, .vest_start = T(5), .vest_len_s = 10);
+    json_has(get("accounts", NULL, "2"),
+             "{'count':3,'list':[{'rank':3,'account':{'name':'rack'},'balance':'5','vesting':'4'}]}");
+    for (uint8_t i = 1; i <= 101; i++)
+        PUT(stake, .beneficiary = ID(i), .staker = ID('K'), .role = DSDN_NODE_ROLE_VALIDATOR, .amount = i);
+    text_has(get("account", "#K", NULL), "\"role\":\"validator\",\"amount\":\"100\",\"unbonding\":\"0\"}]");
+}
+
+/* ---- with batches ---- */
+
+static void apply_at(int seconds)
+{
+    struct log *l = &rig.chain.log;
+    l->next.time_ms = T(seconds);
+    log_prepare(l);
+    log_must(l, dsdn_engine_judge(l->engine, &l->prepared, &dsdn_certificate_verified, &l->error));
+    log_must(l, explorer_apply(explorer, &l->prepared, &l->error));
+    dsdn_engine_seen(l->engine);
+    log_begin(l);
+}
+
+/* Each event names the unknown node N, and is rejected. */
+static void add_transaction(unsigned events)
+{
+    struct chain *c = &rig.chain;
+    log_bundle(&c->log, DSDN_BUNDLE_POOL, &c->keys[ALICE], ++c->nonces[ALICE], T(100));
+    while (events--)
+        log_event(&c->log, dsdn_EVENT_node_deregistered, 1,
+                  &(struct dsdn_ev_node_deregistered){.node_id = KEY_OF('N')});
+    log_end(&c->log);
+}
+
+static void the_market_is_counted_once_for_each_batch(void **unused)
+{
+    (void)unused;
+    setting("claim_ms", 7200000);
+    json_has(get("market", NULL, NULL), "{'head':{'sequence':null},'figures':{'period_ms':7200000}}");
+    PUT(model, .model = ID('M'));
+    json_has(get("market", NULL, NULL), "{'figures':{'models':0}}");
+    apply_at(1);
+    json_has(get("market", NULL, NULL),
+             "{'head':{'sequence':0,'time_ms':1800000001000},'figures':{'models':1}}");
+}
+
+static void the_lists_of_the_log_have_pages_of_25(void **unused)
+{
+    static const char *const rows[][4] = {
+        {"batches", NULL, "99",
+         "{'first':0,'list':[" TWENTY_FOUR_MORE "{'sequence':1,'time_ms':1800000001000}],'next':1}"},
+        {"batches", NULL, "1", "{'list':[{'sequence':0}],'next':null}"},
+        {"batch", "25", NULL, "{'transactions':26,'events':51,'rejected':51,'next':25}"},
+        {"batch", "25", "25", "{'list':[{'bundle':25,'time_ms':1800000025000}],'next':null}"},
+        {"transactions", NULL, "99", "{'count':26,'list':[" TWENTY_FOUR_MORE "{'bundle':1}],'next':26}"},
+        {"transactions", NULL, "26",
+         "{'list':[{'event_count':26,'event':{'description':'ABSENT'}}],'next':null}"},
+        {"transaction", "25.0", NULL, "{'valid_until_ms':1800000100000,'next':25}"},
+        {"transaction", "25.0", "25", "{'list':[{}],'next':null}"},
+        {"history", "#N", NULL, "{'history':{'next':26}}"},
+        {"history", "#N", "26", "{'history':{'next':1}}"},
+        {"history", "#N", "25", "{'history':{'list':[" TWENTY_FOUR_MORE "{}],'next':null}}"},
+        {"search", "#N", NULL, "{'results':[{'kind':'account','id':'#N'}]}"},
+        {"search", "25.0.0.0", NULL, "{'results':[]}"},
+        {"search", "26", NULL, "{'results':[]}"},
+    };
+    char previous[65], publisher[65], expected[256];
+    (void)unused;
+    for (int s = 0; s < 25; s++) apply_at(s);
+    dsdn_hex_encode(rig_head()->batch_hash, 32, previous);
+    dsdn_hex_encode(rig_head()->authority, 32, publisher);
+    for (int i = 0; i < 26; i++) add_transaction(i ? 1 : 26);
+    apply_at(25);
+    for (size_t i = 0; i < COUNT_OF(rows); i++) json_has(get(rows[i][0], rows[i][1], rows[i][2]), rows[i][3]);
+    (void)snprintf(expected, sizeof expected, "{'previous':'%s','publisher':'%s','bytes':%zu}", previous,
+                   publisher, rig.chain.log.batch_len);
+    json_has(get("batch", "25", NULL), expected);
+    text_has(get("transaction", "25.1", NULL), "\"description\":");
+    text_has(get("transaction", "25.x", NULL), "id must be");
+    text_has(get("batch", "24", NULL), "rolled back");
+}
+
+static void a_chart_follows_nodes_and_counts_only_its_own_events(void **unused)
+{
+    (void)unused;
+    rig_price();
+    for (uint8_t id = 'K'; id <= 'M'; id++) rig_node(id, 'O');
+    for (unsigned s = 1; s <= 4; s++) {
+        struct dsdn_row_node node = *EDIT(node, 'K');
+        node.used_bytes = 100 - s;
+        node.status = s == 3 ? DSDN_NODE_QUARANTINED : DSDN_NODE_ACTIVE;
+        rig_put(dsdn_TABLE_node, &node);
+        add_transaction(s);
+        apply_at((int)s);
+    }
+    json_has(get("charts", "1000", NULL),
+             "{'points':[{'events':3,'rejected':3,'stored':97,'nodes_active':2,'nodes_quarantined':1},"
+             "{'events':4,'rejected':4,'stored':96,'nodes_active':3,'nodes_quarantined':0,"
+             "'issued':'150000000000','price':'50000000'}]}");
+    json_has(get("overview", NULL, NULL),
+             "{'accounts':2,'nodes':3,'nodes_active':3,'issued':'150000000000'}");
+    json_has(get("accounts", NULL, NULL), "{'issued':'150000000000'}");
+}
+
+static void a_chart_of_over_96_days_has_steps_of_whole_days(void **unused)
+{
+    (void)unused;
+    apply_at(0);
+    apply_at(100 * 86400);
+    json_has(get("charts", "8294400000", NULL), "{'step_ms':86400000}");
+    json_has(get("charts", NULL, NULL), "{'step_ms':172800000}");
+}
+
+static void a_shared_file_id_leads_to_the_newest_file(void **unused)
+{
+    (void)unused;
+    PUT(object, .object = ID('A'), .root = ID('R'), .visibility = 1, .deleted = 1, .rf = 3, .chunk_count = 5,
+        .declared_cnt = 2);
+    PUT(object, .object = ID('B'), .root = ID('R'));
+    apply_at(1);
+    json_has(get("file", "#R", NULL), "{'id':'#R','key':'#B'}");
+    json_has(get("file", "#A", NULL),
+             "{'id':'#R','public':true,'encrypted':false,'deleted':true,'copies':3,'chunks':5}");
+    json_has(get("search", "#A/8", NULL), "{'results':[{'id':'#A','hash':'#R'}]}");
+}
+
+static void rewards_have_pages_of_25_epochs_and_at_most_32_validators(void **unused)
+{
+    (void)unused;
+    setting("validator_epoch_ms", 2000);
+    PUT(delegation, .delegator = ID('D'), .validator = ID('V'), .shares = 5, .deposited = 50);
+    for (uint64_t epoch = 0; epoch < 26; epoch++) {
+        PUT(delegation_pool, .validator = ID('V'), .bonded = 100 + 6 * epoch, .bonded_shares = 10,
+            .commission = 700);
+        apply_at(2 * (int)epoch + 1);
+    }
+    json_has(get("validator_rewards", "#V", NULL),
+             "{'list':[" TWENTY_FOUR_MORE
+             "{'bonded':'106','shares':'10','commission_bps':700}],'next':1800000002000}");
+    json_has(get("validator_rewards", "#V", "1800000002000"),
+             "{'list':[{'epoch_ms':1800000000000}],'next':null}");
+    json_has(get("delegator_rewards", "#D", "1800000002000"),
+             "{'list':[{'reward':'0','validators':[{'value':'50'}]}],'next':null}");
+    for (uint8_t i = 1; i < 32; i++) PUT(delegation, .delegator = ID('D'), .validator = ID(i));
+    apply_at(51);
+    json_has(get("delegator_rewards", "#D", NULL),
+             "{'complete':true,'next':1800000002000,'list':[" TWENTY_FOUR_MORE
+             "{'reward':'3','validators':[{'validator':{'id':'#V'},'reward':'3','value':'53'}]}]}");
+    PUT(delegation, .delegator = ID('D'), .validator = ID(32));
+    apply_at(51);
+    json_has(get("delegator_rewards", "#D", NULL), "{'complete':false}");
+}
+
+static void a_market_page_looks_at_20000_rows(void **unused)
+{
+    (void)unused;
+    for (uint32_t i = 0; i < 19999; i++) PUT(model, .model = BE32(i));
+    PUT(model, .model = ID('A'), .publisher = ID('P'), TEXT(name, "late"));
+    PUT(model, .model = ID('B'), .publisher = ID('P'), TEXT(name, "later"));
+    json_has(get("models", NULL, NULL), "{'next':25}");
+    json_has(get("models", "#P", NULL), "{'list':[{'id':'#A'}],'next':20000}");
+    json_has(get("models", "#P", "1"), "{'list':[{'id':'#A'},{'id':'#B'}],'next':null}");
+    json_has(get("search", "late", NULL), "{'results':[{'id':'#A'}]}");
+}
+
+static void the_ranking_of_accounts_ends_at_10000(void **unused)
+{
+    (void)unused;
+    for (uint32_t i = 0; i < 10000; i++) PUT(account, .account = BE32(i));
+    json_has(get("accounts", NULL, "9974"), "{'next':9999}");
+    json_has(get("accounts", NULL, "9975"), "{'count':10002,'next':null}");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -212,6 +466,19 @@ int main(void)
         TEST(a_node_has_the_stake_of_its_operator_and_the_subsidy),
         TEST(the_tariff_has_no_figures_before_the_first_price),
         TEST(the_chunks_of_a_file_are_paged_by_their_index),
+        TEST(the_fallback_page_has_the_current_quorum_and_the_latest_activation_first),
+        TEST(each_committee_has_its_own_members),
+        TEST(proposals_have_their_rules_and_are_found_by_title),
+        TEST(a_search_has_ten_results_of_each_kind),
+        TEST(an_account_shows_vesting_and_its_first_100_stakes),
+        TEST(the_market_is_counted_once_for_each_batch),
+        TEST(the_lists_of_the_log_have_pages_of_25),
+        TEST(a_chart_follows_nodes_and_counts_only_its_own_events),
+        TEST(a_chart_of_over_96_days_has_steps_of_whole_days),
+        TEST(a_shared_file_id_leads_to_the_newest_file),
+        TEST(rewards_have_pages_of_25_epochs_and_at_most_32_validators),
+        TEST(a_market_page_looks_at_20000_rows),
+        TEST(the_ranking_of_accounts_ends_at_10000),
         TEST(the_market_is_not_searched_while_it_is_for_listed_accounts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

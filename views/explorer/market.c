@@ -12,9 +12,10 @@ int route_market(struct reply *r)
     struct explorer *e = r->e;
     const struct dsdn_sys_row_head *head = dsdn_head(r->s);
     int rc = check_market(r);
-    if (!rc && e->counted != head->sequence) rc = market_count(r->s, head->time_ms, &e->figures, r->error);
+    if (!rc && e->counted != head->sequence + 1)
+        rc = market_count(r->s, head->time_ms, &e->figures, r->error);
     if (rc) return rc;
-    e->counted = head->sequence;
+    e->counted = head->sequence + 1;
     market_put_figures(r->t, &e->figures);
     return DSDN_OK;
 }

@@ -39,7 +39,7 @@ struct explorer {
     struct dsdn_buffer nodes; /* a struct node_seen for each row of table node */
     uint64_t epoch_ms;        /* start of the current validator epoch */
     struct market_figures figures;
-    uint64_t counted; /* the head's sequence at those figures; 0: there are none */
+    uint64_t counted; /* the head's sequence at those figures, plus 1; 0: there are none */
 
     /* while a batch is applied */
     const struct dsdn_prepared *batch;
