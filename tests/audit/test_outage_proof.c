@@ -7,13 +7,13 @@
 #include "audit/audit.h"
 #include "log/archive.h"
 
-enum { STORY_MAX = 8, INCOMPLETE = DSDN_E_INCOMPLETE };
+enum { STORY_MAX = 9, INCOMPLETE = DSDN_E_INCOMPLETE };
 
 static struct net net;
 static struct path dir;
 static int nodes[STORY_MAX], node_cnt;
 static uint64_t untrusted, unproven; /* so many of the newest heights; one that cannot be had */
-static struct audit_options options;
+static struct audit_options options = {.json = true};
 static char said[8192];
 
 /* ---- what the command asks ---- */
@@ -163,7 +163,6 @@ static int check(int first, int end, bool declares)
     dsdn_archive_writer_close(w);
     options.arguments = arguments;
     options.genesis = "genesis.json";
-    options.json = true;
     memset(said, 0, sizeof said);
     options.out = fmemopen(said, sizeof said - 1, "w");
     int rc = audit_outage(&options, &error);
@@ -254,6 +253,79 @@ static void heights(void **state)
     options.trusted_header = "node";
     assert_int_equal(check(0, 4, false), DSDN_E_UNVERIFIED);
     options.trusted_header = NULL;
+    net_close(&net);
+}
+
+static void reports_name_the_batches(void **state)
+{
+    static const volatile sig_atomic_t stop = 1;
+    (void)state;
+    tell("bbqeq--bR");
+    assert_int_equal(check(1, 8, false), INCOMPLETE);
+    says("{\"seq\":7,");
+    says("\"height\":null");
+    options.json = false;
+    assert_int_equal(check(1, 8, false), INCOMPLETE);
+    says("outage:       batches 2 to 4; 2 certified by the quorum, 1 by the emergency store\n"
+         "primary:      heights 101 to 109, header ");
+    says("pending:      2\n");
+    says("lacks 2 batches in these heights, starting with batch 5");
+    assert_int_equal(check(0, 2, false), INCOMPLETE);
+    assert_null(strstr(said, "outage:"));
+    options.json = true;
+    assert_int_equal(check(1, 9, false), DSDN_E_EQUIVOCATION);
+    assert_int_equal(error.sequence, 8);
+    assert_string_equal(error.message,
+                        "Celestia has a competing batch with this sequence number at height 109, certified");
+    assert_int_equal(check(0, 0, false), INCOMPLETE);
+    assert_non_null(strstr(error.message, "no batches"));
+    options.stop = &stop;
+    assert_int_equal(check(1, 8, false), DSDN_E_INTERRUPTED);
+    options.stop = NULL;
+    net_close(&net);
+}
+
+/* Anybody can post a certificate of a set that does not exist. */
+static void an_unknown_set_matters_only_for_a_pending_batch(void **state)
+{
+    (void)state;
+    tell("bqb");
+    post(nodes[1], 7, 5, 0);
+    need(check(0, 3, false));
+    net_close(&net);
+}
+
+/* Posts a batch with a certificate of set 7 from the first `cnt` of the three members. */
+static void post_for_named_set(int node, int cnt)
+{
+    const struct net_node *n = &net.nodes[node];
+    uint8_t blob[4096] = "DSDC", digest[32], signatures[3][64];
+    const uint8_t *given[3] = {NULL};
+    dsdn_certificate_message(net.genesis.hash, 7, n->header.sequence, n->hash, digest);
+    for (int i = 0; i < cnt; i++) {
+        dsdn_sign(&net.member[i], digest, signatures[i]);
+        given[i] = signatures[i];
+    }
+    size_t at = 4 + dsdn_certificate_encode(7, given, 3, blob + 4, 1024);
+    memcpy(blob + at, n->bytes, n->len);
+    net_blob(&net, blob, at + n->len);
+}
+
+static void named_validators_may_come_in_any_order(void **state)
+{
+    char keys[3][65], list[3 * 65];
+    (void)state;
+    tell("b-b");
+    for (int i = 0; i < 3; i++) dsdn_hex_encode(net.member[i].public_key, 32, keys[i]);
+    (void)snprintf(list, sizeof list, "%s,%s,%s", keys[2], keys[0], keys[1]);
+    options.trusted_validators = list;
+    post_for_named_set(nodes[1], 1);
+    assert_int_equal(check(0, 3, false), INCOMPLETE);
+    post_for_named_set(nodes[1], 2);
+    need(check(0, 3, false));
+    list[70] = 'x';
+    assert_int_equal(check(0, 3, false), DSDN_E_USAGE);
+    options.trusted_validators = NULL;
     net_close(&net);
 }
 
@@ -362,8 +434,13 @@ static void declarations(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(verdicts), cmocka_unit_test(heights),
-                                       cmocka_unit_test(batches), cmocka_unit_test(sets),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(verdicts),
+                                       cmocka_unit_test(heights),
+                                       cmocka_unit_test(batches),
+                                       cmocka_unit_test(sets),
+                                       cmocka_unit_test(reports_name_the_batches),
+                                       cmocka_unit_test(an_unknown_set_matters_only_for_a_pending_batch),
+                                       cmocka_unit_test(named_validators_may_come_in_any_order),
                                        cmocka_unit_test(declarations)};
     dir = scratch_make();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);

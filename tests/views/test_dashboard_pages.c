@@ -108,6 +108,64 @@ static void the_worst_files_come_first(void **unused)
              "{'file':'#D','cause':'removed'},{'file':'#C'},{'file':'#B','cause':'filling'},{'file':'#A'}]}}");
 }
 
+static void equally_short_files_are_ordered_by_age_and_then_by_chunks(void **unused)
+{
+    (void)unused;
+    for (uint8_t i = 0; i < 3; i++) {
+        rig_file('A' + i, 2, 2);
+        rig_chunk('a' + i, 'A' + i, 0);
+    }
+    rig_chunk('d', 'B', 1);
+    memset(EDIT(object, 'C')->root, 'R', 32);
+    rig_replica('c', 'K', DSDN_REPLICA_LIVE);
+    batch(0);
+    for (const char *chunk = "abd"; *chunk; chunk++) rig_replica((uint8_t)*chunk, 'K', DSDN_REPLICA_LIVE);
+    rig_replica('a', 'L', DSDN_REPLICA_ASSIGNED)->deadline_ms = T(20);
+    rig_replica('b', 'L', DSDN_REPLICA_ASSIGNED)->deadline_ms = T(30);
+    rig_replica('d', 'L', DSDN_REPLICA_ASSIGNED)->deadline_ms = T(10);
+    batch(1);
+    json_has(ASK(state, NEWEST), "{'files':{'list':[{'file':'#C','id':'#R','chunks':2},{'file':'#B','until_"
+                                 "ms':1800000090000},{'file':'#A'}]},"
+                                 "'healing':{'copies':3,'until_ms':1800000090000,'list':[{'chunk':'#b'},{'"
+                                 "chunk':'#a'},{'chunk':'#d'}]}}");
+}
+
+static void a_shortage_follows_the_replication_factor_and_the_lost_node(void **unused)
+{
+    (void)unused;
+    rig_file('F', 2, 2);
+    for (uint8_t i = 0; i < 2; i++) {
+        rig_chunk('a' + i, 'F', i);
+        rig_replica('a' + i, 'K', DSDN_REPLICA_LIVE);
+        rig_replica('a' + i, 'L', DSDN_REPLICA_LIVE);
+    }
+    batch(0);
+    EDIT(object, 'F')->rf = 3;
+    batch(1);
+    json_has(ASK(state, NEWEST), "{'files':{'count':1,'lacking_chunks':2}}");
+    ERASE(chunk, 'b');
+    rig_replica('a', 'K', DSDN_REPLICA_SUSPECT);
+    batch(2);
+    rig_replica('a', 'L', DSDN_REPLICA_SUSPECT);
+    batch(3);
+    json_has(ASK(state, NEWEST), "{'files':{'lacking_chunks':1,'list':[{'lost':{'id':'#L'},'since':3}]}}");
+    rig_replica('a', 'K', DSDN_REPLICA_LIVE);
+    rig_replica('a', 'L', DSDN_REPLICA_LIVE);
+    batch(4);
+    json_has(ASK(state, NEWEST),
+             "{'files':{'list':[{'cause':'filling','lost':null}]},'healing':{'takes_ms':null}}");
+    json_has(ASK(course, 0),
+             "{'spans':[{'lacking':0},{'lacking':2},{'lacking':1},{'lacking':1},{'lacking':1}]}");
+}
+
+static void a_node_above_its_capacity_is_full(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'K')->used_bytes = GIB(101);
+    batch(0);
+    json_has(ASK(state, NEWEST), "{'nodes':{'full':1,'list':[{'lacks':67108864}]}}");
+}
+
 static void the_time_to_repair_follows_the_pace_of_ten_minutes(void **unused)
 {
     (void)unused;
@@ -280,6 +338,34 @@ static void leases_run_on_by_themselves_and_the_urgent_come_first(void **unused)
     json_has(ASK(money, 0, .where = "41"), "{'leases':{'count':6,'list':[{'owner':'#A','left':'100'}]}}");
 }
 
+static void a_lease_that_is_over_is_not_behind(void **unused)
+{
+    (void)unused;
+    PUT(lease, .owner = ID('A'), .bytes = 1);
+    PUT(lease, .owner = ID('B'), .bytes = 2);
+    put_lease('C', 1)->over = 1;
+    batch(10);
+    json_has(ASK(money, NEWEST),
+             "{'leases':{'behind':0,'over':1,'list':[{'state':'over'},{'owner':'#B'},{'owner':'#A'}]}}");
+}
+
+static void a_deduction_counts_from_its_batch(void **unused)
+{
+    (void)unused;
+    put_receipt('a', 'K', DSDN_RECEIPT_READY, 10)->kind = DSDN_RECEIPT_STORAGE;
+    put_receipt('b', 'X', DSDN_RECEIPT_PAID, 100);
+    batch(0);
+    EDIT(receipt, 'a')->reward = 7;
+    ERASE(receipt, 'b');
+    batch(1);
+    ERASE(receipt, 'a');
+    EDIT(node, 'K')->status = DSDN_NODE_BANNED;
+    batch(2);
+    json_has(ASK(money, 0), "{'all':{'signed':{'units':'10'}},'nodes':{'list':[{'code':null}]}}");
+    json_has(ASK(money, 1), "{'all':{'earned':'70','signed':{'units':'7'}},'supply':{'receipts':'7'}}");
+    json_has(ASK(money, 2), "{'causes':[{'cause':'lost','units':'7'}],'supply':{'receipts':'0'}}");
+}
+
 static void the_supply_adds_up_over_every_table_that_holds_tokens(void **unused)
 {
     (void)unused;
@@ -378,6 +464,48 @@ static void disputes_that_go_on_come_first_by_deadline(void **unused)
     json_has(ASK(computing, NEWEST, .where = "5858"), "{'games':{'count':3,'list':[{'game':'#i'}]}}");
 }
 
+static void a_reused_row_ends_its_earlier_receipt_workload_or_game(void **unused)
+{
+    (void)unused;
+    put_workloads();
+    PUT(game, .game = ID('g'), .workload = ID('c'));
+    batch(4);
+    ERASE(receipt, 'r');
+    put_receipt('s', 'K', DSDN_RECEIPT_OPEN, 2);
+    ERASE(workload, 'b');
+    PUT_WORK('e', .state = DSDN_WORK_CANCELLED);
+    ERASE(game, 'g');
+    PUT(game, .game = ID('h'), .workload = ID('c'));
+    batch(5);
+    json_has(ASK(money, NEWEST), "{'all':{'given_back':{'units':'40'}},'supply':{'receipts':'2'}}");
+    json_has(ASK(computing, NEWEST), "{'workloads':{'list':[{'workload':'#e','state':'cancelled'},{'workload'"
+                                     ":'#b','how':'expired'},{},{},{}]},"
+                                     "'games':{'going_on':1,'upheld':1}}");
+    ERASE(game, 'h');
+    batch(6);
+    json_has(ASK(computing, NEWEST), "{'games':{'list':[{'game':'#h','challenger':null},{'game':'#g'}]}}");
+    json_has(ASK(computing, NEWEST, .where = "queued"), "{'games':{'count':2,'list':[]}}");
+}
+
+static void a_miss_counts_once_and_from_its_batch(void **unused)
+{
+    (void)unused;
+    PUT_WORK('a', .state = DSDN_WORK_ASSIGNED, .node = ID('L'));
+    PUT_WORK('b', .state = DSDN_WORK_ASSIGNED, .node = ID('K'));
+    PUT_WORK('c', .state = DSDN_WORK_DONE, .node = ID('M'));
+    batch(0);
+    PUT_WORK('a', .state = DSDN_WORK_QUEUED, .tries = 1);
+    batch(1);
+    PUT_WORK('a', .state = DSDN_WORK_QUEUED, .tries = 2);
+    EDIT(workload, 'b')->due_ms = T(9);
+    batch(2);
+    json_has(ASK(computing, 0, .where = "4c4c"), "{'nodes':{'list':[{'missed':0}]}}");
+    json_has(ASK(computing, 1, .where = "4c4c"), "{'nodes':{'list':[{'missed':1}]}}");
+    json_has(ASK(computing, NEWEST),
+             "{'nodes':{'list':[{'done':1},{'missed':1},{'assigned':1}]},"
+             "'workloads':{'list':[{'since_ms':1800000002000},{'since_ms':1800000000000},{}]}}");
+}
+
 static void a_list_has_the_first_twelve(void **unused)
 {
     (void)unused;
@@ -446,6 +574,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_short_chunk_keeps_its_cause_and_its_batch),
         TEST(the_worst_files_come_first),
+        TEST(equally_short_files_are_ordered_by_age_and_then_by_chunks),
+        TEST(a_shortage_follows_the_replication_factor_and_the_lost_node),
+        TEST(a_node_above_its_capacity_is_full),
         TEST(the_time_to_repair_follows_the_pace_of_ten_minutes),
         TEST(a_node_is_full_when_the_largest_chunk_does_not_fit),
         TEST(the_largest_zones_come_first),
@@ -454,10 +585,14 @@ int main(void)
         TEST(refunds_are_grouped_by_cause),
         TEST(a_receipt_whose_end_was_postponed_can_still_be_refuted),
         TEST(leases_run_on_by_themselves_and_the_urgent_come_first),
+        TEST(a_lease_that_is_over_is_not_behind),
+        TEST(a_deduction_counts_from_its_batch),
         TEST(the_supply_adds_up_over_every_table_that_holds_tokens),
         TEST(every_kind_of_workload_has_a_name),
         TEST(workloads_are_listed_by_their_latest_change),
         TEST(disputes_that_go_on_come_first_by_deadline),
+        TEST(a_reused_row_ends_its_earlier_receipt_workload_or_game),
+        TEST(a_miss_counts_once_and_from_its_batch),
         TEST(a_list_has_the_first_twelve),
         TEST(the_table_browser_has_25_rows_in_key_order),
         TEST(the_page_of_a_catalogue_gets_its_rows_at_any_batch),

@@ -214,6 +214,81 @@ static void the_job_descriptions_mount_each_directory_once(void **state)
     assert_int_equal(json_array_size(member("spec.template.spec.volumes")), 2);
 }
 
+static void a_job_for_celestia_takes_its_secrets_from_kubernetes(void **state)
+{
+    static struct plan plan = {.dir = "it's $(X)", .mode = SHARD_HEIGHTS, .task_cnt = 2};
+    static const char token[] = "{'name':'DA_AUTH_TOKEN','valueFrom':{'secretKeyRef':{'name':'dsdn-shard','"
+                                "key':'token','optional':true}}}";
+    const char *const shared[] = {plan.dir, NULL};
+    (void)state;
+    assert_int_equal(mkdir(plan.dir, 0777), 0);
+    assert_int_equal(scripts_write(&plan, shared, NULL), DSDN_OK);
+    assert_non_null(strstr(file_text("it's $(X)/slurm.sh"), "shard run 'it'\\''s $(X)' "));
+    look_at("it's $(X)/kubernetes.json");
+    has_number("spec.parallelism", 2);
+    assert_int_equal(json_array_size(member("spec.template.spec.volumes")), 1);
+    assert_string_equal(json_string_value(member("spec.template.spec.containers.0.command.3")), "it's $$(X)");
+    has_string("spec.template.spec.containers.0.command.6", "$(SOURCE)");
+    has("spec.template.spec.containers.0.env",
+        "[%s,{'name':'SOURCE','valueFrom':{'secretKeyRef':{'name':'dsdn-shard','key':'source'}}}]", token);
+    plan.source = "celestia:";
+    assert_int_equal(scripts_write(&plan, shared, NULL), DSDN_OK);
+    look_at("it's $(X)/kubernetes.json");
+    has("spec.template.spec.containers.0.env", "[%s]", token);
+}
+
+static void plans_and_keys_have_further_conditions(void **state)
+{
+    const struct refused rows[] = {
+        {PLANNING("log", .shards = 2, .output = "-"), DSDN_E_USAGE, "cannot go to standard output"},
+        {PLANNING("log", .shards = 2, .output = NULL), DSDN_E_USAGE, "and -o DIR"},
+        {PLANNING("log", .shards = 2, .output = "\xff"), DSDN_E_USAGE, "must be UTF-8"},
+        {PLANNING("x://y", .shards = 2, .force = true), DSDN_E_USAGE, "not a source by itself"},
+        {PLANNING("log", .shards = 2, .force = true, .witness = {{"x"}, 1}), DSDN_E_USAGE,
+         "for a Celestia node"},
+        {TASK(0, .worker_key = "key"), DSDN_E_USAGE, "require --expect-plan"},
+        {MERGING(.workers = ZEROS), DSDN_E_USAGE, "require --expect-plan"},
+        {TASK(0, .quiet = true), DSDN_E_WRONG_GENESIS, "another network"},
+        {TASK(0, .genesis = "log.json"), DSDN_OK, ""},
+    };
+    (void)state;
+    make_plan(PLANNING("trimmed", .shards = 3, .checkpoints = "log.d", .genesis = "log.json", .quiet = true));
+    says("tasks:        2\nbatches:      5..11\n");
+    assert_string_equal(last.err, "");
+    look_at("p/kubernetes.json");
+    has("spec.template.spec.volumes.1.hostPath.path", "'%s/trimmed'", work.text);
+    copy_file("foreign.json", "p/genesis.json");
+    all_fail(audit_shard, rows);
+    stopped = 1;
+    fails(audit_shard, PLANNING("log", .shards = 2, .force = true), DSDN_E_INTERRUPTED, "");
+}
+
+static void a_task_checks_its_checkpoint_again(void **state)
+{
+    (void)state;
+    make_log("moving", (struct flaws){.missing = 5});
+    make_plan(PLANNING("moving", .shards = 3, .checkpoints = "moving.d"));
+    run_tasks(3);
+    copy_file("moving.d/000000000000.checkpoint", "moving.d/000000000004.checkpoint");
+    fails(audit_shard, TASK(2, .quiet = true), DSDN_E_UNVERIFIED, "before batch 1, not before batch 5");
+    assert_int_equal(unlink("moving.d/000000000000.checkpoint"), 0);
+    fails(audit_shard, TASK(1, .quiet = false), DSDN_E_NOT_FOUND, "");
+    notes("stopped at a problem");
+}
+
+static void a_task_waits_for_the_worker_that_has_its_lock(void **state)
+{
+    (void)state;
+    make_plan(PLANNING("log", .shards = 1));
+    int fd = open("p/0.lock", O_RDWR | O_CREAT, 0600);
+    assert_int_equal(dsdn_io_lock(&dsdn_io_system, fd, "p/0.lock", NULL), DSDN_OK);
+    stopped = 1;
+    fails(audit_shard, TASK(0, .quiet = false), DSDN_E_INTERRUPTED, "");
+    close(fd);
+    notes("waiting for another worker");
+    assert_false(exists("p/0.result"));
+}
+
 /* ---- tasks ---- */
 
 static void a_result_has_its_share_of_the_report(void **state)
@@ -555,6 +630,10 @@ int test_shards(void)
         cmocka_unit_test(the_last_task_is_doubted_like_the_others),
         cmocka_unit_test(a_long_list_of_tasks_is_cut_short),
         cmocka_unit_test(the_record_of_a_height_is_read_strictly),
+        cmocka_unit_test(a_job_for_celestia_takes_its_secrets_from_kubernetes),
+        cmocka_unit_test(plans_and_keys_have_further_conditions),
+        cmocka_unit_test(a_task_checks_its_checkpoint_again),
+        cmocka_unit_test(a_task_waits_for_the_worker_that_has_its_lock),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("shards", tests, set_up, rig_close);
