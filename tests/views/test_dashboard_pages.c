@@ -158,6 +158,31 @@ static void a_shortage_follows_the_replication_factor_and_the_lost_node(void **u
              "{'spans':[{'lacking':0},{'lacking':2},{'lacking':1},{'lacking':1},{'lacking':1}]}");
 }
 
+static void files_end_with_their_lease(void **unused)
+{
+    (void)unused;
+    PUT(lease, .owner = ID('P'));
+    rig_file('F', 1, 1);
+    rig_file('G', 1, 1);
+    PUT(object, .object = ID('H'), .owner = {'P', 'P'});
+    rig_chunk('C', 'F', 0);
+    rig_replica('C', 'K', DSDN_REPLICA_LIVE);
+    batch(0);
+    rig_drop('C', 'K');
+    batch(1);
+    PUT(lease, .owner = ID('P'), .over = 1, .ended_ms = T(2), .generation = 1);
+    batch(2);
+    EDIT(object, 'G')->generation = 1;
+    EDIT(object, 'G')->life = 1;
+    batch(3);
+    PUT(lease, .owner = ID('P'), .over = 1, .ended_ms = T(4), .generation = 2);
+    batch(4);
+    json_has(ASK(state, 1), "{'files':{'count':3,'lost':1}}");
+    json_has(ASK(state, 2), "{'files':{'count':1,'lost':0,'list':[]}}");
+    json_has(ASK(state, 3), "{'files':{'count':2}}");
+    json_has(ASK(state, 4), "{'files':{'count':1}}");
+}
+
 static void a_node_above_its_capacity_is_full(void **unused)
 {
     (void)unused;
@@ -576,6 +601,7 @@ int main(void)
         TEST(the_worst_files_come_first),
         TEST(equally_short_files_are_ordered_by_age_and_then_by_chunks),
         TEST(a_shortage_follows_the_replication_factor_and_the_lost_node),
+        TEST(files_end_with_their_lease),
         TEST(a_node_above_its_capacity_is_full),
         TEST(the_time_to_repair_follows_the_pace_of_ten_minutes),
         TEST(a_node_is_full_when_the_largest_chunk_does_not_fit),

@@ -50,7 +50,7 @@ static struct sum sum_of_state(const struct dsdn_state *s)
         if (dsdn_table_live(&s->tables[dsdn_TABLE_chunk], i) && dsdn_heal_plan(s, 0, i, &heal))
             sum.lacking += mix(dsdn_chunk_at(s, i)->chunk, heal.live, heal.assigned, heal.rf);
     for (uint32_t i = 0; i < s->tables[dsdn_TABLE_object].row_end; i++)
-        sum.files += !dsdn_object_at(s, i)->deleted;
+        sum.files += !dsdn_object_gone(s, dsdn_object_at(s, i));
     for (uint32_t i = 0; i < s->tables[dsdn_TABLE_node].row_end; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
         uint64_t capacity = (uint64_t)n->capacity_gb << 30;

@@ -10,6 +10,7 @@
 /* What was seen of a file. */
 struct file {
     uint32_t parts; /* the newest, + 1 */
+    uint32_t next;  /* in its list of files_of, + 1 */
     uint32_t life;
     uint8_t rf, deleted;
     bool seen;
@@ -198,19 +199,47 @@ static int each_part(struct history *h, const struct dsdn_state *s, uint32_t num
     return rc;
 }
 
+/* The newest file, + 1, of all owners whose keys begin with the same two bytes.  NULL: no memory. */
+static uint32_t *files_of(struct history *h, const uint8_t owner[32], struct dsdn_error *error)
+{
+    return history_room(&h->owners, (size_t)owner[0] << 8 | owner[1], sizeof(uint32_t), error);
+}
+
 int history_file(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
 {
     struct file *f = history_room(&h->files, row, sizeof *f, error);
     if (!f) return DSDN_E_NO_MEMORY;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     if (bucket_is_head(o->root)) return DSDN_OK; /* it has no chunks, and is no file */
-    bool same = f->seen && f->life == o->life && f->rf == o->rf && f->deleted == o->deleted;
+    if (!f->seen) {
+        uint32_t *newest = files_of(h, o->owner, error);
+        if (!newest) return DSDN_E_NO_MEMORY;
+        f->next = *newest;
+        *newest = row + 1;
+    }
+    bool deleted = dsdn_object_gone(s, o);
+    bool same = f->seen && f->life == o->life && f->rf == o->rf && f->deleted == deleted;
     if (same) return DSDN_OK;
-    h->now.files += !o->deleted;
+    h->now.files += !deleted;
     h->now.files -= f->seen && !f->deleted;
     f->seen = true;
     f->life = o->life;
     f->rf = o->rf;
-    f->deleted = o->deleted;
+    f->deleted = deleted;
     return each_part(h, s, f->parts, error);
+}
+
+/* The end of a lease deletes its owner's files without changing their rows. */
+int history_lease(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
+{
+    const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
+    uint64_t *ended_ms = history_room(&h->lease_ends, row, sizeof *ended_ms, error);
+    const uint32_t *newest = files_of(h, lease->owner, error);
+    if (!ended_ms || !newest) return DSDN_E_NO_MEMORY;
+    if (*ended_ms == lease->ended_ms) return DSDN_OK;
+    *ended_ms = lease->ended_ms;
+    int rc = DSDN_OK;
+    for (uint32_t file = *newest; !rc && file; file = ((const struct file *)h->files.start)[file - 1].next)
+        rc = history_file(h, s, file - 1, error);
+    return rc;
 }

@@ -1,5 +1,6 @@
 #include "views/dashboard/history.h"
 
+#include "roles/rent/queries.h"
 #include "statemachine/system.h"
 
 #include <stdlib.h>
@@ -47,8 +48,8 @@ int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_err
 void history_free(struct history *h)
 {
     if (!h) return;
-    struct dsdn_pages *const pages[] = {&h->points, &h->refusals, &h->parts, &h->part_of,
-                                        &h->files,  &h->nodes,    &h->used};
+    struct dsdn_pages *const pages[] = {&h->points, &h->refusals, &h->parts,  &h->part_of,   &h->files,
+                                        &h->nodes,  &h->used,     &h->owners, &h->lease_ends};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
     spans_free(&h->lacks);
     spans_free(&h->full);
@@ -75,6 +76,7 @@ static int each_changed(struct history *h, const struct dsdn_state *s, uint32_t 
 static int take_storage(struct history *h, const struct dsdn_state *s, struct dsdn_error *error)
 {
     int rc = each_changed(h, s, dsdn_TABLE_object, history_file, error);
+    if (!rc && dsdn_rent_known(s)) rc = each_changed(h, s, dsdn_TABLE_lease, history_lease, error);
     if (!rc) rc = each_changed(h, s, dsdn_TABLE_chunk, history_chunk, error);
     if (!rc) rc = each_changed(h, s, dsdn_TABLE_node, history_node, error);
     if (!rc) rc = each_changed(h, s, dsdn_TABLE_zone, history_zone, error);

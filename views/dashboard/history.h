@@ -94,6 +94,7 @@ struct history {
     struct money money;
     struct row_history rows;
     struct dsdn_pages points, refusals, parts, part_of, files, nodes, used;
+    struct dsdn_pages owners, lease_ends; /* see history_lease */
     uint32_t point_cnt, part_cnt;
     size_t refused_cnt;
     struct point now; /* the newest */
@@ -135,6 +136,7 @@ void *history_room(struct dsdn_pages *p, size_t number, size_t size, struct dsdn
  */
 int history_chunk(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error);
 int history_file(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error);
+int history_lease(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error);
 int history_node(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error);
 int history_zone(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error);
 
