@@ -477,7 +477,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_key(t, "run");
     put_report(t, run, rc, failure);
     picture_members(run->picture, t, run->input.catalogue);
-    recovery_member(&run->recovery, t);
+    recovery_member(&run->recovery, run->session.engine, t);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     int failed = dsdn_text_status(t, error);

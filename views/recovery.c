@@ -88,13 +88,21 @@ static void put_cases(struct dsdn_text *t, const char *key, uint64_t cnt, const 
     dsdn_text_close(t, '}');
 }
 
-void recovery_member(const struct recovery *r, struct dsdn_text *t)
+/* A file's deletion, or the end of its lease, does not change the row of a chunk that has no replicas. */
+static bool is_open(const struct recovery_chunk *c, const struct dsdn_engine *e)
+{
+    if (!c->lost || !e) return c->lost;
+    uint32_t row = dsdn_chunk_find(dsdn_engine_state(e), c->key);
+    return row != DSDN_NO_ROW && !dsdn_chunk_to_go(dsdn_engine_state(e), row);
+}
+
+void recovery_member(const struct recovery *r, const struct dsdn_engine *e, struct dsdn_text *t)
 {
     struct recovery_case oldest = {0};
     uint64_t open_cnt = 0;
     if (!r->begun) return;
     for (uint32_t row = 0; row < r->chunk_cap; row++)
-        if (r->chunks[row].lost) keep_longer(&oldest, !open_cnt++, &r->chunks[row], r->now_ms);
+        if (is_open(&r->chunks[row], e)) keep_longer(&oldest, !open_cnt++, &r->chunks[row], r->now_ms);
     dsdn_text_key(t, "recovery");
     dsdn_text_open(t, '{');
     put_cases(t, "healed", r->healed_cnt, &r->longest);

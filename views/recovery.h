@@ -25,8 +25,9 @@ struct recovery {
 
 /* Adds the batch that was just applied.  The engine must have the storage tables and the option `changes`.  NO_MEMORY. */
 int recovery_batch(struct recovery *r, const struct dsdn_engine *e, struct dsdn_error *error);
-/* Writes the member `recovery` of the open object, unless no batch was added (docs/formats/dsdn-replay.schema.json). */
-void recovery_member(const struct recovery *r, struct dsdn_text *t);
+/* Writes the member `recovery` of the open object, unless no batch was added
+ * (docs/formats/dsdn-replay.schema.json). The engine says which chunks have been deleted; it may be NULL. */
+void recovery_member(const struct recovery *r, const struct dsdn_engine *e, struct dsdn_text *t);
 void recovery_free(struct recovery *r);
 
 #endif

@@ -237,7 +237,7 @@ static void after_batch(int seconds, uint8_t chunk, uint32_t row)
     change = (struct dsdn_old_value){.table = dsdn_TABLE_chunk, .row = row, .key = ID(chunk)};
     rig_head()->time_ms = T(seconds);
     succeeds(recovery_batch(&recovery, rig.chain.log.engine, NULL));
-    recovery_member(&recovery, object());
+    recovery_member(&recovery, rig.chain.log.engine, object());
 }
 
 static void has_live(int seconds, uint8_t chunk, uint8_t live)
@@ -250,7 +250,7 @@ static void recovery_lasts_from_the_first_loss_until_all_are_back(void **unused)
 {
     (void)unused;
     recovery = (struct recovery){.begun = false};
-    recovery_member(&recovery, object());
+    recovery_member(&recovery, rig.chain.log.engine, object());
     writes("{'recovery':'ABSENT'}");
     rig_chunk('B', 'F', 1);
     EDIT(chunk, 'B')->live_cnt = 2;
@@ -277,6 +277,19 @@ static void recovery_lasts_from_the_first_loss_until_all_are_back(void **unused)
     ERASE(chunk, 'B');
     after_batch(30, 'B', row);
     writes("{'recovery':{'healed':{'count':3},'open':{'count':0}}}");
+    recovery_free(&recovery);
+}
+
+static void the_loss_of_a_deleted_file_is_not_open(void **unused)
+{
+    (void)unused;
+    recovery = (struct recovery){.begun = false};
+    has_live(0, 'C', 1);
+    has_live(1, 'C', 0);
+    writes("{'recovery':{'open':{'count':1}}}");
+    EDIT(object, 'F')->deleted = 1;
+    after_batch(2, 'X', DSDN_NO_ROW);
+    writes("{'recovery':{'healed':{'count':0},'open':{'count':0}}}");
     recovery_free(&recovery);
 }
 
@@ -570,6 +583,7 @@ int main(void)
         FILE_TEST(each_replica_is_explained_once_in_the_order_of_chunks),
         FILE_TEST(a_replica_that_nobody_can_take_names_each_obstacle),
         FILE_TEST(recovery_lasts_from_the_first_loss_until_all_are_back),
+        FILE_TEST(the_loss_of_a_deleted_file_is_not_open),
         VIEW_TEST(the_market_needs_protocol_5_and_paid_work),
         VIEW_TEST(an_id_is_found_by_eight_or_more_digits),
         VIEW_TEST(the_book_lists_the_best_offer_first),
