@@ -543,10 +543,6 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     assert_true(nonce_of(BOB) == 2 && net.push_cnt == 33 && net.out_max == 16);
     client_raw_quote(rig.client, &u, &q);
     assert_true(!q.paid && !q.fee && !q.pay);
-    struct raw_upload longer = u;
-    longer.put.days = UINT32_MAX; /* more than the lease has */
-    client_raw_quote(rig.client, &longer, &q);
-    assert_true(!q.paid && q.pay);
 
     u.cnt = 1;
     rig.ticks += 20 * SECOND_MS;
@@ -554,6 +550,13 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     *net.trace = 0;
     fails(INCOMPLETE, "only 0 of 1", client_raw_store(rig.client, &u, no_error()));
     assert_true(strlen(net.trace) == 2 && net.trace[0] != net.trace[1] && nonce_of(BOB) == 2);
+
+    /* At this price the lease lasts for less than a day.  Only explicit days extend it. */
+    chain_set(&chain, "storage_price", 10000 * PRICE);
+    for (u.put.days = 0; u.put.days < 2; u.put.days++) {
+        client_raw_quote(rig.client, &u, &q);
+        assert_int_equal(q.pay != 0, u.put.days);
+    }
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_network, rig_end)
