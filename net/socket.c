@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <wslay/wslay.h>
 
-enum { PING_MS = 20000, GONE_MS = 60000, KEY_MAX = 64 };
+enum { PING_MS = 20000, GONE_MS = 60000, KEY_MAX = 64, QUEUE_MAX = 1024 };
 
 struct dsdn_socket {
     struct dsdn_server *server;
@@ -27,6 +27,12 @@ struct dsdn_socket {
 
 /* ---- bytes ---- */
 
+/* Each ping or request queues a response, so a client that does not read is not read either. */
+static bool is_full(const struct dsdn_socket *s)
+{
+    return dsdn_socket_queued(s) >= QUEUE_MAX;
+}
+
 static ssize_t on_recv(wslay_event_context_ptr frames, uint8_t *out, size_t cap, int flags, void *self)
 {
     struct dsdn_socket *s = self;
@@ -36,6 +42,10 @@ static ssize_t on_recv(wslay_event_context_ptr frames, uint8_t *out, size_t cap,
         memcpy(out, s->early + s->early_at, len);
         s->early_at += len;
         return (ssize_t)len;
+    }
+    if (is_full(s)) {
+        wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
+        return -1;
     }
     ssize_t got = recv(s->fd, out, cap, 0);
     if (got > 0) return got;
@@ -81,11 +91,11 @@ static void on_ready(uv_poll_t *poll, int status, int events)
 {
     struct dsdn_socket *s = poll->data;
     bool readable = (events & UV_READABLE) || s->early_at < s->early_len;
-    if (readable) s->heard_ms = uv_now(poll->loop);
+    if (readable && !is_full(s)) s->heard_ms = uv_now(poll->loop);
     bool fine = status == 0 && !s->ending && (!readable || wslay_event_recv(s->frames) == 0) && !s->ending &&
                 wslay_event_send(s->frames) == 0;
     if (!s->upgraded) return; /* a message ended everything */
-    int read = wslay_event_want_read(s->frames) ? UV_READABLE : 0;
+    int read = wslay_event_want_read(s->frames) && !is_full(s) ? UV_READABLE : 0;
     int write = wslay_event_want_write(s->frames) ? UV_WRITABLE : 0;
     if (!fine || !(read | write))
         finish(s);

@@ -1,7 +1,7 @@
 /* socket.h: WebSockets (RFC 6455): a request that becomes a connection for messages both ways.
  *
  * Over libwslay.  Pings are answered, and sent to a client that says nothing for 20 seconds; one that says
- * nothing for a minute is gone. */
+ * nothing for a minute is gone.  Nothing is read from a client while 1024 messages are queued for it. */
 #ifndef DSDN_NET_SOCKET_H
 #define DSDN_NET_SOCKET_H
 

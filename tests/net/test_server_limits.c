@@ -457,6 +457,37 @@ static void unusual_heads_get_their_responses(void **state)
         if (!strstr(hear(ask(cases[i][0])), cases[i][1])) fail_msg("%s%s", cases[i][0], heard);
 }
 
+/* Returns how many pings the server accepts from a client that does not read. */
+static ssize_t ping_until_blocked(int fd)
+{
+    uint8_t pings[100][6] = {{0}};
+    ssize_t cnt = 0;
+    for (size_t i = 0; i < COUNT(pings); i++) dsdn_store16(pings[i], 0x8089);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){4096}, sizeof(int)), 0);
+    for (; send(fd, pings, sizeof pings, MSG_DONTWAIT) > 0; settle()) {
+        cnt += 100;
+        assert_true(cnt < 2000000);
+    }
+    return cnt;
+}
+
+static void a_websocket_is_not_read_while_its_queue_is_full(void **state)
+{
+    (void)state;
+    restart(0, NULL);
+    closed_cnt = 0;
+    int fd = ask(UPGRADE("13"));
+    assert_int_equal(status_of(fd), 101);
+    ssize_t cnt = ping_until_blocked(fd), total = 0;
+    for (ssize_t got; (got = recv(fd, heard, sizeof heard, MSG_DONTWAIT)) > 0; settle()) total += got;
+    assert_true(cnt >= 1024 && total == 2 * cnt);
+    (void)ping_until_blocked(fd);
+    pass(59999);
+    assert_int_equal(closed_cnt, 0);
+    pass(1);
+    assert_int_equal(closed_cnt, 1);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -473,7 +504,8 @@ int main(void)
                                        TEST(a_feed_holds_only_what_is_unread_and_within_its_limit),
                                        TEST(a_handler_can_end_its_request_in_several_ways),
                                        TEST(time_in_which_the_server_holds_a_body_does_not_count_against_it),
-                                       TEST(unusual_heads_get_their_responses)};
+                                       TEST(unusual_heads_get_their_responses),
+                                       TEST(a_websocket_is_not_read_while_its_queue_is_full)};
     signal(SIGPIPE, SIG_IGN);
     return uv_loop_init(&loop) || cmocka_run_group_tests(tests, NULL, NULL) || uv_loop_close(&loop);
 }
