@@ -10,6 +10,7 @@
 #include "adapters/devnet/node.h"
 #include "tests/support/celestia_util.h"
 
+#include <sodium.h>
 #include <time.h>
 
 static const struct dsdn_celestia_time genesis = {1700000000, 0};
@@ -545,6 +546,42 @@ static void a_block_takes_200_transactions(void **state)
     dsdn_devnet_chain_free(chain);
 }
 
+static void append_base64(char *out, const void *bytes, size_t len)
+{
+    size_t at = strlen(out);
+    if (at) out[at++] = '.';
+    sodium_bin2base64(out + at, DSDN_DEVNET_TOKEN_MAX - at, bytes, len,
+                      sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+}
+
+static void signed_tokens_allow_only_what_they_name(void **state)
+{
+    static const struct {
+        const char *algorithm, *claims;
+        uint32_t allowed;
+    } cases[] = {{"HS256", "{\"Allow\":[\"public\",\"admin\"]}", 9},
+                 {"HS256", "{\"Allow\":[\"rea\",\"admins\",1,\"write\"]}", 4},
+                 {"HS257", "{\"Allow\":[\"read\"]}", 0},
+                 {"HS2560", "{\"Allow\":[\"read\"]}", 0},
+                 {"HS256", "{\"Allow\":[\"read\"]", 0},
+                 {"HS256", "{\"Allow\":[\"read\"],\"ExpiresAt\":\"soon\"}", 0},
+                 {"HS256", "{\"Allow\":[\"read\"],\"ExpiresAt\":\"1969-12-31T23:59:59Z\"}", 0}};
+    uint8_t secret[32] = {1}, mac[32];
+    char header[32], token[DSDN_DEVNET_TOKEN_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        *token = 0;
+        append_base64(token, header,
+                      (size_t)snprintf(header, sizeof header, "{\"alg\":\"%s\"}", cases[i].algorithm));
+        append_base64(token, cases[i].claims, strlen(cases[i].claims));
+        crypto_auth_hmacsha256(mac, (const uint8_t *)token, strlen(token), secret);
+        append_base64(token, mac, sizeof mac);
+        assert_int_equal(dsdn_devnet_token_check(secret, token, strlen(token), 0), cases[i].allowed);
+    }
+    assert_int_equal(dsdn_devnet_token_make(secret, 1, 253402300799, token, NULL), DSDN_OK);
+    assert_int_equal(dsdn_devnet_token_make(secret, 1, 253402300800, token, NULL), DSDN_E_USAGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -565,6 +602,7 @@ int main(void)
         cmocka_unit_test(configurations_at_their_limits),
         cmocka_unit_test(block_times_follow_the_clock_but_always_rise),
         cmocka_unit_test(a_block_takes_200_transactions),
+        cmocka_unit_test(signed_tokens_allow_only_what_they_name),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

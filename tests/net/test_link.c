@@ -522,6 +522,102 @@ static int teardown(void **state)
     return uv_loop_close(&loop);
 }
 
+/* A stream on a socket pair, whose address is only stated. */
+static int adopt_from(const char *network, unsigned host, const char *text)
+{
+    struct connection_stream stream = {.remote.way = WAY_RELAY};
+    int pair[2];
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    assert_int_equal(write(pair[0], text, strlen(text)), strlen(text));
+    assert_true(ip_parse(network, 1, &stream.remote.address));
+    stream.remote.address.ip[15] = (uint8_t)host;
+    stream.fd = pair[1];
+    listener_adopt(listener, &stream);
+    return pair[0];
+}
+
+static void private_and_known_addresses_have_no_group_rate(void **state)
+{
+    static const struct {
+        const char *network;
+        unsigned hosts, started;
+    } cases[] = {{"12.0.0.0", 51, 50}, {"10.0.0.0", 51, 51}, {"12.1.0.0", 51, 51}, {"12.1.0.0", 1, 32}};
+    int fds[51];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, close_listener(state)) {
+        listen_on("127.0.0.1:0", false);
+        for (unsigned n = 0; n < 51; n++)
+            fds[n] = adopt_from(cases[i].network, 1 + n % cases[i].hosts, "\x16xxxxxxxx");
+        assert_int_equal(count_closed(fds, 51), cases[i].started);
+        close_all(fds, 51);
+    }
+}
+
+static void another_address_does_not_restore_a_spent_burst(void **state)
+{
+    (void)state;
+    listen_on("127.0.0.1:0", false);
+    for (unsigned i = 0; i < 34; i++) {
+        int fd = adopt_from("12.0.0.0", i == 32 ? 2 : 1, "\x16xxxxxxxx");
+        assert_int_equal(is_closed(fd), i < 33);
+        close(fd);
+    }
+}
+
+static void loopback_and_ended_connections_take_no_place(void **state)
+{
+    int fds[65 + 256];
+    (void)state;
+    listen_on("127.0.0.1:0", false);
+    close(adopt_from("12.0.0.0", 1, "\x16xxxxxxxx"));
+    for (unsigned i = 0; i < 65 + 256; i++)
+        fds[i] = adopt_from(i < 65 ? "127.0.0.0" : "12.0.0.0", 1 + i % 4, "\x16");
+    assert_int_equal(count_closed(fds, 65 + 256), 0);
+    close(adopt_from("13.0.0.0", 1, "\x16"));
+    assert_true(is_closed(fds[65]) && count_closed(fds, 65 + 256) == 1);
+    close_all(fds, 65 + 256);
+}
+
+static void http_is_served_to_others_unless_bound_to_loopback(void **state)
+{
+    static const char *const cases[] = {"127.0.0.1", "0.0.0.0", "::"};
+    struct ip_port at;
+    (void)state;
+    listen_on("127.0.0.1:0", false);
+    assert_false(listener_serves_http_to_others(listener));
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(ip_parse(cases[i], 0, &at));
+        listener_handle_http(listener, &at, take_http, NULL);
+        assert_int_equal(listener_serves_http_to_others(listener), i > 0);
+        int fd = say_from(1, "GET / ", 6);
+        UNTIL(http_cnt == i + 1);
+        close(fd);
+    }
+}
+
+static void only_a_first_zero_byte_over_tcp_means_a_plain_server(void **state)
+{
+    static const uint8_t cases[][3] = {
+        /* way, first byte, plain */ {WAY_TCP, 0, true}, {WAY_RELAY, 0, false}, {WAY_TCP, 0x16, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        int pair[2];
+        uint8_t byte = 0;
+        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+        struct connection *c = connection_over(
+            &(struct connection_stream){.fd = pair[1], .remote.way = cases[i][0]}, CONNECTION_RPC, client);
+        assert_true(connection_read(c, &byte, 1) == 0 && connection_write(c, &byte, 1) == 0);
+        assert_int_equal(write(pair[0], &cases[i][1], 1), 1);
+        assert_int_equal(connection_open(c), cases[i][1] ? CONNECTION_WANTS_READ : CONNECTION_FAILED);
+        assert_int_equal(write(pair[0], "\0\0\0", 4), 4);
+        assert_int_equal(shutdown(pair[0], SHUT_WR), 0);
+        UNTIL(connection_open(c) == CONNECTION_FAILED);
+        assert_int_equal(connection_met_plain(c), cases[i][2]);
+        assert_true(connection_read(c, &byte, 1) == -1 && connection_write(c, &byte, 1) == -1);
+        connection_close(c);
+        close(pair[0]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -540,6 +636,11 @@ int main(void)
         cmocka_unit_test_teardown(loopback_is_not_slowed_down, close_listener),
         cmocka_unit_test_teardown(a_burst_of_plain_clients_is_served, close_listener),
         cmocka_unit_test_teardown(it_recovers_from_a_lack_of_descriptors, close_listener),
+        cmocka_unit_test_teardown(private_and_known_addresses_have_no_group_rate, close_listener),
+        cmocka_unit_test_teardown(another_address_does_not_restore_a_spent_burst, close_listener),
+        cmocka_unit_test_teardown(loopback_and_ended_connections_take_no_place, close_listener),
+        cmocka_unit_test_teardown(http_is_served_to_others_unless_bound_to_loopback, close_listener),
+        cmocka_unit_test(only_a_first_zero_byte_over_tcp_means_a_plain_server),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -217,6 +217,69 @@ static void carries_four_different_addresses(void **unused)
     assert_int_equal(adoption_code_parse(text, &again, NULL), DSDN_E_USAGE);
 }
 
+static int refuse_terms(void *self, struct adoption_terms *terms, struct dsdn_error *error)
+{
+    (void)self, (void)terms;
+    return dsdn_fail(error, DSDN_E_USAGE, "no address");
+}
+
+static int refuse_to_sign(void *self, const struct adoption_request *request, struct adoption_body *out,
+                          struct dsdn_error *error)
+{
+    (void)self, (void)request, (void)out;
+    return dsdn_fail(error, DSDN_E_USAGE, "too large");
+}
+
+static void a_refusal_by_the_node_binds_no_operator(void **unused)
+{
+    (void)unused;
+    adoptee.terms = refuse_terms;
+    adoptee.sign = refuse_to_sign;
+    prepare(KIND_TERMS, 1);
+    expect(SWARM_REFUSED, "no address");
+    prepare(KIND_ADOPT, 1);
+    expect(SWARM_REFUSED, "too large");
+    assert_true(!binds && dsdn_zero32(adoptee.operator));
+}
+
+static void a_request_is_sent_once_with_its_whole_nonce(void **unused)
+{
+    (void)unused;
+    prepare(KIND_ADOPT, 1);
+    adopter.request.nonce = UINT64_MAX;
+    adopter.request.terms.datacenter = false;
+    for (int link = 0; link < 2; link++) expect(SWARM_OK, "signed");
+    assert_true(signatures == 1 && signed_request.nonce == UINT64_MAX && !signed_request.terms.datacenter);
+}
+
+static void terms_have_one_of_two_classes(void **unused)
+{
+    struct adoption_terms terms;
+    (void)unused;
+    prepare(KIND_TERMS, 1);
+    expect(SWARM_OK, "");
+    for (uint8_t class_ = 0; class_ < 3; class_++) {
+        adopter.response.bytes[4] = class_;
+        assert_int_equal(
+            adoption_terms_read((struct dsdn_view){adopter.response.bytes, adopter.response.len}, &terms),
+            class_ < 2);
+        assert_int_equal(terms.datacenter, class_ == 1);
+    }
+}
+
+static void a_code_needs_a_key_and_valid_addresses(void **unused)
+{
+    char text[WORD_TEXT_CAP];
+    struct adoption_code codes[] = {example(), example()};
+    (void)unused;
+    memset(codes[0].node, 0, 32);
+    strcpy(codes[1].addresses[codes[1].address_cnt++], "0.0.0.0:1");
+    for (int i = 0; i < 2; i++) {
+        adoption_code_format(&codes[i], text);
+        assert_int_equal(adoption_code_parse(text, &codes[i], NULL), DSDN_E_USAGE);
+    }
+}
+
 #define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, open_node, close_node)
 
 int main(void)
@@ -228,6 +291,10 @@ int main(void)
                                        WITH_NODE(refuses_malformed_requests),
                                        WITH_NODE(tells_the_secret_to_no_other_key),
                                        cmocka_unit_test(has_the_documented_text),
-                                       cmocka_unit_test(carries_four_different_addresses)};
+                                       cmocka_unit_test(carries_four_different_addresses),
+                                       WITH_NODE(a_refusal_by_the_node_binds_no_operator),
+                                       WITH_NODE(a_request_is_sent_once_with_its_whole_nonce),
+                                       WITH_NODE(terms_have_one_of_two_classes),
+                                       cmocka_unit_test(a_code_needs_a_key_and_valid_addresses)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

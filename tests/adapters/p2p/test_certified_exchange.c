@@ -424,6 +424,72 @@ static void a_fork_that_is_not_chosen_is_left_after_16_batches(void **state)
     assert_int_equal(certified.downloads, 0);
 }
 
+static void the_log_overtakes_neither_arrived_batches_nor_a_fork_search(void **state)
+{
+    (void)state;
+    for (int forked = 0; forked < 2; forked++, start_anew()) {
+        owner.rival = forked;
+        set_log(0, 5, 5);
+        struct far *far = announce(far_dialled(), 0, forked ? 5 : 9);
+        if (!forked) give_batch(far, 5, 10);
+        set_log(0, 7, 7);
+        assert_int_equal(certified.downloads, 1);
+        certified_update(&certified, NULL);
+        assert_int_equal(certified.downloads, 0);
+    }
+}
+
+static void a_peer_that_the_log_has_overtaken_counts_as_failed(void **state)
+{
+    (void)state;
+    set_log(5, 5, 5);
+    struct far *far = announce(far_dialled(), 5, 9);
+    set_log(5, 7, 7);
+    give_batch(far, 5, 10);
+    wire_tick();
+    far_answer(far, far_next(far, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
+    assert_due_in(far, KIND_BATCH, 2000);
+    assert_int_equal(asked_batch(far), 7);
+}
+
+static void a_false_batch_is_banned_during_a_fork_search(void **state)
+{
+    (void)state;
+    owner.rival = true;
+    set_log(0, 1, 1);
+    struct far *far = announce(far_dialled(), 0, 1);
+    give_batch(far, 0, 10);
+    take(CERTIFIED_FALSE);
+    assert_true(far_is_banned(far));
+}
+
+static void a_new_batch_delays_asking_another_peer(void **state)
+{
+    (void)state;
+    struct far *first = far_new(NULL), *other = far_dialled();
+    first->rtt_ms = 100;
+    set_log(5, 5, 5);
+    announce(far_dial(first), 5, 9);
+    announce(other, 5, 9);
+    wire_pass(599);
+    give_batch(first, 5, 10);
+    take(CERTIFIED_NEW);
+    assert_due_in(other, KIND_BATCH, 600);
+    assert_int_equal(asked_batch(other), 5);
+}
+
+static void a_batch_is_requested_again_after_a_rollback(void **state)
+{
+    (void)state;
+    set_log(5, 5, 5);
+    struct far *far = announce(far_dialled(), 5, 6);
+    give_batch(far, 5, 10);
+    take(CERTIFIED_NEW);
+    set_run(5, 6);
+    set_log(5, 5, 5);
+    assert_int_equal(asked_batch(far), 5);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -450,6 +516,11 @@ int main(void)
         TEST(a_fork_is_searched_ever_further_back),
         TEST(the_search_for_a_fork_ends_with_a_new_batch),
         TEST(a_fork_that_is_not_chosen_is_left_after_16_batches),
+        TEST(the_log_overtakes_neither_arrived_batches_nor_a_fork_search),
+        TEST(a_peer_that_the_log_has_overtaken_counts_as_failed),
+        TEST(a_false_batch_is_banned_during_a_fork_search),
+        TEST(a_new_batch_delays_asking_another_peer),
+        TEST(a_batch_is_requested_again_after_a_rollback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

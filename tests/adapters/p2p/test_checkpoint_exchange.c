@@ -433,6 +433,71 @@ static void a_genesis_that_changes_its_length_is_banned(void **state)
     assert_string_equal(wire.ban, "a piece of its genesis has the wrong length");
 }
 
+static void a_list_has_at_most_256_checkpoints(void **state)
+{
+    uint8_t items[257][64] = {{0}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(items); i++) {
+        dsdn_store64(items[i], 1000 - i);
+        items[i][40] = 1;
+    }
+    for (size_t cnt = 256; cnt <= 257; cnt++, start_anew()) {
+        struct far *far = far_dialled();
+        start_task(KIND_CHECKPOINTS, 0);
+        give_list(far, BODY(U16(cnt), BYTES((const uint8_t *)items, 64 * cnt)));
+        assert_int_equal(far_is_banned(far), cnt == 257);
+    }
+}
+
+static void a_peer_that_lacks_a_part_leaves_it_to_the_others(void **state)
+{
+    (void)state;
+    struct far *first = far_dialled(), *second = far_stranger();
+    start_task(KIND_CHECKPOINTS, 0);
+    for (struct far *far = wire.fars; far; far = far->next)
+        give_list(far, BODY(U16(1), ITEM(SEQUENCE, 1, FILE_LEN)));
+    start_task(KIND_MANIFEST, 96);
+    assert_true(far_count(first, KIND_MANIFEST) == 1 && !far_count(second, KIND_MANIFEST));
+    have[0] = have[1] = true;
+    start_parts();
+    far_answer(first, far_next(first, KIND_PART), SWARM_NOT_FOUND, NO_BODY);
+    give_part(second, far_next(second, KIND_PART), 2, 5);
+    assert_task_ended(DSDN_OK, "");
+
+    have[0] = false; /* a new task starts at the first part, and asks both again */
+    start_task(KIND_PART, 0);
+    const struct sent *request = far_next(first, KIND_PART);
+    assert_body(request, BODY(U64(SEQUENCE), U32(0), BYTES(part_hash(0, PIECE), 32)));
+    checkpoint_start(&checkpoints, NULL);
+    give_part(first, request, 0, PIECE);
+    assert_true(owner.writes == 1 && !task.done);
+}
+
+static void lengths_at_their_limits_are_served(void **state)
+{
+    (void)state;
+    struct far *far = far_stranger();
+    owner.checkpoint_len = PIECE;
+    assert_response(far_ask(far, KIND_MANIFEST, BODY(U64(SEQUENCE), U32(0))), SWARM_OK,
+                    BODY(U32(32), BYTES(part_hash(0, PIECE), 32)));
+    owner.declarations_len = UINT32_MAX;
+    assert_status(far_ask(far, KIND_DECLARATIONS, BODY(U64(SEQUENCE), U32(UINT32_MAX - 1))), SWARM_OK);
+    owner.declarations_len++;
+    assert_status(far_ask(far, KIND_DECLARATIONS, BODY(U64(SEQUENCE), U32(0))), SWARM_NOT_FOUND);
+}
+
+static void a_genesis_piece_of_the_wrong_length_is_banned(void **state)
+{
+    static const uint32_t rows[][2] = {{0, 0}, {5, 4}, {5, 6}, {(4 << 20) + 1, 256 * KIB}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++, start_anew()) {
+        genesis_want(&genesis, (const uint8_t[32]){1});
+        struct far *far = far_dialled();
+        far_answer(far, far_next(far, KIND_GENESIS), SWARM_OK, BODY(U32(rows[i][0]), FILL(1, rows[i][1])));
+        assert_string_equal(wire.ban, "a piece of its genesis has the wrong length");
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -456,6 +521,10 @@ int main(void)
         TEST(four_dialled_peers_of_the_network_are_asked_for_the_genesis),
         TEST(a_peer_without_the_genesis_is_asked_again_after_five_seconds),
         TEST(a_genesis_that_changes_its_length_is_banned),
+        TEST(a_list_has_at_most_256_checkpoints),
+        TEST(a_peer_that_lacks_a_part_leaves_it_to_the_others),
+        TEST(lengths_at_their_limits_are_served),
+        TEST(a_genesis_piece_of_the_wrong_length_is_banned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -394,6 +394,68 @@ static void a_silent_or_unsupporting_server_leaves_the_table_and_a_busy_one_stay
     assert_int_equal(dht_counters(dht).contacts, 1);
 }
 
+static void an_address_is_checked_at_most_once_a_minute(void **state)
+{
+    const struct far *far = far_stranger();
+    (void)state;
+    dht_table_note(dht, far->peer, 9);
+    wire_tick();
+    far_hang_up(wire_next_dial());
+    dht_table_note(dht, far->peer, 9);
+    wire_pass(59999);
+    assert_int_equal(dht_counters(dht).dials, 1);
+    wire_pass(1);
+    assert_int_equal(dht_counters(dht).dials, 2);
+}
+
+static void a_record_with_only_a_relay_is_published_within_its_scope(void **state)
+{
+    uint8_t bytes[PEER_RECORD_MAX];
+    struct far *far = server();
+    (void)state;
+    own.relay_cnt = ip_parse("10.0.0.1", 80, &own.relays[0].address);
+    wire_tick();
+    assert_non_null(far_next(far, KIND_FIND_NODE));
+    assert_int_equal(dht_publication_sign(dht, dht->publications, IP_PRIVATE, bytes), 43 + 52 + 64);
+    assert_int_equal(dht_publication_sign(dht, dht->publications, IP_PUBLIC, bytes), 0);
+}
+
+static void services_wait_for_the_record_and_are_renewed_within_eight_hours(void **state)
+{
+    static const uint64_t pauses_s[] = {2, 8, 32, 128, 512, 2048, 8192, 28800};
+    struct far *far = server();
+    (void)state;
+    own.address_cnt = ip_parse("12.0.0.1", 80, own.addresses);
+    assert_true(dht_announce(dht, "s3", own.addresses));
+    wire_tick();
+    const struct sent *request = far_next(far, KIND_FIND_NODE);
+    assert_null(far_next(far, KIND_FIND_NODE));
+    far_answer(far, request, SWARM_OK, BODY(NO_CONTACTS));
+    far_answer(far, far_next(far, KIND_DHT_PUT), SWARM_OK, NO_BODY);
+    own.address_cnt = 0;
+    wire_tick();
+    for (size_t i = 0; i < COUNT(pauses_s); i++) {
+        far_answer(far, far_next(far, KIND_FIND_NODE), SWARM_OK, BODY(NO_CONTACTS));
+        far_answer(far, far_next(far, KIND_DHT_PUT), SWARM_OK, NO_BODY);
+        wire_tick();
+        assert_true(dht_announce(dht, "s3", own.addresses)); /* no change */
+        jump(pauses_s[i] * 875);
+        assert_null(far_next(far, KIND_FIND_NODE));
+        jump(pauses_s[i] * 125);
+    }
+    assert_non_null(far_next(far, KIND_FIND_NODE));
+}
+
+static void a_lookup_finds_what_this_peer_holds_and_offers(void **state)
+{
+    struct ip_port at;
+    (void)state;
+    assert_true(put(far_accept(signer(1, "127.0.0.1")), service, 1, service_record(1, 0, "127.0.0.1")));
+    assert_true(ip_parse("127.0.0.1", 80, &at) && dht_announce(dht, "s3", &at));
+    assert_int_equal(dht_result(dht_find_service(dht, "s3"))->provider_cnt, 2);
+    assert_false(dht_result(dht_find_service(dht, "other"))->found);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -415,6 +477,10 @@ int main(void)
         TEST(a_confirmed_contact_moves_only_after_its_old_address_has_failed),
         TEST(contacts_are_checked_twice_a_second_in_bursts_of_8),
         TEST(the_20_nearest_are_named_and_then_the_8_nearest_registered),
-        TEST(a_silent_or_unsupporting_server_leaves_the_table_and_a_busy_one_stays)};
+        TEST(a_silent_or_unsupporting_server_leaves_the_table_and_a_busy_one_stays),
+        TEST(an_address_is_checked_at_most_once_a_minute),
+        TEST(a_record_with_only_a_relay_is_published_within_its_scope),
+        TEST(services_wait_for_the_record_and_are_renewed_within_eight_hours),
+        TEST(a_lookup_finds_what_this_peer_holds_and_offers)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

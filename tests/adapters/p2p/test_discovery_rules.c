@@ -458,6 +458,27 @@ static void a_record_is_passed_on_only_within_the_scope_of_all_its_addresses(voi
     }
 }
 
+static void public_peers_can_pass_on_the_record_of_a_node_at_home(void **state)
+{
+    static const char *const seen[] = {"127.0.0.1", "10.0.0.1", "2001:db8::1", "11.0.0.1"};
+    static const char *const bound[] = {"::", "10.0.0.1"};
+    const struct peer_relay relays[] = {{{1}, address_of("10.0.0.2")}, {{2}, address_of("12.0.0.1")}};
+    struct peer_record r;
+    (void)state;
+    for (size_t i = 0; i < COUNT(bound); i++) {
+        restart_at(bound[i]);
+        for (size_t j = 0; j < COUNT(seen); j++) {
+            struct far *far = far_new("127.0.0.1");
+            far->hello.seen = address_of(seen[j]);
+            far_accept(far);
+        }
+        discovery_set_routes(discovery, 9, relays, 2);
+        assert_null(peer_record_decode(far_next(far_dialled(), KIND_RECORD)->body, &r));
+        assert_true(r.address_cnt == 2 && r.relay_cnt == 1 && is_at(&r.relays[0].address, "12.0.0.1"));
+        assert_true(is_at(&r.addresses[0], "11.0.0.1:9") && is_at(&r.addresses[1], "2001:db8::1"));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -482,6 +503,7 @@ int main(void)
         TEST(mdns_hints_that_add_nothing_are_not_dialled),
         TEST(the_local_address_of_a_linked_peer_is_stored_under_its_key),
         TEST(a_record_is_passed_on_only_within_the_scope_of_all_its_addresses),
+        TEST(public_peers_can_pass_on_the_record_of_a_node_at_home),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "tests/support/peer_net.h"
 
 #include "adapters/p2p/genesis_exchange.h"
+#include "log/hash.h"
 
 enum { ALLOCATION_LEN = 66, ALLOCATIONS = DSDN_GENESIS_MAX / ALLOCATION_LEN - 10 };
 
@@ -130,10 +131,27 @@ static void test_asking_again_keeps_the_first_hash(void **state)
     assert_non_null(newcomer->exchange.found.bytes);
 }
 
+/* It may be of a newer format. */
+static void test_an_unreadable_genesis_with_the_right_hash_is_not_banned(void **state)
+{
+    uint8_t hash[32];
+    (void)state;
+    net_open(&net, true, NULL);
+    dsdn_tagged("dsdn/genesis/1", unknown, sizeof unknown, hash);
+    const struct peer *honest = dial(hash, (struct dsdn_view){unknown, sizeof unknown});
+    genesis_want(&newcomer->exchange, hash);
+    peer_net_run(links, 1000);
+    assert_int_equal(newcomer->exchange.failure.code, DSDN_E_MALFORMED);
+    assert_true(newcomer->exchange.wanted && !newcomer->exchange.found.bytes && !is_banned(honest));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_the_largest_among_liars, set_up, tear_down),
-                                       cmocka_unit_test_setup_teardown(test_asking_again_keeps_the_first_hash, set_up, tear_down),
-                                       cmocka_unit_test_setup_teardown(test_without_a_hash_the_first_dialled_peer_counts, set_up, tear_down)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_the_largest_among_liars, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_asking_again_keeps_the_first_hash, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_without_a_hash_the_first_dialled_peer_counts, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_unreadable_genesis_with_the_right_hash_is_not_banned, set_up,
+                                        tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -239,14 +239,58 @@ static void guests_leave_room_on_a_link(void **state)
     free_bundle(bundle);
 }
 
+static void heights_and_withdrawals_have_the_documented_fields(void **state)
+{
+    char reason[66] = "";
+    struct browser *b = visit(1);
+    (void)state;
+    memset(reason, 'x', 65);
+    height.hash[31] = 3;
+    guests_withdraw(guests, 5, height.hash, reason);
+    guests_withdraw(NULL, 6, height.hash, reason);
+    pass(100);
+    assert_int_equal(dsdn_load64(b->last[KIND_GUEST_HEIGHT] + 8), 1);
+    assert_memory_equal(b->last[KIND_GUEST_HEIGHT] + 16, height.hash, 32);
+    assert_int_equal(dsdn_load64(b->last[KIND_GUEST_WITHDRAWN]), 5);
+    assert_memory_equal(b->last[KIND_GUEST_WITHDRAWN] + 8, height.hash, 32);
+    assert_string_equal((const char *)b->last[KIND_GUEST_WITHDRAWN] + 40, reason + 1);
+}
+
+static void a_new_guest_gets_no_height_without_a_hash(void **state)
+{
+    (void)state;
+    height.hash[0] = 0;
+    pass(100);
+    struct browser *b = visit(1);
+    pass(100);
+    assert_true(b->counts[KIND_GUEST_BEACON] && !b->counts[KIND_GUEST_HEIGHT]);
+}
+
+static void an_address_regains_four_submissions_a_second(void **state)
+{
+    struct browser *b = visit(1), *again = visit(1);
+    (void)state;
+    for (int i = 0; i < 16; i++) submit(b, 1, 200, 0);
+    pass(1000);
+    for (int i = 0; i < 5; i++) submit(again, 1, 200, 0);
+    pass(100);
+    assert_true(again->statuses[SWARM_REFUSED] == 4 && again->statuses[SWARM_BUSY] == 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_guest_hears_each_change_once),    TEST(a_guest_is_no_peer),
-        TEST(guests_have_their_own_places),      TEST(a_guest_that_does_not_read_is_dropped),
-        TEST(transactions_pass_the_usual_gates), TEST(submissions_have_their_own_rates),
+        TEST(a_guest_hears_each_change_once),
+        TEST(a_guest_is_no_peer),
+        TEST(guests_have_their_own_places),
+        TEST(a_guest_that_does_not_read_is_dropped),
+        TEST(transactions_pass_the_usual_gates),
+        TEST(submissions_have_their_own_rates),
         TEST(guests_leave_room_on_a_link),
+        TEST(heights_and_withdrawals_have_the_documented_fields),
+        TEST(a_new_guest_gets_no_height_without_a_hash),
+        TEST(an_address_regains_four_submissions_a_second),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -232,17 +232,114 @@ static void test_steps(void **state)
     assert_int_equal(w.p.state, PARTITION_CONNECTED);
 }
 
+static void test_the_minimum_of_peers(void **state)
+{
+    static const uint32_t rows[][4] = {/* has a state, registered, connected, needed */
+                                       {1, 0, 8, 1},  {1, 3, 8, 1}, {1, 4, 8, 2}, {1, 6, 8, 2}, {1, 7, 8, 3},
+                                       {1, 10, 8, 3}, {1, 7, 2, 2}, {1, 7, 0, 1}, {0, 7, 8, 1}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct world w = node();
+        w.v.has_state = rows[i][0];
+        w.v.registered = rows[i][1];
+        w.v.connected[ROLE_STORAGE] = rows[i][2];
+        run(&w, 1);
+        assert_int_equal(w.p.peers_needed, rows[i][3]);
+    }
+}
+
+static void test_only_a_peer_with_both_urls_starts_without_waiting(void **state)
+{
+    (void)state;
+    for (int urls = 0; urls < 4; urls++) {
+        struct world w = node();
+        w.v.has_state = false;
+        w.v.has_celestia = urls & 1;
+        w.v.has_coordinator_url = urls & 2;
+        run(&w, 1);
+        assert_string_equal(partition_state_name(w.p.state), urls == 3 ? "connected" : "starting");
+        assert_int_equal(w.p.missing, 0);
+    }
+}
+
+static void test_a_short_recovery_restarts_the_grace(void **state)
+{
+    struct world w = settled_node();
+    char why[200];
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        w.v.connected[ROLE_STORAGE] = w.v.beacons.quorum_heard = i == 1 ? 6 : 0;
+        if (i < 2) run(&w, 30);
+    }
+    expect_after_grace(&w, BIT(SIGN_FEW_PEERS) | BIT(SIGN_ROLE_MISSING) | BIT(SIGN_NO_QUORUM),
+                       PARTITION_ALARM);
+    partition_explain(&w.p, why, sizeof why);
+    assert_non_null(strstr(why, "; fewer than two thirds of the validators can be heard"));
+}
+
+static void test_an_unknown_or_new_quorum_is_not_missed(void **state)
+{
+    struct world unknown = settled_node(), young = node();
+    (void)state;
+    unknown.v.beacons.quorum_heard = 0;
+    unknown.v.beacons.quorum_known = false;
+    expect_quiet_day(&unknown);
+    young.v.beacons.quorum_heard = young.v.beacons.quorum_size = 0;
+    run(&young, 10);
+    young.v.beacons.quorum_size = 6;
+    expect_quiet_day(&young);
+}
+
+static void test_a_coordinator_needs_a_link_to_another(void **state)
+{
+    struct world w = node();
+    (void)state;
+    w.v.role = ROLE_COORDINATOR;
+    w.v.connected[ROLE_COORDINATOR] = 1;
+    run(&w, 1);
+    w.v.connected[ROLE_COORDINATOR] = 0;
+    expect_after_grace(&w, BIT(SIGN_ROLE_MISSING), PARTITION_ALARM);
+}
+
+static void test_a_beacon_counts_only_once_heard_and_verified(void **state)
+{
+    struct world unheard = node(), unverified = settled_node();
+    (void)state;
+    unheard.beacons = false;
+    run(&unheard, 1);
+    assert_int_equal(unheard.p.missing, BIT(ROLE_COORDINATOR));
+    unverified.v.has_state = false;
+    unverified.v.connected[ROLE_STORAGE] = 0;
+    expect_after_grace(&unverified, BIT(SIGN_FEW_PEERS), PARTITION_CUT_OFF);
+}
+
+static void test_the_names_of_signs(void **state)
+{
+    static const char *const names[] = {"few_peers", "role_missing", "silence", "no_quorum"};
+    (void)state;
+    for (int i = 0; i < SIGN_CNT; i++)
+        assert_string_equal(partition_sign_name((enum partition_sign)i), names[i]);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_too_few_peers),
-                                       cmocka_unit_test(test_a_role_is_lost),
-                                       cmocka_unit_test(test_the_coordinator_is_lost),
-                                       cmocka_unit_test(test_silence_and_healing),
-                                       cmocka_unit_test(test_the_quorum),
-                                       cmocka_unit_test(test_whoever_can_still_write_only_raises_an_alarm),
-                                       cmocka_unit_test(test_no_false_alarms),
-                                       cmocka_unit_test(test_not_ready_until_the_required_roles_are_there),
-                                       cmocka_unit_test(test_catching_up),
-                                       cmocka_unit_test(test_steps)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_too_few_peers),
+        cmocka_unit_test(test_a_role_is_lost),
+        cmocka_unit_test(test_the_coordinator_is_lost),
+        cmocka_unit_test(test_silence_and_healing),
+        cmocka_unit_test(test_the_quorum),
+        cmocka_unit_test(test_whoever_can_still_write_only_raises_an_alarm),
+        cmocka_unit_test(test_no_false_alarms),
+        cmocka_unit_test(test_not_ready_until_the_required_roles_are_there),
+        cmocka_unit_test(test_catching_up),
+        cmocka_unit_test(test_steps),
+        cmocka_unit_test(test_the_minimum_of_peers),
+        cmocka_unit_test(test_only_a_peer_with_both_urls_starts_without_waiting),
+        cmocka_unit_test(test_a_short_recovery_restarts_the_grace),
+        cmocka_unit_test(test_an_unknown_or_new_quorum_is_not_missed),
+        cmocka_unit_test(test_a_coordinator_needs_a_link_to_another),
+        cmocka_unit_test(test_a_beacon_counts_only_once_heard_and_verified),
+        cmocka_unit_test(test_the_names_of_signs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -93,6 +93,8 @@ static void failures_say_why(void **state)
     (void)state;
     expect(0, 0, 0, "the name has no address");
     expect(NO_SUCH_NAME, NO_SUCH_NAME, 0, "the name does not exist");
+    expect(0, NO_SUCH_NAME, 0, "the name does not exist");
+    expect(NO_SUCH_NAME, 0, 0, "the name does not exist");
     expect(SILENT, SILENT, 50, "the DNS server did not answer in time");
 }
 

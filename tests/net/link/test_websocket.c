@@ -393,15 +393,45 @@ static int tear_down(void **state)
     return uv_run(&loop, UV_RUN_DEFAULT) || uv_loop_close(&loop);
 }
 
+static void a_request_is_checked_field_by_field(void **state)
+{
+    static const char *const cases[][2] = {
+        {LINE "Connection: upgrade\r\nUpgrade: h2c\r\n" VERSION KEY, "must pass on"},
+        {LINE UPGRADE VERSION "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAAAA\r\n", "16 bytes"},
+        {LINE UPGRADE VERSION "Sec-WebSocket-Key: AAAA\r\n", "16 bytes"},
+        {ASK "Sec-WebSocket-Protocol: dsdn-tls.1\r\nSec-WebSocket-Protocol: dsdn-guest.1\t, x\r\n",
+         "Protocol: dsdn-guest.1"},
+        {LINE, "Sec-WebSocket-Version: 13\r\n"}};
+    static const uint8_t long_head[8193];
+    struct upgrade_request request;
+    char response[UPGRADE_TEXT_CAP];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)upgrade_answer((struct dsdn_view){(const uint8_t *)cases[i][0], strlen(cases[i][0])}, 3,
+                             &request, response);
+        if (!strstr(response, cases[i][1])) fail_msg("case %zu", i);
+    }
+    assert_true(upgrade_matches((struct dsdn_view){(const uint8_t *)"GET /p2p?a=1", 12}));
+    for (size_t len = 8192; len <= 8193; len++)
+        assert_int_equal(strstr(upgrade_check((struct dsdn_view){long_head, len}, ""), "too long") != NULL,
+                         len > 8192);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tls_runs_inside_for_links_and_chunks),  cmocka_unit_test(a_dialer_says_why_it_failed),
-        cmocka_unit_test(wrong_requests_are_told_why),           cmocka_unit_test(a_request_is_limited_in_size_and_time),
-        cmocka_unit_test(bytes_may_arrive_one_by_one),           cmocka_unit_test(no_websocket_counts_as_loopback),
-        cmocka_unit_test(wrong_frames_are_told_why),             cmocka_unit_test(frames_without_data_are_limited),
-        cmocka_unit_test(a_hidden_address_is_never_dialled),     cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
+        cmocka_unit_test(tls_runs_inside_for_links_and_chunks),
+        cmocka_unit_test(a_dialer_says_why_it_failed),
+        cmocka_unit_test(wrong_requests_are_told_why),
+        cmocka_unit_test(a_request_is_limited_in_size_and_time),
+        cmocka_unit_test(bytes_may_arrive_one_by_one),
+        cmocka_unit_test(no_websocket_counts_as_loopback),
+        cmocka_unit_test(wrong_frames_are_told_why),
+        cmocka_unit_test(frames_without_data_are_limited),
+        cmocka_unit_test(a_hidden_address_is_never_dialled),
+        cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
         cmocka_unit_test(a_response_is_checked_field_by_field),
+        cmocka_unit_test(a_request_is_checked_field_by_field),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
