@@ -150,6 +150,28 @@ static void metrics_are_added_and_written(void **state)
     dsdn_text_free(&t);
 }
 
+static void every_metric_is_added_up_and_written(void **state)
+{
+    const struct dsdn_endpoint_metrics more = {
+        .operations =
+            {{.calls = 1, .failures = 2, .microseconds = 3, .slowest = 7, .sent = 4, .received = 5}},
+        .answers = {[DSDN_DA_TIMEOUT] = 6},
+        .retries = 8,
+        .token_reads = 9};
+    struct dsdn_endpoint sum = {.name = "node"};
+    struct dsdn_text text;
+    (void)state;
+    for (int i = 0; i < 2; i++) dsdn_endpoint_add_metrics(&sum.metrics, &more);
+    dsdn_endpoint_add_metrics(&sum.metrics, &(struct dsdn_endpoint_metrics){.retries = 0});
+    dsdn_text_init(&text, 1024, 0);
+    dsdn_endpoint_write_metrics(&text, &sum);
+    assert_string_equal(
+        strstr(text.bytes, "\"calls\""),
+        "\"calls\":2,\"failures\":4,\"microseconds\":6,\"slowest\":7,\"sent\":8,\"received\":10}},"
+        "\"answers\":{\"TIMEOUT\":12},\"retries\":16,\"token_reads\":18}");
+    dsdn_text_free(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +180,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(timeout, begin, end),
         cmocka_unit_test_setup_teardown(each_option_overrides_its_own_variable, begin, end),
         cmocka_unit_test(metrics_are_added_and_written),
-        cmocka_unit_test_setup_teardown(bad_values, begin, end)};
+        cmocka_unit_test_setup_teardown(bad_values, begin, end),
+        cmocka_unit_test(every_metric_is_added_up_and_written)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -269,6 +269,50 @@ static void strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times(void 
                           1);
 }
 
+static void new_signers_keep_the_beacons_and_renew_the_requests(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    far_tell(far, KIND_BEACONS, beacon(COORDINATOR, 0, 0));
+    far_tell(far, KIND_BEACONS, beacon(VALIDATOR, 0, 0));
+    wire_pass(10000);
+    assert_true(far_count(far, KIND_FOLLOW) == 1 && status().quorum_known);
+    signer_cnt++;
+    wire_pass(250);
+    assert_body(far_next(far, KIND_FOLLOW), BODY(U8(2)));
+    assert_true(status().coordinator_age_ms == 10250 && status().quorum_heard == 1);
+    assert_true(status().quorum_size == 2 && !status().quorum_known);
+    far_hang_up(far);
+    wire_pass(10000);
+    assert_false(status().quorum_known);
+}
+
+static void a_signer_outdoes_a_beacon_of_its_earlier_run(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    far_tell(far, KIND_BEACONS, beacon(COORDINATOR, 595250, 0));
+    own_role = ROLE_COORDINATOR;
+    wire_pass(250);
+    assert_body(far_next(far, KIND_BEACONS), beacon(COORDINATOR, 600000, 0));
+}
+
+static void a_follower_of_coordinators_gets_no_other_beacon(void **state)
+{
+    struct far *from = far_dialled();
+    (void)state;
+    far_dialled();
+    struct far *far = far_stranger();
+    far_tell(far, KIND_FOLLOW, BODY(U8(1)));
+    const struct dsdn_view wanted = beacon(COORDINATOR, 0, 0), other = beacon(VALIDATOR, 0, 0);
+    far_tell(from, KIND_BEACONS, BODY(VIEW(wanted), BYTES(other.bytes + 1, other.len - 1)));
+    assert_body(far_next(far, KIND_BEACONS), wanted);
+    far_tell(far, KIND_FOLLOW, BODY(U8(1)));
+    assert_body(far_next(far, KIND_BEACONS), wanted);
+    (void)far_ask(far, KIND_FOLLOW, BODY(U8(1)));
+    assert_int_equal(far_bye(far), BYE_MALFORMED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -281,6 +325,9 @@ int main(void)
                                        TEST(a_follower_gets_what_it_asks_for),
                                        TEST(malformed_messages_end_the_link),
                                        TEST(an_author_has_128_kib_a_second_and_as_much_for_repeats),
-                                       TEST(strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times)};
+                                       TEST(strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times),
+                                       TEST(new_signers_keep_the_beacons_and_renew_the_requests),
+                                       TEST(a_signer_outdoes_a_beacon_of_its_earlier_run),
+                                       TEST(a_follower_of_coordinators_gets_no_other_beacon)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -310,6 +310,83 @@ static void strangers_share_sixteen_places_and_four_dial_backs_a_second(void **s
                          i == 4);
 }
 
+static void the_address_comes_from_the_first_witness_that_reached_us(void **state)
+{
+    static const struct {
+        const char *reached;
+        uint8_t network, port;
+    } cases[] = {{"000", 11, 1}, {"011", 11, 2}, {"021", 11, 3}, {"111", 10, 0}};
+    struct far *fars[] = {far_stranger(), far_stranger(), far_stranger()};
+    (void)state;
+    start(false);
+    for (size_t i = 0; i < COUNT(cases); i++, wire_pass(2000)) {
+        struct ip_port seen = own;
+        seen.ip[12] = cases[i].network;
+        for (size_t k = 0; k < 3; k++)
+            far_answer(fars[k], far_next(fars[k], KIND_DIAL_BACK), SWARM_OK,
+                       BODY(U8(cases[i].reached[k] & 3), BYTES(seen.ip, 16), U16(k + 1)));
+        assert_int_equal(status->address.port, cases[i].port);
+        reach_check(reach);
+    }
+}
+
+static void a_new_link_causes_a_check_only_if_it_can_add_something(void **state)
+{
+    static const struct {
+        int witnesses;
+        bool outbound;
+        enum peer_role role;
+        const char *seen;
+        bool checked;
+    } cases[] = {{3, true, ROLE_NONE, "11.0.0.1", false},   {3, true, ROLE_NONE, "11.0.0.2", true},
+                 {3, false, ROLE_NONE, "11.0.0.2", false},  {3, true, ROLE_NONE, "2001:db8::1", false},
+                 {2, true, ROLE_NONE, "11.0.0.1", true},    {2, false, ROLE_NONE, "11.0.0.1", false},
+                 {2, false, ROLE_STORAGE, "11.0.0.1", true}};
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        uint32_t asked = 0;
+        for (int k = 0; k < cases[i].witnesses; k++) far_dialled();
+        start(false);
+        for (struct far *far = wire.fars; far; far = far->next) testify(far, P2P_PORT, true);
+        struct far *added = cases[i].role ? far_with_role(NULL, cases[i].role) : far_new(NULL);
+        assert_true(ip_parse(cases[i].seen, 1, &added->hello.seen));
+        (cases[i].outbound ? far_dial : far_accept)(added);
+        wire_pass(2000);
+        for (struct far *far = wire.fars; far; far = far->next) asked += far_count(far, KIND_DIAL_BACK);
+        if ((asked != 0) != cases[i].checked) fail_msg("case %zu", i);
+        assert_false(tear_down(state) || set_up(state));
+    }
+}
+
+static void a_punch_counts_until_the_address_changes(void **state)
+{
+    struct far *far = start_with_witness(false, false);
+    struct ip_port seen = own;
+    (void)state;
+    respond(far, KIND_RESERVE, SWARM_OK);
+    reach_punched(reach);
+    for (int moved = 0; moved < 2; moved++, seen.ip[15]++) {
+        reach_check(reach);
+        wire_pass(2000);
+        far_answer(far, far_next(far, KIND_DIAL_BACK), SWARM_OK, BODY(U8(0), ADDRESS(seen)));
+        wire_tick();
+        assert_string_equal(reach_state_name(status->state), moved ? "relayed" : "punched");
+    }
+}
+
+static void a_mapping_to_the_same_port_needs_one_check_and_allows_relaying(void **state)
+{
+    struct far *far = start_with_witness(true, false);
+    (void)state;
+    map_to(P2P_PORT);
+    for (int reached = 1; reached >= 0; reached--, reach_check(reach)) {
+        wire_pass(2000);
+        testify(far, P2P_PORT, reached);
+        assert_int_equal(status->state, reached ? REACH_MAPPED : REACH_UNREACHABLE);
+        assert_status(far_ask(far, KIND_RESERVE, NO_BODY), reached ? SWARM_OK : SWARM_REFUSED);
+        assert_int_equal(reach_reserved(reach, far->key) != NULL, reached);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -325,6 +402,10 @@ int main(void)
                                        TEST(calls_of_a_relay_are_checked_and_limited),
                                        TEST(a_reservation_lasts_a_minute),
                                        TEST(a_dial_back_reports_whether_the_key_answered),
-                                       TEST(strangers_share_sixteen_places_and_four_dial_backs_a_second)};
+                                       TEST(strangers_share_sixteen_places_and_four_dial_backs_a_second),
+                                       TEST(the_address_comes_from_the_first_witness_that_reached_us),
+                                       TEST(a_new_link_causes_a_check_only_if_it_can_add_something),
+                                       TEST(a_punch_counts_until_the_address_changes),
+                                       TEST(a_mapping_to_the_same_port_needs_one_check_and_allows_relaying)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }
