@@ -38,7 +38,7 @@ static int copy_input_file(struct store *s, const char *key, struct folder_tree 
     int rc = fault ? dsdn_fail(error, DSDN_E_MALFORMED, "%.200s: %s", key, fault) : folder_tree_enter(tree, name, true, &leaf, error);
     if (!rc) rc = client_path(tree->path, name, path, error);
     if (!rc) rc = store_read(s, s->bucket, key, DSDN_WASM_INPUT_MAX, &bytes, &len, error);
-    if (!rc) rc = dsdn_output_write_file(path, bytes, len, error);
+    if (!rc) rc = dsdn_output_replace(path, bytes, len, error);
     free(bytes);
     return rc;
 }

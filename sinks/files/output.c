@@ -152,3 +152,14 @@ void dsdn_output_close(struct dsdn_output *out)
     out->is_open = false;
     out->temporary[0] = 0;
 }
+
+int dsdn_output_replace(const char *path, const void *bytes, size_t len, struct dsdn_error *error)
+{
+    struct dsdn_output out;
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
+    if (!rc) rc = dsdn_output_open(&out, false, error);
+    if (!rc) rc = dsdn_io_write_at(out.io, out.fd, bytes, len, 0, path, error);
+    if (!rc) rc = dsdn_output_commit(&out, error);
+    dsdn_output_close(&out);
+    return rc;
+}

@@ -41,10 +41,13 @@ int dsdn_output_commit(struct dsdn_output *out, struct dsdn_error *error);
 /* dsdn_output_close discards whatever was not committed.  A zeroed output is fine. */
 void dsdn_output_close(struct dsdn_output *out);
 
+/* dsdn_output_replace does all of the above for a whole file.  It follows a link, and replaces what is there. */
+int dsdn_output_replace(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
+
 /* dsdn_output_is_stdout: the path is NULL, "-", or another name of the file that standard output goes to. */
 bool dsdn_output_is_stdout(const char *path);
 
-/* dsdn_output_write_file does all of the above for a path that the user typed, replacing what is there.  Standard output, a device
+/* dsdn_output_write_file is dsdn_output_replace for a path that the user typed.  Standard output, a device
  * or a pipe is written to directly. */
 int dsdn_output_write_file(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 

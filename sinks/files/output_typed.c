@@ -17,16 +17,10 @@ bool dsdn_output_is_stdout(const char *path)
 
 int dsdn_output_write_file(const char *path, const void *bytes, size_t len, struct dsdn_error *error)
 {
-    struct dsdn_output out;
     if (dsdn_output_is_stdout(path))
         return (!len || fwrite(bytes, 1, len, stdout) == len) && fflush(stdout) == 0
                    ? DSDN_OK
                    : dsdn_fail_errno(error, errno, "writing standard output");
     if (dsdn_io_special(path)) return dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
-    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
-    if (!rc) rc = dsdn_output_open(&out, false, error);
-    if (!rc) rc = dsdn_io_write_at(out.io, out.fd, bytes, len, 0, path, error);
-    if (!rc) rc = dsdn_output_commit(&out, error);
-    dsdn_output_close(&out);
-    return rc;
+    return dsdn_output_replace(path, bytes, len, error);
 }
