@@ -1,4 +1,4 @@
-/* link: --wrap=dev_run_script --wrap=dev_locate --wrap=deploy_project --wrap=deploy_find --wrap=deploy_list
+/* link: --wrap=dev_locate --wrap=deploy_project --wrap=deploy_find --wrap=deploy_list
    --wrap=client_names_find --wrap=client_names_resolve --wrap=deploy_logs --wrap=deploy_tail_next
    --wrap=deploy_serve --wrap=offer_genesis --wrap=offer_read --wrap=clock_ticks --wrap=clock_time
    --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
@@ -19,9 +19,9 @@
 
 /* ---- dsdn dev (docs/reference/devnet.md) ---- */
 
-/* Replaces dev-run.sh, and reports to the test's output. */
-extern const char __wrap_dev_run_script[];
-const char __wrap_dev_run_script[] =
+/* Keeps the library's dev-run.sh from being linked, and reports to the test's output. */
+extern const char dev_run_script[];
+const char dev_run_script[] =
     "echo \"script $1 operators=$DSDN_OPERATORS ($DSDN_PARAMETERS) ${!DSDN_*} ${!DA_*}\" >&99\n"
     "[ $1 != \"$BREAKS\" ] || { printf 'first\\nmiddle\\nlast\\n' >&2; exit 1; }\n"
     "[ $1 != start ] || printf 'line%s\\n' 1 2 3 4 5 $'6\\e' >\"${DSDN_DEV:?}/devnet.log\"\n"
