@@ -51,6 +51,17 @@ void dsdn_key_cache_free(struct dsdn_key_cache *cache)
     free(cache);
 }
 
+/* The real pool cannot be used, because the compiler may inline the real cache's functions into it. */
+struct dsdn_key_pool *dsdn_key_pool_new(uint32_t capacity)
+{
+    return capacity ? calloc(1, 1) : NULL;
+}
+
+void dsdn_key_pool_free(struct dsdn_key_pool *pool)
+{
+    free(pool);
+}
+
 /* These caches are too small to point to a pool, and these keys need no tables. */
 void dsdn_key_cache_share(struct dsdn_key_cache *cache, struct dsdn_key_pool *pool)
 {
