@@ -2,6 +2,7 @@
 
 #include "log/io.h"
 
+#include <gnutls/x509.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -45,13 +46,35 @@ static int read_pem(const char *path, const char *label, gnutls_datum_t *out, st
     return dsdn_fail(error, DSDN_E_MALFORMED, "%s is not a PEM file with a %s", path, label);
 }
 
+/* GnuTLS compares a key with its certificate by signing with SHA-256, and skips that for EdDSA keys. */
+static bool is_wrong_eddsa_key(gnutls_certificate_credentials_t credentials)
+{
+    gnutls_x509_privkey_t key;
+    gnutls_x509_crt_t leaf = NULL;
+    gnutls_datum_t der;
+    uint8_t key_id[32], leaf_id[32];
+    size_t len = sizeof key_id;
+    if (gnutls_certificate_get_x509_key(credentials, 0, &key) < 0) return false;
+    int algorithm = gnutls_x509_privkey_get_pk_algorithm(key);
+    bool wrong =
+        (algorithm == GNUTLS_PK_EDDSA_ED25519 || algorithm == GNUTLS_PK_EDDSA_ED448) &&
+        (gnutls_certificate_get_crt_raw(credentials, 0, 0, &der) < 0 || gnutls_x509_crt_init(&leaf) < 0 ||
+         gnutls_x509_crt_import(leaf, &der, GNUTLS_X509_FMT_DER) < 0 ||
+         gnutls_x509_crt_get_key_id(leaf, GNUTLS_KEYID_USE_SHA256, leaf_id, &len) < 0 ||
+         gnutls_x509_privkey_get_key_id(key, GNUTLS_KEYID_USE_SHA256, key_id, &len) < 0 ||
+         memcmp(key_id, leaf_id, len) != 0);
+    gnutls_x509_crt_deinit(leaf);
+    gnutls_x509_privkey_deinit(key);
+    return wrong;
+}
+
 static int fill(struct certificate *c, const struct certificate_files *files, struct dsdn_error *error)
 {
     gnutls_datum_t chain = {NULL, 0}, key = {NULL, 0};
     int rc = read_pem(files->chain, "CERTIFICATE", &chain, error);
     if (!rc) rc = read_pem(files->key, "PRIVATE KEY", &key, error);
     int failed = rc ? 0 : gnutls_certificate_set_x509_key_mem(c->credentials, &chain, &key, GNUTLS_X509_FMT_PEM);
-    if (failed == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
+    if (failed == GNUTLS_E_CERTIFICATE_KEY_MISMATCH || (!rc && !failed && is_wrong_eddsa_key(c->credentials)))
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "%s is not the key of the certificate in %s", files->key, files->chain);
     else if (failed == GNUTLS_E_DECRYPTION_FAILED)
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "%s is encrypted; the server needs a key without a passphrase", files->key);

@@ -1,0 +1,191 @@
+/* link: --wrap=uv_now */
+/* HTTPS between the server and the client in this process: certificate files, their renewal, and waiting
+ * handshakes. */
+#include "net/http.h"
+#include "net/private.h"
+#include "tests/support/scratch.h"
+
+#include <openssl/pem.h>
+#include <poll.h>
+
+static uv_loop_t loop;
+static struct dsdn_server *server;
+static struct dsdn_error error;
+static struct path dir, chains[2], keys[2];
+static uint64_t now_ms = 1000000;
+static int renewals, refusals;
+
+__typeof__(uv_now) __wrap_uv_now;
+uint64_t __wrap_uv_now(const uv_loop_t *unused)
+{
+    (void)unused;
+    return now_ms;
+}
+
+static void write_key(const char *path, EVP_PKEY *key, const char *passphrase)
+{
+    FILE *file = fopen(path, "w");
+    assert_true(PEM_write_PKCS8PrivateKey(file, key, passphrase ? EVP_aes_128_cbc() : NULL, passphrase,
+                                          passphrase ? (int)strlen(passphrase) : 0, NULL, NULL));
+    assert_int_equal(fclose(file), 0);
+}
+
+static void write_pair(int i, const char *passphrase)
+{
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, (const uint8_t[32]){(uint8_t)i}, 32);
+    X509 *certificate = X509_new();
+    X509_NAME *name = X509_get_subject_name(certificate);
+    FILE *file = fopen(chains[i].text, "w");
+    assert_true(
+        X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const uint8_t *)"127.0.0.1", -1, -1, 0));
+    assert_true(X509_set_issuer_name(certificate, name) && X509_set_pubkey(certificate, key));
+    assert_true(ASN1_TIME_set_string(X509_getm_notBefore(certificate), "000101000000Z"));
+    assert_true(ASN1_TIME_set_string(X509_getm_notAfter(certificate), "99991231235959Z"));
+    assert_true(X509_sign(certificate, key, NULL) && PEM_write_X509(file, certificate));
+    assert_int_equal(fclose(file), 0);
+    write_key(keys[i].text, key, passphrase);
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+}
+
+static void on_get(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    dsdn_answer(r, 200, NULL, "", 0);
+}
+
+static void on_renewed(void *self, const struct dsdn_error *why)
+{
+    (void)self;
+    ++*(why ? &refusals : &renewals);
+}
+
+static int start(const char *chain, const char *key)
+{
+    static const struct dsdn_route routes[] = {{.method = "GET", .path = "/", .answer = on_get},
+                                               {.method = NULL}};
+    const struct dsdn_server_options options = {.loop = &loop,
+                                                .host = "[127.0.0.1]",
+                                                .routes = routes,
+                                                .tls_cert = chain,
+                                                .tls_key = key,
+                                                .renewed = on_renewed};
+    error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return dsdn_server_new(&options, &server, &error);
+}
+
+static void pass(uint64_t ms)
+{
+    now_ms += ms;
+    server->sweep->timer_cb(server->sweep);
+    for (int i = 0; i < 16; i++) (void)uv_run(&loop, UV_RUN_NOWAIT);
+}
+
+/* Whether a client that trusts only this certificate gets a response. */
+static bool presents(const struct path *trusted)
+{
+    char url[64];
+    struct dsdn_http *http;
+    struct dsdn_http_call *call;
+    struct dsdn_http_answer answer;
+    setenv("SSL_CERT_FILE", trusted->text, 1);
+    snprintf(url, sizeof url, "https://127.0.0.1:%u/", dsdn_server_port(server));
+    assert_int_equal(dsdn_http_new(0, &http, NULL), 0);
+    assert_int_equal(
+        dsdn_http_start(http, &(struct dsdn_http_request){.url = url, .get = true, .timeout_ms = 600000},
+                        &call, NULL),
+        0);
+    for (; !dsdn_http_done(call, &answer); (void)uv_run(&loop, UV_RUN_NOWAIT))
+        assert_int_equal(dsdn_http_run(http, 1, NULL), 0);
+    assert_true(answer.status == 200 || (answer.end == DSDN_HTTP_TLS && *answer.detail));
+    dsdn_http_end_call(http, call);
+    dsdn_http_free(http);
+    return answer.status == 200;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    signal(SIGPIPE, SIG_IGN);
+    dir = scratch_make();
+    setenv("SSL_CERT_DIR", dir.text, 1);
+    for (int i = 0; i < 2; i++) {
+        chains[i] = sub(&dir, i ? "next.pem" : "chain.pem");
+        keys[i] = sub(&dir, i ? "next.key" : "chain.key");
+        write_pair(i, NULL);
+    }
+    return uv_loop_init(&loop);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    dsdn_server_free(server);
+    scratch_remove(&dir);
+    return uv_loop_close(&loop);
+}
+
+static void unusable_files_are_explained(void **state)
+{
+    const struct path missing = sub(&dir, "missing"), broken = sub(&dir, "broken");
+    const char *const cases[][3] = {{missing.text, keys[0].text, "cannot read the TLS certificate"},
+                                    {chains[0].text, missing.text, "cannot read the TLS key"},
+                                    {keys[0].text, keys[0].text, "not a PEM file with a CERTIFICATE"},
+                                    {chains[0].text, chains[0].text, "not a PEM file with a PRIVATE KEY"},
+                                    {chains[1].text, keys[0].text, "chain.key is not the key of"},
+                                    {chains[1].text, keys[1].text, "next.key is encrypted"},
+                                    {broken.text, keys[0].text, "cannot use"}};
+    (void)state;
+    write_pair(1, "secret");
+    spew_private(broken.text, "-----BEGIN CERTIFICATE-----\n");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        if (start(cases[i][0], cases[i][1]) != DSDN_E_MALFORMED || !strstr(error.message, cases[i][2]))
+            fail_msg("%s: %s", cases[i][2], error.message);
+}
+
+static void a_certificate_is_replaced_once_both_files_match(void **state)
+{
+    const struct path first = sub(&dir, "first.pem");
+    (void)state;
+    assert_int_equal(link(chains[0].text, first.text), 0);
+    assert_int_equal(start(chains[0].text, keys[0].text), 0);
+    pass(0);
+    assert_true(presents(&first) && !presents(&chains[1]) && !refusals && !renewals);
+    assert_int_equal(rename(chains[1].text, chains[0].text), 0);
+    pass(0);
+    pass(0);
+    assert_true(presents(&first) && refusals == 1 && !renewals);
+    assert_int_equal(rename(keys[1].text, keys[0].text), 0);
+    pass(0);
+    assert_true(presents(&chains[0]) && refusals == 1 && renewals == 1);
+}
+
+static void a_stalled_handshake_is_suspended_until_its_deadline(void **state)
+{
+    const struct sockaddr_in from = {.sin_family = AF_INET};
+    int pair[2];
+    (void)state;
+    assert_int_equal(start(chains[0].text, keys[0].text), 0);
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    dsdn_server_adopt(server, pair[0], (const struct sockaddr *)&from, sizeof from);
+    pass(0);
+    assert_non_null(server->connections->waiting);
+    assert_int_equal(write(pair[1], "\x16", 1), 1);
+    pass(9999);
+    assert_true(server->connections->waiting && presents(&chains[0]));
+    pass(1);
+    assert_int_equal(poll(&(struct pollfd){.fd = pair[1], .events = POLLRDHUP}, 1, 0), 1);
+    close(pair[1]);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(unusable_files_are_explained),
+        TEST(a_certificate_is_replaced_once_both_files_match),
+        TEST(a_stalled_handshake_is_suspended_until_its_deadline),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
