@@ -207,6 +207,58 @@ static void a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_second
     }
 }
 
+static void a_target_without_a_key_is_remembered_by_its_address(void **state)
+{
+    struct ip_port other = address;
+    (void)state;
+    answers[WAY_QUIC] = 5;
+    redial(CONNECTION_RPC, 0, false);
+    assert_string_equal(starts_within(1000), "tcp 0, quic 500, ");
+    dial_free(dial);
+    dial = dial_new(dialer, &(struct dial_options){.protocol = CONNECTION_RPC});
+    other.port++;
+    dial_add_address(dial, &other, 0);
+    assert_true(after(0) == CONNECTION_WANTS_READ && after(500) == CONNECTION_OPEN);
+    redial(CONNECTION_RPC, 0, false);
+    assert_string_equal(starts_within(1000), "quic 0, ");
+}
+
+static void a_dial_uses_only_its_ways_and_prefers_a_failure_to_silence(void **state)
+{
+    char text[64];
+    (void)state;
+    dial_free(dial);
+    dial = dial_new(dialer, &(struct dial_options){.ways = 1u << WAY_TCP | 1u << WAY_WEBSOCKET});
+    assert_string_equal(dial_explain(dial, text, sizeof text), "no allowed transport leads there");
+    dial_add_address(dial, &address, 0);
+    (void)after(0);
+    assert_string_equal(dial_explain(dial, text, sizeof text), "no answer");
+    failures[WAY_WEBSOCKET] = "filtered";
+    (void)after(250);
+    assert_string_equal(dial_failure(dial), "filtered");
+    assert_string_equal(dial_explain(dial, text, sizeof text), "tcp: no answer; websocket: filtered");
+}
+
+static void another_key_also_ends_the_running_routes_to_its_address(void **state)
+{
+    (void)state;
+    answers[WAY_TCP] = 9;
+    redial(CONNECTION_PEER, 1, false);
+    assert_true(after(0) == CONNECTION_WANTS_READ && after(250) == CONNECTION_FAILED);
+}
+
+static void a_search_continues_while_a_route_runs(void **state)
+{
+    (void)state;
+    dialer_set_finder(dialer, search_in_vain, NULL);
+    redial(CONNECTION_PLAIN_RPC, 1, false);
+    (void)starts_within(500);
+    (void)after(DIAL_SEARCH_MS);
+    *starts = 0;
+    begun_ms = now_ms;
+    assert_string_equal(starts_within(50), "search 50, ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -217,6 +269,10 @@ int main(void)
         TEST(routes_start_in_the_documented_order),
         TEST(a_late_winner_goes_first_for_its_key_for_five_minutes),
         TEST(another_key_rules_out_its_address_but_not_the_relay),
-        TEST(a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_seconds)};
+        TEST(a_search_begins_after_500_ms_and_outlasts_the_routes_by_three_seconds),
+        TEST(a_target_without_a_key_is_remembered_by_its_address),
+        TEST(a_dial_uses_only_its_ways_and_prefers_a_failure_to_silence),
+        TEST(another_key_also_ends_the_running_routes_to_its_address),
+        TEST(a_search_continues_while_a_route_runs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -137,6 +137,99 @@ static void a_failed_write_is_not_skipped_silently(void **state)
     event_history_close(h);
 }
 
+static struct dsdn_io watched;
+static char calls[16], failing_call;
+
+static bool call_fails(char letter)
+{
+    size_t len = strlen(calls);
+    snprintf(calls + len, sizeof calls - len, "%c", letter);
+    errno = EIO;
+    return letter == failing_call;
+}
+
+static int watch_sync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    return call_fails('s') ? -1 : 0;
+}
+
+static int watch_rename(void *self, const char *from, const char *to)
+{
+    return call_fails('m') ? -1 : dsdn_io_system.rename(self, from, to);
+}
+
+static ssize_t watch_write(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
+{
+    return call_fails('w') ? -1 : dsdn_io_system.pwrite(self, fd, bytes, len, offset);
+}
+
+/* The start (38 bytes) and events 0 to 3 (40 bytes each) fill the old file exactly.  Events 4 and 5 are in
+ * the current one. */
+static struct event_history *two_files(char failing)
+{
+    watched = dsdn_io_system;
+    watched.fsync = watch_sync;
+    watched.rename = watch_rename;
+    watched.pwrite = watch_write;
+    failing_call = failing;
+    *calls = 0;
+    unlink(path);
+    unlink(old_path);
+    struct event_history *h = event_history_open(&watched, path, 198, 1);
+    for (int i = 0; i < 6; i++) append(h, i);
+    return h;
+}
+
+static void expect_after_restart(int number, const char *expected)
+{
+    struct event_history *h = event_history_open(&dsdn_io_system, path, SEGMENT, 2);
+    assert_string_equal(after(h, ids[number]), expected);
+    event_history_close(h);
+}
+
+static void both_files_are_synced_before_the_stop_is_written(void **state)
+{
+    (void)state;
+    event_history_close(two_files(0));
+    assert_string_equal(calls, "wswwwwmwwssw");
+    expect_after_restart(2, "03 04 05 ");
+
+    struct event_history *h = two_files(0);
+    failing_call = 's';
+    event_history_close(h);
+    expect_after_restart(4, "unknown");
+}
+
+static void a_file_that_cannot_be_renamed_or_read_is_not_served(void **state)
+{
+    struct event_history *h = two_files('m');
+    (void)state;
+    assert_string_equal(after(h, ids[3]), "unknown");
+    event_history_close(h);
+    h = two_files(0);
+    assert_int_equal(truncate(old_path, 0), 0);
+    assert_int_equal(event_history_read(h, 0, rest, 10), 0);
+    event_history_close(h);
+}
+
+static void the_old_file_is_kept_only_if_no_event_is_missing_unnoticed(void **state)
+{
+    static const char *const damaged[] = {
+        "", "data: 04\nid: 000000000001-0000000000ee\n.", "data: 04\nid: 000000000001+0000000000ee\n\n",
+        "data: 04\nid: 000000000001-000000000ee.\n\n", "data: 04\nid: 000000000001-000000000027\n\n"};
+    (void)state;
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        event_history_close(two_files(0));
+        spew_private(path, damaged[i]);
+        expect_after_restart(2, "03 gap ");
+    }
+    event_history_close(two_files(0));
+    assert_int_equal(truncate(old_path, 197), 0);
+    expect_after_restart(1, "unknown");
+    expect_after_restart(4, "05 ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +237,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(knows_only_its_own_ids, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lost_tail_is_a_gap, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_write_is_not_skipped_silently, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(both_files_are_synced_before_the_stop_is_written, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_renamed_or_read_is_not_served, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_old_file_is_kept_only_if_no_event_is_missing_unnoticed, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

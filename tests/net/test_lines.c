@@ -162,9 +162,31 @@ static void long_start(void **state)
     scratch_remove(&dir);
 }
 
+static void the_environment_counts_only_if_it_names_this_process(void **state)
+{
+    struct dsdn_lines l;
+    struct stat file;
+    char text[64];
+    (void)state;
+    assert_int_equal(fstat(STDERR_FILENO, &file), 0);
+    for (unsigned long long wrong = 0; wrong < 3; wrong++) {
+        snprintf(text, sizeof text, "%llu:%llu", file.st_dev + (wrong & 1), file.st_ino + (wrong & 2));
+        setenv("JOURNAL_STREAM", text, 1);
+        dsdn_lines_init(&l, false, DSDN_INFO);
+        assert_int_equal(l.journal, !wrong);
+    }
+    snprintf(text, sizeof text, "%d", getpid());
+    setenv("WATCHDOG_PID", text, 1);
+    setenv("WATCHDOG_USEC", "4000000", 1);
+    assert_int_equal(dsdn_service_watchdog_ms(), 2000);
+    setenv("CREDENTIALS_DIRECTORY", "/run/credentials/x", 1);
+    assert_false(dsdn_service_credential("/run/credentials/y/key"));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(forms), cmocka_unit_test(trouble),
-                                       cmocka_unit_test(service), cmocka_unit_test(long_start)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(forms), cmocka_unit_test(trouble), cmocka_unit_test(service),
+        cmocka_unit_test(long_start), cmocka_unit_test(the_environment_counts_only_if_it_names_this_process)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

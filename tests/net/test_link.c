@@ -5,8 +5,10 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "log/external_key.h"
 #include "log/hash.h"
 #include "net/clock.h"
+#include "net/link/covers.h"
 #include "net/link/listener.h"
 #include "net/link/private.h"
 
@@ -618,6 +620,104 @@ static void only_a_first_zero_byte_over_tcp_means_a_plain_server(void **state)
     }
 }
 
+static int signer_result;
+
+static int sign_externally(struct dsdn_external_signer *signer, const uint8_t public_key[32],
+                           struct dsdn_view message, uint8_t signature[64], struct dsdn_error *error)
+{
+    (void)signer, (void)public_key;
+    return signer_result ? signer_result
+                         : dsdn_sign_message(&server_key, message.bytes, message.len, signature, error);
+}
+
+static void an_external_key_signs_handshakes(void **state)
+{
+    static struct dsdn_external_signer signer = {sign_externally};
+    struct identity *usual = client;
+    struct dsdn_sign_key key;
+    (void)state;
+    dsdn_external_key_init(&key, server_key.public_key, (const uint8_t[32]){9}, &signer);
+    assert_int_equal(identity_new(&key, expiry_ms, &client, NULL), 0);
+    listen_on("127.0.0.1:0", false);
+    struct connection *c = dial(CONNECTION_PEER, CONNECTION_OPEN);
+    UNTIL(taken);
+    assert_memory_equal(connection_remote(taken)->key, server_key.public_key, 32);
+    connection_close(c);
+    signer_result = DSDN_E_IO;
+    connection_close(dial(CONNECTION_PEER, CONNECTION_FAILED));
+    identity_free(client);
+    client = usual;
+}
+
+static void a_socket_knows_the_address_at_which_it_was_reached(void **state)
+{
+    static const char *const hosts[] = {"127.0.0.1", "0.0.0.0", "::", "127.0.0.2", "::1"};
+    struct ip_port at;
+    (void)state;
+    listen_on("127.0.0.1:0", false);
+    int fd = dial_from(2);
+    assert_int_equal(write(fd, "", 1), 1);
+    UNTIL(taken);
+    for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
+        assert_true(ip_parse(hosts[i], 1, &at));
+        assert_int_equal(listener_reached_at(connection_fd(taken), &at), i < 3);
+    }
+    close(fd);
+}
+
+static void a_listener_refuses_what_it_cannot_serve(void **state)
+{
+    static const char *const openings[] = {"\x16", "\x01", "[ET / HTTP/1.1\r\n", "@ET / HTTP/1.1\r\n"};
+    struct listener_options options = {.loop = &loop, .address = "127.0.0.1"};
+    struct listener *second;
+    struct connection *c;
+    char text[IP_TEXT_CAP];
+    (void)state;
+    assert_int_equal(listener_open(&options, &second, NULL), DSDN_E_USAGE);
+    options.address = "127.0.0.1:0";
+    assert_int_equal(listener_open(&options, &listener, NULL), 0);
+    address = listener_address(listener);
+    options.address = ip_format(&address, text);
+    assert_int_equal(listener_open(&options, &second, NULL), DSDN_E_IO);
+    assert_int_equal(connection_dial(&address, CONNECTION_RPC, NULL, &c, NULL), DSDN_E_USAGE);
+    listener_handle(listener, CONNECTION_RPC, take, NULL);
+    listener_handle_http(listener, NULL, take_http, NULL);
+    for (size_t i = 0; i < sizeof openings / sizeof *openings; i++) {
+        int fd = dial_from(1);
+        assert_true(write(fd, openings[i], strlen(openings[i])) > 0);
+        UNTIL(is_closed(fd));
+        close(fd);
+    }
+}
+
+/* Gives the listener a stream from 127.0.0.`host`, and returns its other end. */
+static int adopt_by_way(uint8_t host, enum connection_way way)
+{
+    int pair[2];
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    listener_adopt(listener, &(struct connection_stream){
+                                 .fd = pair[0],
+                                 .remote = {.address.ip = {[10] = 0xff, 0xff, 127, 0, 0, host}, .way = way}});
+    return pair[1];
+}
+
+static void an_address_over_a_limit_loses_only_its_own_oldest_connection(void **state)
+{
+    int fds[LISTENER_HOST_PENDING + 3];
+    unsigned cnt = 0;
+    (void)state;
+    listen_on("127.0.0.1:0", true);
+    fds[cnt++] = adopt_by_way(2, WAY_TCP);
+    fds[cnt++] = adopt_by_way(3, WAY_RELAY);
+    while (cnt < LISTENER_HOST_SILENT + 3) fds[cnt++] = adopt_by_way(3, WAY_TCP);
+    assert_true(count_closed(fds, cnt) == 1 && is_closed(fds[2]));
+    while (cnt < LISTENER_HOST_PENDING + 3) fds[cnt++] = adopt_by_way(3, WAY_RELAY);
+    assert_true(count_closed(fds, cnt) == 2 && is_closed(fds[1]));
+    now_ms += LISTENER_HANDSHAKE_MS;
+    UNTIL(count_closed(fds, cnt) == cnt);
+    close_all(fds, cnt);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -641,6 +741,11 @@ int main(void)
         cmocka_unit_test_teardown(loopback_and_ended_connections_take_no_place, close_listener),
         cmocka_unit_test_teardown(http_is_served_to_others_unless_bound_to_loopback, close_listener),
         cmocka_unit_test(only_a_first_zero_byte_over_tcp_means_a_plain_server),
+        cmocka_unit_test_teardown(an_external_key_signs_handshakes, close_listener),
+        cmocka_unit_test_teardown(a_socket_knows_the_address_at_which_it_was_reached, close_listener),
+        cmocka_unit_test_teardown(a_listener_refuses_what_it_cannot_serve, close_listener),
+        cmocka_unit_test_teardown(an_address_over_a_limit_loses_only_its_own_oldest_connection,
+                                  close_listener),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

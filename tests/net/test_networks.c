@@ -30,8 +30,17 @@ static void a_network_ends_at_its_prefix(void **unused)
 
 static void an_invalid_list_contains_nothing(void **unused)
 {
-    static const char *const lists[] = {"", "10.0.0.1,", "10.0.0.1/33", "10.0.0.1/", "10.0.0.1/-1", "10.0.0.1/8x", "10.0.0.1,::/129",
-                                        "10.0.0.1,localhost", "10.0.0.1:80"};
+    static const char *const lists[] = {
+        "",
+        "10.0.0.1,",
+        "10.0.0.1/33",
+        "10.0.0.1/",
+        "10.0.0.1/-1",
+        "10.0.0.1/8x",
+        "10.0.0.1,::/129",
+        "10.0.0.1,localhost",
+        "10.0.0.1:80",
+        "10.0.0.1,0000:0000:0000:0000:0000:0000:0000:0000:0000:0000:0000:0000:0000:0000"};
     (void)unused;
     assert_true(networks_valid("10.0.0.1/32,::/128"));
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {

@@ -1,4 +1,4 @@
-/* link: --wrap=uv_now */
+/* link: --wrap=uv_now --wrap=getrlimit --wrap=setrlimit */
 /* The HTTP server in this process, on socket pairs and under an exact clock: deadlines, eviction, access
  * and feeds.  Client addresses are only stated. */
 #include "net/event_history.h"
@@ -10,6 +10,7 @@
 #include "tests/support/scratch.h"
 
 #include <poll.h>
+#include <sys/resource.h>
 
 #define COUNT(array)        (sizeof(array) / sizeof *(array))
 #define HEAD(start, fields) start " HTTP/1.1\r\nHost: x\r\n" fields "\r\n"
@@ -488,24 +489,126 @@ static void a_websocket_is_not_read_while_its_queue_is_full(void **state)
     assert_int_equal(closed_cnt, 1);
 }
 
+static void a_resuming_listener_is_cut_off_only_when_the_history_has_moved_on(void **state)
+{
+    static char text[30000];
+    (void)state;
+    memset(text, 'x', sizeof text);
+    for (int lost = 0; lost < 2; lost++) {
+        const struct path dir = scratch_make(), file = sub(&dir, "events");
+        char request[128];
+        restart(0, NULL);
+        feed = (struct dsdn_feed){
+            .behind_max = 100,
+            .history = event_history_open(&dsdn_io_system, file.text, lost ? 1000 : 1 << 20, 1)};
+        snprintf(request, sizeof request, "GET /park?last_event_id=%s HTTP/1.0\r\n\r\n",
+                 event_history_last_id(feed.history));
+        uint64_t start = event_history_end(feed.history);
+        int fd = ask(request);
+        dsdn_feed_join(&feed, last);
+        for (int i = 0; i < 3; i++) dsdn_feed_tell(&feed, "a", text, sizeof text);
+        assert_int_equal(feed.text.len, 0);
+        assert_int_equal(strlen(body_of(fd)), 2 + (lost ? 0 : event_history_end(feed.history) - start));
+        assert_true(is_open(fd) == !lost && !feed.resuming);
+        stop(NULL);
+        event_history_close(feed.history);
+        scratch_remove(&dir);
+    }
+}
+
+static void an_address_gets_no_more_room_for_bodies_than_stays_free(void **state)
+{
+    (void)state;
+    for (size_t max = 15999; max <= 16000; max++) {
+        restart(0, NULL);
+        server->options.bodies_max = max + 4000;
+        (void)ask_from("192.0.2.7", UNFINISHED("PUT /") "a");
+        for (int i = 0; i < 2; i++) (void)ask_from("192.0.2.8", UNFINISHED("PUT /") "a");
+        assert_int_equal(dsdn_server_stats(server).bodies, max == 16000 ? 12000 : 8000);
+    }
+}
+
+static void close_at_once(struct dsdn_socket *socket, void *self, const uint8_t *bytes, size_t len)
+{
+    (void)bytes, (void)len;
+    ++*(int *)self;
+    dsdn_socket_close(socket);
+}
+
+static void a_websocket_needs_its_fields_and_delivers_nothing_once_closed(void **state)
+{
+    static const struct dsdn_socket_use use = {close_at_once, on_closed, 10};
+    (void)state;
+    restart(0, NULL);
+    assert_int_equal(status_of(ask(HEAD("GET /socket", "Upgrade: websocket\r\nSec-WebSocket-Key: a\r\n"))),
+                     426);
+    assert_int_equal(
+        status_of(ask(HEAD("GET /socket", "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"))), 426);
+    for (int early = 0; early < 2; early++) {
+        int messages = 0,
+            fd = ask(HEAD("GET /park", "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: "
+                                       "13\r\nSec-WebSocket-Key: " HEX16 HEX16 HEX16 HEX16 "\r\n"));
+        assert_true(dsdn_request_is_socket(last));
+        struct dsdn_socket *socket = dsdn_answer_socket(last, &use, &messages);
+        if (early) dsdn_socket_close(socket);
+        assert_int_equal(status_of(fd), 101);
+        assert_false(is_open(say(fd, "\x82\x81maskx\x82\x81masky")));
+        assert_int_equal(messages, !early);
+    }
+}
+
+static struct rlimit file_limit = {1024, 1024};
+
+__typeof__(getrlimit) __wrap_getrlimit;
+int __wrap_getrlimit(__rlimit_resource_t resource, struct rlimit *limit)
+{
+    (void)resource;
+    *limit = file_limit;
+    return 0;
+}
+
+__typeof__(setrlimit) __wrap_setrlimit;
+int __wrap_setrlimit(__rlimit_resource_t resource, const struct rlimit *limit)
+{
+    assert_int_equal(resource, RLIMIT_NOFILE);
+    file_limit = *limit;
+    return 0;
+}
+
+static void connections_leave_descriptors_for_files(void **state)
+{
+    static const rlim_t cases[][2] = {{200, 100}, {1024, 896}, {100000, 4096}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        file_limit = (struct rlimit){64, cases[i][0]};
+        restart(0, NULL);
+        assert_int_equal(dsdn_server_stats(server).connections_max, cases[i][1]);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(each_phase_has_its_deadline),
-                                       TEST(a_client_that_waits_for_the_server_stays_until_it_leaves),
-                                       TEST(only_idle_and_expendable_connections_make_room),
-                                       TEST(a_full_server_makes_room_once_a_connection_is_idle),
-                                       TEST(a_server_that_is_away_serves_nobody),
-                                       TEST(administrative_routes_need_a_direct_request_from_a_listed_host),
-                                       TEST(routes_are_matched_and_admitted),
-                                       TEST(a_silent_websocket_is_pinged_and_then_closed),
-                                       TEST(a_listener_resumes_or_hears_of_the_gap),
-                                       TEST(a_feed_holds_only_what_is_unread_and_within_its_limit),
-                                       TEST(a_handler_can_end_its_request_in_several_ways),
-                                       TEST(time_in_which_the_server_holds_a_body_does_not_count_against_it),
-                                       TEST(unusual_heads_get_their_responses),
-                                       TEST(a_websocket_is_not_read_while_its_queue_is_full)};
+    const struct CMUnitTest tests[] = {
+        TEST(each_phase_has_its_deadline),
+        TEST(a_client_that_waits_for_the_server_stays_until_it_leaves),
+        TEST(only_idle_and_expendable_connections_make_room),
+        TEST(a_full_server_makes_room_once_a_connection_is_idle),
+        TEST(a_server_that_is_away_serves_nobody),
+        TEST(administrative_routes_need_a_direct_request_from_a_listed_host),
+        TEST(routes_are_matched_and_admitted),
+        TEST(a_silent_websocket_is_pinged_and_then_closed),
+        TEST(a_listener_resumes_or_hears_of_the_gap),
+        TEST(a_feed_holds_only_what_is_unread_and_within_its_limit),
+        TEST(a_handler_can_end_its_request_in_several_ways),
+        TEST(time_in_which_the_server_holds_a_body_does_not_count_against_it),
+        TEST(unusual_heads_get_their_responses),
+        TEST(a_websocket_is_not_read_while_its_queue_is_full),
+        TEST(a_resuming_listener_is_cut_off_only_when_the_history_has_moved_on),
+        TEST(an_address_gets_no_more_room_for_bodies_than_stays_free),
+        TEST(a_websocket_needs_its_fields_and_delivers_nothing_once_closed),
+        TEST(connections_leave_descriptors_for_files)};
     signal(SIGPIPE, SIG_IGN);
     return uv_loop_init(&loop) || cmocka_run_group_tests(tests, NULL, NULL) || uv_loop_close(&loop);
 }

@@ -128,6 +128,15 @@ static int stop(void **state)
     return uv_loop_close(&loop);
 }
 
+static void an_invalid_server_list_is_refused(void **state)
+{
+    const struct dns_options options = {
+        .loop = &loop, .name = "localhost", .servers = "not an address", .done = on_done};
+    struct dns_lookup *lookup;
+    (void)state;
+    assert_int_equal(dns_start(&options, &lookup, NULL), DSDN_E_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_silent_family_does_not_hide_the_other),
         cmocka_unit_test(failures_say_why),
         cmocka_unit_test(a_cancelled_lookup_leaves_nothing),
+        cmocka_unit_test(an_invalid_server_list_is_refused),
     };
     return cmocka_run_group_tests(tests, serve, stop);
 }
