@@ -233,9 +233,11 @@ static int open_server(struct phantom_node *n, void (*announce)(const char *url)
 {
     const struct phantom_node_options *o = n->options;
     struct dsdn_server_options options = {.loop = &n->loop.uv, .routes = phantom_routes(&n->openapi), .self = n};
-    char line[PHANTOM_HOST_CAP + 16];
+    char line[PHANTOM_HOST_CAP + 16], path[PATH_MAX];
     int rc = page_server("--http", o->http, &options, &n->server, error);
     (void)snprintf(line, sizeof line, "%d", (int)getpid());
+    /* The URL that a killed node has left must not be read together with the new process id. */
+    (void)unlink(phantom_home_path(o->dir, "url", path));
     if (!rc) rc = phantom_home_write_line(o->dir, "pid", line, error);
     if (rc) return rc;
     (void)snprintf(line, sizeof line, "http://%.*s:%u", (int)(strrchr(o->http, ':') - o->http), o->http, dsdn_server_port(n->server));
