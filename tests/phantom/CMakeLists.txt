@@ -1,4 +1,5 @@
 # Every test_*.c is one program.  The scripts test_*.sh run with those of tests/e2e.
+# A first comment `/* link: --wrap=f ... */` puts the test's own functions in place of the named ones.
 add_library(phantom_sim STATIC sim/disk.c sim/sim.c)
 target_link_libraries(phantom_sim PUBLIC phantom_seat)
 file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
@@ -8,6 +9,12 @@ foreach(source ${unit_tests})
   target_link_libraries(${name} PRIVATE phantom_sim phantom_libraries PkgConfig::CMOCKA PkgConfig::JANSSON)
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE -O0)
+  file(READ ${source} first LIMIT 2048)
+  if(first MATCHES "^/\\* link: ([^/]*)\\*/")
+    string(REGEX MATCHALL "--wrap=[a-z0-9_]+" wraps "${CMAKE_MATCH_1}")
+    list(JOIN wraps "," wraps)
+    target_link_options(${name} PRIVATE "LINKER:${wraps}")
+  endif()
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
@@ -29,12 +36,13 @@ target_link_options(test_phantom_client PRIVATE
                     LINKER:--wrap=dsdn_http_start,--wrap=dsdn_http_done,--wrap=dsdn_http_end_call
                     LINKER:--wrap=clock_sleep,--wrap=clock_ticks)
 file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wallet/*.c)
-target_sources(test_phantom_commands PRIVATE ${wallet_sources})
-target_link_libraries(test_phantom_commands PRIVATE phantom_keyring)
-target_link_options(test_phantom_commands PRIVATE
-                    LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks
-                    LINKER:--wrap=dsdn_server_new,--wrap=dsdn_server_port,--wrap=dsdn_server_free
-                    LINKER:--wrap=dsdn_answer_text,--wrap=loop_turn)
+add_library(phantom_mocked_wallet OBJECT ${wallet_sources})
+target_link_libraries(phantom_mocked_wallet PUBLIC phantom_keyring phantom_libraries)
+target_compile_options(phantom_mocked_wallet PRIVATE -O0)
+target_link_options(phantom_mocked_wallet INTERFACE
+                    LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks)
+target_link_libraries(test_phantom_commands PRIVATE phantom_mocked_wallet)
+target_link_libraries(test_phantom_payjoin_commands PRIVATE phantom_mocked_wallet)
 target_link_options(test_phantom_pow_keys PRIVATE
                     LINKER:--wrap=randomx_get_flags,--wrap=randomx_alloc_cache,--wrap=randomx_init_cache,--wrap=randomx_release_cache
                     LINKER:--wrap=randomx_create_vm,--wrap=randomx_destroy_vm,--wrap=randomx_calculate_hash)

@@ -20,11 +20,18 @@ struct mock_node {
     uint8_t network;
     char network_hash[65]; /* if it is empty, the hash is `network` followed by zeros */
     uint64_t fee_per_byte, now_ms;
-    const char *statuses; /* of the next submissions: p pending, r rejected, i invalid, u unreachable; then they are applied */
+    /* Of the next submissions: p pending, r rejected, i invalid, u unreachable, A applied without effect;
+     * then they are applied. */
+    const char *statuses;
     uint32_t coin_cnt, seat_cnt, submissions, applied_cnt, payjoin_calls, templates;
     struct wallet_coin coins[NODE_ITEMS];
     struct wallet_seat seats[NODE_ITEMS];
     struct phantom_draft applied; /* the latest */
+    struct mock_response {
+        const char *path, *text;
+        int code;
+        uint64_t from_ms;
+    } fixed; /* for every path that contains this one */
 };
 
 static struct mock_node *node;
@@ -113,8 +120,12 @@ static int node_submit(const char *path, struct dsdn_view body, struct dsdn_text
     if (status == 'a' && strstr(path, "/events")) node_apply(path, body);
     if (status == 'i') dsdn_text_format(t, "{\"code\":\"INVALID\"}");
     else if (status == 'u') dsdn_text_format(t, "{}");
-    else dsdn_text_format(t, "{\"status\":\"%s\",\"outcome\":\"CONFLICT\",\"index\":\"%d\"}",
-                          status == 'a' ? "applied" : status == 'p' ? "pending" : "rejected", NODE_INDEX);
+    else
+        dsdn_text_format(t, "{\"status\":\"%s\",\"outcome\":\"CONFLICT\",\"index\":\"%d\"}",
+                         strchr("aA", status) ? "applied"
+                         : status == 'p'      ? "pending"
+                                              : "rejected",
+                         NODE_INDEX);
     return status == 'i' ? DSDN_E_USAGE : status == 'u' ? DSDN_E_AGAIN : 0;
 }
 
@@ -124,7 +135,10 @@ int __wrap_phantom_client_call(struct phantom_client *c, const char *path, struc
     struct dsdn_text t;
     int rc = 0;
     dsdn_text_init(&t, 1 << 16, 0);
-    if (body.len) rc = node_submit(path, body, &t);
+    if (node->fixed.path && strstr(path, node->fixed.path) && node->now_ms >= node->fixed.from_ms)
+        rc = node->fixed.code, dsdn_text_format(&t, "%s", node->fixed.text);
+    else if (body.len)
+        rc = node_submit(path, body, &t);
     else if (strcmp(path, "/status") == 0) node_write_status(&t);
     else if (strcmp(path, "/seats") == 0) node_write_seats(&t);
     else if (strstr(path, "/outputs")) node_write_outputs(path, &t);
@@ -142,13 +156,16 @@ int __wrap_phantom_client_call(struct phantom_client *c, const char *path, struc
     return rc ? dsdn_fail(error, rc, "the mock refuses") : 0;
 }
 
+static struct dsdn_http_call *(*payjoin_receiver)(const struct dsdn_http_request *request);
+
 /* Only the sender of a PayJoin gets here. */
 __typeof__(dsdn_http_start) __wrap_dsdn_http_start;
 int __wrap_dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *request, struct dsdn_http_call **call,
                            struct dsdn_error *error)
 {
-    (void)http, (void)request, (void)call;
+    (void)http;
     node->payjoin_calls++;
+    if (payjoin_receiver) return *call = payjoin_receiver(request), DSDN_OK;
     return dsdn_fail(error, DSDN_E_AGAIN, "the receiver is away");
 }
 

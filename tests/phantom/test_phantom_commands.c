@@ -1,101 +1,10 @@
 /* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that nothing is paid twice. */
-#include "tests/phantom/mock_node.h"
+#include "phantom/crypto/blake3.h"
+#include "tests/phantom/mock_wallet.h"
 
-#include "net/loop.h"
-#include "net/server.h"
 #include "phantom/node/home.h"
 #include "phantom/node/init.h"
 #include "phantom/node/miner.h"
-#include "tests/support/fail_call.h"
-
-#include <ftw.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-
-#define PC PHANTOM_COIN
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-static struct phantom_keys own, other;
-static char directory[64];
-
-static struct phantom_address address_at(const struct phantom_keys *keys, enum phantom_chain chain, uint32_t index, uint8_t shard)
-{
-    struct phantom_address address = {.shard = shard};
-    uint8_t point[33];
-    assert_true(phantom_keys_point(keys, &(struct phantom_path){.chain = chain, .index = index}, point));
-    memcpy(address.lock, point + 1, 32);
-    return address;
-}
-
-/* An address of somebody else. */
-static const char *payee(uint8_t shard)
-{
-    static char text[PHANTOM_ADDRESS_CAP];
-    const struct phantom_address address = address_at(&other, PHANTOM_CHAIN_RECEIVE, 0, shard);
-    phantom_address_format(&address, text);
-    return text;
-}
-
-static void give(enum phantom_chain chain, uint8_t shard, uint64_t value, uint64_t mature_at)
-{
-    static uint8_t serial;
-    struct wallet_coin *coin = &node->coins[node->coin_cnt++];
-    *coin = (struct wallet_coin){.coin = {.id = {++serial}, .value = value}, .mature_at = mature_at, .shard = shard};
-    memcpy(coin->coin.lock, address_at(&own, chain, 0, shard).lock, 32);
-}
-
-static bool is_of(const struct phantom_keys *keys, enum phantom_chain chain, const uint8_t lock[32])
-{
-    for (uint32_t index = 0; index < 20; index++)
-        if (dsdn_equal32(address_at(keys, chain, index, 0).lock, lock)) return true;
-    return false;
-}
-
-static uint64_t held(const struct phantom_keys *keys, enum phantom_chain chain, uint8_t shard)
-{
-    uint64_t sum = 0;
-    for (const struct wallet_coin *coin = node->coins; coin < node->coins + node->coin_cnt; coin++)
-        if (coin->shard == shard && is_of(keys, chain, coin->coin.lock)) sum += coin->coin.value;
-    return sum;
-}
-
-static uint64_t paid(uint8_t shard)
-{
-    return held(&other, PHANTOM_CHAIN_RECEIVE, shard);
-}
-
-static bool printed_address_is(uint32_t index)
-{
-    char text[PHANTOM_ADDRESS_CAP];
-    const struct phantom_address address = address_at(&own, PHANTOM_CHAIN_RECEIVE, index, 0);
-    phantom_address_format(&address, text);
-    return strstr(out, text) != NULL;
-}
-
-static bool exists(const char *path)
-{
-    return access(path, F_OK) == 0;
-}
-
-static int set_up(void **state)
-{
-    (void)state;
-    *node = (struct mock_node){.network = 1, .fee_per_byte = 10, .statuses = ""};
-    strcpy(directory, "/tmp/phantom-commands-XXXXXX");
-    return !mkdtemp(directory) || chdir(directory) || phantom_keys_create("wallet", &own, (struct dsdn_view){0}, NULL);
-}
-
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
-{
-    (void)status, (void)type, (void)place;
-    return remove(path);
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    return chdir("/") || nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
-}
 
 static void test_a_payment_spends_only_mature_coins_of_its_source(void **state)
 {
@@ -434,14 +343,6 @@ static void test_the_miner_reports_only_a_mint_that_is_applied(void **state)
     phantom_client_close(&client);
 }
 
-static void add_seat(uint8_t operator_key, uint64_t bond, bool leaving)
-{
-    uint8_t key = (uint8_t)node->seat_cnt++;
-    node->seats[key] = (struct wallet_seat){
-        .keys = {.seat = {key}, .operator_key = {operator_key}}, .bond = bond, .leaving = leaving};
-    if (!key) memcpy(node->seats[0].keys.bond_key, address_at(&own, PHANTOM_CHAIN_BOND, 0, 0).lock, 32);
-}
-
 static void test_unbonding_warns_while_too_few_full_bonds_remain(void **state)
 {
     (void)state;
@@ -495,89 +396,148 @@ static void test_a_bond_mixes_ages_as_a_last_resort_and_pays_only_the_wallet(voi
     run(1, "payout key of this seat is not the wallet's", "bond node");
 }
 
-/* ---- the endpoint of `receive`, without a socket ---- */
-
-static struct dsdn_server_options endpoint;
-static const char *turns; /* one each second: o posts the original, . does nothing; then a signal comes */
-
-INSTEAD(int, dsdn_server_new, (const struct dsdn_server_options *o, struct dsdn_server **server, ERROR))
+static void write_text(const char *path, const char *text)
 {
-    endpoint = *o;
-    *server = NULL;
-    return (void)why, 0;
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, path, text, strlen(text), NULL), 0);
 }
 
-INSTEAD(uint16_t, dsdn_server_port, (const struct dsdn_server *server))
+/* Gives 5 PC to the address that was printed last, and copies its text. */
+static void give_to_printed(char text[PHANTOM_ADDRESS_CAP])
 {
-    return (void)server, 7;
+    struct phantom_address address;
+    assert_int_equal(phantom_address_parse(&address, strtok(out, "\n"), NULL), 0);
+    phantom_address_format(&address, text);
+    give(PHANTOM_CHAIN_RECEIVE, address.shard, 5 * PC, 0);
+    node->coins[node->coin_cnt - 1].coin.kind = address.kind;
+    memcpy(node->coins[node->coin_cnt - 1].coin.lock, address.lock, 32);
 }
 
-INSTEAD(void, dsdn_server_free, (struct dsdn_server * server))
+static void test_shared_coins_are_spent_only_by_a_draft_and_their_change_stays_shared(void **state)
 {
-    (void)server;
+    const struct phantom_draft *draft = &node->applied;
+    char shared[PHANTOM_ADDRESS_CAP], single[PHANTOM_ADDRESS_CAP], text[128], hex[65];
+    uint8_t preimage[32] = {7}, hash[32];
+    (void)state;
+    phantom_blake3(preimage, 32, hash);
+    dsdn_hex_encode(hash, 32, hex);
+    snprintf(text, sizeof text, "thresh(2, after(%d), preimage(%s))\n", NODE_INDEX, hex);
+    write_text("policy", text);
+    dsdn_hex_encode(preimage, 32, hex);
+    write_text("preimage", hex);
+    run(1, "cannot be --silent", "address --policy @policy --silent");
+    run(0, "Anybody who knows it", "address --policy after(1)");
+    run(0, "", "address --policy @policy --shard 1");
+    assert_string_equal(err, "");
+    give_to_printed(shared);
+    run(0, "", "address --shard 1");
+    give_to_printed(single);
+    run(0, "shared     5 PC", "balance");
+    run(2, "not enough coins", "pay %s 6 --from wallet", payee(1));
+    run(2, "not enough coins", "draft create d %s 6 --from %s", payee(1), shared);
+    run(1, "--from takes", "pay %s 1 --from bond", payee(1));
+    run(1, "no policy", "pay %s 1 --from %s", payee(1), single);
+    run(1, "through a draft", "pay %s 1 --from %s", payee(1), shared);
+    run(0, "", "address --silent");
+    run(1, "cannot pay a silent", "draft create d %.500s 1 --from %s", strtok(out, "\n"), shared);
+    run(0, "not complete", "draft create d %s 1 --from %s", payee(1), shared);
+    assert_int_equal(keyring_load_draft(&node->applied, "d", NULL), 0);
+    assert_true(
+        draft->shard == 1 && !draft->path_cnt &&
+        phantom_policy_locks(&draft->policy, draft->outputs[1].address.kind, draft->outputs[1].address.lock));
+    run(1, "no terminal", "draft sign d");
+    run(0, "is complete", "draft sign d --yes --preimage-file preimage");
+    assert_null(strstr(err, "nothing to add"));
+    run(2, "already exists", "draft finish d --output policy");
+    node->statuses = "A";
+    run(0, "The draft is applied, with a fee of", "draft finish d");
 }
 
-INSTEAD(void, dsdn_answer_text,
-        (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *text))
+static void test_a_reset_removes_the_nonces_of_a_draft(void **state)
 {
-    static struct phantom_draft proposal;
-    (void)r, (void)type;
-    printf("%u ", status);
-    if (!phantom_draft_read(&proposal, text->bytes, text->len, NULL))
-        printf("spends %s PC, ", phantom_amount(proposal.inputs[0].value + proposal.inputs[1].value).text);
-    dsdn_text_free(text);
+    char keys[2][PHANTOM_KEY_TEXT_CAP], shared[PHANTOM_ADDRESS_CAP];
+    struct phantom_draft_member *member = &node->applied.members[1];
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++)
+        phantom_policy_key_format(address_at(&other, PHANTOM_CHAIN_SHARED, i, 0).lock, keys[i]);
+    run(0, "", "address --policy musig(%s,%s)", keys[0], keys[1]);
+    give_to_printed(shared);
+    run(0, "", "draft create d %s 1 --from %s", payee(0), shared);
+    assert_true(!keyring_load_draft(&node->applied, "d", NULL) && !node->applied.not_before);
+    member->has_nonce = true;
+    memcpy(member->nonce, node->applied.policy.members, sizeof member->nonce);
+    assert_int_equal(keyring_save_draft(&node->applied, "d", NULL), 0);
+    run(0, "Payment in shard 0", "draft show d");
+    run(0, "not complete", "draft reset d");
+    assert_true(!keyring_load_draft(&node->applied, "d", NULL) && !member->has_nonce);
+    run(1, "usage: dsdn-wallet draft combine", "draft combine d");
+    run(1, "the action must be", "draft send d");
 }
 
-INSTEAD(void, loop_turn, (struct loop * loop, bool wait))
-{
-    char body[8192];
-    (void)wait;
-    node->now_ms += 1000;
-    loop->stopped = !*turns;
-    if (loop->stopped || *turns++ != 'o') return;
-    read_text("wallet/pending.json", body, sizeof body);
-    endpoint.routes->answer(endpoint.self,
-                            &(struct dsdn_request){.body = (uint8_t *)body, .body_len = strlen(body)});
-}
-
-static void receive(int status, const char *words, const char *script, const char *options)
-{
-    turns = script;
-    node->now_ms = 0;
-    (void)unlink("wallet/book.json"); /* so that every request has the same address */
-    run(status, words, "receive 1 --listen 127.0.0.1:0 %s", options);
-}
-
-static void test_a_receiver_shows_one_small_coin_and_falls_back_to_the_original(void **state)
+static void test_a_watching_wallet_has_no_secret_and_a_failed_creation_leaves_no_seed(void **state)
 {
     (void)state;
-    struct phantom_keys sender;
-    const struct phantom_address to = address_at(&own, PHANTOM_CHAIN_RECEIVE, 0, 0);
-    char address[PHANTOM_ADDRESS_CAP];
-    phantom_address_format(&to, address);
-    assert_int_equal(phantom_keys_from_seed(&sender, (uint8_t[32]){3}, PHANTOM_ALL_ROLES, NULL), 0);
-    assert_int_equal(phantom_keys_create("sender", &sender, (struct dsdn_view){0}, NULL), 0);
-    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
-    memcpy(node->coins[0].coin.lock, address_at(&sender, PHANTOM_CHAIN_RECEIVE, 0, 0).lock, 32);
-    run(0, "", "draft create wallet/pending.json %s 1 --wallet sender",
-        address); /* where the mock reads it */
-    run(0, "is complete", "draft sign wallet/pending.json --yes --wallet sender");
-    for (uint64_t i = 0; i < 3; i++) give(PHANTOM_CHAIN_CHANGE, 0, (4 + (i ^ 1)) * PC, 0);
-    give(PHANTOM_CHAIN_CHANGE, 0, 1430, 0); /* the fee of an input */
-    give(PHANTOM_CHAIN_CHANGE, 0, PC, NODE_INDEX + 1);
-    give(PHANTOM_CHAIN_CHANGE, 1, PC, 0);
-    give(PHANTOM_CHAIN_PAYOUT, 0, PC, 0);
+    run(0, "{\n", "export");
+    write_text("watch", out);
+    run(0, "Created", "init -w w --watch watch");
+    run(1, "watch-only", "pay -w w %s 1", payee(0));
+    run(2, "already holds keys", "init --seed-file seed");
+    assert_false(exists("w/secret") || exists("seed"));
+    run(2, "cannot create no/such", "init -w no/such");
+    run(1, "invalid seed", "restore -w r");
+    run(1, "--max-fee", "pay %s 1 --max-fee 1x", payee(0));
+    run(1, "--at-least", "balance --at-least 1x");
+}
 
-    node->statuses = "r";
-    receive(2, "200 spends 14 PC, 503", "oo.....", "--timeout 3 --max-fee 0.0000143");
-    assert_true(strstr(err, "spent otherwise") && node->now_ms == 4000);
-    node->coins[0].mature_at = NODE_INDEX + 1;
-    receive(5, "https://127.0.0.1:7/payjoin\n400", "o", "--tls-cert c --tls-key k");
-    node->coins[0].mature_at = 0;
-    receive(1, "must use https", "", "--public-url http://shop.invalid/");
-    receive(2, "shard 3 is not open", "", "--shard 3");
-    receive(0, "503 Received 1 PC.", "o", "--max-fee 0.00001429");
-    assert_int_equal(node->submissions, 2);
+static void test_only_a_definite_refusal_ends_the_record_of_a_payment(void **state)
+{
+    static const struct {
+        const char *response, *words;
+        int code, status;
+    } cases[] = {
+        {"{\"status\":\"rejected\",\"outcome\":\"DUST\",\"message\":\"m\"}", "rejected: m (DUST)", 0, 1},
+        {"{\"code\":\"MALFORMED\"}", "refuses", DSDN_E_USAGE, 1},
+        {"{\"code\":\"NO_SUCH_SHARD\"}", "may still be applied", DSDN_E_USAGE, 2}};
+    (void)state;
+    for (uint8_t shard = 0; shard < 2; shard++) give(PHANTOM_CHAIN_PAYOUT, shard, 2 * PC, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        node->fixed = (struct mock_response){"/events", cases[i].response, cases[i].code, 0};
+        run(cases[i].status, cases[i].words, "pay %s 3 --from payout", payee(1));
+        assert_true(exists("wallet/pending.json") == (cases[i].status == 2) && !node->now_ms);
+    }
+    node->fixed.path = NULL;
+    run(5, "nothing was paid", "pay %s 1", payee(1));
+
+    /* Neither a payment to an address that the wallet handed out nor one within a shard is a move. */
+    for (uint8_t i = 0; i < 2; i++) {
+        const struct phantom_address to =
+            address_at(&own, i ? PHANTOM_CHAIN_CHANGE : PHANTOM_CHAIN_RECEIVE, 0, i ? 1 : 2);
+        char text[PHANTOM_ADDRESS_CAP];
+        phantom_address_format(&to, text);
+        node->statuses = "ppppp";
+        run(2, "may still be applied", "pay %s 1 --from payout --timeout 1", text);
+        run(5, "no new one was made", "pay %s 1", text);
+    }
+}
+
+static void test_bonds_bring_no_warning_if_there_are_enough_seats_or_the_node_does_not_tell(void **state)
+{
+    struct phantom_home_keys keys;
+    (void)state;
+    assert_int_equal(phantom_home_keys("node", true, &keys, NULL), 0);
+    for (uint8_t i = 0; i < 4; i++) add_seat(i, 100 * PC, false);
+    run(1, "has never run", "bond node");
+    run(2, "not enough coins", "bond node --address seat.invalid");
+    give(PHANTOM_CHAIN_RECEIVE, 0, 101 * PC, 0);
+    run(0, "Bonded", "bond node --address seat.invalid");
+    assert_string_equal(err, "");
+    node->fixed = (struct mock_response){"/ledger", "{}", DSDN_E_AGAIN, 0};
+    run(0, "Started", "unbond %064d", 0);
+    assert_string_equal(err, "");
+    node->fixed =
+        (struct mock_response){.path = "/profile",
+                               .text = "{\"rows\":[{\"fee_per_byte\":\"10\",\"output_least\":\"1\",\"bond\":"
+                                       "\"1\",\"seats_least\":\"2\",\"hub_seats\":\"5\",\"seats\":\"3\"}]}"};
+    run(0, "needs 8 seats", "unbond %064d", 0);
 }
 
 int __wrap_main(void);
@@ -605,12 +565,11 @@ int __wrap_main(void)
         TEST(test_unbonding_warns_while_too_few_full_bonds_remain),
         TEST(test_the_balance_names_shards_the_next_maturity_and_seats),
         TEST(test_a_bond_mixes_ages_as_a_last_resort_and_pays_only_the_wallet),
-        TEST(test_a_receiver_shows_one_small_coin_and_falls_back_to_the_original),
+        TEST(test_shared_coins_are_spent_only_by_a_draft_and_their_change_stays_shared),
+        TEST(test_a_reset_removes_the_nonces_of_a_draft),
+        TEST(test_a_watching_wallet_has_no_secret_and_a_failed_creation_leaves_no_seed),
+        TEST(test_only_a_definite_refusal_ends_the_record_of_a_payment),
+        TEST(test_bonds_bring_no_warning_if_there_are_enough_seats_or_the_node_does_not_tell),
     };
-    node = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (node == MAP_FAILED || dsdn_sign_self_test(NULL) || phantom_keys_from_seed(&own, (uint8_t[32]){1}, PHANTOM_ALL_ROLES, NULL) ||
-        phantom_keys_from_seed(&other, (uint8_t[32]){2}, 0, NULL))
-        return 1;
-    unsetenv("DSDN_PHANTOM_WALLET");
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, set_up_group, NULL);
 }

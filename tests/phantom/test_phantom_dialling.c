@@ -317,6 +317,29 @@ static void a_peer_gets_125_packets_and_1900_kib_a_second(void **state)
     }
 }
 
+static void only_its_own_dial_counts_as_the_failure_of_an_address(void **state)
+{
+    (void)state;
+    t.protocol->up(t.peers, t.links);
+    assert_true(phantom_peers_is_up(t.peers, 0) && !phantom_peers_is_up(t.peers, 1));
+    phantom_peers_want(t.peers, address, NULL);
+    assert_int_equal(dials_after(0), 1);
+    t.protocol->ended(t.peers, &(struct swarm_end){.address = t.dialled, .reason = BYE_TOO_MANY_PEERS});
+    t.protocol->ended(t.peers, &(struct swarm_end){.outbound = true, .reason = BYE_TOO_MANY_PEERS});
+    assert_int_equal(dials_after(1000), 0);
+    link_ends(BYE_TOO_MANY_PEERS, false);
+    assert_int_equal(dials_after(200), 1);
+}
+
+static void a_lookup_that_is_under_way_keeps_its_place(void **state)
+{
+    (void)state;
+    phantom_peers_want(t.peers, "seat.invalid", NULL);
+    assert_int_equal(dials_after(0) + dials_after(30000), 0);
+    for (uint8_t key = 1; key <= 128; key++) phantom_peers_want(t.peers, address, (uint8_t[32]){key});
+    assert_int_equal(dials_after(0), 127);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -327,6 +350,8 @@ int main(void)
         TEST(a_node_dials_128_nodes_and_accepts_128),
         TEST(a_stranger_may_waste_two_seconds_even_over_several_links),
         TEST(a_peer_gets_125_packets_and_1900_kib_a_second),
+        TEST(only_its_own_dial_counts_as_the_failure_of_an_address),
+        TEST(a_lookup_that_is_under_way_keeps_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

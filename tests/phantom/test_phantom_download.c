@@ -1,3 +1,4 @@
+/* link: --wrap=statvfs */
 /* How a light node searches for a checkpoint of shard 1.  The test plays the peers and the hub's log. */
 #include "tests/support/scratch.h"
 
@@ -7,6 +8,7 @@
 #include "tests/phantom/linked.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
+#include <sys/statvfs.h>
 
 enum { BATCHES = 2000, MEMORY = 4 << 20 };
 
@@ -221,6 +223,25 @@ static void a_checkpoint_is_synced_before_it_becomes_a_log(void **state)
     assert_true(phantom_log_exists(log.text));
 }
 
+static fsblkcnt_t free_blocks = MEMORY;
+
+INSTEAD(int, statvfs, (const char *path, struct statvfs *disk))
+{
+    assert_string_equal(path, dir.text);
+    *disk = (struct statvfs){.f_bavail = free_blocks, .f_frsize = 512};
+    return 0;
+}
+
+static void an_offer_must_fit_into_half_of_the_free_disk_space(void **state)
+{
+    (void)state;
+    free_blocks = 2 * honest.bytes / 512 - 1;
+    assert_true(awaits() && !offer_after(0, honest));
+    free_blocks++;
+    assert_int_equal(offer_after(200, honest), KIND_MANIFEST);
+    assert_int_equal(tick_after(30000), KIND_MANIFEST); /* only parts can be too slow */
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -230,6 +251,7 @@ int main(void)
         TEST(an_offer_must_match_a_link_and_fit_into_a_quarter_of_the_memory),
         TEST(a_peer_that_fails_is_slow_or_lies_is_avoided),
         TEST(a_checkpoint_is_synced_before_it_becomes_a_log),
+        TEST(an_offer_must_fit_into_half_of_the_free_disk_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

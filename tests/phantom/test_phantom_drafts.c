@@ -670,6 +670,81 @@ static void test_a_bond_and_its_unlocking_show_each_of_their_keys(void **state)
     }
 }
 
+static void test_each_leaf_gets_its_own_preimage(void **state)
+{
+    static const uint8_t preimages[2][32] = {{1}, {2}};
+    struct phantom_policy policy;
+    uint8_t hash[32];
+    char hex[2][65];
+    (void)state;
+    for (int i = 0; i < 2; i++) phantom_blake3(preimages[i], 32, hash), dsdn_hex_encode(hash, 32, hex[i]);
+    assert_int_equal(parse(&policy, "thresh(2,preimage(%s),preimage(%s))", hex[0], hex[1]), 0);
+    struct phantom_draft draft = shared_payment(&policy, address_of(&bob, PHANTOM_CHAIN_RECEIVE));
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(finish(&draft), DSDN_E_INCOMPLETE);
+        assert_int_equal(phantom_draft_add_preimage(&draft, preimages[i], NULL), 0);
+    }
+    assert_int_equal(submit(&draft), DSDN_OUTCOME_OK);
+}
+
+static void test_the_parts_of_a_draft_keep_their_limits(void **state)
+{
+    static char large[PHANTOM_DRAFT_MAX + 1];
+    struct phantom_draft draft = pair_payment();
+    struct phantom_policy policy;
+    struct dsdn_text t;
+    char key[PHANTOM_KEY_TEXT_CAP];
+    (void)state;
+    dsdn_text_init(&t, PHANTOM_DRAFT_MAX, 0);
+    phantom_draft_write(&draft, &t);
+    FAILS(read_changed(t.bytes, "[]", "1"), DSDN_E_MALFORMED, "must be an array");
+    memcpy(memset(large, ' ', sizeof large), t.bytes, t.len);
+    dsdn_text_free(&t);
+    assert_int_equal(phantom_draft_read(&draft, large, sizeof large, NULL), DSDN_E_TOO_LARGE);
+    assert_int_equal(phantom_draft_read(&draft, large, sizeof large - 1, NULL), 0);
+    for (uint8_t i = 0; i <= PHANTOM_DRAFT_KEYS; i++) {
+        const uint8_t bytes[64] = {i};
+        phantom_draft_add_path(&draft, bytes, &(struct phantom_path){0});
+        phantom_draft_add_signature(&draft, bytes, bytes);
+    }
+    assert_true(draft.path_cnt == PHANTOM_DRAFT_KEYS && draft.signature_cnt == PHANTOM_DRAFT_KEYS);
+    assert_true(phantom_draft_set_seat_address(&draft, "~") &&
+                !phantom_draft_set_seat_address(&draft, "a\x7f"));
+
+    assert_true(phantom_policy_parse(&policy, "after(1)", 9, &error) &&
+                strstr(error.message, "not printable"));
+    assert_true(parse(&policy, "next(x,1)") && strstr(error.message, "address"));
+    phantom_bech32m_encode(key, "pckey", 0, draft.policy.lock, 31);
+    assert_int_not_equal(parse(&policy, "%s", key), 0);
+}
+
+static void test_a_truncated_nonce_counts_as_lost(void **state)
+{
+    struct phantom_draft draft = pair_payment();
+    char path[512];
+    (void)state;
+    sign(&alice, &draft);
+    sign(&bob, &draft);
+    assert_true(nonce_file(path) && !truncate(path, 31));
+    NONCE_IS_GONE(&draft);
+}
+
+static void test_a_silent_payment_can_be_signed_again_but_not_in_another_shard(void **state)
+{
+    struct phantom_coin coin = give(address_of(&alice, PHANTOM_CHAIN_RECEIVE), 5 * PC);
+    struct phantom_address to;
+    (void)state;
+    phantom_book_silent_address(&bob.book, 0, &to);
+    struct phantom_draft draft = payment(to, PC);
+    fund(&alice, &draft, &coin, 1);
+    sign(&alice, &draft);
+    draft.signature_cnt = 0;
+    sign(&alice, &draft);
+    draft.signature_cnt = 0;
+    draft.outputs[0].address.shard = 1;
+    FAILS(phantom_draft_check(&draft, &error), DSDN_E_MALFORMED, "silent");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -692,6 +767,10 @@ int main(void)
         TEST(test_a_round_of_musig_needs_valid_nonces_of_the_listed_members),
         TEST(test_a_silent_payment_needs_every_key_and_a_tweak_is_a_scalar),
         TEST(test_a_bond_and_its_unlocking_show_each_of_their_keys),
+        TEST(test_each_leaf_gets_its_own_preimage),
+        TEST(test_the_parts_of_a_draft_keep_their_limits),
+        TEST(test_a_truncated_nonce_counts_as_lost),
+        TEST(test_a_silent_payment_can_be_signed_again_but_not_in_another_shard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

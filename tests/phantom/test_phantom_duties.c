@@ -623,6 +623,101 @@ static void test_two_batches_are_reported_by_others_and_not_by_their_signer(void
     expect_bonds(offender, 0);
 }
 
+static void test_an_attestor_needs_its_key_and_the_log_but_no_peers(void **state)
+{
+    enum { OTHER_KEY, NO_LOG, ALONE };
+    static const uint8_t zero[32];
+    uint32_t seats[ATTESTORS];
+    struct phantom_duties *d;
+    (void)state;
+    next_link(seats);
+    struct linked_node *leader = &net->nodes[seats[0]];
+    struct phantom_duties_host host = {leader, on_state, on_submit, NULL, NULL, NULL};
+    assert_int_equal(
+        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0}, &d, NULL),
+        DSDN_E_USAGE);
+    host.random = on_random;
+    assert_int_equal(phantom_duties_new(&host, &(struct phantom_duties_options){NULL, zero, 0}, &d, NULL),
+                     DSDN_E_USAGE);
+    assert_int_equal(
+        phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, zero, 0}, &d, NULL),
+        DSDN_E_MALFORMED);
+    phantom_duties_tick(t.duties[seats[1]], net->now_ms);
+    const struct message *offer = &t.messages[t.sent - 1];
+    for (int n = OTHER_KEY; n <= ALONE; n++) {
+        const struct chain_account attest = chain_account(SEATS_ATTEST + seats[n == OTHER_KEY]);
+        const uint64_t nonces = t.random;
+        host.batch_hash = n == NO_LOG ? NULL : on_batch_hash;
+        host.send = n == ALONE ? NULL : on_send;
+        CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){&leader->key, attest.secret, 0},
+                                      &d, &chain_error));
+        phantom_duties_tick(d, net->now_ms);
+        assert_int_equal(t.random - nonces, n == ALONE);
+        assert_int_equal(phantom_duties_receive(d, offer->bytes, offer->len, net->now_ms + 9000, NULL),
+                         DSDN_OK);
+        assert_int_equal(phantom_duties_receive(d, offer->bytes, offer->len + 1, net->now_ms, NULL),
+                         DSDN_E_MALFORMED);
+        phantom_duties_tick(d, net->now_ms + 9000);
+        assert_int_equal(t.random - nonces, n == ALONE);
+        phantom_duties_free(d);
+    }
+    chain_anchor(hub);
+    assert_int_equal(link_1()->map_low, 1);
+}
+
+static void test_a_leader_signs_alone_when_the_hub_has_most_of_its_aggregate(void **state)
+{
+    uint32_t seats[ATTESTORS];
+    (void)state;
+    next_link(seats);
+    t.lose_events = true;
+    run(1);
+    t.lose_events = false;
+    assert_int_equal(seats_apply(hub, aggregate(seats, 30, 30, link_1()->data_root)), DSDN_OUTCOME_OK);
+    net->now_ms += 8 * RETRY_MS;
+    run(1);
+    assert_int_equal(link_1()->map_low, ALL);
+}
+
+static void test_a_node_without_a_seat_reports_and_spends_no_time_on_what_it_knows(void **state)
+{
+    const struct phantom_duties_host host = {.self = net->nodes, .state = on_state, .submit = on_submit};
+    const uint32_t *submitted = &t.submitted[PHANTOM_TYPE_conflicting_da_evidence & 0x1f];
+    const uint8_t other[32] = {1};
+    uint32_t seats[ATTESTORS];
+    struct phantom_duties *d;
+    (void)state;
+    next_link(seats);
+    const struct seats_event first = aggregate(seats, 1, 1, link_1()->data_root),
+                             second = aggregate(seats, 1, 1, other);
+    struct seats_event events[] = {first,
+                                   first,
+                                   second,
+                                   second,
+                                   {first.type, 1, {0}},
+                                   {PHANTOM_TYPE_link_signed, 1, {0}},
+                                   {PHANTOM_TYPE_shard_linked, 1, {0}},
+                                   {PHANTOM_TYPE_hub_linked, 1, {0}},
+                                   second};
+    events[2].payload[8]++; /* the sequence */
+    events[3].payload[9]++; /* the draw */
+    CHAIN_MUST(phantom_duties_new(&host, &(struct phantom_duties_options){0}, &d, &chain_error));
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
+        phantom_duties_tick(d, 0);
+        assert_int_equal(*submitted, 0);
+        phantom_duties_refused(d, PHANTOM_HUB,
+                               &(struct dsdn_frame){events[i].type, 1, events[i].len, events[i].payload},
+                               i ? 100 : 0);
+    }
+    phantom_duties_equivocated(d, 3, &(struct phantom_equivocation){.seat = other});
+    phantom_duties_tick(d, 100);
+    phantom_duties_tick(d, 2099);
+    assert_int_equal(*submitted, 1);
+    phantom_duties_tick(d, 2100);
+    assert_int_equal(*submitted, 2);
+    phantom_duties_free(d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -641,6 +736,11 @@ int main(void)
         cmocka_unit_test_setup(test_the_lowest_ranks_attest_until_their_draw_is_paid, fresh_network),
         cmocka_unit_test_setup(test_a_session_refuses_signed_messages_that_are_wrong, fresh_network),
         cmocka_unit_test_setup(test_two_batches_are_reported_by_others_and_not_by_their_signer,
+                               fresh_network),
+        cmocka_unit_test_setup(test_an_attestor_needs_its_key_and_the_log_but_no_peers, fresh_network),
+        cmocka_unit_test_setup(test_a_leader_signs_alone_when_the_hub_has_most_of_its_aggregate,
+                               fresh_network),
+        cmocka_unit_test_setup(test_a_node_without_a_seat_reports_and_spends_no_time_on_what_it_knows,
                                fresh_network),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

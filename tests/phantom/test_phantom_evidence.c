@@ -252,6 +252,73 @@ static void test_evidence_does_not_accuse_the_innocent(void **state)
     assert_int_equal(seats_check(hub, same), DSDN_E_MALFORMED);
 }
 
+static void test_statements_and_frames_must_have_their_exact_form(void **state)
+{
+    const struct seats_event two = seats_two_statements(hub, 1, PHANTOM_TWO_BATCHES, PHANTOM_TWO_BATCHES);
+    struct phantom_ev_equivocation_evidence e;
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        CHAIN_MUST(!phantom_decode_equivocation_evidence(two.payload, two.payload + two.len, 1, &e));
+        (i & 1 ? &e.first : &e.second)->len = PHANTOM_STATEMENT_LEN - 1 + (i & 2);
+        assert_int_equal(seats_check(hub, seats_encode(two.type, &e)), DSDN_E_MALFORMED);
+    }
+    assert_int_equal(seats_check(hub, seats_two_vertices(seats_vertex(hub->genesis.hash, 1, 3, 5, 1),
+                                                         seats_vertex(hub->genesis.hash, 1, 2, 5, 2))),
+                     DSDN_E_MALFORMED);
+
+    /* An invalid heartbeat; the same in a later version; with too few bytes; with too many. */
+    static const uint8_t frames[][6] = {
+        {0x12, 0x0f, 1, 2}, {0x12, 0x0f, 2, 2}, {0x12, 0x0f, 1, 3}, {0x12, 0x0f, 1, 1}};
+    const struct dsdn_sign_key key = chain_seat(1);
+    for (size_t i = 0; i < sizeof frames / sizeof *frames; i++) {
+        struct phantom_vertex v = seats_vertex(hub->genesis.hash, 1, 2, 0, 0);
+        uint8_t header[PHANTOM_VERTEX_HEADER_MAX];
+        phantom_payload_leaf(frames[i], 6, v.root);
+        phantom_vertex_sign(&v, &key);
+        const struct phantom_ev_invalid_vote_evidence vote = {
+            .vertex = {header, phantom_vertex_encode(&v, header)}, .frame = {frames[i], 6}};
+        assert_int_equal(seats_check(hub, seats_encode(PHANTOM_TYPE_invalid_vote_evidence, &vote)),
+                         i ? DSDN_E_MALFORMED : DSDN_OK);
+    }
+
+    struct seats_event conflict = seats_conflict(hub, OFFENDER, OFFENDER, 1, 1);
+    for (uint8_t *cnt = conflict.payload + conflict.len - 2 * 161 - 1; *cnt;) {
+        --*cnt, conflict.len -= 161;
+        assert_true(seats_check(hub, conflict) && strstr(chain_error.message, "needs two aggregates"));
+    }
+}
+
+static void test_a_heartbeat_needs_a_whole_proof_and_a_known_version(void **state)
+{
+    struct seats_event e = seats_heartbeat(hub, 1, true);
+    (void)state;
+    for (uint8_t version = 0; version < 3; version++)
+        assert_int_equal(!phantom_check(hub->genesis.hash, e.type, version, e.payload, e.len, NULL),
+                         version == 1);
+    assert_int_not_equal(phantom_check(hub->genesis.hash, 0x0F3F, 1, e.payload, e.len, NULL), DSDN_OK);
+    e.payload[64]--, e.len--;
+    assert_int_equal(seats_check(hub, e), DSDN_E_MALFORMED);
+    hub->unchecked = true;
+    chain_add_payload(hub, e.type, e.payload, e.len);
+    assert_int_equal(chain_anchor(hub), DSDN_OUTCOME_BAD_SIGNATURE);
+}
+
+static void test_a_claim_needs_a_value_and_its_path_and_expires_within_an_epoch(void **state)
+{
+    struct phantom_ev_payout_claimed e;
+    (void)state;
+    wait_until(45);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, OFFENDER, 2, 0)), DSDN_OUTCOME_OK);
+    const struct seats_event claim = claim_of(1, phantom_seating(hub->s)->payouts);
+    CHAIN_MUST(!phantom_decode_payout_claimed(claim.payload, claim.payload + claim.len, 1, &e));
+    e.path.count--, e.path.len -= 32;
+    assert_int_equal(seats_apply(hub, seats_encode(claim.type, &e)), PHANTOM_REFUSE(BAD_PATH));
+    e.value = 0;
+    assert_int_equal(seats_check(hub, seats_encode(claim.type, &e)), DSDN_E_MALFORMED);
+    wait_until(45 + 60);
+    assert_int_equal(seats_apply(hub, claim), PHANTOM_REFUSE(NO_PAYOUT));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +338,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_offence_counts_after_the_time_for_its_evidence, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_evidence_does_not_accuse_the_innocent, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_statements_and_frames_must_have_their_exact_form, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_heartbeat_needs_a_whole_proof_and_a_known_version, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_claim_needs_a_value_and_its_path_and_expires_within_an_epoch,
+                                        setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

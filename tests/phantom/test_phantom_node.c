@@ -461,6 +461,124 @@ static void a_genesis_with_a_changed_fixed_field_is_refused(void **state)
     chain_free(c);
 }
 
+static void the_newest_checkpoint_is_chosen_from_the_first_peer_that_has_it(void **state)
+{
+    static const struct phantom_avoided avoided;
+    static struct checkpoint_survey survey = {.cnt = 2};
+    struct checkpoint_source *sources = survey.sources;
+    struct checkpoint_task task = {0};
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        sources[i].answered = true;
+        sources[i].list.cnt = 3;
+        sources[i].list.items[0] = (struct listed_checkpoint){.sequence = 300, .bytes = 101};
+        sources[i].list.items[1] = (struct listed_checkpoint){.sequence = 200, .bytes = 100};
+        sources[i].list.items[2] = (struct listed_checkpoint){.sequence = 100, .bytes = 50};
+    }
+    assert_true(phantom_choice_make(&avoided, &survey, 1000, 0, &task));
+    assert_true(task.source == sources && task.checkpoint.sequence == 200);
+    assert_true(phantom_choice_make(&avoided, &survey, 99, 0, &task) && task.checkpoint.sequence == 100);
+}
+
+static void a_queue_takes_no_message_of_a_wrong_size_and_none_when_it_is_full(void **state)
+{
+    static const uint8_t bytes[PHANTOM_MESSAGE_MAX + 1];
+    static const size_t steps[][2] = {
+        {0, 0}, {sizeof bytes, 0}, {(1 << 19) - 5, 1 << 19}, {(1 << 19) - 5, 1 << 20}, {1, 1 << 20}};
+    struct dsdn_buffer queue = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        phantom_packet_add(&queue, 0, (struct dsdn_view){bytes, steps[i][0]});
+        assert_int_equal(queue.len, steps[i][1]);
+    }
+    dsdn_buffer_free(&queue);
+}
+
+static void unusable_keys_payees_and_folders_are_refused(void **state)
+{
+    const struct path dir = scratch_make(), file = sub(&dir, "zero.key");
+    struct phantom_address payee = {.kind = PHANTOM_LOCK_PREDICATE};
+    struct phantom_row_profile profile = chain_profile();
+    struct phantom_home_key key;
+    struct phantom_vertices *store;
+    struct dsdn_genesis genesis;
+    char text[512];
+    (void)state;
+    snprintf(text, sizeof text, "%064d\n", 0);
+    spew_private(file.text, text);
+    assert_int_equal(phantom_home_key(dir.text, "zero.key", false, &key, NULL), DSDN_E_USAGE);
+    assert_int_not_equal(phantom_home_mkdir(sub(&file, "below").text, NULL), DSDN_OK);
+    assert_int_equal(
+        phantom_vertices_open(file.text, &(struct phantom_vertices_options){.write = true}, &store, NULL),
+        DSDN_E_IO);
+    phantom_address_format(&payee, text);
+    assert_int_equal(phantom_init(&(struct phantom_init){.dir = dir.text, .address = text}, key.secret,
+                                  key.public_key, NULL),
+                     DSDN_E_USAGE);
+
+    profile.shard = profile.hub[0] = profile.hub_committee[0] = 1;
+    assert_int_equal(phantom_genesis_make(&genesis, &profile, chain_seat(0).public_key, 0, NULL),
+                     DSDN_E_USAGE);
+    CHAIN_MUST(phantom_genesis_make(&genesis, &profile, chain_seat(0).public_key, 1, &chain_error));
+    CHAIN_MUST(phantom_home_save_genesis(dir.text, &genesis, &chain_error));
+    dsdn_genesis_free(&genesis);
+    assert_int_equal(phantom_home_load_genesis(sub(&dir, "genesis.json").text, &genesis, &profile, NULL),
+                     DSDN_E_USAGE);
+
+    snprintf(text, sizeof text, "%0255da:65535", 0);
+    assert_true(!phantom_peers_address_valid(text) && phantom_peers_address_valid("a:65535"));
+    scratch_remove(&dir);
+}
+
+static void a_full_store_reports_a_lack_of_space(void **state)
+{
+    static const uint8_t bytes[1 << 20];
+    const struct path dir = scratch_make();
+    struct phantom_vertices *s;
+    (void)state;
+    assert_int_equal(phantom_vertices_open(dir.text,
+                                           &(struct phantom_vertices_options){.write = true, .room = 1 << 18},
+                                           &s, NULL),
+                     DSDN_OK);
+    assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_OK);
+    assert_int_equal(phantom_vertices_put(s, key_of(0, 0), (struct dsdn_view){bytes, sizeof bytes}, NULL),
+                     DSDN_E_NO_SPACE);
+    assert_int_equal(phantom_vertices_prune(s, 1, NULL), DSDN_E_IO);
+    assert_int_equal(phantom_vertices_sync(s, NULL), DSDN_E_IO);
+    phantom_vertices_close(s);
+    scratch_remove(&dir);
+}
+
+static void a_draft_waits_for_the_log_and_only_four_checkpoints_are_offered(void **state)
+{
+    static struct phantom_replica replica = {.shard = 1};
+    static struct phantom_node node = {.replicas[1] = &replica};
+    static struct checkpoint_list list;
+    const struct path top = scratch_make();
+    const struct phantom_row_profile profile = chain_profile();
+    struct chain *c = chain_new(&profile, 1);
+    char path[PATH_MAX];
+    (void)state;
+    reopen_log(&replica.log, phantom_home_path(top.text, "log", path), c);
+    replica.log.first = 2;
+    grow_log(&replica.log, c, 10);
+    assert_int_equal(truncate(phantom_log_checkpoint_path(replica.log.dir, 8, path), 0), 0);
+    assert_true(phantom_offer_list(&node, &list) && list.cnt == 3 &&
+                list.items[2].sequence == phantom_offer_name(1, 4));
+    assert_int_equal(phantom_offer_read(&node, list.items[0].sequence, false, 0, NULL, 0),
+                     list.items[0].bytes);
+    struct phantom_log ahead = replica.log;
+    ahead.engine = c->engine;
+    for (int i = 0; i < 2; i++) {
+        chain_wait(c, 2);
+        CHAIN_MUST(phantom_log_draft_checkpoint(&ahead, 2, &chain_error));
+        assert_int_equal(ahead.checkpointed, 12);
+    }
+    phantom_log_close(&replica.log);
+    chain_free(c);
+    scratch_remove(&top);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +598,11 @@ int main(void)
         cmocka_unit_test(pruning_is_finished_from_an_epoch_on),
         cmocka_unit_test(checkpoints_are_offered_newest_first_and_not_for_the_hub),
         cmocka_unit_test(a_genesis_with_a_changed_fixed_field_is_refused),
+        cmocka_unit_test(the_newest_checkpoint_is_chosen_from_the_first_peer_that_has_it),
+        cmocka_unit_test(a_queue_takes_no_message_of_a_wrong_size_and_none_when_it_is_full),
+        cmocka_unit_test(unusable_keys_payees_and_folders_are_refused),
+        cmocka_unit_test(a_full_store_reports_a_lack_of_space),
+        cmocka_unit_test(a_draft_waits_for_the_log_and_only_four_checkpoints_are_offered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

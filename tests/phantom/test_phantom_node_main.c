@@ -58,6 +58,7 @@ static const struct command_line lines[] = {
     {"run d --join j,k{256}", 1, "--join"},
     {"run d --address a:0", 1, "--address"},
     {"run d --log-format xml", 1, "--log-format"},
+    {"run d --log-format text", 0, "json=0"},
     {"run d --witness-ms 9", 1, "--witness-ms"},
     {"run d --checkpoint-every 0", 1, "--checkpoint-every"},
     {"cache-bench d", 0, "d/shards/0 headers=1 payloads=1 1000x5 caches=10000,2000"},

@@ -571,6 +571,93 @@ static void test_payjoin_keeps_a_high_fee_equal_outputs_and_the_kind_of_lock(voi
           DSDN_E_USAGE, "no coin");
 }
 
+static void test_payjoin_refuses_lower_values_as_well_as_higher_ones(void **state)
+{
+    struct join j;
+    (void)state;
+    make_original(&j, false);
+    for (int n = 0; n < 4; n++) {
+        struct phantom_draft original = j.original;
+        original.shard = n == 0;
+        original.not_before = n == 1;
+        original.outputs[1].address.shard = n == 2;
+        original.outputs[1].address.kind = n == 3;
+        FAILS(phantom_payjoin_accept(&j.proposal, &original, &alice.book, rates, &error), DSDN_E_USAGE,
+              n < 2 ? "shard or time" : "redirects");
+    }
+    j.request.address.shard = 1;
+    FAILS(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, rates, &error), DSDN_E_USAGE,
+          "receiver's shard");
+    j.sent.shard = 1;
+    FAILS(phantom_payjoin_examine(&j.sent, &j.request, &bob.book, rates, &error), DSDN_E_USAGE,
+          "leaves the shard");
+}
+
+static void test_selection_takes_a_coin_that_just_suffices(void **state)
+{
+    uint64_t values[65] = {PC, 22400};
+    struct phantom_draft d = payment((struct phantom_address){0}, 10000);
+    (void)state;
+    assert_true(!select_from(&d, values, 2, false, false) && d.inputs[0].value == 22400);
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) values[i] = PC + 1430;
+    d.input_cnt = 0, d.output_cnt = 1, d.outputs[0].value = 65 * PC - 540;
+    FAILS(select_from(&d, values, 65, false, false), DSDN_E_AGAIN, "more than 64 coins");
+}
+
+static void test_a_scan_finds_silent_payments_only_between_key_locks(void **state)
+{
+    struct join j;
+    struct phantom_tx tx;
+    uint8_t changed[1024];
+    uint32_t len;
+    (void)state;
+    make_original(&j, true);
+    assert_int_equal(finish(&j.original), 0);
+    FAILS(phantom_book_scan(&bob.book, j.original.type, (struct dsdn_view){payload, payload_len - 1}, &error),
+          DSDN_E_MALFORMED, "");
+    for (int n = 0; n < 3; n++) {
+        assert_int_equal(phantom_tx_decode(payload, payload_len, &tx, NULL), 0);
+        tx.inputs[0].kind = tx.inputs[1].kind = n == 0;
+        tx.outputs[0].kind = tx.outputs[1].kind = n == 1;
+        assert_int_equal(phantom_tx_encode(&tx, changed, sizeof changed, &len, NULL), 0);
+        assert_int_equal(
+            phantom_book_scan(&bob.book, j.original.type, (struct dsdn_view){changed, len}, NULL), 0);
+        assert_int_equal(phantom_book_find(&bob.book, j.original.outputs[1].address.lock) != NULL, n == 2);
+    }
+}
+
+static void test_every_field_of_the_public_keys_is_needed(void **state)
+{
+    static const char *const fields[] = {"format", "scan_secret", "checksum", "key", "chain_code"};
+    struct phantom_keys keys;
+    struct phantom_book book;
+    struct dsdn_text text;
+    char path[128];
+    (void)state;
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        dsdn_text_init(&text, 4096, 0);
+        phantom_keys_write_watch(&alice.keys, &text);
+        *strstr(text.bytes, fields[i]) = 'x';
+        assert_int_equal(phantom_keys_read_watch(&keys, text.bytes, text.len, NULL),
+                         i ? DSDN_E_CHECKSUM : DSDN_E_FORMAT);
+        dsdn_text_free(&text);
+    }
+    for (int i = 0; i < 2; i++) {
+        keys = alice.keys;
+        memset(i ? keys.scan_secret : keys.accounts[0].point, 0, 32);
+        dsdn_text_init(&text, 4096, 0);
+        phantom_keys_write_watch(&keys, &text);
+        assert_int_equal(phantom_keys_read_watch(&keys, text.bytes, text.len, NULL), DSDN_E_CHECKSUM);
+        dsdn_text_free(&text);
+    }
+
+    /* A book that cannot be read is not taken for a new one. */
+    snprintf(path, sizeof path, "%s/book.json", alice.dir);
+    assert_int_equal(mkdir(path, 0700), 0);
+    assert_int_not_equal(phantom_book_load(&book, &alice.keys, alice.dir, NULL), 0);
+    phantom_book_free(&book);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -593,6 +680,10 @@ int main(void)
         TEST(test_a_damaged_or_exposed_secret_is_refused),
         TEST(test_keys_can_be_created_after_a_failed_write),
         TEST(test_payjoin_keeps_a_high_fee_equal_outputs_and_the_kind_of_lock),
+        TEST(test_payjoin_refuses_lower_values_as_well_as_higher_ones),
+        TEST(test_selection_takes_a_coin_that_just_suffices),
+        TEST(test_a_scan_finds_silent_payments_only_between_key_locks),
+        TEST(test_every_field_of_the_public_keys_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

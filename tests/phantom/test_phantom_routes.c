@@ -1,5 +1,12 @@
+/* link: --wrap=phantom_seat_new --wrap=phantom_peers_is_up --wrap=phantom_peers_send
+   --wrap=phantom_duties_refused --wrap=phantom_duties_equivocated --wrap=phantom_duties_invalid
+   --wrap=phantom_client_call --wrap=phantom_client_apply */
 /* The routes of a node that is the hub's only seat.  The replica and its files are real; the linker replaces
  * the server and the clock. */
+#include "phantom/node/bond.h"
+#include "phantom/node/cache_bench.h"
+#include "phantom/node/derive.h"
+#include "phantom/rules/seats/queries.h"
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
@@ -500,6 +507,262 @@ static void a_pending_aggregate_is_not_verified_again(void **state)
     expect(submit_as("AttestorAggregatePosted", payload, len, 0), 200, "\"rejected\"");
 }
 
+static void begin_network(const struct phantom_row_profile *profile)
+{
+    const struct path shard = sub(&dir, "shards/0");
+    phantom_replica_close(hub);
+    hub = NULL;
+    scratch_remove(&shard);
+    dsdn_genesis_free(&node.genesis);
+    CHAIN_MUST(phantom_genesis_make(&node.genesis, profile, node.keys.seat.public_key, 1, &chain_error));
+    restart();
+}
+
+static void every_route_of_a_shard_needs_that_shard(void **state)
+{
+    struct phantom_row_profile profile = chain_profile();
+    (void)state;
+    for (const struct dsdn_route *route = phantom_routes(&node.openapi); route->method; route++)
+        if (route->params[0].name && strcmp(route->params[0].name, "shard") == 0)
+            expect(request(route->path, (struct dsdn_request){.values[0].number = 1}), 404, "NO_SUCH_SHARD");
+    expect(get("/shards/{shard}/tables/{table}", "mint", 0), 200, "\"difficulty\"");
+    expect(get("/genesis", NULL, 0), 200, "quorum_members");
+    strcpy(node.address, "node.example");
+    expect(get("/status", NULL, 0), 200, "\"address\":\"node.example\"");
+    profile.pow = PHANTOM_POW_RANDOMX;
+    begin_network(&profile);
+    expect(get("/get_mint_template", NULL, 0), 200, "\"randomx\"");
+}
+
+/* ---- the replica as the host of its seat ---- */
+
+static struct phantom_host host;
+static struct phantom_seat_options seat_options;
+static unsigned reports, sent_to;
+
+INSTEAD(int, phantom_seat_new,
+        (struct dsdn_engine * engine, const struct phantom_host *h, const struct phantom_seat_options *o,
+         struct phantom_seat **seat, ERROR))
+{
+    host = *h;
+    seat_options = *o;
+    return __real_phantom_seat_new(engine, h, o, seat, why);
+}
+
+INSTEAD(bool, phantom_peers_is_up, (const struct phantom_peers *peers, uint32_t peer))
+{
+    return (void)peers, peer == PHANTOM_PEERS_MAX - 1;
+}
+
+INSTEAD(void, phantom_peers_send,
+        (struct phantom_peers * peers, uint32_t peer, uint8_t shard, struct dsdn_view message))
+{
+    assert_true(peers && shard == hub->shard && message.len);
+    sent_to = peer;
+}
+
+INSTEAD(void, phantom_duties_refused,
+        (struct phantom_duties * d, uint32_t shard, const struct dsdn_frame *event, uint64_t ms))
+{
+    reports += d && shard == hub->shard && event && ms == now_ms;
+}
+
+INSTEAD(void, phantom_duties_equivocated,
+        (struct phantom_duties * d, uint32_t shard, const struct phantom_equivocation *e))
+{
+    reports += d && shard == hub->shard && e;
+}
+
+INSTEAD(void, phantom_duties_invalid,
+        (struct phantom_duties * d, uint32_t shard, const struct phantom_vertex *v,
+         const struct phantom_payload *p, uint32_t index, const struct phantom_vertex *child))
+{
+    reports += d && shard == hub->shard && v && !p && index == (child != NULL);
+}
+
+static void a_seat_gets_the_options_and_peers_of_its_node_and_reports_faults(void **state)
+{
+    const struct phantom_vertex vertex = {.seat[31] = 1}, child = {.seat[31] = 2};
+    struct phantom_replica *first = hub;
+    (void)state;
+    assert_true(!seat_options.batches_only && !seat_options.patience_ms);
+    options.light = options.keep_vertices = true;
+    options.witness_ms = 0;
+    options.checkpoint_every = 1;
+    node.peers = (struct phantom_peers *)&node;
+    hub = &(struct phantom_replica){.shard = 1};
+    CHAIN_MUST(phantom_replica_open(&node, 1, &node.genesis, &hub, &chain_error));
+    assert_true(seat_options.batches_only && seat_options.patience_ms == 60000 &&
+                seat_options.witness_ms == 250);
+    finalize();
+    assert_int_equal(sent_to, PHANTOM_PEERS_MAX - 1);
+    assert_true(hub->log.durable && !hub->log.checkpointed); /* a shard writes one only at a link */
+    reports = 0;
+    host.equivocated(hub, &(struct phantom_equivocation){.seat = vertex.seat});
+    assert_true(logged("01 equivocated in shard 1"));
+    host.invalid(hub, &vertex, NULL, 0, NULL);
+    assert_true(logged("01 signed an invalid event"));
+    host.invalid(hub, &vertex, NULL, 1, &child);
+    assert_true(logged("02 voted for an invalid vertex") && reports == 3);
+    phantom_replica_close(first);
+}
+
+static bool admits(const struct mint *mint)
+{
+    return host.admit(hub,
+                      &(struct dsdn_frame){PHANTOM_TYPE_mint_submitted, 1, PHANTOM_MINT_LEN, mint->payload});
+}
+
+static void a_pending_event_that_is_no_longer_admitted_is_rejected(void **state)
+{
+    const struct mint late = solve(1), applied = mine(2), next = solve(3);
+    (void)state;
+    reports = 0;
+    assert_true(admits(&next) && !admits(&applied) && !admits(&late) && reports == 2);
+    expect(outcome_of(&applied, 0), 200, "\"applied\"");
+    struct phantom_outcome *o = phantom_outcomes_add(hub->outcomes, late.id);
+    o->pending = true;
+    assert_false(admits(&late));
+    expect(outcome_of(&late, 0), 200, "\"rejected\"");
+    assert_true(o->sequence == hub->log.next - 1 && o->index == hub->log.next);
+}
+
+static void a_batch_is_synced_before_a_peer_reads_it(void **state)
+{
+    struct dsdn_view batch, certificate;
+    (void)state;
+    while (!hub->log.next) CHAIN_MUST(phantom_seat_tick(hub->seat, now_ms += 100, &chain_error));
+    assert_true(host.read(hub, hub->log.next, &batch, &certificate, NULL) && !hub->log.durable);
+    assert_true(!host.read(hub, 0, &batch, &certificate, NULL) && hub->log.durable);
+    hub->stalled = true;
+    tick_after(100);
+    assert_true(logged("shard 0 continues") && !hub->stalled);
+}
+
+/* ---- tools that read the node's files ---- */
+
+static int derive(const char *from)
+{
+    const struct path to = sub(&dir, "derived");
+    struct phantom_log log = {0};
+    int rc = phantom_derive_log(from, to.text, &chain_error);
+    if (!rc)
+        assert_true(!phantom_log_open(&log, to.text, &node.genesis, NULL) && log.durable == node.anchors);
+    phantom_log_close(&log);
+    scratch_remove(&to);
+    return rc;
+}
+
+static void a_log_is_derived_again_only_from_its_own_vertices(void **state)
+{
+    const struct phantom_row_profile profile = chain_profile();
+    const struct path shard = sub(&dir, "shards/0"), vertices = sub(&shard, "vertices"),
+                      saved = sub(&dir, "saved");
+    (void)state;
+    for (uint32_t account = 1; account <= 2; account++) {
+        node.anchors = 0;
+        begin_network(&profile);
+        mine(account);
+        phantom_replica_close(hub);
+        hub = NULL;
+        assert_int_equal(derive(account == 1 ? dir.text : shard.text), DSDN_OK);
+        if (account == 1) assert_int_equal(rename(vertices.text, saved.text), 0);
+    }
+    scratch_remove(&vertices);
+    assert_int_equal(rename(saved.text, vertices.text), 0);
+    assert_int_equal(derive(dir.text), DSDN_E_CHAIN);
+    scratch_remove(&vertices);
+    assert_int_equal(derive(dir.text), DSDN_E_NOT_FOUND);
+    node.keys.seat = chain_seat(1);
+    restart();
+    assert_true(logged("the vertices of shard 0 are missing"));
+    phantom_replica_close(hub);
+    hub = NULL;
+    assert_int_equal(derive(dir.text), DSDN_E_INCOMPLETE);
+}
+
+static void the_cache_benchmark_reads_a_sample_of_the_chosen_kind(void **state)
+{
+    static const char *const summaries[] = {"# headers: 12 reads of 3 vertices, hit rate 75.0%",
+                                            "# payloads: 4 reads of 1 vertices, hit rate 0.0%"};
+    const struct path shard = sub(&dir, "shards/0");
+    (void)state;
+    mine(1);
+    phantom_replica_close(hub);
+    hub = NULL;
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_text t;
+        dsdn_text_init(&t, 1 << 16, 0);
+        CHAIN_MUST(phantom_cache_bench(
+            &(struct phantom_cache_bench){shard.text, !i, i, .sample = 3, .iterations = 4, .header_cache = 4},
+            &t, &chain_error));
+        assert_true(strstr(t.bytes, summaries[i]) == t.bytes &&
+                    strstr(t.bytes, "\n# TYPE") == strchr(t.bytes, '\n'));
+        dsdn_text_free(&t);
+    }
+}
+
+/* ---- the funder of a devnet as a client ---- */
+
+static struct call *await(struct call *call)
+{
+    for (int i = 0; !call->status && i < 100; i++) tick_after(100);
+    if (call->r.gone) call->r.gone(&call->r);
+    return expect(call, 200, "{");
+}
+
+INSTEAD(int, phantom_client_call, (struct phantom_client * c, const char *path, struct dsdn_view body, ERROR))
+{
+    const char *text =
+        strchr(await(request(path, (struct dsdn_request){.body = (uint8_t *)(uintptr_t)body.bytes,
+                                                         .body_len = body.len}))
+                   ->text,
+               '{');
+    phantom_client_close(c);
+    return dsdn_json_load(&c->response, (const uint8_t *)text, strlen(text), why);
+}
+
+INSTEAD(int, phantom_client_apply,
+        (struct phantom_client * c, uint32_t shard, const char *type, struct dsdn_view payload, ERROR))
+{
+    (void)c, (void)why;
+    assert_int_equal(shard, PHANTOM_HUB);
+    expect(await(submit_as(type, (uint8_t *)(uintptr_t)payload.bytes, payload.len, 10)), 200, "\"applied\"");
+    return DSDN_OK;
+}
+
+static void a_funder_mints_enough_for_the_bond_and_locks_it_once(void **state)
+{
+    static const char *const names[] = {"attest.key", "bond.key", "payout.key", "operator.key"};
+    struct phantom_row_profile profile = chain_profile();
+    struct phantom_client c = {0};
+    struct phantom_home_key founder, key;
+    struct phantom_home_keys keys;
+    const struct phantom_funder funder = {&c, node.genesis.hash, &profile, &founder};
+    (void)state;
+    profile.bond =
+        phantom_mint_value(&profile, 0) - profile.output_least; /* one mint leaves too little change */
+    begin_network(&profile);
+    CHAIN_MUST(phantom_home_key(dir.text, "founder.key", true, &founder, &chain_error));
+    for (uint64_t n = 1; n <= 2; n++) {
+        const struct path home = sub(&dir, n == 1 ? "a" : "b");
+        CHAIN_MUST(phantom_home_keys(home.text, true, &keys, &chain_error));
+        spew_private(sub(&home, "address").text, "");
+        assert_int_equal(phantom_funder_bond(&funder, home.text, NULL), DSDN_E_NOT_FOUND);
+        spew_private(sub(&home, "address").text, "h:1");
+        for (int i = 0; i < 2; i++) CHAIN_MUST(phantom_funder_bond(&funder, home.text, &chain_error));
+        const struct phantom_row_seat *seat = phantom_seat_row(phantom_node_hub(&node), keys.seat.public_key);
+        const uint8_t *const enrolled[] = {seat->attest_key, seat->bond_key, seat->payout_key,
+                                           seat->operator_key};
+        assert_int_equal(phantom_mint(phantom_node_hub(&node))->count, 2 * n);
+        assert_int_equal(seat->address_len, 3);
+        for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+            assert_true(!phantom_home_key(home.text, names[i], false, &key, NULL) &&
+                        dsdn_equal32(key.public_key, enrolled[i]));
+    }
+    phantom_client_close(&c);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -519,6 +782,13 @@ int main(void)
         CASE(an_address_may_waste_two_seconds_and_then_a_fiftieth_of_the_time),
         CASE(rejected_aggregates_count_as_wasted_time),
         CASE(a_pending_aggregate_is_not_verified_again),
+        CASE(every_route_of_a_shard_needs_that_shard),
+        CASE(a_seat_gets_the_options_and_peers_of_its_node_and_reports_faults),
+        CASE(a_pending_event_that_is_no_longer_admitted_is_rejected),
+        CASE(a_batch_is_synced_before_a_peer_reads_it),
+        CASE(a_log_is_derived_again_only_from_its_own_vertices),
+        CASE(the_cache_benchmark_reads_a_sample_of_the_chosen_kind),
+        CASE(a_funder_mints_enough_for_the_bond_and_locks_it_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

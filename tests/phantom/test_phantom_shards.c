@@ -533,6 +533,41 @@ static void test_signers_are_ascending_and_more_than_two_thirds(void **state)
     }
 }
 
+static void test_a_relayed_link_is_bound_to_its_place(void **state)
+{
+    struct phantom_ev_hub_linked e;
+    struct dsdn_genesis genesis;
+    (void)state;
+    hold_next(2, PHANTOM_TYPE_hub_linked);
+    CHAIN_MUST(!phantom_decode_hub_linked(held, held + held_len, 1, &e));
+    struct phantom_ev_hub_linked earlier[] = {e, e};
+    earlier[0].sequence--, earlier[1].index--;
+    for (size_t i = 0; i < sizeof earlier / sizeof *earlier; i++)
+        assert_true(phantom_hub_linked_check(&earlier[i], held, &chain_error) &&
+                    strstr(chain_error.message, "this sequence and anchor index"));
+    e.shard = 1;
+    assert_int_equal(phantom_hub_linked_judge(net->shards[2]->s, &e), PHANTOM_REFUSE(WRONG_SHARD));
+    assert_int_equal(
+        phantom_announcement_judge(hub->s, &(struct phantom_ev_hub_committee_announced){.genesis = zeros}),
+        PHANTOM_REFUSE(WRONG_SHARD));
+
+    /* Sequence 0 would make the signatures of an announcement count for a link. */
+    e.sequence = 0;
+    assert_int_equal(phantom_hub_linked_check(&e, held, NULL), DSDN_E_MALFORMED);
+    struct phantom_ev_shard_linked link = next_link();
+    link.signers.count++;
+    assert_int_equal(phantom_shard_linked_judge(hub->s, &link), PHANTOM_REFUSE(WRONG_COMMITTEE));
+    link.sequence = 0;
+    assert_int_equal(phantom_shard_linked_check(&link, held, NULL), DSDN_E_MALFORMED);
+
+    assert_int_equal(phantom_shard_genesis(hub->s, PHANTOM_HUB, &genesis, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(phantom_shard_genesis(hub->s, 3, &genesis, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(phantom_import_put(hub->s, net->shards[1]->s, held), 0);
+    const struct seats_event evidence = seats_equivocation(hub, 1, 0, 0);
+    assert_int_equal(phantom_preview(net->shards[1]->s, evidence.type, evidence.payload, evidence.len),
+                     PHANTOM_REFUSE(WRONG_SHARD));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -550,6 +585,7 @@ int main(void)
         TEST(test_a_link_takes_signatures_until_it_has_enough_or_is_32_links_old),
         TEST(test_a_datum_a_predicate_and_absences_cross_shards),
         cmocka_unit_test(test_signers_are_ascending_and_more_than_two_thirds),
+        TEST(test_a_relayed_link_is_bound_to_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -432,6 +432,70 @@ static void test_the_supply_check_covers_the_balances_and_the_cap(void **state)
         assert_int_equal(chain_supply(c).immature, age < 3 ? coin.value : 0);
 }
 
+static void test_fields_beyond_their_range_are_not_encoded(void **state)
+{
+    static const uint8_t zeros[PHANTOM_WITNESS_MAX + 1];
+    static struct phantom_tx bad[7];
+    static struct phantom_predicate trees[5];
+    (void)state;
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) bad[i] = payment();
+    bad[0].input_cnt = bad[1].output_cnt = PHANTOM_TX_ITEMS_MAX + 1;
+    bad[2].inputs[1].kind = bad[3].outputs[1].kind = 2;
+    bad[4].inputs[1].datum = (struct dsdn_view){zeros, 33};
+    bad[5].witnesses[1] = (struct dsdn_view){zeros, sizeof zeros};
+    bad[6].outputs[1].shard = 64;
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        assert_int_equal(phantom_tx_encode(&bad[i], payload, sizeof payload, &len, NULL), DSDN_E_MALFORMED);
+
+    for (size_t i = 0; i < sizeof trees / sizeof *trees; i++)
+        trees[i] = (struct phantom_predicate){
+            1, {{.kind = PHANTOM_NODE_NEXT, .hash = zeros, .output = {1, 63, 1, zeros, {zeros, 32}}}}};
+    trees[1].nodes[0].kind++;
+    trees[2].nodes[0].output.shard++;
+    trees[3].nodes[0].output.kind++;
+    trees[4].nodes[0].output.datum.len++;
+    for (size_t i = 0; i < sizeof trees / sizeof *trees; i++)
+        assert_int_equal(phantom_predicate_encode(&trees[i], payload, &len, NULL),
+                         i ? DSDN_E_MALFORMED : DSDN_OK);
+    assert_true(phantom_predicate_decode(zeros, 1 + 3 * (PHANTOM_PREDICATE_NODES + 1), trees, &chain_error) &&
+                strstr(chain_error.message, "too many nodes"));
+    for (uint8_t kind = PHANTOM_NODE_KEY; kind <= PHANTOM_NODE_PREIMAGE; kind++)
+        assert_int_equal(phantom_predicate_decode((uint8_t[33]){0, kind}, 33, trees, NULL), DSDN_E_MALFORMED);
+}
+
+static void test_a_surplus_witness_is_refused(void **state)
+{
+    struct phantom_tx tx;
+    (void)state;
+    encode(payment());
+    payload[len - 2 * 65 - 1]++;
+    payload[len++] = 0;
+    assert_int_equal(check(), DSDN_E_MALFORMED);
+    assert_int_equal(phantom_tx_decode(payload, len, &tx, NULL), DSDN_E_MALFORMED);
+}
+
+static void test_an_input_cannot_understate_its_output(void **state)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(c->engine);
+    struct phantom_row_output *row = phantom_output_edit(s, 0), saved = *row;
+    struct phantom_supply supply;
+    (void)state;
+    encode(payment());
+    for (int n = 0; n < 3; n++, *row = saved) {
+        row->value += n == 0;
+        row->kind = n == 1;
+        row->datum_len = n == 2;
+        assert_int_equal(phantom_preview(s, PHANTOM_TYPE_utxo_tx_submitted, payload, len),
+                         PHANTOM_REFUSE(INPUT_DIFFERS));
+    }
+    row->value--;
+    assert_int_equal(phantom_supply_check(s, &supply, NULL), DSDN_E_ROOT);
+    row->value++;
+    phantom_shard_row(s, PHANTOM_HUB)->balance++;
+    assert_int_equal(phantom_supply_check(s, &supply, NULL), DSDN_E_ROOT);
+    phantom_shard_row(s, PHANTOM_HUB)->balance--;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -450,6 +514,9 @@ int main(void)
         TEST(test_the_encoding_of_a_predicate),
         TEST(test_derived_events_must_fit_the_committee),
         TEST(test_the_supply_check_covers_the_balances_and_the_cap),
+        cmocka_unit_test_setup_teardown(test_fields_beyond_their_range_are_not_encoded, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_surplus_witness_is_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_input_cannot_understate_its_output, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
