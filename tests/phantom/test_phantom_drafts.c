@@ -697,7 +697,8 @@ static void test_the_parts_of_a_draft_keep_their_limits(void **state)
     (void)state;
     dsdn_text_init(&t, PHANTOM_DRAFT_MAX, 0);
     phantom_draft_write(&draft, &t);
-    FAILS(read_changed(t.bytes, "[]", "1"), DSDN_E_MALFORMED, "must be an array");
+    FAILS(read_changed(t.bytes, "\"inputs\":", "\"signatures\":1,\"inputs\":"), DSDN_E_MALFORMED,
+          "must be an array");
     memcpy(memset(large, ' ', sizeof large), t.bytes, t.len);
     dsdn_text_free(&t);
     assert_int_equal(phantom_draft_read(&draft, large, sizeof large, NULL), DSDN_E_TOO_LARGE);
