@@ -1,12 +1,15 @@
 /* link: --wrap=clock_ticks --wrap=uv_timer_start --wrap=listener_handle --wrap=connection_read
  * --wrap=connection_write_parts --wrap=connection_fd --wrap=connection_close --wrap=connection_remote
  * --wrap=connection_protocol --wrap=dial_advance --wrap=dial_add_address --wrap=dial_result
- * --wrap=dial_failure --wrap=dial_explain */
+ * --wrap=dial_failure --wrap=dial_explain --wrap=getaddrinfo --wrap=pthread_create
+ * --wrap=pthread_detach */
 /* The carrier's shares, deadlines and retries under an exact clock.  Connections are socket pairs, their
  * addresses are only stated, and the test decides how each dial ends. */
 #include "net/clock.h"
 #include "net/rpc/private.h"
 #include "tests/support/scratch.h"
+#include <netdb.h>
+#include <pthread.h>
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define START(...)   start(&(struct dsdn_carry_options){__VA_ARGS__})
@@ -16,13 +19,13 @@ enum { MESSAGE_LEN = 13 /* with one byte of content */ };
 struct connection {
     int fds[2]; /* the carrier's, and the test's */
     struct connection_remote remote;
-    bool full, closed;
+    bool full, broken, closed;
 };
 
 static struct dsdn_carry *carrier;
 static struct connection connections[140], *dialled;
-static uint32_t connection_cnt, dial_cnt;
-static struct dial_result route;
+static uint32_t connection_cnt, dial_cnt, dialled_interface;
+static struct dial_result route, second_route; /* the second exists if it has failed */
 static uint64_t now_ms = 1000000;
 static uv_timer_cb tick;
 static void (*accept_connection)(void *self, struct connection *c);
@@ -73,6 +76,7 @@ ssize_t __wrap_connection_read(struct connection *c, uint8_t *bytes, size_t cap)
 
 ssize_t __wrap_connection_write_parts(struct connection *c, const struct iovec *parts, size_t cnt)
 {
+    if (c->broken) return -1;
     return c->full ? 0 : writev(c->fds[0], parts, (int)cnt);
 }
 
@@ -107,14 +111,15 @@ enum connection_state __wrap_dial_advance(struct dial *d, struct connection **c)
 
 void __wrap_dial_add_address(struct dial *d, const struct ip_port *address, uint32_t interface)
 {
-    (void)d, (void)address, (void)interface;
+    (void)d, (void)address;
+    dialled_interface = interface;
     dial_cnt++;
 }
 
 const struct dial_result *__wrap_dial_result(const struct dial *d, uint32_t index)
 {
     (void)d;
-    return index ? NULL : &route;
+    return !index ? &route : index == 1 && second_route.failure ? &second_route : NULL;
 }
 
 const char *__wrap_dial_failure(const struct dial *d)
@@ -138,7 +143,7 @@ static int stop(void **state)
     carrier = NULL;
     for (uint32_t i = 0; i < 2 * connection_cnt; i++) close(connections[i / 2].fds[i % 2]);
     connection_cnt = dial_cnt = 0;
-    route = (struct dial_result){.failure = NULL};
+    second_route = route = (struct dial_result){.failure = NULL};
     return 0;
 }
 
@@ -447,6 +452,103 @@ static void each_expectation_has_its_own_connection(void **state)
     assert_int_equal(dsdn_carry_ask(carrier, "127.0.0.1", 9, one_byte, one_byte, NULL), DSDN_E_USAGE);
 }
 
+static void a_failed_write_ends_a_connection_on_either_side(void **state)
+{
+    (void)state;
+    START(.requests = 4);
+    struct connection *in = client("10.0.0.1"), *out = server("10.0.0.2");
+    in->broken = out->broken = true;
+    ask(1);
+    assert_true(events() == 1 && is_lost("broke") && out->closed && request(in, 1));
+    dsdn_carry_answer(carrier, last.slot, one_byte);
+    assert_true(!events() && in->closed && !carrier->busy_cnt);
+}
+
+static void an_answer_counts_once_and_only_with_its_number(void **state)
+{
+    static const uint8_t answer[MESSAGE_LEN] = {[7] = 5, 0x80}, later[MESSAGE_LEN] = {[7] = 5, 0x80, 0, 1};
+    (void)state;
+    START(.refusals = false);
+    struct connection *c = server("10.0.0.1");
+    ask(1);
+    assert_int_equal(say(c, later, MESSAGE_LEN), 0);
+    assert_int_equal(say(c, answer, MESSAGE_LEN), 1);
+    assert_int_equal(say(c, answer, MESSAGE_LEN), 0);
+}
+
+static void the_given_address_explains_a_rejection_before_a_found_one(void **state)
+{
+    (void)state;
+    for (int found = 0; found < 2; found++) {
+        START(.refusals = false);
+        route = (struct dial_result){.failure = "first", .reached = true, .found = !found};
+        second_route = (struct dial_result){.failure = "second", .reached = true, .found = found};
+        ask(1);
+        assert_true(events() == 1 && is_lost(found ? "first" : "second"));
+    }
+}
+
+/* ---- host names: the test runs the resolver's thread itself ---- */
+
+static const char *resolves_to;
+static void *(*resolve)(void *), *resolution;
+static int thread_error;
+
+__typeof__(getaddrinfo) __wrap_getaddrinfo, __real_getaddrinfo;
+int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *hints,
+                       struct addrinfo **found)
+{
+    if (!(hints->ai_flags & AI_NUMERICHOST)) host = resolves_to;
+    return host ? __real_getaddrinfo(host, port, hints, found) : EAI_NONAME;
+}
+
+__typeof__(pthread_create) __wrap_pthread_create;
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *options, void *(*run)(void *), void *self)
+{
+    (void)options;
+    *thread = pthread_self();
+    resolve = run;
+    resolution = self;
+    return thread_error;
+}
+
+__typeof__(pthread_detach) __wrap_pthread_detach;
+int __wrap_pthread_detach(pthread_t thread)
+{
+    (void)thread;
+    return 0;
+}
+
+static uint32_t ask_by_name(void)
+{
+    assert_int_equal(
+        dsdn_carry_ask(carrier, "node.invalid:1", 1, one_byte, (struct dsdn_view){NULL, 0}, NULL), 0);
+    return events();
+}
+
+static uint32_t resolve_as(const char *address)
+{
+    resolves_to = address;
+    resolve(resolution);
+    return events();
+}
+
+static void a_name_is_resolved_within_five_seconds_or_the_request_is_lost(void **state)
+{
+    (void)state;
+    START(.refusals = true);
+    route.failure = "no route";
+    thread_error = EAGAIN;
+    assert_true(ask_by_name() == 1 && is_lost("memory"));
+    thread_error = 0;
+    assert_true(!ask_by_name() && resolve_as(NULL) == 1 && is_lost(gai_strerror(EAI_NONAME)));
+    assert_true(!ask_by_name() && !pass(4999) && pass(1) == 1 && is_lost("timed out"));
+    assert_true(!resolve_as("10.0.0.1") && !dial_cnt);
+    struct connection *c = server("fe80::1");
+    assert_true(!ask_by_name() && !resolve_as("fe80::1%7") && dialled_interface == 7);
+    assert_true(echo(c) == 1 && last.what == DSDN_CARRY_ANSWER);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -465,6 +567,10 @@ int main(void)
         TEST(cancelling_after_four_silent_seconds_ends_a_remote_connection),
         TEST(a_connection_carries_128_requests_and_closes_when_it_is_idle),
         TEST(each_expectation_has_its_own_connection),
+        TEST(a_failed_write_ends_a_connection_on_either_side),
+        TEST(an_answer_counts_once_and_only_with_its_number),
+        TEST(the_given_address_explains_a_rejection_before_a_found_one),
+        TEST(a_name_is_resolved_within_five_seconds_or_the_request_is_lost),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -277,6 +277,64 @@ static void links_are_chosen_by_their_new_steps_and_foreign_steps_are_unknown(vo
     phantom_dag_free(dag);
 }
 
+static void test_parameters_and_stored_steps_are_checked(void **state)
+{
+    static const uint32_t cases[][4] = {/* seats, d, c, valid */ {0, 2, 4, false},
+                                        {64, 2, 4, true},
+                                        {65, 2, 4, false},
+                                        {4, 2, 3, false},
+                                        {4, UINT32_MAX, 4, false}};
+    struct phantom_dag *dag;
+    const struct phantom_step *added;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        dag = phantom_dag_new(cases[i][0], cases[i][1], cases[i][2]);
+        assert_int_equal(dag != NULL, cases[i][3]);
+        phantom_dag_free(dag);
+    }
+    dag = phantom_dag_new(2, 2, 4);
+    assert_int_equal(phantom_dag_add(dag, &(struct phantom_dag_vertex){.seat = 1}, &added), PHANTOM_DAG_OK);
+    struct phantom_step *step = memcpy(malloc(phantom_step_size(2)), added, phantom_step_size(2));
+    const struct phantom_dag_vertex adopted = {
+        .seat = 0, .self_parent = step, .links = {step}, .link_cnt = 1};
+    assert_int_equal(phantom_dag_add(dag, &adopted, &added), PHANTOM_DAG_BAD_SHAPE);
+    assert_true(phantom_dag_knows(dag, step));
+    step->position = 0;
+    assert_false(phantom_dag_knows(dag, step));
+    step->position = step->lane_cnt = 1;
+    assert_false(phantom_dag_knows(dag, step));
+    free(step);
+    phantom_dag_free(dag);
+}
+
+/* Seats 2 and 3 show one history to seat 0 and another to seat 1, so both sides have a supermajority. */
+static void test_two_forkers_of_four_stop_the_rule(void **state)
+{
+    struct phantom_dag *dag = phantom_dag_new(4, 2, 4);
+    struct phantom_step *tips[3];
+    const struct phantom_step *added;
+    (void)state;
+    for (int i = 0; i < 3; i++) tips[i] = malloc(phantom_step_size(6));
+    for (uint32_t side = 0; side < 2; side++) {
+        enum phantom_dag_result result = PHANTOM_DAG_OK;
+        for (uint32_t n = 0; n < 12 && !result; n++) {
+            const struct phantom_dag_vertex next = {.seat = n % 3 ? n % 3 + 1 : side,
+                                                    .self_parent = n < 3 ? NULL : tips[n % 3],
+                                                    .links = {tips[(n + 2) % 3]},
+                                                    .link_cnt = n >= 3};
+            result = phantom_dag_add(dag, &next, &added);
+            memcpy(tips[n % 3], added, phantom_step_size(added->lane_cnt));
+        }
+        assert_int_equal(result, side ? PHANTOM_DAG_UNSAFE : PHANTOM_DAG_OK);
+    }
+    assert_int_equal(phantom_dag_add(dag, &(struct phantom_dag_vertex){.seat = 0}, &added),
+                     PHANTOM_DAG_UNSAFE);
+    assert_int_equal(phantom_dag_next(dag, &(struct phantom_anchor){0}), PHANTOM_DAG_UNSAFE);
+    assert_true(phantom_dag_forkers(dag) == 12 && phantom_dag_round(dag) == 0);
+    for (int i = 0; i < 3; i++) free(tips[i]);
+    phantom_dag_free(dag);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) orders = (int)strtol(argv[1], NULL, 10);
@@ -288,6 +346,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_single_seat_makes_an_anchor_of_each_vertex),
         cmocka_unit_test(vertices_with_wrong_parents_are_refused),
         cmocka_unit_test(links_are_chosen_by_their_new_steps_and_foreign_steps_are_unknown),
+        cmocka_unit_test(test_parameters_and_stored_steps_are_checked),
+        cmocka_unit_test(test_two_forkers_of_four_stop_the_rule),
     };
     int failures = cmocka_run_group_tests(tests, NULL, NULL);
     json_decref(vectors);

@@ -230,10 +230,42 @@ static void test_128_signers_with_x_only_keys(void **state)
     assert_false(verifies(signature, message, &group));
 }
 
+static void test_signing_and_verifying_refuse_each_invalid_input(void **state)
+{
+    static const uint8_t secrets[3][32] = {{1}, {2}, {0}};
+    const struct dsdn_view text = {secrets[0], 32};
+    uint8_t members[66], own[66], partial[32], invalid[33];
+    struct phantom_musig_group pair;
+    struct phantom_musig_session signing;
+    struct phantom_musig_secret_nonce secret_nonce;
+    (void)state;
+    memset(invalid, 0xff, sizeof invalid);
+    assert_true(phantom_point_of(members, secrets[0]) && phantom_point_of(members + 33, secrets[1]));
+    assert_false(phantom_musig_group(&pair, members, 0, NULL));
+    assert_true(phantom_musig_group(&pair, members, 2, NULL));
+    for (int signer = 2; signer >= 0; signer--) { /* the nonce is the first member's */
+        assert_true(phantom_musig_nonce(&secret_nonce, own, invalid,
+                                        &(struct phantom_musig_nonce_input){.key = members}));
+        assert_true(phantom_musig_session(&signing, &pair, own, text));
+        assert_int_equal(phantom_musig_sign(partial, &secret_nonce, secrets[signer], &signing), signer == 0);
+    }
+    assert_true(phantom_musig_verify(partial, own, members, &signing));
+    assert_false(phantom_musig_verify(invalid, own, members, &signing));
+    assert_false(phantom_musig_verify(partial, own, pair.point, &signing));
+    for (size_t half = 0; half < 66; half += 33) {
+        uint8_t damaged[66];
+        memcpy(damaged, own, 66);
+        memcpy(damaged + half + 1, invalid, 32);
+        assert_false(phantom_musig_verify(partial, damaged, members, &signing));
+    }
+    assert_false(phantom_musig_sign_last(own, partial, secrets[2], members, &pair, text, NULL));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_vectors),
-                                       cmocka_unit_test(test_scalars_wrap_at_the_order),
-                                       cmocka_unit_test(test_128_signers_with_x_only_keys)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_vectors), cmocka_unit_test(test_scalars_wrap_at_the_order),
+        cmocka_unit_test(test_128_signers_with_x_only_keys),
+        cmocka_unit_test(test_signing_and_verifying_refuse_each_invalid_input)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

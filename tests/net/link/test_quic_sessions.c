@@ -1,4 +1,5 @@
-/* link: --wrap=clock_gettime --wrap=udp_send --wrap=udp_receive */
+/* link: --wrap=clock_gettime --wrap=udp_send --wrap=udp_receive --wrap=gnutls_certificate_get_peers
+ * --wrap=gnutls_alpn_get_selected_protocol */
 /* Two QUIC endpoints without their threads, under an exact clock (docs/formats/transports.md).  Datagrams
  * go through a queue in memory, so their addresses can be anything. */
 #include "net/link/quic/sessions.h"
@@ -8,6 +9,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/ioctl.h>
 #include <time.h>
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -439,6 +441,130 @@ static void a_port_is_the_source_only_for_addresses_that_it_can_reach(void **sta
     }
 }
 
+static void a_header_is_classified_by_its_version_type_and_lengths(void **state)
+{
+    static const unsigned cases[][6] = {
+        /* first byte, version, lengths of the two IDs and of the datagram, kind */
+        {0xc0, 1, 8, 0, 0, WIRE_INVALID},
+        {0xc0, 1, 8, 0, 1200, WIRE_INITIAL},
+        {0xd0, 1, 8, 0, 1200, WIRE_LONG},
+        {0xc0, 0, 8, 0, 1200, WIRE_LONG},
+        {0xc0, 9, 20, 20, 1200, WIRE_OTHER_VERSION},
+        {0xc0, 9, 21, 20, 1200, WIRE_INVALID},
+        {0xc0, 9, 20, 21, 1200, WIRE_INVALID},
+        {0xc0, 0xff00001d, 8, 0, 1199, WIRE_INVALID}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t bytes[1200] = {(uint8_t)cases[i][0], [5] = (uint8_t)cases[i][2], [16] = 0x44};
+        dsdn_store32(bytes + 1, __builtin_bswap32(cases[i][1]));
+        bytes[6 + cases[i][2]] = (uint8_t)cases[i][3];
+        if (wire_read_header(&(struct udp_datagram){.bytes = bytes, .len = cases[i][4]}).kind != cases[i][5])
+            fail_msg("case %zu", i);
+    }
+}
+
+static void a_server_of_another_version_ends_the_dial_silently(void **state)
+{
+    int fd = dial();
+    (void)state;
+    server.inbox[0].bytes[4] = 9;
+    assert_true(next_arrival() < 0 && client.inbox_cnt == 1);
+    client.inbox[0].bytes[client.inbox[0].len - 1] = 9; /* the version that it offers */
+    client.sent_cnt = 0;
+    pass(100);
+    assert_string_equal(outcome_of(fd), "it does not speak QUIC version 1");
+    assert_int_equal(client.sent_cnt, 0);
+}
+
+static void a_handshake_counts_against_its_address_until_it_is_complete(void **state)
+{
+    struct packet p;
+    (void)state;
+    sessions_free(client.sessions);
+    start(&client, 1, "203.0.113.1");
+    int fd = dial();
+    assert_int_equal(write(next_arrival(), &(uint8_t){PEER_BIT}, 1), 1);
+    assert_int_equal(count_admitted(7, true), 7);
+    for (int i = 9; i <= 65; i++) {
+        p = proven_from(1);
+        assert_int_equal(inject(&p), i <= 64);
+    }
+    pass(200);
+    assert_string_equal(outcome_of(fd), "open");
+    assert_true(inject(&p));
+}
+
+/* What the other end seems to have sent in its handshake. */
+static const struct handshake {
+    const char *protocol;
+    unsigned certificate_cnt, certificate_len;
+    const char *outcome;
+} * handshake;
+
+__typeof__(gnutls_certificate_get_peers) __wrap_gnutls_certificate_get_peers,
+    __real_gnutls_certificate_get_peers;
+const gnutls_datum_t *__wrap_gnutls_certificate_get_peers(gnutls_session_t tls, unsigned *cnt)
+{
+    static uint8_t bytes[CERTIFICATE_MAX + 1];
+    static gnutls_datum_t certificate = {bytes, 0};
+    if (!handshake) return __real_gnutls_certificate_get_peers(tls, cnt);
+    *cnt = handshake->certificate_cnt;
+    certificate.size = handshake->certificate_len;
+    return certificate.size ? &certificate : NULL;
+}
+
+__typeof__(gnutls_alpn_get_selected_protocol) __wrap_gnutls_alpn_get_selected_protocol,
+    __real_gnutls_alpn_get_selected_protocol;
+int __wrap_gnutls_alpn_get_selected_protocol(gnutls_session_t tls, gnutls_datum_t *name)
+{
+    if (!handshake) return __real_gnutls_alpn_get_selected_protocol(tls, name);
+    *name =
+        (gnutls_datum_t){(uint8_t *)(uintptr_t)handshake->protocol, (unsigned)strlen(handshake->protocol)};
+    return name->size ? 0 : GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE;
+}
+
+static void a_handshake_needs_our_protocol_and_one_certificate(void **state)
+{
+    static const struct handshake cases[] = {{"", 1, 1, "another protocol"},
+                                             {"dsdn/", 1, 1, "another protocol"},
+                                             {"dsdn/2", 1, 1, "another protocol"},
+                                             {"dsdn/1", 0, 0, "another protocol"},
+                                             {"dsdn/1", 0, 1, "another protocol"},
+                                             {"dsdn/1", 2, 1, "more than one"},
+                                             {"dsdn/1", 1, CERTIFICATE_MAX + 1, "malformed"},
+                                             {"dsdn/1", 1, CERTIFICATE_MAX, "open"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        int fd = dial();
+        assert_int_equal(write(next_arrival(), &(uint8_t){PEER_BIT}, 1), 1);
+        handshake = &cases[i];
+        pass(1000);
+        handshake = NULL;
+        if (!strstr(outcome_of(fd), cases[i].outcome)) fail_msg("case %zu", i);
+        assert_int_equal(is_closed(fd), i + 1 < COUNT(cases));
+    }
+    assert_int_equal(sessions_counters(client.sessions).dialled, 1);
+}
+
+static void a_slow_reader_gets_all_bytes_after_the_connection_has_ended(void **state)
+{
+    static uint8_t bytes[8192];
+    int ends[2], waiting = 0, sent = 0;
+    (void)state;
+    connect_both(ends);
+    while (waiting == sent) { /* until the reader's socket is full */
+        assert_int_equal(write(ends[0], bytes, sizeof bytes), sizeof bytes);
+        sent += (int)sizeof bytes;
+        pass(1000);
+        assert_int_equal(ioctl(ends[1], FIONREAD, &waiting), 0);
+    }
+    assert_int_equal(shutdown(ends[0], SHUT_RDWR), 0);
+    pass(1000);
+    assert_false(sessions_are_lingering(client.sessions) || is_closed(ends[1]));
+    for (ssize_t len; (len = read(ends[1], bytes, sizeof bytes)) > 0; pass(20)) sent -= (int)len;
+    assert_true(sent == 0 && is_closed(ends[1]));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -457,6 +583,11 @@ int main(void)
         TEST(only_callers_that_were_sent_a_punch_count_as_punched),
         TEST(an_icmp_error_must_quote_the_connection_id),
         TEST(a_port_is_the_source_only_for_addresses_that_it_can_reach),
+        TEST(a_header_is_classified_by_its_version_type_and_lengths),
+        TEST(a_server_of_another_version_ends_the_dial_silently),
+        TEST(a_handshake_counts_against_its_address_until_it_is_complete),
+        TEST(a_handshake_needs_our_protocol_and_one_certificate),
+        TEST(a_slow_reader_gets_all_bytes_after_the_connection_has_ended),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -251,6 +251,70 @@ static void only_strangers_are_evicted_and_the_quietest_first(void **state)
     assert_int_equal(refusal(call(3, 9)), 2);
 }
 
+static void an_opening_may_come_in_pieces_but_must_be_complete(void **state)
+{
+    int cut = arrive(1, opening, 40), foreign = arrive(1, opening, 34),
+        node = arrive(1, (const uint8_t[]){1, 2}, 2);
+    (void)state;
+    call(1, 1);
+    shutdown(cut, SHUT_WR);
+    say(foreign, record, sizeof record);
+    say(node, token, 32);
+    pass(0);
+    assert_true(refusal(cut) == 4 && refusal(foreign) == 4 && received(node) == HELLO_LEN);
+    assert_true(relay_counters(relay)->refused == 2 && relay_counters(relay)->open == 1);
+}
+
+static void a_call_outlasts_an_answer_that_cannot_receive(void **state)
+{
+    int deaf = arrive(1, (const uint8_t[]){1, 2}, 2), caller = call(1, 1);
+    (void)state;
+    shutdown(deaf, SHUT_RD);
+    say(deaf, token, 32);
+    pass(0);
+    assert_true(!relay_counters(relay)->joined && refusal(caller) == OPEN);
+    assert_int_equal(received(answer()), HELLO_LEN);
+}
+
+static void a_circuit_lasts_ten_seconds_after_the_node_has_finished(void **state)
+{
+    (void)state;
+    call(1, 1);
+    shutdown(answer(), SHUT_WR);
+    pass(9999);
+    assert_int_equal(relay_counters(relay)->open, 1);
+    pass(1);
+    assert_int_equal(relay_counters(relay)->open, 0);
+}
+
+static void nothing_is_lost_to_throttling_or_a_full_receiver(void **state)
+{
+    static const uint8_t full[5 + 16384] = {23, 3, 3, 64, 0};
+    int caller = call(1, 1), node = answer();
+    const int ends[2] = {caller, node};
+    uint64_t sent = 0, taken = 0;
+    (void)state;
+    assert_int_equal(received(node), HELLO_LEN);
+    for (int from = 0; from < 2; from++) {
+        for (int i = 0; i < 3; i++, sent += sizeof full) say(ends[from], full, sizeof full);
+        pass(120000); /* waiting for the rate is not idleness */
+        for (; relay_counters(relay)->bytes == sent; sent += sizeof full) {
+            say(ends[from], full, sizeof full);
+            pass(1000);
+        }
+        for (ssize_t len; (len = received(ends[!from])) > 0; pass(1000)) taken += (uint64_t)len;
+        assert_true(taken == sent && relay_counters(relay)->open == 1);
+    }
+}
+
+static void without_a_list_everybody_is_a_stranger(void **state)
+{
+    (void)state;
+    relay_free(relay);
+    relay = relay_new(&(struct relay_options){.loop = &loop, .call = on_call});
+    for (int i = 0; i <= 20; i++) assert_int_equal(refusal(call(KNOWN, 0)), i < 20 ? 1 : 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -262,6 +326,11 @@ int main(void)
                                        TEST(a_quiet_circuit_lasts_two_minutes_or_ten_seconds_if_half_closed),
                                        TEST(bytes_pass_at_the_rate_after_a_burst_of_250_ms),
                                        TEST(a_stranger_calls_twenty_times_a_second),
-                                       TEST(only_strangers_are_evicted_and_the_quietest_first)};
+                                       TEST(only_strangers_are_evicted_and_the_quietest_first),
+                                       TEST(an_opening_may_come_in_pieces_but_must_be_complete),
+                                       TEST(a_call_outlasts_an_answer_that_cannot_receive),
+                                       TEST(a_circuit_lasts_ten_seconds_after_the_node_has_finished),
+                                       TEST(nothing_is_lost_to_throttling_or_a_full_receiver),
+                                       TEST(without_a_list_everybody_is_a_stranger)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -417,6 +417,106 @@ static void a_request_is_checked_field_by_field(void **state)
                          len > 8192);
 }
 
+/* ---- the filter alone, on a socket pair ---- */
+
+static struct connection_stream stream;
+static const char *reason;
+static uint8_t payload[(128 << 10) + 1];
+
+/* Returns the other end.  Without a request, the filter is a client. */
+static int attach(const char *request)
+{
+    int pair[2];
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    stream = (struct connection_stream){.fd = pair[0]};
+    assert_true(request ? websocket_server(&stream, 3) : websocket_client(&stream));
+    if (request) say(pair[1], request, strlen(request));
+    answer_len = 0;
+    return pair[1];
+}
+
+static void detach(int other)
+{
+    stream.filter->close(stream.self, stream.fd);
+    close(stream.fd);
+    close(other);
+}
+
+static ssize_t put(size_t len)
+{
+    return stream.filter->write(stream.self, stream.fd, payload, len, &reason);
+}
+
+static ssize_t get(void)
+{
+    return stream.filter->read(stream.self, stream.fd, payload, sizeof payload, &reason);
+}
+
+static void fill_socket(void)
+{
+    while (send(stream.fd, payload, sizeof payload, 0) > 0) continue;
+}
+
+static void empty_socket(int fd)
+{
+    while (recv(fd, payload, sizeof payload, 0) > 0) continue;
+}
+
+static void an_upgrade_waits_for_room_and_fails_if_it_cannot_be_sent(void **state)
+{
+    int fd = attach(NULL);
+    (void)state;
+    fill_socket();
+    assert_int_equal(websocket_open(&stream, &reason), CONNECTION_WANTS_WRITE);
+    empty_socket(fd);
+    assert_true(websocket_open(&stream, &reason) == CONNECTION_WANTS_READ && has_heard(fd, BYTES(LINE)));
+    say(fd, memset(payload, 'x', 8193), 8192);
+    assert_int_equal(websocket_open(&stream, &reason), CONNECTION_WANTS_READ);
+    say(fd, payload, 1);
+    assert_true(websocket_open(&stream, &reason) == CONNECTION_FAILED && strstr(reason, "too long"));
+    detach(fd);
+    for (int is_server = 0; is_server < 2; is_server++) {
+        fd = attach(is_server ? GUEST "\r\n" : NULL);
+        shutdown(fd, SHUT_RD);
+        assert_int_equal(websocket_open(&stream, &reason), CONNECTION_FAILED);
+        assert_string_equal(reason, "Broken pipe");
+        detach(fd);
+    }
+}
+
+static void a_full_socket_holds_one_frame_of_128_kib_and_no_pongs(void **state)
+{
+    int fd = attach(GUEST "\r\n");
+    size_t total = 0;
+    (void)state;
+    assert_true(websocket_open(&stream, &reason) == CONNECTION_OPEN && put(0) == 0);
+    fill_socket();
+    assert_int_equal(put(sizeof payload), (128 << 10) - 1);
+    say(fd, BYTES("\x89\x80\0\0\0\0"));
+    assert_true(get() == 0 && put(2) == 0);
+    empty_socket(fd);
+    for (ssize_t done = 0, len; !done;) {
+        done = put(1);
+        while ((len = recv(fd, payload, sizeof payload, 0)) > 0) total += (size_t)len;
+    }
+    assert_int_equal(total, 10 + (128 << 10));
+    detach(fd);
+}
+
+static void nothing_is_written_after_the_socket_has_ended(void **state)
+{
+    (void)state;
+    for (int can_send = 0; can_send < 2; can_send++) {
+        int fd = attach(GUEST "\r\n");
+        assert_int_equal(websocket_open(&stream, &reason), CONNECTION_OPEN);
+        shutdown(fd, can_send ? SHUT_WR : SHUT_RD);
+        assert_int_equal(get(), -can_send);
+        for (int i = 0; i < 2; i++) assert_int_equal(put(1), -1);
+        assert_string_equal(reason, can_send ? "the other end closed the connection" : "Broken pipe");
+        detach(fd);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -432,6 +532,9 @@ int main(void)
         cmocka_unit_test(a_port_refuses_what_it_does_not_serve),
         cmocka_unit_test(a_response_is_checked_field_by_field),
         cmocka_unit_test(a_request_is_checked_field_by_field),
+        cmocka_unit_test(an_upgrade_waits_for_room_and_fails_if_it_cannot_be_sent),
+        cmocka_unit_test(a_full_socket_holds_one_frame_of_128_kib_and_no_pongs),
+        cmocka_unit_test(nothing_is_written_after_the_socket_has_ended),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
