@@ -6,10 +6,12 @@
 #include <zstd.h>
 
 enum { PARTS_A_TICK = 32, HASHING_MS = 100, BUSY_MS = 1000 };
+enum { HEAD_LEN = 256 }; /* of a checkpoint file; it has the state root and the hash of the last batch */
 
 struct manifest {
     struct manifest *next;
     uint64_t sequence, bytes;
+    uint8_t head[HEAD_LEN];
     uint64_t cnt; /* of the hashes so far */
     uint8_t hashes[][32];
 };
@@ -65,21 +67,42 @@ static struct manifest *find(const struct checkpoint_exchange *x, uint64_t seque
     return m;
 }
 
+/* A checkpoint can be deleted, and after a rollback another can take its sequence. */
+static bool is_current(const struct checkpoint_exchange *x, const struct manifest *m)
+{
+    uint8_t head[HEAD_LEN] = {0};
+    return x->read(x->self, m->sequence, false, 0, head, sizeof head) == m->bytes &&
+           memcmp(head, m->head, sizeof head) == 0;
+}
+
+static void forget_stale(struct checkpoint_exchange *x)
+{
+    for (struct manifest **at = &x->manifests; *at;)
+        if (is_current(x, *at))
+            at = &(*at)->next;
+        else
+            forget(at);
+}
+
+static void start_manifest(struct checkpoint_exchange *x, uint64_t sequence)
+{
+    struct manifest m = {.sequence = sequence}, **end = &x->manifests;
+    m.bytes = x->read(x->self, sequence, false, 0, m.head, sizeof m.head);
+    if (m.bytes || find(x, sequence)) forget_stale(x);
+    if (!m.bytes) return;
+    while (*end) end = &(*end)->next;
+    if ((*end = malloc(sizeof m + 32 * checkpoint_part_cnt(m.bytes)))) **end = m;
+    x->hashing = true;
+    checkpoint_hash_some(x);
+}
+
 /* NULL: the request has been answered. */
 static const struct manifest *manifest_for(struct checkpoint_exchange *x, struct swarm_peer *peer, const struct swarm_message *request)
 {
-    uint64_t sequence = dsdn_load64(request->body.bytes), bytes;
+    uint64_t sequence = dsdn_load64(request->body.bytes);
     struct manifest *m = find(x, sequence);
-    if (!m && (bytes = x->read(x->self, sequence, false, 0, NULL, 0))) {
-        struct manifest **at = &x->manifests;
-        while (*at)
-            if (x->read(x->self, (*at)->sequence, false, 0, NULL, 0))
-                at = &(*at)->next;
-            else
-                forget(at);
-        if ((*at = malloc(sizeof *m + 32 * checkpoint_part_cnt(bytes)))) **at = (struct manifest){.sequence = sequence, .bytes = bytes};
-        x->hashing = true;
-        checkpoint_hash_some(x);
+    if (!m || !is_current(x, m)) {
+        start_manifest(x, sequence);
         m = find(x, sequence);
     }
     if (m && is_complete(m)) return m;

@@ -12,7 +12,8 @@ enum { KIB = 1024, PIECE = 512 * KIB, SEQUENCE = 70 };
 /* What the owner of the protocols has and says. */
 static struct {
     size_t genesis_len;
-    uint8_t variant; /* added to every byte of a checkpoint */
+    uint8_t variant;       /* added to every byte of a checkpoint */
+    uint8_t later_variant; /* added behind its first part */
     uint64_t checkpoint_len, declarations_len;
     struct checkpoint_list list;
     bool unsure, disk_full;
@@ -38,7 +39,9 @@ static uint64_t read_checkpoint(void *self, uint64_t sequence, bool declarations
 {
     uint64_t total = sequence != SEQUENCE ? 0 : declarations ? owner.declarations_len : owner.checkpoint_len;
     (void)self;
-    if (len && offset < total) memset(out, (int)(offset / PIECE + owner.variant), total - offset < len ? total - offset : len);
+    if (len && offset < total)
+        memset(out, (int)(offset / PIECE + owner.variant + (offset ? owner.later_variant : 0)),
+               total - offset < len ? total - offset : len);
     return total;
 }
 
@@ -134,7 +137,7 @@ static void a_part_is_served_only_with_the_requested_hash(void **state)
     assert_memory_equal(part, "\1\1\1\1\1", 5);
     assert_status(far_ask(far, KIND_PART, BODY(U64(SEQUENCE), U32(1), BYTES(first, 32))), SWARM_NOT_FOUND);
     assert_status(far_ask(far, KIND_PART, BODY(U64(SEQUENCE), U32(2), BYTES(last, 32))), SWARM_NOT_FOUND);
-    owner.variant = 1; /* the file is damaged */
+    owner.later_variant = 1; /* the file is damaged */
     assert_status(far_ask(far, KIND_PART, BODY(U64(SEQUENCE), U32(1), BYTES(last, 32))), SWARM_NOT_FOUND);
 }
 
@@ -229,11 +232,12 @@ static void a_list_is_read(void **state)
 static void a_malformed_list_is_banned(void **state)
 {
     (void)state;
-    for (int i = 0; i < 7; i++, start_anew()) {
+    for (int i = 0; i < 8; i++, start_anew()) {
         struct far *far = far_dialled();
         start_task(KIND_CHECKPOINTS, 0);
         const struct dsdn_view lists[] = {BODY(U8(0)),
                                           BODY(U16(0), U8(0)),
+                                          BODY(U16(0), FILL(0, 290)),
                                           BODY(U16(2), ITEM(9, 1, 100)),
                                           BODY(U16(1), ITEM(9, 1, 0)),
                                           BODY(U16(1), ITEM(UINT64_C(1) << 63, 1, 100)),
@@ -498,6 +502,69 @@ static void a_genesis_piece_of_the_wrong_length_is_banned(void **state)
     }
 }
 
+static void a_manifest_follows_its_file(void **state)
+{
+    (void)state;
+    static const uint8_t files[][2] = {/* content, length */ {0, 5}, {1, 5}, {1, 6}, {1, 4}};
+    struct far *far = far_stranger();
+    for (size_t i = 0; i < COUNT(files); i++) {
+        const uint8_t *hash = part_hash(files[i][0], files[i][1]);
+        owner.variant = files[i][0];
+        owner.checkpoint_len = files[i][1];
+        assert_response(far_ask(far, KIND_MANIFEST, BODY(U64(SEQUENCE), U32(0))), SWARM_OK,
+                        BODY(U32(32), BYTES(hash, 32)));
+        assert_status(far_ask(far, KIND_PART, BODY(U64(SEQUENCE), U32(0), BYTES(hash, 32))), SWARM_OK);
+    }
+    owner.variant = 0;
+    for (owner.checkpoint_len = 9000; owner.checkpoint_len <= 9001; owner.checkpoint_len++)
+        assert_status(far_ask(far, KIND_PART,
+                              BODY(U64(SEQUENCE), U32(0), BYTES(part_hash(0, owner.checkpoint_len), 32))),
+                      SWARM_OK);
+    owner.checkpoint_len = 0;
+    assert_status(far_ask(far, KIND_MANIFEST, BODY(U64(SEQUENCE), U32(0))), SWARM_NOT_FOUND);
+    assert_status(far_ask(far, KIND_PART, BODY(U64(SEQUENCE), FILL(0, 36))), SWARM_NOT_FOUND);
+    assert_null(checkpoints.manifests);
+}
+
+static void an_older_or_shorter_checkpoint_is_no_source_of_parts(void **state)
+{
+    (void)state;
+    struct far *gone = far_dialled(), *older = far_stranger(), *shorter = far_stranger();
+    start_task(KIND_CHECKPOINTS, 0);
+    give_list(older, BODY(U16(1), ITEM(SEQUENCE - 1, 1, FILE_LEN)));
+    give_list(shorter, BODY(U16(1), ITEM(SEQUENCE, 1, FILE_LEN - 1)));
+    far_hang_up(gone);
+    start_parts();
+    assert_task_ended(DSDN_E_IO, "no peer sends");
+    start_task(0, 0);
+    assert_task_ended(DSDN_OK, "");
+}
+
+static void requests_that_find_no_room_are_sent_later(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    far->mute = true;
+    while (swarm_request(far->peer, KIND_PING, NO_BODY, 2000, 0)) continue;
+    genesis_want(&genesis, (const uint8_t[32]){1});
+    start_task(KIND_CHECKPOINTS, 0);
+    wire_pass(3000);
+    assert_true(far_count(far, KIND_CHECKPOINTS) == 1 && far_count(far, KIND_GENESIS) == 1);
+    far_hang_up(far);
+    assert_string_equal(genesis.failure.message, "20.1.0.1:45831: no response");
+}
+
+static void a_genesis_may_not_grow(void **state)
+{
+    (void)state;
+    genesis_want(&genesis, (const uint8_t[32]){1});
+    struct far *far = far_dialled();
+    for (int mib = 1; mib <= 2; mib++)
+        far_answer(far, far_next(far, KIND_GENESIS), SWARM_OK,
+                   BODY(U32(mib << 20), FILL(1, 256 * (size_t)KIB)));
+    assert_true(far_is_banned(far));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -525,6 +592,10 @@ int main(void)
         TEST(a_peer_that_lacks_a_part_leaves_it_to_the_others),
         TEST(lengths_at_their_limits_are_served),
         TEST(a_genesis_piece_of_the_wrong_length_is_banned),
+        TEST(a_manifest_follows_its_file),
+        TEST(an_older_or_shorter_checkpoint_is_no_source_of_parts),
+        TEST(requests_that_find_no_room_are_sent_later),
+        TEST(a_genesis_may_not_grow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
