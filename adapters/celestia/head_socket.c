@@ -14,7 +14,8 @@ struct head_socket {
     struct lws_context *context;
     const struct dsdn_endpoint *endpoint;
     struct lws *connection;
-    char host[256], path[256];
+    char host[DSDN_ENDPOINT_URL_MAX + 1], path[DSDN_ENDPOINT_URL_MAX + 1];
+    char address[DSDN_ENDPOINT_URL_MAX + 1]; /* the host without the brackets of an IPv6 address */
     int port;
     bool encrypted, subscribed, heard;
     uint64_t retry_ms;
@@ -85,6 +86,8 @@ static bool take_url(struct head_socket *s, const char *text)
               url_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, port, sizeof port) &&
               url_part(url, CURLUPART_PATH, 0, s->path, sizeof s->path);
     if (ok) {
+        const char *address = s->host + (s->host[0] == '[');
+        snprintf(s->address, sizeof s->address, "%.*s", (int)strcspn(address, "]"), address);
         s->port = (int)strtol(port, NULL, 10);
         s->encrypted = strcmp(scheme, "https") == 0;
     }
@@ -124,7 +127,7 @@ void head_socket_free(struct head_socket *socket)
 static void connect_socket(struct head_socket *s)
 {
     struct lws_client_connect_info info = {.context = s->context,
-                                           .address = s->host,
+                                           .address = s->address,
                                            .port = s->port,
                                            .path = s->path,
                                            .host = s->host,
