@@ -280,21 +280,60 @@ static void a_code_needs_a_key_and_valid_addresses(void **unused)
     }
 }
 
+static void a_code_has_at_most_four_addresses_and_all_are_valid(void **state)
+{
+    (void)state;
+    static const char *const lists[] = {"\4\1a\1b\1c\1d", "\5\1a\1b\1c\1d\1e", "\1\2a\1"};
+    uint8_t content[100] = {1};
+    char text[WORD_TEXT_CAP];
+    struct adoption_code code;
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        word_put(content + 32 + ADOPTION_SECRET_LEN, lists[i], strlen(lists[i]));
+        word_format(&(struct word_kind){"dsdnnode", "code"}, (struct dsdn_view){content, sizeof content},
+                    text);
+        assert_int_equal(adoption_code_parse(text, &code, NULL), i ? DSDN_E_USAGE : DSDN_OK);
+    }
+}
+
+static void only_a_request_to_a_node_is_served_and_only_the_first_response_counts(void **state)
+{
+    (void)state;
+    uint8_t body[200] = {[ADOPTION_SECRET_LEN] = 1};
+    struct adopter other = {.done = false};
+    struct peer_host *caller = peer_net_add(net, "11.2.0.1", NULL),
+                     *second = peer_net_add(net, "11.3.0.1", NULL);
+    adopter = other;
+    memset(body, 0x55, ADOPTION_SECRET_LEN);
+    assert_false(swarm_add(caller->swarm, &adopter_protocol, &adopter, NULL) ||
+                 swarm_add(second->swarm, &adopter_protocol, &other, NULL));
+    assert_true(
+        swarm_request(peer_net_link(caller, second), KIND_TERMS, (struct dsdn_view){body, 0}, 1000, 0));
+    struct swarm_peer *peer = peer_net_link(caller, node);
+    assert_true(swarm_send(peer, KIND_ADOPT, (struct dsdn_view){body, sizeof body}) &&
+                swarm_request(peer, KIND_TERMS, (struct dsdn_view){body, 0}, 1000, 0));
+    peer_net_run(net, 500);
+    assert_true(adopter.done && adopter.status == SWARM_UNSUPPORTED && !signatures && !binds);
+    peer_host_stop(second);
+}
+
 #define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, open_node, close_node)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {WITH_NODE(terms_do_not_use_the_code_up),
-                                       WITH_NODE(signs_for_the_first_operator_only),
-                                       WITH_NODE(needs_every_byte_of_the_secret),
-                                       WITH_NODE(keeps_its_signature_until_the_operator_is_saved),
-                                       WITH_NODE(refuses_malformed_requests),
-                                       WITH_NODE(tells_the_secret_to_no_other_key),
-                                       cmocka_unit_test(has_the_documented_text),
-                                       cmocka_unit_test(carries_four_different_addresses),
-                                       WITH_NODE(a_refusal_by_the_node_binds_no_operator),
-                                       WITH_NODE(a_request_is_sent_once_with_its_whole_nonce),
-                                       WITH_NODE(terms_have_one_of_two_classes),
-                                       cmocka_unit_test(a_code_needs_a_key_and_valid_addresses)};
+    const struct CMUnitTest tests[] = {
+        WITH_NODE(terms_do_not_use_the_code_up),
+        WITH_NODE(signs_for_the_first_operator_only),
+        WITH_NODE(needs_every_byte_of_the_secret),
+        WITH_NODE(keeps_its_signature_until_the_operator_is_saved),
+        WITH_NODE(refuses_malformed_requests),
+        WITH_NODE(tells_the_secret_to_no_other_key),
+        cmocka_unit_test(has_the_documented_text),
+        cmocka_unit_test(carries_four_different_addresses),
+        WITH_NODE(a_refusal_by_the_node_binds_no_operator),
+        WITH_NODE(a_request_is_sent_once_with_its_whole_nonce),
+        WITH_NODE(terms_have_one_of_two_classes),
+        cmocka_unit_test(a_code_needs_a_key_and_valid_addresses),
+        WITH_NODE(a_code_has_at_most_four_addresses_and_all_are_valid),
+        WITH_NODE(only_a_request_to_a_node_is_served_and_only_the_first_response_counts)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,18 +10,19 @@ static const uint8_t genesis[32] = {1}, head_hash[32] = {2, [31] = 3};
 static struct beacons *beacons;
 static struct gate gate;
 static struct dsdn_sign_key keys[SIGNERS];
-static uint8_t signer_cnt;
+static uint8_t signer_cnt, head_variant;
+static int second_coordinator; /* 0: none */
 static enum peer_role own_role;
 
 static enum peer_role role_of(int signer)
 {
-    return signer == COORDINATOR ? ROLE_COORDINATOR : ROLE_VALIDATOR;
+    return signer == COORDINATOR || signer == second_coordinator ? ROLE_COORDINATOR : ROLE_VALIDATOR;
 }
 
 static bool read_head(void *self, struct beacon_head *out)
 {
     (void)self;
-    *out = (struct beacon_head){.genesis = {1}, .hash = {signer_cnt, [31] = 3}, .sequence = 77};
+    *out = (struct beacon_head){.genesis = {1}, .hash = {signer_cnt, head_variant, [31] = 3}, .sequence = 77};
     return true;
 }
 
@@ -46,6 +47,7 @@ static int set_up(void **state)
     (void)state;
     for (uint8_t i = 0; i < SIGNERS; i++) dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i});
     signer_cnt = 2;
+    second_coordinator = head_variant = 0;
     own_role = ROLE_NONE;
     wire_open(NULL);
     if (beacons_new(wire.swarm,
@@ -70,7 +72,7 @@ static int tear_down(void **state)
 static struct dsdn_view beacon(int signer, int64_t ahead_ms, uint16_t age_s)
 {
     uint8_t digest[32], signature[64];
-    size_t len = signer == COORDINATOR ? 65 : 25;
+    size_t len = role_of(signer) == ROLE_COORDINATOR ? 65 : 25;
     const struct dsdn_view fields =
         BODY(BYTES(genesis, 32), U8(role_of(signer)), BYTES(keys[signer].public_key, 16),
              U64(swarm_time(wire.swarm) + (uint64_t)ahead_ms), U64(77), BYTES(head_hash, 32));
@@ -313,6 +315,66 @@ static void a_follower_of_coordinators_gets_no_other_beacon(void **state)
     assert_int_equal(far_bye(far), BYE_MALFORMED);
 }
 
+static void change_state(void)
+{
+    head_variant++;
+    wire_pass(10000);
+}
+
+static void a_change_of_a_role_a_key_or_the_count_is_noticed(void **state)
+{
+    (void)state;
+    second_coordinator = 1;
+    change_state();
+    assert_true(beacons_is_coordinator(beacons, keys[1].public_key));
+    keys[1] = keys[2];
+    change_state();
+    assert_true(beacons_is_coordinator(beacons, keys[1].public_key));
+    signer_cnt = 1;
+    change_state();
+    assert_false(beacons_is_coordinator(beacons, keys[1].public_key));
+}
+
+static void the_youngest_beacon_of_a_committee_counts(void **state)
+{
+    (void)state;
+    static const uint16_t cases[][3] = {
+        /* signer, age, youngest */ {0, 5, 5000}, {1, 9, 5000}, {1, 6, 5000}, {1, 4, 4000}};
+    struct far *far = far_dialled();
+    second_coordinator = 1;
+    change_state();
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        far_tell(far, KIND_BEACONS, beacon(cases[i][0], 0, cases[i][1]));
+        assert_int_equal(status().coordinator_age_ms, cases[i][2]);
+    }
+}
+
+static void a_member_that_signs_early_does_not_silence_another(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    second_coordinator = 1;
+    change_state();
+    own_role = ROLE_COORDINATOR;
+    wire_pass(1000);
+    far_count(far, KIND_BEACONS);
+    for (int i = 1; i <= 6; i++) {
+        wire_pass(BEACON_MS / 2);
+        assert_int_equal(far_count(far, KIND_BEACONS), i == 6);
+        far_tell(far, KIND_BEACONS, beacon(1, 0, 0));
+    }
+}
+
+static void a_correction_of_an_expired_beacon_is_not_passed_on(void **state)
+{
+    (void)state;
+    struct far *from = far_dialled(), *mesh = far_dialled();
+    far_tell(from, KIND_BEACONS, beacon(COORDINATOR, 0, 900));
+    far_count(mesh, KIND_BEACONS);
+    far_tell(from, KIND_BEACONS, beacon(COORDINATOR, 0, 800));
+    assert_null(far_next(mesh, KIND_BEACONS));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -328,6 +390,10 @@ int main(void)
                                        TEST(strangers_share_16_kib_a_minute_and_a_proof_passes_eight_times),
                                        TEST(new_signers_keep_the_beacons_and_renew_the_requests),
                                        TEST(a_signer_outdoes_a_beacon_of_its_earlier_run),
-                                       TEST(a_follower_of_coordinators_gets_no_other_beacon)};
+                                       TEST(a_follower_of_coordinators_gets_no_other_beacon),
+                                       TEST(a_change_of_a_role_a_key_or_the_count_is_noticed),
+                                       TEST(the_youngest_beacon_of_a_committee_counts),
+                                       TEST(a_member_that_signs_early_does_not_silence_another),
+                                       TEST(a_correction_of_an_expired_beacon_is_not_passed_on)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -310,6 +310,7 @@ static void every_field_survives_both_file_forms(void **state)
 {
     struct dsdn_buffer file = example(), again = {NULL, 0, 0};
     for (uint8_t at = 55; at < 84; at++) file.bytes[136 + at] = at;
+    file.bytes[136 + 55] = 255;
     dsdn_sha256(file.bytes, file.len - 32, file.bytes + file.len - 32);
     clear(state);
     assert_int_equal(book_decode((struct dsdn_view){file.bytes, file.len}, &book, NULL), 0);
@@ -338,6 +339,8 @@ static void json_errors_name_the_field(void **state)
                                            {"failures", "-1"},
                                            {"failures_in_row", "256"},
                                            {"record", "null"},
+                                           {"record", "\"0\""},
+                                           {"source_group", "\"000000000000000x\""},
                                            {"record", "\"00\""}};
     struct dsdn_buffer file = example();
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -355,6 +358,9 @@ static void json_errors_name_the_field(void **state)
         (void)snprintf(name, sizeof name, "%s is missing", cases[i][0]);
         assert_non_null(strstr(error.message, name));
     }
+    assert_int_equal(book_from_json((struct dsdn_view){(const uint8_t *)json, 9}, &read, &error),
+                     DSDN_E_MALFORMED);
+    assert_non_null(strstr(error.message, "is not JSON: line 2"));
     free(json);
     dsdn_buffer_free(&file);
 }
@@ -398,6 +404,20 @@ static void an_answer_clears_failures_and_rivals_and_a_move_clears_the_answer(vo
     assert_true(!book.anchors[0][0] && !book.challenged[0] && book.secret[0]);
 }
 
+static void a_full_bucket_takes_an_entry_only_for_a_hopeless_one(void **state)
+{
+    (void)state;
+    struct book_entry *elsewhere = hear(made_up(2, 1, 1)), *last = NULL, extra;
+    for (uint32_t i = 1; i <= BOOK_BUCKET_LEN; i++) assert_non_null(last = hear(made_up(1, i, 1)));
+    extra = made_up(1, 99, 1);
+    assert_false(book_connected(&book, &extra, false, NOW_S) ||
+                 book_move(&book, elsewhere, &extra.address, NOW_S));
+    memcpy(extra.key, elsewhere->key, 32);
+    assert_false(book_connected(&book, &extra, false, NOW_S) || elsewhere->connected_s);
+    last->failures_in_row = BOOK_SUSPICIOUS;
+    assert_true(book_move(&book, elsewhere, &extra.address, NOW_S) && book.cnt == BOOK_BUCKET_LEN);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, clear, clear)
 
 int main(void)
@@ -419,6 +439,7 @@ int main(void)
         TEST(json_errors_name_the_field),
         TEST(only_a_hopeless_entry_of_a_full_host_is_replaced),
         TEST(an_answer_clears_failures_and_rivals_and_a_move_clears_the_answer),
+        TEST(a_full_bucket_takes_an_entry_only_for_a_hopeless_one),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -490,6 +490,47 @@ static void a_batch_is_requested_again_after_a_rollback(void **state)
     assert_int_equal(asked_batch(far), 5);
 }
 
+static void a_second_piece_needs_its_offset_and_an_unchanged_blob(void **state)
+{
+    (void)state;
+    static const uint32_t cases[][3] = {/* offset, length of the blob, variant */
+                                        {PIECE - 1, PIECE + 1, 0},
+                                        {PIECE, PIECE, 0},
+                                        {PIECE, PIECE + 1, 1},
+                                        {PIECE, PIECE + 1, 0}};
+    struct far *far = far_dialled();
+    set_run(4, 6);
+    for (size_t i = 0; i < COUNT(cases); i++, wire_pass(1000)) {
+        owner.blob_len = PIECE + 1;
+        assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(0))), SWARM_OK);
+        owner.blob_len = cases[i][1];
+        owner.variant = (uint8_t)cases[i][2];
+        assert_status(far_ask(far, KIND_BATCH, BODY(U64(4), U32(cases[i][0]))), SWARM_NOT_FOUND);
+    }
+}
+
+static void the_order_of_links_does_not_decide_who_is_asked(void **state)
+{
+    (void)state;
+    struct far *useful = announce(far_dialled(), 5, 6), *other = announce(far_dialled(), 5, 6);
+    swarm_useful(useful->peer);
+    set_log(5, 5, 5);
+    far_answer(useful, far_next(useful, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
+    wire_pass(1000);
+    assert_int_equal(asked_batch(useful), NONE);
+    for (int total = PIECE + 1; total <= PIECE + 2; total++)
+        far_answer(other, far_next(other, KIND_BATCH), SWARM_OK,
+                   BODY(U32(total), FILL(5, total == PIECE + 1 ? PIECE : 2)));
+    assert_true(far_is_banned(other));
+}
+
+static void a_batch_below_the_own_run_is_requested(void **state)
+{
+    (void)state;
+    certified_update(&certified, &(struct certified_log){.run = {5, 7, {7}}, .want = 4, .next = 7});
+    assert_int_equal(asked_batch(announce(far_dialled(), 3, 7)), 4);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -521,6 +562,9 @@ int main(void)
         TEST(a_false_batch_is_banned_during_a_fork_search),
         TEST(a_new_batch_delays_asking_another_peer),
         TEST(a_batch_is_requested_again_after_a_rollback),
+        TEST(a_second_piece_needs_its_offset_and_an_unchanged_blob),
+        TEST(the_order_of_links_does_not_decide_who_is_asked),
+        TEST(a_batch_below_the_own_run_is_requested),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@ static const uint8_t zero[32];
 static struct dht *dht;
 static struct dsdn_sign_key own_key;
 static struct peer_record own;
+static bool unreachable;
 static uint8_t service[32]; /* the target of "s3" */
 
 static const struct peer_record *own_record(void *self)
@@ -23,7 +24,7 @@ static const struct peer_record *own_record(void *self)
 static uint16_t own_port(void *self)
 {
     (void)self;
-    return P2P_PORT;
+    return unreachable ? 0 : P2P_PORT;
 }
 
 static struct dsdn_sign_key key_of(uint8_t seed)
@@ -38,6 +39,7 @@ static int set_up(void **state)
     struct swarm_options options = {.port = 7};
     (void)state;
     own_key = key_of(0);
+    unreachable = false;
     own = (struct peer_record){.class_ = CLASS_NONE};
     memcpy(options.key, own_key.public_key, 32);
     dsdn_tagged("dsdn/service/1", (const uint8_t[]){1, [32] = 's', '3'}, 34, service);
@@ -456,6 +458,208 @@ static void a_lookup_finds_what_this_peer_holds_and_offers(void **state)
     assert_false(dht_result(dht_find_service(dht, "other"))->found);
 }
 
+/* Names cnt contacts, whose keys are {1, first} and the following. */
+static void name_contacts(struct far *far, uint8_t kind, unsigned first, unsigned cnt)
+{
+    struct dsdn_view body = BODY(U16(P2P_PORT), U8(cnt));
+    for (unsigned n = first; n < first + cnt; n++)
+        body = BODY(VIEW(body), U8(1), U8(n), FILL(0, 40), U16(0xffff), U8(30), U8(n), U16(1), U16(80));
+    far_answer(far, far_next(far, kind), SWARM_OK, body);
+}
+
+static void a_full_lookup_drops_the_farthest_of_its_larger_track(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t vouched_cnt, newcomer, dropped;
+        bool registered;
+    } cases[] = {{47, 3, 190, false},  {47, 191, 191, false}, {47, 191, 190, true},
+                 {48, 191, 96, false}, {48, 97, 97, true},    {48, 95, 96, true}};
+    struct far *far = far_with_role(NULL, ROLE_STORAGE), *newcomer = far_new(NULL);
+    far->hello.capabilities = DHT_CAPABILITY;
+    far->key[0] = 0;
+    far_dial(far);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct dht_lookup *l = dht_find_record(dht, zero);
+        for (; l->cnt < 96; l->cnt++)
+            l->candidates[l->cnt] = (struct dht_candidate){.key = {1, (uint8_t)(2 * l->cnt)},
+                                                           .state = CANDIDATE_FAILED,
+                                                           .vouched = l->cnt <= cases[i].vouched_cnt};
+        memcpy(newcomer->key, (const uint8_t[32]){1, (uint8_t)cases[i].newcomer}, 32);
+        newcomer->standing = standing_of(cases[i].registered ? ROLE_STORAGE : ROLE_NONE);
+        name_contacts(far, KIND_DHT_GET, cases[i].newcomer, 1);
+        assert_int_equal(l->cnt, 96);
+        for (uint32_t k = 1; k < 96; k++)
+            assert_true(l->candidates[k].key[1] != cases[i].dropped &&
+                        dht_is_nearer(l->candidates[k - 1].key, l->candidates[k].key, zero));
+        dht_release(l);
+    }
+}
+
+static void a_track_asks_80_servers_and_no_banned_one(void **state)
+{
+    (void)state;
+    struct far *far = server(), *banned = far_new(NULL);
+    memcpy(banned->key, (const uint8_t[32]){1, 1}, 32);
+    swarm_ban(far_accept(banned)->peer, "test");
+    struct dht_lookup *l = dht_find_record(dht, zero);
+    l->asked[false] = 79;
+    name_contacts(far, KIND_DHT_GET, 1, 3);
+    far = wire_next_dial();
+    assert_true(far->key[1] == 2 && !wire_next_dial());
+    far_hang_up(far_pick_up(far));
+    assert_true(dht_result(l)->done && !dht->visit_cnt);
+}
+
+static void a_lookup_waits_for_one_of_64_short_links_until_its_deadline(void **state)
+{
+    (void)state;
+    struct far *far = server();
+    struct dht_lookup *l = dht_find_record(dht, zero);
+    for (uint16_t port = 1; port <= 65; port++) {
+        struct ip_port address = far->address;
+        address.port = port;
+        assert_int_equal(dht_visit(dht, service, &address) != NULL, port <= 64);
+    }
+    name_contacts(far, KIND_DHT_GET, 1, 1);
+    jump(DHT_LOOKUP_MS - 10001);
+    assert_true(!dht_result(l)->done && dht_result(l)->asked == 1);
+    jump(1);
+    assert_true(dht_result(l)->done);
+}
+
+static void a_short_link_is_reused_for_half_of_its_time(void **state)
+{
+    (void)state;
+    const struct ip_port address = far_new(NULL)->address;
+    struct dht_visit *visit = dht_visit(dht, service, &address);
+    visit->open++;
+    far_pick_up(wire_next_dial());
+    wire_pass(7499);
+    assert_ptr_equal(dht_visit(dht, service, &address), visit);
+    wire_pass(1);
+    assert_ptr_not_equal(dht_visit(dht, service, &address), visit);
+}
+
+static void a_linked_target_is_always_asked(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 8; i++) server();
+    struct far *target = server();
+    assert_true(dht_find_record(dht, target->key) && far_next(target, KIND_DHT_GET));
+}
+
+static void malformed_values_end_the_link(void **state)
+{
+    (void)state;
+    struct far *far = far_stranger();
+    assert_true(!put(far, zero, 0, BODY(U8(0))) && far_bye(far) == BYE_MALFORMED);
+    for (int i = 0; i < 4; i++) {
+        far = server();
+        struct dht_lookup *l = i ? dht_find_service(dht, "s3") : dht_find_record(dht, zero);
+        struct dsdn_view body = i < 2 ? BODY(NO_CONTACTS, U16(0)) : BODY(FILL(0, (size_t)i));
+        for (int k = 0; i == 3 && k < 21; k++) body = BODY(VIEW(body), U16(122), FILL(0, 122));
+        far_answer(far, far_next(far, KIND_DHT_GET), SWARM_OK, body);
+        assert_int_equal(far_bye(far), BYE_MALFORMED);
+        dht_release(l);
+    }
+}
+
+static void a_response_has_at_most_20_providers(void **state)
+{
+    (void)state;
+    struct ip_port at;
+    for (uint8_t i = 1; i <= 21; i++)
+        assert_true(put(far_accept(signer(i, NULL)), service, 1, service_record(i, 0, "12.0.0.1")));
+    assert_true(ip_parse("13.0.0.1", 80, &at) && dht_announce(dht, "s3", &at));
+    assert_int_equal(far_ask(far_stranger(), KIND_DHT_GET, BODY(REQUEST(0, service, 1)))->body.len,
+                     3 + 20 * 124);
+}
+
+static void a_service_needs_an_address_of_the_askers_scope(void **state)
+{
+    (void)state;
+    struct far *asker = far_stranger(), *neighbour = far_new("10.0.0.1");
+    assert_true(ip_parse("10.0.0.2", 7, &neighbour->hello.seen) &&
+                dht_announce(dht, "s3", &(struct ip_port){.port = 80}));
+    assert_true(offers(far_dial(neighbour), KIND_DHT_GET, service, 1) &&
+                !offers(asker, KIND_DHT_GET, service, 1));
+    far_dialled();
+    assert_true(offers(asker, KIND_DHT_GET, service, 1));
+}
+
+static void a_contact_moves_at_once_unless_that_loses_a_confirmation(void **state)
+{
+    (void)state;
+    static const uint16_t cases[][3] = {
+        /* dialled port, claimed port, confirmed */ {7, 8, 0}, {7, 9, 0}, {7, 7, 1}, {8, 8, 1}};
+    struct swarm_peer peer = *far_dialled()->peer;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        peer.address.port = cases[i][0];
+        dht_table_note(dht, &peer, cases[i][1]);
+        assert_true(dht->contact_cnt == 1 && dht->contacts->address.port == cases[i][1] &&
+                    dht->confirmed_cnt == cases[i][2]);
+    }
+    assert_non_null(dht_visit(dht, peer.key, &peer.address));
+    struct far *full = wire_next_dial();
+    swarm_connected(full->peer, full->key);
+    far_tell(full, KIND_BYE, BODY(U8(BYE_TOO_MANY_PEERS)));
+    wire_tick();
+    assert_true(!dht->visit_cnt && dht->confirmed_cnt == 1);
+}
+
+static void a_record_is_put_at_two_servers_of_a_group_and_only_within_its_scope(void **state)
+{
+    (void)state;
+    for (uint32_t public = 0; public < 2; public ++) {
+        uint32_t puts = 0;
+        assert_false(tear_down(NULL) || set_up(NULL));
+        struct far *fars[] = {server(), server(), server()};
+        own.address_cnt = ip_parse(public ? "12.0.0.1" : "10.0.0.1", 80, own.addresses);
+        wire_tick();
+        struct dht_lookup *l = dht->publications->lookup;
+        for (size_t i = 0; i < COUNT(fars); i++) {
+            l->candidates[i].address = fars[0]->address;
+            l->candidates[i].state = CANDIDATE_ANSWERED;
+            l->candidates[i].serves = true;
+        }
+        l->result.answered = 3;
+        dht_lookup_advance(l);
+        for (size_t i = 0; i < COUNT(fars); i++) puts += far_count(fars[i], KIND_DHT_PUT);
+        assert_true(puts == 2 * public && l->result.done == !public);
+    }
+    for (int i = 0; i < 64; i++) assert_non_null(dht_find_record(dht, own_key.public_key));
+    jump(DHT_LOOKUP_MS - 1);
+    assert_false(dht->publications->due_ms);
+    jump(1);
+    wire_tick();
+    assert_true(dht->publications->due_ms);
+}
+
+static void a_service_at_the_peer_port_needs_that_port_to_be_reachable(void **state)
+{
+    (void)state;
+    struct far *far = far_stranger();
+    own.address_cnt = ip_parse("12.0.0.1", 80, own.addresses);
+    assert_true(dht_announce(dht, "s3", NULL) && offers(far, KIND_DHT_GET, service, 1));
+    unreachable = true;
+    wire_pass(5000);
+    assert_false(dht_result(dht_find_service(dht, "s3"))->found);
+}
+
+static void neither_a_notification_nor_the_end_of_a_visit_changes_the_table(void **state)
+{
+    (void)state;
+    struct far *far = far_stranger();
+    far_tell(far, KIND_FIND_NODE, BODY(REQUEST(9, zero, 0)));
+    assert_int_equal(dht->contact_cnt, 0);
+    (void)far_ask(far, KIND_FIND_NODE, BODY(REQUEST(9, zero, 0)));
+    wire_tick();
+    dht->visits->open++;
+    far_hang_up(far_pick_up(wire_next_dial()));
+    assert_int_equal(dht->confirmed_cnt, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -481,6 +685,18 @@ int main(void)
         TEST(an_address_is_checked_at_most_once_a_minute),
         TEST(a_record_with_only_a_relay_is_published_within_its_scope),
         TEST(services_wait_for_the_record_and_are_renewed_within_eight_hours),
-        TEST(a_lookup_finds_what_this_peer_holds_and_offers)};
+        TEST(a_lookup_finds_what_this_peer_holds_and_offers),
+        TEST(a_full_lookup_drops_the_farthest_of_its_larger_track),
+        TEST(a_track_asks_80_servers_and_no_banned_one),
+        TEST(a_lookup_waits_for_one_of_64_short_links_until_its_deadline),
+        TEST(a_short_link_is_reused_for_half_of_its_time),
+        TEST(a_linked_target_is_always_asked),
+        TEST(malformed_values_end_the_link),
+        TEST(a_response_has_at_most_20_providers),
+        TEST(a_service_needs_an_address_of_the_askers_scope),
+        TEST(a_contact_moves_at_once_unless_that_loses_a_confirmation),
+        TEST(a_record_is_put_at_two_servers_of_a_group_and_only_within_its_scope),
+        TEST(a_service_at_the_peer_port_needs_that_port_to_be_reachable),
+        TEST(neither_a_notification_nor_the_end_of_a_visit_changes_the_table)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -479,6 +479,260 @@ static void public_peers_can_pass_on_the_record_of_a_node_at_home(void **state)
     }
 }
 
+/* ---- static peers and seeds ---- */
+
+static void resolve_later(void *self, const char *name, uint32_t lookup)
+{
+    (void)self, (void)name, (void)lookup;
+}
+
+static void the_addresses_of_a_static_peer_are_dialled_in_turn(void **state)
+{
+    (void)state;
+    const struct ip_port addresses[] = {address_of("12.0.0.1"), address_of("12.0.0.2"),
+                                        address_of("12.0.0.3")};
+    discovery->options.resolve = resolve_later;
+    assert_int_equal(discovery_add_static(discovery, "peer.test:9", NULL), 0);
+    wire_tick();
+    sources_step(discovery);
+    assert_true(!wire_next_dial() && discovery_expects_links(discovery));
+    discovery_resolved(discovery, 0, addresses, 3, NULL);
+    struct far *first = wire_next_dial();
+    assert_true(first->address.port == 9 && !wire_next_dial());
+    far_hang_up(first);
+    sources_step(discovery);
+    for (int i = 0; i < 2; i++, wire_pass(1000))
+        assert_true(wire_next_dial() && !wire_next_dial() && discovery_expects_links(discovery));
+    assert_true(!wire_next_dial() && discovery_counters(discovery)->dns_resolves == 1 &&
+                !discovery_expects_links(discovery));
+}
+
+static void a_seed_gives_32_addresses_and_has_no_key(void **state)
+{
+    (void)state;
+    struct ip_port addresses[50];
+    char text[80];
+    (void)snprintf(text, sizeof text, "%064d@peer.test", 1);
+    assert_int_equal(discovery_add_seed(discovery, text, NULL), DSDN_E_USAGE);
+    text[63] = 'x';
+    assert_int_equal(discovery_add_static(discovery, text, NULL), DSDN_E_USAGE);
+    assert_int_equal(discovery_add_static(discovery, "peer.test:00000019", NULL), DSDN_E_USAGE);
+    assert_false(discovery_add_seed(discovery, "peer.test", NULL) ||
+                 discovery_add_static(discovery, "peer.test", NULL));
+    discovery_retry(discovery);
+    assert_string_equal(discovery_source(discovery, 1)->failure, "this program resolves no names");
+    for (size_t i = 0; i < COUNT(addresses); i++) addresses[i] = far_new(NULL)->address;
+    discovery_resolved(discovery, 0, addresses, COUNT(addresses), NULL);
+    assert_int_equal(discovery->sources[0]->address_cnt, 32);
+}
+
+static void a_seed_skips_our_own_address_and_banned_ones(void **state)
+{
+    (void)state;
+    static const char *const seeds[] = {"11.0.0.1:7", "12.0.0.1:7", "13.0.0.1:7"};
+    restart_at(seeds[0]);
+    swarm_ban(far_accept(signer(1, seeds[1]))->peer, "test");
+    for (size_t i = 0; i < COUNT(seeds); i++) {
+        assert_int_equal(discovery_add_seed(discovery, seeds[i], NULL), 0);
+        assert_int_equal(wire_next_dial() != NULL, i == 2);
+    }
+}
+
+static void a_static_peer_takes_over_only_a_link_with_its_key(void **state)
+{
+    (void)state;
+    char text[80];
+    const struct far *far = far_dial(signer(1, "12.0.0.1"));
+    (void)snprintf(text, sizeof text, "%064d@12.0.0.1:7", 1);
+    assert_int_equal(discovery_add_static(discovery, text, NULL), 0);
+    wire_tick();
+    assert_true(wire_next_dial() && !sources_is_static(discovery, far->key));
+}
+
+static void a_full_static_peer_is_left_alone_for_30_minutes(void **state)
+{
+    (void)state;
+    for (int bootstrap = 0; bootstrap < 2; bootstrap++, restart_at("::")) {
+        const struct swarm_end end = {.reason = BYE_TOO_MANY_PEERS, .key = {5}};
+        if (bootstrap) discovery->role = ROLE_BOOTSTRAP;
+        assert_int_equal(discovery_add_static(discovery, "12.0.0.1", NULL), 0);
+        source_failed(discovery, discovery->sources[0], &end);
+        sources_full(discovery, &end);
+        assert_int_equal(discovery->sources[0]->due_ms, bootstrap ? UINT64_MAX : wire.now_ms + 1800000);
+        assert_string_equal(discovery_source(discovery, 0)->failure, bye_reason_name(BYE_TOO_MANY_PEERS));
+    }
+}
+
+static void a_bootstrap_node_asks_its_static_peer_for_all_and_stays_15_seconds(void **state)
+{
+    (void)state;
+    discovery->role = ROLE_BOOTSTRAP;
+    assert_int_equal(discovery_add_static(discovery, "12.0.0.1", NULL), 0);
+    wire_tick();
+    struct far *far = far_pick_up(wire_next_dial());
+    const struct sent *request = far_next(far, KIND_GET_PEERS);
+    assert_body(request, BODY(U8(0), U16(1000)));
+    assert_int_equal(discovery->sources[0]->due_ms, UINT64_MAX);
+    far_answer(far, request, SWARM_OK, NO_BODY);
+    wire_pass(14000);
+    assert_true(far_is_up(far) && !dialer_group_is_taken(discovery, &far->address));
+    wire_pass(1000);
+    assert_int_equal(far_bye(far), BYE_PEX_COMPLETED);
+}
+
+static void a_peer_is_stored_at_the_address_from_which_it_came(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *from, *first, *second, *stored;
+        bool probed;
+    } cases[] = {{"12.0.0.1", "12.0.0.1", "13.0.0.1", "12.0.0.1", true},
+                 {"12.0.0.1", "13.0.0.1", "14.0.0.1", "13.0.0.1", false},
+                 {"12.0.0.1", "10.0.0.1", "14.0.0.1", "14.0.0.1", false},
+                 {"127.0.0.1", "13.0.0.1", "127.0.0.2", "127.0.0.2", true},
+                 {"12.0.0.1", "10.0.0.1", NULL, NULL, false}};
+    for (size_t i = 0; i < COUNT(cases); i++, restart_at("::")) {
+        far_tell(far_accept(signer(1, cases[i].from)), KIND_RECORD,
+                 record_of(1, 1, cases[i].first, cases[i].second));
+        const struct book_entry *e = entry_of(1);
+        assert_true(cases[i].stored ? e && is_at(&e->address, cases[i].stored) && e->source == SOURCE_INBOUND
+                                    : !e);
+        assert_int_equal(wire_next_dial() != NULL, cases[i].probed);
+    }
+}
+
+static void at_most_48_dials_are_open_and_one_for_each_key(void **state)
+{
+    (void)state;
+    struct book_entry *own = add_reached(0, "12.0.0.1"), *dialled = add_reached(1, "13.0.0.1"),
+                      *other = add_reached(2, "14.0.0.1");
+    struct ip_port address = address_of("10.0.0.1");
+    own->retry_ms = dialled->retry_ms = other->retry_ms = 0;
+    for (int i = 0; i < 48; i++, address.port++) {
+        assert_true(dials_allowed(discovery) &&
+                    dials_start(discovery, &address, dialled->key, PURPOSE_PROBE));
+        assert_false(dials_entry(discovery, own, PURPOSE_DRAW) ||
+                     dials_entry(discovery, dialled, PURPOSE_DRAW));
+    }
+    discovery_nearby(discovery, (const uint8_t[32]){9}, &address);
+    assert_true(!dials_entry(discovery, other, PURPOSE_DRAW) && discovery->dial_cnt == 48);
+}
+
+static void neighbours_get_half_of_the_outbound_places(void **state)
+{
+    (void)state;
+    struct ip_port address = address_of("10.0.0.1");
+    contact_of(far_dialled()->peer)->purpose = PURPOSE_SEED;
+    contact_of(far_dial(far_new("10.0.1.1"))->peer)->purpose = PURPOSE_SEED;
+    for (int i = 0; i < 4; i++, address.ip[15]++) {
+        discovery_nearby(discovery, (const uint8_t[32]){9}, &address);
+        struct far *far = wire_next_dial();
+        assert_int_equal(far != NULL, i < 3);
+        if (far) far_pick_up(far);
+    }
+}
+
+static void looking_further_ends_a_link_only_if_all_places_are_taken(void **state)
+{
+    (void)state;
+    for (uint32_t places = 3; places <= 4; places++, restart_at("::")) {
+        struct far *fars[] = {far_dialled(), far_dialled(), far_dialled(), far_stranger()};
+        for (int i = 0; i < 3; i++) contact_of(fars[i]->peer)->purpose = PURPOSE_DRAW;
+        discovery->options.outbound_max = places;
+        discovery->further_ms = 0;
+        add_reached(1, "12.0.0.1")->retry_ms = 0;
+        discovery_look_further(discovery);
+        assert_non_null(wire_next_dial());
+        for (int i = 0; i < 4; i++)
+            assert_int_equal(far_bye(fars[i]), i == 2 && places == 3 ? BYE_ROLE_NOT_NEEDED : -1);
+    }
+}
+
+static void a_challenged_entry_that_is_linked_or_gone_needs_no_probe(void **state)
+{
+    (void)state;
+    for (int linked = 0; linked < 2; linked++) {
+        memcpy(book.challenged, linked ? far_dialled()->key : own_key.public_key, 32);
+        dialer_step(discovery);
+        assert_true(dsdn_zero32(book.challenged) && !wire_next_dial());
+    }
+}
+
+static void the_own_counter_grows_when_a_relay_is_lost(void **state)
+{
+    (void)state;
+    discovery_set_routes(discovery, 0, &(struct peer_relay){{1}, address_of("12.0.0.1")}, 1);
+    const uint64_t counter = discovery_record(discovery)->counter;
+    discovery_set_routes(discovery, 0, NULL, 0);
+    assert_int_equal(discovery_record(discovery)->counter, counter + 1);
+}
+
+static void the_outer_port_does_not_apply_to_a_private_address(void **state)
+{
+    (void)state;
+    struct far *far = far_new("10.0.0.1");
+    far->hello.seen = address_of("10.0.0.2");
+    far_dial(far);
+    discovery_set_routes(discovery, 99, NULL, 0);
+    assert_true(is_at(discovery_record(discovery)->addresses, "10.0.0.2:7"));
+}
+
+static void a_record_may_be_bare_and_have_an_unknown_role_or_more_relays(void **state)
+{
+    (void)state;
+    struct peer_record r;
+    assert_true(!peer_record_decode(BODY(FILL(0, 40), U8(ROLE_CNT), FILL(0, 66)), &r) && r.role == ROLE_NONE);
+    assert_non_null(peer_record_decode(BODY(FILL(0, 40), U8(1), U8(0), U8(1), FILL(0, 65)), &r));
+    assert_null(peer_record_decode(BODY(FILL(0, 40), U8(1), U8(0), U8(1), FILL(0, 66)), &r));
+    const struct dsdn_view relay = BODY(U8(2), U8(50), FILL(1, 50));
+    assert_null(peer_record_decode(
+        BODY(FILL(0, 40), U8(1), U8(0), U8(3), VIEW(relay), VIEW(relay), VIEW(relay), FILL(0, 64)), &r));
+    assert_int_equal(r.relay_cnt, 2);
+}
+
+static void a_known_bootstrap_node_waits_for_a_search_only_at_the_start(void **state)
+{
+    (void)state;
+    for (int anchored = 0; anchored < 2; anchored++, restart_at("::")) {
+        add_reached(1, "12.0.0.1")->role = add_reached(2, "13.0.0.1")->role = ROLE_BOOTSTRAP;
+        discovery->anchored = anchored;
+        assert_false(discovery_add_static(discovery, "12.0.0.1:7", NULL) ||
+                     discovery_add_static(discovery, "13.0.0.1:7", NULL));
+        sources_step(discovery);
+        assert_int_equal(discovery->dial_cnt, 2 * anchored);
+    }
+}
+
+static void a_name_that_leads_to_ourselves_is_tried_again(void **state)
+{
+    (void)state;
+    struct swarm_end end = {.reason = BYE_DUPLICATE};
+    memcpy(end.key, own_key.public_key, 32);
+    assert_int_equal(discovery_add_static(discovery, "peer.test", NULL), 0);
+    source_failed(discovery, discovery->sources[0], &end);
+    assert_int_equal(discovery->sources[0]->due_ms, wire.now_ms + 250);
+}
+
+static void four_of_a_scarce_role_come_first_and_removed_entries_are_skipped(void **state)
+{
+    (void)state;
+    char address[16];
+    for (uint8_t n = 1; n <= 9; n++) {
+        (void)snprintf(address, sizeof address, "12.%d.0.%d", n == 9, n);
+        signer(n, NULL)->standing = standing_of(n < 9 ? ROLE_VALIDATOR : ROLE_COORDINATOR);
+        add_reached(n, address);
+    }
+    const struct dsdn_sign_key coordinator = key_of(9);
+    for (uint8_t i = 0; i < 9; i++) {
+        struct far *far = far_accept(signer((uint8_t)(20 + i), NULL));
+        if (i == 8) book_remove(&book, entry_of(9));
+        (void)far_ask(far, KIND_GET_PEERS, BODY(U8(0), U16(5)));
+        wire_tick();
+        const struct dsdn_view body = far_response(far, 1)->body;
+        assert_int_equal(memmem(body.bytes, body.len, coordinator.public_key, 32) != NULL, i < 8);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -504,6 +758,23 @@ int main(void)
         TEST(the_local_address_of_a_linked_peer_is_stored_under_its_key),
         TEST(a_record_is_passed_on_only_within_the_scope_of_all_its_addresses),
         TEST(public_peers_can_pass_on_the_record_of_a_node_at_home),
+        TEST(the_addresses_of_a_static_peer_are_dialled_in_turn),
+        TEST(a_seed_gives_32_addresses_and_has_no_key),
+        TEST(a_seed_skips_our_own_address_and_banned_ones),
+        TEST(a_static_peer_takes_over_only_a_link_with_its_key),
+        TEST(a_full_static_peer_is_left_alone_for_30_minutes),
+        TEST(a_bootstrap_node_asks_its_static_peer_for_all_and_stays_15_seconds),
+        TEST(a_peer_is_stored_at_the_address_from_which_it_came),
+        TEST(at_most_48_dials_are_open_and_one_for_each_key),
+        TEST(neighbours_get_half_of_the_outbound_places),
+        TEST(looking_further_ends_a_link_only_if_all_places_are_taken),
+        TEST(a_challenged_entry_that_is_linked_or_gone_needs_no_probe),
+        TEST(the_own_counter_grows_when_a_relay_is_lost),
+        TEST(the_outer_port_does_not_apply_to_a_private_address),
+        TEST(a_record_may_be_bare_and_have_an_unknown_role_or_more_relays),
+        TEST(a_known_bootstrap_node_waits_for_a_search_only_at_the_start),
+        TEST(a_name_that_leads_to_ourselves_is_tried_again),
+        TEST(four_of_a_scarce_role_come_first_and_removed_entries_are_skipped),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

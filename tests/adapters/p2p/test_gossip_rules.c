@@ -487,6 +487,102 @@ static void a_long_push_may_come_later_before_the_parent_changes(void **state)
                 counters->duplicate_bytes == counters->body_bytes);
 }
 
+static void publishing_checks_lengths_and_does_not_repeat(void **state)
+{
+    (void)state;
+    const struct note n = publish(1, 2);
+    assert_int_equal(gossip_publish(gossip, &topic, (struct dsdn_view){n.head, n.len},
+                                    (struct dsdn_view){zeros, PIECE}, NULL),
+                     DSDN_E_USAGE);
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    for (size_t len = GOSSIP_HEAD_MAX; len <= GOSSIP_HEAD_MAX + 1; len++) {
+        assert_int_equal(gossip_publish(gossip, &topic, (struct dsdn_view){zeros, len}, NO_BODY, &error),
+                         DSDN_E_USAGE);
+        assert_int_equal(strstr(error.message, "must have 1 to") != NULL, len > GOSSIP_HEAD_MAX);
+    }
+    struct far *far = far_dialled();
+    publish(1, 2);
+    assert_true(far_count(far, HAVE) == 1 && counters->accepted == 1);
+    assert_status(far_ask(far, WANT, BODY(NAME(n), U16(2))), SWARM_NOT_FOUND);
+}
+
+static void leaving_a_topic_ends_only_its_messages(void **state)
+{
+    (void)state;
+    static const struct gossip_topic other = {.number = TOPIC - 1, .check = check};
+    struct far *far = far_dialled(), *late = far_knock(far_new(NULL));
+    const struct note n = note_of(1, 2);
+    gossip_join(gossip, &other, NULL);
+    assert_int_equal(gossip_publish(gossip, &other, BODY(U32(1)), NO_BODY, NULL), 0);
+    push(far, n);
+    const struct sent *request = far_next(offer(far, n, 1), WANT);
+    for (int i = 0; i < 2; i++) gossip_leave(gossip, &topic);
+    assert_int_equal(counters->live, 1);
+    assert_status(far_ask(far, GRAFT, BODY(NAME(n))), SWARM_NOT_FOUND);
+    far_answer(far, request, SWARM_OK, BODY(FILL(0, PIECE)));
+    assert_false(counters->body_bytes || far_is_banned(far));
+    far_greet(late);
+    assert_int_equal(far_next(late, IHAVE)->body.len, 17);
+}
+
+static void drop_at_once(void *self, struct gossip_message *m)
+{
+    (void)self;
+    gossip_drop(gossip, m);
+}
+
+static void a_message_that_its_topic_drops_is_not_passed_on(void **state)
+{
+    (void)state;
+    static const struct gossip_topic dropping = {.number = TOPIC, .check = check, .accepted = drop_at_once};
+    struct far *from = far_dialled(), *to = far_dialled();
+    gossip_join(gossip, &dropping, NULL);
+    far_count(to, IHAVE);
+    push(from, note_of(1, 0));
+    assert_true(counters->accepted == 1 && !far_count(to, IHAVE) && !far_count(to, PUSH));
+}
+
+static void an_early_message_is_dropped_if_it_is_known_or_its_sender_is_banned(void **state)
+{
+    (void)state;
+    struct far *honest = far_dialled(), *liar = far_dialled();
+    verdict = GOSSIP_LATER;
+    push(honest, note_of(1, 0));
+    push(liar, note_of(2, 0));
+    verdict = GOSSIP_ACCEPT;
+    push(liar, note_of(3, 1)); /* without its body */
+    publish(1, 0);
+    assert_true(far_is_banned(liar) && counters->accepted == 1);
+}
+
+static void a_neighbour_that_takes_no_request_is_passed_over(void **state)
+{
+    (void)state;
+    struct far *full = far_dialled(), *other = far_dialled();
+    full->mute = true;
+    while (swarm_request(full->peer, KIND_PING, NO_BODY, 9000, 0)) continue;
+    announce(full, note_of(1, 2));
+    announce(other, note_of(1, 2));
+    assert_true(far_next(other, GRAFT) && counters->grafts == 1);
+    push(other, note_of(1, 2));
+    offer(full, note_of(1, 2), 1);
+    wire_tick();
+    far_answer(other, far_next(offer(other, note_of(1, 2), 1), WANT), SWARM_OK, BODY(FILL(0, PIECE - 1)));
+    assert_true(far_is_banned(other));
+}
+
+static void a_request_for_the_inventory_outlasts_other_announcements(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    const struct note n = publish(1, 0);
+    far_count(far, IHAVE);
+    far_tell(far, IHAVE, NO_BODY);
+    announce(far, n);
+    wire_pass(1000);
+    assert_body(far_next(far, IHAVE), BODY(NAME(n)));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -513,6 +609,12 @@ int main(void)
         TEST(a_piece_moves_on_and_its_late_copy_is_a_duplicate),
         TEST(the_allowance_of_a_neighbour_shrinks_when_messages_expire),
         TEST(a_second_copy_of_an_early_message_stands_in_for_the_first),
-        TEST(a_long_push_may_come_later_before_the_parent_changes)};
+        TEST(a_long_push_may_come_later_before_the_parent_changes),
+        TEST(publishing_checks_lengths_and_does_not_repeat),
+        TEST(leaving_a_topic_ends_only_its_messages),
+        TEST(a_message_that_its_topic_drops_is_not_passed_on),
+        TEST(an_early_message_is_dropped_if_it_is_known_or_its_sender_is_banned),
+        TEST(a_neighbour_that_takes_no_request_is_passed_over),
+        TEST(a_request_for_the_inventory_outlasts_other_announcements)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

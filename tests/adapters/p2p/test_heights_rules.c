@@ -238,6 +238,146 @@ static void recent_serves_each_byte_of_a_long_proof_once(void **state)
     assert_int_equal(ask(KIND_RECENT, FIRST + 1, piece, 1)->body.len, 12 + (1 << 20) - piece + sizeof tip);
 }
 
+static struct dsdn_da_height tip_at(uint64_t height, size_t proof_len, bool with_step)
+{
+    tip.height = height;
+    return (struct dsdn_da_height){.height = height,
+                                   .time_ms = tip.time_ms,
+                                   .proof = BODY(FILL(0, proof_len)),
+                                   .step = {(uint8_t *)&tip, with_step ? sizeof tip : 0}};
+}
+
+static void a_span_needs_proofs_and_begins_with_a_step(void **state)
+{
+    (void)state;
+    static const uint64_t cases[][4] = {/* height, bytes of its proof, has a step, last stored */
+                                        {FIRST + 1, 0, true, FIRST},
+                                        {FIRST + 2, 1, false, FIRST},
+                                        {FIRST + 1, 1, false, FIRST + 1},
+                                        {FIRST + 1, 1, true, FIRST + 1}};
+    struct height_span span;
+    tip.validators++;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct dsdn_da_height height = tip_at(cases[i][0], cases[i][1], cases[i][2]);
+        keep_height(heights, &height, true);
+        assert_true(store->ops->spans(store, &span, 1) && span.first == FIRST && span.last == cases[i][3]);
+        assert_int_equal(is_kept(FIRST + 1), i == 3);
+    }
+}
+
+static void a_gap_is_filled_in_order_with_verified_steps(void **state)
+{
+    (void)state;
+    static const uint64_t cases[][5] = {/* height, bytes of its proof, has a step, it is false, stored */
+                                        {3, 1, true, true, false},  {3, 1, true, false, true},
+                                        {4, 0, true, false, false}, {4, 1, false, false, false},
+                                        {5, 1, true, true, false},  {4, 1, true, true, true}};
+    struct proof_store *into = proof_memory_new(16, 4096);
+    struct heights_gap *gap = heights_gap_new(heights, into, 4);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const struct dsdn_da_height height = tip_at(cases[i][0], cases[i][1], cases[i][2]);
+        tip.is_false = cases[i][3];
+        assert_int_equal(heights_gap_add(gap, &height), cases[i][4]);
+    }
+    assert_int_equal(into->ops->find_step(into, 9, 1), 3);
+    heights_gap_free(gap);
+    heights_gap_free(NULL);
+    proof_store_close(into);
+}
+
+static void the_spare_alone_keeps_and_serves(void **state)
+{
+    (void)state;
+    heights->options = (struct heights_options){.spare = store};
+    for (int i = 0; i < 3; i++) {
+        tip.validators = i == 2;
+        grow(0, 3, 0);
+    }
+    assert_true(is_kept(FIRST + 2) && !heights->status.not_stored);
+    assert_response(ask(KIND_PROOFS, FIRST + 1, 0, 1), SWARM_OK, BODY(U32(3), U32(3), FILL(0, 7)));
+    assert_status(ask(KIND_PROOFS, FIRST - 1, 0, 1), SWARM_NOT_FOUND);
+    for (uint64_t at = FIRST - 1; at <= FIRST; at++)
+        assert_status(ask(KIND_HEADERS, at, 1, 0), SWARM_NOT_FOUND);
+}
+
+static void a_request_for_a_step_covers_1024_heights_upward(void **state)
+{
+    (void)state;
+    tip.height = 1999;
+    grow(0, 3, 0);
+    for (uint32_t to = 2000; to <= 3000; to += 1000) {
+        assert_status(ask(KIND_STEP, 2000 - 1023, to, 0), SWARM_OK);
+        assert_status(ask(KIND_STEP, 2000 - 1024, to, 0), SWARM_NOT_FOUND);
+    }
+}
+
+static void a_full_response_takes_no_further_height(void **state)
+{
+    (void)state;
+    assert_true(grow(0, 917503 - 12, 1) && grow(0, 3, 1));
+    far_tell(peer, KIND_RECENT, BODY(U64(FIRST + 1), U32(0), U32(2)));
+    assert_int_equal(ask(KIND_RECENT, FIRST + 1, 0, 2)->body.len, 917503);
+}
+
+static void spans_are_announced_once_the_link_has_room(void **state)
+{
+    (void)state;
+    struct proof_store *spare = heights->options.spare = proof_memory_new(16, 4096);
+    assert_true(spare->ops->add(spare, FIRST + 5, 0, BODY(U8(7)), NO_BODY)); /* above the announced step */
+    heights_announce(heights);
+    assert_null(far_next(peer, KIND_SPANS));
+    peer->deaf = true;
+    while (swarm_send(peer->peer, KIND_STEP, BODY(FILL(0, 16)))) continue;
+    while (swarm_send(peer->peer, KIND_SPANS, NO_BODY)) continue;
+    tip.height++;
+    assert_false(grow(0, 3, 1) || grow(0, 3, 1));
+    peer->deaf = false;
+    far_count(peer, KIND_SPANS);
+    wire_pass(50);
+    assert_body(far_next(peer, KIND_SPANS), BODY(U64(FIRST + 2), U64(FIRST + 3)));
+    proof_store_close(spare);
+}
+
+static void a_response_has_at_most_896_headers(void **state)
+{
+    (void)state;
+    const struct dsdn_view proof = BODY(U64(1), FILL(0, 6), U16(1), U8(7));
+    for (uint64_t at = FIRST + 1; at < 1000; at++) assert_true(store->ops->add(store, at, 0, proof, NO_BODY));
+    tip.height = 999;
+    grow(0, 3, 0);
+    assert_int_equal(ask(KIND_HEADERS, 999, 0, 0)->body.len, 896 * 3);
+}
+
+static uint32_t scattered_spans(const struct proof_store *s, struct height_span *out, uint32_t cap)
+{
+    (void)s;
+    for (uint32_t i = 0; i < cap; i++) out[i] = (struct height_span){90 - 2 * i, 90 - 2 * i};
+    return cap;
+}
+
+static void the_eight_newest_spans_are_announced(void **state)
+{
+    (void)state;
+    static const struct proof_store_ops ops = {.spans = scattered_spans};
+    static struct proof_store scattered = {&ops};
+    tip.height = 99;
+    grow(0, 3, 0);
+    heights->options.spare = &scattered;
+    heights_announce(heights);
+    const struct dsdn_view body = far_next(peer, KIND_SPANS)->body;
+    assert_true(body.len == 128 && dsdn_load64(body.bytes) == 100 && dsdn_load64(body.bytes + 120) == 78);
+}
+
+static void the_debt_for_relaying_ends_at_two_seconds(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 9; i++) heights_charge_relay(heights, 50 * 125000 * 21 / 10);
+    struct far *fars[] = {far_stranger(), far_stranger()};
+    wire_pass(2100);
+    assert_true(grow(0, 65536, 1) && far_count(fars[0], KIND_SPANS) == 2 &&
+                far_count(fars[1], KIND_SPANS) == 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -250,6 +390,15 @@ int main(void)
                                        TEST(announcements_are_50_ms_apart),
                                        TEST(while_the_rate_is_used_up_inbound_peers_hear_of_64_kib_in_turn),
                                        TEST(the_spans_of_both_stores_are_joined_where_they_touch),
-                                       TEST(recent_serves_each_byte_of_a_long_proof_once)};
+                                       TEST(recent_serves_each_byte_of_a_long_proof_once),
+                                       TEST(a_span_needs_proofs_and_begins_with_a_step),
+                                       TEST(a_gap_is_filled_in_order_with_verified_steps),
+                                       TEST(the_spare_alone_keeps_and_serves),
+                                       TEST(a_request_for_a_step_covers_1024_heights_upward),
+                                       TEST(a_full_response_takes_no_further_height),
+                                       TEST(spans_are_announced_once_the_link_has_room),
+                                       TEST(a_response_has_at_most_896_headers),
+                                       TEST(the_eight_newest_spans_are_announced),
+                                       TEST(the_debt_for_relaying_ends_at_two_seconds)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

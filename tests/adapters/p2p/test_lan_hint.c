@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #define HASH "abababababababababababababababababababababababababababababababab"
+#define NOT_HEX "abababababababababababababababababababababababababababababababax"
 #define ZERO "0000000000000000000000000000000000000000000000000000000000000000"
 
 static struct lan_hint hint;
@@ -28,6 +29,8 @@ static void valid_lines_are_read(void **state)
     assert_string_equal(hint.network, "lab");
     assert_int_equal(count("nonsense\n\nmapped 11.0.0.1:8 upnp\n"), 1);
     assert_true(hint.kind == LAN_MAPPED && hint.address.port == 8 && hint.by_upnp);
+    assert_true(count("mapped 11.0.0.1:8 natpmp\n") == 1 && !hint.by_upnp);
+    assert_int_equal(count("peer 10.0.0.1:7 " HASH " " HASH " ~\n"), 1);
     assert_int_equal(count("problem refused\n"), 1);
     assert_true(hint.kind == LAN_PROBLEM && hint.problem == LAN_REFUSED);
 }
@@ -46,6 +49,13 @@ static void invalid_lines_are_skipped(void **state)
                                         "mapped 127.0.0.1:7 upnp\n",
                                         "mapped 11.0.0.1:7 pcp\n",
                                         "problem new\n",
+                                        "problems refused\n",
+                                        "mapping 11.0.0.1:7 upnp\n",
+                                        "mapped host:7 upnp\n",
+                                        "mapped [2a00::1]:7 upnp\n",
+                                        "peers 10.0.0.1:7 " HASH " " HASH " lab\n",
+                                        "peer 10.0.0.1:7 " HASH " " HASH " \x7f\n",
+                                        "peer 10.0.0.1:7 " HASH " " NOT_HEX " lab\n",
                                         "problem refused"};
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) assert_int_equal(count(lines[i]), 0);
@@ -55,9 +65,9 @@ static void a_long_line_does_not_affect_the_next(void **state)
 {
     char text[2 * LAN_LINE_MAX];
     (void)state;
-    for (int beyond = 0; beyond < 2; beyond++) {
+    for (int beyond = 0; beyond < 20; beyond++) {
         (void)snprintf(text, sizeof text, "%*s\nproblem no-lan\n", LAN_LINE_MAX + beyond, "problem refused");
-        assert_int_equal(count(text), 2 - beyond);
+        assert_int_equal(count(text), beyond ? 1 : 2);
     }
 }
 

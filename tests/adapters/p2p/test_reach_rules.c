@@ -387,6 +387,76 @@ static void a_mapping_to_the_same_port_needs_one_check_and_allows_relaying(void 
     }
 }
 
+static void the_second_relay_is_of_another_group(void **state)
+{
+    (void)state;
+    struct far *first = start_with_witness(false, false);
+    struct far *same = far_knock(far_new("20.1.0.2")), *other = far_knock(far_new(NULL));
+    respond(first, KIND_RESERVE, SWARM_OK);
+    same->peer->outbound = other->peer->outbound = true;
+    far_greet(same);
+    far_greet(other);
+    wire_pass(1000);
+    wire_tick();
+    assert_true(far_next(other, KIND_RESERVE) && !far_next(same, KIND_RESERVE));
+}
+
+static void a_dial_back_is_answered_to_its_own_asker(void **state)
+{
+    (void)state;
+    struct far *first = far_accept(far_new("12.0.0.1")), *second = far_accept(far_new("12.0.0.1"));
+    start(false);
+    far_tell(first, KIND_DIAL_BACK, BODY(U16(9)));
+    assert_true(!wire_next_dial() && far_is_up(first));
+    assert_false(far_ask(first, KIND_DIAL_BACK, BODY(U16(9))) ||
+                 far_ask(second, KIND_DIAL_BACK, BODY(U16(9))));
+    far_hang_up(first);
+    far_hang_up(wire_next_dial());
+    assert_null(far_response(second, 1));
+    far_hang_up(wire_next_dial());
+    assert_response(far_response(second, 1), SWARM_OK, BODY(U8(0), BYTES(second->address.ip, 16), U16(9)));
+}
+
+static void unanswered_checks_end_up_five_minutes_apart(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    start(false);
+    for (uint64_t i = 1; i <= 8; i++) {
+        respond(far, KIND_DIAL_BACK, SWARM_REFUSED);
+        assert_due_in(far, KIND_DIAL_BACK, i < 8 ? (UINT64_C(2000) << i) - 2000 : 300000);
+    }
+    assert_non_null(far_next(far, KIND_DIAL_BACK));
+}
+
+static void a_relay_that_drops_calls_again_waits_ten_minutes(void **state)
+{
+    (void)state;
+    struct far *relay = start_with_witness(false, true);
+    for (int round = 0; round < 2; round++) {
+        respond(relay, KIND_RESERVE, SWARM_OK);
+        for (int i = 0; i < (round ? 1 : 3); i++) {
+            if (i) wire_pass(5000);
+            far_hang_up(wire_next_dial());
+        }
+        far_count(relay, KIND_RESERVE);
+        assert_due_in(relay, KIND_RESERVE, round ? 600000u : 60000u);
+    }
+    assert_non_null(far_next(relay, KIND_RESERVE));
+}
+
+static void a_link_that_takes_no_request_does_not_hold_up_a_check(void **state)
+{
+    (void)state;
+    struct far *full = far_dialled();
+    full->mute = true;
+    while (swarm_request(full->peer, KIND_PING, NO_BODY, 9000, 0)) continue;
+    struct far *far = start_with_witness(false, false);
+    wire_tick();
+    respond(far, KIND_RESERVE, SWARM_REFUSED);
+    assert_int_equal(status->state, REACH_UNREACHABLE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -406,6 +476,11 @@ int main(void)
                                        TEST(the_address_comes_from_the_first_witness_that_reached_us),
                                        TEST(a_new_link_causes_a_check_only_if_it_can_add_something),
                                        TEST(a_punch_counts_until_the_address_changes),
-                                       TEST(a_mapping_to_the_same_port_needs_one_check_and_allows_relaying)};
+                                       TEST(a_mapping_to_the_same_port_needs_one_check_and_allows_relaying),
+                                       TEST(the_second_relay_is_of_another_group),
+                                       TEST(a_dial_back_is_answered_to_its_own_asker),
+                                       TEST(unanswered_checks_end_up_five_minutes_apart),
+                                       TEST(a_relay_that_drops_calls_again_waits_ten_minutes),
+                                       TEST(a_link_that_takes_no_request_does_not_hold_up_a_check)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

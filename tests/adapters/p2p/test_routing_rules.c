@@ -20,7 +20,7 @@ __typeof__(dsdn_verify) __wrap_dsdn_verify;
 void __wrap_beacons_status(const struct beacons *b, struct beacon_status *out)
 {
     (void)b;
-    *out = (struct beacon_status){.coordinator_age_ms = beacon_age_ms};
+    *out = (struct beacon_status){.coordinator_age_ms = beacon_age_ms, .hash = {1}};
 }
 
 uint64_t __wrap_beacons_rank(const struct beacons *b, const struct swarm_peer *peer)
@@ -125,7 +125,8 @@ static void a_request_is_checked_and_passed_on_with_one_hop_less(void **state)
         {0, SMALL, 0, REFUSAL_HOPS},           {1, SMALL, 0, REFUSAL_HOPS},
         {17, SMALL, 0, REFUSAL_HOPS},          {2, SMALL + 1, 0, REFUSAL_MALFORMED},
         {2, 4 << 20, 0, REFUSAL_MALFORMED},    {2, (4 << 20) + 1, 0, REFUSAL_TOO_LARGE},
-        {2, 0, 0u - SMALL, REFUSAL_MALFORMED}, {2, SMALL, 0, REFUSAL_NONE}};
+        {2, 0, 0u - SMALL, REFUSAL_MALFORMED}, {2, SMALL - 1, 0, REFUSAL_MALFORMED},
+        {2, SMALL, SMALL, REFUSAL_MALFORMED},  {2, SMALL, 0, REFUSAL_NONE}};
     const struct dsdn_view bundle = bundle_of(1, SMALL);
     (void)state;
     facts.size_max = SMALL;
@@ -247,6 +248,165 @@ static void the_gates_have_their_exact_rates(void **state)
         assert_int_equal(admit(5, 1), pass <= 8 ? REFUSAL_NONE : REFUSAL_WORK_USED);
 }
 
+static void only_a_whole_transaction_in_a_request_is_passed_on(void **state)
+{
+    (void)state;
+    struct dsdn_view bundle = bundle_of(1, SMALL);
+    far_tell(sender, KIND_SUBMIT, BODY(U8(16), U64(7), U32(SMALL), FILL(0, 44), VIEW(bundle)));
+    assert_int_equal(submit_piece(sender, BODY(BYTES(bundle.bytes, DSDN_BUNDLE_LEN - 1)), 0),
+                     REFUSAL_MALFORMED);
+    uint8_t authority[SMALL] = {DSDN_BUNDLE_AUTHORITY, [DSDN_BUNDLE_AT_EVENT_COUNT] = 1};
+    dsdn_store32(authority + DSDN_BUNDLE_AT_EVENTS_LEN, SMALL - DSDN_BUNDLE_LEN);
+    assert_int_equal(submit_piece(sender, BODY(BYTES(authority, SMALL)), 0), REFUSAL_MALFORMED);
+    assert_int_equal(submit_piece(sender, bundle_of(1, PIECE + 1), 0), REFUSAL_NONE);
+    far_ask(sender, KIND_SUBMIT, BODY(U8(16), U64(6), U32(PIECE + 1), U32(PIECE), FILL(0, 41)));
+    assert_true(refusal(sender) == REFUSAL_BUSY && !far_next(route, KIND_SUBMIT));
+}
+
+static void a_route_that_takes_no_request_is_avoided(void **state)
+{
+    (void)state;
+    struct far *second = far_dialled();
+    route->mute = true;
+    while (swarm_request(route->peer, KIND_PING, NO_BODY, 1000, 0)) continue;
+    assert_true(submit_long(0) == REFUSAL_BUSY && !routing->sending);
+    assert_true(submit(sender, 1) == REFUSAL_NONE && far_next(second, KIND_SUBMIT));
+}
+
+static void long_transactions_share_a_limit_and_end_at_an_early_answer(void **state)
+{
+    (void)state;
+    routing->sending = HELD_MAX - PIECE;
+    assert_int_equal(submit_long(0), REFUSAL_BUSY);
+    routing->sending--;
+    assert_int_equal(submit_long(0), REFUSAL_NONE);
+    respond(route, SWARM_OK, 1);
+    assert_true(refusal(sender) && !far_next(route, KIND_SUBMIT));
+}
+
+static void the_oldest_unfinished_transaction_gives_way(void **state)
+{
+    (void)state;
+    struct far *later = far_stranger();
+    const struct dsdn_view bundle = bundle_of(1, PIECE + 1);
+    routing->receiving = HELD_MAX - PIECE;
+    submit_piece(sender, bundle, 0);
+    wire_pass(1);
+    submit_piece(later, bundle, 0);
+    assert_true(submit_piece(sender, bundle, PIECE) == REFUSAL_BUSY &&
+                submit_piece(later, bundle, PIECE) == REFUSAL_NONE);
+}
+
+static void a_bootstrap_node_is_no_random_route(void **state)
+{
+    (void)state;
+    struct far *bootstrap = far_new(NULL);
+    bootstrap->hello.role = ROLE_BOOTSTRAP;
+    far_accept(bootstrap);
+    far_hang_up(route);
+    assert_int_equal(submit(sender, 1), REFUSAL_NO_ROUTE);
+}
+
+static void proofs_of_work_do_not_displace_each_other_early(void **state)
+{
+    (void)state;
+    facts.established = false;
+    for (int pass = 1; pass <= 9; pass++)
+        for (uint8_t id = 0; id < 128; id++)
+            assert_int_equal(admit(id, 1), pass <= 8 ? REFUSAL_NONE : REFUSAL_WORK_USED);
+}
+
+static void an_unanswered_delivery_ends_after_20_seconds_and_obstructs_for_five_minutes(void **state)
+{
+    (void)state;
+    struct delivery *d = delivery_start(routing, bundle_of(1, SMALL));
+    wire_pass(20000 + 4 * SMALL / 128 - 1);
+    assert_int_equal(delivery_result(d)->end, DELIVERY_PENDING);
+    wire_pass(1);
+    assert_true(delivery_result(d)->end == DELIVERY_FAILED &&
+                delivery_result(d)->refusal == REFUSAL_NO_ANSWER);
+    for (struct far *far = wire.fars; far; far = far->next)
+        for (const struct sent *m; (m = far_next(far, KIND_SUBMIT));)
+            far_answer(far, m, SWARM_OK, BODY(FILL(0, 97)));
+    assert_int_equal(delivery_result(d)->end, DELIVERY_FAILED);
+    wire_pass(routing->obstructed_until_ms - wire.now_ms - 1);
+    for (int over = 0; over < 2; over++, wire_pass(1))
+        assert_int_equal(routing_is_obstructed(routing), !over);
+    assert_false(tear_down(NULL) || set_up(NULL));
+    assert_int_equal(delivery_result(d)->refusal, REFUSAL_NO_ANSWER);
+    delivery_end(d);
+}
+
+static void a_stranger_sends_nothing_before_its_work_is_done(void **state)
+{
+    (void)state;
+    facts.established = false;
+    routing->gate.options.work_bits = 32;
+    struct delivery *d = delivery_start(routing, bundle_of(1, SMALL));
+    wire_tick();
+    assert_null(far_next(route, KIND_SUBMIT));
+    routing->gate.options.work_bits = 1;
+    wire_tick();
+    assert_non_null(far_next(route, KIND_SUBMIT));
+    delivery_end(d);
+}
+
+static void a_route_that_has_worked_for_the_author_comes_after_the_best(void **state)
+{
+    (void)state;
+    const uint64_t author = routing_author(routing, (const uint8_t[32]){1});
+    struct far *of_another = far_stranger(), *proven = far_stranger();
+    for (uint64_t link = 1000; link < 1000 + 1024; link++) routing_mark(routing, author + 1, link, true);
+    routing_mark(routing, author + 1, of_another->peer->id, false);
+    routing_mark(routing, author, route->peer->id, true);
+    routing_mark(routing, author, sender->peer->id, false);
+    routing_mark(routing, author, proven->peer->id, false);
+    for (int i = 0; i < 8; i++) assert_int_equal(submit(sender, 1), REFUSAL_NONE);
+    assert_int_equal(far_count(proven, KIND_SUBMIT), 8);
+}
+
+static void a_second_piece_that_cannot_be_sent_is_refused_as_busy(void **state)
+{
+    (void)state;
+    assert_int_equal(submit_long(0), REFUSAL_NONE);
+    const struct sent *request = far_next(route, KIND_SUBMIT);
+    while (swarm_send(route->peer, KIND_SUBMIT, BODY(FILL(0, PIECE)))) continue;
+    far_answer(route, request, SWARM_OK, NO_BODY);
+    assert_true(refusal(sender) == REFUSAL_BUSY && !routing->sending);
+}
+
+static struct dsdn_sign_key pool_key;
+static bool has_pool_key;
+
+static const struct dsdn_sign_key *key_of_pool(void *self)
+{
+    (void)self;
+    return has_pool_key ? &pool_key : NULL;
+}
+
+static void offer_to_pool(void *self, struct dsdn_view bundle, struct pool_answer *out)
+{
+    (void)self, (void)bundle, (void)out;
+}
+
+static bool sync_pool(void *self)
+{
+    (void)self;
+    return true;
+}
+
+static void a_pool_that_loses_its_key_signs_no_answer(void **state)
+{
+    (void)state;
+    struct far *gone = far_stranger();
+    routing_set_pool(routing, &(struct routing_pool){key_of_pool, offer_to_pool, sync_pool, NULL});
+    has_pool_key = true;
+    assert_false(submit(sender, 1) || submit(gone, 1) || far_next(route, KIND_SUBMIT));
+    has_pool_key = false;
+    far_hang_up(gone);
+    assert_int_equal(refusal(sender), REFUSAL_BUSY);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -258,6 +418,17 @@ int main(void)
         TEST(a_route_that_is_slow_or_fails_is_avoided_for_that_author),
         TEST(a_piece_may_take_ten_seconds_and_a_link_carries_one_long_transaction),
         TEST(the_gates_have_their_exact_rates),
+        TEST(only_a_whole_transaction_in_a_request_is_passed_on),
+        TEST(a_route_that_takes_no_request_is_avoided),
+        TEST(long_transactions_share_a_limit_and_end_at_an_early_answer),
+        TEST(the_oldest_unfinished_transaction_gives_way),
+        TEST(a_bootstrap_node_is_no_random_route),
+        TEST(proofs_of_work_do_not_displace_each_other_early),
+        TEST(an_unanswered_delivery_ends_after_20_seconds_and_obstructs_for_five_minutes),
+        TEST(a_stranger_sends_nothing_before_its_work_is_done),
+        TEST(a_route_that_has_worked_for_the_author_comes_after_the_best),
+        TEST(a_second_piece_that_cannot_be_sent_is_refused_as_busy),
+        TEST(a_pool_that_loses_its_key_signs_no_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-enum { LAG = 60, HEIGHT = 100, NEXT = 7, BATCH_MAX = 200000, BATCHES = 80 };
+enum { LAG = 60, HEIGHT = 100, NEXT = 7, BATCH_MAX = 200000, BATCHES = 300 };
 
 struct station {
     struct peer_host *host;
@@ -47,12 +47,23 @@ static void on_withdrawn(void *self, const struct soft_batch *b, enum soft_reaso
     tell(self, '-', b->sequence, soft_reason_name(reason));
 }
 
+static uint64_t discredited_sequence;
+
+static void on_discredited(void *self, const struct promise *p)
+{
+    (void)self;
+    discredited_sequence = p->header.sequence;
+}
+
 static void open_station(struct station *s, const char *address, const struct station *neighbour)
 {
     *s = (struct station){.host = peer_net_add(net, address, NULL)};
     assert_int_equal(gossip_open(s->host->swarm, &s->gossip, NULL), DSDN_OK);
     if (!neighbour) return;
-    assert_int_equal(soft_open(s->host->swarm, s->gossip, &(struct soft_options){.may_sign = may_sign}, &s->soft, NULL), DSDN_OK);
+    assert_int_equal(soft_open(s->host->swarm, s->gossip,
+                               &(struct soft_options){.may_sign = may_sign, .discredited = on_discredited},
+                               &s->soft, NULL),
+                     DSDN_OK);
     soft_listen(s->soft, &(struct soft_listener){on_confirmed, on_withdrawn, s});
     if (s != &late) soft_update(s->soft, &head);
     assert_non_null(peer_net_link(s->host, neighbour->host));
@@ -266,6 +277,12 @@ static void a_false_list_discredits_its_signer_only(void **unused)
     send_promise(a, &members[1]);
     send_promise(b, &members[0]);
     assert_string_equal(far.told, "+7");
+    assert_int_equal(discredited_sequence, NEXT);
+    for (int i = 0; i < 2; i++) {
+        swarm_set_time(relay.host->swarm, net->now_ms + SOFT_DISCREDIT_MS - (i ? 0 : 10000), 0);
+        assert_int_equal(soft_promise(relay.soft, &b, &members[0], NULL), 0);
+        assert_int_equal(soft_counters(relay.soft)->promised, i);
+    }
 }
 
 static void a_loser_is_withdrawn_with_its_children(void **unused)
@@ -316,20 +333,120 @@ static void a_promise_expires_without_heights_and_does_not_return(void **unused)
     assert_string_equal(far.told, "+7-7expired");
 }
 
+/* Returns whether the relay promised it. */
+static bool promises(struct dsdn_batch batch, const struct dsdn_sign_key *key)
+{
+    uint64_t before = soft_counters(relay.soft)->promised;
+    assert_int_equal(soft_promise(relay.soft, &batch, key, NULL), DSDN_OK);
+    return soft_counters(relay.soft)->promised > before;
+}
+
+static void a_child_needs_an_open_promise_of_its_own_parent(void **state)
+{
+    (void)state;
+    struct dsdn_batch a = sign(header_after(NULL), 0), rival = sign(header_after(NULL), 0);
+    soft_listen(relay.soft, NULL);
+    assert_true(promises(a, &sequencer) && !promises(sign(header_after(&rival), 0), &sequencer));
+    assert_true(promises(rival, &sequencer) && !promises(sign(header_after(&a), 0), &sequencer));
+    assert_true(promises(a, &members[0]) && promises(rival, &members[0]));
+    assert_true(!soft_count(relay.soft) && !*relay.told &&
+                soft_counters(relay.soft)->withdrawn[SOFT_RIVAL] == 1);
+    apply(&a);
+    assert_false(soft_counters(relay.soft)->applied || gossip_counters(relay.gossip)->live);
+}
+
+static void a_replaced_promise_does_not_withdraw_its_replacement(void **state)
+{
+    (void)state;
+    struct dsdn_header newer = header_after(NULL);
+    newer.origin.height += LAG + 1;
+    assert_true(promises(sign(newer, 0), &sequencer) && !promises(sign(header_after(NULL), 0), &sequencer));
+    assert_string_equal(relay.told, "+7");
+}
+
+static void an_applied_batch_is_served_for_five_seconds_or_until_a_rollback(void **state)
+{
+    (void)state;
+    const struct soft_head before = head;
+    struct dsdn_batch a = sign(header_after(NULL), 0), b = sign(header_after(&a), 0);
+    assert_true(promises(a, &sequencer));
+    apply(&a);
+    soft_update(relay.soft, &before);
+    assert_int_equal(gossip_counters(relay.gossip)->live, 0);
+    update();
+    assert_true(promises(b, &sequencer));
+    apply(&b);
+    for (uint64_t ms = 2499; ms <= 2500; ms++) {
+        swarm_set_time(relay.host->swarm, net->now_ms + ms, 0);
+        soft_update(relay.soft, &head);
+        assert_int_equal(gossip_counters(relay.gossip)->live, ms < 2500);
+    }
+}
+
+static void applied_batches_make_room_for_new_promises(void **state)
+{
+    (void)state;
+    for (int i = 0; i < GOSSIP_LIVE_MAX + 9; i++) {
+        const struct dsdn_batch batch = sign(header_after(NULL), 0);
+        assert_true(promises(batch, &sequencer) && soft_count(relay.soft) == 1);
+        soft_applied(relay.soft, head.next++, batch.hash);
+        memcpy(head.hash, batch.hash, 32);
+        soft_update(relay.soft, &head);
+    }
+    assert_int_equal(soft_counters(relay.soft)->applied, GOSSIP_LIVE_MAX + 9);
+}
+
+static void missed_promises_are_requested_when_the_log_grows_and_once_a_second(void **state)
+{
+    (void)state;
+    static const uint32_t cases[][4] = {/* after, missed, grown, requested */
+                                        {0, true, false, false},
+                                        {0, false, true, true},
+                                        {999, true, true, false},
+                                        {1000, false, false, true},
+                                        {2000, false, true, false}};
+    const struct swarm_peer *peer = swarm_next(relay.host->swarm, NULL);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        size_t queued = swarm_queued(peer, LANE_CONTROL) + swarm_queued(peer, LANE_GOSSIP);
+        swarm_set_time(relay.host->swarm, net->now_ms + cases[i][0], 0);
+        if (cases[i][1]) assert_false(promises(sign(header_after(NULL), 0), &stranger));
+        if (cases[i][2]) head.hash[1]++;
+        soft_update(relay.soft, &head);
+        assert_int_equal(swarm_queued(peer, LANE_CONTROL) + swarm_queued(peer, LANE_GOSSIP) > queued,
+                         cases[i][3]);
+    }
+}
+
+static void a_malformed_promise_is_banned(void **state)
+{
+    (void)state;
+    struct dsdn_batch a = sign(header_after(NULL), 0);
+    uint8_t promise[PROMISE_MAX];
+    send_bytes(promise, promise_make(&a, &sequencer, promise) - 1, &a);
+    assert_true(swarm_is_banned(relay.host->swarm, source.host->key.public_key, NULL));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
-    const struct CMUnitTest tests[] = {TEST(a_chain_becomes_soft_and_is_applied),
-                                       TEST(only_a_committee_reveals_the_signature_of_its_batch),
-                                       TEST(every_byte_is_signed),
-                                       TEST(a_member_alone_cannot_promise),
-                                       TEST(promises_of_no_use_are_not_passed_on),
-                                       TEST(the_window_moves_with_the_log),
-                                       TEST(a_child_waits_for_its_parent_and_a_newcomer_gets_both),
-                                       TEST(a_false_list_discredits_its_signer_only),
-                                       TEST(a_loser_is_withdrawn_with_its_children),
-                                       TEST(rivals_are_withdrawn_everywhere),
-                                       TEST(a_replacement_waits_until_the_first_has_expired),
-                                       TEST(a_promise_expires_without_heights_and_does_not_return)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_chain_becomes_soft_and_is_applied),
+        TEST(only_a_committee_reveals_the_signature_of_its_batch),
+        TEST(every_byte_is_signed),
+        TEST(a_member_alone_cannot_promise),
+        TEST(promises_of_no_use_are_not_passed_on),
+        TEST(the_window_moves_with_the_log),
+        TEST(a_child_waits_for_its_parent_and_a_newcomer_gets_both),
+        TEST(a_false_list_discredits_its_signer_only),
+        TEST(a_loser_is_withdrawn_with_its_children),
+        TEST(rivals_are_withdrawn_everywhere),
+        TEST(a_replacement_waits_until_the_first_has_expired),
+        TEST(a_promise_expires_without_heights_and_does_not_return),
+        TEST(a_child_needs_an_open_promise_of_its_own_parent),
+        TEST(a_replaced_promise_does_not_withdraw_its_replacement),
+        TEST(an_applied_batch_is_served_for_five_seconds_or_until_a_rollback),
+        TEST(applied_batches_make_room_for_new_promises),
+        TEST(missed_promises_are_requested_when_the_log_grows_and_once_a_second),
+        TEST(a_malformed_promise_is_banned)};
     return dsdn_sign_self_test(NULL) ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

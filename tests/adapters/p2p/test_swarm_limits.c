@@ -624,6 +624,88 @@ static void a_used_rate_follows_the_address_of_a_stranger_and_the_key_of_a_node(
     }
 }
 
+static void a_frame_must_continue_its_message(void **state)
+{
+    (void)state;
+    static const uint8_t cases[][4] = {/* kind, flags, request, valid */
+                                       {UPLOAD, 8, 5, true},  {HISTORY, 8, 5, false}, {UPLOAD, 8, 4, false},
+                                       {UPLOAD, 8, 6, false}, {UPLOAD, 10, 5, false}, {NEWS, 12, 5, false},
+                                       {NEWS, 2, 0, false}};
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct far *far = far_stranger();
+        swarm_input(far->peer, BODY(U16(16384), U8(UPLOAD), U8(9), U32(5), FILL(0, 16384), U16(0),
+                                    BYTES(cases[i], 2), U32(cases[i][2])));
+        assert_int_equal(far_bye(far), cases[i][3] ? -1 : BYE_MALFORMED);
+    }
+    struct far *far = far_knock(far_new(NULL));
+    far_write(far, KIND_HELLO, true, 1, BODY(U8(0)));
+    assert_int_equal(far_bye(far), BYE_INVALID_HANDSHAKE);
+    assert_string_equal(hello_decode(BODY(U16(1), FILL(0, 64)), &far->hello), "HELLO is truncated");
+}
+
+static void a_message_may_outlive_its_request_or_protocol(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    assert_true(swarm_request(far->peer, NEWS, NO_BODY, 1000, 0));
+    const uint32_t request = far_next(far, NEWS)->request;
+    far_write(far, KIND_PING, true, request, BODY(U8(SWARM_OK)));
+    swarm_input(far->peer, BODY(U16(1), U8(NEWS), U8(2), U32(request)));
+    wire_pass(1000);
+    swarm_input(far->peer, BODY(U8(SWARM_OK), U16(1), U8(UPLOAD), U8(8), U32(5)));
+    assert_true(heard.responses == 1 && heard.response.status == SWARM_TIMEOUT);
+    swarm_remove(wire.swarm, &talk);
+    swarm_input(far->peer, BODY(U8(0)));
+    assert_status(far_response(far, 5), SWARM_UNSUPPORTED);
+    assert_null(swarm_state(far->peer, &talk));
+}
+
+static void a_late_protocol_does_not_hear_of_short_links(void **state)
+{
+    (void)state;
+    static const struct swarm_kind too_long[] = {{0xe0, LANE_BULK, 9000, 0, true}, {.kind = 0}};
+    swarm_remove(wire.swarm, &talk);
+    accept_short(far_new(NULL));
+    assert_false(swarm_add(wire.swarm, &talk, &heard, NULL) || heard.ups);
+    assert_int_equal(swarm_add(wire.swarm, &(struct swarm_protocol){.kinds = too_long}, NULL, NULL),
+                     DSDN_E_USAGE);
+}
+
+static void bye_waits_for_room_and_is_not_sent_on_an_unanswered_dial(void **state)
+{
+    (void)state;
+    uint8_t frame[11];
+    struct far *far = far_dialled();
+    swarm_disconnect(far->peer, BYE_SHUTDOWN, "ab");
+    assert_true(!swarm_output(far->peer, frame, 10) && swarm_output(far->peer, frame, 11) == 11);
+    assert_true(swarm_dial(wire.swarm, &far->address, NULL));
+    far = wire_next_dial();
+    swarm_disconnect(far->peer, BYE_SHUTDOWN, "");
+    swarm_connected(far->peer, far->key);
+    wire_tick();
+    assert_true(!far->peer && !far->first);
+}
+
+static void a_false_coordinator_is_named_in_the_ban(void **state)
+{
+    (void)state;
+    struct far *far = far_new(NULL);
+    far->hello.role = ROLE_COORDINATOR;
+    far_accept(far);
+    wire_pass(61000);
+    assert_non_null(strstr(wire.ban, "claims to be a coordinator"));
+}
+
+static void texts_and_names_stay_within_their_bounds(void **state)
+{
+    char text[4];
+    (void)state;
+    assert_string_equal(peer_role_name(ROLE_CNT), "none");
+    assert_string_equal(bye_reason_name(BYE_REASON_CNT), bye_reason_name(BYE_SHUTDOWN));
+    peer_text(BODY(TEXT("abcd")), text, sizeof text);
+    assert_string_equal(text, "abc");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -661,6 +743,12 @@ int main(void)
         TEST(a_ban_ends_every_link_to_the_key),
         TEST(short_links_have_the_shares_of_an_address_and_a_group),
         TEST(a_used_rate_follows_the_address_of_a_stranger_and_the_key_of_a_node),
+        TEST(a_frame_must_continue_its_message),
+        TEST(a_message_may_outlive_its_request_or_protocol),
+        TEST(a_late_protocol_does_not_hear_of_short_links),
+        TEST(bye_waits_for_room_and_is_not_sent_on_an_unanswered_dial),
+        TEST(a_false_coordinator_is_named_in_the_ban),
+        TEST(texts_and_names_stay_within_their_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

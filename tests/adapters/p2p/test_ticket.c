@@ -128,10 +128,81 @@ static void tells_addresses_from_the_rest(void **unused)
     assert_false(ticket_is_meant("dsdntickets.example.org"));
 }
 
+static const struct word_kind kind = {"dsdnticket", "ticket"};
+
+static void refuses_malformed_content_with_a_valid_checksum(void **state)
+{
+    (void)state;
+    static const uint8_t cases[][3] = {/* offset, length, value */
+                                       {0, 32, 0}, {32, 1, 65}, {33, 1, 0x1f}, {33, 1, 0x7f}, {33, 1, 0x80},
+                                       {41, 8, 0}, {97, 32, 0}, {129, 1, 0},   {129, 1, 2},   {163, 1, ' '}};
+    const struct ticket t = example();
+    char text[TICKET_TEXT_CAP];
+    uint8_t content[WORD_CONTENT_MAX], changed[WORD_CONTENT_MAX];
+    size_t len = 0;
+    assert_false(ticket_format(&t, text, NULL) || word_parse(&kind, text, content, &len, NULL));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memcpy(changed, content, len);
+        memset(changed + cases[i][0], cases[i][2], cases[i][1]);
+        word_format(&kind, (struct dsdn_view){changed, len}, text);
+        expect_refusal(text, "malformed");
+    }
+    for (; content[129] < 5; content[129]++, len += 50) memcpy(content + len, content + 130, 50);
+    word_format(&kind, (struct dsdn_view){content, len}, text);
+    expect_refusal(text, "malformed");
+}
+
+static void writes_only_what_can_be_read(void **state)
+{
+    (void)state;
+    char text[TICKET_TEXT_CAP];
+    struct ticket t = example();
+    strcpy(t.name, "\x1f ~\x7f");
+    assert_false(ticket_format(&t, text, NULL) || ticket_parse(text, &t, NULL));
+    assert_string_equal(t.name, "? ~?");
+    (void)snprintf(t.peers[0].address, TICKET_ADDRESS_CAP, "%064d@host", 1);
+    assert_int_equal(ticket_format(&t, text, NULL), DSDN_E_USAGE);
+    t = example();
+    memset(t.genesis, 0, 32);
+    assert_int_equal(ticket_format(&t, text, NULL), DSDN_E_USAGE);
+    (void)snprintf(text, sizeof text, "h%0252d:10", 0);
+    assert_false(ticket_address_valid(text));
+    (void)snprintf(text, sizeof text, "h%0253d", 0);
+    assert_false(ticket_address_valid(text));
+}
+
+static void a_word_has_1_to_1344_bytes_and_texts_without_control_characters(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"\3a ~", "\4abcd", "\2\177a", "\2\037a"};
+    uint8_t content[WORD_CONTENT_MAX] = {0};
+    char text[WORD_TEXT_CAP];
+    size_t len;
+    word_format(&kind, (struct dsdn_view){content, sizeof content}, text);
+    assert_true(!word_parse(&kind, text, content, &len, NULL) && len == 1344);
+    word_format(&kind, (struct dsdn_view){content, 0}, text);
+    expect_refusal(text, "typo");
+    expect_refusal("dsdnticket\033", "is '?'");
+    expect_refusal("dsdnticket\177", "is '?'");
+    expect_refusal("dsdnticket~", "is '~'");
+    expect_refusal("dsdnticketaieaaagqwvjre", "version 2 and needs a newer release");
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        struct word_reader r = {(const uint8_t *)texts[i], (const uint8_t *)strchr(texts[i], 0), false};
+        word_take_text(&r, text, 4);
+        assert_int_equal(r.failed, i > 0);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(has_the_documented_text), cmocka_unit_test(carries_the_smallest_and_the_largest),
-                                       cmocka_unit_test(notices_every_typo_and_truncation), cmocka_unit_test(survives_line_wraps_and_capitals),
-                                       cmocka_unit_test(tells_addresses_from_the_rest)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(has_the_documented_text),
+        cmocka_unit_test(carries_the_smallest_and_the_largest),
+        cmocka_unit_test(notices_every_typo_and_truncation),
+        cmocka_unit_test(survives_line_wraps_and_capitals),
+        cmocka_unit_test(tells_addresses_from_the_rest),
+        cmocka_unit_test(refuses_malformed_content_with_a_valid_checksum),
+        cmocka_unit_test(writes_only_what_can_be_read),
+        cmocka_unit_test(a_word_has_1_to_1344_bytes_and_texts_without_control_characters)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
