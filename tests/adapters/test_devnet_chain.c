@@ -562,6 +562,10 @@ static void signed_tokens_allow_only_what_they_name(void **state)
     } cases[] = {{"HS256", "{\"Allow\":[\"public\",\"admin\"]}", 9},
                  {"HS256", "{\"Allow\":[\"rea\",\"admins\",1,\"write\"]}", 4},
                  {"HS257", "{\"Allow\":[\"read\"]}", 0},
+                 {"HS256\"", "{\"Allow\":[\"read\"]}", 0},
+                 {"HS256\",\"alg\":\"HS256", "{\"Allow\":[\"read\"]}", 0},
+                 {"HS256", "{\"Allow\":[\"read\"],\"Allow\":[\"read\"]}", 0},
+                 {"HS256", "{\"Allow\":[\"read\"],\"ExpiresAt\":\"1969-12-31T23:59:59.5Z\"}", 0},
                  {"HS2560", "{\"Allow\":[\"read\"]}", 0},
                  {"HS256", "{\"Allow\":[\"read\"]", 0},
                  {"HS256", "{\"Allow\":[\"read\"],\"ExpiresAt\":\"soon\"}", 0},
@@ -580,6 +584,43 @@ static void signed_tokens_allow_only_what_they_name(void **state)
     }
     assert_int_equal(dsdn_devnet_token_make(secret, 1, 253402300799, token, NULL), DSDN_OK);
     assert_int_equal(dsdn_devnet_token_make(secret, 1, 253402300800, token, NULL), DSDN_E_USAGE);
+}
+
+static void a_record_is_checked_before_it_is_hashed(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t at, value, more;
+        const char *field;
+    } cases[] = {{16, UINT32_MAX, 0, "time"},   {16, 1000000000, 0, "time"}, {20, 0, 0, "square"},
+                 {20, 3, 0, "square"},          {20, 1024, 0, "square"},     {20, 512, 0, "length"},
+                 {24, UINT32_MAX, 0, "length"}, {24, 2, 15, "length"},       {24, 1, 1, "length"}};
+    struct dsdn_devnet_config c = config(0, 0);
+    struct dsdn_devnet_chain *chain = new_chain(&c), *again = new_chain(&c);
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint8_t *record, copy[4096] = {0};
+    size_t len;
+    for (int i = 0; i < 2; i++) submit(chain, 1, 1, 1);
+    chain->pool[0].not_before = 3;
+    chain->pool[1].flags = 0;
+    produce(chain, 3);
+    assert_true(dsdn_devnet_chain_landed(chain, 1) == 3 && dsdn_devnet_chain_landed(chain, 2) == 1);
+    assert_int_equal(dsdn_devnet_record_make(dsdn_devnet_chain_block(chain, 1), &record, &len, NULL), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memcpy(copy, record, len);
+        dsdn_store32(copy + cases[i].at, cases[i].value);
+        assert_int_equal(dsdn_devnet_chain_restore(again, copy, len + cases[i].more, &error),
+                         DSDN_E_MALFORMED);
+        assert_non_null(strstr(error.message, cases[i].field));
+    }
+    assert_false(dsdn_devnet_chain_restore(again, record, len, NULL) || again->sequence || again->spent);
+    free(record);
+    assert_int_equal(dsdn_devnet_record_make(dsdn_devnet_chain_block(chain, 2), &record, &len, NULL), 0);
+    assert_int_equal(dsdn_devnet_chain_restore(again, memcpy(copy, record, len), len + 1, NULL),
+                     DSDN_E_MALFORMED);
+    free(record);
+    dsdn_devnet_chain_free(chain);
+    dsdn_devnet_chain_free(again);
 }
 
 int main(void)
@@ -603,6 +644,7 @@ int main(void)
         cmocka_unit_test(block_times_follow_the_clock_but_always_rise),
         cmocka_unit_test(a_block_takes_200_transactions),
         cmocka_unit_test(signed_tokens_allow_only_what_they_name),
+        cmocka_unit_test(a_record_is_checked_before_it_is_hashed),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

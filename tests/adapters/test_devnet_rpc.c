@@ -472,21 +472,6 @@ static void rows_end_with_the_extended_square(void **state)
     expect_error(ask("share.GetRow", "[1,-1]"), 200, 1, "out of bounds");
 }
 
-/* Each row has a method, its parameters and a part of the response.  ' stands for ", and @ for the namespace.
- */
-static void expect_responses(const char *const (*rows)[3], size_t cnt)
-{
-    for (size_t i = 0; i < cnt; i++) {
-        char params[300] = "", *at = params;
-        for (const char *c = rows[i][1]; *c; c++)
-            at = stpcpy(at, *c == '@' ? ns64 : *c == '\'' ? "\"" : (char[]){*c, 0});
-        struct reply r = ask(rows[i][0], "%s", params);
-        for (at = r.text; (at = strchr(at, '"'));) *at = '\'';
-        if (!strstr(r.text, rows[i][2])) fail_msg("%s%s: %.300s", rows[i][0], params, r.text);
-        done(&r);
-    }
-}
-
 static void small_methods_and_their_limits(void **state)
 {
     static const char *const rows[][3] = {

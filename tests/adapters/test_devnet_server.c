@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "log/hash.h"
 #include "tests/support/celestia_util.h"
 #include "tests/support/devnet_util.h"
 #include "tests/support/scratch.h"
@@ -275,6 +276,7 @@ static bool read_exactly(int fd, void *out, size_t len)
     return true;
 }
 
+/* A token that begins with "?" is sent as the query. */
 static struct socket_client socket_open(const struct devnet *d, const char *token)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(d->port)};
@@ -286,9 +288,9 @@ static struct socket_client socket_open(const struct devnet *d, const char *toke
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     int len = snprintf(
         head, sizeof head,
-        "GET / HTTP/1.1\r\nHost: d\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: "
-        "dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\nAuthorization: Bearer %s\r\n\r\n",
-        token);
+        "GET /%s HTTP/1.1\r\nHost: d\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: "
+        "dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n%s: Bearer %s\r\n\r\n",
+        *token == '?' ? token : "", *token == '?' ? "Unused" : "Authorization", token);
     assert_int_equal(send(fd, head, (size_t)len, 0), len);
     size_t at = 0;
     while (read_exactly(fd, &c, 1)) {
@@ -598,6 +600,88 @@ static void blocks_are_synced_and_a_failed_sync_is_final(void **state)
     scratch_remove(&folder);
 }
 
+static void socket_call(struct socket_client s, int id, const char *method, const char *params)
+{
+    char text[200];
+    snprintf(text, sizeof text, "{\"jsonrpc\":\"2.0\",\"id\":%d,\"method\":\"%s\",\"params\":%s}", id, method,
+             params);
+    socket_send(s, text);
+}
+
+static void a_socket_has_16_channels_and_64_waiting_calls(void **state)
+{
+    (void)state;
+    struct devnet d;
+    char query[DSDN_DEVNET_TOKEN_MAX + 8];
+    assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 1}), 0);
+    struct socket_client s = socket_open(&d, "?token=");
+    socket_send(s, local_head);
+    expect_message(s, "missing permission");
+    close(s.fd);
+    snprintf(query, sizeof query, "?token=%s", d.admin_token);
+    s = socket_open(&d, query);
+    socket_call(s, 1, "blob.Subscribe", "[1]");
+    expect_message(s, "cannot unmarshal");
+    for (int id = 1; id <= 17; id++) {
+        socket_call(s, id, "header.Subscribe", "[]");
+        expect_message(s, id <= 16 ? "\"result\"" : "too many channels");
+    }
+    socket_send(s, "{\"jsonrpc\":\"2.0\",\"method\":\"node.Ready\",\"params\":[]}");
+    socket_send(s, "{\"jsonrpc\":\"2.0\",\"method\":\"xrpc.cancel\",\"params\":[5]}");
+    expect_message(s, "xrpc.ch.close\",\"params\":[5]}");
+    for (int i = 0; i < 63; i++) socket_call(s, 20, "header.WaitForHeight", "[9]");
+    for (int i = 0; i < 2; i++) {
+        socket_call(s, 21, "devnet.Fault", "[{\"kind\":\"hide\"}]");
+        expect_message(s, "\"id\":21");
+    }
+    socket_call(s, 20, "header.WaitForHeight", "[9]");
+    socket_send(s, local_head);
+    assert_null(socket_next(s));
+    close(s.fd);
+    assert_int_equal(devnet_stop(&d), 0);
+}
+
+static void a_block_that_cannot_be_stored_ends_the_server(void **state)
+{
+    (void)state;
+    static atomic_int stop;
+    struct path folder = scratch_make();
+    struct dsdn_devnet_config config = devnet_config(&(struct devnet_options){.home = NULL});
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_devnet_server *server;
+    struct dsdn_devnet_node *node;
+    assert_int_equal(dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL), 0);
+    assert_int_equal(dsdn_devnet_server_new(
+                         node, &(struct dsdn_devnet_server_options){"127.0.0.1", 0, 1, &stop}, &server, NULL),
+                     0);
+    node->store.damaged = true;
+    assert_true(dsdn_devnet_server_run(server, &error) == DSDN_E_IO && error.code == DSDN_E_IO);
+    dsdn_devnet_server_free(server);
+    dsdn_devnet_node_free(node);
+    scratch_remove(&folder);
+}
+
+static void only_a_whole_configuration_is_read(void **state)
+{
+    (void)state;
+    struct path folder = scratch_make();
+    struct dsdn_devnet_config config = devnet_config(&(struct devnet_options){.home = NULL});
+    uint8_t bytes[] = "DSDNDEV1\12\0\0\0....chain_id=x";
+    char path[5000];
+    bool found;
+    snprintf(path, sizeof path, "%s/blocks", folder.text);
+    dsdn_store32(bytes + 12, dsdn_crc32c(0, bytes + 16, 10));
+    for (size_t len = 6; len <= 26; len += 2) {
+        assert_int_equal(dsdn_io_write_file(&dsdn_io_system, path, bytes, len, NULL), 0);
+        assert_int_equal(dsdn_devnet_store_config(&dsdn_io_system, folder.text, &config, &found, NULL),
+                         len < 26 ? DSDN_OK : DSDN_E_FORMAT);
+        assert_true(!found && strcmp(config.chain_id, "devnet-1") == 0);
+    }
+    snprintf(path, sizeof path, "%04900d", 0);
+    assert_int_equal(dsdn_devnet_store_config(&dsdn_io_system, path, &config, &found, NULL), DSDN_E_USAGE);
+    scratch_remove(&folder);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -614,6 +698,9 @@ int main(void)
         cmocka_unit_test(subscribers_are_not_sent_pruned_blocks),
         cmocka_unit_test(zeros_are_removed_only_at_the_end_of_the_file),
         cmocka_unit_test(blocks_are_synced_and_a_failed_sync_is_final),
+        cmocka_unit_test(a_socket_has_16_channels_and_64_waiting_calls),
+        cmocka_unit_test(a_block_that_cannot_be_stored_ends_the_server),
+        cmocka_unit_test(only_a_whole_configuration_is_read),
     };
     user_namespace(ns, 77);
     if (dsdn_sign_self_test(NULL)) return 1;
