@@ -197,7 +197,8 @@ static void a_header_must_fit_the_trusted_one(void **state)
         unsigned number;
         bool fits;
     } rows[] = {{{9, 0, {9}}, 10, true},   {{9, 0, {1}}, 10, false}, {{10, 0, {10}}, 10, true},
-                {{10, 0, {1}}, 10, false}, {{8, 0, {1}}, 10, true},  {{0, 0, {0}}, 11, false}};
+                {{10, 0, {1}}, 10, false}, {{8, 0, {1}}, 10, true},  {{0, 0, {0}}, 11, false},
+                {{0, 0, {0}}, 9, false}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         reopen_with((struct dsdn_primary_options){.trusted = rows[i].trusted});
@@ -369,6 +370,12 @@ static void the_head_is_requested_once_at_a_time(void **state)
     assert_int_equal(post->ops->ask_head(post, NULL), 0);
     http_reply(http_next(), 200, "{'blocks':{'latest':9}}");
     assert_true(post->ops->head(post, &head) && head == 9);
+    for (int dropped = 0; dropped < 2; dropped++) {
+        assert_int_equal(post->ops->ask_head(post, NULL), 0);
+        http_reply(call = http_next(), 200, dropped ? "{'blocks':{'latest':9}}" : "{}");
+        if (dropped) call->answer.end = DSDN_HTTP_DROPPED;
+        assert_true(post->ops->head(post, &head) && head == 0);
+    }
 }
 
 /* ---- responses ---- */
@@ -486,6 +493,51 @@ static void a_list_above_the_limit_makes_nobody_fetch_anything(void **state)
     dsdn_buffer_free(&part);
 }
 
+static void a_post_may_use_another_namespace(void **state)
+{
+    (void)state;
+    uint8_t other[DSDN_NAMESPACE_LEN];
+    post->ops->close(post);
+    assert_int_equal(
+        da->ops->post_open(da, &(struct dsdn_da_post_options){.ns = memset(other, 0xff, sizeof other)}, &post,
+                           NULL),
+        0);
+    const struct dsdn_view body = send_blob(1)->request.body;
+    assert_non_null(memmem(body.bytes, body.len, "////////", 8));
+}
+
+static void a_status_is_compared_in_full(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"{'status':'unavailable'}", "{'status':'unavailabl'}",
+                                        "{'status':'unavailablx'}"};
+    for (size_t i = 0; i < COUNT(texts); i++) {
+        bool unavailable = false;
+        (void)avail_read_block(JSON(texts[i]), &unavailable, NULL);
+        assert_int_equal(unavailable, i == 0);
+    }
+}
+
+static void a_part_may_not_exceed_its_limit_or_its_list(void **state)
+{
+    (void)state;
+    static uint8_t block[4 + AVAIL_PART_MAX + 1] = "....DSAV";
+    static const uint32_t cases[][3] = {
+        /* bytes of the part, bytes that its blob lacks, blobs */ {AVAIL_PART_MAX, 0, 1},
+        {AVAIL_PART_MAX + 1, 0, 0},
+        {200, 1, 0}};
+    struct avail_assembly assembly = {.block = 0};
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        dsdn_store32(block, cases[i][0]);
+        dsdn_store32(block + 4 + 33, cases[i][0] - AVAIL_PART_HEADER);
+        dsdn_store32(block + 4 + AVAIL_PART_HEADER, cases[i][0] - AVAIL_PART_HEADER - 4 + cases[i][1]);
+        assert_int_equal(
+            avail_assembly_begin(&assembly, 10, (struct dsdn_view){block, 4 + cases[i][0]}, NULL), 0);
+        assert_int_equal(assembly.blob_cnt, cases[i][2]);
+    }
+    avail_assembly_free(&assembly);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -509,6 +561,9 @@ int main(void)
         TEST(parts_have_the_documented_bytes),
         TEST(invalid_lists_do_not_hide_the_others),
         TEST(a_list_above_the_limit_makes_nobody_fetch_anything),
+        TEST(a_post_may_use_another_namespace),
+        TEST(a_status_is_compared_in_full),
+        TEST(a_part_may_not_exceed_its_limit_or_its_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

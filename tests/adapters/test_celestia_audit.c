@@ -252,6 +252,111 @@ static void test_a_step_that_expired_before_the_pin_roots_nothing(void **state)
     proof_chain_free(c);
 }
 
+/* Each word of the script is a proof: a chain and a height for the header, and the same for its step.  Chain
+ * b has other blocks than a, and c other validators. */
+static void test_headers_and_steps_must_form_one_chain(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *chain_id, *script, *failure;
+    } cases[] = {{"devnet-1", "a1a1 a2a3 a3a2 a4--", NULL},
+                 {"devnet-2", "a1--", "does not belong"},
+                 {"devnet-", "a1--", "does not belong"},
+                 {"devnet-11", "a1--", "does not belong"},
+                 {NULL, "a1a1 a2b1", "not in the header chain"},
+                 {NULL, "a1a3 a2b1", "not in the header chain"},
+                 {NULL, "a2a2 a3a1", "not in the header chain"},
+                 {NULL, "a1a1 a2c3", "intermediate step is missing"},
+                 {NULL, "a1a1 a2c2", "height 2"},
+                 {NULL, "a1-- b2--", "does not link"},
+                 {NULL, "a1-- a1--", "follows that of height 1"},
+                 {NULL, "a1a1 a2b3 a3--", "not the one that was signed"},
+                 {NULL, "a1-1", "extra bytes"}};
+    static struct dsdn_devnet_described described;
+    struct dsdn_buffer proof = {.bytes = NULL};
+    struct proof_chain *chains[3];
+    for (int i = 0; i < 3; i++) {
+        struct dsdn_devnet_config config = proof_chain_config();
+        if (i == 2) config.seed[0] = 'x';
+        proof_chain_grow(chains[i] = proof_chain_new(NULL, &config, 4), 4, i == 1, 1);
+    }
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_audit_options options = {.chain_id = cases[i].chain_id, .pin_height = 1};
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_celestia_audit *a;
+        struct dsdn_audit_result result;
+        struct dsdn_origin last;
+        memcpy(options.pin_hash, proof_chain_at(chains[0], 1)->hash, 32);
+        assert_false(dsdn_celestia_audit_new(&options, &a, NULL) ||
+                     dsdn_celestia_audit_last_step(a, &last.height, last.hash));
+        for (const char *word = cases[i].script; *word; word += word[4] ? 5 : 4) {
+            struct dsdn_view step = {options.pin_hash, word[3] != '-'};
+            if (word[2] != '-') step = proof_chain_at(chains[word[2] - 'a'], (uint64_t)(word[3] - '0'))->step;
+            assert_int_equal(dsdn_devnet_chain_describe(chains[word[0] - 'a']->chain,
+                                                        (uint64_t)(word[1] - '0'), &described, NULL),
+                             0);
+            assert_int_equal(dsdn_celestia_proof_make(chains[0]->ns, step, word[2] != '-', &described.block,
+                                                      NULL, 0, &proof, NULL),
+                             0);
+            assert_int_equal(
+                dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error) != 0,
+                cases[i].failure && !word[4]);
+        }
+        dsdn_celestia_audit_result(a, &result);
+        if (cases[i].failure)
+            assert_non_null(strstr(error.message, cases[i].failure));
+        else
+            assert_true(result.trusted_end == 4 &&
+                        dsdn_celestia_audit_last_step(a, &last.height, last.hash) && last.height == 3 &&
+                        dsdn_equal32(last.hash, proof_chain_at(chains[0], 3)->hash));
+        dsdn_celestia_audit_free(a);
+    }
+    dsdn_buffer_free(&proof);
+    for (int i = 0; i < 3; i++) proof_chain_free(chains[i]);
+}
+
+static void test_a_long_run_of_headers_leads_to_its_pin(void **state)
+{
+    (void)state;
+    static struct dsdn_devnet_described described;
+    const struct dsdn_devnet_config config = proof_chain_config();
+    struct proof_chain *c = proof_chain_new(NULL, &config, 2);
+    struct dsdn_buffer proof = {.bytes = NULL};
+    struct dsdn_celestia_audit *a = NULL;
+    struct dsdn_height_blobs blobs;
+    uint8_t hash[32], previous[32];
+    proof_chain_grow(c, 2, 0, 0);
+    for (int scans = 0; scans < 2; scans++) {
+        struct dsdn_celestia_header *h = &described.block.header;
+        if (scans) a = audit_new(1100, hash);
+        assert_int_equal(dsdn_devnet_chain_describe(c->chain, 2, &described, NULL), 0);
+        for (; h->height <= 1100; h->height++, h->last_block_id.hash.bytes = memcpy(previous, hash, 32)) {
+            dsdn_celestia_header_hash(h, hash);
+            if (!scans) continue;
+            assert_int_equal(dsdn_celestia_proof_make(c->ns, (struct dsdn_view){NULL, 0}, 0, &described.block,
+                                                      NULL, 0, &proof, NULL),
+                             0);
+            assert_int_equal(dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, NULL),
+                             0);
+        }
+    }
+    assert_int_equal(dsdn_celestia_audit_height(a, proof_chain_at(c, 2)->proof, c->ns, &blobs, NULL), 0);
+    dsdn_height_blobs_free(&blobs);
+    dsdn_celestia_audit_free(a);
+    for (uint32_t over = 0; over < 2; over++) {
+        char id[52] = "";
+        assert_int_equal(dsdn_celestia_audit_new(
+                             &(struct dsdn_audit_options){.chain_id = memset(id, 'x', 50 + over)}, &a, NULL),
+                         over ? DSDN_E_USAGE : DSDN_OK);
+        dsdn_celestia_audit_free(a);
+        assert_int_equal(dsdn_celestia_proof_make(c->ns, (struct dsdn_view){NULL, 0}, 256 + over,
+                                                  &described.block, NULL, 0, &proof, NULL),
+                         over ? DSDN_E_TOO_LARGE : DSDN_OK);
+    }
+    dsdn_buffer_free(&proof);
+    proof_chain_free(c);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
@@ -261,6 +366,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_a_step_to_the_pin_proves_nothing_below),
         cmocka_unit_test(test_a_step_that_expired_before_the_pin_roots_nothing),
         cmocka_unit_test(test_an_archive_takes_a_full_square),
+        cmocka_unit_test(test_headers_and_steps_must_form_one_chain),
+        cmocka_unit_test(test_a_long_run_of_headers_leads_to_its_pin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

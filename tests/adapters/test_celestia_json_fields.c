@@ -62,6 +62,14 @@ static void header_fields(void **state)
                                             {"2024-01-01", "2100-02-29", false},
                                             {"2024-01", "2024-00", false},
                                             {"01T", "00T", false},
+                                            {"01T", "01t", false},
+                                            {"2024", "202/", false},
+                                            {"-01-", "-1/-", false},
+                                            {"01T", "1/T", false},
+                                            {"T00", "T1/", false},
+                                            {":00:", ":1/:", false},
+                                            {"'round':15,", "", true},
+                                            {"15", "15 ", true},
                                             {"00:00Z", "60:00Z", false},
                                             {"00Z", "0:Z", false},
                                             {"00Z", "00z", false},
@@ -259,6 +267,80 @@ static void base64_accepts_only_its_alphabet_at_every_position(void **state)
     }
 }
 
+static struct dsdn_view span(const char *text)
+{
+    return (struct dsdn_view){(const uint8_t *)text, strlen(text)};
+}
+
+static void base64_and_hex_fit_their_room_exactly(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        size_t cap;
+        bool valid;
+    } cases[] = {{"\"AAAAAAAA\"", 6, true},  {"\"AAAAAAAA\"", 5, false}, {"\"AAAAAAA=\"", 5, true},
+                 {"\"AAAAAAA=\"", 4, false}, {"\"AAA!AAA=\"", 5, false}, {"\"AAAAAA!=\"", 5, false},
+                 {"\"AAAAAAAA=\"", 5, false}};
+    uint8_t bytes[8];
+    size_t len;
+    for (size_t i = 0; i < COUNT(cases); i++)
+        assert_int_equal(dsdn_span_base64_any(span(cases[i].text), bytes, cases[i].cap, &len),
+                         cases[i].valid);
+    assert_false(dsdn_span_hex(span("1234"), bytes, 1) || dsdn_span_hex(span("\"0g\""), bytes, 1));
+}
+
+static void texts_keep_whole_characters(void **state)
+{
+    (void)state;
+    struct dsdn_view value;
+    char text[8] = "x";
+    assert_true(dsdn_span_check("\"\\udfff\\udc00\"", 14, &value, NULL) &&
+                dsdn_span_check("\"\\ud800\\ndc00\"", 14, &value, NULL) &&
+                dsdn_span_check("\"\\\0\"", 4, &value, NULL));
+    dsdn_span_text(span("\"a\""), text, 0);
+    assert_string_equal(text, "x");
+    dsdn_span_text(span("\"\\u0080\xc3\xa9\xe0\xa0\x80\""), text, 6);
+    assert_string_equal(text, "?\xc3\xa9");
+}
+
+static void the_first_and_last_second_of_a_year_are_written_as_read(void **state)
+{
+    (void)state;
+    struct dsdn_celestia_time time;
+    struct dsdn_text t;
+    char text[40];
+    for (int i = 2 * 1960; i < 2 * 2110; i++) {
+        (void)snprintf(text, sizeof text, "\"%d-%sZ\"", i / 2, i % 2 ? "12-31T23:59:59" : "01-01T00:00:00");
+        assert_true(dsdn_span_time(span(text), &time));
+        dsdn_text_init(&t, 100, 0);
+        dsdn_text_time(&t, time);
+        assert_string_equal(t.bytes, text);
+        dsdn_text_raw(&t, span("1"));
+        assert_string_equal(t.bytes + strlen(text), ",1");
+        dsdn_text_free(&t);
+    }
+}
+
+static void counts_ids_and_denominations_are_checked(void **state)
+{
+    (void)state;
+    char list[1100] = "", text[2300];
+    for (size_t i = 0; i < 513; i++) list[2 * i] = ',', list[2 * i + 1] = '0';
+    for (int i = 0; i < 4; i++) {
+        const char *items = list + (i < 2 ? 3 : 1);
+        (void)snprintf(
+            text, sizeof text,
+            "{\"commit\":{\"signatures\":[%s]},\"validator_set\":{\"validators\":[%s]},\"dah\":{}}",
+            i % 2 ? items : "", i % 2 ? "" : items);
+        assert_int_equal(parse_block(span(text)), i < 2 ? DSDN_E_MALFORMED : DSDN_E_TOO_LARGE);
+    }
+    assert_int_equal(parse_response(span("{\"jsonrpc\":\"2.0\",\"id\":0,\"result\":1}")), DSDN_E_MALFORMED);
+    assert_int_equal(
+        dsdn_json_read_balance(span("{\"denom\":1,\"amount\":1}"), &(struct dsdn_balance){.amount = 0}, NULL),
+        DSDN_E_MALFORMED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +353,10 @@ int main(void)
         cmocka_unit_test(request_fields),
         cmocka_unit_test(escapes_become_utf8_without_control_characters),
         cmocka_unit_test(base64_accepts_only_its_alphabet_at_every_position),
+        cmocka_unit_test(base64_and_hex_fit_their_room_exactly),
+        cmocka_unit_test(texts_keep_whole_characters),
+        cmocka_unit_test(the_first_and_last_second_of_a_year_are_written_as_read),
+        cmocka_unit_test(counts_ids_and_denominations_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "tests/support/proof_chain.h"
 
 #include "adapters/celestia/proof_format.h"
+#include "adapters/celestia/protobuf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -97,21 +98,204 @@ static void sets_are_close_until_a_sixteenth_has_moved(void **state)
             fail_msg("case %zu", i);
         b.len--;
         assert_false(dsdn_steps_are_close(view_of(a), view_of(b)));
+        assert_false(dsdn_steps_are_close(view_of(b), view_of(a)));
         dsdn_buffer_free(&b);
     }
     assert_true(dsdn_steps_are_close(proof_chain_at(chain, 1)->step, proof_chain_at(chain, 3)->step));
     dsdn_buffer_free(&a);
 }
 
+#define LITERAL(text)                                                                                        \
+    {                                                                                                        \
+        (const uint8_t *)(text), sizeof(text) - 1                                                            \
+    }
+
+static uint8_t copy[DSDN_STEP_MAX + 1];
+
+/* A copy that is followed by zeros. */
+static struct dsdn_view copy_of(struct dsdn_view bytes)
+{
+    memset(copy, 0, sizeof copy);
+    return (struct dsdn_view){memcpy(copy, bytes.bytes, bytes.len), bytes.len};
+}
+
+static void a_header_has_only_known_fields_within_their_ranges(void **state)
+{
+    (void)state;
+    static const struct {
+        struct dsdn_view field; /* appended */
+        bool valid;
+    } cases[] = {{LITERAL("\x0a\2\x10\1"), true},
+                 {LITERAL("\x0a\2\x18\1"), false},
+                 {LITERAL("\x0a\2\x12\0"), false},
+                 {LITERAL("\x18\xff\xff\xff\xff\xff\xff\xff\xff\x7f"), true},
+                 {LITERAL("\x18\x80\x80\x80\x80\x80\x80\x80\x80\x80\1\x18\1"), false},
+                 {LITERAL("\x22\2\x18\1"), false},
+                 {LITERAL("\x22\6\x10\xff\x93\xeb\xdc\3"), true},
+                 {LITERAL("\x22\x08\x10\x80\x94\xeb\xdc\3\x10\1"), false},
+                 {LITERAL("\x2a\2\x10\1"), false},
+                 {LITERAL("\x2a\2\x1a\0"), false},
+                 {LITERAL("\x2a\4\x12\2\x10\1"), false},
+                 {LITERAL("\x2a\x08\x12\6\x08\xff\xff\xff\xff\x0f"), true},
+                 {LITERAL("\x2a\x08\x12\6\x08\x81\x80\x80\x80\x10"), false},
+                 {LITERAL("\x7a\0"), false},
+                 {LITERAL("\x98\x80\x80\x80\x80\1\1"), false}};
+    struct dsdn_header_link link;
+    struct dsdn_view header;
+    assert_true(dsdn_proof_header_of(proof_chain_at(chain, 2)->proof, &header));
+    header = copy_of(header);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memcpy(copy + header.len, cases[i].field.bytes, cases[i].field.len);
+        if (dsdn_header_link_read((struct dsdn_view){copy, header.len + cases[i].field.len}, &link) !=
+            cases[i].valid)
+            fail_msg("case %zu", i);
+    }
+    for (size_t len = 1024; len <= 1025; len++) {
+        struct dsdn_proto p = dsdn_proto_to(copy + header.len, len - header.len);
+        for (uint64_t height = (len - header.len) % 2 ? 128 : 1; header.len + p.len < len; height = 1)
+            dsdn_proto_uint(&p, 3, height);
+        assert_int_equal(dsdn_header_link_read((struct dsdn_view){copy, len}, &link), len == 1024);
+    }
+}
+
+static int read_step(size_t len, struct dsdn_error *error)
+{
+    static struct proof_block block;
+    dsdn_store32(copy, (uint32_t)len - 4);
+    return proof_step(&(struct dsdn_view){copy, len}, &block, error);
+}
+
+static void a_step_has_exactly_its_length(void **state)
+{
+    (void)state;
+    static struct dsdn_light_trusted trusted;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_header_link link;
+    const struct dsdn_view real = proof_chain_at(chain, 2)->step, step = copy_of(real);
+    const size_t header_end = 6u + dsdn_load16(copy + 4);
+    for (size_t len = 0; len <= step.len + 1; len++) {
+        const struct dsdn_view cut = {copy, len};
+        assert_int_equal(read_step(len, NULL), len == step.len ? DSDN_OK : DSDN_E_MALFORMED);
+        assert_int_equal(dsdn_step_link_read(cut, &link), len >= header_end);
+        if (len == 5) assert_false(dsdn_steps_are_close(cut, real) || dsdn_steps_are_close(real, cut));
+    }
+    assert_int_equal(dsdn_step_upward(step, PEER_NET_EPOCH_MS, NULL, &trusted, NULL), DSDN_LIGHT_FORGED);
+    for (uint32_t over = 0; over < 2; over++) {
+        assert_int_equal(dsdn_step_link_read((struct dsdn_view){copy, DSDN_STEP_MAX + over}, &link), !over);
+        dsdn_store32(copy + step.len - 68, 999999999 + over);
+        assert_int_equal(read_step(step.len, NULL) != 0, over);
+    }
+    for (uint16_t cnt = 512; cnt <= 513; cnt++) {
+        dsdn_store16(copy + header_end + 72, cnt);
+        assert_true(read_step(step.len, &error) &&
+                    !strstr(error.message, "number of validators") == (cnt == 512));
+    }
+    copy[header_end - 22] = 0; /* the last field of the header */
+    assert_false(dsdn_step_link_read(step, &link) || dsdn_steps_are_close(step, real) ||
+                 dsdn_steps_are_close(real, step));
+}
+
+static void a_proof_has_exactly_its_length_and_bounded_counts(void **state)
+{
+    (void)state;
+    static const struct {
+        bool of_row;
+        uint16_t at, value;
+        const char *text;
+    } cases[] = {{false, 2, 257, "number of steps"},
+                 {false, 2, 256, "extra bytes"},
+                 {false, 12, 513, "number of steps"},
+                 {false, 12, 512, "has 512 rows"},
+                 {true, 4, DSDN_NMT_NODES_MAX + 1, "invalid row"},
+                 {true, 4, 0x202, "invalid row"}};
+    const struct dsdn_da_height *h = proof_chain_at(chain, 3);
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_height_blobs blobs;
+    struct proof_parts parts;
+    assert_int_equal(proof_split(copy_of(h->proof), &parts, NULL), 0);
+    for (size_t len = 0; len <= h->proof.len + 1; len++) {
+        assert_int_equal(
+            dsdn_celestia_proof_verify((struct dsdn_view){copy, len}, chain->ns, h->hash, &blobs, NULL),
+            len == h->proof.len ? DSDN_OK : DSDN_E_MALFORMED);
+        dsdn_height_blobs_free(&blobs);
+    }
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_view proof = copy_of(h->proof);
+        dsdn_store16(copy + (cases[i].of_row ? parts.rows.bytes - copy : 0) + cases[i].at, cases[i].value);
+        assert_int_not_equal(dsdn_celestia_proof_verify((struct dsdn_view){copy, sizeof copy}, chain->ns,
+                                                        h->hash, &blobs, &error),
+                             0);
+        if (!strstr(error.message, cases[i].text)) fail_msg("case %zu: %s", i, error.message);
+        assert_int_equal(dsdn_proof_header_of(proof, &parts.header), i >= 2);
+    }
+}
+
+static void fields_may_reach_their_limits(void **state)
+{
+    (void)state;
+    static struct proof_block b;
+    for (int i = 0; i < 12; i++) {
+        const unsigned over = (unsigned)i % 2;
+        struct dsdn_view step = proof_chain_at(chain, 3)->step;
+        assert_int_equal(proof_step(&step, &b, NULL), DSDN_OK);
+        b.block.validator_cnt = b.block.commit.vote_cnt = 1;
+        switch (i / 2) {
+        case 0: b.block.header.time.seconds = -62135596800 - over; break;
+        case 1: b.block.header.time.seconds = 253402300799 + over; break;
+        case 2: b.block.header.chain_id.len = 50 + over; break;
+        case 3: b.block.header.app_hash.len = 64 + over; break;
+        case 4: b.validators[0].power = INT64_MAX / 8 + over; break;
+        default:
+            b.votes[0] = (struct dsdn_celestia_vote){.flag = DSDN_CELESTIA_ABSENT,
+                                                     .time = {-62135596800, (int32_t)over}};
+        }
+        assert_int_equal(dsdn_celestia_shape(&b.block, NULL), over ? DSDN_E_MALFORMED : DSDN_OK);
+    }
+    for (uint32_t i = 0; i < 512; i++) b.validators[i] = b.validators[1], b.votes[i] = b.votes[1];
+    b.block.validator_cnt = b.block.commit.vote_cnt = 512;
+    assert_int_equal(dsdn_celestia_shape(&b.block, NULL), DSDN_OK);
+    assert_true(!dsdn_celestia_time_ms((struct dsdn_celestia_time){-1, 0}) &&
+                dsdn_celestia_time_ms((struct dsdn_celestia_time){0, 5000000}) == 5);
+}
+
+static void a_descent_needs_the_previous_header_with_its_own_roots(void **state)
+{
+    (void)state;
+    static struct dsdn_devnet_described blocks[3];
+    static struct dsdn_light light;
+    enum dsdn_celestia_check check;
+    for (uint64_t i = 0; i < 3; i++)
+        assert_int_equal(dsdn_devnet_chain_describe(chain->chain, i + 1, &blocks[i], NULL), 0);
+    const struct dsdn_celestia_time now = blocks[2].block.header.time;
+    dsdn_light_start(&light, &(struct dsdn_light_options){.period = 99}, 3, proof_chain_at(chain, 3)->hash);
+    assert_true(dsdn_light_give(&light, &blocks[1].block, now, &check, NULL) == DSDN_LIGHT_FORGED &&
+                check == DSDN_CELESTIA_BAD_HEIGHT);
+    assert_int_equal(dsdn_light_give(&light, &blocks[2].block, now, &check, NULL), DSDN_LIGHT_VERIFIED);
+    assert_true(dsdn_light_downward(&light.trusted, &blocks[2].block, &check, NULL) == DSDN_LIGHT_FORGED &&
+                check == DSDN_CELESTIA_BAD_HEIGHT);
+    blocks[1].block.dah = blocks[2].block.dah;
+    assert_true(dsdn_light_downward(&light.trusted, &blocks[1].block, &check, NULL) == DSDN_LIGHT_FORGED &&
+                check == DSDN_CELESTIA_BAD_DAH);
+    light.trusted.chain_id_len--;
+    assert_true(dsdn_light_downward(&light.trusted, &blocks[1].block, &check, NULL) == DSDN_LIGHT_FORGED &&
+                check == DSDN_CELESTIA_BAD_CHAIN_ID);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(headers_link_to_their_predecessors),
-                                       cmocka_unit_test(an_anchor_has_the_right_hash_chain_and_length),
-                                       cmocka_unit_test(sets_are_close_until_a_sixteenth_has_moved)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(headers_link_to_their_predecessors),
+        cmocka_unit_test(an_anchor_has_the_right_hash_chain_and_length),
+        cmocka_unit_test(sets_are_close_until_a_sixteenth_has_moved),
+        cmocka_unit_test(a_header_has_only_known_fields_within_their_ranges),
+        cmocka_unit_test(a_step_has_exactly_its_length),
+        cmocka_unit_test(a_proof_has_exactly_its_length_and_bounded_counts),
+        cmocka_unit_test(fields_may_reach_their_limits),
+        cmocka_unit_test(a_descent_needs_the_previous_header_with_its_own_roots)};
     const struct dsdn_devnet_config config = proof_chain_config();
     if (dsdn_sign_self_test(NULL)) return 1;
     chain = proof_chain_new(NULL, &config, 3);
-    proof_chain_grow(chain, 3, 0, 0);
+    proof_chain_grow(chain, 3, 3, 1);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     proof_chain_free(chain);
     return failed;

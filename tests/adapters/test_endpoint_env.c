@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/rpc.h"
 
 #include <netinet/in.h>
@@ -172,6 +173,52 @@ static void every_metric_is_added_up_and_written(void **state)
     dsdn_text_free(&text);
 }
 
+static void values_and_urls_have_their_limits(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        uint32_t timeout_ms; /* 0: refused */
+    } cases[] = {{"", 30000}, {"0", 0}, {"1", 1}, {"3600000", 3600000}, {"3600001", 0}};
+    struct dsdn_endpoint_options options = {.url = url, .without_token = true};
+    struct dsdn_endpoint endpoint;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        setenv("DA_TIMEOUT_MS", cases[i].text, 1);
+        assert_int_equal(dsdn_endpoint_open(&endpoint, &options, NULL) ? 0 : endpoint.timeout_ms,
+                         cases[i].timeout_ms);
+        assert_int_equal(dsdn_endpoint_env_or("DA_TIMEOUT_MS", 7), i ? 0 : 7);
+        dsdn_endpoint_close(&endpoint);
+    }
+    options.url = NULL;
+    assert_true(dsdn_endpoint_open(&endpoint, &options, &error) && strstr(error.message, "is missing"));
+    options.url = "celestia:http://a.test";
+    assert_true(dsdn_endpoint_open(&endpoint, &options, &error) &&
+                strstr(error.message, "without a namespace"));
+}
+
+static void what_was_copied_along_with_a_token_is_named(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"Authorization:", "HTTP header"},
+                                           {"Bearer a", "word Bearer"},
+                                           {"a=b=", "NAME=TOKEN"},
+                                           {"a{", "character 2"},
+                                           {"az~==", NULL},
+                                           {"=", NULL}};
+    static char longest[DSDN_TOKEN_MAX + 1];
+    struct dsdn_token *token;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        setenv(DSDN_TOKEN_VARIABLE, cases[i][0], 1);
+        assert_int_equal(dsdn_token_new(NULL, &token, NULL, &error), cases[i][1] ? DSDN_E_USAGE : DSDN_OK);
+        if (cases[i][1]) assert_non_null(strstr(error.message, cases[i][1]));
+        dsdn_token_free(token);
+    }
+    setenv(DSDN_TOKEN_VARIABLE, memset(longest, 'a', DSDN_TOKEN_MAX), 1);
+    assert_int_equal(dsdn_token_new(NULL, &token, NULL, NULL), DSDN_OK);
+    dsdn_token_free(token);
+    unsetenv(DSDN_TOKEN_VARIABLE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +228,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_option_overrides_its_own_variable, begin, end),
         cmocka_unit_test(metrics_are_added_and_written),
         cmocka_unit_test_setup_teardown(bad_values, begin, end),
-        cmocka_unit_test(every_metric_is_added_up_and_written)};
+        cmocka_unit_test(every_metric_is_added_up_and_written),
+        cmocka_unit_test_setup_teardown(values_and_urls_have_their_limits, begin, end),
+        cmocka_unit_test(what_was_copied_along_with_a_token_is_named)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

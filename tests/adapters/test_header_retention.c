@@ -246,6 +246,36 @@ static int remove_dir(void **state)
     return 0;
 }
 
+static void a_file_without_records_still_names_its_chain(void **state)
+{
+    (void)state;
+    assert_int_equal(dsdn_chain_last_read(dir.text), 0);
+    struct dsdn_chain *chain = open_at(5);
+    learn(chain, 5, 5);
+    dsdn_chain_close(chain);
+    assert_int_equal(truncate(sub(&dir, "headers").text, FIXED_LEN), 0);
+    assert_int_equal(dsdn_chain_last_read(dir.text), 0);
+    assert_int_equal(dsdn_chain_open(&(struct dsdn_chain_options){.chain_id = "other", .state_dir = dir.text},
+                                     &chain, NULL),
+                     DSDN_E_WRONG_GENESIS);
+    char path[4089] = "";
+    assert_int_equal(
+        dsdn_chain_open(&(struct dsdn_chain_options){.state_dir = memset(path, 'x', sizeof path - 1)}, &chain,
+                        NULL),
+        DSDN_E_USAGE);
+}
+
+static void the_margin_counts_from_the_newest_hash_also_without_a_file(void **state)
+{
+    (void)state;
+    struct dsdn_chain *chain;
+    assert_int_equal(dsdn_chain_open(&(struct dsdn_chain_options){.chain_id = NULL}, &chain, NULL), DSDN_OK);
+    learn(chain, 1, DSDN_CHAIN_MARGIN + 2);
+    assert_int_equal(dsdn_chain_release(chain, DSDN_CHAIN_MARGIN + 3, NULL), DSDN_OK);
+    assert_true(!knows(chain, 1) && knows(chain, 2));
+    dsdn_chain_close(chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +288,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(hashes_above_a_new_pin_do_not_come_back, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(stays_bounded, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(keeps_everything_after_the_final_batch, make_dir, remove_dir),
-        cmocka_unit_test_setup_teardown(drops_what_came_before_a_switch, make_dir, remove_dir)};
+        cmocka_unit_test_setup_teardown(drops_what_came_before_a_switch, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(a_file_without_records_still_names_its_chain, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(the_margin_counts_from_the_newest_hash_also_without_a_file, make_dir,
+                                        remove_dir)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

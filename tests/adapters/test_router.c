@@ -226,6 +226,35 @@ static void offers_and_repairs_take_turns(void **state)
     assert_false(dsdn_router_is_busy(&router, DSDN_DA_QUORUM));
 }
 
+static void missing_layers_and_empty_batches_are_skipped(void **state)
+{
+    (void)state;
+    start(true, false);
+    assert_false(dsdn_router_read(&router, DSDN_DA_EMERGENCY, 0, NULL, NULL, NULL) ||
+                 dsdn_router_offer(&router, DSDN_DA_EMERGENCY, batch(1), NULL) ||
+                 dsdn_router_repair(&router, DSDN_DA_EMERGENCY, batch(1), NULL) ||
+                 dsdn_router_offer(&router, DSDN_DA_QUORUM, (struct dsdn_view){NULL, 0}, NULL));
+    assert_false(fakes[DSDN_DA_QUORUM].sending || fakes[DSDN_DA_EMERGENCY].sending ||
+                 dsdn_router_silence_ms(&router));
+    router.lanes[DSDN_DA_QUORUM].failed_ms = now_ms - FAILED_MS + 1;
+    for (int over = 0; over < 2; over++, now_ms++)
+        assert_int_equal(dsdn_router_works(&router, DSDN_DA_QUORUM), over);
+}
+
+/* Both start again when the layer is opened anew. */
+static void a_lower_head_or_count_of_responses_is_a_change_too(void **state)
+{
+    (void)state;
+    start(false, false);
+    for (uint64_t value = 2; value; value--, now_ms += STILL_MS + 1) {
+        fakes[DSDN_DA_PRIMARY].head = fakes[DSDN_DA_PRIMARY].health.responses = value;
+        dsdn_router_watch_head(&router);
+        assert_true(dsdn_router_works(&router, DSDN_DA_PRIMARY) &&
+                    dsdn_router_watch_responses(&router, true));
+    }
+    assert_string_equal(dsdn_da_kind_name(DSDN_DA_PRIMARY), "primary");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(priority),
@@ -233,6 +262,8 @@ int main(void)
                                        cmocka_unit_test(silence_counts_only_while_waiting),
                                        cmocka_unit_test(current_needs_a_readable_layer),
                                        cmocka_unit_test(a_quorum_that_certifies_nothing_is_passed_over),
-                                       cmocka_unit_test(offers_and_repairs_take_turns)};
+                                       cmocka_unit_test(offers_and_repairs_take_turns),
+                                       cmocka_unit_test(missing_layers_and_empty_batches_are_skipped),
+                                       cmocka_unit_test(a_lower_head_or_count_of_responses_is_a_change_too)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

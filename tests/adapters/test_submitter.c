@@ -382,6 +382,49 @@ static void counters_outlast_a_new_trusted_header(void **state)
     assert_int_equal(counter_of("header.NetworkHead").failures, 1);
 }
 
+static void a_record_of_64_blobs_is_resumed_and_the_lowest_head_counts(void **state)
+{
+    (void)state;
+    uint8_t ids[65][32] = {{0}}, record[DSDN_SUBMIT_RECORD_MAX + 1] = {0};
+    struct dsdn_submit s = {.phase = DSDN_SUBMIT_IDLE};
+    struct dsdn_da_blob blobs[64];
+    for (uint8_t i = 0; i < 65; i++) ids[i][0] = i;
+    for (uint8_t i = 0; i < 64; i++)
+        blobs[i] = (struct dsdn_da_blob){.bytes = i ? filler : NULL, .commitment = {i}};
+    assert_int_equal(dsdn_submit_begin(&s, (const uint8_t(*)[32])ids, 65, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_submit_begin(&s, (const uint8_t(*)[32])ids, 64, NULL), DSDN_OK);
+    const size_t len = dsdn_submit_send(&s, HEAD, record);
+    assert_int_equal(dsdn_submit_resume(&s, record, len + 1, 0, NULL), DSDN_E_MALFORMED);
+    assert_true(!dsdn_submit_resume(&s, record, len, 0, NULL) && s.read_to == HEAD);
+    dsdn_submit_ended(&s, HEAD);
+    dsdn_submit_ended(&s, HEAD + 1);
+    dsdn_submit_saw(&s, &(struct dsdn_da_height){.height = HEAD + 1, .blobs = blobs, .blob_cnt = 64});
+    assert_true(s.ended == HEAD && s.phase == DSDN_SUBMIT_LOOKING);
+    record[4] = 0;
+    assert_int_equal(dsdn_submit_resume(&s, record, 24, 0, NULL), DSDN_E_MALFORMED);
+}
+
+static void a_longer_retry_delay_is_the_first_pause_and_a_huge_fee_is_unknown(void **state)
+{
+    (void)state;
+    assert_false(tear_down(NULL) || setenv("DA_RETRY_DELAY_MS", "10000", 1));
+    assert_int_equal(dsdn_primary_open(
+                         &(struct dsdn_primary_options){
+                             .url = "http://a.test", .without_token = true, .ns = {[19] = 't'}, .from = 1},
+                         &da, NULL),
+                     0);
+    assert_int_equal(
+        dsdn_submitter_new(
+            da, &(struct dsdn_submitter_options){.seed = 1, .post.gas_price = UINT64_C(100000000000000)},
+            &submitter, NULL),
+        0);
+    assert_int_equal(unsetenv("DA_RETRY_DELAY_MS"), 0);
+    http_reply(send_blob(), 401, "");
+    run();
+    assert_int_equal(dsdn_submitter_state(submitter)->fee, 0);
+    assert_pause(10000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -402,6 +445,8 @@ int main(void)
         TEST(padding_cannot_be_posted_to),
         TEST(reads_and_posts_are_counted_together),
         TEST(counters_outlast_a_new_trusted_header),
+        TEST(a_record_of_64_blobs_is_resumed_and_the_lowest_head_counts),
+        TEST(a_longer_retry_delay_is_the_first_pause_and_a_huge_fee_is_unknown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
