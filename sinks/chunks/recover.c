@@ -186,6 +186,13 @@ struct looker {
     int rc;                       /* a failure that ends the step */
 };
 
+/* A file that cannot be moved or removed, as in a read-only directory, must not stop the search. */
+static int skip(struct looker *l, const struct dsdn_error *why)
+{
+    l->unreadable = *why;
+    return DSDN_OK;
+}
+
 /* A crash came between a name and its row: a commit, or a move to trash/ or bad/, that nobody was told of.
  * The bytes decide: what is whole is kept (whoever does not want it drops it again), what is not is set
  * aside. */
@@ -202,8 +209,9 @@ static int look_at(struct looker *l, const char *name)
     bool in_trash = !dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &row, NULL);
     if (in_trash) {
         to = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
-        int rc = dsdn_chunks_make_day(s, &to, l->error);
-        return rc ? rc : dsdn_chunks_move(s, path.text, to.text, l->error);
+        int rc = dsdn_chunks_make_day(s, &to, &why);
+        if (!rc) rc = dsdn_chunks_move(s, path.text, to.text, &why);
+        return rc ? skip(l, &why) : DSDN_OK;
     }
     row = (struct kept_row){0};
     int rc = dsdn_chunks_judge(s, path.text, chunk, &row, ALL_LEAVES, l->bytes, &why);
@@ -213,11 +221,12 @@ static int look_at(struct looker *l, const char *name)
     }
     row.time_ms = row.stored_ms = dsdn_chunks_see(s, 0);
     if (rc) {
-        if (!row.size)
-            return dsdn_chunks_unlink(s, path.text, l->error); /* empty, or no chunk by its length */
+        if (!row.size) /* empty, or no chunk by its length */
+            return dsdn_chunks_unlink(s, path.text, &why) ? skip(l, &why) : DSDN_OK;
         change.kind = KEPT_BAD;
         to = dsdn_chunks_file(s, KEPT_BAD, chunk, 0);
-        rc = dsdn_chunks_move(s, path.text, to.text, l->error);
+        rc = dsdn_chunks_move(s, path.text, to.text, &why);
+        if (rc) return skip(l, &why);
     } else {
         l->found_cnt++;
         rc = dsdn_io_sync_parent(s->io, path.text, l->error);

@@ -236,6 +236,57 @@ static void recovery_skips_what_it_cannot_read_and_returns_to_it(void **unused)
     }
 }
 
+static int refuse_unlink(void *self, const char *path)
+{
+    if (!strstr(path, "/objects/")) return dsdn_io_system.unlink(self, path);
+    errno = EACCES;
+    return -1;
+}
+
+static int refuse_rename(void *self, const char *from, const char *to)
+{
+    if (!strstr(from, "/objects/")) return dsdn_io_system.rename(self, from, to);
+    errno = EACCES;
+    return -1;
+}
+
+static void recovery_skips_what_it_cannot_move_and_returns_to_it(void **unused)
+{
+    enum { EMPTY, DAMAGED, TRASHED };
+    static struct dsdn_io io;
+    const struct chunk *first = small.id[0] < big.id[0] ? &small : &big,
+                       *last = first == &big ? &small : &big;
+    const struct path path = chunk_path(&w, first, "objects");
+    const struct dsdn_io writable = w.options.io ? *w.options.io : dsdn_io_system;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_chunks_scrubbed scrubbed;
+    (void)unused;
+    io = writable;
+    w.options.io = &io;
+    for (int kind = EMPTY; kind <= TRASHED; kind++) {
+        if (kind == TRASHED) {
+            leave_unindexed(first);
+            for (int i = 0; i < 256; i++) must(dsdn_chunks_scrub(w.s, NOW, 0, NULL, test_error()));
+            must(dsdn_chunks_drop(w.s, first->id, DSDN_DROP_TRASH, NOW, test_error()));
+        }
+        leave_unindexed(first);
+        leave_unindexed(last);
+        if (kind != TRASHED) assert_int_equal(truncate(path.text, kind == DAMAGED), 0);
+        io.unlink = refuse_unlink;
+        io.rename = refuse_rename;
+        for (int i = 0; i <= 256; i++) {
+            assert_int_equal(dsdn_chunks_scrub(w.s, NOW, 0, &scrubbed, &error),
+                             i < first->id[0] ? DSDN_OK : DSDN_E_AGAIN);
+            assert_int_equal(scrubbed.found_cnt, i == last->id[0]);
+        }
+        assert_non_null(strstr(error.message, "/objects/"));
+        io = writable;
+        must(dsdn_chunks_scrub(w.s, NOW, 0, &scrubbed, test_error()));
+        assert_true(scrubbed.found_cnt == 0 && access(path.text, F_OK) != 0);
+        must(dsdn_chunks_drop(w.s, last->id, DSDN_DROP_PURGE, NOW, test_error()));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -250,6 +301,7 @@ int main(void)
         TEST(a_removed_working_directory_has_no_store),
         TEST(a_file_that_cannot_be_opened_does_not_stop_the_scrub),
         TEST(recovery_skips_what_it_cannot_read_and_returns_to_it),
+        TEST(recovery_skips_what_it_cannot_move_and_returns_to_it),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);
