@@ -4,6 +4,10 @@
 
 #include "roles/authority/authority.h"
 #include "roles/authority/liveness.h"
+#include "roles/book/queries.h"
+#include "roles/committee/rotation.h"
+#include "roles/duties/handover.h"
+#include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/storage/spread.h"
@@ -20,6 +24,7 @@ static struct dsdn_liveness liveness;
 static struct {
     char text[256]; /* for each event a letter for its type, and the first byte of its subject */
     uint8_t last[256];
+    uint8_t version;
     uint64_t allowed_ms; /* by the last event, if it has a deadline */
 } events;
 
@@ -28,14 +33,17 @@ INSTEAD(int, dsdn_batch_builder_event,
          ERROR))
 {
     static const int letters[dsdn_EVENT_CNT] = {
-        [dsdn_EVENT_replica_assigned] = 'a', [dsdn_EVENT_heal_assigned] = 'h',
-        [dsdn_EVENT_replica_removed] = 'x',  [dsdn_EVENT_replica_released] = 'r',
-        [dsdn_EVENT_receipt_signed] = 's',   [dsdn_EVENT_workload_failed] = 'f'};
+        [dsdn_EVENT_replica_assigned] = 'a',  [dsdn_EVENT_heal_assigned] = 'h',
+        [dsdn_EVENT_replica_removed] = 'x',   [dsdn_EVENT_replica_released] = 'r',
+        [dsdn_EVENT_receipt_signed] = 's',    [dsdn_EVENT_workload_failed] = 'f',
+        [dsdn_EVENT_workload_assigned] = 'w', [dsdn_EVENT_bench_challenge_issued] = 'b',
+        [dsdn_EVENT_node_status_set] = 'n',   [dsdn_EVENT_replica_healed] = 'v'};
     int event = dsdn_event_find(&dsdn_event_table, type), letter = event < 0 ? 0 : letters[event];
     size_t at = strlen(events.text);
     (void)snprintf(events.text + at, sizeof events.text - at, "%s%c%c", at ? " " : "", letter ? letter : '?',
                    payload[0]);
     memcpy(events.last, payload, len < sizeof events.last ? len : sizeof events.last);
+    events.version = version;
     if (len >= 8) events.allowed_ms = dsdn_load64(payload + len - 8) - T(0);
     return __real_dsdn_batch_builder_event(b, type, version, payload, len, why);
 }
@@ -67,6 +75,7 @@ static const char *look_with(struct dsdn_authority_options options)
 static int begin(void **unused)
 {
     rig_begin(unused);
+    liveness = (struct dsdn_liveness){.random = 0};
     rig_head()->batch_hash[0] = 1;
     setting("rotation", 0);
     setting("bring_ms", MINUTE);
@@ -256,6 +265,9 @@ static void before_protocol_3_the_oldest_of_five_suspects_is_removed(void **unus
     EDIT(object, 'C')->rf = 2;
     SAYS("hC", DEFAULTS);
     EDIT(object, 'C')->rf = 1;
+    EDIT(chunk, 'C')->deleted = 1;
+    SAYS("", DEFAULTS);
+    EDIT(chunk, 'C')->deleted = 0;
     rig_head()->version = DSDN_PROTOCOL(3, 0, 0);
     SAYS("", DEFAULTS);
 }
@@ -326,6 +338,231 @@ static void the_bytes_of_a_handoff_are_counted_once(void **unused)
     assert_true(bytes > DSDN_BUNDLE_LEN + 32 && dsdn_authority_bytes(authority) == bytes);
 }
 
+static void each_kind_of_event_stops_at_the_limit_of_a_look(void **unused)
+{
+    (void)unused;
+    for (uint8_t id = 'A'; id <= 'C'; id++) file(id, 2, "K");
+    SAYS("hA hB", .events_max = 2, .heals_node = 9);
+    file('D', 3, "KLM")->deleted = 1;
+    PUT(delete_request, .kind = {1}, .target = ID('D'), .requested_ms = T(-60));
+    SAYS("xD xD", .events_max = 2);
+    rig_head()->feature_level = 0;
+    EDIT(node, 'N')->status = EDIT(node, 'O')->status = DSDN_NODE_PENDING;
+    SAYS("nN", .events_max = 1, .admit = true);
+}
+
+static void an_upgrade_is_adopted_once_and_only_on_request(void **unused)
+{
+    (void)unused;
+    rig_head()->version = DSDN_PROTOCOL(4, 0, 0);
+    SAYS("", DEFAULTS);
+    SAYS("?\5", .upgrade = true);
+    assert_int_equal(events.version, dsdn_event_table.events[dsdn_EVENT_upgrade_adopted].version);
+    PUT_SYS(upgrade, .version = BE64(DSDN_PROTOCOL(5, 0, 0)));
+    SAYS("", .upgrade = true);
+}
+
+static void due_benchmarks_take_a_third_of_a_look(void **unused)
+{
+    (void)unused;
+    for (uint8_t id = 'A'; id <= 'G'; id++) {
+        PUT(device, .node = ID(id), .next_ms = T(0) + (id == 'A'));
+        if (id != 'B') PUT(worker, .node = ID(id), .on_ring = id != 'C');
+    }
+    ERASE(device, 'D');
+    SAYS("bE bF bG", .events_max = 6);
+    SAYS("bE bF", .events_max = 5);
+}
+
+static void a_receipt_that_contradicts_the_state_is_not_signed(void **unused)
+{
+    (void)unused;
+    PUT(receipt, .receipt = ID('A'), .state = DSDN_RECEIPT_OPEN, .kind = DSDN_RECEIPT_STORAGE,
+        .node = ID('K'));
+    SAYS("", .sign = sign_unless_b);
+}
+
+static void a_leaving_replica_waits_while_its_own_node_collects(void **unused)
+{
+    (void)unused;
+    file('C', 2, "KL");
+    EDIT(node, 'L')->retiring = 1;
+    PUT(pot, .node = ID('K'), .stage = DSDN_POT_PROVING);
+    SAYS("hC", DEFAULTS);
+    PUT(pot, .node = ID('L'), .stage = DSDN_POT_PROVING);
+    SAYS("", DEFAULTS);
+}
+
+/* ---- workloads ---- */
+
+static struct dsdn_row_workload *queued(uint8_t id)
+{
+    PUT(workload, .workload = ID(id), .submitter = ID('P'), .state = DSDN_WORK_QUEUED, .kind = DSDN_WORK_WASM,
+        .steps_max = 1, .submitted_ms = T(0), .deadline = T(3000), .contract = ID('Z'));
+    return EDIT(workload, id);
+}
+
+static void auctions_and_erased_workloads_are_not_assigned(void **unused)
+{
+    (void)unused;
+    PUT(worker, .node = ID('K'), .on_ring = 1, .slots = 1);
+    for (uint8_t id = 'A'; id <= 'C'; id++) queued(id);
+    EDIT(workload, 'A')->pricing = DSDN_PRICING_AUCTION;
+    ERASE(workload, 'B');
+    SAYS("wC", DEFAULTS);
+    queued('D');
+    assert_int_equal(strlen(look_with((struct dsdn_authority_options){.events_max = 1})), 2);
+}
+
+static void a_contract_gets_one_workload_for_each_free_slot(void **unused)
+{
+    static const char *const assigned[] = {"wA wB", "wA", ""};
+    (void)unused;
+    PUT(worker, .node = ID('K'), .on_ring = 1, .slots = 4);
+    for (uint8_t id = 'A'; id <= 'C'; id++) queued(id)->pricing = DSDN_PRICING_CONTRACT;
+    for (uint8_t busy = 0; busy <= 2; busy++) {
+        PUT(contract, .contract = ID('Z'), .node = ID('K'), .state = DSDN_CONTRACT_RUNNING, .slots = 2,
+            .busy = busy);
+        SAYS(assigned[busy], DEFAULTS);
+        assert_int_equal(events.allowed_ms, busy < 2 ? 3 * MINUTE : 0);
+    }
+    EDIT(contract, 'Z')->busy = 0;
+    EDIT(worker, 'K')->slots = 1;
+    queued('D');
+    SAYS("wA wB wD", DEFAULTS);
+    assert_int_equal(events.allowed_ms, 3 * MINUTE); /* the contract's work does not queue before it */
+    EDIT(contract, 'Z')->state = DSDN_CONTRACT_FULFILLED;
+    SAYS("wD fA fB fC", DEFAULTS);
+}
+
+static void redundant_work_waits_for_its_busiest_node_for_half_of_its_time(void **unused)
+{
+    (void)unused;
+    for (uint8_t busiest = 'K'; busiest <= 'L'; busiest++) {
+        for (uint8_t id = 'K'; id <= 'L'; id++)
+            PUT(worker, .node = ID(id), .on_ring = 1, .slots = 2, .busy = id == busiest ? 7 : 0);
+        queued('A')->replicas = 2;
+        queued('B')->replicas = 2;
+        EDIT(workload, 'B')->submitted_ms = T(-3000) + 2;
+        SAYS("wA", DEFAULTS);
+        assert_int_equal(events.allowed_ms, 3 * MINUTE * 2 * 4);
+        EDIT(workload, 'B')->submitted_ms = T(-3000);
+        SAYS("wA wB", DEFAULTS);
+        assert_int_equal(events.allowed_ms, 3 * MINUTE * 2 * 5);
+    }
+}
+
+/* ---- rotation ---- */
+
+static int rotation_at(uint64_t time_ms)
+{
+    struct dsdn_rotation next;
+    return dsdn_rotation_plan(rig.s, time_ms, &next) ? next.event : -1;
+}
+
+static void a_ceremony_starts_when_the_epoch_ends_and_forms_one_committee(void **unused)
+{
+    (void)unused;
+    setting("rotation", 1);
+    setting("committee_epoch_ms", 5000);
+    PUT_SYS(committee, .handoff_start = T(-5));
+    assert_int_equal(rotation_at(T(0) - 1), -1);
+    assert_int_equal(rotation_at(T(0)), dsdn_EVENT_dkg_started);
+    PUT(ceremony, .epoch = 1, .state = DSDN_CEREMONY_DONE, .group_public = ID('G'));
+    for (uint8_t key = 'G'; key <= 'H'; key++) {
+        PUT_SYS(committee, .epoch = BE64(1), .group_public = ID(key), .handoff_end = T(9));
+        assert_int_equal(rotation_at(T(0)), key == 'G' ? -1 : dsdn_EVENT_committee_formed);
+    }
+}
+
+/* ---- handovers under protocol 2.0.0 ---- */
+
+static void watch_nodes(void)
+{
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    succeeds(dsdn_liveness_step(&liveness, rig.s, (struct dsdn_liveness_clock){.ticks_ms = 1}, &rig.error));
+    for (uint32_t i = 0; i < liveness.cnt; i++) liveness.nodes[i].passes = 1;
+    look_with((struct dsdn_authority_options){.liveness = &liveness});
+}
+
+/* Concludes a batch that has `room` bytes left for events.  Each handover is three letters: author, chunk and
+ * node. */
+static const char *conclude(const char *handovers, uint64_t time_ms, int64_t room)
+{
+    struct dsdn_batch_builder *b = dsdn_batch_builder_new();
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_replica_missing_reported];
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, KEY_OF(1));
+    for (const uint8_t *h = (const uint8_t *)handovers; *h; h += h[3] ? 4 : 3) {
+        const struct dsdn_ev_replica_missing_reported e = {KEY_OF(h[1]), KEY_OF(h[2]), DSDN_HANDOVER_MARK};
+        uint8_t payload[128];
+        uint32_t len;
+        memset(key.public_key, h[0], 32); /* signatures are not checked here */
+        succeeds(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, NULL));
+        succeeds(dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key.public_key, 1, 0, NULL));
+        succeeds(dsdn_batch_builder_event(b, desc->type, 1, payload, len, NULL));
+        succeeds(dsdn_batch_builder_end(b, KEY_OF(0), &key, NULL));
+    }
+    size_t size = dsdn_batch_builder_size(b);
+    setting("batch_max", (int64_t)(size + DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_LEN) + room);
+    memset(&events, 0, sizeof events);
+    succeeds(dsdn_authority_conclude(authority, rig.s, time_ms, b, NULL));
+    assert_int_equal(dsdn_batch_builder_size(b) > size, events.text[0] != 0);
+    dsdn_batch_builder_free(b);
+    return events.text;
+}
+
+static void only_a_sound_holder_hands_over_and_only_while_the_batch_has_room(void **unused)
+{
+    static const struct {
+        const char *handovers;
+        int64_t room;
+        const char *answers;
+    } cases[] = {
+        {"KAK LBL", 512, "vA vB"}, {"KAK LBL", 511, "vA"}, {"KAK", 255, ""},
+        {"KAK", -1, ""},           {"LAK", 512, ""}, /* of another node */
+        {"KZK ZAZ KBK", 512, ""},                    /* no such chunk, node or replica */
+        {"LAL", 512, ""},                            /* suspect */
+        {"KCK", 512, ""},                            /* deleted */
+        {"MDM NDN ODO", 512, ""},                    /* doubted, failing, not watched */
+    };
+    (void)unused;
+    file('A', 1, "K");
+    rig_replica('A', 'L', DSDN_REPLICA_SUSPECT);
+    file('B', 1, "L");
+    file('C', 1, "K")->deleted = 1;
+    file('D', 3, "MNO");
+    watch_nodes();
+    liveness.nodes[M].doubt_cnt = 1;
+    liveness.nodes[N].passes = 0;
+    liveness.nodes[O].watched = false;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        liveness.nodes[K].vouched_ms = liveness.nodes[L].vouched_ms = 0;
+        assert_string_equal(conclude(cases[i].handovers, T(0), cases[i].room), cases[i].answers);
+    }
+    assert_string_equal(conclude("KAK", T(0), 512), "vA");
+    assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms - 1, 512), "");
+    assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms, 512), "vA");
+}
+
+static void a_node_moves_one_replica_in_a_batch(void **unused)
+{
+    uint8_t movable[2] = {0};
+    uint32_t cnt = 0;
+    char handovers[8], answers[8];
+    (void)unused;
+    watch_nodes();
+    EDIT(node, 'K')->used_bytes = MIB;
+    for (uint8_t id = 'a'; id <= 'z' && cnt < 2; id++) {
+        file(id, 1, "K");
+        if (dsdn_handover_target(rig.s, T(0), id - 'a', K) != DSDN_NO_ROW) movable[cnt++] = id;
+    }
+    assert_int_equal(cnt, 2);
+    (void)snprintf(handovers, sizeof handovers, "K%cK K%cK", movable[0], movable[1]);
+    (void)snprintf(answers, sizeof answers, "a%c v%c", movable[0], movable[0]);
+    assert_string_equal(conclude(handovers, T(0), 512), answers);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -342,6 +579,17 @@ int main(void)
         TEST(paid_work_leaves_a_part_of_each_batch_to_repairs),
         TEST(a_look_releases_four_copies_unless_sixteen_moves_wait),
         TEST(the_bytes_of_a_handoff_are_counted_once),
+        TEST(each_kind_of_event_stops_at_the_limit_of_a_look),
+        TEST(an_upgrade_is_adopted_once_and_only_on_request),
+        TEST(due_benchmarks_take_a_third_of_a_look),
+        TEST(a_receipt_that_contradicts_the_state_is_not_signed),
+        TEST(a_leaving_replica_waits_while_its_own_node_collects),
+        TEST(auctions_and_erased_workloads_are_not_assigned),
+        TEST(a_contract_gets_one_workload_for_each_free_slot),
+        TEST(redundant_work_waits_for_its_busiest_node_for_half_of_its_time),
+        TEST(a_ceremony_starts_when_the_epoch_ends_and_forms_one_committee),
+        TEST(only_a_sound_holder_hands_over_and_only_while_the_batch_has_room),
+        TEST(a_node_moves_one_replica_in_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

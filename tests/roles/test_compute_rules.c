@@ -2,11 +2,13 @@
  * by hand. */
 #include "tests/support/rules_rig.h"
 
+#include "log/chunk_tree.h"
 #include "roles/attestation/queries.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
 #include "roles/game/queries.h"
 #include "roles/market/effects.h"
+#include "roles/matrix/proof.h"
 #include "roles/matrix/queries.h"
 #include "roles/work/effects.h"
 #include "roles/work/work.h"
@@ -49,6 +51,8 @@ static void an_attestation_is_new_if_any_field_differs(void **unused)
     WITH(e.driver, KEY_OF('E'), SAID, false);
     WITH(e.pci_device, 6, SAID, false);
     WITH(e.pci_bus, 6, SAID, false);
+    WITH(e.capability, 6, SAID, false);
+    WITH(e.pci_bus, 4, SAID, false);
 }
 
 static void each_part_of_the_score_and_each_minimum_counts(void **unused)
@@ -114,11 +118,17 @@ static void a_miner_has_four_tiers_and_renews_an_unchanged_weight(void **unused)
     PUT(miner, .node = ID('K'), .weight = 4 * unit, .until_ms = T(0));
     succeeds(REDUCE(miner_weight_submitted, 'K', 0, .weight = 4 * unit));
     assert_int_equal(REDUCE(miner_weight_submitted, 'K', 0, .weight = 4 * unit), DSDN_RESULT(NO_EFFECT));
+    EDIT(miner, 'K')->until_ms++;
+    succeeds(REDUCE(miner_weight_submitted, 'K', 0, .weight = 4 * unit));
+    EDIT(mining, 0)->weight = ++EDIT(miner, 'K')->weight;
+    succeeds(REDUCE(miner_weight_submitted, 'K', 0, .weight = 4 * unit));
     FIRE(miner_lapse, 'K');
     assert_int_equal(EDIT(miner, 'K')->weight, 4 * unit);
     EDIT(miner, 'K')->until_ms = T(0);
     FIRE(miner_lapse, 'K');
     assert_int_equal(EDIT(miner, 'K')->weight, 0);
+    ERASE(worker, 'K');
+    assert_int_equal(dsdn_miner_weight(rig.s, KEY_OF('K'), T(0)), 0);
 }
 
 /* ---- the order book ---- */
@@ -247,6 +257,11 @@ static void work_in_a_contract_cannot_name_a_model(void **unused)
 #define SUBMIT dsdn_reduce_workload_submitted(rules_context('P', 0, 0), &e)
     assert_int_equal(SUBMIT, DSDN_UNMET(CONTRACT_UNKNOWN));
     WITH(e.model, KEY_OF('M'), SUBMIT, DSDN_UNMET(WORKLOAD_SHAPE));
+    e.pricing = DSDN_PRICING_AUCTION;
+    e.contract = NULL;
+    e.deadline = T(0);
+    WITH(e.replicas, 1, SUBMIT, DSDN_UNMET(WORKLOAD_DEADLINE));
+    WITH(e.replicas, 2, SUBMIT, DSDN_UNMET(WORKLOAD_SHAPE));
 }
 
 static void a_contract_makes_one_receipt_at_a_time(void **unused)
@@ -455,6 +470,8 @@ static void only_the_challenger_picks_a_part(void **unused)
     PUT(game, .game = ID('G'), .workload = ID('W'), .node = ID('K'), .challenger = ID('P'), .list = ID(1));
     assert_int_equal(REDUCE(bisection_move, 'K', 'G', .game = KEY_OF('G'), .pick = 1), DSDN_UNMET(GAME_TURN));
     assert_int_equal(REDUCE(bisection_move, 'P', 'G', .game = KEY_OF('G'), .pick = 1), DSDN_UNMET(GAME_LIST));
+    EDIT(game, 'G')->lo = 1;
+    assert_int_equal(REDUCE(bisection_move, 'P', 'G', .game = KEY_OF('G'), .pick = 1), DSDN_UNMET(GAME_TURN));
 }
 
 /* ---- scheduling ---- */
@@ -505,6 +522,11 @@ static void gpu_and_matrix_work_goes_only_to_attested_workers(void **unused)
         WITH(EDIT(workload, 'W')->kind, DSDN_WORK_GPU, has_worker(), !lacking);
         WITH(EDIT(workload, 'W')->kind, DSDN_WORK_MATRIX, has_worker(), !lacking);
     }
+    contract_since(0, DSDN_CONTRACT_RUNNING);
+    assert_true(has_worker());
+    WITH(EDIT(workload, 'W')->kind, DSDN_WORK_MATRIX, has_worker(), false);
+    ERASE(worker, 'K');
+    assert_false(has_worker());
 }
 
 static void a_worker_needs_the_disk_space_however_it_is_chosen(void **unused)
@@ -556,6 +578,110 @@ static void under_version_2_only_the_planned_worker_posts_a_second_result(void *
                     .result = KEY_OF('R')));
 }
 
+/* ---- orders, models and bonds ---- */
+
+static void an_order_for_one_node_meets_only_its_own_class_and_tier(void **unused)
+{
+    const struct dsdn_ev_order_posted foreign = {.id = KEY_OF('I'), .node = KEY_OF(0), .price = {.asset = 1}};
+    struct dsdn_matches matches;
+    struct dsdn_walk w;
+    (void)unused;
+    for (uint8_t i = 0; i < 6; i++) {
+        struct dsdn_row_quote offer = {.quote = {i},
+                                       .owner = ID('K'),
+                                       .programs = i / 3,
+                                       .tier = i % 3,
+                                       .slots = 1,
+                                       .hours = 1,
+                                       .expiry = T(9)};
+        dsdn_quote_sort(&offer);
+        rig_put(dsdn_TABLE_quote, &offer);
+    }
+    for (uint8_t i = 0; i < 6; i++) {
+        const struct dsdn_row_quote order = {.owner = ID('P'),
+                                             .side = DSDN_QUOTE_ORDER,
+                                             .programs = i / 3,
+                                             .tier = i % 3,
+                                             .slots = 9,
+                                             .hours = 1};
+        dsdn_book_match(rig.s, &order, KEY_OF('K'), T(0), &matches);
+        assert_true(matches.cnt == 1 && matches.list[0].row == i);
+        dsdn_quotes_of_side(&w, rig.s, DSDN_QUOTE_OFFER, order.programs, order.tier, 1);
+        assert_int_equal(dsdn_walk_next(&w), i);
+    }
+    assert_int_equal(dsdn_reduce_order_posted(rules_context('P', 0, 0), &foreign), DSDN_UNMET(ASSET_UNKNOWN));
+}
+
+static void a_model_needs_no_name_but_an_account_for_its_royalties(void **unused)
+{
+    struct dsdn_ev_model_published e = {.id = KEY_OF('I'), .module = KEY_OF('F')};
+    (void)unused;
+    setting("row_fee", 0);
+    ERASE(account, 'P');
+    succeeds(dsdn_table_reserve(&rig.s->tables[dsdn_TABLE_model], 1, NULL));
+#define PUBLISH dsdn_reduce_model_published(rules_context('P', 0, 0), &e)
+    WITH(e.royalty.units, 1, PUBLISH, DSDN_UNMET(BALANCE_TOO_LOW));
+    succeeds(PUBLISH);
+    assert_int_equal(PUBLISH, DSDN_RESULT(NO_EFFECT));
+    WITH(e.name, (struct dsdn_view)VIEW_OF("\0"), PUBLISH, DSDN_RESULT(CONFLICT));
+}
+
+static void only_the_first_receipt_of_a_workload_pays_the_royalty(void **unused)
+{
+    (void)unused;
+    PUT(account, .account = ID('A'));
+    PUT(model, .model = ID('M'), .publisher = ID('A'), .royalty = 3);
+    PUT(workload, .workload = ID('W'), .submitter = ID('P'), .model = ID('M'), .receipt = ID(1),
+        .escrow = 10);
+    for (uint8_t first = 0; first < 2; first++) {
+        dsdn_model_pay(rules_context(0, 0, 0),
+                       &(struct dsdn_row_receipt){.receipt = ID(first), .workload = ID('W')});
+        assert_int_equal(EDIT(account, 'A')->balance, first ? 3 : 0);
+        assert_int_equal(EDIT(account, 'P')->balance, first ? 7 : 0);
+    }
+}
+
+static void a_submitter_forfeits_no_more_than_its_escrow(void **unused)
+{
+    (void)unused;
+    PUT(auction, .workload = ID('W'), .bidder = ID('P'), .bond = 10);
+    EDIT(object, 'F')->deleted = 1;
+    EDIT(supply, 0)->treasury = 0;
+    EDIT(workload, 'W')->pricing = DSDN_PRICING_AUCTION;
+    EDIT(workload, 'W')->escrow = 4;
+    dsdn_auction_defaulted(rules_context(0, 0, 0), EDIT(workload, 'W'), DSDN_BLAME_EITHER);
+    assert_int_equal(EDIT(supply, 0)->treasury, 4);
+    assert_int_equal(EDIT(account, 'P')->balance, 10);
+}
+
+static void a_vote_cannot_be_changed_in_either_direction(void **unused)
+{
+    (void)unused;
+    PUT(task_dispute, .workload = ID('W'), .opened_ms = 5);
+    PUT_SYS(validator, .id = ID('V'), .status = DSDN_VALIDATOR_ACTIVE);
+    for (uint8_t first = 0; first < 2; first++) {
+        PUT(task_vote, .workload = ID('W'), .validator = ID('V'), .wrong = first);
+        for (uint8_t second = 0; second < 2; second++)
+            assert_int_equal(REDUCE(dispute_vote_cast, 'V', 'W', .workload = KEY_OF('W'), .wrong = second),
+                             first == second ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT));
+    }
+    assert_false(dsdn_task_dispute_precedes(rig.s, EDIT(task_dispute, 'W'), EDIT(task_dispute, 'W')));
+}
+
+static void the_root_of_a_matrix_covers_each_leaf_once(void **unused)
+{
+    static const uint8_t bytes[2 * DSDN_LEAF_BYTES];
+    uint8_t leaves[2][32], expected[32], root[32];
+    (void)unused;
+    dsdn_leaf_hash(bytes, DSDN_LEAF_BYTES, leaves[0]);
+    for (size_t rest = DSDN_LEAF_BYTES - 1; rest <= DSDN_LEAF_BYTES; rest++) {
+        dsdn_leaf_hash(bytes, rest, leaves[1]);
+        dsdn_leaves_root(leaves[0], 2, expected);
+        dsdn_matrix_root(bytes, DSDN_LEAF_BYTES + rest, root);
+        assert_memory_equal(root, expected, 32);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -589,6 +715,12 @@ int main(void)
         TEST(a_worker_needs_the_disk_space_however_it_is_chosen),
         TEST(redundant_work_goes_to_workers_from_before_its_submission),
         TEST(under_version_2_only_the_planned_worker_posts_a_second_result),
+        TEST(an_order_for_one_node_meets_only_its_own_class_and_tier),
+        TEST(a_model_needs_no_name_but_an_account_for_its_royalties),
+        TEST(only_the_first_receipt_of_a_workload_pays_the_royalty),
+        TEST(a_submitter_forfeits_no_more_than_its_escrow),
+        TEST(a_vote_cannot_be_changed_in_either_direction),
+        TEST(the_root_of_a_matrix_covers_each_leaf_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,6 +75,9 @@ static void plain_failures_of_many_nodes_decide_nothing(void **unused)
     for (int round = 0; round < 100; round++)
         for (int node = 0; node < NODES / 2; node++) report(node, DSDN_TRIAL_PLAIN, false);
     assert_false(dsdn_isolation_failed(&liveness, &nodes[0].isolation));
+    nodes[1].watched = nodes[2].watched = false;
+    assert_true(dsdn_isolation_failed(&liveness, &nodes[0].isolation));
+    nodes[1].watched = nodes[2].watched = true;
     for (int round = 0; round < 100; round++) report(1, DSDN_TRIAL_PLAIN, true);
     assert_true(dsdn_isolation_failed(&liveness, &nodes[0].isolation));
 }
@@ -107,6 +110,9 @@ static void registering_again_clears_nothing(void **unused)
     dsdn_isolation_survey(&nodes[0].isolation, &row);
     dsdn_isolation_survey(&nodes[0].isolation, &(struct dsdn_row_node){.status = DSDN_NODE_ACTIVE, .replica_cnt = 1});
     assert_true(dsdn_isolation_failed(&liveness, &nodes[0].isolation));
+    dsdn_isolation_survey(&nodes[0].isolation, &row);
+    dsdn_isolation_survey(&nodes[0].isolation, &(struct dsdn_row_node){.status = DSDN_NODE_ACTIVE});
+    assert_false(dsdn_isolation_failed(&liveness, &nodes[0].isolation)); /* it has no replicas to hide */
 }
 
 int main(void)

@@ -3,6 +3,7 @@
 #include "tests/support/rules_rig.h"
 
 #include "roles/chain/effects.h"
+#include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
@@ -11,6 +12,7 @@
 #include "roles/duty/duty.h"
 #include "roles/economy/economy.h"
 #include "roles/gas/queries.h"
+#include "roles/governance/governance.h"
 #include "roles/governance/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/system/queries.h"
@@ -205,6 +207,11 @@ static void a_proposal_is_executable_once_unlocked_in_its_own_mode(void **unused
         WITH(p.status, DSDN_PROPOSAL_EXECUTED, dsdn_proposal_executable(rig.s, &p), false);
         WITH(p.mode, DSDN_MODE_BOOTSTRAP, dsdn_proposal_executable(rig.s, &p), false);
     }
+    PUT(governance, .mode = DSDN_MODE_TRANSITION);
+    uint32_t row =
+        PUT(proposal, .status = DSDN_PROPOSAL_PASSED, .unlocked = 1, .urgent = 1, .mode = DSDN_MODE_FULL);
+    assert_false(dsdn_proposal_executable(rig.s, dsdn_proposal_at(rig.s, row)));
+    assert_int_equal(dsdn_proposal_with(rig.s, DSDN_PROPOSAL_PASSED, KEY_OF(0)), DSDN_NO_ROW);
 }
 
 static void the_subsidy_ends_when_ten_targets_are_earned_to_more_than_four_fifths(void **unused)
@@ -240,6 +247,14 @@ static void a_claim_needs_95_percent_uptime_and_half_the_capacity_in_use(void **
     WITH(EDIT(service, 'K')->last_windows, 949, CLAIM, DSDN_UNMET(SUBSIDY_UPTIME));
     WITH(EDIT(service, 'K')->last_offered, 101, CLAIM, DSDN_UNMET(SUBSIDY_USAGE));
     WITH(EDIT(economy, 0)->claims_end, READING, CLAIM, DSDN_UNMET(SUBSIDY_CLOSED));
+    EDIT(service, 'K')->last_earned = 5;
+    succeeds(CLAIM);
+    struct dsdn_ev_subsidy_metrics_submitted e = {
+        .month = 1, .windows = 950, .stored = claim.stored, .earned = 5};
+#define METRICS dsdn_reduce_subsidy_metrics_submitted(rules_context('K', 0, 0), &e)
+    WITH(e.windows, 949, METRICS, DSDN_UNMET(SUBSIDY_FIGURES));
+    WITH(e.earned, 4, METRICS, DSDN_UNMET(SUBSIDY_FIGURES));
+    succeeds(METRICS);
 }
 
 static void prices_and_grants_age_to_the_millisecond(void **unused)
@@ -305,6 +320,7 @@ static void a_committee_is_that_of_its_ceremony(void **unused)
     succeeds(dsdn_committee_made(rig.s, &e));
     WITH(e.epoch, 2, dsdn_committee_made(rig.s, &e), DSDN_UNMET(CEREMONY_STATE));
     WITH(e.members.count, 1, dsdn_committee_made(rig.s, &e), DSDN_UNMET(CEREMONY_RESULT));
+    WITH(e.epoch, 0, dsdn_committee_made(rig.s, &e), DSDN_UNMET(CEREMONY_STATE));
 }
 
 static void emergency_members_have_a_seat(void **unused)
@@ -341,10 +357,164 @@ static void a_repeated_reconciliation_must_have_the_same_time(void **unused)
 {
     (void)unused;
     PUT(fallback, .activation_id = ID('A'), .state = 3 /* reconciled */, .completed_at = 5);
-    for (uint64_t at = 5; at <= 6; at++)
+    for (uint64_t at = 4; at <= 6; at++)
         assert_int_equal(
             REDUCE(reconciliation_completed, 0, 0, .activation_id = KEY_OF('A'), .completed_at = at),
             at == 5 ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT));
+}
+
+static void a_dealer_publishes_exactly_one_share_for_each_other_member(void **unused)
+{
+    static const uint8_t shares[96];
+    struct dsdn_ev_dkg_round2_published e = {.session = KEY_OF('S'), .shares = {shares, 2, 64}};
+    (void)unused;
+    PUT(ceremony, .epoch = 1, .state = DSDN_CEREMONY_SHARES, .session = ID('S'));
+    for (uint8_t i = 0; i < 3; i++)
+        PUT(dealer, .place = {0, i}, .coordinator_id = ID('A' + i), .state = DSDN_DEALER_PACKAGE);
+    succeeds(dsdn_table_reserve(&rig.s->tables[dsdn_TABLE_sealed_share], 4, NULL));
+#define SHARES(author) dsdn_reduce_dkg_round2_published(rules_context(author, 0, 0), &e)
+    WITH(EDIT(ceremony, 0)->epoch, 2, SHARES('A'), DSDN_UNMET(CEREMONY_STATE));
+    succeeds(SHARES('A'));
+    assert_int_equal(SHARES('A'), DSDN_RESULT(NO_EFFECT));
+    e.shares = (struct dsdn_list){shares, 3, 96};
+    assert_int_equal(SHARES('A'), DSDN_RESULT(CONFLICT));
+    succeeds(SHARES('B'));
+    assert_int_equal(EDIT(ceremony, 0)->state, DSDN_CEREMONY_FAILED); /* nobody can replace B */
+}
+
+/* ---- admission ---- */
+
+static void a_penalty_ends_at_its_time_and_a_node_keeps_its_role_and_class(void **unused)
+{
+    struct dsdn_row_node *n = EDIT(node, 'K');
+    (void)unused;
+    PUT(stake, .beneficiary = ID('K'), .staker = ID('k'), .amount = 1, .role = DSDN_NODE_ROLE_STORAGE);
+#define GATE dsdn_gate_decide(rig.s, T(0), KEY_OF('k'), KEY_OF('K'), DSDN_NODE_ROLE_STORAGE, 0).reason
+    WITH(n->role, DSDN_NODE_ROLE_COORDINATOR, GATE, DSDN_UNMET(NODE_ROLE));
+    WITH(n->node_class, 1, GATE, DSDN_UNMET(NODE_CLASS));
+    for (uint64_t lasts = 0; lasts < 2; lasts++) {
+        WITH(n->banned_until, T(0) + lasts, dsdn_gate_slashing_status(rig.s, T(0), KEY_OF('K')).banned,
+             lasts);
+        n->cooldown_until = T(0) + lasts;
+        assert_int_equal(GATE, lasts ? DSDN_UNMET(NODE_COOLDOWN) : DSDN_RESULT(OK));
+    }
+    WITH(rig_head()->feature_level, 0, GATE, DSDN_RESULT(OK));
+}
+
+/* ---- the audit of the supply ---- */
+
+static void promises_are_summed_without_overflow_and_without_erased_rows(void **unused)
+{
+#define PROMISE(table, column)                                                                               \
+    {                                                                                                        \
+        dsdn_TABLE_##table, &(struct dsdn_row_##table)                                                       \
+        {                                                                                                    \
+            .column = 2                                                                                      \
+        }                                                                                                    \
+    }
+    const struct {
+        uint32_t table;
+        const void *row;
+    } promises[] = {PROMISE(lease, funds),      PROMISE(pot, funds),       PROMISE(receipt, reward),
+                    PROMISE(workload, escrow),  PROMISE(game, bond),       PROMISE(proposal, deposit),
+                    PROMISE(quote, escrow),     PROMISE(contract, escrow), PROMISE(auction, bond),
+                    PROMISE(task_dispute, bond)};
+    uint64_t sum;
+    (void)unused;
+    for (size_t i = 0; i < COUNT_OF(promises); i++) {
+        uint32_t row = rig_put(promises[i].table, promises[i].row);
+        WITH(EDIT(supply, 0)->shared, UINT64_MAX - 2, dsdn_units_promised(rig.s, &sum) && sum == UINT64_MAX,
+             true);
+        WITH(EDIT(supply, 0)->shared, UINT64_MAX - 1, dsdn_supply_sound(rig.s), false);
+        dsdn_table_erase(&rig.s->tables[promises[i].table], row);
+        dsdn_state_settle(rig.s);
+        assert_true(dsdn_supply_sound(rig.s));
+    }
+}
+
+static void erase_all(uint32_t table)
+{
+    struct dsdn_table *t = &rig.s->tables[table];
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row)) dsdn_table_erase(t, row);
+    dsdn_state_settle(rig.s);
+}
+
+static void no_kind_of_money_wraps_the_supply_or_exists_without_one(void **unused)
+{
+    static const uint32_t tables[] = {dsdn_TABLE_supply,         dsdn_TABLE_account, dsdn_TABLE_stake,
+                                      dsdn_TABLE_unbonding,      dsdn_TABLE_lease,   dsdn_TABLE_delegation,
+                                      dsdn_TABLE_delegation_pool};
+    enum { STAKED, UNBONDING, HELD, DELEGATED };
+    (void)unused;
+    for (int kind = STAKED; kind <= DELEGATED; kind++) {
+        for (size_t i = 0; i < COUNT_OF(tables); i++) erase_all(tables[i]);
+        assert_true(dsdn_supply_sound(rig.s));
+        if (kind == STAKED) PUT(stake, .amount = 1);
+        if (kind == UNBONDING) PUT(unbonding, .amount = 1);
+        if (kind == HELD) PUT(lease, .funds = 1);
+        if (kind == DELEGATED) PUT(delegation_pool, .pending = 1, .delegators = 1);
+        if (kind == DELEGATED) PUT(delegation, .pending = 1);
+        assert_false(dsdn_supply_sound(rig.s));
+        for (uint64_t fits = 0; fits < 2; fits++) {
+            PUT(account, .balance = UINT64_MAX - fits);
+            PUT(supply, .issued = 0 - fits, .balances = UINT64_MAX - fits, .staked = kind == STAKED,
+                .unbonding = kind == UNBONDING, .held = kind == HELD, .delegated = kind == DELEGATED);
+            assert_int_equal(dsdn_supply_sound(rig.s), fits);
+        }
+        WITH(EDIT(supply, 0)->held, 0, dsdn_supply_sound(rig.s), kind != HELD);
+    }
+}
+
+static void the_audit_adds_up_the_withdrawals_of_each_stake(void **unused)
+{
+    (void)unused;
+    PUT(unbonding, .amount = 5);
+    EDIT(supply, 0)->unbonding += 5;
+    EDIT(supply, 0)->issued += 5;
+    for (uint64_t units = 4; units <= 6; units++) {
+        for (uint8_t cnt = 0; cnt <= 2; cnt++) {
+            PUT(stake, .unbonding = units, .unbonding_cnt = cnt);
+            assert_int_equal(dsdn_supply_sound(rig.s), units == 5 && cnt == 1);
+        }
+    }
+    PUT(unbonding, .staker = {1}, .amount = UINT64_MAX);
+    PUT(unbonding, .staker = {2}, .amount = 1);
+    PUT(stake, .unbonding = 5, .unbonding_cnt = 1);
+    assert_false(dsdn_supply_sound(rig.s));
+}
+
+/* An unverified checkpoint can contain any deadline. */
+static void a_deadline_without_its_row_changes_nothing(void **unused)
+{
+#define KIND(name)                                                                                           \
+    {                                                                                                        \
+#name, dsdn_fire_##name                                                                              \
+    }
+    static const struct {
+        const char *name;
+        void (*fire)(struct dsdn_context *, const uint8_t[72]);
+    } kinds[] = {
+        KIND(bench_step),          KIND(miner_lapse),     KIND(block_end),        KIND(contract_end),
+        KIND(contract_gone),       KIND(quote_end),       KIND(unbonding_end),    KIND(transfer_link_end),
+        KIND(committee_end),       KIND(delegation_join), KIND(undelegation_end), KIND(commission_rise),
+        KIND(faucet_cooldown_end), KIND(subsidy_due),     KIND(turn_end),         KIND(proposal_due),
+        KIND(ballots_removal),     KIND(auction_close),   KIND(task_vote_end),    KIND(keepers_draw),
+        KIND(keepers_due),         KIND(claim_end),       KIND(receipt_draw),     KIND(pot_draw),
+        KIND(pot_challenge),       KIND(receipt_end),     KIND(ban_end),          KIND(cooldown_end),
+        KIND(replica_sweep),       KIND(leave_end),       KIND(ring_salt),        KIND(retire_end),
+        KIND(absence_end),         KIND(lease_look),      KIND(lease_review),     KIND(abandon_end),
+        KIND(assignment_end),      KIND(answer_end),      KIND(seals_due),        KIND(work_due),
+        KIND(result_final),        KIND(workload_end)};
+    struct dsdn_roots before, after;
+    (void)unused;
+    succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &before, NULL));
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+        kinds[i].fire(rules_context(0, 0, 0), (const uint8_t[72])ID('Z'));
+        dsdn_state_settle(rig.s);
+        succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &after, NULL));
+        if (!dsdn_equal32(before.state, after.state)) fail_msg("%s changed the state", kinds[i].name);
+    }
 }
 
 int main(void)
@@ -373,6 +543,12 @@ int main(void)
         TEST(the_node_its_operator_and_the_payer_can_report_a_missing_signature),
         TEST(only_the_newest_audit_segment_can_be_sealed_again),
         TEST(a_repeated_reconciliation_must_have_the_same_time),
+        TEST(a_dealer_publishes_exactly_one_share_for_each_other_member),
+        TEST(a_penalty_ends_at_its_time_and_a_node_keeps_its_role_and_class),
+        TEST(promises_are_summed_without_overflow_and_without_erased_rows),
+        TEST(no_kind_of_money_wraps_the_supply_or_exists_without_one),
+        TEST(the_audit_adds_up_the_withdrawals_of_each_stake),
+        TEST(a_deadline_without_its_row_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

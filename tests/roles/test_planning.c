@@ -4,9 +4,11 @@
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
+#include "roles/authority/moves.h"
 #include "roles/authority/pieces.h"
 #include "roles/authority/receipts.h"
 #include "roles/authority/repair.h"
+#include "roles/duties/duties.h"
 #include "roles/duties/former.h"
 #include "roles/duties/handover.h"
 #include "roles/duties/retire.h"
@@ -217,6 +219,20 @@ static void both_kinds_of_trial_are_equally_likely(void **unused)
     EDIT(chunk, 'D')->deleted = 1;
     assert_trials(48, 0);
     EDIT(chunk, 'D')->deleted = 0;
+    EDIT(chunk, 'C')->content[0] =
+        0; /* a chunk of protocol 1.0.0 serves blocks only if they are its leaves */
+    EDIT(chunk, 'C')->leaf_size = 2 * DSDN_BLOCK;
+    assert_trials(48, 0);
+    EDIT(chunk, 'C')->leaf_size = DSDN_BLOCK;
+    assert_trials(16, 16);
+    h->isolation.spare[0] = 0;
+    assert_trials(48, 0);
+    h->isolation.spare[0] = 'D';
+    h->watched = false;
+    assert_trials(0, 0);
+    dsdn_isolation_done(&liveness, &(struct dsdn_probe){.node = ID('K')}, DSDN_TRIAL_ISOLATED, false);
+    assert_int_equal(h->isolation.evidence, 1);
+    h->watched = true;
     EDIT(chunk, 'D')->leaf_root[0] = 'C'; /* the same content is no control */
     assert_trials(48, 0);
     h->misses = 3;
@@ -506,6 +522,111 @@ static void a_retiring_node_waits_for_its_chunks_and_workloads(void **unused)
     assert_int_equal(dsdn_retire_progress(rig.s, K).chunks, 0);
 }
 
+static void a_stripe_with_a_deleted_piece_is_surveyed_and_tried(void **unused)
+{
+    struct dsdn_isolation_holder holders[DSDN_ISOLATION_HOLDERS_MAX];
+    (void)unused;
+    add_stripe();
+    EDIT(chunk, 'C')->deleted = EDIT(chunk, 'e')->deleted = 1;
+    rig_replica('a', 'K', DSDN_REPLICA_LIVE);
+    rig_replica('a', 'L', DSDN_REPLICA_ASSIGNED);
+    rig_replica('b', 'M', DSDN_REPLICA_LIVE);
+    rig_replica('e', 'N', DSDN_REPLICA_ASSIGNED);
+    assert_int_equal(dsdn_isolation_holders(rig.s, 1, KEY_OF('K'), holders), 2);
+    step_to(1);
+    assert_int_equal(liveness.totals.lost, 0);
+    assert_true(liveness.nodes[L].assigned && !liveness.nodes[N].assigned);
+    EDIT(node, 'M')->status = DSDN_NODE_CLOSED;
+    step_to(MINUTE);
+    assert_int_equal(liveness.totals.lost, 3);
+    assert_int_equal(liveness.totals.available, 1);
+}
+
+static void a_piece_avoids_only_the_new_nodes_of_its_own_stripe(void **unused)
+{
+    struct dsdn_placement first, plan;
+    (void)unused;
+    add_stripe();
+    assert_int_equal(dsdn_placement_plan(rig.s, T(0), 2, 1, &first), 1);
+    const uint32_t later = stored_chunk('D', 'F', 1), beyond = stored_chunk('E', 'F', 2);
+    const uint32_t earlier[] = {1, 0, later, beyond};
+    EDIT(chunk, 'E')->ec_row = 5;
+    for (size_t i = 0; i < COUNT_OF(earlier); i++) {
+        const struct dsdn_pieces p = {.list = &(struct dsdn_piece_assignment){earlier[i], first.node[0]},
+                                      .cnt = 1};
+        plan = first;
+        dsdn_pieces_replan(&p, rig.s, T(0), 0, &plan);
+        assert_int_equal(plan.node[0], first.node[0]);
+        dsdn_pieces_replan(&p, rig.s, T(0), 2, &plan);
+        assert_int_equal(plan.node[0] != first.node[0], i == 0);
+    }
+    assert_false(dsdn_piece_urgent(rig.s, 0));
+}
+
+static void chunks_with_another_source_are_not_sought_at_former_holders(void **unused)
+{
+    uint32_t chunks[DSDN_DEPARTED_CHUNKS];
+    (void)unused;
+    add_stripe();
+    rig_replica('a', 'K', DSDN_REPLICA_LIVE);
+    rig_replica('b', 'L', DSDN_REPLICA_LIVE);
+    EDIT(chunk, 'C')->content[0] = 0;
+    for (uint64_t time_ms = T(0); time_ms < T(0) + DAY; time_ms += 10 * MINUTE)
+        assert_int_equal(dsdn_departed_plan(rig.s, time_ms, chunks), 0);
+    EDIT(node, 'N')->status = DSDN_NODE_CLOSED;
+    EDIT(node, 'N')->status_ms = T(0);
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 3);
+    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT);
+    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 4);
+    for (uint8_t id = 1; id <= 33; id++) {
+        stored_chunk(id, 'F', id);
+        rig_replica(id, 'K', DSDN_REPLICA_ASSIGNED);
+    }
+    assert_int_equal(dsdn_departed_plan(rig.s, T(0), chunks), 0);
+}
+
+static void the_search_for_crowded_replicas_examines_256_chunks(void **unused)
+{
+    uint32_t cursor = 0;
+    (void)unused;
+    for (uint32_t i = 0; i < 300; i++) PUT(chunk, .chunk = BE32(i));
+    dsdn_moves_spread(rig.s, T(0), &cursor, NULL, NULL);
+    assert_int_equal(cursor, 256);
+}
+
+static void replicas_on_inactive_nodes_make_no_other_replica_surplus(void **unused)
+{
+    static const uint8_t states[] = {DSDN_REPLICA_LIVE, DSDN_REPLICA_SUSPECT};
+    struct dsdn_follower f;
+    struct dsdn_duty duty;
+    (void)unused;
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    rig_replica('C', 'L', DSDN_REPLICA_LIVE);
+    rig_replica('C', 'M', DSDN_REPLICA_LIVE);
+    EDIT(node, 'K')->status = DSDN_NODE_QUARANTINED;
+    for (size_t i = 0; i < COUNT_OF(states); i++) {
+        rig_replica('C', 'K', states[i]);
+        for (int active = 0; active < 2; active++) {
+            EDIT(node, 'M')->status = active ? DSDN_NODE_ACTIVE : DSDN_NODE_QUARANTINED;
+            dsdn_follow(&f, rig.s, K);
+            assert_true(dsdn_follow_next(&f, &duty));
+            assert_int_equal(duty.duty, active ? DSDN_DUTY_DROP : DSDN_DUTY_HOLD);
+        }
+    }
+}
+
+static void a_retiring_node_waits_only_for_workloads_that_depend_on_it(void **unused)
+{
+    (void)unused;
+    PUT(worker, .node = ID('K'));
+    for (uint8_t id = 'a'; id <= 'c'; id++)
+        PUT(workload, .workload = ID(id), .state = DSDN_WORK_ASSIGNED, .replicas = 2,
+            .second = ID(id == 'a' ? 'L' : 'K'));
+    ERASE(workload, 'b');
+    assert_int_equal(dsdn_retire_progress(rig.s, K).workloads, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -530,6 +651,12 @@ int main(void)
         TEST(periods_follow_the_liveness_timeout_up_to_a_limit),
         TEST(the_search_for_a_handover_examines_eight_replicas_and_wraps),
         TEST(a_retiring_node_waits_for_its_chunks_and_workloads),
+        TEST(a_stripe_with_a_deleted_piece_is_surveyed_and_tried),
+        TEST(a_piece_avoids_only_the_new_nodes_of_its_own_stripe),
+        TEST(chunks_with_another_source_are_not_sought_at_former_holders),
+        TEST(the_search_for_crowded_replicas_examines_256_chunks),
+        TEST(replicas_on_inactive_nodes_make_no_other_replica_surplus),
+        TEST(a_retiring_node_waits_only_for_workloads_that_depend_on_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

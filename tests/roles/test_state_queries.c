@@ -241,6 +241,9 @@ static void every_sum_of_promises_and_delegations_is_audited(void **unused)
         assert_false(dsdn_supply_sound(rig.s));
         --*columns[i];
     }
+    supply->delegated--;
+    assert_false(dsdn_supply_sound(rig.s));
+    supply->delegated++;
     PUT(account, .account = ID('A'), .balance = UINT64_MAX);
     PUT(account, .account = ID('B'), .balance = 1);
     assert_false(dsdn_supply_sound(rig.s));
@@ -354,10 +357,8 @@ static void a_changed_mining_weight_waits_for_the_retry_period(void **unused)
     static const struct {
         uint64_t until_ms, difference, submitted_ms;
         bool due;
-    } cases[] = {{T(9), 0, T(-10), false},
-                 {T(8), 0, T(0), true},
-                 {T(9), 1, T(-10) + 1, false},
-                 {T(9), 1, T(-10), true}};
+    } cases[] = {{T(9), 0, T(-10), false},           {T(8), 0, T(0), true},        {T(10), 0, T(0), true},
+                 {T(9), (uint64_t)-1, T(-10), true}, {T(9), 1, T(-10) + 1, false}, {T(9), 1, T(-10), true}};
     uint64_t weight;
     (void)unused;
     setting("miner_bps", 1);
@@ -379,6 +380,7 @@ static void a_simulated_block_hides_nothing(void **unused)
 {
     const struct dsdn_view host = VIEW_OF("example.org");
     (void)unused;
+    assert_false(dsdn_host_blocked(rig.s, host));
     for (uint8_t simulated = 0; simulated < 2; simulated++) {
         struct dsdn_row_block block = {.simulated = simulated, .until_ms = T(9)};
         dsdn_block_entry_of_hash(KEY_OF('H'), block.entry);

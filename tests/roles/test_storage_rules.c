@@ -96,6 +96,7 @@ static void under_version_2_zones_beyond_the_walk_are_taken_by_name(void **unuse
         uint32_t zone = PUT(zone, .name = {zones[i]}), node = rig_node(zones[i], zones[i]);
         dsdn_node_edit_indexed(rig.s, node)->zone = zone;
         dsdn_node_ring(rig.s, node);
+        dsdn_zone_edit_indexed(rig.s, zone)->ring_cnt += (uint32_t)i; /* the index is by size first */
     }
     dsdn_state_settle(rig.s);
     for (uint8_t id = 1; id < 255; id++) {
@@ -294,6 +295,7 @@ static void a_piece_is_rebuilt_only_from_pieces_of_the_same_shape(void **unused)
 #define LOST_IF(field, value) WITH(field, value, dsdn_chunk_lost(rig.s, 0), true)
     LOST_IF(EDIT(chunk, 'D')->ec_k, 1);
     LOST_IF(EDIT(chunk, 'D')->ec_n, 4);
+    LOST_IF(EDIT(chunk, 'D')->ec_n, 2);
     LOST_IF(EDIT(chunk, 'D')->ec_row, 2);
     LOST_IF(EDIT(chunk, 'D')->size, 2001);
     LOST_IF(EDIT(chunk, 'D')->content[0], 0);
@@ -349,6 +351,14 @@ static void a_repeated_declaration_must_have_the_same_erasure_record(void **unus
                                                  .ec = {records[i], 1, 3}};
         assert_int_equal(dsdn_reduce_chunk_declared(rules_context('P', 'F', 'C'), &e),
                          i ? DSDN_RESULT(CONFLICT) : DSDN_RESULT(NO_EFFECT));
+#define CONFLICTS_IF(column, value)                                                                          \
+    WITH(EDIT(chunk, 'C')->column, value, dsdn_reduce_chunk_declared(rules_context('P', 'F', 'C'), &e),      \
+         DSDN_RESULT(CONFLICT))
+        if (i) continue;
+        CONFLICTS_IF(ec_k, 1);
+        CONFLICTS_IF(ec_n, 4);
+        CONFLICTS_IF(ec_row, 1);
+        CONFLICTS_IF(leaf_size, 2048);
     }
 }
 
@@ -508,6 +518,67 @@ static void under_version_2_a_retiring_node_waits_for_the_rent_that_it_can_colle
     assert_int_equal(REWARDS, 0);
 }
 
+static void a_repeated_object_must_have_the_same_encryption(void **unused)
+{
+    (void)unused;
+    rig_head()->version = DSDN_PROTOCOL(1, 0, 0);
+    rig_file('G', 3, 1);
+    for (uint8_t enc = 0; enc < 2; enc++)
+        WITH(EDIT(object, 'G')->enc, enc,
+             REDUCE(object_declared, 'P', 'G', .object = KEY_OF('G'), .owner = KEY_OF('P'), .size = 5000,
+                    .chunk_count = 1, .rf = 3),
+             enc ? DSDN_RESULT(CONFLICT) : DSDN_RESULT(NO_EFFECT));
+}
+
+static void a_retirement_can_be_cancelled_again_from_the_end_of_its_wait(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'K')->retiring = 1;
+    EDIT(node, 'K')->resumed_ms = T(0);
+    EDIT(node, 'K')->replica_cnt = 1;
+    for (uint64_t due = 0; due < 2; due++) {
+        struct dsdn_context *c = rules_context('k', 'K', 0);
+        c->time_ms = dsdn_retirement_final_until(rig.s, EDIT(node, 'K')) - 1 + due;
+        assert_int_equal(
+            dsdn_reduce_node_retiring(c, &(struct dsdn_ev_node_retiring){.node_id = KEY_OF('K')}),
+            due ? DSDN_RESULT(OK) : DSDN_RESULT(LIMIT));
+    }
+}
+
+static void a_node_gets_its_salt_once_and_only_off_the_ring(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'L')->unplaced = EDIT(node, 'M')->unplaced = 1;
+    for (uint8_t id = 'K'; id <= 'M'; id++) {
+        FIRE(ring_salt, id);
+        assert_int_equal(dsdn_zero32(EDIT(node, id)->salt), id != 'L');
+    }
+}
+
+static void a_node_waits_for_no_collection_where_storage_is_free(void **unused)
+{
+    (void)unused;
+    assert_int_equal(dsdn_collection_of(rig.s, KEY_OF('K'), T(0)).reward, 0);
+    PUT(pot, .node = ID('K'), .bytes = 1);
+    for (int64_t price = 0; price < 2; price++) {
+        setting("storage_price", price);
+        assert_int_equal(dsdn_pot_settling(rig.s, KEY_OF('K'), T(0)), price);
+    }
+}
+
+static void the_deadline_of_another_state_leaves_a_replica_alone(void **unused)
+{
+    uint8_t subject[72] = ID('C');
+    (void)unused;
+    memset(subject + 32, 'K', 32);
+    for (uint8_t state = DSDN_REPLICA_ASSIGNED; state <= DSDN_REPLICA_SUSPECT; state++) {
+        rig_replica('C', 'K', state)->deadline_ms = state != DSDN_REPLICA_LIVE;
+        dsdn_fire_answer_end(rules_context(0, 0, 0), subject);
+        if (state != DSDN_REPLICA_ASSIGNED) dsdn_fire_assignment_end(rules_context(0, 0, 0), subject);
+        assert_true(dsdn_query_replica(rig.s, 0, K) == 0 && dsdn_replica_at(rig.s, 0)->state == state);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -540,6 +611,11 @@ int main(void)
         TEST(a_loss_counts_against_a_receipt_only_before_its_challenges),
         TEST(a_miss_costs_double_unless_the_signature_was_late),
         TEST(under_version_2_a_retiring_node_waits_for_the_rent_that_it_can_collect),
+        TEST(a_repeated_object_must_have_the_same_encryption),
+        TEST(a_retirement_can_be_cancelled_again_from_the_end_of_its_wait),
+        TEST(a_node_gets_its_salt_once_and_only_off_the_ring),
+        TEST(a_node_waits_for_no_collection_where_storage_is_free),
+        TEST(the_deadline_of_another_state_leaves_a_replica_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

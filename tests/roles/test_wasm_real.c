@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "roles/wasm/machine.h"
+#include "roles/wasm/numeric.h"
 #include "roles/wasm/real.h"
 #include "tests/support/random.h"
 
@@ -193,8 +195,47 @@ static void as_the_processor(void **state)
     }
 }
 
+static void truncation_traps_outside_the_range_of_its_result(void **unused)
+{
+    static const struct {
+        uint16_t from_f32, from_f64;
+        double least, limit;
+        uint64_t half_limit;
+    } cases[] = {{DSDN_WASM_i32_trunc_f32_s, DSDN_WASM_i32_trunc_f64_s, -0x1p31, 0x1p31, UINT64_C(1) << 30},
+                 {DSDN_WASM_i32_trunc_f32_u, DSDN_WASM_i32_trunc_f64_u, -0.5, 0x1p32, UINT64_C(1) << 31},
+                 {DSDN_WASM_i64_trunc_f32_s, DSDN_WASM_i64_trunc_f64_s, -0x1p63, 0x1p63, UINT64_C(1) << 62},
+                 {DSDN_WASM_i64_trunc_f32_u, DSDN_WASM_i64_trunc_f64_u, -0.5, 0x1p64, UINT64_C(1) << 63}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const double values[] = {NAN, cases[i].limit, 2 * cases[i].least, cases[i].least, cases[i].limit / 2};
+        uint64_t narrow = 0, wide = 0;
+        for (size_t v = 0; v < sizeof values / sizeof *values; v++) {
+            uint8_t trap = v < 3 ? DSDN_WASM_TRAP_CONVERSION : 0;
+            assert_int_equal(dsdn_wasm_numeric(cases[i].from_f32, of_float((float)values[v]), 0, &narrow),
+                             trap);
+            assert_int_equal(dsdn_wasm_numeric(cases[i].from_f64, of_double(values[v]), 0, &wide), trap);
+        }
+        assert_true(narrow == cases[i].half_limit && wide == narrow);
+    }
+}
+
+static void zero_times_infinity_is_nan_in_either_order(void **unused)
+{
+    const uint64_t factors[] = {0, of_double(INFINITY)};
+    uint64_t product;
+    (void)unused;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(dsdn_wasm_numeric(DSDN_WASM_f64_mul, factors[i], factors[1 - i], &product), 0);
+        assert_int_equal(product, of_double(NAN));
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(as_the_processor)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(as_the_processor),
+        cmocka_unit_test(truncation_traps_outside_the_range_of_its_result),
+        cmocka_unit_test(zero_times_infinity_is_nan_in_either_order),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
