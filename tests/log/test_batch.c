@@ -740,15 +740,46 @@ static void noise(void **state)
     }
 }
 
+static void every_group_of_a_large_certificate_is_verified(void **unused)
+{
+    enum { MOST = DSDN_QUORUM_MEMBER_MAX, SIGNERS = 70, LEN = 6 + MOST / 8 + 64 * SIGNERS };
+    static const uint8_t *signatures[MOST + 1], zeros[32];
+    static uint8_t members[32 * (MOST + 1)], bytes[LEN + 1];
+    uint8_t message[32], signature[64];
+    struct dsdn_sign_key key;
+    struct dsdn_certificate c;
+    (void)unused;
+    make_key(&key, 1);
+    dsdn_certificate_message(zeros, 0, 0, zeros, message);
+    dsdn_sign(&key, message, signature);
+    for (size_t i = 0; i < SIGNERS; i++) {
+        signatures[i] = signature;
+        memcpy(members + 32 * i, key.public_key, 32);
+    }
+    assert_int_equal(dsdn_certificate_encode(0, signatures, MOST + 1, bytes, LEN + 1), 0);
+    assert_int_equal(dsdn_certificate_encode(0, signatures, MOST, bytes, LEN), LEN);
+    size_t len = dsdn_certificate_encode(0, signatures, SIGNERS, bytes, LEN);
+    assert_int_equal(dsdn_certificate_decode(bytes, len, &c, NULL), DSDN_OK);
+#define VERIFY(n) dsdn_certificate_verify(&c, members, n, 67, zeros, 0, zeros, NULL, NULL)
+    assert_int_equal(VERIFY(SIGNERS), DSDN_OK);
+    assert_int_equal(VERIFY(SIGNERS + 1), DSDN_E_SIGNATURE);
+    for (size_t back = 1; back <= SIGNERS; back += SIGNERS - 1) {
+        bytes[len - 64 * back] ^= 1;
+        assert_int_equal(VERIFY(SIGNERS), DSDN_E_SIGNATURE);
+        bytes[len - 64 * back] ^= 1;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(golden_encode),    cmocka_unit_test(golden_decode),
-        cmocka_unit_test(cut_short),        cmocka_unit_test(any_byte_changed),
-        cmocka_unit_test(bundle_rules),     cmocka_unit_test(header_bounds),
-        cmocka_unit_test(round_trips),      cmocka_unit_test(builder_refuses),
-        cmocka_unit_test(direct),           cmocka_unit_test(certificate_threshold),
-        cmocka_unit_test(quorum_needs), cmocka_unit_test(certificate_form), cmocka_unit_test(noise),
+        cmocka_unit_test(golden_encode), cmocka_unit_test(golden_decode),
+        cmocka_unit_test(cut_short),     cmocka_unit_test(any_byte_changed),
+        cmocka_unit_test(bundle_rules),  cmocka_unit_test(header_bounds),
+        cmocka_unit_test(round_trips),   cmocka_unit_test(builder_refuses),
+        cmocka_unit_test(direct),        cmocka_unit_test(certificate_threshold),
+        cmocka_unit_test(quorum_needs),  cmocka_unit_test(certificate_form),
+        cmocka_unit_test(noise),         cmocka_unit_test(every_group_of_a_large_certificate_is_verified),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

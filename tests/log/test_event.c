@@ -374,14 +374,42 @@ static void test_generator(void **state)
     assert_int_equal(dsdn_random_payload(&r, desc, 1, out, 100, &len, NULL), DSDN_E_TOO_LARGE);
 }
 
+static void test_a_list_has_exactly_the_bytes_of_its_items(void **unused)
+{
+    static const uint8_t zeros[64];
+    static const struct {
+        struct dsdn_list hashes, pairs;
+    } cases[] = {{{zeros, 1, 32}, {zeros, 1, 3}},
+                 {.hashes = {zeros, 0, 1}},
+                 {.hashes = {zeros, 1, 33}},
+                 {.pairs = {zeros, 1, 4}}};
+    struct kinds_ev_everything e = {
+        .an_id = zeros, .a_hash = zeros, .an_addr = zeros, .a_sig = zeros, .a_ns = zeros};
+    uint8_t out[1024];
+    uint32_t len;
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        e.hashes = cases[i].hashes;
+        e.pairs = cases[i].pairs;
+        int rc = dsdn_event_encode(&kinds_event_table.events[kinds_EVENT_everything], 1, &e, out, sizeof out,
+                                   &len, NULL);
+        assert_int_equal(rc == DSDN_OK, i == 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),      cmocka_unit_test(test_cut_and_extended),
-        cmocka_unit_test(test_one_encoding),    cmocka_unit_test(test_tight_buffer),
-        cmocka_unit_test(test_node_registered), cmocka_unit_test(test_upcast),
-        cmocka_unit_test(test_not_canonical),   cmocka_unit_test(test_encoder_bounds),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_cut_and_extended),
+        cmocka_unit_test(test_one_encoding),
+        cmocka_unit_test(test_tight_buffer),
+        cmocka_unit_test(test_node_registered),
+        cmocka_unit_test(test_upcast),
+        cmocka_unit_test(test_not_canonical),
+        cmocka_unit_test(test_encoder_bounds),
         cmocka_unit_test(test_generator),
+        cmocka_unit_test(test_a_list_has_exactly_the_bytes_of_its_items),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

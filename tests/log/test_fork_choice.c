@@ -618,6 +618,9 @@ static void test_signer(void **unused)
     assert_int_equal(dsdn_signer_may(DSDN_SIGNER_AUTHORITY, &lock, &new, &facts), DSDN_SIGN_LOCK);
     assert_int_equal(dsdn_signer_may(DSDN_SIGNER_WITNESS, &lock, &new, &facts), DSDN_SIGN_REFUSE);
     assert_int_equal(dsdn_signer_may(DSDN_SIGNER_WITNESS, &lock, &old, &facts), DSDN_SIGN_RESEND);
+    lock.sequence++;
+    assert_int_equal(dsdn_signer_may(DSDN_SIGNER_AUTHORITY, &lock, &new, &facts), DSDN_SIGN_REFUSE);
+    lock.sequence--;
     facts.old_included = true;
     assert_int_equal(dsdn_signer_may(DSDN_SIGNER_AUTHORITY, &lock, &new, &facts), DSDN_SIGN_REFUSE);
     facts = good;

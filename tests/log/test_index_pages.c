@@ -159,6 +159,10 @@ static const struct {
     {ROW_OVERFLOW, 6, "a bad overflow page"},
     {ROW_OVERFLOW + FLAGS, 2, "a bad overflow page"},
     {ROW_OVERFLOW + LOWER, 2, "a bad overflow page"},
+    {ROW_OVERFLOW + LOWER, 0, "a bad overflow page"},
+    {LEFT + FLAGS, 1, "a bad page header"},
+    {LEFT + UPPER, PAGE, "a row outside its page"},
+    {RIGHT + NODE_1, 4 * PAGE, "an overflow page is used twice"},
 };
 
 static void test_each_rule(void **state)
@@ -173,6 +177,13 @@ static void test_each_rule(void **state)
         int rc = dsdn_index_check_file(path.text, &error);
         if (changes[i].message ? !rc || !strstr(error.message, changes[i].message) : rc != DSDN_OK)
             fail_msg("case %zu: %s %s", i, dsdn_error_name(rc), error.message);
+    }
+    make_file();
+    dsdn_store64(file + META_PAGE + ROW_TREE + ROOT, UINT64_MAX); /* a tree with a depth but no root */
+    put(META_PAGE + ROW_TREE + ENTRIES, 0);
+    for (size_t len = 0; len <= sizeof file; len += sizeof file) { /* LMDB initialises an empty file */
+        spew(path.text, file, len);
+        assert_int_equal(dsdn_index_check_file(path.text, NULL) == DSDN_OK, len == 0);
     }
     scratch_remove(&dir);
 }

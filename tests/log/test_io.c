@@ -257,6 +257,36 @@ static void test_an_error_keeps_its_first_location(void **state)
     assert_string_equal(text, "IO: next");
 }
 
+static void test_a_pipe_is_read_without_offsets(void **unused)
+{
+    int ends[2];
+    char got[3];
+    (void)unused;
+    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(write(ends[1], "ab", 3), 3);
+    assert_int_equal(dsdn_io_read_at(&dsdn_io_system, ends[0], got, 3, 0, "pipe", NULL), DSDN_OK);
+    assert_string_equal(got, "ab");
+    close(ends[0]);
+    close(ends[1]);
+}
+
+static void test_a_path_that_is_too_long_is_not_shortened(void **unused)
+{
+    char path[PATH_MAX + 3];
+    (void)unused;
+    (void)snprintf(path, sizeof path, "%0*d/a", PATH_MAX, 0);
+    assert_int_equal(dsdn_io_sync_parent(&dsdn_io_system, path, NULL), DSDN_E_USAGE);
+    path[PATH_MAX - strlen(".tmp")] = 0;
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, path, "", 0, NULL), DSDN_E_USAGE);
+}
+
+static void test_an_unknown_code_has_a_text(void **unused)
+{
+    (void)unused;
+    assert_string_equal(dsdn_error_text(9999), "unknown error");
+    assert_string_equal(dsdn_error_advice(9999), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +298,9 @@ int main(void)
         cmocka_unit_test(test_the_limit_of_a_file_of_known_or_unknown_size),
         cmocka_unit_test(test_system_errors_get_their_codes),
         cmocka_unit_test(test_an_error_keeps_its_first_location),
+        cmocka_unit_test(test_a_pipe_is_read_without_offsets),
+        cmocka_unit_test(test_a_path_that_is_too_long_is_not_shortened),
+        cmocka_unit_test(test_an_unknown_code_has_a_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

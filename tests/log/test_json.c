@@ -264,6 +264,9 @@ static void test_refused(void **state)
     refused(r, "\"eu-\\\"1\"", "7", "payload.zone: expected a string");
     refused(r, "\"1111", "\"11", "payload.node_id: expected 64 hex digits in quotes");
     refused(r, "\"1111", "\"111g", "payload.node_id: expected 64 hex digits in quotes");
+    refused(r, "\"1111", "\"0X1111", "64 hex digits in quotes, without 0x");
+    refused(r, "\"type\":\"NodeRegistered\",", "", "event: expected {");
+    refused(r, "\"NodeRegistered\"", "7", "type: no event type of catalogue");
     refused(r, "\"payload\":{", "\"payload\":[{", "JSON line 1");
 
     static const char changed[] =

@@ -219,6 +219,11 @@ static void test_truncated_and_changed_replies(void **state)
         assert_null(dsdn_agent_read_signature((struct dsdn_view){signature, sizeof signature}));
         signature[at]--;
     }
+    for (size_t at = 4; at <= 23; at += 19) { /* the lengths of the blob and of its value */
+        signature[at]--;
+        assert_null(dsdn_agent_read_signature((struct dsdn_view){signature, sizeof signature}));
+        signature[at]++;
+    }
 }
 
 static int reported_code;

@@ -52,6 +52,8 @@ static void plain_text(void **state)
         {TEXT("\xD0\xCF\x11\xE0"), NULL, "an office document"},
         {TEXT("%PDF-"), NULL, "a PDF"},
         {TEXT("\0\0\xFE\xFF"), NULL, "UTF-32"},
+        {TEXT("a\0x\0y\0z\0"), "axyz", NULL},
+        {TEXT("a\0\0\1y\0z\0"), "a\xC4\x80yz", NULL},
         {TEXT("\xFF\xFE"
               "a\0\x3D\xD8"),
          NULL, "line 1 is not valid UTF-8"}, /* half of one */
@@ -312,6 +314,23 @@ static void test_where_a_choice_ends(void **state)
     assert_false(dsdn_choice_name(doc, 20, &name));
     assert_false(dsdn_choice_name("0 = none, 1 = all", 0, &name));
     assert_false(dsdn_choice_name("1st, 2nd", 1, &name));
+    assert_true(dsdn_choice_number("0 up to 1,000, 1 more", "up to 1,000", 11, &(uint64_t){0}));
+    assert_false(dsdn_choice_number("no list", "list", 4, &(uint64_t){0}));
+}
+
+static void test_only_a_pair_of_quotes_is_removed(void **unused)
+{
+    static const struct {
+        const char *text;
+        size_t len;
+    } cases[] = {{"'a", 2}, {"a'", 2}, {"'", 1}, {"''", 0}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *text = cases[i].text;
+        size_t len = strlen(text);
+        dsdn_typed_value(&text, &len);
+        assert_int_equal(len, cases[i].len);
+    }
 }
 
 int main(void)
@@ -328,6 +347,7 @@ int main(void)
         cmocka_unit_test(test_pipes_are_kept_up_to_their_limit),
         cmocka_unit_test(test_suggestions),
         cmocka_unit_test(test_where_a_choice_ends),
+        cmocka_unit_test(test_only_a_pair_of_quotes_is_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

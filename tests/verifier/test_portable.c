@@ -298,15 +298,29 @@ static void test_every_literal_length_code(void **state)
     free(decoder);
 }
 
+static void test_a_truncated_frame_has_no_length(void **unused)
+{
+    /* a header with a window and a length, one raw block, and a checksum */
+    static const uint8_t bytes[] = {0x28, 0xb5, 0x2f, 0xfd, 0x84, 0, 1, 0, 0, 0, 9, 0, 0, 'x', 0, 0, 0, 0};
+    (void)unused;
+    for (size_t len = 0; len <= sizeof bytes; len++) {
+        assert_int_equal(unzstd_content_len(bytes, len), len < 10 ? UINT64_MAX : 1);
+        assert_int_equal(unzstd_frame_len(bytes, len), len < sizeof bytes ? UNZSTD_INVALID : len);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_hashes),
-                                       cmocka_unit_test(test_scalars),
-                                       cmocka_unit_test(test_base64),
-                                       cmocka_unit_test(test_frames_of_libzstd),
-                                       cmocka_unit_test(test_damaged_frames),
-                                       cmocka_unit_test(test_frames_at_the_limits),
-                                       cmocka_unit_test(test_every_match_length_code),
-                                       cmocka_unit_test(test_every_literal_length_code)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_hashes),
+        cmocka_unit_test(test_scalars),
+        cmocka_unit_test(test_base64),
+        cmocka_unit_test(test_frames_of_libzstd),
+        cmocka_unit_test(test_damaged_frames),
+        cmocka_unit_test(test_frames_at_the_limits),
+        cmocka_unit_test(test_every_match_length_code),
+        cmocka_unit_test(test_every_literal_length_code),
+        cmocka_unit_test(test_a_truncated_frame_has_no_length),
+    };
     return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }
