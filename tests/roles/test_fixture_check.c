@@ -237,6 +237,75 @@ static void every_allocation_may_fail(void **state)
     dsdn_story_close(&s);
 }
 
+/* ---- reports ---- */
+
+static void a_minimized_story_keeps_only_what_its_failure_needs(void **unused)
+{
+#define FAILING "  bundle author=olga nonce=2\n    event NodeDeregistered {\n\"node_id\": \"$node1\"}"
+    static const char story[] =
+        BEGIN "batch\n\tbundle author=olga nonce=1\n\t\tevent NodeDeregistered gives=NODE_UNKNOWN "
+              "{\"node_id\": \"$node2\"}\n\n# a remark\nbatch\n" FAILING;
+    static const char *const passing[] = {BEGIN "batch\n", "nonsense", ""};
+    struct path directory = scratch_make(), file = sub(&directory, "story.txt");
+    struct dsdn_text out;
+    (void)unused;
+    dsdn_text_init(&out, DSDN_FIXTURE_MAX, 0);
+    for (size_t i = 0; i < sizeof passing / sizeof *passing; i++) {
+        spew(file.text, (const uint8_t *)passing[i], strlen(passing[i]));
+        assert_int_equal(dsdn_fixture_minimize(&dsdn_catalogue, directory.text, &out, NULL),
+                         DSDN_E_NOT_FOUND);
+    }
+    spew(file.text, (const uint8_t *)story, sizeof story - 1);
+    assert_int_equal(dsdn_fixture_minimize(&dsdn_catalogue, directory.text, &out, NULL), DSDN_OK);
+    assert_string_equal(out.bytes, "title t\nwhy w\nkeys olga node1 node2\nbatch\n" FAILING "\n");
+    dsdn_text_free(&out);
+    scratch_remove(&directory);
+}
+
+static void a_difference_is_shown_with_its_line_and_section(void **unused)
+{
+#define ZONE "\ntable coordinator.zone\n{\"name\":\"z\""
+    static const char *const cases[][3] = {
+        {"a\n", "a\nb\n", "@@ line 2 @@ genesis\n+b\n"},
+        {"refused 1\nb\n", "refused 1\n", "@@ line 2 @@ refused 1\n-b\n"},
+        {"a\n", "a", "@@ line 1 @@ genesis\n-a\n+a\n"},
+        {ZONE "}\n", ZONE ",\"node_cnt\":1}\n", "  node_cnt: (not set) -> 1\n"},
+        {ZONE ",\"node_cnt\":1}\n", ZONE "}\n", "  node_cnt: 1 -> (not set)\n"}};
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_story s;
+    struct dsdn_text report;
+    (void)unused;
+    compile_good(&s, BEGIN "batch\n");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_word recorded = {cases[i][0], strlen(cases[i][0])},
+                               played = {cases[i][1], strlen(cases[i][1])};
+        dsdn_text_init(&report, DSDN_FIXTURE_MAX, 0);
+        assert_int_equal(dsdn_story_compare(&s, "straight", recorded, played, &report, &error), DSDN_E_ROOT);
+        assert_true(strstr(report.bytes, cases[i][2]) && strstr(error.message, "bless"));
+        assert_int_equal(dsdn_story_compare(&s, "doubled", recorded, played, NULL, &error), DSDN_E_ROOT);
+        assert_null(strstr(error.message, "bless"));
+        dsdn_text_free(&report);
+    }
+    dsdn_story_close(&s);
+}
+
+static void checkpoints_of_a_check_go_to_tmpdir(void **unused)
+{
+    struct path directory = scratch_make();
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    const char *before = getenv("TMPDIR");
+    char *saved = strdup(before ? before : "/tmp");
+    (void)unused;
+    assert_int_equal(setenv("TMPDIR", sub(&directory, "absent").text, 1), 0);
+    assert_int_equal(record_and_check(&directory, BEGIN "batch\n", &error), DSDN_E_IO);
+    assert_int_equal(setenv("TMPDIR", directory.text, 1), 0);
+    assert_int_equal(record_and_check(&directory, BEGIN "batch\n", &error), DSDN_OK);
+    assert_int_equal(scratch_count(directory.text), 2);
+    assert_int_equal(setenv("TMPDIR", saved, 1), 0);
+    free(saved);
+    scratch_remove(&directory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +314,9 @@ int main(void)
         cmocka_unit_test(check_notices_what_depends_on_the_cut),
         cmocka_unit_test(stories_reach_every_code_and_stand_in_the_readme),
         cmocka_unit_test(every_allocation_may_fail),
+        cmocka_unit_test(a_minimized_story_keeps_only_what_its_failure_needs),
+        cmocka_unit_test(a_difference_is_shown_with_its_line_and_section),
+        cmocka_unit_test(checkpoints_of_a_check_go_to_tmpdir),
     };
     struct dsdn_error error = DSDN_ERROR_INIT;
     return dsdn_sign_self_test(&error) || cmocka_run_group_tests(tests, NULL, NULL);

@@ -187,6 +187,9 @@ static void malformed_statements_are_refused(void **unused)
 {
     static const char *const cases[][2] = {
         {BEGIN "run 0", "write run"},
+        {BEGIN "source %tls", "expected one name"},
+        {BEGIN "workload w olga 1", "write `workload"},
+        {BEGIN "defaults Nothing {}", "Nothing"},
         {BEGIN "run 1h every=0", "write run"},
         {BEGIN "run 1h each=1m", "write run"},
         {BEGIN "run 1h every=1m now", "write run"},
@@ -230,7 +233,7 @@ static void a_refusal_must_be_at_the_stated_position(void **unused)
     BEGIN "run 25s every=10s\nbundle author=olga nonce=1\n" LEAVES LEAVES                                    \
           "batch name=b hold\nbundle author=olga nonce=2\n" LEAVES                                           \
           "frame 0901 01 01 00\ndeliver b refused=MALFORMED at=" at "\n"
-    static const char *const wrong[] = {REFUSED_AT("1.1"), REFUSED_AT("0.0")};
+    static const char *const wrong[] = {REFUSED_AT("1.1"), REFUSED_AT("0.0"), REFUSED_AT("0.2")};
     struct path directory = scratch_make();
     struct dsdn_error error = DSDN_ERROR_INIT;
     (void)unused;
@@ -294,6 +297,141 @@ static void each_way_exposes_its_kind_of_faulty_reducer(void **unused)
     scratch_remove(&directory);
 }
 
+/* The last line is refused.  Each pattern marks one part as [right/wrong], and compiles with the right one.
+ */
+static void assert_patterns(const char *before, const char *const *patterns, size_t cnt, const char *after)
+{
+    for (size_t i = 0; i < cnt; i++) {
+        const char *left = strchr(patterns[i], '['), *slash = strchr(left, '/'), *right = strchr(slash, ']');
+        for (int wrong = 0; wrong < 2; wrong++) {
+            const char *from = wrong ? slash + 1 : left + 1, *to = wrong ? right : slash;
+            char story[512], line[32];
+            unsigned lines = 0;
+            (void)snprintf(story, sizeof story, BEGIN "%s%.*s%.*s%s%s\nstop", before,
+                           (int)(left - patterns[i]), patterns[i], (int)(to - from), from, right + 1, after);
+            for (const char *at = story; *at; at++) lines += *at == '\n';
+            (void)snprintf(line, sizeof line, "line %u:", lines);
+            assert_compilation(story, wrong ? line : "unknown statement: \"stop\"");
+        }
+    }
+}
+
+static void each_part_of_a_statement_is_checked(void **unused)
+{
+    static const char *const network[] = {"recut [no: ab/]",
+                                          "recut no: [a/]",
+                                          "tree t repeat=[1024/x]",
+                                          "tree t repeat=[1024/0]",
+                                          "primary mock [start=1/]",
+                                          "primary mock start=[1/]",
+                                          "primary mock [start/begin]=1",
+                                          "parameter ban_ms [5000/]",
+                                          "parameter ban_ms [5000/x]",
+                                          "founders [1 of olga/]",
+                                          "founders [1/65] of olga",
+                                          "founders 1 [of olga/]",
+                                          "founders 1 [of/in] olga",
+                                          "validators olga\nstake olga [1/]",
+                                          "account olga [1/]",
+                                          "account olga 1 pool=[1/x]",
+                                          "account olga 1 vest=0[,1,2/]",
+                                          "account olga 1 vest=[0/x],1,2",
+                                          "account olga 1 vest=0,[1/x],2",
+                                          "account olga 1 vest=0,1,[2/x]",
+                                          "committee olga [of olga/]",
+                                          "committee olga 1 [of olga/]",
+                                          "quorum [255/256]% olga",
+                                          "keys a[z/~]",
+                                          "keys[\t/_]a"};
+    static const char *const steps[] = {"batch name=[a/]",
+                                        "batch refused=[CHAIN/]",
+                                        "batch at=[1/x]",
+                                        "batch origin=[1/x]",
+                                        "batch origin_time=[1/x]",
+                                        "batch origin_hash=%[tls/x]",
+                                        "batch cursor=[1/x].1",
+                                        "batch epoch=[1/x]",
+                                        "batch sequence=[1/x]",
+                                        "batch genesis=%[tls/x]",
+                                        "batch body_hash=%[tls/x]",
+                                        "batch bundles=[1/x]",
+                                        "batch [hold/x]",
+                                        "run [1s/]",
+                                        "run [1s/x]",
+                                        "run 1s every=[1s/]",
+                                        "run 1s every=[1s/x]",
+                                        "damage [cut=1/]",
+                                        "damage cut=[1/]",
+                                        "damage cut=[1/x]",
+                                        "damage byte=header+[1/x]",
+                                        "damage byte=1 xor=[01/011]",
+                                        "damage byte=1 [xor/and]=01",
+                                        "damage byte=1 xor=[01/zz]",
+                                        "damage append=[aa/zz]",
+                                        "damage [append/extend]=aa",
+                                        "damage append=[aa/]",
+                                        "expect node [$olga/$x]",
+                                        "expect node $olga {\"status_ms\": \"@[1s/x]\"}",
+                                        "expect node $olga {\"status\": [1/true]}",
+                                        "expect supply {\"treasury\": \"[1u/]\"}"};
+    static const char *const bundles[] = {
+        "signer=[nobody/x]", "nonce=[1/x]", "until=[1/x]",  "kind=[pool/x]", "scheme=[1/x]",
+        "genesis=%[tls/x]",  "count=[1/x]", "length=[1/x]", "name=[a/]",     "gives=[OK/x]"};
+    (void)unused;
+    assert_patterns("", network, COUNT_OF(network), "");
+    assert_patterns("batch\n", steps, COUNT_OF(steps), "");
+    assert_patterns("batch\nbundle ", bundles, COUNT_OF(bundles), "");
+    assert_compilation(BEGIN "keys\u00A0a", "non-breaking space");
+    assert_compilation("title\n", "line 1:");
+}
+
+static void each_part_of_a_payload_is_checked(void **unused)
+{
+    static const char *const words[] = {"u16:[1/x]",
+                                        "%tree.leaf.[1/x]",
+                                        "%[tree/x].root",
+                                        "%tree.[leaf/node].1",
+                                        "%tree.leaf[.1/]",
+                                        "path:tree[:1/]",
+                                        "path:[tree/x]:1",
+                                        "path:tree:[1/x]",
+                                        "served:olga:%[tls/x]:1:%tls",
+                                        "served:olga:%tls:[1/x]:%tls",
+                                        "served:olga:%tls:429496729[5/6]:%tls",
+                                        "served:olga:%tls:1:%[tls/x]",
+                                        "vote:[olga/x]:1:1:%tls",
+                                        "vote:olga:[1/x]:1:%tls",
+                                        "vote:olga:429496729[5/6]:1:%tls",
+                                        "vote:olga:1:[1/x]:%tls",
+                                        "vote:olga:1:1:%[tls/x]",
+                                        "vote:olga:1:1:%tls:[wrong/x]",
+                                        "vote:olga:1:1:%tls[/:1:2:3:4:5]",
+                                        "twice:olga:[1/x]:1:%tls:%tls",
+                                        "twice:olga:429496729[5/6]:1:%tls:%tls",
+                                        "twice:olga:1:[1/x]:%tls:%tls",
+                                        "twice:olga:1:1:%[tls/x]:%tls",
+                                        "twice:olga:1:1:%tls:%[tls/x]",
+                                        "headers:[olga/x]:1:1:olga:olga",
+                                        "headers:olga:[1/x]:1:olga:olga",
+                                        "headers:olga:429496729[5/6]:1:olga:olga",
+                                        "headers:olga:1:[1/x]:olga:olga",
+                                        "headers:olga:1:1:olga:[nobody/x]",
+                                        "headers:olga:1:1:olga:olga:[wrong/x]"};
+    static const char *const events[] = {
+        "ParamChanged v[1/x] {}",
+        "ParamChanged v[1/] {}",
+        "ParamChanged {\"key\"\t: \"op:$[olga/x]\"}",
+        "ParamChanged {\"new_value\": -[1/99999999999999999999]}",
+        "NodeStatusSet {\"node_id\": \"$olga\", \"until\": \"@[1s/x]\"}",
+        "ReplicaAdded {\"node\": \"$olga\", \"proof_path\": \"path:[tree/x]:1\"}",
+        "ReplicaAdded proves=tree {\"node\": \"$olga\", \"chunk\": \"%[tls/x]\"}",
+        "ClaimSubmitted proves=[tree/] {\"receipt\": \"%tls\"}"};
+    (void)unused;
+    assert_patterns("batch\nauthority\nevent SlashEvidenceSubmitted {\"target\": \"$olga\", \"evidence\": \"",
+                    words, COUNT_OF(words), "\"}");
+    assert_patterns("batch\nauthority\nevent ", events, COUNT_OF(events), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +446,8 @@ int main(void)
         cmocka_unit_test(malformed_statements_are_refused),
         cmocka_unit_test(a_refusal_must_be_at_the_stated_position),
         cmocka_unit_test(each_way_exposes_its_kind_of_faulty_reducer),
+        cmocka_unit_test(each_part_of_a_statement_is_checked),
+        cmocka_unit_test(each_part_of_a_payload_is_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * written by hand. */
 #include "tests/support/rules_rig.h"
 
+#include "log/frost.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
@@ -9,6 +10,7 @@
 #include "roles/committee/rotation.h"
 #include "roles/delegation/queries.h"
 #include "roles/disputes/queries.h"
+#include "roles/disputes/word.h"
 #include "roles/duty/duty.h"
 #include "roles/economy/economy.h"
 #include "roles/gas/queries.h"
@@ -517,6 +519,42 @@ static void a_deadline_without_its_row_changes_nothing(void **unused)
     }
 }
 
+/* Whether a member's message of network G for batch 5 of epoch 7 is evidence about this header. */
+static bool is_evidence(const struct dsdn_header *header)
+{
+    uint8_t m[DSDN_WORD_FIXED + DSDN_HEADER_LEN] = {
+        'D', 'S', 'D', 'M', 1, 6, DSDN_WORD_BATCH, [44] = 7, [52] = 5, [DSDN_WORD_LEN] = DSDN_HEADER_LEN};
+    const uint8_t *at = m;
+    struct dsdn_dispute_word word;
+    memset(m + 12, 'G', 32);
+    dsdn_header_encode(header, m + DSDN_WORD_FIXED);
+    dsdn_batch_message(m + DSDN_WORD_FIXED, m + 68);
+    dsdn_sha256(m + 196, 64, m + 100);
+    return dsdn_dispute_word_read(KEY_OF('G'), &at, m + sizeof m, &word);
+}
+
+static void a_signed_header_has_the_network_epoch_and_sequence_of_its_message(void **unused)
+{
+    struct dsdn_header h = {.genesis = ID('G'), .committee_epoch = 7, .sequence = 5};
+    (void)unused;
+    assert_true(is_evidence(&h));
+    WITH(h.genesis[31], 0, is_evidence(&h), false);
+    WITH(h.committee_epoch, 8, is_evidence(&h), false);
+    WITH(h.sequence, 6, is_evidence(&h), false);
+}
+
+static void a_list_of_signers_is_no_longer_than_the_largest_committee(void **unused)
+{
+    static const uint8_t signers[(DSDN_FROST_MEMBERS_MAX + 1) * DSDN_WORD_SIGNER_LEN];
+    uint8_t message[DSDN_WORD_LEN];
+    (void)unused;
+    for (size_t fits = 0; fits < 2; fits++) {
+        const struct dsdn_view list = {signers, sizeof signers - fits * DSDN_WORD_SIGNER_LEN};
+        dsdn_sha256(list.bytes, list.len, message + 228);
+        assert_int_equal(dsdn_dispute_word_list(&(struct dsdn_dispute_word){.message = message}, list), fits);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -549,6 +587,8 @@ int main(void)
         TEST(no_kind_of_money_wraps_the_supply_or_exists_without_one),
         TEST(the_audit_adds_up_the_withdrawals_of_each_stake),
         TEST(a_deadline_without_its_row_changes_nothing),
+        TEST(a_signed_header_has_the_network_epoch_and_sequence_of_its_message),
+        TEST(a_list_of_signers_is_no_longer_than_the_largest_committee),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

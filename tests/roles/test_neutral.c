@@ -231,12 +231,52 @@ static void each_fixed_byte_is_checked(void **unused)
     assert_int_equal(import_file(2), DSDN_E_TRUNCATED);
 }
 
+static void a_record_can_be_too_short_and_a_file_empty(void **unused)
+{
+    (void)unused;
+    for (enum type type = NODE; type <= CHUNK; type++) {
+        file_begin();
+        append(type, 0)[type == NODE ? 44 : 74] = 1;
+        assert_int_equal(import_file(1), DSDN_E_MALFORMED);
+        file.bytes[NEUTRAL_FILE_HEADER] = 20 + 32;
+        assert_int_equal(import_file(1), DSDN_E_MALFORMED);
+        assert_non_null(strstr(got.error.message, "violates the bench format"));
+    }
+    file_begin();
+    assert_true(import_file(1) == DSDN_OK && got.batches == 0);
+}
+
+static void only_an_imported_log_exports_a_header(void **unused)
+{
+    uint8_t header[NEUTRAL_FILE_HEADER];
+    struct dsdn_genesis genesis;
+    struct dsdn_sign_key key;
+    (void)unused;
+    file_begin();
+    append(ADD, 0);
+    assert_int_equal(neutral_genesis(file.bytes, &genesis, &key, NULL), DSDN_OK);
+    assert_int_equal(neutral_export_header(&genesis, header, NULL), DSDN_OK);
+    assert_memory_equal(header, file.bytes, sizeof header);
+    struct dsdn_genesis others[] = {genesis, genesis, genesis, genesis};
+    others[0].event.network_id.len--;
+    others[1].event.network_id.bytes = header;
+    others[2].event.profile.len--;
+    others[3].event.profile.len++;
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_int_equal(neutral_export_header(&others[i], header, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(neutral_import(-1, "closed", header, &genesis, &key, 1, take_batch, NULL, NULL),
+                     DSDN_E_IO);
+    dsdn_genesis_free(&genesis);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_digest_is_that_of_the_model),
         cmocka_unit_test(records_have_the_length_of_their_type),
         cmocka_unit_test(each_fixed_byte_is_checked),
+        cmocka_unit_test(a_record_can_be_too_short_and_a_file_empty),
+        cmocka_unit_test(only_an_imported_log_exports_a_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -348,6 +348,22 @@ static int setup(void **state)
     return 0;
 }
 
+static void test_the_tables_fill_the_declared_length(void **state)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint8_t *copy = calloc(1, len + 1);
+    (void)state;
+    assert_non_null(copy);
+    for (size_t declared = len - 1; declared <= len + 1; declared += 2) {
+        memcpy(copy, bytes, len);
+        dsdn_store64(copy + 16, declared);
+        reseal(copy, declared);
+        assert_int_equal(restore(copy, declared, false, &error), DSDN_E_MALFORMED);
+        assert_non_null(strstr(error.message, "the header declares"));
+    }
+    free(copy);
+}
+
 static int teardown(void **state)
 {
     (void)state;
@@ -365,6 +381,13 @@ static void test_every_fact_of_the_header_is_that_of_the_head_row(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++)
         hostile32(offsets[i], 0x01020304, DSDN_E_MALFORMED);
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(dsdn_engine_state_for_restore(engine), 0);
+    head->sequence = head->event_count = head->time_ms = head->origin_height = 5;
+    free(bytes);
+    export();
+    for (size_t at = 24; at <= 48; at += 8)
+        for (uint32_t value = 4; value <= 6; value++)
+            hostile32(at, value, value == 5 ? DSDN_OK : DSDN_E_MALFORMED);
 }
 
 static void test_names_and_reserved_bytes(void **state)
@@ -395,6 +418,7 @@ static void test_directory_entries(void **state)
     hostile(last + 24, "\0", 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);         /* lengths of keys */
     hostile(last + 24, "\0\1", 2, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
     hostile(last + 24, "\37", 1, foreign, foreign);
+    hostile(last + 24, "\41", 1, foreign, foreign);
     hostile(last + 26, &(uint8_t){(uint8_t)(bytes[last + 26] + 1)}, 1, DSDN_E_MALFORMED, DSDN_E_MALFORMED);
     hostile32(at.blocks, 0, DSDN_E_TOO_LARGE);
     hostile32(at.blocks, 262144, DSDN_E_MALFORMED);
@@ -421,6 +445,17 @@ static void test_a_table_of_another_id_or_role(void **state)
             tables[1].role++;
         else
             tables[1].id++;
+        catalogue = &other;
+        int rc = restore(bytes, len, false, NULL);
+        catalogue = &fixture_neutral;
+        assert_int_equal(rc, dsdn_load32(bytes + 8) == 1 ? DSDN_E_FORMAT : DSDN_E_MALFORMED);
+    }
+    struct dsdn_table_desc lower[2] = {fixture_neutral.tables[0], fixture_neutral.tables[1]};
+    struct dsdn_catalogue other = fixture_neutral;
+    other.tables = lower;
+    for (int change = 0; change < 2; change++) {
+        lower[0] = fixture_neutral.tables[0];
+        --*(change ? &lower[0].role : &lower[0].id);
         catalogue = &other;
         int rc = restore(bytes, len, false, NULL);
         catalogue = &fixture_neutral;
@@ -469,6 +504,7 @@ int main(void)
         cmocka_unit_test_setup(test_every_fact_of_the_header_is_that_of_the_head_row, setup),
         cmocka_unit_test_setup(test_names_and_reserved_bytes, setup),
         cmocka_unit_test_setup(test_directory_entries, setup),
+        cmocka_unit_test_setup(test_the_tables_fill_the_declared_length, setup),
         cmocka_unit_test_setup(test_rows_must_fit_their_block, setup),
         cmocka_unit_test_setup(test_genesis_and_block_size_belong_to_the_rows, setup),
         cmocka_unit_test_setup(test_a_table_of_another_id_or_role, setup),

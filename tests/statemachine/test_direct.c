@@ -243,6 +243,8 @@ static void test_what_is_not_queued(void **state)
         {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_AT_NONCE, 1, DSDN_E_SIGNATURE},
         {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_LEN + 1, 0x40, DSDN_E_TYPE_DISABLED},
         {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_LEN + 2, 2, DSDN_E_TYPE_DISABLED},
+        {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_LEN + 2, 1, DSDN_E_TYPE_DISABLED},
+        {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_AT_EVENT_COUNT, 3, DSDN_E_MALFORMED},
         {DSDN_DIRECT_PREFIX + DSDN_BUNDLE_LEN + 3, 1, DSDN_E_MALFORMED},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -258,6 +260,8 @@ static void test_what_is_not_queued(void **state)
     for (blob_len = 0; blob_len < len; blob_len++) assert_int_not_equal(add(&c, 102, 0, true), 0);
     blob_len = DSDN_DIRECT_MAX + 1;
     assert_int_equal(add(&c, 102, 0, true), DSDN_E_TOO_LARGE);
+    blob_len--;
+    assert_int_equal(add(&c, 102, 0, true), DSDN_E_MALFORMED);
     blob_len = len;
     assert_int_equal(queue.cnt, 1);
 

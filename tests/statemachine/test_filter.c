@@ -118,6 +118,15 @@ static void test_matches(void **state)
         {"index == -0", 0, 1},
         {"bundle == 1", 1, 0},
         {"event == 0", 1, 1},
+        {"event == 1", 0, 0},
+        {"place != 5.1.0", 0, 1},
+        {"payload.role == Validator", 0, 0},
+        {"payload.role != 'storage and compute'", 0, 0},
+        {"payload.node_class == Reguler", 0, 0},
+        {"payload.role == 1 && payload.capacity_gb == 4096", 1, 0},
+        {"payload.zone > ''", 1, 0},
+        {"payload.label >= ''", 1, 0},
+        {"payload.zone =~ \"caf\\*1\"", 0, 0},
         {"time == '1970-01-01T00:00:02Z'", 0, 1},
         {"payload.zone == 'null'", 0, 0},
         {"payload.address < 'host:10'", 1, 0},
@@ -233,6 +242,7 @@ static void test_kinds(void **state)
         {"payload.some_bytes =~ *a?", 1},
         {"payload.some_bytes != beef", 1},
         {"payload.an_opt_u8 == null", 1},
+        {"payload.an_opt_u8 != null", 0},
         {"payload.an_opt_u8 != 3", 1},
         {"payload.an_opt_u8 == 0", 0},
         {"payload.an_opt_u8 < 9", 0},
@@ -251,6 +261,10 @@ static void test_kinds(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         if (matches(cases[i].text, &kinds_event_table, &everything) != cases[i].match)
             fail_msg("should %smatch: %s", cases[i].match ? "" : "not ", cases[i].text);
+    struct dsdn_filter_event grown = {
+        .event = kinds_EVENT_grown, .version = 1, .payload = authority, .len = 5, .code = 5};
+    assert_true(matches("payload.third == 0 && payload.third > -1", &kinds_event_table, &grown));
+    assert_false(matches("code =~ *", &kinds_event_table, &grown)); /* it has no name */
     /* A payload that does not decode matches no test of it, but the others work. */
     struct dsdn_filter_event cut = everything;
     cut.len--;
@@ -272,6 +286,11 @@ static void test_refused(void **state)
         {"seq ==", 7, "a value is missing after the operator"},
         {"seq = 5", 5, "compare with =="},
         {"seq == 5 & index == 2", 10, "write &&"},
+        {"seq == 5 | index == 2", 10, "write ||"},
+        {"(seq == 5);", 11, "unexpected character"},
+        {"family < node", 10, "family has no order"},
+        {"time == soon", 9, "milliseconds or a time"},
+        {"author == " ELEVENS "11", 11, "needs 64 hex digits"},
         {"seq == 5 index", 10, "&& or || is missing here"},
         {"seq == 5 &&", 12, "a test is missing at the end"},
         {"(seq == 5", 1, "this ( is never closed"},

@@ -1,5 +1,6 @@
 /* The follower where the right to publish changes: takeovers, hand-offs, quorum sets. */
 #include "tests/support/follow_one.h"
+#include "statemachine/follow/follow_internal.h"
 
 static void test_takeover(void **state)
 {
@@ -218,6 +219,47 @@ static void test_set_of_two_branches(void **state)
     end();
 }
 
+static void test_each_change_of_a_key_or_threshold_starts_an_era(void **unused)
+{
+    struct dsdn_signer_set set;
+    uint32_t id;
+    (void)unused;
+    begin(NULL);
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(dsdn_engine_state_for_restore(fol.f->engine), 0);
+    uint8_t *const fields[] = {head->authority,
+                               head->next_authority,
+                               &head->quorum_pct,
+                               (uint8_t *)&head->authority_epoch,
+                               (uint8_t *)&head->next_epoch,
+                               (uint8_t *)&head->quorum_set};
+    assert_int_equal(fol.f->view.may(fol.f, head->next_authority, 0), DSDN_RIGHT_UNKNOWN);
+    for (size_t i = 0; i < 2 * sizeof fields / sizeof *fields; i++) {
+        *fields[i / 2] ^= 1;
+        need(dsdn_follow_era_room(fol.f, &error));
+        need(dsdn_follow_era(fol.f, &error));
+        assert_int_equal(fol.f->era_cnt, i + 2);
+    }
+    assert_true(dsdn_follow_signers(fol.f, DSDN_SET_QUORUM, &id, &set));
+    fol.f->eras[fol.f->era_cnt - 1].quorum_pct = 0;
+    assert_false(dsdn_follow_signers(fol.f, DSDN_SET_QUORUM, &id, &set));
+    end();
+}
+
+static void test_a_header_that_is_read_again_has_the_same_time(void **unused)
+{
+    struct dsdn_da_height h;
+    struct dsdn_da_blob none;
+    (void)unused;
+    begin(NULL);
+    fol_read(&fol, START + 2);
+    for (uint64_t later = 0; later <= 2; later++) {
+        net_height(&net, START + 2, &h, &none);
+        h.time_ms = h.time_ms - 1 + later;
+        assert_int_equal(dsdn_follow_height(fol.f, &h, NULL), later == 1 ? DSDN_OK : DSDN_E_CHAIN);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +268,8 @@ int main(void)
         cmocka_unit_test(test_hand_off_at_one_height),
         cmocka_unit_test(test_sets_change),
         cmocka_unit_test(test_set_of_two_branches),
+        cmocka_unit_test(test_each_change_of_a_key_or_threshold_starts_an_era),
+        cmocka_unit_test(test_a_header_that_is_read_again_has_the_same_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

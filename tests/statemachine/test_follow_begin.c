@@ -343,6 +343,17 @@ static void test_index_lost(void **state)
     fol_start(&f);
     assert_int_equal(f.report.checkpoint, 2);
     comes_along(&f, START);
+    for (uint64_t sequence = 0; sequence < 2;
+         sequence++) { /* a row of another state, and an unverified one */
+        struct dsdn_index *rows = dsdn_store_index(dsdn_follow_store(f.f));
+        struct dsdn_checkpoint_row row = {.sequence = sequence, .verified = sequence == 0};
+        need(dsdn_index_remove_checkpoint(rows, 1, &error));
+        need(dsdn_index_put_checkpoint(rows, &row, &error));
+        need(dsdn_index_commit(rows, &error));
+        fol_restart(&f);
+        need(dsdn_index_checkpoint_at_or_below(dsdn_store_index(dsdn_follow_store(f.f)), 1, &row, &error));
+        assert_true(row.sequence == 1 && row.verified);
+    }
     f.options.no_index = true;
     root[0] ^= 1;
     fol_restart(&f);

@@ -132,7 +132,8 @@ static void test_takes_a_restored_state_and_its_file(void **state)
 
 static void test_keeps_one_old_log(void **state)
 {
-    static const char *const others[] = {"log.before-mine", "log.before-000000000002.saved", "logs.before-00000000002"};
+    static const char *const others[] = {"log.before-mine", "log.before-00000000000x",
+                                         "log.before-000000000002.saved", "logs.before-00000000002"};
     struct scene s;
     (void)state;
     scene_open(&s);
@@ -296,6 +297,61 @@ static void test_a_moved_checkpoint_is_durable(void **state)
     scene_close(&s);
 }
 
+static void test_a_checkpoint_that_cannot_be_moved_is_written_again(void **unused)
+{
+    static const char *const failing[] = {"sync late", "rename late", "names checkpoints"};
+    (void)unused;
+    for (size_t i = 0; i < sizeof failing / sizeof *failing; i++) {
+        struct scene s;
+        scene_open(&s);
+        s.f.options.io = &calls_io;
+        fol_start(&s.f);
+        calls_begin(0);
+        calls.fail_on = failing[i];
+        need(switch_restored(&s, &s.late, s.late_root));
+        assert_non_null(strstr(calls.done, ".checkpoint.tmp, names checkpoints"));
+        fol_stop(&s.f);
+        s.f.settled = 0;
+        s.f.options.trusted = "/no/such/state"; /* a log that has switched no longer needs it */
+        s.f.options.trusted_root = s.early_root;
+        fol_start(&s.f);
+        assert_int_equal(s.f.next, LATE + 1);
+        scene_close(&s);
+    }
+}
+
+static void test_only_an_existing_log_excuses_an_unfinished_switch(void **unused)
+{
+    struct scene s;
+    (void)unused;
+    scene_open(&s);
+    s.f.options.io = &calls_io;
+    assert_int_equal(mkdir(sub(&s.home, "log.new").text, 0700), 0);
+    for (int exists = 0; exists < 2; exists++) {
+        calls_begin(0);
+        calls.fail_on = "rename log.new";
+        calls.error = exists ? EEXIST : EIO;
+        assert_int_equal(dsdn_follow_open(&s.f.options, &s.f.f, NULL, &error), exists ? DSDN_OK : DSDN_E_IO);
+    }
+    scene_close(&s);
+}
+
+static void test_a_relative_directory_loses_its_older_copy(void **unused)
+{
+    struct scene s;
+    int before = open(".", O_RDONLY | O_CLOEXEC);
+    (void)unused;
+    scene_open(&s);
+    assert_true(chdir(s.home.text) == 0 && mkdir("log.before-000000000002", 0700) == 0);
+    s.f.options.dir = "log";
+    fol_start(&s.f);
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    assert_int_not_equal(access("log.before-000000000002", F_OK), 0);
+    fol_stop(&s.f);
+    assert_true(fchdir(before) == 0 && close(before) == 0);
+    scene_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +365,9 @@ int main(void)
         cmocka_unit_test(test_a_directory_name_that_ends_in_a_slash),
         cmocka_unit_test(test_both_renames_are_durable_or_the_follower_halts),
         cmocka_unit_test(test_a_moved_checkpoint_is_durable),
+        cmocka_unit_test(test_a_checkpoint_that_cannot_be_moved_is_written_again),
+        cmocka_unit_test(test_only_an_existing_log_excuses_an_unfinished_switch),
+        cmocka_unit_test(test_a_relative_directory_loses_its_older_copy),
     };
     net_open(&net, true, (const struct net_parameter[]){{"attest_every", EVERY}, {NULL, 0}});
     tip = GENESIS;
