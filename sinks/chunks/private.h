@@ -176,7 +176,7 @@ int dsdn_chunks_load_stages(struct dsdn_chunks *s, struct dsdn_chunks_report *re
 /* Fill an empty index from names and sizes. */
 int dsdn_chunks_rebuild(struct dsdn_chunks *s, struct dsdn_error *error);
 /* Look through directory s->unseen, and the first unreadable one, for files that the index does not know.
- * What cannot be read is not a failure, and is described in *skipped.  `bytes` has room for a leaf. */
+ * What cannot be read or moved is no failure, and is described in *skipped.  `bytes` has room for a leaf. */
 int dsdn_chunks_look(struct dsdn_chunks *s, uint8_t *bytes, uint64_t *found_cnt, struct dsdn_error *skipped,
                      struct dsdn_error *error);
 

@@ -518,6 +518,11 @@ static void test_packages_that_make_no_group(void **state)
     pair[1].commitments = memcpy(cancelling, pair[0].commitments, sizeof cancelling);
     cancelling[31] ^= 0x80;
     assert_false(dsdn_dkg_group(pair, 2, g.ids, 0, key, share));
+    memcpy(cancelling, (const uint8_t[32]){2}, 32); /* not a point */
+    assert_false(dsdn_dkg_group(pair, 2, g.ids, 0, key, share));
+    pair[1] = g.packages[1];
+    pair[0].threshold = 2;
+    assert_false(dsdn_dkg_group(pair, 2, g.ids, 1, key, share));
 }
 
 int main(void)

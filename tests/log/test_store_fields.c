@@ -226,10 +226,43 @@ static void longest_genesis(void **state)
     scratch_remove(&dir);
 }
 
+static void a_report_names_the_first_cut_and_counts_all(void **unused)
+{
+    struct dsdn_store_report report;
+    (void)unused;
+    log_of(1);
+    assert_int_equal(truncate(segment(0).text, TRAILER + 116 + 5), 0);
+    assert_int_equal(truncate(segment(2).text, TRAILER + 7), 0);
+    dsdn_store_close(log_open(&dir, true, SEGMENT, true, &report));
+    assert_string_equal(report.cut_file, segment(0).text);
+    assert_true(report.cut_offset == TRAILER + 116 && report.cut_bytes == 12 && report.kept_records == 8);
+    scratch_remove(&dir);
+}
+
+static void a_closed_segment_has_records(void **unused)
+{
+    struct dsdn_store *store;
+    (void)unused;
+    for (int32_t by = -4; by <= -3; by++) { /* its last sequence agrees with a count of -1 or 0 */
+        log_of(9);
+        bend(1, TRAILER_OF, 8, by);
+        bend(1, TRAILER_OF, 12, by + 3);
+        bend(1, TRAILER_OF, 24, by);
+        assert_int_equal(open_to_read(&store), DSDN_E_MALFORMED);
+        scratch_remove(&dir);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(durable_part), cmocka_unit_test(beyond_it),
-                                       cmocka_unit_test(certificates), cmocka_unit_test(other_files),
-                                       cmocka_unit_test(longest_genesis)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(durable_part),
+        cmocka_unit_test(beyond_it),
+        cmocka_unit_test(certificates),
+        cmocka_unit_test(other_files),
+        cmocka_unit_test(longest_genesis),
+        cmocka_unit_test(a_report_names_the_first_cut_and_counts_all),
+        cmocka_unit_test(a_closed_segment_has_records),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "tests/support/io_calls.h"
 #include "tests/support/store_util.h"
 
+#include "log/store/index_rows.h"
 #include "log/trim.h"
 
 static struct dsdn_store *store;
@@ -113,6 +114,18 @@ static void test_a_reader_whose_last_segment_is_gone(void **state)
     }
 }
 
+static void test_an_index_that_cannot_be_trimmed_is_closed(void **unused)
+{
+    const struct key key = sequence_key(POSITION, 0);
+    (void)unused;
+    begin();
+    must(dsdn_store_trim(store, 2, test_error()));
+    must(dsdn_rows_put(dsdn_store_index(store), &key, "", 1, NULL, 0, test_error()));
+    for (int i = 0; i < 2; i++) dsdn_store_trim_index(store);
+    assert_null(dsdn_store_index(store));
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +134,7 @@ int main(void)
         cmocka_unit_test(test_the_index_is_trimmed_only_when_the_log_is_synced),
         cmocka_unit_test(test_only_numbered_files_below_the_limit_are_removed),
         cmocka_unit_test(test_a_reader_whose_last_segment_is_gone),
+        cmocka_unit_test(test_an_index_that_cannot_be_trimmed_is_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -164,6 +164,13 @@ static void test_a_mixed_order_gamma_under_a_good_proof(void **state)
     }
 }
 
+static void a_proof_without_a_point_has_no_hash(void **unused)
+{
+    uint8_t proof[DSDN_VRF_PROOF_LEN] = {2}, hash[DSDN_VRF_HASH_LEN];
+    (void)unused;
+    assert_false(dsdn_vrf_hash(DSDN_VRF_TAI, proof, hash));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +181,7 @@ int main(void)
         cmocka_unit_test(other_suites),
         cmocka_unit_test(test_a_mixed_order_key_under_a_good_proof),
         cmocka_unit_test(test_a_mixed_order_gamma_under_a_good_proof),
+        cmocka_unit_test(a_proof_without_a_point_has_no_hash),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

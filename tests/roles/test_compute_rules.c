@@ -8,6 +8,7 @@
 #include "roles/book/effects.h"
 #include "roles/game/queries.h"
 #include "roles/market/effects.h"
+#include "roles/matrix/effects.h"
 #include "roles/matrix/proof.h"
 #include "roles/matrix/queries.h"
 #include "roles/work/effects.h"
@@ -682,6 +683,34 @@ static void the_root_of_a_matrix_covers_each_leaf_once(void **unused)
     }
 }
 
+static void a_fault_since_the_assignment_reduces_the_slash_for_silence(void **unused)
+{
+    (void)unused;
+    setting("slash_fraud_bps", 1000);
+    setting("slash_liveness_bps", 100);
+    for (uint64_t since = 0; since < 2; since++) {
+        uint32_t stake = PUT(stake, .beneficiary = ID('K'), .staker = ID('k'), .amount = 1000,
+                             .role = DSDN_NODE_ROLE_STORAGE);
+        PUT(workload, .workload = ID('W'), .submitter = ID('P'), .node = ID('K'), .state = DSDN_WORK_DONE,
+            .assigned_ms = T(-5));
+        PUT(execution, .workload = ID('W'), .until_ms = T(9));
+        PUT(game, .game = ID('G'), .workload = ID('W'), .node = ID('K'), .operator= ID('k'), .late = 1);
+        EDIT(worker, 'K')->silenced_ms = 0;
+        EDIT(node, 'K')->fault1_ms = T(-5) - 1 + since;
+        FIRE(turn_end, 'G');
+        assert_int_equal(dsdn_stake_at(rig.s, stake)->amount, since ? 910 : 900);
+    }
+}
+
+static void a_factor_is_gone_when_its_row_is(void **unused)
+{
+    (void)unused;
+    PUT(matrix_task, .workload = ID('W'), .a_chunk = ID('C'), .b_chunk = ID('C'));
+    assert_true(dsdn_matrix_inputs_gone(rig.s, KEY_OF('W')));
+    rig_chunk('C', 'F', 0);
+    assert_false(dsdn_matrix_inputs_gone(rig.s, KEY_OF('W')));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -721,6 +750,8 @@ int main(void)
         TEST(a_submitter_forfeits_no_more_than_its_escrow),
         TEST(a_vote_cannot_be_changed_in_either_direction),
         TEST(the_root_of_a_matrix_covers_each_leaf_once),
+        TEST(a_fault_since_the_assignment_reduces_the_slash_for_silence),
+        TEST(a_factor_is_gone_when_its_row_is),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

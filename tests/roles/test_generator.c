@@ -359,6 +359,16 @@ static void test_generator_usage(void **unused)
          .signed_percent = 10,
          .emit = sink_emit},
         {.events = 1, .events_per_batch = 65536, .emit = sink_emit},
+        {.events = 1, .families = DSDN_GENERATE_NODE | 1u << 30, .emit = sink_emit},
+        {.events = 1,
+         .families = DSDN_GENERATE_INCOME,
+         .protocol = DSDN_PROTOCOL(2, 0, 0),
+         .emit = sink_emit},
+        {.events = 1,
+         .families = DSDN_GENERATE_INCOME | DSDN_GENERATE_NODE,
+         .protocol = DSDN_PROTOCOL(2, 0, 0),
+         .signed_percent = 10,
+         .emit = sink_emit},
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
         assert_int_equal(dsdn_generate(&bad[i], &error), DSDN_E_USAGE);

@@ -3,6 +3,7 @@
 #include "tests/support/rules_rig.h"
 
 #include "log/frost.h"
+#include "roles/book/queries.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
@@ -16,8 +17,12 @@
 #include "roles/gas/queries.h"
 #include "roles/governance/governance.h"
 #include "roles/governance/queries.h"
+#include "roles/market/queries.h"
+#include "roles/matrix/queries.h"
+#include "roles/receipts/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/system/queries.h"
+#include "roles/work/queries.h"
 
 static int begin(void **unused)
 {
@@ -486,17 +491,31 @@ static void the_audit_adds_up_the_withdrawals_of_each_stake(void **unused)
     assert_false(dsdn_supply_sound(rig.s));
 }
 
+struct deadline_kind {
+    const char *name;
+    void (*fire)(struct dsdn_context *, const uint8_t[72]);
+};
+
+static void assert_no_change(const struct deadline_kind *kinds, size_t cnt)
+{
+    struct dsdn_roots before, after;
+    succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &before, NULL));
+    for (size_t i = 0; i < cnt; i++) {
+        kinds[i].fire(rules_context(0, 0, 0), (const uint8_t[72])ID('Z'));
+        dsdn_state_settle(rig.s);
+        succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &after, NULL));
+        if (!dsdn_equal32(before.state, after.state)) fail_msg("%s changed the state", kinds[i].name);
+    }
+}
+
 /* An unverified checkpoint can contain any deadline. */
-static void a_deadline_without_its_row_changes_nothing(void **unused)
+static void a_deadline_that_does_not_match_its_row_changes_nothing(void **unused)
 {
 #define KIND(name)                                                                                           \
     {                                                                                                        \
 #name, dsdn_fire_##name                                                                              \
     }
-    static const struct {
-        const char *name;
-        void (*fire)(struct dsdn_context *, const uint8_t[72]);
-    } kinds[] = {
+    static const struct deadline_kind kinds[] = {
         KIND(bench_step),          KIND(miner_lapse),     KIND(block_end),        KIND(contract_end),
         KIND(contract_gone),       KIND(quote_end),       KIND(unbonding_end),    KIND(transfer_link_end),
         KIND(committee_end),       KIND(delegation_join), KIND(undelegation_end), KIND(commission_rise),
@@ -508,15 +527,25 @@ static void a_deadline_without_its_row_changes_nothing(void **unused)
         KIND(absence_end),         KIND(lease_look),      KIND(lease_review),     KIND(abandon_end),
         KIND(assignment_end),      KIND(answer_end),      KIND(seals_due),        KIND(work_due),
         KIND(result_final),        KIND(workload_end)};
-    struct dsdn_roots before, after;
+    static const struct deadline_kind of_another_state[] = {
+        KIND(bench_step),    KIND(contract_end),  KIND(commission_rise), KIND(subsidy_due),
+        KIND(auction_close), KIND(keepers_draw),  KIND(claim_end),       KIND(receipt_draw),
+        KIND(pot_draw),      KIND(pot_challenge), KIND(ban_end),         KIND(seals_due)};
     (void)unused;
-    succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &before, NULL));
-    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
-        kinds[i].fire(rules_context(0, 0, 0), (const uint8_t[72])ID('Z'));
-        dsdn_state_settle(rig.s);
-        succeeds(dsdn_engine_root(rig.chain.log.engine, 1, &after, NULL));
-        if (!dsdn_equal32(before.state, after.state)) fail_msg("%s changed the state", kinds[i].name);
-    }
+    assert_no_change(kinds, COUNT_OF(kinds));
+    rig_node('Z', 'z');
+    PUT(device, .node = ID('Z'), .history = 1);
+    PUT(contract, .contract = ID('Z'), .state = DSDN_CONTRACT_FULFILLED);
+    PUT(delegation_pool, .validator = ID('Z'), .next_commission = 5);
+    PUT(service, .node = ID('Z'));
+    PUT(workload, .workload = ID('Z'), .state = DSDN_WORK_DONE);
+    PUT(execution, .workload = ID('Z'));
+    PUT(auction, .workload = ID('Z'), .stage = DSDN_AUCTION_AWARDED);
+    PUT(matrix_task, .workload = ID('Z'), .stage = DSDN_MATRIX_COPYING);
+    PUT(earning, .node = ID('Z'));
+    PUT(receipt, .receipt = ID('Z'), .node = ID('Z'), .state = DSDN_RECEIPT_PAID);
+    PUT(pot, .node = ID('Z'));
+    assert_no_change(of_another_state, COUNT_OF(of_another_state));
 }
 
 /* Whether a member's message of network G for batch 5 of epoch 7 is evidence about this header. */
@@ -555,6 +584,20 @@ static void a_list_of_signers_is_no_longer_than_the_largest_committee(void **unu
     }
 }
 
+static void only_an_active_validator_blocks_without_approvals(void **unused)
+{
+    (void)unused;
+    rig_head()->founder_m = 2;
+    succeeds(dsdn_table_reserve(&rig.s->tables[dsdn_TABLE_block], 1, NULL));
+    for (int active = 0; active < 2; active++) {
+        PUT_SYS(validator, .id = ID('V'), .status = active ? DSDN_VALIDATOR_ACTIVE : DSDN_VALIDATOR_JAILED);
+        PUT(account, .account = ID('V'), .balance = UINT32_MAX);
+        assert_int_equal(REDUCE(pointer_blocked, 'V', 0, .entries = {KEY_OF('E'), 1, 32}, .basis = 1,
+                                .approvals = {.items = KEY_OF(0)}),
+                         active ? DSDN_RESULT(OK) : DSDN_RESULT(NOT_AUTHORISED));
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -586,9 +629,10 @@ int main(void)
         TEST(promises_are_summed_without_overflow_and_without_erased_rows),
         TEST(no_kind_of_money_wraps_the_supply_or_exists_without_one),
         TEST(the_audit_adds_up_the_withdrawals_of_each_stake),
-        TEST(a_deadline_without_its_row_changes_nothing),
+        TEST(a_deadline_that_does_not_match_its_row_changes_nothing),
         TEST(a_signed_header_has_the_network_epoch_and_sequence_of_its_message),
         TEST(a_list_of_signers_is_no_longer_than_the_largest_committee),
+        TEST(only_an_active_validator_blocks_without_approvals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

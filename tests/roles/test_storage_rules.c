@@ -45,6 +45,7 @@ static void a_plan_skips_expired_and_excluded_nodes(void **unused)
     }
     assert_int_equal(plan.rule[0], DSDN_PLACEMENT_AGAIN);
     WITH(extra, M, PLANNED, 0);
+    assert_int_equal(dsdn_spread_check(rig.s, T(0), 0, N), DSDN_UNMET(NOT_PLANNED));
 }
 
 static void a_replica_moves_only_to_an_operator_with_fewer(void **unused)
@@ -574,9 +575,23 @@ static void the_deadline_of_another_state_leaves_a_replica_alone(void **unused)
     for (uint8_t state = DSDN_REPLICA_ASSIGNED; state <= DSDN_REPLICA_SUSPECT; state++) {
         rig_replica('C', 'K', state)->deadline_ms = state != DSDN_REPLICA_LIVE;
         dsdn_fire_answer_end(rules_context(0, 0, 0), subject);
+        if (state != DSDN_REPLICA_SUSPECT) dsdn_fire_abandon_end(rules_context(0, 0, 0), subject);
+        assert_int_equal(dsdn_replica_at(rig.s, 0)->deadline_ms, state != DSDN_REPLICA_LIVE);
         if (state != DSDN_REPLICA_ASSIGNED) dsdn_fire_assignment_end(rules_context(0, 0, 0), subject);
         assert_true(dsdn_query_replica(rig.s, 0, K) == 0 && dsdn_replica_at(rig.s, 0)->state == state);
     }
+}
+
+static void a_proven_block_has_exactly_its_declared_length(void **unused)
+{
+    struct dsdn_row_chunk k = {.content = {1}, .leaf_size = DSDN_BLOCK};
+    const struct dsdn_ev_replica_added e = {.block = {KEY_OF('B'), 32}, .proof_path = {k.leaf_root, 1, 32}};
+    (void)unused;
+    dsdn_leaf_hash(e.block.bytes, 32, k.leaf_root);
+    for (k.size = 31; k.size <= 33; k.size++)
+        assert_int_equal(
+            dsdn_possession_shown(&k, &(struct dsdn_row_replica){.state = DSDN_REPLICA_LIVE}, &e, true),
+            k.size == 32 ? DSDN_RESULT(OK) : DSDN_UNMET(PROOF_PATH));
 }
 
 int main(void)
@@ -616,6 +631,7 @@ int main(void)
         TEST(a_node_gets_its_salt_once_and_only_off_the_ring),
         TEST(a_node_waits_for_no_collection_where_storage_is_free),
         TEST(the_deadline_of_another_state_leaves_a_replica_alone),
+        TEST(a_proven_block_has_exactly_its_declared_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -266,6 +266,7 @@ static void cells(void **state)
         {CELL(i64_store16, 0, 0, 0), IN(1000, ~0ull), AT(MEMORY, 1000, 0xffff)},
         {CELL(i64_store32, 0, 0, 0), IN(1000, ~0ull), AT(MEMORY, 1000, 0xffffffff)},
         {CELL(i64_store, 0, 0, 0), IN(65529, 1), TRAP(MEMORY)},
+        {CELL(i64_store, 0, 0, 0), IN(65528, 1), AT(MEMORY, 65528, 1)},
         {CELL(memory_size, 0, 0, 0), OUT(1)},
         {CELL(memory_grow, 0, 0, 3), IN(2), OUT(1), AT(MEMORY, 3 * 65536 - 8, 0)},
         {CELL(memory_grow, 0, 0, 3), IN(3), OUT(UINT32_MAX)},

@@ -1,5 +1,6 @@
 /* Which checkpoint of a log directory a reader starts from. */
 #include "tests/support/state_fixture.h"
+#include "statemachine/state_dir.h"
 
 static struct path dir;
 static struct dsdn_store *store;
@@ -106,12 +107,31 @@ static void test_the_sequence_of_an_incomplete_file(void **state)
     end();
 }
 
+static void test_a_lack_of_space_is_no_fault_of_the_checkpoint(void **unused)
+{
+    struct path parent = scratch_make();
+    struct dsdn_checkpoint_info info;
+    struct dsdn_engine *e;
+    char path[DSDN_CHECKPOINT_PATH];
+    (void)unused;
+    begin(true);
+    add_checkpoint(3);
+    must(dsdn_pages_use_files(sub(&parent, "state").text, 1, test_error()));
+    scratch_remove(&parent);
+    int rc = dsdn_checkpoint_nearest(&neutral_catalogue, &(struct dsdn_checkpoint_options){.verify = true},
+                                     store, dir.text, 3, &e, &info, path);
+    must(dsdn_pages_use_files(NULL, 0, test_error()));
+    assert_int_equal(rc, DSDN_E_NO_SPACE);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_newest_one_within_the_limit),
         cmocka_unit_test(test_unfit_ones_are_skipped),
         cmocka_unit_test(test_the_sequence_of_an_incomplete_file),
+        cmocka_unit_test(test_a_lack_of_space_is_no_fault_of_the_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

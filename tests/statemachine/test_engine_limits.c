@@ -198,6 +198,23 @@ static void unknown_numbers_and_keys_are_not_guessed(void **unused)
     }
 }
 
+static void the_first_of_many_bad_signatures_is_reported(void **unused)
+{
+    (void)unused;
+    for (uint64_t nonce = 1; nonce <= 300; nonce++) {
+        l->genesis.hash[0] ^= nonce > 297;
+        log_bundle(l, DSDN_BUNDLE_POOL, &l->authority, nonce, 0);
+        log_event(l, dsdn_EVENT_transfer, 1, &(struct dsdn_ev_transfer){.to = KEY_OF('A')});
+        log_end(l);
+        l->genesis.hash[0] ^= nonce > 297;
+    }
+    log_prepare(l);
+    struct dsdn_prepared *p = &l->prepared;
+    succeeds(dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES, NULL));
+    assert_int_equal(dsdn_prepare_signatures(p, true, 0, UINT32_MAX, NULL, &rig.error), DSDN_E_SIGNATURE);
+    assert_int_equal(rig.error.bundle, 297);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -211,6 +228,7 @@ int main(void)
         TEST(an_engine_needs_exactly_one_genesis),
         TEST(only_a_table_of_the_state_has_proofs),
         TEST(unknown_numbers_and_keys_are_not_guessed),
+        TEST(the_first_of_many_bad_signatures_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
