@@ -37,6 +37,7 @@ struct bisection {
     bool longer;          /* one has more */
     uint64_t found;
     bool parts;
+    bool earlier; /* they diverge before `first`; with `roots`, they may */
     unsigned steps;
     uint8_t marks[2][32]; /* of the batch that was looked at last */
 };
@@ -215,6 +216,22 @@ static int search(struct bisection *b, struct dsdn_error *error)
     return rc;
 }
 
+/* A difference in the first batch of a trimmed log may have begun before it. */
+static int look_before_first(struct bisection *b, struct dsdn_error *error)
+{
+    struct dsdn_header headers[2];
+    for (int i = 0; i < 2; i++) {
+        struct half *h = &b->halves[i];
+        struct dsdn_record record;
+        int rc = dsdn_source_seek(h->input.source, b->first, error);
+        if (!rc) rc = dsdn_source_next(h->input.source, &h->buffer, &record, error);
+        if (!rc) rc = dsdn_header_decode(record.batch, record.len, &headers[i], error);
+        if (rc) return rc;
+    }
+    b->earlier = b->roots || !dsdn_equal32(headers[0].prev, headers[1].prev);
+    return DSDN_OK;
+}
+
 static int half_open(struct half *h, const char *argument, const struct audit_options *o, struct dsdn_error *error)
 {
     static const char mark[] = "@engine=";
@@ -239,7 +256,13 @@ static int half_open(struct half *h, const char *argument, const struct audit_op
 static void put_verdict(const struct bisection *b, char *out, size_t cap)
 {
     unsigned long long found = b->found, last = b->last;
-    if (b->parts)
+    if (b->earlier)
+        snprintf(out, cap,
+                 b->roots ? "different: the state roots already differ after batch %llu, the first that both "
+                            "sources have"
+                          : "different: the logs diverge before batch %llu, the first that both have",
+                 found);
+    else if (b->parts)
         snprintf(out, cap,
                  b->roots ? "different: batch %llu is the first after which the state roots differ"
                           : "different: the logs diverge at batch %llu",
@@ -328,11 +351,14 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (b->last < b->first)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the two sources have no batch in common");
     rc = search(b, error);
+    if (!rc && b->parts && b->first && b->found == b->first) rc = look_before_first(b, error);
     if (!rc && !b->parts && !b->roots) rc = read_whole(b, error);
     if (!rc) rc = report(b, error);
     if (rc || (!b->parts && !b->longer)) return rc;
-    rc = dsdn_fail(error, b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN,
-                   b->parts ? "the sources diverge at this batch" : "one source ends before this batch; until then they agree");
+    const char *where = !b->earlier ? "at" : b->roots ? "at or before" : "before";
+    int code = b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN;
+    rc = b->parts ? dsdn_fail(error, code, "the sources diverge %s this batch", where)
+                  : dsdn_fail(error, code, "one source ends before this batch; until then they agree");
     return dsdn_error_in(error, b->parts ? b->found : b->last + 1), rc;
 }
 

@@ -20,6 +20,7 @@ struct comparison {
     enum difference difference;
     uint64_t first;    /* the first batch that both sources can have */
     uint64_t sequence; /* of the first batch that differs */
+    bool earlier;      /* they diverge before `first` */
     uint8_t roots[2][32];
     struct differences rows;
 };
@@ -31,6 +32,7 @@ static int compare_batch(struct comparison *c, struct dsdn_error *error)
     uint8_t a[32], b[32];
     if (!dsdn_equal32(head_of(&c->a)->batch_hash, head_of(&c->b)->batch_hash)) {
         c->difference = BATCH;
+        c->earlier = !dsdn_equal32(c->a.prepared.batch.header.prev, c->b.prepared.batch.header.prev);
         return DSDN_OK;
     }
     if (!dsdn_equal32(head_of(&c->a)->transcript, head_of(&c->b)->transcript)) {
@@ -120,7 +122,9 @@ static void put_verdict(const struct comparison *c, char *out, size_t cap)
         [OUTCOMES] = "different: the same events in batch %llu had different outcomes",
         [ROWS] = "different: the same events in batch %llu produced different rows",
     };
-    snprintf(out, cap, means[c->difference],
+    snprintf(out, cap,
+             c->earlier ? "different: the logs diverge before batch %llu, the first that both have"
+                        : means[c->difference],
              (unsigned long long)(c->difference ? c->sequence : compared_cnt(c)));
 }
 
@@ -213,7 +217,9 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     if (!rc) rc = report(c, error);
     if (rc || !c->difference) return rc;
     rc = dsdn_fail(error, c->difference == OUTCOMES ? DSDN_E_TRANSCRIPT : DSDN_E_ROOT,
-                   c->difference == LENGTH ? "one source ends before this batch; until then they agree" : "the sources diverge at this batch");
+                   c->difference == LENGTH ? "one source ends before this batch; until then they agree"
+                   : c->earlier            ? "the sources diverge before this batch"
+                                           : "the sources diverge at this batch");
     return dsdn_error_in(error, c->sequence), rc;
 }
 

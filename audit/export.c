@@ -313,9 +313,10 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
     if (rc) return rc;
     rc = input_place(&c.input, &c.from, false, error);
     if (!rc) rc = input_place(&c.input, &c.to, true, error);
-    if (!rc && c.input.kind != INPUT_STREAM)
+    if (!rc && c.input.kind != INPUT_STREAM) {
         rc = dsdn_source_seek(c.input.source, c.input.source->first, error);
-    if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* no batches: said below */
+        if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* no batches: said below */
+    }
     if (!rc && c.to.kind == PLACE_SEQUENCE) c.end = c.to.number + 1;
     if (!rc && c.from.kind == PLACE_SEQUENCE && c.from.number >= c.end)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");

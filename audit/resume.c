@@ -20,6 +20,7 @@
 
 static bool folder(const struct run *run, char *out)
 {
+    if (!run->options->state && run->input.temporary) return false; /* it is removed when the run ends */
     int len = run->options->state            ? snprintf(out, RESUME_PATH, "%s", run->options->state)
               : run->input.kind == INPUT_LOG ? snprintf(out, RESUME_PATH, "%.4000s/progress", run->input.dir)
                                              : 0;

@@ -140,6 +140,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     if (stat(in->name, &st) == 0) {
         if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
         if (options->witness.cnt && !options->seed_from) warn_ignored(options, "--witness", in->name);
+        if (options->timeout && !options->seed_from) warn_ignored(options, "--timeout", in->name);
         if (S_ISDIR(st.st_mode))
             return is_fixture(in->name) ? open_fixture(in, error) : open_log(in, quiet, error);
         if (S_ISREG(st.st_mode)) return open_file(in, options->verify, error);

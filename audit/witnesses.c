@@ -3,6 +3,7 @@
 #include "net/clock.h"
 #include "adapters/fallback/layer.h"
 #include "audit/celestia.h"
+#include "audit/ignored.h"
 #include "log/typed.h"
 #include "statemachine/replay.h"
 
@@ -170,6 +171,7 @@ int witnesses_open(struct input *in, const struct audit_options *options, struct
     struct dsdn_genesis genesis;
     if (!options->genesis)
         return dsdn_fail(error, DSDN_E_USAGE, "the source %s requires --genesis FILE to identify the log", in->name);
+    if (options->timeout) warn_ignored(options, "--timeout", "a fallback layer");
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     struct reading r = {.options = options, .genesis = &genesis};

@@ -18,6 +18,8 @@ int main(void)
     failed += test_ranges();
     failed += test_programs();
     failed += test_shards();
+    failed += test_histories();
+    failed += test_outputs();
     failed += test_fallback_sources();
     return failed != 0;
 }

@@ -288,6 +288,8 @@ static void an_option_that_has_no_effect_gets_a_warning(void **state)
         {audit_checkpoint, VERB("info", AFTER_4, .witness = {{"x"}, 1}), "--witness"},
         {audit_checkpoint, IMPORTING(AFTER_4, "warned", .expect_root = honest.roots[4], .genesis = "x"),
          "--genesis"},
+        {audit_replay, ON("log", .timeout = 5), "--timeout"},
+        {audit_checkpoint, VERB("info", AFTER_4, .timeout = 5), "--timeout"},
         {audit_checkpoint, VERB("create", "log", .output = "unwarned", .genesis = "log.json"), NULL},
     };
     (void)state;
@@ -398,6 +400,9 @@ static void a_policy_is_read_strictly(void **state)
         {"threshold 1\nthreshold 1\n", "line 3: the threshold is given twice"},
         {"assurance included\nassurance included\n", "line 3: the assurance is given twice"},
         {"assurance none\n", "line 2: the assurance must be"},
+        {"threshold 1x\n", "from 1 to 256"},
+        {"level included\n", "line 2: expected `threshold K`"},
+        {"threshold 1\r\n1 2 3 4 5 6 7 8 9\n", "line 3: expected `threshold K`"},
         {"threshold 257\n", "from 1 to 256"},
         {"threshold 256\nassurance included", "the threshold is 256, but the file lists 1 key"},
         {"threshold 2\nassurance included", "the threshold is 2, but the file lists 1 key"},
@@ -608,6 +613,38 @@ static void the_check_of_an_audit_log_counts_its_records(void **state)
     free(whole);
 }
 
+static void every_word_of_a_cosignature_is_checked(void **state)
+{
+    const struct audit_options o =
+        VERB("info", AFTER_4, .cosigners = "words.policy", .cosignatures = "words", .quiet = true);
+    char line[COSIGNATURE_LINE_MAX];
+    FILE *file = fopen("words", "we");
+    (void)state;
+    spew_private("words.policy", formatted("threshold 1\nassurance authorised\nkey %s\nkey %s\n",
+                                           public_hex(1), public_hex(2)));
+    offer(file, 1, 4, honest.roots[4]);
+    size_t len = strlen(file_text("words"));
+    memcpy(line, file_text("words"), len + 1);
+    succeeds(audit_checkpoint, o);
+    assert_string_equal(last.err, "");
+    offer(file, 2, 4, ZEROS);
+    (void)fclose(file);
+    succeeds(audit_checkpoint, o);
+    notes("1 signed a different root");
+    fails(audit_checkpoint, VERB("info", AFTER_4, .cosigners = "words.policy"), DSDN_E_USAGE,
+          "used together");
+    for (char *word = line; word < line + len; word += strcspn(word, " \n") + 1) {
+        char first = *word;
+        *word = 'x';
+        spew_private("words", line);
+        *word = first;
+        fails(audit_checkpoint, o, DSDN_E_MALFORMED, "line 1");
+    }
+    line[len - 1] = 0;
+    spew("words", (const uint8_t *)line, len);
+    fails(audit_checkpoint, o, DSDN_E_MALFORMED, "line 1");
+}
+
 int test_copies(void)
 {
     const struct CMUnitTest tests[] = {
@@ -635,6 +672,7 @@ int test_copies(void)
         cmocka_unit_test(an_entry_of_the_mirror_must_match_in_every_field),
         cmocka_unit_test(the_check_of_an_audit_log_counts_its_records),
         cmocka_unit_test(an_option_that_has_no_effect_gets_a_warning),
+        cmocka_unit_test(every_word_of_a_cosignature_is_checked),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("copies", tests, rig_open, rig_close);

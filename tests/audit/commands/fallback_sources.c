@@ -88,6 +88,10 @@ static void without_any_member_the_log_is_not_taken_for_empty(void **state)
     (void)state;
     witnesses[0] = witnesses[1] = (struct witness){NULL, 0};
     fails(audit_replay, FROM_BOTH, DSDN_E_IO, "connection refused");
+    struct audit_options limited = FROM_BOTH;
+    limited.timeout = 5;
+    fails(audit_replay, limited, DSDN_E_IO, "");
+    notes("--timeout has no effect");
     witnesses[0] = (struct witness){"log", 1000};
     fails(audit_replay, FROM_BOTH, DSDN_E_IO, "still busy after 300 requests");
 }

@@ -15,6 +15,8 @@ int test_questions(void);
 int test_ranges(void);
 int test_programs(void);
 int test_shards(void);
+int test_histories(void);
+int test_outputs(void);
 int test_fallback_sources(void);
 
 #endif

@@ -689,6 +689,59 @@ static void receipts_add_up_however_they_end(void **state)
     }
 }
 
+static void a_fork_before_a_trimmed_log_is_not_placed_at_its_start(void **state)
+{
+    (void)state;
+    make_log("before", (struct flaws){.extra = 1 << 4});
+    make_log("at", (struct flaws){.extra = 1 << 5});
+    for (int i = 0; i < 2; i++) {
+        command *compare = i ? audit_diff : audit_bisect;
+        int code = i ? DSDN_E_ROOT : DSDN_E_CHAIN;
+        fails(compare, BOTH("trimmed", "before", .quiet = true), code, "diverge before this batch");
+        says("the logs diverge before batch 5, the first that both have\n");
+        fails(compare, BOTH("at", "trimmed", .to = "seq:5"), code, "diverge at this batch");
+        says("the logs diverge at batch 5\n");
+    }
+    make_engine("exit 0");
+    fails(audit_bisect, BOTH("trimmed", "log@engine=./engine", .to = "seq:5"), DSDN_E_ROOT,
+          "at or before this batch");
+    says("the state roots already differ after batch 5, the first that both sources have\n");
+    omits("what differs");
+    fails(audit_bisect, BOTH("log", "log@engine=./engine", .to = "seq:0", .json = true), DSDN_E_ROOT,
+          "diverge at this batch");
+    has_string("what", "root");
+    says("batch 0 is the first after which the state roots differ");
+}
+
+static void why_tells_people_what_is_in_the_way(void **state)
+{
+    (void)state;
+    succeeds(audit_why, ON("films", .event = "2.0.0", .format = "story"));
+    says("blocked by\n");
+    says("  (since 1.0.1)\n");
+    assert_int_equal(count_of(last.out, "\n  object "), 1);
+    omits("allowed authors");
+    omits("missing:");
+    succeeds(audit_why, ON("films", .event = "1.0.0", .format = "story"));
+    omits("blocked by");
+    omits("what to do");
+
+    /* No single event is to blame if another one would have done the same. */
+    make_story("repeated", films,
+               "  bundle author=oscar nonce=2\n"
+               "    event ObjectDeclared gives=NO_EFFECT {\"object\": \"%film\"}\n"
+               "    event ObjectDeclared gives=NO_EFFECT {\"object\": \"%film\"}\n"
+               "    event ObjectDeclared gives=CONFLICT {\"object\": \"%film\", \"size\": \"2000\"}\n");
+    succeeds(audit_why, ON("repeated", .event = "1.1.1"));
+    has("made_by", "null");
+    says("\"column\":\"size\"");
+    says("\"column\":\"rf\"");
+    omits("\"column\":\"visibility\"");
+    succeeds(audit_why, ON("repeated", .event = "1.1.2"));
+    has("made_by", "null");
+    omits("\"column\":\"rf\"");
+}
+
 int test_questions(void)
 {
     const struct CMUnitTest tests[] = {
@@ -726,6 +779,8 @@ int test_questions(void)
         cmocka_unit_test(receipts_add_up_however_they_end),
         cmocka_unit_test(the_root_of_an_engine_that_fails_does_not_count),
         cmocka_unit_test(an_engine_gets_the_genesis),
+        cmocka_unit_test(a_fork_before_a_trimmed_log_is_not_placed_at_its_start),
+        cmocka_unit_test(why_tells_people_what_is_in_the_way),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("questions", tests, set_up, rig_close);

@@ -270,6 +270,28 @@ static void a_sample_of_all_ranges_judges_reports_like_a_full_audit(void **state
     }
 }
 
+static void a_sample_needs_the_checkpoint_of_a_declared_root(void **state)
+{
+    const struct refused rows[] = {
+        {SAMPLE(.checkpoints = "absent"), DSDN_E_NOT_FOUND, "cannot read the checkpoints"},
+        {SAMPLE(.checkpoints = "misnamed"), DSDN_E_INCOMPLETE, "there is no checkpoint"},
+        {SAMPLE(.to = "seq:0"), DSDN_E_INCOMPLETE, "there is no checkpoint"},
+        {SAMPLE(.to = "seq:1"), DSDN_E_INCOMPLETE, "does not declare the root"},
+        {SAMPLE(.to = "seq:2", .expect_root = honest.roots[2]), DSDN_OK, ""},
+        {ON("emergency:", .verify = true, .sample = 1), DSDN_E_USAGE, "an archive file or a log directory"},
+        {SAMPLE(.of = "0.0:", .json = true), DSDN_E_USAGE, "--of expects"},
+    };
+    (void)state;
+    assert_int_equal(mkdir("misnamed", 0777), 0);
+    copy_file(AFTER_4, "misnamed/000000000004.checkpoint.old");
+    copy_file(AFTER_4, "misnamed/00000000004x.checkpoint");
+    all_fail(audit_replay, rows);
+    has("genesis", "null");
+    has("sample", "null");
+    stop_after = 1;
+    fails(audit_replay, SAMPLE(.quiet = false), DSDN_E_INTERRUPTED, "nothing was saved");
+}
+
 int test_ranges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +302,7 @@ int test_ranges(void)
         cmocka_unit_test(a_sample_refuses_what_it_would_ignore),
         cmocka_unit_test(a_sample_reports_what_it_covered),
         cmocka_unit_test(a_sample_of_all_ranges_judges_reports_like_a_full_audit),
+        cmocka_unit_test(a_sample_needs_the_checkpoint_of_a_declared_root),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("ranges", tests, rig_open, rig_close);

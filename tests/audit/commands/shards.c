@@ -177,8 +177,15 @@ static void a_plan_is_read_strictly(void **state)
         {"{'tasks':[{'first':'0','end':'3'},{'first':'3','end':'12','checkpoint':'x'}]}", DSDN_E_MALFORMED},
         {"{'mode':'checkpoints'}", DSDN_E_MALFORMED},
         {"{'mode':'checkpoints','tasks':[{'first':'0','end':'3','checkpoint':'x'}]}", DSDN_E_MALFORMED},
-        {"{'mode':'heights','anchor_height':'1','anchor_hash':'" ZEROS "','top':'" ZEROS "'}", DSDN_E_MALFORMED}, /* there is no height 0 */
-        {"{'mode':'heights','anchor_height':'1','anchor_hash':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}", DSDN_E_MALFORMED},
+        {"{'mode':'heights','anchor_height':'1','anchor_hash':'" ZEROS "','top':'" ZEROS "'}",
+         DSDN_E_MALFORMED}, /* there is no height 0 */
+        {"{'mode':'heights','anchor_height':'1','anchor_hash':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}",
+         DSDN_E_MALFORMED},
+        {"{'tasks':[{'end':'3'}]}", DSDN_E_MALFORMED},
+        {"{'mode':'heights','anchor_hash':'" ZEROS "','top':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}",
+         DSDN_E_MALFORMED},
+        {"{'mode':'heights','anchor_height':'1','top':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}",
+         DSDN_E_MALFORMED},
         {"{'source':'gone'}", DSDN_E_NOT_FOUND},
         {"{'source':null}", DSDN_E_USAGE},
     };
@@ -531,11 +538,30 @@ static void a_result_that_does_not_fit_is_repeated(void **state)
         {"{'roots':[{'seq':'8','root':'" ZEROS "'},{'seq':'8','root':'" ZEROS "'}]}", "not a valid result"},
         {"{'unverified':[{'from':'5','to':'5','why':'\\u001b[2J'}]}", "not a valid result"},
         {"{'unverified':[{'from':'5','to':'5','why':'\\u007f'}]}", "not a valid result"},
+        {"{'task':'0'}", "of another task"},
+        {"{'first':'4'}", "of another task"},
+        {"{'end':'8','next':'8','roots':[]}", "of another task"},
+        {"{'program':null}", "not a valid result"},
+        {"{'plan':null}", "not a valid result"},
+        {"{'task':null}", "not a valid result"},
+        {"{'state':null}", "not a valid result"},
+        {"{'roots':{}}", "not a valid result"},
+        {"{'earlier':{}}", "not a valid result"},
+        {"{'unverified':{}}", "not a valid result"},
+        {"{'roots':[{'seq':'8'}]}", "not a valid result"},
+        {"{'earlier':[{'signer':'" ZEROS "','root':'" ZEROS "'}]}", "not a valid result"},
+        {"{'earlier':[{'seq':'4','root':'" ZEROS "'}]}", "not a valid result"},
+        {"{'earlier':[{'seq':'4','signer':'" ZEROS "'}]}", "not a valid result"},
+        {"{'unverified':[{'to':'5','why':''}]}", "not a valid result"},
+        {"{'unverified':[{'from':'5','why':''}]}", "not a valid result"},
+        {"{'unverified':[{'from':'5','to':'5'}]}", "not a valid result"},
+        {"{'format':null}", "the format version is not 1"},
         {"{'format':'2'}", "the format version is not 1"},
         {"{'faulty':true}", "the merge found no problem in its range"},
         {"{'first_root':'" ZEROS "'}", "the merge found no problem in its range"},
         {"{'digest':'" ZEROS "'}", "the merge found no problem in its range"},
-        {"{'earlier':[{'seq':'4','signer':'" ZEROS "','root':'" ZEROS "'}]}", "the merge found no problem in its range"},
+        {"{'earlier':[{'seq':'4','signer':'" ZEROS "','root':'" ZEROS "'}]}",
+         "the merge found no problem in its range"},
     };
     (void)state;
     plan_by_checkpoints("log");
@@ -607,6 +633,70 @@ static void the_record_of_a_height_is_read_strictly(void **state)
     dsdn_buffer_free(&blobs);
 }
 
+static void a_damaged_seal_or_a_false_signature_is_refused(void **state)
+{
+    struct dsdn_sign_key key = key_of(1);
+    char result[2048], text[4096];
+    (void)state;
+    make_plan(PLANNING("log", .shards = 1));
+    run_tasks(1);
+    (void)snprintf(result, sizeof result, "%.2000s", file_text("p/0.result"));
+    int body = (int)strcspn(result, "\n"), unclosed = (int)strlen(result) - 2;
+    const struct {
+        int kept;
+        const char *rest, *why;
+    } rows[] = {
+        {0, "", "missing or damaged"},
+        {body, "", "missing or damaged"},
+        {unclosed, "", "missing or damaged"},
+        {unclosed, formatted("%512s", "}"), "missing or damaged"},
+        {body, "\n{}\n", "does not match"},
+        {unclosed, ",\"x\":1}", "does not verify"},
+        {unclosed, formatted(",\"worker\":\"%s\"}", hex(key.public_key)), "does not verify"},
+        {unclosed, formatted(",\"worker\":\"%s\",\"signature\":\"" ZEROS ZEROS "\"}", hex(key.public_key)),
+         "does not verify"},
+    };
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        (void)snprintf(text, sizeof text, "%.*s%s", rows[i].kept, result, rows[i].rest);
+        spew_private("p/0.result", text);
+        fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "repeat task 0");
+        notes(rows[i].why);
+    }
+}
+
+static void the_merge_notices_what_changed_after_the_tasks(void **state)
+{
+    (void)state;
+    make_log("unsigned", (struct flaws){.signature = 1 << 7});
+    make_plan(PLANNING("log", .shards = 2));
+    run_tasks(2);
+    fails(audit_shard, MERGING(.source = "unsigned"), DSDN_E_INCOMPLETE,
+          "task 1 with --force: it read other batches");
+    stop_after = 2;
+    fails(audit_shard, MERGING(.quiet = false), DSDN_E_INTERRUPTED, "interrupted; run the command again");
+    make_plan(PLANNING("trimmed", .shards = 1));
+    run_tasks(1);
+    succeeds(audit_shard, MERGING(.quiet = true));
+    fails(audit_shard, MERGING(.source = "log"), DSDN_E_INCOMPLETE, "now starts at batch 0");
+
+    plan_by_checkpoints("log");
+    run_tasks(3);
+    stop_after = 2;
+    fails(audit_shard, MERGING(.quiet = false), DSDN_E_INTERRUPTED, "");
+    edit("p/1.result", RESULT_TAG, "{'earlier':[{'seq':'3','signer':'" ZEROS "','root':'" ZEROS "'}]}");
+    succeeds(audit_shard, MERGING(.expect_root = honest.roots[11])); /* by a replay from that task on */
+    copy_file(AFTER_8, "two/a");
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_UNVERIFIED,
+          "checkpoint after batch 4 is wrong, not the log");
+    has("shards.repeat", "[1]");
+    fails(audit_shard, TASK(1, .force = true), DSDN_E_UNVERIFIED, "before batch 9, not before batch 5");
+    copy_file(AFTER_4, "two/a");
+    assert_int_equal(unlink("p/2.state"), 0);
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "repeat task 2");
+    stop_after = 3;
+    succeeds(audit_shard, TASK(2, .force = true)); /* the signal comes after its last batch */
+}
+
 int test_shards(void)
 {
     const struct CMUnitTest tests[] = {
@@ -634,6 +724,8 @@ int test_shards(void)
         cmocka_unit_test(plans_and_keys_have_further_conditions),
         cmocka_unit_test(a_task_checks_its_checkpoint_again),
         cmocka_unit_test(a_task_waits_for_the_worker_that_has_its_lock),
+        cmocka_unit_test(a_damaged_seal_or_a_false_signature_is_refused),
+        cmocka_unit_test(the_merge_notices_what_changed_after_the_tasks),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("shards", tests, set_up, rig_close);

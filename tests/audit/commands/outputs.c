@@ -1,0 +1,478 @@
+/* What the commands share: their outputs, the kinds of source, and saved progress. */
+#include "tests/audit/commands/rig.h"
+
+#include "audit/run.h"
+#include "log/key_file.h"
+
+#include <sodium.h>
+
+#define TWO(a, b, ...) OPTIONS(.arguments = {{a, b}, 2}, __VA_ARGS__)
+
+extern const char capsule_html[];
+
+static int set_up(void **state)
+{
+    struct dsdn_sign_key key = key_of(1);
+    if (rig_open(state) || dsdn_key_file_write("key", &key, NULL)) return -1;
+    make_trimmed("trimmed");
+    return 0;
+}
+
+/* Copies the batches below `end`, without certificates. */
+static void copy_batches(const char *from, const char *name, uint64_t end)
+{
+    struct dsdn_source *source;
+    struct dsdn_archive_writer *w;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    struct dsdn_archive_options options = {.version = DSDN_ARCHIVE_VERSION};
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, from, 0, &source, NULL), DSDN_OK);
+    options.genesis = source->genesis;
+    assert_int_equal(dsdn_archive_create(&dsdn_io_system, name, &options, &w, NULL), DSDN_OK);
+    while (!dsdn_source_next(source, &buffer, &record, NULL) && record.sequence < end)
+        assert_int_equal(dsdn_archive_append(w, record.batch, record.len, NULL), DSDN_OK);
+    assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
+    dsdn_archive_writer_close(w);
+    dsdn_source_close(source);
+    dsdn_buffer_free(&buffer);
+}
+
+/* ---- outputs ---- */
+
+static void only_force_replaces_a_file(void **state)
+{
+    const struct {
+        command *function;
+        struct audit_options options;
+        const char *written;
+    } rows[] = {
+        {audit_report, ON("log", .quiet = true), "<html"},
+        {audit_cosign, ON("log", .key = "key"), "dsdn-cosignature-1"},
+        {audit_checkpoint, TWO("create", "log", .quiet = true), "DSDNCKP"},
+        {audit_inspect, ON("log", .format = "csv"), "NodeDeregistered"},
+        {audit_query, ON("log", .table = "head", .key = "0", .format = "csv"), honest.hashes[11]},
+        {audit_query, ON("log", .view = "parameters", .format = "csv"), "attest_every,"},
+        {audit_why, ON("log", .event = "0.0.0"), "{\"event\":"},
+        {audit_why, ON("log", .event = "0.0.0", .format = "table"), "\nmissing: node 07"},
+        {audit_why, ON("log", .table = "head", .key = "0", .format = "json", .batches = "kept"),
+         "\"change\":\"head\""},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct audit_options o = rows[i].options;
+        size_t len;
+        o.output = "taken";
+        spew_private("taken", "old");
+        fails(rows[i].function, o, DSDN_E_EXISTS, "");
+        assert_string_equal(file_text("taken"), "old");
+        o.force = true;
+        succeeds(rows[i].function, o);
+        uint8_t *bytes = slurp("taken", &len);
+        assert_non_null(memmem(bytes, len, rows[i].written, strlen(rows[i].written)));
+        free(bytes);
+    }
+    assert_int_equal(scratch_count("kept"), BATCHES);
+    fails(audit_why, ON("log", .table = "head", .key = "0", .batches = "kept"), DSDN_E_EXISTS, "");
+    succeeds(audit_why, ON("log", .table = "head", .key = "0", .batches = "kept", .force = true));
+}
+
+static void a_report_that_cannot_be_written_is_a_failure(void **state)
+{
+    const struct {
+        command *function;
+        struct audit_options options;
+    } rows[] = {
+        {audit_replay, ON("log", .json = false)},
+        {audit_replay, ON("log", .json = true)},
+        {audit_replay, ON("log", .verify = true, .sample = 1, .checkpoints = "log.d")},
+        {audit_bisect, TWO("log", "log", .quiet = true)},
+        {audit_diff, TWO("log", "log", .quiet = true)},
+        {audit_whatif, ON("log", .without = {{"11.0.0"}, 1})},
+        {audit_checkpoint, TWO("info", AFTER_4, .quiet = true)},
+        {audit_checkpoint, TWO("list", "trimmed", .quiet = true)},
+        {audit_prove, ON("log", .table = "head", .key = "0", .output = "proof")},
+        {audit_audit, ON("log", .quiet = true)},
+        {audit_audit, TWO("records", "log", .quiet = true)},
+    };
+    (void)state;
+    succeeds(audit_audit, ON("log", .quiet = true));
+    spew_private("records", last.out);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct audit_options o = rows[i].options;
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        o.out = o.err = fopen("records", "re");
+        o.jobs = 1;
+        assert_int_not_equal(rows[i].function(&o, &error), DSDN_OK);
+        check_text(error.message, "cannot write to standard output", true, __FILE__, __LINE__);
+        (void)fclose(o.out);
+    }
+}
+
+static void capsule_holds(const char *archive, const char *reported)
+{
+    static char text[16384];
+    size_t len;
+    uint8_t *bytes = slurp(archive, &len);
+    sodium_bin2base64(text, sizeof text, bytes, len, sodium_base64_VARIANT_ORIGINAL);
+    free(bytes);
+    const char *found = strstr(last.out, text);
+    assert_non_null(found);
+    assert_memory_equal(found - 10, "\"archive\">", 10);
+    assert_memory_equal(found + strlen(text), "</script>\n", 10);
+    assert_string_equal(found + strlen(text) + 10, strstr(capsule_html, "@archive\n") + 9);
+    says(reported);
+}
+
+static void a_capsule_has_the_archive_and_its_report(void **state)
+{
+    const struct refused rows[] = {
+        {ON("log", .quiet = true), DSDN_E_USAGE, "requires -o"},
+        {ON("celestia:", .output = "-"), DSDN_E_USAGE, "with `record` first"},
+        {ON("log", .output = "key"), DSDN_E_EXISTS, ""},
+        {ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .output = "-"), DSDN_OK, ""},
+    };
+    (void)state;
+    if (!capsule_html[0]) {
+        fails(audit_capsule, rows[0].options, DSDN_E_USAGE, "without the browser verifier");
+        return;
+    }
+    all_fail(audit_capsule, rows);
+    succeeds(audit_export, ON("log", .to = "seq:3", .output = "part"));
+    succeeds(audit_capsule, ON("log", .to = "seq:3", .output = "-"));
+    capsule_holds("part", honest.roots[3]);
+    assert_string_equal(last.err, "");
+    succeeds(audit_capsule, ON(piped("part"), .output = "-"));
+    capsule_holds("part", honest.roots[3]);
+    make_log("forged", (struct flaws){.signature = 1 << 2});
+    fails(audit_capsule, ON("forged", .output = "-"), DSDN_E_SIGNATURE, "");
+    capsule_holds("forged", "\"code\":\"SIGNATURE\"");
+    stop_after = 1;
+    fails(audit_capsule, ON("log", .output = "-"), DSDN_E_INTERRUPTED, "");
+    assert_int_equal(last.out_len, 0);
+}
+
+static void the_report_has_the_hashes_that_were_asked_for(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, ON("log", .roles = "audit,system", .fingerprint = true, .json = true));
+    assert_int_equal(json_object_size(member("roles")), 2);
+    const char *line = formatted("fingerprint:  %s\n", json_string_value(member("fingerprint")));
+    succeeds(audit_replay, ON("log", .fingerprint = true, .all_hashes = true, .repeat = 2, .perturb = true));
+    says(line);
+    says("\ntranscript: ");
+    fails(audit_replay, ON("log", .roles = "sistem"), DSDN_E_USAGE, "unknown role");
+    fails(audit_replay, ON("log", .from = "seq:12", .fingerprint = true, .json = true), DSDN_E_INCOMPLETE,
+          "");
+    has("fingerprint", "null");
+    fails(audit_report, ON("log", .from = "x"), DSDN_E_USAGE, "");
+    assert_int_equal(last.out_len, 0);
+    fails(audit_report, ON("absent", .quiet = true), DSDN_E_NOT_FOUND, "");
+    assert_int_equal(last.out_len, 0);
+}
+
+static void checkpoints_are_listed_as_text(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON("log", .output = "listed/"));
+    fails(audit_checkpoint, OPTIONS(.arguments = {{"import", AFTER_8, "listed"}, 3}), DSDN_E_UNVERIFIED, "");
+    succeeds(audit_checkpoint,
+             OPTIONS(.arguments = {{"import", AFTER_4, "listed"}, 3}, .expect_root = honest.roots[4]));
+    succeeds(audit_snapshot, TWO("list", "listed", .quiet = true));
+    assert_string_equal(last.out, formatted("8            %s unverified 000000000008.checkpoint\n4           "
+                                            " %s verified   000000000004.checkpoint\n",
+                                            honest.roots[8], honest.roots[4]));
+}
+
+/* ---- arguments and sources ---- */
+
+static void each_mistake_has_its_message(void **state)
+{
+    const struct {
+        command *function;
+        struct refused call;
+    } rows[] = {
+        {audit_export,
+         {ON("log", .to = "height:99", .output = "never"), DSDN_E_NOT_FOUND, "height 99 or below"}},
+        {audit_export,
+         {ON("log", .from = "height:151", .output = "never"), DSDN_E_NOT_FOUND, "height 151 or above"}},
+        {audit_export,
+         {ON(piped("log"), .from = "seq:13", .output = "never/"), DSDN_E_NOT_FOUND, "batch 13 is not in"}},
+        {audit_export, {ON("log", .output = "other/"), DSDN_E_EXISTS, ""}},
+        {audit_snapshot, {TWO("show", "log", .quiet = true), DSDN_E_USAGE, "expects list or info"}},
+        {audit_checkpoint, {TWO("create", "log", .quiet = true), DSDN_E_USAGE, "requires -o"}},
+        {audit_checkpoint,
+         {OPTIONS(.arguments = {{"info", AFTER_4, "x"}, 3}), DSDN_E_USAGE, "takes 1 argument"}},
+        {audit_shard, {OPTIONS(.arguments = {{"merge", "p", "x"}, 3}), DSDN_E_USAGE, "takes DIR"}},
+        {audit_query, {ON("log", .quiet = true), DSDN_E_USAGE, "either --table or --view"}},
+        {audit_query,
+         {ON("log", .table = "head", .view = "parameters"), DSDN_E_USAGE, "either --table or --view"}},
+        {audit_query, {ON("log", .table = "hexx"), DSDN_E_USAGE, "did you mean head?"}},
+        {audit_whatif, {ON("log", .quiet = true), DSDN_E_USAGE, "requires --without"}},
+        {audit_why,
+         {ON("log", .table = "head", .key = "0", .batches = "no/such"), DSDN_E_NOT_FOUND,
+          "cannot create the directory"}},
+        {audit_replay, {ON("log", .genesis = ZEROS), DSDN_E_NOT_FOUND, "not its hash"}},
+        {audit_replay, {ON("log", .genesis = ZEROS "x"), DSDN_E_NOT_FOUND, "No such file"}},
+        {audit_replay, {ON("log", .events_out = "no/such"), DSDN_E_NOT_FOUND, "cannot write findings"}},
+        {audit_replay, {ON("log", .events_out = "tmp"), DSDN_E_EXISTS, "the output exists"}},
+        {audit_replay,
+         {ON("log", .verify = true, .keep_checkpoints = "no/such"), DSDN_E_NOT_FOUND,
+          "cannot create --keep"}},
+        {audit_replay, {ON("log", .verify = true, .keep_checkpoints = "log.d"), DSDN_OK, ""}},
+        {audit_replay, {ON("emergency:", .quiet = true), DSDN_E_USAGE, "--genesis"}},
+        {audit_outage, {ON("log", .quiet = true), DSDN_E_USAGE, "--genesis"}},
+        {audit_outage, {ON("trimmed", .genesis = "log.json"), DSDN_E_USAGE, "requires the file"}},
+        {audit_outage, {ON("log", .genesis = "log.json"), DSDN_E_INCOMPLETE, "no proofs of heights"}},
+        {audit_diff, {TWO("log", "a@b", .quiet = true), DSDN_OK, ""}},
+        {audit_inspect, {ON("log", .from = "seq:3", .to = "seq:3"), DSDN_OK, ""}},
+    };
+    (void)state;
+    copy_file("log", "a@b");
+    succeeds(audit_export, ON("log", .output = "other.partial/"));
+    for (size_t i = 0; i < COUNT(rows); i++)
+        fails(rows[i].function, rows[i].call.options, rows[i].call.code, rows[i].call.why);
+    assert_false(exists("never"));
+    assert_true(exists("other.partial/genesis.bin"));
+}
+
+static void a_log_without_batches_has_the_state_of_the_genesis(void **state)
+{
+    (void)state;
+    copy_batches("log", "empty", 0);
+    fails(audit_bisect, TWO("log", "empty", .quiet = true), DSDN_E_INCOMPLETE, "contains no batches");
+    fails(audit_shard, TWO("plan", "empty", .shards = 1, .output = "p"), DSDN_E_INCOMPLETE,
+          "contains no batches");
+    fails(audit_export, ON("empty", .output = "never"), DSDN_E_NOT_FOUND, "batch 0 is not in the source");
+    fails(audit_replay, ON("empty", .from = "height:1"), DSDN_E_NOT_FOUND, "no batch has an origin");
+    fails(audit_diff, TWO("empty", "log", .quiet = true), DSDN_E_ROOT, "one source ends");
+    succeeds(audit_inspect, ON("empty", .quiet = true));
+    succeeds(audit_why, ON("empty", .table = "head", .key = "0", .format = "story"));
+    says("The genesis created the row:\n");
+    succeeds(audit_prove, ON("empty", .table = "head", .key = "0", .output = "first.proof"));
+    has("seq", "null");
+    succeeds(audit_checkpoint, TWO("create", "empty", .output = "first", .json = true));
+    has("seq", "null");
+    succeeds(audit_checkpoint, TWO("info", "first", .quiet = true));
+    says("after batch: none (genesis)\n");
+    fails(audit_checkpoint, OPTIONS(.arguments = {{"import", "first", "trimmed"}, 3}), DSDN_E_USAGE,
+          "nothing to import");
+    succeeds(audit_audit, ON("empty", .quiet = true));
+    spew_private("no-records", last.out);
+    succeeds(audit_audit, TWO("no-records", "empty", .quiet = true));
+    says("batches:  none\n");
+}
+
+static void the_log_of_a_daemon_or_home_is_found(void **state)
+{
+    static const char *const logs[] = {"data/coordinator/log/", "data/follow/log/",
+                                       "data/log/"}; /* the last one wins */
+    (void)state;
+    assert_false(mkdir("data", 0777) || mkdir("data/follow", 0777) || mkdir("data/coordinator", 0777));
+    for (unsigned i = 0; i < COUNT(logs); i++) {
+        succeeds(audit_export, ON("log", .to = formatted("seq:%u", i), .output = logs[i]));
+        succeeds(audit_replay, ON("data", .expect_root = honest.roots[i]));
+    }
+}
+
+static int derive(const char *argument, const char *directory, struct dsdn_error *error)
+{
+    return audit_export(&ON(argument, .output = directory, .quiet = true), error);
+}
+
+static void a_derived_log_is_canonical_and_temporary(void **state)
+{
+    (void)state;
+    input_add_derivation("derived:", derive);
+    succeeds(audit_replay,
+             ON("derived:log", .verify = true, .require = "canonical", .expect_root = honest.roots[11]));
+    fails(audit_replay, ON("derived:log", .follow = true), DSDN_E_USAGE, "does not grow");
+    fails(audit_replay, ON("derived:absent", .quiet = true), DSDN_E_NOT_FOUND, "cannot open the source");
+    input_add_derivation(NULL, NULL);
+}
+
+static void certificates_survive_every_kind_of_copy(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON(FIXTURE("takeover"), .output = "certified/"));
+    succeeds(audit_export, ON("certified", .output = "certified.dsdn", .archive_format = 1));
+    succeeds(audit_replay, ON("certified.dsdn", .verify = true));
+    stop_after = 2;
+    fails(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1), DSDN_E_INTERRUPTED, "");
+    succeeds(audit_export, ON("certified.dsdn", .output = "again", .archive_format = 1, .resume = true));
+    assert_true(same_files("again", "certified.dsdn"));
+    copy_batches("again", "uncertified", UINT64_MAX);
+    fails(audit_replay, ON("uncertified", .verify = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
+    assert_int_equal(mkdir("none", 0777), 0);
+    succeeds(audit_shard, TWO("plan", "uncertified", .shards = 1, .checkpoints = "none", .output = "gap"));
+    succeeds(audit_shard, OPTIONS(.arguments = {{"run", "gap", "0"}, 3}));
+    fails(audit_shard, TWO("merge", "gap", .quiet = true), DSDN_E_INCOMPLETE, "lacks the quorum certificate");
+}
+
+/* The format is described in roles/neutral/bench_file.h.  Each record registers a node. */
+static void write_bench_file(const char *name)
+{
+    enum { RECORDS = 3, LEN = 4 + 20 + 32 + 8 + 4 + 2 };
+    uint8_t bytes[64 + RECORDS * LEN] = "DSDNBEV1\1\0\0\0\x40";
+    dsdn_store64(bytes + 16, RECORDS);
+    dsdn_store64(bytes + 32, sizeof bytes - 64);
+    for (size_t i = 0; i < RECORDS; i++) {
+        uint8_t *record = bytes + 64 + i * LEN;
+        dsdn_store32(record, LEN - 4);
+        record[4] = record[5] = 1;
+        dsdn_store64(record + 8, i);
+        dsdn_store64(record + 16, 1800000000000 + i);
+        record[24] = (uint8_t)(i + 1);
+    }
+    spew(name, bytes, sizeof bytes);
+}
+
+static void a_bench_file_comes_back_byte_for_byte(void **state)
+{
+    (void)state;
+    write_bench_file("bench");
+    fails(audit_import, ON("bench", .quiet = true), DSDN_E_USAGE, "requires -o");
+    stop_after = 1;
+    fails(audit_import, ON("bench", .output = "neutral"), DSDN_E_INTERRUPTED, "nothing was saved");
+    succeeds(audit_import, ON("bench", .output = "neutral"));
+    notes("neutral: 3 events in 1 batch, ");
+    succeeds(audit_import, ON("bench", .output = "neutral", .per_batch = 2, .force = true, .quiet = true));
+    assert_string_equal(last.err, "");
+    succeeds(audit_export, ON("neutral", .output = "back.bin"));
+    assert_true(same_files("bench", "back.bin"));
+    const struct refused rows[] = {
+        {ON("neutral", .output = "back.bin"), DSDN_E_EXISTS, ""},
+        {ON("neutral", .output = "back.bin", .force = true), DSDN_OK, ""},
+        {ON("neutral", .output = "x.bin", .from = "seq:1"), DSDN_E_USAGE, "contains the whole log"},
+        {ON("neutral", .output = "x.bin", .to = "seq:0"), DSDN_E_USAGE, "contains the whole log"},
+        {ON("neutral", .output = "start", .to = "seq:0"), DSDN_OK, ""},
+        {ON("neutral", .output = "end", .from = "seq:1"), DSDN_OK, ""},
+        {ON("start", .output = "x.bin"), DSDN_E_INCOMPLETE, "has 2 events, but the bench file had 3"},
+        {ON("end", .output = "x.bin"), DSDN_E_CHAIN, "does not follow"},
+        {ON("log", .output = "log.bin"), DSDN_OK, ""},
+    };
+    all_fail(audit_export, rows);
+    assert_true(same_files("log", "log.bin"));
+    stop_after = 1;
+    fails(audit_export, ON("neutral", .output = "x.bin"), DSDN_E_INTERRUPTED, "nothing was saved");
+    assert_false(exists("x.bin"));
+
+    succeeds(audit_replay, ON("neutral", .verify = true, .digest = true, .json = true));
+    const char *line = formatted("digest:       %s\n", json_string_value(member("digest")));
+    succeeds(audit_replay, ON("neutral", .digest = true));
+    says(line);
+    succeeds(audit_replay, ON("start", .digest = true));
+    omits(line);
+    fails(audit_replay, ON("neutral", .receipts = true), DSDN_E_USAGE, "requires a DSDN log");
+    fails(audit_replay, ON("neutral", .verify = true, .reexecute = true, .objects = "tmp"), DSDN_E_USAGE,
+          "requires a DSDN log");
+    fails(audit_query, ON("neutral", .view = "parameters"), DSDN_E_USAGE, "has catalogue neutral");
+    fails(audit_whatif, ON("neutral", .without = {{"0"}, 1}), DSDN_E_USAGE, "cannot be left out");
+    succeeds(audit_why, ON("neutral", .table = "node", .key = hex((uint8_t[32]){3}), .format = "story"));
+    says("1.0.0");
+    succeeds(audit_report, ON("neutral", .json = true));
+    has_number("run.events", 3);
+}
+
+/* ---- saved progress ---- */
+
+static void resume_with(const json_t *saved, const char *key, const char *value, int code)
+{
+    json_t *changed = json_deep_copy(saved);
+    assert_int_equal(json_object_set_new(changed, key, json_loads(value, JSON_DECODE_ANY, NULL)), 0);
+    assert_int_equal(json_dump_file(changed, "progress/progress.json", 0), 0);
+    json_decref(changed);
+    fails(audit_replay, ON("log", .hashes = true, .state = "progress", .resume = true), code, "");
+}
+
+static void every_member_of_saved_progress_is_checked(void **state)
+{
+    static const char *const malformed[][2] = {
+        {"format", "\"2\""},
+        {"before", "[\"1\"]"},
+        {"before", "[null,\"1\"]"},
+        {"before", "[\"1\",null]"},
+        {"before", "[\"16777216\",\"1\"]"},
+        {"roots", "[null,\"" ZEROS "\"]"},
+        {"roots", "[\"1\",\"00\"]"},
+        {"unverified", "[null,\"1\",\"why\"]"},
+        {"unverified", "[\"1\",null,\"why\"]"},
+        {"unverified", "[\"1\",\"1\",null]"},
+    };
+    const char *key;
+    json_t *value;
+    (void)state;
+    stop_after = 3;
+    fails(audit_replay, ON("log", .state = "no/such"), DSDN_E_NOT_FOUND, "directory for saved progress");
+    stop_after = 3;
+    fails(audit_replay, ON("log", .hashes = true, .state = "progress"), DSDN_E_INTERRUPTED,
+          "progress is saved");
+    json_t *saved = json_load_file("progress/progress.json", 0, NULL);
+    json_object_foreach(saved, key, value) resume_with(saved, key, "null", DSDN_E_MALFORMED);
+    for (size_t i = 0; i < COUNT(malformed); i++)
+        resume_with(saved, malformed[i][0], malformed[i][1], DSDN_E_MALFORMED);
+    resume_with(saved, "checks", "\"0\"", DSDN_E_USAGE);
+    resume_with(saved, "root_every", "\"1\"", DSDN_E_USAGE);
+    resume_with(saved, "first", "\"1\"", DSDN_E_ROOT);
+    resume_with(saved, "batches", "\"1\"", DSDN_E_ROOT);
+    resume_with(saved, "unverified", "[\"1\",\"2\",\"why\"]", DSDN_OK);
+    says("unverified:   1..2: why\n");
+    json_decref(saved);
+}
+
+/* ---- audit logs ---- */
+
+static void an_audit_log_may_have_a_single_batch(void **state)
+{
+    (void)state;
+    succeeds(audit_audit, ON("log", .from = "seq:4", .to = "seq:4"));
+    says("\"first_batch\":4}\n{\"record\":0,\"batch\":4,");
+    assert_int_equal(count_of(last.out, "\n"), 2);
+    spew_private("single", last.out);
+    succeeds(audit_audit, TWO("single", "log", .to = "seq:4"));
+    succeeds(audit_audit, TWO("single", "log", .to = "seq:3"));
+    says("batches:  none\n");
+    fails(audit_audit, TWO("single", "log", .to = "seq:2"), DSDN_E_INCOMPLETE, "the range ends before that");
+    copy_batches("log", "four", 4);
+    fails(audit_audit, TWO("single", "four", .to = "seq:4"), DSDN_E_INCOMPLETE,
+          "ends before batch 4, so the file could not be checked from line 2");
+}
+
+static void a_foreign_line_is_shown_escaped_and_shortened(void **state)
+{
+    char text[4096];
+    (void)state;
+    succeeds(audit_audit, ON("log", .to = "seq:0"));
+    const char *record = strchr(last.out, '\n') + 1;
+    const char *header = formatted("%.*s", (int)(record - last.out), last.out);
+    spew("prefix", (const uint8_t *)formatted("%s%.20s\n", header, record), strlen(header) + 21);
+    fails(audit_audit, TWO("prefix", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
+    for (int longer = 0; longer < 2; longer++) {
+        (void)snprintf(text, sizeof text, "%s\x1f ~\x7f%01996d%s\n", header, 7, longer ? "8" : "");
+        spew_private("foreign", text);
+        fails(audit_audit, TWO("foreign", "log", .quiet = true), DSDN_E_CHAIN, "altered in line 2");
+        says("found:    \\x1f ~\\x7f00");
+        says(longer ? "007...\n" : "007\n");
+    }
+}
+
+int test_outputs(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_force_replaces_a_file),
+        cmocka_unit_test(a_report_that_cannot_be_written_is_a_failure),
+        cmocka_unit_test(a_capsule_has_the_archive_and_its_report),
+        cmocka_unit_test(the_report_has_the_hashes_that_were_asked_for),
+        cmocka_unit_test(checkpoints_are_listed_as_text),
+        cmocka_unit_test(each_mistake_has_its_message),
+        cmocka_unit_test(a_log_without_batches_has_the_state_of_the_genesis),
+        cmocka_unit_test(the_log_of_a_daemon_or_home_is_found),
+        cmocka_unit_test(a_derived_log_is_canonical_and_temporary),
+        cmocka_unit_test(certificates_survive_every_kind_of_copy),
+        cmocka_unit_test(a_bench_file_comes_back_byte_for_byte),
+        cmocka_unit_test(every_member_of_saved_progress_is_checked),
+        cmocka_unit_test(an_audit_log_may_have_a_single_batch),
+        cmocka_unit_test(a_foreign_line_is_shown_escaped_and_shortened),
+        cmocka_unit_test(no_temporary_file_is_left),
+    };
+    return cmocka_run_group_tests_name("outputs", tests, set_up, rig_close);
+}

@@ -1,0 +1,535 @@
+/* link: --wrap=celestia_end --wrap=celestia_header --wrap=celestia_sizes --wrap=dsdn_reader_new
+   --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted --wrap=dsdn_reader_seek
+   --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make --wrap=proofs_last_step
+   --wrap=dsdn_genesis_load --wrap=dsdn_avail_open --wrap=dsdn_follow_event --wrap=clock_sleep
+   --wrap=clock_ticks */
+/* Verifying, following, recording and sharding a log on a DA layer. */
+#include "tests/audit/celestia_rig.h"
+
+#define NODE                   "celestia:http://127.0.0.1:1"
+#define AVAIL                  "avail:http://127.0.0.1:1"
+#define READING(source, ...)   ON(source, .genesis = "genesis", __VA_ARGS__)
+#define VERIFYING(source, ...) READING(source, .verify = true, .json = true, __VA_ARGS__)
+#define PLANNING(...)                                                                                        \
+    OPTIONS(.arguments = {{"plan", NODE}, 2}, .genesis = "genesis", .output = "p", .shards = 3,              \
+            .force = true, __VA_ARGS__)
+#define TASK(number, ...) OPTIONS(.arguments = {{"run", "p", #number}, 3}, __VA_ARGS__)
+#define MERGING(...)      OPTIONS(.arguments = {{"merge", "p"}, 2}, .json = true, __VA_ARGS__)
+
+static void is_canonical(void)
+{
+    has_string("assurance", "canonical");
+    has_string("root", roots[11]);
+    has("complete", "true");
+    has("verified", "{'da':15,'chain':12,'signatures':28,'attestations':4}");
+    has("holds_from", "{'seq':0,'height':2,'trusted_root':null}");
+    has("as_of", "{'height':16,'time':%llu,'included':12,'settled':12}",
+        (unsigned long long)proof_chain_at(chain, HEAD)->time_ms);
+    has("anchor.header", "{'height':2,'hash':'%s'}", hash_at(START));
+}
+
+/* ---- verifying ---- */
+
+static void the_assurance_depends_on_the_trusted_header(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, VERIFYING(NODE, .timeout = 5));
+    is_canonical();
+    has_string("anchor.source", "pinned");
+    assert_string_equal(last.err, "");
+    succeeds(audit_replay, READING(NODE, .trusted_header = trusted_header));
+    says("verified:     28 signatures, 0 declared roots\nprimary:      heights 2..16 complete, 12 batches "
+         "included, 12 final\n");
+    says(formatted("final\nanchor:       height 16, %s (pinned)\n", hash_at(HEAD)));
+    fails(audit_replay, VERIFYING(NODE, .trusted_header = "node"), DSDN_E_INCOMPLETE,
+          "authorised, below the required canonical; the trusted header was taken from the node");
+    has_string("anchor.source", "node");
+    succeeds(audit_report, VERIFYING(NODE, .to = "seq:3"));
+    has_string("source", "Celestia"); /* the URL may contain a secret */
+    has_string("run.root", roots[3]);
+    has_number("run.as_of.settled", 4);
+    fails(audit_replay, VERIFYING(NODE, .to = "height:2"), DSDN_E_INCOMPLETE, "no batches");
+    fails(audit_replay, ON(NODE, .genesis = "without-layer"), DSDN_E_USAGE, "has no DA layer");
+}
+
+static void the_follower_confirms_a_checkpoint_only_at_the_end(void **state)
+{
+    (void)state;
+    succeeds(audit_replay, VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed"));
+    has_number("holds_from.seq", 0);
+    struct audit_options part =
+        VERIFYING(NODE, .from = "checkpoint:after4", .state = "confirmed", .to = "seq:7");
+    fails(audit_replay, part, DSDN_E_INCOMPLETE,
+          "0 to 4 are unverified: the checkpoint's root is not linked to a trusted root before batch 11");
+    part.expect_root = roots[7];
+    succeeds(audit_replay, part);
+}
+
+static void a_trusted_state_gives_inclusion(void **state)
+{
+    (void)state;
+    node.lacking = START;
+    fails(audit_replay, VERIFYING(NODE, .quiet = true), DSDN_E_INCOMPLETE, "or start from a recent state");
+    succeeds(audit_replay, READING(NODE, .verify = true, .trusted_state = trusted_state));
+    says("assurance:    included\n");
+    says(formatted("batch 5 on, height 7\non trust:     the state after batch 4, root %s\n", roots[4]));
+    assert_int_equal(opened.pin_height, START + 4);
+    fails(audit_replay, VERIFYING(NODE, .trusted_state = trusted_state, .require = "canonical"),
+          DSDN_E_INCOMPLETE, "starts from a trusted state");
+    fails(audit_replay, VERIFYING(NODE, .trusted_state = "after4"), DSDN_E_USAGE, "expects ROOT:FILE");
+    fails(audit_replay, VERIFYING(NODE, .trusted_state = ZEROS ":after4"), DSDN_E_ROOT, "");
+}
+
+#define VOUCHED(...)                                                                                         \
+    READING(NODE, .trusted_state = "after4", .trusted_validators = validators,                               \
+            .trusted_header = trusted_header, __VA_ARGS__)
+
+static void more_than_two_thirds_of_the_validators_must_vouch(void **state)
+{
+    const struct refused rows[] = {
+        {VOUCHED(.trusted_header = NULL), DSDN_E_USAGE, "requires --trusted-header"},
+        {VOUCHED(.trusted_header = "node"), DSDN_E_USAGE, "requires --trusted-header"},
+        {VOUCHED(.state = "vouched"), DSDN_E_USAGE, "cannot be used with --state"},
+        {VOUCHED(.to = "seq:7"), DSDN_E_INCOMPLETE,
+         "only 2 of 3 validators confirmed the state after batch 4"},
+        {VOUCHED(.trusted_validators = formatted("%s," ZEROS, validators), .json = true), DSDN_OK, ""},
+    };
+    (void)state;
+    all_fail(audit_replay, rows);
+    has("holds_from", "{'seq':5,'height':7,'trusted_root':'%s','validators':4,'agree':3}", roots[4]);
+    succeeds(audit_replay, VOUCHED(.to = "seq:8"));
+    says("vouching:     3 of 3 validators, for the state after batch 4");
+    says("blocks; 3 of 3 validators confirmed the state after batch 4\n");
+}
+
+static void a_state_directory_is_continued_and_compared_with_the_node(void **state)
+{
+    struct audit_options o = VERIFYING(NODE, .state = "kept", .command_line = "again");
+    (void)state;
+    node.stop_at = 8;
+    fails(audit_replay, o, DSDN_E_INTERRUPTED, "at height 9");
+    has_string("resume", "again");
+    fails(audit_replay, VERIFYING(NODE, .command_line = "again"), DSDN_E_INTERRUPTED, "at height 9");
+    assert_null(member("resume"));
+    node = (struct script){.head = HEAD, .lacking = START, .prior = true};
+    succeeds(audit_replay, o);
+    has_string("anchor.source", "prior");
+    has_string("root", roots[11]);
+    node.head = 8;
+    fails(audit_replay, o, DSDN_E_INCOMPLETE, "its head is height 8, and --state has already read 13");
+    node.head = 13; /* the origin of the last final batch */
+    succeeds(audit_replay, o);
+    node = (struct script){.head = 8};
+    o.to = "seq:3";
+    succeeds(audit_replay, o);
+    node.false_proof = START;
+    fails(audit_replay, o, DSDN_E_PROOF, "false proof");
+    heal_node(NULL);
+    flip("kept/follow", 20);
+    succeeds(audit_replay, VERIFYING(NODE, .state = "kept"));
+    notes("is damaged; reading all heights again");
+    fails(audit_replay, VERIFYING(NODE, .state = "no/such"), DSDN_E_NOT_FOUND, "cannot create the --state");
+}
+
+static void only_news_about_the_log_are_findings(void **state)
+{
+    static const struct {
+        enum dsdn_follow_event_kind kind;
+        int code, result;
+        unsigned cnt, findings;
+    } rows[] = {
+        {DSDN_FOLLOW_EVIDENCE, DSDN_E_EQUIVOCATION, DSDN_E_EQUIVOCATION, 17, 16},
+        {DSDN_FOLLOW_ALARM, DSDN_E_MALFORMED, DSDN_E_MALFORMED, 1, 1},
+        {DSDN_FOLLOW_ALARM, DSDN_E_TOO_LARGE, DSDN_OK, 1, 0},
+        {DSDN_FOLLOW_ALARM, DSDN_E_IO, DSDN_OK, 1, 0},
+        {DSDN_FOLLOW_WAITING, DSDN_E_CHAIN, DSDN_OK, 1, 0},
+        {DSDN_FOLLOW_HALTED, DSDN_E_NO_SPACE, DSDN_E_NO_SPACE, 1, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        node = (struct script){
+            .head = 4, .event = {.kind = rows[i].kind, .error = DSDN_ERROR_INIT}, .event_cnt = rows[i].cnt};
+        dsdn_fail(&node.event.error, rows[i].code, "news");
+        fails(audit_replay, VERIFYING(NODE, .quiet = true), rows[i].result,
+              rows[i].findings ? "news (seen at height 2)"
+              : rows[i].result ? "news"
+                               : "");
+        assert_int_equal(json_array_size(member("findings")), rows[i].findings);
+    }
+}
+
+static void count_problem(void *self, const struct dsdn_error *found)
+{
+    (void)found;
+    ++*(unsigned *)self;
+}
+
+static void following_outlasts_an_absent_node(void **state)
+{
+    static const int away[] = {6, -DSDN_E_AGAIN, -DSDN_E_AGAIN, HEAD, 0}, lying[] = {-DSDN_E_PROOF},
+                     gone[] = {-DSDN_E_AGAIN, 0};
+    unsigned problems = 0;
+    struct audit_options o =
+        VERIFYING(NODE, .follow = true, .state = "followed", .problem = count_problem, .self = &problems);
+    (void)state;
+    fails(audit_replay, READING(NODE, .follow = true), DSDN_E_USAGE, "requires --state");
+    node = (struct script){.head = START, .sleeps = away};
+    succeeds(audit_replay, o);
+    has_string("root", roots[11]);
+    has_number("as_of.height", HEAD);
+    assert_string_equal(last.err, "batch 3: 4 events so far, no problems\ndsdn-replay: the Celestia node is "
+                                  "responding again\nbatch 11: 16 events so far, no problems\n");
+    assert_int_equal(problems, 1);
+    assert_int_equal(node.slept_ms, 5000);
+    o.problem = NULL;
+    node = (struct script){.head = 8, .sleeps = gone};
+    succeeds(audit_replay, o);
+    node.sleeps = lying;
+    fails(audit_replay, o, DSDN_E_PROOF, "no head");
+}
+
+static void avail_is_read_up_to_its_head(void **state)
+{
+    const struct refused rows[] = {
+        {READING(NODE, .quiet = true), DSDN_E_USAGE, "is on Avail, not on Celestia"},
+        {READING(AVAIL, .state = "x"), DSDN_E_USAGE, "takes no --state"},
+        {READING(AVAIL, .witness = {{"x"}, 1}), DSDN_E_USAGE, "takes no --state"},
+        {READING(AVAIL "?namespace=1", .quiet = true), DSDN_E_USAGE, "takes no --state"},
+        {READING(AVAIL, .follow = true), DSDN_E_USAGE, "does not grow"},
+        {VERIFYING(AVAIL, .token_file = "token", .trusted_header = trusted_header), DSDN_OK, ""},
+    };
+    (void)state;
+    node = (struct script){.head = 8, .avail = true};
+    all_fail(audit_replay, rows);
+    has_string("root", roots[5]);
+    has_string("assurance", "authorised");
+    assert_string_equal(avail_opened.url, "http://127.0.0.1:1");
+    assert_string_equal(avail_opened.token_file, "token");
+    assert_memory_equal(avail_opened.ns, chain->ns, DSDN_NAMESPACE_LEN);
+    assert_true(avail_opened.from == START && avail_opened.pin.height == HEAD);
+    stop_after = 2;
+    fails(audit_replay, READING(AVAIL, .command_line = "again"), DSDN_E_INTERRUPTED,
+          "progress was not saved");
+    assert_string_equal(last.err, "");
+    node.head = TOP;
+    fails(audit_replay, READING(AVAIL, .quiet = true), DSDN_E_TIME, "(seen at height 69)");
+    node.head = 1;
+    for (uint64_t timeout = 0; timeout <= 5; timeout += 5) {
+        now_ms = 0;
+        fails(audit_replay, READING(AVAIL, .timeout = timeout), DSDN_E_AGAIN, "above the head");
+        assert_int_equal(now_ms / 1000, timeout ? timeout : 150);
+    }
+}
+
+/* ---- archives ---- */
+
+static size_t sections(const char *name, enum dsdn_archive_kind kind)
+{
+    struct dsdn_source *source;
+    struct dsdn_archive_blob blob;
+    struct dsdn_buffer buffer = {0};
+    size_t cnt = 0;
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, name, 0, &source, NULL), DSDN_OK);
+    for (uint64_t at = 0; !dsdn_archive_blob_next(source, &at, 1u << kind, &buffer, &blob, NULL);) cnt++;
+    dsdn_source_close(source);
+    dsdn_buffer_free(&buffer);
+    return cnt;
+}
+
+static void a_recording_verifies_like_the_node(void **state)
+{
+    size_t bytes = 0, empty = 0;
+    (void)state;
+    for (uint64_t height = START; height <= HEAD; height++) {
+        bytes += proof_chain_at(chain, height)->proof.len;
+        if (!proof_chain_at(chain, height)->blob_cnt) empty += proof_chain_at(chain, height)->proof.len;
+    }
+    succeeds(audit_record, READING(NODE, .output = "whole"));
+    assert_string_equal(last.err, formatted("whole: 12 batches, heights 2 to 16 proven, 15 recorded in this "
+                                            "run with %zu bytes of proofs (%zu per empty height)\n",
+                                            bytes, empty / 3));
+    succeeds(audit_replay, VERIFYING("whole", .quiet = true));
+    is_canonical();
+    const struct refused rows[] = {
+        {VERIFYING("whole", .to = "height:2"), DSDN_E_INCOMPLETE, "proves no batch at height 2"},
+        {VERIFYING("whole", .genesis = NULL), DSDN_E_INCOMPLETE, "only the archive itself identifies"},
+        {VERIFYING("whole", .trusted_header = "node", .json = false), DSDN_E_INCOMPLETE,
+         "assurance is authorised"},
+    };
+    all_fail(audit_replay, rows);
+    omits("anchor:");
+    stopped = 1;
+    fails(audit_replay, VERIFYING("whole", .state = "x", .command_line = "again"), DSDN_E_INTERRUPTED,
+          "while reading the proofs");
+    assert_null(member("resume"));
+    fails(audit_record, READING(NODE, .output = "whole"), DSDN_E_EXISTS, "");
+    fails(audit_record, READING(NODE, .output = "dir/"), DSDN_E_USAGE, "writes an archive");
+    succeeds(audit_record,
+             READING(NODE, .output = "whole", .force = true, .trusted_header = "node", .to = "height:3"));
+    notes("taken from the node itself");
+}
+
+static void a_failed_recording_is_kept_unless_the_node_lied(void **state)
+{
+    static const struct {
+        uint64_t lacking, false_proof, stop_at;
+        bool kept;
+        int code;
+    } rows[] = {{.stop_at = 8, .kept = true, .code = DSDN_E_INTERRUPTED},
+                {.lacking = 12, .kept = true, .code = DSDN_E_INCOMPLETE},
+                {.lacking = START, .kept = true, .code = DSDN_E_INCOMPLETE},
+                {.false_proof = 8, .code = DSDN_E_PROOF}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        node = (struct script){HEAD, rows[i].lacking, rows[i].false_proof, .stop_at = rows[i].stop_at};
+        fails(audit_record, READING(NODE, .output = "cut", .command_line = "again"), rows[i].code, "");
+        assert_null(strstr(last.error.message, "--trusted-state"));
+        assert_string_equal(last.err, rows[i].kept ? "resume with: again --resume\n" : "");
+        assert_int_equal(exists("cut.partial"), rows[i].kept);
+        if (!rows[i].kept) continue;
+        heal_node(NULL);
+        succeeds(audit_record, READING(NODE, .output = "cut", .resume = true, .quiet = true));
+        assert_string_equal(last.err, "");
+        assert_int_equal(sections("cut", DSDN_ARCHIVE_PROOF), 15);
+        succeeds(audit_replay, VERIFYING("cut", .quiet = true));
+        is_canonical();
+        assert_int_equal(unlink("cut"), 0);
+    }
+    node = (struct script){.head = HEAD, .stop_at = 3};
+    fails(audit_record, READING(NODE, .output = "-"), DSDN_E_INTERRUPTED, "");
+    assert_string_equal(last.err, "");
+}
+
+/* Leaves "stepped.partial" with the heights up to 11, of which 8 is the last signed one. */
+static void record_a_part(void)
+{
+    struct stat st;
+    node = (struct script){.head = 11};
+    spew_private("stepped.partial", ""); /* too short to be continued */
+    succeeds(audit_record, READING(NODE, .output = "stepped", .resume = true, .force = true));
+    assert_int_equal(stat("stepped", &st), 0);
+    assert_false(truncate("stepped", st.st_size - 1) || rename("stepped", "stepped.partial"));
+    heal_node(NULL);
+}
+
+static void a_recording_must_be_continued_to_its_last_signed_header(void **state)
+{
+    struct audit_options o = READING(NODE, .output = "stepped", .resume = true);
+    (void)state;
+    record_a_part();
+    succeeds(audit_record, o);
+    notes("heights 2 to 16 proven, 5 recorded in this run");
+    assert_true(opened.pin_height == 8 && opened.from == 12 && node.reads == HEAD - 8);
+    succeeds(audit_replay, VERIFYING("stepped", .quiet = true));
+    is_canonical();
+    record_a_part();
+    node = (struct script){.head = HEAD, .step = HEAD + 1, .step_trusted = true};
+    fails(audit_record, o, DSDN_E_USAGE, "continued to height 17 or beyond, not to 16");
+    node = (struct script){.head = HEAD, .step = HEAD};
+    fails(audit_record, o, DSDN_E_USAGE, "begun from another trusted header");
+    fails(audit_record,
+          ON(NODE, .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json", .output = "stepped",
+             .resume = true),
+          DSDN_E_WRONG_GENESIS, "another network");
+    o.trusted_header = trusted_header;
+    succeeds(audit_record, o);
+    assert_int_equal(opened.pin_height, HEAD);
+}
+
+static void an_invalid_batch_is_recorded_and_heights_are_found_in_any_order(void **state)
+{
+    static const uint64_t order[] = {66, 67, 65, START, TOP, 30, 30};
+    struct dsdn_source *source;
+    struct proofs *proofs;
+    struct dsdn_da_height h;
+    (void)state;
+    node.head = TOP;
+    succeeds(audit_record, READING(NODE, .output = "long"));
+    notes("recorded despite this problem: ");
+    assert_int_equal(sections("long", DSDN_ARCHIVE_LOSER), 1);
+    fails(audit_replay, VERIFYING("long", .quiet = true), DSDN_E_TIME, "(seen at height 69)");
+    assert_int_equal(dsdn_archive_open(&dsdn_io_system, "long", 0, &source, NULL), DSDN_OK);
+    assert_int_equal(proofs_open(&OPTIONS(.quiet = true), source, &genesis, START,
+                                 genesis.event.da_start_hash, &proofs, NULL),
+                     DSDN_OK);
+    for (size_t i = 0; i < COUNT(order); i++) {
+        assert_int_equal(proofs_get(proofs, order[i], &h, NULL), DSDN_OK);
+        assert_int_equal(h.height, order[i]);
+    }
+    assert_int_equal(proofs_get(proofs, START - 1, &h, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(proofs_get(proofs, TOP + 1, &h, NULL), DSDN_E_NOT_FOUND);
+    proofs_close(proofs);
+    dsdn_source_close(source);
+}
+
+static void an_archive_holds_only_as_far_as_its_proofs(void **state)
+{
+    static const struct {
+        uint64_t last, without, shift;
+        bool rival;
+        int code;
+        const char *why;
+    } rows[] = {
+        {HEAD, .why = ""},
+        {8, .code = DSDN_E_INCOMPLETE,
+         .why = "6 to 11 are unverified: the proofs cover heights 2 to 8, which contain only 6 batches"},
+        {15, .code = DSDN_E_INCOMPLETE, .why = "6 to 11 are unverified: heights 9 to 15 are not linked"},
+        {HEAD, .without = 11, .code = DSDN_E_INCOMPLETE,
+         .why = "height 11 has no proof, so height 9 and later"},
+        {7, .without = START, .code = DSDN_E_INCOMPLETE,
+         .why = "0 to 11 are unverified: height 2 has no proof, so height 3 and later"},
+        {HEAD, .shift = 1, .code = DSDN_E_MALFORMED,
+         .why = "height 3 contains the proof of a different height"},
+        {HEAD, .rival = true, .code = DSDN_E_CHAIN, .why = "differs from the canonical batch"},
+    };
+    const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len},
+                                                 .version = DSDN_ARCHIVE_VERSION};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct dsdn_archive_writer *w;
+        assert_int_equal(dsdn_archive_create(&dsdn_io_system, "made", &options, &w, NULL), DSDN_OK);
+        for (uint64_t height = START; height <= rows[i].last; height++) {
+            struct dsdn_view proof = proof_chain_at(chain, height)->proof;
+            if (height == rows[i].without) continue;
+            assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, height + rows[i].shift,
+                                                      proof.bytes, 100, NULL),
+                             DSDN_OK);
+            assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_PROOF, height + rows[i].shift,
+                                                      proof.bytes + 100, proof.len - 100, NULL),
+                             DSDN_OK);
+        }
+        for (unsigned s = 0; s < BATCHES; s++) {
+            const struct dsdn_buffer *batch = rows[i].rival && s == BATCHES - 1 ? &rival : &batches[s];
+            assert_int_equal(dsdn_archive_append(w, batch->bytes, batch->len, NULL), DSDN_OK);
+        }
+        assert_int_equal(dsdn_archive_finish(w, NULL, NULL), DSDN_OK);
+        dsdn_archive_writer_close(w);
+        fails(audit_replay, VERIFYING("made", .quiet = true), rows[i].code, rows[i].why);
+        if (rows[i].last == 8)
+            fails(audit_replay, VERIFYING("made", .to = "seq:5"), DSDN_E_INCOMPLETE,
+                  "assurance is authorised");
+        if (rows[i].last == 8)
+            fails(audit_replay, VERIFYING("made", .from = "seq:9"), DSDN_E_INCOMPLETE,
+                  "batches 9 to 11 are unverified");
+        assert_int_equal(unlink("made"), 0);
+    }
+}
+
+/* ---- shards ---- */
+
+static void run_tasks(void)
+{
+    succeeds(audit_shard, TASK(0, .force = true));
+    succeeds(audit_shard, TASK(1, .force = true));
+    succeeds(audit_shard, TASK(2, .force = true));
+}
+
+static void the_merge_of_heights_needs_no_node(void **state)
+{
+    (void)state;
+    succeeds(audit_shard, PLANNING(.quiet = false));
+    says("mode:         heights\ntasks:        3\nheights:      2..16\n");
+    run_tasks();
+    notes("task 2: wrote the result for heights 12 to 16\n");
+    assert_true(opened.pin_height == 12 && opened.period == UINT64_MAX && opened.ahead == 128);
+    node.stop_at = 8;
+    fails(audit_shard, TASK(1, .force = true), DSDN_E_INTERRUPTED, "run it again");
+    succeeds(audit_shard, TASK(1, .quiet = false));
+    notes("resuming with heights 9 to 11\n");
+    node = (struct script){.head_code = DSDN_E_AGAIN};
+    succeeds(audit_shard, MERGING(.quiet = true));
+    is_canonical();
+    assert_int_equal(node.reads, 0);
+
+    flip("p/0.heights", -1);
+    assert_int_equal(truncate("p/1.heights", 60), 0);
+    assert_int_equal(unlink("p/2.heights"), 0);
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "repeat tasks 0, 1, 2");
+    assert_int_equal(count_of(last.err, "is not the file that the task wrote"), 2);
+    notes("2.heights is missing");
+    succeeds(audit_shard, TASK(0, .quiet = false));
+    notes("wrote the result");
+    fails(audit_shard, TASK(0, .source = "log"), DSDN_E_USAGE, "must be celestia:URL");
+    fails(audit_shard, TASK(1, .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json"),
+          DSDN_E_WRONG_GENESIS, "");
+}
+
+static void the_merge_joins_the_headers_and_doubts_faults(void **state)
+{
+    const struct audit_options merging = MERGING(.quiet = true);
+    (void)state;
+    succeeds(audit_shard, PLANNING(.quiet = true));
+    node.forged = 6;
+    run_tasks();
+    fails(audit_shard, merging, DSDN_E_INCOMPLETE, "repeat task 0");
+    notes("repeat task 0 with --force: its headers are not of the chain");
+    node.forged = 8;
+    fails(audit_shard, TASK(1, .force = true), DSDN_E_CHAIN, "height 9: the header does not link");
+    heal_node(NULL);
+    fails(audit_shard, merging, DSDN_E_INCOMPLETE, "no usable result; repeat task 0");
+    succeeds(audit_shard, TASK(0, .force = true));
+    heal_node(NULL);
+    fails(audit_shard, merging, DSDN_E_INCOMPLETE, "repeat task 1 with --force: it reported a problem");
+    assert_int_equal(node.reads, 6); /* the task's heights, and the one below */
+    node.false_proof = 11;
+    fails(audit_shard, merging, DSDN_E_PROOF, "false proof");
+    node.false_proof = 6;
+    fails(audit_shard, merging, DSDN_E_PROOF, "false proof");
+    node.lacking = 6;
+    fails(audit_shard, merging, DSDN_E_INCOMPLETE, "pruned");
+    assert_int_equal(unlink("p/2.result"), 0);
+    fails(audit_shard, merging, DSDN_E_INCOMPLETE, "repeat task 2");
+}
+
+static void a_plan_keeps_its_trust_but_no_secret(void **state)
+{
+    static const char *const sources[] = {NODE "/", NODE "/secret"};
+    (void)state;
+    succeeds(audit_shard, PLANNING(.trusted_header = "node"));
+    run_tasks();
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "taken from the node itself");
+    fails(audit_shard, PLANNING(.trusted_state = trusted_state, .to = "height:6"), DSDN_E_INCOMPLETE,
+          "no heights to read");
+    succeeds(audit_shard, PLANNING(.trusted_state = trusted_state, .to = "height:7"));
+    succeeds(audit_shard, PLANNING(.trusted_state = trusted_state));
+    says("heights:      7..16\n");
+    run_tasks();
+    succeeds(audit_shard, MERGING(.quiet = true));
+    has_string("assurance", "included");
+    has_number("anchor.header.height", START + 4);
+    node = (struct script){.head = 65, .heavy_from = 50};
+    for (size_t secret = 0; secret < 2; secret++) {
+        struct audit_options o = PLANNING(.shards = 2);
+        o.arguments.items[1] = sources[secret];
+        succeeds(audit_shard, o);
+        assert_int_equal(count_of(last.err, "may contain a secret"), secret);
+        assert_int_equal(count_of(file_text("p/plan"), NODE), !secret);
+        assert_int_equal(count_of(file_text("p/plan"), "{\"first\":\"50\",\"end\":\"66\"}"), 1);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, heal_node)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_assurance_depends_on_the_trusted_header),
+        TEST(the_follower_confirms_a_checkpoint_only_at_the_end),
+        TEST(a_trusted_state_gives_inclusion),
+        TEST(more_than_two_thirds_of_the_validators_must_vouch),
+        TEST(a_state_directory_is_continued_and_compared_with_the_node),
+        TEST(only_news_about_the_log_are_findings),
+        TEST(following_outlasts_an_absent_node),
+        TEST(avail_is_read_up_to_its_head),
+        TEST(a_recording_verifies_like_the_node),
+        TEST(a_failed_recording_is_kept_unless_the_node_lied),
+        TEST(a_recording_must_be_continued_to_its_last_signed_header),
+        TEST(an_invalid_batch_is_recorded_and_heights_are_found_in_any_order),
+        TEST(an_archive_holds_only_as_far_as_its_proofs),
+        TEST(the_merge_of_heights_needs_no_node),
+        TEST(the_merge_joins_the_headers_and_doubts_faults),
+        TEST(a_plan_keeps_its_trust_but_no_secret),
+        TEST(no_temporary_file_is_left),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
