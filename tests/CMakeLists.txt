@@ -117,7 +117,7 @@ file(GLOB replay_commands CONFIGURE_DEPENDS audit/commands/*.c)
 target_sources(test_replay_commands PRIVATE ${replay_commands})
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
 # These contain a whole program, and call its main (support/command_lines.h).
-foreach(name coordinator_main devnet_main dsdn_buckets dsdn_files dsdn_main dsdn_payments dsdn_projects ingress_main mirror_main node_main replay_main s3_main validator_main)
+foreach(name coordinator_main devnet_main dsdn_buckets dsdn_files dsdn_main dsdn_payments dsdn_projects dsdn_reports ingress_main mirror_main node_main replay_main s3_main validator_main)
   string(REGEX REPLACE "(-dsdn)?_.*" "" program dsdn-${name})
   target_link_libraries(test_${name} PRIVATE $<TARGET_PROPERTY:${program},LINK_LIBRARIES>)
   target_sources(test_${name} PRIVATE $<TARGET_OBJECTS:${program}>)

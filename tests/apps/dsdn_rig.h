@@ -4,6 +4,7 @@
 #ifndef DSDN_TESTS_DSDN_RIG_H
 #define DSDN_TESTS_DSDN_RIG_H
 
+#include "sinks/files/format.h" /* its parameters would shadow `file` */
 #include "tests/support/client_rig.h"
 #include "tests/support/command_lines.h"
 
@@ -35,6 +36,7 @@ static inline void before_main(void)
 {
     (void)setenv("DSDN_HOME", ".", 0);
     chain.time_ms += scripted("DAYS_LATER") * DAY_MS;
+    if (getenv("STDIN") && !freopen(getenv("STDIN"), "r", stdin)) abort();
     if (scripted("NOHUP")) (void)signal(SIGHUP, SIG_IGN);
     if (getenv("LOG_FAILS")) rig.follower_code = dsdn_error_find(getenv("LOG_FAILS"));
 }

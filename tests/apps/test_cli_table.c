@@ -278,6 +278,84 @@ static void output_that_was_lost_before_the_end_is_an_error(void **state)
     assert_int_equal(WEXITSTATUS(status), 2);
 }
 
+static const struct cli_command default_first[] = {
+    {"", SERVE, 0, 1, "[FILE]", "Serves.", run_serve},
+    {"list", LIST, 1, 1, "list all|zoo|new", "Lists.  Slowly.", run_serve},
+    {"drop", 4, 1, 1, "drop new", "Drops.", run_serve},
+    {.name = NULL}};
+
+/* Returns what the line prints to both streams.  The text lasts until the next call. */
+static const char *output_of(const struct cli *tool, const char *line)
+{
+    static char text[8192];
+    char copy[256], *argv[16] = {NULL};
+    int argc = 0, out = dup(1), err = dup(2);
+    FILE *file = tmpfile();
+    assert_non_null(file);
+    (void)snprintf(copy, sizeof copy, "some-tool %s", line);
+    for (char *word = strtok(copy, " "); word; word = strtok(NULL, " ")) argv[argc++] = word;
+    read_as = (struct options){.port = 0};
+    (void)fflush(NULL);
+    assert_true(dup2(fileno(file), 1) == 1 && dup2(1, 2) == 2);
+    (void)cli_main(tool, argc, argv, &read_as);
+    assert_true(dup2(out, 1) == 1 && dup2(err, 2) == 2 && !close(out) && !close(err));
+    rewind(file);
+    text[fread(text, 1, sizeof text - 1, file)] = 0;
+    (void)fclose(file);
+    return text;
+}
+
+static void help_and_completion_know_the_default_command(void **state)
+{
+    static const char *const rows[][2] = {
+        {"completion bash", "    *) options='--url --port --peer --quick --level --env-file --help' ;;\n"},
+        {"completion bash", "    list) options='--url --quick --env-file --help' ;;\n"},
+        {"completion bash", "--url | -u) words='' ;;\n"},
+        {"completion bash",
+         "--peer) words='' ;;\n    --level) words='low high' ;;\n    --env-file) words='' ;;\n"},
+        {"completion bash", "\"$words help list drop\""},
+        {"completion zsh", "#compdef some-tool\nautoload -U +X bashcompinit && bashcompinit\n_some_tool() {"},
+        {"completion zsh", "!= _some-tool ] || _bash_complete -o default -F _some_tool\n"},
+        {"completion fish", "-a list -d 'Lists'\n"},
+        {"completion fish", "some-tool -l url -s u -x -d 'where'\n"},
+        {"completion fish", "-n 'not __fish_seen_subcommand_from list drop' -l port -x -d"},
+        {"completion fish", "-l quick -s q -d"},
+        {"completion fish", "-l env-file -rF -d"},
+        {"completion bash x", "too many arguments"},
+        {"help", "A tool.\n\nusage: some-tool [FILE]\n\nOthers:\n       some-tool list all|zoo|new\n       "
+                 "some-tool drop"},
+        {"help -h", "--version"},
+        {"-h", "Run `some-tool help COMMAND`"},
+        {"x -h", "\nServes.\n"},
+        {"help tool", "\nServes.\n"},
+        {"list -h", "Alias: some-tool ls\n"},
+        {"help --man", "tool url\ntool port\ntool number\ntool peer\n"},
+        {"help --man", "list url\nlist quick\nlist fast\nlist env-file\n"},
+        {"help a b", "too many arguments"},
+        {"help all", "`some-tool list all`"},
+        {"help zoo", "`some-tool list zoo`"},
+        {"help new", "--help` lists them"},
+        {"quick x", "did you mean --quick?"},
+        {"--nonsense", "`some-tool --help` lists them"},
+        {"drop new --nonsense", "`some-tool drop --help` lists them"},
+        {"list all --port 1", "--port has no effect with `list`"},
+    };
+    struct cli tool = cli;
+    (void)state;
+    tool.finds_env_file = false;
+    assert_non_null(
+        strstr(output_of(&tool, "completion fish"), "-n '__fish_seen_subcommand_from serve' -l port"));
+    assert_non_null(strstr(output_of(&tool, ""), "[WHAT]\n\nRun `"));
+    assert_non_null(strstr(output_of(&tool, "-h"), "[WHAT]\n\nRun `"));
+    tool.commands = default_first;
+    tool.alike = SERVE | LIST;
+    tool.headings = (const char *const[]){"list", "Others", NULL};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const char *text = output_of(&tool, rows[i][0]);
+        if (!strstr(text, rows[i][1])) fail_msg("`%s` lacks \"%s\":\n%s", rows[i][0], rows[i][1], text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +365,7 @@ int main(void)
         cmocka_unit_test(a_file_passes_on_the_variables_of_the_celestia_client),
         cmocka_unit_test(first_source_counts),
         cmocka_unit_test(tells_itself),
-        cmocka_unit_test(output_that_was_lost_before_the_end_is_an_error)};
+        cmocka_unit_test(output_that_was_lost_before_the_end_is_an_error),
+        cmocka_unit_test(help_and_completion_know_the_default_command)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

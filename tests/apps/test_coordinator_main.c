@@ -1,5 +1,7 @@
 /* link: --wrap=coordinator_run --wrap=serving_open --wrap=serving_close --wrap=genesis_create
-   --wrap=ceremony_run --wrap=entries_sign --wrap=clock_sleep --wrap=request_json */
+   --wrap=ceremony_run --wrap=entries_sign --wrap=clock_sleep --wrap=request_json
+   --wrap=request_file --wrap=dsdn_key_file_load --wrap=clock_time --wrap=words_sign
+   --wrap=entries_assemble --wrap=entries_verify */
 /* The command line of dsdn-coordinator (docs/man/dsdn-coordinator.1). */
 #include "tests/support/daemon_fields.h"
 
@@ -8,6 +10,8 @@
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/request.h"
 #include "services/coordinator/serving.h"
+#include "log/key_file.h"
+#include "services/coordinator/words.h"
 
 #define OPTIONS struct settings
 
@@ -70,7 +74,7 @@ INSTEAD(void, clock_sleep, (uint32_t ms))
 }
 
 /* One body serves for all routes.  The coordinator catches up for BUSY_MS, and a transaction is pending for
- * PENDING_MS. */
+ * PENDING_MS.  With ROUTE, STATUS and BODY apply only to that path. */
 INSTEAD(int, request_json,
         (const char *url, const char *path, const struct dsdn_text *body, struct response *r, ERROR))
 {
@@ -85,7 +89,56 @@ INSTEAD(int, request_json,
                        "\"details\":{\"genesis\":\"%064d\",\"protocol\":\"5.0.0\"}}",
                        busy ? "CATCHING_UP" : "OTHER", scripted("REAL") ? "false" : "true", state, 1);
     *r = (struct response){.status = busy ? 503 : scripted("STATUS") ? scripted("STATUS") : 200};
+    if (getenv("ROUTE") && !strstr(path, getenv("ROUTE")))
+        r->status = 200;
+    else if (getenv("BODY"))
+        return dsdn_json_load(&r->json, getenv("BODY"), strlen(getenv("BODY")), why);
     return getenv("FAILS") ? scripted_result(why) : dsdn_json_load(&r->json, text, (size_t)len, why);
+}
+
+INSTEAD(int, request_file, (const char *url, const char *path, const char *file, struct response *r, ERROR))
+{
+    TRACE("into %s", file);
+    return __wrap_request_json(url, path, NULL, r, why);
+}
+
+INSTEAD(int, dsdn_key_file_load, (const char *path, struct dsdn_sign_key *key, ERROR))
+{
+    (void)path, (void)why;
+    memset(key->public_key, 0xaa, 32);
+    return DSDN_OK;
+}
+
+INSTEAD(uint64_t, clock_time, (void))
+{
+    return 19000;
+}
+
+INSTEAD(int, words_sign,
+        (const struct words_author *author, const struct dsdn_text *events,
+         struct dsdn_batch_builder *builder, struct dsdn_view *bundle, ERROR))
+{
+    (void)builder, (void)why;
+    TRACE("nonce=%d genesis=%d protocol=%d %s", (int)author->nonce, author->genesis[31],
+          (int)(author->protocol >> 32), events->bytes);
+    *bundle = (struct dsdn_view){author->key->public_key, 2};
+    return DSDN_OK;
+}
+
+INSTEAD(int, entries_assemble,
+        (const char *draft, const char *const *entries, uint32_t cnt, const char *output,
+         struct dsdn_text *out, ERROR))
+{
+    dsdn_text_format(out, "assemble %s %s %u %s", draft, *entries, cnt, output);
+    return scripted_result(why);
+}
+
+INSTEAD(int, entries_verify,
+        (const char *draft, const char *const *entries, uint32_t cnt, const char *genesis,
+         struct dsdn_text *out, ERROR))
+{
+    dsdn_text_format(out, "verify %s %s %u %s", draft, *entries, cnt, genesis);
+    return scripted_result(why);
 }
 
 static const struct field fields[] = {
@@ -329,6 +382,70 @@ static const struct command_line lines[] = {
     {"fallback leave", 0, "fallback/leave {}"},
     {"fallback proof", 1, "needs -o FILE"},
     {"fallback other", 1, "there is no"},
+    {"fallback status", 0, "fallback/status -"},
+    {"fallback enter", 0, "fallback/enter {}"},
+    {"fallback proof -o f", 0, "into f|45831/fallback/proof"},
+    {"STATUS=500 fallback proof -o f", 2, "!no proof"},
+    {"STATUS=404 BODY={\"code\":\"OUTAGE_UNKNOWN\"} fallback proof -o f", 2, "no proof of an outage"},
+    {"ready", 0, ""},
+    {"STATUS=503 BODY={} health", 2, ""},
+    {"object other h", 1, "there is no"},
+    {"object register", 1, "needs --hash"},
+    {"replica other", 1, "there is no"},
+    {"replica mark-missing", 1, "needs --hash"},
+    {"schedule", 1, "needs --id"},
+    {"ROUTE=info STATUS=300 object register --hash h --size 1", 2, "!POST"},
+    {"ROUTE=register STATUS=300 object register --hash h --size 1", 2, "!event/e"},
+    {"ROUTE=event STATUS=300 object register --hash h --size 1", 2, "event/e"},
+    {"ROUTE=event BODY={\"summary\":{\"state\":\"rejected\",\"reason\":\"r\"}} object register --hash h "
+     "--size 1",
+     3, "rejected it: r"},
+    {"BODY={} object register --hash h --size 1", 4, "not a coordinator"},
+    {"BODY={\"details\":{\"genesis\":\"1{65}\",\"protocol\":\"4.0.0\"}} object register --hash h --size 1", 4,
+     ""},
+    {"BODY={\"details\":{\"genesis\":\"x{64}\",\"protocol\":\"4.0.0\"}} object register --hash h --size 1", 4,
+     ""},
+    {"BODY={\"details\":{\"genesis\":\"1{64}\",\"protocol\":\"x\"}} object register --hash h --size 1", 4,
+     ""},
+    {"BODY={\"details\":{\"genesis\":\"1{64}\"}} object register --hash h --size 1", 4, ""},
+    {"ROUTE=info BODY={\"details\":{\"genesis\":\"1{64}\",\"protocol\":\"4.0.0\",\"nonce\":100}} object "
+     "register --hash 2{64} --size 7 --key k",
+     0,
+     "info?author=a{64}|nonce=105 genesis=17 "
+     "protocol=4|\"object\":\"2{64}\",\"owner\":\"a{64}\",\"size\":\"7\"|\"bundle\":\"aaaa\"}"},
+    {"REAL=1 object register --hash h --size 7 --key k", 1, "--hash|!POST"},
+    {"REAL=1 node register --id i --zone z --addr h:1 --key k", 0,
+     "\"operator\":\"a{64}\"|\"zone\":\"z\",\"address\":\"h:1\",\"capacity_gb\":100|\"label\":\"i\""},
+    {"REAL=1 replica mark-healed --hash h --node-id n --key k", 1, "automatically"},
+    {"REAL=1 replica mark-missing --hash h --node-id n --key k", 2, "no live replica|!POST"},
+    {"REAL=1 ROUTE=object/h "
+     "BODY={\"details\":{\"chunks\":[{\"chunk\":\"1{64}\",\"replicas\":[{\"node\":\"b\",\"state\":\"live\"},{"
+     "\"node\":\"a{64}\",\"state\":\"missing\"}]},{\"chunk\":\"2{64}\",\"replicas\":[{},{\"node\":\"a{64}\","
+     "\"state\":\"live\"}]}]}} replica mark-missing --hash h --node-id n --key k",
+     0, "\"chunk\":\"2{64}\",\"node\":\"a{64}\",\"observed\":\"19000\"|!1{64}"},
+    {"genesis assemble d e f -o o", 0, "assemble d e 2 o"},
+    {"FULL=1 genesis assemble d e -o -", 0, "assemble d e 1 -"},
+    {"FULL=1 genesis assemble d e -o o", 2, "cannot write"},
+    {"genesis verify g d e", 0, "verify d e 1 g"},
+    {"profile none", 1, "no such profile"},
+    {"profile devnet", 0, "{"},
+    {"--listen h", 1, "--listen"},
+    {"--listen h:x", 1, "--listen"},
+    {"--gas-price 1:", 1, "--gas-price"},
+    {"--gas-price 1.:", 1, "--gas-price"},
+    {"--faucet-limit x", 1, "--faucet-limit"},
+    {"init --protocol x", 1, "--protocol"},
+    {"init --faucet x", 1, "--faucet"},
+    {"init --account x", 1, "--account"},
+    {"init --staked x", 1, "--staked"},
+    {"init --parameter x", 1, "--parameter"},
+    {"init --stake x", 1, "--stake"},
+    {"init --founder x", 1, "--founder"},
+    {"init --validator x", 1, "--validator"},
+    {"ceremony --member x", 1, "--member cannot"},
+    {"serve --mock-da --log-format text --enable-fallback --fallback-da-type quorum --quorum-validators v", 0,
+     ".api.fallback=1"},
+    {"FULL=1 init --network n --key k --chain-id c -o - --da http://d?namespace=0{38}1{20}", 0, "da_start"},
 };
 
 COMMAND_LINES_MAIN(fields, lines)

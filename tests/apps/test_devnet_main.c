@@ -77,6 +77,10 @@ static const struct command_line lines[] = {
     {"--seed s{999}", 1, "--seed is too long"},
     {"--chain-id s{999}", 1, "--chain-id is too long"},
     {"--fault kind=nonsense", 1, "--fault"},
+    {"--listen h", 1, "--listen"},
+    {"--listen h:x", 1, "--listen"},
+    {"--blocks every=1x", 1, "--blocks"},
+    {"--genesis-time x", 1, "--genesis-time"},
 };
 
 COMMAND_LINES_MAIN(fields, lines)

@@ -8,11 +8,17 @@
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
    --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
-   --wrap=submission_end */
+   --wrap=submission_end
+   --wrap=bucket_cursor_new --wrap=bucket_cursor_free --wrap=bucket_cursor_next --wrap=remote_status
+   --wrap=client_space_deposit --wrap=client_space_withdraw --wrap=client_space_report
+   --wrap=client_bucket_report --wrap=space_list
+   --wrap=client_car_import --wrap=client_car_export */
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "client/bucket_history.h"
+#include "client/bucket_report.h"
+#include "client/car.h"
 
 /* The bucket "abc" has 5 copies, and CAROL as its second reader.  WRITER 1 is this machine. */
 static struct bucket_settings settings = {.name = "abc", .copies = 5, .reader_cnt = 2, .writer.name = "host"};
@@ -278,11 +284,134 @@ static void history_and_upkeep_are_reported(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(struct bucket_cursor *, bucket_cursor_new, (struct bucket * b))
+{
+    return (struct bucket_cursor *)b;
+}
+
+INSTEAD(void, bucket_cursor_free, (struct bucket_cursor * cursor))
+{
+    (void)cursor;
+}
+
+INSTEAD(int, bucket_cursor_next, (struct bucket_cursor * cursor, struct bucket_entry **entry, ERROR))
+{
+    (void)cursor;
+    static const uint8_t keys[] = {'a', BUCKET_INTERNAL};
+    if (getenv("NEXT")) return result_of("NEXT", why);
+    *entry = calloc(1, sizeof **entry);
+    (*entry)->key = (struct dsdn_view){keys + scripted("INTERNAL"), 1};
+    return DSDN_OK;
+}
+
+INSTEAD(void, remote_status, (const struct remote *remote, struct remote_status *status))
+{
+    (void)remote;
+    *status = (struct remote_status){.balance = 9};
+}
+
+INSTEAD(int, client_space_deposit, (struct client_space * s, uint64_t units, ERROR))
+{
+    (void)s;
+    TRACE("deposit %" PRIu64, units);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_space_withdraw, (struct client_space * s, uint64_t *units, ERROR))
+{
+    (void)s;
+    TRACE("withdraw %" PRIu64, *units);
+    *units = 4;
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_space_report, (struct client_space * s, FILE *out, struct dsdn_text *json, ERROR))
+{
+    (void)s, (void)out, (void)json;
+    TRACE("%s", "of the space");
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_bucket_report,
+        (struct client_space * s, struct bucket *b, FILE *out, struct dsdn_text *json, ERROR))
+{
+    (void)s, (void)b, (void)out, (void)json;
+    TRACE("%s", "of the bucket");
+    return scripted_result(why);
+}
+
+INSTEAD(int, space_list, (struct space * s, void (*each)(void *, struct bucket *), void *self, ERROR))
+{
+    (void)s;
+    each(self, (struct bucket *)&settings);
+    return scripted_result(why);
+}
+
+static void buckets_are_listed_funded_and_deleted_when_empty(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"bucket delete abc", 1, "is not empty|!changed"},
+        {"INTERNAL=1 bucket delete abc", 0, "changed deleted|bucket purge abc"},
+        {"NEXT=NOT_FOUND bucket delete abc", 0, "changed deleted"},
+        {"NEXT=IO bucket delete abc", 2, "!changed"},
+        {"FAILS=IO bucket delete abc --force", 2, "!purge"},
+        {"bucket flush --json", 0, "\"details\":{\"space\":0}"},
+        {"bucket fund 2 --json", 0, "deposit 200000000|\"amount\":\"200000000\",\"balance\":\"9\""},
+        {"bucket withdraw all --space 2", 0, "withdraw 0|moved 0.00000004|space 2 has 0.00000009"},
+        {"FAILS=IO bucket withdraw 1", 2, "withdraw 100000000|!tokens"},
+        {"bucket withdraw some", 1, "not a number"},
+        {"bucket list", 0, "abc"},
+        {"bucket list --json", 0, "\"buckets\":[{|\"name\":\"abc\""},
+        {"bucket status", 0, "of the space"},
+        {"bucket status abc --json", 0, "of the bucket|\"details\":{}"},
+        {"bucket status abc def", 1, "usage"},
+        {"bucket other", 1, "unknown subcommand"},
+        {"s3 init", 0, "funded 3|!not funded"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(int, client_car_import,
+        (struct client_space * s, const struct car_job *job, const struct bucket_settings *to, ERROR))
+{
+    (void)s;
+    TRACE("import %s to %s force=%d", job->path, to->name, job->replace);
+    return scripted_result(why);
+}
+
+INSTEAD(int, client_car_export, (struct client_space * s, const struct car_job *job, ERROR))
+{
+    (void)s;
+    TRACE("export %s to %s force=%d", job->address, job->path, job->replace);
+    return scripted_result(why);
+}
+
+static void buckets_appear_in_ls_and_take_car_files(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"ls --key @CAROL", 0, "- dsdn://abc|!no files|!also shows"},
+        {"ls --key @CAROL -l", 0, "- 1970-01-01T00:00:00Z public dsdn://abc"},
+        {"ls --key @CAROL --json", 0, "\"entries\":[{"},
+        {"list --key @CAROL", 0, "has no files|!dsdn://abc"},
+        {"car import a dsdn://abc --force --json", 0,
+         "import a to abc force=1|\"address\":\"dsdn://abc\",\"file\":\"a\",\"roots\":[]"},
+        {"car export dsdn://abc -o f --json", 0, "export dsdn://abc to f force=0|!roots"},
+        {"car import a dsdn://a{64}/b{64}", 1, "can only be read"},
+        {"car export a dsdn://abc", 1, "usage"},
+        {"car other dsdn://abc", 1, "usage"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_is_checked_paid_and_flushed),
         cmocka_unit_test(history_and_upkeep_are_reported),
+        cmocka_unit_test(buckets_are_listed_funded_and_deleted_when_empty),
+        cmocka_unit_test(buckets_appear_in_ls_and_take_car_files),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);
 }

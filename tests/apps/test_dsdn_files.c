@@ -7,11 +7,15 @@
    --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
    --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
-   --wrap=submission_end */
+   --wrap=submission_end
+   --wrap=client_files_each --wrap=bucket_settings --wrap=bucket_id --wrap=folder_release
+   --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote */
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "client/names.h"
+#include "client/files.h"
+#include "client/space_quote.h"
 
 INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, uint8_t object[32], ERROR))
 {
@@ -20,6 +24,8 @@ INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, 
           or_dash(o->name), or_dash(o->type), o->is_public, o->copies, o->days, or_dash(o->cipher),
           o->erasure_data, o->erasure_parity);
     for (size_t i = 0; i < o->reader_cnt; i++) TRACE("reader %s", who(o->readers + 32 * i));
+    char tail[4] = "";
+    if (o->read && o->size && !o->read(o->self, o->size - 3, tail, 3)) TRACE("ends with (%s)", tail);
     memset(object, 0x11, 32);
     return scripted_result(why);
 }
@@ -75,6 +81,8 @@ INSTEAD(int, client_delete_file, (struct dsdn * a, const struct dsdn_delete_opti
 {
     (void)a;
     TRACE("%s all=%d dry=%d", o->file, o->all_versions, dry_run);
+    if (getenv("FAILS"))
+        o->ambiguous(o->self, &(struct dsdn_entry){.name = "v", .state = DSDN_ENTRY_UNFINISHED});
     o->deleted(o->self, (const uint8_t[32]){0});
     return scripted_result(why);
 }
@@ -96,6 +104,8 @@ INSTEAD(int, dsdn_get_status,
                                         .deleted = scripted("DELETED"),
                                         .erasure_data = scripted("DATA"),
                                         .erasure_parity = 2};
+    if (o->each) o->each(o->self, &(struct dsdn_copy){.chunk = 8, .node = {0xab}, .zone = "z"});
+    if (scripted("UNKNOWN")) status->wanted = 0;
     return scripted_result(why);
 }
 
@@ -137,7 +147,10 @@ INSTEAD(int, folder_resolve,
                                    .exists = !scripted("MISSING"),
                                    .foreign = scripted("FOREIGN")};
     (void)snprintf(place->key, sizeof place->key, "%s", key ? key + 1 : "");
-    f->totals = (struct folder_totals){.updated = 2,
+    if (scripted("EXISTS")) place->bucket = (struct bucket *)place;
+    f->totals = (struct folder_totals){.copied = scripted("COPIED"),
+                                       .bytes = 9,
+                                       .updated = 2,
                                        .deleted = 3,
                                        .unchanged = 4,
                                        .moved = scripted("MOVED"),
@@ -183,7 +196,10 @@ INSTEAD(int, folder_remove, (struct folders * f, const struct folder_place *plac
 INSTEAD(int, folder_move,
         (struct folders * f, const struct folder_place *from, const struct folder_place *to, ERROR))
 {
-    (void)f, (void)why;
+    (void)why;
+    for (enum folder_action action = FOLDER_DELETE; scripted("EVENTS") && action <= FOLDER_WARNING; action++)
+        f->host.event(f->host.self,
+                      &(struct folder_event){action, "n", action == FOLDER_DELETE ? NULL : "d", 0});
     TRACE("move %s to %s", from->key, to->key);
     return DSDN_OK;
 }
@@ -239,6 +255,16 @@ static void uploads_get_their_options(void **unused)
         {"estimate a --file a", 1, "name one file"},
         {"estimate a b", 1, "is not a program"},
         {"estimate a --measure", 1, "needs a program"},
+        {"STDIN=a upload - --name n --json", 0, "ends with (n b)|\"size\":7"},
+        {"STDIN=d upload - --name n", 2, "reading standard input|!put"},
+        {"STDIN=d upload - --name n -n", 0, "upload n"},
+        {"upload - --name n --home none", 2, "creating none/stdin"},
+        {"upload a --encrypt", 0, "public=0"},
+        {"upload -n a key network genesis.json", 0, "!one by one"},
+        {"upload -n a key network genesis.json @BOB", 0, "one by one"},
+        {"upload -nq a key network genesis.json @BOB", 0, "!one by one"},
+        {"DAYS_LATER=95 upload a", 0, "!paid until"},
+        {"estimate a --erasure 2+1", 0, "2 pieces, in 1 zone|!copies, in"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -267,6 +293,13 @@ static void downloads_choose_their_path(void **unused)
         {"share x", 0, "the file is private"},
         {"PUBLIC=1 share x", 0, "!private"},
         {"share x CAROL", 1, "a bucket is written"},
+        {"get 1{7} --owner CAROL -o a", 0, "to (a)"},
+        {"get 2{7} --owner CAROL", 0, "to (2{7})"},
+        {"get x -n -o /dev/null", 0, "download stored"},
+        {"get dsdn://586{62}/1{64} -o y", 0, "resolve 1{64} of other|to (y)"},
+        {"get dsdn://586{62}/1{64}/k", 0, "fetch (k)"},
+        {"get dsdn://586{62}/1{64} --owner CAROL", 1, "--owner is for single"},
+        {"FAILS=IO share x", 2, "!dsdn://"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -302,6 +335,13 @@ static void files_are_listed_checked_and_deleted(void **unused)
         {"FAILS=INCOMPLETE DATA=8 verify x", 6, "6 of 7 pieces|0 more"},
         {"FAILS=IO verify x", 2, "!passed"},
         {"verify x --min-days 101", 6, "--min-days 101"},
+        {"list --key @CAROL", 0, "!also shows buckets"},
+        {"LOG_FAILS=IO list -l", 0, "ab0{62} 4 - unknown kept\n|begun  (not stored|!66"},
+        {"LOG_FAILS=IO list --json", 0, "\"state\":\"unknown\"|\"state\":\"unfinished\""},
+        {"FAILS=USAGE rm x --json", 1, "unfinished v  (not stored|\"versions\":[{"},
+        {"status x", 0, "operators\n  chunk 8|node ab0{14}  zone z|!zone z\n0 of"},
+        {"status x --json", 0, "\"replicas\":[{|\"copies_wanted\":3"},
+        {"UNKNOWN=1 FAILS=INCOMPLETE verify x", 6, "!passed"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -359,6 +399,20 @@ static void folders_get_their_options(void **unused)
         {"MOVED=1 mv dsdn://abc/k dsdn://abc/l", 0, "writes=1|move k to l|1 moved"},
         {"MOVED=1 CONFLICTS=1 mv dsdn://abc/k dsdn://abc/l", 6, "were not moved"},
         {"mv dsdn://abc/k l", 1, "two addresses"},
+        {"upload store", 0, "bucket: dsdn://abc|dsdn://store prefix=1|!not a valid"},
+        {"upload d --name A_b", 0, "not a valid bucket name|dsdn://a-b prefix=1"},
+        {"upload - dsdn://abc/k", 0, "send - as ()"},
+        {"get dsdn://abc/k -o - -n", 0, "dry run"},
+        {"FOREIGN=1 get dsdn://abc -o e", 0, "receive (e)"},
+        {"get dsdn://abc/./", 1, "cannot be a file"},
+        {"rm dsdn://abc/k", 0, "remove k"},
+        {"MISSING=1 rm dsdn://abc/k/", 0, "remove k/"},
+        {"mv k dsdn://abc/l", 1, "two addresses"},
+        {"COPIED=2 sync d dsdn://abc", 0, "2 files copied (9 B), 2 with"},
+        {"EVENTS=1 mv dsdn://abc/k dsdn://abc/l -n", 0,
+         "delete n\nmove n -> d\n2 with|failed: n: d\nwarning: n: d"},
+        {"EVENTS=1 mv dsdn://abc/k dsdn://abc/l", 0, "!delete n"},
+        {"EVENTS=1 mv dsdn://abc/k dsdn://abc/l --json", 0, "\"actions\":[{\"action\":\"delete\""},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -407,6 +461,102 @@ static void only_commands_that_write_lock_the_space(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, client_files_each,
+        (const char *home, bool (*each)(void *, const struct file_entry *), void *self, ERROR))
+{
+    (void)home, (void)why;
+    static const struct file_entry cached[] = {{.name = FILES_NOT_A_FILE, .size = 66},
+                                               {.object = {0xab}, .name = "kept", .size = 4, .stored = true},
+                                               {.name = "begun"}};
+    for (size_t i = 0; i < 3; i++)
+        if (!each(self, &cached[i])) break;
+    return DSDN_OK;
+}
+
+INSTEAD(const struct bucket_settings *, bucket_settings, (const struct bucket *b))
+{
+    (void)b;
+    static struct bucket_settings settings;
+    settings.reader_cnt = scripted("READERS") != 0;
+    return &settings;
+}
+
+INSTEAD(const struct bucket_id *, bucket_id, (const struct bucket *b))
+{
+    (void)b;
+    static const struct bucket_id id;
+    return &id;
+}
+
+INSTEAD(void, folder_release, (struct folder_place * place))
+{
+    (void)place;
+}
+
+INSTEAD(bool, folder_is_public, (const struct folder_place *place))
+{
+    (void)place;
+    return scripted("PUBLIC");
+}
+
+INSTEAD(int, folder_share,
+        (struct folders * f, const struct folder_place *place, const uint8_t reader[32], ERROR))
+{
+    (void)f, (void)place, (void)why;
+    TRACE("shared with %s", who(reader));
+    return DSDN_OK;
+}
+
+static void links_need_readers_and_local_links_are_not_followed(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"EXISTS=1 share dsdn://abc", 1, "has no readers|!finish"},
+        {"EXISTS=1 READERS=1 share dsdn://abc CAROL", 0, "shared with CAROL\nfinish|dsdn://0{64}/0{64}\n"},
+        {"EXISTS=1 PUBLIC=1 share dsdn://abc/k --json", 0, "0{64}/k\",\"public\":true|!shared"},
+        {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public", 0, "localhost:45850/|!new public"},
+        {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --public -n", 0, "!localhost"},
+        {"EXISTS=1 PUBLIC=1 sync d dsdn://abc --json", 0, "\"url\":\"http://|!\"id\":null"},
+        {"EXISTS=1 sync d dsdn://abc --json", 0, "\"url\":null"},
+        {"get dsdn://abc/link/", 1, "is a link"},
+        {"get dsdn://abc -o link", 0, "receive (link)"},
+        {"get dsdn://abc/d/", 0, "receive (d)"},
+    };
+    (void)unused;
+    assert_int_equal(symlink("d", sub(&rig.home, "link").text), 0);
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(int, client_quote_placement,
+        (const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, ERROR))
+{
+    int rc = __real_client_quote_placement(a, put, p, why);
+    if (getenv("ROOM")) p->free_bytes = scripted("ROOM");
+    if (!p->free_bytes) p->copies = 0;
+    return rc;
+}
+
+INSTEAD(int, client_space_quote,
+        (const struct client_space *s, uint64_t bytes, uint64_t files, struct dsdn_put_options *put,
+         struct quote *q, ERROR))
+{
+    (void)s, (void)bytes, (void)files, (void)why;
+    put->copies = 2;
+    *q = (struct quote){
+        .size = 7, .stored = 10, .paid = 10, .rented = scripted("RENTED"), .fee = scripted("FEE")};
+    return DSDN_OK;
+}
+
+static void an_estimate_of_a_folder_needs_room_for_all_copies(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"ROOM=20 estimate d", 0, "writes=0|folder       7 bytes|none on this network|!already paid"},
+        {"ROOM=19 RENTED=1 estimate d", 6, "not have enough free space|already paid|the balance is|!counted"},
+        {"ROOM=0 FEE=3 estimate d", 6, "no node can take|0.00000003 tokens; the balance"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +565,8 @@ int __wrap_main(void)
         cmocka_unit_test(files_are_listed_checked_and_deleted),
         cmocka_unit_test(folders_get_their_options),
         cmocka_unit_test(only_commands_that_write_lock_the_space),
+        cmocka_unit_test(links_need_readers_and_local_links_are_not_followed),
+        cmocka_unit_test(an_estimate_of_a_folder_needs_room_for_all_copies),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);
 }

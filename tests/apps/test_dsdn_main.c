@@ -3,21 +3,34 @@
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
    --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
-   --wrap=submission_end */
+   --wrap=submission_end
+   --wrap=isatty --wrap=peers_check --wrap=reply_from_files --wrap=dsdn_agent_link
+   --wrap=client_peers_resolve --wrap=client_peers_find_genesis --wrap=peering_save */
 /* The command line of dsdn: options, output, keys and peers (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "services/host/control/client.h"
+#include "services/host/control/check.h"
+#include "services/host/control/reply.h"
+#include "log/ssh_agent.h"
 
 INSTEAD(int, dsdn_open, (const struct dsdn_options *o, struct dsdn **client, ERROR))
 {
     if (scripted("SIGNAL")) (void)raise((int)scripted("SIGNAL"));
+    for (uint64_t i = 0; i < scripted("STEPS"); i++, rig.ticks += 50) {
+        char text[] = {'s', (char)('0' + i), 0};
+        o->progress(o->self, &(struct dsdn_progress){.done = i,
+                                                     .total = 5,
+                                                     .text = getenv("TEXT") ? getenv("TEXT") : text,
+                                                     .last = i == 6});
+    }
     if (scripted("SHOW")) {
-        TRACE("coordinator=%s da=%s token=%s public=%s fallback=%s header=%s state=%s", o->coordinator, o->da,
-              or_dash(o->token_file), or_dash(o->public_da), or_dash(o->fallback), or_dash(o->trusted_header),
-              or_dash(o->trusted_state));
+        TRACE("coordinator=%s da=%s token=%s public=%s fallback=%s header=%s state=%s",
+              or_dash(o->coordinator), or_dash(o->da), or_dash(o->token_file), or_dash(o->public_da),
+              or_dash(o->fallback), or_dash(o->trusted_header), or_dash(o->trusted_state));
         TRACE("timeout=%u gas=%d environment=%d cancelled=%d", o->timeout_s, (int)o->gas_price,
               o->use_environment, o->cancelled(o->self));
+        TRACE("ca=%s", or_dash(getenv("SSL_CERT_FILE")));
         o->notice(o->self, DSDN_NOTICE_INFO, "remark");
         o->notice(o->self, DSDN_NOTICE_WARNING, "caution");
         o->progress(o->self, &(struct dsdn_progress){.text = "step"});
@@ -214,6 +227,15 @@ static void the_level_and_the_language_choose_the_output(void **unused)
         {"FULL=1 address", 2, "cannot write to standard output"},
         {"FULL=1 balance", 2, "cannot write to standard output"},
         {"FULL=1 nonce", 2, "cannot write to standard output"},
+        {"TTY=4 STEPS=7 nonce", 0, "40%|s0\r|!s1|s2|!s3|s4\r\033[Ks5\r\033[Ks6\n|!\033[Ks2"},
+        {"TTY=4 STEPS=1 TEXT=x{70} SHOW=1 FAILS=IO nonce", 2,
+         "\033[Kx{70}coordinator|\033[Kremark\ncaution|\033[Kstep\r\033[Kstage\n"},
+        {"FULL=1 nonce --json", 2, "cannot write to standard output"},
+        {"FULL=1 FAILS=ROOT nonce --json", 3, "scripted failure"},
+        {"balance --owner CAROL", 0, "!spendable"},
+        {"balance --owner CAROL -l", 0, "spendable"},
+        {"TTY=2 balance --owner CAROL", 0, "spendable"},
+        {"sign a --protocol x", 1, "--protocol cannot"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -285,6 +307,14 @@ static void s3_keys_have_a_scope(void **unused)
         {"s3 presign two/k{1025}", 1, "takes BUCKET/KEY"},
         {"s3 presign b{64}/k", 1, "takes BUCKET/KEY"},
         {"s3 key add", 1, "s3 takes"},
+        {"s3 presign two", 1, "takes BUCKET/KEY"},
+        {"s3 key add long --prefix p{1024}", 0, ""},
+        {"s3 key add n{300}", 1, "has at most"},
+        {"s3 key list --endpoint h:1", 1, "--endpoint must be"},
+        {"s3 key list --endpoint http://h{505}", 1, "--endpoint must be"},
+        {"s3 key list --endpoint http://h:x", 1, "--endpoint must be"},
+        {"s3 init --home d", 1, "has no key yet"},
+        {"s3 init --key none", 2, "none"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -313,8 +343,209 @@ static void replies_of_a_daemon_are_printed(void **unused)
         {"watch -d d --from 4 --count 2", 0, "4 t on=yes list=1,x|d from=4 messages=2"},
         {"watch -d d --json", 0, "\"run\":1|messages=9|!summary"},
         {"FULL=1 watch -d d", 2, "messages=1"},
+        {"REPLY={\"peers\":[{\"ip\":\"i{17}\",\"connected\":false,\"multiaddr\":\"m\"}],\"running\":true} "
+         "peers why -d d",
+         0, "IP {17}PORT|no {9}- {6}m|ended recently"},
+        {"peers why -d d", 0, "only a running daemon|!PORT"},
+        {"REPLY={\"attempts\":[{\"was_connected\":true,\"by_peer\":true,\"address\":\"x\",\"node_id\":\"k\","
+         "\"reason\":\"r\",\"text\":\"t\"}]} peers why -d d",
+         0, "link from x (k): r, the peer says: t|!only a running"},
+        {"REPLY={\"connected\":{},\"batches\":3,\"height\":4,\"signs\":[\"a\",\"b\"],\"missing_roles\":["
+         "\"c\"]} peers stats -d d",
+         0, "PEX: never|block #3|height: 4|partition: a, b\nMissing roles: c\n"},
+        {"REPLY={\"role\":\"storage-compute\",\"class\":\"reguler\",\"needs\":{\"storage-compute\":"
+         "\"REQUIRED\",\"validator\":\"SKIP\",\"bootstrap\":\"REQUIRED\"},\"missing_roles\":[\"c\"]} peers "
+         "roles -d d",
+         0,
+         "StorageCompute (Reguler)\nRequired peers: StorageCompute, Bootstrap\nSkipped peers: "
+         "Validator\nMissing roles: c"},
+        {"REPLY={\"class\":\"datacenter\"} peers roles -d d", 0, "role: ? (DataCenter)"},
+        {"REPLY={\"role\":\"none\"} peers roles -d d", 0, "role: None\n"},
+        {"REPLY={\"added\":\"x\",\"running\":true} peers add-seed x -d d", 0, "added x\n"},
+        {"peers reset -d d", 0, "!lifted"},
+        {"REPLY={\"book\":{\"x\":1}} peers dump -d d", 0, "\"x\": 1|!book"},
+        {"REPLY={\"ticket\":\"t\",\"genesis\":\"g\",\"addresses\":[\"a\"],\"header_height\":5,\"header_time_"
+         "ms\":1,\"checkpoint\":6} peers invite -d d",
+         0, "t\ngenesis: g\npeers: a\nheader: height 5, 16 min|batch 6"},
+        {"REPLY={\"header_height\":5,\"header_time_ms\":9{12}} peers invite -d d", 0, "5, 0 min"},
+        {"peers invite -d d", 0, "header: none|!checkpoint"},
+        {"REPLY={\"node_id\":\"k\",\"role\":\"validator\",\"addresses\":[\"a\"],\"relays\":[{\"node_id\":"
+         "\"r\",\"address\":\"b\"}]} peers find k -d d",
+         0, "key: k\nclaimed role: Validator\naddresses: a\nrelay: r@b"},
+        {"REPLY={\"providers\":[{\"service\":\"s\",\"node_id\":\"k\",\"registered\":true,\"address\":\"a\"},{"
+         "\"address\":\"b\"}]} peers services s -d d",
+         0, "s {11}k {65}yes {9}a|no {10}b"},
+        {"REPLY={\"holders\":[{\"node_id\":\"k\",\"chunks\":2,\"zone\":\"z\",\"address\":\"a\"}]} peers "
+         "holders h -d d",
+         0, "k {65}2 {7}z {17}a"},
+        {"REPLY={\"results\":[{\"kind\":\"seed\",\"name\":\"n\",\"address\":\"a\",\"failure\":\"f\"},{"
+         "\"name\":\"k@b\",\"address\":\"b\",\"ok\":true,\"role\":\"none\",\"node_id\":\"k\",\"offered\":3}],"
+         "\"reach\":1,\"reach_summary\":\"s\"} FAILED=1 peers check -d d",
+         2,
+         "(sources )|seed n at a: FAILED: f|k@b: ok, role None, key k, peers offered: 3|reach: s|failed: "
+         "1|!no seed"},
+        {"peers check -d d", 0, "no seed|!reach"},
+        {"FAILS=NOT_FOUND peers stats -d d", 0, "files of d"},
+        {"peers stats --home h", 0, "files of h|!(stats )"},
     };
     (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+/* TTY has a bit for each descriptor that is a terminal. */
+INSTEAD(int, isatty, (int fd))
+{
+    return fd >= 0 && fd < 3 && scripted("TTY") >> fd & 1;
+}
+
+INSTEAD(int, peers_check, (const json_t *sources, struct dsdn_text *t, uint32_t *failed, ERROR))
+{
+    (void)sources, (void)why;
+    dsdn_text_format(t, "%s", getenv("REPLY") ? getenv("REPLY") : "{}");
+    *failed = scripted("FAILED");
+    return DSDN_OK;
+}
+
+INSTEAD(void, reply_from_files, (const char *dir, struct dsdn_view request, struct dsdn_text *reply))
+{
+    (void)request;
+    TRACE("files of %s", dir);
+    dsdn_text_clear(reply);
+    dsdn_text_format(reply, "{}");
+}
+
+static void settle_a_batch(void)
+{
+    static uint64_t settled;
+    const struct follower_options *o = &rig.follower->options;
+    if (o->event)
+        o->event(o->self, &(struct dsdn_follow_event){.kind = DSDN_FOLLOW_SETTLED, .sequence = ++settled});
+}
+
+static void a_running_daemon_is_preferred_to_files_and_to_the_log(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"DSDN_HOME= peers stats", 0, "using --data mirror|mirror (stats )"},
+        {"DSDN_HOME= DSDN_NODE_DATA=d watch", 0, "d from=0"},
+        {"watch --count 2", 0, "1 settled|2 settled|!3 settled|!using"},
+        {"watch --from 1", 1, "needs a daemon"},
+        {"LOG_FAILS=IO watch", 2, "follower has failed"},
+    };
+    (void)unused;
+    assert_int_equal(mkdir(sub(&rig.home, "mirror").text, 0700), 0);
+    spew_private(sub(&rig.home, "mirror/control.sock").text, "");
+    spew_private(sub(&rig.home, "d/control.sock").text, "");
+    spew_private(sub(&rig.home, "peers.dat").text, "");
+    rig.on_turn = settle_a_batch;
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(int, dsdn_agent_link,
+        (const char *socket_path, const uint8_t *public_key, struct dsdn_sign_key *key, ERROR))
+{
+    TRACE("socket=%.1s %s", socket_path, who(public_key));
+    *key = chain.keys[DAVE];
+    return scripted_result(why);
+}
+
+static void keys_are_made_and_linked(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"keys make --home made --json", 0, "made/key"},
+        {"keys make --home unmade --key own-key", 0, ""},
+        {"keys make --home unmade/below", 2, "creating the directory"},
+        {"keys link a DAVE --key linked", 0, "socket=/ DAVE"},
+        {"keys link none --key linked", 2, "socket=n -|already exists"},
+        {"keys link a x", 1, "!socket"},
+        {"keys --key k{4096}", 1, "too long"},
+        {"keys share -o s{4094}", 1, "too long"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void a_found_environment_file_is_not_trusted_with_secrets(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"nonce", 1, "sets DSDN_TOKEN_FILE"},
+        {"SHOW=1 FAILS=IO nonce --env-file .env", 2, "token=../key"},
+        {"SHOW=1 FAILS=IO nonce --token-file t", 2, "da=found"},
+        {"deploy --token-file t", 1, "sets DSDN_DA"},
+        {"open n --token-file t", 1, "sets DSDN_DA"},
+        {"exec n --token-file t", 1, "sets DSDN_DA"},
+        {"FAILS=IO exec n --token-file t --da d", 2, "scripted failure"},
+        {"upload -qx", 1, "write the file as ./-qx"},
+    };
+    (void)unused;
+    spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../key\nDSDN_DA=found\nDSDN_LANGUAGE=en\n");
+    spew_private(sub(&rig.home, "d/-qx").text, "");
+    RUN_LINES(lines, sub(&rig.home, "d").text);
+}
+
+static bool joins;
+
+INSTEAD(int, client_peers_resolve, (struct client_peers * p, struct dsdn_options *o, ERROR))
+{
+    joins = o->join != NULL;
+    if (!joins) return __real_client_peers_resolve(p, o, why);
+    TRACE("join=%s genesis=%s", o->join, or_dash(o->genesis_file));
+    memset(p->peering.config.genesis, scripted("TICKET") ? 0x11 : 0, 32);
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_peers_find_genesis, (struct client_peers * p, const struct dsdn_options *o, ERROR))
+{
+    if (!joins) return __real_client_peers_find_genesis(p, o, why);
+    TRACE("looked in %s", or_dash(o->genesis_file));
+    p->peering.is_unverified = dsdn_zero32(p->peering.config.genesis);
+    return scripted_result(why);
+}
+
+INSTEAD(int, peering_save, (struct peering * g, uint16_t port, ERROR))
+{
+    if (!joins) return __real_peering_save(g, port, why);
+    TRACE("saved first=%d", g->is_first);
+    return DSDN_OK;
+}
+
+static void joining_pins_the_genesis_and_makes_a_key(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"init --home j --join t --json", 0,
+         "join=t genesis=-|saved first=1|is unverified|\"genesis_unverified\":true"},
+        {"keys import @CAROL --home j", 0, "the unused key that init made is now j/key."},
+        {"init --home j --join t", 2, "already set up"},
+        {"init --home j --join t --force --genesis-hash 2{64} --genesis a", 0,
+         "genesis=a|looked in a\nlooked in -|hash: 2{64}|!unverified"},
+        {"TICKET=1 init --home j --join t --force --genesis-hash 1{64}", 0, "hash: 1{64}"},
+        {"TICKET=1 init --home j --join t --force --genesis-hash 2{64}", 3, "not that of the network|!saved"},
+        {"FAILS=IO init --home j --join t --force", 2, "!saved"},
+        {"init --home j --join t --force --da x", 1, "--da|!join=t"},
+        {"init --home j --join t --force --coordinator x://", 1, "!join=t"},
+        {"init --home j --join t --force --fallback a\nb", 1, "line break"},
+        {"init --home j --join t --force --ca-file none", 1, "--ca-file cannot"},
+        {"init --home j --join t --force --ca-file a --token-file /t --da http://d.invalid", 0, ""},
+        {"SHOW=1 FAILS=IO nonce --home j", 2, "da=http://d.invalid token=/t|ca=/"},
+    };
+    (void)unused;
+    assert_int_equal(mkdir(sub(&rig.home, "j").text, 0700), 0);
+    RUN_LINES(lines, rig.home.text);
+}
+
+static void a_home_with_a_log_keeps_its_network(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"init --home own --coordinator http://c.invalid --genesis genesis.json --token-file a", 0,
+         "light node|!cannot be read"},
+        {"init --home own --coordinator c --da http://d.invalid --genesis genesis.json --force", 0, ""},
+        {"init --home own --coordinator c --da http://d.invalid --genesis foreign --force", 2,
+         "log of another network"},
+    };
+    (void)unused;
+    static const char *const dirs[] = {"own", "own/follow", "own/follow/log"};
+    for (size_t i = 0; i < 3; i++) assert_int_equal(mkdir(sub(&rig.home, dirs[i]).text, 0700), 0);
+    assert_int_equal(symlink(DSDN_SOURCE_DIR "/tests/released/genesis.json", sub(&rig.home, "foreign").text),
+                     0);
     RUN_LINES(lines, rig.home.text);
 }
 
@@ -327,6 +558,11 @@ int __wrap_main(void)
         cmocka_unit_test(keys_are_split_and_never_replaced),
         cmocka_unit_test(s3_keys_have_a_scope),
         cmocka_unit_test(replies_of_a_daemon_are_printed),
+        cmocka_unit_test(a_running_daemon_is_preferred_to_files_and_to_the_log),
+        cmocka_unit_test(keys_are_made_and_linked),
+        cmocka_unit_test(a_found_environment_file_is_not_trusted_with_secrets),
+        cmocka_unit_test(joining_pins_the_genesis_and_makes_a_key),
+        cmocka_unit_test(a_home_with_a_log_keeps_its_network),
     };
     USE_FIELDS(fields);
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -9,7 +9,8 @@
    --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
    --wrap=adoption_code_parse --wrap=client_adopt_plan --wrap=client_adopt --wrap=client_accuse
    --wrap=dsdn_program_load --wrap=dsdn_program_check_processor --wrap=client_job_measure
-   --wrap=client_job_bill --wrap=dsdn_wasm_traffic */
+   --wrap=client_job_bill --wrap=dsdn_wasm_traffic
+   --wrap=isatty --wrap=dsdn_save_data */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -169,6 +170,11 @@ INSTEAD(int, dsdn_get_result,
                                      .has_stderr = true,
                                      .failure = DSDN_ERROR_INIT};
     if (scripted("TRAPS")) dsdn_fail(&r->result.failure, DSDN_E_INCOMPLETE, "trapped");
+    if (getenv("OUTPUT")) {
+        r->result.output = (const uint8_t *)getenv("OUTPUT");
+        r->result.output_len = strlen((const char *)r->result.output);
+        r->result.has_stderr = false;
+    }
     *result = &r->result;
     return scripted("STOPPED") ? dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped") : DSDN_OK;
 }
@@ -282,6 +288,8 @@ static void rent_covers_the_spaces_within_one_limit(void **unused)
         {"rent pay all", 1, "needs a number"},
         {"rent pay 1 --days 9", 1, "--days is for"},
         {"rent other", 1, "unknown subcommand"},
+        {"rent withdraw some", 1, "or `all`"},
+        {"rent renew -q --json", 0, "\"balance\""},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -329,6 +337,10 @@ static void each_node_command_takes_its_own_options(void **unused)
         {"certify verify a", 1, "use `certify NODE`"},
         {"claim 1{64} --author CAROL", 1, "names another key"},
         {"receipt verify", 1, "use `receipt WORKLOAD`"},
+        {"node update --zone retiring", 1, "is reserved"},
+        {"certify CAROL", 0, "!operator"},
+        {"certify 0{8}", 1, "no node begins with"},
+        {"certify NODE x", 1, "use `certify NODE`"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -372,6 +384,7 @@ static void workloads_get_their_options_and_pass_on_their_status(void **unused)
         {"EXIT=7 exec n -q", 7, "answer|!remark"},
         {"EXIT=256 exec n --json", 255, "\"ok\":true,\"exit_status\":255|\"exit_code\":256"},
         {"EXIT=-1 exec n --json", 6, "\"exit_code\":null|trapped"},
+        {"multiply a b --no-wait", 0, "1{64}|!answer"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
@@ -481,6 +494,12 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
         {"FAILS=FORMAT estimate elf --processes 1", 4, ""},
         {"FAILS=FORMAT estimate elf --memory 64", 4, ""},
         {"FAILS=FORMAT estimate elf --nodes 1", 4, ""},
+        {"FAILS=FORMAT estimate elf --store a", 1, "--store"},
+        {"run module --local --json", 0, "\"exit_code\":0|!run module"},
+        {"run module --local --steps 1", 6, ""},
+        {"run cut --key none", 4, ""},
+        {"run module --key none", 2, "none"},
+        {"run --model m --key none", 2, "none"},
     };
     (void)unused;
     spew(sub(&rig.home, "module").text, module, sizeof module - 1);
@@ -515,6 +534,52 @@ static void accusations_and_manifests_have_their_members(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+/* TTY has a bit for each descriptor that is a terminal. */
+INSTEAD(int, isatty, (int fd))
+{
+    return fd >= 0 && fd < 3 && scripted("TTY") >> fd & 1;
+}
+
+INSTEAD(int, dsdn_save_data, (const struct dsdn_result *result, const char *folder, ERROR))
+{
+    (void)result;
+    TRACE("saved %s", folder);
+    return scripted("UNSAVED") ? dsdn_fail(why, DSDN_E_IO, "not saved") : DSDN_OK;
+}
+
+static void a_terminal_is_asked_and_gets_no_control_characters(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"TTY=5 STDIN=yes pay CAROL 1", 0, "Sign and send?"},
+        {"TTY=5 STDIN=capital pay CAROL 1", 0, ""},
+        {"TTY=5 STDIN=a pay CAROL 1", 5, "nothing was signed"},
+        {"TTY=5 transfer CAROL 1", 5, "nothing was signed"},
+        {"TTY=3 STDIN=yes pay CAROL 1", 1, "no terminal"},
+        {"TTY=6 STDIN=yes pay CAROL 1", 1, "no terminal"},
+        {"LOG_FAILS=IO pay CAROL 1 -y", 2, "!kind=pay"},
+        {"TTY=2 OUTPUT=-\033-\n\nb run p -o -", 0, "!\033|-\n\nb\n|!remark"},
+        {"TTY=2 OUTPUT=-{4096}b\n run p", 0, "-{100}b\n|!b\n\n"},
+        {"OUTPUT=-\033b run p", 0, "\033b|!b\n"},
+        {"FULL=1 run p", 2, "writing standard output"},
+        {"run p --json", 0, "\"output\":\"answer\\n\""},
+        {"run p -o cut --json", 0, "\"output_file\":\"cut\""},
+        {"run p -o a/b", 1, "not a valid path"},
+        {"run p -o /dev/null --data d", 0, "with_store=1|saved d|!answer"},
+        {"UNSAVED=1 TRAPS=1 run p --data d", 2, "answer|not saved"},
+        {"TTY=1 node adopt c", 5, "Continue?|!is registered"},
+        {"TTY=1 STDIN=a node adopt c", 5, "nothing was done"},
+        {"TTY=1 STDIN=capital node adopt c", 0, "is registered"},
+        {"TTY=1 STDIN=yes node adopt c", 0, ""},
+        {"TTY=1 node adopt c --force", 0, "!Continue"},
+        {"TTY=1 KNOWN=1 node adopt c", 0, "!Continue"},
+        {"TTY=2 car export dsdn://abc", 1, "is a terminal"},
+    };
+    (void)unused;
+    spew_private(sub(&rig.home, "yes").text, "y\n");
+    spew_private(sub(&rig.home, "capital").text, "Yes\n");
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -525,6 +590,7 @@ int __wrap_main(void)
         cmocka_unit_test(adoption_shows_its_plan_and_what_was_registered),
         cmocka_unit_test(an_estimate_of_a_program_includes_its_run),
         cmocka_unit_test(accusations_and_manifests_have_their_members),
+        cmocka_unit_test(a_terminal_is_asked_and_gets_no_control_characters),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);
 }

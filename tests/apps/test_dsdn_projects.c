@@ -90,6 +90,16 @@ static void dev_manages_its_processes(void **unused)
         {"dev logs a b", 1, "expected dev start"},
         {"dev playground d 65536", 1, "not a port"},
         {"DSDN_DEV=x{4096} dev status", 1, "too long"},
+        {"DSDN_DEV=x{4096} dev deploy", 1, "too long"},
+        {"dev status", 0, ""},
+        {"dev logs devnet --json", 0, "\"lines\":[{\"process\":\"devnet\",\"text\":\"line1\"}"},
+        {"dev logs devnet -f", 1, "tail -f"},
+        {"dev start x", 1, "expected dev start"},
+        {"dev status x", 1, "expected dev start"},
+        {"dev stop x", 1, "expected dev start"},
+        {"dev playground d", 1, "expected dev start"},
+        {"dev playground d x", 1, "not a port"},
+        {"dev --json deploy", 1, "options must come after"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);

@@ -1,12 +1,14 @@
 /* link: --wrap=audit_inspect --wrap=audit_query --wrap=audit_why --wrap=audit_whatif --wrap=audit_exec
    --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay
-   --wrap=loop_catch */
+   --wrap=loop_catch
+   --wrap=isatty --wrap=dsdn_fixture_check --wrap=dsdn_fixture_record --wrap=dsdn_fixture_minimize */
 /* The command line of dsdn-replay (docs/man/dsdn-replay.1). */
 #include "tests/support/command_lines.h"
 
 #include "apps/replay/options.h"
 #include "audit/audit.h"
 #include "net/loop.h"
+#include "roles/fixture/fixture.h"
 
 #define OPTIONS struct options
 
@@ -35,6 +37,14 @@ INSTEAD(int, audit_replay, (const struct audit_options *o, ERROR))
                                                   .total = scripted("TOTAL"),
                                                   .events = scripted("EVENTS"),
                                                   .elapsed_ms = scripted("MS")});
+    for (uint32_t i = 0; o->progress && i < scripted("HIDES"); i++) o->progress(o->self, NULL);
+    struct dsdn_error found = DSDN_ERROR_INIT;
+    if (scripted("FOUND") && scripted_result(&found)) {
+        if (scripted("OFFSET")) found.offset = 1;
+        if (scripted("BATCH")) found.sequence = 1;
+        o->problem(o->self, &found);
+        TRACE("%s", "found");
+    }
     return scripted_result(why);
 }
 
@@ -191,6 +201,22 @@ static const struct command_line lines[] = {
     {"FULL=1 serve --listen 127.0.0.1:0 @log", 0, "!cannot write"},
     {"fixture play d", 1, "expected fixture check"},
     {"fixture check a b", 2, "2 of 2 stories failed|(file a)|(file b)"},
+    {"FAILS=ROOT FOUND=1 log", 3, "failure\nfound\n  dsdn-replay explain"},
+    {"FAILS=ROOT FOUND=1 OFFSET=1 log", 3, "found\ndsdn-replay: error"},
+    {"FAILS=ROOT FOUND=1 BATCH=1 log", 3, "found\ndsdn-replay: error"},
+    {"TTY=4 TERM=x NO_COLOR= FAILS=ROOT TOTAL=1 log", 3,
+     "bar=1|\033[1;31merror\033[0m|\033[Kreading \033[36m█|█\033[0m 100%"},
+    {"TTY=4 TERM=x NO_COLOR=1 FAILS=ROOT log", 3, "bar=1|error ROOT|![36m"},
+    {"TTY=4 TERM=x FAILS=ROOT log --no-color --progress never", 3, "bar=0|dsdn-replay: error"},
+    {"TTY=4 TERM=dumb FAILS=ROOT log", 3, "bar=0|dsdn-replay: error"},
+    {"TTY=4 log", 0, "bar=0"},
+    {"TTY=2 TERM=x log", 0, "bar=0|.audit.all_hashes=0"},
+    {"HIDES=2 log --progress always", 0, "0/s  0:00\r\033[K|![K\r"},
+    {"log -v", 0, "!processor features"},
+    {"log --state /dev/null", 2, "!stop=0"},
+    {"IGNORES=1 SIGNAL=1 log", 0, "stop=0"},
+    {"UNREAD=1 SIGNAL=13 log", 141, "stop=1"},
+    {"UNREAD=1 IGNORES=13 SIGNAL=13 log", 0, "stop=0"},
 };
 
 static const char *expand(const char *word)
@@ -198,17 +224,79 @@ static const char *expand(const char *word)
     return strcmp(word, "@log") == 0 ? DSDN_SOURCE_DIR "/tests/released/log.dsdn" : word;
 }
 
+static void prepare_process(void)
+{
+    int ends[2];
+    (void)signal(SIGPIPE, SIG_DFL);
+    if (scripted("IGNORES")) (void)signal((int)scripted("IGNORES"), SIG_IGN);
+    if (scripted("UNREAD") && (pipe(ends) || close(ends[0]) || dup2(ends[1], STDOUT_FILENO) < 0)) abort();
+}
+
 static void command_lines_have_their_effect(void **unused)
 {
     (void)unused;
     program.expand = expand;
+    program.before = prepare_process;
     RUN_LINES(lines, NULL);
+}
+
+/* TTY has a bit for each descriptor that is a terminal. */
+INSTEAD(int, isatty, (int fd))
+{
+    return fd >= 0 && fd < 3 && scripted("TTY") >> fd & 1;
+}
+
+INSTEAD(int, dsdn_fixture_check,
+        (const struct dsdn_catalogue *catalogue, const char *directory, struct dsdn_text *report,
+         struct dsdn_fixture_result *result, ERROR))
+{
+    (void)catalogue, (void)directory;
+    if (scripted("SIGNAL")) (void)raise(SIGINT);
+    if (getenv("FAILS")) dsdn_text_format(report, "difference\n");
+    *result = (struct dsdn_fixture_result){1, 2, 3, 4};
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_fixture_record,
+        (const struct dsdn_catalogue *catalogue, const char *directory, bool replace, ERROR))
+{
+    (void)catalogue;
+    TRACE("(%s) replace=%d", directory, replace);
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_fixture_minimize,
+        (const struct dsdn_catalogue *catalogue, const char *directory, struct dsdn_text *out, ERROR))
+{
+    (void)catalogue, (void)directory;
+    dsdn_text_format(out, "shorter");
+    return scripted_result(why);
+}
+
+static void fixtures_are_found_by_folder_or_file(void **unused)
+{
+    static const struct command_line fixtures[] = {
+        {"fixture check ./vesting/story.txt", 0,
+         "ok   vesting: 1 batch, 2 refused, 3 events, 4 ways|1 story passed"},
+        {"fixture check vesting -q", 0, "!ok|!verdict"},
+        {"FAILS=ROOT fixture check vesting", 3, "difference\nFAIL vesting|1 of 1 story failed"},
+        {"SIGNAL=2 fixture check . missing", 5, "!vesting|!verdict"},
+        {"fixture record story.txt", 0, "(.) replace=0|wrote ./expect.txt|!verdict"},
+        {"fixture bless vesting -q", 0, "(vesting) replace=1|!wrote"},
+        {"FAILS=NOT_FOUND fixture record .", 2, "the folder of one story|!wrote"},
+        {"FAILS=NOT_FOUND fixture record vesting", 2, "scripted failure"},
+        {"fixture minimize vesting", 0, "shorter"},
+        {"FAILS=IO fixture minimize vesting", 2, "!shorter"},
+    };
+    (void)unused;
+    RUN_LINES(fixtures, DSDN_SOURCE_DIR "/replay-fixtures");
 }
 
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(options_have_their_fields_limits_and_variables),
-                                       cmocka_unit_test(command_lines_have_their_effect)};
+                                       cmocka_unit_test(command_lines_have_their_effect),
+                                       cmocka_unit_test(fixtures_are_found_by_folder_or_file)};
     USE_FIELDS(fields);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
