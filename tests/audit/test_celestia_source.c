@@ -334,6 +334,16 @@ static void a_recording_must_be_continued_to_its_last_signed_header(void **state
     o.trusted_header = trusted_header;
     succeeds(audit_record, o);
     assert_int_equal(opened.pin_height, HEAD);
+
+    /* An untrusted step at the last recorded height is left behind, and a trusted one above it is taken up.
+     */
+    o.trusted_header = NULL;
+    for (int trusted = 0; trusted < 2; trusted++) {
+        record_a_part();
+        node = (struct script){.head = HEAD, .step = trusted ? HEAD : 11, .step_trusted = trusted};
+        succeeds(audit_record, o);
+        assert_int_equal(opened.pin_height, trusted ? HEAD : START);
+    }
 }
 
 static void an_invalid_batch_is_recorded_and_heights_are_found_in_any_order(void **state)

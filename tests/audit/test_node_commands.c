@@ -2,7 +2,8 @@
    --wrap=dsdn_json_read_block_height --wrap=dsdn_celestia_header_hash --wrap=dsdn_chain_last_read
    --wrap=dsdn_reader_new --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted
    --wrap=dsdn_reader_seek --wrap=dsdn_reader_endpoint --wrap=clock_time --wrap=clock_ticks
-   --wrap=statvfs --wrap=statvfs64 */
+   --wrap=statvfs --wrap=statvfs64
+   --wrap=dsdn_http_exposed */
 /* What dsdn-replay asks a Celestia node, and what it makes of the answers.  The node, the clocks and the disk
  * are scripted. */
 #include "tests/audit/commands/rig.h"
@@ -42,7 +43,8 @@ static struct script {
     uint64_t slowest_us, balance, blocks_used;
     uint64_t last_read; /* in the directory "home/follow/primary" */
     int read_code;
-    bool witness_differs;
+    uint64_t malformed; /* a height */
+    bool witness_differs, witness_fails, exposed;
 } node;
 
 static struct dsdn_genesis genesis;
@@ -103,11 +105,13 @@ INSTEAD(int, dsdn_rpc_ask,
     if (operation == DSDN_CELESTIA_TAIL) height = node.tail ? node.tail : 1;
     bool forged = height == node.forged || (node.witness_differs && strstr(endpoint->url, WITNESS));
     call->header = header_at(height, operation == DSDN_CELESTIA_HEAD ? node.head_age_s : node.age_s, forged);
+    if (height == node.malformed) call->header.chain_id.len = 0;
     call->end = (struct dsdn_rpc_end){.meaning = {.answer = DSDN_DA_PRESENT},
                                       .result = result_of(call, operation, height),
                                       .error = DSDN_ERROR_INIT};
     endpoint->metrics.operations[operation].slowest = node.slowest_us;
-    if (node.failing >> operation & 1 || !call->end.result.len || (height && height == node.lacking)) {
+    if (node.failing >> operation & 1 || (node.witness_fails && strstr(endpoint->url, WITNESS)) ||
+        !call->end.result.len || (height && height == node.lacking)) {
         call->end.meaning.answer = node.answer ? node.answer : DSDN_DA_UNAVAILABLE;
         dsdn_fail(&call->end.error, DSDN_E_AGAIN, "%s", node.message ? node.message : "refused");
     }
@@ -213,6 +217,12 @@ INSTEAD(uint64_t, clock_ticks, (void))
     return now_ticks;
 }
 
+INSTEAD(bool, dsdn_http_exposed, (const char *url))
+{
+    (void)url;
+    return node.exposed;
+}
+
 /* The disk has 1 GiB. */
 INSTEAD(int, statvfs, (const char *path, struct statvfs *st))
 {
@@ -285,6 +295,8 @@ static void doctor_judges_the_node_and_its_chain(void **state)
         {{.tail = START, .age_s = 2 * DAY_S}, FINE, "from height 10 (2 days); the log starts at 10\nstart "},
         {{.tail = START + 1}, WARNS, "retention   warning     from height 11 (0 days), but"},
         {{.tail = START + 1}, WARNS, "--trusted-state\ntrust       warning     the node does not have"},
+        {{.malformed = 1}, FINE, "retention   note "},
+        {{.malformed = START}, WARNS, "start       warning     height 10: \ntrust       warning "},
         {{.forged = START}, WRONG, "start       false "},
         {{.lacking = START}, WARNS, "start       warning     height 10: refused\ntrust       warning "},
         {{.age_s = DAY_S}, FINE, "(height 10) is valid for 144 more hours"},
@@ -310,6 +322,9 @@ static void doctor_warns_about_the_account_only_if_the_token_can_publish(void **
         {{.claims = "{\"Allow\":[\">>>???\",1]}"}, FINE, "allows >>>???, no expiry\n"},
         {{.claims = "{\"Allow\":[\"r\"],\"ExpiresAt\":\"0001-01-01T00\"}"}, FINE, "r, no expiry\n"},
         {{.claims = "{\"Allow\":[\"r\"],\"ExpiresAt\":\"2030-01-01\"}"}, FINE, "r, until 2030-01-01\n"},
+        {{.claims = "{\"Allow\":[\"read\"]}", .exposed = true}, WARNS, "transport   warning "},
+        {{.failing = CALL(BALANCE), .message = "without state access"}, FINE, "started without --core.ip"},
+        {{.info = "[]"}, FINE, "a ? node, API ?"},
         {{.claims = "{}"}, WARNS, "allows nothing"},
         {{.claims = "text"}, WARNS, "not a Celestia node token"},
         {{.claims = WRITER, .balance = day}, FINE, "1.0 days of an idle log at the lowest gas price\n"},
@@ -345,6 +360,10 @@ static void doctor_follows_its_options(void **state)
         {{.witness_differs = false},
          FINE,
          "agrees at height 100\ndisk        ok          1024 MiB free in home\n"},
+        {{.witness_fails = true}, WARNS, "witness     warning     refused"},
+        {{.claims = "{\"Allow\":[\"r\"]}", .exposed = true}, WARNS, " ms\ntransport   warning "},
+        {{.malformed = 21, .last_read = 20}, WARNS, "height 21: the response is not a header"},
+        {{.failing = CALL(TAIL)}, FINE, "heights 10 to 25, "},
         {{.witness_differs = true}, WRONG, "has a different header at height 100"},
         {{.failing = CALL(HEADER)}, WARNS, "witness     warning     refused"},
     };
@@ -523,6 +542,19 @@ static int heal_node(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, heal_node)
 
+static void an_exposed_token_gets_a_warning_for_each_node(void **state)
+{
+    (void)state;
+    spew_private("exposed", "secret");
+    assert_int_equal(chmod("exposed", 0644), 0);
+    node.exposed = true;
+    for (int quiet = 0; quiet < 2; quiet++) {
+        succeeds(find_end, ASKING(.token_file = "exposed", .witness = {{WITNESS}, 1}, .quiet = quiet));
+        assert_int_equal(count_of(last.err, "warning: "), 2);
+        assert_int_equal(count_of(last.err, "readable by other users"), !quiet);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +567,7 @@ int main(void)
         TEST(heights_that_the_node_lacks_get_the_average_size),
         TEST(a_slow_height_is_reported_once_and_then_given_up),
         TEST(a_seed_is_the_next_header_if_that_is_fresh),
+        TEST(an_exposed_token_gets_a_warning_for_each_node),
     };
     if (unsetenv("DA_AUTH_TOKEN") || unsetenv("DA_TIMEOUT_MS") || unsetenv("DA_RETRY_DELAY_MS")) return 1;
     if (dsdn_genesis_load(&genesis, &dsdn_io_system, GENESIS, NULL)) return 1;

@@ -8,7 +8,9 @@
 
 #define TWO(a, b, ...) OPTIONS(.arguments = {{a, b}, 2}, __VA_ARGS__)
 
+/* Keeps the real page from being linked, which not every build has. */
 extern const char capsule_html[];
+const char capsule_html[] = "<script>@data</script>\n@archive\n</html>";
 
 static int set_up(void **state)
 {
@@ -117,9 +119,10 @@ static void capsule_holds(const char *archive, const char *reported)
     free(bytes);
     const char *found = strstr(last.out, text);
     assert_non_null(found);
-    assert_memory_equal(found - 10, "\"archive\">", 10);
-    assert_memory_equal(found + strlen(text), "</script>\n", 10);
-    assert_string_equal(found + strlen(text) + 10, strstr(capsule_html, "@archive\n") + 9);
+    assert_memory_equal(last.out, "<script>{", 9);
+    says("</script>\n<script type=\"application/octet-stream\" class=\"archive\">");
+    assert_int_equal(found[-1], '>');
+    assert_string_equal(found + strlen(text), "</script>\n</html>");
     says(reported);
 }
 
@@ -132,10 +135,6 @@ static void a_capsule_has_the_archive_and_its_report(void **state)
         {ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .output = "-"), DSDN_OK, ""},
     };
     (void)state;
-    if (!capsule_html[0]) {
-        fails(audit_capsule, rows[0].options, DSDN_E_USAGE, "without the browser verifier");
-        return;
-    }
     all_fail(audit_capsule, rows);
     succeeds(audit_export, ON("log", .to = "seq:3", .output = "part"));
     succeeds(audit_capsule, ON("log", .to = "seq:3", .output = "-"));
@@ -285,6 +284,9 @@ static void a_derived_log_is_canonical_and_temporary(void **state)
     input_add_derivation("derived:", derive);
     succeeds(audit_replay,
              ON("derived:log", .verify = true, .require = "canonical", .expect_root = honest.roots[11]));
+    succeeds(audit_export, ON(FIXTURE("takeover"), .output = "takeover"));
+    copy_batches("takeover", "bare", UINT64_MAX);
+    succeeds(audit_replay, ON("derived:bare", .verify = true)); /* it needs no certificates */
     fails(audit_replay, ON("derived:log", .follow = true), DSDN_E_USAGE, "does not grow");
     fails(audit_replay, ON("derived:absent", .quiet = true), DSDN_E_NOT_FOUND, "cannot open the source");
     input_add_derivation(NULL, NULL);
@@ -455,6 +457,20 @@ static void a_foreign_line_is_shown_escaped_and_shortened(void **state)
     }
 }
 
+static void a_dash_is_standard_input_or_output(void **state)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    int saved = dup(STDIN_FILENO), log = open("log", O_RDONLY | O_CLOEXEC);
+    FILE *out = fopen("events", "we");
+    (void)state;
+    assert_int_equal(dup2(log, STDIN_FILENO), STDIN_FILENO);
+    int rc =
+        audit_replay(&ON("-", .events_out = "-", .root_every = 1, .jobs = 1, .out = out, .err = out), &error);
+    assert_false(fclose(out) || close(log) || (saved >= 0 && (dup2(saved, STDIN_FILENO) || close(saved))));
+    assert_int_equal(rc, DSDN_OK);
+    assert_int_equal(count_of(file_text("events"), "{\"kind\":\"root\""), BATCHES);
+}
+
 int test_outputs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +488,7 @@ int test_outputs(void)
         cmocka_unit_test(every_member_of_saved_progress_is_checked),
         cmocka_unit_test(an_audit_log_may_have_a_single_batch),
         cmocka_unit_test(a_foreign_line_is_shown_escaped_and_shortened),
+        cmocka_unit_test(a_dash_is_standard_input_or_output),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("outputs", tests, set_up, rig_close);

@@ -292,6 +292,90 @@ static void a_sample_needs_the_checkpoint_of_a_declared_root(void **state)
     fails(audit_replay, SAMPLE(.quiet = false), DSDN_E_INTERRUPTED, "nothing was saved");
 }
 
+static int change_facts(void *self, struct run *opened, struct dsdn_error *error)
+{
+    const char *what = self;
+    (void)error;
+    if (!strcmp(what, "root")) opened->input.da->root[31] ^= 1;
+    if (!strcmp(what, "included")) opened->input.da->included = 0;
+    if (!strcmp(what, "unverified")) opened->input.source->unverified = "recovered";
+    return DSDN_OK;
+}
+
+static int replay_with_other_facts(const struct audit_options *o, struct dsdn_error *error)
+{
+    return replay_hooked(o, &(struct run_hooks){.self = o->self, .opened = change_facts}, error);
+}
+
+static void the_verdict_heeds_what_the_source_knows(void **state)
+{
+    static struct {
+        char what[16];
+        int code;
+        const char *why;
+    } rows[] = {
+        {"root", DSDN_E_ROOT, "differs from the one computed while following"},
+        {"included", DSDN_E_INCOMPLETE, "the latest batches are not on Celestia"},
+        {"unverified", DSDN_E_INCOMPLETE, "batches 0 to 0 are unverified: recovered"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct audit_options o = recorded_to(0);
+        o.self = rows[i].what;
+        fails(replay_with_other_facts, o, rows[i].code, rows[i].why);
+        assert_int_equal(json_array_size(member("findings")), rows[i].code == DSDN_E_ROOT);
+    }
+}
+
+/* Notes the conditions of each repetition, and makes the second one end early. */
+static struct conditions repetitions[2];
+
+static int end_repetition(void *self, struct run *r, int rc, struct dsdn_error *error)
+{
+    unsigned *cnt = self;
+    (void)error;
+    repetitions[(*cnt)++] = r->conditions;
+    r->end = BATCHES - 1;
+    return rc;
+}
+
+static int replay_unsteadily(const struct audit_options *o, struct dsdn_error *error)
+{
+    return replay_hooked(o, &(struct run_hooks){.self = &(unsigned){0}, .ended = end_repetition}, error);
+}
+
+static void a_repetition_with_another_root_is_a_finding(void **state)
+{
+    (void)state;
+    fails(replay_unsteadily, ON("log", .repeat = 2, .perturb = true, .json = true), DSDN_E_ROOT,
+          "repetition 2 produced a different state root; role system differs");
+    has_number("findings.0.position.seq", 10);
+    assert_int_not_equal(repetitions[0].initial_rows, repetitions[1].initial_rows);
+    assert_int_not_equal(repetitions[0].hash_seed, repetitions[1].hash_seed);
+}
+
+static void a_page_shows_only_its_range(void **state)
+{
+    (void)state;
+    succeeds(audit_report,
+             ON("log", .from = "checkpoint:" AFTER_4, .expect_root = honest.roots[11], .json = true));
+    json_t *page = json_incref(last.json);
+    succeeds(audit_report, ON("log", .from = "seq:5", .json = true));
+    assert_false(json_object_del(page, "run") || json_object_del(last.json, "run"));
+    reports_the_same(page);
+    json_decref(page);
+}
+
+static void a_finding_has_its_whole_position(void **state)
+{
+    struct dsdn_text text;
+    (void)state;
+    dsdn_text_init(&text, 1024, 0);
+    finding_write(&text, &(struct dsdn_error){.sequence = 1, .bundle = 2, .event = 3, .offset = 4});
+    assert_non_null(strstr(text.bytes, "{\"seq\":1,\"bundle\":2,\"event\":3,\"file\":null,\"offset\":4}"));
+    dsdn_text_free(&text);
+}
+
 int test_ranges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +387,10 @@ int test_ranges(void)
         cmocka_unit_test(a_sample_reports_what_it_covered),
         cmocka_unit_test(a_sample_of_all_ranges_judges_reports_like_a_full_audit),
         cmocka_unit_test(a_sample_needs_the_checkpoint_of_a_declared_root),
+        cmocka_unit_test(the_verdict_heeds_what_the_source_knows),
+        cmocka_unit_test(a_repetition_with_another_root_is_a_finding),
+        cmocka_unit_test(a_page_shows_only_its_range),
+        cmocka_unit_test(a_finding_has_its_whole_position),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("ranges", tests, rig_open, rig_close);
