@@ -193,13 +193,13 @@ static int keep(struct checkpoints *k, const struct dsdn_ev_checkpoint_declared 
     char from[CHECKPOINTS_PATH_CAP], to[CHECKPOINTS_PATH_CAP];
     struct offered_checkpoint own;
     snprintf(from, sizeof from, "%s/log/checkpoints/%012llu.checkpoint", k->data, (unsigned long long)event->sequence);
-    if ((*c = checkpoints_find(k, event->sequence)))
-        own = (*c)->offered;
-    else if (describe(from, &own, NULL))
-        return DSDN_OK;
-    if (!dsdn_equal32(own.declared.root, event->root))
+    *c = checkpoints_find(k, event->sequence);
+    if (*c && dsdn_equal32((*c)->offered.declared.root, event->root)) return DSDN_OK;
+    bool is_gone = describe(from, &own, NULL);
+    if (is_gone && !*c) return DSDN_OK;
+    if (is_gone || !dsdn_equal32(own.declared.root, event->root))
         return dsdn_fail(error, DSDN_E_ROOT, "its root is not the one that this program computed");
-    if (*c) return DSDN_OK;
+    if (*c) drop(k, (uint32_t)(*c - k->kept)); /* its history was rolled back */
     checkpoints_path(k, event->sequence, "checkpoint", to);
     (void)unlink(to);
     if (link(from, to) != 0) return dsdn_fail_errno(error, errno, "cannot link %.200s", to);

@@ -209,6 +209,24 @@ static void a_declaration_must_be_expected_small_and_right(void **unused)
                 count_in(said, "00 for batch 1 is not kept") == 1);
 }
 
+static void a_checkpoint_of_a_history_that_was_rolled_back_is_replaced(void **unused)
+{
+    const struct dsdn_checkpoint_info other = {.sequence = 2, .roots.state = {2}};
+    struct path own = sub(&dir, "log/checkpoints/000000000001.checkpoint");
+    (void)unused;
+    write_checkpoint("log", 1, 1);
+    declare(1, 1, DSDN_BUNDLE_AUTHORITY, 4096);
+    assert_int_equal(unlink(own.text), 0);
+    declare(1, 2, DSDN_BUNDLE_POOL, 4096); /* a declaration alone removes nothing */
+    assert_string_equal(kept(), "1c ");
+    spew(own.text, (const uint8_t *)&other, sizeof other);
+    mock.enough = false;
+    declare(1, 2, DSDN_BUNDLE_AUTHORITY, 4096);
+    reopen();
+    assert_string_equal(kept(), "1 ");
+    assert_int_equal(k.kept[0].offered.declared.root[0], 2);
+}
+
 static void at_most_256_correctly_named_files_are_kept(void **unused)
 {
     char from[CHECKPOINTS_PATH_CAP], to[CHECKPOINTS_PATH_CAP];
@@ -231,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_newest_the_complete_and_the_steps_are_kept),
         TEST(a_declaration_must_be_expected_small_and_right),
+        TEST(a_checkpoint_of_a_history_that_was_rolled_back_is_replaced),
         TEST(at_most_256_correctly_named_files_are_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
