@@ -138,11 +138,14 @@ static void add_submission(struct submissions *all, const struct multiplication 
     const struct dsdn_product p = product_of(m, i);
     const struct dsdn_row_workload asks = asks_of(&p);
     struct dsdn_ev_workload_submitted *e = &all->fields[all->cnt];
-    uint8_t seed[76];
+    uint8_t seed[117];
     memcpy(seed, m->factors[0].key, 32);
     memcpy(seed + 32, m->factors[i].key, 32);
     dsdn_store64(seed + 64, agent_next(a, a->key.public_key));
     dsdn_store32(seed + 72, i);
+    dsdn_store64(seed + 76, m->factors[i].fee);
+    memcpy(seed + 84, m->terms.contract_key, 32);
+    seed[116] = m->terms.auction;
     dsdn_sha256(seed, sizeof seed, all->names[all->cnt]);
     *e = (struct dsdn_ev_workload_submitted){.workload = all->names[all->cnt],
                                              .kind = asks.kind,
