@@ -58,6 +58,7 @@ static bool find_in_batch(const struct dsdn_batch *batch, const struct dsdn_row_
                 !dsdn_decode_proposal_submitted(f.payload, f.payload + f.len, f.version, &e) || !is_same(e.title, p->title, p->title_len) ||
                 !is_same(e.action, p->action, p->action_len))
                 continue;
+            if (e.action_type != p->action_type || e.action_version != p->action_version) continue;
             *description = e.description;
             return true;
         }

@@ -1,13 +1,16 @@
-/* link: dsdn_govern
- --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
- --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
-/* The governance commands of dsdn-validator, against the reducers (docs/how-to/govern-a-network.md).  ALICE and BOB are validators with
- * 60 % and 40 % of the power.  Where there are founders, they are CAROL, DAVE and ERIN. */
+/* link: dsdn_govern --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply
+ --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
+ --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+ --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=dsdn_grant_limit --wrap=isatty */
+/* The governance commands of dsdn-validator, against the reducers (docs/how-to/govern-a-network.md).  ALICE
+ * and BOB are validators with 60 % and 40 % of the power.  Where there are founders, they are CAROL, DAVE and
+ * ERIN. */
 #include "tests/support/client_rig.h"
 
 #include "client/govern/govern.h"
+#include "client/govern/private.h"
 #include "client/manifest.h"
 #include "roles/governance/queries.h"
 #include "services/host/host.h"
@@ -186,6 +189,15 @@ static void a_malformed_action_is_explained(void **unused)
         {"list-gpu 0000000000000000000000000000000000000000000000000000000000000000", "PCI IDs", {0}},
         {"unlist-gpu 10de:2204=3s", "PCI IDs", {0}},
         {"list-gpu a b c d e f g h", "at most 7 entries", {0}},
+        {"list-gpu 10de:2204+3s", "PCI IDs", {0}},
+        {"list-gpu 10de:2204=3", "PCI IDs", {0}},
+        {"parameter row_fee 25usd", "or tokens", {0}},
+        {"parameter row_fee 2,5nusa", "or tokens", {0}},
+        {"parameter jail_ms 1h", "does not take --vest", {.vest_ms = 1000}},
+        {"parameter jail_ms 1h", "needs no founders", {.with = {{"key"}, 1}}},
+        {"parameter jail_ms 1h", "needs no founders", {.approvers = {{"key"}, 1}}},
+        {"subsidy half 5", "from 0 to 70", {0}},
+        {"subsidy 5 may", "from 0 to 70", {0}},
         {"text", "needs --title", {0}},
     };
     (void)unused;
@@ -444,6 +456,11 @@ static void a_delegator_gives_advice(void **unused)
     assert_has(told, "decides nothing");
     assert_has(out, "Community  0 yes, 0 no,");
     assert_true(proposal(1)->community_abstain && !proposal(1)->abstain);
+    for (int yes = 0; yes < 2; yes++) {
+        options.community = true;
+        succeeds(run(govern_vote, DAVE, yes ? "1 yes" : "1 no"));
+        assert_has(out, yes ? "Community  20 yes, 0 no, 0 abstain" : "Community  0 yes, 20 no, 0 abstain");
+    }
 }
 
 /* ---- founders ---- */
@@ -505,6 +522,7 @@ static void a_decision_is_a_minute_ahead_plus_the_notice_of_a_price(void **unuse
     succeeds(decide(CAROL, "upgrade 6.0.0"));
     assert_lacks(told, "validators do not report");
     fails(NOT_FOUND, "no upgrade", decide(CAROL, "cancel-upgrade 6.0.1"));
+    fails(NOT_FOUND, "no upgrade", decide(CAROL, "cancel-upgrade 5.9.0"));
     succeeds(decide(CAROL, "cancel-upgrade 6.0.0"));
     assert_has(out, "6.0.0 at height 5000");
     fails(AUTHORITY, "would reject", decide(CAROL, "mode full"));
@@ -534,6 +552,11 @@ static void in_bootstrap_mode_a_validator_simulates_a_block(void **unused)
     succeeds(decide(ALICE, "block example.org"));
     assert_has(told, "blocks are simulated");
     fails(USAGE, "2 founders must agree", decide(CAROL, "block example.net"));
+    with(DAVE);
+    fails(AUTHORITY, "not a founder's", decide(ALICE, "block example.net"));
+    options.output = "draft";
+    fails(AUTHORITY, "not a founder's", decide(ALICE, "block example.net"));
+    succeeds(decide(ALICE, "unblock example.org"));
     succeeds(preview("parameter row_fee 7"));
     assert_has(told, "a vote is advice");
 }
@@ -568,6 +591,8 @@ static void in_transition_the_founders_execute_or_veto(void **unused)
 
     succeeds(preview("parameter row_fee 8"));
     assert_has(told, "by the founders, if they agree");
+    succeeds(preview("pause issuance 1h"));
+    assert_has(told, "by the running validators");
     carry("parameter row_fee 8", "3 yes");
     pass_blocks(DAY_MS / BLOCK_MS);
     assert_status("3", "the founders can execute it");
@@ -590,6 +615,159 @@ static void before_protocol_4_only_the_founders_decide(void **unused)
     fails(USAGE, "has no proposals", propose("parameter row_fee 7"));
     fails(USAGE, "does not have this event", decide(CAROL, "pause tariff 1h"));
     succeeds(decide(CAROL, "parameter row_fee 7"));
+}
+
+/* ---- limits, previews and the session ---- */
+
+static void limits_are_inclusive(void **unused)
+{
+    static const char *const lines[] = {
+        "parameter slash_first_bps 10000", "parameter slash_first_bps 0",
+        "list-gpu 0001:0001=4294967295ms 0001:0002 0001:0003 0001:0004 0001:0005 0001:0006 0001:0007"};
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) succeeds(preview(lines[i]));
+}
+
+static void an_upgrade_is_timed_by_epoch_or_delay_if_blocks_have_a_pace(void **unused)
+{
+    (void)unused;
+    open_network(4, 0, DSDN_MODE_FULL);
+    chain_set(&chain, "duty_ms", HOUR_MS);
+    options.epoch = 1000;
+    succeeds(preview("upgrade 5.0.0"));
+    assert_lacks(told, "this program does not know");
+    options.delay_ms = 50 * DAY_MS;
+    succeeds(preview("upgrade 6.0.0"));
+    assert_has(told, "until two thirds of the power");
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(rig_state(), 0), kept = *head;
+    for (int i = 0; i < 3; i++, *head = kept) {
+        if (i == 0) head->has_primary = 0;
+        if (i == 1) head->origin_height = 0;
+        if (i == 2) head->origin_time = 0;
+        options.delay_ms = DAY_MS;
+        fails(USAGE, "no DA blocks", preview("upgrade 6.0.0"));
+    }
+    head->feature_level = 0;
+    fails(USAGE, "has no proposals", preview("text"));
+}
+
+static uint64_t grant_limit;
+
+INSTEAD(uint64_t, dsdn_grant_limit, (const struct dsdn_state *s, uint64_t time_ms))
+{
+    return grant_limit ? grant_limit : __real_dsdn_grant_limit(s, time_ms);
+}
+
+static void a_grant_above_the_treasurys_limit_is_pointed_out(void **unused)
+{
+    char line[100];
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    (void)snprintf(line, sizeof line, "treasury %s 1", hex_of(rig_key(DAVE), 64));
+    grant_limit = TOKEN;
+    options.title = "docs";
+    succeeds(preview(line));
+    assert_lacks(told, "Warning");
+    options.title = "docs";
+    carry(line, "1 yes");
+    while (!proposal(1)->unlocked) pass_blocks(DAY_MS / BLOCK_MS);
+    assert_status("1", "anybody can execute it");
+    grant_limit--;
+    assert_status("1", "cannot pay that much yet");
+    grant_limit = 0;
+}
+
+static void a_description_is_that_of_the_same_title_and_action(void **unused)
+{
+    static const struct dsdn_ev_proposal_submitted rejected[] = {
+        {.title = {(const uint8_t *)"b", 1}},
+        {.title = {(const uint8_t *)"ab", 2}},
+        {.action_version = 1, .title = {(const uint8_t *)"a", 1}},
+        {.title = {(const uint8_t *)"a", 1}, .action = {(const uint8_t *)"x", 1}},
+        {.action_type = 0xffff, .title = {(const uint8_t *)"a", 1}}};
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    const struct path file = sub(&rig.home, "description");
+    spew_private(file.text, "one\n\ntwo");
+    gives(OK, chain_transfer(&chain, ALICE, rig_key(BOB), 1));
+    chain_set(&chain, "proposal_deposit", 1000000 * TOKEN);
+    for (size_t i = 0; i < sizeof rejected / sizeof *rejected; i++)
+        assert_int_not_equal(chain_event(&chain, ALICE, dsdn_EVENT_proposal_submitted, &rejected[i]), OK);
+    chain_set(&chain, "proposal_deposit", TOKEN);
+    options = (struct govern_options){.yes = true, .json = true, .title = "a", .description_file = file.text};
+    succeeds(propose("text"));
+    assert_has(out, "\"description\":\"one\\n\\ntwo\"");
+    options.dry_run = true;
+    succeeds(run(govern_vote, BOB, "1 yes"));
+    assert_string_equal(out, "");
+    dsdn_proposal_edit(rig_state(), 0)->created_ms--;
+    assert_status("1", "description is older");
+    options.json = true;
+    assert_status("1", "\"description\":null");
+}
+
+static unsigned terminals; /* a bit for each descriptor */
+
+INSTEAD(int, isatty, (int fd))
+{
+    return terminals >> fd & 1;
+}
+
+static void a_terminal_is_asked_for_consent(void **unused)
+{
+    static const struct {
+        unsigned terminals;
+        const char *answer;
+        int rc; /* AUTHORITY: it was submitted */
+    } cases[] = {{3, "y\n", DSDN_E_USAGE},     {6, "y\n", DSDN_E_USAGE},
+                 {5, "", DSDN_E_INTERRUPTED},  {5, "n\n", DSDN_E_INTERRUPTED},
+                 {5, "y\n", DSDN_E_AUTHORITY}, {5, "Yes\n", DSDN_E_AUTHORITY}};
+    (void)unused;
+    open_network(2, 1, DSDN_MODE_BOOTSTRAP);
+    const struct path file = sub(&rig.home, "answer");
+    rig.response = SUBMISSION_REFUSED;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        spew_private(file.text, cases[i].answer);
+        assert_non_null(freopen(file.text, "r", stdin));
+        terminals = cases[i].terminals;
+        options.yes = false;
+        assert_int_equal(decide(CAROL, "parameter row_fee 7"), cases[i].rc);
+    }
+    assert_int_equal(rig.submitted_cnt, 2);
+    terminals = 0;
+}
+
+static void a_validators_options_name_the_network_and_the_home(void **unused)
+{
+    struct govern g;
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    const struct path data = sub(&rig.home, "data"), genesis = sub(&rig.home, "genesis.json");
+    struct host_options n = {.data = data.text,
+                             .genesis = genesis.text,
+                             .da = rig.options.da,
+                             .token_file = "token",
+                             .pin_height = 7,
+                             .pin_hash = {0xab}};
+    options.network = &n;
+    fails(USAGE, "--genesis needs", govern_open(&g, &options, AGENT_READS, no_error()));
+    n.coordinator = rig.options.coordinator, n.da = NULL;
+    fails(USAGE, "--genesis needs", govern_open(&g, &options, AGENT_READS, no_error()));
+    n.da = rig.options.da;
+    fails(USAGE, "--key is missing", govern_open(&g, &options, AGENT_WRITES, no_error()));
+    for (int reads = 0; reads < 2; reads++) {
+        options.key = reads ? NULL : key_file_of(ALICE);
+        succeeds(govern_open(&g, &options, reads ? AGENT_READS : AGENT_WRITES, no_error()));
+        assert_int_equal(access(sub(&data, "client/key").text, F_OK) == 0, reads);
+        assert_has(g.client->options.trusted_header, "7:ab00");
+        assert_true(g.client->options.token_file && g.client->options.use_environment);
+        succeeds(govern_close(&g, DSDN_OK));
+    }
+    n.genesis = NULL;
+    assert_int_equal(setenv("HOME", data.text, 1), 0);
+    fails(NOT_FOUND, "", govern_open(&g, &options, AGENT_READS, no_error()));
+    assert_string_equal(g.home, sub(&data, ".dsdn").text);
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, rig_end)
@@ -616,6 +794,12 @@ int main(void)
         TEST(in_transition_the_founders_execute_or_veto),
         TEST(in_full_mode_the_founders_decide_nothing),
         TEST(before_protocol_4_only_the_founders_decide),
+        TEST(limits_are_inclusive),
+        TEST(an_upgrade_is_timed_by_epoch_or_delay_if_blocks_have_a_pace),
+        TEST(a_grant_above_the_treasurys_limit_is_pointed_out),
+        TEST(a_description_is_that_of_the_same_title_and_action),
+        TEST(a_terminal_is_asked_for_consent),
+        TEST(a_validators_options_name_the_network_and_the_home),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
