@@ -46,6 +46,17 @@ static void accepts_only_the_planned_registration(void **unused)
     assert_true(matches(&planned, ours, NOW_MS - 9 * ADOPT_VALID_MS + 1, 0));
     assert_false(matches(&planned, ours, NOW_MS - 9 * ADOPT_VALID_MS, 0));
     assert_false(client_adopt_matches((struct dsdn_view){NULL, 0}, &node, ours, PROTOCOL, NOW_MS));
+
+    const struct adoption_terms asked[] = {{420, false, "net-203", "203.0.113.7:45831", ""},
+                                           {420, false, "net-203-0", "203.0.113.8:45831", ""},
+                                           {420, false, "net-203-0", "203.0.113.7:45831", "another"},
+                                           {421, false, "net-203-0", "203.0.113.7:45831", ""},
+                                           {420, true, "net-203-0", "203.0.113.7:45831", ""}};
+    changed[2].address = asked[1].address;
+    for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
+        node.terms = asked[i];
+        assert_true(matches(&changed[1 + i], ours, NOW_MS, 0) && !matches(&planned, ours, NOW_MS, 0));
+    }
 }
 
 int main(void)

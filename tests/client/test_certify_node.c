@@ -70,6 +70,7 @@ INSTEAD(int, agent_turn, (struct dsdn * a, uint32_t wait_ms, ERROR))
 {
     static const struct dsdn_error wrong = {.code = DSDN_E_PROOF, .message = "wrong"};
     (void)wait_ms, (void)why;
+    a->out(a->self, &(struct dsdn_client_out){.what = DSDN_CLIENT_EVIDENCE});
     a->out(a->self, &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE, .code = ++node.answered == node.wrong ? wrong.code : 0, .error = &wrong});
     return DSDN_OK;
 }
@@ -161,6 +162,39 @@ static void the_log_decides_about_stake_and_compute(void **state)
     assert_int_equal(verdict("ready"), CERTIFY_FAILED);
 }
 
+static void only_its_own_live_replicas_and_finished_results_count(void **state)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    const uint8_t *id = key_bytes(&chain, NODE_0);
+    (void)state;
+    assert_int_equal(client_certify(&agent, key_bytes(&chain, BOB), checks, NULL), DSDN_E_NOT_FOUND);
+    file_make(&files[0], BOB, 0);
+    gives(OK, file_declare(&chain, &files[0], 3));
+    file_store(&chain, &files[1], BOB, 1, 3);
+    rent_workers(&chain);
+    dsdn_replica_edit(s, dsdn_query_replica(s, files[1].row, dsdn_node_find(s, id)))->state =
+        DSDN_REPLICA_ASSIGNED;
+    assert_int_equal(verdict("storage"), CERTIFY_UNTESTED);
+
+    assert_false(dsdn_table_reserve(&s->tables[dsdn_TABLE_workload], 1, NULL) ||
+                 dsdn_table_reserve(&s->tables[dsdn_TABLE_execution], 1, NULL));
+    struct dsdn_row_workload *w = dsdn_workload_edit(s, dsdn_workload_insert(s, id));
+    struct dsdn_row_worker *worker = dsdn_worker_edit(s, dsdn_worker_find(s, id));
+    memcpy(w->node, id, 32);
+    w->state = DSDN_WORK_FAILED;
+    worker->behind_ms = chain.time_ms;
+    dsdn_state_settle(s);
+    assert_int_equal(verdict("compute"), CERTIFY_UNTESTED);
+    struct dsdn_row_execution *x = dsdn_execution_edit(s, dsdn_execution_insert(s, id));
+    assert_int_equal(verdict("compute"), CERTIFY_UNTESTED);
+    w->state = DSDN_WORK_DONE;
+    for (x->lost = 0; x->lost < 3; x->lost++)
+        assert_int_equal(verdict("compute"), x->lost == 1 ? CERTIFY_FAILED : CERTIFY_PASSED);
+    worker->slots = 0;
+    dsdn_sys_head_edit(s, 0)->feature_level = 0;
+    assert_true(verdict("compute") == CERTIFY_NOT_APPLICABLE && verdict("stake") == CERTIFY_NOT_APPLICABLE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +202,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_deleted_chunk_is_not_asked_for, begin, end),
         cmocka_unit_test_setup_teardown(an_unreachable_node_proves_nothing, begin, end),
         cmocka_unit_test_setup_teardown(the_log_decides_about_stake_and_compute, begin, end),
+        cmocka_unit_test_setup_teardown(only_its_own_live_replicas_and_finished_results_count, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -660,6 +660,72 @@ static void a_node_is_registered_once_and_behind_its_stake(void **unused)
     assert_int_equal(dsdn_stake_of(rig_state(), rig_key(9), rig_key(BOB), DSDN_NODE_ROLE_STORAGE), 500 * TOKEN + 6);
 }
 
+/* ---- other clients of the home ---- */
+
+static void a_client_waits_while_all_copies_of_the_log_are_in_use(void **unused)
+{
+    struct log_copy copies[LOG_COPIES];
+    (void)unused;
+    for (int i = 0; i < LOG_COPIES; i++)
+        succeeds(client_log_copy_claim(&copies[i], rig.home.text, i, no_error()));
+    rig.cancels_at = rig.ticks + 300;
+    fails(INTERRUPTED, "before anything was done", pay_carol());
+    assert_string_equal(strstr(rig.notices, "other"), "other dsdn commands to exit\n");
+    rig.cancels_at = 0;
+    rig.da.token_exposed = true;
+    client_log_copy_release(&copies[LOG_COPIES - 1]);
+    succeeds(pay_carol());
+    assert_has(rig.notices, "[warning] dsdn: warning: ");
+    for (int i = 0; i < LOG_COPIES; i++) client_log_copy_release(&copies[i]);
+}
+
+static void a_reader_follows_the_log_while_it_waits_for_the_lock(void **unused)
+{
+    int lock;
+    (void)unused;
+    succeeds(agent_lock_file(rig.client, "lock", false, &lock, no_error()));
+    succeeds(agent_begin(rig.client, AGENT_READS, no_error()));
+    rig.follower_code = DSDN_E_PROOF;
+    rig.cancels_at = rig.ticks + SECOND_MS;
+    fails(PROOF, "follower", agent_end(rig.client, agent_lock_home(rig.client, true, no_error())));
+    close(lock);
+    rig.follower_code = DSDN_OK;
+    succeeds(pay_carol());
+    rig.follower_code = DSDN_E_PROOF;
+    for (int i = 0; i < 2; i++) {
+        rig.ticks += 100;
+        agent_idle(rig.client);
+        assert_null(rig.follower);
+    }
+}
+
+static void the_log_is_opened_again_after_a_writer_was_killed_or_the_counter_lost(void **unused)
+{
+    const struct path lock = sub(&rig.home, "lock");
+    (void)unused;
+    spew(lock.text, (const uint8_t[8]){3}, 8);
+    succeeds(dsdn_poll(rig.client, 0, no_error()));
+    succeeds(pay_carol());
+    assert_int_equal(rig.opened_cnt, 2);
+    for (uint32_t reads = 0; reads < 2; reads++) {
+        assert_int_equal(unlink(lock.text), 0);
+        succeeds(reads ? dsdn_poll(rig.client, 0, no_error()) : pay_carol());
+        assert_int_equal(rig.opened_cnt, 3 + reads);
+    }
+}
+
+static void a_validator_leaves_nonces_only_if_it_has_duties(void **unused)
+{
+    (void)unused;
+    succeeds(dsdn_table_reserve(&rig_state()->tables[dsdn_sys_TABLE_validator], 1, no_error()));
+    dsdn_sys_validator_insert(rig_state(), rig_key(BOB));
+    dsdn_state_settle(rig_state());
+    chain_set(&chain, "duty_ms", 0);
+    assert_int_equal(agent_nonce(rig.client), 1);
+    chain_set(&chain, "duty_ms", HOUR_MS);
+    assert_int_equal(agent_nonce(rig.client), 17);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, rig_end)
 
 int main(void)
@@ -690,6 +756,10 @@ int main(void)
         TEST(a_manifest_is_submitted_only_if_it_has_changed),
         TEST(a_registration_fails_if_another_operator_comes_first),
         TEST(a_node_is_registered_once_and_behind_its_stake),
+        TEST(a_client_waits_while_all_copies_of_the_log_are_in_use),
+        TEST(a_reader_follows_the_log_while_it_waits_for_the_lock),
+        TEST(the_log_is_opened_again_after_a_writer_was_killed_or_the_counter_lost),
+        TEST(a_validator_leaves_nonces_only_if_it_has_duties),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=follower_state --wrap=follower_behind
-   --wrap=follower_away --wrap=follower_open_layers --wrap=fallback_current --wrap=dsdn_follow_status
-   --wrap=dsdn_da_head --wrap=height_cache_top */
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=follower_state
+ --wrap=follower_behind --wrap=follower_away --wrap=follower_open_layers --wrap=fallback_current
+ --wrap=dsdn_follow_status --wrap=dsdn_da_head --wrap=height_cache_top --wrap=fsync --wrap=futimens
+ --wrap=sendfile */
 /* Where a command gets its log from: during an outage (client/outage.h), and beside other commands
  * (client/log_copy.h). */
 #include "tests/support/chain_util.h"
@@ -10,6 +11,8 @@
 #include "tests/support/scratch.h"
 
 #include <fcntl.h>
+#include <errno.h>
+#include <sys/sendfile.h>
 
 #define COUNT(a)  (sizeof(a) / sizeof *(a))
 #define YEAR_2200 7258118400
@@ -351,6 +354,47 @@ static int stop(void **unused)
     return 0;
 }
 
+static int fail_with_errno(void)
+{
+    errno = EIO;
+    return -1;
+}
+
+INSTEAD(int, fsync, (int fd))
+{
+    return call_fails("fsync", NULL) ? fail_with_errno() : __real_fsync(fd);
+}
+
+INSTEAD(int, futimens, (int fd, const struct timespec times[2]))
+{
+    return call_fails("futimens", NULL) ? fail_with_errno() : __real_futimens(fd, times);
+}
+
+INSTEAD(ssize_t, sendfile, (int to, int from, off_t *offset, size_t len))
+{
+    return call_fails("sendfile", NULL) ? fail_with_errno() : __real_sendfile(to, from, offset, len);
+}
+
+static void only_a_complete_and_synced_copy_is_used(void **unused)
+{
+    static const char *const calls[] = {"sendfile", "sendfile", "futimens", "fsync", "fsync", "fsync"};
+    (void)unused;
+    tops[1] = 1;
+    for (unsigned i = 0; i < COUNT(calls); i++) {
+        fail_call(1 + i, DSDN_E_IO);
+        refresh(&own, false);
+        assert_true(call_failed() && !strcmp(failed_name, calls[i]) && !exists("follow/log/a"));
+    }
+    for (time_t s = 2; s; s--) { /* an older time is a change too */
+        write_source("a", (struct timespec){.tv_sec = s});
+        refresh(&own, false);
+        assert_int_equal(stat_of("follow/log/a").st_mtime, s);
+    }
+    struct log_copy same = other;
+    same.number = own.number;
+    assert_false(client_log_copy_enter(&same, false));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -364,6 +408,7 @@ int main(void)
         TEST(only_files_that_cannot_have_changed_are_linked),
         TEST(a_copy_that_is_in_use_is_neither_read_nor_replaced),
         TEST(a_command_that_catches_up_is_awaited_while_it_advances),
+        TEST(only_a_complete_and_synced_copy_is_used),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,8 +3,8 @@
  --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
- --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close --wrap=swarm_add --wrap=swarm_find
- --wrap=discovery_source --wrap=adoption_terms_read --wrap=dsdn_retire_progress */
+ --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close --wrap=swarm_add --wrap=swarm_find --wrap=discovery_source
+ --wrap=adoption_terms_read --wrap=dsdn_retire_progress --wrap=dsdn_accuse_find */
 /* Adopting and retiring nodes (client/operator.h), whose responses and progress are scripted. */
 #include "tests/support/client_rig.h"
 
@@ -22,7 +22,7 @@ static struct {
     struct adopt_node nodes[2];
     struct dsdn_price price;
     enum swarm_status status;
-    bool malformed, cheats;
+    bool malformed, cheats, datacenter;
     struct adopter *adopter;
     char address[TICKET_ADDRESS_CAP]; /* the hosts "down" and "mute" do not respond */
 } t;
@@ -65,7 +65,8 @@ INSTEAD(const struct discovery_source *, discovery_source, (const struct discove
 INSTEAD(bool, adoption_terms_read, (struct dsdn_view body, struct adoption_terms *terms))
 {
     (void)body;
-    *terms = (struct adoption_terms){.capacity_gb = 40, .zone = "own", .address = PUBLIC};
+    *terms = (struct adoption_terms){
+        .capacity_gb = 40, .datacenter = t.datacenter, .zone = "own", .address = PUBLIC};
     return !t.malformed;
 }
 
@@ -228,6 +229,7 @@ static void a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline(void 
          false,
          "3 chunks (9 bytes) left to move; 1 without",
          "with 3 chunks left"},
+        {{.chunks = 1, .stuck = 1}, NULL, false, "1 chunk", "or use --force"},
         {{.chunks = 1, .workloads = 1}, NULL, false, "1 chunk", "no progress"},
         {{.rewards = 2}, NULL, false, "2 rewards to be", "2 rewards were not claimed"},
         {{.chunks = 1, .collecting = true}, NULL, false, "collect its rent", NULL},
@@ -256,6 +258,129 @@ static void a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline(void 
     assert_int_equal(rig.submitted_cnt, 1);
 }
 
+static struct retire_result retired;
+
+static int retire(bool force, bool no_wait)
+{
+    rising = NULL;
+    return client_node_retire(rig.client,
+                              &(struct retire_request){hex_of(rig_key(NODE_0), 8), force, no_wait}, &retired,
+                              no_error());
+}
+
+static void a_node_that_has_left_may_still_be_needed(void **unused)
+{
+    struct dsdn_row_node *n = dsdn_node_edit(rig_state(), dsdn_node_find(rig_state(), rig_key(NODE_0)));
+    struct file f;
+    (void)unused;
+    rig_become(ALICE);
+    chain_set(&chain, "storage_price", 0);
+    file_store(&chain, &f, BOB, 1, 3);
+    n->status = DSDN_NODE_CLOSED;
+    n->status_ms = chain.time_ms;
+    progress = (struct dsdn_retire_progress){.chunks = 0};
+    succeeds(retire(false, false));
+    assert_true(retired.left && !retired.liable);
+
+    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(2, 0, 0);
+    fails(INCOMPLETE, "(0 in the network)", retire(false, false));
+    n->replica_cnt = 0;
+    dsdn_chunk_edit(rig_state(), f.row)->live_cnt = 1;
+    succeeds(retire(false, false));
+    dsdn_chunk_edit(rig_state(), f.row)->live_cnt = 0;
+    fails(INCOMPLETE, "(1 in the network)", retire(false, false));
+    dsdn_sys_head_edit(rig_state(), 0)->time_ms += DSDN_DEPARTED_MS;
+    succeeds(retire(false, false));
+    n->status = DSDN_NODE_BANNED;
+    succeeds(retire(false, true));
+    assert_true(!retired.left && !rig.submitted_cnt);
+}
+
+/* ---- classes and names ---- */
+
+static void a_datacenter_needs_the_stake_of_its_class(void **unused)
+{
+    const struct dsdn_registration r = {
+        .node = &chain.keys[FIRST], .zone = "z", .address = PUBLIC, .capacity_gb = 1, .datacenter = true};
+    bool active;
+    (void)unused;
+    chain_set(&chain, "stake_min_datacenter", STAKE + 7);
+    succeeds(client_stake(rig.client, rig_key(FIRST), STAKE, false, no_error()));
+    t.datacenter = true;
+    succeeds(PLAN(1, .zone = NULL));
+    assert_int_equal(t.nodes[0].stake, 7);
+    chain_node(&chain, rig_key(FIRST), 1, 0, DSDN_NODE_CLOSED);
+    fails(USAGE, "a stake of 0.00000507", client_node_register(rig.client, &r, &active, no_error()));
+    dsdn_sys_head_edit(rig_state(), 0)->feature_level = 0;
+    t.nodes[0] = t.nodes[1];
+    succeeds(PLAN(1, .zone = NULL));
+    assert_int_equal(t.price.amount, 0);
+}
+
+static void a_prefix_must_name_one_node(void **unused)
+{
+    uint8_t id[32];
+    uint32_t row;
+    (void)unused;
+    for (uint8_t i = 0; i < 2; i++) chain_node(&chain, (uint8_t[32]){0xab, 0xcd, i}, 1, 0, DSDN_NODE_ACTIVE);
+    fails(USAGE, "2 nodes begin", client_node_expand(rig_state(), NULL, "abcd", id, no_error()));
+    fails(USAGE, "no node begins", client_node_expand(rig_state(), NULL, "abcd02", id, no_error()));
+    fails(USAGE, "none of your nodes",
+          client_node_expand(rig_state(), rig_key(BOB), "abcd01", id, no_error()));
+    fails(NOT_FOUND, "your own key",
+          client_node_find(rig.client, hex_of(rig_key(BOB), 64), &row, no_error()));
+    assert_false(client_node_is_abbreviated("abcd010"));
+    rig_become(ALICE);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    row = dsdn_node_find(rig_state(), rig_key(NODE_0));
+    for (uint32_t gb = 5; gb <= 6; gb++) {
+        succeeds(client_node_update(rig.client, row, NULL, PUBLIC, gb, no_error()));
+        assert_int_equal(dsdn_node_at(rig_state(), row)->capacity_gb, gb);
+    }
+}
+
+/* ---- accusations ---- */
+
+/* Finds a fault in each journal.  The log rejects the evidence, as it does once someone has been faster. */
+INSTEAD(int, dsdn_accuse_find,
+        (const struct dsdn_accuse_search *search, const char *const *paths, uint32_t cnt, ERROR))
+{
+    (void)paths;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const uint8_t byte = (uint8_t)i;
+        assert_int_equal(
+            search->found(search->self, &(struct dsdn_accusation){1, {.dispute = {byte}}, {&byte, 1}}, why),
+            0);
+    }
+    return DSDN_OK;
+}
+
+static void add_slash(void *sum, const struct dsdn_accusation *a, uint64_t slashed)
+{
+    assert_int_equal(*a->bytes.bytes, a->of.dispute[0]);
+    *(uint64_t *)sum += slashed;
+}
+
+static void a_conviction_counts_whoever_has_brought_it(void **unused)
+{
+    uint64_t sum = 0;
+    (void)unused;
+    chain.unchecked = true;
+    fails(AUTHORITY, "", client_accuse(rig.client, NULL, 2, add_slash, &sum, no_error()));
+    assert_int_equal(rig.submitted_cnt, 1);
+    succeeds(dsdn_table_reserve(&rig_state()->tables[dsdn_TABLE_dispute], 64, no_error()));
+    for (uint8_t i = 0; i < 64; i++) {
+        dsdn_dispute_edit(rig_state(), dsdn_dispute_insert(rig_state(), (uint8_t[32]){i}))->slashed = 10;
+        dsdn_state_settle(rig_state());
+    }
+    succeeds(client_accuse(rig.client, NULL, 65, add_slash, &sum, no_error()));
+    assert_int_equal(sum, 640);
+    rig.response = SUBMISSION_REFUSED;
+    fails(AUTHORITY, "says no", client_accuse(rig.client, NULL, 1, add_slash, &sum, no_error()));
+    dsdn_sys_head_edit(rig_state(), 0)->feature_level = 1;
+    fails(USAGE, "does not slash", client_accuse(rig.client, NULL, 1, add_slash, &sum, no_error()));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, rig_end)
 
 int main(void)
@@ -266,6 +391,10 @@ int main(void)
         TEST(the_operators_terms_replace_the_nodes),
         TEST(one_transaction_stakes_what_is_missing_and_registers_all),
         TEST(a_retirement_times_out_only_if_nothing_moves_or_has_a_deadline),
+        TEST(a_node_that_has_left_may_still_be_needed),
+        TEST(a_datacenter_needs_the_stake_of_its_class),
+        TEST(a_prefix_must_name_one_node),
+        TEST(a_conviction_counts_whoever_has_brought_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

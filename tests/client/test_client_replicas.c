@@ -559,6 +559,70 @@ static void raw_objects_are_declared_once_and_sent_again_to_other_nodes(void **u
     }
 }
 
+static int fetch_two_chunks(struct dsdn_error *why)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        net.want = (struct dsdn_download_want){.chunk.index = i};
+        assert_int_equal(fetch_and_stop(why), DSDN_E_INTERRUPTED);
+        TRACE(" ");
+    }
+    dsdn_object_edit(rig_state(), object_row())->deleted = 1;
+    net.want.attempt = 1;
+    return net.world.fetch(net.world.self, &net.want, why);
+}
+
+static void a_search_covers_later_chunks_and_ends_with_the_object(void **unused)
+{
+    (void)unused;
+    make_object(1, "LL.. LLL.", "");
+    net.nodes = "xx.x";
+    net.step = fetch_two_chunks;
+    fails(NOT_FOUND, "no node has chunk 1", GET(.len = 0));
+    assert_true(net.trace[0] == '2' && strcmp(net.trace + 5, "3 ") == 0);
+    net.step = NULL;
+    object[0]++;
+    fails(NOT_FOUND, "no such object", GET(.len = 0));
+    make_object(1, "L...", "");
+    net.nodes = "....";
+    fails(IO, "anything for 10 s", dsdn_stat_file(rig.client, hex_of(object, 64), NULL, NULL, no_error()));
+    fails(NOT_FOUND, "", dsdn_stat_file(rig.client, hex_of(object, 64), rig_key(CAROL), NULL, no_error()));
+}
+
+static struct raw_object raws[2];
+
+static uint32_t raw_chunk(int i)
+{
+    return dsdn_query_chunk(rig_state(), dsdn_query_object(rig_state(), rig_key(BOB), raws[i].chunk.content),
+                            0);
+}
+
+static void the_first_replica_goes_live(void)
+{
+    if (rig.ticks % MINUTE_MS == 500) add_replica(raw_chunk(0), 0, 'L');
+}
+
+static void a_raw_object_goes_to_its_assigned_node_and_each_replica_restarts_the_timeout(void **unused)
+{
+    struct raw_upload u = {.objects = raws, .cnt = 2, .put.copies = 2};
+    uint8_t *bytes;
+    (void)unused;
+    for (size_t i = 0; i < 2; i++) client_raw_prepare(&raws[i], (struct dsdn_view){object, i + 1});
+    dsdn_set_timeout(rig.client, 1);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    fails(INCOMPLETE, "only 0 of 2", client_raw_store(rig.client, &u, no_error()));
+    add_replica(raw_chunk(1), 3, 'A');
+    rig.ticks = 2 * HOUR_MS;
+    rig.on_turn = the_first_replica_goes_live;
+    *net.trace = 0;
+    fails(INCOMPLETE, "only 1 of 2", client_raw_store(rig.client, &u, no_error()));
+    assert_string_equal(net.trace + 1, "3");
+    assert_int_equal(rig.ticks - 2 * HOUR_MS, 500 + 1100);
+    fails(NOT_FOUND, "no longer stored", client_raw_fetch(rig.client, object, "it", &bytes, no_error()));
+    memcpy(object, raws[0].chunk.content, 32);
+    dsdn_object_edit(rig_state(), object_row())->deleted = 1;
+    fails(NOT_FOUND, "no longer stored", fetch_raw(0));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_network, rig_end)
 
 int main(void)
@@ -573,6 +637,8 @@ int main(void)
         TEST(silence_is_reported_once_and_ends_a_download),
         TEST(a_raw_chunk_comes_only_from_live_replicas),
         TEST(raw_objects_are_declared_once_and_sent_again_to_other_nodes),
+        TEST(a_search_covers_later_chunks_and_ends_with_the_object),
+        TEST(a_raw_object_goes_to_its_assigned_node_and_each_replica_restarts_the_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,12 @@
-/* link: dsdn_deploy --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_http_end_call --wrap=agent_open_transfers
- --wrap=dsdn_client_fetch
- --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
- --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
-/* What the client asks of servers that it need not trust: the faucet, receipts and their claims, nonces, and a handler's log.  The
- * responses come from a script. */
+/* link: dsdn_deploy --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_http_end_call
+ --wrap=agent_open_transfers --wrap=dsdn_client_fetch --wrap=clock_ticks --wrap=clock_time
+ --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
+ --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
+ --wrap=submission_end --wrap=report_committee --wrap=dsdn_optimistic_check */
+/* What the client asks of servers that it need not trust: the faucet, receipts and their claims, nonces, and
+ * a handler's log.  The responses come from a script. */
 #include "tests/support/client_rig.h"
 
 #include "client/committee.h"
@@ -14,10 +15,13 @@
 #include "client/operator.h"
 #include "client/probe.h"
 #include "client/workloads.h"
+#include "log/chunk_tree.h"
 #include "roles/work/queries.h"
 #include "sinks/committee/optimistic.h"
+#include "sinks/files/make.h"
+#include "views/committee.h"
 
-enum { SCRIPT_MAX = 8, NO_CONNECTION = 0, FAUCET = DAVE };
+enum { SCRIPT_MAX = 8, NO_CONNECTION = 0, NO_RESPONSE = 1, FAUCET = DAVE };
 
 /* ---- the servers ---- */
 
@@ -65,7 +69,7 @@ INSTEAD(bool, dsdn_http_done, (const struct dsdn_http_call *call, struct dsdn_ht
     const struct response *r = (const struct response *)call;
     *answer = (struct dsdn_http_answer){
         .end = r->status ? DSDN_HTTP_ANSWERED : DSDN_HTTP_CONNECT, .status = r->status, .body = {(const uint8_t *)r->body, strlen(r->body)}};
-    return true;
+    return r->status != NO_RESPONSE;
 }
 
 INSTEAD(void, dsdn_http_end_call, (struct dsdn_http * http, struct dsdn_http_call *call))
@@ -74,6 +78,7 @@ INSTEAD(void, dsdn_http_end_call, (struct dsdn_http * http, struct dsdn_http_cal
 }
 
 static struct file file; /* that every node serves */
+static int (*serve_chunk)(const struct dsdn_fetch *fetch); /* instead of that */
 
 INSTEAD(int, agent_open_transfers, (struct dsdn * a, ERROR))
 {
@@ -86,6 +91,7 @@ INSTEAD(int, dsdn_client_fetch, (struct dsdn_client * c, const struct dsdn_fetch
     const struct dsdn_client_out outs[] = {
         {.what = DSDN_CLIENT_LEAVES, .bytes = {file.hash, 32}}, {.what = DSDN_CLIENT_LEAF, .bytes = {file.block, FILE_SIZE}}, {.what = DSDN_CLIENT_DONE}};
     (void)c, (void)now_ms, (void)id, (void)why;
+    if (serve_chunk) return serve_chunk(fetch);
     assert_true(fetch->offset == 0 && fetch->len == FILE_SIZE && dsdn_equal32(fetch->nodes, rig_key(NODE_0)));
     for (size_t i = 0; i < sizeof outs / sizeof *outs; i++) rig.client->out(rig.client->self, &outs[i]);
     return DSDN_OK;
@@ -152,6 +158,7 @@ static void the_faucet_pays(void)
     dispense(FAUCET, BOB, 40);
     dispense(FAUCET, CAROL, 50);
     dispense(CAROL, BOB, 60);
+    rig_transfer(FAUCET, rig_key(BOB), 70);
 }
 
 static void the_faucets_payment_is_taken_from_the_log(void **unused)
@@ -488,6 +495,184 @@ static void following_a_log_resumes_at_its_position(void **unused)
     fails(IO, "--gateway selects another", next_lines(NO_CONNECTION, ""));
 }
 
+/* ---- incomplete responses, stages and larger chunks ---- */
+
+static void a_challenge_needs_each_member_and_waiting_can_be_cancelled(void **unused)
+{
+    static const char *const members[] = {"genesis", "faucet", "challenge", "time"};
+    (void)unused;
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+        forget_script();
+        respond_with_challenge(chain.log.genesis.hash);
+        *strstr(servers.script[0].body, members[i]) = 'x';
+        fails(MALFORMED, "not a challenge", ask_faucet(0));
+    }
+    forget_script();
+    respond(500, "{\"code\":\"NO\"}");
+    fails(NOT_FOUND, "has a faucet", ask_faucet(0));
+    assert_int_equal(servers.asked_cnt, 2);
+    rig.cancels_at = rig.ticks;
+    for (int i = 0; i < 2; i++) {
+        respond(i ? NO_RESPONSE : 503, "{\"code\":\"BUSY\",\"message\":\"later\"}");
+        fails(INTERRUPTED, "", ask_faucet(0));
+    }
+    open_tail();
+    fails(INTERRUPTED, "", next_lines(NO_RESPONSE, ""));
+}
+
+static bool offline[2]; /* CAROL and DAVE */
+
+INSTEAD(void, report_committee, (const struct report *r, struct committee_presence presence))
+{
+    for (int i = 0; i < 2; i++)
+        offline[i] = presence.is_offline && presence.is_offline(presence.self, rig_key(CAROL + i));
+    __real_report_committee(r, presence);
+}
+
+static void a_member_is_offline_if_the_coordinator_says_so_or_omits_it(void **unused)
+{
+    (void)unused;
+    succeeds(dsdn_table_reserve(&rig_state()->tables[dsdn_sys_TABLE_committee_member], 1, no_error()));
+    dsdn_sys_committee_member_insert(rig_state(), (uint8_t[dsdn_sys_KEY_LEN_committee_member]){0});
+    for (int i = 0; i < 2; i++) {
+        respond(200, i ? "" : "{}");
+        respond_with_members(chain.log.genesis.hash, "true", i ? "offline" : "online");
+        succeeds(report_committee_members());
+        assert_true(offline[0] == i && offline[1]);
+    }
+    respond(NO_RESPONSE, "");
+    rig.cancels_at = rig.ticks;
+    fails(INTERRUPTED, "", report_committee_members());
+    assert_int_equal(servers.asked_cnt, 5);
+}
+
+static const struct dsdn_optimistic_status *forced_status;
+
+INSTEAD(int, dsdn_optimistic_check,
+        (const struct dsdn_state *s, const struct dsdn_optimistic *o, struct dsdn_optimistic_status *status,
+         ERROR))
+{
+    int rc = __real_dsdn_optimistic_check(s, o, status, why);
+    if (forced_status) *status = *forced_status;
+    return rc;
+}
+
+static void each_stage_of_a_receipt_is_told(void **unused)
+{
+    static const struct {
+        struct dsdn_optimistic_status status;
+        const char *text, *json;
+    } cases[] = {
+        {{DSDN_OPTIMISTIC_PAID, 3, false, 5}, "of 3 members\nfinal:", "\"paid\",\"signers\":3"},
+        {{DSDN_OPTIMISTIC_UPGRADED, 0, true, 5}, "challenged: it becomes void", "\"challenged\":true"},
+        {{DSDN_OPTIMISTIC_UPGRADED, 0, false, 5}, "challenged until 1970", "_ms\":\"5\""}};
+    uint8_t key[32];
+    (void)unused;
+    rent_workers(&chain);
+    file_make(&file, BOB, 1);
+    gives(OK, file_declare(&chain, &file, 1));
+    finish_workload(1, key);
+    const uint32_t row = bill_workload(key);
+    const uint64_t begun = rig.ticks;
+    dsdn_set_timeout(rig.client, 60);
+    respond(503, "");
+    fails(AGAIN, "HTTP 503", fetch_receipt(key));
+    assert_int_equal(rig.ticks - begun, 30000);
+    rig.cancels_at = rig.ticks;
+    fails(INTERRUPTED, "", fetch_receipt(key));
+    const char *document = respond_with_receipt(key);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        forced_status = &cases[i].status;
+        succeeds(report_receipt(document));
+        assert_has(printed.text, cases[i].text);
+        assert_has(printed.json.bytes, cases[i].json);
+    }
+    forced_status = NULL;
+    dsdn_receipt_edit(rig_state(), row)->reward++;
+    fails(PROOF, "", report_receipt(document));
+    struct dsdn_row_workload *w = dsdn_workload_edit(rig_state(), dsdn_workload_find(rig_state(), key));
+    w->receipt[0]++;
+    fails(INCOMPLETE, "void or has expired", fetch_receipt(key));
+    memset(w->receipt, 0, 32);
+    fails(INTERRUPTED, "", fetch_receipt(key));
+    w->pricing = DSDN_PRICING_CONTRACT;
+    fails(INCOMPLETE, "under a contract", fetch_receipt(key));
+}
+
+static uint8_t chunk[2 * DSDN_LEAF_BYTES + 5], leaves[3 * 32];
+static struct dsdn_error node_error;
+
+static void end_transfer(void)
+{
+    rig.on_turn = NULL;
+    rig.client->out(
+        rig.client->self,
+        &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE, .code = node_error.code, .error = &node_error});
+}
+
+static int serve_leaf(const struct dsdn_fetch *f)
+{
+    rig.client->out(rig.client->self,
+                    &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAVES, .bytes = {leaves, sizeof leaves}});
+    rig.client->out(rig.client->self, &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAF,
+                                                                .bytes = {chunk + f->offset, f->len}});
+    rig.on_turn = end_transfer;
+    return DSDN_OK;
+}
+
+static void a_claim_shows_a_block_from_the_middle_of_a_chunk(void **unused)
+{
+    uint8_t receipt[32];
+    const uint32_t row = earn(receipt);
+    (void)unused;
+    receipt_sign(&chain, row);
+    rig_pass(SECOND_MS);
+    for (uint32_t at = 0; at < sizeof chunk; at += DSDN_TREE_BLOCK) dsdn_store32(chunk + at, at);
+    struct dsdn_row_receipt *r = dsdn_receipt_edit(rig_state(), row);
+    r->size = sizeof chunk;
+    dsdn_leaves_root(leaves, dsdn_make_hashes(chunk, sizeof chunk, leaves), r->leaf_root);
+    while (dsdn_claim_due(rig_state(), row).block * DSDN_TREE_BLOCK <= DSDN_LEAF_BYTES) r->origin_hash[0]++;
+    become(ALICE);
+    serve_chunk = serve_leaf;
+    dsdn_fail(&node_error, DSDN_E_IO, "the node is down");
+    fails(IO, "the node is down", client_claim(rig.client, receipt, no_error()));
+    node_error.code = DSDN_OK;
+    rig.response = SUBMISSION_REFUSED;
+    fails(AUTHORITY, "says no", client_claim(rig.client, receipt, no_error()));
+    rig.response = SUBMISSION_ACCEPTED;
+    succeeds(client_claim(rig.client, receipt, no_error()));
+    serve_chunk = NULL;
+}
+
+static void a_claim_for_a_workload_shows_no_block_and_may_follow_other_events(void **unused)
+{
+    uint8_t key[32], receipt[32], claimed[32] = {0};
+    (void)unused;
+    rent_workers(&chain);
+    file_make(&file, BOB, 1);
+    gives(OK, file_declare(&chain, &file, 1));
+    finish_workload(1, key);
+    const uint32_t row = bill_workload(key);
+    memcpy(receipt, dsdn_receipt_at(rig_state(), row)->receipt, 32);
+    receipt_sign(&chain, row);
+    rig_pass(SECOND_MS);
+    succeeds(claim_offline(receipt, claimed));
+    const struct agent_event events[] = {
+        {dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = rig_key(DAVE)}},
+        {dsdn_EVENT_claim_submitted, &(struct dsdn_ev_claim_submitted){.receipt = receipt}},
+        {dsdn_EVENT_claim_submitted, &(struct dsdn_ev_claim_submitted){.receipt = key}}};
+    rig.stalled = true;
+    fails(INCOMPLETE, "", agent_do_all(rig.client, events, 3, no_error()));
+    struct dsdn_buffer bundle = rig.held[--rig.held_cnt];
+    rig.stalled = false;
+    memset(claimed, 0, 32);
+    fails(INCOMPLETE, "RECEIPT_UNKNOWN",
+          client_claim_signed(rig.client, (struct dsdn_view){bundle.bytes, bundle.len}, note_claimed, claimed,
+                              no_error()));
+    assert_memory_equal(claimed, receipt, 32);
+    dsdn_buffer_free(&bundle);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -501,6 +686,11 @@ int main(void)
         TEST(a_claim_shows_the_block_and_needs_the_node_or_its_operator),
         TEST(anyone_can_draft_and_submit_the_operators_claim),
         TEST(following_a_log_resumes_at_its_position),
+        TEST(a_challenge_needs_each_member_and_waiting_can_be_cancelled),
+        TEST(a_member_is_offline_if_the_coordinator_says_so_or_omits_it),
+        TEST(each_stage_of_a_receipt_is_told),
+        TEST(a_claim_shows_a_block_from_the_middle_of_a_chunk),
+        TEST(a_claim_for_a_workload_shows_no_block_and_may_follow_other_events),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

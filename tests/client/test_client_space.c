@@ -8,7 +8,9 @@
  --wrap=remote_calls --wrap=remote_withdraw --wrap=space_open --wrap=space_step --wrap=space_serial
  --wrap=space_status --wrap=space_list --wrap=space_reached --wrap=space_visit --wrap=bucket_settings
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
- --wrap=client_space_flush_gateway --wrap=client_space_await_gateway */
+ --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
+ --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
+ --wrap=remote_is_renewing */
 /* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
@@ -32,7 +34,8 @@ static struct {
     uint64_t serial;
     int list_rc, afford_rc, survey_rc, visit_rc, reached[3];
     unsigned flushed_cnt, awaited_cnt, reached_cnt, released_cnt, overtake_cnt;
-    bool applies;
+    bool applies, remote_changes, space_changes, away, behind, fallback_current;
+    unsigned renewing_cnt, pending_cnt, taken_cnt;
     uint8_t visited;
 } t;
 
@@ -78,7 +81,8 @@ INSTEAD(void, remote_applied, (struct remote * r, const struct dsdn_prepared *ba
 INSTEAD(bool, remote_turn, (struct remote * r, uint64_t now_ms))
 {
     (void)r, (void)now_ms;
-    return false;
+    if (t.pending_cnt) t.pending_cnt--;
+    return t.remote_changes;
 }
 
 INSTEAD(void, remote_status, (const struct remote *r, struct remote_status *status))
@@ -103,6 +107,7 @@ INSTEAD(int, remote_withdraw, (struct remote * r, const uint8_t to[32], uint64_t
 static int submitted(void *self, ERROR)
 {
     (void)self, (void)why;
+    if (t.pending_cnt) return DSDN_E_AGAIN;
     t.remote.transactions += t.applies;
     return DSDN_OK;
 }
@@ -150,7 +155,7 @@ INSTEAD(bool, space_step, (struct space * s, uint64_t now_ms, uint64_t time_ms))
     (void)s;
     assert_true(now_ms == rig.ticks && time_ms == chain.time_ms);
     rig.ticks += 50;
-    return false;
+    return t.space_changes;
 }
 
 INSTEAD(uint64_t, space_serial, (const struct space *s))
@@ -424,6 +429,7 @@ static void an_overtaken_transfer_is_tried_three_times_and_a_withdrawal_once(voi
     assert_int_equal(space_balance(), 3 + FEES + SPARE);
     fails(INCOMPLETE, "nothing was withdrawn", client_space_withdraw(space, &units, no_error()));
     t.applies = true;
+    t.pending_cnt = 2;
     succeeds(client_space_withdraw(space, &units, no_error()));
 }
 
@@ -580,6 +586,111 @@ static void batches_of_one_time_are_told_apart_by_their_roots(void **unused)
           client_commit_batch(space, &t.commits[2], &sequence, no_error()));
 }
 
+/* ---- the loop and the rent ---- */
+
+INSTEAD(bool, follower_away, (const struct follower *f))
+{
+    (void)f;
+    return t.away;
+}
+
+INSTEAD(bool, follower_behind, (const struct follower *f))
+{
+    (void)f;
+    return t.behind;
+}
+
+INSTEAD(bool, fallback_current, (const struct fallback *f))
+{
+    (void)f;
+    return t.fallback_current;
+}
+
+INSTEAD(bool, remote_take, (struct remote * r, const struct dsdn_client_out *out))
+{
+    (void)r, (void)out;
+    return ++t.taken_cnt;
+}
+
+static void a_wait_ends_with_any_change_and_the_state_is_live_on_either_layer(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 8; i++) {
+        const uint64_t begun = rig.ticks;
+        t.remote_changes = t.behind = i & 1;
+        t.space_changes = t.fallback_current = i & 2;
+        t.away = i & 4;
+        succeeds(client_space_wait(space, NULL));
+        assert_int_equal(rig.ticks - begun, i & 3 ? 50 : 100);
+        assert_int_equal(t.remote_options.live(t.remote_options.self), "10100011"[i] == '1');
+    }
+    rig.client->out(rig.client->self, NULL);
+    assert_int_equal(t.taken_cnt, 1);
+    t.reached[0] = DSDN_E_AGAIN;
+    rig.cancels_at = rig.ticks;
+    fails(INTERRUPTED, "", client_space_flush(space, no_error()));
+}
+
+INSTEAD(void, remote_renew, (struct remote * r))
+{
+    (void)r;
+    t.pending_cnt = t.renewing_cnt;
+}
+
+INSTEAD(bool, remote_is_renewing, (const struct remote *r))
+{
+    (void)r;
+    return t.pending_cnt;
+}
+
+static void a_renewal_is_awaited_and_its_trouble_is_a_warning(void **unused)
+{
+    (void)unused;
+    rig.client->options.key_file = NULL;
+    succeeds(reopen(1, true));
+    assert_string_equal(t.options.dir, sub(&rig.home, "buckets/1").text);
+    t.renewing_cnt = 5;
+    succeeds(client_space_renew(space, no_error()));
+    assert_true(!t.pending_cnt && !*rig.notices);
+    dsdn_fail(&t.remote.trouble, DSDN_E_INCOMPLETE, "too poor");
+    succeeds(client_space_renew(space, no_error()));
+    assert_has(rig.notices, "not renewed in full: too poor");
+    t.renewing_cnt = 1000;
+    fails(IO, "record the rent; `dsdn bucket flush` resumes", client_space_renew(space, no_error()));
+}
+
+static void a_space_that_cannot_be_used_gets_no_tokens(void **unused)
+{
+    struct quote q;
+    (void)unused;
+    fails(USAGE, "takes no --cipher",
+          client_space_quote(space, 1, 1, &(struct dsdn_put_options){.is_public = true, .cipher = "aes"}, &q,
+                             no_error()));
+    leave_bob(1 + FEES + SPARE + FIRST_FEES);
+    succeeds(FUND(0, .bytes = 1, .copies = 1));
+    assert_int_equal(space_balance(), 1 + FEES + SPARE);
+    succeeds(reopen(2 * CLIENT_SPACE_GAP, false));
+    fails(USAGE, "", FUND(0, .bytes = 1));
+    assert_int_equal(mkdir(sub(&rig.home, "s3").text, 0700), 0);
+    spew_private(sub(&rig.home, "s3/space.key").text, "damaged");
+    assert_int_not_equal(reopen(1, false), DSDN_OK);
+}
+
+static void a_bucket_has_one_line_in_a_list(void **unused)
+{
+    const struct report *r = printed_open(&p);
+    (void)unused;
+    t.buckets[0] = (struct bucket_settings){.name = "a", .copies = 1};
+    t.buckets[1] =
+        (struct bucket_settings){.name = "b", .enc = DSDN_FILE_XCHACHA, .copies = 2, .writer.name = "desk"};
+    for (int i = 0; i < 2; i++) client_bucket_line(r, (struct bucket *)&t.buckets[i]);
+    printed_close(&p, 0);
+    assert_has(p.text, "public   1 copy\nb ");
+    assert_has(p.text, "private  2 copies  written by desk\n");
+    assert_string_equal(client_bucket_cipher(&t.buckets[1]), "xchacha");
+    printed_free(&p);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -594,6 +705,10 @@ int main(void)
         TEST(a_quote_counts_packs_of_data_and_of_the_index),
         TEST(reports_have_each_figure_in_its_place),
         TEST(batches_of_one_time_are_told_apart_by_their_roots),
+        TEST(a_wait_ends_with_any_change_and_the_state_is_live_on_either_layer),
+        TEST(a_renewal_is_awaited_and_its_trouble_is_a_warning),
+        TEST(a_space_that_cannot_be_used_gets_no_tokens),
+        TEST(a_bucket_has_one_line_in_a_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,6 +100,22 @@ static void all_output_is_read(void **state)
     assert_int_equal(output.len, 300000);
 }
 
+static void each_variable_is_set_once_and_a_tool_must_be_executable(void **state)
+{
+    struct tool tool = {.arguments = (const char *const[]){"env", NULL},
+                        .environment = (const char *const[]){"BUILD=new", "OTHER=1", NULL},
+                        .output = &output};
+    char path[AGENT_PATH_LEN];
+    (void)state;
+    assert_false(setenv("BUILD", "old", 1) || tool_run(&client, dir, &tool, &why) ||
+                 strstr(output.bytes, "BUILD=old"));
+    tool.arguments = (const char *const[]){dir, NULL};
+    assert_int_not_equal(tool_run(&client, dir, &tool, &why), DSDN_OK);
+    assert_non_null(strstr(why.message, "starting"));
+    assert_true(!setenv("TMPDIR", "/dev/null", 1) && scratch_make(path, NULL) && !*path);
+    assert_true(!setenv("TMPDIR", "relative", 1) && !scratch_make(path, NULL) && !rmdir(path));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +123,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_missing_tool_names_its_package, begin, end),
         cmocka_unit_test_setup_teardown(a_tool_runs_in_the_folder_with_its_variables, begin, end),
         cmocka_unit_test_setup_teardown(all_output_is_read, begin, end),
+        cmocka_unit_test_setup_teardown(each_variable_is_set_once_and_a_tool_must_be_executable, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -423,6 +423,26 @@ static void a_record_stays_as_long_as_its_workload(void **unused)
     assert_int_equal(confirm(), DSDN_OK);
 }
 
+static void new_small_and_the_submitters_own_nodes_are_not_in_the_order(void **unused)
+{
+    (void)unused;
+    add_workers(3);
+    prepare(1);
+    asks.disk_gb = 1;
+    node_of(0)->capacity_gb = 1;
+    chain_set(&chain, "ring_wait_ms", 1000);
+    node_of(1)->unplaced = 1;
+    node_of(1)->registered_ms = chain.time_ms - 2000;
+    assert_int_equal(order_length(), 3);
+    node_of(1)->registered_ms++;
+    assert_int_equal(order_length(), 2);
+    node_of(0)->capacity_gb = 0;
+    assert_int_equal(order_length(), 1);
+    memcpy(node_of(2)->operator, asks.submitter, 32);
+    assert_int_equal(order_length(), 0);
+    assert_int_equal(confirm(), DSDN_OK);
+}
+
 int main(void)
 {
 #define TEST(chosen) cmocka_unit_test_setup_teardown(chosen, setup, teardown)
@@ -439,6 +459,7 @@ int main(void)
         TEST(an_operator_with_many_workers_raises_no_alarm),
         TEST(the_order_is_that_of_the_log_on_a_large_ring),
         TEST(a_record_stays_as_long_as_its_workload),
+        TEST(new_small_and_the_submitters_own_nodes_are_not_in_the_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,14 +38,17 @@ static void test_every_form_reads_the_same(void **state)
 {
     static const char *const files[] = {CORPUS "int8.npy",    CORPUS "int64.npy",   CORPUS "big-endian.npy", CORPUS "fortran.npy", CORPUS "float16.npy",
                                         CORPUS "float32.npy", CORPUS "float64.npy", CORPUS "version2.npy",   CORPUS "savetxt"};
-    static const char *const texts[] = {"1 -2 3\n127\t0  -128",
-                                        "10e-1 -.02e2 3e0\n127 0e-999 -12800e-2",
-                                        "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n",
-                                        "# two rows\n+1 -2. .3e1 # first\n12.7E+1 0.0 -128\n",
-                                        "1,\t-2,\t3\r127,\t0,\t-128\r",
-                                        "1,0;-2,00;3;;\n127;0;\342\210\222128;;\n;;;;\n",
-                                        "1,0\t-2,0\t3,0\t\n127\t0\t-128\t\n",
-                                        "\"1,0\",\"-2\",\"3\"\n127.000,0,-128,\n"};
+    static const char *const texts[] = {
+        "1 -2 3\n127\t0  -128",
+        "\t1 -2 3 #Ab\n127 0e999 -000000000000000000000000000000000000128 #aB\n#A",
+        "1,000e0;-2;03,000; \n127;,000;-128",
+        "10e-1 -.02e2 3e0\n127 0e-999 -12800e-2",
+        "\357\273\2771, -2 ,3\r\n\r\n127,-0,-128\r\n",
+        "# two rows\n+1 -2. .3e1 # first\n12.7E+1 0.0 -128\n",
+        "1,\t-2,\t3\r127,\t0,\t-128\r",
+        "1,0;-2,00;3;;\n127;0;\342\210\222128;;\n;;;;\n",
+        "1,0\t-2,0\t3,0\t\n127\t0\t-128\t\n",
+        "\"1,0\",\"-2\",\"3\"\n127.000,0,-128,\n"};
     static const char utf16[] = "\377\3761\0\t\0-\0002\0\t\0003\0\r\0\n\0001\0002\0007\0\t\0000\0\t\0-\0001\0002\0008";
     struct matrix m;
     (void)state;
@@ -70,6 +73,13 @@ static void test_errors_name_the_entry_and_the_cause(void **state)
         {"1 2\n\n3 128", "m: line 3, entry 2, \"128\", is outside the range"},
         {"-129", "is outside the range"},
         {"1 -", "is not a number"},
+        {"0e1000", "is not a number"},
+        {"0e-1000", "is not a number"},
+        {"\"12", "is not a number"},
+        {"1\177", "\"1?\", is not a number"},
+        {"1\n#DIV/0!", "line 2, entry 1"},
+        {"1\n#AZ", "line 2, entry 1"},
+        {"\x93NUMPY\1\1\1\1{}", "ends within its .npy header"},
         {"00000000000000000000000000000000000000001", "is too long"},
         {"1\n2 3", "line 2 has a row of length 2"},
         {"1 2.5", "entry 2, \"2.5\", is not a whole number"},
@@ -127,10 +137,12 @@ static int parse_npy(uint8_t version, const char *header, size_t header_len, siz
 
 static void test_tall_and_wide_arrays_are_read_in_either_order(void **state)
 {
-    static const char *const cases[][2] = {{HEADER("|i1", "True", "(3, 2)"), "\0\3\1\4\2\5"},
-                                           {HEADER("|i1", "True", "(2, 3)"), "\0\2\4\1\3\5"},
-                                           {HEADER("|i1", "False", "(3, 2)"), "\0\1\2\3\4\5"},
-                                           {HEADER("|u1", "False", "(2L, 3L)"), "\0\1\2\3\4\5"}};
+    static const char *const cases[][2] = {
+        {HEADER("|i1", "True", "(3, 2)"), "\0\3\1\4\2\5"},
+        {HEADER("|i1", "True", "(2, 3)"), "\0\2\4\1\3\5"},
+        {HEADER("|i1", "False", "(3, 2)"), "\0\1\2\3\4\5"},
+        {"{\"descr\": \"|i1\", \"fortran_order\": False, \"shape\": (2, 3)}", "\0\1\2\3\4\5"},
+        {HEADER("|u1", "False", "(2L, 3L)"), "\0\1\2\3\4\5"}};
     struct matrix m;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -148,6 +160,9 @@ static void test_npy_headers_are_checked(void **state)
         size_t header_len, data_len;
         const char *refusal;
     } cases[] = {{0, HEADER("|i1", "False", "(1, 2)"), 118, 2, "version 0"},
+                 {1, HEADER("|i1", "False", "(9, 2)"), 118, 2, "9 x 2 entries"},
+                 {1, HEADER("=i1", "False", "(1, 2)"), 118, 2, "astype"},
+                 {1, "{'fortran_order': False}", 118, 2, "astype"},
                  {4, HEADER("|i1", "False", "(1, 2)"), 118, 2, "version 4"},
                  {3, HEADER("|b1", "False", "(1, 2)"), 1024, 2, NULL},
                  {3, HEADER("|b1", "False", "(1, 2)"), 1025, 2, "too long"},

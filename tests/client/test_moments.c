@@ -35,8 +35,33 @@ static void fractions_and_zones(void **state)
     assert_int_equal(client_moment_parse("1969-12-31T23:59Z", &(struct client_moment){0}, NULL), DSDN_E_USAGE);
 }
 
+static void local_times_batches_and_mistakes(void **state)
+{
+    static const char *const wrong[] = {"26-01-31T12:00Z",
+                                        "2026-02-30T12:00Z",
+                                        "2026-01-31T25:00Z",
+                                        "2026-01-31T12:00:Z",
+                                        "2026-01-31T12:00Zx",
+                                        "2026-01-31T12:00x",
+                                        "seq:",
+                                        "seq:1x"};
+    struct client_moment m;
+    (void)state;
+    assert_int_equal(setenv("TZ", "WIB-7", 1), 0);
+    assert_int_equal(time_of("2026-01-31T19:00:00.09"), NOON_MS + 90);
+    assert_int_equal(time_of("2026-01-31"), NOON_MS - UINT64_C(19) * 3600000);
+    assert_int_equal(time_of("1970-01-01T00:00Z"), 0);
+    assert_true(!client_moment_parse("seq:4711", &m, NULL) && m.kind == MOMENT_BATCH && m.number == 4711);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(client_moment_parse(wrong[i], &m, NULL), DSDN_E_USAGE);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(printed_times_are_read_back_exactly), cmocka_unit_test(fractions_and_zones)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(printed_times_are_read_back_exactly),
+        cmocka_unit_test(fractions_and_zones),
+        cmocka_unit_test(local_times_batches_and_mistakes),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

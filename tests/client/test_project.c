@@ -608,6 +608,43 @@ static void a_record_has_a_fixed_form_and_limits(void **state)
     dsdn_text_free(&t);
 }
 
+static bool is_cancelled(void *self)
+{
+    (void)self;
+    return true;
+}
+
+static void a_project_must_be_a_readable_folder(void **state)
+{
+    static uint8_t text[INTENT_TEXT_MAX + 1];
+    struct project p;
+    struct intent intent;
+    (void)state;
+    memset(text, '\n', sizeof text);
+    assert_int_equal(intent_parse(text, sizeof text - 1, &intent, &error), 0);
+    assert_int_equal(intent_parse(text, sizeof text, &intent, &error), DSDN_E_TOO_LARGE);
+    assert_int_equal(look(false), DSDN_E_USAGE);
+    assert_int_equal(symlink("../outside", "index.html"), 0);
+    assert_int_equal(look(false), DSDN_E_USAGE);
+    put("public/index.html", "");
+    put(SOURCES_IGNORE_FILE, "");
+    assert_int_equal(look(false), 0);
+    for (int i = 0; i < 2; i++, project_close(&p))
+        assert_int_equal(project_open(&p, &client, i ? "none" : "public/index.html", &error),
+                         i ? DSDN_E_NOT_FOUND : DSDN_E_USAGE);
+    for (int i = 0; i < 1024; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "%d", i);
+        assert_int_equal(link(SOURCES_IGNORE_FILE, name), 0);
+    }
+    assert_int_equal(look(false), 0);
+    client.options.cancelled = is_cancelled;
+    assert_int_equal(look(false), DSDN_E_INTERRUPTED);
+    client.options.cancelled = NULL;
+    assert_int_equal(truncate(SOURCES_IGNORE_FILE, (64 << 10) + 1), 0);
+    assert_int_equal(look(false), DSDN_E_TOO_LARGE);
+}
+
 int main(void)
 {
 #define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter, leave)
@@ -617,6 +654,7 @@ int main(void)
                                        cmocka_unit_test(mistakes_are_named),
                                        cmocka_unit_test(records),
                                        cmocka_unit_test(site_urls),
+                                       IN_FOLDER(a_project_must_be_a_readable_folder),
                                        IN_FOLDER(detection),
                                        IN_FOLDER(what_is_left_out),
                                        IN_FOLDER(links_stay_inside),

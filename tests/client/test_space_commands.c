@@ -5,6 +5,7 @@
 /* Deployments, CAR files and upkeep on a network in memory, beside a scripted gateway. */
 #include "client/car.h"
 #include "tests/support/client_space_rig.h"
+#include "client/deploy/store.h"
 
 /* ---- deployments ---- */
 
@@ -321,6 +322,102 @@ static void a_writing_command_compacts_once_a_day(void **state)
     }
 }
 
+static void a_gateway_that_purged_takes_turns_with_the_command(void **state)
+{
+    struct upkeep_report report;
+    bool ran;
+    uint64_t changes;
+    (void)state;
+    rig.sides[1].options.writer = t.side->options.writer;
+    rig.sides[1].options.claims = true;
+    side_flush(side_start(1));
+    PLAY({.request = "purge test start"}, {"flush", .reply.flushed = true}, {.request = "space"},
+         {"compact test start", .rc = DSDN_E_MALFORMED}, {"compact test start", .rc = DSDN_E_NOT_FOUND},
+         {"space", .rc = DSDN_E_NOT_FOUND});
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_PURGE, &report, &rig.error), DSDN_OK);
+    assert_int_equal(client_bucket_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &rig.error),
+                     DSDN_E_MALFORMED);
+    assert_true(!client_space_gateway_upkeep(&w.space, "test", UPKEEP_COMPACT, &report, &ran, &rig.error) &&
+                !ran);
+    assert_true(!client_space_gateway_backlog(&w.space, &changes, &rig.error) && !changes);
+}
+
+static void names_ports_and_links_are_checked(void **state)
+{
+    const uint8_t *id = rig.key.public_key;
+    char url[DEPLOY_URL_CAP], hex[65];
+    (void)state;
+    assert_int_equal(store_site_url("http://a.test:123456", id, url, NULL), DSDN_E_USAGE);
+    assert_int_equal(store_site_url("http://a.test:8x", id, url, NULL), DSDN_E_USAGE);
+    assert_int_equal(store_site_url("http://127.0.0.10", id, url, NULL), DSDN_E_USAGE);
+    w.options.name = "?";
+    assert_int_equal(deploy_find(&w.client, &w.options, &w.d, &rig.error), DSDN_E_NOT_FOUND);
+
+    RIG_OK(import(CAR_HEADER BLOCK(61, 61), false));
+    rig.net->too_poor = true;
+    RIG_OK(import(CAR_HEADER BLOCK(61, 61), true));
+    dsdn_hex_encode(id, 32, hex);
+    (void)snprintf(url, sizeof url, "dsdn://%s/%s", hex, hex);
+    assert_int_equal(client_car_import(&w.space, &(struct car_job){url, "in.car", false, NULL},
+                                       &t.bucket.settings, &rig.error),
+                     DSDN_E_NOT_FOUND);
+    assert_int_equal(up(".", url), DSDN_E_NOT_FOUND);
+    url[20] = 'x';
+    assert_int_equal(up(".", url), DSDN_E_USAGE);
+    assert_int_equal(up(".", "http://test"), DSDN_E_USAGE);
+    assert_int_equal(w.payments, 2);
+}
+
+static bool decline(void *asked, const char *name)
+{
+    (void)name;
+    ++*(int *)asked;
+    return false;
+}
+
+static void a_list_skips_damaged_records_and_a_rollback_other_contents(void **state)
+{
+    struct deployment *all;
+    size_t cnt;
+    int asked = 0;
+    (void)state;
+    w.options = (struct deploy_options){.is_public = true, .self = &asked, .may_publish = decline};
+    RIG_OK(deploy("page"));
+    w.options.is_public = false;
+    assert_int_equal(deploy("page"), DSDN_E_USAGE);
+    assert_true(asked == 1 && !w.notices[DSDN_NOTICE_INFO]);
+    w.options.gateway = "ftp://a.test";
+    assert_int_equal(deploy_list(&w.client, &w.options, &all, &cnt, &rig.error), DSDN_E_USAGE);
+
+    w.options = (struct deploy_options){.name = "test"};
+    side_flush(side_start(1));
+    RIG_OK(bucket_snapshot_create(published(), "empty", NULL, &rig.error));
+    side_flush(&rig.sides[1]);
+    put("site/z", "last");
+    RIG_OK(deploy("page"));
+    assert_int_equal(deploy_rollback(&w.client, &w.options, "empty", &w.d, &rig.error), DSDN_E_NOT_FOUND);
+    assert_non_null(strstr(rig.error.message, "was not deployed then"));
+    assert_int_equal(unlink("site/z"), 0);
+    RIG_OK(deploy("page"));
+    rig_expect(published(), "z", NULL);
+
+    rig_put(published(), DEPLOY_RECORD, "junk");
+    side_flush(&rig.sides[1]);
+    RIG_OK(deploy_list(&w.client, &w.options, &all, &cnt, &rig.error));
+    assert_true(cnt == 1 && w.notices[DSDN_NOTICE_WARNING] == 1);
+    free(all);
+}
+
+static void nothing_is_paid_for_the_bucket_of_another_writer(void **state)
+{
+    (void)state;
+    rig.sides[1].options.claims = true;
+    side_flush(side_start(1));
+    assert_int_equal(deploy("page"), DSDN_E_LOCKED);
+    assert_int_equal(import(CAR_HEADER, false), DSDN_E_LOCKED);
+    assert_int_equal(w.payments, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
@@ -337,6 +434,10 @@ int main(void)
         TEST(a_purge_ends_when_neither_side_deletes_more),
         TEST(upkeep_spares_the_spool_of_a_stopped_gateway),
         TEST(a_writing_command_compacts_once_a_day),
+        TEST(a_gateway_that_purged_takes_turns_with_the_command),
+        TEST(names_ports_and_links_are_checked),
+        TEST(a_list_skips_damaged_records_and_a_rollback_other_contents),
+        TEST(nothing_is_paid_for_the_bucket_of_another_writer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

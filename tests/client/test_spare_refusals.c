@@ -1,6 +1,6 @@
 /* link: --wrap=follower_state --wrap=agent_turn --wrap=client_notice --wrap=client_probe_nodes
- --wrap=dsdn_client_push
- --wrap=dsdn_upload_make --wrap=dsdn_client_fetch --wrap=clock_ticks */
+ --wrap=dsdn_client_push --wrap=dsdn_upload_make --wrap=dsdn_client_fetch --wrap=clock_ticks
+ --wrap=dsdn_client_stop */
 /* Which refusals of a spare copy an upload accepts without a warning (client/spare.h).  The network is a
  * mock. */
 #include "tests/support/rent_util.h"
@@ -21,6 +21,8 @@ static uint64_t ticks;
 static struct circumstances {
     bool unreachable, known, changed; /* the nodes; the file was stored before; the local file differs */
     bool holder_lies;
+    bool one_refuses, cancelled;
+    uint8_t more_nodes; /* in the census */
 } given;
 
 INSTEAD(uint64_t, clock_ticks, (void))
@@ -61,8 +63,11 @@ int __wrap_agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *why)
 {
     (void)why;
     ticks += wait_ms;
+    if (given.one_refuses && pushes > 1) response = DSDN_OK;
     a->out(a->self, &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE, .user = pusher, .code = response});
-    return DSDN_OK;
+    a->out(a->self,
+           &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE, .code = DSDN_E_IO}); /* of the upload */
+    return given.cancelled ? DSDN_E_INTERRUPTED : DSDN_OK;
 }
 
 void __wrap_client_notice(const struct dsdn_options *options, int level, const char *format, ...)
@@ -120,6 +125,10 @@ static uint32_t upload(uint8_t late, int nodes_say)
     struct dsdn_placement plan;
     rent_open(&chain, (struct chain_options){.version = 3, .parameters = {{"row_fee", 0}, {"storage_price", 0}}});
     struct dsdn_state *s = chain_state(&chain);
+    for (uint8_t i = 0; i < given.more_nodes; i++) {
+        dsdn_node_ring(s, chain_node(&chain, (uint8_t[32]){2, i}, 1, 0, DSDN_NODE_ACTIVE));
+        dsdn_state_settle(s);
+    }
     assert_true(dsdn_census_take(&kept.census, s));
     file_make(&file, BOB, 1);
     gives(OK, file_declare(&chain, &file, 1));
@@ -136,7 +145,8 @@ static uint32_t upload(uint8_t late, int nodes_say)
     agent.key = key_of(BOB);
     response = nodes_say;
     pushes = warnings = 0;
-    assert_int_equal(client_spare_copies(&agent, file.id, NULL, &kept, given.known, NULL), DSDN_OK);
+    assert_int_equal(client_spare_copies(&agent, file.id, NULL, &kept, given.known, NULL),
+                     given.cancelled ? DSDN_E_INTERRUPTED : DSDN_OK);
     free(kept.census.nodes);
     chain_close(&chain);
     return warnings;
@@ -176,6 +186,9 @@ static void the_census_is_kept_as_long_as_a_chunk_is_exposed(void **unused)
     } cases[] = {
         {{.changed = true}, false, DSDN_OK, 1, 0},
         {{.changed = true, .holder_lies = true}, false, DSDN_OK, 0, 1},
+        {{.changed = true}, false, DSDN_E_IO, 0, 1},
+        {{.one_refuses = true, .more_nodes = 7 - NODES}, false, DSDN_E_IO, 2, 1},
+        {{.one_refuses = true, .more_nodes = 8 - NODES}, false, DSDN_E_IO, 2, 0},
         {{.unreachable = true}, false, DSDN_OK, 0, 0},
         {{.known = true}, true, DSDN_OK, 0, 0},
         {{.known = true}, false, DSDN_OK, 1, 0},
@@ -203,11 +216,32 @@ static void the_census_is_kept_as_long_as_a_chunk_is_exposed(void **unused)
     scratch_remove(&dir);
 }
 
+static unsigned stopped_cnt;
+
+INSTEAD(void, dsdn_client_stop, (struct dsdn_client * c, dsdn_transfer_id id))
+{
+    (void)c;
+    stopped_cnt += id == 1;
+}
+
+static void a_cancellation_stops_the_transfer(void **unused)
+{
+    (void)unused;
+    for (unsigned fetches = 0; fetches < 2; fetches++) {
+        given = (struct circumstances){.cancelled = true, .changed = fetches};
+        assert_int_equal(upload(1, DSDN_OK), 0);
+        assert_true(stopped_cnt == 1 + fetches && pushes == !fetches);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_full_node_is_excused),
-                                       cmocka_unit_test(a_small_network_excuses_no_other_refusal),
-                                       cmocka_unit_test(a_node_that_late_nodes_pushed_out_is_not_excused),
-                                       cmocka_unit_test(the_census_is_kept_as_long_as_a_chunk_is_exposed)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_full_node_is_excused),
+        cmocka_unit_test(a_small_network_excuses_no_other_refusal),
+        cmocka_unit_test(a_node_that_late_nodes_pushed_out_is_not_excused),
+        cmocka_unit_test(the_census_is_kept_as_long_as_a_chunk_is_exposed),
+        cmocka_unit_test(a_cancellation_stops_the_transfer),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* link: --wrap=dsdn_power_room */
 /* The wallet's previews against what the reducers then do, and its statements against a log. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,6 +14,7 @@
 #include "statemachine/checkpoint.h"
 #include "statemachine/clock.h"
 #include "tests/support/chain_util.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 #include "views/wallet.h"
 
@@ -243,6 +245,10 @@ static void delegation(void **unused)
     REFUSES(VALIDATOR, COMMISSION, NULL, "11.01", "at most 11 %");
     DOES(VALIDATOR, COMMISSION, NULL, "11");
     says(w.text, "takes effect on");
+    REFUSES(VALIDATOR, COMMISSION, NULL, "11", "announced already");
+    REFUSES(VALIDATOR, COMMISSION, NULL, "10.5", "COMMISSION_PENDING");
+    assert_int_equal(plan(VALIDATOR, REQUEST(COMMISSION, .value = "10")), 0);
+    assert_int_equal(w.plan.preview.due_ms, 0);
     DOES(ALICE, DELEGATE, address(VALIDATOR), "200");
     says(w.text, "10 % of rewards; rises to 11 % on");
     says(w.json.bytes, "pending_restarts");
@@ -335,6 +341,9 @@ static void advisory_votes(void **unused)
     says(w.text, "no on proposal 1, with weight 20");
     REFUSES(ALICE, VOTE, "1", "no", "already");
     DOES(ALICE, VOTE, "1", "yes");
+    REFUSES(ALICE, VOTE, "first", "yes", "number of a proposal");
+    DOES(ALICE, VOTE, "1", "Abstain");
+    says(w.text, "abstain on proposal 1");
 }
 
 static void older_networks_say_why(void **unused)
@@ -581,6 +590,161 @@ static void orders_that_differ_in_anything_are_not_repeats(void **unused)
     }
 }
 
+/* ---- boundaries ---- */
+
+static void a_validator_is_found_by_six_digits_or_its_whole_name(void **unused)
+{
+    char hex[65];
+    (void)unused;
+    dsdn_hex_encode(key(RIVAL), 32, hex);
+    for (size_t len = 32; len >= 5; len--) {
+        uint8_t found[32] = {0};
+        hex[len] = 0;
+        bool named = !wallet_find_validator(state(), hex, found, NULL) && dsdn_equal32(found, key(RIVAL));
+        assert_int_equal(named, len >= 6 && len < 32);
+    }
+    REFUSES(ALICE, DELEGATE, "on", "100", "no validator has that name");
+    carry_out(VALIDATOR, REQUEST(DESCRIBE, .name = "DSDN1a", .website = "w"));
+    REFUSES(ALICE, DELEGATE, "DSDN1a", "100", "the validator");
+    assert_int_equal(plan(VALIDATOR, REQUEST(DESCRIBE, .name = "DSDN1a", .description = "-")), DSDN_E_USAGE);
+    carry_out(VALIDATOR, REQUEST(DESCRIBE, .name = "DSDN1b", .website = "w"));
+    carry_out(VALIDATOR, REQUEST(DESCRIBE, .website = "-"));
+    assert_true(w.plan.preview.name.len == 6 && !w.plan.preview.website.len);
+}
+
+static void a_stake_keeps_its_role_and_answers_for_its_node(void **unused)
+{
+    char node[65];
+    (void)unused;
+    chain_node(&w.chain, key(DAVE), DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
+    dsdn_hex_encode(key(DAVE), 4, node);
+    REFUSES(ALICE, DELEGATE, address(DAVE), "100", "the key of a node");
+    assert_int_equal(plan(ALICE, REQUEST(NODE_STAKE, .target = node, .value = "5000")), DSDN_E_AUTHORITY);
+    REFUSES(ALICE, NODE_UNSTAKE, node, "1", "STAKE_UNKNOWN");
+    DOES(ALICE, NODE_STAKE, node, "2nusa");
+    assert_true(w.plan.preview.amount == 2 * TOKEN && dsdn_equal32(w.plan.preview.target, key(DAVE)));
+    const uint64_t late_ms = T0 + UINT64_C(9000) * HOUR;
+    ((struct dsdn_row_stake *)dsdn_chain_stake(state(), key(DAVE), key(ALICE)))->answers_ms = late_ms;
+    assert_int_equal(plan(ALICE, REQUEST(NODE_UNSTAKE, .target = node, .value = "all")), 0);
+    assert_int_equal(w.plan.preview.due_ms, late_ms);
+
+    DOES(ALICE, NODE_STAKE, address(ALICE), "1");
+    REFUSES(ALICE, UNSTAKE, NULL, "1", "STAKE_UNKNOWN");
+    REFUSES(ALICE, STAKE, NULL, "1", "STAKE_ROLE");
+    DOES(ALICE, NODE_UNSTAKE, address(ALICE), "1");
+    REFUSES(ALICE, STAKE, NULL, "1", "STAKE_ROLE");
+    REFUSES(ALICE, NODE_UNSTAKE, address(ALICE), "1", "STAKE_UNKNOWN");
+    REFUSES(VALIDATOR, NODE_STAKE, address(VALIDATOR), "1", "STAKE_ROLE");
+    REFUSES(VALIDATOR, STAKE, NULL, "all", "all");
+
+    window(0);
+    dsdn_standing_edit(state(), dsdn_standing_find(state(), key(VALIDATOR)))->closed = 1;
+    REFUSES(VALIDATOR, STAKE, NULL, "1", "VALIDATOR_CLOSED");
+    REFUSES(VALIDATOR, UNJAIL, NULL, NULL, "VALIDATOR_CLOSED");
+    REFUSES(VALIDATOR, COMMISSION, NULL, "5", "VALIDATOR_CLOSED");
+    dsdn_sys_head_edit(state(), 0)->feature_level = 0;
+    REFUSES(ALICE, PAY, address(CAROL), "1", "has no tokens");
+}
+
+static uint64_t power_room; /* 0: as in the state */
+
+INSTEAD(uint64_t, dsdn_power_room, (const struct dsdn_state *s, const uint8_t validator[32]))
+{
+    return power_room ? power_room : __real_dsdn_power_room(s, validator);
+}
+
+static void stake_up_to_the_minimum_is_not_limited_by_power(void **unused)
+{
+    (void)unused;
+    power_room = 100 * TOKEN;
+    assert_int_equal(plan(VALIDATOR, REQUEST(STAKE, .value = "100")), 0);
+    REFUSES(VALIDATOR, STAKE, NULL, "100.00000001", "at most 100 NUSA more");
+    REFUSES(ALICE, DELEGATE, "one", "101", "at most 100 NUSA more");
+    chain_set(&w.chain, "stake_min_validator", 200 * TOKEN);
+    assert_int_equal(plan(ALICE, REQUEST(STAKE, .value = "200")), 0);
+    REFUSES(ALICE, STAKE, NULL, "200.00000001", "at most 100 NUSA more");
+    power_room = 0;
+}
+
+static void only_pending_tokens_leave_when_too_many_amounts_are_unbonding(void **unused)
+{
+    (void)unused;
+    DOES(ALICE, DELEGATE, "one", "300");
+    assert_int_equal(plan(ALICE, REQUEST(UNDELEGATE, .target = "one", .value = "200")), 0);
+    for (int i = 0; i < 2; i++) window(0);
+    for (int i = 0; i < DSDN_UNDELEGATIONS_MAX; i++, pass(1)) DOES(ALICE, UNDELEGATE, "one", "1");
+    REFUSES(ALICE, UNDELEGATE, "one", "1", "unbonding from this validator already");
+    DOES(ALICE, DELEGATE, "one", "100");
+    DOES(ALICE, UNDELEGATE, "one", "100");
+}
+
+/* The first of its two transfers fails. */
+static void add_failing_transaction(uint64_t nonce)
+{
+    struct log *l = &w.chain.log;
+    log_bundle(l, DSDN_BUNDLE_POOL, &w.chain.keys[ALICE], nonce, 0);
+    for (int i = 0; i < 2; i++)
+        log_event(l, dsdn_EVENT_transfer, 1,
+                  &(struct dsdn_ev_transfer){
+                      .to = key(BOB), .amount = {0, i ? 1 : 5000 * TOKEN}, .max_fee = {0, TOKEN}});
+    log_end(l);
+    chain_apply(&w.chain);
+    keep_batch();
+}
+
+static void a_transaction_has_its_first_failure_and_needs_its_batch(void **unused)
+{
+    struct transaction tx = {.fee = 0};
+    uint8_t id[32];
+    char hex[65];
+    (void)unused;
+    DOES(ALICE, PAY, address(CAROL), "1");
+    add_failing_transaction(3);
+    for (int i = 0; i < 2; i++) add_failing_transaction(2);
+    dsdn_bundle_message(w.chain.log.genesis.hash, &w.chain.log.prepared.bundles[0].bundle, id);
+    dsdn_hex_encode(id, 4, hex);
+    struct wallet_log log = stored_log();
+    assert_int_equal(wallet_search(&log, w.chain.log.genesis.hash, "", &tx, NULL), DSDN_E_USAGE);
+    assert_int_equal(wallet_search(&log, w.chain.log.genesis.hash, hex, &tx, NULL), 0);
+    assert_true(tx.status == TRANSACTION_FAILED && tx.sequence == 2);
+    assert_int_equal(tx.outcome, DSDN_UNMET(BALANCE_TOO_LOW));
+    log.first = 1; /* without a checkpoint */
+    assert_int_equal(wallet_trace(&log, 1, &tx, NULL), DSDN_E_INCOMPLETE);
+    log.first = log.end;
+    assert_int_equal(wallet_trace(&log, log.first - 1, &tx, NULL), DSDN_E_INCOMPLETE);
+    assert_int_equal(wallet_trace(&log, log.first, &tx, NULL), 0);
+    assert_true(tx.status == TRANSACTION_EXPIRED && !tx.final);
+    transaction_close(&tx);
+}
+
+static void a_month_ends_at_midnight_and_withdrawn_rent_is_no_cost(void **unused)
+{
+    const uint64_t february = UINT64_C(31) * 24 * HOUR;
+    uint64_t first[STATEMENT_KINDS] = {0}, second[STATEMENT_KINDS] = {0};
+    struct statement m = {.type = STATEMENT_INVOICE};
+    (void)unused;
+    for (int person = ALICE; person <= VALIDATOR; person += VALIDATOR - ALICE) {
+        submit(person, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key(person), {0, 3 * TOKEN}});
+        submit(person, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, TOKEN}});
+    }
+    struct wallet_log log = stored_log();
+    assert_int_equal(statement_month(&m, "1970-02", 0, NULL), 0);
+    assert_int_equal(wallet_statement(&log, &m, NULL), DSDN_E_INCOMPLETE);
+    w.chain.time_ms = february;
+    submit(ALICE, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key(ALICE), {0, 5 * TOKEN}});
+    log = stored_log();
+    sum_invoices(&log, key(ALICE), 0, 0, first);
+    sum_invoices(&log, key(ALICE), february, february, second);
+    assert_true(first[STATEMENT_RENT_PAID] == 3 * TOKEN && second[STATEMENT_RENT_PAID] == 5 * TOKEN);
+    assert_true(first[STATEMENT_RENT_WITHDRAWN] == TOKEN && !first[STATEMENT_STORAGE] &&
+                !first[STATEMENT_REFUND]);
+    assert_int_equal(statement_month(&m, "1970-01", 0, NULL), 0);
+    for (; log.settled + 1 >= log.end; log.settled--) {
+        assert_int_equal(wallet_statement(&log, &m, NULL), 0);
+        assert_int_equal(m.final, log.settled == log.end);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -601,6 +765,12 @@ int main(void)
         TEST(invoices_bill_each_cost_to_its_payer_only),
         TEST(a_pruned_log_starts_at_its_checkpoint),
         TEST(the_estimate_shows_usd_first),
+        TEST(a_validator_is_found_by_six_digits_or_its_whole_name),
+        TEST(a_stake_keeps_its_role_and_answers_for_its_node),
+        TEST(stake_up_to_the_minimum_is_not_limited_by_power),
+        TEST(only_pending_tokens_leave_when_too_many_amounts_are_unbonding),
+        TEST(a_transaction_has_its_first_failure_and_needs_its_batch),
+        TEST(a_month_ends_at_midnight_and_withdrawn_rent_is_no_cost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,18 @@
-/* link: dsdn_wallet
- --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
- --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
- --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
-/* The wallet applies a request at most once, however often it is interrupted and repeated (client/wallet/wallet.h), and the
- * transactions of the market (client/wallet/trade.h). */
+/* link: dsdn_wallet --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply
+ --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
+ --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+ --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=wallet_trace */
+/* The wallet applies a request at most once, however often it is interrupted and repeated
+ * (client/wallet/wallet.h), and the transactions of the market (client/wallet/trade.h). */
 #include "tests/support/client_rig.h"
 
 #include "client/operator.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/outbox.h"
 #include "client/wallet/trade.h"
+#include "roles/book/book.h"
 #include "roles/book/queries.h"
 #include "views/address.h"
 
@@ -662,6 +664,83 @@ static void older_networks_have_no_bumps_and_no_market(void **unused)
     fails(USAGE, "runs 2.0.0 at level 2", TRADE("cancel", "abcdef01"));
 }
 
+/* ---- older history, and limits of the market ---- */
+
+static bool pruned;
+
+INSTEAD(int, wallet_trace, (const struct wallet_log *log, uint64_t since, struct transaction *tx, ERROR))
+{
+    return pruned ? wallet_fail_pruned(log, why) : __real_wallet_trace(log, since, tx, why);
+}
+
+static void without_history_only_a_payment_that_was_shown_is_known(void **unused)
+{
+    (void)unused;
+    succeeds(pay(CAROL, "1", "order 7"));
+    const struct id id = pay_in_vain(CAROL, "1", "order 8");
+    rig_publish();
+    pruned = true;
+    succeeds(pay(CAROL, "1", "order 7"));
+    assert_has(printed.json.bytes, "\"final\":true");
+    fails(INCOMPLETE, "cannot tell whether", pay(CAROL, "1", "order 8"));
+    pruned = false;
+    assert_int_equal(tokens_received(CAROL), 2);
+    fails(USAGE, "several transactions", show(""));
+    rig.cancels_at = rig.ticks;
+    fails(INTERRUPTED, "while reading the log", show(id.text));
+}
+
+static void an_outcome_that_could_not_be_printed_is_shown_again(void **unused)
+{
+    struct wallet_order order;
+    char byte;
+    (void)unused;
+    succeeds(wallet_read(&(struct wallet_request){PREVIEW_PAY, hex_of(rig_key(CAROL), 64), .value = "1"},
+                         &order, no_error()));
+    struct wallet_dialogue d = begin_command();
+    d.report.out = fmemopen(&byte, 1, "w");
+    succeeds(end_command(wallet_send(rig.client, &order, &d, &preview, no_error())));
+    (void)fclose(d.report.out);
+    succeeds(pay(CAROL, "1", NULL));
+    assert_int_equal(tokens_received(CAROL), 1);
+}
+
+static void only_its_own_nonce_and_request_matter_to_a_transaction(void **unused)
+{
+    (void)unused;
+    rig.client->options.gas_price = 100;
+    pay_in_vain(CAROL, "1", "order 7");
+    rig.client->options.gas_price = 0;
+    const struct id id = pay_in_vain(CAROL, "2", NULL);
+    dry_run = true;
+    succeeds(bump(id.text));
+    assert_int_equal(preview.gas_price, 22);
+    rig_drop();
+    bob_uses_his_nonce_elsewhere();
+    succeeds(pay(DAVE, "1", "order 7"));
+    rig_pass(HOUR_MS + 1);
+    succeeds(pay(CAROL, "2", NULL));
+    assert_true(dsdn_zero32(preview.similar));
+}
+
+static void an_offer_expires_when_asked_or_as_late_as_the_log_allows(void **unused)
+{
+    char price[AMOUNT_TEXT_LEN];
+    (void)unused;
+    open_market();
+    rig_become(NODE_0);
+    fails(USAGE, "`market offer` needs --price", TRADE("offer", "1"));
+    chain_set(&chain, "claim_ms", 4 * HOUR_MS);
+    succeeds(TRADE("offer", "1", decimal_text(dsdn_book_least_price(rig_state()), 8, 0, price),
+                   .expires_s = 3600));
+    succeeds(TRADE("offer", "1", decimal_text(DSDN_BOOK_PRICE_MAX, 8, 0, price)));
+    fails(USAGE, "the log would reject it", TRADE("offer", "16", "1"));
+    for (uint32_t left = 2; left--;) {
+        rig_pass(HOUR_MS + 1);
+        assert_int_equal(rows_of(dsdn_TABLE_quote), left);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -693,6 +772,10 @@ int main(void)
         TEST(an_interrupted_order_is_posted_once),
         TEST(statistics_need_a_month_that_the_log_has_reached),
         TEST(older_networks_have_no_bumps_and_no_market),
+        TEST(without_history_only_a_payment_that_was_shown_is_known),
+        TEST(an_outcome_that_could_not_be_printed_is_shown_again),
+        TEST(only_its_own_nonce_and_request_matter_to_a_transaction),
+        TEST(an_offer_expires_when_asked_or_as_late_as_the_log_allows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

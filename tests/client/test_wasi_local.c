@@ -6,11 +6,13 @@
 #include <cmocka.h>
 
 #include "client/job.h"
+#include "client/result.h"
 #include "log/io.h"
 #include "sinks/exec/wasi/folder.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasi/run.h"
 #include "sinks/exec/workload.h"
+#include "tests/support/scratch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -246,10 +248,90 @@ static void both_runners_agree(void **state)
     free(echo.bytes);
 }
 
+/* ---- jobs ---- */
+
+static struct job job;
+static struct dsdn_options client = {.home = "home"};
+
+static int load(struct dsdn_run_options o, bool local)
+{
+    o.struct_size = sizeof o;
+    if (!o.program_bytes) o.program = DSDN_WASM_FILES "/wasi_echo.wasm";
+    client_job_close(&job);
+    return client_job_load(&job, &client, &o, local, &error);
+}
+#define LOAD(...) load((struct dsdn_run_options){__VA_ARGS__}, false)
+
+static bool part_has(int part, const char *text)
+{
+    return memmem(job.parts[part].bytes.bytes, job.parts[part].bytes.len, text, strlen(text)) != NULL;
+}
+
+static void a_job_packs_its_folders_but_never_publishes_the_key(void **state)
+{
+    static const struct dsdn_run_options with_data[] = {
+        {.store_wanted = true}, {.store = "/dev/null"}, {.store_bytes = ""}, {.data = "data"}};
+    static const char *const folders[] = {"data", "home::/home"};
+    const struct path dir = scratch_make();
+    (void)state;
+    assert_false(chdir(dir.text) || mkdir("home", 0700) || mkdir("data", 0700));
+    spew_private("home/key", "secret");
+    spew_private("data/a", "content");
+    assert_int_equal(LOAD(.reserve_mb = 64), DSDN_E_USAGE);
+    assert_int_equal(LOAD(.data = "data", .store = "/dev/null"), DSDN_E_USAGE);
+    assert_int_equal(LOAD(.data = "data", .store_bytes = ""), DSDN_E_USAGE);
+    assert_int_equal(LOAD(.data = "home"), DSDN_E_USAGE);
+    assert_int_equal(LOAD(.folders = folders, .folder_cnt = 2), DSDN_E_USAGE);
+    client.key_file = "data/a";
+    assert_int_equal(LOAD(.data = "data"), DSDN_E_USAGE);
+    assert_int_equal(load((struct dsdn_run_options){.folders = folders, .folder_cnt = 2}, true), DSDN_OK);
+    assert_true(part_has(JOB_INPUT, "secret") && part_has(JOB_INPUT, "wasi_echo.wasm") &&
+                !part_has(JOB_INPUT, "/wasi_echo"));
+    client.key_file = NULL;
+
+    /* A linked module and its envelope run again as they are, unless an option changes the call. */
+    assert_int_equal(LOAD(.seed = NULL), DSDN_OK);
+    struct job plain = job;
+    const struct dsdn_view module = plain.workload.module, input = plain.workload.input;
+    memset(&job, 0, sizeof job);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(LOAD(.program_bytes = i == 1 ? NULL : module.bytes,
+                              .program_len = i == 1 ? 0 : module.len, .input_bytes = input.bytes,
+                              .input_len = input.len, .start_s = i == 2),
+                         DSDN_OK);
+        assert_int_equal(dsdn_equal32(job.ids.input_hash, plain.ids.input_hash), !i);
+    }
+    for (size_t i = 0; i < sizeof with_data / sizeof *with_data; i++) {
+        assert_int_equal(load(with_data[i], false), DSDN_OK);
+        assert_false(dsdn_equal32(job.ids.input_hash, plain.ids.input_hash));
+    }
+    assert_true(part_has(JOB_STORE, "content"));
+
+    /* Only a confirmed result replaces files, and only those that the run began with. */
+    struct work_result r = {.result = {.store = input.bytes, .exited = true}, .has_store = true};
+    assert_int_equal(dsdn_save_data(&r.result, "data", &error), DSDN_E_EXISTS);
+    memcpy(r.store_before, job.ids.state_root, 32);
+    r.result.failure.code = DSDN_E_PROOF;
+    assert_int_equal(dsdn_save_data(&r.result, "data", &error), DSDN_E_PROOF);
+    assert_int_equal(dsdn_save_data(&r.result, "new", &error), DSDN_OK);
+    r.result.failure.code = DSDN_E_INCOMPLETE;
+    assert_int_equal(dsdn_save_data(&r.result, "data", &error), DSDN_OK);
+    assert_int_equal(scratch_count("data"), 0);
+    client_job_close(&plain);
+    client_job_close(&job);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(an_image_is_sorted_by_components), cmocka_unit_test(a_damaged_image_reports_no_file),
-                                       cmocka_unit_test(a_folder_is_replaced_only_if_unchanged), cmocka_unit_test(usual_secrets_are_not_published),
-                                       cmocka_unit_test(the_adapter_checks_its_input), cmocka_unit_test(both_runners_agree)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_image_is_sorted_by_components),
+        cmocka_unit_test(a_damaged_image_reports_no_file),
+        cmocka_unit_test(a_folder_is_replaced_only_if_unchanged),
+        cmocka_unit_test(usual_secrets_are_not_published),
+        cmocka_unit_test(the_adapter_checks_its_input),
+        cmocka_unit_test(both_runners_agree),
+        cmocka_unit_test(a_job_packs_its_folders_but_never_publishes_the_key),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

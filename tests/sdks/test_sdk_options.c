@@ -69,6 +69,7 @@ static void test_wrong_values(void **state)
     refused("run", "{\"args\":\"a b\"}", false, "\"args\" must be an array of strings");
     refused("run", "{\"args\":[\"a\",1]}", false, "\"args\" must be an array of strings");
     refused("run", "{\"env\":{\"A\":\"b\",\"C\":1}}", false, "\"env\" must be an object of strings");
+    refused("run", "{\"env\":{\"\":\"b\"}}", false, "not empty");
     refused("run", "{\"env\":{\"A=\":\"b\"}}", false, "have no =");
 }
 
@@ -150,12 +151,31 @@ static void test_text_that_is_not_an_object(void **state)
     free(large);
 }
 
+static void test_options_that_belong_together(void **state)
+{
+    static const char *const cases[][2] = {{"send", NULL},
+                                           {"upload", "{\"name\":\"a\",\"public\":true,\"readers\":[]}"}};
+    struct sdk_options o;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(sdk_options_read(&o, cases[i][0], cases[i][1], true, NULL), DSDN_OK);
+        sdk_options_free(&o);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_values_of_each_kind),    cmocka_unit_test(test_defaults),
-                                       cmocka_unit_test(test_unknown_names),          cmocka_unit_test(test_wrong_values),
-                                       cmocka_unit_test(test_options_without_effect), cmocka_unit_test(test_more_options_without_effect),
-                                       cmocka_unit_test(test_required_options),       cmocka_unit_test(test_each_number_reaches_its_own_member),
-                                       cmocka_unit_test(test_text_that_is_not_an_object)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_values_of_each_kind),
+        cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_unknown_names),
+        cmocka_unit_test(test_wrong_values),
+        cmocka_unit_test(test_options_without_effect),
+        cmocka_unit_test(test_more_options_without_effect),
+        cmocka_unit_test(test_required_options),
+        cmocka_unit_test(test_each_number_reaches_its_own_member),
+        cmocka_unit_test(test_text_that_is_not_an_object),
+        cmocka_unit_test(test_options_that_belong_together),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,238 @@
+/* link: --wrap=peering_resolve --wrap=peering_genesis --wrap=p2p_open --wrap=p2p_turn --wrap=p2p_close
+ --wrap=dsdn_follow_want --wrap=dsdn_follow_engine --wrap=dsdn_index_references --wrap=clock_ticks
+ --wrap=clock_time --wrap=clock_sleep --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close
+ --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
+ --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
+ --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
+ --wrap=submission_end */
+/* What a client takes from its home and records about a call: peers, settings, the trail and the blocklist.
+ */
+#include "tests/support/client_rig.h"
+
+#include "client/files.h"
+#include "client/manifest.h"
+#include "client/trail.h"
+
+static int set_up(void **unused)
+{
+    (void)unused;
+    rig_begin();
+    rent_open(&chain, (struct chain_options){.version = 5});
+    rig_become(BOB);
+    return 0;
+}
+
+static int reopen(void)
+{
+    dsdn_close(rig.client);
+    return dsdn_open(&rig.options, &rig.client, no_error());
+}
+
+/* ---- the peer network ---- */
+
+static struct p2p peers;
+static struct peering_fetch genesis_fetch;
+static unsigned peer_turns;
+
+INSTEAD(int, peering_resolve,
+        (struct peering * g, const struct peering_options *o, enum peering_program role, const char *dir,
+         ERROR))
+{
+    (void)dir, (void)why;
+    assert_int_equal(role, PEERING_CLIENT);
+    g->joined = o->join != NULL;
+    return DSDN_OK;
+}
+
+INSTEAD(int, peering_genesis,
+        (struct peering * g, const char *file, const struct peering_fetch *fetch, ERROR))
+{
+    (void)g, (void)file, (void)why;
+    genesis_fetch = *fetch;
+    return DSDN_OK;
+}
+
+INSTEAD(int, p2p_open, (const struct p2p_options *o, const struct dsdn_lines *lines, struct p2p **p, ERROR))
+{
+    static const char *const logged[] = {"junk", "{\"level\":\"warn\"}",
+                                         "{\"level\":\"info\",\"message\":\"a\"}",
+                                         "{\"level\":\"warn\",\"message\":\"b\"}"};
+    (void)why;
+    assert_true(!o->key && lines->fd < 0);
+    for (size_t i = 0; i < sizeof logged / sizeof *logged; i++)
+        lines->also(lines->self, logged[i], strlen(logged[i]));
+    peers.routing = (struct routing *)&peers;
+    *p = &peers;
+    return DSDN_OK;
+}
+
+INSTEAD(bool, p2p_turn, (struct p2p * p, uint32_t wait_ms))
+{
+    peer_turns += p == &peers;
+    rig.ticks += wait_ms;
+    return false;
+}
+
+INSTEAD(void, p2p_close, (struct p2p * p))
+{
+    (void)p;
+}
+
+INSTEAD(uint64_t, dsdn_follow_want, (const struct dsdn_follow *f))
+{
+    (void)f;
+    return 0;
+}
+
+static void a_client_that_has_joined_needs_no_servers(void **unused)
+{
+    static const uint32_t timeouts[][2] = {{19, 19000}, {21, 20000}, {0, 20000}};
+    (void)unused;
+    rig.options.da = NULL;
+    rig.options.public_da = "http://public.invalid";
+    succeeds(reopen());
+    assert_string_equal(rig.client->da.whom, "the DA node");
+    rig.options.coordinator = rig.options.public_da = NULL;
+    rig.options.join = "network";
+    for (size_t i = 0; i < sizeof timeouts / sizeof *timeouts; i++) {
+        rig.options.timeout_s = timeouts[i][0];
+        *rig.notices = 0;
+        succeeds(reopen());
+        succeeds(dsdn_poll(rig.client, 0, no_error()));
+        assert_true(genesis_fetch.timeout_ms == timeouts[i][1] && genesis_fetch.cancelled &&
+                    peer_turns == 1 + i);
+    }
+    assert_string_equal(rig.notices, "peers: b\n");
+    assert_string_equal(rig.client->da.whom, "the peer network");
+    assert_true(rig.follower->options.p2p == &peers && rig.client->coordinators.peers == peers.routing);
+
+    rig_pass(1);
+    rig.follower->why.code = DSDN_E_AGAIN;
+    for (unsigned i = 0; i < 3; i++) { /* only a reader stops waiting, five seconds after the last progress */
+        rig.ticks += 5000;
+        rig.client->use = i == 2 ? AGENT_WRITES : AGENT_READS;
+        assert_int_equal(rig.follower->options.catching_up(rig.client), i == 1);
+        assert_int_equal(peer_turns, 4 + i);
+    }
+}
+
+/* ---- files of the home ---- */
+
+static bool refuse_entry(void *self, const struct file_entry *e)
+{
+    (void)self;
+    fail_msg("%s is no entry", e->name);
+    return false;
+}
+
+static void unreadable_or_damaged_files_are_not_believed(void **unused)
+{
+    char home[AGENT_PATH_LEN] = "", path[AGENT_PATH_LEN], text[256], *value;
+    (void)unused;
+    memset(home, 'a', AGENT_PATH_LEN - 3);
+    succeeds(client_path(home, "b", path, no_error()));
+    fails(USAGE, "too long", client_path(home, "bc", path, no_error()));
+    fails(IO, "", client_setting(key_file_of(BOB), "A", &value, no_error()));
+    fails(IO, "opening", client_files_each(key_file_of(BOB), refuse_entry, NULL, no_error()));
+    (void)snprintf(text, sizeof text, "short\n%063dx 5 a\n%064d 5:%063dx b\n", 0, 0, 0);
+    spew_private(sub(&rig.home, "files").text, text);
+    succeeds(client_files_each(rig.home.text, refuse_entry, NULL, no_error()));
+    spew_private(sub(&rig.home, "network").text, "B=1");
+    assert_true(!client_setting(rig.home.text, "A", &value, NULL) && !value);
+    spew_private(sub(&rig.home, "key.new").text, "");
+    assert_false(client_key_is_unused(rig.home.text, key_file_of(BOB), text));
+    assert_int_equal(mkdir(sub(&rig.home, "lock").text, 0700), 0);
+    fails(IO, "opening", agent_begin(rig.client, AGENT_WRITES, no_error()));
+}
+
+/* ---- the trail ---- */
+
+INSTEAD(struct dsdn_engine *, dsdn_follow_engine, (struct dsdn_follow * f))
+{
+    (void)f;
+    return chain.log.engine;
+}
+
+INSTEAD(int, dsdn_index_references,
+        (struct dsdn_index * index, uint64_t sequence, struct dsdn_da_reference *places, size_t cap,
+         size_t *cnt, ERROR))
+{
+    (void)index, (void)cap, (void)why;
+    places->height = 77;
+    *cnt = sequence == 0;
+    return DSDN_OK;
+}
+
+static void the_trail_has_the_calls_own_transactions_and_the_root(void **unused)
+{
+    static struct trail trail;
+    struct dsdn_roots roots;
+    (void)unused;
+    rig.client->trail = &trail;
+    succeeds(dsdn_poll(rig.client, 0, no_error()));
+    client_trail_finish(&trail, NULL, true);
+    client_trail_finish(&trail, rig.client, true);
+    assert_false(trail.has_log);
+    succeeds(dsdn_transfer_tokens(rig.client, rig_key(CAROL), 1, NULL, no_error()));
+    client_trail_add_batch(&trail, &chain.log.prepared, rig_key(CAROL));
+    rig_transfer(BOB, rig_key(CAROL), 1);
+    rig.unsettled = 1;
+    client_trail_finish(&trail, rig.client, true);
+    const struct trail_batch *b = &trail.transactions[0].batch;
+    assert_true(trail.transaction_cnt == 1 && b->finality == TRAIL_SETTLED && b->is_placed &&
+                b->place.height == 77);
+    assert_true(trail.head.sequence == 1 && trail.head.finality == TRAIL_PROVISIONAL &&
+                !trail.head.is_placed);
+    succeeds(dsdn_engine_root(chain.log.engine, 1, &roots, no_error()));
+    assert_true(trail.has_root && dsdn_equal32(trail.root, roots.state));
+    rig.unsettled = 2;
+    client_trail_finish(&trail, rig.client, false);
+    assert_true(b->finality == TRAIL_PROVISIONAL && !trail.has_root);
+}
+
+/* ---- the blocklist ---- */
+
+static void a_manifest_that_was_blocked_is_no_repeat(void **unused)
+{
+    static struct client_manifest m;
+    static struct printed p;
+    const struct dsdn_row_manifest *row;
+    struct client_target target;
+    (void)unused;
+    fails(USAGE, "", client_target_parse("a b.org", &target, no_error()));
+    fails(USAGE, "", client_target_parse("a..org", &target, no_error()));
+    succeeds(client_target_parse("example.org", &target, no_error()));
+    succeeds(client_manifest_parse((const char *[]){"app", hex_of(rig_key(DAVE), 64), "example.org"}, 3, &m,
+                                   no_error()));
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    succeeds(client_manifest_declare(rig.client, &m, &row, no_error()));
+    succeeds(dsdn_table_reserve(&rig_state()->tables[dsdn_TABLE_block], 1, no_error()));
+    struct dsdn_row_block *block = dsdn_block_edit(rig_state(), dsdn_block_insert(rig_state(), target.entry));
+    block->until_ms = DAY_MS;
+    dsdn_state_settle(rig_state());
+    for (uint32_t in_force = 0; in_force < 2; in_force++) {
+        block->simulated = !in_force;
+        const char *status = client_block_report(rig_state(), "", &target, printed_open(&p)->json);
+        assert_string_equal(status, in_force ? "blocked" : "simulated");
+        assert_has(p.json.bytes, "\"until_ms\":\"86400000\"");
+        assert_int_equal(printed_close(&p, client_manifest_declare(rig.client, &m, &row, no_error())),
+                         in_force ? DSDN_E_AUTHORITY : DSDN_OK);
+        assert_int_equal(rig.submitted_cnt, 1 + in_force);
+    }
+    printed_free(&p);
+    dsdn_sys_head_edit(rig_state(), 0)->version = DSDN_PROTOCOL(4, 0, 0);
+    fails(USAGE, "has no manifests", client_manifest_declare(rig.client, &m, &row, no_error()));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, rig_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_client_that_has_joined_needs_no_servers),
+        TEST(unreadable_or_damaged_files_are_not_believed),
+        TEST(the_trail_has_the_calls_own_transactions_and_the_root),
+        TEST(a_manifest_that_was_blocked_is_no_repeat),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,255 @@
+/* link: dsdn_folders --wrap=readdir --wrap=write --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
+ --wrap=utimensat --wrap=symlinkat --wrap=renameat --wrap=unlinkat --wrap=mkdirat --wrap=fstatat
+ --wrap=flock */
+/* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
+#include "tests/support/fail_call.h"
+#include "tests/support/folders_rig.h"
+
+#include <sys/file.h>
+
+#define COUNT(a) (sizeof(a) / sizeof *(a))
+
+/* The code of fail_named is an errno here. */
+static bool is_refused(const char *name)
+{
+    if (!failing.left || strcmp(name, failing.name) != 0 || --failing.left) return false;
+    errno = failing.code;
+    return failing.failed = true;
+}
+
+#define SYSTEM_CALL(name, parameters, arguments)                                                             \
+    INSTEAD(int, name, parameters)                                                                           \
+    {                                                                                                        \
+        return is_refused(#name) ? -1 : __real_##name arguments;                                             \
+    }
+
+SYSTEM_CALL(fchmod, (int fd, mode_t mode), (fd, mode))
+SYSTEM_CALL(futimens, (int fd, const struct timespec times[2]), (fd, times))
+SYSTEM_CALL(utimensat, (int fd, const char *name, const struct timespec times[2], int flags),
+            (fd, name, times, flags))
+SYSTEM_CALL(symlinkat, (const char *target, int fd, const char *name), (target, fd, name))
+SYSTEM_CALL(renameat, (int from, const char *a, int to, const char *b), (from, a, to, b))
+SYSTEM_CALL(unlinkat, (int fd, const char *name, int flags), (fd, name, flags))
+SYSTEM_CALL(mkdirat, (int fd, const char *name, mode_t mode), (fd, name, mode))
+SYSTEM_CALL(fstatat, (int fd, const char *name, struct stat *st, int flags), (fd, name, st, flags))
+SYSTEM_CALL(flock, (int fd, int operation), (fd, operation))
+
+INSTEAD(struct dirent *, readdir, (DIR * dir))
+{
+    return is_refused("readdir") ? NULL : __real_readdir(dir);
+}
+
+/* One byte at a time. */
+INSTEAD(ssize_t, write, (int fd, const void *bytes, size_t len))
+{
+    return is_refused("write") ? -1 : __real_write(fd, bytes, len != 0);
+}
+
+static ino_t mount_point; /* this directory seems to be on another device */
+
+INSTEAD(int, fstat, (int fd, struct stat *st))
+{
+    int rc = __real_fstat(fd, st);
+    if (!rc && st->st_ino == mount_point) st->st_dev++;
+    return rc;
+}
+
+INSTEAD(int, syncfs, (int fd))
+{
+    (void)fd;
+    t.syncs++;
+    return is_refused("syncfs") ? -1 : 0;
+}
+
+static void a_failed_call_fails_its_file_unless_it_is_harmless(void **unused)
+{
+    static const struct {
+        const char *call;
+        int number;
+        const char *failed;
+    } cases[] = {{"fchmod", EIO, "F:a "},       {"fchmod", EPERM, NULL},      {"fchmod", ENOTSUP, NULL},
+                 {"fchmod", ENOSYS, NULL},      {"futimens", EIO, "F:a "},    {"write", EIO, "F:a "},
+                 {"write", EINTR, NULL},        {"renameat", EINVAL, "F:a "}, {"utimensat", EIO, "F:link "},
+                 {"symlinkat", EIO, "F:link "}, {"mkdirat", EIO, "F:d/b "},   {"unlinkat", EIO, "F:old "},
+                 {"unlinkat", ENOENT, NULL},    {"readdir", EIO, "F:out "},   {"fstatat", EIO, "F:"},
+                 {"flock", ENOLCK, NULL}};
+    const struct path out = sub(&rig.dir, "out");
+    (void)unused;
+    put("in/a", "new");
+    put("in/d/b", "b");
+    assert_int_equal(symlink("a", "in/link"), 0);
+    RIG_OK(up("in", "dsdn://test"));
+    t.options.deletes = true;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const char *failed = cases[i].failed;
+        scratch_remove(&out);
+        put("out/a", "older");
+        put("out/old", "");
+        fail_named(cases[i].call, cases[i].number);
+        int rc = down("dsdn://test", "out");
+        if (!call_failed() || rc != (failed ? DSDN_E_INCOMPLETE : DSDN_OK))
+            fail_msg("case %zu: %s", i, t.events);
+        assert_true(failed ? strstr(t.events, failed) && status_of("out/old").st_mode
+                           : !strcmp(content("out/a"), "new"));
+    }
+    fail_named("fstatat", ENOENT);
+    assert_int_equal(up("in/d", "dsdn://test/d"), DSDN_E_USAGE); /* its only file has vanished */
+    assert_string_equal(t.events, "");
+    assert_int_equal(down("dsdn://test", "no/parent"), DSDN_E_NOT_FOUND);
+    assert_int_equal(down("dsdn://test", "in/a"), DSDN_E_IO);
+}
+
+static void each_file_system_is_synced_before_and_after_naming(void **unused)
+{
+    (void)unused;
+    put("in/a", "a");
+    put("in/d/b", "b");
+    put("in/e", "e");
+    put("out/d/b", "");
+    RIG_OK(up("in", "dsdn://test"));
+    mount_point = status_of("out/d").st_ino;
+    for (unsigned n = 1; n <= 2; n++) {
+        fail_named("syncfs", EIO);
+        failing.left = n;
+        assert_int_equal(down("dsdn://test", "out"), DSDN_E_IO);
+        assert_string_equal(t.events, n == 1 ? "" : "D:a ");
+    }
+    put("out/a", "");
+    t.syncs = 0;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(t.syncs, 3 * 2);
+    mount_point = 0;
+}
+
+static void move_sources_away(void)
+{
+    assert_true(!rename("in/d", "moved") && !unlink("in/link"));
+}
+
+static void what_vanishes_after_the_scan_fails_and_is_not_made_again(void **unused)
+{
+    (void)unused;
+    put("in/d/a", "a");
+    assert_int_equal(symlink("a", "in/link"), 0);
+    t.on_fund = move_sources_away;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_string_equal(t.events, "F:d/a F:link ");
+    assert_int_equal(count_entries("in"), 0);
+    assert_int_equal(up("none", "dsdn://test"), DSDN_E_NOT_FOUND);
+    assert_int_equal(mkfifo("pipe", 0600), 0);
+    assert_int_equal(up("pipe", "dsdn://test"), DSDN_E_USAGE);
+}
+
+static void a_path_has_1024_bytes_and_a_links_target_is_a_path(void **unused)
+{
+    char path[1100] = "in/", address[1100], target[PATH_MAX + 1] = "";
+    struct folder_place place;
+    (void)unused;
+    for (size_t i = 0; i < 1025; i++) path[3 + i] = i % 250 == 249 ? '/' : 'a';
+    put(path, "");
+    path[3 + 1024] = 0;
+    put(path, "");
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_true(t.f.totals.copied == 1 && t.f.totals.failed == 1);
+    (void)snprintf(address, sizeof address, "dsdn://test/%.1024s", path + 3);
+    assert_int_equal(strlen(list(address, false)), 24 + 1);
+    assert_string_equal(list("dsdn://test/none", false), "");
+
+    memset(target, 'a', PATH_MAX);
+    for (size_t i = 0; i < 2; i++) {
+        struct bucket_entry *e;
+        const struct dsdn_view bytes = {(const uint8_t *)(i ? "a\0b" : target), i ? 3 : PATH_MAX};
+        RIG_OK(begin("dsdn://test", 0, &place));
+        RIG_OK(folder_send_bytes(&t.f, bytes, "link", &place, &t.bucket, &rig.error));
+        RIG_OK(folder_entry(&t.f, &place, "link", &e, &rig.error));
+        assert_int_equal(end(&place, folder_fetch_link(&t.f, &place, e, AT_FDCWD, "link", &rig.error)),
+                         DSDN_E_MALFORMED);
+        free(e);
+    }
+}
+
+static void an_obstacle_in_a_subfolder_is_deleted_first(void **unused)
+{
+    (void)unused;
+    put("in/d/e/a", "a");
+    assert_int_equal(mkdir("in/void", 0755), 0);
+    RIG_OK(up("in", "dsdn://test"));
+    put("out/d/e", "a file");
+    t.options.deletes = t.options.checksum = true;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(t.events, "X:d/e D:void/ D:d/e/a ");
+    t.options.type = "text/plain";
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "U:d/e/a ");
+}
+
+static int fail_to_rewind(void *self, struct bucket **bucket, ERROR)
+{
+    (void)self, (void)bucket;
+    return dsdn_fail(why, DSDN_E_INCOMPLETE, "no history");
+}
+
+static void a_public_key_is_written_to_a_descriptor_or_a_readable_file(void **unused)
+{
+    struct folder_place place;
+    const int fd = open("stream", O_WRONLY | O_CREAT, 0600);
+    (void)unused;
+    put("in/a", "hello");
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(begin("dsdn://test/a", 0, &place));
+    RIG_OK(folder_get(&t.f, &place, 1, 3, "part", -1, &rig.error));
+    assert_int_equal(status_of("part").st_mode & 0777, 0644);
+    for (int i = 0; i < 2; i++, t.f.options.dry_run = true)
+        RIG_OK(folder_get(&t.f, &place, 1, 3, NULL, fd, &rig.error));
+    assert_string_equal(content("stream"), "ell");
+    RIG_OK(end(&place, folder_share(&t.f, &place, rig.key.public_key, &rig.error)));
+    t.f.host.rewind = fail_to_rewind;
+    assert_int_equal(end(&place, folder_resolve(&t.f, "dsdn://test", 0, &place, &rig.error)),
+                     DSDN_E_INCOMPLETE);
+    close(fd);
+}
+
+static void refuse_payment(void)
+{
+    fail_msg("nothing may be paid");
+}
+
+static void nothing_is_paid_for_excluded_files_or_another_writers_bucket(void **unused)
+{
+    struct folder_place place;
+    (void)unused;
+    put("in/a", "a");
+    t.bucket.exclusive = true;
+    open_test_bucket();
+    RIG_OK(up("in", "dsdn://test")); /* it is empty, so it is nobody's */
+    RIG_OK(up("in", "dsdn://test/" BUCKET_CONFLICTS));
+    RIG_OK(down("dsdn://test/" BUCKET_CONFLICTS, "out"));
+    assert_string_equal(t.events, "D:a ");
+    t.on_fund = refuse_payment;
+    t.options.excludes = (const char *[]){"", "b"};
+    t.options.exclude_cnt = 2;
+    RIG_OK(begin("dsdn://test", 0, &place));
+    RIG_OK(end(&place, folder_send(&t.f, &(struct folder_source){"in/a", "b", -1}, 1, &place, &t.bucket,
+                                   &rig.error)));
+    rig.sides[1].options.claims = true;
+    rig_put(side_start(1)->bucket, "theirs", "");
+    side_flush(&rig.sides[1]);
+    assert_int_equal(up("in", "dsdn://test/d"), DSDN_E_LOCKED);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_failed_call_fails_its_file_unless_it_is_harmless),
+        TEST(each_file_system_is_synced_before_and_after_naming),
+        TEST(what_vanishes_after_the_scan_fails_and_is_not_made_again),
+        TEST(a_path_has_1024_bytes_and_a_links_target_is_a_path),
+        TEST(an_obstacle_in_a_subfolder_is_deleted_first),
+        TEST(a_public_key_is_written_to_a_descriptor_or_a_readable_file),
+        TEST(nothing_is_paid_for_excluded_files_or_another_writers_bucket),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
