@@ -241,6 +241,13 @@ static void a_car_file_with_a_large_block_passes_the_standard_streams(void **unu
     int rc = export_to("-");
     assert_true(dup2(output, STDOUT_FILENO) >= 0 && !close(output) && !rc);
     assert_file("out.car", large, sizeof large);
+
+    fd = open("/dev/full", O_WRONLY);
+    const int saved = dup(STDOUT_FILENO);
+    assert_true(dup2(fd, STDOUT_FILENO) >= 0 && !close(fd));
+    rc = export_to("-");
+    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && !close(saved));
+    assert_true(rc && strstr(rig.error.message, "writing standard output"));
 }
 
 static void an_export_that_cannot_be_written_fails(void **unused)

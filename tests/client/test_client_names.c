@@ -210,6 +210,7 @@ static void several_versions_are_deleted_only_together_and_oldest_first(void **u
         {NULL, "d", false, false, DSDN_OK, "4", "", 0},
         {NULL, "d", false, false, DSDN_E_NOT_FOUND, "", "", 0},
         {NULL, "5", false, false, DSDN_OK, "5", "", 0},
+        {NULL, "/", true, false, DSDN_E_NOT_FOUND, "", "", 0},
         {NULL, NULL, false, false, DSDN_E_USAGE, "", "", 0},
         {"?.a.!.", "a", true, false, DSDN_E_INTERRUPTED, "", "", 0},
         {NULL, "2", false, false, DSDN_OK, "2", "", 1},
@@ -275,6 +276,39 @@ static void a_private_file_is_stored_again_if_anything_differs(void **unused)
     assert_int_equal(rig.submitted_cnt, 0);
 }
 
+static void note_state(void *self, const struct dsdn_entry *entry)
+{
+    ((enum dsdn_entry_state *)self)[entry->object[3] & 7] = entry->state;
+}
+
+static void a_listing_is_unsure_of_what_is_older_than_an_unreadable_version(void **unused)
+{
+    enum dsdn_entry_state states[5] = {0};
+    (void)unused;
+    open_with("a.?.a.a.");
+    assert_int_equal(dsdn_list_files(rig.client, NULL, note_state, states, no_error()), DSDN_E_INCOMPLETE);
+    assert_true(states[0] == DSDN_ENTRY_UNKNOWN && states[2] == DSDN_ENTRY_OLD &&
+                states[3] == DSDN_ENTRY_CURRENT);
+    open_with("!.a.");
+    assert_int_equal(dsdn_list_files(rig.client, NULL, on_ambiguous, NULL, no_error()), DSDN_E_INTERRUPTED);
+    assert_string_equal(t.ambiguous, "");
+}
+
+static void a_name_as_long_as_an_id_is_still_a_name(void **unused)
+{
+    char name[65] = "";
+    struct dsdn_delete_options o = {.struct_size = sizeof o, .file = name};
+    (void)unused;
+    memset(name, 'x', 64);
+    for (int i = 0; i < 2; i++) {
+        open_with(i ? "a.a." : "");
+        assert_int_equal(resolve(name), FAILED(NOT_FOUND));
+        assert_int_equal(dsdn_delete_file(rig.client, &o, no_error()), DSDN_E_NOT_FOUND);
+    }
+    o.file = "a";
+    fails(USAGE, "nothing was deleted", dsdn_delete_file(rig.client, &o, no_error()));
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, rig_end)
 
 int main(void)
@@ -286,6 +320,8 @@ int main(void)
         TEST(an_unfinished_or_simultaneous_version_is_not_older),
         TEST(several_versions_are_deleted_only_together_and_oldest_first),
         TEST(a_private_file_is_stored_again_if_anything_differs),
+        TEST(a_listing_is_unsure_of_what_is_older_than_an_unreadable_version),
+        TEST(a_name_as_long_as_an_id_is_still_a_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

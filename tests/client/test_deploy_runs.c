@@ -229,6 +229,9 @@ static void only_low_priority_waits_for_a_processor(void **state)
     nodes.workload_rc = DSDN_E_IO;
     assert_int_equal(exec(NULL), DSDN_E_IO);
     nodes.worker.memory_mb = 256;
+    nodes.worker.on_ring = false;
+    assert_int_equal(exec(NULL), DSDN_E_IO);
+    nodes.worker.on_ring = true;
     nodes.free_at_ms = rig.now_ms + 2000;
     w.notices[DSDN_NOTICE_INFO] = 0;
     assert_int_equal(exec(NULL), DSDN_E_IO);
@@ -403,6 +406,10 @@ static void following_a_log_outlasts_a_restart_of_the_gateway(void **state)
     expect_log(DSDN_OK, "1\n");
     response = (struct response){403, "{\"message\":\"no\"}", .query = ""};
     expect_log(DSDN_E_IO, "gateway.invalid:81 answered 403: no");
+    response.body = "<html>";
+    expect_log(DSDN_E_IO, "answered 403");
+    response = (struct response){200, "", .query = ""};
+    expect_log(DSDN_OK, "");
     RIG_OK(deploy_logs(&w.client, &w.options, &tail, &log, &len, &rig.error));
     const uint64_t begun = rig.now_ms;
     for (size_t i = 0; i < COUNT(steps); i++) {
@@ -426,6 +433,8 @@ static struct {
     int idle, socket;
     char host[64], reply[2048];
     bool uses_old_host;
+    const char *request; /* NULL: for the first page */
+    uint16_t port;
 } browser;
 
 INSTEAD(int, dsdn_carry_fd, (const struct dsdn_carry *carrier))
@@ -457,7 +466,8 @@ static void request_page(void *self, const char *url)
     if (!browser.uses_old_host) assert_int_equal(sscanf(url, "http://%63[^/]", browser.host), 1);
     assert_int_equal(strspn(browser.host, "0123456789abcdef"), 32);
     assert_int_equal(connect(browser.socket, (const struct sockaddr *)&address, sizeof address), 0);
-    dprintf(browser.socket, "GET / HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n", browser.host);
+    dprintf(browser.socket, "%s%s\r\nConnection: close\r\n\r\n",
+            browser.request ? browser.request : "GET / HTTP/1.1\r\nHost: ", browser.host);
     w.on_turn = read_reply;
 }
 
@@ -467,7 +477,7 @@ static int browse(bool uses_old_host)
     browser.idle = eventfd(0, 0);
     browser.socket = socket(AF_INET, SOCK_STREAM, 0);
     memset(browser.reply, 0, sizeof browser.reply);
-    int rc = deploy_serve(&w.client, &w.options, 0, request_page, &rig.error);
+    int rc = deploy_serve(&w.client, &w.options, browser.port, request_page, &rig.error);
     close(browser.idle);
     close(browser.socket);
     w.on_turn = NULL;
@@ -497,6 +507,50 @@ static void a_private_site_is_served_only_under_its_newest_token(void **state)
     assert_has(browser.reply, "HTTP/1.1 403");
 }
 
+static void the_local_server_needs_a_host_and_its_own_port(void **unused)
+{
+    static const char *const refused[] = {"GET / HTTP/1.0\r\nReferer: ", "GET / HTTP/1.1\r\nHost: a@",
+                                          "GET /api/a HTTP/1.1\r\nHost: a"};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof address;
+    (void)unused;
+    RIG_OK(deploy(""));
+    for (size_t i = 0; i < COUNT(refused); i++) {
+        browser.request = refused[i];
+        RIG_OK(browse(false));
+        assert_has(browser.reply, "this site is private");
+    }
+    browser.request = NULL;
+    int taken = socket(AF_INET, SOCK_STREAM, 0);
+    assert_false(bind(taken, (struct sockaddr *)&address, len) || listen(taken, 1) ||
+                 getsockname(taken, (struct sockaddr *)&address, &len));
+    browser.port = ntohs(address.sin_port);
+    assert_int_not_equal(browse(false), DSDN_OK);
+    assert_string_equal(browser.reply, "");
+    browser.port = 0;
+    close(taken);
+}
+
+static void only_a_handler_has_a_log_to_follow(void **unused)
+{
+    struct deploy_tail tail = {.open = false};
+    uint8_t *log;
+    size_t len;
+    (void)unused;
+    w.options.is_public = true;
+    w.options.gateway = NULL;
+    RIG_OK(deploy("type: batch"));
+    RIG_OK(deploy_logs(&w.client, &w.options, &tail, &log, &len, &rig.error));
+    assert_true(!tail.open && len == 4);
+    free(log);
+    assert_int_equal(unlink("p/index.html"), 0);
+    RIG_OK(deploy("type: web_app"));
+    assert_string_equal(list("dsdn://test", true), ".dsdn/deploy.json .dsdn/handler.wasm ");
+    RIG_OK(deploy_logs(&w.client, &w.options, &tail, &log, &len, &rig.error));
+    assert_string_equal(tail.gateway, DEPLOY_GATEWAY);
+    deploy_tail_close(&tail);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -509,6 +563,8 @@ int main(void)
         TEST(a_short_name_means_the_deployment_before_a_workload),
         TEST(following_a_log_outlasts_a_restart_of_the_gateway),
         TEST(a_private_site_is_served_only_under_its_newest_token),
+        TEST(the_local_server_needs_a_host_and_its_own_port),
+        TEST(only_a_handler_has_a_log_to_follow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -711,7 +711,7 @@ static unsigned terminals; /* a bit for each descriptor */
 
 INSTEAD(int, isatty, (int fd))
 {
-    return terminals >> fd & 1;
+    return (terminals >> fd & 1) != 0;
 }
 
 static void a_terminal_is_asked_for_consent(void **unused)

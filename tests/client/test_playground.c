@@ -1,5 +1,5 @@
 /* link: dsdn_playground --wrap=setrlimit --wrap=dsdn_open --wrap=dsdn_close --wrap=project_compile
-   --wrap=dsdn_run_workload --wrap=dsdn_get_result --wrap=follower_state */
+   --wrap=dsdn_run_workload --wrap=dsdn_get_result --wrap=follower_state --wrap=dsdn_poll */
 /* The playground's server (docs/reference/devnet.md).  A script replaces dsdn-replay, and stubs the compilers
  * and the network. */
 #include "tests/support/scratch.h"
@@ -7,6 +7,7 @@
 #include "client/deploy/project.h"
 #include "client/playground/task.h"
 #include "client/result.h"
+#include "tests/support/chain_util.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/http_client.h"
 
@@ -156,6 +157,7 @@ static void only_its_own_page_is_admitted(void **unused)
                  {"GET /" HOST "\r\nOrigin: http://localhost:#0", 403, "WRONG_ORIGIN"},
                  {"GET /api/log" HOST, 403, "WRONG_TOKEN"},
                  {"POST /api/stop" OWNER "0", 403, "WRONG_TOKEN"},
+                 {"POST /api/stop" HOST "\r\nAuthorization: Bearer", 403, "WRONG_TOKEN"},
                  {"GET /api/setup" OWNER, 200, "\"verifier\":false"},
                  {"GET /verifier/index.js" HOST, 404, "no verifier"}};
     (void)unused;
@@ -165,6 +167,10 @@ static void only_its_own_page_is_admitted(void **unused)
     spew_private(sub(&dir, "verifier/dist/verifier.wasm").text, "module");
     check("GET /api/setup" OWNER, "", 200, "\"verifier\":true");
     check("GET /verifier/verifier.wasm" HOST, "", 200, "application/wasm");
+    spew_private(sub(&dir, "verifier/dist/index.js").text, "script");
+    check("GET /verifier/index.js" HOST, "", 200, "text/javascript");
+    assert_int_equal(truncate(sub(&dir, "verifier/dist/index.js").text, (16 << 20) + 1), 0);
+    check("GET /verifier/index.js" HOST, "", 404, "no verifier");
     token[31] = 'x';
     check("GET /api/setup" OWNER, "", 403, "WRONG_TOKEN");
 }
@@ -250,11 +256,19 @@ INSTEAD(int, dsdn_get_result,
     return DSDN_OK;
 }
 
-/* The task ends where it would look for the receipt. */
+/* The workload has already left the log, so there is no receipt to wait for. */
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 {
+    static struct chain chain;
     (void)f;
-    _exit(0);
+    chain_open(&chain, &(struct chain_options){.version = 5});
+    return chain_state(&chain);
+}
+
+INSTEAD(int, dsdn_poll, (struct dsdn * a, uint32_t wait_ms, ERROR))
+{
+    (void)a, (void)wait_ms, (void)why;
+    _exit(1);
 }
 
 static void a_run_has_limits_and_reports_its_stages(void **unused)
@@ -271,6 +285,7 @@ static void a_run_has_limits_and_reports_its_stages(void **unused)
         {"rust", "", 0, 0, 0, 200, "Cargo.toml main.rs 0\"}\n{\"error\":"},
         {"c", "", 1, 262144, 64, 200, "input=262144 arguments=64 steps=1000000000\",\"workload\":\"0707"},
         {"c", "long", 1, 0, 0, 200, " y\""},
+        {"c", "", 1, 0, 0, 200, "\n{\"workload\":{"},
         {"c", "slow", 1, 0, 0, 200, "time limit"},
         {"c", "", 262145, 0, 0, 413, "TOO_LARGE"},
         {"c", "", 1, 262145, 0, 413, "TOO_LARGE"},
@@ -282,6 +297,7 @@ static void a_run_has_limits_and_reports_its_stages(void **unused)
         "{\"language\":\"c\",\"input\":\"\",\"arguments\":[]}",
         "{\"language\":\"c\",\"source\":\"\",\"arguments\":[]}",
         "{\"language\":\"c\",\"source\":\"\",\"input\":\"\"}",
+        "{\"language\":\"c\",\"source\":\"\",\"input\":\"\",\"arguments\":1}",
         "{\"language\":\"c\",\"source\":\"\",\"input\":\"\",\"arguments\":[1]}"};
     static char body[TASK_TEXT_MAX + 1024];
     (void)unused;

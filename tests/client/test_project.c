@@ -7,6 +7,7 @@
 
 #include "client/deploy/project.h"
 #include "client/deploy/store.h"
+#include "client/deploy/template.h"
 #include "client/deploy/tool.h"
 #include "roles/work/queries.h"
 #include "sinks/handler/handlers.h"
@@ -571,6 +572,16 @@ static void each_language_is_built_by_its_tool(void **state)
         assert_null(strstr(notices, "target-libdir"));
         project_close(&p);
     }
+    assert_false(unlink("go.mod") || setenv("RUSTC", "", 1) || setenv("WASI_SDK_PATH", "", 1));
+    put_tool("../bin/rustc", "");
+    for (int i = 0; i < 2; i++, unsetenv("RUSTC")) {
+        assert_int_equal(look(true), DSDN_E_NOT_FOUND);
+        assert_says(error.message, "rustup target add");
+    }
+    assert_int_equal(unlink("Cargo.toml"), 0);
+    put_tool("../bin/clang", "printf built >$5");
+    assert_int_not_equal(look(true), 0);
+    assert_says(notices, "-lm --sysroot=/usr.");
     put("package.json", "{\"scripts\":{\"build\":\"vite\"}}");
     put_tool("../bin/npm", "exit 4");
     for (int installed = 0; installed < 2; installed++) {
@@ -645,6 +656,45 @@ static void a_project_must_be_a_readable_folder(void **state)
     assert_int_equal(look(false), DSDN_E_TOO_LARGE);
 }
 
+static void a_link_among_the_pages_does_not_reveal_a_hidden_file(void **unused)
+{
+    (void)unused;
+    put("package.json", "{\"scripts\":{\"build\":1}}");
+    put("public/index.html", "");
+    put(".hidden/password", "");
+    assert_int_equal(symlink("../.hidden/password", "public/a"), 0);
+    assert_int_equal(look(true), 0);
+    assert_string_equal(keys, "index.html");
+}
+
+const struct template_file template_files[] = {
+    {"web-app/dsdn.yaml", "type: web_app"}, {"web-app/main.c", ""}, {NULL, NULL}};
+
+static int note_file(char *path, const char *text, struct dsdn_error *why)
+{
+    (void)text, (void)why;
+    on_notice(NULL, DSDN_NOTICE_INFO, path);
+    return DSDN_OK;
+}
+
+static void a_template_needs_its_exact_name_and_a_usable_folder(void **unused)
+{
+    static const char *const refused[][3] = {{"web-app", "", "is empty"},
+                                             {"web-app/dsdn.yaml", "a", "no template"},
+                                             {"web", "a", "no template"},
+                                             {"web-app", "file/a", "file/a"},
+                                             {"web-app", "file", "Not a directory"}};
+    (void)unused;
+    put("file", "");
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        assert_int_not_equal(template_write(refused[i][0], refused[i][1], note_file, &error), 0);
+        assert_says(error.message, refused[i][2]);
+    }
+    assert_string_equal(notices, "");
+    assert_int_equal(template_write("web-app", ".", note_file, &error), 0);
+    assert_true(*notices && !look(false) && detected == INTENT_WEB_APP);
+}
+
 int main(void)
 {
 #define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter, leave)
@@ -654,6 +704,8 @@ int main(void)
                                        cmocka_unit_test(mistakes_are_named),
                                        cmocka_unit_test(records),
                                        cmocka_unit_test(site_urls),
+                                       IN_FOLDER(a_link_among_the_pages_does_not_reveal_a_hidden_file),
+                                       IN_FOLDER(a_template_needs_its_exact_name_and_a_usable_folder),
                                        IN_FOLDER(a_project_must_be_a_readable_folder),
                                        IN_FOLDER(detection),
                                        IN_FOLDER(what_is_left_out),

@@ -1,4 +1,4 @@
-/* link: --wrap=dsdn_power_room */
+/* link: --wrap=dsdn_power_room --wrap=account_delegations */
 /* The wallet's previews against what the reducers then do, and its statements against a log. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -45,6 +45,19 @@ static const char *address(int person)
 {
     static char text[PEOPLE][ADDRESS_TEXT_LEN];
     return address_text(key(person), text[person]);
+}
+
+static bool loses_elsewhere; /* a second delegation loses twice what the first one earns */
+
+INSTEAD(uint32_t, account_delegations,
+        (const struct dsdn_state *s, const uint8_t owner[32],
+         struct account_delegation list[DSDN_DELEGATIONS_MAX]))
+{
+    static const struct dsdn_row_delegation other = {.validator = {1}};
+    uint32_t cnt = __real_account_delegations(s, owner, list);
+    if (cnt && loses_elsewhere)
+        list[cnt++] = (struct account_delegation){.row = &other, .rewards = -2 * list->rewards};
+    return cnt;
 }
 
 static void open_network(uint8_t version)
@@ -304,6 +317,16 @@ static void names_stay_text(void **unused)
     assert_true(m.cnt >= 3);
     for (size_t i = 0; i < m.cnt; i++) sum += m.lines[i].units;
     assert_int_equal(sum, list[0].value - 100 * TOKEN);
+    free(m.lines);
+
+    m = (struct statement){.type = STATEMENT_REWARDS};
+    memcpy(m.owner, key(ALICE), 32);
+    loses_elsewhere = true;
+    assert_false(statement_month(&m, "1970-01", 0, NULL) || wallet_statement(&log, &m, NULL));
+    loses_elsewhere = false;
+    uint64_t sums[STATEMENT_KINDS] = {0};
+    for (size_t i = 0; i < m.cnt; i++) sums[m.lines[i].kind] += m.lines[i].units;
+    assert_true(sums[STATEMENT_REWARD] == sum && sums[STATEMENT_LOSS] == 2 * sum);
     free(m.lines);
 }
 

@@ -19,6 +19,11 @@ int __wrap_sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct d
     const char *home = call->options.home;
     (void)client;
     if (strcmp(home, "later") == 0) return SDK_LATER;
+    if (strcmp(home, "waits") == 0) { /* is interrupted just before it is parked */
+        call->since_ms = 1;
+        dsdn_sdk_interrupt(call);
+        return SDK_LATER;
+    }
     sdk_callbacks(call->sdk, &host);
     sdk_stage(call, "uploading", 10, 90);
     host.progress(host.self, &(struct dsdn_progress){.done = 50, .total = 100, .text = "half"});
@@ -64,6 +69,7 @@ static void test_misuse(void **state)
     (void)state;
     ends(dsdn_sdk_balance(sdk, NULL), DSDN_E_USAGE, "the handle is not connected");
     ends(dsdn_sdk_upload(sdk, "{\"name\":\"a\"}", NULL, 1), DSDN_E_USAGE, "the bytes are NULL");
+    ends(dsdn_sdk_upload(sdk, "{\"name\":\"a\"}", "a", 1), DSDN_E_USAGE, "not connected");
     ends(dsdn_sdk_connect(sdk, "{\"hoem\":1}"), DSDN_E_USAGE, "\"suggestion_id\":");
     dsdn_sdk_close(sdk);
 }
@@ -76,6 +82,7 @@ static void test_progress_and_interruption(void **state)
     dsdn_sdk_call *third = dsdn_sdk_start(sdk, "connect", "{\"home\":\"third\"}", NULL, 0);
     (void)state;
     assert_int_equal(dsdn_sdk_poll(running, 5), DSDN_SDK_RUNNING);
+    assert_int_equal(dsdn_sdk_poll(running, 0), DSDN_SDK_RUNNING);
     assert_null(dsdn_sdk_json(running));
     assert_non_null(strstr(dsdn_sdk_progress(running), "{\"stage\":\"uploading\",\"percent\":50,\"done\":0,\"total\":7,"));
     dsdn_sdk_interrupt(second);
@@ -84,6 +91,7 @@ static void test_progress_and_interruption(void **state)
     dsdn_sdk_interrupt(running);
     ends(running, DSDN_E_INTERRUPTED, "\"warnings\":[\"a \\\"warning\\\"\"]");
     ends(third, DSDN_E_NOT_FOUND, "third");
+    ends(dsdn_sdk_connect(sdk, "{\"home\":\"waits\"}"), DSDN_E_INTERRUPTED, "the workload continues");
     dsdn_sdk_free(start_blocking(sdk));
     dsdn_sdk_close(sdk);
 }

@@ -5,7 +5,8 @@
  --wrap=dsdn_engine_apply --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up
  --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync
  --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=sdk_load_isal */
 /* What the SDK passes on to the client, and what it makes of the results (docs/reference/sdk.md). */
 #include "tests/support/client_rig.h"
 
@@ -136,6 +137,13 @@ INSTEAD(void, deploy_describe, (const struct deployment *d, struct dsdn_text *t)
 }
 
 /* The client is on the rig's network, whatever it is asked to join. */
+/* This program may export gf_mul, which leads to RTLD_DEEPBIND, and AddressSanitizer forbids that. */
+INSTEAD(int, sdk_load_isal, (ERROR))
+{
+    (void)why;
+    return DSDN_OK;
+}
+
 INSTEAD(int, dsdn_open, (const struct dsdn_options *options, struct dsdn **client, ERROR))
 {
     const struct path genesis = sub(&rig.home, "genesis.json");
