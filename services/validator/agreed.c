@@ -65,7 +65,10 @@ static int keys_write(const struct validator_options *o, const char *name, const
 {
     char path[4096], text[VALIDATOR_MEMBERS * LINE + 1];
     path_of(o, name, path);
-    if (!cnt) return unlink(path) == 0 || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot remove %s", path);
+    if (!cnt) {
+        if (unlink(path) == 0) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
+        return errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot remove %s", path);
+    }
     for (uint32_t i = 0; i < cnt; i++) {
         dsdn_hex_encode(keys + 32 * (size_t)i, 32, text + i * (size_t)LINE);
         text[i * (size_t)LINE + LINE - 1] = '\n';

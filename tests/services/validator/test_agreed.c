@@ -1,7 +1,9 @@
+/* link: --wrap=dsdn_io_sync_parent */
 /* An operator agrees to a quorum set as a whole: a part of it, or more, he never saw. */
 #include "tests/support/scratch.h"
 
 #include "services/validator/private.h"
+#include "tests/support/fail_call.h"
 
 static void agreed_to_all_or_none(void **state)
 {
@@ -50,8 +52,44 @@ static void named_twice(void **state)
     scratch_remove(&dir);
 }
 
+INSTEAD(int, dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR))
+{
+    return (void)io, access(path, F_OK) == 0 ? DSDN_OK : call_fails(strrchr(path, '/'), why);
+}
+
+/* Otherwise a power cut could bring the approval back. */
+static void a_withdrawal_is_synced(void **state)
+{
+    struct path dir = scratch_make();
+    struct validator_options o = {.host.data = dir.text};
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        const char *name = i ? "/heir" : "/agreed";
+        spew_private(sub(&dir, name).text, "");
+        fail_named(name, DSDN_E_IO);
+        assert_int_equal(validator_agree(&o, NULL), DSDN_E_IO);
+    }
+    assert_true(!mkdir(sub(&dir, "heir").text, 0700) && validator_agree(&o, NULL));
+    scratch_remove(&dir);
+}
+
+static void a_damaged_file_names_no_heir(void **state)
+{
+    struct path dir = scratch_make();
+    struct validator_options o = {.host.data = dir.text};
+    uint8_t text[65], key[32];
+    (void)state;
+    for (size_t len = 64; len <= 65; len++) {
+        spew(sub(&dir, "heir").text, memset(text, len == 64 ? '1' : 'g', len), len);
+        assert_false(heir_agreed(&o, key));
+    }
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(agreed_to_all_or_none), cmocka_unit_test(an_heir), cmocka_unit_test(named_twice)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(agreed_to_all_or_none), cmocka_unit_test(an_heir), cmocka_unit_test(named_twice),
+        cmocka_unit_test(a_withdrawal_is_synced), cmocka_unit_test(a_damaged_file_names_no_heir)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
