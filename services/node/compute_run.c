@@ -260,6 +260,9 @@ int node_compute(const struct node_options *options, const char *folder, const u
         program.run_ns = order.steps_max;
         rc = finish_program(folder, &order, &program, &said, error);
     }
+    /* The folder itself is new.  A benchmark is timed, and can be computed again from its seed. */
+    if (!rc && !question.hi && order.kind != COMPUTE_BENCHMARK)
+        rc = dsdn_io_sync_parent(&dsdn_io_system, folder, error);
     if (!rc && !question.hi) rc = compute_say(folder, &said, error);
     dsdn_program_end(&program);
     dsdn_workload_end(&w);
