@@ -188,9 +188,13 @@ static int write_address(const struct node_service *p, struct dsdn_error *error)
 {
     char path[4096], url[300];
     int rc = node_path(p->options, "http", path, error);
-    const char *address = p->local ? "127.0.0.1:" : p->options->http;
-    int len = snprintf(url, sizeof url, "http://%.*s:%u", (int)(strrchr(address, ':') - address), address,
-                       dsdn_server_port(p->local ? p->local : p->host.server));
+    const char *address =
+        p->local || strncmp(p->options->http, "*:", 2) == 0 ? "127.0.0.1:" : p->options->http;
+    const char *colon = strrchr(address, ':');
+    bool brackets = strchr(address, ':') != colon && *address != '['; /* an IPv6 address in a URL */
+    int len =
+        snprintf(url, sizeof url, brackets ? "http://[%.*s]:%u" : "http://%.*s:%u", (int)(colon - address),
+                 address, dsdn_server_port(p->local ? p->local : p->host.server));
     return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, error);
 }
 
