@@ -1,9 +1,13 @@
-/* link: --wrap=workers_add --wrap=dsdn_primary_prove --wrap=dsdn_store_open --wrap=dsdn_store_read --wrap=dsdn_archive_finish */
-/* The job that writes the proof of an outage: which batches the file has, and what a failed or killed attempt leaves behind. */
+/* link: --wrap=workers_add --wrap=dsdn_primary_prove --wrap=dsdn_store_open --wrap=dsdn_store_read
+ * --wrap=dsdn_archive_finish --wrap=dsdn_store_source --wrap=quorum_set_next --wrap=dsdn_archive_append_blob
+ */
+/* The job that writes the proof of an outage: which batches the file has, and what a failed or killed attempt
+ * leaves behind. */
 #include "adapters/primary_proof.h"
 #include "roles/dsdn.h"
 #include "roles/fixture/fixture.h"
 #include "services/coordinator/coordinator.h"
+#include "services/host/quorum_set.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
@@ -15,6 +19,7 @@ static struct dsdn_buffer buffers[BATCHES];
 static struct dsdn_record records[BATCHES];
 static struct work_item *job;
 static struct path dir, file;
+static uint32_t signing_set;
 
 INSTEAD(void, workers_add, (struct workers * w, enum work_kind kind, struct work_item *item))
 {
@@ -26,7 +31,7 @@ INSTEAD(int, dsdn_primary_prove, (const struct dsdn_primary_span *heights, struc
 {
     (void)archive;
     assert_true(heights->from == span.from && heights->to == span.to && dsdn_equal32(heights->to_hash, span.hash));
-    *set = 0;
+    *set = signing_set;
     return atomic_load(heights->stop) ? DSDN_E_INTERRUPTED : call_fails("prove", why);
 }
 
@@ -118,9 +123,58 @@ static void a_failed_attempt_leaves_no_file(void **state)
     expect_only_the_proof();
 }
 
+static uint32_t bundles_seen, declarations;
+static struct dsdn_bundle declaring;
+
+INSTEAD(int, dsdn_store_source, (struct dsdn_store * store, struct dsdn_source **out, ERROR))
+{
+    (void)store;
+    return dsdn_fixture_source_open(&dsdn_catalogue, DSDN_SOURCE_DIR "/replay-fixtures/v4-delegation", out,
+                                    why);
+}
+
+/* Every second bundle declares a set. */
+INSTEAD(bool, quorum_set_next,
+        (struct quorum_set * set, const struct dsdn_genesis *genesis, const struct dsdn_bundle *bundle))
+{
+    (void)genesis;
+    declaring = *bundle;
+    return ++bundles_seen % 2 == 0 && ++set->id;
+}
+
+INSTEAD(int, dsdn_archive_append_blob,
+        (struct dsdn_archive_writer * w, enum dsdn_archive_kind kind, uint64_t key, const uint8_t *bytes,
+         size_t len, ERROR))
+{
+    (void)w;
+    assert_true(kind == DSDN_ARCHIVE_DECLARATION && key == ++declarations);
+    assert_true(bytes + DSDN_BUNDLE_LEN == declaring.events && len == DSDN_BUNDLE_LEN + declaring.events_len);
+    return call_fails("declaration", why);
+}
+
+static void declarations_are_kept_up_to_the_set_that_signed(void **state)
+{
+    (void)state;
+    signing_set = UINT32_MAX; /* the log ends before that */
+    assert_int_equal(attempt(false), DSDN_OK);
+    uint32_t all = declarations;
+    assert_int_equal(all, bundles_seen / 2);
+    signing_set = 2, declarations = 0;
+    assert_int_equal(attempt(false), DSDN_OK);
+    assert_in_range(declarations, 2, all - 1);
+    declarations = 0;
+    fail_named("declaration", DSDN_E_NO_SPACE);
+    assert_int_equal(attempt(false), DSDN_E_NO_SPACE);
+    signing_set = 0;
+    assert_false(unlink(file.text) || mkdir(file.text, 0700));
+    assert_int_equal(attempt(false), DSDN_E_IO);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {TEST(the_remains_of_a_killed_attempt_are_replaced), TEST(a_failed_attempt_leaves_no_file)};
+    const struct CMUnitTest tests[] = {TEST(the_remains_of_a_killed_attempt_are_replaced),
+                                       TEST(a_failed_attempt_leaves_no_file),
+                                       TEST(declarations_are_kept_up_to_the_set_that_signed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

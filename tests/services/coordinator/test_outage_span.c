@@ -281,10 +281,25 @@ static void files(void **state)
     assert_string_equal(strrchr(path, '/') + 1, names[1]);
 }
 
+static void a_short_record_or_a_log_on_avail_gives_no_proof(void **state)
+{
+    (void)state;
+    begin("bqb");
+    read_to(3);
+    assert_int_equal(truncate(sub(&dir, "outages/seen").text, 10), 0);
+    start();
+    c.genesis.event.da_chain_id = (struct dsdn_view){(const uint8_t *)"avail-1", 7};
+    read_to(3);
+    log_is.durable = 3;
+    assert_false(begins());
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(spans), cmocka_unit_test(one_behind_the_other),
-                                       cmocka_unit_test(tried_again), cmocka_unit_test(files), cmocka_unit_test(read_again)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(spans),       cmocka_unit_test(one_behind_the_other),
+        cmocka_unit_test(tried_again), cmocka_unit_test(files),
+        cmocka_unit_test(read_again),  cmocka_unit_test(a_short_record_or_a_log_on_avail_gives_no_proof)};
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     scratch_remove(&dir);
     return rc;
