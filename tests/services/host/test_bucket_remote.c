@@ -1,9 +1,12 @@
-/* link: --wrap=follower_state --wrap=dsdn_follow_status */
-/* What the real remote answers from the state (services/host/bucket_remote.h).  Upkeep deletes packs by these answers. */
+/* link: --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_rent_expired */
+/* What the real remote answers from the state (services/host/bucket_remote.h).  Upkeep deletes packs by these
+ * answers. */
 #include "services/host/bucket_remote.h"
 
+#include "roles/rent/queries.h"
 #include "roles/storage/chunk.h"
 #include "statemachine/system.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/placement_world.h"
 
 static const struct bucket_id ours = {{1}, "DSDNHEAD-photos"}, sibling = {{1}, "DSDNHEAD-videos"}, theirs = {{2}, "DSDNHEAD-photos"};
@@ -177,6 +180,38 @@ static void a_pack_has_its_copies_and_its_age(void **unused)
     assert_int_equal(pack.declared_ms, 400);
 }
 
+static bool expired;
+
+INSTEAD(bool, dsdn_rent_expired, (const struct dsdn_state *s, const struct dsdn_row_object *o))
+{
+    return expired || __real_dsdn_rent_expired(s, o);
+}
+
+static void a_head_needs_a_root_and_rent(void **unused)
+{
+    struct remote_head head;
+    int cnt = 0;
+    (void)unused;
+    declare(ours.owner, ours.head);
+    for (int i = 0; i < 3; i++) {
+        dsdn_object_edit(&state, 0)->has_manifest = i != 0;
+        expired = i == 1;
+        if (i == 2) dsdn_object_erase(&state, 0);
+        calls->heads(calls->self, ours.owner, count_our_head, &cnt);
+        assert_false(calls->head(calls->self, &ours, &head) || cnt);
+    }
+}
+
+static void only_the_chunk_in_its_slot_is_a_pack(void **unused)
+{
+    uint64_t sum = 0;
+    (void)unused;
+    for (int i = 0; i < 4; i++) dsdn_chunk_edit(&state, declare_pack(&ours, 5))->index = 1;
+    dsdn_chunk_erase(&state, 3);
+    calls->packs(calls->self, &ours, add_pack_id, &sum);
+    assert_int_equal(sum, 5 * BUCKET_SLOTS + 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -185,6 +220,8 @@ int main(void)
         TEST(the_stamp_changes_with_every_answer),
         TEST(heads_and_packs_belong_to_one_owner_and_one_bucket),
         TEST(a_pack_has_its_copies_and_its_age),
+        TEST(a_head_needs_a_root_and_rent),
+        TEST(only_the_chunk_in_its_slot_is_a_pack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,11 @@
+/* link: --wrap=link */
 /* The file that names a machine to the buckets that it writes. */
 #include "tests/support/scratch.h"
 
 #include "services/host/bucket_writer.h"
+#include "tests/support/fail_call.h"
+
+#include <errno.h>
 
 #define ID "000102030405060708090a0b0c0d0e0f"
 
@@ -57,9 +61,38 @@ static void a_directory_keeps_its_writer(void **state)
     scratch_remove(&dir);
 }
 
+static int link_error;
+
+/* With EEXIST, another process has just made the file. */
+INSTEAD(int, link, (const char *from, const char *to))
+{
+    if (link_error == EEXIST) spew_private(to, ID " rival\n");
+    return link_error ? errno = link_error, -1 : __real_link(from, to);
+}
+
+static void the_first_file_stays_and_hard_links_are_optional(void **state)
+{
+    struct bucket_writer writer;
+    (void)state;
+    for (int raced = 0; raced < 2; raced++) {
+        struct path dir = scratch_make();
+        link_error = raced ? EEXIST : EPERM;
+        assert_int_equal(bucket_writer_load(dir.text, &writer, NULL), DSDN_OK);
+        assert_int_equal(strcmp(writer.name, "rival") == 0, raced);
+        assert_int_equal(scratch_count(dir.text), 1);
+        assert_int_equal(truncate(sub(&dir, "writer").text, 1000), 0);
+        assert_int_equal(bucket_writer_load(dir.text, &writer, NULL), DSDN_E_TOO_LARGE);
+        scratch_remove(&dir);
+        assert_int_equal(bucket_writer_load(dir.text, &writer, NULL), DSDN_E_NOT_FOUND);
+    }
+    link_error = 0;
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_id_but_zero_is_valid), cmocka_unit_test(a_name_is_one_printable_line),
-                                       cmocka_unit_test(a_directory_keeps_its_writer)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_id_but_zero_is_valid),
+                                       cmocka_unit_test(a_name_is_one_printable_line),
+                                       cmocka_unit_test(a_directory_keeps_its_writer),
+                                       cmocka_unit_test(the_first_file_stays_and_hard_links_are_optional)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include "client/log_copy.h"
 #include "services/host/height_cache.h"
+#include "log/hash.h"
 #include "log/io.h"
 
 #include <ftw.h>
@@ -159,6 +160,59 @@ static void a_second_command_starts_from_the_first(void **unused)
     client_log_copy_release(&first);
 }
 
+static void the_limit_may_be_reached_and_a_repeat_takes_no_room(void **unused)
+{
+    struct height_cache *c = height_cache_open(dir, genesis, 2 * (60 + 40 + 20));
+    static const uint64_t heights[] = {1, 1, 5, 9};
+    (void)unused;
+    for (size_t i = 0; i < 4; i++) {
+        struct dsdn_da_height h = sample(heights[i]);
+        height_cache_put(c, &h);
+        assert_int_equal(has(c, h.height), h.height != 9);
+    }
+    height_cache_prune(c, HEIGHT_CACHE_SPAN - 1);
+    assert_true(has(c, 1));
+    height_cache_prune(c, HEIGHT_CACHE_SPAN);
+    assert_false(has(c, 1));
+    height_cache_close(c);
+}
+
+static void an_unusable_directory_caches_nothing(void **unused)
+{
+    static char too_long[4096];
+    const char *const paths[] = {"/dev/null", memset(too_long, 'a', sizeof too_long - 1)};
+    (void)unused;
+    for (size_t i = 0; i < 2; i++) {
+        struct height_cache *c = height_cache_open(paths[i], genesis, HEIGHT_CACHE_BYTES);
+        struct dsdn_da_height h = sample(1);
+        height_cache_put(c, &h);
+        height_cache_prune(c, 0);
+        assert_false(has(c, 1) || height_cache_top(paths[i], genesis));
+        height_cache_close(c);
+    }
+}
+
+/* The checksum is right in each case. */
+static void the_lengths_of_a_record_must_agree(void **unused)
+{
+    static const struct {
+        uint8_t len, blob_cnt, blob_len;
+    } cases[] = {{120, 1, 20}, {120, 1, 19}, {120, 1, 21}, {120, 2, 20}, {120, 4, 20}, {0, 1, 20}};
+    struct dsdn_da_height h;
+    char path[128];
+    (void)unused;
+    fill(dir, 1, 1, HEIGHT_CACHE_BYTES);
+    (void)snprintf(path, sizeof path, "%s/heights/000000000000", dir);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t record[120] = {cases[i].len, [8] = 1, [56] = cases[i].blob_cnt, [64] = cases[i].blob_len};
+        dsdn_store32(record + 4, dsdn_crc32c(dsdn_crc32c(0, genesis, 32), record + 8, sizeof record - 8));
+        assert_int_equal(dsdn_io_write_file(&dsdn_io_system, path, record, sizeof record, NULL), 0);
+        struct height_cache *c = height_cache_open(dir, genesis, HEIGHT_CACHE_BYTES);
+        assert_int_equal(height_cache_get(c, 1, &h), i == 0);
+        height_cache_close(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +220,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(damage_costs_only_a_download, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(blobs_stay_within_the_limit, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(a_second_command_starts_from_the_first, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(the_limit_may_be_reached_and_a_repeat_takes_no_room, make_dir,
+                                        remove_dir),
+        cmocka_unit_test_setup_teardown(an_unusable_directory_caches_nothing, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(the_lengths_of_a_record_must_agree, make_dir, remove_dir),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -304,6 +304,97 @@ static void test_modest_steps(void **state)
     }
 }
 
+static void test_checkpoint_removed_since_it_was_listed(void **state)
+{
+    char path[CHECKPOINTS_PATH_CAP];
+    (void)state;
+    pass_day(1, 7, 7);
+    pass_day(2, 7, 7);
+    checkpoints_path(&server, 2 * EVERY, "declarations", path);
+    assert_int_equal(unlink(path), 0);
+    gets_day(1);
+    follower.height = START + EVERY;
+    gets_day(1);
+    follower.height = START + 2 * EVERY + 1;
+    is_refused(DSDN_E_UNVERIFIED, "ends before the height that is needed");
+}
+
+/* A later format is no forgery, so its sender is not banned. */
+static void test_unusable_pinned_checkpoints(void **state)
+{
+    static const struct {
+        size_t flipped, len;
+        bool forged;
+    } cases[] = {{7, 0, false}, {0, 0, true}, {9, 3, true}, {400, 300, true}};
+    char path[CHECKPOINTS_PATH_CAP];
+    size_t len;
+    (void)state;
+    pass_day(1, 7, 7);
+    follower.pinned = server.kept[0].offered.declared;
+    follower.signers.genesis[0] ^= 1;
+    lie_in_offer = other_network;
+    is_refused(DSDN_E_CHAIN, "another batch or network");
+    checkpoints_path(&server, EVERY, "checkpoint", path);
+    uint8_t *bytes = slurp(path, &len);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        bytes[cases[i].flipped] ^= 8;
+        spew(path, bytes, cases[i].len ? cases[i].len : len);
+        bytes[cases[i].flipped] ^= 8;
+        assert_true(fetch() && !found.checkpoint);
+        assert_int_equal(found.forged, cases[i].forged);
+    }
+    free(bytes);
+    assert_int_equal(unlink(path), 0);
+    is_refused(DSDN_E_NOT_FOUND, "is refused");
+}
+
+static void test_pinned_root_of_another_batch(void **state)
+{
+    char from[CHECKPOINTS_PATH_CAP], to[CHECKPOINTS_PATH_CAP];
+    (void)state;
+    pass_day(1, 7, 7);
+    checkpoints_path(&server, EVERY, "checkpoint", from);
+    for (uint64_t sequence = EVERY - 1; sequence <= EVERY + 1; sequence += 2) {
+        checkpoints_path(&server, sequence, "checkpoint", to);
+        assert_int_equal(link(from, to), 0);
+        server.kept[0].offered.declared.sequence = sequence;
+        follower.pinned = server.kept[0].offered.declared;
+        is_refused(DSDN_E_CHAIN, "another batch or network");
+    }
+}
+
+static void test_header_must_be_ahead_of_the_log(void **state)
+{
+    (void)state;
+    pass_day(1, 7, 7);
+    follower.computed.sequence = EVERY + 5; /* a root that the checkpoint does not record */
+    follower.computed.root[0] = 1;
+    gets_day(1);
+    follower.pruned = false;
+    follower.log_end = EVERY + 9;
+    need(fetch());
+    follower.log_end++;
+    is_refused(DSDN_E_UNVERIFIED, "is stale");
+    server.has_batch = false;
+    is_refused(DSDN_E_INCOMPLETE, "no checkpoint that is newer");
+}
+
+static void test_damaged_and_misnamed_files_are_not_offered(void **state)
+{
+    char path[CHECKPOINTS_PATH_CAP], other[CHECKPOINTS_PATH_CAP];
+    (void)state;
+    pass_day(1, 7, 7);
+    checkpoints_path(&server, EVERY, "checkpoint", path);
+    checkpoints_path(&server, EVERY - 1, "checkpoint", other);
+    assert_int_equal(link(path, other), 0);
+    checkpoints_path(&server, 2 * EVERY, "checkpoint", other);
+    spew(other, (const uint8_t *)"torn", 4);
+    start_server();
+    assert_int_equal(server.cnt, 1);
+    server.data = "/dev/null";
+    assert_int_not_equal(checkpoints_open(&server, NULL), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -318,6 +409,11 @@ int main(void)
                                        TEST(test_header_alone),
                                        TEST(test_pinned_root_and_named_validators),
                                        TEST(test_modest_store),
-                                       TEST(test_modest_steps)};
+                                       TEST(test_modest_steps),
+                                       TEST(test_checkpoint_removed_since_it_was_listed),
+                                       TEST(test_unusable_pinned_checkpoints),
+                                       TEST(test_pinned_root_of_another_batch),
+                                       TEST(test_header_must_be_ahead_of_the_log),
+                                       TEST(test_damaged_and_misnamed_files_are_not_offered)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -657,6 +657,82 @@ static void only_a_partition_replaces_another_reason(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_daemon_lists_the_sources_that_were_added(void **unused)
+{
+    (void)unused;
+    mock.reach = (struct reach_status){.state = REACH_PUNCHED,
+                                       .address = ip("10.0.0.1"),
+                                       .asked = 3,
+                                       .reached = 1,
+                                       .checked_ms = 4,
+                                       .relay_cnt = 1,
+                                       .relays = {{{5}, ip("10.0.0.2")}},
+                                       .reservation_cnt = 6};
+    ask("add\r127.0.0.2:1");
+    ask("add-seed seed.invalid");
+    const char *reply = ask("sources");
+    assert_has(reply, "'node_id':'%s','address':'127.0.0.1:%u'", hex_of(host.p2p->options.key->public_key),
+               host_peer_port(&host));
+    assert_has(reply,
+               "'address':'10.0.0.1:9','asked':3,'reached':1,'checked_ms':4,'relays':[{'node_id':'%s','"
+               "address':'10.0.0.2:9'}],'reservations':6}",
+               KEY(5));
+    assert_has(reply, "[{'name':'127.0.0.2:1','seed':false},{'name':'seed.invalid','seed':true}]");
+    host.connectivity.partition.missing = 1u << ROLE_VALIDATOR;
+    assert_has(ask("roles"), "'missing_roles':['validator']");
+}
+
+static void links_show_their_way_and_who_ended_them(void **unused)
+{
+    char request[80];
+    (void)unused;
+    mock.relayed = add_link(1, "10.0.0.1", true, ROLE_STORAGE);
+    mock.ends[1].by_peer = true;
+    assert_has(ask("list"), "'multiaddr':");
+    assert_int_equal(count_in(ask("why"), "\"by_peer\":true"), 1);
+    for (int len = 64; len <= 65; len++) {
+        (void)snprintf(request, sizeof request, "why %0*d", len, 0);
+        assert_int_equal(count_in(ask(request), "neither the start of a key"), len == 65);
+    }
+    assert_has(ask("!~"), "there is no request");
+    assert_has(ask("\177"), "not printable");
+}
+
+static void the_book_of_a_home_is_where_its_settings_say(void **unused)
+{
+    struct path book = sub(&dir, "peers.dat"), other = sub(&dir, "other");
+    char settings[sizeof other.text + 40];
+    (void)unused;
+    spew_private(sub(&dir, "dsdn.toml").text, "");
+    assert_has(ask_files("sources"), "'sources':[]");
+    assert_has(ask_files("why"), "'attempts':[]");
+    assert_has(ask_files("what"), "there is no request");
+    assert_has(ask_files("reset"), "'removed':0");
+    assert_false(mkdir(book.text, 0700) || unlink(sub(&dir, "dsdn.toml").text));
+    spew_private(sub(&dir, "dsdn.toml").text, "");
+    assert_has(ask_files("reset"), "removing");
+    int len = snprintf(settings, sizeof settings, "bootstrap.peers_file = '%s'", other.text);
+    spew(sub(&dir, "dsdn.toml").text, (const uint8_t *)settings, (size_t)len);
+    add_entry(1, "10.0.0.1", CLASS_REGULAR);
+    char *json = book_to_json(&mock.book);
+    spew_private(other.text, json);
+    free(json);
+    assert_has(ask_files("reset"), "'removed':1");
+}
+
+static void the_status_says_how_far_the_log_is_trusted(void **unused)
+{
+    struct dsdn_text *t = fresh_text();
+    (void)unused;
+    mock.heights.expired = true;
+    host.log.complete = 1;
+    host_write_peers(&host, t);
+    host_write_peer_metrics(&host, t);
+    assert_has(t->bytes, "'assurance':'authorised'");
+    assert_has(t->bytes, "\nbootstrap_blockchain_sync_started 1\n");
+    assert_has(t->bytes, "\ndsdn_dht_serving 0\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(wrong_requests_are_refused),
@@ -669,6 +745,10 @@ int main(void)
                                        TEST(the_status_has_heights_and_soft_batches),
                                        TEST(each_metric_has_its_own_counter),
                                        TEST(the_detector_gets_a_view_every_second),
-                                       TEST(only_a_partition_replaces_another_reason)};
+                                       TEST(only_a_partition_replaces_another_reason),
+                                       TEST(a_daemon_lists_the_sources_that_were_added),
+                                       TEST(links_show_their_way_and_who_ended_them),
+                                       TEST(the_book_of_a_home_is_where_its_settings_say),
+                                       TEST(the_status_says_how_far_the_log_is_trusted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,11 @@
+/* link: --wrap=lan_search */
 /* dsdn.toml, network files, and what --join makes of them (services/host/p2p/config.h and peering.h). */
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
+#include "services/host/p2p/lan_search.h"
 #include "services/host/p2p/peering.h"
+#include "tests/support/fail_call.h"
 
 #define ONES   "1111111111111111111111111111111111111111111111111111111111111111"
 #define TWOS   "2222222222222222222222222222222222222222222222222222222222222222"
@@ -404,6 +407,95 @@ static void a_network_file_replaces_what_it_names(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void values_of_the_wrong_type_are_refused(void **unused)
+{
+    static const char *const lines[] = {
+        "peers.host = 1",
+        "peers.mdns = true",
+        "peers.transports = [1]",
+        "network.validators = [1]",
+        "network.genesis = 1",
+        "network.trusted_header = 1",
+        "network.checkpoint = 1",
+        ("network.trusted_header = '0:" ONES "'"),
+        ("network.checkpoint = '000000000000000000000001:" ONES "'"),
+        ("peers.mdns = '" ONES "'"),
+        "network.genesis = '111111111111111111111111111111111111111111111111111111111111111g'"};
+    static char large[CONFIG_MAX + 1];
+    (void)unused;
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        assert_int_equal(parse(lines[i], strlen(lines[i])), DSDN_E_USAGE);
+        expect_words("must be");
+    }
+    assert_int_equal(parse(memset(large, ' ', sizeof large), CONFIG_MAX), 0);
+    assert_int_equal(parse(large, sizeof large), DSDN_E_USAGE);
+    assert_int_equal(parse("\"~\\u007f\" = 1", 13), DSDN_E_USAGE);
+    expect_words("\"~?\"");
+}
+
+static void roles_classes_and_numbers_are_read_back(void **unused)
+{
+    (void)unused;
+    assert_int_equal(resolve(PEERING_BOOTSTRAP, (struct peering_options){.join = NULL}), 0);
+    assert_true(g.joined && !peering_save(&g, 7, NULL) && peering_is_bootstrap(dir.text));
+    assert_int_equal(config_save(sub(&dir, "dsdn.toml").text, CONFIG_SETTINGS,
+                                 &(struct config){.history_days = 5, .relay_mbit = 6}, NULL),
+                     0);
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.join = NULL}), 0);
+    assert_true(g.config.history_days == 5 && g.config.relay_mbit == 6);
+    put("dsdn.toml", "[bootstrap]\nrole = 'bootstrap'\nzone = 1\n");
+    assert_false(peering_is_bootstrap(dir.text));
+    put("dsdn.toml", "[bootstrap]\nnode_class = 'reguler'\n");
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.join = NULL}), 0);
+    assert_int_not_equal(peering_p2p_options(&g, NULL).class_, CLASS_DATACENTER);
+}
+
+INSTEAD(int, lan_search, (struct config * c, ERROR))
+{
+    return (void)c, dsdn_fail(why, DSDN_E_NOT_FOUND, "no neighbour");
+}
+
+static void the_lan_is_searched_until_a_peer_is_saved(void **unused)
+{
+    const struct peering_options lan = {.join = "lan"};
+    (void)unused;
+    assert_int_equal(resolve(PEERING_NODE, lan), DSDN_E_NOT_FOUND);
+    put("dsdn.toml", "[bootstrap]\n");
+    assert_int_equal(resolve(PEERING_NODE, lan), DSDN_E_NOT_FOUND);
+    put("dsdn.toml", "[bootstrap]\nstatic_peers = ['127.0.0.1']\n");
+    assert_int_equal(resolve(PEERING_NODE, lan), 0);
+}
+
+static void a_given_genesis_names_the_network_and_fixes_the_port_of_mainnet(void **unused)
+{
+    static const uint8_t zero[32], key[32] = {1};
+    const struct dsdn_ev_genesis_declared declared = {.network_id = {(const uint8_t *)"main", 4},
+                                                      .da_namespace = zero,
+                                                      .da_start_hash = zero,
+                                                      .version_major = 1,
+                                                      .chain_profile = DSDN_PROFILE_MAINNET,
+                                                      .coordinator = key,
+                                                      .tss_transcript = zero};
+    struct path file = sub(&dir, "given.json");
+    struct dsdn_genesis genesis;
+    struct dsdn_text text;
+    (void)unused;
+    dsdn_text_init(&text, 1 << 16, 0);
+    if (dsdn_genesis_encode(&genesis, &declared, &error) || dsdn_genesis_write(&genesis, &text, &error))
+        fail_msg("%s", error.message);
+    put("given.json", text.bytes);
+    dsdn_text_free(&text);
+    dsdn_genesis_free(&genesis);
+    assert_int_equal(resolve(PEERING_NODE, (struct peering_options){.listen = "127.0.0.1:5"}), 0);
+    assert_int_equal(peering_genesis(&g, g.own_genesis, NULL, &error), DSDN_E_USAGE);
+    expect_words("no peer to fetch it from");
+    assert_int_equal(peering_genesis(&g, file.text, NULL, &error), DSDN_E_USAGE);
+    expect_words("on mainnet the peer port");
+    *g.listen = 0;
+    assert_true(!peering_genesis(&g, file.text, NULL, &error) && !access(g.own_genesis, F_OK));
+    assert_string_equal(g.config.network_id, "main");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +513,10 @@ int main(void)
         TEST(a_key_without_effect_is_refused),
         TEST(options_are_checked_and_saved),
         TEST(a_network_file_replaces_what_it_names),
+        TEST(values_of_the_wrong_type_are_refused),
+        TEST(roles_classes_and_numbers_are_read_back),
+        TEST(the_lan_is_searched_until_a_peer_is_saved),
+        TEST(a_given_genesis_names_the_network_and_fixes_the_port_of_mainnet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

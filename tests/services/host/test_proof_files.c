@@ -1,9 +1,13 @@
-/* The store of proofs on disk: what it reads back, crashes, damage, a full disk and pruning.  The one in memory: its limits. */
+/* link: --wrap=statvfs */
+/* The store of proofs on disk: what it reads back, crashes, damage, a full disk and pruning.  The one in
+ * memory: its limits. */
 #include "services/host/p2p/proof_files.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 #include "tests/support/scratch.h"
 
 #include <errno.h>
+#include <sys/statvfs.h>
 
 enum { STEP_EVERY = 100, BLOCK_MS = 6000, STEP_LEN = 300 };
 
@@ -378,6 +382,75 @@ static void a_step_begins_a_file_after_1024_heights(void **state)
     }
 }
 
+static uint64_t free_bytes = 1 << 30; /* 0: unknown */
+
+INSTEAD(int, statvfs, (const char *path, struct statvfs *disk))
+{
+    *disk = (struct statvfs){.f_bavail = free_bytes / 2, .f_bfree = 1 << 30, .f_frsize = 2, .f_bsize = 4096};
+    return (void)path, free_bytes ? 0 : -1;
+}
+
+static void the_free_space_is_checked_every_256_kib(void **state)
+{
+    const struct dsdn_view proof = {pattern, 8192}, none = {NULL, 0};
+    (void)state;
+    reopen(0, 1000);
+    free_bytes = 1000 + 600 + STEP_LEN - 2;
+    assert_false(add(1));
+    free_bytes += 2;
+    assert_true(add(1));
+    for (uint64_t i = 1; i <= 32; i++)
+        assert_int_equal(store->ops->add(store, 1 + i, 1, proof, none), i < 32);
+    free_bytes = 0;
+    assert_true(add(33));
+    free_bytes = 1 << 30;
+}
+
+static void a_full_file_is_recovered_and_a_complete_one_is_not_extended(void **state)
+{
+    (void)state;
+    for (uint64_t height = 2; height <= 1537; height++)
+        assert_true(store->ops->add(store, height, 1, proof_of(height), (struct dsdn_view){NULL, 0}));
+    reopen(0, 0);
+    assert_true(has(2) && has(1537) && add(2001) && add(2101));
+    assert_int_equal(unlink(sub(&dir, "000000002101").text), 0);
+    reopen(0, 0);
+    assert_true(add(2002));
+    proof_files_merge(store, proof_files_open_gap(store));
+    reopen(0, 0);
+    expect_span(2, 2001, 2002);
+}
+
+static void a_step_begins_a_file_after_64_mib(void **state)
+{
+    (void)state;
+    add_all(1, 1);
+    for (uint64_t height = 2; height <= 3; height++) {
+        if (height == 2)
+            assert_int_equal(truncate(sub(&dir, "000000000001").text, (64 << 20) - 600 - STEP_LEN), 0);
+        reopen(0, 0);
+        assert_true(store->ops->add(store, height, 1, proof_of(height), step_of(height)));
+        assert_int_equal(scratch_count(dir.text), height - 1);
+    }
+}
+
+static void failures_of_the_disk_are_reported(void **state)
+{
+    struct path complete = sub(&dir, "000000000001-000000000002");
+    (void)state;
+    add_all(1, 2);
+    writes_left = 0;
+    assert_false(store->ops->add_step(store, 2, step_of(2)) || store->ops->find_step(store, 2, 2));
+    writes_left = -1;
+    assert_false(mkdir(complete.text, 0700) || add(101) || rmdir(complete.text));
+    assert_true(add(101) && has(2));
+    assert_false(truncate(complete.text, 8 + 1536 * 36) || has(2)); /* only the index is left */
+    reopen(0, 0);
+    assert_false(has(2));
+    reopen(0, 0);
+    assert_false(unlink(complete.text) || has(2));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -398,6 +471,10 @@ int main(void)
         TEST(foreign_and_overlapping_names_are_ignored),
         TEST(a_damaged_step_ends_the_recovered_heights),
         TEST(a_step_begins_a_file_after_1024_heights),
+        TEST(the_free_space_is_checked_every_256_kib),
+        TEST(a_full_file_is_recovered_and_a_complete_one_is_not_extended),
+        TEST(a_step_begins_a_file_after_64_mib),
+        TEST(failures_of_the_disk_are_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

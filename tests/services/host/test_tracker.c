@@ -213,6 +213,50 @@ static void only_unconfirmed_ones_are_limited(void **unused)
     assert_int_equal(ended_cnt, TRACKER_UNCONFIRMED_MAX + 1);
 }
 
+static void count_wait(void *cnt, const char *why)
+{
+    assert_non_null(why);
+    ++*(int *)cnt;
+}
+
+static void a_busy_coordinator_is_retried_and_a_foreign_server_is_not(void **unused)
+{
+    static int waits;
+    (void)unused;
+    tracker.waits = count_wait, tracker.self = &waits;
+    assert_int_equal(submit(1, 'a'), 0);
+    response = SUBMISSION_BUSY;
+    turn(0);
+    turn(DEADLINE_MS);
+    response = SUBMISSION_FOREIGN;
+    turn(DEADLINE_MS);
+    assert_true(waits == 1 && sent_cnt == 2);
+    has_ended_as(TRACKER_REJECTED);
+}
+
+static void a_nonce_is_spent_when_it_leaves_the_window(void **unused)
+{
+    (void)unused;
+    for (uint64_t highest = 64; highest <= 66; highest++) {
+        spend(highest, 0);
+        assert_int_equal(tracker_nonce_spent(&state, &(struct dsdn_bundle){.author = author, .nonce = 1}),
+                         highest > 64);
+    }
+}
+
+static void one_duplicate_event_is_a_rejection(void **unused)
+{
+    uint8_t bytes[LEN + 1] = {0};
+    (void)unused;
+    make_bundle(bytes, DSDN_BUNDLE_POOL, 1, 'a');
+    assert_int_equal(
+        tracker_submit(&tracker, (struct dsdn_view){bytes, sizeof bytes}, DEADLINE_MS, &last, NULL),
+        DSDN_E_MALFORMED);
+    assert_int_equal(submit(1, 'a'), 0);
+    apply(DSDN_BUNDLE_POOL, 1, 'a', DSDN_OUTCOME_DUPLICATE, DSDN_OUTCOME_OK);
+    has_ended_as(TRACKER_REJECTED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +268,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(sent_again_until_it_times_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_oldest_and_the_newest_are_sent_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_unconfirmed_ones_are_limited, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_busy_coordinator_is_retried_and_a_foreign_server_is_not, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_nonce_is_spent_when_it_leaves_the_window, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(one_duplicate_event_is_a_rejection, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
