@@ -26,7 +26,7 @@ static struct dsdn_error error;
 static struct {
     struct path dir, data, genesis;
     struct node_options options;
-    uint64_t ticks, free_bytes;
+    uint64_t ticks, free_bytes, first_batch;
     struct peer_record record;
     struct reach_status reach;
     uint32_t peers;
@@ -48,7 +48,7 @@ INSTEAD(const struct dsdn_state *, p2p_state, (const struct p2p *p))
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *status))
 {
     (void)f;
-    *status = (struct dsdn_follow_status){.first = 10, .next = 13};
+    *status = (struct dsdn_follow_status){.first = t.first_batch, .next = 13};
 }
 
 INSTEAD(uint64_t, clock_ticks, (void))
@@ -142,6 +142,7 @@ static void open_network(uint8_t level)
     spew_private(t.genesis.text, text.bytes);
     dsdn_text_free(&text);
     t.ticks = 1000000;
+    t.first_batch = 10;
     t.free_bytes = 21 * GIB;
     t.options.host.data = t.data.text;
     p2p.reach = (struct reach *)(void *)&t;
@@ -633,6 +634,107 @@ static void an_adopted_node_signs_the_terms_and_voids_its_code(void **state)
     assert_int_equal(a->terms(a->self, &request.terms, &error), DSDN_E_USAGE);
 }
 
+static void a_terminal_gets_three_plain_lines_even_without_an_address(void **state)
+{
+    char text[1024] = "";
+    int ends[2];
+    (void)state;
+    assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
+    t.peers = 2, t.first_batch = 0;
+    for (int quiet = 0; quiet < 2; quiet++) {
+        start();
+        node.host.lines = (struct dsdn_lines){.fd = ends[1], .most = quiet ? DSDN_WARN : DSDN_INFO};
+        step_after(0);
+        assert_int_equal(read(ends[0], text, sizeof text - 1) < 0, quiet);
+    }
+    assert_non_null(strstr(
+        text, "2 peers, address not known yet\nstate     13 batches verified from the genesis\nnode  "));
+    assert_non_null(strstr(text, "zone not known yet, 10 GiB; not registered yet. If its address stays"));
+    close(ends[0]), close(ends[1]);
+    t.first_batch = 12;
+    start();
+    node.host.lines.json = false, node.host.lines.journal = true;
+    step_after(0);
+    assert_true(logged("1 batch after it"));
+}
+
+static void a_code_that_cannot_be_saved_is_not_offered(void **state)
+{
+    const struct path obstacle = sub(&t.data, "adoption.code.new");
+    (void)state;
+    start();
+    node.port = PORT - 1;
+    assert_int_equal(adoption_offer(&node, "", NULL), DSDN_E_USAGE);
+    assert_int_equal(mkdir(obstacle.text, 0700), 0);
+    seen_at("10.0.0.1", NULL);
+    step_after(0);
+    assert_true(node.enrol.trouble.on && !node.adoption.adoptee.open && logged("not registered yet\""));
+    assert_true(strstr(enrol_advice(&node), "correct the problem") && !rmdir(obstacle.text));
+    step_after(AGAIN_MS);
+    assert_true(!node.enrol.trouble.on && saved_code().address_cnt == 1);
+    assert_string_equal(node.enrol.address, "10.0.0.1:3999");
+    spew_private(sub(&t.data, "registration").text, "");
+    assert_non_null(strstr(enrol_advice(&node), "adoption.code"));
+    spew_private(sub(&t.data, "adoption.operator").text,
+                 "111111111111111111111111111111111111111111111111111111111111111g\n");
+    assert_true(!keeps_secret_at_a_restart() && dsdn_zero32(node.adoption.adoptee.operator));
+}
+
+static void terms_have_the_class_and_at_most_64_bytes_of_label_and_address(void **state)
+{
+    const struct adoptee *a = &node.adoption.adoptee;
+    struct adoption_terms terms;
+    char label[66] = "";
+    (void)state;
+    p2p.options.class_ = CLASS_DATACENTER;
+    start();
+    for (size_t len = 65; len >= 64; len--) {
+        (void)snprintf(node.enrol.address, sizeof node.enrol.address, "%0*d", (int)len, 0);
+        assert_int_equal(a->terms(a->self, &terms, NULL), len > 64 ? DSDN_E_USAGE : 0);
+    }
+    assert_true(terms.datacenter && !*terms.label);
+    for (size_t len = 64; len <= 65; len++) {
+        assert_true(config_set(&node.host.peering.config.label, memset(label, 'a', len)));
+        assert_int_equal(a->terms(a->self, &terms, NULL), len > 64 ? DSDN_E_USAGE : 0);
+    }
+}
+
+static void init_takes_the_genesis_of_a_joined_node(void **state)
+{
+    struct node_options o = init_options();
+    struct node_registration out;
+    (void)state;
+    o.host.genesis = NULL;
+    spew_private(sub(&t.data, "dsdn.toml").text, "");
+    refuse_init(&o, DSDN_E_USAGE, "init needs");
+    assert_false(rename(t.genesis.text, sub(&t.data, "genesis.json").text) || node_init(&o, &out, &error));
+}
+
+static void a_registration_that_cannot_be_written_is_not_submitted(void **state)
+{
+    (void)state;
+    t.options.zone = "a-zone-with-more-than-thirty-two-bytes";
+    start();
+    seen_at("198.51.100.7", NULL);
+    step_after(0);
+    assert_true(!t.posts && logged("correct it in dsdn.toml"));
+}
+
+static void a_private_ipv6_address_has_not_moved_to_other_kinds(void **state)
+{
+    (void)state;
+    p2p.reach = NULL;
+    start();
+    seen_at("fd00::1", NULL);
+    step_after(0);
+    (void)apply_bundle(node.key.public_key);
+    seen_at("10.0.0.1", "2001:db8::1");
+    t.options.capacity_gb = 9;
+    start();
+    step_after(0);
+    assert_true(!node.enrol.moved.on && logged("--capacity differs"));
+}
+
 int main(void)
 {
 #define TEST(name, set_up) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -652,6 +754,12 @@ int main(void)
         TEST(the_code_has_the_peer_port_and_follows_the_address, with_stake),
         TEST(a_code_whose_use_is_in_doubt_is_replaced, with_stake),
         TEST(an_adopted_node_signs_the_terms_and_voids_its_code, with_stake),
+        TEST(a_terminal_gets_three_plain_lines_even_without_an_address, with_stake),
+        TEST(a_code_that_cannot_be_saved_is_not_offered, with_stake),
+        TEST(terms_have_the_class_and_at_most_64_bytes_of_label_and_address, with_stake),
+        TEST(init_takes_the_genesis_of_a_joined_node, with_stake),
+        TEST(a_registration_that_cannot_be_written_is_not_submitted, without_stake),
+        TEST(a_private_ipv6_address_has_not_moved_to_other_kinds, without_stake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -246,6 +246,40 @@ static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
     free(p.computer);
 }
 
+static void each_result_is_released_by_its_own_workload(void **unused)
+{
+    char dir[4096];
+    (void)unused;
+    folder_put(1); /* a rollback has removed its row */
+    for (uint32_t i = 2; i <= 4; i++) (void)work_put(i, BOB, DSDN_WORK_ASSIGNED);
+    for (uint32_t i = 1; i <= 4; i++) {
+        compute_keep_folder(&keep, key_for(i), dir);
+        if (i < 4) assert_int_equal(compute_withhold(dir, NULL), 0);
+        compute_keep_give(&keep, key_for(i), false);
+    }
+    for (uint32_t i = 3; i >= 2; i--) {
+        struct dsdn_state *s = chain_state(&chain);
+        dsdn_workload_edit(s, dsdn_workload_find(s, key_for(i)))->state = DSDN_WORK_DONE;
+        compute_keep_release(&keep, s);
+        assert_true(!has(i, "withheld") && has(i - 1, "withheld"));
+    }
+}
+
+static void the_oldest_result_makes_room_in_any_order(void **unused)
+{
+    static const uint32_t numbers[] = {3, 1, 5, 2, 4};
+    (void)unused;
+    for (size_t i = 0; i < 5; i++) {
+        (void)work_put(numbers[i], BOB, DSDN_WORK_DONE);
+        compute_keep_give(&keep, key_for(numbers[i]), false);
+    }
+    for (uint32_t removed = 0; removed <= 5; removed++) {
+        keep.most = (5 - removed) * (uint64_t)BYTES;
+        tidy_after(0);
+        for (uint32_t i = 1; i <= 5; i++) assert_int_equal(has(i, "answer"), i > removed);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +288,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
         cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
+        cmocka_unit_test_setup_teardown(each_result_is_released_by_its_own_workload, begin, end),
+        cmocka_unit_test_setup_teardown(the_oldest_result_makes_room_in_any_order, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -440,6 +440,35 @@ static void the_end_of_the_vote_ends_the_run(void **state)
     assert_string_equal(child_finds(CLAIMED, CLAIMED), "2 right;");
 }
 
+static void closing_kills_a_rerun(void **state)
+{
+    (void)state;
+    dispute(1, 86400000);
+    disputes_vote(&validator, chain_state(&chain));
+    validator.host.has_state = false; /* after a switch to a checkpoint */
+    disputes_step(&validator);
+    assert_int_equal(seen.fetches, 0);
+    validator.host.has_state = true;
+    turn();
+    disputes_close(&validator);
+    assert_true(seen.spawns == 1 && seen.kills == 1);
+}
+
+static void nothing_is_run_without_the_rows_or_a_directory(void **state)
+{
+    (void)state;
+    dispute(1, 86400000);
+    dispute(2, 86400000);
+    dsdn_task_dispute_erase(chain_state(&chain), 0);
+    dsdn_workload_erase(chain_state(&chain), 1);
+    assert_false(*turn());
+    assert_non_null(strstr(lines, "no longer has its result"));
+    dispute(3, 86400000);
+    strcpy(validator.disputes.dir, "/dev/null/rerun");
+    for (int i = 0; i < 8; i++, now_ms += 3600000) assert_false(*turn() || seen.fetches);
+    assert_non_null(strstr(lines, "making /dev/null/rerun"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -453,6 +482,8 @@ int main(void)
                                        TEST(the_dearest_workload_runs_first_and_alone),
                                        TEST(fetching_is_tried_eight_times_in_four_minutes),
                                        TEST(a_child_without_a_finding_is_started_three_times),
-                                       TEST(the_end_of_the_vote_ends_the_run)};
+                                       TEST(the_end_of_the_vote_ends_the_run),
+                                       TEST(closing_kills_a_rerun),
+                                       TEST(nothing_is_run_without_the_rows_or_a_directory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

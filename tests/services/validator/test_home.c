@@ -100,6 +100,18 @@ static void a_read_error_is_not_reported_as_a_copy(void **state)
     scratch_remove(&dir);
 }
 
+static void moved_needs_no_file_but_a_directory(void **state)
+{
+    struct path dir = scratch_make();
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    (void)state;
+    assert_int_equal(check(dir.text, true), 0);
+    scratch_remove(&dir);
+    assert_int_equal(check(dir.text, false), DSDN_E_NOT_FOUND);
+    assert_int_not_equal(home_check(&(struct validator_options){.host.data = "/dev/null"}, &error), 0);
+    assert_non_null(strstr(error.message, "cannot read"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +119,7 @@ int main(void)
         cmocka_unit_test(another_machine),
         cmocka_unit_test(the_file_gets_its_name_once_it_is_durable),
         cmocka_unit_test(a_read_error_is_not_reported_as_a_copy),
+        cmocka_unit_test(moved_needs_no_file_but_a_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

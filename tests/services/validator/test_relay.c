@@ -185,6 +185,48 @@ static void a_move_passes_challenges_and_uses_the_reserve(void **unused)
     assert_null(relay.queue);
 }
 
+static void nonces_and_expiry_have_exact_bounds(void **unused)
+{
+    static const struct {
+        uint64_t highest, nonce, valid_until;
+        bool taken;
+    } cases[] = {{0, 0, VALID, false},
+                 {100, 35, VALID, false},
+                 {100, 36, VALID, false},
+                 {100, 37, VALID, true},
+                 {100, 65636, VALID, true},
+                 {0, 1, NOW + 4 * 3600000, true},
+                 {0, 1, NOW + 4 * 3600000 + 1, false}};
+    struct dsdn_sys_row_nonce *n = nonce_row(&net.member[0]);
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        n->highest = cases[i].highest;
+        assert_int_equal(take(bundle(&net.member[0], cases[i].nonce, cases[i].valid_until, HEARTBEAT)),
+                         cases[i].taken ? DSDN_ANSWER_KEPT : DSDN_ANSWER_REFUSED);
+        assert_int_equal(relay_due(&relay, cases[i].valid_until, DUE, blobs), 0);
+        for (uint64_t late = 0; late < 2; late++) {
+            dsdn_sys_head_edit(state, 0)->time_ms = cases[i].valid_until + late;
+            relay_turn(&relay, state, NOW);
+            assert_int_equal(relay.queue != NULL, cases[i].taken && !late);
+        }
+    }
+}
+
+static void the_version_and_the_parameters_of_the_log_apply(void **unused)
+{
+    int64_t *direct_max = &state->parameters[dsdn_parameter_find("direct_max", 10) - dsdn_parameters];
+    (void)unused;
+    dsdn_sys_head_edit(state, 0)->version = DSDN_PROTOCOL(1, 0, 0);
+    is_not_taken(bundle(&net.member[0], 1, VALID, MOVE), DSDN_ANSWER_REFUSED, "later protocol version");
+    struct dsdn_view b = bundle(&net.member[0], 1, VALID, HEARTBEAT);
+    *direct_max = (int64_t)(DSDN_DIRECT_PREFIX + b.len - 1);
+    is_not_taken(b, DSDN_ANSWER_REFUSED, "exceeds direct_max");
+    ++*direct_max;
+    state->parameters[dsdn_parameter_find("direct_free_ms", 14) - dsdn_parameters] = 0;
+    nonce_row(&net.member[0])->free_ms = VALID;
+    assert_int_equal(take(b), DSDN_ANSWER_KEPT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -193,6 +235,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(pays_for_nothing_that_arrived_otherwise, begin, end),
         cmocka_unit_test_setup_teardown(what_protects_stake_gets_the_last_unit, begin, end),
         cmocka_unit_test_setup_teardown(a_move_passes_challenges_and_uses_the_reserve, begin, end),
+        cmocka_unit_test_setup_teardown(nonces_and_expiry_have_exact_bounds, begin, end),
+        cmocka_unit_test_setup_teardown(the_version_and_the_parameters_of_the_log_apply, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
