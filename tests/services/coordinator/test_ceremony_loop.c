@@ -141,7 +141,8 @@ static void it_stays_until_the_others_know_the_result(void **unused)
 
 static void a_passphrase_is_trimmed_and_must_not_be_empty(void **unused)
 {
-    struct path file = sub(&t.dir, "passphrase");
+    static struct path file;
+    file = sub(&t.dir, "passphrase");
     t.options.passphrase = file.text;
     assert_int_equal(run_until(0), DSDN_E_NOT_FOUND);
     spew_private(file.text, "\n");

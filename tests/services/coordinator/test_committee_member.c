@@ -161,7 +161,7 @@ static void register_member(void)
 
 static void the_options_of_a_seat_are_checked(void **unused)
 {
-    char address[80];
+    static char address[80];
     for (int len = 64; len <= 65; len++) {
         (void)snprintf(address, sizeof address, "a%0*d.test:1", len - 8, 0);
         assert_int_equal(reopen(address), 0);

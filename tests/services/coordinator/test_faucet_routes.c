@@ -154,6 +154,9 @@ static void the_balance_must_cover_pending_payments_and_all_fees(void **unused)
     assert_has(pay(DAVE, 3001), "409 FAUCET_EMPTY the faucet has only 0.00003000 tokens");
     assert_has(pay(DAVE, 3000), "nonce 3,");
     assert_has(pay(DAVE + 1, 1), "409 FAUCET_EMPTY");
+    open_in_log(1, 1); /* the terms are not changed under pending payments */
+    faucet_turn(&c);
+    assert_int_equal(t.pool_len[4], 0);
 }
 
 static void what_the_log_would_reject_is_refused(void **unused)

@@ -102,7 +102,8 @@ static void peer_options_without_peers_are_a_warning(void **unused)
 static void the_credential_none_is_no_genesis(void **unused)
 {
     static const char *const texts[] = {"non", "none\n", "nond", "nonf", "a genesis", "none"};
-    struct path file = sub(&t.dir, "genesis");
+    static struct path file;
+    file = sub(&t.dir, "genesis");
     t.options.genesis = file.text;
     for (size_t i = 0; i < 2 * COUNT(texts); i++) {
         bool missing = i == 2 * COUNT(texts) - 1;
