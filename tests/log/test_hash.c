@@ -310,6 +310,47 @@ static void beside_in_turn(uint32_t *words, const uint8_t *at, size_t blocks, co
     dsdn_sha256_openssl.many(jobs, cnt, (struct dsdn_sha256_rest){0});
 }
 
+static unsigned wrong_output; /* 0 and 1: of `two`; 2 and 3: of `beside` */
+
+static void two_with_a_fault(uint32_t *const states[2], const uint8_t *const at[2], size_t blocks)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        dsdn_sha256_blocks(states[i], at[i], blocks);
+        states[i][7] ^= wrong_output == i;
+    }
+}
+
+static void beside_with_a_fault(uint32_t *words, const uint8_t *at, size_t blocks,
+                                const struct dsdn_sha256_job *jobs, size_t cnt)
+{
+    beside_in_turn(words, at, blocks, jobs, cnt);
+    words[0] ^= wrong_output == 2;
+    jobs[0].out[31] ^= wrong_output == 3;
+}
+
+static void the_self_test_checks_every_stream(void **state)
+{
+    struct dsdn_sha256_backend backend = dsdn_sha256_openssl;
+    (void)state;
+    backend.two = two_with_a_fault;
+    backend.beside = beside_with_a_fault;
+    for (wrong_output = 0; wrong_output <= 4; wrong_output++)
+        assert_int_equal(dsdn_sha256_self_test(&backend), wrong_output == 4);
+}
+
+static void lanes_are_those_of_the_backend_in_use(void **state)
+{
+    (void)state;
+    for (unsigned least = 0; least < 2; least++) {
+        const struct dsdn_hash_plan plan = {
+            &dsdn_sha256_openssl, &sixteen, {[DSDN_HASH_MANY] = least}, false};
+        dsdn_hash_plan_use(&plan);
+        size_t lanes = dsdn_sha256_lanes();
+        dsdn_hash_plan_use(NULL);
+        assert_int_equal(lanes, least ? 16 : dsdn_sha256_openssl.lanes);
+    }
+}
+
 static void wrong_backends_are_not_chosen(void **state)
 {
     (void)state;
@@ -570,6 +611,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tags),
+        cmocka_unit_test(the_self_test_checks_every_stream),
+        cmocka_unit_test(lanes_are_those_of_the_backend_in_use),
         cmocka_unit_test(wrong_backends_are_not_chosen),
         cmocka_unit_test(the_faster_backend_is_chosen_for_each_shape),
         cmocka_unit_test(the_plan_uses_the_processor),

@@ -4,6 +4,9 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/store_util.h"
 
+#include "log/store/store_private.h"
+#include "log/trim.h"
+
 #include <errno.h>
 #include <lmdb.h>
 
@@ -93,8 +96,37 @@ static void every_failure(void **state)
     }
 }
 
+static void test_a_log_closes_an_index_that_cannot_commit(void **unused)
+{
+    (void)unused;
+    for (int trimming = 0; trimming < 2; trimming++) {
+        struct path dir = scratch_make();
+        struct dsdn_position position;
+        log_create(&dir);
+        struct dsdn_store *store = log_open(&dir, true, 0, false, NULL);
+        log_fill(store, 0, 2, 0, 8);
+        must(dsdn_store_split(store, test_error()));
+        log_fill(store, 2, 3, 0, 8);
+        must(dsdn_store_seal(store, 2, test_error()));
+        must(dsdn_store_trim(store, 2, test_error()));
+        fail_named("commit", DSDN_E_IO);
+        if (trimming)
+            dsdn_store_trim_index(store);
+        else
+            log_fill(store, 3, 3 + DSDN_INDEX_COMMIT_EVERY, 0, 8);
+        assert_true(call_failed());
+        assert_null(dsdn_store_index(store));
+        must(dsdn_store_position(store, 2, &position, test_error()));
+        dsdn_store_close(store);
+        scratch_remove(&dir);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_failure)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_failure),
+        cmocka_unit_test(test_a_log_closes_an_index_that_cannot_commit),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -237,6 +237,7 @@ static void test_refused(void **state)
     refused(r, "\"version\":1", "\"version\":0", "version: ");
     refused(r, "\"version\":1", "\"version\":1,\"more\":2", "event: expected");
     refused(r, "\"version\":1,", "", "event: expected");
+    refused(r, "\"role\":1,", "\"rolle\":1,", "payload: unknown field \"rolle\"; did you mean role?");
     refused(r, "\"role\":1,", "", "payload.role: missing");
     refused(r, "\"role\":1,", "\"role\":1,\"role\":1,", "duplicate object key near '\"role\"'");
     refused(r, "\"role\":1,", "\"role\":1,\"\x7fhat\":1,", "payload: unknown field \"?hat\"");

@@ -599,6 +599,105 @@ static void test_pair_within_the_lag(void **unused)
     }
 }
 
+static void test_a_known_head_with_a_lower_number_is_lost(void **unused)
+{
+    struct shell *x = shell_new(true);
+    struct made a = child_of(NULL, 0, 0, "a");
+    (void)unused;
+    GIVES(ACCEPTED, x, 0, 2, 0, &a);
+    memcpy(x->chain[0], a.hash, 32);
+    act(x);
+    assert_int_equal(x->alarm, DSDN_E_CHAIN);
+    shell_free(x);
+}
+
+static void test_a_child_with_the_number_of_its_parent(void **unused)
+{
+    struct shell *x = shell_new(true);
+    struct made a = child_of(NULL, 0, 0, "a"), b = child_of(&a, 0, 0, "b");
+    struct dsdn_applied_facts facts;
+    (void)unused;
+    b.header.sequence = 0;
+    seal(&b, &authority, "b");
+    GIVES(ACCEPTED, x, 0, 2, 0, &a);
+    act(x);
+    assert_true(dsdn_sequencer_facts(x->s, 0, &facts));
+    assert_int_equal(dsdn_sequencer_restore(x->s, b.bytes, b.len, &facts, NULL), DSDN_E_CHAIN);
+    GIVES(HELD, x, 0, 3, 0, &b);
+    complete(x, 3);
+    assert_int_equal(x->judged, 1);
+    assert_int_equal(x->applied, 1);
+    shell_free(x);
+}
+
+static enum dsdn_judgement wait_for_needs(void *self, const struct dsdn_batch *batch, uint64_t *wait,
+                                          struct dsdn_error *error)
+{
+    struct shell *x = self;
+    (void)batch, (void)error;
+    assert_int_equal(x->judged++, 0);
+    *wait = x->needs;
+    return DSDN_JUDGED_WAIT;
+}
+
+static void test_a_wait_without_a_height_is_for_the_next_one(void **unused)
+{
+    (void)unused;
+    for (uint64_t read = 0; read <= 3; read += 3) {
+        struct shell *x = shell_new(true);
+        struct made a = child_of(NULL, 0, 0, "a");
+        complete(x, read);
+        x->view.judge = wait_for_needs;
+        GIVES(ACCEPTED, x, 0, 2, 0, &a);
+        act(x);
+        assert_int_equal(x->waits, read + 1);
+        x->view.judge = view_judge;
+        complete(x, read + 1);
+        assert_int_equal(x->applied, 1);
+        shell_free(x);
+    }
+}
+
+/* Only the heights of a primary are bounded by the settled origin. */
+static void test_where_unknown_publishers_are_read_again(void **unused)
+{
+    (void)unused;
+    for (int primary = 0; primary < 2; primary++) {
+        struct shell *x = shell_new(primary);
+        struct made a = child_of(NULL, 0, 0, "a"), b = child_of(&a, 0, 0, "b");
+        seal(&b, &stranger, "b");
+        GIVES(UNKNOWN_PUBLISHER, x, 0, 0, 0, &b);
+        complete(x, 1);
+        x->declares = 1;
+        GIVES(ACCEPTED, x, 0, 2, 0, &a);
+        act(x);
+        assert_int_equal(x->rescans, 1);
+        assert_int_equal(x->rescan_from[0], primary);
+        shell_free(x);
+    }
+}
+
+/* Batch 0 has no rival, and each later batch has one that lost. */
+static void test_a_full_buffer_drops_only_older_rivals(void **unused)
+{
+    struct shell *x = shell_new(true);
+    struct made first = child_of(NULL, 0, 0, "a"), tip = first, rival;
+    (void)unused;
+    GIVES(ACCEPTED, x, 0, 2, 0, &tip);
+    act(x);
+    for (uint32_t i = 1; i <= DSDN_SEQUENCER_BATCHES + 1; i++) {
+        rival = child_of(&tip, 20, 0, "r");
+        tip = child_of(&tip, 0, 0, "a");
+        GIVES(ACCEPTED, x, 0, 2, i, &tip);
+        act(x);
+        GIVES(ACCEPTED, x, 1, 1, 0, &rival);
+    }
+    GIVES(DUPLICATE, x, 1, 1, 0, &rival);
+    rival = child_of(&first, 20, 0, "r");
+    GIVES(ACCEPTED, x, 1, 1, 0, &rival);
+    shell_free(x);
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(NULL)) return 1;
@@ -627,6 +726,11 @@ int main(void)
         cmocka_unit_test(test_restore),
         cmocka_unit_test(test_lost_head),
         cmocka_unit_test(test_pair_within_the_lag),
+        cmocka_unit_test(test_a_known_head_with_a_lower_number_is_lost),
+        cmocka_unit_test(test_a_child_with_the_number_of_its_parent),
+        cmocka_unit_test(test_a_wait_without_a_height_is_for_the_next_one),
+        cmocka_unit_test(test_where_unknown_publishers_are_read_again),
+        cmocka_unit_test(test_a_full_buffer_drops_only_older_rivals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

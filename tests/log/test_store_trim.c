@@ -126,6 +126,80 @@ static void test_an_index_that_cannot_be_trimmed_is_closed(void **unused)
     end();
 }
 
+/* Appends and trims without the index, which still ends at batch 1. */
+static void leave_the_index_behind(uint64_t first)
+{
+    dsdn_store_close(store);
+    store = log_open(&calls.dir, true, 0, true, NULL);
+    add_segment(2);
+    if (first) must(dsdn_store_trim(store, first, test_error()));
+    dsdn_store_close(store);
+}
+
+static void test_an_index_that_ends_before_the_log_is_rebuilt(void **unused)
+{
+    struct dsdn_store_report report;
+    (void)unused;
+    begin();
+    leave_the_index_behind(2);
+    store = log_open(&calls.dir, true, 0, false, &report);
+    assert_true(report.index_rebuilt);
+    assert_int_equal(report.index_added, 2);
+    assert_string_equal(report.index_reason, "the index ends before the log begins");
+    end();
+}
+
+static void test_a_reader_keeps_an_index_that_is_behind(void **unused)
+{
+    struct dsdn_position position;
+    (void)unused;
+    begin();
+    leave_the_index_behind(0);
+    store = log_open(&calls.dir, false, 0, false, NULL);
+    must(dsdn_store_position(store, 3, &position, test_error()));
+    assert_int_equal(position.segment_first, 2);
+    assert_non_null(dsdn_store_index(store));
+    end();
+}
+
+static void test_a_damaged_hash_row_replaces_the_index(void **unused)
+{
+    (void)unused;
+    for (int writer = 0; writer < 2; writer++) {
+        struct dsdn_position position;
+        struct key key = {.bytes = {HASH}, .len = 33};
+        uint64_t sequence;
+        begin();
+        must(dsdn_store_position(store, 1, &position, test_error()));
+        memcpy(key.bytes + 1, position.hash, 32);
+        must(dsdn_rows_put(dsdn_store_index(store), &key, "", 1, NULL, 0, test_error()));
+        must(dsdn_index_commit(dsdn_store_index(store), test_error()));
+        dsdn_store_close(store);
+        store = log_open(&calls.dir, writer, 0, false, NULL);
+        assert_int_equal(dsdn_store_find(store, position.hash, &sequence, test_error()), DSDN_E_AGAIN);
+        assert_non_null(strstr(test_error()->message, writer ? "rebuilt" : "closed"));
+        assert_int_equal(dsdn_store_find(store, position.hash, &sequence, NULL),
+                         writer ? DSDN_OK : DSDN_E_NOT_FOUND);
+        end();
+    }
+}
+
+static void test_other_errors_of_a_reader_are_not_blamed_on_trimming(void **unused)
+{
+    struct dsdn_source *reader;
+    uint64_t next;
+    (void)unused;
+    begin();
+    must(dsdn_store_source(store, &reader, test_error()));
+    assert_int_equal(unlink(sub(&calls.dir, "segments/000000000000.seg").text), 0);
+    assert_int_equal(source_check(reader, 0, 0, UINT64_MAX, 0, &next, test_error()), DSDN_E_NOT_FOUND);
+    assert_int_equal(truncate(sub(&calls.dir, "durable").text, 0), 0);
+    assert_int_equal(source_check(reader, 0, 0, UINT64_MAX, 0, &next, test_error()), DSDN_E_NOT_FOUND);
+    assert_int_equal(dsdn_error_exit(dsdn_source_seek(reader, 1, test_error())), 4);
+    dsdn_source_close(reader);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +209,10 @@ int main(void)
         cmocka_unit_test(test_only_numbered_files_below_the_limit_are_removed),
         cmocka_unit_test(test_a_reader_whose_last_segment_is_gone),
         cmocka_unit_test(test_an_index_that_cannot_be_trimmed_is_closed),
+        cmocka_unit_test(test_an_index_that_ends_before_the_log_is_rebuilt),
+        cmocka_unit_test(test_a_reader_keeps_an_index_that_is_behind),
+        cmocka_unit_test(test_a_damaged_hash_row_replaces_the_index),
+        cmocka_unit_test(test_other_errors_of_a_reader_are_not_blamed_on_trimming),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -415,6 +415,138 @@ static void test_publisher_and_signature_must_each_be_zero(void **unused)
     world_close(&w);
 }
 
+static int verify_with(struct world *w, struct dsdn_replay_options options, struct dsdn_replay_result *result)
+{
+    struct log *l = &w->log;
+    struct dsdn_source *source;
+    struct dsdn_engine *e;
+    log_must(l, dsdn_store_source(w->store, &source, &l->error));
+    log_must(l, dsdn_engine_new(&variant, NULL, &e, &l->error));
+    log_must(l, dsdn_engine_genesis(e, l->genesis.bytes, l->genesis.len, &l->error));
+    options.checks = VERIFY;
+    options.end = UINT64_MAX;
+    checks_run = 0;
+    int rc = dsdn_replay(e, source, &options, result, &l->error);
+    dsdn_source_close(source);
+    dsdn_engine_free(e);
+    return rc;
+}
+
+static int trust(void *calls, uint64_t sequence, struct dsdn_error *error)
+{
+    (void)error;
+    assert_int_equal(sequence, 1);
+    ++*(unsigned *)calls;
+    return DSDN_OK;
+}
+
+static void test_a_bad_certificate_beyond_the_end_or_with_trust(void **unused)
+{
+    enum { MISSING, WEAK, OLDER_SET };
+    static const int codes[] = {DSDN_OK, DSDN_E_SIGNATURE, DSDN_E_AUTHORITY};
+    (void)unused;
+    for (int fault = MISSING; fault <= OLDER_SET; fault++) {
+        struct world w;
+        struct log *l = &w.log;
+        struct dsdn_replay_result result;
+        unsigned calls = 0;
+        world_open(&w, 2);
+        if (fault == OLDER_SET)
+            for (uint32_t epoch = 6; epoch <= 7; epoch++) hand_over(&w, epoch);
+        for (unsigned i = 0; i < 2; i++) {
+            if (i && fault == OLDER_SET)
+                dsdn_sys_head_edit(dsdn_engine_state_for_restore(l->engine), 0)->quorum_set = 6;
+            l->next.time_ms = 5000 + i;
+            put_bundle(l, l->genesis.hash, 0, 1, 10);
+            seal(&w, !i || fault == OLDER_SET ? l->member_cnt : fault == WEAK ? 2 : 0);
+            keep(&w);
+        }
+        world_finish(&w);
+        assert_int_equal(verify_with(&w, (struct dsdn_replay_options){.end_time_ms = 5000}, &result),
+                         DSDN_OK);
+        assert_int_equal(result.next, l->next.sequence - 1);
+        assert_int_equal(
+            verify_with(&w, (struct dsdn_replay_options){.uncertified = trust, .self = &calls}, &result),
+            codes[fault]);
+        assert_int_equal(calls, fault == MISSING);
+        assert_int_equal(checks_run, result.events);
+        world_close(&w);
+    }
+}
+
+/* Keys are checked 256 at a time, and those of a larger batch together with its signatures. */
+static void test_many_signed_bundles(void **unused)
+{
+    static const unsigned counts[] = {150, 150, 257};
+    const struct dsdn_sign_key author = key_of(1);
+    struct world w;
+    struct log *l = &w.log;
+    struct dsdn_replay_result result;
+    uint64_t nonce = 0;
+    (void)unused;
+    world_open(&w, 2);
+    for (size_t i = 0; i < 3; i++) {
+        for (unsigned k = 0; k < counts[i]; k++) {
+            log_bundle(l, DSDN_BUNDLE_POOL, &author, ++nonce, 0);
+            log_event(l, REGISTERED, 1, &(struct neutral_ev_node_registered){.node = author.public_key});
+            log_end(l);
+        }
+        seal(&w, MEMBERS);
+        keep(&w);
+    }
+    world_finish(&w);
+    log_must(l, verify_with(&w, (struct dsdn_replay_options){0}, &result));
+    assert_int_equal(result.signatures, nonce + 3);
+    assert_int_equal(checks_run, nonce);
+    world_close(&w);
+}
+
+/* More batches than one group, and more messages than one call of the hash function. */
+static void test_hashing_many_batches_at_once(void **unused)
+{
+    enum { BATCHES = 18, BUNDLES = 33 };
+    static struct dsdn_prepared copies[BATCHES];
+    const struct dsdn_sign_key author = key_of(1);
+    struct world w;
+    struct log *l = &w.log;
+    struct dsdn_prepared *all[BATCHES], *one = &l->prepared;
+    (void)unused;
+    world_open(&w, 2);
+    for (unsigned i = 0; i < BUNDLES; i++) {
+        log_bundle(l, DSDN_BUNDLE_POOL, &author, i + 1, 0);
+        log_event(l, REGISTERED, 1, &(struct neutral_ev_node_registered){.node = author.public_key});
+        log_end(l);
+    }
+    seal(&w, MEMBERS);
+    for (unsigned i = 0; i < BATCHES; i++)
+        log_must(l,
+                 dsdn_prepare(all[i] = &copies[i], &variant, 0, one->batch.bytes, one->batch.len, &l->error));
+    log_must(l, dsdn_prepare_hashes(&one, 1, VERIFY | DSDN_CHECK_EVENT_IDS, &l->error));
+    log_must(l, dsdn_prepare_hashes(all, BATCHES, VERIFY | DSDN_CHECK_EVENT_IDS, &l->error));
+    for (unsigned i = 0; i < BATCHES; i++) assert_memory_equal(copies[i].event_id_sum, one->event_id_sum, 32);
+    copies[BATCHES - 1].batch.header.body_hash[0] ^= 1;
+    assert_int_equal(dsdn_prepare_hashes(all, BATCHES, VERIFY, NULL), DSDN_E_BODY_HASH);
+    for (unsigned i = 0; i < BATCHES; i++) dsdn_prepared_free(&copies[i]);
+    world_close(&w);
+}
+
+static void test_an_unknown_event_type_is_not_checked(void **unused)
+{
+    struct world w;
+    struct log *l = &w.log;
+    (void)unused;
+    world_open(&w, 2);
+    log_bundle(l, DSDN_BUNDLE_AUTHORITY, NULL, 0, 0);
+    log_event_raw(l, 0x1F7F, 1, "x", 1);
+    log_end(l);
+    seal(&w, MEMBERS);
+    checks_run = 0;
+    log_must(l, dsdn_prepare_signatures(&l->prepared, true, 0, UINT32_MAX, NULL, &l->error));
+    assert_int_equal(checks_run, 0);
+    assert_int_not_equal(judge(&w), DSDN_OK);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +560,10 @@ int main(void)
         cmocka_unit_test(test_a_replay_refuses_a_certificate_of_the_replaced_set),
         cmocka_unit_test(test_one_good_certificate_among_several_is_enough),
         cmocka_unit_test(test_publisher_and_signature_must_each_be_zero),
+        cmocka_unit_test(test_a_bad_certificate_beyond_the_end_or_with_trust),
+        cmocka_unit_test(test_many_signed_bundles),
+        cmocka_unit_test(test_hashing_many_batches_at_once),
+        cmocka_unit_test(test_an_unknown_event_type_is_not_checked),
     };
     return cmocka_run_group_tests(tests, make_variant, NULL);
 }

@@ -1,6 +1,8 @@
+/* link: --wrap=dsdn_embedded_text */
 /* Signatures inside payloads: those that a SIGNED_BY line declares are verified before the event is reduced,
  * by any thread, and the reducer goes by that verdict; long lists of approvals are signed as others are. */
 #include "tests/support/engine_util.h"
+#include "tests/support/fail_call.h"
 
 #include "roles/dsdn.h"
 #include "roles/tables.h"
@@ -234,10 +236,80 @@ static void test_only_the_same_good_signature_is_remembered(void **state)
     for (size_t i = 0; i < sizeof changed / sizeof *changed; i++) {
         assert_true(dsdn_signature_valid(&c, key.public_key, digest, signature));
         *changed[i] ^= 1;
+        assert_false(
+            dsdn_signature_valid(&(struct dsdn_context){.good = NULL}, key.public_key, digest, signature));
         assert_false(dsdn_signature_valid(&c, key.public_key, digest, signature));
         assert_false(dsdn_signature_valid(&c, key.public_key, digest, signature));
         *changed[i] ^= 1;
     }
+}
+
+static void test_limits_of_the_signed_text(void **state)
+{
+    static struct world w;
+    static uint8_t text[1024];
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_node_registered];
+    const uint8_t id[32] = {1};
+    char field[128] = {0};
+    uint8_t digest[32];
+    (void)state;
+    begin(&w);
+    log_bundle(&w.log, DSDN_BUNDLE_POOL, &w.other, 1, 0);
+    put_registration(&w, 0, &w.other, 1, false);
+    log_end(&w.log);
+    log_prepare(&w.log);
+    const struct dsdn_op *op = &w.log.prepared.ops[0];
+    const size_t longest = 1 + 127 + 32 + 32 + 8 + op->len;
+    memset(field, 'f', 128 - strlen("dsdn/in/NodeRegistered/") - strlen("/1"));
+    assert_int_equal(dsdn_embedded_text(desc, 2, field + 1, id, id, 1, op->payload, op->len, text, longest),
+                     longest);
+    assert_int_equal(
+        dsdn_embedded_text(desc, 2, field + 1, id, id, 1, op->payload, op->len, text, longest - 1), 0);
+    assert_int_equal(dsdn_embedded_text(desc, 2, field, id, id, 1, op->payload, op->len, text, sizeof text),
+                     0);
+    assert_int_equal(dsdn_embedded_message(desc, 2, field, id, id, 1, op->payload, op->len, digest, NULL),
+                     DSDN_E_TOO_LARGE);
+    log_close(&w.log);
+}
+
+static bool hide_signature;
+
+/* Declares the signature only while hide_signature is false. */
+static bool embedded_unless_hidden(const uint8_t *payload, uint32_t len, uint8_t version,
+                                   struct dsdn_embedded *out)
+{
+    return dsdn_catalogue.reducers[dsdn_EVENT_node_registered].embedded(payload, len, version, out) &&
+           !hide_signature;
+}
+
+INSTEAD(size_t, dsdn_embedded_text,
+        (const struct dsdn_event_desc *desc, uint8_t version, const char *field, const uint8_t genesis[32],
+         const uint8_t author[32], uint64_t nonce, const uint8_t *payload, uint32_t len, uint8_t *out,
+         size_t cap))
+{
+    if (call_fails("text", NULL)) cap = 0;
+    return __real_dsdn_embedded_text(desc, version, field, genesis, author, nonce, payload, len, out, cap);
+}
+
+static void test_a_text_without_room_and_a_missing_signature(void **state)
+{
+    static struct world w;
+    static struct dsdn_reducer reducers[DSDN_EVENTS_MAX];
+    struct dsdn_catalogue variant = dsdn_catalogue;
+    (void)state;
+    variant.reducers = memcpy(reducers, variant.reducers, variant.events->event_cnt * sizeof *reducers);
+    reducers[dsdn_EVENT_node_registered].embedded = embedded_unless_hidden;
+    begin(&w);
+    put_batch(&w);
+    fail_call(2, DSDN_E_TOO_LARGE);
+    for (int hidden = 0; hidden < 2; hidden++) {
+        hide_signature = hidden;
+        dsdn_prepare_embedded(&w.log.prepared, &variant, 0, 3, NULL);
+        for (unsigned i = 0; i < 3; i++)
+            assert_int_equal(w.log.prepared.ops[i].embedded, hidden ? DSDN_EMBEDDED_BAD : DSDN_EMBEDDED_GOOD);
+    }
+    assert_true(call_failed());
+    log_close(&w.log);
 }
 
 int main(void)
@@ -248,6 +320,8 @@ int main(void)
         cmocka_unit_test(test_verdict_of_that_signature_only),
         cmocka_unit_test(test_long_approvals),
         cmocka_unit_test(test_only_the_same_good_signature_is_remembered),
+        cmocka_unit_test(test_limits_of_the_signed_text),
+        cmocka_unit_test(test_a_text_without_room_and_a_missing_signature),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -195,12 +195,62 @@ static void test_probe(void **state)
     }
 }
 
+/* The state is left as if batch 0 had no memory to list its changes.  Batch 1 changes the same row. */
+static void test_changes_are_complete_after_a_batch_that_lost_them(void **state)
+{
+    uint8_t hashes[2][32];
+    (void)state;
+    for (int lost = 0; lost < 2; lost++) {
+        const struct dsdn_old_value *rows;
+        uint32_t cnt;
+        struct log l;
+        log_open(&l, &(struct log_options){.catalogue = &probe_catalogue,
+                                           .engine = {.changes = true, .fingerprint = true}});
+        log_apply(&l);
+        if (lost) {
+            struct dsdn_state *s = dsdn_engine_state_for_restore(l.engine);
+            s->failed = true;
+            s->old_cnt = 0;
+        }
+        assert_int_equal(dsdn_engine_changes(l.engine, &rows, &cnt, NULL), lost ? DSDN_E_NO_MEMORY : DSDN_OK);
+        log_apply(&l);
+        log_must(&l, dsdn_engine_changes(l.engine, &rows, &cnt, &l.error));
+        assert_int_equal(cnt, 1);
+        log_must(&l, dsdn_engine_fingerprint(l.engine, hashes[lost], &l.error));
+        log_close(&l);
+    }
+    assert_memory_equal(hashes[0], hashes[1], 32);
+}
+
+static void test_the_list_of_changes_grows(void **state)
+{
+    enum { ROWS = 2100 };
+    struct log l;
+    uint8_t key[32] = {0};
+    (void)state;
+    log_open(&l, &(struct log_options){.catalogue = &probe_catalogue, .engine.changes = true});
+    log_apply(&l);
+    assert_int_equal(dsdn_engine_fingerprint(l.engine, key, NULL), DSDN_E_NO_MEMORY); /* not requested */
+    struct dsdn_state *s = dsdn_engine_state_for_restore(l.engine);
+    uint32_t before = s->old_cnt;
+    log_must(&l, dsdn_table_reserve(&s->tables[probe_TABLE_mark], ROWS, &l.error));
+    for (uint32_t i = 0; i < ROWS; i++) {
+        dsdn_store32(key, i);
+        probe_mark_insert(s, key);
+        assert_true(s->old_cnt <= s->old_cap);
+    }
+    for (uint32_t i = 0; i < ROWS; i++) assert_int_equal(dsdn_load32(s->old_values[before + i].key), i);
+    log_close(&l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_neutral),
         cmocka_unit_test(test_generated),
         cmocka_unit_test(test_probe),
+        cmocka_unit_test(test_changes_are_complete_after_a_batch_that_lost_them),
+        cmocka_unit_test(test_the_list_of_changes_grows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

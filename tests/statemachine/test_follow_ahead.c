@@ -5,6 +5,7 @@
 
 #include "statemachine/follow/follow_internal.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -56,11 +57,13 @@ static bool without_thread; /* its work is done at once */
 INSTEAD(int, pthread_create,
         (pthread_t * thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument))
 {
+    if (call_fails("pthread_create", NULL)) return EAGAIN;
     return without_thread ? run(argument), 0 : __real_pthread_create(thread, attributes, run, argument);
 }
 
 INSTEAD(int, pthread_join, (pthread_t thread, void **result))
 {
+    assert_false(failing.failed);
     return without_thread ? 0 : __real_pthread_join(thread, result);
 }
 
@@ -103,11 +106,26 @@ static void test_only_new_and_intact_batches_are_reported(void **state)
     end();
 }
 
+static void test_the_thread_cannot_start(void **state)
+{
+    (void)state;
+    begin(NULL);
+    fol.f->options.jobs = 2;
+    int tip = publish(GENESIS, 101);
+    net_blob(&net, NULL, 64 << 10);
+    fail_call(1, DSDN_E_AGAIN);
+    fol_read(&fol, 101);
+    assert_true(call_failed());
+    fol_is_at(&fol, tip);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_verdicts_do_not_depend_on_threads),
         cmocka_unit_test(test_only_new_and_intact_batches_are_reported),
+        cmocka_unit_test(test_the_thread_cannot_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -278,6 +278,7 @@ static void test_select(void **state)
                              DSDN_E_AGAIN);
             says(&error, DSDN_E_AGAIN, "must be read again");
             need(fol_feed(&fol, 101));
+            need(fol_feed(&fol, 104));
             assert_int_equal(dsdn_follow_want(fol.f), h);
             need(fol_feed(&fol, h));
             assert_int_equal(dsdn_follow_want(fol.f), 105);
@@ -619,6 +620,84 @@ static void test_many_eras(void **state)
     end();
 }
 
+static int read_errno; /* of the next read only */
+
+static ssize_t pread_failing_once(void *self, int fd, void *bytes, size_t len, uint64_t offset)
+{
+    if (!read_errno) return dsdn_io_system.pread(self, fd, bytes, len, offset);
+    errno = read_errno;
+    read_errno = 0;
+    return -1;
+}
+
+static void begin_with_failing_reads(void)
+{
+    static struct dsdn_io io;
+    io = dsdn_io_system;
+    io.pread = pread_failing_once;
+    begin(NULL);
+    fol.options.io = &io;
+    fol_restart(&fol);
+}
+
+static void test_a_failed_confirmation_holds_back_later_ones(void **state)
+{
+    (void)state;
+    for (int full = 0; full < 2; full++) {
+        begin_with_failing_reads();
+        int good = MAKE(.parent = chain_of(GENESIS, 101, 102), .origin = 103);
+        fol_read(&fol, 102);
+        fol_certified(&fol, good);
+        fol_certified(&fol, MAKE(.parent = good, .origin = 103, .fill = fill_direct, .invalid = true));
+        assert_int_equal(fol.provisional, 2);
+        read_errno = full ? ENOSPC : EIO;
+        assert_int_equal(fol_feed(&fol, 103), full ? DSDN_E_NO_SPACE : DSDN_E_IO);
+        assert_int_equal(status_now().refused, 0);
+        assert_int_equal(dsdn_follow_resume(fol.f, &error), full ? DSDN_OK : DSDN_E_IO);
+        fol_read(&fol, 104);
+        assert_int_equal(status_now().refused, full);
+        if (full) fol_is_at(&fol, good);
+        end();
+    }
+}
+
+static void test_resume_repeats_a_failed_rollback(void **state)
+{
+    (void)state;
+    begin_with_failing_reads();
+    chain_of(GENESIS, 101, 103);
+    fol_read(&fol, 103);
+    int rival = post_at(104, MAKE(.parent = fol.chain[1], .origin = 103, .pool = 1), true);
+    read_errno = EIO;
+    assert_int_equal(fol_feed(&fol, 104), DSDN_E_IO);
+    need(dsdn_follow_resume(fol.f, &error));
+    fol_is_at(&fol, rival);
+    end();
+}
+
+static void test_without_a_primary_the_caller_rescans_source_zero(void **state)
+{
+    (void)state;
+    net_open(&net, false, NULL);
+    fol_open(&fol, &net);
+    int takeover = MAKE(.parent = GENESIS, .takeover = net.next.public_key);
+    assert_int_equal(hear(0, 7, MAKE(.parent = takeover, .by = &net.next, .epoch = 1)),
+                     DSDN_BLOB_UNKNOWN_PUBLISHER);
+    fol_certified(&fol, takeover);
+    assert_int_equal(fol.seen[DSDN_FOLLOW_RESCAN], 1);
+    end();
+}
+
+static void test_a_height_below_the_start_is_ignored(void **state)
+{
+    (void)state;
+    begin(NULL);
+    need(fol_feed(&fol, START - 1));
+    assert_int_equal(dsdn_follow_want(fol.f), START);
+    assert_int_equal(status_now().complete, DSDN_HEIGHT_NONE);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -640,6 +719,10 @@ int main(void)
         cmocka_unit_test(test_rights_undone),
         cmocka_unit_test(test_sets_that_are_not),
         cmocka_unit_test(test_many_eras),
+        cmocka_unit_test(test_a_failed_confirmation_holds_back_later_ones),
+        cmocka_unit_test(test_resume_repeats_a_failed_rollback),
+        cmocka_unit_test(test_without_a_primary_the_caller_rescans_source_zero),
+        cmocka_unit_test(test_a_height_below_the_start_is_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

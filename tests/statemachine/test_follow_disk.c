@@ -557,6 +557,94 @@ static void test_others_read_the_settled_point(void **state)
     end();
 }
 
+static void test_a_missing_checkpoint_directory_is_created(void **state)
+{
+    (void)state;
+    begin(NULL);
+    assert_int_equal(rmdir(sub(&fol.dir, "checkpoints").text), 0);
+    fol_restart(&fol);
+    chain_of(GENESIS, 101, 104);
+    fol_read(&fol, 104);
+    assert_true(size_of(checkpoint(4)) > 0);
+    assert_int_equal(fol.seen[DSDN_FOLLOW_ALARM], 0);
+    end();
+}
+
+static void test_a_rollback_skips_a_wrong_checkpoint(void **state)
+{
+    (void)state;
+    twenty();
+    assert_int_equal(rename(checkpoint(20).text, checkpoint(16).text), 0);
+    int rival = post_at(121, MAKE(.parent = fol.chain[15], .origin = 120, .pool = 1), true);
+    fol_read(&fol, 121);
+    fol_is_at(&fol, rival);
+    end();
+}
+
+static void test_every_checksum_bit_of_the_settled_point_counts(void **state)
+{
+    uint64_t next;
+    size_t len;
+    (void)state;
+    twenty();
+    uint8_t *good = slurp(sub(&fol.dir, "follow").text, &len);
+    for (unsigned bit = 0; bit < 32; bit++) {
+        record_write(good, RECORD - 4 + bit / 8, (uint8_t)(1 << bit % 8), len);
+        assert_int_equal(dsdn_settled_read(fol.dir.text, &next, &error), DSDN_E_CHECKSUM);
+    }
+    free(good);
+    end();
+}
+
+static void test_which_checkpoint_can_be_attested(void **state)
+{
+    struct dsdn_roots roots;
+    uint64_t sequence;
+    uint8_t root[32];
+    (void)state;
+    begin((const struct net_parameter[]){{"attest_every", 1}, {NULL, 0}});
+    fol.options.checkpoint_every = 1;
+    fol_restart(&fol);
+    int tip = chain_of(GENESIS, 101, 102);
+    fol_read(&fol, 101 + WINDOW);
+    assert_false(dsdn_follow_attestable(fol.f, &sequence, root)); /* only batch 0 is final */
+    fol_read(&fol, 102 + WINDOW);
+    fol_is_at(&fol, tip);
+    need(dsdn_engine_root(net_state(&net, tip), 1, &roots, &error));
+    for (int run = 0; run < 2; run++) {
+        assert_true(dsdn_follow_attestable(fol.f, &sequence, root));
+        assert_int_equal(sequence, 1);
+        assert_memory_equal(root, roots.state, 32);
+        fol.options.no_index = run;
+        fol_restart(&fol);
+    }
+    assert_false(dsdn_follow_attestable(fol.f, &sequence, root)); /* the index holds the roots */
+    end();
+}
+
+static void test_a_log_without_a_primary_can_begin_at_a_checkpoint(void **state)
+{
+    struct dsdn_checkpoint_info info;
+    (void)state;
+    net_open(&net, false, NULL);
+    fol_open(&fol, &net);
+    fol_stop(&fol);
+    const struct path file = sub(&fol.dir, "state");
+    int first = MAKE(.parent = GENESIS);
+    const struct net_node *next = &net.nodes[MAKE(.parent = first)];
+    need(dsdn_checkpoint_write(net_state(&net, first), fol.options.genesis, 1, &dsdn_io_system, file.text,
+                               &info, &error));
+    fol.options.trusted = file.text;
+    fol.options.trusted_root = info.roots.state;
+    fol.options.jobs = 16;
+    fol_start(&fol);
+    need(dsdn_follow_blob(fol.f, &(struct dsdn_place){0}, next->bytes, next->len, NULL, &error));
+    need(dsdn_follow_sync(fol.f, &error));
+    fol_restart(&fol);
+    assert_true(status_now().first == 1 && status_now().next == 2 && status_now().start == 0);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -577,6 +665,11 @@ int main(void)
         cmocka_unit_test(test_damaged_header_of_the_first_unsettled_batch),
         cmocka_unit_test(test_a_missing_segment_is_named),
         cmocka_unit_test(test_others_read_the_settled_point),
+        cmocka_unit_test(test_a_missing_checkpoint_directory_is_created),
+        cmocka_unit_test(test_a_rollback_skips_a_wrong_checkpoint),
+        cmocka_unit_test(test_every_checksum_bit_of_the_settled_point_counts),
+        cmocka_unit_test(test_which_checkpoint_can_be_attested),
+        cmocka_unit_test(test_a_log_without_a_primary_can_begin_at_a_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

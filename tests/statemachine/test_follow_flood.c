@@ -296,6 +296,38 @@ static void test_a_publisher_selects_through_it(void **state)
     end();
 }
 
+/* What one selection dropped from a full queue, as expired or repeated, is read again for the next. */
+static void test_selections_for_different_origins_and_times(void **state)
+{
+    static const struct {
+        uint64_t height, late_ms;
+    } cases[] = {{108, 20}, {108, 0}, {106, 0}, {106, 20}, {107, 20}, {107, 0}};
+    struct dsdn_direct_selection selection = {0};
+    (void)state;
+    begin(0);
+    fol.options.keep_direct = true;
+    fol.options.direct_bytes = ROOM * sizeof(struct dsdn_direct);
+    fol_restart(&fol);
+    net.valid_until = 110 * BLOCK_MS + 10;
+    for (uint64_t h = START + 1, number = 0; h <= 110; h++) {
+        net_block(&net, h);
+        for (int i = 0; i < 20; i++) flood(COPIES, number++);
+    }
+    fol_read(&fol, 110);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_origin origin = header_at(cases[i].height);
+        const uint64_t time_ms = 110 * BLOCK_MS + cases[i].late_ms;
+        for (int turns = 0; dsdn_follow_select(fol.f, &origin, time_ms, &selection, &error); turns++) {
+            assert_true(error.code == DSDN_E_AGAIN && turns < 30);
+            need(fol_feed(&fol, dsdn_follow_want(fol.f)));
+        }
+        assert_int_equal(selection.cnt, !cases[i].late_ms);
+        assert_int_equal(selection.cursor.height, origin.height);
+    }
+    dsdn_direct_selection_free(&selection);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +335,7 @@ int main(void)
         cmocka_unit_test(test_a_publisher_that_becomes_known),
         cmocka_unit_test(test_a_full_queue_halts_nobody),
         cmocka_unit_test(test_a_publisher_selects_through_it),
+        cmocka_unit_test(test_selections_for_different_origins_and_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

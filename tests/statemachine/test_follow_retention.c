@@ -329,6 +329,48 @@ static void test_may_start_at_the_oldest_needed_event(void **state)
     }
 }
 
+static void test_a_missing_checkpoint_is_reported_once(void **state)
+{
+    struct fol f;
+    (void)state;
+    open_with(&f, retention);
+    need(turn(&f, height_of(40)));
+    assert_int_equal(unlink(sub(&f.dir, "checkpoints/000000000023.checkpoint").text), 0);
+    for (uint64_t i = 41; i < 64; i++) need(turn(&f, height_of(i)));
+    assert_int_equal(first_of(&f), FIRST_CUT);
+    assert_int_equal(f.seen[DSDN_FOLLOW_ALARM], 1);
+    assert_int_equal(f.alarm.code, DSDN_E_NOT_FOUND);
+    fol_close(&f);
+}
+
+/* Batches 0 to 4 are in one segment already, so the first cut point is at 8. */
+static void test_a_cut_point_needs_the_start_of_a_segment(void **state)
+{
+    struct fol f;
+    (void)state;
+    open_with(&f, (struct dsdn_retention){0});
+    need(turn(&f, height_of(FIRST_CUT)));
+    restart_with(&f, retention);
+    need(turn(&f, height_of(40)));
+    assert_int_equal(first_of(&f), 8);
+    fol_close(&f);
+}
+
+static void test_an_unreadable_checkpoint_is_no_cut_point(void **state)
+{
+    struct fol f;
+    (void)state;
+    open_with(&f, retention);
+    need(turn(&f, height_of(12)));
+    struct path file = sub(&f.dir, "checkpoints/000000000003.checkpoint");
+    flip(&file, 0);
+    restart_with(&f, retention);
+    need(turn(&f, height_of(45)));
+    assert_int_equal(first_of(&f), 16);
+    assert_int_equal(f.seen[DSDN_FOLLOW_ALARM], 0);
+    fol_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +385,9 @@ int main(void)
         cmocka_unit_test(test_interrupted_at_every_call),
         cmocka_unit_test(test_a_switch_keeps_the_period),
         cmocka_unit_test(test_may_start_at_the_oldest_needed_event),
+        cmocka_unit_test(test_a_missing_checkpoint_is_reported_once),
+        cmocka_unit_test(test_a_cut_point_needs_the_start_of_a_segment),
+        cmocka_unit_test(test_an_unreadable_checkpoint_is_no_cut_point),
     };
     make_chain();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

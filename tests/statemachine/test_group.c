@@ -181,12 +181,33 @@ static void test_pieces_cost_one_sort(void **state)
     dsdn_state_free(&s);
 }
 
+static void test_a_walk_can_go_back(void **state)
+{
+    struct dsdn_state s;
+    struct dsdn_table *t = &s.tables[dsdn_TABLE_replica];
+    uint8_t key[64];
+    uint32_t rows[6];
+    (void)state;
+    begin(&s, 5);
+    nodes_insert(&s);
+    for (uint32_t i = 0; i < 6; i++) {
+        replica_key(i, 0, key);
+        dsdn_replica_insert(&s, key);
+    }
+    assert_int_equal(dsdn_table_group(t, 0, NULL, rows, 0), 0);
+    assert_int_equal(dsdn_table_group(t, 0, NULL, rows, 5), 5);
+    replica_key(1, 0, key);
+    assert_int_equal(dsdn_table_group(t, 0, key, rows, 6), 4);
+    assert_int_equal(rows[0], 2);
+    dsdn_state_free(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_random_changes),
-        cmocka_unit_test(test_restored_rows), cmocka_unit_test(test_no_owner),
-        cmocka_unit_test(test_pieces_cost_one_sort),
+        cmocka_unit_test(test_random_changes),     cmocka_unit_test(test_restored_rows),
+        cmocka_unit_test(test_no_owner),           cmocka_unit_test(test_pieces_cost_one_sort),
+        cmocka_unit_test(test_a_walk_can_go_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,27 @@
+/* link: --wrap=pthread_create --wrap=pthread_join */
 /* Where dsdn_replay stops, what it checks and what it counts, for each of its options. */
+#include "tests/support/fail_call.h"
 #include "tests/support/probe_log.h"
 
 #include "statemachine/replay.h"
 
+#include <errno.h>
+#include <pthread.h>
+
 enum { BATCHES = 6, FAULTY = 3, BODY = DSDN_CHECK_BODY, ALL = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES };
 
 /* What is wrong with batch FAULTY. */
-enum fault { NONE, UNREADABLE, ROLLED_BACK, BAD_CRC, MISNUMBERED, BAD_SIGNATURE, MARKED_CHECKED, BAD_BUNDLE };
+enum fault {
+    NONE,
+    UNREADABLE,
+    ROLLED_BACK,
+    BAD_CRC,
+    MISNUMBERED,
+    NUMBER_REPEATED,
+    BAD_SIGNATURE,
+    MARKED_CHECKED,
+    BAD_BUNDLE
+};
 
 /* Batch i has the time 2000 + i, and one signed bundle of two events. */
 static uint8_t batches[BATCHES][1024];
@@ -50,13 +65,14 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     assert_int_equal(dsdn_buffer_add(buffer, batches[s->next], batch_len, error), DSDN_OK);
     buffer->bytes[DSDN_HEADER_LEN] ^= fault == BAD_SIGNATURE || fault == MARKED_CHECKED;
     buffer->bytes[DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_AT_SIGNATURE] ^= fault == BAD_BUNDLE;
-    *record = (struct dsdn_record){.sequence = s->next++ + (fault == MISNUMBERED),
-                                   .batch = buffer->bytes,
-                                   .len = batch_len,
-                                   .flags = fault == MARKED_CHECKED ? DSDN_RECORD_SIGNATURES_CHECKED : 0,
-                                   .has_crc = fault == BAD_CRC,
-                                   .checked = buffer->bytes,
-                                   .checked_len = batch_len};
+    *record =
+        (struct dsdn_record){.sequence = s->next++ + (fault == MISNUMBERED) - (fault == NUMBER_REPEATED),
+                             .batch = buffer->bytes,
+                             .len = batch_len,
+                             .flags = fault == MARKED_CHECKED ? DSDN_RECORD_SIGNATURES_CHECKED : 0,
+                             .has_crc = fault == BAD_CRC,
+                             .checked = buffer->bytes,
+                             .checked_len = batch_len};
     return DSDN_OK;
 }
 
@@ -113,6 +129,7 @@ static void test_where_a_replay_stops(void **state)
         {{.end = FAULTY}, ROLLED_BACK, DSDN_E_CHAIN, FAULTY},
         {{.checks = 0}, BAD_CRC, DSDN_E_CHECKSUM, FAULTY},
         {{.checks = 0}, MISNUMBERED, DSDN_E_CHAIN, FAULTY},
+        {{.checks = 0}, NUMBER_REPEATED, DSDN_E_CHAIN, FAULTY},
         {{.checks = BODY}, BAD_SIGNATURE, DSDN_OK, BATCHES},
         {{.checks = ALL, .trust_checked = true}, BAD_SIGNATURE, DSDN_E_SIGNATURE, FAULTY},
         {{.checks = ALL, .trust_checked = true}, MARKED_CHECKED, DSDN_OK, BATCHES},
@@ -147,11 +164,52 @@ static void test_the_sums_of_a_failed_replay(void **state)
     assert_memory_equal(failed.event_id_sum, prefix.event_id_sum, 32);
 }
 
+static unsigned threads_allowed, threads_running, threads_requested;
+
+/* These threads never run, so the caller does all the work. */
+INSTEAD(int, pthread_create,
+        (pthread_t * thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument))
+{
+    (void)attributes, (void)run, (void)argument;
+    if (threads_requested++ == threads_allowed) return EAGAIN;
+    *thread = pthread_self();
+    threads_running++;
+    return 0;
+}
+
+INSTEAD(int, pthread_join, (pthread_t thread, void **result))
+{
+    (void)result;
+    assert_true(pthread_equal(thread, pthread_self()));
+    threads_running--;
+    return 0;
+}
+
+static void test_how_many_threads_start(void **state)
+{
+    static const struct {
+        unsigned jobs, allowed, requested;
+    } cases[] = {{0, 99, 0}, {1, 99, 0}, {4, 99, 3}, {4, 0, 1}, {4, 1, 2}, {65, 99, 63}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_replay_result result;
+        threads_allowed = cases[i].allowed;
+        threads_requested = 0;
+        assert_int_equal(
+            replay(NONE, (struct dsdn_replay_options){.jobs = cases[i].jobs, .checks = ALL}, &result),
+            DSDN_OK);
+        assert_int_equal(result.next, BATCHES);
+        assert_int_equal(threads_requested, cases[i].requested);
+        assert_int_equal(threads_running, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_where_a_replay_stops),
         cmocka_unit_test(test_the_sums_of_a_failed_replay),
+        cmocka_unit_test(test_how_many_threads_start),
     };
     return cmocka_run_group_tests(tests, make_batches, NULL);
 }

@@ -1,5 +1,6 @@
-/* link: --wrap=open --wrap=open64 --wrap=fstatfs --wrap=fstatfs64 --wrap=ioctl */
+/* link: --wrap=open --wrap=open64 --wrap=fstatfs --wrap=fstatfs64 --wrap=ioctl --wrap=mmap */
 /* Which file systems can hold the scratch files of a state. */
+#include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
 #include "statemachine/memory.h"
@@ -8,6 +9,7 @@
 #include <errno.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/vfs.h>
 
 static const struct system {
@@ -50,6 +52,16 @@ int __wrap_ioctl(int fd, unsigned long request, int *flags)
     return 0;
 }
 
+static size_t longest_mapping = SIZE_MAX;
+static bool refuse_files;
+
+INSTEAD(void *, mmap, (void *at, size_t len, int protection, int flags, int fd, off_t offset))
+{
+    if (len > longest_mapping) return errno = ENOMEM, MAP_FAILED;
+    if (fd >= 0 && refuse_files) return errno = ENODEV, MAP_FAILED;
+    return __real_mmap(at, len, protection, flags, fd, offset);
+}
+
 static void a_directory_must_reserve_space_and_stays_empty(void **unused)
 {
     static const struct system systems[] = {
@@ -74,10 +86,37 @@ static void a_directory_must_reserve_space_and_stays_empty(void **unused)
     }
 }
 
+static void test_a_limit_on_address_space(void **unused)
+{
+    static const struct system ext4 = {.type = EXT4_SUPER_MAGIC};
+    struct path dir = scratch_make(), link = sub(&dir, "link");
+    struct dsdn_pages pages = {0};
+    (void)unused;
+    current = &ext4;
+    assert_int_equal(symlink("missing", link.text), 0);
+    assert_int_equal(dsdn_pages_use_files(link.text, 1, NULL), DSDN_E_NOT_FOUND);
+    longest_mapping = 0;
+    assert_int_equal(dsdn_pages_use_files(dir.text, 1, NULL), DSDN_E_NO_MEMORY);
+    longest_mapping = 1 << 17;
+    assert_int_equal(dsdn_pages_use_files(dir.text, 1, NULL), DSDN_OK);
+    assert_int_equal(dsdn_pages_grow(&pages, 1 << 16, "rows", NULL), DSDN_OK);
+    memcpy(pages.start, "kept", 5);
+    refuse_files = true;
+    assert_int_equal(dsdn_pages_grow(&pages, 1 << 17, "rows", NULL), DSDN_E_NO_SPACE);
+    refuse_files = false;
+    assert_int_equal(dsdn_pages_grow(&pages, 1 << 17, "rows", NULL), DSDN_OK);
+    assert_int_equal(dsdn_pages_grow(&pages, 1 << 18, "rows", NULL), DSDN_E_NO_MEMORY);
+    assert_string_equal(pages.start, "kept");
+    longest_mapping = SIZE_MAX;
+    dsdn_pages_free(&pages);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_directory_must_reserve_space_and_stays_empty),
+        cmocka_unit_test(test_a_limit_on_address_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
