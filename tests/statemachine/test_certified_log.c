@@ -11,12 +11,17 @@
 #include "statemachine/quorum.h"
 #include "statemachine/replay.h"
 
+#include <semaphore.h>
+
 enum { MEMBERS = 4, BAD_CAPACITY = 13, REGISTERED = neutral_EVENT_node_registered };
 enum { VERIFY = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES };
 
 static struct dsdn_catalogue variant;
 static struct dsdn_reducer reducers[DSDN_EVENTS_MAX];
 static unsigned checks_run;
+
+enum { WAITS = 14, RELEASES }; /* capacities that order the checks of two threads */
+static sem_t released;
 
 static bool prepare_registered(struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve)
 {
@@ -39,6 +44,8 @@ static int check(const uint8_t genesis[32], uint16_t type, uint8_t version, cons
     __atomic_add_fetch(&checks_run, 1, __ATOMIC_RELAXED);
     if (dsdn_zero32(genesis) || type != 0x1F01 || !neutral_decode_node_registered(payload, payload + len, version, &e))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the check was given the wrong event");
+    if (e.capacity == RELEASES) sem_post(&released);
+    if (e.capacity == WAITS) return sem_wait(&released), dsdn_fail(error, DSDN_E_TIME, "a late failure");
     return e.capacity == BAD_CAPACITY ? dsdn_fail(error, DSDN_E_SIGNATURE, "a bad capacity") : DSDN_OK;
 }
 
@@ -547,6 +554,25 @@ static void test_an_unknown_event_type_is_not_checked(void **unused)
     world_close(&w);
 }
 
+/* Each bundle is a portion of its own.  The check of bundle 0 ends after the other thread has reported
+ * bundle 1. */
+static void test_the_first_bad_bundle_is_reported_although_found_last(void **unused)
+{
+    static const uint64_t capacities[] = {WAITS, BAD_CAPACITY, RELEASES};
+    struct world w;
+    (void)unused;
+    sem_init(&released, 0, 0);
+    world_open(&w, 2);
+    for (size_t i = 0; i < 3; i++) put_bundle(&w.log, w.log.genesis.hash, 0, capacities[i], 128);
+    seal(&w, MEMBERS);
+    keep(&w);
+    world_finish(&w);
+    assert_int_equal(replay(&w, ARCHIVE, NULL, 2, VERIFY), DSDN_E_TIME);
+    assert_int_equal(w.log.error.bundle, 0);
+    world_close(&w);
+    sem_destroy(&released);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -564,6 +590,7 @@ int main(void)
         cmocka_unit_test(test_many_signed_bundles),
         cmocka_unit_test(test_hashing_many_batches_at_once),
         cmocka_unit_test(test_an_unknown_event_type_is_not_checked),
+        cmocka_unit_test(test_the_first_bad_bundle_is_reported_although_found_last),
     };
     return cmocka_run_group_tests(tests, make_variant, NULL);
 }

@@ -2,6 +2,8 @@
  * order, and that a batch always has room for them. */
 #include "tests/support/probe_log.h"
 
+#include "statemachine/direct.h"
+
 static void test_deadline_order(void **state)
 {
     (void)state;
@@ -251,6 +253,73 @@ static void test_budget_changes_behind_its_batch(void **state)
     log_close(&l);
 }
 
+static void test_the_least_lag_is_recorded_when_it_rises(void **unused)
+{
+    static const struct {
+        uint8_t version, level;
+        int64_t lag, least;
+    } cases[] = {{2, 2, 21, 20}, {2, 2, 20, 0}, {2, 1, 21, 0}, {1, 2, 21, 0}};
+    struct dsdn_catalogue catalogue = probe_catalogue;
+    (void)unused;
+    catalogue.version = DSDN_PROTOCOL(2, 0, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct log l;
+        log_open(&l, &(struct log_options){.catalogue = &catalogue,
+                                           .primary = true,
+                                           .version = cases[i].version,
+                                           .parameters = {{"origin_lag_max", 20}}});
+        dsdn_sys_head_edit(dsdn_engine_state_for_restore(l.engine), 0)->feature_level = cases[i].level;
+        authority(&l);
+        tune(&l, 102, 0, "origin_lag_max", cases[i].lag);
+        log_end(&l);
+        for (uint64_t height = 101; height <= 103; height++) {
+            at_height(&l, height);
+            log_apply(&l);
+        }
+        assert_int_equal(DSDN_SETTING(log_state(&l), origin_lag_max), cases[i].lag);
+        assert_int_equal(dsdn_parameter_named(log_state(&l), DSDN_LEAST_LAG), cases[i].least);
+        log_close(&l);
+    }
+}
+
+/* Everybody has free room, and nobody can pay for more. */
+static void test_a_catalogue_without_deadlines_or_fee_callbacks(void **unused)
+{
+    const struct dsdn_sign_key author = key_of(1);
+    struct dsdn_catalogue catalogue = probe_catalogue;
+    struct dsdn_direct_queue queue = {0};
+    struct dsdn_direct_selection selection = {0};
+    uint8_t blob[512] = "DSDD";
+    struct log l;
+    (void)unused;
+    catalogue.version = DSDN_PROTOCOL(2, 0, 0);
+    catalogue.deadlines = NULL;
+    log_open(&l, &(struct log_options){.catalogue = &catalogue,
+                                       .primary = true,
+                                       .version = 2,
+                                       .parameters = {{"direct_fee", 5}, {"direct_free_ms", 1000}}});
+    memcpy(blob + 4, l.genesis.hash, 32);
+    for (uint64_t nonce = 1; nonce <= 33; nonce++) {
+        log_begin(&l);
+        log_bundle(&l, DSDN_BUNDLE_DIRECT, &author, nonce, 0);
+        mark_claimed(&l, 1, nonce);
+        log_end(&l);
+        log_prepare(&l);
+        size_t len = l.batch_len - DSDN_BATCH_FIXED_LEN;
+        memcpy(blob + DSDN_DIRECT_PREFIX, l.batch + DSDN_BATCH_FIXED_LEN, len);
+        log_must(&l, dsdn_direct_queue_add(&queue, &catalogue, l.genesis.hash, 100 + nonce, 0, blob,
+                                           DSDN_DIRECT_PREFIX + len, true, NULL, &l.error));
+    }
+    log_begin(&l);
+    at_height(&l, 133);
+    log_must(&l, dsdn_direct_select(l.engine, &queue, &l.next.origin, l.next.time_ms, &selection, &l.error));
+    assert_int_equal(selection.cnt, 32); /* 512 KiB in steps of 16 KiB */
+    log_apply(&l);
+    dsdn_direct_selection_free(&selection);
+    dsdn_direct_queue_free(&queue);
+    log_close(&l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,6 +331,8 @@ int main(void)
         cmocka_unit_test(test_room_for_outcomes),
         cmocka_unit_test(test_parameters),
         cmocka_unit_test(test_budget_changes_behind_its_batch),
+        cmocka_unit_test(test_the_least_lag_is_recorded_when_it_rises),
+        cmocka_unit_test(test_a_catalogue_without_deadlines_or_fee_callbacks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

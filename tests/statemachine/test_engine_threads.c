@@ -10,10 +10,15 @@
 #include <errno.h>
 #include <pthread.h>
 
-/* A thread that starts runs to its end before its creator continues. */
+/* Unless it is deferred, a thread runs to its end before its creator continues. */
 static bool refuse_threads;
 static unsigned requested, unjoined;
 static const char *fail_in_thread;
+static struct deferred {
+    bool on;
+    unsigned reversed, cnt, started;
+    void *(*run)(void *), *arguments[2];
+} deferred;
 
 INSTEAD(int, pthread_create,
         (pthread_t * thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument))
@@ -23,6 +28,11 @@ INSTEAD(int, pthread_create,
     if (refuse_threads) return EAGAIN;
     *thread = pthread_self();
     unjoined++;
+    if (deferred.on) {
+        deferred.run = run;
+        deferred.arguments[deferred.cnt++] = argument;
+        return 0;
+    }
     if (fail_in_thread) fail_named(fail_in_thread, DSDN_E_NO_SPACE);
     run(argument);
     call_failed();
@@ -114,25 +124,37 @@ static void test_a_checkpoint_reports_an_error_of_the_second_thread(void **unuse
     scratch_remove(&dir);
 }
 
-static void test_a_restore_reports_the_first_damaged_block(void **unused)
+static uint64_t first_failed;
+
+/* Each read lets the next deferred thread run before it returns.  The reads of those threads fail. */
+static ssize_t interleaved_pread(void *self, int fd, void *bytes, size_t len, uint64_t offset)
+{
+    bool fails = deferred.started > 0;
+    if (deferred.started == 1) first_failed = offset;
+    if (deferred.started < deferred.cnt)
+        deferred.run(deferred.arguments[deferred.started++ ^ deferred.reversed]);
+    if (fails) return errno = EIO, -1;
+    return dsdn_io_system.pread(self, fd, bytes, len, offset);
+}
+
+static void test_a_restore_reports_the_first_bad_block(void **unused)
 {
     struct path dir = scratch_make(), file = sub(&dir, "checkpoint");
-    struct dsdn_engine *e = engine_of(200, 0);
-    struct dsdn_error errors[2] = {DSDN_ERROR_INIT, DSDN_ERROR_INIT};
-    size_t len;
+    struct dsdn_engine *e = engine_of(2, 0);
+    struct dsdn_io io = dsdn_io_system;
+    const struct dsdn_checkpoint_options options = {.threads = 3};
     (void)unused;
-    uint8_t *bytes = fixture_export(e, file.text, &len);
+    must(write_checkpoint(e, 1, file.text, NULL));
     dsdn_engine_free(e);
-    for (size_t at = len / 4; at < len; at += 100) bytes[at] ^= 1;
-    spew(file.text, bytes, len);
-    for (unsigned i = 0; i < 2; i++)
-        assert_int_equal(dsdn_checkpoint_restore(&neutral_catalogue,
-                                                 &(struct dsdn_checkpoint_options){.threads = 1 + 2 * i},
-                                                 &dsdn_io_system, file.text, &e, NULL, &errors[i]),
-                         DSDN_E_CHECKSUM);
-    assert_in_range(errors[0].offset, 1, len / 4);
-    assert_int_equal(errors[1].offset, errors[0].offset);
-    free(bytes);
+    io.pread = interleaved_pread;
+    for (unsigned reversed = 0; reversed < 2; reversed++) {
+        deferred = (struct deferred){.on = true, .reversed = reversed};
+        assert_int_equal(
+            dsdn_checkpoint_restore(&neutral_catalogue, &options, &io, file.text, &e, NULL, test_error()),
+            DSDN_E_IO);
+        assert_int_equal(test_error()->offset, first_failed);
+    }
+    deferred.on = false;
     scratch_remove(&dir);
 }
 
@@ -142,7 +164,7 @@ int main(void)
         cmocka_unit_test(test_the_caller_does_the_work_of_a_thread_that_cannot_start),
         cmocka_unit_test(test_a_root_reports_an_error_of_the_second_thread),
         cmocka_unit_test(test_a_checkpoint_reports_an_error_of_the_second_thread),
-        cmocka_unit_test(test_a_restore_reports_the_first_damaged_block),
+        cmocka_unit_test(test_a_restore_reports_the_first_bad_block),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
