@@ -327,23 +327,33 @@ static void convict(struct dsdn_lead *l, struct session *s, uint32_t place, uint
     dsdn_buffer_free(&sign);
 }
 
-static void finish(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
+/* dsdn_frost_begin for the list of signers.  *session points into `signers`. */
+static bool open_list(const struct session *s, struct dsdn_frost_commitment *signers,
+                      struct dsdn_frost_session *session, uint16_t *culprit)
 {
-    struct dsdn_frost_commitment signers[DSDN_FROST_MEMBERS_MAX];
-    struct dsdn_frost_session session;
-    uint8_t shares[DSDN_FROST_MEMBERS_MAX][32], partials[DSDN_FROST_MEMBERS_MAX][32];
     uint32_t cnt = (uint32_t)(s->list.len / DSDN_MEMBER_SIGNER_LEN);
-    uint16_t culprit = 0;
     for (uint32_t i = 0; i < cnt; i++) {
         const uint8_t *line = s->list.bytes + (size_t)i * DSDN_MEMBER_SIGNER_LEN;
         signers[i].id = dsdn_load16(line);
         memcpy(signers[i].hiding, line + 2, 32);
         memcpy(signers[i].binding, line + 34, 32);
-        uint32_t place = dsdn_members_place(&s->members, signers[i].id);
+    }
+    return dsdn_frost_begin(session, s->members.group_key, s->about.digest, 32, signers, cnt, culprit);
+}
+
+static void finish(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
+{
+    struct dsdn_frost_commitment signers[DSDN_FROST_MEMBERS_MAX];
+    struct dsdn_frost_session session;
+    uint8_t shares[DSDN_FROST_MEMBERS_MAX][32], partials[DSDN_FROST_MEMBERS_MAX][32];
+    uint16_t culprit = 0;
+    for (size_t i = 0; i < s->list.len / DSDN_MEMBER_SIGNER_LEN; i++) {
+        uint32_t place =
+            dsdn_members_place(&s->members, dsdn_load16(s->list.bytes + i * DSDN_MEMBER_SIGNER_LEN));
         memcpy(shares[i], s->members.list[place].share, 32);
         memcpy(partials[i], s->peers[place].partial + DSDN_MEMBER_HEAD_LEN, 32);
     }
-    if (dsdn_frost_begin(&session, s->members.group_key, s->about.digest, 32, signers, cnt, &culprit) &&
+    if (open_list(s, signers, &session, &culprit) &&
         dsdn_frost_aggregate(&session, shares[0], partials[0], s->signature, &culprit)) {
         over(s, true);
     } else if (culprit) {
@@ -355,9 +365,21 @@ static void finish(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
     }
 }
 
+/* Honest members refuse a list with an invalid commitment, so only its author has failed. */
+static void blame_invalid_commitment(struct session *s)
+{
+    struct dsdn_frost_commitment signers[DSDN_FROST_MEMBERS_MAX];
+    struct dsdn_frost_session session;
+    uint16_t culprit = 0;
+    if (open_list(s, signers, &session, &culprit) || !culprit) return;
+    for (uint32_t i = 0; i < s->members.cnt; i++)
+        s->peers[i].reply = s->members.list[i].id == culprit ? GONE : SKIPPED;
+}
+
 static void sign_on(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
 {
     bool late = now_ms >= s->phase_ms + SIGN_MS, lacks = false;
+    if (count(s, GONE)) blame_invalid_commitment(s);
     for (uint32_t i = 0; i < s->members.cnt; i++) {
         struct peer *p = &s->peers[i];
         if (late && p->reply == ASKED) {

@@ -619,6 +619,67 @@ static void a_share_is_bound_to_its_header_and_limits_the_work_of_a_passphrase(v
     }
 }
 
+/* Every honest seat refuses a list with such a commitment. */
+static void a_commitment_that_is_no_point_excludes_its_author(void **state)
+{
+    (void)state;
+    lead((struct dsdn_lead_work){.sequence = 1});
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    struct message m = seat_answer(0, &t.members[0].question);
+    memset(m.bytes + DSDN_MEMBER_HEAD_LEN, 0, 32);
+    m = signed_by(0, parse(&m));
+    dsdn_lead_hear(t.lead, t.members[0].tag, view_of(&m), t.now_ms);
+    answer(0xe);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0x7);
+    answer(0x6);
+    expect_questions(0, DSDN_MEMBER_COMMIT, 0xe);
+    answer(0xe);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0xe);
+    answer(0xe);
+    expect_end(true);
+    assert_true(shunned_after(0, 59999) && !shunned_after(1, 0) && !shunned_after(2, 0));
+}
+
+static void a_repeated_or_overlong_answer_does_not_count(void **state)
+{
+    (void)state;
+    lead((struct dsdn_lead_work){.sequence = 1});
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    answer(0x1);
+    dsdn_lead_lost(t.lead, t.members[0].tag, t.now_ms);
+    answer(0x7);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0x7);
+    struct message m = seat_answer(0, &t.members[0].question);
+    m.len++;
+    m = signed_by(0, parse(&m));
+    dsdn_lead_hear(t.lead, t.members[0].tag, view_of(&m), t.now_ms);
+    expect_questions(0, DSDN_MEMBER_COMMIT, 0xe);
+}
+
+static void a_stopped_session_does_not_end_its_successor(void **state)
+{
+    (void)state;
+    lead((struct dsdn_lead_work){.sequence = 1});
+    t.now_ms = LIMIT_MS;
+    dsdn_lead_stop(t.lead, expect_end(false).id);
+    lead((struct dsdn_lead_work){.sequence = 2});
+    assert_false(dsdn_lead_ended(t.lead, t.now_ms, &(struct dsdn_lead_end){.id = 0}));
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+}
+
+static void a_proven_batch_comes_before_one_with_more_holders(void **state)
+{
+    (void)state;
+    static const struct dsdn_members members = {.cnt = 5};
+    struct dsdn_stand stands[5];
+    for (int i = 0; i < 5; i++)
+        stands[i] = (struct dsdn_stand){.heard = true,
+                                        .state = i < 4 ? DSDN_STAND_HOLDS : DSDN_STAND_FREE,
+                                        .digest = {(uint8_t)((i + 1) / 2)}};
+    assert_int_equal(dsdn_stand_choose(&members, 2, stands, (const bool[5]){false}, genesis, 0), 1);
+    assert_int_equal(dsdn_stand_choose(&members, 2, stands, (const bool[5]){[3] = true}, genesis, 0), 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -645,6 +706,10 @@ int main(void)
         TEST(a_stand_is_read_only_with_the_batch_that_it_names),
         TEST(turns_double_after_each_round_up_to_eight_slots),
         TEST(a_share_is_bound_to_its_header_and_limits_the_work_of_a_passphrase),
+        cmocka_unit_test_setup_teardown(a_commitment_that_is_no_point_excludes_its_author, begin, end),
+        cmocka_unit_test_setup_teardown(a_repeated_or_overlong_answer_does_not_count, begin, end),
+        cmocka_unit_test_setup_teardown(a_stopped_session_does_not_end_its_successor, begin, end),
+        cmocka_unit_test_setup_teardown(a_proven_batch_comes_before_one_with_more_holders, begin, end),
     };
     group_make(&group, N, T);
     return cmocka_run_group_tests(tests, NULL, NULL);
