@@ -319,8 +319,10 @@ static int scrub_one(struct dsdn_chunks *s, const struct kept_entry *entry, uint
     if (!rc && (*done = !spend(s, row.size))) return DSDN_OK;
     bool learned = !rc && !row.leaf_cnt;
     struct name path = dsdn_chunks_file(s, KEPT_STORED, entry->chunk, 0);
-    if (!rc) rc = dsdn_chunks_judge(s, path.text, entry->chunk, &row, ALL_LEAVES, bytes, error);
-    if (rc == DSDN_E_CHECKSUM) rc = lose(s, entry->chunk, ALL_LEAVES, bytes, error);
+    if (!rc) { /* otherwise dsdn_chunks_row has set the file aside */
+        rc = dsdn_chunks_judge(s, path.text, entry->chunk, &row, ALL_LEAVES, bytes, error);
+        if (rc == DSDN_E_CHECKSUM) rc = lose(s, entry->chunk, ALL_LEAVES, bytes, error);
+    }
     if (rc == DSDN_E_CHECKSUM) scrubbed->lost_cnt++;
     if (rc) return rc == DSDN_E_CHECKSUM || rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     scrubbed->cnt++;

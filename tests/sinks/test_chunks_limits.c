@@ -1,6 +1,50 @@
+/* link: --wrap=mdb_put --wrap=mdb_get --wrap=dsdn_index_check_file --wrap=dsdn_io_read_at
+ * --wrap=dsdn_io_truncate --wrap=dsdn_io_sync --wrap=dsdn_io_sync_parent */
 /* The limits of the chunk store, and files that were changed behind its back (docs/formats/chunk-store.md).
  */
 #include "tests/support/chunks_util.h"
+
+#include "log/index.h"
+#include "tests/support/fail_call.h"
+
+#include <lmdb.h>
+
+FAILS(dsdn_index_check_file, (const char *path, ERROR), (path, why))
+FAILS(dsdn_io_read_at,
+      (const struct dsdn_io *io, int fd, void *to, size_t len, uint64_t at, const char *path, ERROR),
+      (io, fd, to, len, at, path, why))
+FAILS(dsdn_io_truncate, (const struct dsdn_io *io, int fd, uint64_t len, const char *path, ERROR),
+      (io, fd, len, path, why))
+FAILS(dsdn_io_sync, (const struct dsdn_io *io, int fd, const char *path, ERROR), (io, fd, path, why))
+FAILS(dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR), (io, path, why))
+
+enum { HEAD_TABLE, FILES_TABLE };
+
+/* Applied to the next value that is written to a table of the index. */
+static struct damage {
+    uint8_t table, at, flip, cut;
+    bool checksummed;
+} damage;
+static int put_error, get_error;
+
+INSTEAD(int, mdb_put, (MDB_txn * txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsigned flags))
+{
+    uint8_t *bytes = value->mv_data;
+    if ((damage.flip || damage.cut) && *(uint8_t *)key->mv_data == damage.table) {
+        bytes[damage.at] ^= damage.flip;
+        value->mv_size -= damage.cut;
+        size_t len = value->mv_size - 4;
+        if (damage.checksummed)
+            dsdn_store32(bytes + len, dsdn_crc32c(dsdn_crc32c(0, key->mv_data, key->mv_size), bytes, len));
+        damage = (struct damage){0};
+    }
+    return put_error ? put_error : __real_mdb_put(txn, dbi, key, value, flags);
+}
+
+INSTEAD(int, mdb_get, (MDB_txn * txn, MDB_dbi dbi, MDB_val *key, MDB_val *value))
+{
+    return get_error ? get_error : __real_mdb_get(txn, dbi, key, value);
+}
 
 #define GIB ((uint64_t)1 << 30)
 
@@ -287,6 +331,362 @@ static void recovery_skips_what_it_cannot_move_and_returns_to_it(void **unused)
     }
 }
 
+/* ---- the index ---- */
+
+static void write_zeros(struct path path, off_t size)
+{
+    int fd = open(path.text, O_WRONLY | O_CREAT, 0600);
+    assert_true(fd >= 0 && ftruncate(fd, size) == 0 && close(fd) == 0);
+}
+
+static void rebuild(void)
+{
+    write_zeros(sub(&w.dir, "rebuild"), 0);
+    world_reopen(&w);
+    assert_true(w.report.index_rebuilt);
+}
+
+static struct dsdn_chunk_entry first_entry(void)
+{
+    struct dsdn_chunk_entry entry;
+    uint32_t cnt;
+    must(dsdn_chunks_next(w.s, NULL, &entry, 1, &cnt, test_error()));
+    assert_int_equal(cnt, 1);
+    return entry;
+}
+
+static void a_damaged_row_is_made_again_from_the_file(void **state)
+{
+    (void)state;
+    static const struct damage cases[] = {{FILES_TABLE, 30, 1, 0, false},
+                                          {FILES_TABLE, 30, 2, 0, false},
+                                          {FILES_TABLE, 0, 0, 58, false},
+                                          {FILES_TABLE, 4, 3, 0, true},
+                                          {FILES_TABLE, 7, 8, 0, true}};
+    for (size_t i = 0; i < 3 * sizeof cases / sizeof *cases; i++) {
+        damage = cases[i / 3];
+        must(store(w.s, &small, NOW, test_error()));
+        if (!cases[i / 3].checksummed) assert_int_equal(first_entry().size, 0);
+        if (i % 3 == 0) assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_STORED);
+        if (i % 3 == 1) must(read_back(w.s, &small, test_error()));
+        if (i % 3 == 2) must(dsdn_chunks_scrub(w.s, NOW + 1, SMALL, NULL, test_error()));
+        assert_true(first_entry().size == SMALL && first_entry().stored_ms != NOW && !w.lost_cnt);
+        must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_PURGE, NOW, test_error()));
+    }
+}
+
+static void a_damaged_file_with_a_damaged_row_is_lost(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 3; i++) {
+        struct dsdn_chunks_scrubbed scrubbed = {.lost_cnt = 1};
+        damage = (struct damage){.table = FILES_TABLE, .flip = 1};
+        must(store(w.s, &small, NOW, test_error()));
+        flip(chunk_path(&w, &small, "objects"), 0);
+        if (i == 0) assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_ABSENT);
+        if (i == 1) assert_int_equal(stage(w.s, &small, NOW, NULL), DSDN_E_AGAIN);
+        if (i == 2) must(dsdn_chunks_scrub(w.s, NOW + 1, SMALL, &scrubbed, test_error()));
+        assert_true(w.lost_cnt == i + 1 && usage().bad_bytes == SMALL && !usage().stored_cnt);
+        assert_int_equal(scrubbed.lost_cnt, 1);
+    }
+}
+
+static void an_index_that_cannot_be_trusted_is_rebuilt(void **state)
+{
+    (void)state;
+    static const struct damage heads[] = {{HEAD_TABLE, 40, 1, 0, false},
+                                          {HEAD_TABLE, 0, 3, 0, true},
+                                          {HEAD_TABLE, 0, 1, 0, true},
+                                          {HEAD_TABLE, 4, 1, 0, true},
+                                          {HEAD_TABLE, 0, 0, 1, true}};
+    static const int codes[] = {DSDN_E_MALFORMED, DSDN_E_TOO_LARGE};
+    must(store(w.s, &small, NOW, test_error()));
+    for (size_t i = 0; i < 7; i++) {
+        if (i < 5)
+            damage = heads[i];
+        else
+            fail_named("dsdn_index_check_file", codes[i - 5]);
+        must(dsdn_chunks_drop(w.s, big.id, DSDN_DROP_PURGE, NOW, test_error()));
+        world_reopen(&w);
+        assert_true(w.report.index_rebuilt && usage().stored_cnt == 1);
+    }
+}
+
+static void errors_of_the_index_keep_their_meaning(void **state)
+{
+    (void)state;
+    static const int cases[][2] = {{EDQUOT, DSDN_E_NO_SPACE},        {EIO, DSDN_E_IO},
+                                   {MDB_CORRUPTED, DSDN_E_CHECKSUM}, {MDB_PAGE_NOTFOUND, DSDN_E_CHECKSUM},
+                                   {MDB_INVALID, DSDN_E_FORMAT},     {MDB_VERSION_MISMATCH, DSDN_E_FORMAT}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        put_error = cases[i][0];
+        assert_int_equal(store(w.s, &small, NOW, NULL), cases[i][1]);
+        assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_STAGED);
+    }
+    put_error = 0;
+    must(store(w.s, &small, NOW, test_error()));
+    get_error = EIO;
+    assert_int_equal(stage(w.s, &small, NOW, NULL), DSDN_E_IO);
+    assert_int_equal(dsdn_chunks_scrub(w.s, NOW + 1, SMALL, NULL, NULL), DSDN_E_IO);
+    dsdn_chunks_close(w.s);
+    assert_int_equal(dsdn_chunks_open(w.dir.text, &w.options, &w.s, NULL, NULL), DSDN_E_IO);
+    get_error = 0;
+}
+
+static void files_are_served_after_a_rebuild_even_on_a_full_disk(void **state)
+{
+    (void)state;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt, size;
+    must(store(w.s, &small, DAY, test_error()));
+    must(store(w.s, &big, DAY, test_error()));
+    must(dsdn_chunks_drop(w.s, big.id, DSDN_DROP_TRASH, DAY, test_error()));
+    rebuild();
+    put_error = ENOSPC;
+    must(read_back(w.s, &small, test_error()));
+    must(dsdn_chunks_trash_leaves(w.s, big.id, hashes, &cnt, &size, test_error()));
+    put_error = 0;
+    assert_true(cnt == 3 && size == BIG && memcmp(hashes, big.leaves, 96) == 0);
+    flip(chunk_path(&w, &big, "trash/1"), 0);
+    assert_int_equal(dsdn_chunks_trash_leaves(w.s, big.id, hashes, &cnt, &size, NULL), DSDN_E_NOT_FOUND);
+}
+
+static struct path numbered(const char *folder, int number, const char *suffix)
+{
+    char name[160];
+    snprintf(name, sizeof name, "%s/%063d%s", folder, number, suffix);
+    return sub(&w.dir, name);
+}
+
+static void a_rebuild_takes_only_files_that_can_be_chunks(void **state)
+{
+    (void)state;
+    static const char *const suffixes[] = {"", "00", ".", ":", "`", "g", "A"},
+                             *const days[] = {"trash/x", "trash/000000000000000000001"};
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
+        write_zeros(numbered("objects/00", 400, suffixes[i]), 1);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(mkdir(sub(&w.dir, days[i]).text, 0700), 0);
+        write_zeros(numbered(days[i], 1, "0"), 1);
+        write_zeros(numbered("objects/00", 300 + i, "0"), (off_t)DSDN_CHUNK_MAX + i);
+    }
+    for (int i = 0; i <= 257; i++) write_zeros(numbered("objects/00", i, "0"), i > 0);
+    rebuild();
+    assert_true(usage().stored_cnt == 258 && usage().stored_bytes == 257 + DSDN_CHUNK_MAX &&
+                !usage().trash_cnt);
+}
+
+static void recovery_sets_aside_what_is_not_its_chunk(void **state)
+{
+    (void)state;
+    static const off_t sizes[] = {0, 5, DSDN_CHUNK_MAX + 1};
+    struct dsdn_chunks_scrubbed scrubbed;
+    for (int i = 0; i < 3; i++) write_zeros(numbered("objects/00", i, "0"), sizes[i]);
+    write_zeros(numbered("objects/00", 4, "g"), 1);
+    write_zeros(numbered("objects/00", 4, "00"), 1);
+    leave_unindexed(&small);
+    must(dsdn_chunks_scrub(w.s, NOW, 0, &scrubbed, test_error()));
+    assert_true(!scrubbed.found_cnt && usage().bad_cnt == 1 && usage().bad_bytes == 5);
+    assert_true(exists(numbered("bad", 1, "0")) && count_files(&w, "objects/00").cnt == 2);
+}
+
+static void recovery_repeats_a_directory_after_a_failure(void **state)
+{
+    (void)state;
+    leave_unindexed(&small);
+    for (int i = 0; i < small.id[0]; i++) must(dsdn_chunks_scrub(w.s, NOW, 0, NULL, test_error()));
+    fail_named("dsdn_io_sync_parent", DSDN_E_IO);
+    assert_int_equal(dsdn_chunks_scrub(w.s, NOW, 0, NULL, NULL), DSDN_E_IO);
+    must(dsdn_chunks_scrub(w.s, NOW, 0, NULL, test_error()));
+    assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_STORED);
+}
+
+static void a_move_that_fails_half_way_asks_for_recovery(void **state)
+{
+    (void)state;
+    must(store(w.s, &small, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+    put_error = EIO;
+    assert_int_equal(stage(w.s, &small, NOW, NULL), DSDN_E_IO);
+    put_error = 0;
+    rebuild();
+    assert_true(w.report.unclean);
+    flip(chunk_path(&w, &small, "objects"), 0);
+    fail_named("dsdn_io_sync_parent", DSDN_E_IO);
+    assert_int_equal(read_back(w.s, &small, NULL), DSDN_E_IO);
+    world_reopen(&w);
+    assert_true(w.report.unclean);
+}
+
+/* ---- files ---- */
+
+static void one_failed_read_or_another_disk_loses_nothing(void **state)
+{
+    (void)state;
+    must(store(w.s, &small, NOW, test_error()));
+    fail_named("dsdn_io_read_at", DSDN_E_IO);
+    must(read_back(w.s, &small, test_error()));
+    assert_true(call_failed());
+    flip(chunk_path(&w, &small, "objects"), 0);
+    flip(sub(&w.dir, "store.id"), 72);
+    assert_int_equal(read_back(w.s, &small, NULL), DSDN_E_IO);
+    write_zeros(sub(&w.dir, "store.id"), 80);
+    assert_int_equal(dsdn_chunks_scrub(w.s, NOW + 1, SMALL, NULL, NULL), DSDN_E_IO);
+    assert_int_equal(w.lost_cnt, 0);
+}
+
+static void an_identity_needs_its_length_and_magic(void **state)
+{
+    (void)state;
+    static const off_t lengths[] = {109, 107, 108};
+    dsdn_chunks_close(w.s);
+    for (int i = 0; i < 3; i++) {
+        flip(sub(&w.dir, "store.id"), i == 2 ? 7 : 100);
+        write_zeros(sub(&w.dir, "store.id"), lengths[i]);
+        assert_int_equal(dsdn_chunks_open(w.dir.text, &w.options, &w.s, NULL, NULL), DSDN_E_FORMAT);
+    }
+}
+
+static void uploads_of_the_wrong_shape_are_refused(void **state)
+{
+    (void)state;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt;
+    for (uint32_t size = 0; size <= DSDN_CHUNK_MAX + 1; size += DSDN_CHUNK_MAX + 1)
+        assert_int_equal(dsdn_chunks_reserve(w.s, big.id, size, big.root, NOW, &place, NULL), DSDN_E_USAGE);
+    must(dsdn_chunks_reserve(w.s, big.id, BIG, big.root, NOW, &place, test_error()));
+    assert_int_equal(dsdn_chunks_reserve(w.s, big.id, BIG - 1, big.root, NOW, &place, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_chunks_leaves(w.s, big.id, hashes, &cnt, NULL), DSDN_E_NOT_FOUND);
+    stage_first_leaf(false);
+    assert_int_equal(dsdn_chunks_give_leaves(w.s, big.id, big.leaves[0], 4, NULL), DSDN_E_PROOF);
+    assert_int_equal(dsdn_chunks_put(w.s, big.id, 2, big.bytes, 778, NULL, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_chunks_put(w.s, big.id, 2, big.bytes, 777, big.leaves[1], NULL), DSDN_E_CHECKSUM);
+}
+
+static void a_staged_file_that_changes_is_noticed(void **state)
+{
+    (void)state;
+    const struct path file = chunk_path(&w, &big, "staging");
+    stage_first_leaf(false);
+    write_zeros(file, BIG + 1);
+    assert_int_equal(stage(w.s, &big, NOW, NULL), DSDN_E_AGAIN);
+    stage_first_leaf(false);
+    write_zeros(file, 1);
+    assert_int_equal(read_back(w.s, &big, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(unlink(file.text), 0);
+    assert_int_equal(put_leaf(w.s, &big, 1, NULL), DSDN_E_IO);
+    must(stage(w.s, &small, NOW, test_error()));
+    assert_int_equal(unlink(chunk_path(&w, &small, "staging").text), 0);
+    assert_int_equal(dsdn_chunks_commit(w.s, small.id, 1, NOW, NULL, NULL), DSDN_E_IO);
+    assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_ABSENT);
+}
+
+static void a_stage_is_resumed_only_if_its_files_fit_and_the_chunk_is_not_stored(void **state)
+{
+    (void)state;
+    const struct path file = chunk_path(&w, &big, "staging");
+    struct path map = file;
+    memcpy(strchr(map.text, 0), ".map", 5);
+    for (int i = 0; i < 4; i++) {
+        stage_first_leaf(false);
+        if (i < 2) write_zeros(map, 96 + 3 * 33 + (i ? 1 : -1));
+        if (i == 2) write_zeros(file, BIG + 1);
+        if (i == 3) write_zeros(chunk_path(&w, &big, "objects"), BIG);
+        rebuild();
+        assert_true(!w.report.staged_cnt && w.report.removed_cnt == 2);
+    }
+}
+
+/* ---- space ---- */
+
+static void the_reserve_exists_only_when_it_is_complete(void **state)
+{
+    (void)state;
+    enum { NO_ROOM, ALLOCATE, TRUNCATE, SYNC, WORKS };
+    const struct path reserve = sub(&w.dir, "reserve");
+    assert_int_equal(unlink(reserve.text), 0);
+    for (int i = NO_ROOM; i <= WORKS; i++) {
+        w.options.quota_bytes = w.options.reserve_bytes - (i == NO_ROOM);
+        w.allocate = i == ALLOCATE ? ENOSPC : 0;
+        if (i == TRUNCATE || i == SYNC)
+            fail_named(i == SYNC ? "dsdn_io_sync" : "dsdn_io_truncate", DSDN_E_IO);
+        world_reopen(&w);
+        assert_int_equal(usage().reserve_bytes, i == WORKS ? w.options.reserve_bytes : 0);
+        assert_int_equal(exists(reserve), i == WORKS);
+    }
+}
+
+static void trash_gives_way_to_the_chunk_that_was_refused(void **state)
+{
+    (void)state;
+    must(store(w.s, &small, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+    for (uint64_t lacks = 0; lacks < 2; lacks++) {
+        w.space.free_bytes = w.options.floor_bytes + 1;
+        must(dsdn_chunks_expire(w.s, NOW, NULL, test_error()));
+        assert_int_equal(usage().trash_cnt, 1);
+        assert_int_equal(stage(w.s, &big, NOW, NULL), DSDN_E_NO_SPACE);
+        w.space.free_bytes = w.options.floor_bytes + BIG - lacks;
+        must(dsdn_chunks_expire(w.s, NOW, NULL, test_error()));
+        assert_int_equal(usage().trash_cnt, !lacks);
+    }
+    assert_int_equal(dsdn_chunks_scrub_budget(w.s, DSDN_CHUNKS_SCRUB_MS), UINT64_MAX);
+}
+
+/* ---- pins ---- */
+
+static bool unwanted(void *self, const uint8_t chunk[32])
+{
+    return (void)self, (void)chunk, false;
+}
+
+static enum dsdn_pin_use spare(void *self, const uint8_t chunk[32])
+{
+    return (void)self, (void)chunk, DSDN_PIN_SPARE;
+}
+
+static uint64_t pins_after_tidying(void)
+{
+    for (int i = 0; i < 2; i++) must(dsdn_chunks_tidy_pins(w.s, NOW, spare, NULL, test_error()));
+    return count_files(&w, "pins").cnt;
+}
+
+static void a_pin_lasts_while_a_file_of_its_size_exists(void **state)
+{
+    (void)state;
+    struct dsdn_chunks_orphans orphans;
+    dsdn_chunks_set_share(w.s, GIB, 0);
+    for (int stored = 0; stored < 2; stored++) {
+        must((stored ? store : stage)(w.s, &small, NOW, test_error()));
+        for (uint32_t size = SMALL + 35; size > SMALL - 35; size--)
+            must(dsdn_chunks_pin(w.s, small.id, size, test_error()));
+        must(dsdn_chunks_orphans(w.s, NOW + DSDN_CHUNKS_ORPHAN_MS, unwanted, NULL, NULL, 0, &orphans,
+                                 test_error()));
+        assert_int_equal(orphans.cnt, 0);
+        get_error = EIO;
+        assert_int_equal(pins_after_tidying(), 70);
+        get_error = 0;
+        assert_int_equal(pins_after_tidying(), 1);
+        assert_int_equal(usage().trash_cnt, stored);
+    }
+}
+
+static void pins_are_durable_and_weigh_their_size(void **state)
+{
+    (void)state;
+    static const char *const suffixes[] = {"0.", "0-1", "g.1", "0.1"};
+    dsdn_chunks_set_share(w.s, DSDN_PIN_MIN_BYTES + 1, 0);
+    for (unsigned sync = 1; sync <= 3; sync++) {
+        fail_call(sync, DSDN_E_IO);
+        assert_int_equal(dsdn_chunks_pin(w.s, big.id, DSDN_PIN_MIN_BYTES + 1, NULL),
+                         sync < 3 ? DSDN_E_IO : DSDN_OK);
+    }
+    assert_false(call_failed());
+    for (int i = 0; i < 4; i++) write_zeros(numbered("pins", 1, suffixes[i]), 0);
+    world_reopen(&w);
+    assert_int_equal(usage().pinned_bytes, 2 * DSDN_PIN_MIN_BYTES + 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -302,6 +702,24 @@ int main(void)
         TEST(a_file_that_cannot_be_opened_does_not_stop_the_scrub),
         TEST(recovery_skips_what_it_cannot_read_and_returns_to_it),
         TEST(recovery_skips_what_it_cannot_move_and_returns_to_it),
+        TEST(a_damaged_row_is_made_again_from_the_file),
+        TEST(a_damaged_file_with_a_damaged_row_is_lost),
+        TEST(an_index_that_cannot_be_trusted_is_rebuilt),
+        TEST(errors_of_the_index_keep_their_meaning),
+        TEST(files_are_served_after_a_rebuild_even_on_a_full_disk),
+        TEST(a_rebuild_takes_only_files_that_can_be_chunks),
+        TEST(recovery_sets_aside_what_is_not_its_chunk),
+        TEST(recovery_repeats_a_directory_after_a_failure),
+        TEST(a_move_that_fails_half_way_asks_for_recovery),
+        TEST(one_failed_read_or_another_disk_loses_nothing),
+        TEST(an_identity_needs_its_length_and_magic),
+        TEST(uploads_of_the_wrong_shape_are_refused),
+        TEST(a_staged_file_that_changes_is_noticed),
+        TEST(a_stage_is_resumed_only_if_its_files_fit_and_the_chunk_is_not_stored),
+        TEST(the_reserve_exists_only_when_it_is_complete),
+        TEST(trash_gives_way_to_the_chunk_that_was_refused),
+        TEST(a_pin_lasts_while_a_file_of_its_size_exists),
+        TEST(pins_are_durable_and_weigh_their_size),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);
