@@ -305,6 +305,50 @@ static void test_log_that_starts_at_a_checkpoint(void **state)
     net_close(&net);
 }
 
+static void test_a_line_that_does_not_continue_the_chain_is_named(void **state)
+{
+    (void)state;
+    static const char *const numbers[] = {"0", "2", "x"};
+    for (size_t i = 0; i < 3; i++) {
+        char *text = strdup(expected), *number = strstr(text, "{\"record\":1,") + strlen("{\"record\":");
+        remove_files(state);
+        *number = *numbers[i];
+        spew(file.text, (const uint8_t *)text, (size_t)(strchr(number, '\n') + 1 - text));
+        restart_gives_expected();
+        assert_non_null(strstr(warned, "broken at line 3"));
+        free(text);
+    }
+    remove_files(state);
+    spew(file.text, (const uint8_t *)expected, strlen(expected));
+    assert_int_equal(truncate(file.text, (off_t)(strlen(expected) + DSDN_AUDIT_LINE_MAX + 1)), 0);
+    restart_gives_expected();
+    assert_non_null(strstr(warned, "is longer than"));
+}
+
+static void test_a_long_log_is_replayed_in_steps(void **state)
+{
+    (void)state;
+    const struct path log = sub(&work, "long/");
+    struct dsdn_store *from;
+    struct dsdn_store_info info;
+    generate_log(log.text, "chain", 2100, 1);
+    need(dsdn_store_open(log.text, NULL, &from, NULL, &error));
+    dsdn_store_info(from, &info);
+    char *records = records_of(log.text, NULL);
+    for (int restarted = 0; restarted < 2; restarted++) {
+        struct dsdn_audit_writer *w = writer_of(log.text, &dsdn_io_system);
+        for (int i = 0; i < 3 && restarted; i++) need(dsdn_audit_writer_step(w, from, 1, &error));
+        need(dsdn_audit_writer_step(w, from, info.next_sequence, &error));
+        assert_int_equal(dsdn_audit_writer_progress(w)->next, restarted ? 0 : 1024);
+        need(catch_up(w, from, info.next_sequence));
+        dsdn_audit_writer_free(w);
+        file_is(file.text, records);
+        assert_string_equal(warned, "");
+    }
+    free(records);
+    dsdn_store_close(from);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, remove_files)
@@ -317,7 +361,9 @@ int main(void)
                                        TEST(test_file_is_lost_or_cut_while_running),
                                        TEST(test_file_is_ahead_of_the_follower),
                                        TEST(test_rolled_back_batch_is_never_written),
-                                       TEST(test_log_that_starts_at_a_checkpoint)};
+                                       TEST(test_log_that_starts_at_a_checkpoint),
+                                       TEST(test_a_line_that_does_not_continue_the_chain_is_named),
+                                       TEST(test_a_long_log_is_replayed_in_steps)};
     struct dsdn_store_info info;
     work = scratch_make();
     generated = sub(&work, "log/");

@@ -1,5 +1,6 @@
 /* What validators sign beside batches: that the primary is silent, or back, as they see it themselves; a new
  * quorum set as their operators want it; and nothing else, for nobody. */
+#include "tests/support/sink_rows.h"
 #include "tests/support/witness_util.h"
 
 #include "roles/events.h"
@@ -88,6 +89,8 @@ static void signs(uint32_t event, void *fields, enum dsdn_witness_answer wanted)
     assert_false(dsdn_petition_wants(&p, keys[2]));
     assert_int_equal(ask(0, &p), wanted == DSDN_ANSWER_WAITS ? DSDN_ANSWER_WAITS : DSDN_ANSWER_REFUSED);
     assert_int_equal(ask(1, &p), wanted);
+    dsdn_petition_take(&p, keys[2], p.bundle.bytes); /* it was not asked */
+    assert_int_equal(p.refusal.code, 0);
     if (wanted == DSDN_ANSWER_SIGNED) {
         dsdn_petition_take(&p, keys[1], answer.bytes + DSDN_WITNESS_ANSWER_LEN);
         assert_true(dsdn_petition_wants(&p, keys[0]));
@@ -153,6 +156,10 @@ static void silent(void **state)
     e.activated_at -= 3600000;
     signs(dsdn_EVENT_fallback_activated, &e, DSDN_ANSWER_REFUSED);
     e = good;
+    uint8_t similar[] = DSDN_REASON_SILENT;
+    similar[0] ^= 1;
+    e.reason.bytes = similar;
+    signs(dsdn_EVENT_fallback_activated, &e, DSDN_ANSWER_REFUSED);
     e.reason = (struct dsdn_view){(const uint8_t *)other, sizeof other - 1};
     signs(dsdn_EVENT_fallback_activated, &e, DSDN_ANSWER_REFUSED);
     struct dsdn_ev_fallback_deactivated over = {.activation_id = net.genesis.hash, .deactivated_at = now_ms};
@@ -173,6 +180,10 @@ static void set_of_members(void **state)
     e.set_id = 1;
     e.members = (struct dsdn_list){.items = keys[0], .count = MEMBERS, .len = 32 * MEMBERS};
     signs(dsdn_EVENT_quorum_validator_set_declared, &e, DSDN_ANSWER_REFUSED); /* that is the present one */
+    e.members = (struct dsdn_list){.items = keys[0], .count = MEMBERS - 1, .len = 32 * (MEMBERS - 1)};
+    signs(dsdn_EVENT_quorum_validator_set_declared, &e, DSDN_ANSWER_SIGNED);
+    e.set_id = 0;
+    signs(dsdn_EVENT_quorum_validator_set_declared, &e, DSDN_ANSWER_REFUSED);
 }
 
 /* An event that the log refuses is on its author's account: he does not sign what too few approve. */
@@ -496,18 +507,98 @@ static void figures(void **state)
     dsdn_engine_free(e);
 }
 
+static bool signs_bundle(const struct dsdn_approver *a, const struct dsdn_petition *p)
+{
+    uint8_t signature[64];
+    return dsdn_approve(a, (struct dsdn_view){p->bundle.bytes, p->bundle.len}, signature, NULL) ==
+           DSDN_ANSWER_SIGNED;
+}
+
+static void an_author_signs_one_event_that_expires_soon(void **state)
+{
+    (void)state;
+    struct dsdn_engine *engine = engine_of_network();
+    struct dsdn_approver a = {.genesis = net.genesis.hash,
+                              .key = members[0].key,
+                              .state = dsdn_engine_state(engine),
+                              .time_ms = now_ms,
+                              .agreed = agreed};
+    uint8_t more[MEMBERS + 1][32];
+    struct dsdn_ev_quorum_validator_set_declared e = {
+        .set_id = 1, .members = {more[0], MEMBERS + 1, sizeof more}, .threshold_pct = 67};
+    struct dsdn_petition p = {.cnt = 0};
+    memset(mempcpy(more, keys, sizeof keys), 0xff, 32);
+    operators_agree = true;
+    need(dsdn_petition_begin(&p, a.genesis, dsdn_EVENT_quorum_validator_set_declared, &e, 1,
+                             now_ms + DSDN_APPROVAL_MS, keys[0], 1, &error));
+    uint8_t *b = p.bundle.bytes;
+    UNLESS(signs_bundle(&a, &p), a.time_ms, now_ms - 1);
+    a.time_ms += DSDN_APPROVAL_MS - 1;
+    UNLESS(signs_bundle(&a, &p), a.time_ms, a.time_ms + 1);
+    UNLESS(signs_bundle(&a, &p), a.agreed, NULL);
+    UNLESS(signs_bundle(&a, &p), p.bundle.len, p.bundle.len + 1);
+    UNLESS(signs_bundle(&a, &p), b[0], DSDN_BUNDLE_DIRECT);
+    UNLESS(signs_bundle(&a, &p), b[DSDN_BUNDLE_AT_EVENT_COUNT], 2);
+    UNLESS(signs_bundle(&a, &p), b[DSDN_BUNDLE_LEN + 1], 0x7f); /* the type */
+    UNLESS(signs_bundle(&a, &p), b[DSDN_BUNDLE_LEN + 2], 99);   /* the version */
+    dsdn_store32(b + DSDN_BUNDLE_AT_EVENTS_LEN, (uint32_t)++p.bundle.len - DSDN_BUNDLE_LEN);
+    assert_false(signs_bundle(&a, &p));
+    for (uint32_t i = 0; i < 3; i++)
+        assert_int_equal(
+            dsdn_petition_begin(&p, a.genesis,
+                                i == 1 ? dsdn_EVENT_transfer : dsdn_EVENT_quorum_validator_set_declared, &e,
+                                1, 1, keys[0], i == 2 ? DSDN_PETITION_SIGNERS + 1 : i, NULL),
+            DSDN_E_USAGE);
+    assert_false(dsdn_petition_wants(&p, keys[0]));
+    dsdn_engine_free(engine);
+}
+
+static bool heir_is(void *self, uint8_t key[32])
+{
+    memcpy(key, self, 32);
+    return true;
+}
+
+static void a_dismissal_needs_an_overdue_epoch_and_the_agreed_heir(void **state)
+{
+    (void)state;
+    struct dsdn_engine *engine = engine_of_network();
+    struct dsdn_state *s = dsdn_engine_state_for_restore(engine);
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(s, 0);
+    struct dsdn_approver a = {
+        .genesis = net.genesis.hash, .key = members[1].key, .state = s, .heir = heir_is, .self = keys[2]};
+    struct dsdn_petition p = {.cnt = 0};
+    head->version = DSDN_PROTOCOL(3, 0, 0);
+    head->time_ms = UINT64_C(1) << 50;
+    head->authority_epoch = 1;
+    s->parameters[DSDN_PARAMETER_rotation] = 1;
+    need(dsdn_petition_begin(&p, a.genesis, dsdn_EVENT_sequencer_dismissed,
+                             &(struct dsdn_ev_sequencer_dismissed){.epoch = 1, .publisher = keys[2]},
+                             1 + DSDN_DISMISSAL_NONCE_LEAD, 0, keys[0], 2, &error));
+    UNLESS(signs_bundle(&a, &p), head->authority_epoch, 0);
+    UNLESS(signs_bundle(&a, &p), head->authority_epoch, 2);
+    UNLESS(signs_bundle(&a, &p), head->time_ms, 0);
+    UNLESS(signs_bundle(&a, &p), a.self, keys[1]);
+    UNLESS(signs_bundle(&a, &p), a.heir, NULL);
+    dsdn_petition_end(&p);
+    dsdn_engine_free(engine);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(silent, begin, end),
-                                       cmocka_unit_test_setup_teardown(manual_needs_the_sequencer, begin, end),
-                                       cmocka_unit_test_setup_teardown(a_manual_request_is_good_once, begin, end),
-                                       cmocka_unit_test_setup_teardown(set_of_members, begin, end),
-                                       cmocka_unit_test_setup_teardown(too_few, begin, end),
-                                       cmocka_unit_test_setup_teardown(a_later_nonce, begin, end),
-                                       cmocka_unit_test_setup_teardown(nothing_else, begin, end),
-                                       cmocka_unit_test_setup_teardown(as_seen, begin, end),
-                                       cmocka_unit_test_setup_teardown(course, begin, end),
-                                       cmocka_unit_test_setup_teardown(figures, begin, end)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(silent, begin, end),
+        cmocka_unit_test_setup_teardown(manual_needs_the_sequencer, begin, end),
+        cmocka_unit_test_setup_teardown(a_manual_request_is_good_once, begin, end),
+        cmocka_unit_test_setup_teardown(set_of_members, begin, end),
+        cmocka_unit_test_setup_teardown(too_few, begin, end),
+        cmocka_unit_test_setup_teardown(a_later_nonce, begin, end),
+        cmocka_unit_test_setup_teardown(nothing_else, begin, end),
+        cmocka_unit_test_setup_teardown(as_seen, begin, end),
+        cmocka_unit_test_setup_teardown(course, begin, end),
+        cmocka_unit_test_setup_teardown(figures, begin, end),
+        cmocka_unit_test_setup_teardown(an_author_signs_one_event_that_expires_soon, begin, end),
+        cmocka_unit_test_setup_teardown(a_dismissal_needs_an_overdue_epoch_and_the_agreed_heir, begin, end)};
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     dsdn_buffer_free(&answer);
     return rc;

@@ -1,4 +1,5 @@
-/* link: --wrap=dsdn_watch_take --wrap=dsdn_json_write_payload --wrap=dsdn_prepared_position */
+/* link: --wrap=dsdn_watch_take --wrap=dsdn_json_write_payload --wrap=dsdn_prepared_position
+ * --wrap=dsdn_engine_state_for_restore --wrap=dsdn_engine_observe */
 /* The audit records of row changes and outcomes that are rare in logs (docs/formats/audit-log.md). */
 #include "tests/support/placement_world.h"
 
@@ -147,6 +148,79 @@ static void every_part_of_a_pool_counts(void **unused)
     change_gives(dsdn_TABLE_delegation_pool, &pool, &pool, NULL);
 }
 
+static void a_punishment_without_a_loss_is_a_slash(void **state)
+{
+    (void)state;
+    static const uint8_t evidence[33] = {2, [32] = 3}, lower[64] = {1}, unchanged[64] = {1, [32] = 1};
+    static const struct dsdn_row_stake stake = {.amount = 5};
+    static const struct dsdn_watch_step step = {.kind = DSDN_STEP_EVENT};
+    static const struct dsdn_watch_change changes[] = {
+        {.table = dsdn_TABLE_stake, .key = lower, .after = &stake},
+        {.table = dsdn_TABLE_stake, .key = unchanged, .before = &stake, .after = &stake}};
+    struct dsdn_prepared batch = {
+        .op_cnt = 1,
+        .ops = &(struct dsdn_op){.event = dsdn_EVENT_slash_evidence_submitted, .payload = evidence},
+        .outcomes = &(dsdn_outcome){0},
+        .bundles = &(struct dsdn_prepared_bundle){.bundle.kind = DSDN_BUNDLE_AUTHORITY}};
+    change_gives(dsdn_sys_TABLE_validator, NULL,
+                 &(struct dsdn_sys_row_validator){.status = DSDN_VALIDATOR_JAILED},
+                 "type:slash,action:jailed");
+    for (size_t cnt = 0; cnt <= 2; cnt += 2) {
+        watched = (struct dsdn_watched){&step, changes, cnt};
+        expect(&batch, "type:slash,action:convicted,subject:02");
+        expect(&batch, "kind:3,slashed:0,prev");
+    }
+    expect(&batch, "type:stake,action:changed,subject:01");
+    expect(&batch, "staked:[0,5],unbonding:[0,0]}]");
+}
+
+static dsdn_observer *observer;
+
+INSTEAD(struct dsdn_state *, dsdn_engine_state_for_restore, (struct dsdn_engine * e))
+{
+    return (void)e, &s;
+}
+
+INSTEAD(void, dsdn_engine_observe, (struct dsdn_engine * e, dsdn_observer *step, void *self))
+{
+    (void)e, (void)self;
+    observer = step;
+}
+
+static uint32_t add_stake(uint8_t subject)
+{
+    room(&s, dsdn_TABLE_stake);
+    uint32_t row = dsdn_stake_insert(&s, (uint8_t[64]){subject});
+    dsdn_state_settle(&s);
+    return row;
+}
+
+static void erase_stake(uint32_t row)
+{
+    dsdn_stake_erase(&s, row);
+    dsdn_state_settle(&s);
+}
+
+static void a_reused_row_number_is_a_removal_and_an_addition(void **state)
+{
+    (void)state;
+    struct dsdn_watch w;
+    uint32_t first = add_stake(1), second = add_stake(2);
+    assert_int_equal(dsdn_watch_begin(&w, NULL, (uint32_t[]){dsdn_TABLE_stake}, 1, NULL), DSDN_OK);
+    erase_stake(first);
+    erase_stake(second);
+    assert_true(add_stake(1) == second && add_stake(2) == first);
+    erase_stake(add_stake(3));
+    observer(&w, &s, &(struct dsdn_step){.kind = DSDN_STEP_EVENT});
+    assert_int_equal(__real_dsdn_watch_take(&w, &watched, NULL), DSDN_OK);
+    assert_int_equal(watched.change_cnt, 4);
+    for (int i = 0; i < 4; i++) {
+        const struct dsdn_watch_change *c = &watched.changes[i];
+        assert_true(c->key[0] == 1 + i / 2 && !(i % 2 ? c->before : c->after));
+    }
+    dsdn_watch_free(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +229,8 @@ int main(void)
         cmocka_unit_test(members_of_disputes_and_blocks),
         cmocka_unit_test(either_the_key_or_the_epoch_makes_a_rotation),
         cmocka_unit_test(every_part_of_a_pool_counts),
+        cmocka_unit_test(a_punishment_without_a_loss_is_a_slash),
+        cmocka_unit_test(a_reused_row_number_is_a_removal_and_an_addition),
     };
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);

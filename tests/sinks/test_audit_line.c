@@ -29,6 +29,9 @@ static void a_record_has_one_spelling(void **unused)
                                              {"5,", "5"},
                                              {"12", "012"},
                                              {"time", "date"},
+                                             {"{\"record\":", ""},
+                                             {"\"batch\":", ""},
+                                             {"ab0", "xb0"},
                                              {"type", "kind"},
                                              {"slash", "slas"},
                                              {"slash", "slashed"},
@@ -66,11 +69,19 @@ static void a_record_has_one_spelling(void **unused)
 
 static void a_bad_first_line_is_explained(void **unused)
 {
-    static const char *const cases[][3] = {{"", "\n", "is empty"},         {"", "\xEF\xBB\xBF", "byte order"},
-                                           {"", "\xFF\xFE", "byte order"}, {"", "\xFE\xFF", "byte order"},
-                                           {"/1", "/11", "does not name"}, {"ab0", "AB0", "damaged"},
-                                           {"7", "07", "damaged"},         {"}", "", "damaged"},
-                                           {"}", "} ", "damaged"},         {"\n", "", "incomplete"}};
+    static const char *const cases[][3] = {{"", "\n", "is empty"},
+                                           {"", "\xEF\xBB\xBF", "byte order"},
+                                           {"", "\xFF\xFE", "byte order"},
+                                           {"", "\xFE\xFF", "byte order"},
+                                           {"/1", "/11", "does not name"},
+                                           {"ab0", "AB0", "damaged"},
+                                           {"7", "07", "damaged"},
+                                           {"}", "", "damaged"},
+                                           {"}", "} ", "damaged"},
+                                           {",\"genesis\":\"", "", "damaged"},
+                                           {"\",\"first_batch\":", "", "damaged"},
+                                           {HASH, "", "damaged"},
+                                           {"\n", "", "incomplete"}};
     const struct path dir = scratch_make(), file = sub(&dir, "audit");
     struct dsdn_audit_reader r;
     struct dsdn_audit_header header;
@@ -110,6 +121,11 @@ static void a_line_has_at_most_4_mib(void **unused)
     assert_int_equal(text.len, LONGEST);
     assert_int_equal(dsdn_audit_reader_next(&r, &text, &error), DSDN_E_AGAIN);
     assert_true(text.len == 3 && r.offset == sizeof bytes - 3);
+    dsdn_audit_reader_close(&r);
+    spew(file.text, bytes + START, LONGEST + 2);
+    assert_int_equal(dsdn_audit_reader_open(&r, &dsdn_io_system, file.text, &header, &tip, &error),
+                     DSDN_E_FORMAT);
+    assert_non_null(strstr(error.message, "too long"));
     dsdn_audit_reader_close(&r);
     scratch_remove(&dir);
 }

@@ -395,6 +395,44 @@ static void members_are_valid_distinct_and_ascending(void **state)
     for (int i = 0; i < 2; i++) dsdn_ceremony_free(c[i]);
 }
 
+static void strangers_and_cut_boards_are_not_heard(void **state)
+{
+    (void)state;
+    static struct group g;
+    struct dsdn_ceremony *c[N];
+    struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    group_open(&g, N, T, c);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(dsdn_ceremony_ask(c[1], 0, &ask, NULL), 0);
+        if (i == 0) ask.len = 3;
+        if (i == 1) ask.bytes[12] ^= 1; /* another group, without a member's signature */
+        if (i == 2) dsdn_store16(ask.bytes + 8, UINT16_MAX);
+        if (i == 3) sign_again(&g, 1, ask.bytes, --ask.len);
+        assert_int_equal(dsdn_ceremony_hear(c[0], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+        assert_int_equal(answer.len != 0, i == 3);
+        assert_int_equal(dsdn_ceremony_step(c[0], &why), DSDN_E_AGAIN);
+        assert_non_null(strstr(why.message, "member 2 3 4"));
+    }
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+    dsdn_buffer_free(&ask);
+    dsdn_buffer_free(&answer);
+}
+
+static void the_service_manager_may_keep_a_share_readable(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make(), file = sub(&dir, "share");
+    const struct dsdn_share_lock lock = {.key = &(struct dsdn_sign_key){.secret = {1}}, .kept = true};
+    struct dsdn_frost_secret_share share = {.id = 1};
+    assert_int_equal(dsdn_share_file_write(file.text, &share, share.group_key, &lock, NULL), DSDN_OK);
+    assert_int_equal(chmod(file.text, 0640), 0);
+    assert_int_equal(dsdn_share_file_read(file.text, &lock, &share, NULL), DSDN_OK);
+    assert_int_equal(truncate(file.text, 7), 0);
+    assert_int_equal(dsdn_share_file_read(file.text, &lock, &share, NULL), DSDN_E_FORMAT);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named),
@@ -404,6 +442,8 @@ int main(void)
                                        cmocka_unit_test(share_file),
                                        cmocka_unit_test(each_field_of_a_board_and_its_words_is_checked),
                                        cmocka_unit_test(nobody_finishes_before_every_share_is_stored),
-                                       cmocka_unit_test(members_are_valid_distinct_and_ascending)};
+                                       cmocka_unit_test(members_are_valid_distinct_and_ascending),
+                                       cmocka_unit_test(strangers_and_cut_boards_are_not_heard),
+                                       cmocka_unit_test(the_service_manager_may_keep_a_share_readable)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

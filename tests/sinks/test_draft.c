@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "log/hash.h"
 #include "roles/dsdn.h"
@@ -114,6 +115,10 @@ static void test_refused(void **state)
         const char *text, *says;
     } cases[] = {
         {"[]", "0 events"},
+        {"{\"payload\":{}}", "type"},
+        {"{\"type\":\"UpgradeCancelled\",\"payload\":{\"major\":2,\"minor\":0,\"patch\":0,\"height\":\"9\","
+         "\"approvals\":[\"00\"]}}",
+         "approvals"},
         {"{\"type\":\"NoSuchEvent\",\"payload\":{}}", "type"},
         {"{\"type\":\"NodeDeregistered\",\"payload\":{\"node\":\"00\"}}", "node"},
         {"{\"type\":\"NodeDeregistered\",\"version\":9,\"payload\":{}}", "version"},
@@ -217,6 +222,63 @@ static void test_limits_of_a_registration(void **state)
     }
 }
 
+static int read_text(const char *text, size_t len)
+{
+    struct dsdn_draft d = {.catalogue = &dsdn_catalogue};
+    int rc = dsdn_draft_read(&d, v1, text, len, &error);
+    dsdn_draft_free(&d);
+    return rc;
+}
+
+static void test_size_limits(void **state)
+{
+    (void)state;
+    char *text = calloc(DSDN_DRAFT_TEXT_MAX + 1, 1);
+    for (size_t over = 0; over < 2; over++) {
+        size_t len = 0;
+        text[0] = '!';
+        assert_int_equal(read_text(text, DSDN_DRAFT_TEXT_MAX + over),
+                         over ? DSDN_E_TOO_LARGE : DSDN_E_MALFORMED);
+        for (size_t i = 0; i < DSDN_DRAFT_EVENTS_MAX + over; i++)
+            len += (size_t)sprintf(text + len, "%c0", i ? ',' : '[');
+        text[len++] = ']';
+        assert_int_equal(read_text(text, len), DSDN_E_MALFORMED);
+        assert_int_equal(strstr(error.message, "it must have 1 to") != NULL, over);
+    }
+    free(text);
+}
+
+static void test_an_error_names_the_event_or_the_head(void **state)
+{
+    (void)state;
+    char event[512], text[1024];
+    snprintf(event, sizeof event,
+             "{\"type\":\"OperatorBound\",\"payload\":{\"node_id\":\"%s\",\"operator\":\"%s\",\"expiry\":"
+             "\"9\",\"node_sig\":\"%0128d\"}}",
+             hex_of(&bert), hex_of(&ada), 1);
+    assert_int_equal(read_text(event, strlen(event)), DSDN_OK);
+    snprintf(text, sizeof text, "[%s,{}]", event);
+    assert_int_equal(read_text(text, strlen(text)), DSDN_E_MALFORMED);
+    assert_int_equal(error.event, 1);
+    snprintf(
+        text, sizeof text,
+        "{\"genesis\":\"%064d\",\"author\":\"00\",\"nonce\":\"1\",\"valid_until\":\"0\",\"events\":[%s]}", 1,
+        event);
+    assert_int_equal(read_text(text, strlen(text)), DSDN_E_MALFORMED);
+}
+
+static void test_a_registration_needs_a_zone_and_an_address(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{NULL, "a:1"}, {"z", NULL}, {"z", "a"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_registration r = {
+            .node = &bert, .zone = cases[i][0], .address = cases[i][1], .capacity_gb = 1};
+        struct dsdn_draft d = {.catalogue = &dsdn_catalogue};
+        assert_int_equal(dsdn_registration_write(&r, v2, 1, &d, &error), DSDN_E_USAGE);
+    }
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(&error)) return 1;
@@ -227,6 +289,9 @@ int main(void)
                                        cmocka_unit_test(test_versions),
                                        cmocka_unit_test(test_payloads_of_earlier_versions),
                                        cmocka_unit_test(test_head_of_a_draft),
-                                       cmocka_unit_test(test_limits_of_a_registration)};
+                                       cmocka_unit_test(test_limits_of_a_registration),
+                                       cmocka_unit_test(test_size_limits),
+                                       cmocka_unit_test(test_an_error_names_the_event_or_the_head),
+                                       cmocka_unit_test(test_a_registration_needs_a_zone_and_an_address)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -65,6 +65,7 @@ static void good(void **state)
         f.next = 7; /* rolled back: the primary has all, and not this batch */
         assert_false(dsdn_drill_look(&d, &f));
         dsdn_drill_saw(&d, same);
+        dsdn_drill_saw(&d, true); /* a later batch */
         f.next = f.included = 8;
         if (same) {
             f.over = false; /* the primary has it, and others are on their way */

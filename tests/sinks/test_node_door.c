@@ -27,13 +27,24 @@ struct declared {
     struct dsdn_ev_chunk_declared event;
 };
 
+static uint32_t full_cnt;
+
+static void on_full(void *self, const uint8_t chunk[32], const char *why)
+{
+    (void)self, (void)chunk;
+    assert_non_null(strstr(why, "quota"));
+    full_cnt++;
+}
+
 static void serve_begin(void)
 {
     static const uint8_t seed[32] = {1};
     assert_int_equal(chain_deposit(&chain, ALICE, key_bytes(&chain, NODE), 1, 100 * TOKEN), OK);
     file = chunk_make(1, BIG);
     world_make(&disk);
-    porter_open(&door, &(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s}, chain_state(&chain));
+    porter_open(
+        &door, &(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s, .full = on_full},
+        chain_state(&chain));
     dsdn_results_init(&results, disk.dir.text, &door.store);
     server = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = chain.log.genesis.hash,
                                                          .key = &chain.keys[NODE],
@@ -470,6 +481,8 @@ static void holds_are_bounded(void **unused)
     assert_true(holds_back(1, AUTHORITY, d, 0, DSDN_HOLD_MAX_MS));
     assert_false(holds_back(2, AUTHORITY, d, 0, DSDN_HOLD_MAX_MS)); /* no extension */
     assert_false(holds_back(2, BOB, d, 0, 0));
+    assert_false(holds_back(2, AUTHORITY, d, 1, 0));
+    assert_false(holds_back(2, AUTHORITY, d + 1, 0, 0));
     assert_int_equal(get_at(2, d, 0), DSDN_STATUS_BUSY);
     assert_true(holds_back(3, AUTHORITY, d, 0, 0));
     assert_int_equal(get_at(3, d, 0), DSDN_STATUS_OK);
@@ -515,24 +528,172 @@ static void only_the_owner_reads_a_live_chunk_from_the_trash(void **unused)
     assert_int_equal(read_as(BOB, &f), DSDN_E_NOT_FOUND);
 }
 
+/* ---- room ---- */
+
+static int offer_file(const struct declared *d, uint32_t size)
+{
+    const struct dsdn_offer offer = {
+        .object = d->name, .content = file.id, .size = size, .hashes = file.leaves[0]};
+    struct dsdn_have have;
+    return porter_offer(&door, key_bytes(&chain, d->owner), d->key, &offer, file.root, &have);
+}
+
+static void only_an_assigned_chunk_reports_a_full_disk_and_displaces_an_upload(void **state)
+{
+    (void)state;
+    struct declared d;
+    enum dsdn_chunk_place place;
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    declare(&d);
+    assert_int_equal(offer_file(&d, BIG - 1), DSDN_E_PROOF);
+    for (uint32_t given = 0; given < 2; given++) {
+        if (given) assign(&d);
+        dsdn_chunks_set_quota(disk.s, 1);
+        assert_int_equal(offer_file(&d, BIG), DSDN_E_NO_SPACE);
+        assert_int_equal(full_cnt, given);
+        dsdn_chunks_set_quota(disk.s, 0);
+        must(dsdn_chunks_expect(disk.s, file.id, BIG, file.id, NOW, &place, test_error()));
+        assert_int_equal(offer_file(&d, BIG), given ? DSDN_OK : DSDN_E_USAGE);
+        must(dsdn_chunks_abandon(disk.s, file.id, test_error()));
+    }
+}
+
+static void a_file_of_another_size_or_a_deleted_chunk_is_absent(void **state)
+{
+    (void)state;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt;
+    struct declared d;
+    for (uint32_t size = BIG - 1; size <= BIG + 1; size++) {
+        struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
+        describe(&d, BOB, size, DSDN_LEAF_BYTES, file.root);
+        declare(&d);
+        must(store(disk.s, &file, NOW, test_error()));
+        must(porter_have(&door, d.key, &have));
+        assert_int_equal(have.place, size == BIG ? DSDN_HAVE_STORED : DSDN_HAVE_ABSENT);
+        must(dsdn_chunks_drop(disk.s, file.id, DSDN_DROP_TRASH, NOW, test_error()));
+        assert_int_equal(porter_leaves(&door, d.key, hashes, &cnt), size == BIG ? DSDN_OK : DSDN_E_NOT_FOUND);
+    }
+    hold(&d, BIG, DSDN_LEAF_BYTES, file.root);
+    assert_int_equal(porter_leaves(&door, d.key, hashes, &cnt), DSDN_E_NOT_FOUND); /* a holder's trash */
+    must(store(disk.s, &file, NOW, test_error()));
+    delete_chunk(&d);
+    assert_int_equal(porter_leaves(&door, d.key, hashes, &cnt), DSDN_E_NOT_FOUND);
+    assert_int_equal(porter_commit(&door, key_bytes(&chain, BOB), d.key), DSDN_E_NOT_FOUND);
+}
+
+/* Judges an offer of a stranger without serving it.  The visit then stands for that chunk. */
+static int promise(const uint8_t owner[32], uint32_t size)
+{
+    static uint32_t objects;
+    uint8_t name[32], object[32], root[32], key[32];
+    made_key(objects++, name);
+    dsdn_leaves_root(file.leaves[0], dsdn_leaves(size), root);
+    dsdn_object_key(owner, name, object);
+    dsdn_chunk_key(object, 0,
+                   &(struct dsdn_ev_chunk_declared){
+                       .chunk = file.id, .size = size, .leaf_size = DSDN_LEAF_BYTES, .leaf_root = root},
+                   key);
+    const struct dsdn_offer offer = {
+        .object = name, .content = file.id, .size = size, .hashes = file.leaves[0]};
+    return porter_enter(&door, owner, (struct dsdn_ask){.kind = DSDN_ASK_OFFER, .chunk = key, .offer = offer})
+        ->refusal;
+}
+
+static int put_refusal(const struct declared *d)
+{
+    return porter_enter(&door, NULL,
+                        (struct dsdn_ask){.kind = DSDN_ASK_PUT, .chunk = d->key, .bytes = {file.bytes, 1}})
+        ->refusal;
+}
+
+static void promised_bytes_are_limited_for_each_owner_and_for_all(void **state)
+{
+    (void)state;
+    struct declared promised, given;
+    uint8_t owner[32] = {0};
+    hold(&given, BIG, DSDN_LEAF_BYTES, file.root);
+    describe(&promised, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    must(offer_file(&promised, BIG));
+    for (; owner[0] < DSDN_PROMISED_BYTES / DSDN_PROMISED_OWNER; owner[0]++) {
+        must(put_refusal(&promised));
+        for (uint32_t i = 0; i < DSDN_PROMISED_OWNER / DSDN_CHUNK_MAX; i++) {
+            must(promise(owner, DSDN_CHUNK_MAX));
+            door.visit.received = DSDN_CHUNK_MAX - 1;
+            for (int twice = 0; twice < 2; twice++) porter_leave(&door, DSDN_OK);
+        }
+        assert_int_equal(promise(owner, 1), DSDN_E_AGAIN);
+    }
+    assert_int_equal(promise(owner, 1), DSDN_E_AGAIN);
+    assert_int_equal(put_refusal(&promised), DSDN_E_AGAIN);
+    must(put_refusal(&given));
+}
+
+static void an_assignment_frees_the_place_of_its_promise(void **state)
+{
+    (void)state;
+    struct declared d;
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    must(offer_file(&d, BIG));
+    for (uint32_t i = 1; i < DSDN_PROMISES; i++) must(promise((uint8_t[32]){(uint8_t)i}, 1));
+    assert_int_equal(promise(file.id, 1), DSDN_E_AGAIN);
+    declare(&d);
+    assign(&d);
+    must(promise(file.id, 1));
+}
+
+static void deleted_uploads_are_erased_unless_a_stored_chunk_has_their_content(void **state)
+{
+    (void)state;
+    for (uint64_t kept = 0; kept < 2; kept++) {
+        struct dsdn_state *s = chain_state(&chain);
+        struct declared d[3], stored;
+        for (int i = 0; i < 3; i++) {
+            describe(&d[i], CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+            declare(&d[i]);
+            upload(&d[i]);
+        }
+        porter_tidy(&door);
+        for (int i = 0; i < 3; i++) delete_chunk(&d[i]);
+        if (kept) {
+            describe(&stored, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+            declare(&stored);
+            struct dsdn_row_chunk *k = dsdn_chunk_edit(s, dsdn_chunk_find(s, stored.key));
+            k->open_ms = 0;
+            dsdn_object_edit(s, k->object)->rf = 0; /* so that it lacks no replica */
+            dsdn_sys_head_edit(s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+        }
+        porter_tidy(&door);
+        assert_true(!count_files(&disk, "objects").cnt && count_files(&disk, "trash").cnt == kept);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(a_true_leaf_is_signed),
-                                       TEST(an_invented_root_or_size_is_refused),
-                                       TEST(other_leaf_sizes_are_served_unsigned),
-                                       TEST(a_replica_of_others_is_served_unsigned),
-                                       TEST(an_upload_is_signed_only_for_its_own_tree),
-                                       TEST(a_replaced_upload_is_refused),
-                                       TEST(a_damaged_file_is_refused),
-                                       cmocka_unit_test_teardown(free_keys_are_served_unsigned, end),
-                                       TEST(an_offer_that_ends_leaves_a_held_replica),
-                                       TEST(an_offer_that_ends_leaves_one_of_many_replicas),
-                                       TEST(an_offer_that_ends_leaves_another_offer),
-                                       TEST(an_offer_waits_while_its_content_is_being_dropped),
-                                       TEST(a_held_leaf_is_delayed_under_every_key),
-                                       TEST(holds_are_bounded),
-                                       TEST(only_the_owner_reads_a_live_chunk_from_the_trash),
-                                       TEST(each_guard_refuses_an_offer)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_true_leaf_is_signed),
+        TEST(an_invented_root_or_size_is_refused),
+        TEST(other_leaf_sizes_are_served_unsigned),
+        TEST(a_replica_of_others_is_served_unsigned),
+        TEST(an_upload_is_signed_only_for_its_own_tree),
+        TEST(a_replaced_upload_is_refused),
+        TEST(a_damaged_file_is_refused),
+        cmocka_unit_test_teardown(free_keys_are_served_unsigned, end),
+        TEST(an_offer_that_ends_leaves_a_held_replica),
+        TEST(an_offer_that_ends_leaves_one_of_many_replicas),
+        TEST(an_offer_that_ends_leaves_another_offer),
+        TEST(an_offer_waits_while_its_content_is_being_dropped),
+        TEST(a_held_leaf_is_delayed_under_every_key),
+        TEST(holds_are_bounded),
+        TEST(only_the_owner_reads_a_live_chunk_from_the_trash),
+        TEST(each_guard_refuses_an_offer),
+        cmocka_unit_test_setup_teardown(only_an_assigned_chunk_reports_a_full_disk_and_displaces_an_upload,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_file_of_another_size_or_a_deleted_chunk_is_absent, begin, end),
+        cmocka_unit_test_setup_teardown(promised_bytes_are_limited_for_each_owner_and_for_all, begin, end),
+        cmocka_unit_test_setup_teardown(an_assignment_frees_the_place_of_its_promise, begin, end),
+        cmocka_unit_test_setup_teardown(deleted_uploads_are_erased_unless_a_stored_chunk_has_their_content,
+                                        begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

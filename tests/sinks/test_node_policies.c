@@ -3,11 +3,13 @@
  * --wrap=dsdn_matrix_keeper_due --wrap=dsdn_matrix_inputs_gone --wrap=node_mark --wrap=dsdn_offer_refusal
  * --wrap=dsdn_book_least_price --wrap=dsdn_contract_standing --wrap=dsdn_bid_refusal --wrap=dsdn_bid_ceiling
  * --wrap=dsdn_bid_bond --wrap=dsdn_work_worth --wrap=dsdn_work_least --wrap=dsdn_chain_spendable
- * --wrap=dsdn_handover_timely --wrap=dsdn_handover_next --wrap=dsdn_handover_period --wrap=dsdn_quota_left */
+ * --wrap=dsdn_handover_timely --wrap=dsdn_handover_next --wrap=dsdn_handover_period --wrap=dsdn_quota_left
+ * --wrap=dsdn_contract_lapsed --wrap=dsdn_work_reward --wrap=dsdn_work_consent */
 /* When a node attests, checks matrices, offers slots, bids and hands replicas over.  The test writes the rows
  * and answers the queries, so that each condition is tried on its own. */
 #include "tests/support/placement_world.h"
 
+#include "log/hash.h"
 #include "roles/attestation/queries.h"
 #include "roles/book/queries.h"
 #include "roles/chain/queries.h"
@@ -19,26 +21,7 @@
 #include "sinks/node/private.h"
 #include "tests/support/fail_call.h"
 
-#pragma GCC diagnostic ignored "-Wunused-parameter"
-
-#define ID(number)     ((const uint8_t[32]){number})
-#define ME             key.public_key
-#define STATE          const struct dsdn_state *state
-#define ROW(table, id) (room(&s, dsdn_TABLE_##table), dsdn_##table##_edit(&s, dsdn_##table##_insert(&s, id)))
-#define ANSWER(type, name, value, ...)                                                                       \
-    INSTEAD(type, name, (__VA_ARGS__))                                                                       \
-    {                                                                                                        \
-        return value;                                                                                        \
-    }
-/* Asserts that a condition is true, and false while one variable has another value. */
-#define UNLESS(condition, variable, value)                                                                   \
-    do {                                                                                                     \
-        __typeof__(variable) before = (variable);                                                            \
-        assert_true(condition);                                                                              \
-        (variable) = (value);                                                                                \
-        assert_false(condition);                                                                             \
-        (variable) = before;                                                                                 \
-    } while (0)
+#include "tests/support/sink_rows.h"
 
 enum { TICKS = 5000, PAUSE_MS = 20000, HOUR_MS = 3600000 };
 
@@ -52,7 +35,7 @@ static struct saying saying;
 static uint8_t pending[9];
 
 static struct answers {
-    bool short_of_gas, wanted, described, weight_due, keeps, inputs_gone, final, untimely;
+    bool short_of_gas, wanted, described, weight_due, keeps, inputs_gone, final, untimely, lapsed;
     uint64_t gas, mark, least, ceiling, funds, quota;
     uint32_t chunk;
     dsdn_outcome refusal;
@@ -89,6 +72,11 @@ ANSWER(uint64_t, dsdn_work_least, t.least, STATE)
 ANSWER(uint64_t, dsdn_chain_spendable, t.funds, STATE, const uint8_t id[32], uint64_t ms)
 ANSWER(bool, dsdn_handover_timely, !t.untimely, STATE, uint32_t node)
 ANSWER(uint32_t, dsdn_handover_next, t.chunk, STATE, uint64_t ms, uint32_t holder, uint8_t cursor[32])
+ANSWER(bool, dsdn_contract_lapsed, t.lapsed, STATE, const struct dsdn_row_workload *w)
+ANSWER(dsdn_outcome, dsdn_work_reward, t.refusal, STATE, const uint8_t id[32],
+       const struct dsdn_ev_usage_proof_submitted *e, uint64_t *reward)
+ANSWER(enum dsdn_work_consent, dsdn_work_consent, DSDN_WORK_AGREES, const struct dsdn_row_workload *w,
+       const struct dsdn_work_found *found)
 ANSWER(uint64_t, dsdn_handover_period, HOUR_MS, STATE)
 ANSWER(uint64_t, dsdn_quota_left, t.quota, STATE, const struct dsdn_row_node *node, uint64_t ms)
 
@@ -208,6 +196,7 @@ static void a_benchmark_is_answered_in_its_stage(void **unused)
     d->stage = DSDN_BENCH_ISSUED;
     UNLESS(answers(e), e->result.failed, DSDN_NODE_BROKEN);
     UNLESS(answers(e), d->seed[0], 3);
+    UNLESS(answers(e), ME[0], ME[0] ^ 1);
     UNLESS(answers(e), d->stage, DSDN_BENCH_DRAWN);
     assert_true(t.result.seed == d->seed && t.result.root == e->result.output_hash);
 
@@ -287,6 +276,7 @@ static void a_refutation_outlives_the_inputs(void **unused)
     assert_true(answers(e) && t.event == dsdn_EVENT_entry_refuted);
     assert_true(!node_matrix_put(n, e, &saying) && n->counts.doubted == 1 && !n->counts.watched);
     UNLESS(answers(e), e->proof_len, 8);
+    UNLESS(answers(e), e->workload[0], 2);
     e->result.output_hash[0] = 8;
     assert_true(!answers(e) && checks() && !e->proof);
 }
@@ -444,6 +434,7 @@ static void each_limit_on_bids_is_exact(void **unused)
     worker->busy = 3;
     HELD(NO_MARKET, head->version, DSDN_PROTOCOL(4, 0, 0));
     HELD(NO_SLOTS, worker->on_ring, 0);
+    HELD(NO_SLOTS, ME[0], ME[0] ^ 1);
     HELD(ALLOWANCE, t.gas, 299);
     HELD(TOO_CHEAP, t.ceiling, t.ceiling - 1);
     HELD(BONDS, n->options.bid.bonds, 9);
@@ -499,6 +490,220 @@ static void a_handover_leaves_the_quota_for_half_of_the_replicas(void **unused)
     assert_true(t.event == dsdn_EVENT_replica_released && !node_handover_put(n, &saying));
 }
 
+/* ---- standing offers ---- */
+
+static struct dsdn_row_quote *post_offer(void)
+{
+    const struct dsdn_ev_offer_posted *e = &n->offers.offer;
+    uint8_t id[32];
+    offered();
+    dsdn_quote_key(ME, e->id, id);
+    struct dsdn_row_quote *q = ROW(quote, id);
+    memcpy(q->owner, ME, 32);
+    q->side = DSDN_QUOTE_OFFER;
+    q->slots = 4, q->price = 10, q->hours = 2, q->expiry = e->expiry, q->programs = 1;
+    return q;
+}
+
+static void one_offer_with_the_current_terms_stays(void **state)
+{
+    (void)state;
+    n->options.offer = (struct dsdn_node_offer){.price = 10, .hours = 2, .programs = true};
+    post_offer();
+    UNLESS(!offered() && !n->offers.cancels, n->options.offer.price, 9);
+    UNLESS(!offered() && !n->offers.cancels, n->options.offer.hours, 1);
+    UNLESS(!offered() && !n->offers.cancels, n->options.offer.tier, 1);
+    UNLESS(!offered() && !n->offers.cancels, n->options.offer.programs, false);
+    view.time_ms++;
+    post_offer();
+    assert_true(!offered() && n->offers.cancels);
+}
+
+/* ---- workloads ---- */
+
+static struct dsdn_row_workload *assigned(uint8_t id, uint8_t pricing, const uint8_t node[32])
+{
+    struct dsdn_row_workload *w = ROW(workload, ID(id));
+    memcpy(w->node, node, 32);
+    w->state = DSDN_WORK_ASSIGNED, w->kind = DSDN_WORK_WASM, w->pricing = pricing, w->cpu = w->replicas = 1;
+    w->assigned_ms = w->begun_ms = NOW;
+    w->due_ms = NOW + HOUR_MS;
+    w->deadline = NOW + 2 * HOUR_MS;
+    head->feature_level = 2;
+    dsdn_state_settle(&s);
+    return w;
+}
+
+static uint32_t errands(void)
+{
+    node_compute_look(n, &view, false);
+    return n->compute.cnt;
+}
+
+/* The workload that starts next; 0: none. */
+static uint8_t starts(void)
+{
+    struct dsdn_node_out out;
+    return node_compute_next(n, &view, &out) ? out.workload[0] : 0;
+}
+
+static void sold_slots_are_kept_for_contracts(void **state)
+{
+    (void)state;
+    n->offers.sold = 3;
+    for (uint8_t id = 1; id <= 4; id++) {
+        assigned(id, id % 3 == 1 ? DSDN_PRICING_CONTRACT : DSDN_PRICING_AUCTION, ME);
+        assert_int_equal(errands(), id);
+        assert_int_equal(starts(), id == 3 ? 0 : id);
+    }
+    s.parameters[DSDN_PARAMETER_answer_ms] = (int64_t)30 * HOUR_MS;
+    UNLESS(errands() && n->compute.errands[0].promised, s.parameters[DSDN_PARAMETER_answer_ms],
+           (int64_t)30 * HOUR_MS + 30);
+    UNLESS(errands() && node_compute_since(n), t.lapsed, true);
+}
+
+static void a_promised_workload_is_fetched_seven_times_if_there_is_time(void **state)
+{
+    (void)state;
+    static const struct {
+        enum dsdn_node_failed why;
+        uint64_t until_ms;
+        uint32_t tries;
+    } cases[] = {{DSDN_NODE_UNREADABLE, UINT64_MAX, 7},
+                 {DSDN_NODE_BROKEN, UINT64_MAX, 3},
+                 {DSDN_NODE_UNREADABLE, 16000, 3},
+                 {DSDN_NODE_UNREADABLE, 16001, 4}};
+    struct errand *e = node_errand_add(n, ERRAND_OWN, ID(0));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        *e = (struct errand){.purpose = ERRAND_OWN, .promised = true, .until_ms = cases[i].until_ms};
+        while (e->step == STEP_REST) {
+            e->step = STEP_WORK;
+            dsdn_node_not_computed(n, ID(0), cases[i].why, 0);
+        }
+        assert_true(e->tries == cases[i].tries && e->result.failed == cases[i].why);
+    }
+}
+
+static void without_spare_gas_only_costly_silences_are_broken(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t purpose, state;
+        bool promised, proof, sent;
+    } cases[] = {{ERRAND_OWN, DSDN_WORK_ASSIGNED, false, false, false},
+                 {ERRAND_OWN, DSDN_WORK_ASSIGNED, true, false, true},
+                 {ERRAND_OWN, DSDN_WORK_DONE, false, false, true},
+                 {ERRAND_CHECK, 0, false, false, false},
+                 {ERRAND_CHECK, 0, false, true, true},
+                 {ERRAND_BENCH, DSDN_WORK_ASSIGNED, false, false, true}};
+    struct errand *e = node_errand_add(n, ERRAND_OWN, ID(0));
+    product(0, 1);
+    ROW(device, ME)->stage = DSDN_BENCH_ISSUED;
+    t.short_of_gas = true;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        *e = (struct errand){.purpose = cases[i].purpose,
+                             .state = cases[i].state,
+                             .promised = cases[i].promised,
+                             .proof = cases[i].proof ? pending : NULL,
+                             .step = STEP_READY,
+                             .due = true,
+                             .next_ms = TICKS,
+                             .result.output_hash = {9}};
+        assert_int_equal(node_compute_put(n, &view, &saying), cases[i].sent);
+        assert_int_equal(node_compute_since(n), cases[i].sent ? TICKS : TICKS + PAUSE_MS);
+    }
+    *e = (struct errand){.purpose = ERRAND_FURTHER, .due = true, .until_ms = TICKS};
+    assert_true(!node_compute_put(n, &view, &saying) && node_compute_since(n) == UINT64_MAX && !e->next_ms);
+}
+
+static void a_rollback_restarts_a_workload_and_an_unpaid_one_ends(void **state)
+{
+    (void)state;
+    struct dsdn_row_workload *w = assigned(1, DSDN_PRICING_TARIFF, ME);
+    struct errand *e = n->compute.errands;
+    w->state = DSDN_WORK_DONE;
+    assert_false(errands());
+    ROW(execution, ID(1))->instructions = 1;
+    UNLESS(errands(), t.refusal, 5);
+    assert_true(errands() && e->step == STEP_READY);
+    w->state = DSDN_WORK_ASSIGNED;
+    assert_true(errands() && e->step == STEP_REST);
+    e->gave_up = true;
+    w->assigned_ms--;
+    assert_true(errands() && !e->gave_up);
+}
+
+static void a_new_draw_keeps_only_a_good_result_or_a_run(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t step;
+        uint16_t failed;
+        uint32_t memory_mb;
+        uint8_t then;
+        uint16_t failed_then;
+    } cases[] = {{STEP_SAID, 0, 65, STEP_READY, 0},
+                 {STEP_WORK, 0, 65, STEP_WORK, 0},
+                 {STEP_SAID, DSDN_NODE_BROKEN, 64, STEP_REST, DSDN_NODE_BROKEN},
+                 {STEP_SAID, DSDN_NODE_BROKEN, 65, STEP_READY, DSDN_NODE_NOT_TAKEN}};
+    struct dsdn_row_workload *w = assigned(1, DSDN_PRICING_TARIFF, ID(9));
+    struct errand *e = n->compute.errands;
+    ROW(node, ME)->status = DSDN_NODE_ACTIVE;
+    w->replicas = 2;
+    memcpy(w->awaited1, ME, 32);
+    node_further_look(n, &view, false);
+    expect_repeat_after_rejection(e, node_further_look);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        e->step = cases[i].step, e->result.failed = cases[i].failed, e->known = e->gave_up = true,
+        e->until_ms = e->tries = 1;
+        w->assigned_ms = NOW + (i + 1) % 2;
+        w->memory_mb = cases[i].memory_mb;
+        node_further_look(n, &view, true);
+        assert_true(e->step == cases[i].then && e->result.failed == cases[i].failed_then);
+        assert_true(!e->gave_up && !e->tries && !e->next_ms && e->until_ms > TICKS);
+    }
+    assert_true(node_further_awaited(e, &view, 0));
+    view.now_ms += 30000;
+    UNLESS(node_further_awaited(e, &view, 0), view.now_ms, view.now_ms + 1);
+}
+
+static bool recalls_nothing(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len)
+{
+    return false;
+}
+
+static void only_open_results_of_webassembly_are_watched(void **state)
+{
+    (void)state;
+    struct dsdn_row_workload *w = assigned(1, DSDN_PRICING_TARIFF, ID(9));
+    struct dsdn_row_execution *x = ROW(execution, ID(1));
+    x->until_ms = NOW + 1;
+    t.funds = UINT64_MAX;
+    n->options.recall = recalls_nothing;
+    n->options.watches = 1;
+    UNLESS(errands(), w->kind, DSDN_WORK_VM);
+    UNLESS(errands(), w->kind, DSDN_WORK_MATRIX);
+    UNLESS(errands(), x->until_ms, NOW);
+    n->compute.passed[0] = (struct passed){UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    n->options.watches = 0;
+    memcpy(w->second, ME, 32);
+    UNLESS(!errands(), x->agreeing, 1); /* outvoted */
+    n->compute.errands[0].step = STEP_SAID;
+    node_compute_again(n, TICKS); /* a challenge has its own transaction */
+    assert_int_equal(n->compute.errands[0].step, STEP_SAID);
+    assert_true(dsdn_node_doubts(&(struct dsdn_node_computed){.steps = 1}, x));
+    assert_true(dsdn_node_doubts(&(struct dsdn_node_computed){.output_bytes = 1}, x));
+}
+
+static void only_a_change_of_rest_needs_a_look(void **state)
+{
+    (void)state;
+    for (int rests = 0; rests < 2; rests++) {
+        dsdn_node_rests(n, rests);
+        assert_int_equal(dsdn_node_stale(n), rests);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -516,6 +721,14 @@ int main(void)
         TEST(each_limit_on_bids_is_exact),
         TEST(the_bond_of_an_awarded_auction_still_counts),
         TEST(a_handover_leaves_the_quota_for_half_of_the_replicas),
+        TEST(one_offer_with_the_current_terms_stays),
+        TEST(sold_slots_are_kept_for_contracts),
+        TEST(a_promised_workload_is_fetched_seven_times_if_there_is_time),
+        TEST(without_spare_gas_only_costly_silences_are_broken),
+        TEST(a_rollback_restarts_a_workload_and_an_unpaid_one_ends),
+        TEST(a_new_draw_keeps_only_a_good_result_or_a_run),
+        TEST(only_open_results_of_webassembly_are_watched),
+        TEST(only_a_change_of_rest_needs_a_look),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

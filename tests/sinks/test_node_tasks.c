@@ -584,6 +584,184 @@ static void a_deletion_that_is_rolled_back_leaves_the_trash_alone(void **unused)
     }
 }
 
+/* ---- late and unusual results ---- */
+
+static void a_stopped_fetch_ignores_what_still_arrives(void **state)
+{
+    (void)state;
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(1);
+    begin_fetch(1);
+    struct dsdn_node_job *leaf = dsdn_node_leaf(node, ID(1), 0, ID(1), 32);
+    dsdn_node_leaves(node, ID(1), ID(9), 1); /* the job reads the hashes */
+    assert_int_equal(node->slots[0].hash_cnt, 0);
+    set_deleted(true);
+    expect(DSDN_NODE_STOP);
+    expect_nothing();
+    dsdn_node_leaves(node, ID(1), ID(9), 1);
+    dsdn_node_decoded_leaf(node, ID(1), 0, ID(9), 32);
+    dsdn_node_fetched(node, ID(1), DSDN_E_IO, NULL, NOW);
+    assert_null(dsdn_node_leaf(node, ID(1), 0, ID(1), 32));
+    assert_null(dsdn_node_decoded(node, ID(1), DSDN_OK, NULL, NOW));
+    finish(leaf, DSDN_OK);
+    assert_true(!node->slots[0].used && !trouble());
+}
+
+static void only_a_running_transfer_is_stopped(void **state)
+{
+    (void)state;
+    enum { RESERVING, RESERVED, WRITING };
+    for (int i = RESERVING; i <= WRITING; i++, end(state), begin(state)) {
+        give(1, DSDN_REPLICA_ASSIGNED, 1);
+        find_missing(1);
+        struct dsdn_node_job *j = job(WORK_RESERVE, 1);
+        if (i != RESERVING) finish(j, DSDN_OK);
+        if (i == WRITING) {
+            expect(DSDN_NODE_FETCH);
+            j = dsdn_node_leaf(node, ID(1), 0, ID(1), 32);
+            dsdn_node_fetched(node, ID(1), DSDN_OK, NULL, NOW);
+        }
+        set_deleted(true);
+        expect_nothing();
+        if (i != RESERVED) finish(j, DSDN_OK);
+        assert_false(node->slots[0].used);
+    }
+}
+
+static void suspects_are_asked_after_a_failed_fetch(void **state)
+{
+    (void)state;
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    give(1, DSDN_REPLICA_SUSPECT, 1);
+    world_replica(&s, 0, 2, DSDN_REPLICA_SUSPECT);
+    find_missing(1);
+    for (uint32_t sources = 1; sources <= 2; sources++) {
+        begin_fetch(1);
+        assert_int_equal(out.source_cnt, sources);
+        dsdn_node_fetched(node, ID(1), DSDN_E_IO, NULL, NOW);
+        dsdn_node_retry(node);
+    }
+}
+
+static void a_fetch_without_a_source_fails(void **state)
+{
+    (void)state;
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    find_missing(1);
+    dsdn_replica_edit(&s, 0)->state = DSDN_REPLICA_ASSIGNED;
+    finish(job(WORK_RESERVE, 1), DSDN_OK);
+    expect_pause(PAUSE_MS);
+    assert_int_equal(trouble(), DSDN_E_NOT_FOUND);
+}
+
+static void a_piece_is_refuted_only_for_wrong_content(void **state)
+{
+    (void)state;
+    static const struct {
+        enum work work;
+        int code;
+        bool refutes;
+    } cases[] = {{WORK_DECODED, DSDN_E_PROOF, true},
+                 {WORK_DECODED, DSDN_E_IO, false},
+                 {WORK_LEAF, DSDN_E_PROOF, false},
+                 {WORK_PROVE, DSDN_E_MALFORMED, true},
+                 {WORK_PROVE, DSDN_E_USAGE, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(state), begin(state)) {
+        give(1, DSDN_REPLICA_ASSIGNED, 1);
+        find_missing(1);
+        begin_fetch(1);
+        node->tasks[0].rebuilds = true;
+        if (cases[i].work == WORK_LEAF) finish(dsdn_node_leaf(node, ID(1), 0, ID(1), 32), cases[i].code);
+        struct dsdn_node_job *j = dsdn_node_decoded(node, ID(1), DSDN_OK, NULL, NOW);
+        assert_int_equal(!j, cases[i].work == WORK_LEAF);
+        if (j) finish(j, cases[i].work == WORK_DECODED ? cases[i].code : DSDN_OK);
+        if (cases[i].work == WORK_PROVE) finish(job(WORK_PROVE, 1), cases[i].code);
+        assert_int_equal(node->ready, cases[i].refutes);
+        if (!cases[i].refutes) continue;
+        dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+        expect_bundle(1);
+        use_nonce(1);
+        assert_int_equal(trouble(), DSDN_E_CHECKSUM);
+    }
+    assert_false(node_refute(node, &(struct task){.rebuilds = true, .aim = AIM_RESTORE}, NOW));
+}
+
+static void a_ready_proof_is_dropped_with_its_chunk(void **state)
+{
+    (void)state;
+    give(1, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    dsdn_node_full(node, ID(1), "full", NOW);
+    assert_false(trouble());
+    set_deleted(true);
+    expect_nothing();
+    assert_int_equal(node->ready, 0);
+}
+
+static void the_earliest_pause_wakes_the_node(void **state)
+{
+    (void)state;
+    for (uint8_t i = 1; i <= 2; i++) give(i, DSDN_REPLICA_ASSIGNED, 0);
+    look();
+    for (uint8_t i = 1; i <= 2; i++, view.now_ms++) finish(job(WORK_PROVE, i), DSDN_E_IO);
+    expect_pause(PAUSE_MS - 2);
+}
+
+static void a_claim_takes_only_the_proof_that_it_waits_for(void **state)
+{
+    (void)state;
+    for (int wrong = 0; wrong < 4; wrong++) {
+        struct claim *c = node->pay.claims;
+        node->pay.claim_cnt = 1;
+        *c = (struct claim){.task.chunk = {1}};
+        struct dsdn_node_job *j = job(WORK_CLAIM, 1);
+        c->receipt[0] = wrong == 0;
+        c->task.due.leaf = wrong == 1;
+        if (wrong == 2) c->task.step = STEP_REST;
+        finish(j, DSDN_OK);
+        node_pay_again(node, NOW);
+        assert_int_equal(node->ready, wrong == 3);
+        assert_int_equal(node_pay_needs(node, ID(0)), wrong != 3);
+    }
+}
+
+static void a_squeezed_transaction_carries_claims_only_on_their_own(void **state)
+{
+    (void)state;
+    node->squeezed = true;
+    node->pay.claim_cnt = 2;
+    expect_bundle(2);
+    assert_int_equal(node->counts.claimed, 2);
+}
+
+static void a_direct_node_is_never_squeezed(void **state)
+{
+    (void)state;
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, 0);
+    head->version = DSDN_PROTOCOL(3, 0, 0);
+    dsdn_node_evidence(node, ID(1), ID(2), DSDN_NODE_EVIDENCE_MAX + 1);
+    expect_nothing();
+    dsdn_node_evidence(node, ID(1), ID(2), 32);
+    for (int i = 0; i < 3; i++) {
+        node->options.direct = i < 2;
+        head->time_ms = expect_bundle(1).valid_until + 1;
+        look();
+        assert_int_equal(node->squeezed, i == 2);
+    }
+}
+
+static void options_replace_the_defaults(void **state)
+{
+    (void)state;
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){
+        .genesis = ID(7), .key = &key, .fetches = 1000, .pause_ms = 1, .pause_max_ms = 2, .check_ms = 3});
+    const struct dsdn_node_options *o = &n->options;
+    assert_true(o->fetches == DSDN_NODE_FETCHES_MAX && o->pause_ms == 1 && o->pause_max_ms == 2 &&
+                o->check_ms == 3);
+    dsdn_node_free(n);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -611,6 +789,17 @@ int main(void)
         TEST(a_purge_waits_for_two_attempts_at_a_claim),
         TEST(a_deletion_reaches_the_trash_for_a_week),
         TEST(a_deletion_that_is_rolled_back_leaves_the_trash_alone),
+        TEST(a_stopped_fetch_ignores_what_still_arrives),
+        TEST(only_a_running_transfer_is_stopped),
+        TEST(suspects_are_asked_after_a_failed_fetch),
+        TEST(a_fetch_without_a_source_fails),
+        TEST(a_piece_is_refuted_only_for_wrong_content),
+        TEST(a_ready_proof_is_dropped_with_its_chunk),
+        TEST(the_earliest_pause_wakes_the_node),
+        TEST(a_claim_takes_only_the_proof_that_it_waits_for),
+        TEST(a_squeezed_transaction_carries_claims_only_on_their_own),
+        TEST(a_direct_node_is_never_squeezed),
+        TEST(options_replace_the_defaults),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

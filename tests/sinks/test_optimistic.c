@@ -134,6 +134,8 @@ static void a_false_statement_is_found(void **unused)
     REFUSED(DSDN_E_PROOF, commitment[0] ^= 1);
     REFUSED(DSDN_E_PROOF, reward++);
     REFUSED(DSDN_E_PROOF, made_ms++);
+    REFUSED(DSDN_E_PROOF, reward--);
+    REFUSED(DSDN_E_PROOF, made_ms--);
 }
 
 static int write_and_read(const struct dsdn_optimistic *o, const char *extra)
@@ -167,10 +169,52 @@ static void the_signature_covers_every_field(void **unused)
     assert_true(dsdn_verify(NULL, receipt.coordinator, digest, receipt.signature));
 }
 
+static void a_text_needs_each_member_and_a_bounded_length(void **state)
+{
+    (void)state;
+    static const char *const damaged[] = {"format", "dsdn-optimistic", "payer", "reward", "signature"};
+    struct dsdn_optimistic read;
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_optimistic_write(&receipt, &t);
+    dsdn_text_close(&t, '}');
+    while (t.len <= DSDN_OPTIMISTIC_TEXT_MAX) dsdn_text_put(&t, " ", 1);
+    struct dsdn_view text = {(const uint8_t *)t.bytes, t.len};
+    assert_int_equal(dsdn_optimistic_read(text, &read, NULL), DSDN_E_MALFORMED);
+    text.len--;
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        char *at = strstr(t.bytes, damaged[i]);
+        assert_int_equal(dsdn_optimistic_read(text, &read, NULL), DSDN_OK);
+        *at ^= 1;
+        assert_int_equal(dsdn_optimistic_read(text, &read, NULL), DSDN_E_MALFORMED);
+        *at ^= 1;
+    }
+    dsdn_text_free(&t);
+}
+
+static void the_status_follows_the_row_and_the_epoch(void **state)
+{
+    (void)state;
+    struct dsdn_row_receipt *r = dsdn_receipt_edit(chain_state(&chain), row());
+    memcpy(r->signers, (uint8_t[]){7, 1, 1}, 3);
+    r->signers_len = 2;
+    assert_int_equal(status().signers, 4);
+    r->kind = DSDN_RECEIPT_STORAGE;
+    assert_int_equal(check(&receipt), DSDN_E_INCOMPLETE);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->authority_epoch++;
+    assert_int_equal(check(&receipt), DSDN_E_AUTHORITY);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(an_upgrade_pays_once), TEST(a_challenge_in_the_window_voids_it), TEST(only_coordinators_count),
-                                       TEST(a_false_statement_is_found), TEST(the_signature_covers_every_field)};
+    const struct CMUnitTest tests[] = {TEST(an_upgrade_pays_once),
+                                       TEST(a_challenge_in_the_window_voids_it),
+                                       TEST(only_coordinators_count),
+                                       TEST(a_false_statement_is_found),
+                                       TEST(the_signature_covers_every_field),
+                                       TEST(a_text_needs_each_member_and_a_bounded_length),
+                                       TEST(the_status_follows_the_row_and_the_epoch)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

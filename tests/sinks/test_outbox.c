@@ -216,6 +216,29 @@ static void duties_with_the_same_subject_differ_by_their_event(void **unused)
     }
 }
 
+static void a_transaction_fills_exactly_one_step_of_the_allowance(void **unused)
+{
+    (void)unused;
+    static const uint8_t payload[16384];
+    const size_t most = sizeof payload - 36 - DSDN_BUNDLE_LEN - 5;
+    const struct dsdn_duty d = duty(1, false);
+    open_with(NULL, 0);
+    dsdn_outbox_turn(box, &view);
+    assert_true(dsdn_outbox_begin(box, &d));
+    assert_false(dsdn_outbox_add_payload(box, d.event, 1, (struct dsdn_view){payload, most + 1}));
+    assert_true(dsdn_outbox_add_payload(box, d.event, 1, (struct dsdn_view){payload, most}));
+}
+
+static void a_pause_holds_back_only_its_own_subject(void **unused)
+{
+    (void)unused;
+    const struct dsdn_duty higher = duty(2, false), lower = duty(1, false);
+    open_with(NULL, 0);
+    assert_string_equal(turn(0, &higher, 1), "1");
+    use(1);
+    assert_string_equal(turn(0, &lower, 1), "2");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, close_all)
@@ -228,6 +251,8 @@ int main(void)
                                        TEST(the_sequencer_cannot_use_up_the_copy),
                                        TEST(pauses_double_up_to_an_hour),
                                        TEST(a_transaction_lives_for_three_hours_or_63_nonces),
-                                       TEST(duties_with_the_same_subject_differ_by_their_event)};
+                                       TEST(duties_with_the_same_subject_differ_by_their_event),
+                                       TEST(a_transaction_fills_exactly_one_step_of_the_allowance),
+                                       TEST(a_pause_holds_back_only_its_own_subject)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

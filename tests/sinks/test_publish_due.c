@@ -291,13 +291,34 @@ static void test_backlog(void **state)
     publishing_close(&p);
 }
 
+static void test_interval_keeps_a_configured_delay(void **state)
+{
+    (void)state;
+    const struct dsdn_pool_stats pool = {.waiting = 1};
+    const struct dsdn_batcher_limits limits = {.delay_ms = 500};
+    struct dsdn_batcher_facts f = {.pool = &pool, .bytes_limit = 5000, .now_ms = 499, .interval_ms = 200};
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_NOT_DUE);
+    f.now_ms++;
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_DELAY);
+    f.made_ms = 600; /* the clock was set back */
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_DELAY);
+}
+
 int main(void)
 {
     assert_int_equal(dsdn_sign_self_test(NULL), 0);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_due),     cmocka_unit_test(test_interval), cmocka_unit_test(test_time),           cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_refused), cmocka_unit_test(test_refused_direct), cmocka_unit_test(test_direct),
-        cmocka_unit_test(test_idle),    cmocka_unit_test(test_clock_set_back), cmocka_unit_test(test_backlog),
+        cmocka_unit_test(test_due),
+        cmocka_unit_test(test_interval),
+        cmocka_unit_test(test_time),
+        cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_refused_direct),
+        cmocka_unit_test(test_direct),
+        cmocka_unit_test(test_idle),
+        cmocka_unit_test(test_clock_set_back),
+        cmocka_unit_test(test_backlog),
+        cmocka_unit_test(test_interval_keeps_a_configured_delay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

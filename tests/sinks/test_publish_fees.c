@@ -2,244 +2,7 @@
 /* The pool under protocol 3.0.0, with real engines: order, coverage of fees, replacement, eviction, and one
  * end for each bundle. Signatures are neither made nor checked.  DSDN_TEST_BUNDLES sets the length of the
  * random run. */
-#include "tests/support/publish_util.h"
-
-#include "roles/chain/queries.h"
-#include "roles/gas/queries.h"
-#include "roles/reducers.h"
-#include "sinks/publish/journal.h"
-#include "tests/support/fail_call.h"
-
-FAILS(dsdn_journal_append, (struct dsdn_journal * j, const struct dsdn_view *records, uint32_t cnt, ERROR),
-      (j, records, cnt, why))
-
-__typeof__(dsdn_verify) __wrap_dsdn_verify;
-bool __wrap_dsdn_verify(struct dsdn_key_cache *cache, const uint8_t key[32], const uint8_t message[32], const uint8_t signature[64])
-{
-    return (void)cache, (void)key, (void)message, (void)signature, true;
-}
-
-__typeof__(dsdn_sign) __wrap_dsdn_sign;
-void __wrap_dsdn_sign(const struct dsdn_sign_key *key, const uint8_t message[32], uint8_t signature[64])
-{
-    (void)key, (void)message;
-    memset(signature, 0, 64);
-}
-
-/* Authors below FOUNDERS are founders without an account; POOR can pay for three transfers. */
-enum { FOUNDERS = 2, POOR = 2, ADA = 3, BERT = 4, CORA = 5, AUTHORS = 200, PRICE = 8, GAS = 29120, FLIGHT = 4, SLOTS = 1 << 19 };
-#define RICH UINT64_C(1000000000000)
-
-struct item {
-    uint32_t author;
-    uint64_t nonce, price, until; /* price 0: no offer */
-    uint64_t amount, limit;       /* 0: one unit, and enough gas */
-    bool duty, governs;           /* a heartbeat or a ParamChanged instead of a transfer */
-};
-
-static struct fate {
-    uint8_t id[32];
-    bool used, accepted, included, ok;
-    uint32_t ends;
-    struct dsdn_pool_end end;
-} *fates, *last;
-
-static struct log ahead, follower; /* the publisher's state, and the one that lags by the batches in flight */
-static struct dsdn_buffer flight[FLIGHT];
-static uint32_t flight_cnt;
-static struct dsdn_pool *pool;
-static struct dsdn_pool_options options;
-static struct path dir, file;
-static uint64_t now_ms;
-static char order[256]; /* of the latest batch: "author.nonce ..." */
-
-static const uint8_t *key(uint32_t author)
-{
-    static uint8_t keys[AUTHORS][32];
-    dsdn_store32(keys[author], author + 1);
-    return keys[author];
-}
-
-static struct fate *fate_of(const uint8_t id[32])
-{
-    uint32_t i = dsdn_load32(id) % SLOTS;
-    while (fates[i].used && !dsdn_equal32(fates[i].id, id)) i = (i + 1) % SLOTS;
-    fates[i].used = true;
-    memcpy(fates[i].id, id, 32);
-    return &fates[i];
-}
-
-static void on_ended(void *self, const struct dsdn_pool_end *end)
-{
-    struct fate *f = fate_of(end->id);
-    (void)self;
-    assert_true(f->accepted);
-    assert_int_equal(f->ends++, 0);
-    f->end = *end;
-}
-
-static void restart(void)
-{
-    struct dsdn_pool_report report;
-    dsdn_pool_close(pool);
-    must(dsdn_pool_open(&options, &pool, &report, test_error()));
-}
-
-static struct dsdn_state *room_for(struct log *l, uint32_t table, uint32_t rows)
-{
-    struct dsdn_state *s = dsdn_engine_state_for_restore(l->engine);
-    must(dsdn_table_reserve(&s->tables[table], rows, test_error()));
-    return s;
-}
-
-static void open_log(struct log *l)
-{
-    log_open(l, &(struct log_options){.catalogue = &dsdn_catalogue, .version = 3, .parameters = {{"gas_price_min", PRICE}, {"row_fee", 0}}});
-    room_for(l, dsdn_TABLE_supply, 1);
-    room_for(l, dsdn_TABLE_account, AUTHORS);
-    struct dsdn_state *s = room_for(l, dsdn_sys_TABLE_founder, FOUNDERS);
-    struct dsdn_row_supply *supply = dsdn_supply_edit(s, dsdn_supply_insert(s, "\0"));
-    dsdn_sys_head_edit(s, 0)->feature_level = 1;
-    for (uint32_t i = 0; i < FOUNDERS; i++) dsdn_sys_founder_insert(s, key(i));
-    for (uint32_t i = FOUNDERS; i < AUTHORS; i++)
-        supply->issued = supply->balances += dsdn_account_edit(s, dsdn_account_insert(s, key(i)))->balance = i == POOR ? 3 * (GAS * PRICE + 1) : RICH;
-    dsdn_state_settle(s);
-}
-
-static int begin(void **state)
-{
-    (void)state;
-    open_log(&ahead);
-    open_log(&follower);
-    fates = calloc(SLOTS, sizeof *fates);
-    dir = scratch_make();
-    file = sub(&dir, "pool");
-    options = (struct dsdn_pool_options){
-        .io = &dsdn_io_system, .path = file.text, .catalogue = &dsdn_catalogue, .genesis = ahead.genesis.hash, .ended = on_ended};
-    now_ms = 2000;
-    flight_cnt = 0;
-    restart();
-    return 0;
-}
-
-static int end(void **state)
-{
-    (void)state;
-    dsdn_pool_close(pool);
-    pool = NULL;
-    for (int i = 0; i < FLIGHT; i++) dsdn_buffer_free(&flight[i]);
-    log_close(&ahead);
-    log_close(&follower);
-    free(fates);
-    scratch_remove(&dir);
-    return 0;
-}
-
-/* Adds the bundle to the batch that l is building. */
-static void put_item(struct log *l, struct item item)
-{
-    static const uint8_t zero[32];
-    struct dsdn_sign_key author = {0};
-    memcpy(author.public_key, key(item.author), 32);
-    log_bundle(l, DSDN_BUNDLE_POOL, &author, item.nonce, item.until);
-    if (item.price) log_event(l, dsdn_EVENT_fee_offered, 1, &(struct dsdn_ev_fee_offered){item.limit ? item.limit : 40000, item.price});
-    if (item.governs)
-        log_event(l, dsdn_EVENT_param_changed, 1, &(struct dsdn_ev_param_changed){.key = {(const uint8_t *)"x", 1}});
-    else if (item.duty)
-        log_event(l, dsdn_EVENT_node_heartbeat, 1, &(struct dsdn_ev_node_heartbeat){key(item.author), 0, zero});
-    else
-        log_event(l, dsdn_EVENT_transfer, 1, &(struct dsdn_ev_transfer){.to = key(AUTHORS - 1), .amount = {0, item.amount ? item.amount : 1}});
-    log_end(l);
-}
-
-static enum dsdn_pool_answer offer_item(struct item item)
-{
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    uint8_t id[32];
-    size_t used;
-    log_begin(&follower);
-    put_item(&follower, item);
-    must(dsdn_batch_builder_finish(follower.builder, &header, NULL, &batch, test_error()));
-    enum dsdn_pool_answer answer =
-        dsdn_pool_offer(pool, follower.engine, now_ms, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, &used, id, NULL);
-    if (answer != DSDN_POOL_ACCEPTED) return answer;
-    last = fate_of(id);
-    assert_true(!last->accepted || last->ends);
-    last->accepted = true;
-    last->ends = 0;
-    return answer;
-}
-#define OFFER(answer, ...) assert_int_equal(offer_item((struct item){.author = __VA_ARGS__}), DSDN_POOL_##answer)
-
-/* Applies what `ahead` is building, and puts it in flight. */
-static void sign_batch(void)
-{
-    ahead.next.time_ms = now_ms;
-    log_apply(&ahead);
-    const struct dsdn_prepared *p = &ahead.prepared;
-    order[0] = 0;
-    for (const struct dsdn_prepared_bundle *b = p->bundles; b && b < p->bundles + p->bundle_cnt; b++) {
-        uint8_t id[32];
-        dsdn_outcome outcome = p->outcomes[b->first_op + b->op_cnt - 1];
-        assert_true(outcome != DSDN_UNMET(FEE_TOO_LOW) && outcome != DSDN_UNMET(OUT_OF_GAS));
-        assert_true(outcome != DSDN_RESULT(DUPLICATE) && outcome != DSDN_RESULT(EXPIRED) && outcome != DSDN_RESULT(STALE));
-        dsdn_bundle_message(ahead.genesis.hash, &b->bundle, id);
-        fate_of(id)->included = true;
-        fate_of(id)->ok = !outcome;
-        size_t len = strlen(order);
-        (void)snprintf(order + len, sizeof order - len, "%s%u.%u", len ? " " : "", dsdn_load32(b->bundle.author) - 1, (unsigned)b->bundle.nonce);
-    }
-    flight[flight_cnt].len = 0;
-    must(dsdn_buffer_add(&flight[flight_cnt++], ahead.batch, ahead.batch_len, test_error()));
-}
-
-static void follow(void)
-{
-    for (uint32_t i = 0; i < flight_cnt; i++) {
-        must(dsdn_prepare(&follower.prepared, &dsdn_catalogue, dsdn_engine_seed(follower.engine), flight[i].bytes, flight[i].len, test_error()));
-        must(dsdn_engine_apply(follower.engine, &follower.prepared, test_error()));
-        dsdn_pool_applied(pool, follower.engine, &follower.prepared);
-    }
-    flight_cnt = 0;
-}
-
-static void settle(void)
-{
-    follow();
-    must(dsdn_pool_settled(pool, dsdn_head(log_state(&follower))->sequence, test_error()));
-}
-
-static const char *publish_batch(struct dsdn_pool_batch batch)
-{
-    struct dsdn_pool_filled filled;
-    if (flight_cnt == FLIGHT) settle();
-    batch.time_ms = now_ms;
-    batch.height = dsdn_head(log_state(&ahead))->sequence;
-    log_begin(&ahead);
-    must(dsdn_pool_fill_batch(pool, ahead.engine, &batch, ahead.builder, &filled, test_error()));
-    sign_batch();
-    dsdn_pool_took(pool, dsdn_head(log_state(&ahead))->sequence);
-    return order;
-}
-
-static const char *publish(uint32_t events_max)
-{
-    return publish_batch((struct dsdn_pool_batch){.bytes_max = SIZE_MAX, .events_max = events_max});
-}
-
-static void set_parameter(uint32_t index, int64_t value)
-{
-    dsdn_engine_state_for_restore(ahead.engine)->parameters[index] = value;
-    dsdn_engine_state_for_restore(follower.engine)->parameters[index] = value;
-}
-
-static void assert_ended(const struct fate *f, enum dsdn_pool_end_kind kind, const char *reason)
-{
-    assert_int_equal(f->ends, 1);
-    assert_int_equal(f->end.kind, kind);
-    assert_string_equal(f->end.reason ? f->end.reason : "", reason);
-}
+#include "tests/support/pool_rig.h"
 
 /* ---- order ---- */
 
@@ -335,11 +98,11 @@ static void direct_bundle_first(void **state)
 {
     (void)state;
     struct dsdn_direct direct = {.nonce = 9};
-    const struct dsdn_direct *blobs[] = {&direct};
+    const struct dsdn_direct stranger = {.nonce = 1}, *blobs[] = {&stranger, &direct};
     memcpy(direct.author, key(ADA), 32);
     OFFER(ACCEPTED, ADA, 1, 0);
     OFFER(ACCEPTED, BERT, 1, 0);
-    const struct dsdn_direct_selection selection = {.blobs = blobs, .cnt = 1};
+    const struct dsdn_direct_selection selection = {.blobs = blobs, .cnt = 2};
     assert_string_equal(publish_batch((struct dsdn_pool_batch){.bytes_max = SIZE_MAX, .events_max = 100, .direct = &selection}), "4.1");
     assert_string_equal(publish(100), "3.1");
 }
@@ -771,6 +534,121 @@ static void only_a_due_change_of_the_gas_price_reprices(void **state)
     }
 }
 
+static void a_fee_may_take_the_whole_balance(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_state *s = room_for(i ? &ahead : &follower, dsdn_TABLE_account, AUTHORS);
+        dsdn_account_edit(s, dsdn_account_find(s, key(POOR)))->balance -= 3;
+        dsdn_account_edit(s, dsdn_account_find(s, key(ADA)))->balance += 3;
+        dsdn_state_settle(s);
+    }
+    OFFER(ACCEPTED, POOR, 1, 3 * (uint64_t)PRICE);
+    assert_string_equal(publish(100), "2.1");
+}
+
+static void nothing_is_charged_before_the_network_has_tokens(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_state *s = dsdn_engine_state_for_restore(i ? ahead.engine : follower.engine);
+        dsdn_sys_head_edit(s, 0)->feature_level = 0;
+        dsdn_state_settle(s);
+    }
+    OFFER(ACCEPTED, 0, 1, 1, .limit = 1);
+    OFFER(ACCEPTED, 1, 1, 1000);
+    assert_string_equal(publish(100), "0.1 1.1");
+}
+
+static void a_free_bundle_is_replaced_at_a_price_of_one(void **state)
+{
+    (void)state;
+    set_parameter(DSDN_PARAMETER_gas_price_min, 0);
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(NONCE_TAKEN, ADA, 1, .amount = 2);
+    OFFER(ACCEPTED, ADA, 1, 1);
+}
+
+static void a_duty_is_never_evicted(void **state)
+{
+    (void)state;
+    options.bundles_max = 1;
+    restart();
+    OFFER(ACCEPTED, 0, 1, .duty = true);
+    OFFER(POOL_FULL, ADA, 1, 1000);
+    OFFER(POOL_FULL, 1, 1, .duty = true);
+}
+
+static void a_pool_above_a_lowered_limit_needs_enough_cheaper_bundles(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(ACCEPTED, BERT, 1, 20);
+    options.bundles_max = 1;
+    restart();
+    OFFER(POOL_FULL, CORA, 1, 20);
+    OFFER(ACCEPTED, CORA, 1, 21);
+    assert_string_equal(publish(100), "5.1");
+}
+
+static void repricing_counts_a_duty_once_and_leaves_taken_bundles_alone(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, 1, 1, .duty = true);
+    assert_string_equal(publish(100), "1.1");
+    set_parameter(DSDN_PARAMETER_duty_gas, 1);
+    OFFER(ACCEPTED, ADA, 1, 100);
+    OFFER(ACCEPTED, 0, 1, .duty = true);
+    set_parameter(DSDN_PARAMETER_gas_price_min, PRICE - 1);
+    assert_string_equal(publish(100), "0.1 3.1");
+    OFFER(ACCEPTED, BERT, 1, PRICE - 1);
+}
+
+static void the_first_bundle_must_fit_the_protocol_limit(void **state)
+{
+    (void)state;
+    struct dsdn_pool_filled filled;
+    OFFER(ACCEPTED, ADA, 1);
+    for (uint32_t fits = 0; fits < 2; fits++) {
+        set_parameter(DSDN_PARAMETER_batch_max, DSDN_BATCH_FIXED_LEN + 174 + fits);
+        log_begin(&ahead);
+        must(dsdn_pool_fill(pool, ahead.engine, now_ms, SIZE_MAX, 100, ahead.builder, &filled, test_error()));
+        assert_int_equal(filled.bundles, fits);
+    }
+}
+
+/* One bundle of 175 bytes is taken, 64 of 195 bytes do not fit, and the last would. */
+static void a_batch_that_is_not_half_full_looks_past_64_misses(void **state)
+{
+    (void)state;
+    static const struct {
+        size_t bytes;
+        uint32_t events, bundles;
+        bool half_full;
+    } cases[] = {{352, 4, 2, false}, {350, 4, 2, true}, {352, 2, 2, true}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(state), begin(state)) {
+        set_parameter(DSDN_PARAMETER_batch_bundles, cases[i].bundles);
+        OFFER(ACCEPTED, BERT, 1);
+        for (uint32_t author = 10; author < 74; author++) OFFER(ACCEPTED, author, 1, PRICE);
+        OFFER(ACCEPTED, ADA, 1);
+        publish_batch((struct dsdn_pool_batch){.bytes_max = cases[i].bytes, .events_max = cases[i].events});
+        assert_string_equal(order, cases[i].half_full ? "4.1" : "4.1 3.1");
+    }
+}
+
+static void there_is_no_shared_limit_while_rows_are_free(void **state)
+{
+    (void)state;
+    set_parameter(DSDN_PARAMETER_gas_price_min, 0);
+    set_parameter(DSDN_PARAMETER_row_fee, 1);
+    OFFER(ACCEPTED, ADA, 1);
+    dsdn_pool_charge_shared(pool, log_state(&ahead), key(CORA),
+                            (size_t)2 * DSDN_POOL_SHARED_AUTHORS * DSDN_POOL_VOLUME_BURST, now_ms);
+    assert_string_equal(publish(100), "");
+    set_parameter(DSDN_PARAMETER_row_fee, 0);
+    assert_string_equal(publish(100), "3.1");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -803,6 +681,15 @@ int main(void)
                                        CASE(what_waits_behind_a_gap_counts_as_held),
                                        CASE(a_replacement_needs_room_only_for_its_growth),
                                        CASE(a_rollback_revives_an_expired_bundle_unless_its_nonce_was_reused),
-                                       CASE(only_a_due_change_of_the_gas_price_reprices)};
+                                       CASE(only_a_due_change_of_the_gas_price_reprices),
+                                       CASE(a_fee_may_take_the_whole_balance),
+                                       CASE(nothing_is_charged_before_the_network_has_tokens),
+                                       CASE(a_free_bundle_is_replaced_at_a_price_of_one),
+                                       CASE(a_duty_is_never_evicted),
+                                       CASE(a_pool_above_a_lowered_limit_needs_enough_cheaper_bundles),
+                                       CASE(repricing_counts_a_duty_once_and_leaves_taken_bundles_alone),
+                                       CASE(the_first_bundle_must_fit_the_protocol_limit),
+                                       CASE(a_batch_that_is_not_half_full_looks_past_64_misses),
+                                       CASE(there_is_no_shared_limit_while_rows_are_free)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

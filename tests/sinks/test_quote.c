@@ -79,6 +79,9 @@ static void paths(void **state)
     refused("price=a\\.b.1", json, "is an object");
     refused("price=a\\.b.1.n", json, "is null");
     refused("price=p", "", "not a JSON");
+    refused("price=p", "{\"p", "not a JSON");
+    refused("price=p", "{\"p\":1", "not a JSON");
+    refused("price=0,time=1", "[1,\"today\"]", "not a Unix time");
     refused("price=p", "<html>\x1b[2J", "begins with \"<html>?[2J\"");
     refused("price=p", "{\"p\":1,\"p\":2}", "not a JSON");
     char *large = calloc(1, DSDN_QUOTE_RESPONSE_MAX + 2);

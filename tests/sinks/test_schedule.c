@@ -511,6 +511,17 @@ static void advice_follows_declarations_and_reports(void **unused)
         uint32_t other = dsdn_schedule_choose(&request).node;
         assert_true(other != row && other != DSDN_NO_ROW);
     }
+    request.cpu = 65537;
+    request.self = NULL;
+    assert_int_equal(dsdn_schedule_choose(&request).node, DSDN_NO_ROW);
+    request.cpu = 8;
+    for (uint64_t over = 0; over < 2; over++) {
+        request.disk_gb = node_row(NODE_0)->capacity_gb + over;
+        assert_int_equal(dsdn_schedule_choose(&request).node == DSDN_NO_ROW, over);
+    }
+    request.disk_gb = 0;
+    request.memory_gb = 1 << 22;
+    assert_int_equal(dsdn_schedule_choose(&request).node, DSDN_NO_ROW);
     request.memory_gb = 5;
     assert_int_equal(dsdn_schedule_choose(&request).node, DSDN_NO_ROW);
 }

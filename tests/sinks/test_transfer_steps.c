@@ -1,280 +1,5 @@
 /* The transfer client and the server, one message at a time: how long they wait, what they believe, and how pieces are decoded. */
-#include "tests/support/random.h"
-#include "tests/support/store_util.h"
-
-#include "sinks/erasure/code.h"
-#include "sinks/transfer/away.h"
-#include "sinks/transfer/client.h"
-#include "sinks/transfer/server.h"
-#include "sinks/transfer/stripe.h"
-
-/* Chunk {i} is piece i of a stripe of 2 + 2.  Every node has all four. */
-enum { PIECES = 4, LEAF = DSDN_LEAF_BYTES, LEAVES = 10, SIZE_MOST = LEAVES * LEAF - 100, KINDS = DSDN_ASK_HOLD + 1, QUEUE = 128, START_MS = 1000 };
-
-static const uint8_t genesis[32] = {7};
-static uint8_t pieces[PIECES][SIZE_MOST], got[SIZE_MOST];
-
-struct node {
-    struct dsdn_sign_key key;
-    struct dsdn_serve *serve;
-    unsigned deaf;          /* bit n: it ignores requests of kind n */
-    uint32_t status[KINDS]; /* not OK: its answer to that kind */
-    uint32_t wait_ms;
-    void (*edit)(struct dsdn_reply *reply);
-    int store_code;
-    bool lacks; /* its store takes an offer, and has nothing yet */
-    uint32_t asked[KINDS];
-    struct dsdn_ask last;
-};
-
-static struct {
-    struct dsdn_sign_key key;
-    struct dsdn_client *client;
-    struct node nodes[PIECES];
-    uint32_t size;
-    uint8_t hashes[PIECES][LEAVES][32];
-    struct dsdn_stripe_sources stripe;
-    uint64_t now_ms;
-    struct message {
-        uint64_t tag;
-        struct node *to;
-        uint8_t *bytes;
-        size_t len;
-    } queue[QUEUE];
-    uint32_t queued;
-    dsdn_transfer_id id;
-    struct {
-        bool done, decoded;
-        int code;
-        struct dsdn_error error;
-        uint32_t bytes, evidence, cancels;
-    } out;
-} w;
-
-/* ---- the store ---- */
-
-static int store_have(void *self, const uint8_t chunk[32], struct dsdn_have *have)
-{
-    (void)chunk;
-    *have = (struct dsdn_have){.place = ((struct node *)self)->lacks ? DSDN_HAVE_STAGED : DSDN_HAVE_STORED, .size = w.size};
-    return ((struct node *)self)->store_code;
-}
-
-static int store_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
-{
-    (void)self;
-    *cnt = dsdn_leaves(w.size);
-    memcpy(hashes, w.hashes[chunk[0]], 32 * (size_t)*cnt);
-    return DSDN_OK;
-}
-
-static int store_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len, uint8_t hash[32])
-{
-    *len = dsdn_leaf_size(w.size, leaf);
-    memcpy(bytes, pieces[chunk[0]] + (size_t)leaf * LEAF, *len);
-    memcpy(hash, w.hashes[chunk[0]][leaf], 32);
-    return ((struct node *)self)->store_code;
-}
-
-static int store_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32], const struct dsdn_offer *offer, const uint8_t root[32],
-                       struct dsdn_have *have)
-{
-    assert_memory_equal(peer, w.key.public_key, 32);
-    assert_memory_equal(root, w.stripe.piece[0].leaf_root, 32);
-    assert_true(offer->object[0] == 1 && offer->content[0] == 2 && offer->life == 3 && offer->index == 4 && offer->size == w.size);
-    return store_have(self, chunk, have);
-}
-
-static int store_put(void *self, const uint8_t peer[32], const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len)
-{
-    (void)self, (void)peer, (void)chunk;
-    assert_int_equal(len, dsdn_leaf_size(w.size, leaf));
-    assert_true(!memcmp(bytes, pieces[0] + (size_t)leaf * LEAF, len));
-    return DSDN_OK;
-}
-
-static int store_commit(void *self, const uint8_t peer[32], const uint8_t chunk[32])
-{
-    (void)self, (void)peer, (void)chunk;
-    return DSDN_OK;
-}
-
-/* ---- the network ---- */
-
-static void hash_piece(uint32_t row)
-{
-    for (uint32_t leaf = 0; leaf < dsdn_leaves(w.size); leaf++)
-        dsdn_leaf_hash(pieces[row] + (size_t)leaf * LEAF, dsdn_leaf_size(w.size, leaf), w.hashes[row][leaf]);
-    dsdn_leaves_root(w.hashes[row][0], dsdn_leaves(w.size), w.stripe.piece[row].leaf_root);
-}
-
-static void end(void)
-{
-    while (w.queued) free(w.queue[--w.queued].bytes);
-    for (int i = 0; i < PIECES; i++) dsdn_serve_free(w.nodes[i].serve);
-    dsdn_client_free(w.client);
-    memset(&w, 0, sizeof w);
-}
-
-static void begin(uint32_t size)
-{
-    end();
-    w.size = size;
-    w.now_ms = START_MS;
-    w.stripe = (struct dsdn_stripe_sources){.k = 2, .n = PIECES};
-    dsdn_sign_key_from_seed(&w.key, genesis);
-    w.client = dsdn_client_new(&(struct dsdn_client_options){.genesis = genesis, .key = &w.key, .seed = genesis});
-    for (uint8_t i = 0; i < PIECES; i++) {
-        struct node *n = &w.nodes[i];
-        dsdn_sign_key_from_seed(&n->key, (const uint8_t[32]){1, i});
-        n->serve = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = genesis, .key = &n->key, .seed = n->key.public_key});
-        w.stripe.piece[i] = (struct dsdn_piece_source){.chunk = {i}, .node_cnt = 1};
-        memcpy(w.stripe.piece[i].nodes[0], n->key.public_key, 32);
-        hash_piece(i);
-    }
-}
-
-static void enqueue(const struct dsdn_client_out *out)
-{
-    struct node *n = w.nodes;
-    while (!dsdn_equal32(n->key.public_key, out->node)) n++;
-    const struct message m = {out->tag, n, malloc(out->head.len + out->bytes.len), out->head.len + out->bytes.len};
-    memcpy(m.bytes, out->head.bytes, out->head.len);
-    if (out->bytes.len) memcpy(m.bytes + out->head.len, out->bytes.bytes, out->bytes.len);
-    assert_true(w.queued < QUEUE);
-    w.queue[w.queued++] = m;
-}
-
-static void take_outputs(void)
-{
-    for (struct dsdn_client_out out; dsdn_client_next(w.client, w.now_ms, &out);) {
-        if (out.what == DSDN_CLIENT_SEND) enqueue(&out);
-        w.out.cancels += out.what == DSDN_CLIENT_CANCEL;
-        if (out.what == DSDN_CLIENT_SEND || out.what == DSDN_CLIENT_CANCEL) continue;
-        assert_true(out.transfer == w.id && out.user == &w && !w.out.done);
-        w.out.evidence += out.what == DSDN_CLIENT_EVIDENCE;
-        if (out.what == DSDN_CLIENT_LEAF) {
-            memcpy(got + out.offset, out.bytes.bytes, out.bytes.len);
-            w.out.bytes += (uint32_t)out.bytes.len;
-        }
-        if (out.what != DSDN_CLIENT_DONE) continue;
-        w.out.done = true;
-        w.out.decoded = out.decoded;
-        w.out.code = out.code;
-        w.out.error = *out.error;
-    }
-}
-
-/* Writes the answer anew as the node's script says, with a valid MAC. */
-static uint32_t rewrite(const struct node *n, const struct dsdn_job *job, uint8_t *frame, uint32_t len)
-{
-    static uint8_t before[DSDN_FRAME_MAX];
-    struct dsdn_reply reply;
-    must(dsdn_reply_decode(memcpy(before, frame, len), len, &reply, test_error()));
-    if (n->status[reply.kind]) reply.status = n->status[reply.kind];
-    reply.wait_ms = n->wait_ms;
-    if (n->edit) n->edit(&reply);
-    len = dsdn_reply_encode(&reply, frame);
-    if (job->sealed) dsdn_session_seal(job->peer.answers, frame);
-    if (reply.status || reply.kind != DSDN_ASK_GET) return len;
-    memcpy(frame + len, reply.bytes.bytes, reply.bytes.len);
-    return len + (uint32_t)reply.bytes.len;
-}
-
-static struct message dequeue(void)
-{
-    const struct message m = w.queue[0];
-    memmove(w.queue, w.queue + 1, --w.queued * sizeof m);
-    return m;
-}
-
-static void deliver_one(void)
-{
-    static uint8_t frame[DSDN_FRAME_MAX];
-    const struct message m = dequeue();
-    struct node *n = m.to;
-    const struct dsdn_transfer_store store = {n, store_have, store_leaves, store_read, store_offer, store_put, store_commit};
-    struct dsdn_job job;
-    dsdn_serve_take(n->serve, m.bytes, m.len, 0, w.now_ms, &job);
-    job.store = &store;
-    job.held = !n->lacks;
-    n->asked[job.ask.kind]++;
-    n->last = job.ask;
-    const uint32_t len = rewrite(n, &job, frame, dsdn_serve_run(n->serve, &job, w.now_ms, frame));
-    dsdn_serve_done(n->serve, &job);
-    free(m.bytes);
-    if (!(n->deaf >> job.ask.kind & 1)) dsdn_client_answer(w.client, m.tag, frame, len, w.now_ms);
-    take_outputs();
-}
-
-/* Time passes, and then all that was sent is answered at once. */
-static void after(uint64_t ms)
-{
-    w.now_ms += ms;
-    for (take_outputs(); w.queued;) deliver_one();
-}
-
-/* Wakes the client only when it asks for that.  Returns how long the transfer took. */
-static uint64_t finish(void)
-{
-    const uint64_t start_ms = w.now_ms;
-    for (after(0); !w.out.done; after(dsdn_client_due(w.client) - w.now_ms)) assert_in_range(dsdn_client_due(w.client), w.now_ms + 1, start_ms + 900000);
-    return w.now_ms - start_ms;
-}
-
-static void expect_failure(int code, const char *reason)
-{
-    finish();
-    assert_int_equal(w.out.code, code);
-    if (!strstr(w.out.error.message, reason)) fail_msg("'%s' lacks '%s'", w.out.error.message, reason);
-}
-
-static void expect_bytes(uint32_t offset, uint32_t len)
-{
-    finish();
-    if (w.out.code) fail_msg("%s", w.out.error.message);
-    assert_int_equal(w.out.bytes, len);
-    assert_true(!memcmp(got + offset, pieces[w.stripe.row] + offset, len));
-}
-
-/* Of the piece w.stripe.row, from its node and the following ones. */
-static int try_fetch(struct dsdn_fetch fetch)
-{
-    uint8_t nodes[PIECES][32];
-    for (uint32_t i = 0; i < PIECES; i++) memcpy(nodes[i], w.nodes[(w.stripe.row + i) % PIECES].key.public_key, 32);
-    memset(&w.out, 0, sizeof w.out);
-    memset(got, 0, w.size);
-    fetch.chunk = w.stripe.piece[w.stripe.row].chunk;
-    fetch.leaf_root = dsdn_zero32(w.stripe.piece[w.stripe.row].leaf_root) ? NULL : w.stripe.piece[w.stripe.row].leaf_root;
-    fetch.size = w.size;
-    fetch.nodes = nodes[0];
-    fetch.user = &w;
-    return dsdn_client_fetch(w.client, &fetch, w.now_ms, &w.id, test_error());
-}
-
-static void fetch_from(uint32_t node_cnt)
-{
-    must(try_fetch((struct dsdn_fetch){.node_cnt = node_cnt}));
-}
-
-static void push(bool others)
-{
-    const struct dsdn_push p = {.chunk = w.stripe.piece[0].chunk,
-                                .node = w.nodes[0].key.public_key,
-                                .offer = {(const uint8_t[32]){1}, (const uint8_t[32]){2}, 3, 4, w.size, w.hashes[0][0]},
-                                .bytes = pieces[0],
-                                .others = others,
-                                .user = &w};
-    w.nodes[0].lacks = true;
-    must(dsdn_client_push(w.client, &p, w.now_ms, &w.id, test_error()));
-}
-
-static void challenge(void)
-{
-    const struct dsdn_piece_source *p = w.stripe.piece;
-    const struct dsdn_fetch ask = {.chunk = p->chunk, .leaf_root = p->leaf_root, .size = w.size, .nodes = p->nodes[0], .node_cnt = 1, .user = &w};
-    must(dsdn_client_challenge(w.client, &ask, genesis, w.now_ms, &w.id, test_error()));
-}
+#include "tests/support/transfer_rig.h"
 
 /* ---- patience ---- */
 
@@ -778,6 +503,144 @@ static void a_silent_node_is_avoided_for_a_minute_and_listed_until_it_answers(vo
     assert_true(!away_listed(&list, 1) && away_listed(&list, 2) && away_listed(&list, AWAY_NODES + 1));
 }
 
+/* ---- sizes, queues and late news ---- */
+
+static int offset_by;
+
+static void change_a_size(struct dsdn_reply *reply)
+{
+    if (reply->kind == DSDN_ASK_GET) reply->bytes.len--;
+    if (reply->kind == DSDN_ASK_OFFER) reply->have.size--;
+    if (reply->kind == DSDN_ASK_CHALLENGE) reply->block++;
+    if (reply->kind != DSDN_ASK_LEAVES) return;
+    reply->hashes.count += (uint32_t)offset_by;
+    reply->hashes.len = 32 * reply->hashes.count;
+}
+
+static void answer_a_later_request(struct dsdn_reply *reply)
+{
+    reply->sequence += reply->kind == DSDN_ASK_OFFER;
+}
+
+static void an_answer_with_another_size_or_number_is_refused(void **state)
+{
+    (void)state;
+    for (offset_by = -1; offset_by <= 1; offset_by++) {
+        begin(offset_by ? LEAF + 100 : 100);
+        memset(w.stripe.piece[0].leaf_root, 0, 32); /* without a root, only the count can be checked */
+        w.nodes[0].edit = change_a_size;
+        fetch_from(1);
+        expect_failure(DSDN_E_PROOF, offset_by ? "leaf hashes" : "leaf 0");
+    }
+    for (int i = 0; i < 3; i++) {
+        begin(100);
+        w.nodes[0].edit = i == 2 ? answer_a_later_request : change_a_size;
+        if (i)
+            push(false);
+        else
+            challenge();
+        expect_failure(i ? DSDN_E_MALFORMED : DSDN_E_PROOF, "node");
+    }
+}
+
+static void impossible_transfers_are_refused_and_complete_ones_end(void **state)
+{
+    (void)state;
+    begin(100);
+    for (uint32_t i = 0; i < 3; i++) {
+        const uint32_t size = i == 1 ? DSDN_CHUNK_MAX + 1 : i;
+        assert_int_equal(dsdn_client_challenge(w.client,
+                                               &(struct dsdn_fetch){.size = size, .node_cnt = i < 2}, genesis,
+                                               0, &w.id, NULL),
+                         DSDN_E_USAGE);
+        if (i < 2)
+            assert_int_equal(
+                dsdn_client_push(w.client, &(struct dsdn_push){.offer.size = size}, 0, &w.id, NULL),
+                DSDN_E_USAGE);
+    }
+    must(try_fetch((struct dsdn_fetch){.node_cnt = 1, .have = (const uint8_t[]){1}}));
+    expect_bytes(0, 0);
+    assert_false(dsdn_client_status(w.client, w.id, &(struct dsdn_transfer_status){0}));
+}
+
+static void short_timeouts_also_hold_when_there_are_others(void **state)
+{
+    (void)state;
+    for (int commit = 0; commit < 2; commit++) {
+        begin(100);
+        dsdn_client_free(w.client);
+        w.client = dsdn_client_new(&(struct dsdn_client_options){
+            .genesis = genesis, .key = &w.key, .seed = genesis, .answer_ms = 700, .commit_ms = 900});
+        w.nodes[0].deaf = 1u << (commit ? DSDN_ASK_COMMIT : DSDN_ASK_PUT);
+        push(true);
+        assert_int_equal(finish(), commit ? 900 : 700);
+    }
+}
+
+static void a_failed_greeting_also_ends_the_transfers_in_line(void **state)
+{
+    (void)state;
+    struct dsdn_client_out out;
+    uint32_t failed = 0;
+    char text[200];
+    begin(100);
+    for (uint32_t i = 0; i < DSDN_CLIENT_BEGUN + 2; i++) push(true);
+    take_outputs();
+    dsdn_client_say(w.client, w.id, w.now_ms, text, sizeof text);
+    assert_non_null(strstr(text, "HELLO to node"));
+    dsdn_client_stop(w.client, w.id + 1);
+    for (int twice = 0; twice < 2; twice++) dsdn_client_lost(w.client, w.queue[0].tag, "refused", w.now_ms);
+    while (dsdn_client_next(w.client, w.now_ms, &out))
+        failed += out.what == DSDN_CLIENT_DONE && out.code == DSDN_E_IO;
+    assert_int_equal(failed, DSDN_CLIENT_BEGUN + 2);
+    for (uint32_t i = 0; i < DSDN_CLIENT_BEGUN + 2; i++) push(true); /* freed while they wait */
+}
+
+static void a_stopped_fetch_hands_out_neither_leaf_nor_evidence(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        begin(100);
+        w.nodes[0].edit = i % 2 ? sign_a_wrong_leaf : NULL;
+        fetch_from(1);
+        for (take_outputs(); !w.nodes[0].asked[DSDN_ASK_PROVE];) deliver_one();
+        if (i < 2) dsdn_client_stop(w.client, w.id);
+        answer_one();
+        if (i >= 2) dsdn_client_stop(w.client, w.id);
+        after(0);
+        assert_true(w.nodes[0].asked[DSDN_ASK_GET] && !w.out.bytes && !w.out.evidence && !w.out.done);
+    }
+}
+
+static void a_stop_names_one_of_several_piece_fetches(void **state)
+{
+    (void)state;
+    begin(100);
+    fetch_piece(0, 0, 0);
+    const dsdn_transfer_id first = w.id;
+    fetch_piece(0, 0, 0);
+    dsdn_client_stop(w.client, first);
+    dsdn_client_stop(w.client, UINT32_MAX);
+    expect_bytes(0, 100);
+}
+
+static void a_holder_that_is_asked_late_checks_the_decoded_leaves(void **state)
+{
+    (void)state;
+    for (uint8_t wrong = 0; wrong < 2; wrong++) {
+        pieces[0][0] ^= wrong;
+        begin(LEAF + 100);
+        w.stripe.piece[0].doubtful = true;
+        fetch_piece(1, 0, 0);
+        for (take_outputs(); !w.out.bytes;) deliver_one();
+        for (int i = 1; i < PIECES; i++) w.nodes[i].status[DSDN_ASK_GET] = DSDN_STATUS_ABSENT;
+        finish();
+        pieces[0][0] ^= wrong;
+        assert_int_equal(w.nodes[0].asked[DSDN_ASK_LEAVES], 1);
+        assert_int_equal(w.out.code, wrong ? DSDN_E_CHECKSUM : DSDN_OK);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -802,6 +665,13 @@ int main(void)
         cmocka_unit_test(a_silent_holder_of_a_piece_costs_three_seconds_once),
         cmocka_unit_test(a_stopped_piece_cancels_its_parts),
         cmocka_unit_test(a_silent_node_is_avoided_for_a_minute_and_listed_until_it_answers),
+        cmocka_unit_test(an_answer_with_another_size_or_number_is_refused),
+        cmocka_unit_test(impossible_transfers_are_refused_and_complete_ones_end),
+        cmocka_unit_test(short_timeouts_also_hold_when_there_are_others),
+        cmocka_unit_test(a_failed_greeting_also_ends_the_transfers_in_line),
+        cmocka_unit_test(a_stopped_fetch_hands_out_neither_leaf_nor_evidence),
+        cmocka_unit_test(a_stop_names_one_of_several_piece_fetches),
+        cmocka_unit_test(a_holder_that_is_asked_late_checks_the_decoded_leaves),
     };
     struct dsdn_erasure encoder;
     uint64_t seed = 1;

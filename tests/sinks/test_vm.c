@@ -1,6 +1,10 @@
+/* link: --wrap=mount --wrap=umount2 --wrap=chdir --wrap=unshare --wrap=sethostname --wrap=setdomainname
+ * --wrap=setsid
+ * --wrap=sched_setaffinity */
 /* Programs that are not WebAssembly, in their own small world: what they get, and what they do not get. */
 #include "roles/wasm/machine.h"
 #include "sinks/exec/program.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
 #include <elf.h>
@@ -766,19 +770,74 @@ static void signals_during_the_start(void **state)
     assert_int_equal(rc, DSDN_OK);
 }
 
+#define SYSTEM_CALL(name, parameters, arguments)                                                             \
+    INSTEAD(int, name, parameters)                                                                           \
+    {                                                                                                        \
+        return call_fails(#name, NULL) ? (errno = EIO, -1) : __real_##name arguments;                        \
+    }
+
+SYSTEM_CALL(mount, (const char *a, const char *b, const char *c, unsigned long d, const void *e),
+            (a, b, c, d, e))
+SYSTEM_CALL(umount2, (const char *path, int flags), (path, flags))
+SYSTEM_CALL(chdir, (const char *path), (path))
+SYSTEM_CALL(unshare, (int flags), (flags))
+SYSTEM_CALL(sethostname, (const char *name, size_t len), (name, len))
+SYSTEM_CALL(setdomainname, (const char *name, size_t len), (name, len))
+SYSTEM_CALL(setsid, (void), ())
+SYSTEM_CALL(sched_setaffinity, (pid_t pid, size_t len, const cpu_set_t *set), (pid, len, set))
+
+static void nothing_runs_in_an_unfinished_sandbox(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        unsigned cnt;
+    } calls[] = {{"mount", 5},       {"umount2", 1},       {"chdir", 2},  {"unshare", 4},
+                 {"sethostname", 1}, {"setdomainname", 1}, {"setsid", 1}, {"sched_setaffinity", 1}};
+    const struct dsdn_vm_options options = options_of("code 0");
+    or_skip();
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++)
+        for (unsigned n = 1; n <= calls[i].cnt; n++) {
+            struct dsdn_vm *vm;
+            fail_named(calls[i].name, DSDN_E_IO);
+            failing.left = n; /* the child counts */
+            int rc = dsdn_vm_start(&options, &vm, NULL);
+            failing.left = 0;
+            if (rc != DSDN_E_IO)
+                fail_msg("call %u of %s failed, and the start gave %d", n, calls[i].name, rc);
+        }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(results),    cmocka_unit_test(commitments),    cmocka_unit_test(bad_ends),
-        cmocka_unit_test(programs),   cmocka_unit_test(limits),         cmocka_unit_test(settings),
-        cmocka_unit_test(runtimes), cmocka_unit_test(go_runtime), cmocka_unit_test(apparmor), cmocka_unit_test(processors),
-        cmocka_unit_test(ends),       cmocka_unit_test(no_files),
-        cmocka_unit_test(no_network), cmocka_unit_test(no_descriptors), cmocka_unit_test(no_powers),
-        cmocka_unit_test(refusals),   cmocka_unit_test(dies_with_node), cmocka_unit_test(archives),
-        cmocka_unit_test(bad_images), cmocka_unit_test(group_memory),   cmocka_unit_test(group_processes),
-        cmocka_unit_test(group_deadline), cmocka_unit_test(group_of_another), cmocka_unit_test(group_of_the_dead),
+        cmocka_unit_test(results),
+        cmocka_unit_test(commitments),
+        cmocka_unit_test(bad_ends),
+        cmocka_unit_test(programs),
+        cmocka_unit_test(limits),
+        cmocka_unit_test(settings),
+        cmocka_unit_test(runtimes),
+        cmocka_unit_test(go_runtime),
+        cmocka_unit_test(apparmor),
+        cmocka_unit_test(processors),
+        cmocka_unit_test(ends),
+        cmocka_unit_test(no_files),
+        cmocka_unit_test(no_network),
+        cmocka_unit_test(no_descriptors),
+        cmocka_unit_test(no_powers),
+        cmocka_unit_test(refusals),
+        cmocka_unit_test(dies_with_node),
+        cmocka_unit_test(archives),
+        cmocka_unit_test(bad_images),
+        cmocka_unit_test(group_memory),
+        cmocka_unit_test(group_processes),
+        cmocka_unit_test(group_deadline),
+        cmocka_unit_test(group_of_another),
+        cmocka_unit_test(group_of_the_dead),
         cmocka_unit_test(unfit_groups),
         cmocka_unit_test(signals_during_the_start),
+        cmocka_unit_test(nothing_runs_in_an_unfinished_sandbox),
     };
     const char *cgroup = getenv("DSDN_CGROUP");
     snprintf(given.text, sizeof given.text, "%s", cgroup ? cgroup : "");

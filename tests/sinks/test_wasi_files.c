@@ -16,6 +16,7 @@ static struct path dir;
 static uint8_t *bytes;
 static size_t len;
 static bool cannot_exchange, edited_during_sync;
+static int exchange_errno = EINVAL;
 
 FAILS(dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR), (io, path, why))
 FAILS(dsdn_io_write_at,
@@ -32,7 +33,7 @@ INSTEAD(int, syncfs, (int fd))
 
 INSTEAD(int, renameat2, (int a, const char *from, int b, const char *to, unsigned flags))
 {
-    errno = cannot_exchange ? EINVAL : EIO;
+    errno = cannot_exchange ? exchange_errno : EIO;
     return cannot_exchange || call_fails("renameat2", NULL) ? -1 : __real_renameat2(a, from, b, to, flags);
 }
 
@@ -375,6 +376,67 @@ static void only_directories_keep_special_permissions(void **unused)
     }
 }
 
+static void two_renames_replace_an_exchange(void **state)
+{
+    (void)state;
+    static const int codes[] = {ENOSYS, EXDEV, EINVAL};
+    for (int i = 0; i < 3; i++, end(state), begin(state)) {
+        cannot_exchange = true;
+        exchange_errno = codes[i];
+        assert_true(!replace_data() && access("data/new", F_OK) == 0);
+    }
+}
+
+static void permissions_do_not_pass_between_files_and_directories(void **state)
+{
+    (void)state;
+    struct stat st;
+    mode_t mask = umask(022);
+    assert_true(mkdir("data/new", 0700) == 0 && !add("old", NULL) && !replace_data());
+    assert_true(stat("data/new", &st) == 0 && (st.st_mode & 0777) == 0644);
+    assert_true(stat("data/old", &st) == 0 && (st.st_mode & 0777) == 0755);
+    umask(mask);
+}
+
+static int try_claim(const char *folder)
+{
+    int claim, rc = dsdn_wasi_folder_claim(folder, NULL, &claim, &error);
+    if (claim >= 0) close(claim);
+    return rc;
+}
+
+static void leftovers_are_removed_unless_they_are_the_only_copy(void **state)
+{
+    (void)state;
+    assert_true(mkdir(".dsdn-data-data", 0700) == 0 && mkdir(".dsdn-data-data/old", 0700) == 0 &&
+                !try_claim("data"));
+    assert_true(mkdir(".dsdn-data-other", 0700) == 0 && !try_claim("other") && scratch_count(".") == 1);
+    assert_true(symlink("data", ".dsdn-data-other") == 0 && try_claim("other") && scratch_count("data") == 1);
+    assert_true(mkdir(".dsdn-data-data", 0700) == 0 && rename("data", ".dsdn-data-data/old") == 0);
+    fail_named("rename", DSDN_E_IO);
+    assert_int_equal(try_claim("data"), DSDN_E_IO);
+    assert_true(!try_claim("data") && scratch_count("data") == 1);
+}
+
+static void unusable_paths_are_refused(void **state)
+{
+    (void)state;
+    char option[PATH_MAX + 1] = "";
+    struct dsdn_wasi_call call = {.files = &files};
+    assert_int_equal(try_claim("missing/data"), DSDN_E_NOT_FOUND);
+    assert_true(try_claim("data/old/x") && strstr(error.message, "opening"));
+    assert_true(dsdn_wasi_folder_pack("data/old/x", &bytes, &len, &error));
+    assert_int_equal(dsdn_wasi_folder_mount(&call, memset(option, 'a', PATH_MAX), NULL, &error),
+                     DSDN_E_USAGE);
+    memset(option + sprintf(option, "data::/"), '/', DSDN_WASI_PATH_MAX);
+    option[7 + DSDN_WASI_PATH_MAX] = 0;
+    assert_int_equal(dsdn_wasi_folder_mount(&call, option, NULL, &error), DSDN_E_USAGE);
+    option[6 + DSDN_WASI_PATH_MAX] = 0;
+    assert_int_equal(dsdn_wasi_folder_mount(&call, option, NULL, &error), DSDN_OK);
+    assert_int_equal(mkfifo("data/pipe", 0600), 0);
+    assert_true(dsdn_wasi_folder_pack("data", &bytes, &len, &error) && strstr(error.message, "special file"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -390,6 +452,10 @@ int main(void)
         TEST(a_failed_replacement_loses_no_file),
         TEST(only_directories_keep_special_permissions),
         TEST(a_claim_waits_only_for_the_same_folder),
+        TEST(two_renames_replace_an_exchange),
+        TEST(permissions_do_not_pass_between_files_and_directories),
+        TEST(leftovers_are_removed_unless_they_are_the_only_copy),
+        TEST(unusable_paths_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -416,6 +416,34 @@ static void the_tables_segments_and_types_of_an_adapter_follow_those_of_the_prog
     expect_exit(RESERVE + 2, NULL, 0);
 }
 
+static void a_function_that_may_exit_keeps_its_labels_and_constants(void **state)
+{
+    (void)state;
+    link_with(wat(IMPORTS "(func $f (result i32) (block (drop (br_if 1 (i32.const 5) (call $pick)))) (call "
+                          "$proc_exit (i32.const 3)) (i32.const 6))" START
+                          "(call $log-i32 (i32.reinterpret_f32 (f32.const -2))) (call $log-i64 "
+                          "(i64.reinterpret_f64 (f64.const -2)))"
+                          "(call $log-i32 (call $f)))"),
+              probe);
+    run_with(0);
+    EXITS(3, 0xC0000000, 0xC000000000000000);
+    run_with(1);
+    EXITS(0, 0xC0000000, 0xC000000000000000, 5);
+}
+
+static void a_null_element_stays_null(void **state)
+{
+    (void)state;
+    link_and_run(wat(IMPORTS "(table 2 funcref) (func $f) (elem declare func $f) (elem (i32.const 0) funcref "
+                             "(ref.null func) (ref.func $f))" START
+                             "(call $log-i32 (ref.is_null (table.get 0 (i32.const 0)))) (call $log-i32 "
+                             "(ref.is_null (table.get 0 (i32.const 1))))"
+                             "(table.init 0 (i32.const 0) (i32.const 0) (call $pick)))"));
+    EXITS(0, 1, 0);
+    run_with(1); /* a declared segment is empty */
+    assert_int_equal(end.code, DSDN_WASM_TRAP_TABLE);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, release)
@@ -437,7 +465,9 @@ int main(void)
         TEST(integers_have_their_shortest_encoding),
         TEST(a_function_keeps_its_first_name_of_up_to_200_bytes),
         TEST(an_adapter_is_checked_too),
-        TEST(the_tables_segments_and_types_of_an_adapter_follow_those_of_the_program)};
+        TEST(the_tables_segments_and_types_of_an_adapter_follow_those_of_the_program),
+        TEST(a_function_that_may_exit_keeps_its_labels_and_constants),
+        TEST(a_null_element_stays_null)};
     uint8_t *bytes = file_bytes(DSDN_WASM_FILES "/link_probe.wasm", &probe.len);
     probe.bytes = bytes;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -383,15 +383,38 @@ static void no_progress_fails(void **state)
     dsdn_wasm_unload(program);
 }
 
+static void limits_and_segments_must_be_consistent(void **state)
+{
+    (void)state;
+    REFUSED("above the maximum", .table = "0405 01 70010201");
+    ACCEPTED(.memory = "0506 01 0101808004");
+    REFUSED("is above 65536", .memory = "0506 01 0101818004");
+    REFUSED("64-bit", .memory = "0504 01 070101");
+    REFUSED("reference type", .table = "0404 01 7f0001");
+    REFUSED("value type", .types = "0105 01 60000100");
+    REFUSED("type mismatch", .global = "0606 01 7e01 41000b");
+    REFUSED("SIMD", .global = "0606 01 7f01 fd0c0b");
+    REFUSED("element kind 1", .elements = "0905 01 01010100");
+    REFUSED("function 1 does not", .elements = "0905 01 01000101");
+    REFUSED("and table 0", .elements = "0908 01 060041000b6f00");
+    ACCEPTED(.elements = "0907 01 0041000b0100");
+    REFUSED("outside of its table", .elements = "0907 01 0041010b0100");
+    REFUSED("dsdn_run", .types = "0104 01 600000", .code = "");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_opcodes),      cmocka_unit_test(all_value_types),
-                                       cmocka_unit_test(typed_select),     cmocka_unit_test(custom_sections),
-                                       cmocka_unit_test(other_sections),   cmocka_unit_test(later_features),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(all_opcodes),
+                                       cmocka_unit_test(all_value_types),
+                                       cmocka_unit_test(typed_select),
+                                       cmocka_unit_test(custom_sections),
+                                       cmocka_unit_test(other_sections),
+                                       cmocka_unit_test(later_features),
                                        cmocka_unit_test(no_progress_fails),
                                        cmocka_unit_test(ref_func_needs_a_declaration),
                                        cmocka_unit_test(memory_instructions),
                                        cmocka_unit_test(operands_have_the_declared_types),
-                                       cmocka_unit_test(indices_end_with_their_space)};
+                                       cmocka_unit_test(indices_end_with_their_space),
+                                       cmocka_unit_test(limits_and_segments_must_be_consistent)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -307,12 +307,73 @@ static void memory(void **state)
 #endif
 }
 
+/* It calls itself once, with frames of more than two pages, and writes locals before and after. */
+static void the_root_follows_a_stack_of_several_pages(void **state)
+{
+    (void)state;
+    struct text t =
+        module(L(RUN), 1100, L("\x41\7\x21\xCB\10"),
+               L("\x41\0\x28\0\0\x45\4\x40\x41\0\x41\1\x36\0\0\x10\0\x1A\13"), 1, L("\x41\5\x21\0\x41\0\13"));
+    struct dsdn_wasm_program *program;
+    assert_int_equal(dsdn_wasm_load(t.bytes, t.len, &program, NULL), DSDN_OK);
+    for (uint64_t stride = 1; stride <= 4; stride++) {
+        struct dsdn_wasm_run *run = begin(program, (struct dsdn_wasm_options){.exactly = stride % 2});
+        struct dsdn_wasm_image at = at_step(run, 0), reference = reference_of(&at);
+        for (at = at_step(run, 30); !at.status; at = at_step(run, at.step + stride)) {
+            uint8_t root[32], expected[32];
+            while (reference.step < at.step) assert_true(dsdn_wasm_step(&reference));
+            dsdn_wasm_image_root(&reference, expected);
+            assert_int_equal(dsdn_wasm_state_now(run, root, NULL), DSDN_OK);
+            assert_memory_equal(root, expected, 32);
+        }
+        assert_true(at.status == DSDN_WASM_RETURNED && at.step > 50);
+        reference_free(&reference);
+        dsdn_wasm_end(run);
+    }
+    dsdn_wasm_unload(program);
+    free(t.bytes);
+}
+
+/* Type 1 has so many parameters and results, and an unreachable block uses it. */
+static struct text with_block_type(uint32_t params, uint32_t results)
+{
+    uint8_t bytes[2048];
+    struct text head = {.bytes = bytes};
+    PUT(&head, "\1\2\x60\0\1\x7F\x60");
+    for (int list = 0; list < 2; list++) {
+        number(&head, list ? results : params);
+        for (uint32_t i = 0; i < (list ? results : params); i++) PUT(&head, "\x7F");
+    }
+    close(&head, 1);
+    PUT(&head, "\3\2\1\0\7\14\1\10dsdn_run\0\0");
+    return module((const char *)bytes, head.len, 0, L("\0\2\1\0\13"), L(""), 0, L("\0\13"));
+}
+
+static void types_and_blocks_have_bounded_lists(void **state)
+{
+    (void)state;
+    struct text t = with_block_type(64, 64);
+    struct dsdn_wasm_program *program;
+    assert_int_equal(dsdn_wasm_load(t.bytes, t.len, &program, NULL), DSDN_OK);
+    dsdn_wasm_unload(program);
+    free(t.bytes);
+    refused(with_block_type(65, 0), DSDN_E_TOO_LARGE, "parameters of a block");
+    refused(with_block_type(1100, 0), DSDN_E_TOO_LARGE, "parameters of a function");
+    refused(with_block_type(1000, 65), DSDN_E_TOO_LARGE, "results of a function");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(too_large), cmocka_unit_test(malformed),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(too_large),
+                                       cmocka_unit_test(malformed),
                                        cmocka_unit_test(limits_are_exact),
-                                       cmocka_unit_test(dead_code_has_a_bounded_stack), cmocka_unit_test(a_disputed_module_loads_as_before),
-                                       cmocka_unit_test(segments_fit_the_machine), cmocka_unit_test(the_largest_module_runs),
-                                       cmocka_unit_test(runs_on), cmocka_unit_test(memory)};
+                                       cmocka_unit_test(dead_code_has_a_bounded_stack),
+                                       cmocka_unit_test(a_disputed_module_loads_as_before),
+                                       cmocka_unit_test(segments_fit_the_machine),
+                                       cmocka_unit_test(the_largest_module_runs),
+                                       cmocka_unit_test(runs_on),
+                                       cmocka_unit_test(memory),
+                                       cmocka_unit_test(the_root_follows_a_stack_of_several_pages),
+                                       cmocka_unit_test(types_and_blocks_have_bounded_lists)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

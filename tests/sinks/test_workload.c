@@ -232,6 +232,56 @@ static void a_stack_above_the_data_is_recognized(void **unused)
     }
 }
 
+static void host_functions_stay_within_the_memory(void **state)
+{
+    (void)state;
+    static const char *const calls[][2] = {{"", "call $output_write drop"},
+                                           {"i32.const 0", "call $store_write drop"},
+                                           {"i32.const 0", "call $log"}};
+    char code[256];
+    for (int i = 0; i < 8; i++, dsdn_workload_end(&w)) {
+        int over = i % 2;
+        if (i < 6)
+            snprintf(code, sizeof code, "%s i32.const %d i32.const 9 %s", calls[i / 2][0], 65527 + over,
+                     calls[i / 2][1]);
+        else
+            snprintf(code, sizeof code, "i32.const %d i32.const 0 i32.const 9 call $input_read drop",
+                     65527 + over);
+        run("", code);
+        assert_int_equal(answer.status, over ? DSDN_WASM_TRAPPED : DSDN_WASM_RETURNED);
+        assert_int_equal(answer.code, over ? DSDN_WASM_TRAP_MEMORY : 7);
+    }
+}
+
+static void a_write_beyond_its_area_is_refused_as_a_whole(void **state)
+{
+    (void)state;
+    char code[256];
+    for (int i = 0; i < 2; i++, dsdn_workload_end(&w)) {
+        if (i)
+            snprintf(code, sizeof code, "i32.const %d i32.const 0 i32.const 2 call $store_write return",
+                     (int)DSDN_WASM_STORE_MAX - 1);
+        else
+            snprintf(code, sizeof code,
+                     "i32.const 1023 memory.grow i32.const 1 call $output_write i32.const %d call "
+                     "$output_write return",
+                     (int)DSDN_WASM_OUTPUT_MAX);
+        run("", code);
+        assert_true(answer.status == DSDN_WASM_RETURNED && answer.code == (uint32_t)-2 &&
+                    answer.output.len == (i ? 0 : 1));
+        assert_text(store, "old");
+    }
+}
+
+static void the_start_function_runs_first(void **state)
+{
+    (void)state;
+    run("", "global.get 0) (global (mut i32) (i32.const 0)) (start $start) (func $start i32.const 5 "
+            "global.set 0) (func (result i32)");
+    assert_true(answer.status == DSDN_WASM_RETURNED && answer.code == 5);
+    dsdn_workload_end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -243,6 +293,9 @@ int main(void)
         cmocka_unit_test(every_end_has_a_description),
         cmocka_unit_test(a_run_is_refused_beyond_its_limits),
         cmocka_unit_test(a_stack_above_the_data_is_recognized),
+        cmocka_unit_test(host_functions_stay_within_the_memory),
+        cmocka_unit_test(a_write_beyond_its_area_is_refused_as_a_whole),
+        cmocka_unit_test(the_start_function_runs_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,191 @@
+/* link: --wrap=dsdn_verify --wrap=dsdn_sign --wrap=dsdn_journal_append */
+/* What the pool reports for a bundle after restarts, and when batches that it did not fill use the nonce. */
+#include "tests/support/pool_rig.h"
+
+static struct dsdn_pool_stats stats(void)
+{
+    struct dsdn_pool_stats s;
+    dsdn_pool_stats(pool, &s);
+    return s;
+}
+
+/* Like sign_batch, but the bundles may have any outcome. */
+static void sign_foreign_batch(void)
+{
+    ahead.next.time_ms = now_ms;
+    log_apply(&ahead);
+    flight[flight_cnt].len = 0;
+    must(dsdn_buffer_add(&flight[flight_cnt++], ahead.batch, ahead.batch_len, test_error()));
+}
+
+/* Starts a publisher, takes one step and stops it. */
+static struct dsdn_publisher_status run_publisher(uint32_t events_max)
+{
+    const struct path lock = sub(&dir, "signer"), copy = sub(&dir, "copy");
+    const struct dsdn_signer_options signer = {
+        .io = &dsdn_io_system, .path = lock.text, .genesis = ahead.genesis.hash, .key = &ahead.authority};
+    struct dsdn_publisher_options o = {.catalogue = &dsdn_catalogue,
+                                       .genesis = {ahead.genesis.bytes, ahead.genesis.len},
+                                       .io = &dsdn_io_system,
+                                       .scratch = copy.text,
+                                       .pool = pool,
+                                       .key = &ahead.authority,
+                                       .limits.events_max = events_max};
+    struct dsdn_direct_queue queue = {0};
+    const struct dsdn_publisher_view view = {.engine = follower.engine,
+                                             .queue = &queue,
+                                             .newest = {.height = 100, .time_ms = now_ms},
+                                             .now_ms = now_ms};
+    struct dsdn_signer_report report;
+    struct dsdn_publisher *publisher;
+    struct dsdn_publisher_status status;
+    must(dsdn_signer_open(&signer, &o.signer, &report, test_error()));
+    must(dsdn_publisher_new(&o, &publisher, test_error()));
+    must(dsdn_publisher_step(publisher, &view, test_error()));
+    dsdn_publisher_status(publisher, &status);
+    dsdn_publisher_free(publisher);
+    dsdn_signer_close(o.signer);
+    return status;
+}
+
+static void a_restarted_publisher_takes_the_bundles_that_it_signed(void **state)
+{
+    end(state);
+    has_primary = true;
+    begin(state);
+    has_primary = false;
+    OFFER(ACCEPTED, ADA, 1, 100);
+    assert_int_equal(run_publisher(2).made, 1);
+    OFFER(ACCEPTED, BERT, 1, 100);
+    restart();
+    assert_int_equal(run_publisher(100).resumed, 1);
+    assert_true(stats().taken == 1 && stats().waiting == 1);
+    OFFER(NONCE_TAKEN, ADA, 1, 200);
+    OFFER(ACCEPTED, BERT, 1, 200);
+}
+
+static void a_batch_takes_only_the_bundles_whose_nonce_it_used(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(ACCEPTED, BERT, 1);
+    put_item(&ahead, (struct item){.author = CORA, .nonce = 1});
+    put_item(&ahead, (struct item){.author = ADA, .nonce = 1});
+    put_item(&ahead, (struct item){.author = BERT, .nonce = 1, .until = 1});
+    sign_foreign_batch();
+    for (int again = 0; again < 2; again++) {
+        dsdn_pool_resumed(pool, ahead.engine, &ahead.prepared);
+        assert_true(stats().taken == 1 && stats().waiting == 1);
+    }
+    settle();
+    assert_string_equal(publish(100), "4.1");
+}
+
+static void the_bundle_that_used_the_nonce_decides(void **state)
+{
+    (void)state;
+    const struct item own = {.author = ADA, .nonce = 1}, expired = {.author = ADA, .nonce = 1, .until = 1},
+                      longer = {.author = ADA, .nonce = 1, .price = PRICE};
+    const struct {
+        struct item first, second;
+        const char *reason;
+    } cases[] = {{own, own, ""}, {own, longer, ""}, {expired, own, ""}, {longer, own, "DUPLICATE"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, end(state), begin(state)) {
+        assert_int_equal(offer_item(own), DSDN_POOL_ACCEPTED);
+        put_item(&ahead, cases[i].first);
+        put_item(&ahead, cases[i].second);
+        sign_foreign_batch();
+        settle();
+        assert_ended(last, *cases[i].reason ? DSDN_POOL_FAILED : DSDN_POOL_CONFIRMED, cases[i].reason);
+    }
+}
+
+static void a_bundle_that_expired_in_a_batch_is_reported_as_expired(void **state)
+{
+    (void)state;
+    const struct item item = {.author = ADA, .nonce = 1, .until = now_ms};
+    assert_int_equal(offer_item(item), DSDN_POOL_ACCEPTED);
+    now_ms++;
+    put_item(&ahead, item);
+    sign_foreign_batch();
+    settle();
+    assert_ended(last, DSDN_POOL_FAILED, "EXPIRED");
+    assert_int_equal(stats().expired, 1);
+}
+
+static void a_bundle_in_the_log_does_not_time_out(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1);
+    publish(100);
+    follow();
+    for (int i = 0; i < 8; i++) {
+        dsdn_pool_rolled_back(pool, 0);
+        now_ms += 600000;
+        sign_batch();
+        follow();
+    }
+    settle();
+    assert_ended(last, DSDN_POOL_CONFIRMED, "");
+}
+
+static void a_replacement_survives_a_lost_end_record(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1);
+    struct fate *old = last;
+    fail_call(2, DSDN_E_NO_SPACE);
+    OFFER(ACCEPTED, ADA, 1, 100);
+    old->ends = 0;
+    restart();
+    assert_string_equal(publish(100), "3.1");
+    settle();
+    assert_ended(old, DSDN_POOL_DROPPED, "REPLACED");
+    assert_ended(last, DSDN_POOL_CONFIRMED, "");
+}
+
+static void a_bundle_that_is_in_the_journal_twice_is_kept_once(void **state)
+{
+    (void)state;
+    options.ended = NULL;
+    restart();
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    set_parameter(DSDN_PARAMETER_gas_price_min, PRICE + 1);
+    fail_call(1, DSDN_E_NO_SPACE);
+    publish(100);
+    assert_true(call_failed() && stats().ends[DSDN_POOL_DROPPED] == 1);
+    set_parameter(DSDN_PARAMETER_gas_price_min, PRICE);
+    publish(100);
+    last->accepted = false;
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    restart();
+    assert_true(stats().waiting == 1 && !stats().taken);
+}
+
+static void a_nonce_that_a_rollback_left_too_far_ahead_waits(void **state)
+{
+    (void)state;
+    log_begin(&follower);
+    put_item(&follower, (struct item){.author = ADA, .nonce = 1});
+    log_apply(&follower);
+    OFFER(ACCEPTED, ADA, 65537);
+    for (int i = 0; i < 2; i++, now_ms += DSDN_POOL_GAP_MS) assert_string_equal(publish(100), "");
+    assert_int_equal(stats().waiting, 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_restarted_publisher_takes_the_bundles_that_it_signed),
+        TEST(a_batch_takes_only_the_bundles_whose_nonce_it_used),
+        TEST(the_bundle_that_used_the_nonce_decides),
+        TEST(a_bundle_that_expired_in_a_batch_is_reported_as_expired),
+        TEST(a_bundle_in_the_log_does_not_time_out),
+        TEST(a_replacement_survives_a_lost_end_record),
+        TEST(a_bundle_that_is_in_the_journal_twice_is_kept_once),
+        TEST(a_nonce_that_a_rollback_left_too_far_ahead_waits),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
