@@ -4,6 +4,7 @@
 #include "tests/support/io_fault.h"
 
 #include "sinks/committee/keyring.h"
+#include "sinks/publish/journal.h"
 
 enum { EPOCH = 7 };
 
@@ -129,10 +130,52 @@ static void the_present_share_stays(void **state)
     scratch_remove(&dir);
 }
 
+/* A second share for an epoch may still sign, and so may the first. */
+static void a_full_ring_gives_up_its_oldest_epoch(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    struct dsdn_keyring *k;
+    uint32_t cnt = 0;
+    assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), 0);
+    for (uint8_t id = 1; id <= 21; id++)
+        assert_int_equal(dsdn_keyring_keep(k, id == 21 ? 19 : id,
+                                           &(struct dsdn_frost_secret_share){.id = id, .group_key = {id}},
+                                           genesis, &error),
+                         0);
+    for (uint32_t i = 0; dsdn_keyring_share(k, i); i++) cnt += dsdn_keyring_share(k, i)->id >= 19;
+    assert_int_equal(cnt, 3);
+    dsdn_keyring_close(k);
+    scratch_remove(&dir);
+}
+
+static void an_unknown_record_is_refused(void **state)
+{
+    (void)state;
+    static const uint8_t record[9 + DSDN_SHARE_FILE_LEN] = {0x7f};
+    for (size_t len = 9; len <= sizeof record; len += DSDN_SHARE_FILE_LEN) {
+        struct path dir = scratch_make(), file = sub(&dir, "keyring");
+        const struct dsdn_journal_options o = {.io = &dsdn_io_system,
+                                               .path = file.text,
+                                               .kind = DSDN_JOURNAL_KEYRING,
+                                               .genesis = genesis,
+                                               .payload_max = sizeof record};
+        struct dsdn_journal *journal;
+        struct dsdn_keyring *k;
+        assert_int_equal(dsdn_journal_open(&o, &journal, &(bool){false}, &(uint64_t){0}, &error), 0);
+        assert_int_equal(dsdn_journal_append(journal, &(struct dsdn_view){record, len}, 1, &error), 0);
+        dsdn_journal_close(journal);
+        assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), DSDN_E_MALFORMED);
+        scratch_remove(&dir);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(keeps_and_forgets), cmocka_unit_test(survives),
-                                       cmocka_unit_test(the_present_share_stays)};
+                                       cmocka_unit_test(the_present_share_stays),
+                                       cmocka_unit_test(a_full_ring_gives_up_its_oldest_epoch),
+                                       cmocka_unit_test(an_unknown_record_is_refused)};
     const uint8_t seeds[2][32] = {{1}, {2}};
     dsdn_sign_key_from_seed(&owner, seeds[0]);
     dsdn_sign_key_from_seed(&stranger, seeds[1]);

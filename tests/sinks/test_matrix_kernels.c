@@ -134,10 +134,21 @@ static void malformed_matrices_are_refused(void **unused)
     assert_int_equal(dsdn_kernel_parse("cuda", &kernel, NULL), DSDN_E_USAGE);
 }
 
+static void a_matrix_with_surplus_bytes_is_refused(void **state)
+{
+    (void)state;
+    struct dsdn_product p = product(2, 2, 2, 1, 1);
+    p.rows--;
+    assert_int_equal(dsdn_product_validate(&p, NULL), DSDN_E_MALFORMED);
+    release(&p);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_c_kernels_are_exact), cmocka_unit_test(the_opencl_kernel_is_exact),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_c_kernels_are_exact),
+                                       cmocka_unit_test(the_opencl_kernel_is_exact),
                                        cmocka_unit_test(every_changed_entry_is_found_and_refuted),
-                                       cmocka_unit_test(malformed_matrices_are_refused)};
+                                       cmocka_unit_test(malformed_matrices_are_refused),
+                                       cmocka_unit_test(a_matrix_with_surplus_bytes_is_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -762,6 +762,46 @@ static void options_replace_the_defaults(void **state)
     dsdn_node_free(n);
 }
 
+static void only_the_states_that_were_asked_for_answer_a_turn(void **state)
+{
+    (void)state;
+    struct errand *e = node_errand_add(node, ERRAND_PLAY, ID(0));
+    e->step = STEP_WORK;
+    e->question = (struct dsdn_node_question){.lo = 2, .hi = 8, .part = 2};
+    for (unsigned i = 0; i < 4; i++) {
+        const struct dsdn_node_states states = {
+            .question = {.lo = i == 0 ? 1 : 2, .hi = i == 1 ? 7 : 8, .part = i == 2 ? 1 : 2},
+            .roots = (const void *)key.public_key,
+            .root_cnt = 1};
+        dsdn_node_replayed(node, &states, NOW);
+        assert_int_equal(e->step, i == 3 ? STEP_READY : STEP_WORK);
+    }
+}
+
+static void a_chunk_of_an_earlier_life_is_purged(void **state)
+{
+    (void)state;
+    give(1, DSDN_REPLICA_LIVE, 1);
+    dsdn_object_edit(&s, 0)->life++;
+    look();
+    finish(job(WORK_PURGE, 1), DSDN_OK);
+}
+
+static void suspects_of_chunks_that_are_not_short_return_128_at_a_time(void **state)
+{
+    (void)state;
+    dsdn_sys_head_edit(&s, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    for (uint8_t i = 1; i <= 130; i++) give(i, DSDN_REPLICA_SUSPECT, 1);
+    for (uint32_t i = 0; i < 130; i++) dsdn_chunk_edit(&s, i)->open_ms = NOW;
+    look();
+    assert_int_equal(node->task_cnt, 128);
+    node->tasks[0].code = DSDN_E_IO; /* one that fails makes room, and keeps its place */
+    for (int i = 0; i < 2; i++, node->tasks[0].code = 0) {
+        look();
+        assert_int_equal(node->task_cnt, 129);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -800,6 +840,9 @@ int main(void)
         TEST(a_squeezed_transaction_carries_claims_only_on_their_own),
         TEST(a_direct_node_is_never_squeezed),
         TEST(options_replace_the_defaults),
+        TEST(only_the_states_that_were_asked_for_answer_a_turn),
+        TEST(a_chunk_of_an_earlier_life_is_purged),
+        TEST(suspects_of_chunks_that_are_not_short_return_128_at_a_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* The transfer client and the server, one message at a time: how long they wait, what they believe, and how pieces are decoded. */
 #include "tests/support/transfer_rig.h"
 
+#include "sinks/transfer/exchange.h"
+
 /* ---- patience ---- */
 
 /* A failed try is followed by a pause of 200 ms, the next by 400. */
@@ -641,6 +643,40 @@ static void a_holder_that_is_asked_late_checks_the_decoded_leaves(void **state)
     }
 }
 
+static void a_late_request_keeps_its_session(void **state)
+{
+    (void)state;
+    begin(100);
+    fetch_from(1);
+    for (take_outputs(); !w.nodes[0].asked[DSDN_ASK_PROVE];) deliver_one();
+    w.now_ms += 120001;
+    answer_one();
+    expect_bytes(0, 100);
+    assert_true(w.nodes[0].asked[DSDN_ASK_GET] == 2 && w.nodes[0].asked[DSDN_ASK_HELLO] == 1);
+}
+
+static bool no_address(void *self, const uint8_t node[32], char *out, size_t cap)
+{
+    return (void)self, (void)node, (void)out, (void)cap, false;
+}
+
+static void keep_error(void *self, const struct dsdn_client_out *out)
+{
+    *(struct dsdn_error *)self = *out->error;
+}
+
+static void a_node_without_an_address_fails_at_once(void **state)
+{
+    (void)state;
+    begin(100);
+    push(true);
+    dsdn_exchange_step(
+        &(struct dsdn_exchange){
+            .client = w.client, .address = no_address, .take = keep_error, .self = &w.out.error},
+        w.now_ms);
+    assert_non_null(strstr(w.out.error.message, "no address"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -672,6 +708,8 @@ int main(void)
         cmocka_unit_test(a_stopped_fetch_hands_out_neither_leaf_nor_evidence),
         cmocka_unit_test(a_stop_names_one_of_several_piece_fetches),
         cmocka_unit_test(a_holder_that_is_asked_late_checks_the_decoded_leaves),
+        cmocka_unit_test(a_late_request_keeps_its_session),
+        cmocka_unit_test(a_node_without_an_address_fails_at_once),
     };
     struct dsdn_erasure encoder;
     uint64_t seed = 1;
