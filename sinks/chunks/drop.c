@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define PAGE 256u /* entries that are read from the index at once */
@@ -22,19 +23,43 @@ static int remove_file(struct dsdn_chunks *s, const char *path, struct dsdn_erro
     return rc;
 }
 
+struct trash_search {
+    struct dsdn_chunks *s;
+    const uint8_t *chunk;
+    struct dsdn_error *error;
+};
+
+static int remove_from_day(void *self, const char *day)
+{
+    const struct trash_search *search = self;
+    struct name path =
+        dsdn_chunks_file(search->s, KEPT_TRASH, search->chunk, strtoull(day, NULL, 10) * DAY_MS);
+    return remove_file(search->s, path.text, search->error);
+}
+
+/* Removes a chunk's file from the trash.  Only its row names the day, so if that is unreadable, every day is
+ * tried. */
+static int remove_trashed(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error)
+{
+    struct kept_row row;
+    int rc = dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &row, NULL);
+    if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+    if (rc)
+        return dsdn_chunks_list(s, "trash", remove_from_day, &(struct trash_search){s, chunk, error}, error);
+    return remove_file(s, dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms).text, error);
+}
+
 /* Unlink first: when a crash comes between, the row is there without a file, and the caller drops it again.
  */
 int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error)
 {
     struct kept_change changes[KEPT_KINDS];
-    struct kept_row row;
     int rc = DSDN_OK;
     for (unsigned kind = 0; !rc && kind < KEPT_KINDS; kind++) {
         changes[kind] = (struct kept_change){.op = KEPT_REMOVE, .kind = (enum kept_kind)kind, .chunk = chunk};
-        int known = dsdn_kept_get(s->kept, (enum kept_kind)kind, chunk, &row, NULL);
-        if (kind == KEPT_TRASH && known) continue; /* which day is in the row only */
-        struct name path = dsdn_chunks_file(s, (enum kept_kind)kind, chunk, row.time_ms);
-        rc = remove_file(s, path.text, error);
+        rc = kind == KEPT_TRASH
+                 ? remove_trashed(s, chunk, error)
+                 : remove_file(s, dsdn_chunks_file(s, (enum kept_kind)kind, chunk, 0).text, error);
     }
     return rc ? rc : dsdn_chunks_change(s, changes, KEPT_KINDS, error);
 }
@@ -51,15 +76,14 @@ int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct 
 /* The row goes first: between the two the file is one that nobody knows, and such files are looked for. */
 int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error)
 {
-    struct kept_row row, old;
+    struct kept_row row;
     int rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, error);
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (rc) return rc;
     if (dsdn_chunks_is_pinned(s, chunk, row.size)) time_ms = PINNED_MS;
     struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
                 to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms);
-    if (!dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &old, NULL)) /* an older one, of the same bytes */
-        rc = remove_file(s, dsdn_chunks_file(s, KEPT_TRASH, chunk, old.time_ms).text, error); /* its row goes: nobody would find it */
+    rc = remove_trashed(s, chunk, error); /* an older copy, whose row is about to be replaced */
     if (!rc) rc = dsdn_chunks_make_day(s, &to, error);
     row.time_ms = time_ms;
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk},
@@ -113,21 +137,38 @@ static bool is_due(uint64_t since_ms, uint64_t time_ms)
     return since_ms <= time_ms && time_ms - since_ms >= DSDN_CHUNKS_TRASH_MS;
 }
 
+/* The size of an entry's file, or 0 if the entry is stale.  If its row is damaged, the file system is asked.
+ */
+static int entry_size(struct dsdn_chunks *s, enum kept_kind kind, const struct kept_entry *entry,
+                      const char *path, uint64_t *size, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct kept_row row;
+    struct stat file;
+    int rc = dsdn_kept_get(s->kept, kind, entry->chunk, &row, &why);
+    *size = !rc && row.time_ms == entry->time_ms ? row.size : 0;
+    if (rc == DSDN_E_CHECKSUM && stat(path, &file) == 0) *size = (uint64_t)file.st_size;
+    if (!rc || rc == DSDN_E_CHECKSUM || rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+    if (error) *error = why;
+    return rc;
+}
+
 /* Removes one file of the trash or of bad/, and counts it.  `names` is held. */
 static int expire_entry(struct dsdn_chunks *s, enum kept_kind kind, const struct kept_entry *entry, uint64_t *cnt,
                         uint64_t *bytes, struct dsdn_error *error)
 {
-    struct kept_row row;
+    uint64_t size;
     struct kept_change change = {.op = KEPT_REMOVE, .kind = kind, .chunk = entry->chunk};
     struct name path = dsdn_chunks_file(s, kind, entry->chunk, entry->time_ms);
-    int rc = DSDN_OK;
-    if (dsdn_kept_get(s->kept, kind, entry->chunk, &row, NULL) || row.time_ms != entry->time_ms) {
+    int rc = entry_size(s, kind, entry, path.text, &size, error);
+    if (rc) return rc;
+    if (!size) {
         change.op = KEPT_FORGET;
         change.time_ms = entry->time_ms;
     } else {
         rc = remove_file(s, path.text, error);
         ++*cnt;
-        *bytes += row.size;
+        *bytes += size;
     }
     if (!rc) rc = dsdn_chunks_change(s, &change, 1, error);
     if (!rc && kind == KEPT_TRASH) { /* the directory of the day, when this was the last one in it */

@@ -149,6 +149,25 @@ static int row_get(struct kept *k, MDB_txn *txn, enum kept_kind kind, const uint
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
+/* Adds up the sizes in the intact rows of one kind. */
+static int count_bytes(struct kept *k, MDB_txn *txn, enum kept_kind kind, uint64_t *bytes)
+{
+    uint8_t prefix[2] = {FILES, (uint8_t)kind};
+    MDB_val key = {sizeof prefix, prefix}, v;
+    MDB_cursor *cursor;
+    struct kept_row row;
+    int rc = mdb_cursor_open(txn, k->dbi, &cursor);
+    if (rc) return rc;
+    *bytes = 0;
+    rc = mdb_cursor_get(cursor, &key, &v, MDB_SET_RANGE);
+    while (!rc && key.mv_size > sizeof prefix && memcmp(key.mv_data, prefix, sizeof prefix) == 0) {
+        if (row_decode(&key, &v, &row)) *bytes += row.size;
+        rc = mdb_cursor_get(cursor, &key, &v, MDB_NEXT);
+    }
+    mdb_cursor_close(cursor);
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
 static int change_one(struct kept *k, MDB_txn *txn, const struct kept_change *change,
                       struct kept_total *total)
 {
@@ -164,6 +183,8 @@ static int change_one(struct kept *k, MDB_txn *txn, const struct kept_change *ch
         rc = take(k, txn, &order);
         total->cnt--;
         total->bytes -= row.size < total->bytes ? row.size : total->bytes;
+        /* A damaged row does not say what it added to the total. */
+        if (!rc && !row.size) rc = count_bytes(k, txn, change->kind, &total->bytes);
     }
     if (!rc && change->op == KEPT_REMOVE) return take(k, txn, &key);
     if (change->op == KEPT_TOUCH) row.time_ms = change->time_ms;

@@ -41,6 +41,8 @@ struct stage {
 /* The time of a pinned file in the trash: the start of a day in the year 4707, so that it sorts last and is never due. */
 #define PINNED_MS ((uint64_t)1000000 * 24 * 3600 * 1000)
 
+#define DAY_MS ((uint64_t)24 * 3600 * 1000)
+
 struct pin {
     uint8_t chunk[32];
     uint32_t size;

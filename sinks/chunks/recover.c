@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define DAY_MS ((uint64_t)24 * 3600 * 1000)
 #define BATCH  256u /* rows of one transaction */
 
 /* Calls each(self, name) for the entries of a directory of the store; one that is not there has none. */

@@ -14,7 +14,6 @@
 
 #define IDENTITY_LEN 108u               /* magic[8], node[32], genesis[32], random id[32], crc32c u32 */
 #define CHECK_BYTES  ((off_t)256 << 20) /* an index up to this size is looked through at every open */
-#define DAY_MS       ((uint64_t)24 * 3600 * 1000)
 
 static const uint8_t magic[8] = {'D', 'S', 'D', 'N', 'C', 'H', 'K', '1'};
 

@@ -1,5 +1,5 @@
 /* link: --wrap=mdb_put --wrap=mdb_get --wrap=dsdn_index_check_file --wrap=dsdn_io_read_at
- * --wrap=dsdn_io_truncate --wrap=dsdn_io_sync --wrap=dsdn_io_sync_parent */
+ * --wrap=dsdn_io_truncate --wrap=dsdn_io_sync --wrap=dsdn_io_sync_parent --wrap=fallocate */
 /* The limits of the chunk store, and files that were changed behind its back (docs/formats/chunk-store.md).
  */
 #include "tests/support/chunks_util.h"
@@ -687,6 +687,90 @@ static void pins_are_durable_and_weigh_their_size(void **state)
     assert_int_equal(usage().pinned_bytes, 2 * DSDN_PIN_MIN_BYTES + 1);
 }
 
+static void a_damaged_row_leaves_the_totals_right(void **state)
+{
+    (void)state;
+    must(store(w.s, &big, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, big.id, DSDN_DROP_TRASH, NOW, test_error()));
+    for (int i = 0; i < 4; i++) {
+        if (i == 2) must(store(w.s, &big, NOW, test_error()));
+        damage = (struct damage){.table = FILES_TABLE, .flip = 1};
+        must(store(w.s, &small, NOW, test_error()));
+        if (i % 2) must(read_back(w.s, &small, test_error()));
+        check_usage(&w);
+        must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_PURGE, NOW, test_error()));
+        check_usage(&w);
+    }
+}
+
+static void trash_with_a_damaged_row(void)
+{
+    must(store(w.s, &small, NOW, test_error()));
+    damage = (struct damage){.table = FILES_TABLE, .flip = 1};
+    must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+}
+
+static void trash_with_a_damaged_row_is_purged_or_replaced(void **state)
+{
+    (void)state;
+    write_zeros(sub(&w.dir, "trash/notes"), 0);
+    for (int replaced = 0; replaced < 2; replaced++) {
+        trash_with_a_damaged_row();
+        if (replaced) must(store(w.s, &small, NOW, test_error()));
+        must(dsdn_chunks_drop(w.s, small.id, replaced ? DSDN_DROP_TRASH : DSDN_DROP_PURGE, NOW + DAY,
+                              test_error()));
+        assert_int_equal(count_files(&w, "trash").bytes, replaced ? SMALL : 0);
+    }
+    must(dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS, NULL, test_error()));
+    assert_int_equal(usage().trash_bytes, SMALL); /* the newer copy has another day */
+}
+
+static void trash_with_a_damaged_row_expires_on_time(void **state)
+{
+    (void)state;
+    struct dsdn_chunks_expired expired;
+    trash_with_a_damaged_row();
+    must(dsdn_chunks_empty_trash(w.s, NOW, unwanted, NULL, test_error()));
+    for (uint64_t due = 0; due < 2; due++) {
+        must(dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS - 1 + due, &expired, test_error()));
+        assert_true(expired.trash_cnt == due && expired.trash_bytes == due * SMALL);
+        check_usage(&w);
+    }
+}
+
+static void trash_expires_after_a_failed_read_of_the_index(void **state)
+{
+    (void)state;
+    must(store(w.s, &small, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+    get_error = EIO;
+    int rc = dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS, NULL, NULL);
+    get_error = 0;
+    must(dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS, NULL, test_error()));
+    assert_int_equal(count_files(&w, "trash").cnt, 0);
+    assert_int_equal(rc, DSDN_E_IO);
+}
+
+static int allocate_error;
+
+INSTEAD(int, fallocate, (int fd, int mode, off_t at, off_t len))
+{
+    return allocate_error ? (errno = allocate_error, -1) : __real_fallocate(fd, mode, at, len);
+}
+
+static void a_file_system_need_not_support_preallocation(void **state)
+{
+    (void)state;
+    static const int cases[][2] = {{ENOSPC, DSDN_E_NO_SPACE}, {EOPNOTSUPP, DSDN_OK}, {ENOSYS, DSDN_OK}};
+    w.options.disk = NULL;
+    world_reopen(&w);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++, allocate_error = 0) {
+        allocate_error = cases[i][0];
+        assert_int_equal(dsdn_chunks_reserve(w.s, big.id, BIG, big.root, NOW, &place, NULL), cases[i][1]);
+        must(dsdn_chunks_abandon(w.s, big.id, test_error()));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -720,6 +804,11 @@ int main(void)
         TEST(trash_gives_way_to_the_chunk_that_was_refused),
         TEST(a_pin_lasts_while_a_file_of_its_size_exists),
         TEST(pins_are_durable_and_weigh_their_size),
+        TEST(a_damaged_row_leaves_the_totals_right),
+        TEST(trash_with_a_damaged_row_is_purged_or_replaced),
+        TEST(trash_with_a_damaged_row_expires_on_time),
+        TEST(trash_expires_after_a_failed_read_of_the_index),
+        TEST(a_file_system_need_not_support_preallocation),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);
