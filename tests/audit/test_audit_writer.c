@@ -1,9 +1,12 @@
+/* link: --wrap=dsdn_replay --wrap=dsdn_audit_reader_next */
 /* The audit log file survives crashes, full disks, rollbacks, checkpoints and its own loss. */
+#include "tests/support/fail_call.h"
 #include "tests/support/follow_retention.h"
 #include "tests/support/audit_util.h"
 #include "tests/support/io_fault.h"
 
 #include "sinks/audit/writer.h"
+#include "statemachine/replay.h"
 
 static struct path work, generated, file;
 static struct dsdn_store *store;
@@ -349,6 +352,85 @@ static void test_a_long_log_is_replayed_in_steps(void **state)
     dsdn_store_close(from);
 }
 
+static bool large; /* each batch appears to have 1 MiB */
+
+static int applied_large(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch,
+                         const struct dsdn_record *record, ERROR)
+{
+    const struct dsdn_replay_options *options = self;
+    struct dsdn_record larger = *record;
+    larger.len = 1 << 20;
+    return options->applied(options->self, engine, batch, &larger, why);
+}
+
+INSTEAD(int, dsdn_replay,
+        (struct dsdn_engine * engine, struct dsdn_source *source, const struct dsdn_replay_options *options,
+         struct dsdn_replay_result *result, ERROR))
+{
+    if (!large) return __real_dsdn_replay(engine, source, options, result, why);
+    struct dsdn_replay_options inner = *options, outer = inner;
+    outer.applied = applied_large;
+    outer.self = &inner;
+    return __real_dsdn_replay(engine, source, &outer, result, why);
+}
+
+static void test_a_step_ends_after_four_mebibytes(void **state)
+{
+    (void)state;
+    struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+    large = true;
+    for (uint64_t next = 4; next <= 8; next += 4) {
+        need(dsdn_audit_writer_step(w, store, next == 4 ? batches : next, &error));
+        assert_int_equal(dsdn_audit_writer_progress(w)->next, next);
+        assert_int_equal(dsdn_audit_writer_progress(w)->current, next == 8);
+    }
+    dsdn_audit_writer_free(w);
+    restart_gives_expected();
+    large = false;
+    assert_string_equal(warned, "");
+}
+
+FAILS(dsdn_audit_reader_next, (struct dsdn_audit_reader * r, struct dsdn_view *line, ERROR), (r, line, why))
+
+static void test_a_failed_read_does_not_condemn_the_file(void **state)
+{
+    (void)state;
+    struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+    spew(file.text, (const uint8_t *)expected, strlen(expected));
+    fail_call((unsigned)occurrences(expected, "\n") + 1, DSDN_E_IO); /* the first line that is compared */
+    assert_int_equal(catch_up(w, store, batches), DSDN_E_IO);
+    need(catch_up(w, store, batches));
+    assert_string_equal(warned, "");
+    dsdn_audit_writer_free(w);
+}
+
+static void test_a_file_that_is_one_batch_ahead_is_kept(void **state)
+{
+    (void)state;
+    struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+    spew(file.text, (const uint8_t *)expected, strlen(expected));
+    for (uint64_t settled = 1; settled <= batches; settled++)
+        need(dsdn_audit_writer_step(w, store, settled, &error));
+    assert_true(dsdn_audit_writer_progress(w)->current && !warned[0]);
+    dsdn_audit_writer_free(w);
+}
+
+static int refuse_rename(void *self, const char *from, const char *to)
+{
+    return (void)self, (void)from, (void)to, errno = EIO, -1;
+}
+
+static void test_a_file_that_cannot_be_set_aside_is_an_error(void **state)
+{
+    (void)state;
+    struct dsdn_io io = dsdn_io_system;
+    io.rename = refuse_rename;
+    struct dsdn_audit_writer *w = writer_of(generated.text, &io);
+    spew_private(file.text, "other text\n");
+    assert_int_equal(dsdn_audit_writer_step(w, store, batches, &error), DSDN_E_IO);
+    dsdn_audit_writer_free(w);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, remove_files)
@@ -363,7 +445,11 @@ int main(void)
                                        TEST(test_rolled_back_batch_is_never_written),
                                        TEST(test_log_that_starts_at_a_checkpoint),
                                        TEST(test_a_line_that_does_not_continue_the_chain_is_named),
-                                       TEST(test_a_long_log_is_replayed_in_steps)};
+                                       TEST(test_a_long_log_is_replayed_in_steps),
+                                       TEST(test_a_step_ends_after_four_mebibytes),
+                                       TEST(test_a_failed_read_does_not_condemn_the_file),
+                                       TEST(test_a_file_that_is_one_batch_ahead_is_kept),
+                                       TEST(test_a_file_that_cannot_be_set_aside_is_an_error)};
     struct dsdn_store_info info;
     work = scratch_make();
     generated = sub(&work, "log/");

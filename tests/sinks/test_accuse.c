@@ -149,6 +149,13 @@ static void a_signed_receipt_is_restored_from_the_state(void **state)
     }
 }
 
+static void pairs_are_found_among_many_messages_of_interleaved_epochs(void **state)
+{
+    (void)state;
+    for (uint64_t i = 0; i < 520; i++) record_batch(i % 2, i % 518 / 2, DSDN_HEADER_LEN);
+    assert_true(finds(2, 0));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -156,6 +163,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_pair_needs_one_epoch_and_both_headers),
         TEST(a_signed_receipt_is_restored_from_the_state),
+        TEST(pairs_are_found_among_many_messages_of_interleaved_epochs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

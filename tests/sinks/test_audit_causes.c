@@ -221,6 +221,16 @@ static void a_reused_row_number_is_a_removal_and_an_addition(void **state)
     dsdn_watch_free(&w);
 }
 
+static void a_time_after_the_year_9999_is_a_number(void **state)
+{
+    (void)state;
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, 0);
+    head->time_ms = 253402300799999;
+    event_gives(dsdn_EVENT_param_changed, DSDN_OUTCOME_OK, "time:9999-12-31T23:59:59.999Z,");
+    head->time_ms++;
+    event_gives(dsdn_EVENT_param_changed, DSDN_OUTCOME_OK, "time:253402300800000,");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -231,6 +241,7 @@ int main(void)
         cmocka_unit_test(every_part_of_a_pool_counts),
         cmocka_unit_test(a_punishment_without_a_loss_is_a_slash),
         cmocka_unit_test(a_reused_row_number_is_a_removal_and_an_addition),
+        cmocka_unit_test(a_time_after_the_year_9999_is_a_number),
     };
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);

@@ -101,8 +101,11 @@ static void test_entries_do_not_cause_entries(void **unused)
     assert_int_equal(r.mirror.mirrored, 1);
     r.file = (struct dsdn_audit_progress){.current = true, .last.first_batch = 9}; /* a new file continues the same chain of entries */
     add_records(&r, DSDN_AUDIT_STAKE, 1);
-    turn(&r, 1);
+    turn(&r, 60 * MINUTE_MS);
     assert_int_equal(r.entries, 2);
+    r.file.last.first_batch = 3; /* so does one that starts earlier */
+    turn(&r, 1);
+    assert_int_equal(r.entries, 3);
     rig_close(&r);
 }
 

@@ -265,6 +265,10 @@ static void share_file(void **state)
     assert_int_equal(dsdn_share_file_write(file.text, &share, public_share, &by_phrase, NULL), 0);
     assert_int_equal(dsdn_share_file_read(file.text, &by_phrase, &back, NULL), 0);
     assert_memory_equal(&back, &share, sizeof share);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    assert_int_equal(dsdn_share_file_read(file.text, &by_key, &back, &why), DSDN_E_USAGE);
+    assert_non_null(strstr(why.message, "encrypted with a passphrase"));
+    assert_int_equal(dsdn_share_file_read(sub(&dir, "missing").text, &by_key, &back, NULL), DSDN_E_NOT_FOUND);
     assert_int_equal(dsdn_share_file_read(file.text, &by_wrong, &back, NULL), DSDN_E_USAGE);
     free(bytes);
     scratch_remove(&dir);

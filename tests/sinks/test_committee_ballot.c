@@ -252,6 +252,63 @@ static void the_lock_has_the_last_word_until_its_batch_expires(void **unused)
     agrees(SIGN);
 }
 
+static void a_batch_that_is_truncated_or_of_a_later_sequence_or_epoch_is_refused(void **state)
+{
+    (void)state;
+    propose(one, 0);
+    ask.body.len = DSDN_HEADER_LEN - 1;
+    refuses(COMMIT, "");
+    ask.about.leader--;
+    refuses(COMMIT, "check both clocks");
+    for (unsigned epoch = 0; epoch < 2; epoch++) {
+        struct dsdn_header header = net.nodes[one].header;
+        header.sequence += !epoch;
+        header.committee_epoch += epoch;
+        dsdn_header_encode(&header, net.nodes[one].bytes);
+        propose(one, 0);
+        refuses(COMMIT, "does not match");
+    }
+}
+
+static void the_signers_of_an_expired_batch_do_not_vouch_for_its_replacement(void **state)
+{
+    (void)state;
+    struct dsdn_batch batch;
+    enum dsdn_signer_answer answer;
+    propose(one, 0);
+    agrees(COMMIT);
+    agrees(SIGN);
+    net_block(&net, net.now + LAG + 1);
+    fol_read(&fol, net.now);
+    const int other = net_make(&net, &(struct net_batch){.parent = first, .origin = net.now});
+    need(dsdn_batch_decode(net.nodes[other].bytes, net.nodes[other].len, &batch, &error));
+    need(dsdn_signer_hold(signer, &batch, net.now, LAG, &answer, &error));
+    assert_true(stands() == DSDN_STAND_HOLDS && stand.batch.len && !stand.signers.len);
+    assert_false(dsdn_stand_read(&ask.about, (struct dsdn_view){told.bytes, DSDN_STAND_LEN + 1}, &stand));
+    ask.about.sequence--;
+    assert_false(dsdn_stand_read(&ask.about, (struct dsdn_view){told.bytes, told.len}, &stand));
+}
+
+static void a_new_lock_does_not_delay_the_first_batch(void **state)
+{
+    (void)state;
+    struct dsdn_signer_report report;
+    stop();
+    fol_close(&fol);
+    fol_open(&fol, &net);
+    lock = sub(&dir, "new");
+    const struct dsdn_signer_options options = {
+        .io = &dsdn_io_system, .path = lock.text, .genesis = net.genesis.hash, .key = &net.authority};
+    need(dsdn_signer_open(&options, &signer, &report, &error));
+    ballot = dsdn_ballot_new(&(struct dsdn_ballot_options){fol.f, signer, &members, SLOT_MS});
+    start_ms = 0;
+    propose(first, 0);
+    assert_true(dsdn_signer_fresh(signer));
+    agrees(LOOK);
+    assert_false(dsdn_signer_fresh(signer));
+    assert_true(dsdn_load64(told.bytes) <= START); /* it has read no block */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -263,6 +320,9 @@ int main(void)
         TEST(eight_invalid_batches_end_a_turn_but_early_ones_do_not),
         TEST(a_signed_batch_is_left_to_its_leader_for_six_slots),
         TEST(the_lock_has_the_last_word_until_its_batch_expires),
+        TEST(a_batch_that_is_truncated_or_of_a_later_sequence_or_epoch_is_refused),
+        TEST(the_signers_of_an_expired_batch_do_not_vouch_for_its_replacement),
+        TEST(a_new_lock_does_not_delay_the_first_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -165,6 +165,83 @@ static void one_current_proposal_is_signed_at_a_time_until_the_turn_ends(void **
     assert_true(starts_session(EPOCH, 1, 950));
 }
 
+static void an_expired_batch_no_longer_decides_the_committee(void **state)
+{
+    (void)state;
+    struct dsdn_batch batch;
+    enum dsdn_signer_answer answer;
+    const struct dsdn_view bytes = batch_of(EPOCH, 0);
+    take(EPOCH, ID);
+    take(EPOCH + 1, ID);
+    need(dsdn_batch_decode(bytes.bytes, bytes.len, &batch, &error));
+    need(dsdn_signer_hold(signer, &batch, START, LAG, &answer, &error));
+    for (uint64_t expired = 0; expired < 2; expired++) {
+        net_block(&net, START + LAG + expired);
+        fol_read(&fol, net.now);
+        assert_int_equal(leads_at(FROM_MS), EPOCH + expired);
+    }
+}
+
+static void a_second_share_of_one_group_is_ignored(void **state)
+{
+    (void)state;
+    take(EPOCH, ID - 1);
+    take(EPOCH, ID);
+    dsdn_seats_look(seats, 0);
+    assert_null(dsdn_seats_view(seats).members);
+}
+
+static void a_rollback_replaces_the_session_and_a_late_one_has_no_time(void **state)
+{
+    (void)state;
+    struct dsdn_lead_end ended;
+    uint32_t receipts = 0;
+    take(EPOCH, ID);
+    head->sequence = 1;
+    assert_true(leads_at(400) && starts_session(EPOCH, 1, 100));
+    head->sequence = 0;
+    need(dsdn_seats_work(seats, batch_of(EPOCH, 0), SLOT_MS + 1, 100, &error));
+    assert_true(dsdn_seats_ended(seats, 100, &ended, &receipts));
+    assert_true(ended.work.sequence == 0 && ended.work.until_ms == 100);
+}
+
+static void count_bytes(void *self, struct dsdn_view bundles)
+{
+    *(size_t *)self += bundles.len;
+}
+
+static void the_first_sequencer_may_pass_on_transactions_without_a_seat(void **state)
+{
+    (void)state;
+    const struct {
+        const struct dsdn_sign_key *key;
+        size_t len;
+        bool taken;
+    } cases[] = {
+        {&net.next, 40, true}, {&net.next, 32, true}, {&net.next, 31, false}, {&net.store, 40, false}};
+    static size_t received;
+    dsdn_seats_free(seats);
+    seats = dsdn_seats_new(&(struct dsdn_seats_options){.genesis = net.genesis.hash,
+                                                        .key = &net.authority,
+                                                        .follow = fol.f,
+                                                        .first = net.next.public_key,
+                                                        .bundles = count_bytes,
+                                                        .self = &received});
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t bytes[DSDN_MEMBER_HEAD_LEN + 40] = {0}, *body = bytes + DSDN_MEMBER_HEAD_LEN;
+        struct dsdn_member_message m = {.kind = DSDN_MEMBER_BUNDLES, .body = {body, cases[i].len}};
+        struct dsdn_buffer reply = {.len = 0};
+        memcpy(body, cases[i].key->public_key, 32);
+        memcpy(m.genesis, net.genesis.hash, 32);
+        dsdn_member_write(&m, cases[i].key, bytes);
+        need(dsdn_seats_hear(seats, (struct dsdn_view){bytes, DSDN_MEMBER_HEAD_LEN + m.body.len}, 0, &reply,
+                             &error));
+        assert_int_equal(reply.len != 0, cases[i].taken);
+        assert_int_equal(received, 8);
+        dsdn_buffer_free(&reply);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -174,6 +251,10 @@ int main(void)
         TEST(the_committee_whose_batch_is_signed_finishes_it),
         TEST(only_seats_of_the_current_and_adjacent_epochs_answer_and_keep_a_lock_fresh),
         TEST(one_current_proposal_is_signed_at_a_time_until_the_turn_ends),
+        TEST(an_expired_batch_no_longer_decides_the_committee),
+        TEST(a_second_share_of_one_group_is_ignored),
+        TEST(a_rollback_replaces_the_session_and_a_late_one_has_no_time),
+        TEST(the_first_sequencer_may_pass_on_transactions_without_a_seat),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

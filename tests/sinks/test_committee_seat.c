@@ -552,20 +552,92 @@ static void the_record_continues_after_a_failed_rotation(void **state)
     scratch_remove(&dir);
 }
 
+/* A leader must not be able to blame a member for the answer to an invalid request. */
+static void a_lie_needs_a_valid_signing_request(void **state)
+{
+    (void)state;
+    enum { INTACT, KIND, STRANGER, UNKNOWN_SIGNER, LIST, CASES };
+    struct dsdn_lead_end end;
+    struct dsdn_member_message request, reply;
+    uint16_t id;
+    for (int i = INTACT; i < CASES; i++, stand_up()) {
+        sit_down();
+        table.member[2] = LIES;
+        begin(1);
+        assert_int_equal(finish(1, &end), 1);
+        const struct dsdn_view sign = {table.sign.bytes, table.sign.len},
+                               partial = {table.partial.bytes, table.partial.len};
+        assert_false(dsdn_member_read(sign.bytes, sign.len, &request, NULL));
+        assert_false(dsdn_member_read(partial.bytes, partial.len, &reply, NULL));
+        if (i == KIND) request.kind = DSDN_MEMBER_COMMIT;
+        if (i == STRANGER) request.from = 999;
+        if (i == UNKNOWN_SIGNER) reply.from = 999;
+        table.sign.bytes[sign.len - 40] ^= i == LIST;
+        dsdn_member_write(&request, &group.keys[LEADER], table.sign.bytes);
+        memcpy(table.partial.bytes + partial.len - 32, sign.bytes + 100, 32);
+        dsdn_member_write(&reply, &group.keys[2], table.partial.bytes);
+        assert_int_equal(dsdn_partial_lies(&group.members, sign, partial, &id), i == INTACT);
+    }
+}
+
+/* Asks a committee of epoch 1, whose members 1 to 9 share a key.  Returns the start of the nonce; 0: none. */
+static uint64_t nonce_for(uint16_t from, struct dsdn_signing about)
+{
+    struct dsdn_members members = {.epoch = 1, .cnt = 9};
+    struct dsdn_buffer answer = {NULL, 0, 0};
+    uint8_t bytes[DSDN_MEMBER_HEAD_LEN + 1] = {[DSDN_MEMBER_HEAD_LEN] = 1};
+    struct dsdn_member_message m = {
+        .kind = DSDN_MEMBER_COMMIT, .from = from, .about = about, .body = {bytes + DSDN_MEMBER_HEAD_LEN, 1}};
+    for (uint32_t i = 0; i < members.cnt; i++) {
+        members.list[i] = group.members.list[0];
+        members.list[i].id = (uint16_t)(i + 1);
+    }
+    m.about.subject = DSDN_SUBJECT_RECEIPT;
+    memcpy(m.genesis, genesis, 32);
+    dsdn_member_write(&m, &group.keys[0], bytes);
+    assert_false(
+        dsdn_seat_hear(table.seats[0], &members, (struct dsdn_view){bytes, sizeof bytes}, 0, &answer, NULL));
+    bool committed = answer.len && answer.bytes[5] == DSDN_MEMBER_COMMITTED;
+    uint64_t nonce = committed ? dsdn_load64(answer.bytes + DSDN_MEMBER_HEAD_LEN) : 0;
+    dsdn_buffer_free(&answer);
+    return nonce;
+}
+
+static uint64_t nonce_of_session(uint32_t number)
+{
+    const uint16_t leader = (uint16_t)(1 + number / 8);
+    return nonce_for(leader, (struct dsdn_signing){.leader = leader, .epoch = 1, .attempt = number});
+}
+
+static void the_oldest_of_64_sessions_makes_room(void **state)
+{
+    (void)state;
+    uint64_t nonces[65];
+    sit_down();
+    for (uint32_t i = 0; i < 65; i++) nonces[i] = nonce_of_session(i);
+    assert_false(nonce_for(1, (struct dsdn_signing){.leader = 2, .epoch = 1}));
+    assert_false(nonce_for(1, (struct dsdn_signing){.leader = 1, .epoch = 0}));
+    for (uint32_t i = 65; i--;) assert_int_equal(nonce_of_session(i) == nonces[i], i > 0);
+    stand_up();
+}
+
 int main(void)
 {
     group_make(&group, N, T);
-    const struct CMUnitTest tests[] = {cmocka_unit_test(with_one_that_fails),
-                                       cmocka_unit_test(a_lie_is_proven),
-                                       cmocka_unit_test(too_few),
-                                       cmocka_unit_test(nonces_are_used_once),
-                                       cmocka_unit_test(strangers),
-                                       cmocka_unit_test(choices),
-                                       cmocka_unit_test(a_held_batch_is_signed_with_its_own_origin),
-                                       cmocka_unit_test(a_stopped_session_frees_its_place_and_takes_no_late_answer),
-                                       cmocka_unit_test(who_failed_is_not_among_the_few_for_a_minute),
-                                       cmocka_unit_test(turns),
-                                       cmocka_unit_test(the_record),
-                                       cmocka_unit_test(the_record_continues_after_a_failed_rotation)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(with_one_that_fails),
+        cmocka_unit_test(a_lie_is_proven),
+        cmocka_unit_test(too_few),
+        cmocka_unit_test(nonces_are_used_once),
+        cmocka_unit_test(strangers),
+        cmocka_unit_test(choices),
+        cmocka_unit_test(a_held_batch_is_signed_with_its_own_origin),
+        cmocka_unit_test(a_stopped_session_frees_its_place_and_takes_no_late_answer),
+        cmocka_unit_test(who_failed_is_not_among_the_few_for_a_minute),
+        cmocka_unit_test(turns),
+        cmocka_unit_test(the_record),
+        cmocka_unit_test(the_record_continues_after_a_failed_rotation),
+        cmocka_unit_test(a_lie_needs_a_valid_signing_request),
+        cmocka_unit_test(the_oldest_of_64_sessions_makes_room)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

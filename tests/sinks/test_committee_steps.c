@@ -680,6 +680,56 @@ static void a_proven_batch_comes_before_one_with_more_holders(void **state)
     assert_int_equal(dsdn_stand_choose(&members, 2, stands, (const bool[5]){[3] = true}, genesis, 0), 3);
 }
 
+static void a_wrong_partial_signature_excludes_its_author_without_a_listener(void **state)
+{
+    (void)state;
+    lead((struct dsdn_lead_work){.sequence = 1});
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    answer(ALL);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0x7);
+    struct message m = seat_answer(2, &t.members[2].question);
+    m.bytes[DSDN_MEMBER_HEAD_LEN] ^= 1;
+    m = signed_by(2, parse(&m));
+    dsdn_lead_hear(t.lead, t.members[2].tag, view_of(&m), t.now_ms);
+    answer(0x3);
+    expect_questions(0, DSDN_MEMBER_COMMIT, 0xb);
+}
+
+static void a_truncated_or_misattributed_stand_does_not_count(void **state)
+{
+    (void)state;
+    enum { SHORT_BODY, SHORT_HEAD, OTHER_MEMBER };
+    for (int i = SHORT_BODY; i <= OTHER_MEMBER; i++, end(state), begin(state)) {
+        lead((struct dsdn_lead_work){.look = true});
+        expect_questions(0, DSDN_MEMBER_LOOK, ALL);
+        struct message m = seat_answer(2, &t.members[2].question);
+        struct dsdn_member_message changed = parse(&m);
+        changed.body.len -= i == SHORT_BODY;
+        if (i == OTHER_MEMBER) changed.from = group.members.list[0].id;
+        m = signed_by(2, changed);
+        if (i == SHORT_HEAD) m.len = DSDN_MEMBER_HEAD_LEN - 1;
+        dsdn_lead_hear(t.lead, t.members[2].tag, view_of(&m), t.now_ms);
+        answer(0xb);
+        expect_questions(0, DSDN_MEMBER_COMMIT, 0);
+    }
+}
+
+static void shares_of_another_group_key_blame_nobody(void **state)
+{
+    (void)state;
+    static struct group before;
+    before = group;
+    memcpy(group.members.group_key, group.keys[0].public_key, 32);
+    for (int i = 0; i < N; i++) memcpy(group.shares[i].group_key, group.members.group_key, 32);
+    lead((struct dsdn_lead_work){.sequence = 1});
+    expect_questions(0, DSDN_MEMBER_COMMIT, ALL);
+    answer(ALL);
+    expect_questions(0, DSDN_MEMBER_SIGN, 0x7);
+    answer(0x7);
+    group = before;
+    assert_int_equal(expect_end(false).why.code, DSDN_E_SIGNATURE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -710,6 +760,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_repeated_or_overlong_answer_does_not_count, begin, end),
         cmocka_unit_test_setup_teardown(a_stopped_session_does_not_end_its_successor, begin, end),
         cmocka_unit_test_setup_teardown(a_proven_batch_comes_before_one_with_more_holders, begin, end),
+        cmocka_unit_test_setup_teardown(a_wrong_partial_signature_excludes_its_author_without_a_listener,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_truncated_or_misattributed_stand_does_not_count, begin, end),
+        cmocka_unit_test_setup_teardown(shares_of_another_group_key_blame_nobody, begin, end),
     };
     group_make(&group, N, T);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,12 @@
-/* link: --wrap=dsdn_follow_attestable --wrap=dsdn_follow_status --wrap=dsdn_follow_engine --wrap=dsdn_follow_origin */
-/* What coordinators and validators conclude from a state: which roots to declare and to trust, when to register, and how to take over.
- * The test stands in for the follower. */
+/* link: --wrap=dsdn_follow_attestable --wrap=dsdn_follow_status --wrap=dsdn_follow_engine
+ * --wrap=dsdn_follow_origin
+ * --wrap=dsdn_receipt_look */
+/* What coordinators and validators conclude from a state: which roots to declare and to trust, when to
+ * register, and how to take over. The test stands in for the follower. */
 #include "tests/support/roles_util.h"
 
+#include "roles/authority/receipts.h"
+#include "roles/receipts/queries.h"
 #include "sinks/committee/applicant.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/takeover.h"
@@ -471,6 +475,57 @@ static void a_registration_waits_for_rotation_and_two_row_fees(void **unused)
     dsdn_applicant_free(a);
 }
 
+static void erased_rows_are_neither_roots_nor_coordinators(void **unused)
+{
+    (void)unused;
+    struct dsdn_applicant *a = applicant_of(&w->validator, "host:1");
+    struct dsdn_declared newest;
+    active_node(w, 0, "a");
+    uint32_t row = dsdn_node_find(s, key_of(0));
+    memcpy(dsdn_node_edit(s, row)->operator, w->validator.key.public_key, 32);
+    dsdn_node_edit(s, row)->role = DSDN_NODE_ROLE_COORDINATOR;
+    record(10, NULL, 1);
+    dsdn_node_erase(s, row);
+    dsdn_sys_attestation_erase(s, 0);
+    assert_false(dsdn_declared_newest(s, &newest));
+    assert_int_not_equal(word_at(a, 100).len, 0);
+    dsdn_applicant_free(a);
+}
+
+static uint32_t valid_receipts;
+
+__typeof__(dsdn_receipt_look) __wrap_dsdn_receipt_look;
+dsdn_outcome __wrap_dsdn_receipt_look(const struct dsdn_state *of, uint32_t row, uint64_t time_ms,
+                                      struct dsdn_ev_receipt_signed *e)
+{
+    (void)of, (void)time_ms, (void)e;
+    return row < valid_receipts ? DSDN_OUTCOME_OK : DSDN_UNMET(RECEIPT_SIGNERS);
+}
+
+static void a_member_vouches_for_up_to_256_receipts_that_it_would_sign(void **unused)
+{
+    (void)unused;
+    struct dsdn_applicant *a = applicant_of(&w->node[0], NULL);
+    struct dsdn_bundle bundle;
+    give_seat(1, key_of(0), key_of(0));
+    dsdn_sys_head_edit(s, 0)->authority_epoch = 1;
+    dsdn_sys_head_edit(s, 0)->feature_level = 2;
+    s->parameters[DSDN_PARAMETER_answer_ms] = 0;
+    must(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 257, &error));
+    for (uint32_t i = 0; i < 257; i++)
+        dsdn_receipt_edit(s, dsdn_receipt_insert(s, (uint8_t[32]){(uint8_t)i, (uint8_t)(i >> 8)}))->state =
+            DSDN_RECEIPT_OPEN;
+    dsdn_state_settle(s);
+    for (valid_receipts = 255; valid_receipts <= 257; valid_receipts += 2) {
+        const struct dsdn_view blob = word_at(a, valid_receipts);
+        assert_true(blob.len > 36);
+        const uint8_t *at = blob.bytes + 36;
+        must(dsdn_bundle_next(blob.bytes, &at, blob.bytes + blob.len, &bundle, &error));
+        assert_int_equal(bundle.event_count, valid_receipts == 255 ? 255 : 256);
+    }
+    dsdn_applicant_free(a);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -490,6 +545,8 @@ int main(void)
         TEST(a_takeover_continues_the_head_and_has_no_publisher),
         TEST(only_a_whole_batch_of_a_known_sequencer_is_admitted),
         TEST(a_registration_waits_for_rotation_and_two_row_fees),
+        TEST(erased_rows_are_neither_roots_nor_coordinators),
+        TEST(a_member_vouches_for_up_to_256_receipts_that_it_would_sign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

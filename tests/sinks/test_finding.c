@@ -26,6 +26,7 @@ static void only_two_equal_runs_convict(void **unused)
     assert_int_equal(after(claim, two, one, 1), DSDN_FINDING_RIGHT);
     assert_int_equal(after(claim, two, two, 1), DSDN_FINDING_WRONG);
     assert_int_equal(after(claim, longer, longer, 1), DSDN_FINDING_WRONG);
+    assert_int_equal(after((struct dsdn_rerun_claim){longer, LIMIT, LIMIT}, one, one, 1), DSDN_FINDING_WRONG);
     assert_int_equal(after(claim, two, three, 1), DSDN_FINDING_UNSTABLE);
     assert_int_equal(dsdn_finding_of(&claim, &(struct dsdn_rerun){two, 1, true}, 1), DSDN_FINDING_FAILED);
     assert_int_equal(dsdn_finding_of(&claim, &(struct dsdn_rerun){one, 1, true}, 1), DSDN_FINDING_RIGHT);
@@ -41,6 +42,9 @@ static void a_difference_in_speed_convicts_nobody(void **unused)
     assert_int_equal(after((struct dsdn_rerun_claim){late, LIMIT, LIMIT / 2}, late, late, LIMIT / 2), DSDN_FINDING_TOO_SLOW);
     assert_int_equal(after((struct dsdn_rerun_claim){late, LIMIT, LIMIT}, one, one, LIMIT / 4 + 1), DSDN_FINDING_NEAR_LIMIT);
     assert_int_equal(after((struct dsdn_rerun_claim){late, LIMIT, LIMIT}, one, one, LIMIT / 4), DSDN_FINDING_WRONG);
+    assert_int_equal(after((struct dsdn_rerun_claim){late, 0, LIMIT}, one, one, LIMIT), DSDN_FINDING_WRONG);
+    assert_int_equal(after((struct dsdn_rerun_claim){late, 0, LIMIT}, late, late, LIMIT),
+                     DSDN_FINDING_TOO_SLOW);
 }
 
 int main(void)

@@ -1,9 +1,14 @@
+/* link: --wrap=access --wrap=popen --wrap=pclose */
 /* The description of a GPU.  All inputs are hand-written: none was recorded from a real device. */
 #include "log/hash.h"
 #include "sinks/node/gpu.h"
+#include "tests/support/fail_call.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -50,9 +55,56 @@ static void the_bus_and_the_driver_are_read_separately(void **unused)
     assert_memory_equal(gpu.driver, hash, 32);
 }
 
+static bool has_module;
+static const char *printed; /* by nvidia-smi; NULL: it does not start */
+
+INSTEAD(int, access, (const char *path, int mode))
+{
+    if (strcmp(path, "/sys/module/nvidia/version") != 0) return __real_access(path, mode);
+    return has_module ? 0 : -1;
+}
+
+INSTEAD(FILE *, popen, (const char *command, const char *mode))
+{
+    assert_non_null(
+        strstr(command, "=name,memory.total,compute_cap,pci.device_id,pci.bus_id,driver_version "));
+    errno = EIO;
+    return printed ? fmemopen((void *)printed, strlen(printed), mode) : NULL;
+}
+
+INSTEAD(int, pclose, (FILE * file))
+{
+    return fclose(file);
+}
+
+static void nvidia_smi_is_asked_only_if_the_driver_is_loaded(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *printed;
+        bool has_module;
+        int code;
+        uint32_t memory_mb;
+    } cases[] = {{line, false, DSDN_OK, 0},
+                 {line, true, DSDN_OK, 24564},
+                 {"", true, DSDN_E_MALFORMED, 0},
+                 {NULL, true, DSDN_E_IO, 0},
+                 {"A~, 1, 8.9, 0x1, 0:0A:00.0, 5", true, DSDN_OK, 1},
+                 {"A\177, 1, 8.9, 0x1, 0:0A:00.0, 5", true, DSDN_E_MALFORMED, 0}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_gpu gpu = {.memory_mb = 7};
+        has_module = cases[i].has_module;
+        printed = cases[i].printed;
+        assert_int_equal(dsdn_gpu_find(&gpu, NULL), cases[i].code);
+        assert_int_equal(gpu.memory_mb, cases[i].memory_mb);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_line_of_nvidia_smi_is_read), cmocka_unit_test(other_lines_are_refused),
-                                       cmocka_unit_test(the_bus_and_the_driver_are_read_separately)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_line_of_nvidia_smi_is_read),
+                                       cmocka_unit_test(other_lines_are_refused),
+                                       cmocka_unit_test(the_bus_and_the_driver_are_read_separately),
+                                       cmocka_unit_test(nvidia_smi_is_asked_only_if_the_driver_is_loaded)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

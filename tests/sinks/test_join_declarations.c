@@ -66,11 +66,28 @@ static void a_header_must_be_signed_by_a_sequencer(void **state)
     assert_false(dsdn_signers_signed(&signers, batch.bytes + 1, &header));
 }
 
+static void declarations_may_fill_their_limit(void **state)
+{
+    (void)state;
+    struct dsdn_buffer all = {NULL, 0, 0};
+    uint8_t *zeros = calloc(DSDN_DECLARATIONS_MAX, 1);
+    const size_t lengths[] = {1, DSDN_DECLARATIONS_MAX - 17, 2, 1}; /* the short ones name no signer */
+    for (size_t i = 0; i < 4; i++) {
+        bool added;
+        int rc = dsdn_declarations_add(&all, DSDN_DECLARATION_BUNDLE, (struct dsdn_view){zeros, lengths[i]},
+                                       &added, NULL);
+        assert_true(i == 2 ? rc == DSDN_E_TOO_LARGE : added);
+    }
+    dsdn_buffer_free(&all);
+    free(zeros);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_real_declaration_counts_and_only_once),
         cmocka_unit_test(a_header_must_be_signed_by_a_sequencer),
+        cmocka_unit_test(declarations_may_fill_their_limit),
     };
     dsdn_sign_key_from_seed(&key, declared.root);
     memcpy(validator.key, key.public_key, 32);

@@ -668,6 +668,68 @@ static void deleted_uploads_are_erased_unless_a_stored_chunk_has_their_content(v
     }
 }
 
+static void a_chunk_is_taken_early_only_by_a_node_of_its_plan(void **state)
+{
+    (void)state;
+    struct dsdn_state *s = chain_state(&chain);
+    struct declared d;
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    declare(&d);
+    struct dsdn_row_object *object = dsdn_object_edit(s, dsdn_chunk_at(s, dsdn_chunk_find(s, d.key))->object);
+    for (object->rf = 0; object->rf < 2; object->rf++) {
+        uint32_t takers = 0;
+        for (int i = 0; i <= NODES; i++) { /* the last key is not a node's */
+            dsdn_door_free(door.door);
+            porter_open(&door,
+                        &(struct dsdn_door_options){.node = key_bytes(&chain, i < NODES ? NODE + i : CAROL),
+                                                    .store = disk.s},
+                        s);
+            takers += offer_file(&d, BIG) != DSDN_E_AUTHORITY;
+        }
+        assert_int_equal(takers, object->rf);
+    }
+}
+
+static void an_owner_has_a_limited_number_of_promises(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < DSDN_PROMISES_OWNER; i++) must(promise(file.id, 1));
+    assert_int_equal(promise(file.id, 1), DSDN_E_AGAIN);
+    must(promise(file.root, 1));
+}
+
+static void in_protocol_1_an_undeclared_chunk_is_named_by_its_content(void **state)
+{
+    (void)state;
+    struct declared d;
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->version = DSDN_PROTOCOL(1, 0, 0);
+    assert_int_equal(offer_file(&d, BIG), DSDN_E_AUTHORITY);
+    memcpy(d.key, file.id, 32);
+    must(offer_file(&d, BIG));
+}
+
+/* The share for spare copies is empty, so each one is refused. */
+static void only_a_node_that_cannot_make_room_says_that_it_is_full(void **state)
+{
+    (void)state;
+    const struct dsdn_offer offer = {.content = file.root, .size = BIG, .index = DSDN_OFFER_SPARE};
+    struct dsdn_have have;
+    enum dsdn_chunk_place place;
+    struct declared d;
+    hold(&d, BIG, DSDN_LEAF_BYTES, file.root);
+    must(store(disk.s, &file, NOW, test_error()));
+    must(dsdn_chunks_drop(disk.s, file.id, DSDN_DROP_TRASH, NOW, test_error()));
+    must(dsdn_chunks_reserve(disk.s, d.key, SMALL, file.root, NOW, &place, test_error()));
+    dsdn_chunks_set_share(disk.s, 0, 0);
+    must(put_refusal(&d));
+    for (uint64_t lacks = 0; lacks < 2; lacks++) {
+        dsdn_chunks_set_quota(disk.s, disk.options.reserve_bytes + DSDN_CHUNK_MAX - lacks);
+        assert_int_equal(door.visit.store.offer(&door.visit, file.id, d.key, &offer, file.root, &have),
+                         lacks ? DSDN_E_NO_SPACE : DSDN_E_AUTHORITY);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -694,6 +756,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(promised_bytes_are_limited_for_each_owner_and_for_all, begin, end),
         cmocka_unit_test_setup_teardown(an_assignment_frees_the_place_of_its_promise, begin, end),
         cmocka_unit_test_setup_teardown(deleted_uploads_are_erased_unless_a_stored_chunk_has_their_content,
-                                        begin, end)};
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_chunk_is_taken_early_only_by_a_node_of_its_plan, begin, end),
+        cmocka_unit_test_setup_teardown(an_owner_has_a_limited_number_of_promises, begin, end),
+        cmocka_unit_test_setup_teardown(in_protocol_1_an_undeclared_chunk_is_named_by_its_content, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(only_a_node_that_cannot_make_room_says_that_it_is_full, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

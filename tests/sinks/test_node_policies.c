@@ -704,6 +704,44 @@ static void only_a_change_of_rest_needs_a_look(void **state)
     }
 }
 
+static void duties_wait_for_a_free_errand_and_end_with_their_rows(void **state)
+{
+    (void)state;
+    struct dsdn_row_workload *further = assigned(1, DSDN_PRICING_TARIFF, ID(9));
+    further->replicas = 2;
+    memcpy(further->awaited1, ME, 32);
+    ROW(node, ME)->status = DSDN_NODE_ACTIVE;
+    ROW(device, ME)->stage = DSDN_BENCH_ISSUED;
+    product(3, 1);
+    assigned(2, DSDN_PRICING_TARIFF, ME);
+    for (enum purpose purpose = 0; purpose < ERRAND_PURPOSES; purpose++)
+        while (node_errand_add(n, purpose, ID(8))) continue;
+    assert_int_equal(errands(), 0);
+    assert_int_equal(errands(), 4);
+    dsdn_workload_erase(&s, 0);
+    dsdn_matrix_task_erase(&s, 0);
+    assert_int_equal(errands(), 2);
+}
+
+static void a_rollback_of_an_outage_moves_a_deadline_too(void **state)
+{
+    (void)state;
+    struct errand e = {.until_ms = 1, .outage_ms = 1};
+    node_errand_mind(&e, &view, NOW + HOUR_MS, HOUR_MS);
+    assert_int_equal(e.until_ms, TICKS + HOUR_MS - 60000);
+}
+
+static void a_withheld_answer_keeps_its_pause_and_stays_given_up(void **state)
+{
+    (void)state;
+    struct errand *e = node_errand_add(n, ERRAND_FURTHER, ID(0));
+    e->step = STEP_READY, e->next_ms = TICKS + 1;
+    e->due = e->gave_up = t.short_of_gas = true;
+    assert_true(!node_compute_put(n, &view, &saying) && e->gave_up && e->next_ms == TICKS + 1);
+    *e = (struct errand){.purpose = ERRAND_OWN, .step = STEP_WORK}; /* it runs, but is no longer assigned */
+    assert_int_equal(node_compute_since(n), UINT64_MAX);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -729,6 +767,9 @@ int main(void)
         TEST(a_new_draw_keeps_only_a_good_result_or_a_run),
         TEST(only_open_results_of_webassembly_are_watched),
         TEST(only_a_change_of_rest_needs_a_look),
+        TEST(duties_wait_for_a_free_errand_and_end_with_their_rows),
+        TEST(a_rollback_of_an_outage_moves_a_deadline_too),
+        TEST(a_withheld_answer_keeps_its_pause_and_stays_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

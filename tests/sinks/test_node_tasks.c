@@ -1,119 +1,6 @@
 /* How a node reacts to the results of its jobs and transfers.  The test supplies them, so there is no store.
  */
-#include "tests/support/placement_world.h"
-
-#include "roles/storage/queries.h"
-#include "sinks/node/private.h"
-
-enum { PAUSE_MS = 60000, HOUR_MS = 3600000, NODES = 4, ME = 0 };
-
-#define ID(number) ((const uint8_t[32]){number})
-
-static struct dsdn_state s;
-static struct dsdn_sign_key key;
-static struct dsdn_node *node;
-static struct dsdn_node_view view;
-static struct dsdn_node_out out;
-
-static int begin(void **unused)
-{
-    (void)unused;
-    dsdn_sign_key_from_seed(&key, ID(7));
-    world_begin(&s, 5);
-    room(&s, dsdn_sys_TABLE_head);
-    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(2, 0, 0);
-    for (uint32_t i = 0; i < NODES; i++) {
-        struct spot spot = spot_of(i, i);
-        if (i == ME) memcpy(spot.id, key.public_key, 32);
-        assert_int_equal(world_node(&s, &spot), i);
-    }
-    view = (struct dsdn_node_view){.state = &s, .time_ms = NOW, .now_ms = NOW};
-    node = dsdn_node_new(&(struct dsdn_node_options){.genesis = ID(7), .key = &key});
-    return 0;
-}
-
-static int end(void **unused)
-{
-    (void)unused;
-    dsdn_node_free(node);
-    dsdn_state_free(&s);
-    return 0;
-}
-
-static void look(void)
-{
-    assert_int_equal(dsdn_node_look(node, &view, NULL), DSDN_OK);
-}
-
-/* Gives the node a replica of a chunk that is live on `others` more nodes. */
-static struct dsdn_row_replica *give(uint8_t chunk, uint8_t state, uint32_t others)
-{
-    uint32_t row = world_chunk(&s, ID(1), ID(chunk), NODES);
-    for (uint32_t i = 1; i <= others; i++) world_replica(&s, row, i, DSDN_REPLICA_LIVE);
-    return dsdn_replica_edit(&s, world_replica(&s, row, ME, state));
-}
-
-static void expect(unsigned what)
-{
-    assert_true(dsdn_node_next(node, &view, &out));
-    assert_int_equal(out.what, what);
-}
-
-static void expect_nothing(void)
-{
-    assert_false(dsdn_node_next(node, &view, &out));
-}
-
-/* Nothing happens for exactly so long. */
-static void expect_pause(uint64_t ms)
-{
-    expect_nothing();
-    assert_int_equal(dsdn_node_due(node), view.now_ms + ms);
-    view.now_ms += ms - 1;
-    expect_nothing();
-    view.now_ms++;
-}
-
-static struct dsdn_node_job *job(enum work work, uint8_t chunk)
-{
-    expect(DSDN_NODE_WORK);
-    assert_int_equal(out.job->work, work);
-    assert_int_equal(out.job->chunk[0], chunk);
-    out.job->have.leaf_cnt = 1;
-    return out.job;
-}
-
-static void finish(struct dsdn_node_job *j, int code)
-{
-    j->code = code;
-    dsdn_node_done(node, j, view.now_ms);
-}
-
-static struct dsdn_bundle expect_bundle(uint32_t events)
-{
-    struct dsdn_bundle b;
-    expect(DSDN_NODE_SAY);
-    const uint8_t *at = out.bundle.bytes;
-    assert_int_equal(dsdn_bundle_next(at, &at, at + out.bundle.len, &b, NULL), DSDN_OK);
-    assert_int_equal(b.event_count, events);
-    return b;
-}
-
-static int trouble(void)
-{
-    struct dsdn_node_trouble t;
-    return dsdn_node_trouble(node, &(uint32_t){0}, &t) ? t.code : DSDN_OK;
-}
-
-static void use_nonce(uint64_t nonce)
-{
-    room(&s, dsdn_sys_TABLE_nonce);
-    struct dsdn_sys_row_nonce *row =
-        dsdn_sys_nonce_edit(&s, nonce == 1 ? dsdn_sys_nonce_insert(&s, key.public_key) : 0);
-    row->highest = nonce;
-    row->window = UINT64_MAX;
-    look();
-}
+#include "tests/support/node_tasks_rig.h"
 
 /* ---- proofs ---- */
 
@@ -222,19 +109,6 @@ static void each_expired_transaction_doubles_the_validity_of_the_next(void **unu
 
 /* ---- fetches ---- */
 
-static void find_missing(uint8_t chunks)
-{
-    look();
-    for (uint8_t i = 1; i <= chunks; i++) finish(job(WORK_PROVE, i), DSDN_E_NOT_FOUND);
-}
-
-static void begin_fetch(uint8_t chunk)
-{
-    finish(job(WORK_RESERVE, chunk), DSDN_OK);
-    expect(DSDN_NODE_FETCH);
-    assert_int_equal(out.chunk[0], chunk);
-}
-
 static void the_rarest_chunks_are_fetched_first_from_the_named_source(void **unused)
 {
     (void)unused;
@@ -284,13 +158,6 @@ static void a_fetch_ends_when_its_leaves_are_written(void **unused)
     expect_bundle(1);
     dsdn_node_counts(node, &counts);
     assert_true(counts.fetched == 1 && counts.fetched_bytes == 32 && counts.proofs == 1 && !counts.fetching);
-}
-
-static void set_deleted(bool deleted)
-{
-    dsdn_sys_head_edit(&s, 0)->sequence++;
-    dsdn_chunk_edit(&s, 0)->deleted = deleted;
-    look();
 }
 
 static void a_rollback_during_a_reservation_starts_one_transfer(void **unused)
@@ -354,17 +221,6 @@ static void every_file_is_looked_for_each_hour(void **unused)
 }
 
 /* ---- lost files ---- */
-
-/* Answers the hourly search for files. */
-static void find_lost(bool lost)
-{
-    look();
-    struct dsdn_node_job *check = job(WORK_CHECK, 0);
-    check->len = lost;
-    finish(check, DSDN_OK);
-    assert_int_equal(dsdn_node_stale(node), lost);
-    look();
-}
 
 static struct dsdn_node_counts counted(void)
 {
@@ -513,12 +369,6 @@ static void only_a_piece_that_decodes_wrongly_is_refuted(void **unused)
 
 /* ---- files that are no longer needed ---- */
 
-static void settle(void)
-{
-    view.settled = dsdn_head(&s)->sequence;
-    look();
-}
-
 static void a_purge_waits_for_two_attempts_at_a_claim(void **unused)
 {
     (void)unused;
@@ -535,24 +385,6 @@ static void a_purge_waits_for_two_attempts_at_a_claim(void **unused)
         if (!i) expect_nothing();
     }
     finish(job(WORK_PURGE, 1), DSDN_OK);
-}
-
-/* The node gives up a surplus replica, and moves its file to the trash once that is settled. */
-static void trash_surplus(void)
-{
-    give(1, DSDN_REPLICA_SUSPECT, 1);
-    dsdn_object_edit(&s, 0)->rf = 1;
-    look();
-    expect_bundle(1);
-    dsdn_replica_erase(&s, dsdn_query_replica(&s, 0, ME));
-    dsdn_chunk_edit(&s, 0)->suspects_cnt = 0;
-    dsdn_state_settle(&s);
-    dsdn_sys_head_edit(&s, 0)->sequence++;
-    use_nonce(1);
-    expect_nothing();
-    settle();
-    finish(job(WORK_TRASH, 1), DSDN_OK);
-    expect_nothing();
 }
 
 static void a_deletion_reaches_the_trash_for_a_week(void **unused)

@@ -73,9 +73,24 @@ static void a_suspect_replica_is_a_doubtful_source(void **unused)
     chain_close(&chain);
 }
 
+static void a_piece_lists_a_limited_number_of_nodes(void **state)
+{
+    (void)state;
+    struct dsdn_stripe_sources sources;
+    declare_stripe(1);
+    assert_int_equal(pot_place(&chain, 1), 1);
+    struct dsdn_row_chunk *k = dsdn_chunk_edit(chain_state(&chain), 0);
+    k->holders_cnt = DSDN_HOLDER_MAX; /* all are the node in row 0 */
+    k->suspects_cnt = DSDN_SUSPECT_MAX;
+    assert_non_null(dsdn_stripe_sources(chain_state(&chain), 1, &sources));
+    assert_int_equal(sources.piece[0].node_cnt, DSDN_PIECE_HOLDERS);
+    chain_close(&chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_plan_avoids_a_sibling_assigned_in_the_same_batch),
-                                       cmocka_unit_test(a_suspect_replica_is_a_doubtful_source)};
+                                       cmocka_unit_test(a_suspect_replica_is_a_doubtful_source),
+                                       cmocka_unit_test(a_piece_lists_a_limited_number_of_nodes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,6 +42,7 @@ struct pair {
     uint8_t frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX];
     struct dsdn_ask ask;
     struct dsdn_session_peer known;
+    uint8_t number; /* selects the key of the peer */
 };
 
 static enum dsdn_status pair_check(struct pair *p, uint32_t len, uint64_t now_ms)
@@ -58,7 +59,7 @@ static uint32_t pair_greet_at(struct pair *p, uint64_t now_ms)
     struct dsdn_reply a = {.kind = DSDN_ASK_HELLO};
     struct dsdn_error error;
     dsdn_sign_key_from_seed(&p->node, seeds[0]);
-    dsdn_sign_key_from_seed(&p->peer, seeds[1]);
+    dsdn_sign_key_from_seed(&p->peer, (const uint8_t[32]){2, p->number});
     if (!p->sessions) p->sessions = dsdn_sessions_new(sim_genesis, &p->node, seeds[0], 2);
     uint32_t len = dsdn_session_hello(&p->session, sim_genesis, p->node.public_key, seeds[1], 1000, p->frame);
     assert_int_equal(dsdn_ask_decode(p->frame, len, &p->ask, NULL), 0);
@@ -321,14 +322,38 @@ static void sessions_name_the_node(void **state)
     dsdn_sessions_free(p.sessions);
 }
 
+/* Two places, so that peers often share a hash chain when one of them leaves. */
+static void a_peer_keeps_its_slot_when_another_leaves(void **state)
+{
+    (void)state;
+    struct pair p = {.sessions = NULL};
+    uint64_t now_ms = 500;
+    for (uint8_t peer = 0; peer < 24; peer++) {
+        uint32_t slot = 0;
+        p.number = peer;
+        for (int session = 0; session <= (peer % 3 == 2); session++, now_ms += DSDN_SESSION_PROVE_MS + 1) {
+            assert_int_equal(pair_check(&p, pair_greet_at(&p, now_ms), now_ms), DSDN_STATUS_OK);
+            assert_memory_equal(p.known.id, p.peer.public_key, 32);
+            if (session) assert_int_equal(p.known.slot, slot);
+            slot = p.known.slot;
+        }
+    }
+    dsdn_sessions_free(p.sessions);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frame_example),          cmocka_unit_test(sessions_refuse),
+        cmocka_unit_test(frame_example),
+        cmocka_unit_test(sessions_refuse),
         cmocka_unit_test(numbers_may_leap_up_to_the_largest),
-        cmocka_unit_test(sessions_name_the_node), cmocka_unit_test(sessions_of_one_key),
-        cmocka_unit_test(who_asks_too_often),     cmocka_unit_test(each_guard_refuses_a_greeting),
-        cmocka_unit_test(ports_are_bounded),      cmocka_unit_test(each_guard_refuses_a_response),
+        cmocka_unit_test(sessions_name_the_node),
+        cmocka_unit_test(sessions_of_one_key),
+        cmocka_unit_test(who_asks_too_often),
+        cmocka_unit_test(each_guard_refuses_a_greeting),
+        cmocka_unit_test(ports_are_bounded),
+        cmocka_unit_test(each_guard_refuses_a_response),
+        cmocka_unit_test(a_peer_keeps_its_slot_when_another_leaves),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

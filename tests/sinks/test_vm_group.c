@@ -1,10 +1,11 @@
-/* link: --wrap=mkdir */
-/* What is written to and read from the files of a cgroup.  Ordinary files stand in for the kernel's, so that this runs on any machine;
- * test_vm shows the effect where there is a cgroup. */
+/* link: --wrap=mkdir --wrap=write */
+/* What is written to and read from the files of a cgroup.  Ordinary files stand in for the kernel's, so that
+ * this runs on any machine; test_vm shows the effect where there is a cgroup. */
 #include "sinks/exec/vm/allowance.h"
 #include "sinks/exec/vm/group.h"
 #include "tests/support/scratch.h"
 
+#include <errno.h>
 #include <limits.h>
 
 static const char *const controls[] = {"memory.max", "memory.oom.group", "pids.max", "cgroup.procs", "memory.swap.max"};
@@ -127,11 +128,64 @@ static void without_a_group_processes_share_the_memory(void **state)
     assert_true(a.one_process && a.socket_pairs && a.tasks == 34 && a.data == options.memory_bytes && a.address_space == a.data);
 }
 
+static const char *busy; /* the value that the kernel refuses */
+static bool pids_enabled;
+
+__typeof__(write) __real_write, __wrap_write;
+ssize_t __wrap_write(int fd, const void *bytes, size_t len)
+{
+    if (busy && len == strlen(busy) && memcmp(bytes, busy, len) == 0) return errno = EBUSY, -1;
+    pids_enabled |= len == 5 && memcmp(bytes, "+pids", len) == 0;
+    return __real_write(fd, bytes, len);
+}
+
+static void a_refused_write_is_reported(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"+memory", "has processes of its own"},
+                                           {"0", "lacks memory.swap.max"},
+                                           {NULL, "a cgroup of its own"}};
+    put(&above, "cgroup.subtree_control", "");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        char *group;
+        busy = cases[i][0];
+        assert_int_equal(dsdn_vm_group_enter(&options, 1, &group, &error), DSDN_E_IO);
+        assert_non_null(strstr(error.message, cases[i][1]));
+        assert_int_equal(pids_enabled, i > 0);
+        dsdn_vm_group_leave(group);
+    }
+}
+
+static void a_group_of_a_reused_process_id_is_replaced(void **state)
+{
+    (void)state;
+    char *group;
+    assert_int_equal(__real_mkdir(sub(&above, "dsdn-vm-1").text, 0700), 0);
+    assert_int_equal(dsdn_vm_group_enter(&options, 1, &group, NULL), DSDN_OK);
+    dsdn_vm_group_leave(group);
+}
+
+static void usage_without_a_number_is_ignored(void **state)
+{
+    (void)state;
+    uint64_t ns = 1, bytes = 2;
+    put(&above, "cpu.stat", "user_usec 7\n");
+    put(&above, "memory.peak", "max\n");
+    dsdn_vm_group_usage(above.text, &ns, &bytes);
+    assert_true(ns == 1 && bytes == 2);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
-    const struct CMUnitTest tests[] = {CASE(a_group_gets_every_limit), CASE(only_the_limit_of_swap_may_be_missing),
-                                       CASE(only_groups_of_dead_programs_are_removed), CASE(usage_is_in_nanoseconds_and_bytes),
-                                       CASE(without_a_group_processes_share_the_memory)};
+    const struct CMUnitTest tests[] = {CASE(a_group_gets_every_limit),
+                                       CASE(only_the_limit_of_swap_may_be_missing),
+                                       CASE(only_groups_of_dead_programs_are_removed),
+                                       CASE(usage_is_in_nanoseconds_and_bytes),
+                                       CASE(without_a_group_processes_share_the_memory),
+                                       CASE(a_refused_write_is_reported),
+                                       CASE(a_group_of_a_reused_process_id_is_replaced),
+                                       CASE(usage_without_a_number_is_ignored)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

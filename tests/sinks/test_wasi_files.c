@@ -1,5 +1,5 @@
 /* link: dsdn_exec --wrap=syncfs --wrap=renameat2 --wrap=rename --wrap=dsdn_io_sync_parent
-   --wrap=dsdn_io_write_at */
+   --wrap=dsdn_io_write_at --wrap=fts_read --wrap=fchmodat --wrap=fchownat --wrap=mkdirat --wrap=geteuid */
 /* The limits of envelopes and images (docs/formats/wasi.md), and folders when the file system fails. */
 #include "tests/support/scratch.h"
 
@@ -9,6 +9,7 @@
 #include "tests/support/fail_call.h"
 
 #include <errno.h>
+#include <fts.h>
 
 static struct dsdn_error error;
 static struct dsdn_wasi_files files;
@@ -437,6 +438,80 @@ static void unusable_paths_are_refused(void **state)
     assert_true(dsdn_wasi_folder_pack("data", &bytes, &len, &error) && strstr(error.message, "special file"));
 }
 
+/* These fail only when they are named. */
+#define SYSTEM_CALL(call, parameters, arguments)                                                             \
+    INSTEAD(int, call, parameters)                                                                           \
+    {                                                                                                        \
+        return failing.name && call_fails(#call, NULL) ? (errno = EIO, -1) : __real_##call arguments;        \
+    }
+
+SYSTEM_CALL(fchmodat, (int fd, const char *path, mode_t mode, int flags), (fd, path, mode, flags))
+SYSTEM_CALL(fchownat, (int fd, const char *path, uid_t user, gid_t group, int flags),
+            (fd, path, user, group, flags))
+SYSTEM_CALL(mkdirat, (int fd, const char *path, mode_t mode), (fd, path, mode))
+
+static void a_folder_is_not_replaced_without_its_directories_and_permissions(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++, end(state), begin(state)) {
+        assert_false(add("old", "y") || add("empty", NULL));
+        fail_named(i ? "fchmodat" : "mkdirat", DSDN_E_IO);
+        failing.left += i == 2;
+        assert_int_equal(replace_data(), DSDN_E_IO);
+        assert_int_equal(scratch_count("data"), 1);
+    }
+}
+
+static void the_set_group_id_bit_is_not_given_to_another_group(void **state)
+{
+    (void)state;
+    struct stat st;
+    assert_int_equal(chmod("data", 02700), 0);
+    fail_named("fchownat", DSDN_E_IO);
+    assert_true(!replace_data() && call_failed());
+    assert_true(stat("data", &st) == 0 && !(st.st_mode & S_ISGID));
+}
+
+static int unreadable; /* the kind that files appear to have; -1: the walk fails */
+
+INSTEAD(FTSENT *, fts_read, (FTS * tree))
+{
+    FTSENT *e = __real_fts_read(tree);
+    if (!unreadable || !e || e->fts_info != FTS_F) return e;
+    if (unreadable < 0) return errno = EIO, NULL;
+    e->fts_info = (unsigned short)unreadable;
+    e->fts_errno = EIO;
+    return e;
+}
+
+static void a_folder_that_cannot_be_read_is_not_packed_in_part(void **state)
+{
+    (void)state;
+    static const int kinds[] = {FTS_DNR, FTS_ERR, FTS_NS, -1};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++, unreadable = 0) {
+        unreadable = kinds[i];
+        assert_int_equal(dsdn_wasi_folder_pack("data", &bytes, &len, &error), DSDN_E_IO);
+    }
+    assert_true(dsdn_wasi_folder_add(&files, "", "", &error));
+}
+
+static bool other_user;
+
+INSTEAD(uid_t, geteuid, (void))
+{
+    return __real_geteuid() + other_user;
+}
+
+static void a_leftover_of_another_user_is_not_restored(void **state)
+{
+    (void)state;
+    assert_true(mkdir(".dsdn-data-data", 0700) == 0 && rename("data", ".dsdn-data-data/old") == 0);
+    other_user = true;
+    int rc = try_claim("data");
+    other_user = false;
+    assert_true(rc && access("data", F_OK) != 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -456,6 +531,10 @@ int main(void)
         TEST(permissions_do_not_pass_between_files_and_directories),
         TEST(leftovers_are_removed_unless_they_are_the_only_copy),
         TEST(unusable_paths_are_refused),
+        TEST(a_folder_is_not_replaced_without_its_directories_and_permissions),
+        TEST(the_set_group_id_bit_is_not_given_to_another_group),
+        TEST(a_folder_that_cannot_be_read_is_not_packed_in_part),
+        TEST(a_leftover_of_another_user_is_not_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -121,6 +121,8 @@ static void linking_does_not_make_an_invalid_module_valid(void **unused)
         {"(memory 1) (data (i32.const -4) \"x\")", "data segment 0 does not fit"},
         {"(table 1 funcref) (elem (i32.const 1) 0)", "element segment 0 does not fit"},
         {"(global i32 (i32.const 1) (i32.const 1))", "more than one value"},
+        {"(global i32 (i32.div_s (i32.const 1) (i32.const 1)))", "0x6D is not allowed"},
+        {"(global i64 (i64.add (i64.const 1) (i32.const 1)))", "0x41 is not allowed"},
         {"(global i32 (i32.const 1) (i32.add))", "constant expression"},
         {"(global i32 (i32.add (i32.const 1) (i64.const 1)))", "constant expression"},
     };

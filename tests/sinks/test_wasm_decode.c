@@ -402,6 +402,35 @@ static void limits_and_segments_must_be_consistent(void **state)
     REFUSED("dsdn_run", .types = "0104 01 600000", .code = "");
 }
 
+static void truncated_items_are_refused(void **state)
+{
+    (void)state;
+    static const struct parts cases[] = {{.table = "0402 01 70"},      {.global = "0602 01 7f"},
+                                         {.global = "0603 01 7f01"},   {.global = "0606 01 7d01 430000"},
+                                         {.elements = "0902 01 01"},   {.elements = "0902 01 02"},
+                                         {.elements = "0903 01 0100"}, {.data = "0b02 01 02"},
+                                         {.data_count = "0c00"},       {.types = "0105 02 6000017f"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        if (load(cases[i]) || !strstr(error.message, "unexpected end"))
+            fail_msg("case %zu: %s", i, error.message);
+}
+
+static void an_indirect_call_needs_the_exact_type(void **state)
+{
+    (void)state;
+    struct dsdn_wasm_program *program = load((struct parts){.types = "0109 02 6000017f 6000017e",
+                                                            .elements = "0907 01 0041000b0101",
+                                                            .code = "4100 110100 a7",
+                                                            .helper = true});
+    assert_non_null(program);
+    for (int exactly = 0; exactly < 2; exactly++) {
+        struct dsdn_wasm_run *run = begin(program, (struct dsdn_wasm_options){.exactly = exactly});
+        assert_int_equal(at_step(run, 1000000).code, DSDN_WASM_TRAP_TYPE);
+        dsdn_wasm_end(run);
+    }
+    dsdn_wasm_unload(program);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(all_opcodes),
@@ -415,6 +444,8 @@ int main(void)
                                        cmocka_unit_test(memory_instructions),
                                        cmocka_unit_test(operands_have_the_declared_types),
                                        cmocka_unit_test(indices_end_with_their_space),
-                                       cmocka_unit_test(limits_and_segments_must_be_consistent)};
+                                       cmocka_unit_test(limits_and_segments_must_be_consistent),
+                                       cmocka_unit_test(truncated_items_are_refused),
+                                       cmocka_unit_test(an_indirect_call_needs_the_exact_type)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

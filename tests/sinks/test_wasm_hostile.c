@@ -205,12 +205,16 @@ static void limits_are_exact(void **state)
                  {"parameters", L("\1"), L("\1\x60"), L("\x7F"), 1000},
                  {"results", L("\1"), L("\1\x60\0"), L("\x7F"), 64},
                  {"functions", L("\1\4\1\x60\0\0\3"), L(""), L("\0"), 10000},
+                 {"globals", L("\6"), L(""), L("\x7F\0\x41\0\13"), 1 << 18},
+                 {"tables", L("\4"), L(""), L("\x70\0\0"), 1 << 18},
+                 {"data segments", L("\13"), L(""), L("\1\0"), 1 << 18},
+                 {"element segments", L("\11"), L(""), L("\1\0\0"), 1 << 18},
                  {"entries", L("\4"), L("\1\x70\0"), L(""), 65536},
                  {"pages", L("\5"), L("\1\0"), L(""), 1024}};
     (void)state;
     for (uint32_t over = 0; over < 2; over++) {
         for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-            struct text t = {.bytes = malloc(1 << 16)};
+            struct text t = {.bytes = malloc(1 << 21)};
             PUT(&t, "\0asm\1\0\0\0");
             put(&t, cases[i].before, cases[i].before_len);
             size_t section = t.len;

@@ -1,6 +1,7 @@
 /* link: --wrap=dsdn_store_sync --wrap=dsdn_store_position --wrap=dsdn_store_read --wrap=dsdn_follow_blob
  * --wrap=dsdn_follow_sync --wrap=dsdn_shelf_put --wrap=dsdn_shelf_settled --wrap=dsdn_signer_vouch
- * --wrap=dsdn_signer_settled --wrap=dsdn_buffer_add --wrap=dsdn_approve --wrap=dsdn_sequencer_certified */
+ * --wrap=dsdn_signer_settled --wrap=dsdn_buffer_add --wrap=dsdn_approve --wrap=dsdn_sequencer_certified
+ * --wrap=dsdn_store_info --wrap=dsdn_follow_signers */
 /* One witness: what it signs on this side of each bound and not on the other, what it does not take on trust
  * when it has to judge without the primary, and that it promises nothing where anything failed. */
 #include "tests/support/fail_call.h"
@@ -9,9 +10,17 @@
 FAILS(dsdn_store_sync, (struct dsdn_store * a, ERROR), (a, why))
 FAILS(dsdn_store_position, (struct dsdn_store * a, uint64_t b, struct dsdn_position *c, ERROR),
       (a, b, c, why))
-FAILS(dsdn_store_read,
-      (struct dsdn_store * a, uint64_t b, struct dsdn_buffer *c, struct dsdn_record *d, ERROR),
-      (a, b, c, d, why))
+
+static struct dsdn_record stored; /* batch 1, as a restart may leave it: in the log, and not applied */
+
+INSTEAD(int, dsdn_store_read,
+        (struct dsdn_store * a, uint64_t b, struct dsdn_buffer *c, struct dsdn_record *d, ERROR))
+{
+    if (stored.len && b == 1) return *d = stored, DSDN_OK;
+    int rc = call_fails("dsdn_store_read", why);
+    return rc ? rc : __real_dsdn_store_read(a, b, c, d, why);
+}
+
 FAILS(dsdn_follow_blob,
       (struct dsdn_follow * a, const struct dsdn_place *b, const uint8_t *c, size_t d, enum dsdn_verdict *e,
        ERROR),
@@ -521,6 +530,72 @@ static void a_takeover_waits_again_after_a_new_batch(void **state)
     assert_int_equal(takeover(), SIGNED);
 }
 
+static void only_a_certified_successor_in_the_log_prevents_a_takeover(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++, end(state), begin(state)) {
+        block(READ + TIMEOUT_MS / BLOCK_MS);
+        const int parent = i == 1 ? child(GENESIS, .origin = START + 1, .pool = 2) : tip;
+        const int next = child(parent, .origin = READ);
+        stored = (struct dsdn_record){.batch = net.nodes[next].bytes,
+                                      .len = (uint32_t)net.nodes[next].len,
+                                      .certificate = {net.genesis.hash, i == 2 ? 0 : 32}};
+        int got = takeover();
+        stored.len = 0;
+        assert_int_equal(got, i ? SIGNED : REFUSED);
+    }
+}
+
+static void an_applied_takeover_is_signed_again_without_an_agreement(void **state)
+{
+    (void)state;
+    block(READ + TIMEOUT_MS / BLOCK_MS);
+    const int over = net_takeover(&net, tip);
+    assert_true(sign(over) == SIGNED && keep(over) == KEPT);
+    m.no_heir = true;
+    assert_int_equal(sign(over), SIGNED);
+}
+
+static bool trimmed, no_quorum;
+
+INSTEAD(void, dsdn_store_info, (const struct dsdn_store *store, struct dsdn_store_info *info))
+{
+    __real_dsdn_store_info(store, info);
+    info->first_sequence += trimmed;
+}
+
+INSTEAD(bool, dsdn_follow_signers,
+        (struct dsdn_follow * f, enum dsdn_signer_set_kind kind, uint32_t *id, struct dsdn_signer_set *set))
+{
+    return __real_dsdn_follow_signers(f, kind, id, set) && !no_quorum;
+}
+
+static void a_trimmed_batch_is_neither_served_nor_signed(void **state)
+{
+    (void)state;
+    trimmed = true;
+    assert_true(ask(DSDN_ASK_READ, 0, NULL, 0) == DSDN_ANSWER_BATCHES && !said.body.len);
+    assert_int_equal(sign(tip), REFUSED);
+    trimmed = false;
+}
+
+static void an_approval_needs_a_quorum_set(void **state)
+{
+    (void)state;
+    no_quorum = true;
+    assert_int_equal(ask(DSDN_ASK_APPROVE, 0, net.genesis.hash, 32), REFUSED);
+    no_quorum = false;
+    assert_non_null(strstr(stats_of().refusal.message, "no quorum set"));
+}
+
+static void one_answer_may_exceed_the_read_budget(void **state)
+{
+    (void)state;
+    m.read_most = 1;
+    another_key(m.key);
+    assert_int_equal(reads_until_it_waits(), 1);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -538,6 +613,11 @@ int main(void)
                                        CASE(the_past_of_others),
                                        cmocka_unit_test(every_failure),
                                        CASE(a_stored_answer_ends_the_report_of_a_full_disk),
-                                       CASE(a_takeover_waits_again_after_a_new_batch)};
+                                       CASE(a_takeover_waits_again_after_a_new_batch),
+                                       CASE(only_a_certified_successor_in_the_log_prevents_a_takeover),
+                                       CASE(an_applied_takeover_is_signed_again_without_an_agreement),
+                                       CASE(a_trimmed_batch_is_neither_served_nor_signed),
+                                       CASE(an_approval_needs_a_quorum_set),
+                                       CASE(one_answer_may_exceed_the_read_budget)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
