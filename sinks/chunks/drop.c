@@ -137,8 +137,9 @@ static bool is_due(uint64_t since_ms, uint64_t time_ms)
     return since_ms <= time_ms && time_ms - since_ms >= DSDN_CHUNKS_TRASH_MS;
 }
 
-/* The size of an entry's file, or 0 if the entry is stale.  If its row is damaged, the file system is asked.
- */
+#define STALE UINT64_MAX
+
+/* The size of an entry's file, or STALE.  If its row is damaged, the file system is asked. */
 static int entry_size(struct dsdn_chunks *s, enum kept_kind kind, const struct kept_entry *entry,
                       const char *path, uint64_t *size, struct dsdn_error *error)
 {
@@ -146,7 +147,7 @@ static int entry_size(struct dsdn_chunks *s, enum kept_kind kind, const struct k
     struct kept_row row;
     struct stat file;
     int rc = dsdn_kept_get(s->kept, kind, entry->chunk, &row, &why);
-    *size = !rc && row.time_ms == entry->time_ms ? row.size : 0;
+    *size = !rc && row.time_ms == entry->time_ms ? row.size : STALE;
     if (rc == DSDN_E_CHECKSUM && stat(path, &file) == 0) *size = (uint64_t)file.st_size;
     if (!rc || rc == DSDN_E_CHECKSUM || rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (error) *error = why;
@@ -162,7 +163,7 @@ static int expire_entry(struct dsdn_chunks *s, enum kept_kind kind, const struct
     struct name path = dsdn_chunks_file(s, kind, entry->chunk, entry->time_ms);
     int rc = entry_size(s, kind, entry, path.text, &size, error);
     if (rc) return rc;
-    if (!size) {
+    if (size == STALE) {
         change.op = KEPT_FORGET;
         change.time_ms = entry->time_ms;
     } else {

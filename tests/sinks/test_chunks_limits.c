@@ -375,6 +375,18 @@ static void a_damaged_row_is_made_again_from_the_file(void **state)
     }
 }
 
+static void an_emptied_file_with_a_damaged_row_expires(void **state)
+{
+    (void)state;
+    damage = (struct damage){.table = FILES_TABLE, .flip = 1};
+    must(store(w.s, &small, NOW, test_error()));
+    write_zeros(chunk_path(&w, &small, "objects"), 0);
+    assert_int_equal(place_of(w.s, &small), DSDN_CHUNK_ABSENT);
+    assert_int_equal(scratch_count(sub(&w.dir, "bad").text), 1);
+    must(dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS, NULL, test_error()));
+    assert_int_equal(scratch_count(sub(&w.dir, "bad").text), 0);
+}
+
 static void a_damaged_file_with_a_damaged_row_is_lost(void **state)
 {
     (void)state;
@@ -787,6 +799,7 @@ int main(void)
         TEST(recovery_skips_what_it_cannot_read_and_returns_to_it),
         TEST(recovery_skips_what_it_cannot_move_and_returns_to_it),
         TEST(a_damaged_row_is_made_again_from_the_file),
+        TEST(an_emptied_file_with_a_damaged_row_expires),
         TEST(a_damaged_file_with_a_damaged_row_is_lost),
         TEST(an_index_that_cannot_be_trusted_is_rebuilt),
         TEST(errors_of_the_index_keep_their_meaning),
