@@ -2,6 +2,7 @@
 #include "tests/support/view_files.h"
 #include "tests/support/scratch.h"
 
+#include "views/market/market.h"
 #include "views/explorer/explorer.h"
 
 #define EIGHT_MORE       "{},{},{},{},{},{},{},{},"
@@ -455,6 +456,73 @@ static void the_ranking_of_accounts_ends_at_10000(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void the_book_ends_at_20000_entries(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 19999; i++) PUT(quote, .quote = BE32(i), .rank = i);
+    PUT(quote, .quote = ID('A'), .owner = ID('P'), .rank = 19999);
+    json_has(get("book", "#P", NULL), "{'list':[{'id':'#A'}],'next':null,'complete':'ABSENT'}");
+    PUT(quote, .quote = ID('B'), .owner = ID('P'), .rank = 20000);
+    json_has(get("book", "#P", NULL), "{'list':[{'id':'#A'}],'next':null,'complete':false}");
+    json_has(get("book", NULL, "19974"), "{'next':19999,'complete':'ABSENT'}");
+    json_has(get("book", NULL, "19999"), "{'list':[{'id':'#A'}],'next':null,'complete':false}");
+    succeeds(report_market_list(report(), MARKET_BOOK, KEY_OF('P'), NULL));
+    writes("{'list':[{'id':'#A'},{'id':'#B'}]}");
+}
+
+static void rewards_end_with_the_last_share(void **state)
+{
+    (void)state;
+    setting("validator_epoch_ms", 2000);
+    for (uint64_t epoch = 0; epoch < 4; epoch++) {
+        PUT(delegation_pool, .validator = ID('V'), .bonded = 100 + 6 * epoch, .bonded_shares = 10);
+        if (epoch == 0)
+            PUT(delegation, .delegator = ID('D'), .validator = ID('V'), .shares = 5, .deposited = 50);
+        if (epoch == 1)
+            PUT(delegation, .delegator = ID('D'), .validator = ID('V'), .deposited = 50, .withdrawn = 53);
+        if (epoch == 2)
+            PUT(delegation, .delegator = ID('E'), .validator = ID('V'), .deposited = 50, .withdrawn = 45);
+        apply_at(2 * (int)epoch + 1);
+    }
+    json_has(get("delegator_rewards", "#D", NULL),
+             "{'list':[{'epoch_ms':1800000002000,'reward':'3'},{'reward':'0'}]}");
+    json_has(get("delegator_rewards", "#D", "0"), "{'list':[]}");
+    json_has(get("delegator_rewards", "#E", NULL), "{'list':[{'reward':'-5'}]}");
+}
+
+static void committees_and_fallbacks_have_pages(void **state)
+{
+    (void)state;
+    for (uint8_t i = 1; i <= 26; i++) {
+        struct dsdn_row_fallback row;
+        memset(&row, 0, sizeof row);
+        *(uint8_t *)&row = i;
+        rig_put(dsdn_TABLE_fallback, &row);
+        PUT_SYS(committee, .epoch = BE64(i));
+    }
+    dsdn_sys_committee_erase(rig.s, PUT_SYS(committee, .epoch = BE64(27)));
+    json_has(get("fallback", NULL, NULL), "{'next':25}");
+    json_has(get("committee", NULL, NULL), "{'next':25}");
+    json_has(get("committee", NULL, "25"), "{'list':[{}],'next':null}");
+}
+
+static void a_search_skips_what_is_malformed_or_gone(void **state)
+{
+    (void)state;
+    char text[80];
+    rig_node('K', 'O');
+    PUT(object, .object = ID('F'), .root = "DSDNPACK", .chunk_count = 900, .declared_cnt = 2);
+    apply_at(1);
+    json_has(get("files", NULL, NULL), "{'list':[{'bucket':true,'chunks':2}]}");
+    json_has(get("search", "@K/60", NULL), "{'results':[{'id':'#K'}]}");
+    json_has(get("search", "@K/20b", NULL), "{'results':[]}");
+    json_has(get("search", "dsdn1", NULL), "{'results':[]}");
+    (void)snprintf(text, sizeof text, "%063dx", 0);
+    text_has(get("batch", text, NULL), "id must be");
+    text_has(get("transaction", text, NULL), "id must be");
+    text_has(get("transaction", "x.0", NULL), "id must be");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +548,10 @@ int main(void)
         TEST(a_market_page_looks_at_20000_rows),
         TEST(the_ranking_of_accounts_ends_at_10000),
         TEST(the_market_is_not_searched_while_it_is_for_listed_accounts),
+        TEST(the_book_ends_at_20000_entries),
+        TEST(rewards_end_with_the_last_share),
+        TEST(committees_and_fallbacks_have_pages),
+        TEST(a_search_skips_what_is_malformed_or_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

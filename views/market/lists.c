@@ -263,6 +263,7 @@ struct page {
     uint64_t position;
     uint32_t cnt;
     bool more;
+    bool cut; /* rows follow that no page lists */
 };
 
 /* False: the page has ended before this row. */
@@ -293,7 +294,10 @@ static int in_book_order(struct page *p, struct dsdn_error *error)
     struct dsdn_walk w;
     if (p->q->cursor >= ROWS_OF_PAGE) return dsdn_fail(error, DSDN_E_USAGE, "only the first %d entries are listed; `dsdn market book` has all", ROWS_OF_PAGE);
     dsdn_walk_begin(&w, &p->q->state->tables[dsdn_TABLE_quote], 0, (const uint8_t *)"", 0);
-    for (uint32_t row, i = 0; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW && (i++ < p->q->cursor || offer_row(p, row));) {}
+    for (uint32_t row, i = 0; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; i++) {
+        p->cut = p->q->page && i == ROWS_OF_PAGE; /* every page walks from the first row */
+        if (p->cut || (i >= p->q->cursor && !offer_row(p, row))) break;
+    }
     return DSDN_OK;
 }
 
@@ -334,5 +338,6 @@ int market_put_list(struct dsdn_text *t, const struct market_query *query, struc
         dsdn_text_member_u64(t, "next", p.position);
     else if (query->page)
         put_null(t, "next");
+    if (p.cut) put_flag(t, "complete", false);
     return rc;
 }
