@@ -20,20 +20,20 @@ static uint32_t node_of(const struct dsdn_state *s, const struct shown *e)
     return node != DSDN_NO_ROW ? node : dsdn_node_find(s, e->seen.author);
 }
 
-int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t, struct dsdn_error *error)
+void behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t)
 {
     const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(r->engine);
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     struct shown e;
-    int rc = DSDN_OK;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
     dsdn_text_key(t, "refused");
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "count", p->refused);
     dsdn_text_key(t, "list");
     dsdn_text_open(t, '[');
-    for (uint64_t i = 0; !rc && i < REFUSED_MAX && i < p->refused; i++) {
+    for (uint64_t i = 0; i < REFUSED_MAX && i < p->refused; i++) {
         const struct refused *one = history_refused(r->history, p->refused - 1 - i);
-        if (reader_look(r, one->sequence, error))
+        if (reader_look(r, one->sequence, &ignored))
             break; /* a stream does not go back: the count is what is left */
         event_show(&e, catalogue, &r->looked, one->op, r->looked_first);
         dsdn_text_open(t, '{');
@@ -45,7 +45,6 @@ int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t,
     }
     dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
-    return rc;
 }
 
 /* ---- a search ---- */

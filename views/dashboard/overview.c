@@ -315,7 +315,7 @@ int answer_state(struct reader *r, struct question *q, struct dsdn_error *error)
         put_healing(t, h, s, number);
         put_nodes(t, h, s, number);
         put_zones(t, h, s, number);
-        rc = behind_refused(r, p, t, error);
+        behind_refused(r, p, t);
         dsdn_text_close(t, '}');
     }
     free(all.files);

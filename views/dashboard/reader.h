@@ -116,7 +116,7 @@ int answer_course(struct reader *r, struct question *q, struct dsdn_error *error
 /* behind.c: events, and `refused`: the newest ones that were refused up to a point, as a member of an open
  * object. */
 int answer_events(struct reader *r, struct question *q, struct dsdn_error *error);
-int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t, struct dsdn_error *error);
+void behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t);
 /* income.c, payments.c */
 int answer_money(struct reader *r, struct question *q, struct dsdn_error *error);
 int answer_receipts(struct reader *r, struct question *q, struct dsdn_error *error);

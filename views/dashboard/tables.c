@@ -144,7 +144,7 @@ int answer_tables(struct reader *r, struct question *q, struct dsdn_error *error
     }
     dsdn_text_close(t, ']');
     int rc = put_rows(r, q, error);
-    if (!rc) rc = behind_refused(r, p, t, error);
+    if (!rc) behind_refused(r, p, t);
     dsdn_text_close(t, '}');
     return rc;
 }
