@@ -86,20 +86,25 @@ static void blocks_are_checked_against_their_cids(void **state)
         const char *cid, *block;
         int rc;
         const char *message;
-    } cases[] = {{"1220" SHA256_EMPTY, "", 0, ""},
-                 {"1220" SHA256_EMPTY, "a", DSDN_E_CHECKSUM, "block Qmdf"},
-                 {"01551220e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b854", "", DSDN_E_CHECKSUM, ""},
-                 {"0155a0e40220" BLAKE2B_EMPTY, "", 0, ""},
-                 {"0155a0e40220" BLAKE2B_EMPTY, "a", DSDN_E_CHECKSUM, ""},
-                 {"01550000", "", 0, ""},
-                 {"015500026162", "ab", 0, ""},
-                 {"015500026162", "a", DSDN_E_CHECKSUM, ""},
-                 {"015500026162", "ac", DSDN_E_CHECKSUM, ""},
-                 {"01551202e3b0", "", DSDN_E_FORMAT, "uses sha2-256 with a digest of 2 bytes"},
-                 {"01551e20" SHA256_EMPTY, "", DSDN_E_FORMAT, "uses blake3 "},
-                 {"0155c0e40200", "", DSDN_E_FORMAT, "uses blake2b-512 "},
-                 {"0155e0e40220" SHA256_EMPTY, "", DSDN_E_FORMAT, "uses blake2s-256 "},
-                 {"0155d60100", "", DSDN_E_FORMAT, "uses multihash 0xd6 "}};
+    } cases[] = {
+        {"1220" SHA256_EMPTY, "", 0, ""},
+        {"1220" SHA256_EMPTY, "a", DSDN_E_CHECKSUM, "block Qmdf"},
+        {"01551220e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b854", "", DSDN_E_CHECKSUM, ""},
+        {"0155a0e40220" BLAKE2B_EMPTY, "", 0, ""},
+        {"0155a0e40220" BLAKE2B_EMPTY, "a", DSDN_E_CHECKSUM, ""},
+        {"01550000", "", 0, ""},
+        {"015500026162", "ab", 0, ""},
+        {"015500026162", "a", DSDN_E_CHECKSUM, ""},
+        {"0155000161", "ab", DSDN_E_CHECKSUM, ""},
+        {"01551800", "", DSDN_E_FORMAT, "uses multihash 0x18 "},
+        {"015580e40200", "", DSDN_E_FORMAT, "uses multihash 0xb200 "},
+        {"0155e1e40200", "", DSDN_E_FORMAT, "uses multihash 0xb261 "},
+        {"015500026162", "ac", DSDN_E_CHECKSUM, ""},
+        {"01551202e3b0", "", DSDN_E_FORMAT, "uses sha2-256 with a digest of 2 bytes"},
+        {"01551e20" SHA256_EMPTY, "", DSDN_E_FORMAT, "uses blake3 "},
+        {"0155c0e40200", "", DSDN_E_FORMAT, "uses blake2b-512 "},
+        {"0155e0e40220" SHA256_EMPTY, "", DSDN_E_FORMAT, "uses blake2s-256 "},
+        {"0155d60100", "", DSDN_E_FORMAT, "uses multihash 0xd6 "}};
     struct cid cid;
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
@@ -150,10 +155,19 @@ static void files_are_read_in_pieces_of_any_size(void **state)
         const char *hex;
         unsigned roots, blocks;
     } cases[] = {{HEADER, 1, 0},
-                 {HEADER BLOCK "24" "01551220" SHA256_EMPTY BLOCK, 1, 3},
-                 {"23" "a2" VERSION "01" ROOTS "82" LINK LINK BLOCK, 2, 1},
-                 {"11" "a2" ROOTS "f6" VERSION "01" BLOCK, 0, 1},
-                 {"14" "a2" ROOTS "9800" VERSION "190001", 0, 0},
+                 {HEADER BLOCK "24"
+                               "01551220" SHA256_EMPTY BLOCK,
+                  1, 3},
+                 {"23"
+                  "a2" VERSION "01" ROOTS "82" LINK LINK BLOCK,
+                  2, 1},
+                 {"11"
+                  "a2" ROOTS "f6" VERSION "01" BLOCK,
+                  0, 1},
+                 {"19a2" ROOTS "80" VERSION "1b0000000000000001", 0, 0},
+                 {"14"
+                  "a2" ROOTS "9800" VERSION "190001",
+                  0, 0},
                  {V2("3300000000000000", "2200000000000000") HEADER BLOCK "ffff", 1, 1},
                  {V2("3500000000000000", "2900000000000000") "ffff" HEADER BLOCK BLOCK BLOCK, 1, 2}};
     (void)state;
@@ -172,22 +186,79 @@ static void each_fault_has_its_code_and_place(void **state)
         uint64_t offset;
     } cases[] = {{"", DSDN_E_TRUNCATED, 0},
                  {"00", DSDN_E_MALFORMED, 0},
-                 {"0a" "a1" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"0a" "a1" VERSION "03", DSDN_E_FORMAT, 0},
-                 {"08" "a1" ROOTS "80", DSDN_E_FORMAT, 0},
-                 {"11" "82" ROOTS "80" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"12" "a2" ROOTS "80" VERSION "01" "00", DSDN_E_FORMAT, 0},
-                 {"1a" "a3" ROOTS "80" VERSION "01" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"10" "a2" "64726f6f74" "80" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"12" "a2" ROOTS "80" VERSION "1901", DSDN_E_FORMAT, 0},
-                 {"21" "a2" ROOTS "80" VERSION "1c00000000000000000000000000000001", DSDN_E_FORMAT, 0},
-                 {"1a" "a2" ROOTS "81" "d82b46" "00" "0155000161" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"1a" "a2" ROOTS "81" "d82a46" "01" "0155000161" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"1a" "a2" ROOTS "81" "d82a46" "00" "0155000061" VERSION "01", DSDN_E_FORMAT, 0},
-                 {"1a" "a2" ROOTS "81" "d82a57" "00" "0155000161" VERSION "01", DSDN_E_FORMAT, 0},
-                 {HEADER "06" "0155000161", DSDN_E_TRUNCATED, 33},
-                 {HEADER "8600" "0155000161" "61", DSDN_E_MALFORMED, 27},
-                 {HEADER BLOCK "04" "02550000", DSDN_E_MALFORMED, 34},
+                 {"0a"
+                  "a1" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"0a"
+                  "a1" VERSION "03",
+                  DSDN_E_FORMAT, 0},
+                 {"08"
+                  "a1" ROOTS "80",
+                  DSDN_E_FORMAT, 0},
+                 {"11"
+                  "82" ROOTS "80" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"12"
+                  "a2" ROOTS "80" VERSION "01"
+                  "00",
+                  DSDN_E_FORMAT, 0},
+                 {"1a"
+                  "a3" ROOTS "80" VERSION "01" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"10"
+                  "a2"
+                  "64726f6f74"
+                  "80" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"12"
+                  "a2" ROOTS "80" VERSION "1901",
+                  DSDN_E_FORMAT, 0},
+                 {"21"
+                  "a2" ROOTS "80" VERSION "1c00000000000000000000000000000001",
+                  DSDN_E_FORMAT, 0},
+                 {"1a"
+                  "a2" ROOTS "81"
+                  "d82b46"
+                  "00"
+                  "0155000161" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"1a"
+                  "a2" ROOTS "81"
+                  "d82a46"
+                  "01"
+                  "0155000161" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"1a"
+                  "a2" ROOTS "81"
+                  "d82a46"
+                  "00"
+                  "0155000061" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"1a"
+                  "a2" ROOTS "81"
+                  "d82a57"
+                  "00"
+                  "0155000161" VERSION "01",
+                  DSDN_E_FORMAT, 0},
+                 {"01a1", DSDN_E_FORMAT, 0},
+                 {"10a2" VERSION "01" ROOTS, DSDN_E_FORMAT, 0},
+                 {"11a2" ROOTS "a0" VERSION "01", DSDN_E_FORMAT, 0},
+                 {"11a265726f6f747480" VERSION "01", DSDN_E_FORMAT, 0},
+                 {"18a2" ROOTS "8146000155000161" VERSION "01", DSDN_E_FORMAT, 0},
+                 {"14a2" VERSION "01" ROOTS "81d82a40", DSDN_E_FORMAT, 0},
+                 {"1aa2" ROOTS "81d82a46000255000161" VERSION "01", DSDN_E_FORMAT, 0},
+                 {HEADER "808080808080808080", DSDN_E_MALFORMED, 27},
+                 {V2("3300000000000000", "ccffffffffffffff"), DSDN_E_TRUNCATED, 51},
+                 {HEADER "06"
+                         "0155000161",
+                  DSDN_E_TRUNCATED, 33},
+                 {HEADER "8600"
+                         "0155000161"
+                         "61",
+                  DSDN_E_MALFORMED, 27},
+                 {HEADER BLOCK "04"
+                               "02550000",
+                  DSDN_E_MALFORMED, 34},
                  {HEADER "80808004", DSDN_E_TRUNCATED, 31},
                  {HEADER "81808004", DSDN_E_TOO_LARGE, 27},
                  {V2("3200000000000000", "2200000000000000") HEADER BLOCK, DSDN_E_MALFORMED, 11},

@@ -59,6 +59,7 @@ static void one_wrong_member_refuses_a_manifest(void **state)
     } cases[] = {
         {NULL, V2 CONFIG},
         {"application/vnd.oci.image.manifest.v1", V2 CONFIG},
+        {"application/vnd.oci.image.manifest.v2+json", V2 CONFIG},
         {IMAGE "l", V2 CONFIG},
         {IMAGE, "\"schemaVersion\":1" CONFIG},
         {IMAGE, "\"schemaVersion\":3" CONFIG},
@@ -159,6 +160,14 @@ static void only_the_whole_secret_logs_in(void **state)
     }
 }
 
+static void a_saved_hash_must_be_hexadecimal(void **state)
+{
+    (void)state;
+    struct oci_hasher hasher;
+    assert_true(oci_hasher_load(&hasher, HEX63 "0", 64));
+    assert_false(oci_hasher_load(&hasher, HEX63 "x", 64) || oci_hasher_load(&hasher, NULL, 64));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +178,7 @@ int main(void)
         cmocka_unit_test(a_digest_has_one_spelling),
         cmocka_unit_test(a_path_may_have_the_longest_name),
         cmocka_unit_test(only_the_whole_secret_logs_in),
+        cmocka_unit_test(a_saved_hash_must_be_hexadecimal),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     oci_manifest_free(&manifest);

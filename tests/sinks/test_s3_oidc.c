@@ -1,4 +1,4 @@
-/* Tokens of an OpenID Connect issuer, and the roles that they map to.  tests/e2e/test_s3_gateway.sh has RS256 and ES256 signatures. */
+/* Tokens of an OpenID Connect issuer, and the roles that they map to. */
 #include "tests/support/scratch.h"
 
 #include "sinks/s3/jwt.h"
@@ -78,6 +78,7 @@ static void headers_and_claims_are_checked(void **state)
                  {DSDN_E_MALFORMED, HEADER, CLAIMS "'exp':2000000100,'sub':'budi'}"},
                  {DSDN_E_MALFORMED, HEADER, "{'iss':'https://issuer.test','exp':2000000100}"},
                  {DSDN_E_SIGNATURE, HEADER, "{'iss':'https://issuer.test/','sub':'ana','exp':2000000100}"},
+                 {DSDN_E_MALFORMED, HEADER, "{'iss':'https://issuer.test','sub':'','exp':2000000100}"},
                  {DSDN_E_SIGNATURE, HEADER, "[]"},
                  {DSDN_E_SIGNATURE, "{'alg':'none','kid':'one'}", VALID},
                  {DSDN_E_SIGNATURE, "{'alg':'HS256','kid':'one'}", VALID},
@@ -136,21 +137,29 @@ static void weak_and_foreign_keys_are_skipped(void **state)
 
 static void a_role_must_select_users(void **state)
 {
-    static const char *const cases[][2] = {{ROLE "'write':true}]", "must select users"},
-                                           {ROLE "'claims':{}}]", "must select users"},
-                                           {ROLE "'claims':{'aud':'a','iss':'i','admin':true}}]", "must select users"},
-                                           {ROLE "'claims':{'sub':[]}}]", "is empty"},
-                                           {ROLE "'claims':{'sub':''}}]", "not empty"},
-                                           {ROLE "'claims':{'sub':'s'},'prefixes':'p/'}]", "its members are"},
-                                           {ROLE "'claims':{'sub':'s'},'prefix':['p/']}]", "must be a string"},
-                                           {ROLE "'claims':{'sub':'s'},'prefix':'home/${sub}'}]", "a slash follows"},
-                                           {ROLE "'claims':{'sub':'s'},'write':'no'}]", "true or false"},
-                                           {ROLE "'claims':{'sub':'s'},'max_seconds':43201}]", "900 to 43200"},
-                                           {"[{'name':'r','buckets':'*','claims':{'sub':'s'}}]", "client ID"},
-                                           {"[{'name':'r','audience':'a','claims':{'sub':'s'}}]", "bucket names"},
-                                           {"[{'name':'r','audience':'a','buckets':['one,two'],'claims':{'sub':'s'}}]", "bucket names"},
-                                           {"[7]", "role 1: \"name\""},
-                                           {"{}", "array"}};
+    static const char *const cases[][2] = {
+        {ROLE "'write':true}]", "must select users"},
+        {ROLE "'claims':{}}]", "must select users"},
+        {ROLE "'claims':{'aud':'a','iss':'i','admin':true}}]", "must select users"},
+        {ROLE "'claims':{'sub':[]}}]", "is empty"},
+        {ROLE "'claims':{'sub':''}}]", "not empty"},
+        {ROLE "'claims':{'sub':'s'},'prefixes':'p/'}]", "its members are"},
+        {ROLE "'claims':{'sub':'s'},'prefix':['p/']}]", "must be a string"},
+        {ROLE "'claims':{'sub':'s'},'prefix':'home/${sub}'}]", "a slash follows"},
+        {ROLE "'claims':{'sub':'s'},'write':'no'}]", "true or false"},
+        {ROLE "'claims':{'sub':'s'},'max_seconds':43201}]", "900 to 43200"},
+        {"[{'name':'r','buckets':'*','claims':{'sub':'s'}}]", "client ID"},
+        {"[{'name':'r','audience':'a','claims':{'sub':'s'}}]", "bucket names"},
+        {"[{'name':'r','audience':'a','buckets':['one,two'],'claims':{'sub':'s'}}]", "bucket names"},
+        {ROLE "'claims':{'sub':'s'},'prefix':'${sub/'}]", "a slash follows"},
+        {ROLE "'claims':{'sub':'s'},'prefix':'${}/'}]", "a slash follows"},
+        {ROLE "'claims':{'sub':['s',1.5]}}]", "integers"},
+        {"[{'name':'r','audience':'a','buckets':[7]}]", "bucket names"},
+        {"[{'name':'r','audience':'a','buckets':['*','one']}]", "bucket names"},
+        {"[{'name':''}]", "1 to 64"},
+        {"[{'name':'a/b'}]", "1 to 64"},
+        {"[7]", "role 1: \"name\""},
+        {"{}", "array"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct s3_roles roles = {.document.root = NULL};
@@ -170,6 +179,12 @@ static void claims_map_to_a_scope(void **state)
         {NULL, "{'aud':'a','sub':'ana','groups':'staffer'}", ""},
         {NULL, "{'aud':'a','sub':'ana/x','groups':'staff'}", ""},
         {NULL, "{'aud':'a','sub':'..','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','sub':'.','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','sub':'','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','groups':'staff'}", ""},
+        {NULL, "{'aud':'top','sub':'.dsdm','groups':'staff'}", "top one .dsdm/ 0 3600"},
+        {NULL, "{'aud':'a','email':'b@x','email_verified':'true','mfa':true}", "audit *  0 3600"},
+        {NULL, "{'aud':'a','email':'b@x','email_verified':'false','mfa':true}", ""},
         {NULL, "{'aud':'a','sub':'ana'}", ""},
         {NULL, "{'aud':'top','sub':'.ana','groups':'staff'}", "top one .ana/ 0 3600"},
         {NULL, "{'aud':'top','sub':'.dsdn','groups':'staff'}", ""},
@@ -199,12 +214,119 @@ static void claims_map_to_a_scope(void **state)
     s3_roles_free(&roles);
 }
 
+/* Keys, and their signatures of VALID, from Node.js.  SHORT_X lacks the leading zero byte. */
+#define RSA_N                                                                                                \
+    "ohFNCOzO8my2xJpwY9Dn_h25ygk-QWqMj1gxSHDs4crAczGE53jx0knHDHo_x6D36mryjVYBGFZk9yII_-hEXXQdxs--obC1"       \
+    "Qum4hP4AcB_Ld7PVRQbgrRPEhqdtclLtUwP7B29VKxFzMpV-S_5vRKJfpOMBTQG9zaIDyH36r73_3peOuuvBDIKLHs5nLiUf"       \
+    "FkHz-_1skkT9NK18JJbR-RvLFfLnYKYLXln0AyYgeHc9m5bCfsdLJ9dwYd3pfAR3iy73MuSY3DeVDX31l0X_jHBW-dCRIXs_"       \
+    "CAtU5WCHS2PUZI16TxAehYTcgLgeCRNyB9DCq4gKKqkwxDqMlauDUw"
+#define RS256                                                                                                \
+    "Ly5ia4K-IZvEx7PFzDSN9CcefLpZDNtaxvpEx6Uet0M1sfAIKXqm8hPFsaKh9Z2aMW3iJoCLR4xz8fQbdZjaiZPsI0-W0Gab"       \
+    "GbzDTSru8TaTh3J0V4vu9f8kNvVwlndTkRVIhRdOj4ROZmIJGiwbuS5i_QnvdmR7K8mxG_xbqGSYVjVYpsp12U7C7Nnr6pO4"       \
+    "HsLOwfIAOlqAK4ajYy8EmS4HuncgpSW60B7b6IeNdhJ_n-ahhCWVORbaBMLTAoCcLnZ7LclKYecqvZwRfjYpQUGUV329p0Yr"       \
+    "7o9G5XQ7TikSXkRgnzTE2iQ2ghUeWG0DHTXd_nag58iU7-BIzNZTcw"
+#define P256_X     "AKHOqtg48yXeh9VpJ3PCtLfWcxT4qFDqxB5eBrn-Rvk"
+#define SHORT_X    "oc6q2DjzJd6H1Wknc8K0t9ZzFPioUOrEHl4Guf5G-Q"
+#define P256_Y     "bKb_YKSXyHtWQE95ufGCY7Z3mTYYbulrysMyOQx6FVQ"
+#define ES256      "zsq77o93nWRD5D0cS1ZkvvUYx4aq8ZILIw7zNK4OJPsoVABUJ8i2yozlm9NZU8v6Asz8XpDrJVzJ2w1mDw3eGQ"
+#define P256(x, y) "'kty':'EC','crv':'P-256','x':'" x "','y':'" y "'"
+#define RSA(e)     "'kty':'RSA','n':'" RSA_N "','e':'" e "'"
+
+static void rsa_and_p256_keys_verify_their_signatures(void **state)
+{
+    (void)state;
+    static const struct {
+        int rc;
+        const char *algorithm, *key, *signature;
+    } cases[] = {
+        {0, "RS256", RSA("AQAB") ",'alg':'RS256','use':'sig'", RS256},
+        {0, "RS256", RSA("AAAAAAABAAE="), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", RSA("AAAAAAAAAQAB"), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", RSA("AQAC"), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", RSA("AQAB!"), RS256},
+        {DSDN_E_NOT_FOUND, "RS256", "'kty':'RSA','e':'AQAB'", RS256},
+        {0, "ES256", P256(P256_X, P256_Y), ES256},
+        {0, "ES256", P256(SHORT_X, P256_Y), ES256},
+        {DSDN_E_SIGNATURE, "ES256", P256(P256_X, P256_Y), ES256 "A"},
+        {DSDN_E_SIGNATURE, "ES256", P256(P256_X, P256_Y), P256_Y SHORT_X "A"},
+        {DSDN_E_SIGNATURE, "ES256", P256(P256_X, P256_Y), "AAAA"},
+        {DSDN_E_NOT_FOUND, "ES256", P256(P256_Y, P256_Y), ES256},
+        {DSDN_E_NOT_FOUND, "ES256", P256("AAAA" P256_X, P256_Y), ES256},
+        {DSDN_E_NOT_FOUND, "ES256", P256(P256_X, RSA_N), ES256},
+        {DSDN_E_NOT_FOUND, "ES256", P256(P256_X "!", P256_Y), ES256},
+        {DSDN_E_NOT_FOUND, "ES256", P256(P256_X, P256_Y "!"), ES256},
+        {DSDN_E_NOT_FOUND, "ES256", "'kty':'EC','crv':'P-384','x':'" P256_X "','y':'" P256_Y "'", ES256},
+        {DSDN_E_NOT_FOUND, "EdDSA", "'kty':'OKP','crv':'Ed25519'", ES256},
+        {DSDN_E_SIGNATURE, "EdDSA",
+         "'kty':'OKP','crv':'Ed25519','x':'11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'", ES256},
+        {DSDN_E_NOT_FOUND, "EdDSA",
+         "'kty':'OKP','crv':'Ed25519','x':'11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURoA'", ES256},
+    };
+    char text[CAP];
+    struct jwt_keys *keys;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(text, sizeof text, "{'keys':[{%s}]}", cases[i].key);
+        assert_int_equal(jwt_keys_parse(json(text), &keys, NULL), 0);
+        (void)snprintf(text, sizeof text, "{'alg':'%s'}", cases[i].algorithm);
+        char *token = token_of(text, VALID);
+        (void)snprintf(strrchr(token, '.'), 400, ".%s", cases[i].signature);
+        if (verify(keys, token) != cases[i].rc) fail_msg("case %zu", i);
+    }
+    assert_int_equal(verify(keys_of("", public_key, 1), token_of(HEADER, VALID)), DSDN_E_NOT_FOUND);
+    assert_int_equal(verify(NULL, "e30!.e30.AA"), DSDN_E_MALFORMED);
+}
+
+static void documents_and_tokens_have_a_largest_size(void **state)
+{
+    (void)state;
+    static char text[JWT_DOCUMENT_MAX + S3_ROLES_MAX];
+    for (int over = 0; over < 2; over++) {
+        struct s3_roles roles = {.document.root = NULL};
+        struct jwt_keys *keys;
+        struct dsdn_view view = {(const uint8_t *)text,
+                                 (size_t)sprintf(text, "%*s", JWT_DOCUMENT_MAX + over, "{\"keys\":[]}")};
+        assert_int_equal(jwt_keys_parse(view, &keys, NULL), over ? DSDN_E_MALFORMED : 0);
+        view.len = (size_t)sprintf(text, "%*s", S3_ROLES_MAX + over, "[]");
+        assert_int_equal(s3_roles_parse(view, &roles, NULL), over ? DSDN_E_MALFORMED : 0);
+        s3_roles_free(&roles);
+        (void)sprintf(text, "e30.%0*d.", JWT_MAX - 5 + over, 0);
+        assert_int_equal(verify(keys, text), over ? DSDN_E_MALFORMED : DSDN_E_SIGNATURE);
+    }
+}
+
+static void the_members_of_a_role_have_a_longest_form(void **state)
+{
+    (void)state;
+    char buckets[CAP] = "'name':'r','buckets':[", text[2 * CAP];
+    const struct {
+        const char *before;
+        int max;
+        const char *after;
+    } cases[] = {{"'buckets':'*','name':", 64, ""},
+                 {"'buckets':'*','name':'r','prefix':", 1024, ""},
+                 {buckets, 23, "]"}};
+    for (int i = 0; i < 20; i++) (void)snprintf(strchr(buckets, 0), 64, "'%049d',", i);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        for (int over = 0; over < 2; over++) {
+            struct s3_roles roles = {.document.root = NULL};
+            (void)snprintf(text, sizeof text, "[{'audience':'a','claims':{'sub':'s'},%s'%0*d'%s}]",
+                           cases[i].before, cases[i].max + over, 0, cases[i].after);
+            assert_int_equal(s3_roles_parse(json(text), &roles, NULL), over ? DSDN_E_MALFORMED : 0);
+            s3_roles_free(&roles);
+        }
+}
+
 int main(void)
 {
     static const uint8_t seed[32] = {7};
-    const struct CMUnitTest tests[] = {cmocka_unit_test(headers_and_claims_are_checked), cmocka_unit_test(every_change_of_a_token_is_refused),
-                                       cmocka_unit_test(weak_and_foreign_keys_are_skipped), cmocka_unit_test(a_role_must_select_users),
-                                       cmocka_unit_test(claims_map_to_a_scope)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(headers_and_claims_are_checked),
+                                       cmocka_unit_test(every_change_of_a_token_is_refused),
+                                       cmocka_unit_test(weak_and_foreign_keys_are_skipped),
+                                       cmocka_unit_test(a_role_must_select_users),
+                                       cmocka_unit_test(claims_map_to_a_scope),
+                                       cmocka_unit_test(rsa_and_p256_keys_verify_their_signatures),
+                                       cmocka_unit_test(documents_and_tokens_have_a_largest_size),
+                                       cmocka_unit_test(the_members_of_a_role_have_a_longest_form)};
     if (sodium_init() < 0) return 1;
     crypto_sign_seed_keypair(public_key, secret_key, seed);
     return cmocka_run_group_tests(tests, NULL, NULL);

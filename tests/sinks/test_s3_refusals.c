@@ -68,6 +68,9 @@ static void bodies(void **state)
         {S3_INVALID_REQUEST, PUT CRC "x-amz-checksum-crc32c:AAAAAA=="},
         {S3_OK, PUT "x-amz-sdk-checksum-algorithm:sha256"},
         {S3_INVALID_REQUEST, PUT "x-amz-sdk-checksum-algorithm:MD4"},
+        {S3_OK, PUT "x-amz-checksum-algorithm:CRC32"},
+        {S3_INVALID_DIGEST, PUT "content-md5:1B2M2Y8AsgTpgAmY7PhCfg==!"},
+        {S3_MALFORMED_TRAILER, CHUNKED DIGITS ":value"},
         {S3_INVALID_REQUEST, PUT TRAILER},
         {S3_INVALID_REQUEST, CHUNKED "x-amz-trailer:x-amz-meta-a"},
         {S3_INVALID_REQUEST, CHUNKED TRAILER CRC},
@@ -89,6 +92,8 @@ static void bodies(void **state)
     char empty_lines[514] = "";
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) expect(cases[i].code, cases[i].text);
+    expect(S3_INVALID_ARGUMENT, text_of(PUT "x-amz-content-sha256:%063dx", 0));
+    assert_int_equal(receive(&got, CHUNKED "\n0\0\r\n", sizeof CHUNKED + 4, NOW, 1), S3_INCOMPLETE_BODY);
     memset(empty_lines, '\n', 513);
     for (int over = 0; over < 2; over++) {
         expect(over ? S3_MALFORMED_TRAILER : S3_OK, text_of(CHUNKED DIGITS "%.*s", 512 + over, empty_lines));
@@ -134,6 +139,10 @@ static void signatures(void **state)
         {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353600"},
         {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353601\nx-amz-acl:private"},
         {S3_ACCESS_DENIED, "GET /b/k?AWSAccessKeyId=a&Expires=1369353601"},
+        {S3_ACCESS_DENIED, "GET /b/k?AWSAccessKeyId=a&Signature=0"},
+        {S3_ACCESS_DENIED, "GET /b/k" V2 "1369353601x"},
+        {S3_ACCESS_DENIED, QUERY "AWS4-HMAC-SHA256&X-Amz-Date=20130524T000000Z&X-Amz-Expires=9x"},
+        {S3_SIGNATURE_MISMATCH, "GET /b/k" V2 "1369353601&x-amz-security-token="},
         {S3_INVALID_REQUEST, "GET /b" V2 "1369353601"},
         {S3_INVALID_TOKEN, "GET /b/k" V2 "1369353601&x-amz-security-token=AAAA"},
     };
@@ -218,6 +227,7 @@ static void targets(void **state)
     for (size_t i = 0; i < COUNT(ranges); i++)
         assert_int_equal(s3_copy_range(ranges[i], 9, &from, &len, &got.failure), S3_INVALID_ARGUMENT);
     assert_true(!s3_copy_range("bytes=8-8", 9, &from, &len, &got.failure) && from == 8 && len == 1);
+    assert_true(s3_content_encoding("aws-chunker, ", query) && !strcmp(query, "aws-chunker"));
     assert_true(s3_content_encoding("aws, AWS-Chunked, br", query) && !strcmp(query, "aws, br"));
 }
 
@@ -403,6 +413,165 @@ static void session_tokens_have_the_documented_form(void **state)
     assert_false(*key.secret || *key.scope.buckets);
 }
 
+#define SCOPE "/20130524/r/s3/aws4_request"
+
+static void a_credential_has_limits(void **state)
+{
+    (void)state;
+#define WITH(credential) V4 "Credential=" credential ",SignedHeaders=host,Signature=0\n" DATE
+    expect(S3_AUTHORIZATION_HEADER_MALFORMED, WITH("id"));
+    expect(S3_AUTHORIZATION_HEADER_MALFORMED, WITH("id/201305240/s3/aws4_request"));
+    expect(S3_AUTHORIZATION_HEADER_MALFORMED, text_of(WITH("id/20130524/%0500d/s3/aws4_request"), 0));
+    expect(S3_INVALID_ACCESS_KEY, text_of(WITH("%0129d" SCOPE), 0));
+    expect(S3_INVALID_ACCESS_KEY, text_of(WITH("%0999d" SCOPE), 0));
+}
+
+static void a_presigned_url_needs_each_parameter(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"Algorithm", "Credential",    "Date",
+                                        "Expires",   "SignedHeaders", "Signature"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        char *text = text_of(QUERY "AWS4-HMAC-SHA256&X-Amz-Date=20130524T000000Z&X-Amz-Expires=1");
+        *strstr(text, names[i]) = '_';
+        expect(S3_AUTHORIZATION_QUERY_MALFORMED, text);
+    }
+    expect(S3_AUTHORIZATION_QUERY_MALFORMED,
+           "PUT /b/k?X-Amz-Signature=0&x-amz-checksum-crc32=AAAAAA==&x-amz-sdk-checksum-algorithm=CRC32");
+    assert_int_equal(got.request->field_cnt, 1);
+}
+
+static void a_presigned_url_covers_the_payload_only_if_it_signs_the_hash(void **state)
+{
+    (void)state;
+#define HASH_HEADER "x-amz-content-sha256:" S3_EMPTY_SHA256 "\n"
+    static const struct {
+        const char *parameter, *names, *sent, *canonical;
+    } cases[] = {
+        {"", "host", HASH_HEADER, "\nhost\nUNSIGNED-PAYLOAD"},
+        {"", "host%3Bx-amz-content-sha256", HASH_HEADER,
+         HASH_HEADER "\nhost;x-amz-content-sha256\n" S3_EMPTY_SHA256},
+        {"&X-Amz-Content-Sha256=" S3_EMPTY_SHA256, "host", "hos:unsigned\n", "\nhost\n" S3_EMPTY_SHA256}};
+    char query[512], hex[65];
+    uint8_t key[32];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)snprintf(
+            query, sizeof query,
+            "X-Amz-Algorithm=AWS4-HMAC-SHA256%s&X-Amz-Credential=%s%%2F20130524%%2Fr%%2Fs3%%2Faws4_request"
+            "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=1&X-Amz-SignedHeaders=%s&a=&a-b=",
+            cases[i].parameter, example_key.id, cases[i].names);
+        const char *canonical = text_of("GET\n/b/k\n%s\nhost:h\n%s", query, cases[i].canonical);
+        dsdn_sha256(canonical, strlen(canonical), key);
+        dsdn_hex_encode(key, 32, hex);
+        hmac(text_of("AWS4%s", example_key.secret), 44, "20130524", 8, key);
+        const char *steps[] = {
+            "r", "s3", "aws4_request",
+            text_of("AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/r/s3/aws4_request\n%s", hex)};
+        for (size_t k = 0; k < COUNT(steps); k++) hmac(key, 32, steps[k], strlen(steps[k]), key);
+        dsdn_hex_encode(key, 32, hex);
+        expect(S3_OK, text_of("GET /b/k?%s&X-Amz-Signature=%s\nhost:h\n%s", query, hex, cases[i].sent));
+        assert_int_equal(s3_authenticate(got.request, &example_keys, NULL, NOW, &got.caller, &got.failure),
+                         S3_OK);
+    }
+}
+
+static void version_2_signs_headers_token_bucket_and_parameters(void **state)
+{
+    (void)state;
+    struct s3_key key = {.name = "ana", .scope.buckets = "*", .expires = NOW + 1};
+    char token[S3_TOKEN_CAP], signature[29];
+    uint8_t mac[20];
+    struct dsdn_text encoded;
+    assert_int_equal(s3_keys_issue(&example_keys, &key, token, NULL), 0);
+    const char *text = text_of("GET\n1B2M2Y8AsgTpgAmY7PhCfg==\na/b\n1369353601\nx-amz-security-token:%s\n"
+                               "/z/k?partNumber=1&versionId=null",
+                               token);
+    assert_non_null(HMAC(EVP_sha1(), key.secret, 40, (const uint8_t *)text, strlen(text), mac, NULL));
+    dsdn_text_init(&encoded, 100, 0);
+    s3_url_encode(&encoded, sodium_bin2base64(signature, 29, mac, 20, sodium_base64_VARIANT_ORIGINAL), 28,
+                  false);
+    expect(S3_OK,
+           text_of("GET /k?versionId=null&partNumber=1&AWSAccessKeyId=%s&Expires=1369353601&Signature=%s"
+                   "&x-amz-security-token=%s\nhost:Z.s3.test\ncontent-type:a/b\n"
+                   "content-md5:1B2M2Y8AsgTpgAmY7PhCfg==",
+                   key.id, encoded.bytes, token));
+    dsdn_text_free(&encoded);
+}
+
+static void heads_and_documents_have_a_largest_size(void **state)
+{
+    (void)state;
+    static struct dsdn_pair fields[1025];
+    static char text[S3_XML_MAX + 2];
+    struct s3_request *request;
+    struct s3_xml *document;
+    struct s3_source source;
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) fields[i] = (struct dsdn_pair){"a", ""};
+    for (int over = 0; over < 2; over++) {
+        const struct dsdn_http_head heads[] = {
+            {.method = "GET", .target = "/", .fields = fields, .field_cnt = over ? 1025 : 1024},
+            {.method = "GET", .target = text}};
+        (void)sprintf(text, "/?%0*d", 65536 - 9 + over, 0);
+        for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+            assert_int_equal(s3_request_parse(&heads[i], NULL, &request, &got.failure),
+                             over ? S3_MESSAGE_TOO_LONG : S3_OK);
+            free(request);
+        }
+        size_t len = (size_t)sprintf(text, "%*s", S3_XML_MAX + over, "<a/>");
+        assert_int_equal(s3_xml_parse(text, len, "a", &document, &got.failure),
+                         over ? S3_MESSAGE_TOO_LONG : S3_OK);
+        free(document);
+    }
+    assert_int_equal(s3_source_parse(text_of("b/k?versionId=%05000d", 0), &source, &got.failure),
+                     S3_KEY_TOO_LONG);
+    assert_int_equal(s3_source_parse(text_of("b/k?versionId=%02000d", 0), &source, &got.failure),
+                     S3_INVALID_ARGUMENT);
+}
+
+static void unfinished_xml_is_malformed(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"<a>&#1 </a>", "<a><![CDATA[</a>", "<a>&#"};
+    struct s3_xml *document;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        assert_int_equal(s3_xml_parse(texts[i], strlen(texts[i]), "a", &document, &got.failure),
+                         S3_MALFORMED_XML);
+}
+
+static void a_composite_checksum_counts_its_parts(void **state)
+{
+    (void)state;
+    static const char *const wrong[] = {"AAAAAA==-0", "AAAAAA==-1x", "AAAAAA==-65536", "AAAAAA==!"};
+    struct s3_checksum a, b = {.algorithm = S3_CRC32C};
+    unsigned parts;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_false(s3_checksum_parse(S3_CRC32, wrong[i], &a, &parts));
+    assert_true(s3_checksum_parse(S3_CRC32, "AAAAAA==-65535", &a, &parts) && parts == 65535);
+    assert_false(s3_checksum_equal(&a, &b) || s3_checksum_equal(&b, &a));
+}
+
+static void a_key_is_checked_before_it_is_added(void **state)
+{
+    (void)state;
+    struct s3_key wrong[] = {example_key, example_key, example_key, example_key, example_key};
+    struct s3_keys keys = {.cnt = 0};
+    memset(wrong[0].name, 'a', sizeof wrong[0].name);
+    *wrong[1].name = '\xff';
+    *wrong[2].secret = '\n';
+    wrong[3].expires = UINT64_C(1) << 63;
+    memset(wrong[4].id, 'a', sizeof wrong[4].id);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(s3_keys_add(&keys, &wrong[i], NULL), DSDN_E_USAGE);
+    wrong[3].expires--;
+    keys.keys = calloc(keys.cnt = S3_KEYS_MAX - 1, sizeof *keys.keys);
+    assert_int_equal(s3_keys_add(&keys, &wrong[3], NULL), DSDN_OK);
+    *wrong[3].name = *wrong[3].id = 'x';
+    assert_int_equal(s3_keys_add(&keys, &wrong[3], NULL), DSDN_E_TOO_LARGE);
+    s3_keys_free(&keys);
+    assert_false(s3_scope_allows(&(struct s3_scope){"*", "", false}, S3_MAY_MANAGE, "b", NULL));
+    assert_false(s3_scope_allows(&example_key.scope, S3_MAY_SEE, NULL, NULL));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +584,14 @@ int main(void)
         cmocka_unit_test(a_file_of_keys_is_refused_for_one_wrong_member),
         cmocka_unit_test(keys_stay_sorted),
         cmocka_unit_test(session_tokens_have_the_documented_form),
+        cmocka_unit_test(a_credential_has_limits),
+        cmocka_unit_test(a_presigned_url_needs_each_parameter),
+        cmocka_unit_test(a_presigned_url_covers_the_payload_only_if_it_signs_the_hash),
+        cmocka_unit_test(version_2_signs_headers_token_bucket_and_parameters),
+        cmocka_unit_test(heads_and_documents_have_a_largest_size),
+        cmocka_unit_test(unfinished_xml_is_malformed),
+        cmocka_unit_test(a_composite_checksum_counts_its_parts),
+        cmocka_unit_test(a_key_is_checked_before_it_is_added),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     received_free(&got);

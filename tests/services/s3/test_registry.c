@@ -684,6 +684,27 @@ static void a_saved_hash_keeps_a_length_of_many_gibibytes(void **state)
 
 #define OCI_TEST(name) cmocka_unit_test_setup_teardown(name, setup, gw_teardown)
 
+static void a_manifest_may_not_understate_a_size(void **state)
+{
+    (void)state;
+    push("a", "v1", "");
+    OCI_SEND(400, "has 5 bytes, not 4", image(",\"layers\":[{\"digest\":\"" HELLO "\",\"size\":4}]"),
+             "PUT /v2/a/manifests/v2\ncontent-type:" IMAGE);
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/a/manifests/v2");
+}
+
+static void the_catalog_has_only_valid_names_within_the_prefix(void **state)
+{
+    (void)state;
+    push("ab", "v1", "");
+    push("ac", "v1", "");
+    store((struct bucket_entry){.key = bucket_key_of("\377coci/ab+c")});
+    store((struct bucket_entry){.key = bucket_key_of("ab+c/_manifests/" HELLO)});
+    gw_add_key("PREFIX00", (struct s3_scope){"registry", "ab", false});
+    log_in("PREFIX00");
+    OCI(200, "[\"ab\"]", "GET /v2/_catalog");
+}
+
 int main(void)
 {
     static const uint8_t seed[randombytes_SEEDBYTES] = {4};
@@ -709,6 +730,8 @@ int main(void)
         OCI_TEST(a_manifest_may_have_four_mebibytes),
         OCI_TEST(a_chunk_outlives_neither_its_upload_nor_its_bucket),
         OCI_TEST(a_low_balance_and_another_writer_deny_a_push),
+        OCI_TEST(a_manifest_may_not_understate_a_size),
+        OCI_TEST(the_catalog_has_only_valid_names_within_the_prefix),
     };
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, seed);

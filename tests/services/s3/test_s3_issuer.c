@@ -18,6 +18,8 @@ static struct {
     char discovery[256];
     const char *keys_url, *keys, *body;
     long status;
+    enum dsdn_http_end end;
+    bool silent;
     unsigned fetches;
 } world;
 
@@ -51,9 +53,11 @@ INSTEAD(int, dsdn_http_start,
 INSTEAD(bool, dsdn_http_done, (const struct dsdn_http_call *call, struct dsdn_http_answer *answer))
 {
     (void)call;
-    *answer = (struct dsdn_http_answer){
-        .status = world.status, .body = {(const uint8_t *)world.body, strlen(world.body)}, .detail = ""};
-    return true;
+    *answer = (struct dsdn_http_answer){.end = world.end,
+                                        .status = world.status,
+                                        .body = {(const uint8_t *)world.body, strlen(world.body)},
+                                        .detail = ""};
+    return !world.silent;
 }
 
 INSTEAD(void, dsdn_http_end_call, (struct dsdn_http * http, struct dsdn_http_call *call))
@@ -143,11 +147,44 @@ static void keys_are_refreshed_and_outlast_failures_for_a_day(void **state)
     issuer_close(&issuer);
 }
 
+static void an_incomplete_discovery_gives_no_keys(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"<html>", "is not JSON"},
+                                           {"{}", "calls itself \"\""},
+                                           {"{\"issuer\":\"" ISSUER "\"}", "jwks_uri is missing"}};
+    char url[2100];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        start(ISSUER, ISSUER, ISSUER "/k");
+        (void)snprintf(world.discovery, sizeof world.discovery, "%s", cases[i][0]);
+        assert_true(fetches_after(0) && !issuer.keys && strstr(issuer.why.message, cases[i][1]));
+    }
+    start(ISSUER, ISSUER, ISSUER "/k");
+    world.end = DSDN_HTTP_DROPPED;
+    assert_true(fetches_after(0) && !issuer.keys && issuer.trouble.on);
+    world.end = DSDN_HTTP_ANSWERED;
+    (void)snprintf(url, sizeof url, ISSUER "/%02000d", 0);
+    assert_int_equal(issuer_check_url(url, NULL), DSDN_E_USAGE);
+}
+
+static void a_cancelled_fetch_ends_without_a_warning(void **state)
+{
+    (void)state;
+    start(ISSUER, ISSUER, ISSUER "/k");
+    world.silent = true;
+    issuer_tick(&issuer);
+    issuer_cancel(&issuer);
+    assert_true(fetches_after(0) && !issuer.keys && !issuer.trouble.on);
+    world.silent = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_come_only_from_the_named_issuer_and_never_in_clear_text),
         cmocka_unit_test(keys_are_refreshed_and_outlast_failures_for_a_day),
+        cmocka_unit_test(an_incomplete_discovery_gives_no_keys),
+        cmocka_unit_test(a_cancelled_fetch_ends_without_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

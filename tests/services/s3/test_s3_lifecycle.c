@@ -1,7 +1,8 @@
 /* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs
    --wrap=host_listen --wrap=host_listen_again --wrap=dsdn_follow_status --wrap=dsdn_service_tell
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
-   --wrap=clock_ticks --wrap=clock_time --wrap=host_announce */
+   --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
+   --wrap=dsdn_request_after */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
 #include "tests/support/s3_rig.h"
 
@@ -86,6 +87,20 @@ INSTEAD(int, remote_open_on_host,
 INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *remote))
 {
     return &rig.sides[0].writer->remote;
+}
+
+INSTEAD(bool, remote_turn, (struct remote * remote, uint64_t now_ms))
+{
+    return false;
+}
+
+static unsigned timers;
+
+INSTEAD(void, dsdn_request_after,
+        (struct dsdn_request * r, uint64_t ms, void (*then)(struct dsdn_request *r)))
+{
+    timers++;
+    __real_dsdn_request_after(r, ms, then);
 }
 
 INSTEAD(void, remote_status, (const struct remote *remote, struct remote_status *status))
@@ -538,6 +553,65 @@ static void stopping_waits_for_the_commit_and_for_requests(void **state)
 #define SCENARIO(name)                                                                                       \
     ((struct CMUnitTest){#name, run_scenario, setup, teardown, (void *)&(void (*)(void)){name}})
 
+static void monitor(void)
+{
+    assert_true(strstr(announced, "://[::1]:") && !strstr(announced, "registry"));
+    assert_true(logged("no access key yet") && s3_api_tasks(gw.api)->options.https);
+    assert_string_equal(d->host.options->token_file, "given");
+    d->host.health.code = NULL;
+    tick(HOST_LIVE, 0);
+    gw.as = NULL;
+    ASK(403, "AccessDenied", "GET /health\nhost:bucket.s3.test");
+    ((struct s3_daemon_options *)(uintptr_t)d->options)->host.tls_cert = NULL;
+    ASK(200, "\r\n\r\n{\"ready\":true}\n", "GET /ready");
+    ASK(403, "NOT_LOCAL", "GET /metrics");
+    spew_private(d->keys_file.path, "damaged");
+    (void)s3_daemon_keys(d);
+    assert_int_equal(figure("access_keys_stale"), 1);
+}
+
+static void monitoring_paths_yield_to_a_virtual_host(void **state)
+{
+    (void)state;
+    options.listen = "[::1]:0";
+    options.registry = NULL;
+    options.domains = "s3.test";
+    options.host.tls_cert = options.host.token_file = options.host.da = "given";
+    spew_private(sub(&rig.dir, "token").text, "token");
+    assert_int_equal(unlink(sub(&rig.dir, "access.keys").text), 0);
+    assert_int_equal(run(monitor), DSDN_OK);
+}
+
+static void hold_then_serve(void)
+{
+    tick(HOST_CATCHING_UP, 19999);
+    int fd = gw_open("PUT /test", 0);
+    GW_UNTIL(timers);
+    assert_int_equal(s3_api_stats(gw.api).active, 0);
+    tick(HOST_LIVE, 0);
+    assert_int_equal(gw_close(fd), 200);
+
+    fd = gw_open("PUT /test/k\nif-none-match:*", 0);
+    GW_UNTIL(s3_api_stats(gw.api).waiting);
+    ticks = rig.now_ms;
+    d->host.busy = false;
+    for (int i = 0; i < 100 && s3_api_stats(gw.api).waiting; i++) {
+        fake_serve(rig.net);
+        fake_turn(rig.net);
+        assert_int_equal(d->host.service->io(d, NULL), DSDN_OK);
+    }
+    assert_true(d->host.busy && !s3_api_stats(gw.api).waiting && d->sequence == rig.net->state.sequence);
+    assert_int_equal(gw_close(fd), 200);
+}
+
+static void an_early_request_is_held_and_the_host_drives_the_space(void **state)
+{
+    (void)state;
+    timers = 0;
+    rig.now_ms = 20000;
+    assert_int_equal(run(hold_then_serve), DSDN_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -553,6 +627,8 @@ int main(void)
         SCENARIO(metrics_show_requests_the_spool_and_the_funds),
         SCENARIO(readiness_names_the_funds_or_the_spool_only_to_an_admin),
         TEST(stopping_waits_for_the_commit_and_for_requests),
+        TEST(monitoring_paths_yield_to_a_virtual_host),
+        TEST(an_early_request_is_held_and_the_host_drives_the_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -193,6 +193,43 @@ static void numbers_and_continuation_tokens_have_a_longest_form(void **state)
     ASK(400, "InvalidArgument", "GET /test?max-keys=");
 }
 
+static void a_body_needs_a_length_or_chunks(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *rest;
+        int status;
+    } cases[] = {
+        {"\r\n", 411},
+        {"Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n", 200},
+        {"x-amz-content-sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER\r\nContent-Length: 3\r\n\r\nx\r\n", 400}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_text t;
+        dsdn_text_init(&t, 4096, 0);
+        dsdn_text_format(&t, "PUT ");
+        s3_presign(&t, gw.keys.keys, "PUT", "s3.test", "/test/k", clock_time() / 1000, 3600);
+        dsdn_text_format(&t, " HTTP/1.1\r\nHost: s3.test\r\nConnection: close\r\n%s", cases[i].rest);
+        int fd = gw_connect();
+        gw_send(fd, bucket_key_of(t.bytes));
+        assert_int_equal(gw_close(fd), cases[i].status);
+        dsdn_text_free(&t);
+    }
+    assert_int_equal(gw_close(open_presigned("GET", 0)), 200);
+    expect_body(bucket_key_of("hello"));
+}
+
+static void invalid_stored_rules_count_as_none(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"<", "<CORSConfiguration><CORSRule/></CORSConfiguration>"};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        const struct bucket_attribute value = {":value", texts[i]};
+        store((struct bucket_entry){
+            .key = bucket_key_of("\377ccors"), .attribute_cnt = 1, .attributes = &value});
+        ASK(404, "NoSuchCORSConfiguration", "GET /test?cors");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +243,8 @@ int main(void)
         GW_TEST(a_response_has_at_most_16_kib_of_stored_headers),
         GW_TEST(the_first_rule_that_matches_allows_at_most_64_headers),
         GW_TEST(numbers_and_continuation_tokens_have_a_longest_form),
+        GW_TEST(a_body_needs_a_length_or_chunks),
+        GW_TEST(invalid_stored_rules_count_as_none),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

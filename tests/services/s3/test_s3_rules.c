@@ -625,6 +625,106 @@ static void tags_keep_the_time_of_an_object_and_a_copy_does_not(void **state)
     ASK(204, "durability: log", "DELETE /test/k\nx-amz-if-match-last-modified-time:1994-11-06T08:49:37Z");
 }
 
+static void malformed_requests_are_refused_and_malformed_dates_ignored(void **state)
+{
+    (void)state;
+#define COPY "PUT /test/c\nx-amz-copy-source:test/k\n"
+    static const struct {
+        int status;
+        const char *answer, *request;
+    } cases[] = {
+        {400, "InvalidDigest", "PUT /test/k\ncontent-md5:x"},
+        {400, "InvalidArgument", "GET /?max-buckets=1x"},
+        {400, "InvalidArgument", "GET /test/k?partNumber=1x"},
+        {400, "InvalidArgument", "PUT /test/k?partNumber=1x&uploadId=1"},
+        {400, "InvalidArgument", COPY "x-amz-tagging-directive:MOVE"},
+        {400, "", COPY "x-amz-checksum-algorithm:MD4"},
+        {400, "InvalidTag", "POST /test/k?uploads\nx-amz-tagging:a=1&a=2"},
+        {404, "NoSuchKey", "GET /test/c?attributes\nx-amz-object-attributes:ETag"},
+        {412, "", "GET /test/k\nif-match:x, \"\", \"5d41402abc4b2a76b9719d911017c592x"},
+        {200, "hello", "GET /test/k\nif-unmodified-since:Sun, 32 Nov 1994 08:49:37 GMT"},
+        {200, "hello", "GET /test/k\nif-modified-since:Sun, 32 Nov 2994 08:49:37 GMT"},
+        {200, "hello", "GET /test/k\nrange:bytes=0-0\nif-range:Sun, 06 Nov 2994 08:49:37 GMT"},
+        {200, MD5_EMPTY, "PUT /test/k\nif-none-match:\"other\""},
+        {304, "", "GET /test/k\nif-none-match:" MD5_EMPTY},
+        {200, "", "PUT /other\nx-amz-server-side-encryption:AES256"},
+    };
+    SEND(200, "", "hello", "PUT /test/k");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ASK(cases[i].status, cases[i].answer, "%s", cases[i].request);
+    ASK(400, "MetadataTooLarge", COPY "x-amz-metadata-directive:REPLACE\nx-amz-meta-a:%s",
+        repeated("x", 8192));
+    SEND(400, "MalformedXML", "<Tagging><TagSet><Tag><Value/></Tag></TagSet></Tagging>",
+         "PUT /test/k?tagging");
+    SEND(400, "AccessControlListNotSupported", ACL("<Grant><Grantee><ID>0123</ID></Grantee></Grant>"),
+         "PUT /test/k?acl");
+    put_tags(400, "/test", 60);
+    ASK(200, "", "GET /test/k?attributes\nx-amz-object-attributes:Checksum,ObjectParts");
+    assert_false(gw_has("Checksum") || gw_has("ObjectParts"));
+}
+
+#define SUMMED(crc)                                                                                          \
+    PARTS("<Part><PartNumber>1</PartNumber><ETag>" ETAG_DIGITS "</ETag><ChecksumCRC32>" crc                  \
+          "</ChecksumCRC32></Part>")
+#define CRC32_OF_CRC32 "7kxlUA=="
+
+static void a_completion_is_compared_with_its_parts(void **state)
+{
+    (void)state;
+#define WITH_CRC32 "\nx-amz-checksum-algorithm:CRC32"
+#define CLAIM      "\nx-amz-checksum-crc32:"
+    static const struct {
+        const char *created, *list, *completed;
+        int status;
+        const char *answer;
+    } cases[] = {
+        {WITH_CRC32, SUMMED(CRC32_DIGITS), "\nx-amz-checksum-type:composite", 200, CRC32_OF_CRC32 "-1<"},
+        {WITH_CRC32, SUMMED(CRC32_DIGITS "-1"), "", 400, "InvalidPart"},
+        {"", SUMMED(""), CLAIM CRC32_OF_CRC32 "-1", 200, "COMPOSITE"},
+        {"", SUMMED(""), CLAIM CRC32_DIGITS "!", 400, "BadDigest"},
+        {"", SUMMED(""), "\nx-amz-mp-object-size:10", 400, "InvalidRequest"},
+        {"", PARTS(PART(2, ETAG_DIGITS)), "", 400, "InvalidPart"},
+        {"", PARTS(PART(1x, ETAG_DIGITS)), "", 400, "MalformedXML"},
+        {"", SUMMED(""), "", 200, ""},
+    };
+    char id[GW_CAP];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        start_upload("k", cases[i].created, id);
+        SEND(200, "", "123456789", "PUT /test/k?partNumber=1&uploadId=%s" CLAIM CRC32_DIGITS, id);
+        ASK(200, "<Part>", "GET /test/k?uploadId=%s", id);
+        assert_int_equal(gw_has(CRC32_DIGITS), *cases[i].created != 0);
+        SEND(cases[i].status, cases[i].answer, cases[i].list, "POST /test/k?uploadId=%s%s", id,
+             cases[i].completed);
+    }
+    ASK(200, "<Size>9</Size></Part>", "GET /test/k?attributes\nx-amz-object-attributes:ObjectParts");
+    ASK(200, "durability: log", "POST /test/k?uploadId=%s\nif-none-match:*", id);
+    ASK(200, "", "GET /test?uploads&key-marker=k&upload-id-marker=");
+    assert_false(gw_has("<Upload>"));
+    for (int named = 0; named < 2; named++) {
+        start_upload("k", named ? "\nx-amz-checksum-algorithm:CRC32C" : "", id);
+        SEND(200, "", "123456789",
+             "PUT /test/k?partNumber=1&uploadId=%s\nx-amz-checksum-crc32c:4waSgw==", id);
+        SEND(400, named ? "has the checksum CRC32C" : "has no checksum CRC32", SUMMED(""),
+             "POST /test/k?uploadId=%s" CLAIM CRC32_DIGITS, id);
+    }
+}
+
+static void a_copy_keeps_or_recomputes_the_checksum(void **state)
+{
+    (void)state;
+    char id[GW_CAP];
+    SEND(200, "", "123456789", "PUT /test/k\nx-amz-checksum-crc32c:4waSgw==");
+    ASK(200, CRC32_DIGITS, COPY "x-amz-checksum-algorithm:CRC32");
+    ASK(200, "FULL_OBJECT", "GET /test/c?attributes\nx-amz-object-attributes:Checksum");
+    ASK(200, "", "GET /test/c\nx-amz-checksum-mode:DISABLED");
+    assert_false(gw_has(CRC32_DIGITS));
+    start_upload("p", WITH_CRC32, id);
+    for (const char *key = "ck"; *key; key++)
+        ASK(200, CRC32_DIGITS, "PUT /test/p?partNumber=1&uploadId=%s\nx-amz-copy-source:test/%c", id, *key);
+    ASK(400, "InvalidArgument",
+        "PUT /test/p?partNumber=1&uploadId=%s\nx-amz-copy-source:test/k\nx-amz-copy-source-range:0", id);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -655,6 +755,9 @@ int main(void)
         GW_TEST(each_configuration_has_its_answer),
         GW_TEST(an_xml_body_is_limited_and_verified),
         GW_TEST(tags_keep_the_time_of_an_object_and_a_copy_does_not),
+        GW_TEST(malformed_requests_are_refused_and_malformed_dates_ignored),
+        GW_TEST(a_completion_is_compared_with_its_parts),
+        GW_TEST(a_copy_keeps_or_recomputes_the_checksum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

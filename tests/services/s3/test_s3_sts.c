@@ -1,5 +1,5 @@
 /* link: --wrap=jwt_verify --wrap=s3_keys_issue --wrap=s3_daemon_keys --wrap=dsdn_answer_header
-   --wrap=dsdn_answer_text --wrap=clock_time --wrap=issuer_refresh */
+   --wrap=dsdn_answer_text --wrap=clock_time --wrap=issuer_refresh --wrap=issuer_tick */
 /* Which requests get temporary credentials, and for how long.  Here a token is the JSON of its claims. */
 #include "tests/support/scratch.h"
 
@@ -16,11 +16,19 @@ static unsigned answered;
 static char body[2048];
 static int verdict; /* of jwt_verify */
 static struct issuer *refreshed;
+static bool may_not_refresh;
 
 INSTEAD(bool, issuer_refresh, (struct issuer * i))
 {
     refreshed = i;
-    return true;
+    return !may_not_refresh;
+}
+
+static struct issuer *ticked;
+
+INSTEAD(void, issuer_tick, (struct issuer * i))
+{
+    ticked = i;
 }
 
 INSTEAD(uint64_t, clock_time, (void))
@@ -165,10 +173,75 @@ static void requests_wait_once_for_the_keys_of_the_issuer(void **state)
     scratch_remove(&dir);
 }
 
+static void refusals_name_their_cause_and_roles_are_reloaded(void **state)
+{
+    (void)state;
+    static const char action[] = "AssumeRoleWithWebIdentity";
+    static const struct {
+        int verdict;
+        bool failing;
+        unsigned status;
+        const char *code;
+    } cases[] = {{DSDN_E_TIME, false, 400, "ExpiredTokenException"},
+                 {DSDN_E_SIGNATURE, true, 400, "InvalidIdentityToken"},
+                 {DSDN_E_NOT_FOUND, true, 503, "IDPCommunicationError"},
+                 {DSDN_E_NOT_FOUND, false, 400, "InvalidIdentityToken"},
+                 {DSDN_OK, false, 403, "AccessDenied"}};
+    static struct s3_daemon d;
+    const struct path dir = scratch_make(), roles = sub(&dir, "roles.json");
+    const struct s3_daemon_options options = {.oidc = "https://issuer.test", .oidc_roles = roles.text};
+    struct dsdn_request r = {.state = NULL};
+    struct figure figures[3];
+    char token[256];
+    const struct dsdn_pair params[] = {{"Action", action}, {"WebIdentityToken", token}, {"RoleArn", token}};
+    d.options = &options;
+    d.host.lines.fd = -1;
+    assert_int_equal(s3_sts_open(&d, NULL), DSDN_E_USAGE);
+    s3_sts_close(&d);
+    spew_private(roles.text, "[]");
+    assert_int_equal(s3_sts_open(&d, NULL), DSDN_OK);
+    may_not_refresh = true;
+    verdict = DSDN_E_NOT_FOUND;
+    assert_int_equal(assume(&d, &r, action), 503);
+    assert_int_equal(
+        jwt_keys_parse((struct dsdn_view){(const uint8_t *)"{\"keys\":[]}", 11}, &refreshed->keys, NULL), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        verdict = cases[i].verdict;
+        refreshed->trouble.on = cases[i].failing;
+        assert_int_equal(assume(&d, &r, action), cases[i].status);
+        assert_non_null(strstr(body, cases[i].code));
+    }
+    (void)snprintf(token, sizeof token, "{\"aud\":\"a\",\"sub\":\"\x7f%0200d\",\"team\":1}", 0);
+    for (int i = 0; i < 2; i++) {
+        s3_sts_answer(&d, &r, params + i, 1);
+        assert_non_null(strstr(body, "InvalidAction"));
+    }
+    s3_sts_answer(&d, &r, params, 3);
+    r.gone(&r);
+    assert_non_null(strstr(body, "ValidationError"));
+
+    spew_private(roles.text,
+                 "[{\"name\":\"r\",\"audience\":\"a\",\"buckets\":\"one\",\"claims\":{\"team\":1}}]");
+    s3_sts_answer(&d, &r, params, 2);
+    r.gone(&r);
+    assert_true(answered == 200 && *issued.name == '?' && strlen(issued.name) == 128);
+    assert_true(s3_sts_figures(&d, figures) && !figures[2].value);
+    spew_private(roles.text, "damaged");
+    s3_sts_tick(&d);
+    assert_true(s3_sts_figures(&d, figures) && figures[2].value && ticked == refreshed);
+    assert_int_equal(assume(&d, &r, action), 403);
+    s3_sts_cancel(&d);
+    assert_true(atomic_load(&refreshed->cancelled));
+    s3_sts_close(&d);
+    d.options = NULL;
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(credentials_last_as_long_as_both_request_and_role_allow),
-        cmocka_unit_test(requests_wait_once_for_the_keys_of_the_issuer)};
+        cmocka_unit_test(requests_wait_once_for_the_keys_of_the_issuer),
+        cmocka_unit_test(refusals_name_their_cause_and_roles_are_reloaded)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

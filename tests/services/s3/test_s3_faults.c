@@ -1,0 +1,228 @@
+/* link: --wrap=space_step --wrap=space_find --wrap=space_list --wrap=space_create --wrap=space_reached
+ * --wrap=bucket_get --wrap=bucket_cursor_next --wrap=bucket_write --wrap=bucket_download_read */
+/* What S3 and the registry answer when a call to the bucket fails, or has to be repeated. */
+#include "tests/support/s3_rig.h"
+
+#include "services/s3/registry.h"
+#include "sinks/oci/manifest.h"
+#include "tests/support/fail_call.h"
+
+#define LOGIN "\nauthorization:Basic T1dORVIwMDAwMDAwMDAwMDAwMDAwOk9XTkVSMDAwMDAwMDAwMDAwMDAwMA=="
+#define HELLO "sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"
+#define BLOB  "{\"digest\":\"" HELLO "\",\"size\":5}"
+#define IMAGE "{\"schemaVersion\":2,\"config\":" BLOB ",\"subject\":" BLOB "}"
+#define MD5   "5d41402abc4b2a76b9719d911017c592"
+
+FAILS(space_find, (struct space * s, const char *name, struct bucket **b, ERROR), (s, name, b, why))
+FAILS(space_list, (struct space * s, void (*each)(void *, struct bucket *), void *self, ERROR),
+      (s, each, self, why))
+FAILS(space_create,
+      (struct space * s, const struct bucket_settings *o, struct bucket **b, uint64_t *serial, ERROR),
+      (s, o, b, serial, why))
+FAILS(bucket_get, (struct bucket * b, struct dsdn_view key, struct bucket_entry **e, ERROR), (b, key, e, why))
+FAILS(bucket_cursor_next, (struct bucket_cursor * c, struct bucket_entry **e, ERROR), (c, e, why))
+FAILS(bucket_write,
+      (struct bucket * b, const struct bucket_change *c, uint32_t cnt, unsigned flags, uint64_t *serial,
+       ERROR),
+      (b, c, cnt, flags, serial, why))
+
+static unsigned stalls; /* AGAIN before each piece of a download */
+
+INSTEAD(int, bucket_download_read, (struct bucket_download * d, struct dsdn_view *bytes, ERROR))
+{
+    static unsigned calls;
+    int rc = ++calls % (stalls + 1) ? DSDN_E_AGAIN : call_fails("bucket_download_read", why);
+    return rc ? rc : __real_bucket_download_read(d, bytes, why);
+}
+
+/* It fails only by name, because the write has then taken effect. */
+INSTEAD(int, space_reached,
+        (struct space * s, struct bucket *b, uint64_t serial, enum bucket_level level, ERROR))
+{
+    int rc = failing.name ? call_fails("space_reached", why) : DSDN_OK;
+    return rc ? rc : __real_space_reached(s, b, serial, level, why);
+}
+
+/* The space's own calls succeed, and requests that wait are woken at every turn. */
+INSTEAD(bool, space_step, (struct space * s, uint64_t now_ms, uint64_t time_ms))
+{
+    unsigned left = failing.left;
+    failing.left = 0;
+    bool changed = __real_space_step(s, now_ms, time_ms);
+    failing.left = left;
+    if (failing.failed) s3_api_wake(gw.api);
+    return changed;
+}
+
+static bool on_begin(void *self, struct dsdn_request *r)
+{
+    return gw.as ? s3_api_routes[0].begin(self, r) : registry_begin(self, "test", r);
+}
+
+static int setup(void **state)
+{
+    static struct dsdn_route routes[2];
+    fail_call(0, 0);
+    gw_setup(state);
+    routes[0] = s3_api_routes[0];
+    routes[0].begin = on_begin;
+    dsdn_server_free(gw.server);
+    const struct dsdn_server_options options = {
+        .loop = &gw.loop.uv, .host = "127.0.0.1", .routes = routes, .self = gw.api, .bulk = true};
+    return dsdn_server_new(&options, &gw.server, NULL);
+}
+
+/* In `request`, $ stands for the ID of the latest upload. */
+static int send_request(const char *request, const char *body)
+{
+    static char id[GW_CAP];
+    char text[512];
+    int len = (int)strcspn(request, "$");
+    gw.as = strstr(request, " /v2/") ? NULL : GW_OWNER;
+    (void)snprintf(text, sizeof text, "%.*s%s%s%s", len, request, request[len] ? id : "",
+                   request + len + !!request[len], gw.as ? "" : LOGIN);
+    int fd = gw_open(text, strlen(body));
+    gw_send(fd, bucket_key_of(body));
+    int status = gw_close(fd);
+    if (!gw_between(NULL, "<UploadId>", "<", id, sizeof id))
+        gw_between(NULL, "Upload-UUID: ", "\r", id, sizeof id);
+    return status;
+}
+
+static const struct step {
+    const char *request, *body;
+    int status;
+    const char *answer;
+} steps[] = {
+    {"PUT /new", "<CreateBucketConfiguration><LocationConstraint/></CreateBucketConfiguration>", 200, ""},
+    {"GET /", "", 200, "<Name>new<"},
+    {"PUT /new/d/k\nif-none-match:*", "hello", 200, MD5},
+    {"PUT /new/d/k?tagging", "<Tagging><TagSet><Tag><Key>a</Key><Value/></Tag></TagSet></Tagging>", 200, ""},
+    {"GET /new/d/k", "", 200, "\r\n\r\nhello"},
+    {"GET /new/d/k?attributes\nx-amz-object-attributes:ETag", "", 200, MD5},
+    {"PUT /test/copy\nx-amz-copy-source:new/d/k", "", 200, MD5},
+    {"GET /new?delimiter=/&list-type=2", "", 200, "<KeyCount>1<"},
+    {"GET /new?cors", "", 404, "NoSuchCORSConfiguration"},
+    {"POST /new/d/k?uploads", "", 200, ""},
+    {"PUT /new/d/k?partNumber=1&uploadId=$", "hello", 200, MD5},
+    {"PUT /new/d/k?partNumber=2&uploadId=$\nx-amz-copy-source:new/d/k", "", 200, MD5},
+    {"GET /new/d/k?uploadId=$", "", 200, "<NextPartNumberMarker>2<"},
+    {"POST /new/d/k?uploadId=$",
+     "<CompleteMultipartUpload><Part><PartNumber>2</PartNumber><ETag>" MD5
+     "</ETag></Part></CompleteMultipartUpload>",
+     200, "<Location>"},
+    {"POST /new/d/k?uploadId=$\nif-match:*", "", 200, "x-dsdn-durability: log"},
+    {"DELETE /new", "", 409, "BucketNotEmpty"},
+    {"POST /new?delete", "<Delete><Object><Key>d/k</Key><VersionId/><Size>5</Size></Object></Delete>", 200,
+     "<Deleted>"},
+    {"DELETE /new", "", 204, ""},
+    {"POST /v2/a/blobs/uploads/", "", 202, ""},
+    {"PATCH /v2/a/blobs/uploads/$", "hel", 202, "Range: 0-2"},
+    {"PUT /v2/a/blobs/uploads/$?digest=" HELLO, "lo", 201, ""},
+    {"POST /v2/b/blobs/uploads/?from=a&mount=" HELLO, "", 201, ""},
+    {"HEAD /v2/b/blobs/" HELLO, "", 200, "Content-Length: 5"},
+    {"PUT /v2/a/manifests/v1\ncontent-type:application/vnd.oci.image.manifest.v1+json", IMAGE, 201, ""},
+    {"GET /v2/a/manifests/v1", "", 200, IMAGE},
+    {"GET /v2/a/tags/list", "", 200, "\n{\"name\":\"a\",\"tags\":[\"v1\"]}"},
+    {"GET /v2/_catalog", "", 200, "\n{\"repositories\":[\"a\"]}"},
+    {"GET /v2/a/referrers/" HELLO, "", 200, "\"manifests\":[{"},
+    {"DELETE /v2/a/manifests/v1", "", 202, ""},
+};
+
+static void expect_answer(const struct step *s, int status)
+{
+    if (status != s->status || !gw_has(s->answer))
+        fail_msg("%s, after %s: %s", s->request, failed_name, gw.got.bytes);
+}
+
+static void a_failed_call_is_reported_and_the_request_can_be_repeated(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+        for (unsigned n = 1;; n++) {
+            gw.failures = 0;
+            fail_call(n, DSDN_E_IO);
+            int status = send_request(steps[i].request, steps[i].body);
+            if (!call_failed()) {
+                expect_answer(&steps[i], status);
+                break;
+            }
+            if (status != 503 || gw.failures != 1)
+                fail_msg("%s, after %s: %s", steps[i].request, failed_name, gw.got.bytes);
+        }
+}
+
+static void a_call_that_waits_does_not_change_the_answer(void **state)
+{
+    (void)state;
+    for (unsigned n = 1, waited = 1; waited; n++) {
+        waited = 0;
+        for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+            fail_call(n, DSDN_E_AGAIN);
+            expect_answer(&steps[i], send_request(steps[i].request, steps[i].body));
+            waited += call_failed();
+        }
+    }
+}
+
+static void each_failure_has_its_code(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *call;
+        int code;
+        struct step step;
+    } cases[] = {
+        {"space_list", DSDN_E_INCOMPLETE, {"GET /", "", 503, "ServiceUnavailable"}},
+        {"bucket_get", DSDN_E_INCOMPLETE, {"GET /test/k", "", 503, "ServiceUnavailable"}},
+        {"bucket_get", DSDN_E_CHECKSUM, {"GET /test/k", "", 500, "InternalError"}},
+        {"bucket_write", DSDN_E_NOT_FOUND, {"PUT /test/k", "", 500, "InternalError"}},
+        {"bucket_write", DSDN_E_INCOMPLETE, {"PUT /test/k", "", 403, "AccountProblem"}},
+        {"bucket_write", DSDN_E_USAGE, {"PUT /test/k", "", 400, "InvalidArgument"}},
+        {"bucket_write", DSDN_E_NO_SPACE, {"PUT /test/k", "", 503, "ServiceUnavailable"}},
+        {"bucket_write", DSDN_E_NO_MEMORY, {"PUT /test/k", "", 503, "ServiceUnavailable"}},
+        {"space_reached", DSDN_E_INCOMPLETE, {"PUT /test/k", "", 503, "may still take effect"}},
+        {"space_reached", DSDN_E_EXISTS, {"PUT /test/k", "", 409, "OperationAborted</Code><Message>space_"}},
+        {"space_reached", DSDN_E_EXISTS, {"PUT /test", "", 200, ""}},
+        {"space_reached", DSDN_E_INCOMPLETE, {"POST /v2/a/blobs/uploads/", "", 503, "UNAVAILABLE"}},
+        {"bucket_get", DSDN_E_INCOMPLETE, {"GET /v2/a/blobs/" HELLO, "", 503, "UNAVAILABLE"}},
+        {"bucket_get", DSDN_E_AGAIN, {"GET /test/k\norigin:o", "", 200, "Access-Control-Allow-Origin: o"}},
+    };
+    SEND(200, "",
+         "<CORSConfiguration><CORSRule><AllowedOrigin>o</AllowedOrigin>"
+         "<AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>",
+         "PUT /test?cors");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        gw.failures = 0;
+        fail_named(cases[i].call, cases[i].code);
+        expect_answer(&cases[i].step, send_request(cases[i].step.request, ""));
+        assert_true(call_failed());
+        assert_int_equal(gw.failures, cases[i].step.status >= 500);
+    }
+}
+
+static void a_download_continues_after_each_wait(void **state)
+{
+    (void)state;
+    static uint8_t bytes[200000];
+    const struct dsdn_view object = {bytes, sizeof bytes};
+    for (size_t i = 0; i < sizeof bytes / sizeof *bytes; i++) bytes[i] = (uint8_t)(i % 251);
+    SEND_VIEW(200, "", object, "PUT /test/k");
+    for (stalls = 1; stalls <= 4; stalls++) {
+        failing.failed = true;
+        ASK(200, "", "GET /test/k");
+        expect_body(object);
+    }
+    stalls = 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_failed_call_is_reported_and_the_request_can_be_repeated, setup,
+                                        gw_teardown),
+        cmocka_unit_test_setup_teardown(a_call_that_waits_does_not_change_the_answer, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(each_failure_has_its_code, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(a_download_continues_after_each_wait, setup, gw_teardown)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
