@@ -124,12 +124,34 @@ static void wrong_addresses_are_not_repeated(void **state)
     }
 }
 
+static void limits_are_inclusive(void **state)
+{
+    (void)state;
+    struct dsdn_error error;
+    char text[AMOUNT_TEXT_LEN];
+    uint16_t bps;
+    assert_true(!percent_parse("100%", &bps, NULL) && bps == 10000);
+    assert_int_equal(units_of("$18446744073.709551615", (struct usd_rate){TOKEN, DSDN_PRICE_FRESH}, &error),
+                     UINT64_MAX);
+    assert_string_equal(usd_text(1040000, text), "$0.001");
+    assert_int_equal(units_of("usd", five_cents, &error), 0);
+    for (int len = 32; len <= 33; len++) {
+        (void)snprintf(text, sizeof text, "x%0*d", len - 1, 0);
+        assert_int_equal(units_of(text, five_cents, &error), 0);
+        assert_int_equal(strstr(error.message, "x000") != NULL, len == 32);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(amounts_are_exact), cmocka_unit_test(wrong_amounts_say_why),
-        cmocka_unit_test(amounts_are_written), cmocka_unit_test(percentages),
-        cmocka_unit_test(addresses_catch_every_typing_error), cmocka_unit_test(wrong_addresses_are_not_repeated),
+        cmocka_unit_test(amounts_are_exact),
+        cmocka_unit_test(wrong_amounts_say_why),
+        cmocka_unit_test(amounts_are_written),
+        cmocka_unit_test(percentages),
+        cmocka_unit_test(addresses_catch_every_typing_error),
+        cmocka_unit_test(wrong_addresses_are_not_repeated),
+        cmocka_unit_test(limits_are_inclusive),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

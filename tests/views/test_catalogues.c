@@ -22,9 +22,13 @@ static void test_existing_logs_keep_their_catalogue(void **unused)
     static const struct {
         const char *network_id, *profile;
         const struct dsdn_catalogue *expected;
-    } cases[] = {{"dsdn-mainnet", "", &dsdn_catalogue},     {"dsdn-mainnet", "DSDNBEV1", &dsdn_catalogue},
-                 {"neutral-bench-2", "", &dsdn_catalogue},  {"neutral", "", &dsdn_catalogue},
-                 {"neutral-bench", "", &neutral_catalogue}, {"neutral-bench", "DSDNBEV1", &neutral_catalogue}};
+    } cases[] = {{"dsdn-mainnet", "", &dsdn_catalogue},
+                 {"dsdn-mainnet", "DSDNBEV1", &dsdn_catalogue},
+                 {"neutral-bunch", "", &dsdn_catalogue},
+                 {"neutral-bench-2", "", &dsdn_catalogue},
+                 {"neutral", "", &dsdn_catalogue},
+                 {"neutral-bench", "", &neutral_catalogue},
+                 {"neutral-bench", "DSDNBEV1", &neutral_catalogue}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct dsdn_genesis genesis = genesis_with(cases[i].network_id, cases[i].profile);
         assert_ptr_equal(catalogue_of_genesis(&genesis), cases[i].expected);

@@ -59,6 +59,9 @@ static void each_kind_of_address(void **unused)
     assert_non_null(strstr(standing, "\"cooling\":true"));
     assert_non_null(strstr(standing, "\"faults\":1"));
 
+    chain_node(&chain, stranger, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_BANNED);
+    assert_non_null(strstr(answer("check_slashing_status", stranger), "\"banned\":true,\"cooling\":false"));
+
     dsdn_text_init(&t, 100, 0);
     assert_false(chain_call(&t, "get_everything", chain_state(&chain), small, chain.time_ms));
     assert_int_equal(t.len, 0);

@@ -143,9 +143,41 @@ static void status_and_stake_of_members(void **unused)
     members_are(HANDOFF_END, true, "2:700000000:active 2:0:active");
 }
 
+static void the_report_names_the_phase(void **state)
+{
+    (void)state;
+    static const struct {
+        enum stage stage;
+        uint64_t time_ms;
+        const char *line;
+    } cases[] = {{ALONE, START, "the epoch ends in 6 s"},
+                 {ALONE, END, "the epoch is over"},
+                 {FORMED, HANDOFF, "is being formed"},
+                 {ANNOUNCED, HANDOFF, "the committee of epoch 2 may sign"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[2048] = "";
+        struct dsdn_text json;
+        FILE *out = fmemopen(text, sizeof text, "w");
+        go_to(cases[i].stage);
+        dsdn_text_init(&json, 1 << 16, 0);
+        dsdn_text_open(&json, '{');
+        report_committee(
+            &(struct report){
+                .out = out, .state = chain_state(&chain), .now_ms = cases[i].time_ms, .json = &json},
+            (struct committee_presence){NULL, NULL});
+        assert_int_equal(fclose(out), 0);
+        dsdn_text_free(&json);
+        if (!strstr(text, "epoch 1: 2 of 2 members must sign") || !strstr(text, cases[i].line))
+            fail_msg("%s", text);
+        assert_null(strstr(strstr(text, "STATUS"), "EPOCH"));
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(queries_by_time, begin, end),
-                                       cmocka_unit_test_setup_teardown(status_and_stake_of_members, begin, end)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(queries_by_time, begin, end),
+        cmocka_unit_test_setup_teardown(status_and_stake_of_members, begin, end),
+        cmocka_unit_test_setup_teardown(the_report_names_the_phase, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,8 @@
 static struct reader reader;
 static struct question question;
 
+static size_t history_max; /* bytes; 0: the default */
+
 static int close_log(void **unused)
 {
     (void)unused;
@@ -32,6 +34,7 @@ static void read_batches(void)
     succeeds(
         dsdn_engine_genesis(reader.engine, reader.source->genesis.bytes, reader.source->genesis.len, NULL));
     succeeds(history_new(&reader.history, reader.engine, NULL));
+    if (history_max) reader.history->bytes_max = history_max;
     while (!dsdn_source_next(reader.source, &reader.buffer, &record, NULL)) {
         succeeds(dsdn_prepare(&reader.batch, &dsdn_catalogue, dsdn_engine_seed(reader.engine), record.batch,
                               record.len, NULL));
@@ -219,6 +222,42 @@ static void an_auction_fails_for_the_reason_of_its_last_winner(void **unused)
     json_has(computing(NEWEST), "{'workloads':{'list':[{'state':'failed','how':'missed'}]}}");
 }
 
+static void merged_points_keep_the_ordinals_of_events(void **state)
+{
+    (void)state;
+    uint32_t number;
+    read_story("paid-work", NULL, "");
+    char *exact = strdup(ask(QUESTION_EVENTS, NULL, NEWEST, ""));
+    history_max = 1;
+    read_story("paid-work", NULL, "");
+    history_max = 0;
+    assert_string_equal(ask(QUESTION_EVENTS, NULL, NEWEST, ""), exact);
+    free(exact);
+    assert_int_equal(reader.history->point_cnt, 2);
+    const struct point *points = history_points(reader.history);
+    assert_ptr_equal(history_find(reader.history, points[1].sequence - 1, &number), points);
+    assert_ptr_equal(history_find(reader.history, 2 * (uint64_t)reader.history->width, &number), points + 1);
+}
+
+static void a_list_ends_within_a_batch(void **state)
+{
+    (void)state;
+    char more[8192] = "batch\n bundle author=sara nonce=1\n";
+    size_t cnt = 0;
+    for (int i = 0; i < 51; i++)
+        (void)snprintf(strchr(more, 0), 64, "  event WorkloadCancelled {\"workload\": \"%%tls\"}\n");
+    read_story("paid-work", "batch name=rent", more);
+    for (const char *c = works(NULL, NEWEST); *c; c++) cnt += *c == ':';
+    assert_int_equal(cnt, 50);
+}
+
+static void a_workload_has_the_moves_of_its_games(void **state)
+{
+    (void)state;
+    read_story("result-moves", NULL, "");
+    text_has(works(computing_work(&reader.history->computing, 0)->key, NEWEST), ":BisectionMove");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +269,9 @@ int main(void)
         cmocka_unit_test(lists_end_after_fifty_events_and_ten_rejections),
         cmocka_unit_test(the_silent_winner_of_an_auction_has_missed_it),
         cmocka_unit_test(an_auction_fails_for_the_reason_of_its_last_winner),
+        cmocka_unit_test(merged_points_keep_the_ordinals_of_events),
+        cmocka_unit_test(a_list_ends_within_a_batch),
+        cmocka_unit_test(a_workload_has_the_moves_of_its_games),
     };
     return cmocka_run_group_tests(tests, NULL, close_log);
 }

@@ -5,6 +5,7 @@
 #include "roles/rent/queries.h"
 #include "roles/rent/rent.h"
 #include "roles/work/queries.h"
+#include "views/dashboard/answer.h"
 #include "views/dashboard/reader.h"
 
 #define MIB(n) ((uint64_t)(n) << 20)
@@ -594,6 +595,168 @@ static void the_page_of_a_catalogue_gets_its_rows_at_any_batch(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void a_piece_is_lost_only_when_its_stripe_cannot_be_decoded(void **state)
+{
+    (void)state;
+    rig_file('F', 1, 4);
+    for (uint8_t i = 0; i < 3; i++) {
+        struct dsdn_row_chunk *k = dsdn_chunk_edit(rig.s, rig_chunk('A' + i, 'F', i));
+        k->content[0] = k->ec_k = 2;
+        k->ec_n = 4;
+        k->ec_row = i;
+        rig_replica('A' + i, 'K' + i, DSDN_REPLICA_LIVE);
+    }
+    batch(0);
+    rig_drop('A', 'K');
+    batch(1);
+    json_has(ASK(state, NEWEST),
+             "{'files':{'lost':0,'list':[{'chunk':'#A','piece':true,'decodable':true}]}}");
+    rig_drop('B', 'L');
+    batch(2);
+    json_has(ASK(state, NEWEST), "{'files':{'lost':1,'list':[{'chunk':'#A','short':2,'decodable':false}]}}");
+    rig_replica('A', 'K', DSDN_REPLICA_LIVE);
+    batch(3);
+    json_has(ASK(state, NEWEST), "{'files':{'lost':0,'list':[{'chunk':'#B','decodable':true}]}}");
+}
+
+static void a_bucket_counts_its_packs_but_not_its_head(void **state)
+{
+    (void)state;
+    PUT(object, .object = ID('H'), .root = "DSDNHEAD");
+    PUT(object, .object = ID('F'), .root = "DSDNPACK", .chunk_count = 900, .declared_cnt = 1, .rf = 2);
+    rig_chunk('C', 'F', 0);
+    rig_replica('C', 'K', DSDN_REPLICA_LIVE);
+    batch(0);
+    json_has(ASK(state, NEWEST), "{'files':{'count':1,'list':[{'chunks':1}]}}");
+    EDIT(object, 'F')->rf = 1;
+    batch(1);
+    json_has(ASK(state, NEWEST), "{'files':{'count':1,'list':[]}}");
+}
+
+static void only_a_storage_node_with_a_capacity_can_be_full(void **state)
+{
+    (void)state;
+    EDIT(node, 'K')->capacity_gb = EDIT(node, 'L')->capacity_gb = 1;
+    EDIT(node, 'K')->used_bytes = EDIT(node, 'L')->used_bytes = GIB(1) - DSDN_CHUNK_MAX;
+    EDIT(node, 'L')->role = DSDN_NODE_ROLE_VALIDATOR;
+    EDIT(node, 'M')->capacity_gb = 0;
+    batch(0);
+    json_has(ASK(state, NEWEST), "{'nodes':{'full':0,'nearly_full':1,'list':[{'lacks':0}]}}");
+}
+
+static void a_receipt_is_made_only_by_the_event_of_its_kind(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t event;
+        uint8_t author, names;
+        const char *makes;
+    } rows[] = {
+        {dsdn_EVENT_reward_collected, 'L', 0, "s"},        {dsdn_EVENT_reward_collected, 'K', 0, ""},
+        {dsdn_EVENT_rent_collected, 'L', 'P', "s"},        {dsdn_EVENT_rent_collected, 'L', 'X', ""},
+        {dsdn_EVENT_contract_collected, 'L', 0, "t"},      {dsdn_EVENT_contract_collected, 'K', 0, ""},
+        {dsdn_EVENT_usage_proof_submitted, 'K', 'c', "w"}, {dsdn_EVENT_usage_proof_submitted, 'L', 'd', ""}};
+    struct bills bills;
+    put_workloads();
+    put_lease('P', 100);
+    put_receipt('s', 'L', DSDN_RECEIPT_OPEN, 1)->kind = DSDN_RECEIPT_STORAGE;
+    put_receipt('t', 'L', DSDN_RECEIPT_OPEN, 1);
+    memset(put_receipt('w', 'L', DSDN_RECEIPT_OPEN, 1)->workload, 'c', 32);
+    batch(4);
+    for (const uint8_t *id = (const uint8_t *)"stw"; *id; id++) {
+        bills_find(&bills, &reader, KEY_OF(*id), 5);
+        for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+            for (uint64_t seq = 3; seq <= 5; seq++) {
+                struct shown e = {.seen = {.seq = seq,
+                                           .event = rows[i].event,
+                                           .author = KEY_OF(rows[i].author),
+                                           .payload = KEY_OF(rows[i].names),
+                                           .len = 32}};
+                assert_int_equal(bills_name(&bills, &e), seq == 4 && *rows[i].makes == *id);
+            }
+        assert_false(bills_name(&bills, &(struct shown){.seen = {.payload = KEY_OF(*id), .len = 31}}));
+    }
+    text_has(ASK(receipts, NEWEST, .has_key = true, .key = ID('s')), "\"kind\":\"storage\"");
+    for (const uint8_t *id = (const uint8_t *)"KMXLP"; *id; id++) {
+        bills_find(&bills, &reader, KEY_OF(*id), 5);
+        assert_int_equal(bills.cnt, *id == 'L' || *id == 'P' ? 4 : 0);
+    }
+}
+
+static void a_key_has_a_bounded_number_of_workloads_games_and_receipts(void **state)
+{
+    (void)state;
+    struct works works;
+    struct bills bills;
+    put_workloads();
+    for (uint8_t i = 128; i < 200; i++) {
+        PUT_WORK(i, .submitter = ID('P'));
+        PUT(game, .game = ID(i), .workload = ID(199), .hi = 9);
+        memset(put_receipt(i, 'K', DSDN_RECEIPT_OPEN, 1)->workload, 199, 32);
+    }
+    PUT(game, .game = ID('g'), .workload = ID('z'), .hi = 9);
+    put_receipt('t', 'K', DSDN_RECEIPT_OPEN, 1);
+    batch(4);
+    bills_find(&bills, &reader, KEY_OF('K'), 5);
+    works_find(&works, &reader, KEY_OF('P'), 4);
+    assert_true(bills.cnt == 64 && works.cnt == 16 && works.game_cnt == 16 && works.receipt_cnt == 48);
+    for (uint32_t len = 31; len <= 32; len++)
+        assert_int_equal(works_name(&works, &(struct shown){.seen = {.payload = KEY_OF(199), .len = len}}),
+                         len == 32);
+    works_find(&works, &reader, KEY_OF('X'), 4);
+    assert_int_equal(works.cnt, 0);
+    works_find(&works, &reader, KEY_OF('d'), 4);
+    assert_true(works.cnt == 1 && !works.game_cnt && !works.receipt_cnt);
+    json_has(ASK(computing, NEWEST), "{'games':{'count':72}}");
+}
+
+static void tokens_leave_the_supply_once(void **state)
+{
+    (void)state;
+    put_receipt('r', 'K', DSDN_RECEIPT_PAID, 40);
+    uint32_t proposal = PUT(proposal, .deposit = 9);
+    batch(0);
+    EDIT(receipt, 'r')->end_ms++;
+    dsdn_proposal_erase(rig.s, proposal);
+    batch(1);
+    assert_true(!reader.history->now.supply.receipts && !reader.history->now.supply.deposits);
+    put_lease('P', 100);
+    PUT(holding, .owner = ID('P'), .node = ID('K'), .bytes = DSDN_RENT_LEAST);
+    PUT(pot, .node = ID('K'), .funds = 30);
+    batch(7);
+    text_has(ASK(money, NEWEST), "\"uncollected\":\"37\"");
+}
+
+static void long_tables_show_their_first_rows(void **state)
+{
+    (void)state;
+    static struct catalogue_view view = {.name = "own", .tables = {"earning", "none"}};
+    const struct catalogue_entry original = catalogues[0];
+    struct row_history unknown = {.cnt = 0};
+    fails(DSDN_E_USAGE, row_history_begin(&unknown, reader.engine, &view, &rig.error), "unknown table none");
+    view.tables[1] = NULL;
+    assert_true(
+        catalogue_add(&(struct catalogue_entry){.catalogue = &dsdn_catalogue, .profile = "", .view = &view}));
+    history_free(reader.history);
+    succeeds(history_new(&reader.history, reader.engine, NULL));
+    for (int i = 0; i < 12; i++) batch(i);
+    for (uint32_t i = 1; i <= 258; i++) PUT(earning, .node = BE32(i % 258), .units = i % 258);
+    batch(12);
+    const char *rows = ASK(rows, NEWEST);
+    json_has(
+        rows,
+        "{'recent':[{},{},{},{},{},{},{},{},{},{},{},{'sequence':1}],'tables':{'earning':{'count':258}}}");
+    text_has(rows, "\"units\":\"255\"");
+    text_lacks(rows, "\"units\":\"256\"");
+    text_has(ASK(tables, NEWEST, .table = "earning"), "\"units\":\"24\"");
+    text_lacks(rig.json.bytes, "\"units\":\"25\"");
+    reader.history->bytes_max = 1;
+    batch(13);
+    json_has(ASK(rows, NEWEST), "{'recent':[{'first':8},{}],'tables':{'earning':{'count':258}}}");
+    json_has(ASK(rows, 12), "{'sequence':7,'tables':{'earning':{'count':0}}}");
+    assert_true(catalogue_add(&original));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -622,6 +785,13 @@ int main(void)
         TEST(a_list_has_the_first_twelve),
         TEST(the_table_browser_has_25_rows_in_key_order),
         TEST(the_page_of_a_catalogue_gets_its_rows_at_any_batch),
+        TEST(a_piece_is_lost_only_when_its_stripe_cannot_be_decoded),
+        TEST(a_bucket_counts_its_packs_but_not_its_head),
+        TEST(only_a_storage_node_with_a_capacity_can_be_full),
+        TEST(a_receipt_is_made_only_by_the_event_of_its_kind),
+        TEST(a_key_has_a_bounded_number_of_workloads_games_and_receipts),
+        TEST(tokens_leave_the_supply_once),
+        TEST(long_tables_show_their_first_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

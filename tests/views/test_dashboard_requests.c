@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_request_header --wrap=dsdn_request_query --wrap=dsdn_answer_header --wrap=dsdn_answer
    --wrap=dsdn_answer_text --wrap=dsdn_answer_error --wrap=dsdn_feed_tell --wrap=reader_ask
-   --wrap=reader_poll --wrap=reader_follow --wrap=uv_timer_start */
+   --wrap=reader_poll --wrap=reader_follow --wrap=uv_timer_start --wrap=dsdn_feed_join */
 /* The dashboard's requests and responses (docs/reference/dashboard.md), between a scripted server and reader.
  */
 #include "tests/support/view_rig.h"
@@ -8,6 +8,7 @@
 
 #include "net/events.h"
 #include "views/dashboard/dashboard.h"
+#include "views/explorer/http.h"
 
 static uv_loop_t loop;
 static struct dashboard *dashboard;
@@ -289,6 +290,110 @@ static void the_feed_tells_each_change_once(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+INSTEAD(void, dsdn_feed_join, (struct dsdn_feed * feed, struct dsdn_request *r))
+{
+    assert_true(feed && r == &request);
+    APPEND(seen.feed, "joined\n");
+}
+
+static void prepare(const struct dsdn_route *route, const char *part)
+{
+    request = (struct dsdn_request){.route = route, .values = {{.text = part}}};
+    seen.status = 0;
+    seen.headers[0] = seen.body[0] = 0;
+}
+
+static void the_explorer_has_a_status_for_each_error(void **state)
+{
+    (void)state;
+    static const struct dsdn_route route = {.path = DASHBOARD_EXPLORER_PATH, .params = {{.name = "part"}}};
+    static const int rows[][2] = {
+        {0, 200}, {DSDN_E_USAGE, 400}, {DSDN_E_NOT_FOUND, 404}, {DSDN_E_AGAIN, 503}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        prepare(&route, "batch");
+        seen.name = i % 2 ? "q" : "id";
+        seen.value = "12";
+        dashboard_answer(dashboard, &request);
+        assert_int_equal(seen.asked->kind, QUESTION_EXPLORER);
+        assert_string_equal(seen.asked->explorer.text, "12");
+        seen.asked->error.code = rows[i][0];
+        assert_int_equal(end_job(), rows[i][1]);
+    }
+    prepare(&route, "node");
+    dashboard_answer(dashboard, &request);
+    assert_true(seen.status == 400 && !seen.asked);
+}
+
+static void some_routes_need_only_a_state(void **state)
+{
+    (void)state;
+    static const struct {
+        struct dsdn_route route;
+        const char *id;
+        unsigned status;
+        const char *body;
+    } rows[] = {{{.path = "/delegator/{address}/unbonding"}, "@A", 200, "\"unbonding\":[]}\n"},
+                {{.path = "/delegator/{address}/unbonding"}, "x", 400, "USAGE"},
+                {{.path = "/node"}, "#A", 404, "NOT_FOUND"}};
+    rig_begin(NULL);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        prepare(&rows[i].route, expand(rows[i].id));
+        explorer_serve_delegator(&request, rig.s);
+        assert_int_equal(seen.status, rows[i].status);
+        text_has(seen.body, rows[i].body);
+        if (!i)
+            text_is(seen.headers,
+                    "Cache-Control: no-store\nX-Content-Type-Options: nosniff\napplication/json\n");
+    }
+    rig_end(NULL);
+}
+
+static void a_catalogue_brings_its_script(void **state)
+{
+    (void)state;
+    static const struct catalogue_view view = {.name = "own", .script = "code"};
+    const struct catalogue_entry original = catalogues[0];
+    assert_true(catalogue_add(
+        &(struct catalogue_entry){.catalogue = original.catalogue, .profile = "", .view = &view}));
+    assert_int_equal(get("own.js", NULL, NULL), 200);
+    text_is(seen.body, "code");
+    assert_int_equal(get("own.json", NULL, NULL), 404);
+    assert_int_equal(get("owl.js", NULL, NULL), 404);
+    assert_int_equal(get(".js", NULL, NULL), 404);
+    assert_true(catalogue_add(&original));
+}
+
+static void the_feed_tells_of_a_rollback(void **state)
+{
+    (void)state;
+    assert_int_equal(get("live", NULL, NULL), 0);
+    assert_int_equal(get("state", NULL, NULL), 0);
+    for (uint64_t n = 5; n >= 4; n--) {
+        seen.reader->next = seen.live.soft = seen.live.height = n;
+        end_job();
+        seen.tick(seen.timer);
+    }
+    text_is(seen.feed,
+            "joined\nbatch {\"next\":5}\nsoft {\"soft\":5}\nbatch {\"next\":4}\nsoft {\"soft\":4}\n");
+}
+
+static void a_program_need_not_know_more_than_the_log(void **state)
+{
+    (void)state;
+    static const struct dsdn_route page = {.path = "/dashboard"};
+    dashboard_close(dashboard);
+    succeeds(dashboard_open(&(struct dashboard_options){.loop = &loop, .network = VIEW_OF("net")}, &dashboard,
+                            NULL));
+    assert_int_equal(get("state", NULL, NULL), 0);
+    assert_int_equal(end_job(), 200);
+    json_has(seen.body, "{'live':{'height':null,'nodes':null}}");
+    seen.tick(seen.timer);
+    text_is(seen.feed, "");
+    prepare(&page, NULL);
+    dashboard_answer(dashboard, &request);
+    text_has(seen.headers, "text/html");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +403,11 @@ int main(void)
         TEST(pages_come_with_what_the_program_knows),
         TEST(at_most_64_requests_wait_even_if_their_clients_left),
         TEST(the_feed_tells_each_change_once),
+        TEST(the_explorer_has_a_status_for_each_error),
+        TEST(some_routes_need_only_a_state),
+        TEST(a_catalogue_brings_its_script),
+        TEST(the_feed_tells_of_a_rollback),
+        TEST(a_program_need_not_know_more_than_the_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* link: --wrap=mdb_cursor_put --wrap=mdb_cursor_get */
 /* The explorer's index against plain arrays, with runs so short that every lookup crosses many. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,9 +8,11 @@
 #include <cmocka.h>
 
 #include "log/hash.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 #include "views/explorer/index.h"
 
+#include <lmdb.h>
 #include <dirent.h>
 
 enum { IDS = 40, VALUES = 1500, RUN_WRITES = 97 };
@@ -136,10 +139,64 @@ static void test_no_file_is_left(void **unused)
     assert_non_null(strstr(error.message, "/nonexistent"));
 }
 
+static int failure; /* of the next call to LMDB */
+
+static int take_failure(void)
+{
+    int rc = failure;
+    failure = 0;
+    return rc;
+}
+
+INSTEAD(int, mdb_cursor_put, (MDB_cursor * c, MDB_val *key, MDB_val *value, unsigned flags))
+{
+    return failure ? take_failure() : __real_mdb_cursor_put(c, key, value, flags);
+}
+
+INSTEAD(int, mdb_cursor_get, (MDB_cursor * c, MDB_val *key, MDB_val *value, MDB_cursor_op op))
+{
+    return failure ? take_failure() : __real_mdb_cursor_get(c, key, value, op);
+}
+
+static void test_a_failure_ends_all_use(void **state)
+{
+    (void)state;
+    const struct series s = {.len = 0};
+    for (int call = 0; call < 3; call++) {
+        struct index *broken;
+        uint64_t value = 1, at = 1;
+        assert_int_equal(index_open(directory.text, RUN_WRITES, &broken, NULL), 0);
+        series_put(broken, &s, 1, &value, 4);
+        assert_false(series_floor(broken, &s, &at, &value, 8) || series_floor(broken, &s, &at, &value, 2));
+        for (int again = 0; again < 2; again++) {
+            failure = MDB_MAP_FULL;
+            if (call == 0) index_add(broken, INDEX_EVENTS, id_of(0), 1);
+            if (call == 1) series_put(broken, &s, 2, &value, 4);
+            if (call == 2) assert_false(series_floor(broken, &s, &at, &value, 4));
+            assert_int_equal(take_failure(), again ? MDB_MAP_FULL : 0);
+            assert_int_equal(index_status(broken, NULL), DSDN_E_IO);
+        }
+        index_close(broken);
+    }
+}
+
+static void test_an_odd_digit_must_be_equal(void **state)
+{
+    (void)state;
+    struct id_prefix prefix;
+    assert_true(id_prefix_parse("00005", &prefix));
+    for (uint8_t id[32] = {0, 0, 0x4f}; id[2] <= 0x60; id[2]++)
+        assert_int_equal(id_prefix_matches(&prefix, id), id[2] >> 4 == 5);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_index, close_index)
-    const struct CMUnitTest tests[] = {TEST(test_values_are_paged_across_runs), TEST(test_prefixes_of_every_length), TEST(test_series),
-                                       TEST(test_no_file_is_left)};
+    const struct CMUnitTest tests[] = {TEST(test_values_are_paged_across_runs),
+                                       TEST(test_prefixes_of_every_length),
+                                       TEST(test_series),
+                                       TEST(test_no_file_is_left),
+                                       TEST(test_a_failure_ends_all_use),
+                                       TEST(test_an_odd_digit_must_be_equal)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -588,6 +588,40 @@ static void a_failed_workload_says_what_it_cost(void **unused)
     for (size_t i = 0; i < COUNT_OF(cases); i++) text_has(report_workload_failure(NULL, &cases[i].w), cases[i].text);
 }
 
+static void reports_of_little_or_nothing(void **state)
+{
+    (void)state;
+    succeeds(report_rewards(report(), NULL, NULL));
+    money_story_node(new_story(), rig.s, KEY_OF('N'), T(0));
+    assert_int_equal(story.cnt, 0);
+    why_money_receipt(rig.s, KEY_OF('R'), new_text());
+    text_is(rig.json.bytes, ">");
+    text_has(next_of(pooled_in(DSDN_RECEIPT_SIGNED)), "draw");
+    why_money_receipt(rig.s, KEY_OF('R'), new_text());
+    text_has(rig.json.bytes, "#N/16");
+    put_receipt(receipt_in(DSDN_RECEIPT_READY, DSDN_RECEIPT_COMPUTE));
+    report_claims(report());
+    mentions("no receipts to claim");
+    ERASE(receipt, 'R');
+
+    rig_node('N', 'U');
+    put_lease(1000);
+    PUT(holding, .owner = ID('P'), .node = ID('N'), .bytes = DSDN_RENT_LEAST);
+    succeeds(report_rewards(report(), "4e", NULL));
+    mentions("owner #P");
+    omits("events of a receipt");
+    PUT(lease, .owner = ID('P'));
+    lease_story();
+    assert_int_equal(story.cnt, 1);
+    PUT(lease, .owner = ID('P'), .over = 1);
+    assert_true(rewards_write_lease(object(), rig.s, KEY_OF('P'), T(0)));
+    writes("{'over':true}");
+    WORKLOAD(.state = DSDN_WORK_DONE);
+    omits("done by");
+    WORKLOAD(.state = DSDN_WORK_FAILED);
+    mentions("#W  ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -613,6 +647,7 @@ int main(void)
         VIEW_TEST(a_workload_says_what_it_waits_for),
         VIEW_TEST(a_finished_workload_has_its_usage_and_cost),
         cmocka_unit_test(a_failed_workload_says_what_it_cost),
+        VIEW_TEST(reports_of_little_or_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

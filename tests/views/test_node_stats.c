@@ -145,12 +145,22 @@ static void one_node_with_a_loss_and_a_payment_without_a_price(void **unused)
            "\"profit\":{\"units\":\"-64300000000\",\"usd\":null}");
 }
 
+static void another_operator_is_not_counted(void **state)
+{
+    (void)state;
+    stats.operator= key_bytes(&chain, BOB);
+    earn(NODE_0, DSDN_RECEIPT_STORAGE, 7 * TOKEN);
+    pay_subsidy(NODE_0, TOKEN);
+    assert_false(stats.income[NODE_STORAGE].units || stats.income[NODE_SUBSIDY].units);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_market_receipt_pays_the_operator_85_percent, begin, end),
         cmocka_unit_test_setup_teardown(a_month_with_costs, begin, end),
         cmocka_unit_test_setup_teardown(one_node_with_a_loss_and_a_payment_without_a_price, begin, end),
+        cmocka_unit_test_setup_teardown(another_operator_is_not_counted, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,11 +3,13 @@
 #include "tests/support/view_rig.h"
 
 #include "tests/support/scratch.h"
+#include "views/catalogues.h"
 #include "views/names.h"
 #include "views/picture.h"
 #include "views/story.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sqlite3.h>
 
 static struct path dir;
@@ -482,6 +484,116 @@ static void the_page_allows_its_own_script_and_hides_tags_in_data(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void the_25_authors_with_most_rejections_are_shown(void **state)
+{
+    (void)state;
+    enum { AUTHORS = 300, EVENTS = AUTHORS + 2 };
+    static uint8_t keys[EVENTS][32];
+    static struct dsdn_prepared_bundle bundles[EVENTS];
+    static dsdn_outcome outcomes[EVENTS];
+    struct picture *p = picture_new();
+    for (uint32_t i = 0; i < EVENTS; i++) {
+        memset(keys[i], 'A', 32);
+        if (i && i < AUTHORS) dsdn_store32_be(keys[i], i);
+        bundles[i] = (struct dsdn_prepared_bundle){.bundle = {.kind = DSDN_BUNDLE_POOL, .author = keys[i]},
+                                                   .first_op = i};
+        outcomes[i] = DSDN_OUTCOME(i == AUTHORS ? 1 : 2, 0);
+    }
+    succeeds(
+        picture_batch(p, rig.chain.log.engine,
+                      &(struct dsdn_prepared){
+                          .bundles = bundles, .bundle_cnt = EVENTS, .outcomes = outcomes, .op_cnt = EVENTS},
+                      1, NULL));
+    picture_members(p, object(), &dsdn_catalogue);
+    writes("{'author_cnt':300,'authors':[{'author':'#A','events':3,'reasons':[{'events':2},{'events':1}]},"
+           "{'author':'00000001#A/56'},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},{},"
+           "{'author':'00000018#A/56'}]}");
+    picture_free(p);
+}
+
+static void a_catalogue_may_count_time_in_its_own_unit(void **state)
+{
+    (void)state;
+    const struct catalogue_entry original = catalogues[0];
+    struct picture *p = picture_new();
+    char text[32];
+    assert_true(catalogue_add(
+        &(struct catalogue_entry){.catalogue = &dsdn_catalogue, .profile = "", .time_unit = "anchor"}));
+    event_batch_time(&dsdn_catalogue, 7, text, sizeof text);
+    picture_members(p, object(), &dsdn_catalogue);
+    assert_true(catalogue_add(&original));
+    text_is(text, "anchor 7");
+    writes("{'time_unit':'anchor'}");
+    picture_free(p);
+}
+
+static void a_database_key_has_any_number_of_columns(void **state)
+{
+    (void)state;
+    for (int keyed = 0; keyed < 2; keyed++) {
+        const struct field own[] = {
+            {"a", FIELD_LONG, keyed, 0}, {"b", FIELD_TEXT, keyed, 0}, {"c", FIELD_NUMBER, false, 0}};
+        enum format format;
+        succeeds(records_format(NULL, in_dir("db"), keyed, &format, NULL));
+        succeeds(records_open(&records, NULL, in_dir("db"), keyed, FORMAT_SQLITE, "list", own, 3, NULL));
+        succeeds(add_record(1, "x", 0));
+        succeeds(add_record(1, "y", 0));
+        succeeds(records_flush(&records, NULL));
+        assert_int_equal(add_record(1, "y", 0), keyed ? DSDN_E_IO : DSDN_OK);
+        succeeds(records_close(&records, DSDN_OK, NULL));
+    }
+    fails(DSDN_E_USAGE,
+          records_open(&records, report()->out, NULL, false, FORMAT_SQLITE, "list", fields, 3, &rig.error),
+          "to a file");
+    fails(
+        DSDN_E_IO,
+        records_open(&records, NULL, in_dir("bad"), false, FORMAT_SQLITE, "sqlite_x", fields, 3, &rig.error),
+        "reserved");
+    assert_int_equal(scratch_count(dir.text), 1);
+}
+
+static void a_failed_write_or_rename_is_reported(void **state)
+{
+    (void)state;
+    char room[4];
+    struct output out;
+    for (int buffered = 0; buffered < 2; buffered++) {
+        FILE *small = fmemopen(room, sizeof room, "w");
+        if (!buffered) assert_int_equal(setvbuf(small, NULL, _IONBF, 0), 0);
+        succeeds(records_open(&records, small, NULL, false, FORMAT_CSV, "list", fields, 3, NULL));
+        rig.error.code = 0;
+        int rc = records_close(&records, buffered ? records_flush(&records, &rig.error) : DSDN_OK,
+                               buffered ? NULL : &rig.error);
+        assert_true(rc && rig.error.code == rc);
+        (void)fclose(small);
+    }
+    succeeds(output_open(&out, NULL, in_dir("a"), false, NULL));
+    assert_int_equal(mkdir(in_dir("a"), 0700), 0);
+    assert_int_not_equal(output_close(&out, DSDN_OK, NULL), DSDN_OK);
+    assert_int_equal(scratch_count(dir.text), 1);
+    assert_false(output_is_stream(in_dir("a")));
+    spew_private(in_dir("b"), "b");
+    assert_int_equal(output_copy(in_dir("b"), NULL, in_dir("none/c"), NULL), DSDN_E_NOT_FOUND);
+    char name[OUTPUT_PATH_MAX], part[OUTPUT_PATH_MAX];
+    succeeds(output_names("/no-such-file", name, part, NULL));
+    text_is(part, "/no-such-file.partial");
+}
+
+static void only_the_file_of_standard_output_is_standard(void **state)
+{
+    (void)state;
+    spew_private(in_dir("a"), "a");
+    int saved = dup(STDOUT_FILENO), fd = creat(in_dir("b"), 0600);
+    spew_private(in_dir("c"), "c");
+    assert_int_equal(dup2(fd, STDOUT_FILENO), STDOUT_FILENO);
+    bool own = output_is_standard(in_dir("b")),
+         other = output_is_standard(in_dir("a")) || output_is_standard(in_dir("c"));
+    assert_int_equal(dup2(saved, STDOUT_FILENO), STDOUT_FILENO);
+    close(saved);
+    close(fd);
+    assert_true(own && !other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,6 +615,11 @@ int main(void)
         TEST(rejections_are_grouped_by_reason_and_by_author),
         TEST(spans_are_merged_in_pairs_when_there_are_too_many),
         TEST(the_page_allows_its_own_script_and_hides_tags_in_data),
+        TEST(the_25_authors_with_most_rejections_are_shown),
+        TEST(a_catalogue_may_count_time_in_its_own_unit),
+        TEST(a_database_key_has_any_number_of_columns),
+        TEST(a_failed_write_or_rename_is_reported),
+        TEST(only_the_file_of_standard_output_is_standard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

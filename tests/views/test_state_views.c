@@ -570,6 +570,65 @@ static void the_figures_count_every_table(void **unused)
 
 #define FILE_TEST(name) cmocka_unit_test_setup_teardown(name, begin_with_file, rig_end)
 
+static void a_lost_piece_says_whether_it_can_be_decoded(void **state)
+{
+    (void)state;
+    rig_file('E', 1, 1);
+    rig_chunk('Z', 'E', 0);
+    rig_file('F', 1, 4);
+    EDIT(object, 'F')->declared_cnt = 3;
+    for (uint8_t i = 1; i <= 3; i++) {
+        dsdn_node_ring(rig.s, rig_node('J' + i, 'j' + i));
+        struct dsdn_row_chunk *k = dsdn_chunk_edit(rig.s, rig_chunk('@' + i, 'F', i));
+        k->content[0] = k->ec_k = 2;
+        k->ec_n = 4;
+        k->ec_row = i;
+        if (i < 3) rig_replica('@' + i, 'J' + i, DSDN_REPLICA_LIVE);
+    }
+    rig_replica('Z', 'K', DSDN_REPLICA_LIVE);
+    PUT(failed_rebuild, .chunk = ID('C'), .nodes = {2}, .nodes_cnt = 1);
+    succeeds(why(NULL));
+    writes("{'replicas':[{},{}],'missing':[{}]}");
+    mentions("chunk 3  it will be decoded from the other pieces");
+    mentions("#K/16  zone zone  has another piece of its stripe");
+    mentions("#M/16  zone zone  could not decode it");
+    PUT(failed_rebuild, .chunk = ID('C'), .nodes = {0, 1, 2}, .nodes_cnt = 3);
+    succeeds(why(NULL));
+    mentions("upload the file again");
+    rig_replica('A', 'K', DSDN_REPLICA_SUSPECT)->seniority = 1;
+    succeeds(why(NULL));
+    mentions("UTC)\n    it is protected");
+}
+
+static void the_head_of_a_bucket_has_no_replicas(void **state)
+{
+    (void)state;
+    PUT(object, .object = ID('F'), .root = "DSDNHEAD");
+    succeeds(why(NULL));
+    mentions("the head of a bucket");
+}
+
+static void erased_rows_are_not_in_the_market(void **state)
+{
+    (void)state;
+    struct market_figures f;
+    put_workers();
+    put_contracts();
+    put_auctioned('W', 'P', DSDN_WORK_DONE, 1);
+    PUT(model, .model = ID('M'));
+    ERASE(worker, 'B');
+    ERASE(contract, 'B');
+    ERASE(workload, 'W');
+    ERASE(model, 'M');
+    succeeds(market_count(rig.s, T(0), &f, NULL));
+    assert_false(f.contracts_fulfilled || f.auctions || f.models);
+    EDIT(device, 'A')->flagged = 0;
+    EDIT(device, 'A')->pci_bus++;
+    list(MARKET_WORKERS, 'A');
+    writes("{'list':[{'attestation':{'flagged':false}}]}");
+    mentions("10de:2204, but the bus reports 10de:2205");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -594,6 +653,9 @@ int main(void)
         VIEW_TEST(an_attestation_is_set_beside_the_minimum),
         VIEW_TEST(a_benchmark_that_is_not_valid_says_why),
         VIEW_TEST(the_figures_count_every_table),
+        VIEW_TEST(a_lost_piece_says_whether_it_can_be_decoded),
+        VIEW_TEST(the_head_of_a_bucket_has_no_replicas),
+        VIEW_TEST(erased_rows_are_not_in_the_market),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
