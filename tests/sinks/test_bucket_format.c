@@ -307,6 +307,48 @@ static void a_commit_beyond_the_limits_is_not_sealed(void **state)
     }
 }
 
+static void an_entry_has_limits(void **state)
+{
+    (void)state;
+    static struct bucket_attribute many[BUCKET_ATTRIBUTES_MAX + 1];
+    static char text[BUCKET_ENTRY_MAX];
+    static uint8_t value[BUCKET_ENTRY_MAX];
+    const struct dsdn_view key = bucket_key_of("k");
+    struct bucket_entry *read;
+    size_t len;
+    for (size_t i = 0; i < sizeof many / sizeof *many; i++) many[i] = (struct bucket_attribute){"a", ""};
+    for (uint32_t over = 0; over < 2; over++) {
+        memset(text, 'a', BUCKET_ENTRY_MAX - BUCKET_VALUE_MIN - 33 + over);
+        const struct bucket_extent noted = {.note = {(uint8_t *)text, BUCKET_NOTE_MAX + over}};
+        const struct bucket_attribute large = {"a", text};
+        struct bucket_entry cases[] = {
+            {.key = {(uint8_t *)text, BUCKET_RAW_KEY_MAX + over}},
+            {.key = key, .attributes = many, .attribute_cnt = BUCKET_ATTRIBUTES_MAX + over},
+            {.key = key, .attributes = &large, .attribute_cnt = 1},
+            {.key = key, .extents = &noted, .extent_cnt = 1}};
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            cases[i].kind = BUCKET_OBJECT;
+            assert_int_equal(bucket_entry_len(&cases[i], &len, NULL), over ? DSDN_E_TOO_LARGE : 0);
+            if (over) continue;
+            bucket_entry_encode(&cases[i], value);
+            assert_int_equal(bucket_entry_decode(cases[i].key, (struct dsdn_view){value, len}, &read, NULL),
+                             0);
+            free(read);
+        }
+    }
+    const struct bucket_extent byte = {.size = 1, .span_cnt = 1, .spans = &(struct bucket_span){1, 0, 1}};
+    const struct bucket_entry wrong[] = {
+        {.kind = BUCKET_OBJECT},
+        {.key = key, .kind = (enum bucket_kind)3},
+        {.key = key,
+         .kind = BUCKET_OBJECT,
+         .attributes = &(struct bucket_attribute){"", "a"},
+         .attribute_cnt = 1},
+        {.key = key, .kind = BUCKET_OBJECT, .extents = &byte, .extent_cnt = 1}};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(bucket_entry_len(&wrong[i], &len, NULL), DSDN_E_USAGE);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -316,11 +358,15 @@ int main(void)
     bucket_space_key(&guest, 2, &stranger);
     bucket_id_of(&space, "photos", &id);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(check_values), cmocka_unit_test(names_and_keys), cmocka_unit_test(entries), cmocka_unit_test(commits),
+        cmocka_unit_test(check_values),
+        cmocka_unit_test(names_and_keys),
+        cmocka_unit_test(entries),
+        cmocka_unit_test(commits),
         cmocka_unit_test(a_commit_is_never_sealed_alike),
         cmocka_unit_test(commits_that_are_refused),
         cmocka_unit_test(each_field_of_a_commit_is_checked),
         cmocka_unit_test(a_commit_beyond_the_limits_is_not_sealed),
+        cmocka_unit_test(an_entry_has_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

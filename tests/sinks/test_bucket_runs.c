@@ -450,16 +450,70 @@ static void forged_blocks(void **state)
     }
 }
 
+static int append_nothing(void *self, struct dsdn_view bytes, struct bucket_span *span,
+                          struct dsdn_error *why)
+{
+    (void)self, (void)bytes, (void)span;
+    return dsdn_fail(why, DSDN_E_NO_SPACE, "the disk is full");
+}
+
+static void a_failed_append_closes_the_writer(void **state)
+{
+    (void)state;
+    struct run_writer *writer = run_writer_new(&(struct run_sink){append_nothing, NULL}, 0);
+    struct bucket_run run;
+    const struct dsdn_view large = {noise, 2 * RUN_TEXT_MAX};
+    assert_int_equal(run_writer_add(writer, (struct dsdn_view){noise, BUCKET_RAW_KEY_MAX + 1}, large, NULL),
+                     DSDN_E_USAGE);
+    assert_int_equal(
+        run_writer_add(writer, bucket_key_of("a"), (struct dsdn_view){noise, BUCKET_ENTRY_MAX + 1}, NULL),
+        DSDN_E_USAGE);
+    assert_int_equal(run_writer_add(writer, bucket_key_of("a"), large, NULL), DSDN_E_NO_SPACE);
+    assert_int_equal(run_writer_finish(writer, &run, NULL), DSDN_E_USAGE);
+    run_writer_free(writer);
+}
+
+static void lengths_and_ciphers_of_blocks_are_checked(void **state)
+{
+    (void)state;
+    static uint8_t bytes[BUCKET_ENTRY_MAX + 16] = {RUN_RAW, 0, 0x80};
+    bool seen[8];
+    assert_int_equal(scan_block(bytes, 3), DSDN_E_MALFORMED);
+    for (uint32_t over = 0; over < 2; over++) {
+        uint8_t *out = dsdn_varint_put(dsdn_varint_put(bytes + 2, 1), BUCKET_ENTRY_MAX + over);
+        *out = 'a';
+        struct bucket_run large =
+            run_store_forge(&store, bytes, (size_t)(out - bytes) + 1 + BUCKET_ENTRY_MAX + over);
+        assert_int_equal(scan(branch(1, "a", large, large)), over ? DSDN_E_MALFORMED : 0);
+    }
+    struct bucket_run run = leaf("a", BUCKET_VALUE_MIN);
+    run.enc = DSDN_FILE_AES + 1;
+    assert_int_equal(scan(run), DSDN_E_MALFORMED);
+    run.root.len = 0;
+    run = branch(1, "a", run, run);
+    assert_int_equal(run_blocks(&source, &run, count_block, seen, NULL), DSDN_E_MALFORMED);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
     randombytes_buf_deterministic(noise, sizeof noise, (const uint8_t[32]){1});
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
     const struct CMUnitTest tests[] = {
-        TEST(against_model), TEST(sizes_at_the_limits),        TEST(writer_refuses),             TEST(waits_overlap), TEST(hidden_large_entry_is_not_read),
-        TEST(cache_evicts),  TEST(cached_block_needs_its_key), TEST(missing_and_damaged_blocks), TEST(forged_trees),  TEST(many_keys),
+        TEST(against_model),
+        TEST(sizes_at_the_limits),
+        TEST(writer_refuses),
+        TEST(waits_overlap),
+        TEST(hidden_large_entry_is_not_read),
+        TEST(cache_evicts),
+        TEST(cached_block_needs_its_key),
+        TEST(missing_and_damaged_blocks),
+        TEST(forged_trees),
+        TEST(many_keys),
         TEST(every_run_has_its_own_key),
         TEST(forged_blocks),
+        TEST(a_failed_append_closes_the_writer),
+        TEST(lengths_and_ciphers_of_blocks_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

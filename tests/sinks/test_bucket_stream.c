@@ -210,6 +210,67 @@ static void parts_pass_a_small_spool_and_are_fetched_once(void **state)
     end();
 }
 
+static void an_upload_remembers_a_misuse(void **state)
+{
+    (void)state;
+    struct bucket_entry entry;
+    begin(DSDN_FILE_AES, 0, 0);
+    struct bucket_upload *u = put(0, 5, 5, 5, &entry);
+    bucket_upload_feed(u, (struct dsdn_view){data, 0});
+    must(bucket_upload_drain(u, test_error()));
+    bucket_upload_feed(u, (struct dsdn_view){data, 1});
+    assert_int_equal(bucket_upload_drain(u, NULL), DSDN_E_USAGE);
+    bucket_upload_free(u);
+    AWAIT(bucket_upload_new(w.bucket, 5, &u, test_error()));
+    bucket_upload_feed(u, (struct dsdn_view){data, BUCKET_FEED_MAX + 1});
+    bucket_upload_feed(u, (struct dsdn_view){data, 5});
+    assert_int_equal(bucket_upload_finish(u, &entry, NULL), DSDN_E_USAGE);
+    bucket_upload_free(u);
+    end();
+}
+
+static void a_download_stays_within_its_entry(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t extent_size;
+        struct bucket_span span;
+    } cases[] = {{4, {1, 0, 5}}, {5, {1, 0, 4}}, {5, {1, UINT32_MAX - 4, 5}}};
+    struct bucket_download *d;
+    struct dsdn_view bytes;
+    begin(DSDN_FILE_PLAIN, 0, 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct bucket_extent x = {.size = cases[i].extent_size, .spans = &cases[i].span, .span_cnt = 1};
+        const struct bucket_entry entry = {.size = 5, .extents = &x, .extent_cnt = 1};
+        assert_int_equal(bucket_download_new(w.bucket, &entry, 6, 0, &d, NULL), DSDN_E_USAGE);
+        must(bucket_download_new(w.bucket, &entry, 4, 1, &d, test_error()));
+        assert_int_equal(bucket_download_read(d, &bytes, NULL), DSDN_E_MALFORMED);
+        bucket_download_free(d);
+    }
+    end();
+}
+
+/* With all 64 lanes taken, two large uploads alternate within the shared pack. */
+static void interleaved_uploads_keep_their_own_spans(void **state)
+{
+    (void)state;
+    struct bucket_upload *u[2];
+    struct bucket_entry entry;
+    struct bucket_span span;
+    begin(DSDN_FILE_PLAIN, 0, 0);
+    for (int i = 0; i < 64; i++)
+        must(packs_append(bucket_packs(w.bucket), bucket_id(w.bucket), &(struct packs_lane){0},
+                          (struct dsdn_view){data, 1}, PACKS_WHOLE, &span, test_error()));
+    for (int i = 0; i < 2; i++) AWAIT(bucket_upload_new(w.bucket, 2 * MIB, &u[i], test_error()));
+    for (size_t i = 0; i < 4; i++) feed(u[i % 2], i / 2 * 300000, 300000, 300000);
+    for (int i = 0; i < 2; i++) {
+        AWAIT(bucket_upload_finish(u[i], &entry, test_error()));
+        expect(&entry, 0, 600000);
+        bucket_upload_free(u[i]);
+    }
+    end();
+}
+
 int main(void)
 {
     const char *mib = getenv("DSDN_STREAM_MIB");
@@ -222,6 +283,9 @@ int main(void)
         cmocka_unit_test(segments_follow_the_format_and_are_checked),
         cmocka_unit_test(equal_segments_are_never_stored_alike),
         cmocka_unit_test(parts_pass_a_small_spool_and_are_fetched_once),
+        cmocka_unit_test(an_upload_remembers_a_misuse),
+        cmocka_unit_test(a_download_stays_within_its_entry),
+        cmocka_unit_test(interleaved_uploads_keep_their_own_spans),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     free(data);

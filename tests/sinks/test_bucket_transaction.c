@@ -111,10 +111,73 @@ static void a_record_is_read_whole_or_not_at_all(void **state)
     free(t);
 }
 
+static void the_lengths_within_a_record_are_checked(void **state)
+{
+    (void)state;
+    enum {
+        HEADER = 77,
+        DETAILS = 17 + sizeof(struct bucket_writer),
+        KEY = BUCKET_RAW_KEY_MAX,
+        VALUE = BUCKET_VALUE_MIN
+    };
+    static const struct {
+        bool valid, details;
+        uint8_t name, readers, writer_end;
+        int extra;
+        uint16_t key, value;
+    } cases[] = {{true, false, 63, 0, 0, 0, KEY, VALUE},     {false, false, 64, 0, 0, 0, 1, VALUE},
+                 {false, false, 0, 0, 0, -1, 1, VALUE},      {false, false, 4, 0, 0, -1, 1, VALUE},
+                 {false, false, 4, 0, 0, 1, 1, VALUE},       {false, false, 4, 0, 0, 0, 0, VALUE},
+                 {false, false, 4, 0, 0, 0, KEY + 1, VALUE}, {false, false, 4, 0, 0, 0, 1, VALUE - 1},
+                 {true, true, 4, 63, 0, 0, 1, VALUE},        {false, true, 4, 64, 0, 0, 1, VALUE},
+                 {false, true, 4, 0, 'x', 0, 1, VALUE},      {false, true, 4, 0, 0, -1, 1, VALUE},
+                 {false, true, 4, 1, 0, -1, 1, VALUE},       {false, true, 4, 1, 0, 1, 1, VALUE}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t record[8192] = {[67] = cases[i].details, [73] = 1, [HEADER + 1] = 3, cases[i].name};
+        uint8_t *p = record + HEADER + 3 + cases[i].name;
+        struct transaction *t;
+        if (cases[i].details) {
+            p += DETAILS;
+            p[-2] = cases[i].writer_end;
+            p[-1] = cases[i].readers;
+        }
+        p += 32 * cases[i].readers + cases[i].extra;
+        dsdn_store32(record + 69, (uint32_t)(p - record - HEADER));
+        dsdn_store16(p + 17, cases[i].key);
+        dsdn_store32(p + 19, cases[i].value);
+        p += 23 + cases[i].key + cases[i].value;
+        if (transaction_read((struct dsdn_view){record, (size_t)(p - record)}, &t, NULL) !=
+            (cases[i].valid ? 0 : DSDN_E_MALFORMED))
+            fail_msg("case %zu", i);
+        free(t);
+    }
+}
+
+static void a_transaction_has_a_largest_size(void **state)
+{
+    (void)state;
+    static char text[1 << 18];
+    static struct bucket_change changes[TRANSACTION_MAX / sizeof text];
+    const struct transaction_header header = {.serial = 1};
+    struct bucket_entry e = {
+        .kind = BUCKET_OBJECT, .attributes = &(struct bucket_attribute){"a", text}, .attribute_cnt = 1};
+    struct transaction *t;
+    memset(text, 'a', sizeof text - 1);
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) changes[i].entry = &e;
+    assert_int_equal(transaction_new(&header, &given, changes, 1, &t, NULL), DSDN_E_USAGE);
+    e.key = bucket_key_of("k");
+    assert_int_equal(transaction_new(&header, &given, changes, sizeof changes / sizeof *changes, &t, NULL),
+                     DSDN_E_TOO_LARGE);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_the_named_setting_changes), cmocka_unit_test(a_deletion_ends_readers_and_writer_for_good),
-                                       cmocka_unit_test(the_other_visibility_can_only_delete), cmocka_unit_test(readers_and_copies_have_limits),
-                                       cmocka_unit_test(a_record_is_read_whole_or_not_at_all)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_the_named_setting_changes),
+                                       cmocka_unit_test(a_deletion_ends_readers_and_writer_for_good),
+                                       cmocka_unit_test(the_other_visibility_can_only_delete),
+                                       cmocka_unit_test(readers_and_copies_have_limits),
+                                       cmocka_unit_test(a_record_is_read_whole_or_not_at_all),
+                                       cmocka_unit_test(the_lengths_within_a_record_are_checked),
+                                       cmocka_unit_test(a_transaction_has_a_largest_size)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

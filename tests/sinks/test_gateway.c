@@ -576,7 +576,10 @@ static void the_first_live_namesake_is_served(void **unused)
     enum { LIVE = DSDN_REPLICA_LIVE, LOST = DSDN_REPLICA_SUSPECT };
     static const struct {
         uint8_t key, declared_ms, replica, deleted, enc;
-    } pairs[][2] = {{{2, 10, LIVE, 0, 0}, {1, 11, LIVE, 0, 0}},  /* the older one */
+    } pairs[][2] = {{{2, 10, LIVE, 0, 0}, {1, 11, LIVE, 0, 0}}, /* the older one */
+                    {{1, 10, LIVE, 0, 0}, {2, 11, LIVE, 0, 0}},
+                    {{1, 11, LIVE, 0, 0}, {2, 10, LOST, 0, 0}},
+                    {{1, 11, LOST, 0, 0}, {2, 10, LIVE, 1, 0}},
                     {{2, 10, LOST, 0, 0}, {1, 11, LOST, 0, 0}},  /* also when neither has a replica */
                     {{1, 10, LIVE, 0, 0}, {2, 10, LIVE, 0, 0}},  /* of one age, the lower key */
                     {{2, 11, LIVE, 0, 0}, {1, 10, LOST, 0, 0}},  /* one that can be read */
@@ -1090,6 +1093,41 @@ static int setup(void **unused)
     return 0;
 }
 
+static void chunks_that_change_during_a_response_prove_nothing(void **unused)
+{
+    (void)unused;
+    uint8_t *root =
+        dsdn_chunk_edit(&state,
+                        dsdn_query_chunk(&state, dsdn_object_find(&state, (uint8_t[32]){LARGE + 2, 9}), 1))
+            ->leaf_root;
+    gateway_open(0, 0);
+    for (int round = 0; round < 4;
+         round++) { /* only the third proves the file, so only the fourth is not hashed */
+        struct dsdn_get *get = ask_for(LARGE, &(struct dsdn_gateway_ask){.head = false});
+        assert_int_equal(answer_of(get)->status, 200);
+        uint64_t at = body_of(get, CHUNK_BYTES, big);
+        *root ^= round != 2;
+        assert_int_equal(at + body_of(get, BIG - at, big + at) == BIG, round < 3);
+        *root ^= round != 2;
+        dsdn_get_free(get);
+    }
+    gateway_close();
+}
+
+static void requests_end_in_any_order(void **unused)
+{
+    (void)unused;
+    struct dsdn_get *get[3];
+    gateway_open(0, 0);
+    nodes_are(SILENT);
+    for (int i = 0; i < 3; i++) get[i] = ask_for(SMALL, &(struct dsdn_gateway_ask){.head = false});
+    dsdn_get_free(get[1]);
+    dsdn_get_free(get[0]);
+    assert_true(answer_of(get[2])->status >= 502);
+    dsdn_get_free(get[2]);
+    gateway_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1119,6 +1157,8 @@ int main(void)
         cmocka_unit_test(types),
         cmocka_unit_test(namesakes_cost_a_bounded_search),
         cmocka_unit_test(a_burst_with_a_wrong_erasure_code_keeps_to_the_memory_limit),
-        cmocka_unit_test(a_cached_file_is_charged_its_real_size)};
+        cmocka_unit_test(a_cached_file_is_charged_its_real_size),
+        cmocka_unit_test(chunks_that_change_during_a_response_prove_nothing),
+        cmocka_unit_test(requests_end_in_any_order)};
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -497,6 +497,17 @@ static void the_log_has_200_bytes_of_a_path(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void a_gateway_keeps_the_log_without_printing_it(void **state)
+{
+    (void)state;
+    handlers_close(t.h);
+    assert_int_equal(handlers_open(&(struct handlers_options){.rate = 0}, &t.h, NULL), DSDN_OK);
+    expect(run("Status: 201\n\n"), 201, "");
+    assert_true(apps_find(&t.h->apps, (uint8_t[32]){1})->logbook.len);
+    t.headers[0] = (struct dsdn_pair){"Authorization", "DSDN 1 00"}; /* without a Host */
+    expect_log(&(struct dsdn_sign_key){.public_key = {1}}, 0, 403, "NOT_OWNER");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -512,6 +523,7 @@ int main(void)
         TEST(open_requests_are_limited),
         TEST(the_owner_reads_the_log_from_a_position),
         TEST(the_log_has_200_bytes_of_a_path),
+        TEST(a_gateway_keeps_the_log_without_printing_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,8 @@
  * --wrap=PQconnectdbParams --wrap=PQfinish --wrap=PQstatus --wrap=PQerrorMessage
  * --wrap=PQsetnonblocking --wrap=PQsetNoticeProcessor --wrap=PQparameterStatus
  * --wrap=PQserverVersion --wrap=PQbackendPID --wrap=PQsendQuery --wrap=PQflush --wrap=PQisBusy
- * --wrap=PQgetResult --wrap=PQputCopyData --wrap=PQputCopyEnd */
+ * --wrap=PQgetResult --wrap=PQputCopyData --wrap=PQputCopyEnd
+ * --wrap=PQhost --wrap=PQhostaddr --wrap=PQport --wrap=PQsocket --wrap=PQconsumeInput */
 /* The connection to PostgreSQL, with a server of any version in place of libpq's network calls. */
 #include "tests/support/scratch.h"
 
@@ -20,7 +21,7 @@ static struct server {
     const char *encoding;
     char message[512], parameters[512], query[512];
     const char *copied; /* the end of the last piece */
-    int pieces;
+    int pieces, busy, socket;
 } db;
 
 INSTEAD(PGconn *, PQconnectdbParams, (const char *const *names, const char *const *values, int expand))
@@ -89,7 +90,7 @@ INSTEAD(int, PQflush, (PGconn * c))
 
 INSTEAD(int, PQisBusy, (PGconn * c))
 {
-    return (void)c, 0;
+    return (void)c, db.busy;
 }
 
 /* The first result has db.status and no row.  The second has the row ("77", "ab"). */
@@ -237,6 +238,82 @@ static void rows_are_copied_in_pieces_of_a_mebibyte(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static char peer[][8] = {"name", "address", "1"};
+
+INSTEAD(char *, PQhost, (const PGconn *c))
+{
+    return (void)c, peer[0];
+}
+
+INSTEAD(char *, PQhostaddr, (const PGconn *c))
+{
+    return (void)c, peer[1];
+}
+
+INSTEAD(char *, PQport, (const PGconn *c))
+{
+    return (void)c, peer[2];
+}
+
+INSTEAD(int, PQsocket, (const PGconn *c))
+{
+    return (void)c, db.socket;
+}
+
+INSTEAD(int, PQconsumeInput, (PGconn * c))
+{
+    db.busy = db.unsent = 0;
+    return (void)c, !call_fails("consume", NULL);
+}
+
+static void take_row(void *self, const char *const *row)
+{
+    assert_true(!strcmp(row[0], "77") && !strcmp(row[1], "ab") && !row[2]);
+    ++*(int *)self;
+}
+
+static void a_second_connection_goes_to_the_same_server(void **state)
+{
+    (void)state;
+    struct dsdn_postgres second = {.waiting = stop_waiting};
+    int rows = 0;
+    bool found;
+    assert_int_equal(connect_after(0, ""), DSDN_OK);
+    assert_int_equal(dsdn_postgres_open_beside(&second, &postgres, "TO", &error), DSDN_OK);
+    assert_non_null(strstr(db.parameters, "UTF8 connect_timeout=2 host=name hostaddr=address port=1 "));
+    assert_true(!dsdn_postgres_rows(&second, "SELECT", take_row, &rows, &error) && rows == 1);
+    db.status = PGRES_COPY_IN;
+    assert_true(!dsdn_postgres_ask(&second, "COPY", NULL, 0, &found, &error) && !found && db.results == 1);
+    dsdn_postgres_close(&second);
+}
+
+static int wait_once(void *self, uint64_t ms, ERROR)
+{
+    return ++*(int *)self > 1 ? stop_waiting(self, ms, why) : DSDN_OK;
+}
+
+static void it_waits_until_the_socket_is_ready(void **state)
+{
+    (void)state;
+    static int waits;
+    int ends[2];
+    assert_int_equal(connect_after(0, ""), DSDN_OK);
+    assert_true(!pipe(ends) && write(ends[1], "x", 1) == 1);
+    postgres.waiting = wait_once;
+    postgres.self = &waits;
+    for (int i = 0; i < 3; i++) { /* for a result, for room to send, and for a result that is lost */
+        waits = 0;
+        db.unsent = i == 1;
+        db.busy = !db.unsent;
+        db.socket = ends[db.unsent];
+        if (i == 2) fail_named("consume", DSDN_E_IO);
+        assert_int_equal(dsdn_postgres_run(&postgres, "SELECT", &error), i == 2 ? DSDN_E_AGAIN : DSDN_OK);
+        assert_int_equal(waits, 1);
+    }
+    close(ends[0]);
+    close(ends[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +322,8 @@ int main(void)
         TEST(each_version_gets_only_the_settings_that_it_has),
         TEST(a_row_must_fit_and_any_failure_ends_a_query),
         TEST(rows_are_copied_in_pieces_of_a_mebibyte),
+        TEST(a_second_connection_goes_to_the_same_server),
+        TEST(it_waits_until_the_socket_is_ready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 /* What the mirror makes of the server's answers and failures.  tests/e2e/test_mirror.sh runs its SQL. */
 #include "tests/support/fail_call.h"
 
+#include "sinks/mirror/advice.h"
 #include "sinks/mirror/private.h"
 #include "tests/support/roles_util.h"
 
@@ -39,6 +40,9 @@ static struct {
     const char *const *activity;
     struct dsdn_mirror_wait reported;
     struct dsdn_text sent;
+    size_t copied;
+    bool empty;      /* there is no schema yet */
+    const char *row; /* answers a query for a hash, with | between its values */
 } db;
 
 static int execute(const char *statement, ERROR)
@@ -84,7 +88,8 @@ INSTEAD(int, dsdn_postgres_run, (struct dsdn_postgres * p, const char *statement
 
 INSTEAD(int, dsdn_postgres_put, (struct dsdn_postgres * p, const void *bytes, size_t len, ERROR))
 {
-    (void)bytes, (void)len;
+    db.copied += len;
+    (void)bytes;
     return __wrap_dsdn_postgres_run(p, "rows", why);
 }
 
@@ -104,6 +109,12 @@ INSTEAD(int, dsdn_postgres_ask,
             snprintf(out, cap, "%s%c%064x%c%064x%ct%c%s", db.sequence, 0, db.hash, 0, db.genesis, 0, 0,
                      db.made);
     }
+    if (db.row && strstr(query, "encode(")) {
+        (void)snprintf(out, cap, "%s", db.row);
+        while (strsep(&out, "|")) {
+        }
+    }
+    if (db.empty && !strstr(query, "md5(")) *found = false;
     return __wrap_dsdn_postgres_run(p, query, why);
 }
 
@@ -113,7 +124,7 @@ INSTEAD(int, dsdn_postgres_rows,
 {
     (void)p;
     if (db.activity) each(self, db.activity);
-    for (uint32_t i = 0; !db.activity && i < DSDN_SCHEMA_OWN + mirror->tables.cnt; i++) {
+    for (uint32_t i = 0; !db.activity && !db.empty && i < DSDN_SCHEMA_OWN + mirror->tables.cnt; i++) {
         const struct dsdn_schema_layout l = dsdn_schema_layout(&mirror->tables, i);
         bool differs = db.catalog.table && strcmp(db.catalog.table, l.name) == 0;
         for (uint32_t k = 0; k < l.column_cnt; k++) {
@@ -345,6 +356,63 @@ static void a_long_wait_is_explained_every_three_seconds(void **unused)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+#define ZEROS63 "000000000000000000000000000000000000000000000000000000000000000"
+
+static void stored_hashes_have_64_hex_digits(void **state)
+{
+    (void)state;
+    static const char *const wrong[] = {"5|00" ZEROS63 "|0" ZEROS63 "|t|", "5|0" ZEROS63 "|00" ZEROS63 "|t|",
+                                        "5|x" ZEROS63 "|0" ZEROS63 "|t|", "5|0" ZEROS63 "|x" ZEROS63 "|t|"};
+    static const char *const hashes[] = {"00" ZEROS63, "x" ZEROS63, "a" ZEROS63};
+    uint8_t hash[32];
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        db.row = wrong[i];
+        assert_int_equal(dsdn_mirror_open(mirror, &position, &error), DSDN_E_AGAIN);
+        assert_string_equal(dsdn_mirror_advice(mirror), DSDN_ADVICE_POSITION);
+    }
+    db.row = "5|0" ZEROS63 "|0" ZEROS63 "|f|";
+    must(dsdn_mirror_open(mirror, &position, &error));
+    assert_false(position.events || strstr(db.sent.bytes, "CREATE "));
+    for (size_t i = 0; i < sizeof hashes / sizeof *hashes; i++) {
+        db.row = hashes[i];
+        assert_int_equal(dsdn_mirror_hash(mirror, 4, hash, &error), i < 2 ? DSDN_E_NOT_FOUND : DSDN_OK);
+    }
+    assert_true(*hash == 0xa0 && strstr(db.sent.bytes, "\"batch\" WHERE sequence = 4;COMMIT;"));
+    db.empty = true;
+    assert_int_equal(dsdn_mirror_hash(mirror, 4, hash, &error), DSDN_E_NOT_FOUND);
+}
+
+static void an_empty_database_gets_a_schema_and_a_long_load_is_sent_in_parts(void **state)
+{
+    (void)state;
+    struct world *w = world_with((struct world_options){.level = 2});
+    db.empty = true;
+    mirror->options.events = false;
+    expect_call(dsdn_mirror_open(mirror, &position, &error), 0, "CREATE SCHEMA \"s\";\nCREATE TABLE");
+    expect_call(0, 0, "CREATE FUNCTION \"s\".\"at\"(");
+    assert_false(position.there || strstr(db.sent.bytes, "FROM \"s\".\"position\""));
+    dsdn_mirror_begin(mirror, 0, 0, false);
+    while (!dsdn_mirror_due(mirror)) must(dsdn_mirror_batch(mirror, w->engine, &w->prepared, &error));
+    assert_int_equal(mirror->counts.batches, (1 << 17) / 3 + 1);
+    assert_in_range(db.copied, 4 << 20, (4 << 20) + 200);
+    must(dsdn_mirror_check(mirror, &error));
+    expect_call(dsdn_mirror_commit(mirror, w->engine, &error), 0, ", false, '");
+    assert_false(dsdn_mirror_due(mirror));
+    world_free(w);
+}
+
+static void a_wait_outside_a_transaction_asks_nothing(void **state)
+{
+    (void)state;
+    mirror->options.stopped = NULL;
+    must(mirror_waiting(mirror, 2000, &error));
+    assert_true(!db.sent.len && strstr(db.reported.message, "has not responded for 2 s"));
+    mirror->server.backend = 77;
+    fail_call(1, DSDN_E_AGAIN);
+    must(mirror_waiting(mirror, 5000, &error));
+    assert_true(call_failed() && strstr(db.reported.message, "has not responded for 5 s"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -353,6 +421,9 @@ int main(void)
         TEST(a_position_that_moved_is_noticed),
         TEST(a_failure_at_any_call_ends_the_transaction),
         TEST(a_long_wait_is_explained_every_three_seconds),
+        TEST(stored_hashes_have_64_hex_digits),
+        TEST(an_empty_database_gets_a_schema_and_a_long_load_is_sent_in_parts),
+        TEST(a_wait_outside_a_transaction_asks_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* Packs in the spool, on nodes and in the cache. */
 #include "tests/support/packs_rig.h"
 
+#include "sinks/buckets/packs_private.h"
+
 #include <glob.h>
 
 static void a_pack_that_nodes_do_not_copy_is_pushed_again(void **state)
@@ -573,6 +575,70 @@ static void packs_leave_the_spool_and_are_read_without_a_cache_directory(void **
     assert_int_equal(status().cache_bytes, 0);
 }
 
+static void a_lane_goes_on_in_a_new_pack_when_a_piece_does_not_fit(void **state)
+{
+    (void)state;
+    struct packs_lane lane = {0};
+    const struct bucket_span first = append(&lane, 0, 1, PACKS_WHOLE),
+                             second = append(&lane, 0, BUCKET_PACK_MAX, PACKS_WHOLE);
+    assert_true(second.pack != first.pack && !second.offset && second.len == BUCKET_PACK_MAX);
+    packs_discard(w.packs, &bucket, second.pack);
+    packs_discard(w.packs, &bucket, second.pack);
+    turns(2);
+    must(stored(first));
+}
+
+static void buckets_do_not_share_a_pack_of_the_same_id(void **state)
+{
+    (void)state;
+    const struct bucket_span span = append(NULL, 0, 5, PACKS_LAST);
+    struct bucket_id other = bucket;
+    for (uint32_t i = 1; i < 100000; i++) {
+        dsdn_store32(other.head + 28, i);
+        assert_int_equal(packs_place(w.packs, &other, span.pack), PACKS_ELSEWHERE);
+    }
+}
+
+static void the_last_byte_of_the_largest_chunk_can_be_asked_for(void **state)
+{
+    (void)state;
+    fake_put(w.net, FAKE_PACK, &bucket, 7)->pack = (struct remote_pack){.id = 7, .size = DSDN_CHUNK_MAX};
+    packs_prefetch(w.packs, &bucket, (struct bucket_span){7, DSDN_CHUNK_MAX, 1});
+    must(try_read((struct bucket_span){8, 0, 0}, 0));
+    assert_int_equal(w.net->count.fetches, 0);
+    assert_int_equal(try_read((struct bucket_span){7, DSDN_CHUNK_MAX - 1, 1}, 0), DSDN_E_AGAIN);
+}
+
+static void a_read_that_waits_fetches_again_after_a_failure(void **state)
+{
+    (void)state;
+    const struct bucket_span span = {far_pack(2 * LEAF), 0, 10};
+    w.net->nodes_away = true;
+    assert_int_equal(try_read(span, 0), DSDN_E_AGAIN);
+    assert_true(fake_serve(w.net));
+    step(0);
+    w.net->nodes_away = false;
+    step(1000);
+    assert_int_equal(expect(span, 0), 1);
+}
+
+static void every_character_of_a_file_name_counts(void **state)
+{
+    (void)state;
+    char name[200];
+    struct pack_found found;
+    int len = snprintf(name, sizeof name, "%064d-%064d-%016d.%08x-%08d", 1, 2, 3, DSDN_CHUNK_MAX - LEAF, 5);
+    for (int i = 0; i < len; i++) {
+        char was = name[i];
+        assert_true(pack_name_parse(name, false, &found));
+        name[i] = was == '.' ? '-' : '.';
+        assert_false(pack_name_parse(name, false, &found));
+        name[i] = was;
+    }
+    (void)snprintf(strchr(name, '.'), 20, ".%08x-%08d", DSDN_CHUNK_MAX, 5);
+    assert_false(pack_name_parse(name, false, &found));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -599,6 +665,11 @@ int main(void)
         TEST(a_read_is_bulk_with_more_than_2_mib_ahead),
         TEST(only_deleted_packs_of_the_named_bucket_leave_the_cache),
         TEST(packs_leave_the_spool_and_are_read_without_a_cache_directory),
+        TEST(a_lane_goes_on_in_a_new_pack_when_a_piece_does_not_fit),
+        TEST(buckets_do_not_share_a_pack_of_the_same_id),
+        TEST(the_last_byte_of_the_largest_chunk_can_be_asked_for),
+        TEST(a_read_that_waits_fetches_again_after_a_failure),
+        TEST(every_character_of_a_file_name_counts),
     };
     return cmocka_run_group_tests(tests, fill_data, NULL);
 }

@@ -692,6 +692,20 @@ static void a_small_piece_counts_as_8_kib_of_memory(void **state)
     }
 }
 
+static void only_a_regular_file_of_at_most_16_mib_is_spooled(void **state)
+{
+    (void)state;
+    const struct path large = file_of("spool", 1, "0000000000001000");
+    assert_int_equal(mkdir(file_of("spool", 1, "0000000000001001").text, 0700), 0);
+    assert_int_equal(symlink("none", file_of("spool", 1, "0000000000001002").text), 0);
+    spew(large.text, data, 1);
+    for (int over = 0; over < 2; over++) {
+        assert_int_equal(truncate(large.text, BUCKET_PACK_MAX + over), 0);
+        reopen();
+        assert_int_equal(status().spool_bytes, over ? 0 : BUCKET_PACK_MAX);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -727,6 +741,7 @@ int main(void)
         TEST(a_stalled_fetch_yields_after_three_seconds_and_only_to_another_owner),
         TEST(a_slow_fetch_stays_for_its_reader_who_then_admits_the_next),
         TEST(a_small_piece_counts_as_8_kib_of_memory),
+        TEST(only_a_regular_file_of_at_most_16_mib_is_spooled),
     };
     return cmocka_run_group_tests(tests, fill_data, NULL);
 }

@@ -1,5 +1,12 @@
-/* Sites on the fake network: which file answers a path, with which headers, and what a hostile owner or client can make it cost. */
+/* link: --wrap=bucket_download_read --wrap=space_index_bytes --wrap=dsdn_answer --wrap=dsdn_answer_header
+ * --wrap=dsdn_answer_error --wrap=dsdn_answer_not_modified --wrap=dsdn_answer_stream --wrap=dsdn_request_head
+ * --wrap=dsdn_request_header --wrap=dsdn_request_address --wrap=clock_ticks */
+/* Sites on the fake network: which file answers a path, with which headers, and what a hostile owner or
+ * client can make it cost. */
 #include "sinks/gateway/label.h"
+#include "net/clock.h"
+#include "sinks/gateway/serve.h"
+#include "tests/support/fail_call.h"
 #include "sinks/gateway/site.h"
 #include "tests/support/space_rig.h"
 
@@ -426,6 +433,137 @@ static void a_request_that_finds_no_memory_in_time_is_refused(void **state)
 
 #define SITE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+FAILS(bucket_download_read, (struct bucket_download * d, struct dsdn_view *bytes, ERROR), (d, bytes, why))
+
+static uint64_t lookup_bytes; /* of index that each lookup seems to decode; 0: the real number */
+
+INSTEAD(uint64_t, space_index_bytes, (const struct space *space))
+{
+    static uint64_t total;
+    return lookup_bytes ? total += lookup_bytes : __real_space_index_bytes(space);
+}
+
+static void a_failure_before_the_body_has_its_code(void **state)
+{
+    (void)state;
+    static const struct {
+        int rc;
+        const char *code;
+    } cases[] = {{DSDN_E_IO, "NO_HOLDER"},
+                 {DSDN_E_INCOMPLETE, "NO_HOLDER"},
+                 {DSDN_E_CHECKSUM, "NO_FILE"},
+                 {DSDN_E_NO_MEMORY, "BUSY"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        fail_call(1, cases[i].rc);
+        assert_true(ASK(.path = "") >= 502);
+        assert_string_equal(t.answer->code, cases[i].code);
+    }
+    for (lookup_bytes = 4 << 20; lookup_bytes <= (4 << 20) + 1; lookup_bytes++)
+        assert_int_equal(ASK(.path = ""), lookup_bytes % 2 ? 502 : 200);
+    lookup_bytes = 0;
+    fake_erase(rig.net, fake_find(rig.net, FAKE_HEAD, bucket_id(t.bucket), 0));
+    assert_int_equal(ASK(.path = ""), 404);
+}
+
+static void useless_attributes_are_ignored(void **state)
+{
+    (void)state;
+    static const struct bucket_attribute cases[] = {{"content-type", "Application/Octet-Stream"},
+                                                    {"content-type", "text/\x7f"},
+                                                    {"cache-control", ""},
+                                                    {"x-amz-meta-mode", "120777x"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        put_entry("a.html", &cases[i], 1, NULL, 0);
+        side_flush(t.side);
+        assert_int_equal(ASK(.path = "a.html"), 200);
+        assert_string_equal(t.answer->type, "text/html; charset=utf-8");
+        assert_true(*header("Cache-Control"));
+    }
+}
+
+/* ---- from a request of the server to its response ---- */
+
+static struct dsdn_pair asked;
+static char response[1024];
+#define RESPOND(...) ((void)r, (void)snprintf(strchr(response, 0), 200, __VA_ARGS__))
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return rig.now_ms;
+}
+
+INSTEAD(const struct dsdn_http_head *, dsdn_request_head, (const struct dsdn_request *r))
+{
+    static const struct dsdn_http_head head = {.target = "/?q=1"};
+    return (void)r, &head;
+}
+
+INSTEAD(const char *, dsdn_request_header, (const struct dsdn_request *r, const char *name))
+{
+    return (void)r, strcmp(name, asked.name) == 0 ? asked.value : NULL;
+}
+
+INSTEAD(void, dsdn_request_address, (const struct dsdn_request *r, uint8_t out[16]))
+{
+    (void)r, memset(out, 0, 16);
+}
+
+INSTEAD(void, dsdn_answer_header, (struct dsdn_request * r, const char *name, const char *value))
+{
+    if (!strcmp(name, "Location")) RESPOND("%s ", value);
+}
+
+INSTEAD(void, dsdn_answer,
+        (struct dsdn_request * r, unsigned status, const char *type, const void *bytes, size_t len))
+{
+    (void)type, (void)bytes, RESPOND("%u, %zu bytes", status, len);
+}
+
+INSTEAD(void, dsdn_answer_error,
+        (struct dsdn_request * r, unsigned status, const char *code, const char *message))
+{
+    (void)message, RESPOND("%u %s", status, code);
+}
+
+INSTEAD(void, dsdn_answer_not_modified, (struct dsdn_request * r, uint64_t len))
+{
+    RESPOND("304, %d bytes", (int)len);
+}
+
+INSTEAD(void, dsdn_answer_stream,
+        (struct dsdn_request * r, unsigned status, const char *type, uint64_t len, dsdn_stream_read *read))
+{
+    char body[32] = "";
+    assert_int_equal(read(r, 0, body, sizeof body), len);
+    RESPOND("%u %.9s %s", status, type, body);
+}
+
+static void each_answer_reaches_the_server(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *path;
+        struct dsdn_pair header;
+        const char *response;
+    } cases[] = {{"", {"Range", "bytes=4-7"}, "206 text/html home"},
+                 {"", {"If-None-Match", "*"}, "304, 13 bytes"},
+                 {"", {"If-Match", "\"x\""}, "412 CHANGED"},
+                 {"a b", {"", ""}, "./a%20b/?q=1 301, 0 bytes"}};
+    static const uint8_t key[32] = {PUBLIC_SITE};
+    assert_int_equal(ASK(.path = ""), 200); /* the rest comes from memory, at once */
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_request r = {.state = NULL};
+        asked = cases[i].header;
+        *response = 0;
+        serve_site(t.sites, &r, key, &(struct site_ask){.path = cases[i].path});
+        assert_string_equal(response, cases[i].response);
+        r.gone(&r);
+    }
+    asked = (struct dsdn_pair){"If-Range", "tag"};
+    struct dsdn_request head = {.head = true};
+    assert_true(serve_ask(&head, key).head && serve_ask(&head, key).if_range == asked.value);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {SITE_TEST(paths_find_files),
@@ -441,6 +579,9 @@ int main(void)
                                        SITE_TEST(a_lookup_may_take_twenty_seconds),
                                        SITE_TEST(a_redirect_keeps_a_query_of_2048_bytes),
                                        SITE_TEST(a_body_outlasts_a_short_outage_and_a_long_one_is_counted),
-                                       SITE_TEST(a_request_that_finds_no_memory_in_time_is_refused)};
+                                       SITE_TEST(a_request_that_finds_no_memory_in_time_is_refused),
+                                       SITE_TEST(a_failure_before_the_body_has_its_code),
+                                       SITE_TEST(useless_attributes_are_ignored),
+                                       SITE_TEST(each_answer_reaches_the_server)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,9 @@
 #include "tests/support/space_rig.h"
 
 #include "net/workers.h"
+#include "sinks/publish/journal.h"
+#include "sinks/buckets/history.h"
+#include "sinks/buckets/private.h"
 #include "sinks/buckets/upkeep.h"
 #include "tests/support/io_fault.h"
 #include "tests/support/random.h"
@@ -380,6 +383,158 @@ static void test_a_fast_clock_of_the_creator_causes_no_conflict(void **state)
     rig_expect(a->bucket, "memory", "second");
 }
 
+static off_t journal_size(const struct side *s)
+{
+    struct stat st;
+    assert_int_equal(stat(sub(&s->dir, "journal").text, &st), 0);
+    return st.st_size;
+}
+
+static void test_a_rewritten_journal_keeps_what_is_not_settled(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig.net->settle_lag = 12;
+    write_long_keys(s->bucket, 1100);
+    side_flush(s);
+    rig_put(s->bucket, "published", "1");
+    side_flush(s);
+    s->writer->held_back = true;
+    rig_put(s->bucket, "spooled", "2");
+    const struct bucket_progress noted = s->bucket->noted;
+    for (int i = 0; journal_size(s) > 10000; i++, rig_turn()) assert_true(i < 20);
+    s->writer->change_cnt = 0;
+    side_stop(s);
+    rig.net->log_away = true;
+    RIG_OK(side_try_start(s));
+    assert_memory_equal(&s->space->buckets->noted, &noted, sizeof noted);
+    assert_true(s->space->buckets->first->header.serial == 3 && space_serial(s->space) == 4);
+    rig.net->log_away = false;
+    side_flush(s);
+    rig_expect(side_start(1)->bucket, "spooled", "2");
+}
+
+static void test_a_journal_with_an_unknown_record_is_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t bytes[58];
+        size_t len;
+    } cases[] = {{{99}, 58}, {{JOURNAL_SPACE}, 40}, {{JOURNAL_PUBLISHED}, 56}, {{JOURNAL_PUBLISHED}, 58}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct side *s = &rig.sides[i];
+        RIG_OK(side_try_start(s));
+        RIG_OK(dsdn_journal_append(s->space->journal.file, &(struct dsdn_view){cases[i].bytes, cases[i].len},
+                                   1, &rig.error));
+        s->space->journal.rewrite_ms = UINT64_MAX;
+        side_stop(s);
+        assert_int_equal(side_try_start(s), DSDN_E_FORMAT);
+    }
+}
+
+static void test_a_reader_needs_neither_a_directory_nor_a_key(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0), *r = &rig.sides[1];
+    struct dsdn_sign_key other;
+    struct bucket *b;
+    int cnt = 0;
+    dsdn_sign_key_from_seed(&other, (const uint8_t[32]){9});
+    commit_often(s, 1);
+    r->options.read_only = true;
+    rig_expect(side_start(1)->bucket, "filler", "value");
+    assert_int_not_equal(access(r->dir.text, F_OK), 0);
+
+    r = &rig.sides[2];
+    r->options.key = NULL;
+    RIG_OK(side_try_start(r));
+    assert_int_equal(space_find(r->space, "test", &b, NULL), DSDN_E_NOT_FOUND);
+    RIG_OK(space_list(r->space, count_bucket, &cnt, &rig.error));
+
+    r = &rig.sides[3];
+    r->options.key = &other;
+    r->options.reader = &rig.key;
+    RIG_OK(side_try_start(r));
+    RIG_OK(space_visit(r->space, bucket_id(s->bucket), NULL, &r->bucket, &rig.error));
+    assert_int_equal(bucket_write(r->bucket, NULL, 0, 0, NULL, NULL), DSDN_E_LOCKED);
+    RIG_OK(space_list(r->space, count_bucket, &cnt, &rig.error));
+    assert_int_equal(cnt, 0);
+    side_stop(r);
+}
+
+static void test_a_bucket_whose_new_head_is_lost_is_not_listed_or_created(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    struct upkeep_report report;
+    int cnt = 0;
+    commit_often(s, 1);
+    rig_turns(3);
+    fake_find(rig.net, FAKE_HEAD, bucket_id(s->bucket), 0)->head.root[3] ^= 1;
+    rig.net->stamp++;
+    assert_int_equal(space_list(s->space, count_bucket, &cnt, &rig.error), DSDN_E_INCOMPLETE);
+    assert_true(!cnt && !strstr(rig.error.message, "any more"));
+    assert_int_equal(space_create(s->space, bucket_settings(s->bucket), NULL, NULL, NULL), DSDN_E_INCOMPLETE);
+    assert_int_equal(space_upkeep(s->space, NULL, UPKEEP_COMPACT, &report, NULL), DSDN_E_AGAIN);
+    struct bucket *b;
+    RIG_OK(space_give_up(s->space, "test", &b, &rig.error));
+    rig_expect(b, "filler", NULL);
+    bucket_release(b);
+}
+
+static void test_two_writers_may_delete_the_same_bucket(void **state)
+{
+    (void)state;
+    const struct bucket_settings deleted = {.deleted = true};
+    struct bucket_entry *e;
+    struct bucket *b;
+    commit_often(side_start(0), 1);
+    side_start(1);
+    for (int i = 0; i < 2; i++)
+        RIG_OK(bucket_configure(rig.sides[i].bucket, BUCKET_SET_DELETED, &deleted, NULL, &rig.error));
+    for (int i = 0; i < 2; i++) side_flush(&rig.sides[i]);
+    rig_expect(rig.sides[0].bucket, "filler", NULL);
+    assert_int_equal(bucket_get(rig.sides[0].bucket, bucket_key_of("filler"), &e, &rig.error),
+                     DSDN_E_NOT_FOUND);
+    assert_non_null(strstr(rig.error.message, "has been deleted"));
+    assert_int_equal(space_give_up(rig.sides[0].space, "test", &b, NULL), DSDN_E_NOT_FOUND);
+}
+
+static void test_the_history_has_the_time_of_a_head_that_was_included_again(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_KEEP,
+                            &(struct bucket_settings){.keep_ms = 2 * rig.net->time_ms}, NULL, &rig.error));
+    commit_often(s, 1);
+    for (int shift = -1; shift <= 1; shift += 2) {
+        struct bucket_history h = {0};
+        rig_put(s->bucket, "key", "value");
+        assert_int_equal(reached(s), DSDN_E_AGAIN);
+        rig_step();
+        uint64_t moved_ms = fake_find(rig.net, FAKE_HEAD, bucket_id(s->bucket), 0)->head.moved_ms +=
+            (uint64_t)shift;
+        rig.net->stamp++;
+        side_flush(s);
+        RIG_OK(bucket_history_read(s->bucket, &h, &rig.error));
+        assert_true(h.commits[0].generation == 1 && h.commits[h.commit_cnt - 2].time_ms == moved_ms);
+        bucket_history_free(&h);
+    }
+}
+
+static void test_writes_are_late_a_quarter_of_an_hour_after_they_were_due(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig.net->log_away = true;
+    rig.net->time_ms += 16 * MINUTE;
+    rig_step();
+    assert_int_equal(status_of(s).trouble.code, 0);
+    rig.net->time_ms++;
+    rig_step();
+    assert_int_equal(status_of(s).trouble.code, DSDN_E_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -397,6 +552,13 @@ int main(void)
         RIG_TEST(test_a_write_from_before_the_lease_ended_replaces_nothing_newer),
         RIG_TEST(test_a_deletion_from_before_the_lease_ended_spares_the_new_bucket),
         RIG_TEST(test_a_fast_clock_of_the_creator_causes_no_conflict),
+        RIG_TEST(test_a_rewritten_journal_keeps_what_is_not_settled),
+        RIG_TEST(test_a_journal_with_an_unknown_record_is_refused),
+        RIG_TEST(test_a_reader_needs_neither_a_directory_nor_a_key),
+        RIG_TEST(test_a_bucket_whose_new_head_is_lost_is_not_listed_or_created),
+        RIG_TEST(test_two_writers_may_delete_the_same_bucket),
+        RIG_TEST(test_the_history_has_the_time_of_a_head_that_was_included_again),
+        RIG_TEST(test_writes_are_late_a_quarter_of_an_hour_after_they_were_due),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

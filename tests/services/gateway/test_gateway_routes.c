@@ -4,13 +4,17 @@
  * --wrap=dsdn_answer
  * --wrap=dsdn_answer_text --wrap=dsdn_answer_error --wrap=dsdn_answer_header --wrap=dsdn_request_after
  * --wrap=dsdn_request_address
- * --wrap=dsdn_request_header */
+ * --wrap=dsdn_request_header
+ * --wrap=dsdn_follow_status --wrap=dsdn_request_query --wrap=dashboard_open --wrap=dashboard_close
+ * --wrap=dashboard_explore --wrap=explorer_serve_state --wrap=explorer_serve_delegator */
 /* Which transactions a gateway forwards and how it responds, and which host names are those of sites. */
 #include "tests/support/chain_util.h"
 
 #include "roles/receipts/queries.h"
 #include "services/gateway/private.h"
 #include "tests/support/fail_call.h"
+#include "views/dashboard/dashboard.h"
+#include "views/explorer/http.h"
 #include "tests/support/logged_lines.h"
 
 enum { NODE = 5 }; /* its operator is ALICE */
@@ -360,6 +364,103 @@ static void the_domain_leaves_room_for_a_label(void **state)
     assert_int_equal(gateway_sites_check(&gateway, NULL), DSDN_E_USAGE);
 }
 
+INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *status))
+{
+    (void)f;
+    *status = (struct dsdn_follow_status){.next = 9, .settled = 7};
+}
+
+INSTEAD(const char *, dsdn_request_query, (const struct dsdn_request *r, const char *name))
+{
+    return (void)r, (void)name, NULL;
+}
+
+static unsigned dashboards;
+
+INSTEAD(int, dashboard_open, (const struct dashboard_options *o, struct dashboard **d, ERROR))
+{
+    (void)d, (void)why;
+    assert_string_equal(o->log.scratch, "data/log");
+    dashboards++;
+    return DSDN_OK;
+}
+
+INSTEAD(void, dashboard_close, (struct dashboard * d))
+{
+    (void)d, dashboards--;
+}
+
+INSTEAD(void, dashboard_explore,
+        (struct dashboard * d, struct dsdn_request *r, const struct explorer_query *q))
+{
+    (void)d, (void)q, __wrap_dsdn_answer_error(r, 200, "index", "");
+}
+
+INSTEAD(void, explorer_serve_state,
+        (struct dsdn_request * r, const struct dsdn_state *s, const struct explorer_query *q))
+{
+    (void)s, (void)q, __wrap_dsdn_answer_error(r, 200, "state", "");
+}
+
+INSTEAD(void, explorer_serve_delegator, (struct dsdn_request * r, const struct dsdn_state *s))
+{
+    (void)s, __wrap_dsdn_answer_error(r, 200, "delegator", "");
+}
+
+static void each_route_answers_from_its_source(void **state)
+{
+    (void)state;
+    static const struct gateway_options options = {.explorer = true, .host.data = "data"};
+    static const struct {
+        void (*answer)(void *self, struct dsdn_request *r);
+        const char *part;
+        unsigned status;
+        const char *text;
+    } cases[] = {{gateway_explorer, "book", 200, "state"},
+                 {gateway_explorer, "batches", 200, "index"},
+                 {gateway_explorer, "node", 400, "USAGE"},
+                 {gateway_delegator, "", 200, "delegator"},
+                 {money_rewards, "", 200, "{\"id\":\"ab00"},
+                 {money_rewards, "", 200, "},\"details\":{\"rewards\":["},
+                 {money_one_receipt, "", 200, "{\"stage\":\"unsigned\"},\"details\":{\"node\":"},
+                 {money_lease, "", 200, "{},\"details\":{\"owner\":\"ab00"},
+                 {money_chain, "get_node_role", 200, "{\"role\":1},\"details\":{\"address\":\"ab00"},
+                 {money_lease, "", 200, "\",\"next\":9,\"settled\":7}}\n"}};
+    struct dsdn_state *s = chain_state(&chain);
+    chain_set(&chain, "market_listed", 0);
+    chain_node(&chain, subject, 1, 0, DSDN_NODE_ACTIVE);
+    assert_false(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL) ||
+                 dsdn_table_reserve(&s->tables[dsdn_TABLE_lease], 1, NULL));
+    dsdn_receipt_insert(s, subject);
+    dsdn_lease_insert(s, subject);
+    dsdn_state_settle(s);
+    gateway.options = &options;
+    assert_true(!gateway_explorer_open(&gateway, NULL) && dashboards == 1);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_request r = {.values = {{.text = cases[i].part}}};
+        memcpy(r.values[*cases[i].part != 0].id, subject, 32);
+        seen.status = 0;
+        cases[i].answer(&gateway, &r);
+        if (seen.status != cases[i].status || !strstr(seen.text, cases[i].text))
+            fail_msg("case %zu: %s", i, seen.text);
+    }
+    gateway_explorer_close(&gateway);
+    assert_int_equal(dashboards, 0);
+}
+
+static void a_damaged_or_unfounded_claim_is_refused(void **state)
+{
+    (void)state;
+    sign(NODE, "c");
+    post("/claims", 404, "RECEIPT_UNKNOWN");
+    body[DSDN_BUNDLE_LEN + 20] ^= 1;
+    post("/claims", 403, "BAD_SIGNATURE");
+    body_len--;
+    post("/claims", 400, "MALFORMED");
+    body_len = 0;
+    post("/claims", 400, "MALFORMED");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -372,6 +473,8 @@ int main(void)
         CASE(a_gateway_that_cannot_forward_says_why),
         CASE(a_site_is_one_label_under_the_domain),
         CASE(the_domain_leaves_room_for_a_label),
+        CASE(each_route_answers_from_its_source),
+        CASE(a_damaged_or_unfounded_claim_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,8 +22,32 @@ static void a_zero_byte_is_refused(void **state)
     scratch_remove(&dir);
 }
 
+static void a_file_is_read_again_after_any_change(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make(), file = sub(&dir, "list");
+    struct stat now;
+    char *text;
+    spew_private(file.text, "line");
+    assert_int_equal(stat(file.text, &now), 0);
+    for (int shift = -1; shift <= 1; shift++) {
+        struct stat known[] = {now, now, now, now};
+        known[0].st_mtim.tv_sec += shift;
+        known[1].st_mtim.tv_nsec += shift;
+        known[2].st_size += shift;
+        known[3].st_ino += (ino_t)shift;
+        for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+            assert_int_equal(list_file_read(file.text, &known[i], &now, &text, NULL), 0);
+            assert_int_equal(text != NULL, shift != 0);
+            free(text);
+        }
+    }
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_zero_byte_is_refused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_zero_byte_is_refused),
+                                       cmocka_unit_test(a_file_is_read_again_after_any_change)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,137 +5,10 @@
    --wrap=natsConnection_Destroy --wrap=natsOptions_SetSecure --wrap=natsOptions_SetUserInfo
    --wrap=natsOptions_SetToken
    --wrap=host_call --wrap=clock_ticks
-   --wrap=dsdn_follow_store */
+   --wrap=dsdn_follow_store
+ * --wrap=natsOptions_SetUserCredentialsFromFiles --wrap=natsOptions_LoadCertificatesChain */
 /* Publishing a log to NATS (docs/formats/nats-messages.md): real logs, and a JetStream server in memory. */
-#include "tests/support/jetstream_fake.h"
-
-#include "tests/support/follow_util.h"
-#include "tests/support/logged_lines.h"
-
-#include "services/mirror/private.h"
-
-static struct net net;
-static struct path dir;
-static struct dsdn_store *store;
-static struct mirror_options options;
-static struct mirror mirror;
-static struct publisher *const publisher = &mirror.nats.publisher;
-static struct nats_stream *const stream = &mirror.nats.publisher.stream;
-static int chain[16]; /* the batches in the log */
-static unsigned batches;
-static uint64_t now_ms, ms_per_reading;
-
-INSTEAD(uint64_t, clock_ticks, (void)) { return now_ms += ms_per_reading; }
-INSTEAD(void, host_call, (struct host *h, void (*call)(void *self))) { (void)h, call(&mirror); }
-
-static void start_mirror(void)
-{
-    publisher_free(publisher);
-    mirror = (struct mirror){.options = &options, .host.lines = logged_lines()};
-    need(mirror_nats_open(&mirror, &error));
-    publisher->store = store;
-}
-
-static void make_log(bool has_da)
-{
-    const struct dsdn_store_options writing = {.write = true};
-    net_open(&net, has_da, NULL);
-    dir = scratch_make();
-    need(dsdn_store_create(dir.text, &writing, (struct dsdn_view){net.genesis.bytes, net.genesis.len}, net.genesis.hash, NULL, &error));
-    need(dsdn_store_open(dir.text, &writing, &store, NULL, &error));
-    options = (struct mirror_options){.log = dir.text, .nats = {.urls = "nats://server", .name = "dsdn"}, .host.poll_ms = 100};
-    batches = 0;
-    now_ms = 1000000;
-    ms_per_reading = 0;
-    js_reset();
-    start_mirror();
-}
-
-static int set_up(void **state) { return (void)state, make_log(false), 0; }
-static int set_up_with_da(void **state) { return (void)state, make_log(true), 0; }
-
-static int tear_down(void **state)
-{
-    (void)state;
-    publisher_free(publisher);
-    dsdn_store_close(store);
-    scratch_remove(&dir);
-    net_close(&net);
-    js_reset();
-    return 0;
-}
-
-/* Appends batches with one event each, of a user counted from 1. */
-static void append(unsigned cnt, int user)
-{
-    for (; cnt; cnt--, batches++) {
-        chain[batches] = net_make(&net, &(struct net_batch){.parent = batches ? chain[batches - 1] : GENESIS, .origin = START, .pool = user});
-        const struct net_node *n = &net.nodes[chain[batches]];
-        need(dsdn_store_append(store, n->bytes, n->len, batches, n->hash, 1, 0, &error));
-    }
-    need(dsdn_store_sync(store, &error));
-}
-
-static void cut(unsigned next)
-{
-    publisher_disconnect(publisher);
-    need(dsdn_store_cut(store, batches = next, &error));
-}
-
-static int step(void)
-{
-    error = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = publisher_step(publisher, &error);
-    if (rc) publisher_disconnect(publisher);
-    return rc;
-}
-
-static void assert_has(const char *text, const char *part)
-{
-    if (!text || !strstr(text, part)) fail_msg("\"%s\" lacks \"%s\"", text ? text : "(null)", part);
-}
-
-static void assert_refused(int rc, int code, const char *message, const char *advice)
-{
-    assert_int_equal(rc, code);
-    assert_has(error.message, message);
-    if (advice) assert_has(stream->advice, advice);
-    if (!advice) assert_null(stream->advice);
-}
-
-/* The stream sequence of the n-th message with that subject, counted from 0; 0 if there is none. */
-static unsigned nth(const char *subject, unsigned n)
-{
-    for (unsigned i = 1; i <= js.last; i++)
-        if (strcmp(js.at[i].subject, subject) == 0 && !n--) return i;
-    return 0;
-}
-
-static const uint8_t *hash_before(unsigned next)
-{
-    return next ? net.nodes[chain[next - 1]].hash : net.genesis.hash;
-}
-
-static const char *id_of(char kind, unsigned batch, unsigned index, unsigned link, const uint8_t *hash)
-{
-    static char id[NATS_ID_CAP];
-    char hash_hex[33], genesis_hex[17];
-    sodium_bin2hex(hash_hex, sizeof hash_hex, hash, 16);
-    sodium_bin2hex(genesis_hex, sizeof genesis_hex, net.genesis.hash, 8);
-    (void)snprintf(id, sizeof id, "%c1.%u.%u.%u.%s.%s", kind, batch, index, link, hash_hex, genesis_hex);
-    return id;
-}
-
-static uint64_t digest_of_stream(void)
-{
-    uint64_t sum = 0;
-    for (unsigned i = 1; i <= js.last; i++) {
-        const char *parts[] = {js.at[i].subject, js.at[i].id, js.at[i].body};
-        for (size_t k = 0; k < 3; k++)
-            for (const char *c = parts[k]; *c; c++) sum = sum * 131 + (uint8_t)*c;
-    }
-    return sum;
-}
+#include "tests/services/mirror/publisher_rig.h"
 
 /* ---- ids and options ---- */
 
@@ -189,16 +62,17 @@ static void urls_and_names_are_checked(void **state)
 
 /* ---- the connection ---- */
 
-static int reopen(void)
-{
-    nats_stream_close(stream);
-    return nats_stream_open(stream, &error);
-}
-
 static void credentials_are_read_for_each_connection(void **state)
 {
-    static const char *const cases[][2] = {{"ann:a:b\r\n", "user ann, password a:b"}, {"abc\n", "token abc"}, {"\n", ""},
-                                           {"ann:a\"b", NULL}, {"a\\b", NULL}, {"ann:a\nbob:b\n", NULL}};
+    static const char *const cases[][2] = {{"ann:a:b\r\n", "user ann, password a:b"},
+                                           {"abc\n", "token abc"},
+                                           {"-----BEGIN NATS USER JWT-----\na", "JWT"},
+                                           {"-----BEGIN CERTIFICATE-----\na", "certificate"},
+                                           {"", ""},
+                                           {"\n", ""},
+                                           {"ann:a\"b", NULL},
+                                           {"a\\b", NULL},
+                                           {"ann:a\nbob:b\n", NULL}};
     struct path file = sub(&dir, "credentials");
     (void)state;
     stream->options.credentials = file.text;
@@ -262,14 +136,6 @@ static void missing_streams_are_created_and_existing_ones_checked(void **state)
     assert_refused(reopen(), DSDN_E_AGAIN, "must have dsdn.> as its only subject", "--stream");
     strcpy(js.config[0], "{\"subjects\":[\"dsdn.*\"]}");
     assert_refused(reopen(), DSDN_E_AGAIN, "only subject", "--stream");
-}
-
-static int send_one(size_t len, bool confirm)
-{
-    static char body[128 << 10];
-    char id[24];
-    nats_decimal(id, stream->last);
-    return nats_stream_send(stream, "dsdn.test", id, body, len, confirm, &error);
 }
 
 static void messages_are_sent_in_groups_and_few_groups_wait(void **state)
@@ -728,6 +594,19 @@ static void a_followers_batches_are_published_once_settled_and_durable(void **st
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_DA(name) cmocka_unit_test_setup_teardown(name, set_up_with_da, tear_down)
+
+INSTEAD(natsStatus, natsOptions_SetUserCredentialsFromFiles,
+        (natsOptions * o, const char *file, const char *seed))
+{
+    assert_true(o && file == stream->options.credentials && !seed);
+    return strcpy(js.login, "JWT"), NATS_OK;
+}
+
+INSTEAD(natsStatus, natsOptions_LoadCertificatesChain, (natsOptions * o, const char *file, const char *key))
+{
+    assert_true(o && file == stream->options.credentials && key == file);
+    return strcpy(js.login, "certificate"), NATS_OK;
+}
 
 int main(void)
 {

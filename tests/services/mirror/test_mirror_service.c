@@ -4,7 +4,9 @@
  * --wrap=dsdn_mirror_check --wrap=dsdn_mirror_hash --wrap=dsdn_mirror_begin --wrap=dsdn_mirror_batch
  * --wrap=dsdn_mirror_due --wrap=dsdn_mirror_waits --wrap=dsdn_mirror_commit
  * --wrap=dsdn_mirror_counts --wrap=host_call --wrap=workers_post --wrap=dsdn_follow_store
- * --wrap=dsdn_follow_engine --wrap=dsdn_checkpoint_nearest */
+ * --wrap=dsdn_follow_engine --wrap=dsdn_checkpoint_nearest
+ * --wrap=mirror_nats_open --wrap=mirror_nats_tick --wrap=mirror_nats_done --wrap=mirror_nats_health
+ * --wrap=mirror_nats_figures --wrap=dsdn_answer_text --wrap=host_figures --wrap=host_write_peers */
 /* When the mirror writes, where it resumes, and what it does after a failure: a real log, and tables in
  * memory. */
 #include "tests/support/fail_call.h"
@@ -490,6 +492,131 @@ SCENARIO(any_failure_while_opening_is_returned)
     }
 }
 
+static bool stream_done;
+static char status[1024];
+
+INSTEAD(int, mirror_nats_open, (struct mirror * m, ERROR))
+{
+    return (void)m, called("stream", why);
+}
+
+INSTEAD(int, mirror_nats_tick, (struct mirror * m, ERROR))
+{
+    return (void)m, called("publish", why);
+}
+
+INSTEAD(bool, mirror_nats_done, (const struct mirror *m))
+{
+    return (void)m, stream_done;
+}
+
+INSTEAD(void, mirror_nats_health, (const struct mirror *m, struct health *h))
+{
+    if (m->nats.trouble.on) health_because(h, "NATS", "start it", "away");
+}
+
+INSTEAD(uint32_t, mirror_nats_figures, (const struct mirror *m, struct figure *out))
+{
+    *out = (struct figure){"stream", "next", "", false, 3};
+    return (void)m, 1;
+}
+
+INSTEAD(uint32_t, host_figures, (const struct host *h, struct figure out[HOST_FIGURES]))
+{
+    return fake.service->figures(h, out);
+}
+
+INSTEAD(void, host_write_peers, (const struct host *h, struct dsdn_text *t))
+{
+    (void)h, (void)t;
+}
+
+INSTEAD(void, dsdn_answer_text,
+        (struct dsdn_request * r, unsigned code, const char *type, struct dsdn_text *t))
+{
+    assert_true(!r && code == 200 && !strcmp(type, "application/json"));
+    (void)snprintf(status, sizeof status, "%s", t->bytes);
+    dsdn_text_free(t);
+}
+
+static bool status_has(const char *text)
+{
+    const struct dsdn_route *route = fake.routes;
+    while (strcmp(route->path, "/status") != 0) route++;
+    route->answer(fake.host, NULL);
+    return strstr(status, text);
+}
+
+SCENARIO(a_stream_alone_needs_no_database)
+{
+    options.nats.urls = "nats://server";
+    options.once = true;
+    need(fake.service->open(fake.host, &error));
+    assert_null(db.options.catalogue);
+    stream_done = false;
+    AFTER(0, "stream publish");
+    expect_health("ready");
+    assert_true(!fake.host->loop.stopped && status_has("\"stream\":{\"next\":3}"));
+    assert_false(status_has("tables") || status_has("schema"));
+    stream_done = true;
+    AFTER(0, "publish");
+    assert_true(fake.host->loop.stopped);
+}
+
+SCENARIO(tables_and_a_stream_go_together)
+{
+    struct mirror *m = (struct mirror *)fake.host;
+    char genesis[65];
+    options.nats.urls = "nats://server";
+    options.to = options.schema = "own";
+    options.once = true;
+    append(1, 1);
+    need(fake.service->open(fake.host, &error));
+    assert_string_equal(db.options.to, "own");
+    m->nats.trouble.on = true;
+    expect_health("NATS: away");
+    m->nats.trouble.on = stream_done = false;
+    AFTER(0, "stream open load@0 batch commit publish");
+    append(1, 1);
+    AFTER(0, "batch commit publish");
+    dsdn_hex_encode(net.genesis.hash, 32, genesis);
+    assert_true(status_has(genesis) && status_has("\"schema\":\"own\"") &&
+                status_has("\"tables\":{\"next\":2") && status_has("\"stream\""));
+    fake.now_ms += 20000;
+    fake.host->calling = m->nats.calling = true;
+    expect_health("ready");
+    stream_done = true;
+    db.counts.next = 1;
+    need(tick());
+    assert_false(fake.host->loop.stopped);
+}
+
+SCENARIO(a_feed_reaches_a_batch_by_the_current_branch)
+{
+    append(2, 1);
+    start_follower();
+    for (int user = 1; user <= 2; user++) {
+        need(dsdn_store_cut(store, batches = user == 1 ? 2 : 1, &error));
+        append(3 - batches, user);
+        need(feed_reopen(&follower, dir.text, store, NULL, NULL, &error));
+        need(feed_reach(&follower, 3, &error));
+        assert_memory_equal(dsdn_head(dsdn_engine_state(follower.engine))->batch_hash,
+                            net.nodes[chain[2]].hash, 32);
+    }
+}
+
+SCENARIO(an_archive_ends_at_its_last_batch)
+{
+    uint64_t first, end;
+    uint8_t hash[32];
+    need(feed_open(&follower, DSDN_SOURCE_DIR "/tests/released/log.dsdn", NULL, NULL, &error));
+    feed_span(&follower, &first, &end);
+    need(feed_seek(&follower, end - 1, &error));
+    for (int i = 0; i < 2; i++) need(feed_apply(&follower, UINT64_MAX, NULL, NULL, &error));
+    need(feed_hash(&follower, end, hash, &error));
+    assert_memory_equal(dsdn_head(dsdn_engine_state(follower.engine))->batch_hash, hash, 32);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,6 +630,10 @@ int main(void)
         cmocka_unit_test(the_tables_follow_the_follower_once_they_have_reached_it),
         cmocka_unit_test(a_slow_step_makes_it_unready_and_can_be_stopped),
         cmocka_unit_test(any_failure_while_opening_is_returned),
+        cmocka_unit_test(a_stream_alone_needs_no_database),
+        cmocka_unit_test(tables_and_a_stream_go_together),
+        cmocka_unit_test(a_feed_reaches_a_batch_by_the_current_branch),
+        cmocka_unit_test(an_archive_ends_at_its_last_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
