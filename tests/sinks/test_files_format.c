@@ -361,6 +361,12 @@ static void shares(void **state)
     assert_memory_equal(some, all, DSDN_SHARE_LEN);
     text[40] = text[40] == '0' ? '1' : '0';
     assert_int_equal(dsdn_share_read(text, strlen(text), some, &error), DSDN_E_CHECKSUM);
+    assert_int_equal(dsdn_share_read(text, 1, some, &error), DSDN_E_MALFORMED);
+    for (int at = 1; at <= 40; at += 39) {
+        dsdn_share_write(all, text + 1);
+        text[at] = 'x';
+        assert_int_equal(dsdn_share_read(text, strlen(text), some, &error), DSDN_E_MALFORMED);
+    }
     assert_int_equal(dsdn_share_read(text, 30, some, &error), DSDN_E_MALFORMED);
     all[20] ^= 1; /* forged, with a good checksum */
     dsdn_store32(all + 68, dsdn_crc32c(0, all, 68));
@@ -481,6 +487,23 @@ static void fewer_shares_than_needed_do_not_determine_the_key(void **state)
     assert_int_equal(dsdn_shares_join(all, 2, secret, &error), DSDN_E_PROOF);
 }
 
+static void names_readers_and_codes_have_limits(void **state)
+{
+    (void)state;
+    static uint8_t readers[DSDN_FILE_READERS_MAX + 1][32];
+    uint8_t head[DSDN_FILE_HEAD_MAX];
+    char name[256];
+    struct dsdn_sign_key key;
+    memset(name, 'a', sizeof name);
+    assert_int_equal(dsdn_file_name_check(name, 256, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_file_erasure_check(255, 1, NULL), DSDN_E_USAGE);
+    dsdn_sign_key_from_seed(&key, readers[0]);
+    for (size_t i = 0; i < sizeof readers / sizeof *readers; i++) memcpy(readers[i], key.public_key, 32);
+    assert_int_equal(
+        dsdn_file_head(DSDN_FILE_AES, readers[0], readers[0], readers[0], DSDN_FILE_READERS_MAX + 1, head),
+        0);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -501,6 +524,7 @@ int main(void)
         cmocka_unit_test(each_byte_of_a_manifest_has_its_range),
         cmocka_unit_test(each_field_of_a_share_is_checked),
         cmocka_unit_test(fewer_shares_than_needed_do_not_determine_the_key),
+        cmocka_unit_test(names_readers_and_codes_have_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,9 +55,26 @@ static void a_pipe_is_written_in_place(void **unused)
     scratch_remove(&dir);
 }
 
+static void standard_output_is_flushed_and_stays_open(void **state)
+{
+    (void)state;
+    char text[8] = "";
+    FILE *real = stdout;
+    stdout = fmemopen(text, sizeof text, "w");
+    bool written = !write_to("-", "ab", 0) && !strcmp(text, "ab") &&
+                   !dsdn_output_write_file("-", NULL, 0, NULL) &&
+                   !dsdn_output_write_file("-", "c", 1, NULL) && !strcmp(text, "abc");
+    bool refused = dsdn_output_write_file("-", "too long", 8, NULL) && write_to("-", "too long", 0);
+    (void)fclose(stdout);
+    stdout = real;
+    assert_true(written && refused);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all), cmocka_unit_test(a_pipe_is_written_in_place)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all),
+                                       cmocka_unit_test(a_pipe_is_written_in_place),
+                                       cmocka_unit_test(standard_output_is_flushed_and_stays_open)};
     signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

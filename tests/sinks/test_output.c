@@ -1,5 +1,8 @@
-/* Files on the user's disk: nothing else is touched, nothing is exposed, and a name only ever shows a complete file. */
+/* link: --wrap=fchown --wrap=access */
+/* Files on the user's disk: nothing else is touched, nothing is exposed, and a name only ever shows a
+ * complete file. */
 #include "sinks/files/output.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
 #include <errno.h>
@@ -241,6 +244,65 @@ static void a_file_whose_sync_failed_is_never_published(void **state)
     assert_int_equal(scratch_count(folder.text), 1);
 }
 
+static int refused_chowns;
+static bool unreadable;
+
+INSTEAD(int, fchown, (int fd, uid_t user, gid_t group))
+{
+    return refused_chowns && refused_chowns-- ? -1 : __real_fchown(fd, user, group);
+}
+
+INSTEAD(int, access, (const char *path, int mode))
+{
+    return unreadable ? -1 : __real_access(path, mode);
+}
+
+static void another_group_gets_no_permissions(void **state)
+{
+    (void)state;
+    put(file.text, FORCE, false, "old");
+    for (int refused = 1; refused <= 2; refused++) {
+        refused_chowns = refused;
+        put(file.text, FORCE, false, "new");
+        assert_int_equal(mode_of(file.text) & 0777, refused == 1 ? 0644 : 0600);
+    }
+}
+
+static void a_drop_box_is_not_synced(void **state)
+{
+    (void)state;
+    unreadable = true;
+    io.sync_dir = failing_sync_dir;
+    put(file.text, FORCE, false, "text");
+    io.sync_dir = dsdn_io_system.sync_dir;
+    unreadable = false;
+    holds(file.text, "text");
+}
+
+static void impossible_paths_are_refused(void **state)
+{
+    (void)state;
+    struct dsdn_output out;
+    char path[PATH_MAX + 1];
+    const struct path gone = sub(&folder, "gone");
+    put(file.text, FORCE, false, "text");
+    assert_int_not_equal(dsdn_output_prepare(&out, &io, sub(&file, "below").text, 0, NULL), 0);
+    memset(path, '/', sizeof path);
+    memcpy(path, folder.text, strlen(folder.text));
+    memcpy(path + PATH_MAX - 2, "ab", 3);
+    assert_int_equal(dsdn_output_prepare(&out, &io, path, 0, NULL), DSDN_E_USAGE);
+    path[PATH_MAX - 1] = 0; /* it leaves no room for a temporary name */
+    assert_int_equal(dsdn_output_prepare(&out, &io, path, FORCE, NULL), 0);
+    assert_true(dsdn_output_open(&out, false, NULL) || dsdn_output_commit(&out, NULL));
+    dsdn_output_close(&out);
+    assert_int_equal(mkdir(gone.text, 0700), 0);
+    begin(&out, sub(&gone, "file").text, FORCE, false, "text");
+    scratch_remove(&gone);
+    assert_int_not_equal(dsdn_output_commit(&out, NULL), 0);
+    dsdn_output_close(&out);
+    assert_int_equal(scratch_count(folder.text), 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -253,7 +315,10 @@ int main(void)
                                        TEST(whole_files_leave_their_neighbours_alone),
                                        TEST(directories_that_cannot_be_synced),
                                        TEST(a_repeated_commit_syncs_the_directory_again),
-                                       TEST(a_file_whose_sync_failed_is_never_published)};
+                                       TEST(a_file_whose_sync_failed_is_never_published),
+                                       TEST(another_group_gets_no_permissions),
+                                       TEST(a_drop_box_is_not_synced),
+                                       TEST(impossible_paths_are_refused)};
     io = dsdn_io_system;
     int failed = cmocka_run_group_tests_name("unnamed temporary files", tests, NULL, NULL);
     io.open = other_open;

@@ -572,6 +572,21 @@ static void a_key_is_checked_before_it_is_added(void **state)
     assert_false(s3_scope_allows(&example_key.scope, S3_MAY_SEE, NULL, NULL));
 }
 
+static void a_signed_chunk_needs_a_whole_signature(void **state)
+{
+    (void)state;
+    struct s3_body body;
+    expect(S3_INVALID_REQUEST, PUT "x-amz-content-sha256:STREAMING-AWS4-HMAC-SHA256-PAYLOAD");
+    got.caller.chain.present = true;
+    for (int digits = 63; digits <= 65; digits++) {
+        char *line = text_of("1;chunk-signature=%0*d\r\n", digits, 0);
+        size_t len = strlen(line);
+        assert_int_equal(s3_body_init(&body, got.request, &got.caller, 0, &got.failure), S3_OK);
+        assert_int_equal(s3_body_decode(&body, (uint8_t *)line, &len, &got.failure),
+                         digits == 64 ? S3_OK : S3_INCOMPLETE_BODY);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -592,6 +607,7 @@ int main(void)
         cmocka_unit_test(unfinished_xml_is_malformed),
         cmocka_unit_test(a_composite_checksum_counts_its_parts),
         cmocka_unit_test(a_key_is_checked_before_it_is_added),
+        cmocka_unit_test(a_signed_chunk_needs_a_whole_signature),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     received_free(&got);

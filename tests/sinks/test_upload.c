@@ -1,8 +1,11 @@
+/* link: --wrap=dsdn_key_require_seed */
 /* Uploads on a network with the real reducers: "stored" is said when it is true, whatever happens on the way.
  */
+#include "tests/support/fail_call.h"
 #include "tests/support/files_util.h"
 #include "tests/support/scale.h"
 
+#include "log/external_key.h"
 #include "sinks/files/upload_private.h"
 
 static struct path folder;
@@ -589,6 +592,137 @@ static void changes_while_an_earlier_declaration_is_under_way(void **unused)
     }
 }
 
+FAILS(dsdn_key_require_seed, (const struct dsdn_sign_key *key, const char *purpose, ERROR),
+      (key, purpose, why))
+
+/* Opens an upload, and steps it until it has read the file. */
+static struct dsdn_upload *read_upload(struct net *n, struct dsdn_upload_options o)
+{
+    const struct dsdn_upload_world world = upload_world(n);
+    struct dsdn_upload *u;
+    enum dsdn_upload_next next;
+    unlink(journal_path());
+    o.read_first = true;
+    must(dsdn_upload_open(&o, &world, &u, &error));
+    while (!u->r.read) must(dsdn_upload_step(u, 0, &next, &error));
+    return u;
+}
+
+static void finish_upload(struct net *n, struct dsdn_upload *u, uint32_t changes)
+{
+    enum dsdn_upload_next next;
+    must(upload_drive(n, u, 100, &next));
+    assert_true(next == DSDN_UPLOAD_DONE && u->changed == changes && objects(n) == 1);
+    memcpy(n->object, u->r.object, 32);
+    dsdn_upload_free(u);
+    check_whole(n);
+}
+
+static void a_file_that_changes_or_shrinks_after_reading_begins_anew(void **unused)
+{
+    (void)unused;
+    for (uint8_t shrinks = 0; shrinks < 2; shrinks++) {
+        struct net *n = net_new(3, 100, 1);
+        struct dsdn_upload *u =
+            read_upload(n, upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_AES));
+        n->file[0] ^= !shrinks;
+        n->size -= shrinks;
+        unlink(journal_path());
+        finish_upload(n, u, 1);
+        net_free(n);
+    }
+}
+
+static int read_and_grow(void *self, uint64_t offset, void *bytes, size_t len, struct dsdn_error *e)
+{
+    ((struct net *)self)->size = 100;
+    return net_read(self, offset, bytes, len, e);
+}
+
+static void a_file_that_grows_while_it_is_read_begins_anew(void **unused)
+{
+    struct net *n = net_new(3, 100, 1);
+    const struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_AES);
+    struct dsdn_upload_world world = upload_world(n);
+    struct dsdn_upload *u;
+    (void)unused;
+    n->size = 99;
+    world.read = read_and_grow;
+    fail_call(1, DSDN_E_USAGE); /* the key is in an external signer */
+    assert_int_equal(dsdn_upload_open(&o, &world, &u, &error), DSDN_E_USAGE);
+    must(dsdn_upload_open(&o, &world, &u, &error));
+    finish_upload(n, u, 1);
+    must(download_range(n, o.key, 100, 0));
+    fail_call(1, DSDN_E_USAGE);
+    assert_int_equal(download_range(n, o.key, 0, 1), DSDN_E_USAGE);
+    net_free(n);
+}
+
+static void a_resumed_upload_needs_its_options_and_checks_the_whole_file(void **unused)
+{
+    struct net *n = net_new(3, 17 * DSDN_LEAF_BYTES, 1);
+    struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_AES);
+    const struct dsdn_upload_world world = upload_world(n);
+    enum dsdn_upload_next next;
+    (void)unused;
+    o.readers = n->w->node[0].key.public_key;
+    o.reader_cnt = o.parallel = 1;
+    struct dsdn_upload *u = read_upload(n, o);
+    for (int shift = -1; shift <= 1; shift++) {
+        struct dsdn_file_chunk chunk = u->r.chunks[1];
+        chunk.size += (uint32_t)shift;
+        assert_int_equal(dsdn_upload_make(u, &chunk, n->got), !shift);
+    }
+    dsdn_upload_free(u);
+    struct dsdn_upload_options other[] = {o, o, o};
+    other[0].enc = DSDN_FILE_XCHACHA;
+    other[1].rf++;
+    other[2].reader_cnt = 0;
+    for (size_t i = 0; i < sizeof other / sizeof *other; i++)
+        assert_int_equal(dsdn_upload_open(&other[i], &world, &u, &error), DSDN_E_USAGE);
+    must(dsdn_upload_open(&o, &world, &u, &error));
+    must(upload_drive(n, u, 0, &next));
+    assert_true(!u->changed && n->parcel_cnt == 1);
+    dsdn_upload_sent(u, 9, DSDN_OK); /* not under way */
+    assert_false(u->r.sent[9]);
+    n->file[PART] ^= 1;
+    must(upload_drive(n, u, 4, &next));
+    assert_int_equal(u->changed, 1);
+    dsdn_upload_free(u);
+    net_free(n);
+}
+
+static uint32_t looks;
+
+static int last_is_declared(void *self, const uint8_t object[32], const struct dsdn_file_chunk *chunk,
+                            struct dsdn_upload_seen *seen, struct dsdn_error *e)
+{
+    (void)self, (void)object, (void)e;
+    looks++;
+    seen->declared = chunk->index == 4096;
+    return DSDN_OK;
+}
+
+static void many_chunks_are_all_surveyed_and_then_declared_in_parts(void **unused)
+{
+    struct net *n = net_new(3, 100, 1);
+    struct dsdn_upload *u =
+        read_upload(n, upload_options(n, &dsdn_io_system, journal_path(), DSDN_FILE_PLAIN));
+    enum dsdn_upload_next next;
+    (void)unused;
+    must(dsdn_resume_room(&u->r, 4097, &error));
+    free(u->at);
+    u->at = calloc(4097, sizeof *u->at);
+    for (uint32_t i = 0; i < 4097; i++) u->r.chunks[i] = (struct dsdn_file_chunk){.index = i, .size = 1};
+    u->world.look = last_is_declared;
+    must(dsdn_upload_step(u, 0, &next, &error));
+    assert_true(looks == 4096 && !n->bundle_cnt && next == DSDN_UPLOAD_WORK);
+    must(upload_drive(n, u, 0, &next));
+    assert_int_equal(n->bundle_cnt, 4);
+    dsdn_upload_free(u);
+    net_free(n);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -611,6 +745,10 @@ int main(void)
         cmocka_unit_test(widened_midway),
         cmocka_unit_test(widening_keeps_to_the_memory_limit),
         cmocka_unit_test(changes_while_an_earlier_declaration_is_under_way),
+        cmocka_unit_test(a_file_that_changes_or_shrinks_after_reading_begins_anew),
+        cmocka_unit_test(a_file_that_grows_while_it_is_read_begins_anew),
+        cmocka_unit_test(a_resumed_upload_needs_its_options_and_checks_the_whole_file),
+        cmocka_unit_test(many_chunks_are_all_surveyed_and_then_declared_in_parts),
     };
     folder = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

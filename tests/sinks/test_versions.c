@@ -277,6 +277,7 @@ static void scheduled_prices_count(void **unused)
     schedule("row_fee", 1000 * PRICE, 1);
     assert_false(dsdn_rent_outlook(&view).warn);
     assert_int_equal(dsdn_rent_renewal(&view, 60), 0);
+    schedule("storage_price", PRICE / 2, 3);  /* a cut is not counted on */
     schedule("storage_price", 49 * PRICE, 2); /* two days at 1, then two days at 49 */
     assert_int_equal(dsdn_rent_outlook(&view).deletion_ms, chain.time_ms + 4 * DSDN_DAY_MS);
     assert_true(dsdn_rent_outlook(&view).warn);

@@ -672,7 +672,7 @@ static void a_receipt_is_made_only_by_the_event_of_its_kind(void **state)
                                            .author = KEY_OF(rows[i].author),
                                            .payload = KEY_OF(rows[i].names),
                                            .len = 32}};
-                assert_int_equal(bills_name(&bills, &e), seq == 4 && *rows[i].makes == *id);
+                assert_int_equal(bills_name(&bills, &e), seq == 4 && (uint8_t)*rows[i].makes == *id);
             }
         assert_false(bills_name(&bills, &(struct shown){.seen = {.payload = KEY_OF(*id), .len = 31}}));
     }

@@ -598,6 +598,7 @@ SCENARIO(a_feed_reaches_a_batch_by_the_current_branch)
     for (int user = 1; user <= 2; user++) {
         need(dsdn_store_cut(store, batches = user == 1 ? 2 : 1, &error));
         append(3 - batches, user);
+        feed_suspend(&follower);
         need(feed_reopen(&follower, dir.text, store, NULL, NULL, &error));
         need(feed_reach(&follower, 3, &error));
         assert_memory_equal(dsdn_head(dsdn_engine_state(follower.engine))->batch_hash,

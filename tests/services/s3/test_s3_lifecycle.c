@@ -2,7 +2,8 @@
    --wrap=host_listen --wrap=host_listen_again --wrap=dsdn_follow_status --wrap=dsdn_service_tell
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
    --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
-   --wrap=dsdn_request_after */
+   --wrap=dsdn_request_after
+ * --wrap=space_list */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
 #include "tests/support/s3_rig.h"
 
@@ -612,6 +613,37 @@ static void an_early_request_is_held_and_the_host_drives_the_space(void **state)
     assert_int_equal(run(hold_then_serve), DSDN_OK);
 }
 
+static int list_result;
+
+INSTEAD(int, space_list, (struct space * s, void (*each)(void *, struct bucket *), void *self, ERROR))
+{
+    int rc = __real_space_list(s, each, self, why);
+    return rc ? rc : list_result;
+}
+
+static void take_over_what_can_be_read(void)
+{
+    int rc = DSDN_OK;
+    tick(HOST_LIVE, 0);
+    list_result = DSDN_E_INCOMPLETE;
+    for (int i = 0; !rc && i < 10; i++, rig_step()) rc = d->host.service->duties(d, &rig.error);
+    list_result = DSDN_OK;
+    assert_true(rc == DSDN_E_INCOMPLETE && logged("bucket test from host-b"));
+    for (int i = 0; i < 4; i++) { /* each failure of upkeep is logged once */
+        dsdn_fail(&d->space->buckets->upkeep_failure, DSDN_E_IO, "upkeep %d", i / 2);
+        tick(HOST_LIVE, 1000);
+        assert_int_equal(logged("upkeep "), i % 2 == 0);
+    }
+}
+
+static void a_takeover_fails_for_an_unreadable_bucket_after_the_others(void **state)
+{
+    (void)state;
+    rig.sides[1].options.claims = options.take_over = true;
+    side_flush(side_start(1));
+    assert_int_equal(run(take_over_what_can_be_read), DSDN_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -629,6 +661,7 @@ int main(void)
         TEST(stopping_waits_for_the_commit_and_for_requests),
         TEST(monitoring_paths_yield_to_a_virtual_host),
         TEST(an_early_request_is_held_and_the_host_drives_the_space),
+        TEST(a_takeover_fails_for_an_unreadable_bucket_after_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -230,6 +230,75 @@ static void invalid_stored_rules_count_as_none(void **state)
     }
 }
 
+static void parts_of_other_writers_are_skipped_unless_well_formed(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *number, *note;
+        uint32_t extents;
+    } cases[] = {{"\1\1", "0123456789abcdef\377", 1},
+                 {"\1\2", "0123456789abcdef\1abc", 1},
+                 {"\1\3", "0123456789abcdef\1abcde", 1},
+                 {"\2\1", "", 0},
+                 {"\2\2", "", 2},
+                 {"\2\2\2", "", 1},
+                 {"\x27\x11", "", 1}};
+    char id[GW_CAP], key[2 * GW_CAP];
+    start_upload("k", "\nx-amz-checksum-algorithm:CRC32", id);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct bucket_extent extents[2] = {{.note = bucket_key_of(cases[i].note)}};
+        (void)snprintf(key, sizeof key, "\377up%s%s", id, cases[i].number);
+        store((struct bucket_entry){
+            .key = bucket_key_of(key), .extents = extents, .extent_cnt = cases[i].extents});
+    }
+    ASK(200, "<NextPartNumberMarker>259<", "GET /test/k?uploadId=%s", id);
+    assert_false(gw_has("<ChecksumCRC32>"));
+    SEND(
+        400, "InvalidPart",
+        "<CompleteMultipartUpload><Part><PartNumber>513</PartNumber><ETag/></Part></CompleteMultipartUpload>",
+        "POST /test/k?uploadId=%s", id);
+}
+
+static void a_copied_part_has_the_etag_of_its_own_bytes(void **state)
+{
+    (void)state;
+    struct bucket_entry *e;
+    char id[GW_CAP];
+    SEND(200, "", "hello", "PUT /test/k");
+    RIG_OK(bucket_get(rig.sides[0].bucket, bucket_key_of("k"), &e, &rig.error));
+    const struct bucket_extent twice[] = {e->extents[0], e->extents[0]};
+    start_upload("p", "", id);
+    for (uint16_t parts = 0; parts <= 2; parts += 2) {
+        store((struct bucket_entry){
+            .key = e->key, .size = 10, .parts = parts, .extents = twice, .extent_cnt = 2});
+        for (int last = 4; last <= 9; last += 5)
+            ASK(200, last == 4 ? "5d41402abc4b2a76b9719d911017c592" : "23b431acfeb41e15d466d75de822307c",
+                "PUT "
+                "/test/p?partNumber=1&uploadId=%s\nx-amz-copy-source:test/"
+                "k\nx-amz-copy-source-range:bytes=0-%d",
+                id, last);
+    }
+    free(e);
+}
+
+/* The packs do not exist, so a copy that is allowed fails when it reads. */
+static void one_request_copies_at_most_five_gibibytes(void **state)
+{
+    (void)state;
+    struct bucket_span spans[321];
+    for (size_t i = 0; i < sizeof spans / sizeof *spans; i++)
+        spans[i] = (struct bucket_span){1, 0, i < 320 ? 16 << 20 : 1};
+    gw.turns = false;
+    for (uint32_t over = 0; over < 2; over++) {
+        const struct bucket_extent x = {
+            .size = (UINT64_C(5) << 30) + over, .spans = spans, .span_cnt = 320 + over};
+        store(
+            (struct bucket_entry){.key = bucket_key_of("k"), .size = x.size, .extents = &x, .extent_cnt = 1});
+        ASK(over ? 400 : 503, over ? "at most 5 GiB" : "",
+            "PUT /test/c\nx-amz-copy-source:test/k\nx-amz-checksum-algorithm:CRC32");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +314,9 @@ int main(void)
         GW_TEST(numbers_and_continuation_tokens_have_a_longest_form),
         GW_TEST(a_body_needs_a_length_or_chunks),
         GW_TEST(invalid_stored_rules_count_as_none),
+        GW_TEST(parts_of_other_writers_are_skipped_unless_well_formed),
+        GW_TEST(a_copied_part_has_the_etag_of_its_own_bytes),
+        GW_TEST(one_request_copies_at_most_five_gibibytes),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
