@@ -165,6 +165,11 @@ static int look_at(struct dsdn_journal *j, uint64_t *size, struct dsdn_error *er
     return rc ? rc : header_check(j, header, error);
 }
 
+static int open_private(void *self, const char *path, int flags, mode_t mode)
+{
+    return dsdn_io_system.open(self, path, flags, mode & 0600);
+}
+
 static int start(struct dsdn_journal *j, const struct dsdn_journal_options *options, bool *created,
                  uint64_t *cut, struct dsdn_error *error)
 {
@@ -175,7 +180,9 @@ static int start(struct dsdn_journal *j, const struct dsdn_journal_options *opti
         if (getrandom(j->salt, sizeof j->salt, 0) != (ssize_t)sizeof j->salt)
             return dsdn_fail_errno(error, errno, "cannot get random bytes for %s", j->path);
         header_encode(j, header);
-        rc = dsdn_io_write_file(j->io, j->path, header, sizeof header, error);
+        struct dsdn_io io = *j->io;
+        if (io.open == dsdn_io_system.open) io.open = open_private;
+        rc = dsdn_io_write_file(&io, j->path, header, sizeof header, error);
         *created = true;
         if (!rc) rc = dsdn_io_open(j->io, j->path, O_RDWR, 0600, &j->fd, error);
     }
