@@ -210,9 +210,10 @@ static int mark(struct dsdn_chunks *s, const char *name, struct dsdn_error *erro
 }
 
 /* Makes the folders that are not there: all of a new store, and those that somebody or something took away. */
-static int make_folders(struct dsdn_chunks *s, struct dsdn_error *error)
+static int make_folders(struct dsdn_chunks *s, bool is_new, struct dsdn_error *error)
 {
     static const char *const subs[] = {"objects", "staging", "trash", "bad"};
+    bool made = false;
     for (unsigned i = 0; i < 4 + FANOUT; i++) {
         char name[32];
         if (i < 4)
@@ -223,8 +224,11 @@ static int make_folders(struct dsdn_chunks *s, struct dsdn_error *error)
         if (access(path.text, F_OK) == 0) continue;
         if (s->io->mkdir(s->io->self, path.text, 0755) < 0 && errno != EEXIST)
             return dsdn_fail_errno(error, errno, "cannot create %s", path.text);
+        made = true;
     }
-    return DSDN_OK;
+    if (!made || is_new) return DSDN_OK; /* dsdn_chunks_create always syncs */
+    int rc = dsdn_io_sync_dir(s->io, dsdn_chunks_sub(s, "objects").text, error);
+    return rc ? rc : dsdn_io_sync_dir(s->io, s->dir, error);
 }
 
 int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *options, struct dsdn_error *error)
@@ -238,7 +242,7 @@ int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *option
         return dsdn_fail_at(error, DSDN_E_EXISTS, dir, DSDN_NO_OFFSET, "a chunk store already exists here");
     if (s.io->mkdir(s.io->self, dir, 0755) < 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "cannot create %s", dir);
-    int rc = make_folders(&s, error);
+    int rc = make_folders(&s, true, error);
     if (!rc) rc = mark(&s, "closed", error);
     if (!rc) rc = dsdn_io_sync_dir(s.io, dsdn_chunks_sub(&s, "objects").text, error);
     if (!rc) rc = dsdn_io_sync_parent(s.io, dir, error);
@@ -361,7 +365,7 @@ static int start(struct dsdn_chunks *s, const struct dsdn_chunks_options *option
     int rc = identify(s, options, error);
     if (!rc) rc = dsdn_io_open(s->io, lock.text, O_RDWR | O_CREAT, 0600, &s->lock_fd, error);
     if (!rc) rc = dsdn_io_lock(s->io, s->lock_fd, lock.text, error);
-    if (!rc) rc = make_folders(s, error);
+    if (!rc) rc = make_folders(s, false, error);
     if (rc) return rc;
     memcpy(report->store, s->id, 32);
     /* The mark of a clean end goes first: whatever happens from here on, the next open knows. */
