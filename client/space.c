@@ -4,12 +4,11 @@
 #include "client/trail.h"
 #include "log/external_key.h"
 #include "log/key_file.h"
+#include "log/private_dir.h"
 #include "net/waker.h"
 #include "services/host/bucket_writer.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -51,12 +50,6 @@ static bool is_live(void *self)
 
 /* ---- directories ---- */
 
-static int make_dir(const char *path, struct dsdn_error *error)
-{
-    if (mkdir(path, 0700) == 0) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
-    return errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "creating %s", path);
-}
-
 /* HOME/s3 is this space's gateway if it has this space's key. */
 static int find_gateway(struct client_space *s, struct dsdn_error *error)
 {
@@ -87,8 +80,8 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
     }
     (void)snprintf(name + len, sizeof name - (size_t)len, ".lock");
     rc = client_path(a->options.home, "buckets", parent, error);
-    if (!rc) rc = make_dir(parent, error);
-    if (!rc) rc = make_dir(s->dir, error);
+    if (!rc) rc = dsdn_private_dir_make(parent, error);
+    if (!rc) rc = dsdn_private_dir_make(s->dir, error);
     if (!rc) rc = bucket_writer_load(a->options.home, &s->writer, error);
     return rc ? rc : agent_lock_file(a, name, false, &s->loop->lock, error);
 }

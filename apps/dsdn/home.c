@@ -3,6 +3,7 @@
 
 #include "adapters/primary.h"
 #include "client/deploy/template.h"
+#include "log/private_dir.h"
 #include "services/host/follower.h"
 #include "services/host/offer.h"
 #include "log/typed.h"
@@ -10,7 +11,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { PATH_LEN = 4096, DISCOVERY_POLL_MS = 100 };
@@ -57,9 +57,7 @@ int options_make_home(const struct options *o, struct dsdn_error *error)
 {
     char dir[PATH_LEN];
     if (!options_home(o, "", dir, sizeof dir)) return too_long(error);
-    if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "creating the directory %s", dir);
-    return DSDN_OK;
+    return dsdn_private_dir_make(dir, error);
 }
 
 /* ---- the key ---- */

@@ -3,6 +3,7 @@
 
 #include "client/fee.h"
 #include "log/key_file.h"
+#include "log/private_dir.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
@@ -13,7 +14,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { APPROVAL_LEN = 32 + 64, ATTEMPTS = 4, NONCE_LEAD = 8 };
@@ -22,11 +22,6 @@ static void on_notice(void *self, enum dsdn_notice_level level, const char *text
 {
     (void)self, (void)level;
     (void)fprintf(stderr, "%s\n", text);
-}
-
-static int make_directory(const char *path, struct dsdn_error *error)
-{
-    return mkdir(path, 0700) == 0 || errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot create %s", path);
 }
 
 static int choose_home(struct govern *g, enum agent_use use, struct dsdn_error *error)
@@ -41,8 +36,8 @@ static int choose_home(struct govern *g, enum agent_use use, struct dsdn_error *
     if (!o->network->coordinator || !o->network->da)
         return dsdn_fail(error, DSDN_E_USAGE, "--genesis needs --da and --coordinator; without it, the network is that of `dsdn init`");
     if (!o->key && use == AGENT_WRITES) return dsdn_fail(error, DSDN_E_USAGE, "--key is missing");
-    if (!o->home) rc = make_directory(o->network->data, error);
-    if (!rc) rc = make_directory(g->home, error);
+    if (!o->home) rc = dsdn_private_dir_make(o->network->data, error);
+    if (!rc) rc = dsdn_private_dir_make(g->home, error);
     char unused[65];
     return rc || o->key ? rc : client_make_key(g->home, unused, error); /* a client needs a key even to read */
 }

@@ -2,6 +2,7 @@
 #include "sdks/c/private.h"
 
 #include "client/dev/dev.h"
+#include "log/private_dir.h"
 #include "views/address.h"
 #include "views/tokens.h"
 #include "views/transaction.h"
@@ -9,7 +10,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 static const char *variable(const char *name)
 {
@@ -42,7 +42,8 @@ static int choose_home(const struct sdk_options *o, char home[PATH_MAX], bool *i
     if (!path && o->join) (void)snprintf(usual, sizeof usual, "%s/.dsdn", user ? user : ".");
     if (!path && !o->join) *is_development = dev_default_home(usual, sizeof usual);
     if (!path) path = usual;
-    if (o->join && mkdir(path, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %.250s", path);
+    int rc = o->join ? dsdn_private_dir_make(path, error) : DSDN_OK;
+    if (rc) return rc;
     if (realpath(path, home)) return DSDN_OK;
     if (errno != ENOENT) return dsdn_fail_errno(error, errno, "opening %.250s", path);
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no home %.200s; run `dsdn init` or `dsdn dev start`, or connect with the option \"join\"", path);

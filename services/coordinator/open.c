@@ -1,6 +1,7 @@
 /* open.c: a coordinator takes up what its data directory holds, and lets go of it. */
 #include "services/coordinator/coordinator.h"
 
+#include "log/private_dir.h"
 #include "services/coordinator/genesis.h"
 #include "services/coordinator/receipts.h"
 #include "services/host/service.h"
@@ -9,7 +10,6 @@
 #include "net/service.h"
 #include "roles/dsdn.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,8 +33,8 @@ static int make_paths(struct coordinator *c, const char *data, struct dsdn_error
         if (snprintf(paths[i].out, sizeof c->follow_dir, "%s/%s", data, paths[i].name) >=
             (int)sizeof c->follow_dir)
             return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
-    if (mkdir(data, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %s", data);
-    return service_room(data, error);
+    int rc = dsdn_private_dir_make(data, error);
+    return rc ? rc : service_room(data, error);
 }
 
 static int save_submission(void *self, const uint8_t *record, size_t len, struct dsdn_error *error)

@@ -1,6 +1,7 @@
 #include "services/host/follower.h"
 
 #include "adapters/avail.h"
+#include "log/private_dir.h"
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/p2p/certified.h"
@@ -13,7 +14,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 
 enum { HEIGHTS_A_TURN = 64, HEIGHTS_A_SYNC = 1024, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
 
@@ -21,8 +21,7 @@ static int make_dir(char path[PATH_LEN], const char *dir, const char *name, stru
 {
     if (snprintf(path, PATH_LEN, "%s%s", dir, name) >= PATH_LEN)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
-    if (mkdir(path, 0700) == 0 || errno == EEXIST) return DSDN_OK;
-    return dsdn_fail_errno(error, errno, "making the directory %s", path);
+    return dsdn_private_dir_make(path, error);
 }
 
 static int open_log(struct follower *f, const char *dir, struct dsdn_error *error)

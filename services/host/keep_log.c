@@ -1,6 +1,7 @@
 #include "services/host/keep_log.h"
 
 #include "log/io.h"
+#include "log/private_dir.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,7 +39,7 @@ int keep_log_choose(const char *dir, uint64_t days, uint64_t *period_ms, struct 
         return dsdn_io_sync_dir(&dsdn_io_system, dir, error);
     }
     if (is_new(dir)) { /* if this fails, opening the log fails too and reports why */
-        (void)mkdir(dir, 0700);
+        (void)dsdn_private_dir_make(dir, NULL);
         int fd = open(marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
         if (fd >= 0) close(fd);
         (void)dsdn_io_sync_dir(&dsdn_io_system, dir, NULL);

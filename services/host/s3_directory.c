@@ -3,6 +3,7 @@
 #include "log/external_key.h"
 #include "log/genesis.h"
 #include "log/key_file.h"
+#include "log/private_dir.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/p2p/config.h"
 
@@ -206,8 +207,8 @@ int s3_directory_prepare(const struct s3_setup *s, struct dsdn_error *error)
     bool is_ready = s3_directory_is_ready(s->dir);
     if (!has_file(s->home, S3_FILE_GENESIS)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s has no network yet; run `dsdn init` first", s->home);
     int rc = is_ready ? check_unchanged(s, error) : check_empty(s->dir, error);
+    if (!rc) rc = dsdn_private_dir_make(s->dir, error);
     if (rc) return rc;
-    if (mkdir(s->dir, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %s", s->dir);
     bool in_home = is_in_home(s);
     rc = copy_from_home(s, S3_FILE_GENESIS, error);
     if (!rc) rc = copy_from_home(s, "dsdn.toml", error);

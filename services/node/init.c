@@ -1,6 +1,7 @@
 /* init.c: dsdn-node init: a key, an empty store, and the event by which the node enters the registry. */
 #include "services/node/private.h"
 
+#include "log/private_dir.h"
 #include "services/host/offer.h"
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -8,10 +9,8 @@
 #include "sinks/files/output.h"
 #include "sinks/publish/registration.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 struct init {
@@ -70,9 +69,8 @@ static int check_network(const struct init *i, const char *saved_path, struct ds
 static int make_directory(struct init *i, struct dsdn_error *error)
 {
     char path[4096];
-    if (mkdir(i->o->host.data, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "making the directory %s", i->o->host.data);
-    int rc = node_path(i->o, "genesis.json", path, error);
+    int rc = dsdn_private_dir_make(i->o->host.data, error);
+    if (!rc) rc = node_path(i->o, "genesis.json", path, error);
     if (!rc) rc = check_network(i, path, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, i->genesis_text.bytes, i->genesis_text.len, error);
     if (!rc) rc = node_path(i->o, "key", path, error);

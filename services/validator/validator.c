@@ -1,14 +1,13 @@
 #include "services/validator/private.h"
 
 #include "log/key_file.h"
+#include "log/private_dir.h"
 #include "net/service.h"
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -163,8 +162,7 @@ static int open_witness(struct validator *p, struct dsdn_error *error)
     if (!host_genesis(&p->host)) return open_log(p, error); /* reports what is missing */
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, host_genesis(&p->host), error);
     if (rc) return rc;
-    if (mkdir(p->options->host.data, 0700) != 0 && errno != EEXIST)
-        rc = dsdn_fail_errno(error, errno, "making the directory %s", p->options->host.data);
+    rc = dsdn_private_dir_make(p->options->host.data, error);
     snprintf(path, sizeof path, "%.4000s/certificates", p->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, genesis.hash, &p->shelf, error);
     memcpy(p->genesis, genesis.hash, 32);

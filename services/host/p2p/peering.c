@@ -1,15 +1,14 @@
 #include "services/host/p2p/peering.h"
 
+#include "log/private_dir.h"
 #include "log/text/number.h"
 #include "net/clock.h"
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/lan_search.h"
 #include "services/host/p2p/networks.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { HISTORY_DAYS = 30, FETCH_STEP_MS = 200, FETCH_QUIET_MS = 3000, HEADER_FRESH_MS = (7 * 24 - 1) * 3600000 };
@@ -338,14 +337,15 @@ static int pin_genesis(struct peering *g, const struct dsdn_genesis *genesis, st
 int peering_genesis(struct peering *g, const char *file, const struct peering_fetch *fetch, struct dsdn_error *error)
 {
     struct dsdn_genesis genesis;
-    if (mkdir(g->dir, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "making the directory %s", g->dir);
+    int rc = dsdn_private_dir_make(g->dir, error);
+    if (rc) return rc;
     bool has_own = access(g->own_genesis, F_OK) == 0;
     bool on_disk = has_own || (file && strcmp(file, g->own_genesis) != 0);
     bool is_unknown = dsdn_zero32(g->config.genesis);
     /* A bootstrap node needs only the hash, and must be up before the peers that have the genesis. */
     if (!on_disk && g->program == PEERING_BOOTSTRAP && (!is_unknown || !g->dialed.static_peers.cnt)) return check_port(g, false, error);
     g->genesis_file = file ? file : g->own_genesis;
-    int rc = on_disk ? dsdn_genesis_load(&genesis, &dsdn_io_system, g->genesis_file, error) : fetch_genesis(g, fetch, &genesis, error);
+    rc = on_disk ? dsdn_genesis_load(&genesis, &dsdn_io_system, g->genesis_file, error) : fetch_genesis(g, fetch, &genesis, error);
     if (rc) return rc;
     rc = pin_genesis(g, &genesis, error);
     if (!rc && !has_own) rc = write_genesis(g, &genesis, error);
