@@ -6,10 +6,12 @@
 #include "adapters/devnet/store.h"
 #include "audit/log_output.h"
 #include "net/event_history.h"
+#include "sinks/committee/keyring.h"
 #include "sinks/publish/journal.h"
 #include "tests/support/chain_util.h"
 
 static struct dsdn_journal *journal;
+static struct dsdn_keyring *keyring;
 static struct dsdn_genesis genesis;
 static struct log_output log_out;
 
@@ -17,6 +19,8 @@ static void clean_up(void)
 {
     if (journal) dsdn_journal_close(journal);
     journal = NULL;
+    dsdn_keyring_close(keyring);
+    keyring = NULL;
     (void)log_output_close(&log_out, DSDN_E_INTERRUPTED, false, NULL);
     if (genesis.bytes) dsdn_genesis_free(&genesis);
     memset(&genesis, 0, sizeof genesis);
@@ -43,6 +47,22 @@ static int keep_nothing(void *self, struct dsdn_journal *to, struct dsdn_error *
 static int rewrite_journal(void)
 {
     return dsdn_journal_rewrite(journal, keep_nothing, NULL, NULL);
+}
+
+static int open_keyring(void)
+{
+    static struct dsdn_sign_key owner;
+    static const struct dsdn_share_lock lock = {.key = &owner};
+    const struct dsdn_keyring_options options = {
+        .io = &dsdn_io_system, .path = "k", .genesis = genesis.hash, .lock = &lock};
+    owner = key_of(1);
+    return dsdn_keyring_open(&options, &keyring, NULL);
+}
+
+static int draw_secret(void)
+{
+    uint8_t secret[32];
+    return dsdn_keyring_random(keyring, 1, false, secret, NULL);
 }
 
 static int open_history(void)
@@ -120,6 +140,7 @@ static int refuse_links(void)
 static struct sync_case cases[] = {
     {"create a journal", NULL, open_journal, "sync j.tmp, rename j, sync ., try j, sync j, sync .", "j", 0},
     {"rewrite a journal", open_journal, rewrite_journal, "try j.new, sync j.new, rename j, sync .", "j", 0},
+    {"draw a secret for a ceremony", open_keyring, draw_secret, "sync k", "k", 0},
     {"open and close an event history", NULL, open_history, "sync events, sync events", "events",
      1 << 0 | 1 << 1},
     {"create a devnet", NULL, open_devnet, "try d/blocks, sync d/blocks, sync d", "d d/blocks", 0},

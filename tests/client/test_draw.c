@@ -1,5 +1,6 @@
+/* link: --wrap=fsync --wrap=rename --wrap=flock */
 /* The client's check of a redundant workload, against the reducers and a sequencer that steers the draw. */
-#include "tests/support/scratch.h"
+#include "tests/support/sync_trace.h"
 
 #include "tests/support/dispute_util.h"
 
@@ -423,6 +424,20 @@ static void a_record_stays_as_long_as_its_workload(void **unused)
     assert_int_equal(confirm(), DSDN_OK);
 }
 
+static void a_record_is_durable_and_private(void **unused)
+{
+    (void)unused;
+    add_workers(2);
+    prepare(1);
+    assert_int_equal(chdir(home.text), 0);
+    sync_trace.on = true;
+    assert_int_equal(client_draw_record(".", state(), &asks, chain.time_ms, &prober, NULL), DSDN_OK);
+    sync_trace.on = false;
+    assert_string_equal(sync_trace.calls, "sync ., " REPLACES("draws", "#"));
+    assert_private("draws");
+    assert_int_equal(chdir("/"), 0);
+}
+
 static void new_small_and_the_submitters_own_nodes_are_not_in_the_order(void **unused)
 {
     (void)unused;
@@ -459,6 +474,7 @@ int main(void)
         TEST(an_operator_with_many_workers_raises_no_alarm),
         TEST(the_order_is_that_of_the_log_on_a_large_ring),
         TEST(a_record_stays_as_long_as_its_workload),
+        TEST(a_record_is_durable_and_private),
         TEST(new_small_and_the_submitters_own_nodes_are_not_in_the_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

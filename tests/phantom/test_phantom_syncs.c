@@ -1,23 +1,60 @@
-/* link: --wrap=fsync --wrap=rename --wrap=flock --wrap=dsdn_index_sync --wrap=shm_open */
+/* link: --wrap=fsync --wrap=rename --wrap=flock --wrap=dsdn_index_sync --wrap=shm_open --wrap=clock_ticks
+   --wrap=phantom_vertices_sync --wrap=phantom_log_sync --wrap=phantom_seat_new --wrap=phantom_seat_tick */
 /* The syncs and file modes of a node's directory and of a wallet. */
 #include "tests/support/sync_trace.h"
 
+#include "net/clock.h"
 #include "phantom/node/home.h"
 #include "phantom/node/log.h"
+#include "phantom/node/node.h"
 #include "phantom/node/vertices.h"
 #include "phantom/wallet/keys.h"
 #include "phantom/wallet/nonces.h"
 #include "tests/phantom/chain.h"
+#include "tests/support/logged_lines.h"
 
 #include <sys/mman.h>
 
 static struct chain *chain;
 static struct phantom_log shard;
+static struct phantom_replica *replica;
+static struct phantom_host host;
 static char shared_name[128];
 
 INSTEAD(int, dsdn_index_sync, (struct dsdn_index * index, struct dsdn_error *error))
 {
     return sync_trace_add("sync", "the index") ? __real_dsdn_index_sync(index, error) : DSDN_E_IO;
+}
+
+INSTEAD(int, phantom_vertices_sync, (struct phantom_vertices * store, ERROR))
+{
+    return !replica || sync_trace_add("commit", "the vertices") ? __real_phantom_vertices_sync(store, why)
+                                                                : DSDN_E_IO;
+}
+
+INSTEAD(int, phantom_log_sync, (struct phantom_log * log, ERROR))
+{
+    if (!sync_trace.on) return __real_phantom_log_sync(log, why);
+    return sync_trace_add("sync", "the log") ? DSDN_OK : DSDN_E_IO;
+}
+
+INSTEAD(int, phantom_seat_new,
+        (struct dsdn_engine * engine, const struct phantom_host *given,
+         const struct phantom_seat_options *options, struct phantom_seat **seat, ERROR))
+{
+    host = *given;
+    return __real_phantom_seat_new(engine, given, options, seat, why);
+}
+
+INSTEAD(int, phantom_seat_tick, (struct phantom_seat * seat, uint64_t now_ms, ERROR))
+{
+    (void)seat, (void)now_ms, (void)why;
+    return DSDN_OK;
+}
+
+INSTEAD(uint64_t, clock_ticks, (void))
+{
+    return 0;
 }
 
 /* Any user can create a name in shared memory first. */
@@ -37,6 +74,8 @@ static void close_log(void)
 static void clean_up(void)
 {
     close_log();
+    phantom_replica_close(replica);
+    replica = NULL;
     if (chain) chain_free(chain);
     chain = NULL;
     if (*shared_name) shm_unlink(shared_name);
@@ -107,6 +146,33 @@ static int restore(void)
     return phantom_log_restore(&shard, &phantom_catalogue, NULL);
 }
 
+static int with_an_unsynced_batch(void)
+{
+    static const uint8_t certificate[8] = {1};
+    static struct phantom_node_options options;
+    static struct phantom_node node;
+    const struct phantom_row_profile profile = chain_profile();
+    options = (struct phantom_node_options){.dir = ".", .checkpoint_every = 1000, .lines = logged_lines()};
+    node.options = &options;
+    node.keys.seat = chain_seat(0);
+    chain = chain_new(&profile, 1);
+    chain_anchor(chain);
+    const struct dsdn_view batch = {chain->prepared.batch.bytes, chain->prepared.batch.len};
+    return mkdir("shards", 0700) ||
+           phantom_replica_open(&node, PHANTOM_HUB, &chain->genesis, &replica, NULL) ||
+           host.certified(host.self, 0, batch, (struct dsdn_view){certificate, sizeof certificate}, NULL);
+}
+
+static int sync_for_the_seat(void)
+{
+    return host.sync(host.self, NULL);
+}
+
+static int tick(void)
+{
+    return phantom_replica_tick(replica, NULL);
+}
+
 static int make_wallet(void)
 {
     static const uint8_t seed[32] = {1};
@@ -138,6 +204,9 @@ static struct sync_case cases[] = {
     {"publish a checkpoint", with_a_draft, publish,
      "rename " CHECKPOINT ", sync n/checkpoints, sync the index", "", 0},
     {"index the first checkpoint", begun_at_a_checkpoint, restore, "sync the index", "", 0},
+    {"sync what a seat has signed", with_an_unsynced_batch, sync_for_the_seat, "commit the vertices", "", 0},
+    {"sync a batch after its vertices", with_an_unsynced_batch, tick, "commit the vertices, sync the log", "",
+     0},
     {"create a wallet", NULL, make_wallet,
      "sync ., " WRITES_SECRET("w", "secret") ", " WRITES_SECRET("w", "watch.json"), "w w/*", 0},
     {"make a nonce", NULL, make_nonce, "", "nonces nonces/*", 0},

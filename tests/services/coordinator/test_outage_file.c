@@ -1,6 +1,6 @@
 /* link: --wrap=workers_add --wrap=dsdn_primary_prove --wrap=dsdn_store_open --wrap=dsdn_store_read
  * --wrap=dsdn_archive_finish --wrap=dsdn_store_source --wrap=quorum_set_next --wrap=dsdn_archive_append_blob
- */
+ * --wrap=dsdn_io_sync_parent */
 /* The job that writes the proof of an outage: which batches the file has, and what a failed or killed attempt
  * leaves behind. */
 #include "adapters/primary_proof.h"
@@ -53,6 +53,14 @@ INSTEAD(int, dsdn_store_read, (struct dsdn_store * s, uint64_t sequence, struct 
 
 FAILS(dsdn_archive_finish, (struct dsdn_archive_writer * w, struct dsdn_archive_info *info, ERROR), (w, info, why))
 
+static bool name_is_durable;
+
+INSTEAD(int, dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR))
+{
+    name_is_durable = access(file.text, F_OK) == 0;
+    return __real_dsdn_io_sync_parent(io, path, why);
+}
+
 static int set_up(void **state)
 {
     static const struct coordinator_options options;
@@ -94,6 +102,7 @@ static int attempt(bool cancelled)
 static void expect_only_the_proof(void)
 {
     struct dsdn_source *archive;
+    assert_true(name_is_durable);
     assert_int_equal(scratch_count(dir.text), 1);
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, file.text, 0, &archive, NULL), 0);
     assert_int_equal(dsdn_archive_info(archive)->first, span.first);
