@@ -3,6 +3,7 @@
 #include "adapters/avail.h"
 #include "services/coordinator/coordinator.h"
 #include "log/hash.h"
+#include "log/private_dir.h"
 #include "net/backoff.h"
 
 #include <dirent.h>
@@ -99,8 +100,8 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_fork_root root;
     if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->options->host.data) >= (int)sizeof r->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
-    if (mkdir(r->dir, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "creating the directory %s", r->dir);
+    int rc = dsdn_private_dir_make(r->dir, error);
+    if (rc) return rc;
     dsdn_follow_status(c->follow, &log);
     dsdn_sequencer_root(dsdn_follow_sequencer(c->follow), &root);
     r->looked = log.settled;

@@ -1,5 +1,6 @@
 #include "services/coordinator/serving.h"
 
+#include "log/private_dir.h"
 #include "services/coordinator/mock.h"
 #include "services/host/p2p/peering.h"
 #include "services/host/service.h"
@@ -19,10 +20,9 @@ static int make_dirs(char *path, struct dsdn_error *error)
         char was = *at;
         if (was && was != '/') continue;
         *at = 0;
-        if (mkdir(path, 0700) != 0 && errno != EEXIST)
-            return dsdn_fail_errno(error, errno, "creating the directory %s", path);
+        int rc = dsdn_private_dir_make(path, error);
         *at = was;
-        if (!was) return DSDN_OK;
+        if (rc || !was) return rc;
     }
 }
 

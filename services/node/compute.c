@@ -2,6 +2,7 @@
  * told (sinks/node/compute.c decides what and when). */
 #include "services/node/compute.h"
 
+#include "log/private_dir.h"
 #include "services/node/matrix_fetch.h"
 #include "services/node/private.h"
 #include "roles/attestation/bench.h"
@@ -428,7 +429,7 @@ int compute_open(struct node_service *p, struct dsdn_error *error)
     keep->most = KEPT_BYTES;
     int rc = node_path(p->options, "work", keep->dir, error);
     if (!rc && strlen(keep->dir) > 3900) rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
-    if (!rc && mkdir(keep->dir, 0700) != 0 && errno != EEXIST) rc = dsdn_fail_errno(error, errno, "making %s", keep->dir);
+    if (!rc) rc = dsdn_private_dir_make(keep->dir, error);
     return rc ? rc : compute_keep_open(keep, error);
 }
 
