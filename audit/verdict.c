@@ -4,12 +4,12 @@
 
 void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good)
 {
-    static const char *const means[] = {[2] = "NOT CHECKED",
-                                        [3] = "FAILED: false",
-                                        [4] = "FAILED: damaged",
-                                        [5] = "INTERRUPTED",
-                                        [6] = "INCOMPLETE: no problem was found, but not everything was checked"};
-    static const char same[] = "INCOMPLETE: "; /* a code that says what the verdict says */
+    static const char *const means[] = {
+        [2] = "NOT CHECKED",
+        [3] = "FAILED: false",
+        [4] = "FAILED: damaged",
+        [5] = "INTERRUPTED",
+        [6] = "INCOMPLETE: no problem was found, but not everything was checked"};
     char why[1024];
     int class = dsdn_error_exit(rc);
     if (!rc) {
@@ -17,6 +17,7 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
         return;
     }
     dsdn_error_format(failure, why, sizeof why);
+    const char *same = class == 5 ? "INTERRUPTED: " : "INCOMPLETE: "; /* a code that repeats the verdict */
     snprintf(out, VERDICT_MAX, "%s: %s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
              strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why);
 }

@@ -627,9 +627,10 @@ static void the_verdict_names_the_class_of_the_failure(void **state)
         {DSDN_E_IO, "NOT CHECKED: IO: why"},
         {DSDN_E_CHAIN, "FAILED: false: CHAIN: why"},
         {DSDN_E_CHECKSUM, "FAILED: damaged: CHECKSUM: why"},
-        {DSDN_E_INTERRUPTED, "INTERRUPTED: INTERRUPTED: why"},
+        {DSDN_E_INTERRUPTED, "INTERRUPTED: why"},
         {DSDN_E_INCOMPLETE, "INCOMPLETE: no problem was found, but not everything was checked: why"},
-        {DSDN_E_UNVERIFIED, "INCOMPLETE: no problem was found, but not everything was checked: UNVERIFIED: why"},
+        {DSDN_E_UNVERIFIED,
+         "INCOMPLETE: no problem was found, but not everything was checked: UNVERIFIED: why"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
