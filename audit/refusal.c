@@ -139,6 +139,9 @@ static void look(void *self, const struct dsdn_state *s, const struct dsdn_step 
         memcpy(r->author, bundle->author, 32);
         r->nonce = bundle->nonce;
         r->valid_until = bundle->valid_until;
+        uint32_t row = dsdn_sys_nonce_find(s, bundle->author);
+        r->highest = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
+        r->too_far = DSDN_OUTCOME_NUMBER(step->outcome) == DSDN_OUTCOME_LIMIT && r->nonce > r->highest;
     }
     const char *payload = strstr(r->event_object.bytes, "\"payload\":");
     if (payload)
@@ -169,7 +172,8 @@ static void made(struct refusal *r, struct fact *f, const struct maker *maker)
     f->row = now;
 }
 
-static void watch_fact(struct refusal *r, const struct dsdn_state *s, struct fact *f,
+/* Returns whether the row has changed. */
+static bool watch_fact(struct refusal *r, const struct dsdn_state *s, struct fact *f,
                        const struct maker *maker)
 {
     uint8_t value[DSDN_VALUE_MAX];
@@ -177,11 +181,12 @@ static void watch_fact(struct refusal *r, const struct dsdn_state *s, struct fac
     uint32_t row = dsdn_table_find(t, f->key, t->desc->key_len, t->desc->row_size, f->hash);
     bool present = row != DSDN_NO_ROW;
     uint32_t len = present ? t->desc->encode(s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
-    if (present == f->present && len == f->len && memcmp(value, f->value, len) == 0) return;
+    if (present == f->present && len == f->len && memcmp(value, f->value, len) == 0) return false;
     memcpy(f->value, value, len);
     f->len = len;
     f->present = present;
     made(r, f, maker);
+    return true;
 }
 
 static void watch(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
@@ -190,21 +195,18 @@ static void watch(void *self, const struct dsdn_state *s, const struct dsdn_step
     struct maker maker = {.place = {r->side.prepared.batch.header.sequence, UINT32_MAX, UINT32_MAX},
                           .event = step->kind == DSDN_STEP_EVENT,
                           .op = step->number};
-    bool last = maker.place.sequence == r->place.sequence;
-    if (last && ((maker.event && step->number >= r->op) || step->kind == DSDN_STEP_DEADLINE ||
-                 step->kind == DSDN_STEP_HEAD))
-        return;
-    if (step->kind == DSDN_STEP_NONCE && !r->repeated && !dsdn_zero32(r->author)) {
-        const struct dsdn_bundle *b = &r->side.prepared.bundles[step->number].bundle;
-        r->repeated = b->kind != DSDN_BUNDLE_AUTHORITY && b->nonce == r->nonce &&
-                      dsdn_equal32(b->author, r->author) && !(last && step->number == r->place.bundle);
-        r->same_nonce = (struct event_place){maker.place.sequence, step->number, 0};
-    }
+    bool changed = false;
+    r->reached = r->reached || here(r, &r->place, step);
+    if (r->reached) return;
     if (maker.event)
         dsdn_prepared_position(&r->side.prepared, step->number, &maker.place.bundle, &maker.place.event);
-    for (uint32_t i = 0; i < r->fact_cnt; i++) {
-        struct fact *f = &r->facts[i];
-        watch_fact(r, s, f, &maker);
+    for (uint32_t i = 0; i < r->fact_cnt; i++) changed |= watch_fact(r, s, &r->facts[i], &maker);
+    /* A transaction that is not admitted changes no row and keeps its nonce. */
+    if (step->kind == DSDN_STEP_NONCE && changed && !r->repeated) {
+        const struct dsdn_bundle *b = &r->side.prepared.bundles[step->number].bundle;
+        r->repeated =
+            b->kind != DSDN_BUNDLE_AUTHORITY && b->nonce == r->nonce && dsdn_equal32(b->author, r->author);
+        r->same_nonce = (struct event_place){maker.place.sequence, step->number, 0};
     }
 }
 
@@ -324,7 +326,7 @@ static void explain_outcome(struct refusal *r)
         snprintf(r->words, sizeof r->words, "%s", dsdn_code_name(catalogue, code));
     else if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
         snprintf(r->words, sizeof r->words, "%s", r->may);
-    else if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_LIMIT)
+    else if (r->too_far)
         snprintf(r->words, sizeof r->words, "highest"); /* of the author's nonces */
 }
 

@@ -58,6 +58,9 @@ struct refusal {
     uint8_t author[32];
     struct event_place same_nonce; /* a bundle before it with the same one */
     bool repeated;
+    uint64_t highest; /* the author's highest accepted nonce */
+    bool too_far;     /* LIMIT, and the bundle's nonce was not accepted */
+    bool reached;     /* the rows are as the event met them; later steps are ignored */
     const struct dsdn_catalogue *catalogue;
     const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
     int failed; /* inside the observer */

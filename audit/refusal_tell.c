@@ -39,6 +39,17 @@ static bool worded(const char *words, const char *column, const char *table)
     return false;
 }
 
+/* NODE_CLOSED is about the event's node, not about the node_cnt of its zone. */
+static bool counts_a_fact(const struct refusal *r, const char *column)
+{
+    for (uint32_t i = 0; i < r->fact_cnt; i++) {
+        const char *table = r->descs[r->facts[i].table]->name;
+        size_t len = strlen(table);
+        if (strncmp(column, table, len) == 0 && strcmp(column + len, "_cnt") == 0) return true;
+    }
+    return false;
+}
+
 /* What the event says about a column of this name: something else, the same, or nothing. */
 enum saying { SAYS_NOTHING, SAYS_SAME, SAYS_OTHER };
 static enum saying said(const struct refusal *r, const struct member *column)
@@ -69,7 +80,9 @@ static bool matters(const struct refusal *r, const struct fact *f, const struct 
     if (rule == BY_MAKER)
         return found && maker->event && newest_first(&maker->place, found) == 0 &&
                m->column->kind != DSDN_COLUMN_hash;
-    if (rule == BY_WORDS) return worded(r->words, m->column->name, r->descs[f->table]->name);
+    if (rule == BY_WORDS)
+        return worded(r->words, m->column->name, r->descs[f->table]->name) &&
+               !counts_a_fact(r, m->column->name);
     if (already && m->value_len == 1 && *m->value == '0') return false; /* says little */
     return f->touched && (r->words[0] || already) && said(r, m) == (already ? SAYS_SAME : SAYS_OTHER);
 }
@@ -170,7 +183,7 @@ static void put_outcome(const struct refusal *r, char *out, size_t cap)
 }
 
 /* What the nonce of its bundle has to do with it; false: nothing. */
-static bool nonce_verdict(const struct refusal *r, const struct told *one, char *out, size_t cap)
+static bool nonce_verdict(const struct refusal *r, char *out, size_t cap)
 {
     char time[48];
     uint8_t number = DSDN_OUTCOME_NUMBER(r->outcome);
@@ -183,10 +196,9 @@ static bool nonce_verdict(const struct refusal *r, const struct told *one, char 
                  (unsigned long long)r->nonce);
     else if (number == DSDN_OUTCOME_STALE || number == DSDN_OUTCOME_DUPLICATE)
         snprintf(out, cap, "its author has already used nonce %llu", (unsigned long long)r->nonce);
-    else if (number == DSDN_OUTCOME_LIMIT && !dsdn_zero32(r->author) && one->fact &&
-             r->nonce > strtoull(one->column.value + 1, NULL, 10) + 64)
-        snprintf(out, cap, "nonce %llu is too far above %.*s, the author's highest nonce",
-                 (unsigned long long)r->nonce, (int)one->column.value_len - 2, one->column.value + 1);
+    else if (r->too_far)
+        snprintf(out, cap, "nonce %llu is too far above %llu, the author's highest nonce",
+                 (unsigned long long)r->nonce, (unsigned long long)r->highest);
     else
         return false;
     return true;
@@ -204,7 +216,7 @@ static void put_verdict(const struct refusal *r, const struct event_place *found
     for (uint32_t i = r->missing_cnt; i-- > 0;)
         if (missed(r, i))
             snprintf(why, sizeof why, "there is no such %s", r->descs[r->missing[i].table]->name);
-    if (nonce_verdict(r, one, why, sizeof why)) {
+    if (nonce_verdict(r, why, sizeof why)) {
     } else if (found)
         snprintf(why, sizeof why, "it would have been applied without event %llu.%u.%u",
                  (unsigned long long)found->sequence, found->bundle, found->event);

@@ -1,4 +1,5 @@
-/* `why`: the order of events, and the histories of earnings and receipts. */
+/* `why`, `whatif` and `--receipts`: the order of events, rejections, and the histories of earnings and
+ * receipts. */
 #include "tests/audit/commands/rig.h"
 
 #include "audit/refusal.h"
@@ -45,11 +46,171 @@ static void a_history_follows_money_to_its_source_and_a_row_to_its_end(void **st
     assert_int_equal(count_of(last.out, "\"row\":null"), 1);
 }
 
+/* The story of a fixture up to `end`, then `more`. */
+static void continue_story(const char *name, const char *fixture, const char *end, const char *more)
+{
+    const char *story = file_text(formatted(FIXTURE("%s/story.txt"), fixture)), *at = strstr(story, end);
+    assert_non_null(at);
+    char *head = strndup(story, (size_t)(at - story));
+    make_story(name, head, more);
+    free(head);
+}
+
+static void hundreds_of_receipts_are_told_apart(void **state)
+{
+    enum { ROUNDS = 175 };
+    struct dsdn_text t;
+    (void)state;
+    dsdn_text_init(&t, 1 << 20, 0);
+    for (int i = 0; i < 3 * ROUNDS; i++)
+        dsdn_text_format(
+            &t, "%s  bundle author=node%d nonce=%d\n    event RentCollected {\"owner\": \"$oscar\"}\n",
+            i % 3 ? "" : "batch time=+1m\n", 1 + i % 3, 2 + i / 3);
+    dsdn_text_format(&t, "batch time=+40d\n");
+    continue_story("many", "paid-work", "batch name=collected", t.bytes);
+    dsdn_text_free(&t);
+    succeeds(audit_replay, ON("many", .receipts = true, .json = true));
+    has_number("receipts.made.count", 3 * ROUNDS);
+    assert_true(json_equal(member("receipts.made"), member("receipts.given_back")));
+    has("receipts.adds_up", "true");
+}
+
+static void a_receipt_that_expires_in_the_batch_of_its_claim_is_paid(void **state)
+{
+    (void)state;
+    continue_story("last moment", "paid-work", "batch name=claimed",
+                   "batch time=+40d origin=111 cursor=111.end\n  bundle author=node1 nonce=4 kind=direct\n"
+                   "    event ClaimSubmitted proves=photo {\"receipt\": \"%rent\"}\n");
+    succeeds(audit_replay, ON("last moment", .receipts = true, .json = true));
+    has("receipts.paid", "{'count':1,'units':'2441406'}");
+    has_number("receipts.given_back.count", 0);
+}
+
+static void an_expired_pooled_receipt_is_given_back(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON(FIXTURE("v3-receipt-period"), .output = "period"));
+    succeeds(audit_replay, ON("period", .receipts = true, .json = true));
+    has_number("receipts.made.count", 3);
+    has_number("receipts.given_back.count", 3);
+    has("receipts.deducted", "{'count':0,'units':'40'}");
+    has("receipts.proofs", "{'good':2,'wrong':0}");
+    for (long long first = json_integer_value(member("last_seq")); first >= 0; first--) {
+        succeeds(audit_replay,
+                 ON("period", .receipts = true, .json = true, .from = formatted("seq:%lld", first)));
+        has("receipts.adds_up", "true");
+    }
+}
+
+static void only_a_wrong_proof_for_a_draw_counts(void **state)
+{
+    static const char *const ends[] = {"batch name=live", "batch name=unproved"};
+    (void)state;
+    for (int drawn = 0; drawn < 2; drawn++) {
+        continue_story(ends[drawn], "v3-claim-late", ends[drawn],
+                       "batch\n  bundle author=node1 nonce=3\n"
+                       "    event ReplicaAdded gives=PROOF_PATH proves=photo {\"chunk\": \"%clip\", "
+                       "\"block\": \"00ff\"}\n");
+        succeeds(audit_replay, ON(ends[drawn], .receipts = true, .json = true));
+        has("receipts.proofs", "{'good':0,'wrong':%d}", drawn);
+    }
+}
+
+static void earnings_name_a_receipt_that_was_paid_by_a_deadline(void **state)
+{
+    char key[65], receipt[65];
+    (void)state;
+    succeeds(audit_export, ON(FIXTURE("paid-work"), .output = "work"));
+    succeeds(audit_inspect, ON("work", .where = "type == ClaimSubmitted", .format = "json"));
+    (void)snprintf(receipt, sizeof receipt, "%s", json_string_value(member("4.payload.receipt")));
+    first_key("work", "earning", key);
+    succeeds(audit_why, ON("work", .table = "earning", .key = key, .format = "story"));
+    says(formatted("--table receipt --key %s\n", receipt));
+}
+
+static void a_rejection_is_explained_by_the_state_that_the_event_met(void **state)
+{
+    static const struct {
+        const char *fixture, *event, *text;
+    } rows[] = {
+        /* The row changes later in the same batch. */
+        {"primary-direct", "1.0.0", "2026-01-01T00:00:20.000Z  (since 0.1.0)\n"},
+        {"workload-refused", "1.1.0", "since event 1.0.6\n"},
+        /* Not every LIMIT is about the nonce. */
+        {"nonce-window", "4.0.0", "LIMIT: nonce 65537 is too far above 0,"},
+        {"upgrade-limit", "0.0.16", "LIMIT: no single value"},
+        {"replica-health", "0.3.1", "REPLICA_STATE: state of the replica is assigned since event 0.3.0\n"},
+        {"deadline-assignment", "1.0.0", "there is no such replica\n"},
+        {"chunk-declare", "0.2.0", "chunk_count of the object is 4 (number of chunks) since event 0.0.1\n"},
+        {"node-status", "1.0.3", "status of the node is Active since event 1.0.0\n"},
+        {"transfer-refused", "0.0.6", "    balance            10000000000\n"},
+        {"heartbeat-limit", "1.0.0", "it would have been applied without event 0.1.0\n"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        succeeds(audit_why,
+                 ON(formatted(FIXTURE("%s"), rows[i].fixture), .event = rows[i].event, .format = "story"));
+        says(rows[i].text);
+    }
+    succeeds(audit_why, ON(FIXTURE("chunk-declare"), .event = "0.2.12"));
+    assert_int_equal(json_array_size(member("in_the_way")), 1);
+    has_string("in_the_way.0.column", "deleted");
+    succeeds(audit_why, ON(FIXTURE("placement-zone-moves"), .event = "1.1.1", .format = "story"));
+    assert_int_equal(count_of(last.out, "\n  zone "),
+                     2); /* the one that the event names, and that of the node */
+}
+
+static void a_duplicate_names_the_transaction_that_was_admitted(void **state)
+{
+#define SENDS(attributes) "  bundle " attributes "\n    event NodeDeregistered {}\n"
+    (void)state;
+    continue_story(
+        "sent again", "nonce-window", "batch name=forward",
+        "batch time=9s\n" SENDS("author=olga nonce=2 until=1s gives=EXPIRED")
+            SENDS("author=node1 nonce=2 gives=NODE_UNKNOWN") SENDS("author=olga nonce=3 gives=NODE_UNKNOWN")
+                SENDS("author=olga nonce=2 gives=NODE_UNKNOWN") SENDS("author=olga nonce=2 gives=DUPLICATE"));
+    succeeds(audit_why, ON("sent again", .event = "0.4.0"));
+    says("transaction 0.3 of the same author");
+}
+
+static void whatif_lists_a_thousand_changes_and_counts_the_rest(void **state)
+{
+    struct dsdn_text t;
+    (void)state;
+    dsdn_text_init(&t, 1 << 20, 0);
+    for (int i = 0; i < 1001; i++) {
+        if (i % 200 == 0) dsdn_text_format(&t, "batch\n  authority\n");
+        dsdn_text_format(&t, "    event NodeStatusSet gives=NODE_CLOSED {\"status\": 1}\n");
+    }
+    continue_story("changes", "node-anew", "    event NodeDeregistered gives=NO_EFFECT", t.bytes);
+    dsdn_text_free(&t);
+    succeeds(audit_whatif, ON("changes", .without = {{"1"}, 1}));
+    assert_int_equal(count_of(last.out, "NodeStatusSet: NO_EFFECT, not "), 1000);
+    says("\nand 1 more\na is the original log, b is the log without the events:\n");
+    succeeds(audit_whatif, ON("changes", .without = {{"1"}, 1}, .json = true));
+    has_number("changed", 1001);
+    assert_int_equal(json_array_size(member("events")), 1000);
+    has("events.999", "{'seq':6,'bundle':0,'event':199,'type':'NodeStatusSet','was':'PRECONDITION:NODE_"
+                      "CLOSED','is':'NO_EFFECT'}");
+    succeeds(audit_whatif,
+             ON("changes", .without = {{"1"}, 1}, .to = "seq:6", .set = {{"attest_every=8"}, 1}));
+    says("NODE_CLOSED\na is the original log, b is the log with the changes:\n");
+    says("verdict: without this event and with this parameter, ");
+}
+
 int test_histories(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(event_places_are_sorted_newest_first),
         cmocka_unit_test(a_history_follows_money_to_its_source_and_a_row_to_its_end),
+        cmocka_unit_test(hundreds_of_receipts_are_told_apart),
+        cmocka_unit_test(a_receipt_that_expires_in_the_batch_of_its_claim_is_paid),
+        cmocka_unit_test(an_expired_pooled_receipt_is_given_back),
+        cmocka_unit_test(only_a_wrong_proof_for_a_draw_counts),
+        cmocka_unit_test(earnings_name_a_receipt_that_was_paid_by_a_deadline),
+        cmocka_unit_test(a_rejection_is_explained_by_the_state_that_the_event_met),
+        cmocka_unit_test(a_duplicate_names_the_transaction_that_was_admitted),
+        cmocka_unit_test(whatif_lists_a_thousand_changes_and_counts_the_rest),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("histories", tests, rig_open, rig_close);
