@@ -20,6 +20,7 @@ INSTEAD(int, node_init, (const struct node_options *o, struct node_registration 
                                       .path = "file",
                                       .is_signed = o->operator_key != NULL,
                                       .is_queued = scripted("QUEUED")};
+    if (o->output) (void)snprintf(out->path, sizeof out->path, "%s", o->output);
     return scripted_result(why);
 }
 
@@ -104,6 +105,7 @@ static const struct command_line lines[] = {
     {"run --plain on", 0, ".node.host.tls_only=0"},
     {"run --plain no", 1, "--plain"},
     {"--data d", 1, "a command is missing"},
+    {"JOINED=1 --data .", 0, "node_run"},
     {"--join t", 0, "node_run"},
     {"--mode bootstrap --network n", 0, "node_run|!warning"},
     {"run --network n --quota 1", 0, "--network has no effect without `--mode`|--quota has no effect with"},
@@ -116,6 +118,8 @@ static const struct command_line lines[] = {
      "\"}|without `--post`"},
     {"init --post --operator-key k", 0, "\"signed\":true,\"posted\":true|!queued"},
     {"QUEUED=1 init --post", 0, "\"posted\":false,\"queued\":true"},
+    {"NO_STDOUT=1 init -o -", 0, "registration"},
+    {"NO_STDOUT=1 init", 0, "!registration"},
     {"FAILS=EXISTS init", 2, "!registration"},
     {"status", 0, "(/status)|response"},
     {"FAILS=IO status", 2, "!response"},
@@ -129,7 +133,29 @@ static const struct command_line lines[] = {
     {"compute f 4 5 1", 0, "compute f|range 4 5 1"},
     {"compute f 5 5 1", 1, "LO below HI"},
     {"compute f 4 5 0", 1, "LO below HI"},
+    {"compute f x 5 1", 1, "LO below HI"},
+    {"compute f 4 5x 1", 1, "LO below HI"},
+    {"compute f 4 5 1x", 1, "LO below HI"},
     {"compute f 4 5", 1, "LO below HI"},
 };
 
-COMMAND_LINES_MAIN(fields, lines)
+static void prepare_process(void)
+{
+    if (scripted("JOINED")) spew_private("dsdn.toml", "");
+    if (scripted("NO_STDOUT") && !freopen("output", "w", stdout)) abort();
+}
+
+static void command_lines_have_their_effect(void **unused)
+{
+    (void)unused;
+    program.before = prepare_process;
+    RUN_LINES(lines, NULL);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(options_have_their_fields_limits_and_variables),
+                                       cmocka_unit_test(command_lines_have_their_effect)};
+    USE_FIELDS(fields);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,14 +1,17 @@
 /* link: --wrap=audit_inspect --wrap=audit_query --wrap=audit_why --wrap=audit_whatif --wrap=audit_exec
    --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay
-   --wrap=loop_catch
+   --wrap=loop_catch --wrap=dashboard_open
    --wrap=isatty --wrap=dsdn_fixture_check --wrap=dsdn_fixture_record --wrap=dsdn_fixture_minimize */
 /* The command line of dsdn-replay (docs/man/dsdn-replay.1). */
 #include "tests/support/command_lines.h"
 
 #include "apps/replay/options.h"
 #include "audit/audit.h"
+#include "log/index.h"
+#include "log/store.h"
 #include "net/loop.h"
 #include "roles/fixture/fixture.h"
+#include "views/dashboard/dashboard.h"
 
 #define OPTIONS struct options
 
@@ -292,10 +295,66 @@ static void fixtures_are_found_by_folder_or_file(void **unused)
     RUN_LINES(fixtures, DSDN_SOURCE_DIR "/replay-fixtures");
 }
 
+/* Reads the first batch of the log OPENS times. */
+INSTEAD(int, dashboard_open, (const struct dashboard_options *o, struct dashboard **dashboard, ERROR))
+{
+    TRACE("scratch=%s", o->log.scratch);
+    for (uint32_t i = 0; i < scripted("OPENS"); i++) {
+        struct dsdn_engine *engine = NULL;
+        struct dsdn_source *source = NULL;
+        struct dsdn_buffer buffer = {.len = 0};
+        struct dsdn_record record;
+        int rc = o->log.open(o->log.self, &engine, &source, why);
+        if (!rc) rc = dsdn_source_next(source, &buffer, &record, why);
+        if (rc) return rc;
+        TRACE("%u: engine=%d batch=%d settled=%d", i, engine != NULL, (int)record.sequence,
+              (int)o->log.settled(o->log.self));
+        dsdn_buffer_free(&buffer);
+        o->log.close(o->log.self);
+        if (getenv("MOVES") && rename(getenv("MOVES"), "moved")) abort();
+    }
+    return __real_dashboard_open(o, dashboard, why);
+}
+
+static void serve_gives_the_dashboard_its_log(void **unused)
+{
+#define SERVE " serve --listen 127.0.0.1:0 "
+    static const struct command_line before[] = {
+        {"OPENS=2" SERVE "@log", 0,
+         "scratch=/tmp|1: engine=1 batch=0 settled=-1|{\"listening\":\"http://127.0.0.1:|!127.0.0.1:0"},
+        {"TMPDIR=" SERVE "@log", 0, "scratch=/tmp"},
+        {"TMPDIR=." SERVE "@log", 0, "scratch=."},
+        {"serve --listen 127.0.0.1:x @log", 1, "--listen|!listening"},
+        {SERVE "missing", 2, "!scratch"},
+        {"export @log --to seq:2 -o copy/", 0, ""},
+        {"OPENS=1" SERVE "copy", 0, "settled=-1"},
+    };
+    static const struct command_line after[] = {
+        {"OPENS=2 MOVES=copy" SERVE "copy", 2, "0: engine=1 batch=0 settled=2|!1: engine|!listening"}};
+    const struct path dir = scratch_make();
+    struct dsdn_store *store;
+    (void)unused;
+    program.expand = expand;
+    RUN_LINES(before, dir.text);
+    assert_int_equal(dsdn_store_open(sub(&dir, "copy").text, &(struct dsdn_store_options){.write = true},
+                                     &store, NULL, NULL),
+                     DSDN_OK);
+    for (uint64_t s = 0; s < 3; s++)
+        assert_int_equal(dsdn_index_put_finality(dsdn_store_index(store), s,
+                                                 s < 2 ? DSDN_FINALITY_SETTLED : DSDN_FINALITY_SETTLED - 1,
+                                                 NULL),
+                         DSDN_OK);
+    assert_int_equal(dsdn_index_sync(dsdn_store_index(store), NULL), DSDN_OK);
+    dsdn_store_close(store);
+    RUN_LINES(after, dir.text);
+    scratch_remove(&dir);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(options_have_their_fields_limits_and_variables),
                                        cmocka_unit_test(command_lines_have_their_effect),
+                                       cmocka_unit_test(serve_gives_the_dashboard_its_log),
                                        cmocka_unit_test(fixtures_are_found_by_folder_or_file)};
     USE_FIELDS(fields);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,7 @@ INSTEAD(int, s3_daemon_run, (const OPTIONS *o, ERROR))
           : o->ack == S3_ACK_SPOOL ? "spool"
                                    : "auto",
           o->defaults.enc == DSDN_FILE_AES, o->defaults.enc == DSDN_FILE_XCHACHA);
+    TRACE("ca=%s", cli_ca_file() ? strrchr(cli_ca_file(), '/') + 1 : "none");
     return scripted_result(why);
 }
 
@@ -72,8 +73,35 @@ static const struct command_line lines[] = {
     {"--keep 7", 1, "--keep"},
     {"--keep d", 1, "--keep"},
     {"--keep 7ms", 1, "--keep"},
+    {"HOME=u", 0, ".host.data=u/.dsdn/s3|ca=none"},
+    {"NO_HOME=1", 0, ".host.data=./.dsdn/s3"},
+    {"PREPARED=1 -d .", 0, "ca=ca.pem|.copies=5"},
+    {"PREPARED=1 -d . --ca-file own.pem --copies 4", 0, "ca=own.pem|.copies=4"},
+    {"PREPARED=1 -d bad", 1, "bad/ca.pem cannot be read|!ack=auto"},
     {"--ack never", 1, "--ack"},
     {"--cipher des", 1, "--cipher"},
 };
 
-COMMAND_LINES_MAIN(fields, lines)
+static void prepare_process(void)
+{
+    if (scripted("NO_HOME")) (void)unsetenv("HOME");
+    if (!scripted("PREPARED") || mkdir("bad", 0700) || mkdir("bad/ca.pem", 0700)) return;
+    spew_private("network", "DSDN_S3_COPIES=5\n");
+    spew_private("ca.pem", "");
+    spew_private("own.pem", "");
+}
+
+static void command_lines_have_their_effect(void **unused)
+{
+    (void)unused;
+    program.before = prepare_process;
+    RUN_LINES(lines, NULL);
+}
+
+int __wrap_main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(options_have_their_fields_limits_and_variables),
+                                       cmocka_unit_test(command_lines_have_their_effect)};
+    USE_FIELDS(fields);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

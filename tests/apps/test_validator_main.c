@@ -1,6 +1,7 @@
 /* link: --wrap=validator_run --wrap=validator_agree --wrap=validator_declare --wrap=validator_take_over
    --wrap=validator_dismiss --wrap=name --wrap=govern_propose --wrap=govern_vote --wrap=govern_proposals
-   --wrap=govern_decide --wrap=govern_execute --wrap=govern_veto */
+   --wrap=govern_decide --wrap=govern_execute --wrap=govern_veto --wrap=validator_price
+   --wrap=validator_rerun */
 /* The command line of dsdn-validator (docs/man/dsdn-validator.1). */
 #include "tests/support/daemon_fields.h"
 
@@ -30,6 +31,18 @@ INSTEAD(int, validator_dismiss, (const struct validator_options *o, uint64_t *ep
 {
     (void)o;
     *epoch = 5, *height = 6;
+    return scripted_result(why);
+}
+
+INSTEAD(int, validator_price, (const struct validator_options *o, FILE *out, ERROR))
+{
+    TRACE("price of %s stdout=%d", or_dash(o->price_sources[0]), out == stdout);
+    return scripted_result(why);
+}
+
+INSTEAD(int, validator_rerun, (const char *dir, ERROR))
+{
+    TRACE("rerun %s", dir);
     return scripted_result(why);
 }
 
@@ -102,6 +115,9 @@ static const struct field fields[] = {
     DERIVED(govern.approvers.items[0]),
 };
 
+#define TIMES_4(text)  text text text text
+#define TIMES_64(text) TIMES_4(TIMES_4(TIMES_4(text)))
+
 static const struct command_line lines[] = {
     {"", 0, "validator_run|.v.host.data=validator|.v.relay_budget=4000|.v.rerun_mb=512"},
     {"FAILS=IO --fallback f --price-source a --price-source b", 2,
@@ -125,6 +141,15 @@ static const struct command_line lines[] = {
     {"execute 4", 0, "govern_execute 1 4"},
     {"veto 4", 0, "govern_veto 1 4"},
     {"veto 4 why", 0, "govern_veto 2 4"},
+    {"FAILS=IO price --price-source a", 2, "price of a stdout=1"},
+    {"price" TIMES_4(TIMES_4(" --price-source a")), 0, ".v.price_source_cnt=9"},
+    {"FAILS=IO rerun d", 2, "rerun d"},
+    {"rerun", 1, "too few"},
+    {"propose text --vest 1", 1, "--vest"},
+    {"propose text --cliff 1", 1, "--cliff"},
+    {"veto 4" TIMES_64(" --with=w --approver=a"), 0, "govern_veto"},
+    {"veto 4 --with=w" TIMES_64(" --with=w"), 1, "--with"},
+    {"veto 4 --approver=a" TIMES_64(" --approver=a"), 1, "--approver"},
     {"vote 1", 1, "too few"},
     {"propose", 1, "too few"},
     {"decide", 1, "too few"},

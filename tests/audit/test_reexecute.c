@@ -1,9 +1,12 @@
+/* link: --wrap=objects_find */
 /* An auditor runs the workloads of a log again (`dsdn-replay --verify --reexecute`): nodes of every character
- * computed them, an honest one among them.  The log is a story (docs/reference/fixtures.md) with real results, and the
- * program reads it with nothing but a folder of files. */
+ * computed them, an honest one among them.  The log is a story (docs/reference/fixtures.md) with real
+ * results, and the program reads it with nothing but a folder of files. */
 #include "tests/support/scratch.h"
 #include "tests/support/audit_util.h"
+#include "tests/support/fail_call.h"
 
+#include "audit/objects.h"
 #include "log/hash.h"
 #include "log/sign.h"
 #include "roles/work/queries.h"
@@ -424,12 +427,15 @@ static void a_game_shows_the_first_false_state(void **unused)
 
 /* ---- the report as text ---- */
 
+static volatile sig_atomic_t stopped;
+
 static void reports(const char *story, const char *from, int code, const char *counts, const char *line)
 {
     struct path source = sub(&folder, story);
     struct audit_options o = {AUDIT_DEFAULTS,    .arguments = {{*story == '/' ? story : source.text}, 1},
                               .from = from,      .verify = true,
-                              .reexecute = true, .objects = folder.text};
+                              .reexecute = true, .objects = folder.text,
+                              .stop = &stopped};
     char *text = output_of(audit_replay, o, code);
     if (!strstr(text, counts) || !strstr(text, line))
         fail_msg("expected \"%s\" and \"%s\" in:\n%s", counts, line, text);
@@ -567,6 +573,143 @@ static int teardown(void **unused)
     return 0;
 }
 
+/* One node commits to the results.  If `listed` is one of them, it then lists its states in a game. */
+static void write_results(const char *name, const struct said *s, int cnt, const struct said *listed)
+{
+    FILE *f = story_begin(name, 2, 1, cnt);
+    for (int i = 0; i < cnt; i++) put_order(f, i, &s[i], 1, 0);
+    put_assignments(f, 1, cnt);
+    fprintf(f, "batch time=+1m\n  bundle author=node0 nonce=2\n");
+    for (int i = 0; i < cnt; i++) put_result(f, i, &s[i], true);
+    if (listed) {
+        fprintf(f,
+                "batch\n  bundle author=dave nonce=1\n"
+                "    event ChallengeOpened {\"challenge\": \"%%doubt\", \"workload\": \"%%work%d\", "
+                "\"kind\": 1, \"bond\": \"100t\"}\n"
+                "  bundle author=node0 nonce=3\n    event BisectionMove {\"game\": \"%%game\", \"roots\": [",
+                (int)(listed - s));
+        for (uint32_t i = 0; i < listed->root_cnt; i++)
+            fprintf(f, "%s\"%s\"", i ? ", " : "", hex(listed->roots[i]));
+        fprintf(f, "]}\n");
+    }
+    assert_int_equal(fclose(f), 0);
+}
+
+/* Each claims three intervals for a run that ends in the first. */
+static void a_list_of_states_belongs_to_the_result_with_its_hash(void **unused)
+{
+    static const struct {
+        uint8_t false_states[2];
+        uint64_t first_step; /* 0: unknown */
+    } rows[] = {{{0, 1}, 0},
+                {{1, 1}, DSDN_WASM_INTERVAL},
+                {{1, 1}, DSDN_WASM_INTERVAL},
+                {{0, 0}, 3 * DSDN_WASM_INTERVAL}};
+    struct said s[4];
+    (void)unused;
+    for (int i = 0; i < 4; i++) {
+        s[i] = truth[HONEST];
+        s[i].c.steps = 3 * DSDN_WASM_INTERVAL;
+        s[i].root_cnt = 4;
+        memcpy(s[i].roots[2], s[i].roots[1], 32);
+        for (int k = 0; k < 2; k++) s[i].roots[1 + k][0] ^= rows[i].false_states[k];
+        finish(&s[i]);
+    }
+    write_results("padded", s, 4, &s[1]);
+    json_t *results = audit(3, "--verify padded --reexecute --objects . --json");
+    assert_int_equal(number(results, "wrong"), 4);
+    for (size_t i = 0; i < 4; i++) {
+        const json_t *lie = json_array_get(json_object_get(results, "false"), i);
+        assert_int_equal(number(lie, "first_step"), rows[i].first_step);
+        assert_int_equal(number(lie, "seq"), 2);
+    }
+    json_decref(results);
+}
+
+static void a_true_end_is_not_named_as_the_wrong_state(void **unused)
+{
+    struct said s = truth[HONEST];
+    (void)unused;
+    s.c.trace_root[31] ^= 1;
+    write_results("trace", &s, 1, NULL);
+    reports("trace", NULL, DSDN_E_PROOF, "1 false", ": trace_root; the log does not show which state");
+}
+
+static void an_empty_input_or_store_needs_no_file(void **unused)
+{
+    struct said s;
+    (void)unused;
+    spew_private(sub(&folder, "log/empty").text, "");
+    (void)unlink(sub(&folder, "err").text); /* it may be empty too */
+    compute(&s, "a module", "log/empty", "log/empty", HONEST);
+    write_results("empty", &s, 1, NULL);
+    reports("empty", NULL, DSDN_OK, "1: 1 reproduced", "");
+}
+
+static void another_order_leaves_a_seal_waiting(void **unused)
+{
+    (void)unused;
+    FILE *f = story_begin("waiting", 2, 2, 2);
+    put_attempt(f, 2, &truth[HONEST], &truth[HONEST]);
+    fprintf(f, "batch\n  bundle author=sara nonce=3\n");
+    put_order(f, 1, &truth[HONEST], 1, 0);
+    end_with_result(f, &truth[HONEST]);
+    reports("waiting", NULL, DSDN_OK, "2: 2 reproduced", "");
+}
+
+/* What happens after the folder was read. */
+static enum mishap { NO_MISHAP, REMOVED, CHANGED, STOPPED } mishap;
+
+INSTEAD(const char *, objects_find, (const struct objects *o, const uint8_t hash[32]))
+{
+    if (mishap == STOPPED) stopped = 1;
+    if (mishap == CHANGED && dsdn_equal32(hash, truth[HONEST].ids.state_root))
+        hash = truth[HONEST].ids.input_hash;
+    return mishap == REMOVED ? "" : __real_objects_find(o, hash);
+}
+
+static void trouble_of_the_auditor_is_not_held_against_a_node(void **unused)
+{
+    (void)unused;
+    write_results("single", &truth[HONEST], 1, NULL);
+    mishap = REMOVED;
+    reports("single", NULL, DSDN_E_INCOMPLETE, "0 false, 1 not run", "can no longer be read");
+    mishap = CHANGED;
+    reports("single", NULL, DSDN_E_INCOMPLETE, "0 false, 1 not run", "has changed");
+    mishap = STOPPED;
+    reports("single", NULL, DSDN_E_INTERRUPTED, "0 false, 1 not run", "interrupted during re-execution");
+    mishap = NO_MISHAP;
+    stopped = 0;
+}
+
+static void objects_are_the_regular_files_of_a_folder(void **unused)
+{
+    enum { FILES = 70 };
+    const struct path dir = sub(&folder, "objects");
+    sig_atomic_t stop = 0;
+    const struct audit_options o = {.objects = dir.text, .stop = &stop};
+    struct objects *objects;
+    uint8_t hashes[FILES][32] = {{0}};
+    (void)unused;
+    assert_int_equal(objects_open(&o, &objects, &error), DSDN_E_NOT_FOUND);
+    assert_false(mkdir(dir.text, 0777) || symlink("nowhere", sub(&dir, "dangling").text));
+    spew_private(sub(&dir, "huge").text, "");
+    assert_int_equal(truncate(sub(&dir, "huge").text, DSDN_WASM_STORE_MAX + 1), 0);
+    assert_int_equal(objects_open(&o, &objects, &error), DSDN_OK);
+    assert_null(objects_find(objects, hashes[0]));
+    objects_free(objects);
+    for (uint8_t i = 0; i < FILES; i++) {
+        dsdn_workload_hash((struct dsdn_view){&i, 1}, hashes[i]);
+        spew(sub(&dir, hex(hashes[i])).text, &i, 1);
+    }
+    assert_int_equal(objects_open(&o, &objects, &error), DSDN_OK);
+    for (int i = 0; i < FILES; i++)
+        assert_string_equal(objects_find(objects, hashes[i]), sub(&dir, hex(hashes[i])).text);
+    objects_free(objects);
+    stop = 1;
+    assert_int_equal(objects_open(&o, &objects, &error), DSDN_E_INTERRUPTED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +721,12 @@ int main(void)
         cmocka_unit_test(a_seal_of_zeros_is_false),
         cmocka_unit_test(a_seal_is_not_held_against_a_later_workload_with_the_same_key),
         cmocka_unit_test(seals_without_a_commitment_are_checked),
+        cmocka_unit_test(a_list_of_states_belongs_to_the_result_with_its_hash),
+        cmocka_unit_test(a_true_end_is_not_named_as_the_wrong_state),
+        cmocka_unit_test(an_empty_input_or_store_needs_no_file),
+        cmocka_unit_test(another_order_leaves_a_seal_waiting),
+        cmocka_unit_test(trouble_of_the_auditor_is_not_held_against_a_node),
+        cmocka_unit_test(objects_are_the_regular_files_of_a_folder),
         cmocka_unit_test(a_matrix_product_is_named_as_such)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }

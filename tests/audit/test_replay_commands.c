@@ -19,6 +19,7 @@ int main(void)
     failed += test_programs();
     failed += test_shards();
     failed += test_histories();
+    failed += test_findings();
     failed += test_outputs();
     failed += test_fallback_sources();
     return failed != 0;

@@ -277,6 +277,30 @@ static void an_address_regains_four_submissions_a_second(void **state)
     assert_true(again->statuses[SWARM_REFUSED] == 4 && again->statuses[SWARM_BUSY] == 1);
 }
 
+static void a_submission_that_is_no_request_is_ignored(void **state)
+{
+    struct browser *b = visit(1);
+    (void)state;
+    b->requests = UINT32_MAX; /* the next number is 0 */
+    submit(b, FUNDED, 200, 0);
+    pass(1000);
+    assert_int_equal(coordinator->synced, 0);
+    assert_int_equal(b->counts[KIND_SUBMIT], 0);
+}
+
+static void a_peer_without_a_beacon_sends_none(void **state)
+{
+    const struct swarm_transport transport = {.flush = on_flush, .close = on_close};
+    struct station *lone = world_add(ROLE_STORAGE);
+    (void)state;
+    guests_free(guests);
+    assert_int_equal(guests_new(lone->host->swarm, &transport, lone->beacons, lone->routing, &guests, NULL),
+                     DSDN_OK);
+    struct browser *b = visit(1);
+    pass(100);
+    assert_true(b->counts[KIND_GUEST_HEIGHT] && !b->counts[KIND_GUEST_BEACON]);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -290,6 +314,8 @@ int main(void)
         TEST(guests_leave_room_on_a_link),
         TEST(heights_and_withdrawals_have_the_documented_fields),
         TEST(a_new_guest_gets_no_height_without_a_hash),
+        TEST(a_submission_that_is_no_request_is_ignored),
+        TEST(a_peer_without_a_beacon_sends_none),
         TEST(an_address_regains_four_submissions_a_second),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);

@@ -94,15 +94,31 @@ static void a_body_fits_with_its_length_hash_and_number_of_bundles(void **state)
         wrong[2].header.bundle_count++;
         wrong[3].header.bundle_count--;
         assert_true(promise_fits_body(&p, body));
+        struct promise shorter = p;
+        shorter.header.body_len--;
+        assert_false(promise_fits_body(&shorter, body));
         for (size_t i = 0; i < (bundles ? 4 : 2); i++) assert_false(promise_fits_body(&wrong[i], body));
     }
 }
 
+static void a_takeover_cannot_be_promised(void **state)
+{
+    const struct dsdn_batch batch = batch_of(1, 10);
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct promise p = promise_of(&batch, &member);
+    (void)state;
+    memset(bytes + 153, 0, 32); /* the publisher */
+    assert_int_equal(promise_decode(p.bytes, &p, &error), DSDN_E_MALFORMED);
+    assert_non_null(strstr(error.message, "cannot be promised"));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_piece_has_its_hash), cmocka_unit_test(no_byte_can_be_changed_added_or_removed),
-                                       cmocka_unit_test(a_member_needs_the_signature_of_the_committee),
-                                       cmocka_unit_test(a_body_fits_with_its_length_hash_and_number_of_bundles)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_piece_has_its_hash), cmocka_unit_test(no_byte_can_be_changed_added_or_removed),
+        cmocka_unit_test(a_member_needs_the_signature_of_the_committee),
+        cmocka_unit_test(a_takeover_cannot_be_promised),
+        cmocka_unit_test(a_body_fits_with_its_length_hash_and_number_of_bundles)};
     if (dsdn_sign_self_test(NULL)) return 1;
     dsdn_sign_key_from_seed(&publisher, (uint8_t[32]){1});
     dsdn_sign_key_from_seed(&member, (uint8_t[32]){2});

@@ -16,6 +16,7 @@ int test_ranges(void);
 int test_programs(void);
 int test_shards(void);
 int test_histories(void);
+int test_findings(void);
 int test_outputs(void);
 int test_fallback_sources(void);
 

@@ -172,6 +172,57 @@ static void only_the_envelope_of_a_linked_module_is_not_packed_again(void **stat
     free(bytes);
 }
 
+static void runs_differ_in_either_order(void **state)
+{
+#define GLOBALS "(global (mut i32) (i32.const 0)) (global (mut i32) (i32.const 0))"
+    static const struct {
+        const char *fields, *one, *other, *what, *detail;
+    } rows[] = {
+        {"", "i32.const 0 i32.const 0 i32.add", "i32.const 0 i32.const 0 unreachable", "their exit status",
+         "it trapped"},
+        {"", "i32.const 0 i32.const 0 i32.div_u", "i32.const 0 i32.const 0 unreachable", "their exit status",
+         "it trapped"},
+        {"", "(block (br_if 0 (i32.const 1)) unreachable) i32.const 0",
+         "(block (drop (i32.const 1)) unreachable) i32.const 0", "their position", "it runs"},
+        {"", "i32.const 0 i32.const 0 unreachable", "i32.const 0 i32.popcnt", "the stack",
+         "the stack ends after "},
+        {GLOBALS, "(global.set 0 (i32.const 7)) i32.const 0", "(global.set 1 (i32.const 7)) i32.const 0",
+         "globals or tables", "is 0x07\n"},
+        {"", "(memory.grow (i32.const 1))", "(i32.popcnt (i32.const 1))", "memory",
+         "memory ends after 65536 bytes\n"},
+    };
+    (void)state;
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
+        write_module(i % 2 ? "b" : "a", rows[i / 2].fields, rows[i / 2].one);
+        write_module(i % 2 ? "a" : "b", rows[i / 2].fields, rows[i / 2].other);
+        fails(audit_exec, EXEC_WITH("diff", "a", "b"), DSDN_E_ROOT, rows[i / 2].what);
+        says(rows[i / 2].detail);
+    }
+}
+
+static void a_step_shows_the_top_four_slots(void **state)
+{
+    unsigned step = 0;
+    (void)state;
+    write_module("deep", "",
+                 "i32.const 161 i32.const 162 i32.const 163 i32.const 164 i32.const 165 unreachable");
+    do succeeds(audit_exec, EXEC_WITH("step", "deep", formatted("%u", step)));
+    while (!strstr(last.out, "on top a5") && ++step < 50);
+    says("on top a5 a4 a3 a2\n");
+}
+
+static void running_out_of_steps_is_no_trap(void **state)
+{
+    struct dsdn_view module = wat(WASI_IMPORT(
+        "proc_exit",
+        "(param i32)") "(memory (export \"memory\") 1) (func $spin (export \"_start\") (loop (br 0)))");
+    (void)state;
+    spew("spin", module.bytes, module.len);
+    succeeds(audit_exec, EXEC("run", "spin", .steps = 100000));
+    says("used up its steps");
+    omits("trapped in");
+}
+
 int test_programs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +231,9 @@ int test_programs(void)
         cmocka_unit_test(a_comparison_finds_the_first_difference),
         cmocka_unit_test(options_for_wasi_are_refused_for_other_modules),
         cmocka_unit_test(only_the_envelope_of_a_linked_module_is_not_packed_again),
+        cmocka_unit_test(runs_differ_in_either_order),
+        cmocka_unit_test(a_step_shows_the_top_four_slots),
+        cmocka_unit_test(running_out_of_steps_is_no_trap),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("programs", tests, set_up, rig_close);
