@@ -98,6 +98,10 @@ static void for_one_set(void **state)
     signs(0, 1);
     assert_int_equal(dsdn_certify_member(c, 0)->trouble.code, DSDN_E_AUTHORITY);
     assert_false(dsdn_certify_done(c, bytes, &len));
+    certify(1, 1, 67); /* the earlier set again, as after a rollback */
+    assert_int_equal(asks(0), DSDN_ASK_SIGN);
+    signs(0, 1);
+    assert_true(dsdn_certify_done(c, bytes, &len));
     dsdn_certify_free(c);
 }
 

@@ -1,7 +1,8 @@
 /* link: --wrap=coordinator_run --wrap=serving_open --wrap=serving_close --wrap=genesis_create
    --wrap=ceremony_run --wrap=entries_sign --wrap=clock_sleep --wrap=request_json
    --wrap=request_file --wrap=dsdn_key_file_load --wrap=clock_time --wrap=words_sign
-   --wrap=entries_assemble --wrap=entries_verify */
+   --wrap=entries_assemble --wrap=entries_verify
+   --wrap=sample_write --wrap=dsdn_genesis_load */
 /* The command line of dsdn-coordinator (docs/man/dsdn-coordinator.1). */
 #include "tests/support/daemon_fields.h"
 
@@ -23,7 +24,27 @@
 #define FALLBACK  "serve --mock-da --enable-fallback --fallback-da-type "
 #define CEREMONY  "ceremony --key k --member 586{62}@127.0.0.1:1"
 
-REPLACED(coordinator_run, const struct coordinator_options)
+INSTEAD(int, coordinator_run, (const struct coordinator_options *o, ERROR))
+{
+    TRACE("%s", "coordinator_run");
+    if (o->once) dsdn_text_format(o->once, "final status");
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_genesis_load,
+        (struct dsdn_genesis * genesis, const struct dsdn_io *io, const char *path, ERROR))
+{
+    if (strcmp(path, "released") == 0) path = DSDN_SOURCE_DIR "/tests/released/genesis.json";
+    return __real_dsdn_genesis_load(genesis, io, path, why);
+}
+
+INSTEAD(int, sample_write,
+        (const struct sample_options *o, const struct dsdn_genesis *genesis, FILE *out, ERROR))
+{
+    (void)genesis;
+    (void)fprintf(out, "sampled %d\n", (int)o->per_bundle);
+    return scripted_result(why);
+}
 
 INSTEAD(int, serving_open,
         (struct serving * s, const struct coordinator_options *o, const struct genesis_options *g, ERROR))
@@ -427,6 +448,25 @@ static const struct command_line lines[] = {
     {"FULL=1 genesis assemble d e -o -", 0, "assemble d e 1 -"},
     {"FULL=1 genesis assemble d e -o o", 2, "cannot write"},
     {"genesis verify g d e", 0, "verify d e 1 g"},
+    {RUN " --once --bundles b", 0, "final status\n"},
+    {"FAILS=IO " RUN " --once --bundles b", 2, "!final status"},
+    {"FULL=1 " RUN " --once --bundles b", 2, "cannot write"},
+    {"sample --genesis released --events 1 -o -", 0, "sampled 50"},
+    {"FAILS=IO sample --genesis released --events 1 -o -", 2, "scripted failure"},
+    {"sample --genesis missing --events 1 -o -", 2, "!sampled"},
+    {"faults j --genesis released", 1, "not a committee"},
+    {"faults j --genesis missing", 2, "missing"},
+    {CEREMONY " --share s -o o -q", 0, "tls=0 quiet=1"},
+    {"estimate", 0, "at 0.004 utia per gas|\nat"},
+    {"FULL=1 estimate", 2, "cannot write"},
+    {"--gas-price 18446744073709551617", 1, "--gas-price cannot"},
+    {RUN " --gas-price 0.9", 0, ".run.gas_price_nano=900000000"},
+    {INIT " --account 586{62}=1 --staked 586{62} --parameter attest_every=4", 0, "da_start"},
+    {"STATUS=503 health", 2, "OTHER"},
+    {"STATUS=404 BODY={} fallback proof -o f", 2, "!no proof"},
+    {"REAL=1 ROUTE=object/h STATUS=300 replica mark-missing --hash h --node-id n --key k", 2,
+     "!no live replica"},
+    {"profile", 0, "devnet"},
     {"profile none", 1, "no such profile"},
     {"profile devnet", 0, "{"},
     {"--listen h", 1, "--listen"},

@@ -1,4 +1,6 @@
-/* link: --wrap=dsdn_devnet_server_new --wrap=time */
+/* link: --wrap=dsdn_devnet_server_new --wrap=time
+   --wrap=dsdn_devnet_server_port --wrap=dsdn_devnet_server_run --wrap=dsdn_devnet_server_wake
+   --wrap=dsdn_devnet_server_free */
 /* The command line of dsdn-devnet (docs/man/dsdn-devnet.1). */
 #include "tests/support/command_lines.h"
 
@@ -7,14 +9,15 @@
 
 #define OPTIONS struct options
 
-/* Nothing listens: the status is 5 once the node is ready. */
+static struct dsdn_devnet_server_options served;
+
+/* Nothing listens.  Without SIGNAL, the status is 5 once the node is ready. */
 INSTEAD(int, dsdn_devnet_server_new,
         (struct dsdn_devnet_node * node, const struct dsdn_devnet_server_options *o,
          struct dsdn_devnet_server **server, ERROR))
 {
     const struct dsdn_devnet_config *c = &node->chain->config;
     struct stat st;
-    (void)server;
     TRACE("%s:%u every=%d submit=%d step=%d", o->host, o->port, (int)o->block_every_ms,
           node->produce_on_submit, (int)c->step_ms);
     TRACE("chain=%s seed=%s validators=%d rotate=%d replace=%d", c->chain_id, c->seed, (int)c->validator_cnt,
@@ -23,7 +26,40 @@ INSTEAD(int, dsdn_devnet_server_new,
           c->balance, node->skip_auth, node->bridge);
     TRACE("head=%d time=%lld", (int)node->chain->head, (long long)c->genesis_time.seconds);
     if (!stat("t.admin", &st)) TRACE("mode=%o", st.st_mode & 0777);
-    return dsdn_fail(why, DSDN_E_INTERRUPTED, "ready");
+    TRACE("faults=%u", node->faults.cnt);
+    served = *o;
+    *server = (struct dsdn_devnet_server *)node;
+    (void)signal(SIGPIPE, SIG_DFL);
+    if (scripted("NOHUP")) (void)signal(SIGHUP, SIG_IGN);
+    return scripted("SIGNAL") ? DSDN_OK : dsdn_fail(why, DSDN_E_INTERRUPTED, "ready");
+}
+
+INSTEAD(uint16_t, dsdn_devnet_server_port, (const struct dsdn_devnet_server *server))
+{
+    (void)server;
+    return 77;
+}
+
+static volatile sig_atomic_t wakes;
+
+INSTEAD(void, dsdn_devnet_server_wake, (struct dsdn_devnet_server * server))
+{
+    (void)server;
+    wakes++;
+}
+
+INSTEAD(int, dsdn_devnet_server_run, (struct dsdn_devnet_server * server, ERROR))
+{
+    (void)server;
+    (void)raise((int)scripted("SIGNAL"));
+    TRACE("stop=%d", (int)*served.stop);
+    return scripted_result(why);
+}
+
+INSTEAD(void, dsdn_devnet_server_free, (struct dsdn_devnet_server * server))
+{
+    (void)raise(SIGTERM); /* too late to wake the server */
+    TRACE("freed=%d wakes=%d", server != NULL, (int)wakes);
 }
 
 INSTEAD(time_t, time, (time_t * out))
@@ -52,6 +88,9 @@ static const struct field fields[] = {
     PARSED("fault"),
 };
 
+#define TIMES_4(text) text text text text
+#define FAULTS_32     TIMES_4(TIMES_4(" --fault kind=drop --fault kind=drop"))
+
 static const struct command_line lines[] = {
     {"", 5,
      "127.0.0.1:26658 every=1000 submit=0 step=0|chain=devnet-1 seed=devnet validators=4 rotate=0 "
@@ -77,6 +116,16 @@ static const struct command_line lines[] = {
     {"--seed s{999}", 1, "--seed is too long"},
     {"--chain-id s{999}", 1, "--chain-id is too long"},
     {"--fault kind=nonsense", 1, "--fault"},
+    {FAULTS_32, 5, "faults=32"},
+    {FAULTS_32 " --fault kind=drop", 1, "--fault"},
+    {"SIGNAL=2 --first-blocks 1", 0,
+     "{\"url\":\"http://"
+     "127.0.0.1:77\",\"port\":77,\"chain_id\":\"devnet-1\",\"head\":1,\"account\"|\"tokens\":null}\nstop="
+     "1\nfreed=1 wakes=1"},
+    {"SIGNAL=15 FAILS=IO --token-file u", 2, "\"tokens\":\"u\"|stop=1"},
+    {"SIGNAL=1 FULL=1", 0, "stop=1"},
+    {"SIGNAL=1 NOHUP=1", 0, "stop=0|wakes=0"},
+    {"SIGNAL=13", 0, "stop=0"},
     {"--listen h", 1, "--listen"},
     {"--listen h:x", 1, "--listen"},
     {"--blocks every=1x", 1, "--blocks"},

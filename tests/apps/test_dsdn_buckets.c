@@ -44,6 +44,7 @@ INSTEAD(int, client_space_open,
     (void)a, (void)o, (void)why;
     settings.writer.id[0] = (uint8_t)scripted("WRITER");
     memcpy(settings.readers[1], rig_key(CAROL), 32);
+    if (scripted("PRIVATE")) settings.enc = DSDN_FILE_AES;
     *opened = &space;
     return DSDN_OK;
 }
@@ -392,6 +393,7 @@ static void buckets_appear_in_ls_and_take_car_files(void **unused)
     static const struct command_line lines[] = {
         {"ls --key @CAROL", 0, "- dsdn://abc|!no files|!also shows"},
         {"ls --key @CAROL -l", 0, "- 1970-01-01T00:00:00Z public dsdn://abc"},
+        {"PRIVATE=1 ls --key @CAROL -l", 0, "private dsdn://abc"},
         {"ls --key @CAROL --json", 0, "\"entries\":[{"},
         {"list --key @CAROL", 0, "has no files|!dsdn://abc"},
         {"car import a dsdn://abc --force --json", 0,

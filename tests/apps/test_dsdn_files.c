@@ -9,7 +9,9 @@
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
    --wrap=submission_end
    --wrap=client_files_each --wrap=bucket_settings --wrap=bucket_id --wrap=folder_release
-   --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote */
+   --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote
+   --wrap=client_space_wait --wrap=client_space_turn --wrap=client_space_fund
+   --wrap=client_space_flush --wrap=client_bucket_rewind */
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -172,9 +174,9 @@ INSTEAD(int, folder_send,
 
 INSTEAD(int, folder_receive, (struct folders * f, const struct folder_place *place, const char *path, ERROR))
 {
-    (void)f, (void)place, (void)why;
+    (void)place;
     TRACE("receive (%s)", path);
-    return DSDN_OK;
+    return scripted("REWIND") ? f->host.rewind(f->host.self, NULL, why) : DSDN_OK;
 }
 
 INSTEAD(int, folder_get,
@@ -210,16 +212,51 @@ INSTEAD(int, folder_list,
 {
     (void)f, (void)place;
     TRACE("recursive=%d", recursive);
+    (void)each(self, &(struct folder_file){.name = "", .size = 404}, NULL, why);
+    (void)each(
+        self,
+        &(struct folder_file){.name = "r", .time = {.tv_sec = 61}, .mode = S_IFREG | 0400, .has_mode = true},
+        &(struct bucket_entry){.key.len = 0}, why);
     (void)each(self, &(struct folder_file){.name = "sub/", .mode = S_IFDIR}, NULL, why);
     return each(self, &(struct folder_file){.name = "x", .size = 5, .mode = S_IFLNK | 0651, .has_mode = true},
                 NULL, why);
 }
 
+#define SPACE_STEP(name)                                                                                     \
+    INSTEAD(int, client_space_##name, (struct client_space * s, ERROR))                                      \
+    {                                                                                                        \
+        return dsdn_fail(why, DSDN_E_IO, #name " in space %u", s->options.number);                           \
+    }
+SPACE_STEP(wait)
+SPACE_STEP(turn)
+SPACE_STEP(flush)
+
+INSTEAD(int, client_space_fund, (struct client_space * s, const struct space_need *need, ERROR))
+{
+    (void)s;
+    return dsdn_fail(why, DSDN_E_IO, "bytes=%d files=%d copies=%d", (int)need->bytes, (int)need->files,
+                     need->copies);
+}
+
+INSTEAD(int, client_bucket_rewind,
+        (struct client_space * s, const struct client_moment *moment, struct bucket **bucket, ERROR))
+{
+    (void)moment, (void)bucket;
+    return dsdn_fail(why, DSDN_E_IO, "rewind in space %u", s->options.number);
+}
+
+static int call_host(const struct folder_host *h, struct dsdn_error *why)
+{
+    if (scripted("WAIT")) return h->wait(h->self, why);
+    if (scripted("TURN")) return h->turn(h->self, why);
+    if (scripted("FLUSH")) return h->flush(h->self, why);
+    return scripted("FUND") ? h->fund(h->self, 7, 8, 9, why) : DSDN_OK;
+}
+
 INSTEAD(int, folder_finish, (struct folders * f, ERROR))
 {
-    (void)f, (void)why;
     TRACE("%s", "finish");
-    return DSDN_OK;
+    return call_host(&f->host, why);
 }
 
 static void uploads_get_their_options(void **unused)
@@ -557,6 +594,20 @@ static void an_estimate_of_a_folder_needs_room_for_all_copies(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+static void folders_work_through_their_space(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"WAIT=1 sync d dsdn://abc --space 2", 2, "wait in space 2"},
+        {"TURN=1 sync d dsdn://abc --space 2", 2, "turn in space 2"},
+        {"FLUSH=1 sync d dsdn://abc --space 2", 2, "flush in space 2"},
+        {"FUND=1 sync d dsdn://abc", 2, "bytes=7 files=8 copies=9"},
+        {"REWIND=1 sync dsdn://abc d --at s", 2, "rewind in space 0"},
+        {"ls dsdn://abc -l", 0, "-r-{8} {12}0 1970-01-01T00:01:01Z r|!404"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -566,6 +617,7 @@ int __wrap_main(void)
         cmocka_unit_test(folders_get_their_options),
         cmocka_unit_test(only_commands_that_write_lock_the_space),
         cmocka_unit_test(links_need_readers_and_local_links_are_not_followed),
+        cmocka_unit_test(folders_work_through_their_space),
         cmocka_unit_test(an_estimate_of_a_folder_needs_room_for_all_copies),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -10,7 +10,10 @@
    --wrap=adoption_code_parse --wrap=client_adopt_plan --wrap=client_adopt --wrap=client_accuse
    --wrap=dsdn_program_load --wrap=dsdn_program_check_processor --wrap=client_job_measure
    --wrap=client_job_bill --wrap=dsdn_wasm_traffic
-   --wrap=isatty --wrap=dsdn_save_data */
+   --wrap=isatty --wrap=dsdn_save_data
+   --wrap=client_product_of --wrap=client_product_reject --wrap=client_rent_is_due
+   --wrap=dsdn_get_rent --wrap=client_soft_allow --wrap=client_manifest_declare
+   --wrap=client_job_run */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -18,8 +21,10 @@
 #include "client/deploy/deploy.h"
 #include "client/faucet.h"
 #include "client/job.h"
+#include "client/manifest.h"
 #include "client/operator.h"
 #include "client/product.h"
+#include "client/rent.h"
 #include "client/wallet/node_stats.h"
 #include "client/wallet/trade.h"
 #include "client/workloads.h"
@@ -37,7 +42,9 @@ INSTEAD(int, wallet_send,
           or_dash(r->description));
     TRACE("writes=%d dry=%d preview=%d", a->use == AGENT_WRITES, d->dry_run,
           d->preview ? fileno(d->preview) : 0);
-    *done = (struct preview){.amount = TOKEN, .fee = 2, .gas = 3};
+    TRACE("report=%d", d->report.out ? fileno(d->report.out) : 0);
+    a->soft.promise.held = a->soft.suffices;
+    *done = (struct preview){.amount = scripted("NOTHING") ? 0 : TOKEN, .fee = 2, .gas = 3};
     return d->confirm && !d->dry_run ? d->confirm(why) : scripted_result(why);
 }
 
@@ -78,7 +85,7 @@ INSTEAD(int, dsdn_renew_rent,
 {
     (void)a;
     TRACE("renew %s days=%u limit=%" PRIu64, who(owner), days, limit);
-    *paid = TOKEN;
+    *paid = scripted("NOTHING") ? 0 : TOKEN;
     return dsdn_equal32(owner, rig_key(BOB)) ? scripted_result(why) : DSDN_OK;
 }
 
@@ -105,7 +112,8 @@ INSTEAD(int, client_node_retire,
 {
     (void)a;
     TRACE("%s force=%d no_wait=%d", r->prefix, r->force, r->no_wait);
-    *result = (struct retire_result){.left = !r->no_wait, .liable = r->force, .staked = TOKEN};
+    *result = (struct retire_result){
+        .left = !r->no_wait, .liable = r->force, .staked = scripted("NOTHING") ? 0 : TOKEN};
     return scripted_result(why);
 }
 
@@ -183,7 +191,14 @@ INSTEAD(int, deploy_project,
         (struct dsdn * a, const char *dir, const struct deploy_options *o, struct deployment *d,
          struct deploy_run *run, ERROR))
 {
-    (void)a, (void)d, (void)run;
+    (void)a, (void)run;
+    *d = (struct deployment){.intent = {INTENT_STATIC, INTENT_NORMAL, INTENT_PUBLIC},
+                             .url = "http://site",
+                             .sent_files = 2,
+                             .sent_bytes = 3};
+    d->spec = intent_compile(d->intent);
+    o->stage(o->self, 0, "first stage");
+    if (o->may_publish) TRACE("consent=%d", o->may_publish(o->self, "n"));
     TRACE("deploy %s name=%s gateway=%s space=%u days=%u public=%d asks=%d", dir, or_dash(o->name),
           or_dash(o->gateway), o->space, o->days, o->is_public, o->may_publish != NULL);
     return scripted_result(why);
@@ -192,7 +207,9 @@ INSTEAD(int, deploy_project,
 INSTEAD(int, deploy_rollback,
         (struct dsdn * a, const struct deploy_options *o, const char *at, struct deployment *d, ERROR))
 {
-    (void)a, (void)d;
+    (void)a;
+    *d = (struct deployment){.intent = {INTENT_STATIC, INTENT_NORMAL, INTENT_PUBLIC}, .time_ms = 61000};
+    d->spec = intent_compile(d->intent);
     TRACE("rollback %s at=%s", o->name, or_dash(at));
     return scripted_result(why);
 }
@@ -379,6 +396,7 @@ static void workloads_get_their_options_and_pass_on_their_status(void **unused)
          "deploy d name=n gateway=g space=2 days=3 public=1"},
         {"FAILS=IO deploy --rollback n --at s", 2, "rollback n at=s"},
         {"deploy --rollback", 1, "needs the name"},
+        {"deploy --rollback n", 0, "Restored the deployment of 1970-01-01T00:01:01Z|!Deployed"},
         {"deploy --at s", 1, "--at is for --rollback"},
         {"exec n x y --input i", 0, "exec n arguments=2 first=x input=i|remark\nanswer"},
         {"EXIT=7 exec n -q", 7, "answer|!remark"},
@@ -465,6 +483,13 @@ INSTEAD(struct dsdn_wasm_traffic, dsdn_wasm_traffic, (const struct dsdn_wasm_run
     return (struct dsdn_wasm_traffic){.read = 6, .written = 7};
 }
 
+INSTEAD(int, client_job_run, (struct job * j, struct dsdn_result **result, ERROR))
+{
+    if (!scripted("LOGS")) return __real_client_job_run(j, result, why);
+    if (j->workload.log) j->workload.log(NULL, "lively", 4);
+    return __wrap_dsdn_get_result(NULL, rig_key(BOB), false, result, why);
+}
+
 static void an_estimate_of_a_program_includes_its_run(void **unused)
 {
     /* (module (memory 1) (func (export "dsdn_run") (result i32) i32.const 0 drop i32.const 0)) */
@@ -497,6 +522,11 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
         {"FAILS=FORMAT estimate elf --store a", 1, "--store"},
         {"run module --local --json", 0, "\"exit_code\":0|!run module"},
         {"run module --local --steps 1", 6, ""},
+        {"LOGS=1 run elf --local", 0, "remark|answer"},
+        {"LOGS=1 run elf --local -q", 0, "!remark|answer"},
+        {"LOGS=1 run module --local", 0, "live\n|!remark"},
+        {"LOGS=1 run module --local -q", 0, "!live"},
+        {"estimate elf x", 1, "are for WASI programs"},
         {"run cut --key none", 4, ""},
         {"run module --key none", 2, "none"},
         {"run --model m --key none", 2, "none"},
@@ -518,6 +548,15 @@ INSTEAD(int, client_accuse,
     return scripted_result(why);
 }
 
+INSTEAD(int, client_manifest_declare,
+        (struct dsdn * a, const struct client_manifest *m, const struct dsdn_row_manifest **row, ERROR))
+{
+    static const struct dsdn_row_manifest flagged = {.flagged = 1};
+    if (!scripted("FLAGGED")) return __real_client_manifest_declare(a, m, row, why);
+    *row = &flagged;
+    return scripted_result(why);
+}
+
 static void accusations_and_manifests_have_their_members(void **unused)
 {
     static const struct command_line lines[] = {
@@ -527,6 +566,9 @@ static void accusations_and_manifests_have_their_members(void **unused)
         {"blocked 1{64} a.example --json", 0,
          "\"targets\":[{\"target\":\"1{64}\",\"entry\"|\"a.example\"|\"status\":\"allowed\"}"},
         {"blocked host a.example", 1, "is not a hash|!allowed"},
+        {"FLAGGED=1 manifest m 1{64}", 0, "block is simulated"},
+        {"FLAGGED=1 manifest m 1{64} --json", 0, "\"flagged\":true"},
+        {"FLAGGED=1 FAILS=IO manifest m 1{64}", 2, "!in the log"},
         {"manifest m a.example", 1, "needs 1 to"},
         {"manifest m 1{64} --json", 0, "\"manifest\":\"|\"flagged\":false"},
     };
@@ -572,11 +614,82 @@ static void a_terminal_is_asked_and_gets_no_control_characters(void **unused)
         {"TTY=1 STDIN=yes node adopt c", 0, ""},
         {"TTY=1 node adopt c --force", 0, "!Continue"},
         {"TTY=1 KNOWN=1 node adopt c", 0, "!Continue"},
+        {"TTY=5 STDIN=yes deploy", 0, "first stage|Publish n?|consent=1|Deployed!|http://site"},
+        {"TTY=5 STDIN=capital deploy --json", 0, "consent=1|\"sent_files\":2,\"sent_bytes\":3"},
+        {"TTY=5 STDIN=a deploy", 0, "consent=0"},
+        {"TTY=5 deploy", 0, "consent=0"},
+        {"TTY=3 deploy", 0, "asks=0"},
+        {"TTY=6 deploy", 0, "asks=0"},
         {"TTY=2 car export dsdn://abc", 1, "is a terminal"},
     };
     (void)unused;
     spew_private(sub(&rig.home, "yes").text, "y\n");
     spew_private(sub(&rig.home, "capital").text, "Yes\n");
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(const struct product_result *, client_product_of, (const struct dsdn_result *result))
+{
+    static struct product_result product = {.rows = 1, .columns = 1};
+    product.proof_len = scripted("WRONG");
+    return scripted("PRODUCT") ? &product : __real_client_product_of(result);
+}
+
+INSTEAD(int, client_product_reject,
+        (struct dsdn * a, const struct product_result *p, bool refute, struct dsdn_text *t, ERROR))
+{
+    (void)a, (void)p, (void)t;
+    return dsdn_fail(why, DSDN_E_PROOF, "refute=%d", refute);
+}
+
+static void a_wrong_product_is_not_printed(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"PRODUCT=1 OUTPUT=A{8} multiply a b", 0, "1094795585"},
+        {"PRODUCT=1 OUTPUT=A{8} TRAPS=1 multiply a b", 6, "trapped"},
+        {"PRODUCT=1 OUTPUT=A{8} WRONG=1 multiply a b", 3, "refute=0|!1094795585"},
+        {"PRODUCT=1 WRONG=1 multiply a b --refute", 3, "refute=1"},
+        {"PRODUCT=1 run p --store-after s", 1, "this is a matrix product"},
+        {"PRODUCT=1 run p --data d", 1, "this is a matrix product"},
+    };
+    (void)unused;
+    RUN_LINES(lines, rig.home.text);
+}
+
+INSTEAD(bool, client_rent_is_due, (const struct dsdn *a, const uint8_t owner[32], uint64_t days))
+{
+    return scripted("DUE_IN") ? days >= scripted("DUE_IN") : __real_client_rent_is_due(a, owner, days);
+}
+
+/* With SAME_RENT, the space has the rent of its owner. */
+INSTEAD(int, dsdn_get_rent, (struct dsdn * a, const uint8_t *owner, struct dsdn_rent_info *info, ERROR))
+{
+    int rc = __real_dsdn_get_rent(a, scripted("SAME_RENT") ? rig_key(BOB) : owner, info, why);
+    if (info && scripted("USED_UP")) info->used_up = true;
+    return rc;
+}
+
+INSTEAD(int, client_soft_allow, (struct dsdn * a, ERROR))
+{
+    (void)why;
+    a->soft.suffices = true;
+    return DSDN_OK;
+}
+
+static void only_what_was_paid_is_reported(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"DUE_IN=9 rent renew 1 --days 9", 6, "space 1 was not renewed"},
+        {"NOTHING=1 rent renew", 0, "!renewed"},
+        {"SAME_RENT=1 rent", 0, "786432 bytes last until 1970-04-11|!ran out"},
+        {"SAME_RENT=1 USED_UP=1 rent", 0, "the rent ran out|!lasts until|!last until"},
+        {"NOTHING=1 transfer CAROL 1", 0, "report=2|!are left"},
+        {"transfer CAROL 1 -q", 0, "report=0"},
+        {"transfer CAROL 1 --wait soft", 0, "report=1|!are left"},
+        {"pay CAROL 1 -y", 0, "report=1"},
+        {"NOTHING=1 node retire --node-key @NODE", 0, "may be switched off|!--withdraw"},
+    };
+    (void)unused;
     RUN_LINES(lines, rig.home.text);
 }
 
@@ -590,6 +703,8 @@ int __wrap_main(void)
         cmocka_unit_test(adoption_shows_its_plan_and_what_was_registered),
         cmocka_unit_test(an_estimate_of_a_program_includes_its_run),
         cmocka_unit_test(accusations_and_manifests_have_their_members),
+        cmocka_unit_test(a_wrong_product_is_not_printed),
+        cmocka_unit_test(only_what_was_paid_is_reported),
         cmocka_unit_test(a_terminal_is_asked_and_gets_no_control_characters),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -399,6 +399,8 @@ static void drafts_keep_their_options(void **unused)
         {"approve draft --key @CAROL", 3, "no event needs"},
         {"sign draft --key @ALICE -o bundle --json", 0,
          "\"nonce\":\"7\",\"events\":1,\"bundle_file\":\"bundle\""},
+        {"STDIN=draft sign - --key @ALICE --with @CAROL -o piped --json", 0, "\"nonce\":\"7\""},
+        {"sign absent --key @ALICE", 2, "reading absent"},
         {"sign draft --key @ALICE --with none", 2, "none"},
         {"sign event --key @ALICE --protocol 5.0.0", 1, "--genesis is needed"},
         {"sign d --key @ALICE", 2, "reading d"},

@@ -189,7 +189,7 @@ INSTEAD(int, client_claim_signed,
 INSTEAD(int, dsdn_submit_events,
         (struct dsdn * a, const char *text, size_t len, struct dsdn_submitted *sent, ERROR))
 {
-    (void)a;
+    a->soft.promise.held = scripted("PROMISED");
     TRACE("(%.*s)", (int)len, text);
     sent->event_cnt = scripted("EVENTS");
     sent->nonce = 5;
@@ -210,6 +210,7 @@ static void claims_and_events_are_submitted(void **unused)
         {"claim a --json", 0, "7 bytes writes=0|\"claimed\":[{"},
         {"FAILS=MALFORMED claim a", 4, "(file a)"},
         {"FAILS=IO claim a", 2, "!(file a)"},
+        {"PROMISED=1 EVENTS=2 send a", 0, "sent: 2 events, nonce 5"},
         {"EVENTS=2 send a", 0, "(seven b)|in the log: 2 events, nonce 5"},
         {"FAILS=MALFORMED send a --json", 4, "(file a)|!\"nonce\""},
         {"FAILS=AUTHORITY EVENTS=2 send a --json", 3, "!(file a)|\"nonce\":\"5\""},

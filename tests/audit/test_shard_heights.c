@@ -71,8 +71,60 @@ static void any_order(void **state)
     temporary_remove(dir);
 }
 
+static void a_file_must_match_its_result(void **state)
+{
+    static const uint32_t false_lengths[] = {3, UINT32_MAX};
+    struct result result;
+    struct dsdn_da_height h;
+    char path[SHARD_PATH];
+    (void)state;
+    assert_int_equal(temporary_directory(dir, sizeof dir, NULL), 0);
+    plan.dir = dir;
+    write_task(0, 0, &result);
+    for (uint64_t i = 0; i < 2; i++) {
+        struct heights all = {0};
+        struct result shifted = result, resized = result;
+        shifted.range.first = FIRST - 1 + 2 * i;
+        shifted.range.next = shifted.range.first + PER_TASK;
+        resized.range.bytes = result.range.bytes - 1 + 2 * i;
+        assert_int_equal(heights_add(&all, &plan, &shifted, NULL), 0);
+        assert_int_equal(heights_get(&all, &plan, shifted.range.first, &h, NULL), DSDN_E_MALFORMED);
+        assert_int_equal(heights_add(&all, &plan, &resized, NULL), DSDN_E_CHECKSUM);
+        heights_release(&all);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct heights all = {0};
+        uint8_t bytes[100] = {0};
+        dsdn_store32(bytes, false_lengths[i]);
+        assert_int_equal(dsdn_io_write_file(&dsdn_io_system, task_path(&plan, 0, "heights", path), bytes,
+                                            sizeof bytes, NULL),
+                         0);
+        assert_int_equal(heights_add(&all, &plan, &result, NULL), DSDN_E_CHECKSUM);
+        assert_int_equal(all.loaded.cap, 0);
+        heights_release(&all);
+    }
+    temporary_remove(dir);
+}
+
+static void a_record_can_end_with_an_unreadable_blob(void **state)
+{
+    const struct dsdn_da_blob blob = {4, NULL, 0, {1}};
+    struct dsdn_da_height h = {.blobs = &blob, .blob_cnt = 1};
+    struct dsdn_buffer file = {0}, blobs = {0};
+    (void)state;
+    assert_int_equal(height_encode(&h, &file, NULL), 0);
+    for (size_t len = 0; len <= file.len; len++)
+        assert_int_equal(height_decode(&(struct dsdn_view){file.bytes, len}, &blobs, &h, NULL),
+                         len < file.len ? DSDN_E_MALFORMED : DSDN_OK);
+    assert_true(h.blobs != &blob && h.blobs[0].index == 4 && !h.blobs[0].bytes);
+    dsdn_buffer_free(&file);
+    dsdn_buffer_free(&blobs);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(any_order)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_must_match_its_result),
+                                       cmocka_unit_test(a_record_can_end_with_an_unreadable_blob),
+                                       cmocka_unit_test(any_order)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -735,6 +735,17 @@ static void four_of_a_scarce_role_come_first_and_removed_entries_are_skipped(voi
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_probe_promises_no_link(void **state)
+{
+    (void)state;
+    wire_pass(1000);
+    struct dial dial = {.purpose = PURPOSE_PROBE, .since_ms = swarm_now(wire.swarm)};
+    discovery->dials = &dial;
+    bool expects = discovery_expects_links(discovery);
+    discovery->dials = NULL;
+    assert_false(expects);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -774,6 +785,7 @@ int main(void)
         TEST(a_record_may_be_bare_and_have_an_unknown_role_or_more_relays),
         TEST(a_known_bootstrap_node_waits_for_a_search_only_at_the_start),
         TEST(a_name_that_leads_to_ourselves_is_tried_again),
+        TEST(a_probe_promises_no_link),
         TEST(four_of_a_scarce_role_come_first_and_removed_entries_are_skipped),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
