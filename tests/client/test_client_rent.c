@@ -437,6 +437,8 @@ static void the_rent_is_described_until_the_files_are_deleted(void **unused)
     assert_true(client_rent_loss_pending(rig.client, rig_key(BOB)));
     spew_private(sub(&rig.home, "rent-dismissed").text, "1\n"); /* an earlier loss */
     assert_true(client_rent_loss_pending(rig.client, rig_key(BOB)));
+    spew_private(sub(&rig.home, "rent-dismissed").text, "99999999999999\n"); /* a loss that was rolled back */
+    assert_true(client_rent_loss_pending(rig.client, rig_key(BOB)));
     succeeds(client_rent_dismiss_loss(rig.client, no_error()));
     assert_false(client_rent_loss_pending(rig.client, rig_key(BOB)));
     succeeds(dsdn_pay_rent(rig.client, NULL, TOKEN, no_error()));

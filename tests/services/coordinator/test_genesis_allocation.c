@@ -621,6 +621,58 @@ static void the_genesis_is_a_function_of_the_draft_and_its_entries(void **state)
     expect_balance(0, bob.public_key[31], 400 * MILLION - 50000 * TOKEN, 1, 10, 5);
 }
 
+static void an_edited_allocation_of_a_draft_is_refused(void **state)
+{
+    enum { ASSET = 32, UNITS = 33, VEST_START = 41, POOL = 65 };
+    static const struct {
+        uint8_t at, value, len;
+    } edits[] = {{ASSET, 1, 1}, {UNITS, 0xff, 8}, {VEST_START, 1, 1}, {POOL, 0, 1}, {POOL, 4, 1}};
+    const struct profile *p = profile("computechain");
+    uint8_t bytes[66];
+    (void)state;
+    refused(draft("computechain", "1=1,pool=other"), DSDN_E_USAGE, "has no pool \"other\"");
+    accepted(draft("computechain", "1=1 +2"));
+    refused(declare_on(&genesis.event, NULL, false, ""), DSDN_E_USAGE,
+            "allocations[0] of the draft does not fit");
+    struct dsdn_ev_genesis_declared base = genesis.event;
+    base.allocations.items = bytes;
+    for (size_t i = 0; i < COUNT(edits); i++) {
+        memcpy(bytes, genesis.event.allocations.items, sizeof bytes);
+        memset(bytes + edits[i].at, edits[i].value, edits[i].len);
+        refused(declare_on(&base, p, false, ""), DSDN_E_USAGE, "allocations[0] of the draft does not fit");
+    }
+    base = genesis.event;
+    base.validators.items = memcpy(bytes, base.validators.items, base.validators.len);
+    bytes[ASSET] = 1;
+    refused(declare_on(&base, p, false, ""), DSDN_E_USAGE, "validators[0] is invalid");
+}
+
+static void a_supply_cap_of_zero_is_no_limit(void **state)
+{
+    (void)state;
+    assert_true(parameters_add(&parameters, "supply_cap=0"));
+    accepted(declare("mainnet", "1=rest"));
+}
+
+static void an_entry_has_the_stake_of_the_profile_by_default(void **state)
+{
+    const struct profile *p = profile("devnet");
+    (void)state;
+    struct dsdn_ev_genesis_declared base = base_of(NULL);
+    memset(&parameters, 0, sizeof parameters);
+    assert_true(parameters_add(&parameters, "max_validators=101"));
+    base.chain_profile = DSDN_PROFILE_DEVNET;
+    base.params = parameters_list(&parameters, p, DSDN_PROTOCOL(5, 0, 0), true);
+    accepted(declare_on(&base, p, false, ""));
+    accepted(genesis_save(in_dir("draft"), &genesis, p, &why));
+    accepted(sign(ALICE, "a", (struct entry_options){.name = "alice", .balance = "rest"}));
+    summary_has("\"changed_parameters\":{\"max_validators\":\"101\"}");
+    accepted(run(entries_assemble, "a"));
+    dsdn_genesis_free(&genesis);
+    accepted(dsdn_genesis_load(&genesis, &dsdn_io_system, in_dir("genesis"), &why));
+    expect_validator(0, key_of(ALICE).public_key[31], MILLION, "alice");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -643,6 +695,9 @@ int main(void)
                                        TEST(a_draft_names_its_profile),
                                        TEST(a_draft_must_fit_its_profile),
                                        TEST(an_entry_is_checked_before_it_is_saved),
-                                       TEST(the_genesis_is_a_function_of_the_draft_and_its_entries)};
+                                       TEST(the_genesis_is_a_function_of_the_draft_and_its_entries),
+                                       TEST(an_edited_allocation_of_a_draft_is_refused),
+                                       TEST(a_supply_cap_of_zero_is_no_limit),
+                                       TEST(an_entry_has_the_stake_of_the_profile_by_default)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -321,6 +321,31 @@ static void a_large_file_of_another_format_is_refused(void **unused)
     assert_int_equal(read_file(1, DSDN_BATCH_LIMIT + 1, NULL), DSDN_E_MALFORMED);
 }
 
+static void a_pipe_may_deliver_a_transaction_in_pieces(void **unused)
+{
+    int ends[2];
+    bool more;
+    (void)unused;
+    assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
+    c.file = (struct intake){.fd = ends[0], .name = "a pipe"};
+    assert_true(!intake_read(&c.file, &c, &more, NULL) && !more);
+    assert_int_equal(write(ends[1], bundles, LEN - 1), LEN - 1);
+    assert_true(!intake_read(&c.file, &c, &more, NULL) && more && !mock.offers);
+    assert_int_equal(write(ends[1], bundles, 1), 1);
+    assert_true(!intake_read(&c.file, &c, &more, NULL) && c.file.accepted == 1);
+    close(ends[1]);
+    assert_true(!intake_read(&c.file, &c, &more, NULL) && !more && c.file.fd < 0);
+    assert_int_equal(fcntl(ends[0], F_GETFD), -1);
+}
+
+static void reading_pauses_while_the_pool_is_full(void **unused)
+{
+    (void)unused;
+    bundles[0][0] = DSDN_POOL_POOL_FULL;
+    assert_int_equal(read_file(1, 8 * (size_t)DSDN_BATCH_LIMIT, NULL), 0);
+    assert_in_range(c.file.len, DSDN_BATCH_LIMIT, 2 * DSDN_BATCH_LIMIT);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -335,6 +360,8 @@ int main(void)
         TEST(a_file_waits_for_room_and_stops_at_a_fault),
         TEST(ten_refusals_of_a_file_are_shown_with_their_offsets),
         TEST(a_large_file_of_another_format_is_refused),
+        TEST(a_pipe_may_deliver_a_transaction_in_pieces),
+        TEST(reading_pauses_while_the_pool_is_full),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -151,6 +151,8 @@ static void a_public_url_is_one_url_of_at_most_300_characters(void **state)
         options.public_url = wrong[i];
         assert_int_equal(peers_set_url(&c, 80, NULL), DSDN_E_USAGE);
     }
+    options.public_url = "http://a.test/~b";
+    assert_int_equal(peers_set_url(&c, 80, NULL), DSDN_OK);
     options.public_url = url;
     (void)snprintf(url, sizeof url, "http://a.test/%0286d", 0);
     assert_int_equal(peers_set_url(&c, 80, NULL), DSDN_OK);
@@ -276,6 +278,32 @@ static void a_committee_file_is_written_once_and_needs_every_field(void **state)
     scratch_remove(&dir);
 }
 
+static void only_members_with_a_seat_and_a_url_are_passed_on(void **state)
+{
+    static struct coordinators list;
+    (void)state;
+    assert_true(roster_add(&m.roster, KEY("02") "@b.test:1") && roster_add(&m.roster, KEY("03") "@c.test:1"));
+    m.peers[0] = (struct peer){.key = {3}};
+    m.peers[1] = (struct peer){.key = {4}, .url = "https://d.test"};
+    m.peers[DSDN_FROST_MEMBERS_MAX - 1] = (struct peer){.key = {2}, .url = "https://b.test"};
+    c.committee = NULL;
+    peers_add_members(&c, &list);
+    assert_int_equal(list.cnt, 0);
+    c.courier = &m;
+    peers_add_members(&c, &list);
+    assert_int_equal(list.cnt, 1);
+    assert_string_equal(list.urls[0], "https://b.test");
+}
+
+static void a_cut_answer_is_ignored(void **state)
+{
+    (void)state;
+    peers_ask(&m, 0);
+    struct dsdn_carry_in in = {
+        .what = DSDN_CARRY_ANSWER, .tag = asked_tag, .bytes = {(const uint8_t *)"DSDNURL1", 7}};
+    assert_false(peers_handle(&m, &in));
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -289,6 +317,8 @@ int main(void)
         CASE(an_emergency_url_that_may_hold_a_secret_is_not_listed),
         CASE(members_are_numbered_by_their_keys),
         CASE(a_committee_file_is_written_once_and_needs_every_field),
+        CASE(only_members_with_a_seat_and_a_url_are_passed_on),
+        CASE(a_cut_answer_is_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

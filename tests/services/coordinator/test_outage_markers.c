@@ -1,9 +1,10 @@
-/* link: --wrap=dsdn_pool_sync --wrap=clock_ticks --wrap=clock_time */
+/* link: --wrap=dsdn_pool_sync --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_governance_mode */
 /* How the coordinator has the log told of an outage: whom it asks and when, that what was signed is durable,
  * and that nothing is asked for twice.  Log and pool are real; the quorum does what the test says. */
 #include "tests/support/fail_call.h"
 #include "tests/support/follow_util.h"
 
+#include "roles/governance/queries.h"
 #include "services/coordinator/coordinator.h"
 #include "sinks/fallback/approve.h"
 
@@ -11,12 +12,17 @@ static struct net net;
 static struct fol fol;
 static struct coordinator c;
 static uint64_t now_ms, pending;
-static bool drill;
+static bool drill, full_governance;
 static unsigned asked, syncs;
 static enum agreement_state outcome;
 static struct dsdn_ev_fallback_activated proposed;
 
 FAILS(dsdn_pool_sync, (struct dsdn_pool * a, ERROR), ((syncs++, a), why))
+
+INSTEAD(enum dsdn_governance_mode, dsdn_governance_mode, (const struct dsdn_state *s))
+{
+    return full_governance ? DSDN_MODE_FULL : __real_dsdn_governance_mode(s);
+}
 
 uint64_t __wrap_clock_ticks(void);
 uint64_t __wrap_clock_ticks(void)
@@ -189,7 +195,8 @@ static void founder_alone(void **state)
     need(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_founder], 1, &error));
     dsdn_sys_founder_insert(s, net.authority.public_key);
     outcome = AGREEMENT_SIGNED;
-    for (int way = 0; way < 4; way++) {
+    for (int way = 0; way < 5; way++) {
+        full_governance = way == 3;
         layers->emergency = way != 0;
         dsdn_sys_head_edit(s, 0)->founder_m = way == 1 ? 2 : 1;
         dsdn_state_settle(s);
@@ -197,9 +204,9 @@ static void founder_alone(void **state)
         fail_call(1, DSDN_E_AUTHORITY);
         asked_after(2000);
         asked_after(0);
-        assert_int_equal(pooled(), way == 3);
+        assert_int_equal(pooled(), way == 4);
     }
-    assert_int_equal(asked_after(2000), 4);
+    assert_int_equal(asked_after(2000), 5);
 }
 
 /* After a start the state passes through outages that are over: nobody is asked to end one again. */
@@ -248,10 +255,24 @@ static void said_by_the_authority(void **state)
     assert_true(completed->reconciled_count == 6 && completed->failed_count == 2);
 }
 
+static void a_rejection_by_the_pool_is_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(asked_after(0), 1);
+    outcome = AGREEMENT_SIGNED;
+    asked_after(100001); /* the signed transaction has expired */
+    assert_int_equal(pooled(), 0);
+    assert_non_null(strstr(c.markers.trouble.message, "the pool rejected"));
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
-    const struct CMUnitTest tests[] = {CASE(asked_once), CASE(given_up), CASE(founder_alone),
-                                       CASE(while_catching_up), CASE(said_by_the_authority)};
+    const struct CMUnitTest tests[] = {CASE(asked_once),
+                                       CASE(given_up),
+                                       CASE(founder_alone),
+                                       CASE(while_catching_up),
+                                       CASE(a_rejection_by_the_pool_is_reported),
+                                       CASE(said_by_the_authority)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,13 +5,13 @@
 #include "services/coordinator/trail.h"
 #include "tests/support/fail_call.h"
 
-enum { BATCHES = 80 };
+enum { BATCHES = 1100 };
 
 static struct chain chain;
 static struct trail *trail;
 static struct dsdn_follow_status status;
 static struct dsdn_buffer batches[BATCHES];
-static uint64_t durable;
+static uint64_t durable, first_sequence, first_event;
 static char told[16]; /* the first letter of each state that was reported */
 
 INSTEAD(struct dsdn_engine *, dsdn_follow_engine, (struct dsdn_follow * f))
@@ -35,7 +35,8 @@ INSTEAD(struct dsdn_store *, dsdn_follow_store, (struct dsdn_follow * f))
 INSTEAD(void, dsdn_store_info, (const struct dsdn_store *store, struct dsdn_store_info *info))
 {
     (void)store;
-    *info = (struct dsdn_store_info){.durable_next = durable};
+    *info = (struct dsdn_store_info){
+        .durable_next = durable, .first_sequence = first_sequence, .first_event = first_event};
 }
 
 INSTEAD(int, dsdn_store_read, (struct dsdn_store * store, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record, ERROR))
@@ -58,7 +59,7 @@ static int begin(void **state)
     chain_open(&chain, NULL);
     chain.unchecked = true;
     status = (struct dsdn_follow_status){.next = 0};
-    durable = 0;
+    durable = first_sequence = first_event = 0;
     *told = 0;
     trail = trail_open(NULL);
     trail->told = note_state;
@@ -283,6 +284,45 @@ static void an_event_is_found_in_its_batch(void **state)
     assert_true(!trail_sequence(trail, 23, &sequence) && w->state == TRAIL_FINAL);
 }
 
+static void writes_that_share_a_bucket_are_told_apart(void **state)
+{
+    uint8_t other[32];
+    (void)state;
+    trail->told = NULL;
+    memcpy(other, key_bytes(&chain, ALICE), 32);
+    other[31] ^= 1;
+    const struct trail_write *applied = accept_transfers(1 + TRAIL_WRITES, one),
+                             *earlier = accept_transfers(1, one);
+    const struct trail_write *foreign = trail_wrote(trail, other, 1 + TRAIL_WRITES, other);
+    add_transfers(1, one);
+    apply();
+    dsdn_store64(batches[0].bytes + DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_AT_NONCE, 1 + TRAIL_WRITES);
+    turn();
+    assert_true(applied->state == TRAIL_APPLIED && earlier->state == TRAIL_PENDING &&
+                foreign->state == TRAIL_PENDING);
+    while (trail->write_cnt <= TRAIL_WRITES) trail_wrote(trail, other, trail->write_cnt, other);
+    assert_int_equal(trail->pending, TRAIL_WRITES); /* the forgotten write was not pending */
+}
+
+static void a_long_log_may_start_at_a_checkpoint(void **state)
+{
+    uint64_t sequence;
+    (void)state;
+    add_transfers(1, one);
+    apply();
+    while (durable < BATCHES)
+        assert_int_equal(dsdn_buffer_add(&batches[durable++], batches[0].bytes, batches[0].len, NULL), 0);
+    first_sequence = 5, first_event = 105;
+    trail_close(trail);
+    trail = trail_open(NULL);
+    for (; status.rollbacks < 2; status.rollbacks++) {
+        for (int i = 0; i <= BATCHES / 64; i++) turn();
+        assert_false(trail_sequence(trail, 104, &sequence));
+        for (uint64_t i = 5; i < BATCHES; i++)
+            assert_true(trail_sequence(trail, 100 + i, &sequence) && sequence == i);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -294,6 +334,8 @@ int main(void)
                                        TEST(a_rollback_makes_a_write_pending_again),
                                        TEST(the_newest_4096_writes_are_known),
                                        TEST(a_row_has_its_first_and_newest_event),
-                                       TEST(an_event_is_found_in_its_batch)};
+                                       TEST(an_event_is_found_in_its_batch),
+                                       TEST(writes_that_share_a_bucket_are_told_apart),
+                                       TEST(a_long_log_may_start_at_a_checkpoint)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

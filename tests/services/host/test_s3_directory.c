@@ -116,6 +116,66 @@ static void the_directory_of_another_program_is_refused(void **state)
     assert_int_equal(scratch_count(dir.text), 0);
 }
 
+static void every_setting_is_written_and_a_token_path_is_made_absolute(void **state)
+{
+    int before = open(".", O_RDONLY | O_CLOEXEC);
+    (void)state;
+    dir = sub(&home, "s3");
+    setup.public_da = "p", setup.coordinator = "c", setup.fallback = "f", setup.trusted_header = "h",
+    setup.ca_file = "/ca";
+    setup.token_file = "write-token";
+    assert_int_equal(chdir(home.text), 0);
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_OK);
+    assert_true(settings_have("DSDN_PUBLIC_DA=\"p\"\nDSDN_COORDINATOR_URL=\"c\"\nDSDN_FALLBACK=\"f\"\nDSDN_"
+                              "TRUSTED_HEADER=\"h\"\n"));
+    assert_true(settings_have("DSDN_TOKEN_FILE=\"/") &&
+                settings_have("/write-token\"\nDSDN_CA_FILE=\"/ca\"\n"));
+    setup.token_file = "missing";
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_OK);
+    assert_true(settings_have("DSDN_TOKEN_FILE=\"missing\"\n"));
+    assert_true(fchdir(before) == 0 && close(before) == 0);
+}
+
+static void a_directory_outside_the_home_gets_copies(void **state)
+{
+    (void)state;
+    assert_true(mkdir(dir.text, 0700) == 0 && mkdir(sub(&home, "s3").text, 0700) == 0);
+    spew_private(sub(&home, "dsdn.toml").text, "\n");
+    spew_private(sub(&home, "peers.toml").text, "\n");
+    setup.ca_file = token.text;
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_OK);
+    assert_true(mode_of("dsdn.toml") == 0600 && mode_of("peers.toml") == 0600 && mode_of(S3_FILE_CA) == 0600);
+    assert_false(settings_have("DSDN_CA_FILE"));
+}
+
+static void expect_failure(const char *reason)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    assert_int_not_equal(s3_directory_prepare(&setup, &why), DSDN_OK);
+    if (!strstr(why.message, reason)) fail_msg("no \"%s\" in: %s", reason, why.message);
+    assert_false(s3_directory_is_ready(dir.text));
+}
+
+static void a_failure_names_its_cause(void **state)
+{
+    (void)state;
+    dir = sub(&home, "missing/s3");
+    expect_failure("creating the directory");
+    dir = sub(&home, "s3");
+    assert_true(mkdir(dir.text, 0700) == 0 && mkdir(sub(&dir, S3_FILE_CA).text, 0700) == 0);
+    expect_failure("removing");
+    assert_int_equal(unlink(sub(&home, S3_FILE_GENESIS).text), 0);
+    expect_failure("has no network yet");
+}
+
+static void a_missing_genesis_is_not_taken_for_another_network(void **state)
+{
+    (void)state;
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_OK);
+    assert_int_equal(unlink(sub(&dir, S3_FILE_GENESIS).text), 0);
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_E_NOT_FOUND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +183,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_directory_in_the_home_shares_its_files, begin, end),
         cmocka_unit_test_setup_teardown(another_space_or_network_changes_nothing, begin, end),
         cmocka_unit_test_setup_teardown(the_directory_of_another_program_is_refused, begin, end),
+        cmocka_unit_test_setup_teardown(every_setting_is_written_and_a_token_path_is_made_absolute, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_directory_outside_the_home_gets_copies, begin, end),
+        cmocka_unit_test_setup_teardown(a_failure_names_its_cause, begin, end),
+        cmocka_unit_test_setup_teardown(a_missing_genesis_is_not_taken_for_another_network, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

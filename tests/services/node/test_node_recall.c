@@ -109,6 +109,8 @@ static void open_games_hold_history_back(void **state)
     assert_int_equal(node_oldest_needed(s), 20);
     dsdn_game_erase(s, dsdn_game_find(s, (const uint8_t[32]){3}));
     assert_int_equal(node_oldest_needed(s), 30);
+    dsdn_game_edit_indexed(s, dsdn_game_find(s, (const uint8_t[32]){0}))->list_ordinal = 29;
+    assert_int_equal(node_oldest_needed(s), 29);
     fol_close(&f);
 }
 

@@ -24,7 +24,7 @@ static struct {
     struct work_item *jobs[8];
     unsigned job_cnt;
     bool read_only;
-    int chunk_trouble, scrub_error, drop_error;
+    int chunk_trouble, scrub_error, drop_error, expire_error, statvfs_errno;
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
 
@@ -60,7 +60,8 @@ INSTEAD(void, workers_add, (struct workers *w, enum work_kind kind, struct work_
 INSTEAD(int, statvfs, (const char *path, struct statvfs *about))
 {
     *about = (struct statvfs){.f_flag = t.read_only ? ST_RDONLY : ST_NOSUID};
-    return (void)path, 0;
+    errno = t.statvfs_errno;
+    return (void)path, errno ? -1 : 0;
 }
 
 INSTEAD(bool, dsdn_node_trouble, (const struct dsdn_node *n, uint32_t *at, struct dsdn_node_trouble *out))
@@ -90,7 +91,7 @@ INSTEAD(int, dsdn_chunks_expire, (struct dsdn_chunks *store, uint64_t time_ms, s
     dsdn_fail(why, DSDN_E_NOT_FOUND, "a harmless lookup");
     assert_int_equal(time_ms, t.scrub_ms);
     note("expire");
-    return DSDN_OK;
+    return t.expire_error;
 }
 
 INSTEAD(int, dsdn_chunks_orphans, (struct dsdn_chunks *store, uint64_t time_ms, bool (*wanted)(void *, const uint8_t[32]), void *self,
@@ -375,6 +376,21 @@ static void a_skipped_chunk_is_reported_and_stops_nothing(void **state)
     assert_true(!node.upkeep.all && logged("not all chunks could be scrubbed: bad sector"));
 }
 
+static void a_failed_expiry_ends_the_step(void **state)
+{
+    (void)state;
+    t.expire_error = DSDN_E_IO;
+    assert_string_equal(step_after(0), TIDY);
+    assert_int_equal(node.upkeep.failed.code, DSDN_E_IO);
+}
+
+static void a_file_system_that_cannot_be_queried_is_reported(void **state)
+{
+    (void)state;
+    t.statvfs_errno = EIO;
+    expect_disk("querying the file system");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -390,6 +406,8 @@ int main(void)
         TEST(many_orphans_stay_unless_the_node_has_left),
         TEST(the_most_serious_trouble_of_the_disk_is_given),
         TEST(a_skipped_chunk_is_reported_and_stops_nothing),
+        TEST(a_failed_expiry_ends_the_step),
+        TEST(a_file_system_that_cannot_be_queried_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,11 @@
 /* link: --wrap=discovery_open --wrap=uv_timer_start --wrap=peers_file_load --wrap=peers_file_save
    --wrap=dns_start --wrap=dns_cancel --wrap=discovery_resolved --wrap=clock_ticks --wrap=clock_time
-   --wrap=clock_gettime */
+   --wrap=clock_gettime --wrap=p2p_state */
 /* When a p2p saves its address book, what it does with one that it cannot load, and what it logs about names.
  */
 #include "tests/support/host_says.h"
+
+#include "tests/support/chain_util.h"
 
 #include "net/link/dns.h"
 #include "services/host/p2p/discovery.h"
@@ -22,7 +24,13 @@ static struct {
     uint8_t genesis;
     unsigned saves, cancelled;
     char resolved[64];
+    struct dsdn_state *state;
 } mock;
+
+INSTEAD(const struct dsdn_state *, p2p_state, (const struct p2p *p))
+{
+    return (void)p, mock.state;
+}
 
 INSTEAD(int, clock_gettime, (clockid_t clock, struct timespec *out))
 {
@@ -213,6 +221,40 @@ static void isolation_is_logged_after_three_seconds(void **unused)
     assert_has(said, "'level':'info'");
 }
 
+static void a_malformed_source_is_skipped(void **unused)
+{
+    static const char *const peers[] = {"a:b", "peer.invalid", NULL}, *const seeds[] = {"c:d", "seed.invalid",
+                                                                                        NULL};
+    (void)unused;
+    options.static_peers = peers;
+    options.dns_seeds = seeds;
+    assert_int_equal(reopen(), 0);
+    assert_true(count_in(said, "skipped the static peer") == 1 &&
+                count_in(said, "skipped the DNS seed") == 1);
+    assert_false(discovery_source(p2p->discovery, 0)->is_seed);
+    assert_true(discovery_source(p2p->discovery, 1)->is_seed);
+    assert_null(discovery_source(p2p->discovery, 2));
+}
+
+static void a_process_does_not_look_for_itself(void **unused)
+{
+    static struct chain chain;
+    const struct dsdn_sign_key key = key_of(BOB);
+    const struct dsdn_rec_validator_entry validator = {.id = key.public_key, .stake = {0, 50000 * TOKEN}};
+    (void)unused;
+    options.key = &key;
+    assert_int_equal(reopen(), 0);
+    chain_open(&chain, &(struct chain_options){.validator_cnt = 1, .validators = &validator});
+    mock.state = chain_state(&chain);
+    assert_int_equal(mock.discovery.holders(p2p), 1u << ROLE_COORDINATOR);
+    memcpy(dsdn_sys_head_edit(mock.state, 0)->authority, key.public_key, 32);
+    assert_int_equal(mock.discovery.holders(p2p), 0);
+    memset(dsdn_sys_head_edit(mock.state, 0)->authority, 0, 32);
+    assert_int_equal(mock.discovery.holders(p2p), 0);
+    mock.state = NULL;
+    chain_close(&chain);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -222,6 +264,8 @@ int main(void)
         TEST(a_relative_file_needs_a_directory),
         TEST(each_lookup_is_answered_or_cancelled),
         TEST(isolation_is_logged_after_three_seconds),
+        TEST(a_malformed_source_is_skipped),
+        TEST(a_process_does_not_look_for_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static struct {
     unsigned links, routes, inputs;
     ssize_t incoming, room; /* negative: the call fails */
     const char *output;
-    bool refuses;
+    bool refuses, repeats;
 } mock;
 
 static void note(const char *text)
@@ -180,7 +180,7 @@ INSTEAD(size_t, swarm_output, (struct swarm_peer * p, uint8_t *out, size_t cap))
 {
     int len = snprintf((char *)out, cap, "%s", mock.output);
     (void)p;
-    mock.output = "";
+    if (!mock.repeats) mock.output = "";
     return (size_t)len;
 }
 
@@ -356,6 +356,37 @@ static void a_failed_write_is_reported_by_the_next_read(void **unused)
     assert_int_equal(mock.events, 0);
 }
 
+static void a_link_gets_16_writes_in_a_turn(void **unused)
+{
+    (void)unused;
+    pipes_accept(&p2p, (void *)&mock);
+    mock.repeats = true;
+    assert_true(send_text("a", 17) && mock.room == 1);
+    assert_true(!move_after(0) && mock.room == 0);
+}
+
+static void a_failed_probe_tries_no_relay(void **unused)
+{
+    (void)unused;
+    peer.is_probe = true;
+    start_dial(CONNECTION_FAILED);
+    assert_false(move_after(0));
+    assert_notes("address;advance;free;refused;");
+}
+
+static void a_connection_that_cannot_be_watched_is_given_up(void **unused)
+{
+    int valid = descriptor;
+    (void)unused;
+    start_dial(CONNECTION_OPEN);
+    descriptor = open("/", O_RDONLY | O_CLOEXEC); /* epoll refuses a directory */
+    assert_false(move_after(0));
+    assert_notes("address;advance;free;out of memory;");
+    pipes_accept(&p2p, (void *)&mock);
+    assert_notes("close;");
+    close(valid);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -367,6 +398,9 @@ int main(void)
         TEST(a_link_gets_16_reads_in_a_turn),
         TEST(the_rest_of_a_short_write_goes_first),
         TEST(a_failed_write_is_reported_by_the_next_read),
+        TEST(a_link_gets_16_writes_in_a_turn),
+        TEST(a_failed_probe_tries_no_relay),
+        TEST(a_connection_that_cannot_be_watched_is_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
