@@ -429,6 +429,8 @@ static void live_holders_are_asked_first_and_former_ones_last(void **unused)
         {".... .L.. ..L.", "23", "..x.", 0, 0, " 0? 1 1?", 0},
         {"L... .L.. ..L.", "23", "..s.", 1, 1, "1*** 4 1 4", 0},
         {"L... .L.. ..L.", "23", "xxx.", 0, 0, "3 1 1 1", 0},
+        {"L... .L.. ????", "23", "....", 1, 1, "1*** 4 1 0", 0},
+        {"....", "", "....", 0, 0, "no node has chunk 0", DSDN_E_NOT_FOUND},
         {"L... .L.. ..L.", "23", "xxxx", 0, 0, "the log lists 3", DSDN_E_IO},
     };
     (void)unused;
@@ -625,6 +627,16 @@ static void a_raw_object_goes_to_its_assigned_node_and_each_replica_restarts_the
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_network, rig_end)
 
+static void the_head_of_a_bucket_has_no_file_status(void **unused)
+{
+    (void)unused;
+    memcpy(object, "DSDNHEAD", 9);
+    object[0]--; /* make_object counts it up */
+    make_object(1, "L...", "");
+    fails(USAGE, "a part of a bucket", get_status(false));
+    memset(object, 0, sizeof object);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -639,6 +651,7 @@ int main(void)
         TEST(raw_objects_are_declared_once_and_sent_again_to_other_nodes),
         TEST(a_search_covers_later_chunks_and_ends_with_the_object),
         TEST(a_raw_object_goes_to_its_assigned_node_and_each_replica_restarts_the_timeout),
+        TEST(the_head_of_a_bucket_has_no_file_status),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,9 +10,7 @@
 #include "tests/support/chain_util.h"
 
 #include "services/coordinator/committee_private.h"
-#include "tests/support/host_says.h"
-
-#pragma GCC diagnostic ignored "-Wunused-parameter"
+#include "tests/services/stubs.h"
 
 enum { UNTOLD = 1, HEIGHT = 70 };
 
@@ -27,42 +25,36 @@ static struct {
     uint64_t publisher_height, outage_height, word_height;
 } mock;
 
-#define RETURNS(type, name, parameters, value)                                                               \
-    INSTEAD(type, name, parameters)                                                                          \
-    {                                                                                                        \
-        return value;                                                                                        \
-    }
-
-RETURNS(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
-RETURNS(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da), (struct dsdn_da_head){.height = 0})
-RETURNS(struct dsdn_publisher_view, dsdn_publisher_look,
-        (struct dsdn_follow * f, uint64_t head, uint64_t ms, bool certified),
-        (struct dsdn_publisher_view){.certified = certified})
-RETURNS(int, dsdn_publisher_follow,
-        (struct dsdn_publisher * p, struct dsdn_follow *f, struct dsdn_publisher_once *once,
-         struct dsdn_publisher_view view, ERROR),
-        DSDN_OK)
-RETURNS(uint32_t, dsdn_publisher_post,
-        (struct dsdn_publisher * p, const struct dsdn_publisher_view *view, struct dsdn_view *blobs,
-         uint32_t cap, size_t bytes),
-        mock.batches < cap ? mock.batches : cap)
-RETURNS(const struct dsdn_submit *, dsdn_submitter_state, (const struct dsdn_submitter *s), &mock.submit)
-RETURNS(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, (const struct dsdn_submitter *s),
-        &mock.trouble)
-RETURNS(bool, dsdn_submitter_free_to_post, (const struct dsdn_submitter *s), true)
-RETURNS(int, dsdn_submitter_post,
-        (struct dsdn_submitter * s, const struct dsdn_view *blobs, uint32_t cnt, ERROR),
-        (mock.posted = cnt, DSDN_OK))
-RETURNS(int, dsdn_submitter_run, (struct dsdn_submitter * s, uint64_t head, uint32_t ms, ERROR), DSDN_OK)
-RETURNS(struct dsdn_view, committee_word, (struct committee * m, uint64_t height),
-        (struct dsdn_view){.len = mock.word_len})
-RETURNS(bool, outage_saves, (const struct coordinator *self), false)
-RETURNS(bool, outage_publishes, (const struct coordinator *self), !mock.away)
-RETURNS(int, outage_offer, (struct coordinator * self, ERROR), DSDN_OK)
-RETURNS(uint32_t, outage_post, (struct coordinator * self, struct dsdn_view *blobs, ERROR), mock.certified)
-RETURNS(bool, backfill_busy, (const struct backfill *b), mock.backfilling)
-RETURNS(int, backfill_post, (struct coordinator * self, uint32_t taken, ERROR),
-        (mock.backfilled = taken, DSDN_OK))
+STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
+STUB(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da), (struct dsdn_da_head){.height = 0})
+STUB(struct dsdn_publisher_view, dsdn_publisher_look,
+     (struct dsdn_follow * f, uint64_t head, uint64_t ms, bool certified),
+     (struct dsdn_publisher_view){.certified = certified})
+STUB(int, dsdn_publisher_follow,
+     (struct dsdn_publisher * p, struct dsdn_follow *f, struct dsdn_publisher_once *once,
+      struct dsdn_publisher_view view, ERROR),
+     DSDN_OK)
+STUB(uint32_t, dsdn_publisher_post,
+     (struct dsdn_publisher * p, const struct dsdn_publisher_view *view, struct dsdn_view *blobs,
+      uint32_t cap, size_t bytes),
+     mock.batches < cap ? mock.batches : cap)
+STUB(const struct dsdn_submit *, dsdn_submitter_state, (const struct dsdn_submitter *s), &mock.submit)
+STUB(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, (const struct dsdn_submitter *s),
+     &mock.trouble)
+STUB(bool, dsdn_submitter_free_to_post, (const struct dsdn_submitter *s), true)
+STUB(int, dsdn_submitter_post,
+     (struct dsdn_submitter * s, const struct dsdn_view *blobs, uint32_t cnt, ERROR),
+     (mock.posted = cnt, DSDN_OK))
+STUB(int, dsdn_submitter_run, (struct dsdn_submitter * s, uint64_t head, uint32_t ms, ERROR), DSDN_OK)
+STUB(struct dsdn_view, committee_word, (struct committee * m, uint64_t height),
+     (struct dsdn_view){.len = mock.word_len})
+STUB(bool, outage_saves, (const struct coordinator *self), false)
+STUB(bool, outage_publishes, (const struct coordinator *self), !mock.away)
+STUB(int, outage_offer, (struct coordinator * self, ERROR), DSDN_OK)
+STUB(uint32_t, outage_post, (struct coordinator * self, struct dsdn_view *blobs, ERROR), mock.certified)
+STUB(bool, backfill_busy, (const struct backfill *b), mock.backfilling)
+STUB(int, backfill_post, (struct coordinator * self, uint32_t taken, ERROR),
+     (mock.backfilled = taken, DSDN_OK))
 
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *out))
 {
