@@ -313,7 +313,9 @@ INSTEAD(int, dashboard_open, (const struct dashboard_options *o, struct dashboar
         o->log.close(o->log.self);
         if (getenv("MOVES") && rename(getenv("MOVES"), "moved")) abort();
     }
-    return __real_dashboard_open(o, dashboard, why);
+    struct dashboard_options copy = *o; /* closing the log has freed the network's name */
+    if (scripted("OPENS")) copy.network = (struct dsdn_view){(const uint8_t *)"test", 4};
+    return __real_dashboard_open(&copy, dashboard, why);
 }
 
 static void serve_gives_the_dashboard_its_log(void **unused)

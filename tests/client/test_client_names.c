@@ -224,7 +224,7 @@ static void several_versions_are_deleted_only_together_and_oldest_first(void **u
                                         .ambiguous = on_ambiguous,
                                         .deleted = on_deleted};
         if (cases[i].versions) open_with(cases[i].versions);
-        if (o.file && *o.file <= '9') o.file = hex_of(t.ids[*o.file - '0'], 64);
+        if (o.file && *o.file >= '0' && *o.file <= '9') o.file = hex_of(t.ids[*o.file - '0'], 64);
         const uint64_t nonce = nonce_of(BOB);
         *t.deleted = *t.ambiguous = 0;
         assert_int_equal(client_delete_file(rig.client, &o, cases[i].dry_run, no_error()), cases[i].rc);

@@ -61,7 +61,8 @@ static void write_with(struct deviation wrong)
 {
     enum { ENTRY = OVERHEAD + 100 };
     const struct dsdn_archive_options options = script_options(&s);
-    uint8_t content[2][ENTRY] = {{0}}, table[FRAMES * DSDN_ARCHIVE_ENTRY_LEN];
+    /* The third entry is hashed when a header counts one batch too many. */
+    uint8_t content[3][ENTRY] = {{0}}, table[FRAMES * DSDN_ARCHIVE_ENTRY_LEN];
     struct dsdn_archive_info info;
     struct dsdn_archive_entry entry;
     struct dsdn_archive_footer footer;
@@ -80,7 +81,7 @@ static void write_with(struct deviation wrong)
         const uint64_t first = s.first + written.batches;
         put_section((struct dsdn_archive_section){.kind = DSDN_ARCHIVE_FRAME,
                                                   .coding = DSDN_ARCHIVE_ZSTD,
-                                                  .content_len = sizeof content,
+                                                  .content_len = 2 * ENTRY,
                                                   .key = first + (uint64_t)e.key,
                                                   .count = (uint32_t)(2 + e.count),
                                                   .events = (uint32_t)(2 + e.events),

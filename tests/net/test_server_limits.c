@@ -8,6 +8,7 @@
 #include "net/private.h"
 #include "net/socket.h"
 #include "tests/support/scratch.h"
+#include "tests/support/uninstrumented.h"
 
 #include <poll.h>
 #include <sys/resource.h>
@@ -559,18 +560,18 @@ static void a_websocket_needs_its_fields_and_delivers_nothing_once_closed(void *
 
 static struct rlimit file_limit = {1024, 1024};
 
-__typeof__(getrlimit) __wrap_getrlimit;
-int __wrap_getrlimit(__rlimit_resource_t resource, struct rlimit *limit)
+__typeof__(getrlimit) __wrap_getrlimit, __real_getrlimit;
+UNINSTRUMENTED int __wrap_getrlimit(__rlimit_resource_t resource, struct rlimit *limit)
 {
-    (void)resource;
+    if (resource != RLIMIT_NOFILE) return __real_getrlimit(resource, limit);
     *limit = file_limit;
     return 0;
 }
 
-__typeof__(setrlimit) __wrap_setrlimit;
-int __wrap_setrlimit(__rlimit_resource_t resource, const struct rlimit *limit)
+__typeof__(setrlimit) __wrap_setrlimit, __real_setrlimit;
+UNINSTRUMENTED int __wrap_setrlimit(__rlimit_resource_t resource, const struct rlimit *limit)
 {
-    assert_int_equal(resource, RLIMIT_NOFILE);
+    if (resource != RLIMIT_NOFILE) return __real_setrlimit(resource, limit);
     file_limit = *limit;
     return 0;
 }
