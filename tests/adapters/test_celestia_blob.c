@@ -33,7 +33,7 @@ static void namespace_vectors(void **state)
                              parse_ok && class != DSDN_NAMESPACE_TAIL && class != DSDN_NAMESPACE_PARITY);
             assert_int_equal(json_is_true(json_object_get(c, "ok_for_blob")), class == DSDN_NAMESPACE_USER);
             static const char *const public[] = {"celestia", "mocha-5", "corto-1", "arabica-11"};
-            for (size_t n = 0; n < 3; n++) {
+            for (size_t n = 0; n < sizeof public / sizeof *public; n++) {
                 struct dsdn_error error = DSDN_ERROR_INIT;
                 int rc = dsdn_namespace_check(ns, public[n], &error);
                 assert_int_equal(rc, class == DSDN_NAMESPACE_USER ? 0 : DSDN_E_USAGE);

@@ -333,6 +333,11 @@ static void eight_headers_make_a_range_and_what_it_lacks_is_requested_alone(void
         assert_memory_equal(dsdn_reader_parent(reader), hash_at(cases[i].to - 1), 32);
         assert_false(dsdn_reader_header_hash(reader, cases[i].to + 1, height.hash));
     }
+    OPEN(.from = 2, .to = 9, .pin_height = 1); /* an older node */
+    rules[0] = (struct rule){RANGE, "'error':{'code':-32601,'message':'method not found'}", 0};
+    assert_false(reader->no_ranges);
+    read_to(9);
+    assert_true(reader->no_ranges);
     OPEN(.from = 2, .to = 9, .pin_height = 1);
     rules[0] = (struct rule){HEADER "[2]", FAILS("no"), 0};
     for (int i = 0; i < 3; i++) assert_int_equal(read_next(), DSDN_DA_UNAVAILABLE);

@@ -37,7 +37,7 @@ INSTEAD(int, client_names_resolve,
 {
     (void)a, (void)why;
     TRACE("resolve %s of %s", text, who(owner));
-    memset(object, 0x11, 32);
+    memset(object, scripted("LETTERS") ? 0xab : 0x11, 32);
     return DSDN_OK;
 }
 
@@ -319,6 +319,7 @@ static void downloads_choose_their_path(void **unused)
         {"FULL=1 get x -o -", 2, "standard output"},
         {"get -", 0, "to (./-)"},
         {"get 1{7}", 0, "to (./)"},
+        {"LETTERS=1 get ABABABAB", 0, "to (./)"},
         {"get 1{6}", 0, "to (1{6})"},
         {"get 1{7} --owner CAROL", 1, "needs -o FILE"},
         {"get x -o - --json", 1, "cannot both go"},

@@ -206,6 +206,8 @@ static void test_lies_that_no_seed_misses(void **state)
     make_log("tail", (struct lies){.signature = 1 << (RANGES + 1)});
     assert_int_equal(dsdn_error_exit(run(audit_replay, verifying("tail"))), 3);
     gives(audit_replay, sampling("tail", 1), DSDN_E_SIGNATURE, "FAILED");
+    assert_int_equal(unlink("tail.d/000000000016.checkpoint"), 0); /* the declared one is enough */
+    gives(audit_replay, sampling("tail", 1), DSDN_E_SIGNATURE, "FAILED");
     make_log("unsure", (struct lies){.signature = 1 << RANGES}); /* in the batch that declares the newest root */
     assert_int_equal(unlink("unsure.d/000000000020.checkpoint"), 0);
     gives(audit_replay, sampling("unsure", 1), DSDN_E_SIGNATURE, "FAILED");

@@ -606,8 +606,12 @@ static void a_share_is_bound_to_its_header_and_limits_the_work_of_a_passphrase(v
     struct dsdn_share_lock lock = {.key = &group.keys[0]};
     struct dsdn_frost_secret_share back;
     uint8_t file[DSDN_SHARE_FILE_LEN];
+    uint8_t again[DSDN_SHARE_FILE_LEN];
     (void)unused;
     assert_int_equal(dsdn_share_seal(&group.shares[0], genesis, &lock, file, NULL), DSDN_OK);
+    assert_int_equal(dsdn_share_seal(&group.shares[0], genesis, &lock, again, NULL), DSDN_OK);
+    assert_memory_not_equal(file + 76, again + 76, 16);   /* the salt */
+    assert_memory_not_equal(file + 100, again + 100, 24); /* the nonce */
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         file[AT_LOCK] = cases[i].lock;
         file[AT_INDEX] = cases[i].index;

@@ -93,6 +93,15 @@ static void known_parity(void **unused)
 
 /* ---- the layout ---- */
 
+static void one_data_piece_is_copied(void **unused)
+{
+    static uint8_t pieces[DSDN_STRIPE_MAX][PIECE];
+    (void)unused;
+    fill(pieces[0], PIECE, 1);
+    encode(1, 4, pieces);
+    for (int i = 1; i < 4; i++) assert_memory_equal(pieces[i], pieces[0], PIECE);
+}
+
 static struct dsdn_file cut(uint64_t size, uint8_t enc, uint8_t data, uint8_t parity)
 {
     struct dsdn_file f = {.size = size, .enc = enc, .erasure = {data, parity}, .name = "file"};
@@ -238,8 +247,13 @@ int main(void)
 {
     if (sodium_init() < 0) return 1;
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_four_of_twelve), cmocka_unit_test(every_code), cmocka_unit_test(known_parity),
-        cmocka_unit_test(layout),             cmocka_unit_test(overhead),   cmocka_unit_test(manifest),
+        cmocka_unit_test(any_four_of_twelve),
+        cmocka_unit_test(every_code),
+        cmocka_unit_test(known_parity),
+        cmocka_unit_test(one_data_piece_is_copied),
+        cmocka_unit_test(layout),
+        cmocka_unit_test(overhead),
+        cmocka_unit_test(manifest),
         cmocka_unit_test(pieces_in_any_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -201,6 +201,10 @@ SCENARIO(intake_of_a_sample, 1)
     SIM_CHECK(!process_run(m, desk_write_genesis, &genesis, NULL) && !process_run(m, write_sample, &sample, NULL), "cannot write the sample");
     SIM_CHECK(!process_run(m, publish_file, NULL, NULL), "the sample was not published");
     HAS("{'log':{'events':71},'pool':{'answers':{'ACCEPTED':18}}}");
+    sample.seed++; /* other owners, so the nonces do not collide */
+    SIM_CHECK(!process_run(m, write_sample, &sample, NULL) && !process_run(m, publish_file, NULL, NULL),
+              "the second sample was not published");
+    HAS("{'log':{'events':142},'pool':{'answers':{'ACCEPTED':18}}}");
     network_start();
     SIM_CHECK(state()->tables[dsdn_TABLE_object].live_cnt == 18 && state()->tables[dsdn_TABLE_chunk].live_cnt == 53, "events were rejected");
     network_end();
