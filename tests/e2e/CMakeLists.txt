@@ -29,16 +29,17 @@ if(NOT DSDN_SANITIZE STREQUAL "thread")
   list(FILTER scripts EXCLUDE REGEX "test_threads")
 endif()
 foreach(script ${scripts}) # some send signals, which nohup or a background job would have them ignore
-  get_filename_component(name ${script} NAME_WE)
+  # The name keeps its .sh, because ctest would also give the label e2e to a unit test of the same name.
+  get_filename_component(name ${script} NAME)
   add_test(NAME ${name} COMMAND env --default-signal bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
   set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 100) # they mostly wait, so they start first
-  if(name MATCHES "^test_(cli_celestia|compute|dashboard|install|names|network|pay|programs|self_repair|service)$")
+  if(name MATCHES "^test_(cli_celestia|compute|dashboard|install|names|network|pay|programs|self_repair|service).sh$")
     set_tests_properties(${name} PROPERTIES COST 200) # the longest start before the others
-  elseif(name MATCHES "^test_lab_(bootstrap|partition)$")
+  elseif(name MATCHES "^test_lab_(bootstrap|partition).sh$")
     set_tests_properties(${name} PROPERTIES COST 300) # they wait for timers of a minute
   endif()
 endforeach()
 if(DSDN_SANITIZE STREQUAL "thread")
-  set_property(TEST test_threads APPEND PROPERTY LABELS threads)
+  set_property(TEST test_threads.sh APPEND PROPERTY LABELS threads)
   add_dependencies(threaded dsdn dsdn-coordinator dsdn-devnet dsdn-ingress dsdn-mirror dsdn-node dsdn-replay)
 endif()
