@@ -206,7 +206,9 @@ SCENARIO(intake_of_a_sample, 1)
               "the second sample was not published");
     HAS("{'log':{'events':142},'pool':{'answers':{'ACCEPTED':18}}}");
     network_start();
-    SIM_CHECK(state()->tables[dsdn_TABLE_object].live_cnt == 18 && state()->tables[dsdn_TABLE_chunk].live_cnt == 53, "events were rejected");
+    SIM_CHECK(state()->tables[dsdn_TABLE_object].live_cnt == 2 * 18 &&
+                  state()->tables[dsdn_TABLE_chunk].live_cnt == 2 * 53,
+              "events were rejected");
     network_end();
 }
 
