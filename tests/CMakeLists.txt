@@ -4,6 +4,8 @@ find_program(LLD ld.lld)
 if(LLD)
   add_link_options(-fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
 endif()
+# Each program would contain a copy of the libraries' debugging information: 6 GB in all.  The debug and sanitizer presets keep it.
+add_link_options($<$<CONFIG:Release>:LINKER:--strip-debug>)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
@@ -195,7 +197,7 @@ endforeach()
 
 # What ThreadSanitizer runs: `cmake --build --preset tsan --target threaded`, then `ctest -L threads`.  A test that starts threads, itself or
 # in a library, belongs here; tests/e2e adds the daemons.
-set(threaded test_carrier test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
+set(threaded test_carrier test_carrier_limits test_celestia_client test_celestia_hostile test_certified_log test_checkpoint test_chunks test_chunks_index test_crash_replay
              test_dashboard_reader test_engine_properties test_fixture_statements test_join_fetch test_join_links test_lines test_outage_span test_packs test_reexecute test_takeover test_tree
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads)
 add_custom_target(threaded)
