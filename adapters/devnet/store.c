@@ -135,15 +135,21 @@ static int path_make(struct dsdn_devnet_store *s, const struct dsdn_io *io, cons
     return DSDN_OK;
 }
 
+/* The parent of an existing home is not synced, because it may not be readable. */
+static int home_make(const struct dsdn_io *io, const char *home, struct dsdn_error *error)
+{
+    if (io->mkdir(io->self, home, 0700) == 0) return dsdn_io_sync_parent(io, home, error);
+    return errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot create the directory %s", home);
+}
+
 int dsdn_devnet_store_open(struct dsdn_devnet_store *s, const struct dsdn_io *io, const char *home,
                            struct dsdn_devnet_chain *chain, struct dsdn_error *error)
 {
     char config[DSDN_DEVNET_CONFIG_TEXT_MAX];
     uint64_t size = 0;
     int rc = path_make(s, io, home, error);
+    if (!rc) rc = home_make(io, home, error);
     if (rc) return rc;
-    if (io->mkdir(io->self, home, 0700) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot create the directory %s", home);
     dsdn_devnet_config_text(&chain->config, config);
     rc = dsdn_io_open(io, s->path, O_RDWR | O_CREAT, 0600, &s->fd, error);
     if (rc) return rc;

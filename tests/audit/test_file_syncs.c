@@ -143,7 +143,7 @@ static struct sync_case cases[] = {
     {"draw a secret for a ceremony", open_keyring, draw_secret, "sync k", "k", 0},
     {"open and close an event history", NULL, open_history, "sync events, sync events", "events",
      1 << 0 | 1 << 1},
-    {"create a devnet", NULL, open_devnet, "try d/blocks, sync d/blocks, sync d", "d d/blocks", 0},
+    {"create a devnet", NULL, open_devnet, "sync ., try d/blocks, sync d/blocks, sync d", "d d/blocks", 0},
     {"restore a devnet", open_devnet, open_devnet, "try d/blocks, sync d/blocks, sync d", "", 0},
     {"replace a partial output", with_a_partial_output, write_output,
      "try out.partial, try out.partial, sync out.partial, rename out, sync .", "", 0},
