@@ -4,7 +4,7 @@
 #include "log/hash.h"
 #include "tests/support/peer_wire.h"
 
-enum { COORDINATOR, VALIDATOR, SIGNERS = 7 /* all but the first are validators */, WORK_BITS = 4 };
+enum { COORDINATOR, VALIDATOR, SIGNERS = 181 /* all but the first are validators */, WORK_BITS = 4 };
 
 static const uint8_t genesis[32] = {1}, head_hash[32] = {2, [31] = 3};
 static struct beacons *beacons;
@@ -45,7 +45,7 @@ static const struct dsdn_sign_key *own_key(void *self, enum peer_role role)
 static int set_up(void **state)
 {
     (void)state;
-    for (uint8_t i = 0; i < SIGNERS; i++) dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i});
+    for (uint8_t i = 0; i < 7; i++) dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i});
     signer_cnt = 2;
     second_coordinator = head_variant = 0;
     own_role = ROLE_NONE;
@@ -375,6 +375,101 @@ static void a_correction_of_an_expired_beacon_is_not_passed_on(void **state)
     assert_null(far_next(mesh, KIND_BEACONS));
 }
 
+static void the_beacons_of_a_large_quorum_take_two_messages(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    for (uint8_t i = 0; i < SIGNERS; i++) dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i});
+    signer_cnt = SIGNERS;
+    change_state();
+    for (int i = 0; i < SIGNERS; i++) far_tell(far, KIND_BEACONS, beacon(i, 0, 0));
+    far_tell(far, KIND_FOLLOW, BODY(U8(2)));
+    const struct sent *first = far_next(far, KIND_BEACONS), *second = far_next(far, KIND_BEACONS);
+    assert_true(first && second && first->body.len + second->body.len == 2 + 131 + 180 * 91);
+}
+
+static void a_signer_does_not_run_more_than_10_minutes_ahead(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    far_tell(far, KIND_BEACONS, beacon(COORDINATOR, 595251, 0));
+    own_role = ROLE_COORDINATOR;
+    wire_pass(250);
+    assert_body(far_next(far, KIND_BEACONS), beacon(COORDINATOR, 0, 0));
+}
+
+static void a_member_waits_for_one_that_has_been_silent_for_longer(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    second_coordinator = 1;
+    change_state();
+    own_role = ROLE_COORDINATOR;
+    wire_pass(250);
+    far_tell(far, KIND_BEACONS, beacon(1, 0, 0));
+    far_count(far, KIND_BEACONS);
+    for (uint64_t wait_ms = 10000; wait_ms <= 10500; wait_ms += 500) {
+        wire_pass(wait_ms - 250);
+        assert_null(far_next(far, KIND_BEACONS));
+        wire_pass(250);
+        assert_non_null(far_next(far, KIND_BEACONS));
+    }
+}
+
+static void an_overdue_beacon_earns_no_place_in_the_mesh(void **state)
+{
+    (void)state;
+    far_dialled();
+    far_dialled();
+    struct far *far = far_dialled();
+    far_count(far, KIND_FOLLOW);
+    for (uint16_t age_s = 15; age_s >= 14; age_s--) {
+        far_tell(far, KIND_BEACONS, beacon(COORDINATOR, 0, age_s));
+        assert_int_equal(has_body(far_next(far, KIND_FOLLOW), BODY(U8(2))), age_s == 14);
+    }
+    far = far_dialled();
+    signer_cnt++;
+    wire_pass(250);
+    assert_null(far_next(far, KIND_FOLLOW));
+}
+
+static void the_mesh_prefers_listening_peers_and_then_dialled_ones(void **state)
+{
+    struct far *fars[5] = {far_dialled(), far_dialled(), far_dialled(), far_stranger(), far_new(NULL)};
+    (void)state;
+    fars[4]->hello.port = 0;
+    far_dial(fars[4]);
+    for (int i = 1; i < 4; i++) {
+        far_count(fars[i + 1], KIND_FOLLOW);
+        far_hang_up(fars[i]);
+        wire_pass(250);
+        assert_body(far_next(fars[i + 1], KIND_FOLLOW), BODY(U8(2)));
+    }
+}
+
+static void a_coordinator_that_becomes_a_validator_is_noticed(void **state)
+{
+    (void)state;
+    for (second_coordinator = 1; second_coordinator >= 0; second_coordinator--) {
+        change_state();
+        assert_int_equal(beacons_coordinator_count(beacons), 1 + second_coordinator);
+    }
+}
+
+static void work_hashes_the_transaction_the_head_and_the_nonce(void **state)
+{
+    const uint8_t id[32] = {4, [31] = 5};
+    uint8_t inner[32], hash[32];
+    struct work_proof work = {.head = {6, [31] = 7}};
+    (void)state;
+    dsdn_tagged("dsdn/work/1", BODY(BYTES(id, 32), BYTES(work.head, 32)).bytes, 64, inner);
+    for (int i = 0; i < 2000; i++, work.nonce += UINT64_C(0x100000001)) {
+        dsdn_sha256(BODY(BYTES(inner, 32), U64(work.nonce)).bytes, 40, hash);
+        for (uint32_t bits = 7; bits <= 9; bits++)
+            assert_int_equal(work_is_valid(id, &work, bits), (hash[0] << 8 | hash[1]) < 1 << (16 - bits));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -394,6 +489,13 @@ int main(void)
                                        TEST(a_change_of_a_role_a_key_or_the_count_is_noticed),
                                        TEST(the_youngest_beacon_of_a_committee_counts),
                                        TEST(a_member_that_signs_early_does_not_silence_another),
-                                       TEST(a_correction_of_an_expired_beacon_is_not_passed_on)};
+                                       TEST(a_correction_of_an_expired_beacon_is_not_passed_on),
+                                       TEST(the_beacons_of_a_large_quorum_take_two_messages),
+                                       TEST(a_signer_does_not_run_more_than_10_minutes_ahead),
+                                       TEST(a_member_waits_for_one_that_has_been_silent_for_longer),
+                                       TEST(an_overdue_beacon_earns_no_place_in_the_mesh),
+                                       TEST(the_mesh_prefers_listening_peers_and_then_dialled_ones),
+                                       TEST(a_coordinator_that_becomes_a_validator_is_noticed),
+                                       TEST(work_hashes_the_transaction_the_head_and_the_nonce)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -660,6 +660,72 @@ static void neither_a_notification_nor_the_end_of_a_visit_changes_the_table(void
     assert_int_equal(dht->confirmed_cnt, 1);
 }
 
+static void the_record_is_published_early_for_a_new_role_or_few_holders(void **state)
+{
+    static const uint32_t cases[][4] = {/* holders, a new contact, unreachable, again */
+                                        {2, false, false, false},
+                                        {2, true, false, true},
+                                        {3, true, false, false},
+                                        {20, false, true, true},
+                                        {19, false, false, false}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        assert_false(tear_down(NULL) || set_up(NULL));
+        struct dht_publication *p = dht->publications;
+        own.address_cnt = ip_parse("12.0.0.1", 80, own.addresses);
+        dht_table_note(dht, server()->peer, P2P_PORT);
+        p->lookup->stored = cases[i][0];
+        p->lookup->result.done = true;
+        dht_publish(dht);
+        assert_int_equal(p->pause_ms, cases[i][0] < 20 ? 2000 : 600000);
+        if (cases[i][1]) dht_table_note(dht, server()->peer, P2P_PORT);
+        if (cases[i][2]) dht->port = 0;
+        dht_publish(dht);
+        assert_int_equal(p->lookup != NULL, cases[i][3]);
+    }
+}
+
+static void half_empty_buckets_are_refreshed_every_hour(void **state)
+{
+    static const uint8_t sizes[] = {9, 10, 0, 10};
+    struct swarm_peer peer = {.address = far_new("10.0.0.1")->address, .outbound = true};
+    (void)state;
+    wire_tick();
+    for (int bucket = 0; bucket < 4; bucket++)
+        for (peer.key[1] = 0; peer.key[1] < sizes[bucket]; peer.key[1]++) {
+            peer.key[0] = (uint8_t)(own_key.public_key[0] ^ 0x80 >> bucket);
+            dht_table_note(dht, &peer, P2P_PORT);
+        }
+    for (int round = 0; round < 3; round++) {
+        swarm_set_time(wire.swarm, wire.now_ms + (uint64_t)(round ? HOUR_MS - 2 + round : 0), 0);
+        for (int bucket = 0; bucket < 5; bucket++) {
+            dht_publish(dht);
+            struct dht_lookup *l = dht->refresh;
+            assert_int_equal(l != NULL, round != 1 && (bucket == 0 || bucket == 2));
+            if (!l) continue;
+            assert_true((l->target[0] ^ own_key.public_key[0]) >> (7 - bucket) == 1 && l->width == 10);
+            assert_memory_not_equal(l->target + 1, own_key.public_key + 1, 7);
+            l->result.done = true;
+        }
+    }
+}
+
+static void a_request_stalls_after_five_times_the_fastest_response(void **state)
+{
+    struct far *fars[8];
+    (void)state;
+    for (size_t i = 0; i < COUNT(fars); i++) fars[i] = server();
+    const struct dht_result *result = dht_result(dht_find_record(dht, zero));
+    for (int i = 1; i <= 2; i++) {
+        wire_pass(300);
+        far_answer(fars[i], far_next(fars[i], KIND_DHT_GET), SWARM_OK, BODY(NO_CONTACTS));
+    }
+    wire_pass(899);
+    assert_true(result->asked == 5 && result->rounds == 2);
+    wire_pass(6);
+    assert_int_equal(result->asked, 8);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -697,6 +763,9 @@ int main(void)
         TEST(a_contact_moves_at_once_unless_that_loses_a_confirmation),
         TEST(a_record_is_put_at_two_servers_of_a_group_and_only_within_its_scope),
         TEST(a_service_at_the_peer_port_needs_that_port_to_be_reachable),
-        TEST(neither_a_notification_nor_the_end_of_a_visit_changes_the_table)};
+        TEST(neither_a_notification_nor_the_end_of_a_visit_changes_the_table),
+        TEST(the_record_is_published_early_for_a_new_role_or_few_holders),
+        TEST(half_empty_buckets_are_refreshed_every_hour),
+        TEST(a_request_stalls_after_five_times_the_fastest_response)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,109 +1,5 @@
 /* Discovery, message by message (docs/formats/peers.md, docs/reference/peers.md). */
-#include "adapters/p2p/discovery_private.h"
-#include "tests/support/peer_wire.h"
-
-static struct discovery *discovery;
-static struct book book;
-static struct dsdn_sign_key own_key;
-
-static struct dsdn_sign_key key_of(uint8_t seed)
-{
-    struct dsdn_sign_key key;
-    dsdn_sign_key_from_seed(&key, (const uint8_t[32]){seed});
-    return key;
-}
-
-static struct ip_port address_of(const char *text)
-{
-    struct ip_port a;
-    assert_true(ip_parse(text, 7, &a));
-    return a;
-}
-
-static int listen_at(const char *address)
-{
-    const struct discovery_options options = {.book = &book, .key = &own_key, .bound = address_of(address)};
-    struct swarm_options swarm = {.port = options.bound.port};
-    own_key = key_of(0);
-    memcpy(swarm.key, own_key.public_key, 32);
-    book = (struct book){.cnt = 0};
-    wire_open(&swarm);
-    return discovery_open(wire.swarm, &options, &discovery, NULL);
-}
-
-static int set_up(void **state)
-{
-    (void)state;
-    return listen_at("::");
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    discovery_close(discovery);
-    wire_close();
-    book_clear(&book);
-    return 0;
-}
-
-static void restart_at(const char *address)
-{
-    assert_false(tear_down(NULL) || listen_at(address));
-}
-
-/* Port 0 keeps an inbound peer out of the book until it sends a record. */
-static struct far *signer(uint8_t seed, const char *address)
-{
-    const struct dsdn_sign_key key = key_of(seed);
-    struct far *far = far_new(address);
-    memcpy(far->key, key.public_key, 32);
-    far->address.port = 7;
-    far->hello.port = 0;
-    return far;
-}
-
-/* second may be NULL. */
-static struct dsdn_view record_of(uint8_t seed, uint64_t counter, const char *first, const char *second)
-{
-    static uint8_t bytes[PEER_RECORD_MAX];
-    const struct dsdn_sign_key key = key_of(seed);
-    struct peer_record r = {.counter = counter,
-                            .role = ROLE_STORAGE,
-                            .class_ = CLASS_DATACENTER,
-                            .address_cnt = 1,
-                            .addresses = {address_of(first)}};
-    if (second) r.addresses[r.address_cnt++] = address_of(second);
-    return (struct dsdn_view){bytes, peer_record_sign(&r, &key, bytes)};
-}
-
-/* An entry of the exchange, with the record's first address. */
-static struct dsdn_view offer_of(struct dsdn_view record, uint32_t seen_s)
-{
-    return BODY(BYTES(record.bytes + 45, 18), U32(seen_s), U16(record.len), VIEW(record));
-}
-
-static struct book_entry *entry_of(uint8_t seed)
-{
-    const struct dsdn_sign_key key = key_of(seed);
-    return book_find(&book, key.public_key);
-}
-
-/* A peer that has just answered, and is not dialled again. */
-static struct book_entry *add_reached(uint8_t seed, const char *address)
-{
-    const struct dsdn_view record = record_of(seed, 1, address, NULL);
-    struct book_entry added = {.address = address_of(address), .role = ROLE_STORAGE, .retry_ms = UINT64_MAX};
-    memcpy(added.key, record.bytes, 32);
-    struct book_entry *e = book_connected(&book, &added, true, discovery_seconds(discovery));
-    assert_true(book_set_record(&book, e, record));
-    return e;
-}
-
-static bool is_at(const struct ip_port *a, const char *text)
-{
-    const struct ip_port expected = address_of(text);
-    return ip_equal(a, &expected);
-}
+#include "tests/adapters/p2p/discovery_rig.h"
 
 /* ---- the exchange ---- */
 
@@ -746,6 +642,70 @@ static void a_probe_promises_no_link(void **state)
     assert_false(expects);
 }
 
+static void a_peer_is_passed_on_for_a_day_after_its_last_link(void **state)
+{
+    (void)state;
+    struct far *far = far_accept(signer(9, NULL));
+    add_reached(1, "12.1.0.1")->seen_s -= DAY_S;
+    add_reached(2, "12.2.0.1")->seen_s -= DAY_S + 1;
+    (void)far_ask(far, KIND_GET_PEERS, BODY(U8(0), U16(9)));
+    wire_tick();
+    assert_body(far_response(far, 1),
+                offer_of(record_of(1, 1, "12.1.0.1", NULL), WIRE_EPOCH_MS / 1000 - DAY_S));
+}
+
+static void a_full_sample_keeps_coordinators_and_50_validators(void **state)
+{
+    static const struct {
+        uint8_t old_role, new_role;
+        bool old_is_first, taken;
+        uint32_t of_new_role;
+    } cases[] = {
+        {ROLE_STORAGE, ROLE_STORAGE, false, true, 0},    {ROLE_STORAGE, ROLE_STORAGE, true, false, 0},
+        {ROLE_VALIDATOR, ROLE_STORAGE, false, false, 0}, {ROLE_COORDINATOR, ROLE_VALIDATOR, true, false, 0},
+        {ROLE_STORAGE, ROLE_VALIDATOR, true, true, 49},  {ROLE_STORAGE, ROLE_VALIDATOR, true, false, 50}};
+    (void)state;
+    struct far *far = signer(1, NULL);
+    const struct book_entry *e = add_reached(1, "12.0.0.1");
+    discovery->offers = calloc(EXCHANGE_MAX, sizeof(struct offer));
+    discovery->offer_cnt = discovery->offer_cap = EXCHANGE_MAX;
+    discovery->offers_ms = UINT64_MAX;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        uint32_t taken = 0;
+        for (uint32_t k = 0; k < EXCHANGE_MAX; k++)
+            discovery->offers[k] =
+                (struct offer){.role = k < cases[i].of_new_role ? cases[i].new_role : cases[i].old_role,
+                               .first = cases[i].old_is_first};
+        far->standing = standing_of(cases[i].new_role);
+        offers_add(discovery, e);
+        for (uint32_t k = 0; k < EXCHANGE_MAX; k++) taken += dsdn_equal32(discovery->offers[k].key, e->key);
+        assert_int_equal(taken, cases[i].taken);
+    }
+}
+
+static void a_response_counts_up_to_its_first_malformed_entry(void **state)
+{
+    (void)state;
+    struct far *far = far_dialled();
+    const struct dsdn_view before = offer_of(record_of(1, 1, "12.1.0.1", NULL), 0);
+    const struct dsdn_view after = offer_of(record_of(2, 1, "12.2.0.1", NULL), 0);
+    far_answer(far, far_next(far, KIND_GET_PEERS), SWARM_OK, BODY(VIEW(before), FILL(0, 24), VIEW(after)));
+    assert_true(entry_of(1) && !entry_of(2) && far_bye(far) == BYE_MALFORMED);
+}
+
+static void a_fifth_key_of_one_host_is_neither_stored_nor_probed(void **state)
+{
+    (void)state;
+    discovery->options.outbound_max = 0;
+    for (uint8_t n = 1; n <= 5; n++) {
+        char address[16];
+        (void)snprintf(address, sizeof address, "12.0.0.1:%d", n);
+        far_tell(far_accept(signer(n, "12.0.0.1")), KIND_RECORD, record_of(n, 1, address, NULL));
+        assert_int_equal(entry_of(n) != NULL, n < 5);
+        assert_int_equal(wire_next_dial() != NULL, n < 5);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -787,6 +747,10 @@ int main(void)
         TEST(a_name_that_leads_to_ourselves_is_tried_again),
         TEST(a_probe_promises_no_link),
         TEST(four_of_a_scarce_role_come_first_and_removed_entries_are_skipped),
+        TEST(a_peer_is_passed_on_for_a_day_after_its_last_link),
+        TEST(a_full_sample_keeps_coordinators_and_50_validators),
+        TEST(a_response_counts_up_to_its_first_malformed_entry),
+        TEST(a_fifth_key_of_one_host_is_neither_stored_nor_probed),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

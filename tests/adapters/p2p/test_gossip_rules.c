@@ -583,6 +583,67 @@ static void a_request_for_the_inventory_outlasts_other_announcements(void **stat
     assert_body(far_next(far, IHAVE), BODY(NAME(n)));
 }
 
+static void a_neighbour_announces_2048_names_at_once_and_then_one_a_millisecond(void **state)
+{
+    struct far *far = far_dialled();
+    (void)state;
+    for (size_t i = 0; i < 8; i++) far_tell(far, IHAVE, BODY(FILL(0, 17 * (i ? (size_t)256 : 255))));
+    for (uint32_t ms = 0; ms < 2; ms++, wire_pass(1)) {
+        announce(far, note_of(2 * ms, 0));
+        announce(far, note_of(2 * ms + 1, 0));
+        assert_int_equal(far_count(far, GRAFT), 1);
+    }
+}
+
+static void strangers_do_not_take_the_early_places_of_others(void **state)
+{
+    struct far *fars[] = {far_stranger(), far_stranger(), far_dialled()};
+    (void)state;
+    verdict = GOSSIP_LATER;
+    for (uint32_t i = 0; i < 65; i++) push(fars[i / 32], note_of(i, 0));
+    verdict = GOSSIP_ACCEPT;
+    wire_pass(500);
+    assert_int_equal(counters->accepted, 65);
+}
+
+static void a_topic_that_was_left_gets_no_early_or_announced_message(void **state)
+{
+    struct far *far = far_stranger();
+    (void)state;
+    publish(3, 0);
+    gossip_leave(gossip, &(struct gossip_topic){.number = TOPIC - 1});
+    assert_int_equal(counters->live, 1);
+    verdict = GOSSIP_LATER;
+    push(far, note_of(1, 0));
+    announce(far, note_of(2, 0));
+    verdict = GOSSIP_ACCEPT;
+    gossip_leave(gossip, &topic);
+    wire_pass(500);
+    assert_true(counters->accepted == 1 && !far_next(far, GRAFT));
+}
+
+static void the_parent_stays_if_a_faster_link_takes_no_graft(void **state)
+{
+    struct far *parent = far_dialled(), *other = far_dialled();
+    (void)state;
+    push(parent, note_of(9, 0));
+    announce(other, note_of(1, 0));
+    wire_pass(11);
+    while (swarm_send(other->peer, PUSH, BODY(FILL(0, PIECE)))) continue;
+    push(parent, note_of(1, 0));
+    push(other, note_of(1, 0));
+    assert_false(far_next(parent, PRUNE) || counters->grafts || counters->prunes);
+}
+
+static void a_body_that_is_longer_than_its_head_says_is_not_published(void **state)
+{
+    const struct note n = note_of(1, 2);
+    (void)state;
+    assert_int_equal(gossip_publish(gossip, &topic, (struct dsdn_view){n.head, n.len - 32},
+                                    (struct dsdn_view){zeros, (size_t)2 * PIECE}, NULL),
+                     DSDN_E_USAGE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -615,6 +676,11 @@ int main(void)
         TEST(a_message_that_its_topic_drops_is_not_passed_on),
         TEST(an_early_message_is_dropped_if_it_is_known_or_its_sender_is_banned),
         TEST(a_neighbour_that_takes_no_request_is_passed_over),
-        TEST(a_request_for_the_inventory_outlasts_other_announcements)};
+        TEST(a_request_for_the_inventory_outlasts_other_announcements),
+        TEST(a_neighbour_announces_2048_names_at_once_and_then_one_a_millisecond),
+        TEST(strangers_do_not_take_the_early_places_of_others),
+        TEST(a_topic_that_was_left_gets_no_early_or_announced_message),
+        TEST(the_parent_stays_if_a_faster_link_takes_no_graft),
+        TEST(a_body_that_is_longer_than_its_head_says_is_not_published)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

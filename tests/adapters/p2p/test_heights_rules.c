@@ -378,6 +378,59 @@ static void the_debt_for_relaying_ends_at_two_seconds(void **state)
                 far_count(fars[1], KIND_SPANS) == 2);
 }
 
+static void a_higher_serving_rate_pays_for_more_announcements(void **state)
+{
+    (void)state;
+    heights_free(heights);
+    wire_close();
+    wire_open(&(struct swarm_options){.serve_mbit = 1000});
+    assert_int_equal(heights_new(wire.swarm, &(struct heights_options){.store = store}, &heights, NULL), 0);
+    peer = NULL;
+    struct far *fars[] = {far_stranger(), far_stranger()};
+    heights_charge_relay(heights, 10 << 20);
+    grow(0, 65536, 0); /* the first height after a restart is due even without blobs */
+    assert_true(far_count(fars[0], KIND_SPANS) == 2 && far_count(fars[1], KIND_SPANS) == 2);
+}
+
+static bool refuse_height(struct proof_store *s, uint64_t height, uint64_t time_ms, struct dsdn_view proof,
+                          struct dsdn_view step)
+{
+    (void)s, (void)height, (void)time_ms, (void)proof, (void)step;
+    return false;
+}
+
+static void steps_pass_through_the_spare_while_the_store_is_full(void **state)
+{
+    static struct proof_store_ops full;
+    struct proof_store *spare = heights->options.spare = proof_memory_new(16, 4096);
+    const struct proof_store_ops *working = store->ops;
+    (void)state;
+    full = *working;
+    full.add = refuse_height;
+    store->ops = spare->ops = &full;
+    assert_false(grow(0, 3, 1));
+    assert_int_equal(heights->end, --tip.height);
+    spare->ops = working;
+    for (int i = 1; i <= 5; i++) {
+        tip.validators = i >= 3;
+        if (i == 5) store->ops = working;
+        grow(0, 3, 0);
+    }
+    heights->options.spare = NULL;
+    proof_store_close(spare);
+    for (uint64_t i = 1; i <= 4; i++) assert_int_equal(is_kept(FIRST + i), i == 2 || i == 3);
+    assert_response(ask(KIND_PROOFS, FIRST + 3, 3, 1), SWARM_NOT_FOUND, NO_BODY);
+}
+
+static void an_empty_store_does_not_begin_at_height_1_without_a_step(void **state)
+{
+    struct heights empty = {.swarm = wire.swarm, .options.store = store};
+    const struct dsdn_da_height first = tip_at(1, 1, false);
+    (void)state;
+    keep_height(&empty, &first, true);
+    assert_int_equal(empty.end, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -399,6 +452,9 @@ int main(void)
                                        TEST(spans_are_announced_once_the_link_has_room),
                                        TEST(a_response_has_at_most_896_headers),
                                        TEST(the_eight_newest_spans_are_announced),
-                                       TEST(the_debt_for_relaying_ends_at_two_seconds)};
+                                       TEST(the_debt_for_relaying_ends_at_two_seconds),
+                                       TEST(a_higher_serving_rate_pays_for_more_announcements),
+                                       TEST(steps_pass_through_the_spare_while_the_store_is_full),
+                                       TEST(an_empty_store_does_not_begin_at_height_1_without_a_step)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -489,6 +489,79 @@ static void a_claim_below_the_wanted_height_is_no_head(void **state)
     assert_int_equal(peer_reader_head(heights->reader).height, 0);
 }
 
+static void the_status_and_the_counters_describe_the_requests(void **state)
+{
+    static const char *const methods[] = {"peers.Recent", "peers.Proofs", "peers.Headers", "peers.Step"};
+    struct dsdn_da_counter counter;
+    struct dsdn_text text;
+    (void)state;
+    start_at(NEXT, NULL);
+    block_time_ms -= 3600000;
+    struct far *far = holder(PIN);
+    wire_pass(7);
+    serve(far, KIND_STEP, BODY(BLOCK(PIN)));
+    far_answer(far, far_next(claim(far, 1, NEXT), KIND_RECENT), SWARM_NOT_FOUND, NO_BODY);
+    far_stranger();
+    for (uint32_t i = 0; i < 4; i++) {
+        assert_true(dsdn_da_counter(da, i, &counter));
+        assert_string_equal(counter.method, methods[i]);
+        assert_true(counter.calls == (i % 3 == 0) && counter.failures == !i &&
+                    counter.microseconds == (i == 3 ? 7000 : 0));
+    }
+    dsdn_text_init(&text, 4096, 0);
+    dsdn_da_write(da, &text);
+    assert_string_equal(text.bytes, "{\"peers\":2,\"current\":false,\"verified_height\":2000,\"received_"
+                                    "bytes\":16,\"withheld\":1,\"false_responses\":0}");
+    dsdn_text_free(&text);
+    assert_true(status().newest.time_ms == block_time_ms && dsdn_load64(status().newest.hash) == PIN);
+}
+
+static void a_malformed_step_is_banned(void **state)
+{
+    (void)state;
+    start_at(NEXT, NULL);
+    struct far *far = holder(PIN);
+    serve(far, KIND_STEP, BODY(U8(1)));
+    assert_true(far_is_banned(far));
+}
+
+static void the_pause_of_a_failing_peer_doubles_up_to_5_seconds(void **state)
+{
+    (void)state;
+    start(0);
+    const struct heights_peer *p = heights_peer_of(source->peer);
+    fetch_distrust(heights->reader, source->peer->id + 1);
+    for (int i = 0; i < 70; i++) {
+        fetch_distrust(heights->reader, source->peer->id);
+        assert_int_equal(p->retry_ms - wire.now_ms, i < 5 ? 200 << i : 5000);
+    }
+    assert_true(p->failures == 64 && status().withheld == 70);
+}
+
+static void the_step_of_the_trusted_header_is_requested_1024_heights_above_the_last(void **state)
+{
+    (void)state;
+    start(0);
+    for (int64_t distance = 1023; distance <= 1024; distance++) {
+        heights->reader->light.height = PIN - distance;
+        wire_tick();
+        assert_int_equal(names(far_next(source, KIND_STEP), PIN, PIN - 1023), distance == 1024);
+    }
+}
+
+static void acceptance_of_an_expired_header_ends_with_a_recent_step(void **state)
+{
+    (void)state;
+    start(WEEK_MS);
+    heights_accept_expired(heights);
+    for (uint64_t recent = 0; recent < 2; recent++, block_time_ms += WEEK_MS) {
+        struct far *far = holder(NEXT + recent);
+        serve(far, KIND_PROOFS, BODY(SIGNED(NEXT + recent)));
+        assert_true(delivers(NEXT + recent) && status().expired_to == NEXT + recent);
+        assert_int_equal(heights->accepts_expired, !recent);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -517,6 +590,11 @@ int main(void)
         TEST(without_an_anchor_nothing_is_verified_or_delivered),
         TEST(an_expired_header_needs_a_peer_that_agrees),
         TEST(a_claim_below_the_wanted_height_is_no_head),
+        TEST(the_status_and_the_counters_describe_the_requests),
+        TEST(a_malformed_step_is_banned),
+        TEST(the_pause_of_a_failing_peer_doubles_up_to_5_seconds),
+        TEST(the_step_of_the_trusted_header_is_requested_1024_heights_above_the_last),
+        TEST(acceptance_of_an_expired_header_ends_with_a_recent_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

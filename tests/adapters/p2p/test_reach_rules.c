@@ -1,6 +1,7 @@
 /* Dial-backs, reservations and calls, message by message (docs/formats/relays.md,
  * docs/reference/reachability.md). */
 #include "adapters/p2p/punching.h"
+#include "adapters/p2p/reach_private.h"
 #include "tests/support/peer_wire.h"
 
 static const struct ip_port own = {.ip = {[10] = 0xff, 0xff, 11, 0, 0, 1}, .port = P2P_PORT};
@@ -338,10 +339,10 @@ static void a_new_link_causes_a_check_only_if_it_can_add_something(void **state)
         enum peer_role role;
         const char *seen;
         bool checked;
-    } cases[] = {{3, true, ROLE_NONE, "11.0.0.1", false},   {3, true, ROLE_NONE, "11.0.0.2", true},
-                 {3, false, ROLE_NONE, "11.0.0.2", false},  {3, true, ROLE_NONE, "2001:db8::1", false},
-                 {2, true, ROLE_NONE, "11.0.0.1", true},    {2, false, ROLE_NONE, "11.0.0.1", false},
-                 {2, false, ROLE_STORAGE, "11.0.0.1", true}};
+    } cases[] = {{3, true, ROLE_NONE, "11.0.0.1", false},    {3, true, ROLE_NONE, "11.0.0.2", true},
+                 {3, true, ROLE_NONE, "9.0.0.0", true},      {3, false, ROLE_NONE, "11.0.0.2", false},
+                 {3, true, ROLE_NONE, "2001:db8::1", false}, {2, true, ROLE_NONE, "11.0.0.1", true},
+                 {2, false, ROLE_NONE, "11.0.0.1", false},   {2, false, ROLE_STORAGE, "11.0.0.1", true}};
     for (size_t i = 0; i < COUNT(cases); i++) {
         uint32_t asked = 0;
         for (int k = 0; k < cases[i].witnesses; k++) far_dialled();
@@ -457,30 +458,103 @@ static void a_link_that_takes_no_request_does_not_hold_up_a_check(void **state)
     assert_int_equal(status->state, REACH_UNREACHABLE);
 }
 
+static void a_dial_back_ignores_the_ends_of_other_links_to_its_address(void **state)
+{
+    struct swarm_end ends[] = {{.outbound = false},
+                               {.outbound = true, .was_up = true},
+                               {.outbound = true, .by_peer = true},
+                               {.outbound = true, .reason = BYE_DUPLICATE},
+                               {.outbound = true, .reason = BYE_TIMEOUT}};
+    struct far *far = far_stranger();
+    (void)state;
+    start(false);
+    assert_null(far_ask(far, KIND_DIAL_BACK, BODY(U16(P2P_PORT))));
+    for (size_t i = 0; i < COUNT(ends); i++) {
+        ends[i].address = far->address;
+        memcpy(ends[i].key, far->key, 32);
+        reach_serve_ended(reach, &ends[i]);
+        assert_int_equal(far_response(far, 1) != NULL, i == 4);
+    }
+    assert_int_equal(status->dial_backs, 1);
+}
+
+static void a_reservation_expires_between_ticks(void **state)
+{
+    struct far *far = start_with_witness(true, false);
+    (void)state;
+    assert_status(far_ask(far, KIND_RESERVE, NO_BODY), SWARM_OK);
+    assert_int_equal(far->peer->useful_ms, wire.now_ms);
+    swarm_set_time(wire.swarm, wire.now_ms + 60000, 0);
+    assert_null(reach_reserved(reach, far->key));
+}
+
+static void a_new_reason_is_reported_as_a_change(void **state)
+{
+    (void)state;
+    respond(start_with_witness(false, false), KIND_RESERVE, SWARM_BUSY);
+    changes = 0;
+    reach->options.is_registered = NULL;
+    wire_tick();
+    assert_string_equal(status->why, "relays serve only registered nodes");
+    assert_int_equal(changes, 1);
+}
+
+static void a_peer_that_has_dropped_calls_is_asked_last(void **state)
+{
+    struct far *dropping = far_dial(far_with_role(NULL, ROLE_STORAGE)), *other = far_dialled();
+    (void)state;
+    start(false);
+    reach_link_of(dropping->peer)->failures = 3;
+    testify(dropping, P2P_PORT, false);
+    testify(other, P2P_PORT, false);
+    assert_true(far_next(other, KIND_RESERVE) && !far_next(dropping, KIND_RESERVE));
+}
+
+static void a_working_relay_is_tested_every_minute_and_a_second_one_is_sought(void **state)
+{
+    (void)state;
+    struct far *relay = start_with_witness(false, true);
+    respond(relay, KIND_RESERVE, SWARM_OK);
+    for (int i = 1; i <= 15; i++) {
+        struct far *probe = wire_next_dial();
+        assert_int_equal(probe != NULL, i % 3 == 1);
+        if (probe) far_pick_up(probe);
+        wire_pass(20000);
+        respond(relay, KIND_RESERVE, SWARM_OK);
+        assert_int_equal(lacks, i == 15);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(half_of_the_answers_decide),
-                                       TEST(witnesses_listen_elsewhere_and_are_no_strangers),
-                                       TEST(witnesses_are_of_different_groups),
-                                       TEST(an_unanswered_check_is_repeated_ever_later),
-                                       TEST(a_mapping_that_changes_during_a_check_gets_its_own),
-                                       TEST(a_reservation_is_retried_and_renewed),
-                                       TEST(relays_are_chosen_by_role_and_then_by_distance),
-                                       TEST(a_relay_is_given_up_after_three_failed_calls),
-                                       TEST(calls_of_a_relay_are_checked_and_limited),
-                                       TEST(a_reservation_lasts_a_minute),
-                                       TEST(a_dial_back_reports_whether_the_key_answered),
-                                       TEST(strangers_share_sixteen_places_and_four_dial_backs_a_second),
-                                       TEST(the_address_comes_from_the_first_witness_that_reached_us),
-                                       TEST(a_new_link_causes_a_check_only_if_it_can_add_something),
-                                       TEST(a_punch_counts_until_the_address_changes),
-                                       TEST(a_mapping_to_the_same_port_needs_one_check_and_allows_relaying),
-                                       TEST(the_second_relay_is_of_another_group),
-                                       TEST(a_dial_back_is_answered_to_its_own_asker),
-                                       TEST(unanswered_checks_end_up_five_minutes_apart),
-                                       TEST(a_relay_that_drops_calls_again_waits_ten_minutes),
-                                       TEST(a_link_that_takes_no_request_does_not_hold_up_a_check)};
+    const struct CMUnitTest tests[] = {
+        TEST(half_of_the_answers_decide),
+        TEST(witnesses_listen_elsewhere_and_are_no_strangers),
+        TEST(witnesses_are_of_different_groups),
+        TEST(an_unanswered_check_is_repeated_ever_later),
+        TEST(a_mapping_that_changes_during_a_check_gets_its_own),
+        TEST(a_reservation_is_retried_and_renewed),
+        TEST(relays_are_chosen_by_role_and_then_by_distance),
+        TEST(a_relay_is_given_up_after_three_failed_calls),
+        TEST(calls_of_a_relay_are_checked_and_limited),
+        TEST(a_reservation_lasts_a_minute),
+        TEST(a_dial_back_reports_whether_the_key_answered),
+        TEST(strangers_share_sixteen_places_and_four_dial_backs_a_second),
+        TEST(the_address_comes_from_the_first_witness_that_reached_us),
+        TEST(a_new_link_causes_a_check_only_if_it_can_add_something),
+        TEST(a_punch_counts_until_the_address_changes),
+        TEST(a_mapping_to_the_same_port_needs_one_check_and_allows_relaying),
+        TEST(the_second_relay_is_of_another_group),
+        TEST(a_dial_back_is_answered_to_its_own_asker),
+        TEST(unanswered_checks_end_up_five_minutes_apart),
+        TEST(a_relay_that_drops_calls_again_waits_ten_minutes),
+        TEST(a_link_that_takes_no_request_does_not_hold_up_a_check),
+        TEST(a_dial_back_ignores_the_ends_of_other_links_to_its_address),
+        TEST(a_reservation_expires_between_ticks),
+        TEST(a_new_reason_is_reported_as_a_change),
+        TEST(a_peer_that_has_dropped_calls_is_asked_last),
+        TEST(a_working_relay_is_tested_every_minute_and_a_second_one_is_sought)};
     return dsdn_sign_self_test(NULL) ? 2 : cmocka_run_group_tests(tests, NULL, NULL);
 }

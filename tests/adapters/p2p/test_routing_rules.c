@@ -407,6 +407,80 @@ static void a_pool_that_loses_its_key_signs_no_answer(void **state)
     assert_int_equal(refusal(sender), REFUSAL_BUSY);
 }
 
+static void a_proven_route_does_not_count_while_it_is_overdue(void **state)
+{
+    const uint64_t author = routing_author(routing, (const uint8_t[32]){1});
+    struct far *proven[] = {sender, far_stranger()}, *from = far_stranger();
+    (void)state;
+    routing_mark(routing, author, route->peer->id, true);
+    for (int i = 0; i < 2; i++) routing_mark(routing, author, proven[i]->peer->id, false);
+    for (int i = 0; i < 2; i++, wire_pass(2000)) {
+        for (int n = 0; n < 8; n++) submit(from, 1);
+        assert_int_equal(far_count(proven[i], KIND_SUBMIT), 8);
+    }
+}
+
+static void refusals_pause_a_delivery_ever_longer_and_renew_its_work_twice(void **state)
+{
+    uint64_t nonce = 0;
+    (void)state;
+    far_hang_up(sender);
+    struct delivery *d = delivery_start(routing, bundle_of(1, SMALL));
+    for (uint64_t attempt = 1; attempt <= 8; attempt++) {
+        const struct sent *request = far_next(route, KIND_SUBMIT);
+        assert_true(request && request->body.bytes[0] == 16 &&
+                    routing_is_obstructed(routing) == (attempt >= 4));
+        assert_int_equal(dsdn_load64(request->body.bytes + 49) != nonce, attempt == 2 || attempt == 3);
+        nonce = dsdn_load64(request->body.bytes + 49);
+        far_answer(route, request, SWARM_REFUSED,
+                   BODY(U8(attempt == 1  ? REFUSAL_WORK_USED
+                           : attempt < 8 ? REFUSAL_WORK_STALE
+                                         : REFUSAL_NO_STATE)));
+        assert_due_in(route, KIND_SUBMIT, 100 * attempt);
+    }
+    assert_true(delivery_result(d)->end == DELIVERY_FAILED &&
+                delivery_result(d)->refusal == REFUSAL_WORK_STALE);
+    delivery_end(d);
+}
+
+static void a_delivery_waits_five_seconds_for_a_route(void **state)
+{
+    (void)state;
+    beacon_age_ms++;
+    for (int i = 0; i < 2; i++, facts.established = false) {
+        struct delivery *d = delivery_start(routing, bundle_of(1, SMALL));
+        wire_pass(4999);
+        assert_int_equal(delivery_result(d)->end, DELIVERY_PENDING);
+        wire_pass(1);
+        assert_int_equal(delivery_result(d)->refusal, REFUSAL_NO_ROUTE);
+        delivery_end(d);
+    }
+}
+
+static void work_extends_a_delivery_by_a_minute(void **state)
+{
+    (void)state;
+    facts.established = false;
+    struct delivery *d = delivery_start(routing, bundle_of(1, SMALL));
+    for (int over = 0; over < 2; over++) {
+        swarm_set_time(wire.swarm, wire.now_ms + 80000 + 4 * SMALL / 128 - 1 + (uint64_t)over, 0);
+        deliveries_advance(routing, false);
+        assert_int_equal(delivery_result(d)->refusal, over ? REFUSAL_NO_ANSWER : REFUSAL_NONE);
+    }
+    delivery_end(d);
+}
+
+static void only_a_bundle_for_the_pool_is_passed_on(void **state)
+{
+    uint8_t bytes[SMALL];
+    (void)state;
+    memcpy(bytes, bundle_of(0, SMALL).bytes, SMALL);
+    dsdn_store64(bytes + DSDN_BUNDLE_AT_NONCE, 0);
+    for (bytes[0] = 0; bytes[0] < 4; bytes[0]++)
+        assert_int_equal(submit_piece(sender, BODY(BYTES(bytes, SMALL)), 0),
+                         bytes[0] == DSDN_BUNDLE_POOL ? REFUSAL_NONE : REFUSAL_MALFORMED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -429,6 +503,11 @@ int main(void)
         TEST(a_route_that_has_worked_for_the_author_comes_after_the_best),
         TEST(a_second_piece_that_cannot_be_sent_is_refused_as_busy),
         TEST(a_pool_that_loses_its_key_signs_no_answer),
+        TEST(a_proven_route_does_not_count_while_it_is_overdue),
+        TEST(refusals_pause_a_delivery_ever_longer_and_renew_its_work_twice),
+        TEST(a_delivery_waits_five_seconds_for_a_route),
+        TEST(work_extends_a_delivery_by_a_minute),
+        TEST(only_a_bundle_for_the_pool_is_passed_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -426,6 +426,30 @@ static void a_malformed_promise_is_banned(void **state)
     assert_true(swarm_is_banned(relay.host->swarm, source.host->key.public_key, NULL));
 }
 
+static void a_soft_batch_describes_its_promise(void **state)
+{
+    const struct dsdn_batch a = sign(header_after(NULL), 0), b = sign(header_after(&a), 10);
+    (void)state;
+    assert_true(promises(a, &members[0]) && promises(b, &members[1]) && !promises(b, &members[0]));
+    const struct soft_batch *s = soft_at(relay.soft, 1);
+    assert_true(s->sequence == NEXT + 1 && s->time_ms == 2 && s->transactions == 1);
+    assert_true(s->since_ms == swarm_time(relay.host->swarm) && soft_counters(relay.soft)->confirmed == 2);
+    assert_memory_equal(s->signer, members[1].public_key, 32);
+}
+
+static void withdrawn_promises_count_towards_the_limit(void **state)
+{
+    (void)state;
+    assert_true(promises(sign(header_after(NULL), 0), &sequencer));
+    struct dsdn_batch batch = sign(header_after(NULL), 0);
+    assert_true(promises(batch, &sequencer));
+    for (int i = 2; i <= GOSSIP_LIVE_MAX; i++) {
+        head.hash[1]++;
+        soft_update(relay.soft, &head);
+        assert_int_equal(promises(sign(header_after(NULL), 0), &sequencer), i < GOSSIP_LIVE_MAX);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
@@ -447,6 +471,8 @@ int main(void)
         TEST(an_applied_batch_is_served_for_five_seconds_or_until_a_rollback),
         TEST(applied_batches_make_room_for_new_promises),
         TEST(missed_promises_are_requested_when_the_log_grows_and_once_a_second),
-        TEST(a_malformed_promise_is_banned)};
+        TEST(a_malformed_promise_is_banned),
+        TEST(a_soft_batch_describes_its_promise),
+        TEST(withdrawn_promises_count_towards_the_limit)};
     return dsdn_sign_self_test(NULL) ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
  * room for whom (docs/formats/peers.md, docs/reference/peers.md). */
 #include "tests/support/peer_wire.h"
 
-#include "adapters/p2p/bans.h"
+#include "adapters/p2p/swarm_private.h"
 
 enum { NEWS = 0xf0, UPLOAD, HISTORY, KIB = 1024 };
 
@@ -561,6 +561,7 @@ static void a_ban_lasts_a_day_or_until_10000_more(void **state)
     (void)state;
     bans_add(&bans, 3, 5, 1000);
     assert_true(bans_has(&bans, 3, 0, 86400999) && bans_has(&bans, 0, 5, 0) && !bans_has(&bans, 5, 3, 0) && !bans_has(&bans, 3, 5, 86401000));
+    assert_false(bans_has(&bans, 20003, 20005, 0));
     for (uint64_t i = 1; i < 10000; i++) bans_add(&bans, 3 + 200 * i, 0, 1000);
     assert_true(bans_has(&bans, 3, 0, 0));
     bans_add(&bans, 7, 0, 1000);
@@ -706,6 +707,101 @@ static void texts_and_names_stay_within_their_bounds(void **state)
     assert_string_equal(text, "abc");
 }
 
+static void *refuse_dial(void *self, struct swarm_peer *peer, const char **why)
+{
+    (void)self, (void)peer;
+    *why = "no route";
+    return NULL;
+}
+
+static const char *explain_dial(void *self, void *link)
+{
+    (void)self;
+    return link ? "no TLS" : NULL;
+}
+
+static void a_failed_dial_has_the_reason_of_the_transport(void **state)
+{
+    (void)state;
+    wire.swarm->transport.explain = explain_dial;
+    for (int at_once = 0; at_once < 2; at_once++, wire.swarm->transport.dial = refuse_dial) {
+        assert_true(swarm_dial(wire.swarm, &far_new(NULL)->address, NULL));
+        wire_pass(at_once ? 0 : 5000);
+        assert_string_equal(swarm_ended(wire.swarm, 0)->text, at_once ? "no route" : "no TLS");
+        assert_int_equal(swarm_ended(wire.swarm, 0)->reason, BYE_UNREACHABLE);
+    }
+}
+
+static void a_swarm_takes_16_protocols_whose_callbacks_are_optional(void **state)
+{
+    static const struct swarm_kind longest[] = {{0xe0, LANE_BULK, 128, 0, true}, {.kind = 0}};
+    static const struct swarm_protocol more[15] = {{.kinds = longest}};
+    struct far *far = far_dialled();
+    (void)state;
+    for (int i = 0; i < 15; i++)
+        assert_int_equal(swarm_add(wire.swarm, &more[i], NULL, NULL), i < 14 ? 0 : DSDN_E_USAGE);
+    link_of(far->peer)->last_number = UINT32_MAX; /* the next number is not 0 */
+    assert_true(swarm_request(far->peer, 0xe0, NO_BODY, 1000, 0));
+    far_answer(far, far_next(far, 0xe0), SWARM_BUSY, BODY(U32(1)));
+    assert_true(far_is_up(far) && !link_of(far->peer)->request_cnt);
+}
+
+static void history_is_served_only_for_requests_of_open_links(void **state)
+{
+    (void)state;
+    reopen_with((struct swarm_options){.serve_mbit = 1});
+    struct far *far = far_stranger();
+    far_tell(far, HISTORY, NO_BODY);
+    assert_false(heard.messages || wire.swarm->waiting_cnt);
+    heard.history_len = 250000;
+    assert_true(far_ask(far, HISTORY, NO_BODY) && !far_ask(far, HISTORY, NO_BODY));
+    struct far *other = far_stranger();
+    swarm_disconnect(far->peer, BYE_SHUTDOWN, "");
+    swarm_set_time(wire.swarm, wire.now_ms + 1000, 0);
+    assert_true(far_ask(other, HISTORY, NO_BODY) && heard.messages == 2);
+}
+
+static void an_unfinished_response_keeps_its_memory_and_its_kind(void **state)
+{
+    struct far *asked = far_dialled(), *other = far_stranger();
+    (void)state;
+    assert_true(swarm_request(asked->peer, HISTORY, NO_BODY, 1000, 0));
+    const uint32_t request = far_next(asked, HISTORY)->request;
+    wire.swarm->unfinished = (32 << 20) - 1;
+    swarm_input(asked->peer, BODY(U16(16384), U8(HISTORY), U8(11), U32(request), FILL(0, 16384)));
+    wire_pass(1);
+    swarm_input(other->peer, BODY(U16(9), U8(UPLOAD), U8(8), U32(0), U8(0)));
+    assert_true(far_is_up(other));
+    swarm_input(other->peer, BODY(U8(0)));
+    assert_true(far_is_up(asked) && far_bye(other) == BYE_TIMEOUT);
+    swarm_input(asked->peer, BODY(U16(0), U8(HISTORY), U8(8), U32(request)));
+    assert_int_equal(far_bye(asked), BYE_MALFORMED);
+}
+
+static void strangers_alone_are_evicted_while_they_have_over_a_quarter(void **state)
+{
+    (void)state;
+    for (uint32_t places = 3; places <= 4; places++) {
+        reopen_with((struct swarm_options){.inbound_max = places});
+        const struct far *stranger = far_accept(far_new("127.0.0.1"));
+        for (uint32_t i = 0; i < places; i++) far_accept(far_with_role("127.0.0.1", ROLE_STORAGE));
+        assert_int_equal(far_is_up(stranger), places == 4);
+    }
+}
+
+static void a_pause_does_not_stall_a_queue_and_choices_depend_on_the_secret(void **state)
+{
+    const uint64_t drawn = swarm_random(wire.swarm, UINT64_MAX);
+    (void)state;
+    reopen_with((struct swarm_options){.secret[15] = 1});
+    assert_true(swarm_random(wire.swarm, UINT64_MAX) != drawn && !swarm_random(wire.swarm, 0));
+    struct far *far = far_dialled();
+    assert_true(swarm_send(far->peer, NEWS, NO_BODY));
+    wire.now_ms += 100000;
+    wire_pass(0);
+    assert_true(far_is_up(far));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -749,6 +845,12 @@ int main(void)
         TEST(bye_waits_for_room_and_is_not_sent_on_an_unanswered_dial),
         TEST(a_false_coordinator_is_named_in_the_ban),
         TEST(texts_and_names_stay_within_their_bounds),
+        TEST(a_failed_dial_has_the_reason_of_the_transport),
+        TEST(a_swarm_takes_16_protocols_whose_callbacks_are_optional),
+        TEST(history_is_served_only_for_requests_of_open_links),
+        TEST(an_unfinished_response_keeps_its_memory_and_its_kind),
+        TEST(strangers_alone_are_evicted_while_they_have_over_a_quarter),
+        TEST(a_pause_does_not_stall_a_queue_and_choices_depend_on_the_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
