@@ -1,6 +1,7 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_http_start --wrap=dsdn_http_run
  * --wrap=dsdn_http_done
- * --wrap=dsdn_http_silent_ms --wrap=dsdn_http_end_call --wrap=dsdn_chain_release */
+ * --wrap=dsdn_http_silent_ms --wrap=dsdn_http_end_call --wrap=dsdn_chain_release
+ * --wrap=dsdn_rpc_silent_ms --wrap=head_socket_new --wrap=head_socket_run --wrap=head_socket_free */
 /* The Celestia reader, request by request and under an exact clock.  A devnet in this process answers for the
  * nodes a and b and the cross-check node w. */
 #include "adapters/celestia/reader_private.h"
@@ -29,7 +30,8 @@ static const struct dsdn_endpoint_options nodes[] = {
 
 static struct rule rules[3];
 static int head_padding;
-static uint64_t released;
+static uint64_t released, silent_ms;
+static bool head_announced;
 static char asked[1 << 15];
 static struct dsdn_reader *reader;
 static struct dsdn_da *da;
@@ -48,6 +50,36 @@ int __wrap_dsdn_chain_release(struct dsdn_chain *chain, uint64_t below, struct d
     (void)chain, (void)why;
     released = below;
     return DSDN_OK;
+}
+
+__typeof__(dsdn_rpc_silent_ms) __wrap_dsdn_rpc_silent_ms;
+uint64_t __wrap_dsdn_rpc_silent_ms(const struct dsdn_rpc_call *call)
+{
+    return dsdn_rpc_done(call) ? 0 : silent_ms;
+}
+
+__typeof__(head_socket_new) __wrap_head_socket_new;
+int __wrap_head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **s,
+                           struct dsdn_error *why)
+{
+    (void)endpoint, (void)why;
+    *s = (void *)&head_announced;
+    return DSDN_OK;
+}
+
+__typeof__(head_socket_run) __wrap_head_socket_run;
+bool __wrap_head_socket_run(struct head_socket *s, uint64_t at_ms)
+{
+    const bool heard = head_announced;
+    (void)s, (void)at_ms;
+    head_announced = false;
+    return heard;
+}
+
+__typeof__(head_socket_free) __wrap_head_socket_free;
+void __wrap_head_socket_free(struct head_socket *s)
+{
+    (void)s;
 }
 
 /* The spaces go inside the result. */
@@ -137,6 +169,7 @@ static int close_all(void **state)
     da = NULL;
     *asked = 0;
     head_padding = 0;
+    silent_ms = 0;
     memset(rules, 0, sizeof rules);
     (void)dsdn_devnet_faults_clear(&node->faults, 0);
     return http_calls != NULL;
@@ -590,6 +623,116 @@ static void a_cross_check_waits_for_the_header_that_it_compares(void **state)
     assert_int_equal(read_next(), DSDN_DA_DISAGREE);
 }
 
+static void the_layer_passes_its_options_on(void **state)
+{
+    struct path dir = scratch_make();
+    (void)state;
+    open_layer((struct dsdn_primary_options){
+        .from = 41, .state_dir = dir.text, .poll_ms = 5000, .timeout_ms = 77, .subscribe = true});
+    assert_true(read_next() == DSDN_DA_PRESENT && dsdn_chain_last_read(dir.text) == 41);
+    assert_true(dsdn_da_head(da).time_ms == height.time_ms && !count(HEADER));
+    now_ms += 4000;
+    assert_true(read_next() == DSDN_DA_FUTURE && !count("SyncState"));
+    rules[0].request = "a ";
+    now_ms += 1000;
+    assert_true(read_next() == DSDN_DA_FUTURE && count("SyncState") == 1 &&
+                http_calls->request.timeout_ms == 5000);
+    head_announced = true; /* this replaces the poll */
+    assert_true(read_next() == DSDN_DA_FUTURE && count("NetworkHead") == 2 &&
+                http_calls->request.timeout_ms == 77);
+    open_layer((struct dsdn_primary_options){.from = 41, .chain_id = "other"});
+    assert_true(read_next() == DSDN_DA_MALFORMED && error.code == DSDN_E_WRONG_GENESIS);
+    scratch_remove(&dir);
+}
+
+static void counters_outlast_a_new_trusted_header(void **state)
+{
+    struct dsdn_da_counter c;
+    (void)state;
+    open_layer((struct dsdn_primary_options){.from = 42});
+    read_next();
+    assert_int_equal(dsdn_da_seek(da, 42, &(struct dsdn_origin){.height = 41}, NULL), 0);
+    rules[0] = (struct rule){"a ", FAILS("context deadline exceeded"), 0};
+    assert_true(read_next() == DSDN_DA_TIMEOUT && dsdn_da_health(da).cannot_post);
+    assert_false(dsdn_da_seek(da, 42, &(struct dsdn_origin){.height = 41}, NULL) ||
+                 dsdn_da_health(da).cannot_read);
+    assert_true(dsdn_da_counter(da, DSDN_CELESTIA_HEAD, &c) && c.calls == 2 && c.failures == 1 &&
+                c.microseconds == 3000);
+}
+
+static void a_subscriber_retries_within_a_second(void **state)
+{
+    (void)state;
+    for (int subscribe = 0; subscribe < 2; subscribe++) {
+        OPEN(.from = 42, .poll_ms = 3000, .subscribe = subscribe);
+        rules[0] = (struct rule){"a ", FAILS("no"), 0};
+        assert_int_equal(read_next(), DSDN_DA_UNAVAILABLE);
+        assert_int_equal(reader->down_ms[0], now_ms + 5000);
+        rules[0].request = NULL;
+        now_ms += subscribe ? 999 : 2999;
+        assert_int_equal(read_next(), DSDN_DA_UNAVAILABLE);
+        now_ms++;
+        assert_int_equal(read_next(), DSDN_DA_FUTURE);
+    }
+}
+
+static void a_silent_range_is_given_up_after_10_seconds(void **state)
+{
+    (void)state;
+    OPEN(.from = 2, .to = 9, .pin_height = 1);
+    rules[0].request = RANGE;
+    for (silent_ms = 10000; silent_ms <= 10001; silent_ms++) {
+        read_next();
+        read_next();
+        assert_int_equal(count(HEADER "[3]"), silent_ms > 10000);
+    }
+}
+
+static void the_patience_with_silent_data_grows_to_a_limit(void **state)
+{
+    static const uint32_t limits_ms[] = {5000, 20000, 80000, 320000, 320000};
+    (void)state;
+    OPEN(.from = 41, .to = 41, .pin_height = 41);
+    rules[0].request = DATA;
+    rules[1] = (struct rule){"GetRow", FAILS("no"), 0};
+    for (size_t i = 0; i < COUNT(limits_ms); i++, now_ms += 1000) {
+        silent_ms = limits_ms[i];
+        assert_true(read_next() == DSDN_DA_FUTURE && reader->data_calls == 1);
+        silent_ms++;
+        assert_true(read_next() == DSDN_DA_TIMEOUT && !reader->data_calls);
+    }
+    rules[0].request = NULL;
+    assert_true(read_next() == DSDN_DA_PRESENT && !reader->held && !reader->data_calls);
+}
+
+static void data_ahead_waits_for_memory_and_for_a_free_request(void **state)
+{
+    static const uint32_t cases[][4] = {/* wanted height, bytes held, open requests, asked */
+                                        {40, 100, 5, true},
+                                        {40, 101, 5, false},
+                                        {40, 100, 6, false},
+                                        {41, 101, 6, true}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        OPEN(.from = cases[i][0], .pin_height = 40, .ahead_bytes = 100, .connections = 3);
+        rules[0].request = HEADER "[40]";
+        reader->held = cases[i][1];
+        reader->data_calls = cases[i][2];
+        read_next();
+        assert_int_equal(count(DATA), cases[i][3]);
+    }
+}
+
+static void ranges_beyond_the_limit_are_requested_singly(void **state)
+{
+    (void)state;
+    OPEN(.from = 1, .ahead = 4096);
+    for (uint64_t i = 0; i <= RANGES_MAX; i++) {
+        assert_int_equal(ranges_plan(reader, 8 * i + 1, 8 * i + 8, true), 8 * i + 9);
+        assert_int_equal(reader_fresh(reader, 8 * i + 8), i == RANGES_MAX);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -615,6 +758,13 @@ int main(void)
         cmocka_unit_test_teardown(hashes_are_released_up_to_the_wanted_height, close_all),
         cmocka_unit_test_teardown(headers_ahead_take_about_64_mib, close_all),
         cmocka_unit_test_teardown(a_cross_check_waits_for_the_header_that_it_compares, close_all),
+        cmocka_unit_test_teardown(the_layer_passes_its_options_on, close_all),
+        cmocka_unit_test_teardown(counters_outlast_a_new_trusted_header, close_all),
+        cmocka_unit_test_teardown(a_subscriber_retries_within_a_second, close_all),
+        cmocka_unit_test_teardown(a_silent_range_is_given_up_after_10_seconds, close_all),
+        cmocka_unit_test_teardown(the_patience_with_silent_data_grows_to_a_limit, close_all),
+        cmocka_unit_test_teardown(data_ahead_waits_for_memory_and_for_a_free_request, close_all),
+        cmocka_unit_test_teardown(ranges_beyond_the_limit_are_requested_singly, close_all),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, make_chain, stop);
 }

@@ -1,6 +1,7 @@
 /* Steps as peers exchange them: what is read from them, what is refused, and when two validator sets count as close. */
 #include "tests/support/proof_chain.h"
 
+#include "adapters/celestia/chain.h"
 #include "adapters/celestia/proof_format.h"
 #include "adapters/celestia/protobuf.h"
 
@@ -281,6 +282,49 @@ static void a_descent_needs_the_previous_header_with_its_own_roots(void **state)
                 check == DSDN_CELESTIA_BAD_CHAIN_ID);
 }
 
+static void a_chain_takes_its_own_blocks_and_returns_to_its_mark(void **state)
+{
+    static struct dsdn_devnet_described d;
+    struct dsdn_chain_options options = {.pin_height = 1, .keep_steps = true};
+    struct dsdn_chain *own, *other;
+    uint32_t cnt;
+    (void)state;
+    memcpy(options.pin_hash, proof_chain_at(chain, 1)->hash, 32);
+    assert_int_equal(dsdn_chain_open(&options, &own, NULL), 0);
+    options.chain_id = "other";
+    assert_int_equal(dsdn_chain_open(&options, &other, NULL), 0);
+    for (uint64_t height = 1; height <= 2; height++) {
+        dsdn_chain_mark(own);
+        assert_int_equal(dsdn_chain_wanted(own, 3), height == 1 ? 1 : 3);
+        assert_int_equal(dsdn_chain_wanted(own, 2), height);
+        assert_int_equal(dsdn_devnet_chain_describe(chain->chain, height, &d, NULL), 0);
+        assert_int_equal(dsdn_chain_give(other, &d.block, d.block.header.time, NULL), DSDN_LIGHT_FORGED);
+        assert_int_equal(dsdn_chain_give(own, &d.block, d.block.header.time, NULL), DSDN_LIGHT_VERIFIED);
+    }
+    d.block.header.chain_id.len--;
+    assert_int_equal(dsdn_chain_check_id(own, &d.block.header, NULL), DSDN_E_WRONG_GENESIS);
+    dsdn_chain_back(own);
+    assert_int_equal(dsdn_chain_steps(own, &cnt).len, proof_chain_at(chain, 1)->step.len);
+    assert_true(cnt == 1 && dsdn_chain_top(own) == 1);
+    dsdn_chain_drop_steps(own);
+    dsdn_chain_back(own);
+    assert_false(dsdn_chain_steps(own, &cnt).len || cnt);
+    dsdn_chain_close(own);
+    dsdn_chain_close(other);
+}
+
+static void a_set_with_invalid_powers_is_close_to_none(void **state)
+{
+    struct dsdn_buffer valid = step_with((const int64_t[KEYS]){1}, false),
+                       invalid = step_with((const int64_t[KEYS]){0x01020304}, true);
+    (void)state;
+    dsdn_store64(memmem(invalid.bytes, invalid.len, "\4\3\2\1\0\0\0", 8), INT64_MAX / 4);
+    assert_false(dsdn_steps_are_close(view_of(valid), view_of(invalid)) ||
+                 dsdn_steps_are_close(view_of(invalid), view_of(valid)));
+    dsdn_buffer_free(&valid);
+    dsdn_buffer_free(&invalid);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -291,7 +335,9 @@ int main(void)
         cmocka_unit_test(a_step_has_exactly_its_length),
         cmocka_unit_test(a_proof_has_exactly_its_length_and_bounded_counts),
         cmocka_unit_test(fields_may_reach_their_limits),
-        cmocka_unit_test(a_descent_needs_the_previous_header_with_its_own_roots)};
+        cmocka_unit_test(a_descent_needs_the_previous_header_with_its_own_roots),
+        cmocka_unit_test(a_chain_takes_its_own_blocks_and_returns_to_its_mark),
+        cmocka_unit_test(a_set_with_invalid_powers_is_close_to_none)};
     const struct dsdn_devnet_config config = proof_chain_config();
     if (dsdn_sign_self_test(NULL)) return 1;
     chain = proof_chain_new(NULL, &config, 3);

@@ -607,6 +607,8 @@ static void test_cost(void **state)
     /* one transaction each is the sum of its parts */
     uint64_t one = dsdn_celestia_fee(dsdn_celestia_gas((const uint64_t[]){10240}, 1, 0), DSDN_PRICE_MIN);
     assert_int_equal(dsdn_celestia_estimate(10240, 30000, 1, DSDN_PRICE_MIN), one * 30000);
+    assert_int_equal(dsdn_celestia_estimate(10240, 3, 0, DSDN_PRICE_MIN), one * 3);
+    assert_int_equal(dsdn_celestia_estimate(1, 5, 2, 1000000000), 3 * 75000 + 5 * (4096 + 700));
     assert_int_equal(dsdn_celestia_estimate(10240, 0, 1, DSDN_PRICE_MIN), 0);
     assert_int_equal(dsdn_celestia_estimate(0, 5, 1, DSDN_PRICE_MIN), 0);
     assert_true(dsdn_celestia_estimate(UINT32_MAX, UINT64_MAX, UINT32_MAX, UINT64_MAX) == UINT64_MAX);

@@ -2,6 +2,7 @@
 #include "tests/support/devnet_rpc.h"
 
 #include "adapters/celestia/commitment.h"
+#include "log/hash.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define NO_BLOB      "'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA='"
@@ -320,6 +321,116 @@ static void the_text_of_a_fault_is_checked(void **state)
     }
 }
 
+static void assert_digest(const void *bytes, size_t len, const char *expected)
+{
+    uint8_t hash[32];
+    char hex[65];
+    dsdn_sha256(bytes, len, hash);
+    dsdn_hex_encode(hash, 32, hex);
+    assert_string_equal(hex, expected);
+}
+
+/* The digests were recorded.  If they change, existing homes and tokens may no longer be accepted. */
+static void the_same_requests_give_the_same_blocks_and_tokens(void **state)
+{
+    static const char *const rows[][3] = {
+        {"blob.Submit", "[[{'namespace':'@','data':'AQID'},{'namespace':'@','data':'BA=='}],{}]",
+         "'result':1}"},
+        {"blob.Submit", "[[{'namespace':'@','data':'AQID'}],{'gas':90000}]", "'result':2}"},
+        {"devnet.Garbage", "['@',3,'blobs',500]", "'result':3}"},
+        {"devnet.Garbage", "['@',9,'shares',7]", "'result':4}"},
+        {"devnet.Post",
+         "[[{'namespace':'@','data':'AQID','share_version':1,'signer':'AQIDBAUGBwgJCgsMDQ4PEBESExQ='}]]",
+         "'result':5}"},
+        {"devnet.Produce", "[11]", "'result':16}"}};
+    (void)state;
+    start(0);
+    node->produce_on_submit = true;
+    node->chain->validators.rotate_every = 2;
+    node->chain->validators.replace_at = 13;
+    expect_responses(rows, COUNT(rows));
+    struct reply r = ask("header.GetByHeight", "[16]");
+    assert_digest(r.text, strlen(r.text), "06d158b34b5a9ca3ae93cfb8915b0ce341177be6ea1eb30785e2dbbc0aef0956");
+    done(&r);
+    r = ask("node.AuthNewWithExpiry", "[[\"read\",\"write\"],5000000000]");
+    assert_digest(r.text, strlen(r.text), "c2e6cc4e865d845905748c83149f3879694388153363e91073266313a38e97f4");
+    done(&r);
+}
+
+static void a_notification_has_the_header_and_the_valid_blobs(void **state)
+{
+    struct dsdn_text text;
+    (void)state;
+    start(0);
+    node->chain->validators.rotate_every = 1;
+    produce(1);
+    assert_true(says(ask("devnet.Garbage", "[\"%s\",4,\"shares\",1]", ns64), "\"result\":2"));
+    submit("AAAA", 2);
+    dsdn_text_init(&text, 1 << 20, 0);
+    dsdn_devnet_channel_value(node, &text, 1, DSDN_DEVNET_BLOBS, ns, 2);
+    struct reply r = ask("header.GetByHeight", "[2]");
+    json_t *message = json_loads(text.bytes, 0, NULL), *header = json_object_get(r.result, "header");
+    const json_t *value = json_array_get(json_object_get(message, "params"), 1),
+                 *blobs = json_object_get(value, "Blobs");
+    json_object_set_new(header, "height", json_integer(2));
+    json_object_set_new(header, "version", json_pack("{si si}", "block", 11, "app", 9));
+    assert_true(json_equal(json_object_get(value, "Header"), header));
+    assert_int_equal(json_array_size(blobs), 2);
+    assert_true(says(ask("blob.Get", "[2,\"%s\",\"%s\"]", ns64,
+                         json_string_value(json_object_get(json_array_get(blobs, 0), "commitment"))),
+                     "\"data\":\"AAAA\""));
+    json_decref(message);
+    done(&r);
+    dsdn_text_free(&text);
+}
+
+static void the_sync_state_names_the_blocks_that_are_missing(void **state)
+{
+    struct dsdn_sync_state sync;
+    (void)state;
+    start(0);
+    produce(5);
+    set_fault("kind=sync_lag,value=2");
+    struct reply r = ask("header.SyncState", "[]");
+    char *text = json_dumps(r.result, JSON_COMPACT);
+    assert_int_equal(
+        dsdn_json_read_sync_state((struct dsdn_view){(uint8_t *)text, strlen(text)}, &sync, NULL), 0);
+    assert_memory_equal(sync.from_hash, dsdn_devnet_chain_block(node->chain, 4)->hash, 32);
+    assert_memory_equal(sync.to_hash, dsdn_devnet_chain_block(node->chain, 5)->hash, 32);
+    assert_int_equal(sync.start.seconds, dsdn_devnet_chain_block(node->chain, 4)->time.seconds);
+    assert_int_equal(sync.end.seconds, dsdn_devnet_chain_block(node->chain, 3)->time.seconds);
+    assert_true(says(ask("das.SamplingStats", "[]"), "\"catch_up_done\":false,\"is_running\":true"));
+    assert_true(says(ask("devnet.Info", "[]"), "\"faults\":1}"));
+    free(text);
+    done(&r);
+}
+
+static void faults_apply_to_single_blobs_and_to_the_first_header(void **state)
+{
+    const char *commitment = start_with_blobs();
+    (void)state;
+    set_fault("kind=wrong_share");
+    assert_true(says(ask("blob.Get", "[1,\"%s\",\"%s\"]", ns64, commitment), "\"data\":\"AQAA\""));
+    assert_true(says(ask("blob.GetAll", "[1,[\"%s\"]]", ns64), "\"data\":\"AAAA\""));
+    set_fault("kind=forged_header");
+    assert_true(says(ask("header.GetByHeight", "[1]"), "\"last_block_id\":{\"hash\":\"\""));
+    submit("AAAA", 1);
+    set_fault("kind=missing_row");
+    assert_int_equal(length_of(ask("blob.GetProof", "[2,\"%s\",\"%s\"]", ns64, commitment)), 0);
+}
+
+static void a_block_that_cannot_be_stored_fails_its_request(void **state)
+{
+    static const char *const rows[][3] = {
+        {"devnet.Produce", "[1]", "write has failed"},
+        {"devnet.Garbage", "['@',1,'blobs',1]", "write has failed"},
+        {"blob.Submit", "[[{'namespace':'@','data':'AAAA'}],{}]", "write has failed"}};
+    (void)state;
+    start(0);
+    node->produce_on_submit = node->stored = node->store.damaged = true;
+    expect_responses(rows, COUNT(rows));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -333,6 +444,11 @@ int main(void)
         cmocka_unit_test_teardown(a_fork_depends_on_its_start_value_and_signers_alone, stop),
         cmocka_unit_test_teardown(a_status_fault_replaces_a_whole_batch, stop),
         cmocka_unit_test_teardown(the_text_of_a_fault_is_checked, stop),
+        cmocka_unit_test_teardown(the_same_requests_give_the_same_blocks_and_tokens, stop),
+        cmocka_unit_test_teardown(a_notification_has_the_header_and_the_valid_blobs, stop),
+        cmocka_unit_test_teardown(the_sync_state_names_the_blocks_that_are_missing, stop),
+        cmocka_unit_test_teardown(faults_apply_to_single_blobs_and_to_the_first_header, stop),
+        cmocka_unit_test_teardown(a_block_that_cannot_be_stored_fails_its_request, stop),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -682,6 +682,60 @@ static void only_a_whole_configuration_is_read(void **state)
     scratch_remove(&folder);
 }
 
+static void a_damaged_record_is_noticed_with_any_checksum(void **state)
+{
+    struct path folder = scratch_make();
+    struct dsdn_devnet_config config = devnet_config(&(struct devnet_options){.home = NULL});
+    uint8_t bytes[] = "DSDNDEV1\1\0\0\0....x";
+    bool found;
+    (void)state;
+    for (int fill = 0; fill <= 255; fill += 255) {
+        memset(bytes + 12, fill, 4);
+        spew(sub(&folder, "blocks").text, bytes, sizeof bytes);
+        assert_int_equal(dsdn_devnet_store_config(&dsdn_io_system, folder.text, &config, &found, NULL),
+                         DSDN_E_CHECKSUM);
+    }
+    scratch_remove(&folder);
+}
+
+static void a_home_keeps_its_configuration_and_a_foreign_file(void **state)
+{
+    struct path folder = scratch_make(), file = sub(&folder, "blocks");
+    const struct dsdn_devnet_config config = {"chain", "a seed", {1700000001, 20}, 3, 5,
+                                              6,       7,        .square_max = 8};
+    struct dsdn_devnet_config c = {.square_max = 4};
+    struct dsdn_devnet_node *node;
+    bool found;
+    (void)state;
+    spew(file.text, (const uint8_t *)"DSDNDEV2", 8);
+    assert_int_equal(dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL), DSDN_E_FORMAT);
+    assert_false(truncate(file.text, 7) ||
+                 dsdn_devnet_node_new(&config, &dsdn_io_system, folder.text, &node, NULL));
+    dsdn_devnet_node_free(node);
+    assert_true(!dsdn_devnet_store_config(&dsdn_io_system, folder.text, &c, &found, NULL) && found);
+    assert_true(strcmp(c.chain_id, "chain") == 0 && strcmp(c.seed, "a seed") == 0 && c.square_max == 4);
+    assert_true(c.genesis_time.seconds == 1700000001 && c.genesis_time.nanos == 20 && c.step_ms == 3);
+    assert_true(c.validator_cnt == 5 && c.rotate_every == 6 && c.replace_at == 7);
+    scratch_remove(&folder);
+}
+
+static void replacing_a_fault_in_one_batch_wakes_its_waiting_call(void **state)
+{
+    struct devnet d;
+    (void)state;
+    assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 2}), 0);
+    assert_int_equal(devnet_fault(&d, "{\"kind\":\"sync_lag\",\"value\":1}"), 1);
+    struct socket_client s = socket_open(&d, d.admin_token);
+    socket_call(s, 20, "header.WaitForHeight", "[2]");
+    socket_send(s, "[{\"jsonrpc\":\"2.0\",\"id\":21,\"method\":\"devnet.Clear\",\"params\":[1]},"
+                   "{\"jsonrpc\":\"2.0\",\"method\":\"devnet.Fault\",\"params\":[{\"kind\":\"hide\"}]}]");
+    expect_message(s, "\"id\":21");
+    socket_call(s, 22, "node.Ready", "[]");
+    expect_message(s, "\"id\":20");
+    close(s.fd);
+    assert_int_equal(devnet_stop(&d), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -701,6 +755,9 @@ int main(void)
         cmocka_unit_test(a_socket_has_16_channels_and_64_waiting_calls),
         cmocka_unit_test(a_block_that_cannot_be_stored_ends_the_server),
         cmocka_unit_test(only_a_whole_configuration_is_read),
+        cmocka_unit_test(a_damaged_record_is_noticed_with_any_checksum),
+        cmocka_unit_test(a_home_keeps_its_configuration_and_a_foreign_file),
+        cmocka_unit_test(replacing_a_fault_in_one_batch_wakes_its_waiting_call),
     };
     user_namespace(ns, 77);
     if (dsdn_sign_self_test(NULL)) return 1;

@@ -2,6 +2,7 @@
 #include "tests/support/scratch.h"
 
 #include "adapters/celestia/chain.h"
+#include "log/hash.h"
 
 enum { RELEASE_EVERY = 256, UNSETTLED = 600, RECORD_LEN = 48, FIXED_LEN = 64, MANY = 6 * DSDN_CHAIN_MARGIN };
 
@@ -276,6 +277,34 @@ static void the_margin_counts_from_the_newest_hash_also_without_a_file(void **st
     dsdn_chain_close(chain);
 }
 
+static void the_file_has_the_documented_bytes(void **state)
+{
+    uint8_t expected[FIXED_LEN + 3 * RECORD_LEN] = "DSDNHDR1devnet-1", digest[32];
+    size_t len;
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        uint8_t *record = expected + FIXED_LEN + i * RECORD_LEN;
+        dsdn_store64(record, (i + 1) % 3);
+        hash_of(i + 1, record + 8);
+        dsdn_sha256(record - 8, RECORD_LEN, digest);
+        memcpy(record + 40, digest, 8);
+    }
+    struct dsdn_chain *chain = open_at(0);
+    learn(chain, 1, 2);
+    dsdn_chain_close(chain);
+    uint8_t *bytes = slurp(sub(&dir, "headers").text, &len);
+    assert_int_equal(len, sizeof expected - RECORD_LEN);
+    assert_memory_equal(bytes, expected, len);
+    free(bytes);
+    spew(sub(&dir, "headers").text, expected, sizeof expected); /* the last record has height 0 */
+    for (uint64_t pin = 0; pin < 2; pin++) {
+        chain = open_at(pin);
+        assert_int_equal(dsdn_chain_anchor(chain).source, pin ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_PRIOR);
+        dsdn_chain_close(chain);
+    }
+    assert_int_equal(record_cnt(), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -291,6 +320,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(drops_what_came_before_a_switch, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(a_file_without_records_still_names_its_chain, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(the_margin_counts_from_the_newest_hash_also_without_a_file, make_dir,
-                                        remove_dir)};
+                                        remove_dir),
+        cmocka_unit_test_setup_teardown(the_file_has_the_documented_bytes, make_dir, remove_dir)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
