@@ -2,13 +2,23 @@
  --wrap=dsdn_list_files --wrap=client_space_open --wrap=client_space_close --wrap=client_space_wait
  --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
  --wrap=remote_calls --wrap=agent_now --wrap=clock_ticks --wrap=client_quote_placement
- --wrap=space_requests_ask */
+ --wrap=space_requests_ask
+   --wrap=folder_finish */
 /* The SDK's operations on buckets, on a network in memory (docs/reference/sdk.md). */
 #include "tests/support/client_space_rig.h"
 
 #include "tests/support/sdk_call.h"
 
-static unsigned tidied, renewed;
+static unsigned tidied, renewed, conflicts;
+static struct folders finished;
+
+INSTEAD(int, folder_finish, (struct folders * f, ERROR))
+{
+    int rc = __real_folder_finish(f, why);
+    f->totals.conflicts += conflicts;
+    finished = *f;
+    return rc ? rc : f->host.turn(f->host.self, why);
+}
 
 INSTEAD(int, client_space_fund_ahead,
         (struct client_space * s, const struct space_need *need, uint64_t ahead, ERROR))
@@ -45,7 +55,7 @@ static int set_up(void **state)
     w.client.options.home = "in/home";
     sdk.client = &w.client;
     sdk.space = 4;
-    tidied = renewed = 0;
+    tidied = renewed = conflicts = 0;
     return 0;
 }
 
@@ -165,6 +175,22 @@ static void folders_are_synced_in_both_directions(void **unused)
     assert_false(result_has("'name':''"));
 }
 
+static void conflicts_are_reported_and_a_turn_can_stop_the_call(void **state)
+{
+    (void)state;
+    conflicts = 2;
+    returns("changed 2 of the keys first, and that change stays; your uploads are in "
+            "dsdn://test/" BUCKET_CONFLICTS,
+            call_with("put", "{'bucket':'test','key':'a','type':'text/x'}", "a"));
+    assert_string_equal(finished.options.type, "text/x");
+    returns("{'conflicts':2}", call("flush", "{}"));
+    w.turn_rc = DSDN_E_INTERRUPTED;
+    reports(INTERRUPTED, "stopped", call("flush", "{}"));
+    assert_true(renewed == 1 && progress_has("'uploading'"));
+    reports(INTERRUPTED, "stopped", call_with("put", "{'bucket':'test','key':'b'}", "b"));
+    assert_true(tidied == 1 && progress_has("'uploading','percent':95"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -173,6 +199,7 @@ int main(void)
         TEST(keys_are_put_listed_read_and_removed),
         TEST(wrong_sources_and_options_are_refused),
         TEST(folders_are_synced_in_both_directions),
+        TEST(conflicts_are_reported_and_a_turn_can_stop_the_call),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,10 @@
-/* link: --wrap=sdk_connect */
-/* The queue and the lifetimes of the SDK's handles and calls.  `connect` is replaced, so that no network is needed. */
+/* link: --wrap=sdk_connect --wrap=agent_idle --wrap=dsdn_close --wrap=dlopen */
+/* The queue and the lifetimes of the SDK's handles and calls.  `connect` is replaced, so that no network is
+ * needed. */
 #include "sdks/c/private.h"
 
+#include <dlfcn.h>
+#include <isa-l/erasure_code.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <sys/wait.h>
@@ -9,7 +12,29 @@
 
 #include <cmocka.h>
 
-static atomic_int entered;
+#include "tests/support/fail_call.h"
+
+static atomic_int entered, followed;
+static struct dsdn connected;
+static bool closed;
+static sigset_t blocked; /* on the handle's thread */
+
+INSTEAD(void, agent_idle, (struct dsdn * client))
+{
+    followed += client == &connected;
+    pthread_sigmask(SIG_BLOCK, NULL, &blocked);
+}
+
+INSTEAD(void, dsdn_close, (struct dsdn * client))
+{
+    closed = client == &connected;
+}
+
+/* AddressSanitizer forbids RTLD_DEEPBIND. */
+INSTEAD(void *, dlopen, (const char *name, int flags))
+{
+    return __real_dlopen(name, flags & ~RTLD_DEEPBIND);
+}
 
 /* The home "block" runs until it is cancelled, and "later" is parked forever.  Any other fails with the home as its message. */
 int __wrap_sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *error);
@@ -19,6 +44,11 @@ int __wrap_sdk_connect(struct dsdn_sdk_call *call, struct dsdn *client, struct d
     const char *home = call->options.home;
     (void)client;
     if (strcmp(home, "later") == 0) return SDK_LATER;
+    if (strcmp(home, "good") == 0) { /* succeeds after it was parked once */
+        if (!call->since_ms++) return SDK_LATER;
+        call->sdk->client = &connected;
+        return DSDN_OK;
+    }
     if (strcmp(home, "waits") == 0) { /* is interrupted just before it is parked */
         call->since_ms = 1;
         dsdn_sdk_interrupt(call);
@@ -153,10 +183,60 @@ static void test_a_forked_child_gets_an_error(void **state)
     dsdn_sdk_close(sdk);
 }
 
+static void test_a_connected_handle_follows_the_log_until_it_is_closed(void **state)
+{
+    dsdn_sdk *sdk = dsdn_sdk_new();
+    (void)state;
+    dsdn_sdk_call *call = dsdn_sdk_connect(sdk, "{\"home\":\"good\"}");
+    assert_int_equal(dsdn_sdk_code(call), DSDN_SDK_OK);
+    dsdn_sdk_free(call);
+    ends(dsdn_sdk_connect(sdk, "{\"home\":\"good\"}"), DSDN_E_USAGE, "already connected");
+    while (!followed) clock_sleep(1);
+    dsdn_sdk_close(sdk);
+    assert_true(closed && sigismember(&blocked, SIGPIPE) && sigismember(&blocked, SIGINT));
+}
+
+/* A child has no thread that could end the call or release the lock. */
+static void test_a_forked_child_leaves_running_calls_alone(void **state)
+{
+    dsdn_sdk *sdk = dsdn_sdk_new();
+    dsdn_sdk_call *call = start_blocking(sdk);
+    (void)state;
+    sdk->process++;
+    assert_non_null(strstr(dsdn_sdk_progress(call), "\"starting\""));
+    dsdn_sdk_free(call);
+    assert_int_equal(sdk->users, 2);
+    sdk->process--;
+    dsdn_sdk_free(call);
+    dsdn_sdk_close(sdk);
+}
+
+/* The field's polynomial is 0x11d. */
+static void test_the_erasure_coder_is_forwarded(void **state)
+{
+    unsigned char matrix[] = {1, 2, 0, 1, 3, 4}, tables[6 * 32], inverse[4], data[64] = {[63] = 5},
+                  parity[2][64] = {{0}};
+    (void)state;
+    assert_int_equal(sdk_load_isal(NULL), DSDN_OK);
+    assert_true(gf_mul(2, 0x80) == 0x1d && gf_inv(2) == 0x8e);
+    ec_init_tables(3, 2, matrix, tables);
+    ec_encode_data_update(sizeof data, 3, 2, 1, tables, data, (unsigned char *[]){parity[0], parity[1]});
+    assert_true(parity[0][63] == 10 && parity[1][63] == 15);
+    assert_int_equal(gf_invert_matrix(matrix, inverse, 2), 0);
+    assert_memory_equal(inverse, "\1\2\0\1", 4);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_null_is_a_lack_of_memory),  cmocka_unit_test(test_misuse),
-                                       cmocka_unit_test(test_progress_and_interruption), cmocka_unit_test(test_calls_outlive_their_handle),
-                                       cmocka_unit_test(test_threads_share_a_handle),    cmocka_unit_test(test_a_forked_child_gets_an_error)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_null_is_a_lack_of_memory),
+        cmocka_unit_test(test_misuse),
+        cmocka_unit_test(test_progress_and_interruption),
+        cmocka_unit_test(test_calls_outlive_their_handle),
+        cmocka_unit_test(test_threads_share_a_handle),
+        cmocka_unit_test(test_a_forked_child_gets_an_error),
+        cmocka_unit_test(test_a_connected_handle_follows_the_log_until_it_is_closed),
+        cmocka_unit_test(test_a_forked_child_leaves_running_calls_alone),
+        cmocka_unit_test(test_the_erasure_coder_is_forwarded)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

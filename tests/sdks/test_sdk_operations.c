@@ -397,6 +397,34 @@ static void progress_stays_within_its_stage_and_a_hundred_warnings_are_kept(void
     reports(INCOMPLETE, "'99','100']", resume_call());
 }
 
+static void failures_of_the_client_are_passed_on_with_their_stage(void **state)
+{
+    static const char *const cases[][4] = {
+        {"send", "{}", "[]", "'submitting','percent':0"},
+        {"upload", "{'path':'key-2'}", "", "'uploading','percent':95"},
+        {"download", "{'name':'a'}", "", "'downloading','percent':99"},
+        {"remove", "{'name':'a'}", "", "'starting'"},
+        {"run", "{'program':'p'}", "", "'submitting','percent':50"},
+        {"wait", "{'workload':'ab'}", "", "'downloading','percent':99"},
+        {"deploy", "{'path':'p','name':'n'}", "", "'running','percent':80"},
+        {"status", "{'deployment':'d'}", "", "'starting'"}};
+    (void)state;
+    add_workload()->state = DSDN_WORK_DONE;
+    reports(NOT_FOUND, "", call("upload", "{'path':'none'}"));
+    mock.rc = DSDN_E_IO;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        reports(IO, "'code':'IO'", call_with(cases[i][0], cases[i][1], cases[i][2]));
+        agent_progress(rig.client, &(struct dsdn_progress){.done = 1, .total = 1});
+        if (!progress_has(cases[i][3])) fail_msg("%s: %s", cases[i][0], dsdn_sdk_progress(sdk.current));
+    }
+    mock.rc = DSDN_OK;
+    rig.follower_code = DSDN_E_PROOF;
+    reports(PROOF, "", call("balance", "{}"));
+    reports(PROOF, "", call("status", "{}"));
+    reports(PROOF, "", call("wait", "{'workload':'ab'}"));
+    reports(PROOF, "", call("cancel", "{'workload':'ab'}"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -409,6 +437,7 @@ int main(void)
         TEST(waiting_times_out_in_each_state_and_checks_the_result),
         TEST(deployments_and_workloads_have_a_status),
         TEST(progress_stays_within_its_stage_and_a_hundred_warnings_are_kept),
+        TEST(failures_of_the_client_are_passed_on_with_their_stage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -163,6 +164,70 @@ static void test_options_that_belong_together(void **state)
     }
 }
 
+static bool is_refused_with(const char *operation, const char *name, const char *value, const char *text)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct sdk_options o;
+    char json[80];
+    (void)snprintf(json, sizeof json, "{\"%s\":\"%s\"}", name, value);
+    int rc = sdk_options_read(&o, operation, json, false, &error);
+    sdk_options_free(&o);
+    return rc && strstr(error.message, text);
+}
+
+static void test_each_operation_takes_the_options_of_the_manual(void **state)
+{
+    static const char *const rows[SDK_OPERATION_CNT][2] = {
+        {"connect", " home join key_file space timeout gateway gas_price "},
+        {"balance", " owner "},
+        {"send", " soft "},
+        {"upload", " name path public readers type cipher copies days erasure "},
+        {"download", " name owner path replace offset length "},
+        {"put", " bucket key path public type cipher copies days flush "},
+        {"get", " bucket key path replace offset length "},
+        {"list", " bucket prefix recursive "},
+        {"remove", " bucket key recursive flush name all "},
+        {"sync", " source destination delete checksum dry_run exclude public cipher copies days "},
+        {"flush", ""},
+        {"run", " program input_path args env dirs seed time nodes steps seconds processes memory copies "
+                "days max_fee "},
+        {"wait", " workload check "},
+        {"cancel", " workload "},
+        {"deploy", " path name public days "},
+        {"status", " workload file deployment "}};
+    char name[16], word[20];
+    int used;
+    (void)state;
+    for (size_t i = 0; i < SDK_OPERATION_CNT; i++)
+        for (const char *at = rows[i][1]; sscanf(at, "%15s%n", name, &used) == 1; at += used) {
+            (void)snprintf(word, sizeof word, " %s ", name);
+            for (size_t k = 0; k < SDK_OPERATION_CNT; k++)
+                if (is_refused_with(rows[k][0], name, "1", "has no option") != !strstr(rows[k][1], word))
+                    fail_msg("%s: %s", rows[k][0], name);
+        }
+}
+
+static void test_each_number_has_its_range(void **state)
+{
+    static const char *const rows[][3] = {{"connect", "timeout", "from 1 to 86400"},
+                                          {"connect", "gas_price", "from 1 to 18446744073709551615"},
+                                          {"get", "offset", "from 0 to 9223372036854775807"},
+                                          {"get", "length", "from 1 to 9223372036854775807"},
+                                          {"run", "days", "from 1 to 36500"},
+                                          {"run", "time", "from 1 to 9223372036854775807"},
+                                          {"run", "nodes", "from 1 to 3"},
+                                          {"run", "steps", "from 1 to 9223372036854775807"},
+                                          {"run", "seconds", "from 1 to 4294967295"},
+                                          {"run", "processes", "from 1 to 65535"},
+                                          {"run", "memory", "from 1 to 4294967295"},
+                                          {"run", "max_fee", "from 1 to 18446744073709551615"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (!is_refused_with(rows[i][0], rows[i][1], "x", rows[i][2])) fail_msg("%s", rows[i][1]);
+    refused("run", "{\"env\":[]}", false, "must be an object of strings");
+    refused("put", "{\"key\":\"k\"}", true, "needs the option \"bucket\"");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +241,8 @@ int main(void)
         cmocka_unit_test(test_each_number_reaches_its_own_member),
         cmocka_unit_test(test_text_that_is_not_an_object),
         cmocka_unit_test(test_options_that_belong_together),
+        cmocka_unit_test(test_each_operation_takes_the_options_of_the_manual),
+        cmocka_unit_test(test_each_number_has_its_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "tests/support/scale.h"
+#include "verifier/pages.c" /* NOLINT(bugprone-suspicious-include) */
 #include "verifier/portable/crypto.h"
 #include "verifier/portable/unzstd.h"
 
@@ -250,6 +251,12 @@ static void test_frames_at_the_limits(void **state)
         {"codes of 11 bits", "0000 650000 120002 8aba9876543210 03 00", 1},
         {"codes of 12 bits", "0000 650000 120002 8bcba987654321 03 00", UNZSTD_INVALID},
         {"four streams of 6", "0000 850000 660003 8010 010001000100 05060701 00", 6},
+        {"four streams without sizes", "0000 3d0000 66c000 8010 01 00", UNZSTD_INVALID},
+        {"codes for no literals", "0000 3d0000 02c000 8010 01 00", UNZSTD_INVALID},
+        {"truncated literals header", "0000 150000 42c0", UNZSTD_INVALID},
+        {"truncated count", "0000 1d0000 0861 80", UNZSTD_INVALID},
+        {"block of a window", "2003 1d0000 1961 00", 3},
+        {"block above a window", "2002 1d0000 1161 00", UNZSTD_INVALID},
         {"four streams of 4", "0000 850000 460003 8010 010001000100 02030203 00", UNZSTD_INVALID},
     };
     struct unzstd *decoder = unzstd_new();
@@ -309,6 +316,22 @@ static void test_a_truncated_frame_has_no_length(void **unused)
     }
 }
 
+static void test_arrays_keep_their_bytes_and_grow_with_zeros(void **state)
+{
+    struct dsdn_pages p = {0};
+    (void)state;
+    for (size_t want = 1, old = 0; want < 20000; old = p.len, want = old + 1) {
+        assert_int_equal(dsdn_pages_make_room(&p, want, false, "rows", NULL), DSDN_OK);
+        assert_int_equal(dsdn_pages_grow_in_memory(&p, 1, "rows", NULL), DSDN_OK);
+        assert_true(want <= p.len && p.len <= p.range && p.range % 2 == 0);
+        for (size_t i = 0; i < p.len; i += 127) assert_int_equal(((const uint8_t *)p.start)[i], i < old);
+        memset(p.start, 1, p.range);
+    }
+    assert_int_equal(dsdn_pages_grow(&p, 1 << 30, "rows", NULL), DSDN_E_NO_MEMORY);
+    dsdn_pages_free(&p);
+    assert_false(p.start || p.len || p.range);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +344,7 @@ int main(void)
         cmocka_unit_test(test_every_match_length_code),
         cmocka_unit_test(test_every_literal_length_code),
         cmocka_unit_test(test_a_truncated_frame_has_no_length),
+        cmocka_unit_test(test_arrays_keep_their_bytes_and_grow_with_zeros),
     };
     return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }
