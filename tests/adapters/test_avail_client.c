@@ -385,10 +385,21 @@ static void a_header_needs_each_of_its_fields(void **state)
     static const char valid[] = "{'number':4294967295,'hash':'0xaa" ZEROS "','parent_hash':'0xbb" ZEROS "',"
                                 "'extension':{'app_lookup':{'index':[{'appId':42},{'appId':43}]}},"
                                 "'digest':{'logs':[{'PreRuntime':[[66,65,66,69],[3,0,0,0,0,1,0,0,0,0,0,0,0]]},{'Seal':[]}]}}";
-    static const char *const changes[][2] = {
-        {"4294967295", "4294967296"}, {"0xaa", "00aa"},         {"0xaa", "0xaaa"},          {"0xbb", "0xbg"},
-        {"'index'", "'other'"},       {"'appId':43", "'id':43"}, {"66,69", "66,70"},         {"[3,0", "[4,0"},
-        {"[3,0", "[0,0"},             {"[3,0", "[3,256"},        {"1,0,0,0,0,0,0,0]", "1]"}, {"1,0,0,0,0,0,0,0]", "0,0,0,0,0,0,2,0]"}};
+    static const char *const changes[][2] = {{"4294967295", "4294967296"},
+                                             {"0xaa", "00aa"},
+                                             {"0xaa", "0xaaa"},
+                                             {"0xbb", "0xbg"},
+                                             {"'index'", "'other'"},
+                                             {"'appId':43", "'id':43"},
+                                             {"66,69", "66,70"},
+                                             {"[3,0", "[4,0"},
+                                             {"[3,0", "[0,0"},
+                                             {"[3,0", "[3,256"},
+                                             {"1,0,0,0,0,0,0,0]", "1]"},
+                                             {"1,0,0,0,0,0,0,0]", "0,0,0,0,0,0,2,0]"},
+                                             {"[66,65,66,69]", "'BABE'"},
+                                             {"'hash':", "'hash':1,'x':"},
+                                             {"69],[3", "69,3"}};
     struct avail_header header;
     (void)state;
     assert_int_equal(avail_read_header(JSON(valid), 42, &header, NULL), 0);
@@ -538,6 +549,50 @@ static void a_part_may_not_exceed_its_limit_or_its_list(void **state)
     avail_assembly_free(&assembly);
 }
 
+static void a_pin_beyond_the_latest_block_is_a_failure(void **state)
+{
+    (void)state;
+    reopen_with((struct dsdn_primary_options){.pin = {21, 0, {21}}});
+    serve_status(20);
+    serve("/v2/blocks/21/header", 404, "");
+    serve("/v2/blocks/21", 404, "");
+    assert_int_equal(answer, DSDN_DA_UNAVAILABLE);
+}
+
+static void a_post_may_have_its_own_timeout(void **state)
+{
+    (void)state;
+    post->ops->close(post);
+    assert_int_equal(da->ops->post_open(da, &(struct dsdn_da_post_options){.timeout_ms = 77}, &post, NULL),
+                     0);
+    assert_int_equal(send_blob(1)->request.timeout_ms, 77);
+}
+
+static void all_parts_must_name_the_same_total(void **state)
+{
+    (void)state;
+    struct dsdn_buffer list = {NULL, 0, 0}, part = list, first = list, last = list;
+    struct avail_assembly assembly = {.ns[28] = 9};
+    assert_int_equal(avail_list_add(&list, (struct dsdn_view){filler, AVAIL_PAYLOAD_MAX}, NULL), 0);
+    for (size_t total = list.len - 1; total <= list.len + 1; total++, first.len = last.len = 0) {
+        size_t offset = 0;
+        assert_int_equal(avail_part_next(ns, &list, &offset, 0, &part, NULL), 0);
+        dsdn_store32(part.bytes + 33, (uint32_t)total);
+        assert_int_equal(avail_list_add(&first, (struct dsdn_view){part.bytes, part.len}, NULL), 0);
+        assert_int_equal(avail_part_next(ns, &list, &offset, 9, &part, NULL), 0);
+        assert_int_equal(avail_list_add(&last, (struct dsdn_view){part.bytes, part.len}, NULL), 0);
+        assert_int_equal(avail_assembly_begin(&assembly, 10, (struct dsdn_view){last.bytes, last.len}, NULL),
+                         0);
+        assert_int_equal(avail_assembly_give(&assembly, (struct dsdn_view){first.bytes, first.len}, NULL), 0);
+        assert_int_equal(assembly.blob_cnt, total == list.len);
+    }
+    avail_assembly_free(&assembly);
+    dsdn_buffer_free(&list);
+    dsdn_buffer_free(&part);
+    dsdn_buffer_free(&first);
+    dsdn_buffer_free(&last);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -564,6 +619,9 @@ int main(void)
         TEST(a_post_may_use_another_namespace),
         TEST(a_status_is_compared_in_full),
         TEST(a_part_may_not_exceed_its_limit_or_its_list),
+        TEST(a_pin_beyond_the_latest_block_is_a_failure),
+        TEST(a_post_may_have_its_own_timeout),
+        TEST(all_parts_must_name_the_same_total),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,6 +129,8 @@ static void zip215_small_order(void **state)
             signature[32] = 1; /* S = 1 */
             assert_false(dsdn_zip215_verify(key, "Zcash", 5, signature));
         }
+    /* No point of the curve has y = 2. */
+    assert_false(dsdn_zip215_verify((uint8_t[32]){2}, "Zcash", 5, (uint8_t[64]){1}));
 }
 
 static void real_headers(void **state)

@@ -252,6 +252,8 @@ static void test_scalars(void **state)
     }
     assert_false(dsdn_span_nano(checked("-1"), &u));
     assert_false(dsdn_span_nano(checked("1e10"), &u));
+    assert_false(dsdn_span_nano(checked("1e4294967296"), &u));
+    assert_true(dsdn_span_nano(checked("1e-4294967296"), &u) && u == 0);
     assert_false(dsdn_span_nano(checked("9223372036.854775808"), &u));
     dsdn_span_text(checked("\"a\\n\\u00e9\\u0085\\ud83d\\ude00\""), text, sizeof text);
     assert_string_equal(text, "a?\xc3\xa9?"); /* four more bytes and a zero do not fit eight */

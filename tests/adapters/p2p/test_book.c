@@ -418,6 +418,20 @@ static void a_full_bucket_takes_an_entry_only_for_a_hopeless_one(void **state)
     assert_true(book_move(&book, elsewhere, &extra.address, NOW_S) && book.cnt == BOOK_BUCKET_LEN);
 }
 
+static void a_challenge_needs_four_quiet_hours_and_a_proven_address(void **state)
+{
+    (void)state;
+    const uint32_t later_s = NOW_S + 4 * HOUR_S;
+    for (uint32_t i = 0; i < 300; i++) (void)reach(made_up(1, i, i), NOW_S);
+    struct book_entry *newcomer = reach(made_up(1, 1000, 0), later_s - 1);
+    assert_true(dsdn_zero32(book.challenged));
+    (void)reach(*newcomer, later_s);
+    assert_false(dsdn_zero32(book.challenged));
+    assert_true(book_move(&book, newcomer, &newcomer->address, later_s));
+    book_failed(&book, book_find(&book, book.challenged), later_s);
+    assert_false(newcomer->tried);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, clear, clear)
 
 int main(void)
@@ -440,6 +454,7 @@ int main(void)
         TEST(only_a_hopeless_entry_of_a_full_host_is_replaced),
         TEST(an_answer_clears_failures_and_rivals_and_a_move_clears_the_answer),
         TEST(a_full_bucket_takes_an_entry_only_for_a_hopeless_one),
+        TEST(a_challenge_needs_four_quiet_hours_and_a_proven_address),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

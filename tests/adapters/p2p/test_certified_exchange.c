@@ -10,6 +10,7 @@ static struct {
     size_t blob_len;
     uint8_t variant; /* added to the bytes of blobs */
     bool rival;      /* it knows no announced hash */
+    bool unreadable;
     enum certified_verdict verdict;
     uint64_t judged, last_judged;
 } owner;
@@ -20,7 +21,7 @@ static bool read_blob(void *self, uint64_t sequence, struct dsdn_buffer *out)
 {
     (void)self;
     const struct dsdn_view blob = BODY(FILL(sequence + owner.variant, owner.blob_len - 1), U8(0xff));
-    return !dsdn_buffer_add(out, blob.bytes, blob.len, NULL);
+    return !dsdn_buffer_add(out, blob.bytes, blob.len, NULL) && !owner.unreadable;
 }
 
 static bool is_known(void *self, const uint8_t hash[32])
@@ -531,6 +532,30 @@ static void a_batch_below_the_own_run_is_requested(void **state)
     assert_int_equal(asked_batch(announce(far_dialled(), 3, 7)), 4);
 }
 
+static void a_batch_whose_read_fails_is_not_served(void **state)
+{
+    (void)state;
+    owner.blob_len = 10;
+    owner.unreadable = true;
+    set_run(4, 6);
+    assert_status(far_ask(far_dialled(), KIND_BATCH, BODY(U64(4), U32(0))), SWARM_NOT_FOUND);
+}
+
+static void a_peer_that_is_often_overtaken_pauses_for_64_seconds(void **state)
+{
+    (void)state;
+    set_log(0, 0, 0);
+    struct far *far = announce(far_dialled(), 0, 20);
+    for (uint64_t next = 1; next <= 8; next++) {
+        set_log(0, next, next);
+        give_batch(far, next - 1, 10);
+        wire_tick();
+    }
+    far_answer(far, far_next(far, KIND_BATCH), SWARM_NOT_FOUND, NO_BODY);
+    assert_due_in(far, KIND_BATCH, 64000);
+    assert_int_equal(asked_batch(far), 8);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -565,6 +590,8 @@ int main(void)
         TEST(a_second_piece_needs_its_offset_and_an_unchanged_blob),
         TEST(the_order_of_links_does_not_decide_who_is_asked),
         TEST(a_batch_below_the_own_run_is_requested),
+        TEST(a_batch_whose_read_fails_is_not_served),
+        TEST(a_peer_that_is_often_overtaken_pauses_for_64_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
