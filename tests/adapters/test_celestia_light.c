@@ -411,14 +411,31 @@ static void light_real_chains(void **state)
     globfree(&files);
 }
 
+static void an_anchor_with_the_right_hash_is_still_verified(void **state)
+{
+    (void)state;
+    static struct made m;
+    make(&m, 10, 0, 0, 4, NULL);
+    m.validators[3].power++;
+    assert_int_equal(dsdn_light_anchor(&options, &m.block, m.hashes[0], &light.trusted, &failed, &error),
+                     DSDN_LIGHT_FORGED);
+    assert_int_equal(failed, DSDN_CELESTIA_BAD_VALIDATORS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(light_adjacent), cmocka_unit_test(light_times),
-        cmocka_unit_test(light_skipping), cmocka_unit_test(light_bad_overlap),
-        cmocka_unit_test(real_nil_vote),  cmocka_unit_test(light_downward),
-        cmocka_unit_test(light_driver),   cmocka_unit_test(light_forged_target),
-        cmocka_unit_test(light_deepest),  cmocka_unit_test(light_real_chains),
+        cmocka_unit_test(light_adjacent),
+        cmocka_unit_test(light_times),
+        cmocka_unit_test(light_skipping),
+        cmocka_unit_test(light_bad_overlap),
+        cmocka_unit_test(real_nil_vote),
+        cmocka_unit_test(light_downward),
+        cmocka_unit_test(light_driver),
+        cmocka_unit_test(light_forged_target),
+        cmocka_unit_test(light_deepest),
+        cmocka_unit_test(light_real_chains),
+        cmocka_unit_test(an_anchor_with_the_right_hash_is_still_verified),
     };
     return cmocka_run_group_tests(tests, prepare, release);
 }
