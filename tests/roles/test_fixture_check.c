@@ -262,6 +262,23 @@ static void a_minimized_story_keeps_only_what_its_failure_needs(void **unused)
     scratch_remove(&directory);
 }
 
+static void a_minimized_story_keeps_the_numbers_of_its_failure(void **unused)
+{
+#define USES(nonce)                                                                                          \
+    "batch\n  bundle author=olga nonce=" #nonce                                                              \
+    " gives=NODE_UNKNOWN\n    event NodeDeregistered {\"node_id\": \"$node1\"}\n"
+    struct path directory = scratch_make();
+    struct dsdn_text out;
+    (void)unused;
+    dsdn_text_init(&out, DSDN_FIXTURE_MAX, 0);
+    spew_private(sub(&directory, "story.txt").text,
+                 BEGIN USES(1) USES(2) "expect nonce $olga {\"highest\": 3}\n");
+    assert_int_equal(dsdn_fixture_minimize(&dsdn_catalogue, directory.text, &out, NULL), DSDN_OK);
+    assert_true(strstr(out.bytes, "nonce=2") && !strstr(out.bytes, "nonce=1"));
+    dsdn_text_free(&out);
+    scratch_remove(&directory);
+}
+
 static void a_difference_is_shown_with_its_line_and_section(void **unused)
 {
 #define ZONE "\ntable coordinator.zone\n{\"name\":\"z\""
@@ -315,6 +332,7 @@ int main(void)
         cmocka_unit_test(stories_reach_every_code_and_stand_in_the_readme),
         cmocka_unit_test(every_allocation_may_fail),
         cmocka_unit_test(a_minimized_story_keeps_only_what_its_failure_needs),
+        cmocka_unit_test(a_minimized_story_keeps_the_numbers_of_its_failure),
         cmocka_unit_test(a_difference_is_shown_with_its_line_and_section),
         cmocka_unit_test(checkpoints_of_a_check_go_to_tmpdir),
     };
