@@ -35,13 +35,18 @@ struct ended {
     bool paid;
 };
 
+/* A pooled receipt whose draws are undecided, so that its amount can still fall. */
+struct pending {
+    uint8_t key[32], node[32];
+};
+
 struct receipts {
     struct dsdn_engine *engine;
     struct known *known; /* open addressing */
     size_t known_cnt, known_cap;
     struct ended *ended;
     size_t ended_cnt, ended_cap;
-    uint8_t (*pending)[32]; /* pooled receipts whose draws are undecided, so that their amounts can still fall */
+    struct pending *pending;
     size_t pending_cnt, pending_cap;
     uint32_t draws;            /* rows of table draw after the latest step */
     struct dsdn_buffer decided; /* numbers (u32) of the events of this batch that decided a draw */
@@ -100,7 +105,7 @@ static void add_row(struct receipts *r, enum part part, const struct dsdn_row_re
     if (!dsdn_receipt_pooled(row) || row->state >= DSDN_RECEIPT_READY) return;
     if (r->pending_cnt == r->pending_cap) {
         size_t cap = r->pending_cap ? 2 * r->pending_cap : 64;
-        uint8_t(*grown)[32] = realloc(r->pending, cap * sizeof *grown);
+        struct pending *grown = realloc(r->pending, cap * sizeof *grown);
         if (!grown) {
             r->no_memory = true;
             return;
@@ -108,7 +113,8 @@ static void add_row(struct receipts *r, enum part part, const struct dsdn_row_re
         r->pending = grown;
         r->pending_cap = cap;
     }
-    memcpy(r->pending[r->pending_cnt++], row->receipt, 32);
+    memcpy(r->pending[r->pending_cnt].key, row->receipt, 32);
+    memcpy(r->pending[r->pending_cnt++].node, row->node, 32);
 }
 
 /* It is owed no more. */
@@ -230,8 +236,8 @@ static void settle_pending(struct receipts *r)
 {
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     for (size_t i = r->pending_cnt; i--;) {
-        uint32_t row = dsdn_receipt_find(s, r->pending[i]);
-        struct known *k = place_of(r, r->pending[i]);
+        uint32_t row = dsdn_receipt_find(s, r->pending[i].key);
+        struct known *k = place_of(r, r->pending[i].key);
         if (row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state < DSDN_RECEIPT_READY) continue;
         if (row != DSDN_NO_ROW) {
             uint64_t left = dsdn_receipt_at(s, row)->reward + dsdn_receipt_at(s, row)->paid;
@@ -239,7 +245,7 @@ static void settle_pending(struct receipts *r)
             k->units = left;
         } else if (!has_ended(r, k->key))
             settle(r, DEDUCTED, k->key);
-        memmove(r->pending[i], r->pending[--r->pending_cnt], 32);
+        r->pending[i] = r->pending[--r->pending_cnt];
     }
 }
 
@@ -253,13 +259,20 @@ static void settle_refuted(struct receipts *r)
     r->refuted = false;
 }
 
+static bool has_pending(const struct receipts *r, const uint8_t node[32])
+{
+    for (size_t i = 0; i < r->pending_cnt; i++)
+        if (dsdn_equal32(r->pending[i].node, node)) return true;
+    return false;
+}
+
 /* Signatures and proofs are what the log refuses last: with another outcome they were not looked at. */
 static void check(struct receipts *r, const struct dsdn_op *op, dsdn_outcome outcome)
 {
     bool good = outcome == DSDN_RESULT(OK);
     if (op->event == dsdn_EVENT_receipt_signed && (good || outcome == DSDN_RESULT(BAD_SIGNATURE))) r->checks[SIGNATURE][good]++;
     if (op->event == dsdn_EVENT_replica_added && outcome == DSDN_UNMET(PROOF_PATH) &&
-        dsdn_pot_pending(dsdn_engine_state(r->engine), op->author))
+        has_pending(r, op->author))
         r->checks[PROOF][false]++;
     if (op->event != dsdn_EVENT_claim_submitted || (!good && outcome != DSDN_UNMET(PROOF_PATH))) return;
     if (good && op->len <= 34) return; /* receipt, no path, no block: nothing was to be shown */
@@ -270,6 +283,8 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
 {
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     static const uint8_t nobody[32];
+    /* First, while `pending` still has the draws that this batch decided. */
+    for (uint32_t i = 0; i < p->op_cnt; i++) check(r, &p->ops[i], p->outcomes[i]);
     settle_pending(r);
     for (size_t at = 0; at < r->decided.len; at += sizeof(uint32_t)) {
         const struct dsdn_op *op = &p->ops[dsdn_load32(r->decided.bytes + at)];
@@ -278,7 +293,6 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
     r->decided.len = 0;
     for (uint32_t i = 0; i < p->op_cnt; i++) {
         const uint8_t *key = p->ops[i].payload;
-        check(r, &p->ops[i], p->outcomes[i]);
         if (p->outcomes[i] != DSDN_RESULT(OK)) continue;
         switch (p->ops[i].event) {
         case dsdn_EVENT_reward_collected: made(r, p, nobody, key); break;

@@ -50,6 +50,22 @@ static bool counts_a_fact(const struct refusal *r, const char *column)
     return false;
 }
 
+static bool begins_with_word(const char *code, const char *word)
+{
+    size_t len = strlen(word);
+    return strncasecmp(code, word, len) == 0 && code[len] == '_';
+}
+
+/* REPORT_WINDOW is not about the window of nonces, and CONTRACT_ENDED is not about the end of a lease. */
+static bool code_is_about(const struct refusal *r, const struct fact *f)
+{
+    if (f->table == dsdn_sys_TABLE_nonce) return r->too_far;
+    for (uint32_t i = 0; !f->touched && i < r->fact_cnt; i++)
+        if (r->facts[i].touched && begins_with_word(r->words, r->descs[r->facts[i].table]->name))
+            return false;
+    return true;
+}
+
 /* What the event says about a column of this name: something else, the same, or nothing. */
 enum saying { SAYS_NOTHING, SAYS_SAME, SAYS_OTHER };
 static enum saying said(const struct refusal *r, const struct member *column)
@@ -81,7 +97,7 @@ static bool matters(const struct refusal *r, const struct fact *f, const struct 
         return found && maker->event && newest_first(&maker->place, found) == 0 &&
                m->column->kind != DSDN_COLUMN_hash;
     if (rule == BY_WORDS)
-        return worded(r->words, m->column->name, r->descs[f->table]->name) &&
+        return code_is_about(r, f) && worded(r->words, m->column->name, r->descs[f->table]->name) &&
                !counts_a_fact(r, m->column->name);
     if (already && m->value_len == 1 && *m->value == '0') return false; /* says little */
     return f->touched && (r->words[0] || already) && said(r, m) == (already ? SAYS_SAME : SAYS_OTHER);

@@ -145,6 +145,9 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
         {"node-status", "1.0.3", "status of the node is Active since event 1.0.0\n"},
         {"transfer-refused", "0.0.6", "    balance            10000000000\n"},
         {"heartbeat-limit", "1.0.0", "it would have been applied without event 0.1.0\n"},
+        /* Other rows have columns with words of these codes. */
+        {"v4-jail", "0.1.0", "REPORT_WINDOW: no single value"},
+        {"v5-book", "9.0.0", "CONTRACT_ENDED: no single value"},
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -198,6 +201,71 @@ static void whatif_lists_a_thousand_changes_and_counts_the_rest(void **state)
     says("verdict: without this event and with this parameter, ");
 }
 
+static void a_wrong_proof_counts_by_the_state_that_it_met(void **state)
+{
+#define WRONG_PROOF                                                                                          \
+    "    event ReplicaAdded gives=PROOF_PATH proves=photo {\"chunk\": \"%clip\", \"block\": \"00ff\"}\n"
+    (void)state;
+    continue_story("corrected", "v3-claim-late", "batch name=unproved",
+                   "batch\n  bundle author=node1 nonce=3\n" WRONG_PROOF
+                   "    event ReplicaAdded proves=photo {\"chunk\": \"%clip\"}\nbatch\n");
+    succeeds(audit_replay, ON("corrected", .receipts = true, .json = true));
+    has("receipts.proofs", "{'good':1,'wrong':1}");
+    succeeds(audit_replay, ON("corrected", .receipts = true, .json = true, .from = "seq:7"));
+    has("receipts.proofs", "{'good':1,'wrong':1}");
+}
+
+static void a_batch_can_change_a_row_many_times(void **state)
+{
+    enum { CHANGES = 40 };
+    struct dsdn_text t;
+    char key[65];
+    (void)state;
+    dsdn_text_init(&t, 1 << 16, 0);
+    dsdn_text_format(&t, "batch\n");
+    for (int i = 1; i <= CHANGES; i++)
+        dsdn_text_format(&t, SENDS("author=olga nonce=%d gives=NODE_UNKNOWN"), i);
+    continue_story("busy", "nonce-window", "batch name=forward", t.bytes);
+    dsdn_text_free(&t);
+    first_key("busy", "nonce", key);
+    succeeds(audit_why, ON("busy", .table = "nonce", .key = key, .format = "json", .batches = "busy.d"));
+    assert_int_equal(json_array_size(last.json), CHANGES);
+    for (int i = 0; i < CHANGES; i++) {
+        has_number(formatted("%d.bundle", i), i);
+        has_string(formatted("%d.author", i), key);
+        has(formatted("%d.nonce", i), "'%d'", i + 1);
+        has(formatted("%d.row.highest", i), "'%d'", i + 1);
+    }
+    char digits[2 * DSDN_HEADER_LEN + 1];
+    const uint8_t *batch = (const uint8_t *)file_text("busy.d/0.batch");
+    dsdn_hex_encode(batch, DSDN_HEADER_LEN, digits);
+    has_string("0.proof.header", digits);
+    dsdn_hex_encode(batch + DSDN_HEADER_LEN, 64, digits);
+    has_string("0.proof.signature", digits);
+}
+
+static void a_history_names_steps_that_are_not_events(void **state)
+{
+    char key[65];
+    (void)state;
+    make_trimmed("trimmed");
+    succeeds(audit_why, ON("trimmed", .table = "head", .key = "0", .format = "json"));
+    has_string("0.change", "genesis");
+    has("0.proof", "{'genesis':'%s','first_seq':'5'}", honest.genesis);
+    succeeds(audit_why, ON("trimmed", .table = "head", .key = "0", .format = "story"));
+    says("The log starts at batch 5, and the row already existed:");
+    says("  11  the batch ended\n");
+    fails(audit_why, ON("trimmed", .table = "node", .key = ZEROS), DSDN_E_NOT_FOUND,
+          "since batch 5, where the log starts");
+    succeeds(audit_export, ON(FIXTURE("v3-receipt-period"), .output = "expiring"));
+    first_key("expiring", "receipt", key);
+    succeeds(audit_why, ON("expiring", .table = "receipt", .key = key));
+    says("\"kind\":\"receipt_end\",\"deadline\":\"");
+    assert_memory_equal(strstr(last.out, "\"deadline\":\"") + strlen("\"deadline\":\"") + 2 * 11, key, 64);
+    succeeds(audit_why, ON("expiring", .table = "receipt", .key = key, .format = "story"));
+    says("a deadline passed: receipt_end\n");
+}
+
 int test_histories(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +279,9 @@ int test_histories(void)
         cmocka_unit_test(a_rejection_is_explained_by_the_state_that_the_event_met),
         cmocka_unit_test(a_duplicate_names_the_transaction_that_was_admitted),
         cmocka_unit_test(whatif_lists_a_thousand_changes_and_counts_the_rest),
+        cmocka_unit_test(a_wrong_proof_counts_by_the_state_that_it_met),
+        cmocka_unit_test(a_batch_can_change_a_row_many_times),
+        cmocka_unit_test(a_history_names_steps_that_are_not_events),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("histories", tests, rig_open, rig_close);
