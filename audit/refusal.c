@@ -337,8 +337,13 @@ static int find_reason(struct refusal *r, struct event_place *found, bool *any, 
         explain_outcome(r);
         dsdn_catalogue_tables(r->side.input.catalogue, r->descs);
     }
+    bool stream = r->side.input.kind == INPUT_STREAM;
     side_close(&r->side);
     if (rc || r->outcome == DSDN_OUTCOME_OK) return rc;
+    if (stream)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "why --event reads the log several times, so it cannot use a pipe; save the log to a file");
     rc = replay(r, &r->place, NULL, watch, true, error);
     side_close(&r->side);
     if (!rc) rc = try_without(r, found, any, error);

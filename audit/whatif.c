@@ -49,6 +49,16 @@ static void compare_outcomes(struct whatif *w)
     }
 }
 
+/* A batch that is invalid in the original log too is not a result of the changes. */
+static int judge_original(struct side *s, struct dsdn_error *error)
+{
+    int rc = side_next(s, error);
+    if (rc || s->ended) return rc;
+    rc = dsdn_engine_judge(s->session.engine, &s->prepared, &dsdn_certificate_verified, error);
+    if (rc) dsdn_error_at(error, s->record.file, s->record.offset);
+    return rc;
+}
+
 /* The altered side goes first: where its log is not valid any more, both stand before that batch. */
 static int replay(struct whatif *w, struct dsdn_error *error)
 {
@@ -60,7 +70,7 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         rc = side_apply(&w->without, &found);
         if (rc && (w->without.left_out || w->options->set.cnt) && dsdn_error_exit(rc) == 3) {
             w->stop = found;
-            return DSDN_OK;
+            return judge_original(&w->as_is, error);
         }
         if (rc) *error = found;
         if (!rc) rc = side_step(&w->as_is, error);
@@ -196,6 +206,9 @@ static int work(struct whatif *w, struct dsdn_error *error)
     w->without.without = w->places;
     w->without.without_cnt = o->without.cnt;
     if (!rc) rc = side_open(&w->as_is, o, end, error);
+    if (!rc && w->as_is.input.kind == INPUT_STREAM)
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "whatif reads the log twice, so it cannot use a pipe; save the log to a file");
     if (!rc) rc = side_open(&w->without, o, end, error);
     for (uint32_t i = 0; !rc && i < o->set.cnt; i++) rc = set_parameter(&w->without, o->set.items[i], error);
     if (rc) return rc;

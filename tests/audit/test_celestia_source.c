@@ -2,9 +2,11 @@
    --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted --wrap=dsdn_reader_seek
    --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make --wrap=proofs_last_step
    --wrap=dsdn_genesis_load --wrap=dsdn_avail_open --wrap=dsdn_follow_event --wrap=clock_sleep
-   --wrap=clock_ticks */
+   --wrap=clock_ticks --wrap=dsdn_io_sync --wrap=heights_get */
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
+#include "audit/shard/shard.h"
+#include "log/key_file.h"
 
 #define NODE                   "celestia:http://127.0.0.1:1"
 #define AVAIL                  "avail:http://127.0.0.1:1"
@@ -76,6 +78,10 @@ static void a_trusted_state_gives_inclusion(void **state)
     assert_int_equal(opened.pin_height, START + 4);
     fails(audit_replay, VERIFYING(NODE, .trusted_state = trusted_state, .require = "canonical"),
           DSDN_E_INCOMPLETE, "starts from a trusted state");
+    struct dsdn_sign_key key = key_of(1);
+    assert_int_equal(dsdn_key_file_write("key", &key, NULL), DSDN_OK);
+    fails(audit_cosign, READING(NODE, .trusted_state = trusted_state, .key = "key", .output = "-"),
+          DSDN_E_INCOMPLETE, "nothing was signed");
     fails(audit_replay, VERIFYING(NODE, .trusted_state = "after4"), DSDN_E_USAGE, "expects ROOT:FILE");
     fails(audit_replay, VERIFYING(NODE, .trusted_state = ZEROS ":after4"), DSDN_E_ROOT, "");
 }
@@ -213,6 +219,8 @@ static void avail_is_read_up_to_its_head(void **state)
     assert_string_equal(last.err, "");
     node.head = TOP;
     fails(audit_replay, READING(AVAIL, .quiet = true), DSDN_E_TIME, "(seen at height 69)");
+    stopped = 1;
+    fails(audit_replay, READING(AVAIL, .quiet = true), DSDN_E_INTERRUPTED, "at height 2");
     node.head = 1;
     for (uint64_t timeout = 0; timeout <= 5; timeout += 5) {
         now_ms = 0;
@@ -390,6 +398,8 @@ static void an_archive_holds_only_as_far_as_its_proofs(void **state)
          .why = "0 to 11 are unverified: height 2 has no proof, so height 3 and later"},
         {HEAD, .shift = 1, .code = DSDN_E_MALFORMED,
          .why = "height 3 contains the proof of a different height"},
+        {HEAD, .shift = UINT64_MAX, .code = DSDN_E_MALFORMED,
+         .why = "height 1 contains the proof of a different height"},
         {HEAD, .rival = true, .code = DSDN_E_CHAIN, .why = "differs from the canonical batch"},
     };
     const struct dsdn_archive_options options = {.genesis = {genesis.bytes, genesis.len},
@@ -520,6 +530,112 @@ static void a_plan_keeps_its_trust_but_no_secret(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, heal_node)
 
+static unsigned height_syncs;
+static int sync_code;
+static uint64_t unreadable, altered; /* heights in the files of tasks */
+
+INSTEAD(int, dsdn_io_sync, (const struct dsdn_io *io, int fd, const char *path, ERROR))
+{
+    if (!path || !strstr(path, ".heights")) return __real_dsdn_io_sync(io, fd, path, why);
+    height_syncs++;
+    return sync_code ? dsdn_fail(why, sync_code, "not synced") : DSDN_OK;
+}
+
+INSTEAD(int, heights_get,
+        (struct heights * all, const struct plan *plan, uint64_t height, struct dsdn_da_height *out, ERROR))
+{
+    if (height == unreadable) return dsdn_fail(why, DSDN_E_CHECKSUM, "changed");
+    int rc = __real_heights_get(all, plan, height, out, why);
+    if (height == altered) out->hash[31] ^= 1;
+    return rc;
+}
+
+static void pause_after_two_heights(void *self, const struct audit_step *step)
+{
+    (void)self;
+    if (step && step->done == 2) now_ms += 30000;
+    if (!step || step->done != 4) return;
+    assert_int_equal(height_syncs, 1);
+    assert_non_null(strstr(file_text("p/0.result"), "\"next\":\"5\""));
+}
+
+static void heights_are_synced_before_a_result_counts_them(void **state)
+{
+    (void)state;
+    succeeds(audit_shard, PLANNING(.quiet = true));
+    height_syncs = 0;
+    succeeds(audit_shard, TASK(0, .force = true, .progress = pause_after_two_heights));
+    assert_int_equal(height_syncs, 2);
+    sync_code = DSDN_E_NO_SPACE;
+    fails(audit_shard, TASK(0, .force = true), DSDN_E_NO_SPACE, "not synced");
+    sync_code = DSDN_OK;
+    assert_non_null(strstr(file_text("p/0.result"), "\"next\":\"2\""));
+}
+
+static void the_merge_names_the_task_of_a_bad_height(void **state)
+{
+    static const unsigned rows[][2] = {{6, 0}, {7, 1}, {HEAD, 2}};
+    (void)state;
+    succeeds(audit_shard, PLANNING(.quiet = true));
+    run_tasks();
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        unreadable = rows[i][0];
+        fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE,
+              formatted("repeat task %u with --force: changed", rows[i][1]));
+    }
+    unreadable = 0;
+    altered = START;
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_CHAIN, "height 2: the header is not the trusted one");
+    altered = 0;
+    node.false_proof = 4;
+    fails(audit_shard, TASK(0, .force = true), DSDN_E_PROOF, "");
+    heal_node(NULL);
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE, "repeat task 0 with --force");
+    assert_int_equal(node.reads, 5);
+}
+
+static void a_recording_keeps_only_new_invalid_batches(void **state)
+{
+    static const struct {
+        bool invalid, resume;
+        size_t len, losers;
+    } rows[] = {{true, false, 5, 1}, {false, false, 5, 0}, {true, false, 0, 0}, {true, true, 5, 0}};
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        if (rows[i].resume) record_a_part();
+        node = (struct script){.head = rows[i].resume ? 11 : 3,
+                               .event_cnt = 1,
+                               .event = {.kind = DSDN_FOLLOW_EVIDENCE,
+                                         .evidence = DSDN_EVIDENCE_INVALID + !rows[i].invalid,
+                                         .bytes = {(const uint8_t *)"loser", rows[i].len}}};
+        succeeds(audit_record, READING(NODE, .output = "stepped", .force = true, .resume = rows[i].resume));
+        assert_int_equal(sections("stepped", DSDN_ARCHIVE_LOSER), rows[i].losers);
+    }
+    assert_string_equal(
+        last.err,
+        "stepped: 9 batches, heights 2 to 11 proven, 0 recorded in this run with 0 bytes of proofs\n");
+
+    node = (struct script){
+        .head = 3, .event_cnt = 1, .event = {.kind = DSDN_FOLLOW_HALTED, .error.code = DSDN_E_IO}};
+    fails(audit_record, READING(NODE, .output = "halted"), DSDN_E_IO, "");
+    assert_true(exists("halted.partial"));
+}
+
+static void an_engine_gets_what_is_trusted_about_its_node(void **state)
+{
+    (void)state;
+    spew_private("engine", formatted("#!/bin/sh\necho \"$@\" >given\necho '{\"root\":\"%s\"}'\n", roots[11]));
+    assert_int_equal(chmod("engine", 0700), 0);
+    if (access("engine", X_OK) != 0) skip();
+    succeeds(audit_bisect, OPTIONS(.arguments = {{NODE, NODE "@engine=./engine"}, 2}, .genesis = "genesis",
+                                   .trusted_header = trusted_header, .trusted_state = trusted_state));
+    assert_string_equal(
+        file_text("given"),
+        formatted(NODE
+                  " --to seq:11 --json --quiet --genesis genesis --trusted-header %s --trusted-state %s\n",
+                  trusted_header, trusted_state));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -539,6 +655,10 @@ int main(void)
         TEST(the_merge_of_heights_needs_no_node),
         TEST(the_merge_joins_the_headers_and_doubts_faults),
         TEST(a_plan_keeps_its_trust_but_no_secret),
+        TEST(heights_are_synced_before_a_result_counts_them),
+        TEST(the_merge_names_the_task_of_a_bad_height),
+        TEST(a_recording_keeps_only_new_invalid_batches),
+        TEST(an_engine_gets_what_is_trusted_about_its_node),
         TEST(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

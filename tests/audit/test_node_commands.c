@@ -555,6 +555,66 @@ static void an_exposed_token_gets_a_warning_for_each_node(void **state)
     }
 }
 
+static void a_reader_gets_the_settings_of_its_source(void **state)
+{
+    const struct audit_options o = ASKING(.witness = {{WITNESS}, 1}, .token_file = "token");
+    const struct dsdn_reader_options *got = &reader.options;
+    struct dsdn_reader *opened;
+    uint64_t sizes[2];
+    (void)state;
+    spew_private("token", "secret");
+    assert_int_equal(celestia_bind(&bound, SOURCE, &o, &last.error), DSDN_OK);
+    bound.any_age = true;
+    bound.ahead = 3;
+    assert_int_equal(celestia_reader(&bound, 0, 77, true, "home", &opened, NULL), DSDN_OK);
+    assert_true(got->from == START && got->to == 77 && got->proofs && got->period == UINT64_MAX &&
+                got->ahead == 3);
+    assert_true(got->endpoint_cnt == 1 && got->witness_cnt == 1 && got->pin_height == START);
+    assert_memory_equal(got->pin_hash, genesis.event.da_start_hash, 32);
+    assert_string_equal(formatted("celestia:%s %s %s %s %s", got->endpoints->url, got->witnesses->url,
+                                  got->witnesses->token_file, got->chain_id, got->state_dir),
+                        SOURCE " " WITNESS " token devnet-1 home");
+    celestia_sizes(&bound, (const uint64_t[]){10, 25}, 2, sizes);
+    assert_int_equal(sizes[1] - sizes[0], 15);
+    node.lacking = 30;
+    assert_int_equal(celestia_header(&bound, 30, (uint8_t[32]){0}, &last.error), DSDN_E_AGAIN);
+    assert_string_equal(last.error.message, "height 30: refused");
+    celestia_release(&bound);
+}
+
+static void doctor_takes_odd_input(void **state)
+{
+    static const char *const tokens[] = {"undotted", "a.b.c"};
+    (void)state;
+    fails(audit_doctor, ON("log", .quiet = true), DSDN_E_USAGE, "requires a celestia:URL source");
+    for (size_t i = 0; i < COUNT(tokens); i++) {
+        spew_private("odd", tokens[i]);
+        fails(audit_doctor, ASKING(.token_file = "odd"), WARNS, "token: not a Celestia node token");
+    }
+    succeeds(audit_doctor, ASKING(.state = "/dsdn-absent"));
+    says("namespace   ok          000000000000000000000000000000000000006473646e2d64656d6f31, ");
+    assert_true(reader.options.from == START && reader.options.to == 25 &&
+                reader.options.pin_height == START);
+    assert_memory_equal(reader.options.pin_hash, genesis.event.da_start_hash, 32);
+    assert_int_equal(reader.options.period, UINT32_MAX);
+
+    struct audit_options o = ASKING(.out = fopen("/dev/full", "we"));
+    assert_int_equal(audit_doctor(&o, &last.error), DSDN_E_NO_SPACE);
+    (void)fclose(o.out);
+}
+
+static void a_sample_uses_the_options_for_the_node_of_its_seed(void **state)
+{
+    const struct audit_options o =
+        OPTIONS(.seed_from = SOURCE, .timeout = 5, .witness = {{WITNESS}, 1}, .err = tmpfile());
+    struct input input;
+    (void)state;
+    assert_int_equal(input_open(&input, "log", &o, &last.error), DSDN_OK);
+    input_close(&input);
+    assert_int_equal(ftell(o.err), 0);
+    (void)fclose(o.err);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -567,6 +627,9 @@ int main(void)
         TEST(heights_that_the_node_lacks_get_the_average_size),
         TEST(a_slow_height_is_reported_once_and_then_given_up),
         TEST(a_seed_is_the_next_header_if_that_is_fresh),
+        TEST(a_reader_gets_the_settings_of_its_source),
+        TEST(doctor_takes_odd_input),
+        TEST(a_sample_uses_the_options_for_the_node_of_its_seed),
         TEST(an_exposed_token_gets_a_warning_for_each_node),
     };
     if (unsetenv("DA_AUTH_TOKEN") || unsetenv("DA_TIMEOUT_MS") || unsetenv("DA_RETRY_DELAY_MS")) return 1;

@@ -432,6 +432,19 @@ static void declarations(void **state)
     net_close(&net);
 }
 
+static void a_batch_of_another_network_is_no_rival(void **state)
+{
+    (void)state;
+    tell("bqb");
+    net.genesis.hash[0] ^= 1;
+    int foreign = net_make(&net, &(struct net_batch){.parent = nodes[0], .origin = net.now, .pool = 1});
+    net.genesis.hash[0] ^= 1;
+    post(foreign, BARE, 0, 0);
+    net_blob(&net, "no batch", 8);
+    need(check(0, 3, false));
+    net_close(&net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(verdicts),
@@ -441,6 +454,7 @@ int main(void)
                                        cmocka_unit_test(reports_name_the_batches),
                                        cmocka_unit_test(an_unknown_set_matters_only_for_a_pending_batch),
                                        cmocka_unit_test(named_validators_may_come_in_any_order),
+                                       cmocka_unit_test(a_batch_of_another_network_is_no_rival),
                                        cmocka_unit_test(declarations)};
     dir = scratch_make();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);

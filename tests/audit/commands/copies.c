@@ -4,6 +4,7 @@
 #include "audit/audit_log.h"
 #include "audit/cosignature.h"
 #include "audit/index_copy.h"
+#include "audit/scan.h"
 #include "audit/source.h"
 #include "log/hash.h"
 #include "log/key_file.h"
@@ -87,6 +88,24 @@ static void join_logs(const char *name, const char *other, uint64_t cut)
     dsdn_buffer_free(&buffer);
 }
 
+static void scan_gives(const char *name, const int codes[BATCHES])
+{
+    const struct audit_options o = OPTIONS(.quiet = true);
+    struct input input;
+    struct scan scan;
+    struct dsdn_record record;
+    assert_int_equal(input_open(&input, name, &o, &last.error), DSDN_OK);
+    assert_int_equal(scan_open(&scan, &input, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, &o, NULL), DSDN_OK);
+    for (unsigned s = 0; s < BATCHES; s++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        assert_int_equal(scan_next(&scan, &record, &error), codes[s]);
+        assert_true(!codes[s] || (error.sequence == s && strcmp(error.file, name) == 0));
+    }
+    assert_int_equal(scan_next(&scan, &record, NULL), DSDN_E_INCOMPLETE);
+    scan_close(&scan);
+    input_close(&input);
+}
+
 static void export_checks_the_chain(void **state)
 {
     (void)state;
@@ -98,6 +117,9 @@ static void export_checks_the_chain(void **state)
     assert_int_equal(last.error.sequence, 5);
     fails(audit_export, ON("mixed", .output = "never/"), DSDN_E_WRONG_GENESIS, "another genesis");
     assert_false(exists("never") || exists("never.partial"));
+    make_log("early", (struct flaws){.signature = 1 << 7, .extra = 1});
+    join_logs("rejoined", "early", 5);
+    scan_gives("rejoined", (const int[BATCHES]){[5] = DSDN_E_CHAIN, [7] = DSDN_E_SIGNATURE});
 
     make_log("unsigned", (struct flaws){.signature = 1 << 1});
     succeeds(audit_export, ON("unsigned", .output = "signatures-are-not-checked"));
@@ -458,6 +480,10 @@ static void cosigners_stand_in_for_an_expected_root(void **state)
     assert_false(exists("cosigned/checkpoints/000000000004.checkpoint"));
     fails(audit_replay, o, DSDN_E_UNVERIFIED, "0 of 2 cosigners");
     has("unverified", "[{'from':0,'to':4,'why':'too few cosigners confirmed the checkpoint\\u0027s root'}]");
+    struct audit_options expecting = o;
+    expecting.expect_root = honest.roots[11];
+    fails(audit_replay, expecting, DSDN_E_UNVERIFIED, "0 of 2 cosigners");
+    has("unverified", "[]");
 
     offer(file, 1, 4, honest.roots[4]);
     succeeds(audit_checkpoint, import);
@@ -505,6 +531,18 @@ static void cosign_signs_only_a_whole_run(void **state)
     says(formatted("dsdn-cosignature-1 %s 11 %s authorised %s ", honest.genesis, honest.roots[11], public_hex(1)));
     assert_int_equal(count_of(last.out, "\n"), 1);
     notes("verdict:      valid: ");
+    for (int quiet = 0; quiet < 2; quiet++) {
+        succeeds(audit_cosign, ON("log", .key = "key", .output = "signed", .force = true, .quiet = quiet));
+        assert_string_equal(
+            last.err,
+            quiet ? ""
+                  : formatted("signed: signed the state after batch 11 with the key %s\n", public_hex(1)));
+    }
+    fails(audit_cosign, ON("log", .key = "key", .output = "signed", .token_file = "signed", .force = true),
+          DSDN_E_USAGE, "-o would replace signed");
+    succeeds(audit_cosign, ON(DSDN_SOURCE_DIR "/tests/released/recorded.dsdn", .key = "key", .output = "-",
+                              .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json"));
+    says(formatted(" canonical %s ", public_hex(1)));
 }
 
 /* ---- audit logs ---- */
@@ -552,6 +590,8 @@ static void an_entry_of_the_mirror_must_match_in_every_field(void **state)
         const char *line;
     } rows[] = {
         {.records = 1, .line = "mirrored: 1 record, by 1 entry\n"},
+        {.records = 0, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
+        {.records = 1, .other_type = -1u, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
         {.records = 2, .code = DSDN_E_CHAIN, .line = "0 records, by 0 entries; wrong entries: 1\n"},
         {.records = 1, .batch = 1, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
         {.records = 1, .other_type = 1, .code = DSDN_E_CHAIN, .line = "wrong entries: 1\n"},
@@ -645,6 +685,84 @@ static void every_word_of_a_cosignature_is_checked(void **state)
     fails(audit_checkpoint, o, DSDN_E_MALFORMED, "line 1");
 }
 
+/* Batches 0 to 2 have one record each.  Entry i is posted in batch 3 + i. */
+static void the_mirror_covers_what_its_longest_entry_does(void **state)
+{
+    static const char start[] =
+        "title Mirror\nwhy For entries.\nlevel 1\nkeys vera\nvalidators vera\nparameter attest_every "
+        "1\nprimary mock-1 start=100\nbatch\nbatch\nbatch\n";
+    static const struct {
+        unsigned batch, records;
+    } entries[] = {{2, 3}, {0, 1}, {1, 2}, {1, 7}, {1, 8}};
+    char posts[4096] = "", vera[65];
+    uint8_t hashes[3][32];
+    (void)state;
+    make_story("three", start, "");
+    succeeds(audit_audit, ON("three", .quiet = true));
+    const char *line = last.out;
+    for (int i = 0; i < 3; i++) {
+        line = strchr(line, '\n') + 1;
+        dsdn_sha256(line, strcspn(line, "\n"), hashes[i]);
+    }
+    spew("two records", (const uint8_t *)last.out, (size_t)(line - last.out));
+    spew_private("three records", last.out);
+    for (unsigned i = 0; i < COUNT(entries); i++)
+        snprintf(
+            posts + strlen(posts), sizeof posts - strlen(posts),
+            "batch\n  bundle author=vera nonce=%u\n    event AuditRecordPosted {\"seq\": %u, \"log_type\": "
+            "5, \"ref\": \"6473646e61756431%032x%016x\", \"prev\": \"audit:vera\", \"body_hash\": \"%s\"}\n",
+            i + 1, i, entries[i].records, entries[i].batch, hex(hashes[entries[i].batch]));
+    make_story("posted", start, posts);
+    fails(audit_audit, VERB("two records", "posted", .json = true), DSDN_E_CHAIN,
+          "8 records, and the mirror covers 3");
+    says("\"matched\":2,\"derived\":8,");
+    says("\"found\":null,\"mirrored\":3,\"entries\":3,\"wrong_entries\":2,\"other_entries\":0}");
+    has_string("message", last.error.message);
+    fails(audit_audit, VERB("three records", "posted", .json = true), DSDN_E_CHAIN, "cut off");
+    omits("mirror covers");
+
+    succeeds(audit_query, ON("three", .table = "validator", .format = "json"));
+    snprintf(vera, sizeof vera, "%s", json_string_value(member("0.id")));
+    succeeds(audit_audit, ON("posted", .quiet = true));
+    spew_private("all records", last.out);
+    fails(audit_audit, VERB("all records", "posted", .validator = vera), DSDN_E_CHAIN,
+          "in batch 6 the validator committed to 7 records");
+    fails(audit_audit, VERB("all records", "posted", .validator = public_hex(1)), DSDN_E_INCOMPLETE,
+          "no entry by which");
+    succeeds(audit_audit, ON("posted", .from = "seq:1"));
+    spew_private("later records", last.out);
+    succeeds(audit_audit, VERB("later records", "posted", .quiet = true));
+    says("batches:  1 to 7\n");
+    says("by 0 entries; entries of files that start at another batch: 5\n");
+}
+
+static void a_cosignature_signs_each_of_its_words(void **state)
+{
+    struct cosignature c = {
+        .genesis = {1, [31] = 2}, .sequence = 3, .root = {4, [31] = 5}, .assurance = ASSURANCE_INCLUDED};
+    static const uint8_t message[73] = {1, [31] = 2, 3, [40] = 4, [71] = 5, 3};
+    const struct dsdn_sign_key key = key_of(1);
+    uint8_t digest[32];
+    (void)state;
+    cosignature_sign(&c, &key);
+    dsdn_tagged("dsdn/cosign/1", message, sizeof message, digest);
+    assert_true(dsdn_verify(NULL, key.public_key, digest, c.signature));
+}
+
+static void whatif_does_not_blame_its_changes_for_an_invalid_log(void **state)
+{
+    (void)state;
+    make_log("side", (struct flaws){.extra = 1});
+    join_logs("invalid", "side", 5);
+    const struct refused rows[] = {{ON("invalid", .without = {{"1"}, 1}), DSDN_E_CHAIN, ""},
+                                   {ON("invalid", .without = {{"9"}, 1}), DSDN_E_CHAIN, ""},
+                                   {ON("invalid", .set = {{"attest_every=8"}, 1}), DSDN_E_CHAIN, ""}};
+    all_fail(audit_whatif, rows);
+    assert_string_equal(last.error.file, "invalid");
+    fails(audit_whatif, ON(FIXTURE("takeover"), .without = {{"6", "7.99"}, 2}), DSDN_E_NOT_FOUND,
+          "no event at 7.99");
+}
+
 int test_copies(void)
 {
     const struct CMUnitTest tests[] = {
@@ -673,6 +791,9 @@ int test_copies(void)
         cmocka_unit_test(the_check_of_an_audit_log_counts_its_records),
         cmocka_unit_test(an_option_that_has_no_effect_gets_a_warning),
         cmocka_unit_test(every_word_of_a_cosignature_is_checked),
+        cmocka_unit_test(the_mirror_covers_what_its_longest_entry_does),
+        cmocka_unit_test(a_cosignature_signs_each_of_its_words),
+        cmocka_unit_test(whatif_does_not_blame_its_changes_for_an_invalid_log),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("copies", tests, rig_open, rig_close);

@@ -1,6 +1,7 @@
 /* What the commands share: their outputs, the kinds of source, and saved progress. */
 #include "tests/audit/commands/rig.h"
 
+#include "audit/refusal.h"
 #include "audit/run.h"
 #include "log/key_file.h"
 
@@ -49,6 +50,8 @@ static void only_force_replaces_a_file(void **state)
         const char *written;
     } rows[] = {
         {audit_report, ON("log", .quiet = true), "<html"},
+        {audit_capsule, ON("log", .quiet = true), "<script>"},
+        {audit_generate, OPTIONS(.seed = 1, .events = 1), "DSDN"},
         {audit_cosign, ON("log", .key = "key"), "dsdn-cosignature-1"},
         {audit_checkpoint, TWO("create", "log", .quiet = true), "DSDNCKP"},
         {audit_inspect, ON("log", .format = "csv"), "NodeDeregistered"},
@@ -471,6 +474,273 @@ static void a_dash_is_standard_input_or_output(void **state)
     assert_int_equal(count_of(file_text("events"), "{\"kind\":\"root\""), BATCHES);
 }
 
+static void a_report_that_cannot_be_flushed_is_a_failure(void **state)
+{
+    const struct audit_options rows[] = {ON("log", .json = true),
+                                         ON("log", .verify = true, .sample = 1, .checkpoints = "log.d"),
+                                         TWO("flushed", "log", .json = true)};
+    (void)state;
+    succeeds(audit_audit, ON("log", .quiet = true));
+    spew_private("flushed", last.out);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct audit_options o = rows[i];
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        o.out = o.err = fopen("/dev/full", "we");
+        o.jobs = 1;
+        assert_int_equal((o.arguments.cnt == 2 ? audit_audit : audit_replay)(&o, &error), DSDN_E_NO_SPACE);
+        (void)fclose(o.out);
+    }
+    fails(audit_capsule, ON("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
+    fails(audit_report, ON("log", .output = "no/such"), DSDN_E_NOT_FOUND, "");
+}
+
+static void keep_step(void *self, const struct audit_step *step)
+{
+    if (step) *(struct audit_step *)self = *step;
+}
+
+static void each_command_reports_how_far_it_is(void **state)
+{
+    const struct {
+        command *function;
+        struct audit_options options;
+        const char *last_step; /* verb, done, total and events */
+    } rows[] = {
+        {audit_replay, ON("log", .to = "seq:5"), "replaying 6 6 7"},
+        {audit_replay, ON("log", .verify = true), "verifying 12 12 16"},
+        {audit_diff, TWO("log", "log", .json = true), "comparing 12 12 16"},
+        {audit_whatif, ON("log", .without = {{"11.0.0"}, 1}), "replaying 12 12 16"},
+        {audit_query, ON("log", .table = "head"), "replaying 12 12 16"},
+        {audit_query, ON("log", .table = "head", .at = "seq:5"), "replaying 6 6 7"},
+        {audit_export, ON("log", .output = "-"), "exporting 12 12 16"},
+        {audit_audit, TWO("checked", "log", .json = true), "checking 12 12 16"},
+        {audit_generate, OPTIONS(.seed = 1, .events = 5, .output = "-"), "generating 5 5 5"},
+        {audit_inspect, ON("log", .output = "listed.csv"), "reading 12 12 16"},
+        {audit_inspect, ON("log", .force_progress = true), "reading 12 12 16"},
+        {audit_inspect, ON("log", .output = "-"), "none 0 0 0"},
+        {audit_why, ON("log", .table = "head", .key = "0", .force_progress = true), "replaying 12 12 16"},
+        {audit_why, ON("log", .table = "head", .key = "0", .at = "seq:5", .output = "told"),
+         "replaying 6 6 7"},
+        {audit_why, ON("log", .table = "head", .key = "0"), "none 0 0 0"},
+    };
+    (void)state;
+    succeeds(audit_audit, ON("log", .quiet = true));
+    spew_private("checked", last.out);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct audit_step step = {.verb = "none"};
+        struct audit_options o = rows[i].options;
+        o.progress = keep_step;
+        o.self = &step;
+        o.force = o.output != NULL;
+        succeeds(rows[i].function, o);
+        assert_string_equal(
+            formatted("%s %d %d %d", step.verb, (int)step.done, (int)step.total, (int)step.events),
+            rows[i].last_step);
+        if (step.total != BATCHES || rows[i].function == audit_whatif) continue;
+        o.arguments.items[rows[i].function == audit_audit] = piped("log");
+        succeeds(rows[i].function, o);
+        assert_int_equal(step.total, 0);
+    }
+}
+
+static void an_interruption_is_noticed_in_every_phase(void **state)
+{
+    (void)state;
+    copy_batches("log", "two", 2);
+    stop_after = 5;
+    fails(audit_diff, TWO("log", "two", .json = true), DSDN_E_INTERRUPTED, "");
+    stop_after = 1;
+    fails(audit_diff, TWO("trimmed", "two", .json = true), DSDN_E_INTERRUPTED, "");
+    stop_after = BATCHES;
+    fails(audit_query, ON("log", .table = "head", .at = "seq:11"), DSDN_E_INTERRUPTED, "");
+    stop_after = 1;
+    fails(audit_export, ON("log", .output = "-"), DSDN_E_INTERRUPTED, "");
+    assert_true(!last.out_len && !*last.err);
+    stop_after = 7;
+    succeeds(audit_inspect, ON("trimmed", .follow = true, .force_progress = true));
+    stop_after = 1;
+    succeeds(audit_inspect, ON("trimmed", .follow = true, .force_progress = true));
+}
+
+static void temporary_files_need_a_usable_tmpdir(void **state)
+{
+    static char long_name[8192];
+    (void)state;
+    memset(long_name, 'x', sizeof long_name - 1);
+    fails(audit_bisect, TWO("log", long_name, .json = true), DSDN_E_USAGE, "too long");
+    fails(audit_diff, TWO("log", long_name, .json = true), DSDN_E_USAGE, "too long");
+    fails(audit_export, ON("log", .output = long_name), DSDN_E_USAGE, "too long");
+    fails(audit_why, ON("log", .table = "head", .key = "0", .batches = long_name), DSDN_E_USAGE, "too long");
+    fails(audit_replay, ON("log", .verify = true, .sample = 1, .checkpoints = long_name), DSDN_E_USAGE,
+          "too long");
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(setenv("TMPDIR", i ? long_name : "absent", 1), 0);
+        int rc = run(audit_export, ON("log", .output = "-"));
+        assert_int_equal(setenv("TMPDIR", sub(&work, "tmp").text, 1), 0);
+        assert_int_equal(rc, i ? DSDN_E_USAGE : DSDN_E_NOT_FOUND);
+    }
+}
+
+static void a_command_to_resume_is_whole_or_empty(void **state)
+{
+    static const char *const rows[][2] = {{"", ""}, {"ab", "ab --resume"}, {"abc", ""}};
+    char text[sizeof "ab --resume"];
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        options_resume(&OPTIONS(.command_line = rows[i][0]), text, sizeof text);
+        assert_string_equal(text, rows[i][1]);
+    }
+}
+
+static void commands_agree_on_the_hashes_of_a_state(void **state)
+{
+    struct dsdn_checkpoint_info info;
+    unsigned rows = 0;
+    (void)state;
+    assert_int_equal(dsdn_checkpoint_info(&dsdn_io_system, AFTER_4, &info, NULL), DSDN_OK);
+    for (uint32_t i = 0; i < info.table_cnt; i++) rows += (unsigned)info.tables[i].rows;
+    succeeds(audit_snapshot, TWO("info", AFTER_4, .json = true));
+    has("",
+        "{'file':'" AFTER_4 "','seq':4,'root':'%s','genesis':'%s','batch_hash':'%s','transcript':'%s','"
+        "height':120,'events':6,'time_ms':14000,'rows':%u,'bytes':%u,'sha256':'%s'}",
+        honest.roots[4], honest.genesis, honest.hashes[4], hex(info.transcript), rows, (unsigned)info.bytes,
+        hex(info.file_hash));
+    succeeds(audit_checkpoint, TWO("info", AFTER_4, .quiet = true));
+    says(formatted("rows:        %u in %u tables\nbytes:       %u\n", rows, info.table_cnt,
+                   (unsigned)info.bytes));
+    says(formatted("transcript:  %s\nsha256:      %s\n", hex(info.transcript), hex(info.file_hash)));
+
+    succeeds(audit_export, ON("log", .output = "hashed/"));
+    assert_int_equal(rmdir("hashed/checkpoints"), 0);
+    succeeds(audit_checkpoint,
+             OPTIONS(.arguments = {{"import", AFTER_4, "hashed"}, 3}, .expect_root = honest.roots[4]));
+    succeeds(audit_checkpoint, TWO("list", "hashed", .json = true));
+    has("", "[{'seq':4,'root':'%s','bytes':%u,'verified':true,'file':'000000000004.checkpoint'}]",
+        honest.roots[4], (unsigned)info.bytes);
+
+    succeeds(audit_diff, TWO("log", "hashed", .to = "seq:4", .json = true));
+    has("a", "{'source':'log','batches':5,'batch_hash':'%s','transcript':'%s','root':'%s'}", honest.hashes[4],
+        hex(info.transcript), honest.roots[4]);
+    says("{\"equal\":true,\"what\":\"nothing\",\"seq\":null,");
+    succeeds(audit_bisect, TWO("log", "hashed", .json = true));
+    says("{\"equal\":true,\"what\":\"nothing\",\"seq\":null,");
+    succeeds(audit_bisect, TWO("log", "hashed", .to = "seq:4"));
+    says(formatted("a: batch hash %s\nb: batch hash %s\ncomparisons: 1\n", honest.hashes[4],
+                   honest.hashes[4]));
+    succeeds(audit_replay, ON("log", .to = "seq:4", .json = true));
+    has_string("transcript", hex(info.transcript));
+    succeeds(audit_replay, ON("log", .to = "seq:4", .verbose = true));
+    says(formatted("transcript:   %s\n", hex(info.transcript)));
+    succeeds(audit_prove,
+             ON("log", .at = "seq:4", .table = "node", .key = honest.hashes[1], .output = "absence"));
+    has_string("root", honest.roots[4]);
+    has_string("key", honest.hashes[1]);
+}
+
+static void a_fork_after_the_start_of_a_trimmed_log_is_found(void **state)
+{
+    (void)state;
+    const struct made fork = make_log("fork", (struct flaws){.extra = 1 << 8});
+    fails(audit_bisect, TWO("trimmed", "fork", .quiet = true), DSDN_E_CHAIN, "diverge at this batch");
+    says(formatted("a: batch hash %s\nb: batch hash %s\n", honest.hashes[8], fork.hashes[8]));
+    spew_private("engine", formatted("#!/bin/sh\ncase $3 in\nseq:5) r=%s;;\nseq:7) exit;;\nseq:8) r=x" ZEROS
+                                     ";;\n*) r=" ZEROS "\nesac\necho \"{\\\"root\\\":\\\"$r\\\"}\"\n",
+                                     honest.roots[5]));
+    assert_int_equal(chmod("engine", 0700), 0);
+    if (access("engine", X_OK) != 0) skip();
+    fails(audit_bisect, TWO("trimmed", "log@engine=./engine", .to = "seq:6"), DSDN_E_ROOT,
+          "diverge at this batch");
+    says(formatted("a: state root %s\nb: state root " ZEROS, honest.roots[6]));
+    fails(audit_bisect, TWO("log", "log@engine=./engine", .to = "seq:7"), DSDN_E_NOT_FOUND,
+          "no root after batch 7");
+    fails(audit_bisect, TWO("log", "log@engine=./engine", .to = "seq:8"), DSDN_E_NOT_FOUND,
+          "no root after batch 8");
+    fails(audit_bisect, TWO("log", "log@engine=./absent", .quiet = true), DSDN_E_NOT_FOUND,
+          "cannot start the engine");
+}
+
+static void each_option_of_generate_changes_the_log(void **state)
+{
+#define GENERATE(...) OPTIONS(.seed = 1, .events = 60, .output = "varied", .force = true, __VA_ARGS__)
+    const struct audit_options rows[] = {GENERATE(.seed = 2), GENERATE(.signatures = 100),
+                                         GENERATE(.protocol = "2.0.0"), GENERATE(.families = "node"),
+                                         GENERATE(.archive_format = 1)};
+    (void)state;
+    succeeds(audit_generate, GENERATE(.output = "usual", .quiet = true));
+    assert_string_equal(last.err, "");
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        succeeds(audit_generate, rows[i]);
+        if (same_files("usual", "varied")) fail_msg("row %zu", i);
+    }
+    const char *remark = formatted("%s", last.err);
+    succeeds(audit_replay, ON("varied", .json = true));
+    assert_non_null(strstr(remark, formatted(", %d bytes\n", (int)json_integer_value(member("bytes")))));
+}
+
+static void a_log_directory_is_read_without_its_index(void **state)
+{
+    (void)state;
+    succeeds(audit_export, ON("log", .output = "unindexed/"));
+    spew_private("unindexed/index/data.mdb", "damaged");
+    succeeds(audit_replay, ON("unindexed", .verbose = true, .expect_root = honest.roots[11]));
+    notes("unindexed: not using the index: ");
+    assert_int_not_equal(run(audit_checkpoint, TWO("list", "unindexed", .json = true)), DSDN_OK);
+    assert_int_equal(last.out_len, 0);
+}
+
+static void a_capsule_splits_its_archive_every_three_mebibytes(void **state)
+{
+    (void)state;
+    spew_private("large", "no archive");
+    assert_int_equal(truncate("large", 3 << 20), 0);
+    FILE *file = fopen("large", "ae");
+    assert_true(file && fputs("end", file) >= 0 && fclose(file) == 0);
+    assert_int_equal(dsdn_error_exit(run(audit_capsule, ON("large", .output = "-"))), 4);
+    says("AAAA</script>\n<script type=\"application/octet-stream\" class=\"archive\">ZW5k</script>\n</html>");
+    assert_int_equal(truncate("large", (256 << 20) + 1), 0);
+    fails(audit_capsule, ON("large", .output = "-"), DSDN_E_USAGE, "at most 256 MiB");
+}
+
+static void commands_that_read_a_log_again_refuse_a_pipe(void **state)
+{
+    (void)state;
+    fails(audit_whatif, ON(piped("log"), .without = {{"1"}, 1}), DSDN_E_USAGE, "cannot use a pipe");
+    fails(audit_why, ON(piped("log"), .event = "1.0.0"), DSDN_E_USAGE, "cannot use a pipe");
+    succeeds(audit_why, ON(piped("log"), .event = "2.1.0")); /* it was applied */
+}
+
+static void damage_is_not_the_end_of_a_log(void **state)
+{
+    struct stat st;
+    (void)state;
+    copy_file("log", "torn");
+    assert_false(stat("torn", &st) || truncate("torn", st.st_size / 2));
+    fails(audit_diff, TWO("log", piped("torn"), .json = true), DSDN_E_TRUNCATED, "");
+}
+
+static void only_a_mistaken_name_gets_a_hint(void **state)
+{
+    (void)state;
+    fails(audit_replay, ON("MainNet", .json = true), DSDN_E_NOT_FOUND, "networks have no names");
+    fails(audit_replay, ON("log", .genesis = formatted("%64s", "")), DSDN_E_NOT_FOUND, "No such file");
+}
+
+static void a_terminal_gets_a_story_and_no_archive(void **state)
+{
+    enum format format;
+    bool people;
+    (void)state;
+    succeeds(audit_export, ON("log", .output = "/dev/null"));
+    notes("/dev/null: batches 0 to 11");
+    struct audit_options o = ON("log", .output = "-", .out = fopen("/dev/ptmx", "r+e"));
+    if (!o.out) skip();
+    assert_int_equal(audit_export(&o, &last.error), DSDN_E_USAGE);
+    assert_true(!why_format(&o, &format, &people, NULL) && people);
+    o.output = "story";
+    assert_true(!why_format(&o, &format, &people, NULL) && !people);
+    (void)fclose(o.out);
+}
+
 int test_outputs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -489,6 +759,20 @@ int test_outputs(void)
         cmocka_unit_test(an_audit_log_may_have_a_single_batch),
         cmocka_unit_test(a_foreign_line_is_shown_escaped_and_shortened),
         cmocka_unit_test(a_dash_is_standard_input_or_output),
+        cmocka_unit_test(a_report_that_cannot_be_flushed_is_a_failure),
+        cmocka_unit_test(each_command_reports_how_far_it_is),
+        cmocka_unit_test(an_interruption_is_noticed_in_every_phase),
+        cmocka_unit_test(temporary_files_need_a_usable_tmpdir),
+        cmocka_unit_test(a_command_to_resume_is_whole_or_empty),
+        cmocka_unit_test(commands_agree_on_the_hashes_of_a_state),
+        cmocka_unit_test(a_fork_after_the_start_of_a_trimmed_log_is_found),
+        cmocka_unit_test(each_option_of_generate_changes_the_log),
+        cmocka_unit_test(a_log_directory_is_read_without_its_index),
+        cmocka_unit_test(a_capsule_splits_its_archive_every_three_mebibytes),
+        cmocka_unit_test(commands_that_read_a_log_again_refuse_a_pipe),
+        cmocka_unit_test(damage_is_not_the_end_of_a_log),
+        cmocka_unit_test(only_a_mistaken_name_gets_a_hint),
+        cmocka_unit_test(a_terminal_gets_a_story_and_no_archive),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("outputs", tests, set_up, rig_close);

@@ -1,5 +1,6 @@
 /* `exec`: runs, traces, single steps and comparisons of WebAssembly modules. */
 #include "tests/audit/commands/rig.h"
+#include "sinks/exec/wasi/folder.h"
 #include "tests/support/wat.h"
 
 #include "audit/exec_load.h"
@@ -223,6 +224,61 @@ static void running_out_of_steps_is_no_trap(void **state)
     omits("trapped in");
 }
 
+static void folders_variables_and_reserved_memory_reach_the_run(void **state)
+{
+    static const char *const variables[] = {"A=1", "B=2"};
+    struct dsdn_wasi_files files = {.bytes_max = DSDN_WASM_INPUT_MAX};
+    struct dsdn_wasi_call call = {.environment = variables, .environment_cnt = 2, .files = &files};
+    (void)state;
+    assert_false(mkdir("one", 0777) || mkdir("two", 0777));
+    spew_private("two/text", "longer than the magic of an envelope");
+    assert_false(dsdn_wasi_folder_mount(&call, "one::/a", NULL, &last.error) ||
+                 dsdn_wasi_folder_mount(&call, "two::/b", NULL, &last.error));
+    loads_as("wasi", NULL,
+             OPTIONS(.wasi = {.variables = {"A=1", "B=2"},
+                              .variable_cnt = 2,
+                              .folders = {{"one::/a", "two::/b"}, 2}}),
+             call);
+    dsdn_wasi_files_free(&files);
+    const char *text = file_text("two/text");
+    loads_as("linked", "two/text", OPTIONS(.quiet = true),
+             CALL(.input = {(const uint8_t *)text, strlen(text)}));
+    fails(audit_exec, EXEC("run", "wasi", .wasi.folders = {{"absent::/a", "two::/b"}, 2}), DSDN_E_NOT_FOUND,
+          "");
+
+    struct dsdn_wasi_linked linked;
+    size_t len;
+    uint8_t *bytes = slurp("wasi", &len);
+    assert_int_equal(dsdn_wasi_link((struct dsdn_view){bytes, len}, 3 << 20, &linked, NULL), DSDN_OK);
+    spew("reserved", linked.module, linked.len);
+    dsdn_wasi_linked_free(&linked);
+    free(bytes);
+    loads_as("wasi", NULL, OPTIONS(.wasi.reserve_mb = 3), CALL(.start_s = 0));
+    assert_true(same_files("linked", "reserved"));
+}
+
+static void the_hashes_of_a_run_are_those_of_its_commitment(void **state)
+{
+    struct running r;
+    struct dsdn_answer answer;
+    struct dsdn_view store;
+    struct dsdn_wasm_commitment c;
+    const uint8_t *roots;
+    uint32_t cnt;
+    (void)state;
+    succeeds(audit_exec, EXEC("run", "sum", .quiet = true));
+    assert_int_equal(exec_load(&r, &OPTIONS(.quiet = true), &(struct exec_files){.module = "sum"}, NULL),
+                     DSDN_OK);
+    assert_int_equal(dsdn_workload_begin(&r.w, true, NULL), DSDN_OK);
+    assert_int_equal(dsdn_workload_run(&r.w, &answer, &store, NULL), DSDN_OK);
+    assert_int_equal(dsdn_wasm_commit(r.w.run, &c, &roots, &cnt, NULL), DSDN_OK);
+    assert_string_equal(printed_after("program"), hex(r.ids.program));
+    assert_string_equal(printed_after("output_hash"), hex(c.output_hash));
+    assert_string_equal(printed_after("trace_root"), hex(c.trace_root));
+    says(formatted("with %d bytes of output", (int)c.output_bytes));
+    exec_unload(&r);
+}
+
 int test_programs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +290,8 @@ int test_programs(void)
         cmocka_unit_test(runs_differ_in_either_order),
         cmocka_unit_test(a_step_shows_the_top_four_slots),
         cmocka_unit_test(running_out_of_steps_is_no_trap),
+        cmocka_unit_test(folders_variables_and_reserved_memory_reach_the_run),
+        cmocka_unit_test(the_hashes_of_a_run_are_those_of_its_commitment),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("programs", tests, set_up, rig_close);

@@ -2,6 +2,7 @@
  * earlier ones. */
 #include "tests/audit/commands/rig.h"
 
+#include "audit/sample.h"
 #include "audit/run.h"
 
 #define RECORDED         DSDN_SOURCE_DIR "/tests/released/recorded.dsdn"
@@ -376,6 +377,82 @@ static void a_finding_has_its_whole_position(void **state)
     dsdn_text_free(&text);
 }
 
+static int report_sample(const struct audit_options *o, struct dsdn_error *error)
+{
+    static struct sampled range = {.last = 4, .result = SAMPLE_PASSED};
+    const struct sample s = {.options = o,
+                             .end = 9,
+                             .tail.first = 5,
+                             .total = 1,
+                             .wrong = 1,
+                             .drawn = 1,
+                             .ranges = &range,
+                             .seed = 6,
+                             .seed_height = 7,
+                             .seed_header = {0xab},
+                             .seed_source = SEED_FROM_CELESTIA};
+    return sample_report(&s, DSDN_OK, NULL, error);
+}
+
+static void a_sample_names_the_header_of_its_seed(void **state)
+{
+    (void)state;
+    succeeds(report_sample, OPTIONS(.json = true));
+    says("\"seed\":\"6\",\"seed_source\":\"celestia\",\"seed_height\":7,\"seed_header\":\"ab00");
+    succeeds(report_sample, OPTIONS(.json = false));
+    says("6 (Celestia header 7, ab00");
+}
+
+static void a_range_may_declare_only_roots_that_the_later_state_has(void **state)
+{
+    struct declared roots[] = {{.sequence = 0, .root = {1}},
+                               {.sequence = 4, .root = {2}},
+                               {.sequence = 4, .root = {1}},
+                               {.sequence = 2, .root = {1}}};
+    const struct sample s = {.roots = roots, .root_cnt = 2};
+    (void)state;
+    for (size_t i = 0; i < COUNT(roots); i++) {
+        struct declared found[] = {roots[0], roots[i]};
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        assert_int_equal(sample_compare(&s, &(struct range){.earlier = found, .earlier_cnt = 2}, &error),
+                         i < 2 ? DSDN_OK : DSDN_E_ROOT);
+        assert_true(i < 2 || error.sequence == roots[i].sequence);
+    }
+}
+
+/* Batch 1 declares the root after batch 0; `more` continues that batch. */
+static void make_declared(const char *name, const char *more)
+{
+    static const char start[] = "title Roots\nwhy Several are declared.\nprotocol 4.0.0\nlevel 1\nkeys "
+                                "vera\nvalidators vera\nparameter duty_ms 60000\nparameter attest_every 2\n";
+    make_story(formatted("%s.0", name), start, "batch\n");
+    succeeds(audit_replay,
+             ON(formatted("%s.0", name), .verify = true, .json = true, .keep_checkpoints = "declared.d"));
+    make_story(
+        name, start,
+        formatted("defaults CheckpointDeclared {\"sequence\": 0, \"root\": \"%s\"}\nbatch\nbatch\n  "
+                  "authority\n    event CheckpointDeclared {}\n  bundle author=vera nonce=1\n    event %s\n",
+                  json_string_value(member("root")), more));
+}
+
+static void validators_may_repeat_a_root_but_not_contradict_it(void **state)
+{
+    (void)state;
+    make_declared("repeated", "CheckpointDeclared {}");
+    succeeds(audit_replay,
+             ON("repeated", .verify = true, .sample = 9, .checkpoints = "declared.d", .json = true));
+    has_number("sample.ranges", 1);
+    make_declared("no root yet",
+                  "ValidatorReported {\"window_end\": \"1767225660000\", \"sequence\": 0, \"root\": \"" ZEROS
+                  "\"}");
+    succeeds(audit_replay, ON("no root yet", .verify = true, .json = true));
+    has("rejected", "{}");
+    make_declared("contradicted", "CheckpointDeclared {\"root\": \"" ZEROS "\"}");
+    succeeds(audit_query, ON("contradicted", .table = "validator", .format = "json"));
+    fails(audit_replay, ON("contradicted", .verify = true), DSDN_E_ROOT,
+          formatted("the one that %s declared", json_string_value(member("0.id"))));
+}
+
 int test_ranges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +468,9 @@ int test_ranges(void)
         cmocka_unit_test(a_repetition_with_another_root_is_a_finding),
         cmocka_unit_test(a_page_shows_only_its_range),
         cmocka_unit_test(a_finding_has_its_whole_position),
+        cmocka_unit_test(a_sample_names_the_header_of_its_seed),
+        cmocka_unit_test(a_range_may_declare_only_roots_that_the_later_state_has),
+        cmocka_unit_test(validators_may_repeat_a_root_but_not_contradict_it),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("ranges", tests, rig_open, rig_close);

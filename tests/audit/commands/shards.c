@@ -181,6 +181,7 @@ static void a_plan_is_read_strictly(void **state)
          DSDN_E_MALFORMED}, /* there is no height 0 */
         {"{'mode':'heights','anchor_height':'1','anchor_hash':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}",
          DSDN_E_MALFORMED},
+        {"{'tasks':[{'first':'0'}]}", DSDN_E_MALFORMED},
         {"{'tasks':[{'end':'3'}]}", DSDN_E_MALFORMED},
         {"{'mode':'heights','anchor_hash':'" ZEROS "','top':'" ZEROS "','tasks':[{'first':'1','end':'2'}]}",
          DSDN_E_MALFORMED},
@@ -209,6 +210,9 @@ static void the_job_descriptions_mount_each_directory_once(void **state)
     check_text(file_text("p/slurm.sh"), "#SBATCH --array=0-2\n", true, __FILE__, __LINE__);
     look_at("p/kubernetes.json");
     has_number("spec.completions", 3);
+    has_string("spec.completionMode", "Indexed");
+    has_string("spec.template.spec.restartPolicy", "Never");
+    has_number("spec.backoffLimitPerIndex", 3);
     has("spec.template.spec.securityContext", "{'runAsUser':%u,'runAsGroup':%u}", geteuid(), getegid());
     has("spec.template.spec.containers.0.command", "['dsdn-replay','shard','run','%s/p','$(JOB_COMPLETION_INDEX)']", work.text);
     has("spec.template.spec.containers.0.volumeMounts",
@@ -250,6 +254,10 @@ static void plans_and_keys_have_further_conditions(void **state)
         {PLANNING("log", .shards = 2, .output = "-"), DSDN_E_USAGE, "cannot go to standard output"},
         {PLANNING("log", .shards = 2, .output = NULL), DSDN_E_USAGE, "and -o DIR"},
         {PLANNING("log", .shards = 2, .output = "\xff"), DSDN_E_USAGE, "must be UTF-8"},
+        {PLANNING("absent", .shards = 2, .force = true), DSDN_E_NOT_FOUND, "cannot find absent"},
+        {PLANNING("log", .shards = 2, .force = true, .checkpoints = "absent"), DSDN_E_NOT_FOUND,
+         "cannot find absent"},
+        {PLANNING("log", .shards = 2, .output = "no/such"), DSDN_E_NOT_FOUND, "cannot create no/such"},
         {PLANNING("x://y", .shards = 2, .force = true), DSDN_E_USAGE, "not a source by itself"},
         {PLANNING("log", .shards = 2, .force = true, .witness = {{"x"}, 1}), DSDN_E_USAGE,
          "for a Celestia node"},
@@ -543,6 +551,8 @@ static void a_result_that_does_not_fit_is_repeated(void **state)
         {"{'end':'8','next':'8','roots':[]}", "of another task"},
         {"{'program':null}", "not a valid result"},
         {"{'plan':null}", "not a valid result"},
+        {"{'end':null}", "not a valid result"},
+        {"{'faulty':null}", "not a valid result"},
         {"{'task':null}", "not a valid result"},
         {"{'state':null}", "not a valid result"},
         {"{'roots':{}}", "not a valid result"},
@@ -697,6 +707,58 @@ static void the_merge_notices_what_changed_after_the_tasks(void **state)
     succeeds(audit_shard, TASK(2, .force = true)); /* the signal comes after its last batch */
 }
 
+static void a_result_has_a_limited_number_of_gaps(void **state)
+{
+    char gaps[4000] = "{'unverified':[", *end = gaps + strlen(gaps);
+    (void)state;
+    plan_by_checkpoints("log");
+    run_tasks(3);
+    for (unsigned cnt = 1; cnt <= GAPS_MAX + 1; cnt++) {
+        end += sprintf(end, "%s{'from':'5','to':'6','why':'~'}]}", cnt > 1 ? "," : "") - 2;
+        if (cnt < GAPS_MAX) continue;
+        edit("p/1.result", RESULT_TAG, gaps);
+        edit("p/2.result", RESULT_TAG, gaps);
+        fails(audit_shard, MERGING(.quiet = true), DSDN_E_INCOMPLETE,
+              cnt > GAPS_MAX ? "repeat tasks 1, 2" : "unverified: ~");
+        assert_int_equal(json_array_size(member("unverified")), cnt > GAPS_MAX ? 0 : GAPS_MAX);
+    }
+}
+
+static void a_task_that_cannot_write_has_no_result(void **state)
+{
+    (void)state;
+    plan_by_checkpoints("log");
+    assert_false(mkdir("p/0.result", 0777) || mkdir("p/2.state", 0777));
+    assert_int_equal(dsdn_error_exit(run(audit_shard, TASK(0, .quiet = true))), 2);
+    assert_int_equal(dsdn_error_exit(run(audit_shard, TASK(2, .quiet = true))), 2);
+    look_at("p/2.result");
+    has_string("next", "9");
+    has("faulty", "false");
+    stopped = 1;
+    fails(audit_shard, MERGING(.quiet = true), DSDN_E_INTERRUPTED, "");
+}
+
+static void damage_is_left_to_the_tasks_and_confirmed_by_the_merge(void **state)
+{
+    struct stat st;
+    (void)state;
+    copy_file("log", "damaged");
+    assert_int_equal(stat("damaged", &st), 0);
+    flip("damaged", st.st_size / 2);
+    make_plan(PLANNING("damaged", .shards = 2));
+    look_at("p/plan");
+    has_string("tasks.1.first", "6");
+    run_tasks(2);
+    notes("stopped at a problem");
+    merge_equals_verify("damaged", DSDN_E_CHECKSUM);
+
+    make_plan(PLANNING("log", .shards = 1));
+    stop_after = BATCHES - 1; /* noticed after the last batch */
+    succeeds(audit_shard, TASK(0, .quiet = false));
+    look_at("p/0.result");
+    has_string("events", "16");
+}
+
 int test_shards(void)
 {
     const struct CMUnitTest tests[] = {
@@ -726,6 +788,9 @@ int test_shards(void)
         cmocka_unit_test(a_task_waits_for_the_worker_that_has_its_lock),
         cmocka_unit_test(a_damaged_seal_or_a_false_signature_is_refused),
         cmocka_unit_test(the_merge_notices_what_changed_after_the_tasks),
+        cmocka_unit_test(a_result_has_a_limited_number_of_gaps),
+        cmocka_unit_test(a_task_that_cannot_write_has_no_result),
+        cmocka_unit_test(damage_is_left_to_the_tasks_and_confirmed_by_the_merge),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests_name("shards", tests, set_up, rig_close);
