@@ -9,6 +9,7 @@
 #include "tests/support/command_lines.h"
 
 #include "apps/dsdn/places.h"
+#include "client/trail.h"
 
 #define OPTIONS struct options
 
@@ -30,6 +31,40 @@ static inline const char *expand(const char *word)
         if (!strcmp(word + (*word == '@'), names[i]))
             return *word == '@' ? key_file_of(i) : hex_of(rig_key(i), 64);
     return word;
+}
+
+/* SUBJECTS shows the rows that a command offers to prove. */
+INSTEAD(void, client_trail_add_subject, (struct trail * trail, const char *table, const uint8_t key[32]))
+{
+    if (scripted("SUBJECTS")) TRACE("subject %s %s", table, hex_of(key, 64));
+    __real_client_trail_add_subject(trail, table, key);
+}
+
+static inline const char *digits_of(const char *name)
+{
+    if (!strcmp(name, "GENESIS")) return hex_of(chain.log.genesis.hash, 64);
+    return expand(name);
+}
+
+/* Like RUN_LINES in the home, with the hex digits of a key or of the genesis in place of <NAME> in phrases.
+ */
+#define RUN_WITH_KEYS(lines) run_with_keys((lines), sizeof(lines) / sizeof *(lines))
+static inline void run_with_keys(const struct command_line *lines, size_t cnt)
+{
+    size_t failures = 0;
+    for (const struct command_line *l = lines; l < lines + cnt; l++) {
+        char phrases[2048] = "", name[16], *to = phrases;
+        for (const char *from = l->phrases; *from; from++) {
+            if (sscanf(from, "<%15[A-Z]>", name) == 1) {
+                to = stpcpy(to, digits_of(name));
+                from += strlen(name) + 1;
+            } else {
+                *to++ = *from;
+            }
+        }
+        failures += !line_holds(&(struct command_line){l->words, l->status, phrases}, rig.home.text);
+    }
+    assert_int_equal(failures, 0);
 }
 
 static inline void before_main(void)

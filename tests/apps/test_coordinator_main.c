@@ -2,7 +2,8 @@
    --wrap=ceremony_run --wrap=entries_sign --wrap=clock_sleep --wrap=request_json
    --wrap=request_file --wrap=dsdn_key_file_load --wrap=clock_time --wrap=words_sign
    --wrap=entries_assemble --wrap=entries_verify
-   --wrap=sample_write --wrap=dsdn_genesis_load */
+   --wrap=sample_write --wrap=dsdn_genesis_load --wrap=dsdn_members_read --wrap=dsdn_accuse_find
+   --wrap=dsdn_sign_on_failure */
 /* The command line of dsdn-coordinator (docs/man/dsdn-coordinator.1). */
 #include "tests/support/daemon_fields.h"
 
@@ -13,6 +14,9 @@
 #include "services/coordinator/serving.h"
 #include "log/key_file.h"
 #include "services/coordinator/words.h"
+#include "sinks/committee/accuse.h"
+#include "log/external_key.h"
+#include "statemachine/system.h"
 
 #define OPTIONS struct settings
 
@@ -35,7 +39,35 @@ INSTEAD(int, dsdn_genesis_load,
         (struct dsdn_genesis * genesis, const struct dsdn_io *io, const char *path, ERROR))
 {
     if (strcmp(path, "released") == 0) path = DSDN_SOURCE_DIR "/tests/released/genesis.json";
-    return __real_dsdn_genesis_load(genesis, io, path, why);
+    int rc = __real_dsdn_genesis_load(genesis, io, path, why);
+    if (getenv("MEMBERS")) genesis->event.group_public = genesis->hash;
+    return rc;
+}
+
+INSTEAD(bool, dsdn_members_read,
+        (const struct dsdn_state *s, const uint8_t group_key[32], struct dsdn_members *m))
+{
+    (void)s, (void)group_key;
+    m->cnt = scripted("MEMBERS");
+    m->list[1].id = 7;
+    m->list[1].key[0] = 0xab;
+    return m->cnt;
+}
+
+INSTEAD(int, dsdn_accuse_find,
+        (const struct dsdn_accuse_search *s, const char *const *paths, uint32_t cnt, ERROR))
+{
+    struct dsdn_accusation found = {.kind = DSDN_DISPUTE_BATCHES, .of = {.member = {0xab}, .sequence = 5}};
+    assert_memory_equal(s->genesis, dsdn_head(s->state)->genesis, 32);
+    TRACE("up to %s", paths[cnt - 1]);
+    if (cnt > 1) found.kind++;
+    return s->found(s->self, &found, why);
+}
+
+INSTEAD(void, dsdn_sign_on_failure, (void (*handler)(const struct dsdn_error *)))
+{
+    struct dsdn_error failure = DSDN_ERROR_INIT;
+    if (scripted("UNSIGNED") && scripted_result(&failure)) handler(&failure);
 }
 
 INSTEAD(int, sample_write,
@@ -455,6 +487,11 @@ static const struct command_line lines[] = {
     {"FAILS=IO sample --genesis released --events 1 -o -", 2, "scripted failure"},
     {"sample --genesis missing --events 1 -o -", 2, "!sampled"},
     {"faults j --genesis released", 1, "not a committee"},
+    {"MEMBERS=0 faults j --genesis released", 1, "not a committee"},
+    {"MEMBERS=2 faults j --genesis released", 0,
+     "{\"member\":7,\"key\":\"ab0{62}\",\"sequence\":5,\"fault\":\""},
+    {"MEMBERS=2 faults j k --genesis released", 0, "up to k|\"key\":\"ab0{62}\",\"fault\":\""},
+    {"UNSIGNED=1 FAILS=SIGNATURE --version", 3, "scripted failure"},
     {"faults j --genesis missing", 2, "missing"},
     {CEREMONY " --share s -o o -q", 0, "tls=0 quiet=1"},
     {"estimate", 0, "at 0.004 utia per gas|\nat"},

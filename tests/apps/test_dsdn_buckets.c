@@ -12,7 +12,8 @@
    --wrap=bucket_cursor_new --wrap=bucket_cursor_free --wrap=bucket_cursor_next --wrap=remote_status
    --wrap=client_space_deposit --wrap=client_space_withdraw --wrap=client_space_report
    --wrap=client_bucket_report --wrap=space_list
-   --wrap=client_car_import --wrap=client_car_export */
+   --wrap=client_car_import --wrap=client_car_export --wrap=bucket_snapshot_delete --wrap=client_space_wait
+   --wrap=client_trail_add_subject */
 /* The command line of dsdn: the settings, history and upkeep of a bucket (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -34,6 +35,7 @@ static int result_of(const char *variable, struct dsdn_error *error)
 
 static int find(struct bucket **found, struct dsdn_error *error)
 {
+    if (scripted("LOADING")) return DSDN_E_AGAIN;
     *found = getenv("FIND") ? NULL : (struct bucket *)&settings;
     return result_of("FIND", error);
 }
@@ -41,7 +43,8 @@ static int find(struct bucket **found, struct dsdn_error *error)
 INSTEAD(int, client_space_open,
         (struct dsdn * a, const struct client_space_options *o, struct client_space **opened, ERROR))
 {
-    (void)a, (void)o, (void)why;
+    (void)a, (void)why;
+    TRACE("opened %u", o->number);
     settings.writer.id[0] = (uint8_t)scripted("WRITER");
     memcpy(settings.readers[1], rig_key(CAROL), 32);
     if (scripted("PRIVATE")) settings.enc = DSDN_FILE_AES;
@@ -184,6 +187,7 @@ INSTEAD(int, client_bucket_survey, (struct client_space * s, struct bucket *b, s
 {
     (void)s, (void)b;
     *u = (struct bucket_usage){.generation = 9,
+                               .root = {0xdd},
                                .commits = scripted("NEW") ? 0 : 5,
                                .snapshots = 6,
                                .head.packs = 1,
@@ -378,6 +382,8 @@ INSTEAD(int, client_car_import,
 {
     (void)s;
     TRACE("import %s to %s force=%d", job->path, to->name, job->replace);
+    if (getenv("ROOT")) job->root(getenv("ROOT"));
+    TRACE("public=%d", !to->enc);
     return scripted_result(why);
 }
 
@@ -407,12 +413,53 @@ static void buckets_appear_in_ls_and_take_car_files(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, bucket_snapshot_delete, (struct bucket * b, const char *name, uint64_t *serial, ERROR))
+{
+    (void)b, (void)why;
+    TRACE("deleted %s", name);
+    *serial = 9;
+    return DSDN_OK;
+}
+
+INSTEAD(int, client_space_wait, (struct client_space * s, ERROR))
+{
+    (void)s, (void)why;
+    TRACE("%s", "waited");
+    return unsetenv("LOADING");
+}
+
+static void results_name_their_bucket_and_roots(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"LOADING=1 bucket create abc", 2, "waited|exists already"},
+        {"LOADING=1 bucket status abc", 0, "waited|of the bucket"},
+        {"bucket snapshot delete abc s", 0, "deleted s\nflushed|!created"},
+        {"FUND=INCOMPLETE bucket snapshot delete abc s", 6, "!deleted"},
+        {"bucket snapshot list abc", 0, "2  1970-01-01T00:00:03.000Z  kept {12}cc0{62}"},
+        {"bucket history", 1, "usage: dsdn bucket history NAME"},
+        {"bucket verify abc", 0, "root: {8}dd0{62}"},
+        {"SUBJECTS=1 bucket verify abc --json", 0,
+         "\"root\":\"dd0{62}\"|subject object "
+         "b186d2a304197efad912ab1bb43cdf0e4dccdf1e3778429f4158986dab11b2d4"},
+        {"SUBJECTS=1 bucket flush abc", 0, "subject object"},
+        {"bucket create dsdn://", 1, "!opened"},
+        {"bucket create n{200}", 1, "!opened"},
+        {"ls --key @CAROL --space 3", 0,
+         "opened 3|b186d2a304197efad912ab1bb43cdf0e4dccdf1e3778429f4158986dab11b2d4 - dsdn://abc"},
+        {"ROOT=bafy car import a dsdn://abc", 0, "bafy\n|public=0"},
+        {"ROOT=bafy car import a dsdn://abc --json", 0, "\"roots\":[{\"cid\":\"bafy\"}]"},
+    };
+    (void)unused;
+    RUN_WITH_KEYS(lines);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_is_checked_paid_and_flushed),
         cmocka_unit_test(history_and_upkeep_are_reported),
         cmocka_unit_test(buckets_are_listed_funded_and_deleted_when_empty),
+        cmocka_unit_test(results_name_their_bucket_and_roots),
         cmocka_unit_test(buckets_appear_in_ls_and_take_car_files),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -11,13 +11,15 @@
    --wrap=client_files_each --wrap=bucket_settings --wrap=bucket_id --wrap=folder_release
    --wrap=folder_is_public --wrap=folder_share --wrap=client_quote_placement --wrap=client_space_quote
    --wrap=client_space_wait --wrap=client_space_turn --wrap=client_space_fund
-   --wrap=client_space_flush --wrap=client_bucket_rewind */
+   --wrap=client_space_flush --wrap=client_bucket_rewind --wrap=isatty --wrap=client_rent_loss_pending
+   --wrap=client_rent_outlook --wrap=client_trail_add_subject */
 /* The command line of dsdn: files and folders (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
 #include "client/names.h"
 #include "client/files.h"
 #include "client/space_quote.h"
+#include "client/rent.h"
 
 INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, uint8_t object[32], ERROR))
 {
@@ -29,6 +31,7 @@ INSTEAD(int, dsdn_put_file, (struct dsdn * a, const struct dsdn_put_options *o, 
     char tail[4] = "";
     if (o->read && o->size && !o->read(o->self, o->size - 3, tail, 3)) TRACE("ends with (%s)", tail);
     memset(object, 0x11, 32);
+    if (scripted("STORED") && !agent_begin(a, AGENT_READS, why)) memcpy(object, file.id, 32);
     return scripted_result(why);
 }
 
@@ -38,6 +41,7 @@ INSTEAD(int, client_names_resolve,
     (void)a, (void)why;
     TRACE("resolve %s of %s", text, who(owner));
     memset(object, scripted("LETTERS") ? 0xab : 0x11, 32);
+    if (scripted("STORED")) memcpy(object, file.id, 32);
     return DSDN_OK;
 }
 
@@ -53,10 +57,13 @@ INSTEAD(int, client_names_find,
 INSTEAD(int, dsdn_get_file,
         (struct dsdn * a, const struct dsdn_get_options *o, struct dsdn_file_info *info, ERROR))
 {
-    (void)a, (void)info;
+    (void)a;
     TRACE("get of %s to (%s) replace=%d from=%d len=%d", who(o->owner), or_dash(o->path), o->replace,
           (int)o->offset, (int)o->len);
     if (o->write) (void)o->write(o->self, "content\n", 8);
+    if (o->write && scripted("LARGE"))
+        TRACE("written=%d", !o->write(o->self, (const uint8_t[1 << 16]){0}, 1 << 16));
+    (void)snprintf(info->name, sizeof info->name, "fetched");
     return scripted_result(why);
 }
 
@@ -64,7 +71,7 @@ INSTEAD(int, dsdn_stat_file,
         (struct dsdn * a, const char *name, const uint8_t *owner, struct dsdn_file_info *info, ERROR))
 {
     (void)a, (void)name, (void)owner;
-    *info = (struct dsdn_file_info){.name = "stored", .is_public = scripted("PUBLIC")};
+    *info = (struct dsdn_file_info){.name = "stored", .object = {0xcd}, .is_public = scripted("PUBLIC")};
     return scripted_result(why);
 }
 
@@ -256,6 +263,9 @@ static int call_host(const struct folder_host *h, struct dsdn_error *why)
 INSTEAD(int, folder_finish, (struct folders * f, ERROR))
 {
     TRACE("%s", "finish");
+    f->sending = scripted("SENDING");
+    if (scripted("DONE")) f->host.progress(f->host.self, scripted("DONE"), scripted("TOTAL"));
+    if (scripted("EMPTY")) f->totals = (struct folder_totals){.copied = 0};
     return call_host(&f->host, why);
 }
 
@@ -579,8 +589,16 @@ INSTEAD(int, client_space_quote,
 {
     (void)s, (void)bytes, (void)files, (void)why;
     put->copies = 2;
-    *q = (struct quote){
-        .size = 7, .stored = 10, .paid = 10, .rented = scripted("RENTED"), .fee = scripted("FEE")};
+    *q = (struct quote){.size = 7,
+                        .stored = 10,
+                        .cost = 11,
+                        .pay = scripted("DUE"),
+                        .spendable = 13,
+                        .days = 14,
+                        .chunks = 15,
+                        .paid = 10,
+                        .rented = scripted("RENTED"),
+                        .fee = scripted("FEE")};
     return DSDN_OK;
 }
 
@@ -609,6 +627,73 @@ static void folders_work_through_their_space(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+/* Progress is shown on a terminal. */
+INSTEAD(int, isatty, (int fd))
+{
+    return fd == STDERR_FILENO && scripted("DONE");
+}
+
+INSTEAD(bool, client_rent_loss_pending, (const struct dsdn *a, const uint8_t owner[32]))
+{
+    return scripted("LOST") || __real_client_rent_loss_pending(a, owner);
+}
+
+INSTEAD(struct dsdn_rent_outlook, client_rent_outlook, (const struct dsdn *a, const uint8_t owner[32]))
+{
+    struct dsdn_rent_outlook outlook = __real_client_rent_outlook(a, owner);
+    if (scripted("NO_GRACE")) outlook.arrears_ms = outlook.deletion_ms;
+    return outlook;
+}
+
+static void results_name_their_file_and_progress(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"STORED=1 put a --json", 0, "\"chunks\":[{\"sha256\":\"|\"table\":\"object\""},
+        {"STORED=1 get x --json", 0, "\"action\":\"download\"|\"name\":\"fetched\"|\"table\":\"object\""},
+        {"upload a --public --json", 0,
+         "\"action\":\"upload\",\"id\":\"1{64}\",\"name\":\"a\",\"size\":7,\"public\":true|!\"table\":"
+         "\"object\""},
+        {"NO_GRACE=1 upload a", 0, "paid until 1970-04-11|!grace"},
+        {"upload a --key @CAROL", 0, "!paid until"},
+        {"upload store ./store", 0, "send ./store as ()"},
+        {"upload a d/a dsdn://abc", 0, "send d/a as (a)|!localhost"},
+        {"get x -o d", 0, "fetched"},
+        {"get x", 0, "!fetched"},
+        {"get x --output=", 1, "!get of"},
+        {"FULL=1 LARGE=1 get x -o -", 2, "written=0|writing standard output"},
+        {"get dsdn://586{62}/4453444e484541440{48}", 0, "space=0|!resolve"},
+        {"share x", 0, "dsdn://<BOB>/cd0{62}"},
+        {"PUBLIC=1 share x --json", 0, "\"link\":\"dsdn://<BOB>/cd0{62}\",\"public\":true"},
+        {"rm x --json", 0, "\"action\":\"delete\",\"id\"|\"name\":\"x\""},
+        {"list --json", 0, "\"name\":\"here\"|!\"lost\""},
+        {"list --timeout 5", 0, "timeout=5000"},
+        {"LOST=1 list -l", 0, "expired lost"},
+        {"LOST=1 list", 0, "!lost"},
+        {"ls dsdn://abc --json", 0, "\"entries\":[{"},
+        {"UNKNOWN=1 FAILS=IO status x --json", 2, "!copies_wanted"},
+        {"status x --json", 0, "\"type\":\"file\"|!challenged"},
+        {"verify x --json", 0, "\"copies_wanted\":3|challenged"},
+        {"DONE=3 sync d dsdn://abc", 0, "\033[K3 B\r\033[K2 with"},
+        {"DONE=3 TOTAL=4 SENDING=1 sync d dsdn://abc", 0, "75%|3 B of 4 B"},
+        {"DONE=4 TOTAL=4 sync d dsdn://abc", 0, "\033[K4 B of 4 B"},
+        {"DONE=4 TOTAL=4 SENDING=1 sync d dsdn://abc", 0, "\033[Ksent 4 B; waiting for the log"},
+        {"EMPTY=1 sync d dsdn://abc", 0, "no files"},
+        {"sync d dsdn://abc --json", 0,
+         "\"buckets\":[{\"name\":\"abc\",\"id\":null|\"unchanged\":4|\"actions\":[]"},
+        {"RENTED=1 DUE=12 FEE=3 ROOM=99 estimate d --json", 0,
+         "\"size\":7,\"chunks\":15,\"sent_bytes\":10,\"stored_bytes\":20,\"copies\":2|\"free_bytes\":\"99\","
+         "\"days\":14,\"rent\":\"11\",\"rent_due\":\"12\",\"fee\":\"3\",\"balance\":\"13\""},
+        {"RENTED=1 DUE=12 FEE=3 ROOM=99 estimate d", 0,
+         "10 bytes in 15 chunks|20 bytes: 2 copies|99 bytes free on 3 nodes|0.00000011 tokens for 14 days; "
+         "0.00000012 to pay now|0.00000003 tokens; the balance is 0.00000013"},
+    };
+    (void)unused;
+    RUN_WITH_KEYS(lines);
+    const struct dsdn_row_chunk *chunk = dsdn_chunk_at(rig_state(), dsdn_chunk_find(rig_state(), file.key));
+    assert_true(line_holds(&(struct command_line){"STORED=1 put a", 0, hex_of(dsdn_chunk_content(chunk), 64)},
+                           rig.home.text));
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -619,6 +704,7 @@ int __wrap_main(void)
         cmocka_unit_test(only_commands_that_write_lock_the_space),
         cmocka_unit_test(links_need_readers_and_local_links_are_not_followed),
         cmocka_unit_test(folders_work_through_their_space),
+        cmocka_unit_test(results_name_their_file_and_progress),
         cmocka_unit_test(an_estimate_of_a_folder_needs_room_for_all_copies),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -5,7 +5,9 @@
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
    --wrap=submission_end
    --wrap=isatty --wrap=peers_check --wrap=reply_from_files --wrap=dsdn_agent_link
-   --wrap=client_peers_resolve --wrap=client_peers_find_genesis --wrap=peering_save */
+   --wrap=client_peers_resolve --wrap=client_peers_find_genesis --wrap=peering_save
+   --wrap=s3_directory_prepare --wrap=s3_presign --wrap=s3_key_generate --wrap=dsdn_sign_on_failure
+   --wrap=ioctl --wrap=client_trail_add_subject */
 /* The command line of dsdn: options, output, keys and peers (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -13,9 +15,15 @@
 #include "services/host/control/check.h"
 #include "services/host/control/reply.h"
 #include "log/ssh_agent.h"
+#include "services/host/s3_directory.h"
+#include "sinks/s3/sigv4.h"
+#include "tests/apps/terminal_width.h"
+
+static void (*on_unsigned)(const struct dsdn_error *);
 
 INSTEAD(int, dsdn_open, (const struct dsdn_options *o, struct dsdn **client, ERROR))
 {
+    if (scripted("UNSIGNED") && scripted_result(why)) on_unsigned(why);
     if (scripted("SIGNAL")) (void)raise((int)scripted("SIGNAL"));
     for (uint64_t i = 0; i < scripted("STEPS"); i++, rig.ticks += 50) {
         char text[] = {'s', (char)('0' + i), 0};
@@ -50,6 +58,8 @@ INSTEAD(int, control_watch, (const char *dir, const struct control_watcher *w, E
 {
     struct dsdn_json_document message;
     const char *text = "{\"number\":4,\"topic\":\"t\",\"run\":1,\"on\":true,\"list\":[1,\"x\"]}";
+    if (getenv("MESSAGE")) text = getenv("MESSAGE");
+    if (getenv("NOTICE")) w->notice(w->self, getenv("NOTICE"));
     int cnt = 1;
     assert_int_equal(dsdn_json_load(&message, text, strlen(text), why), 0);
     while (w->message(w->self, message.root) && cnt < 9) cnt++;
@@ -480,15 +490,18 @@ static void a_found_environment_file_is_not_trusted_with_secrets(void **unused)
     spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../key\nDSDN_DA=found\nDSDN_LANGUAGE=en\n");
     spew_private(sub(&rig.home, "d/-qx").text, "");
     RUN_LINES(lines, sub(&rig.home, "d").text);
+    spew_private(sub(&rig.home, "d/.env").text, "DSDN_TOKEN_FILE=../a\n");
+    assert_true(line_holds(&(struct command_line){"SHOW=1 FAILS=IO nonce", 2, "token=../a"},
+                           sub(&rig.home, "d").text));
 }
 
 static bool joins;
 
 INSTEAD(int, client_peers_resolve, (struct client_peers * p, struct dsdn_options *o, ERROR))
 {
-    joins = o->join != NULL;
+    joins = o->join || scripted("JOINED");
     if (!joins) return __real_client_peers_resolve(p, o, why);
-    TRACE("join=%s genesis=%s", o->join, or_dash(o->genesis_file));
+    TRACE("join=%s genesis=%s", or_dash(o->join), or_dash(o->genesis_file));
     memset(p->peering.config.genesis, scripted("TICKET") ? 0x11 : 0, 32);
     return DSDN_OK;
 }
@@ -549,6 +562,95 @@ static void a_home_with_a_log_keeps_its_network(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, s3_directory_prepare, (const struct s3_setup *s, ERROR))
+{
+    struct dsdn_sign_key key;
+    uint32_t space = 0;
+    do bucket_space_key(&chain.keys[BOB], space, &key);
+    while (!dsdn_equal32(key.public_key, s->space->public_key) && ++space < 3);
+    TRACE("home=%s dir=%s da=%s public=%s coordinator=%s fallback=%s header=%s token=%s ca=%.1s space=%u",
+          s->home, s->dir, or_dash(s->da), or_dash(s->public_da), or_dash(s->coordinator),
+          or_dash(s->fallback), or_dash(s->trusted_header), or_dash(s->token_file), or_dash(s->ca_file),
+          space);
+    return __real_s3_directory_prepare(s, why);
+}
+
+INSTEAD(void, s3_key_generate, (struct s3_key * key))
+{
+    __real_s3_key_generate(key);
+    if (!scripted("KEY")) return;
+    memset(key->id, 'I', strlen(key->id));
+    memset(key->secret, 's', strlen(key->secret));
+}
+
+INSTEAD(void, s3_presign,
+        (struct dsdn_text * out, const struct s3_key *key, const char *method, const char *host,
+         const char *path, uint64_t now_s, uint32_t seconds))
+{
+    TRACE("%s signs %s %s %s now=%d", key->name, method, host, path, now_s == clock_time() / 1000);
+    __real_s3_presign(out, key, method, host, path, now_s, seconds);
+}
+
+INSTEAD(void, dsdn_sign_on_failure, (void (*handler)(const struct dsdn_error *)))
+{
+    on_unsigned = handler;
+}
+
+static void settings_and_keys_reach_their_place(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"keys", 0, "<BOB>"},
+        {"key @CAROL", 0, "<CAROL>\n"},
+        {"address CAROL", 0, "<CAROL>"},
+        {"address", 0, "!<BOB>"},
+        {"address --json", 0, "\"address\":\"|\"public_key\":\"<BOB>\""},
+        {"nonce --owner CAROL --json", 0, "\"owner\":\"<CAROL>\""},
+        {"balance --json", 0,
+         "\"owner\":\"<BOB>\"|\"spaces\":[{\"space\":1,\"key\"|\"balance\":\"500000000\"}]|\"table\":"
+         "\"account\""},
+        {"balance --owner CAROL --json", 0, "\"spaces\":[]"},
+        {"keys link /none --key absolute", 0, "socket=/ -|<DAVE>"},
+        {"UNSIGNED=1 FAILS=SIGNATURE nonce --json", 3, "\"exit_status\":3|scripted failure"},
+        {"TTY=4 STEPS=1 COLUMNS=20 nonce", 0, "\033[Ks0"},
+        {"TTY=4 STEPS=1 COLUMNS=200 TEXT=x{70} nonce", 0, "0%"},
+        {"TTY=4 STEPS=1 COLUMNS=0 nonce", 0, "0%"},
+        {"NOTICE=restarted MESSAGE={\"on\":false} watch -d d --count 1", 0, "restarted\n|on=no"},
+        {"s3 init -d given --no-fund --da d --public-da p --coordinator c --fallback f --trusted-header h "
+         "--token-file a --ca-file a",
+         0, "home=. dir=given da=d public=p coordinator=c fallback=f header=h token=a ca=/ space=0"},
+        {"s3 key list -d given --json", 0, "\"keys\":[]"},
+        {"s3 init -d second --no-fund --space 2", 0, "space=2"},
+        {"SHOW=1 FAILS=IO s3 init -d slow --json", 0, "timeout=90|\"warning: the space was not funded"},
+        {"SHOW=1 FAILS=IO s3 init -d quick --timeout 7", 0, "timeout=7"},
+        {"s3 key add first -d given", 0, ""},
+        {"KEY=1 s3 key add known -d given", 0,
+         "AWS_ACCESS_KEY_ID=I{20}\nexport AWS_SECRET_ACCESS_KEY=s{40}\n|AWS_REGION=us-east-1|45875/BUCKET "
+         "init"},
+        {"KEY=1 s3 key add known -d second --json", 0,
+         "\"access_key_id\":\"I{20}\"|\"secret_access_key\":\"s{40}\""},
+        {"s3 presign abc/k -d given --access-key I{20} --put", 0,
+         "known signs PUT 127.0.0.1:45875 /abc/k now=1"},
+        {"s3 presign abc/k -d given --json", 0, "first signs GET|\"method\":\"GET\""},
+        {"s3 key remove first -d given --json", 0, "\"name\":\"first\""},
+        {"init --home all --genesis genesis.json --coordinator c --da http://d.invalid --fallback "
+         "http://f.invalid --trusted-header 1:1{64} --json",
+         0, "\"public_key\"|\"genesis\":\"<GENESIS>\",\"genesis_unverified\":false,\"home\":\"all\""},
+        {"SHOW=1 FAILS=IO nonce --home all", 2,
+         "coordinator=c da=http://d.invalid token=- public=- fallback=http://f.invalid header=1:1{64}"},
+        {"JOINED=1 init --home toml", 0, "join=-|saved first=0"},
+        {"init --home toml --force --genesis genesis.json --coordinator c --da http://d.invalid", 0, ""},
+        {"init --home h{4096}", 1, "too long"},
+        {"keys --home h{4096}", 1, "too long"},
+        {"s3 init --home h{4096}", 1, "too long"},
+        {"peers stats --home h{4096}", 1, "too long"},
+    };
+    (void)unused;
+    assert_int_equal(mkdir(sub(&rig.home, "toml").text, 0700), 0);
+    spew_private(sub(&rig.home, "toml/dsdn.toml").text, "");
+    RUN_WITH_KEYS(lines);
+    assert_int_equal(access(sub(&rig.home, "toml/dsdn.toml").text, F_OK), -1);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -562,6 +664,7 @@ int __wrap_main(void)
         cmocka_unit_test(keys_are_made_and_linked),
         cmocka_unit_test(a_found_environment_file_is_not_trusted_with_secrets),
         cmocka_unit_test(joining_pins_the_genesis_and_makes_a_key),
+        cmocka_unit_test(settings_and_keys_reach_their_place),
         cmocka_unit_test(a_home_with_a_log_keeps_its_network),
     };
     USE_FIELDS(fields);

@@ -13,7 +13,8 @@
    --wrap=isatty --wrap=dsdn_save_data
    --wrap=client_product_of --wrap=client_product_reject --wrap=client_rent_is_due
    --wrap=dsdn_get_rent --wrap=client_soft_allow --wrap=client_manifest_declare
-   --wrap=client_job_run */
+   --wrap=client_job_run --wrap=client_job_try --wrap=client_job_allowed --wrap=client_job_taken
+   --wrap=dsdn_wasi_folder_claim --wrap=client_trail_add_subject */
 /* The command line of dsdn: tokens, rent, nodes and workloads (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
 
@@ -28,6 +29,7 @@
 #include "client/wallet/node_stats.h"
 #include "client/wallet/trade.h"
 #include "client/workloads.h"
+#include "sinks/exec/wasi/folder.h"
 
 INSTEAD(int, wallet_send,
         (struct dsdn * a, struct wallet_order *order, const struct wallet_dialogue *d, struct preview *done,
@@ -63,7 +65,7 @@ INSTEAD(int, client_faucet,
 {
     (void)a;
     TRACE("faucet %s %" PRIu64, who(to), units);
-    *paid = (struct faucet_payment){.units = 7};
+    *paid = (struct faucet_payment){.faucet = {0xfa}, .id = {0x1d}, .units = 7};
     return scripted_result(why);
 }
 
@@ -225,6 +227,7 @@ INSTEAD(int, deploy_exec,
                                .log = (uint8_t *)strdup("remark\n"),
                                .log_len = 7,
                                .exit_code = (int32_t)scripted("EXIT"),
+                               .workload = {0xcd},
                                .failure = DSDN_ERROR_INIT};
     if (run->exit_code) dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "trapped");
     return scripted_result(why);
@@ -432,6 +435,11 @@ INSTEAD(int, client_adopt, (struct dsdn * a, struct adopt_node *nodes, uint32_t 
 {
     (void)a, (void)cnt;
     nodes->registered = true;
+    if (getenv("STATUS")) {
+        struct dsdn_state *s = (struct dsdn_state *)(uintptr_t)rig_state();
+        dsdn_node_edit(s, dsdn_node_find(s, rig_key(NODE_0)))->status =
+            scripted("STATUS") ? DSDN_NODE_CLOSED : DSDN_NODE_PENDING;
+    }
     return scripted_result(why);
 }
 
@@ -504,6 +512,16 @@ static void an_estimate_of_a_program_includes_its_run(void **unused)
          "0.00000020 tokens, on 3 nodes|0.00000023 tokens, including 0.00000003|not now|!pass "
          "--steps|!limits"},
         {"estimate module --steps 1", 6, "does not finish within --steps 1"},
+        {"STEPS=4294967297 estimate module", 0, "pass --steps 4294967297|heavy"},
+        {"STEPS=4294967297 estimate module --json", 0, "\"steps_max\":4294967297,\"heavy\":true"},
+        {"STEPS=4294967297 estimate module --steps 4294967297", 0, "!pass --steps"},
+        {"STEPS=4294967296 TRY_MS=1000 estimate module", 0,
+         "4294967296, measured|65536 bytes at its peak|6 bytes of input|7 bytes to output|!pass "
+         "--steps|!heavy"},
+        {"TRY_MS=1001 estimate module", 0, "pass --steps"},
+        {"TAKEN=1 estimate module --json", 0, "!cannot_run"},
+        {"TAKEN=1 FORBIDDEN=1 estimate module", 0, "not now {6}forbidden"},
+        {"estimate elf --measure", 0, "4 ms, and 5 ms of processor|--seconds 60 --memory 256 --processes 1"},
         {"estimate cut", 4, "!cannot run"},
         {"estimate elf", 0, "on 2 nodes|!measured"},
         {"estimate elf --measure --json", 0,
@@ -693,6 +711,63 @@ static void only_what_was_paid_is_reported(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, client_job_try, (struct job * j, uint64_t steps, uint64_t ms, ERROR))
+{
+    int rc = __real_client_job_try(j, steps, ms, why);
+    const char *taken = getenv("STEPS");
+    if (taken) j->asks.steps_max = strtoull(taken, NULL, 10);
+    rig.ticks += scripted("TRY_MS");
+    return rc;
+}
+
+INSTEAD(int, client_job_allowed, (const struct job *j, const struct dsdn *a, ERROR))
+{
+    return scripted("FORBIDDEN") ? dsdn_fail(why, DSDN_E_USAGE, "forbidden")
+                                 : __real_client_job_allowed(j, a, why);
+}
+
+INSTEAD(int, client_job_taken, (const struct job *j, const struct dsdn *a, ERROR))
+{
+    return scripted("TAKEN") ? DSDN_OK : __real_client_job_taken(j, a, why);
+}
+
+INSTEAD(int, dsdn_wasi_folder_claim, (const char *folder, void (*waiting)(const char *), int *claim, ERROR))
+{
+    if (!scripted("CLAIMED")) return __real_dsdn_wasi_folder_claim(folder, waiting, claim, why);
+    if (waiting) waiting(folder);
+    return DSDN_E_LOCKED;
+}
+
+static void results_name_their_keys(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"faucet CAROL --json", 0,
+         "\"faucet\":\"fa0{62}\",\"to\":\"<CAROL>\",\"id\":\"1d0{62}\"|\"table\":\"account\""},
+        {"SUBJECTS=1 faucet CAROL", 0, "subject account <CAROL>"},
+        {"SUBJECTS=1 rent --owner CAROL", 0, "!subject"},
+        {"SUBJECTS=1 FLAGGED=1 manifest m 1{64}", 0, "subject manifest"},
+        {"faucet", 0, "paid 0.00000007|in transaction 1d0{62}"},
+        {"certify NODE", 0,
+         "genesis   <GENESIS>\nbatches|node      <NODE>\noperator  <ALICE>\ngood      passed"},
+        {"FAILED=1 certify NODE --json", 3,
+         "\"node\":\"<NODE>\",\"status\"|\"capacity_gb\":100,\"result\":\"failed\"|\"name\":\"bad\","
+         "\"result\":\"failed\",\"text\"|\"table\":\"node\""},
+        {"certify verify absent CAROL", 2, "absent"},
+        {"STATUS=0 node adopt c", 0, "<NODE> is registered; it will receive"},
+        {"STATUS=1 node adopt c", 0, "but not active"},
+        {"SUBJECTS=1 exec n --json", 0, "\"workload\":\"cd0{62}\"|subject workload cd0{62}"},
+        {"rent --json", 0, "\"owner\":\"<BOB>\"|\"table\":\"lease\""},
+        {"CLAIMED=1 run p --data d", 2, "to release d|!run p"},
+        {"CLAIMED=1 run p --data d -q", 2, "!waiting"},
+        {"FULL=1 OUTPUT=x{9000} run p", 2, "writing standard output"},
+        {"FULL=1 exec n", 2, "writing standard output"},
+        {"run p --no-wait --json", 0, "\"workload\":{"},
+        {"multiply a b --no-wait --json", 0, "\"workloads\":[{"},
+    };
+    (void)unused;
+    RUN_WITH_KEYS(lines);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -705,6 +780,7 @@ int __wrap_main(void)
         cmocka_unit_test(accusations_and_manifests_have_their_members),
         cmocka_unit_test(a_wrong_product_is_not_printed),
         cmocka_unit_test(only_what_was_paid_is_reported),
+        cmocka_unit_test(results_name_their_keys),
         cmocka_unit_test(a_terminal_is_asked_and_gets_no_control_characters),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -5,7 +5,8 @@
    --wrap=follower_catch_up --wrap=follower_turn --wrap=follower_state --wrap=dsdn_follow_status
    --wrap=dsdn_follow_sync --wrap=dsdn_follow_store --wrap=client_outage_open --wrap=client_outage_turn
    --wrap=client_outage_report --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll
-   --wrap=submission_end */
+   --wrap=submission_end --wrap=playground_serve --wrap=dsdn_wasi_link --wrap=dsdn_draft_approve
+   --wrap=client_rent_outlook --wrap=client_trail_add_subject */
 /* The command line of dsdn: the development network, deployments, modules, new homes and drafts. */
 #include "tests/apps/dsdn_rig.h"
 
@@ -14,6 +15,10 @@
 #include "client/names.h"
 #include "services/host/offer.h"
 #include "tests/support/empty_program.h"
+#include "client/playground/playground.h"
+#include "client/rent.h"
+#include "sinks/exec/wasi/link.h"
+#include "sinks/publish/draft.h"
 
 #include <sys/socket.h>
 
@@ -183,6 +188,26 @@ static void a_running_dev_network_is_the_last_default(void **unused)
     join_with("toml", "dsdn.toml");
     join_with("json", "genesis.json");
     RUN_LINES(lines, rig.home.text);
+    static const struct command_line with_a_user[] = {
+        {"NO_HOME=1 DSDN_DEV=live dev start", 0,
+         "now use it|playground  http://127.0.0.1:5\n  dashboard   http://127.0.0.1:2\n  gateway     "
+         "http://localhost:3\n  S3 {10}http://127.0.0.1:4"},
+        {"NO_HOME=1 DSDN_DEV=live dev start --json", 0, "\"is_default\":true"},
+        {"NO_HOME=1 DSDN_DEV=live HOME=toml dev start --json", 0, "\"is_default\":false"},
+        {"NO_HOME=1 DSDN_DEV=live deploy site", 0, "gateway=saved"},
+        {"NO_HOME=1 DSDN_DEV=live deploy site --gateway typed", 0, "gateway=typed"},
+        {"DSDN_HOME=none DSDN_DEV=live dev logs job", 0, "logs of job gateway=http://localhost:3|stored"},
+        {"DSDN_HOME=none DSDN_DEV=live dev deploy site", 0, "gateway=http://localhost:3"},
+        {"SHELL= STDIN=script DSDN_DEV=live dev shell", 7, ""},
+    };
+    assert_int_equal(mkdir(sub(&rig.home, "live/user").text, 0700), 0);
+    assert_int_equal(symlink("../../key", sub(&rig.home, "live/user/key").text), 0);
+    assert_int_equal(symlink("../../genesis.json", sub(&rig.home, "live/user/genesis.json").text), 0);
+    spew_private(
+        sub(&rig.home, "live/user/network").text,
+        "DSDN_DA=http://da.invalid\nDSDN_COORDINATOR_URL=http://c.invalid\nDSDN_GATEWAY_URL=saved\n");
+    spew_private(sub(&rig.home, "script").text, "exit 7\n");
+    RUN_LINES(with_a_user, rig.home.text);
     close(fd);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
@@ -213,7 +238,8 @@ INSTEAD(int, deploy_project,
         (struct dsdn * a, const char *dir, const struct deploy_options *o, struct deployment *d,
          struct deploy_run *run, ERROR))
 {
-    (void)a, (void)o;
+    TRACE("gateway=%s", or_dash(o->gateway));
+    if (scripted("RENTED")) succeeds(agent_begin(a, AGENT_READS, why));
     *d = deployment_of(dir);
     if (!d->spec.site)
         *run = (struct deploy_run){.output = (uint8_t *)strdup("answer\n"),
@@ -258,7 +284,8 @@ INSTEAD(int, deploy_logs,
         (struct dsdn * a, const struct deploy_options *o, struct deploy_tail *tail, uint8_t **log,
          size_t *len, ERROR))
 {
-    (void)a, (void)o, (void)why;
+    (void)a, (void)why;
+    TRACE("logs of %s gateway=%s", o->name, or_dash(o->gateway));
     if (tail) tail->open = true;
     *log = (uint8_t *)strdup("stored\n");
     *len = 7;
@@ -358,7 +385,8 @@ INSTEAD(int, offer_genesis,
 
 INSTEAD(int, offer_read, (const struct offer_source *source, struct offer *offer, ERROR))
 {
-    (void)source, (void)why;
+    (void)why;
+    if (strstr(source->url, "//bad.")) return DSDN_E_IO;
     if (!scripted("FOREIGN")) memcpy(offer->genesis, chain.log.genesis.hash, 32);
     (void)snprintf(offer->public_da, sizeof offer->public_da, "%s", or_dash(getenv("OFFER")));
     return DSDN_OK;
@@ -383,10 +411,22 @@ static void init_takes_only_a_plain_url_from_the_coordinator(void **unused)
         {"init --home h10 http://c.invalid --da x", 1, "--da"},
         {"init --home h11 http://c.invalid --token-file \"t", 1, "quotation mark"},
         {"FAILS=IO init --home i http://bad.invalid,http://c.invalid", 0, "asked http://c.invalid/genesis"},
+        {"FAILS=IO OFFER=https://o.invalid init --home k http://bad.invalid,http://c.invalid", 0,
+         "read from https://o.invalid"},
+        {"OFFER=https://o.invalid/~x init --home l http://c.invalid --genesis g", 0,
+         "read from https://o.invalid/~x|!unverified"},
+        {"FAILS=IO init --home m http://bad.invalid", 2, "scripted failure"},
         {"FAILS=CHECKSUM init --home j http://bad.invalid,http://c.invalid", 4, "!c.invalid"},
     };
     (void)unused;
     RUN_LINES(lines, rig.home.text);
+    static const char saved[] =
+        "DSDN_COORDINATOR_URL=\"http://c.invalid\"\nDSDN_PUBLIC_DA=\"https://o.invalid\"\n";
+    size_t len;
+    uint8_t *settings = slurp(sub(&rig.home, "h1/network").text, &len);
+    assert_int_equal(len, strlen(saved));
+    assert_memory_equal(settings, saved, len);
+    free(settings);
 }
 
 static void drafts_keep_their_options(void **unused)
@@ -400,6 +440,12 @@ static void drafts_keep_their_options(void **unused)
         {"sign draft --key @ALICE -o bundle --json", 0,
          "\"nonce\":\"7\",\"events\":1,\"bundle_file\":\"bundle\""},
         {"STDIN=draft sign - --key @ALICE --with @CAROL -o piped --json", 0, "\"nonce\":\"7\""},
+        {"NEEDED=1 approve draft --key @CAROL --json", 0,
+         "approved by CAROL|\"genesis\":\"<GENESIS>\",\"author\":\"<ALICE>\"|\"draft\":"},
+        {"sign draft --key @ALICE --with @CAROL --with @DAVE -o signed", 0,
+         "approved by CAROL\napproved by DAVE"},
+        {"sign event --key @DAVE --genesis genesis.json --json", 0, "\"author\":\"<DAVE>\",\"nonce\":\"1\""},
+        {"sign /dev/zero --key @ALICE", 4, "has more than"},
         {"sign absent --key @ALICE", 2, "reading absent"},
         {"sign draft --key @ALICE --with none", 2, "none"},
         {"sign event --key @ALICE --protocol 5.0.0", 1, "--genesis is needed"},
@@ -411,7 +457,61 @@ static void drafts_keep_their_options(void **unused)
                    "{\"type\":\"NodeRetiring\",\"payload\":{\"node_id\":\"%s\",\"retiring\":1}}",
                    expand("NODE"));
     spew_private(sub(&rig.home, "event").text, event);
-    RUN_LINES(lines, rig.home.text);
+    RUN_WITH_KEYS(lines);
+}
+
+INSTEAD(int, playground_serve, (const struct playground_options *o, ERROR))
+{
+    TRACE("home=%s data=%s log=%s bin=%s port=%u", o->home, o->data, o->log, o->bin, o->port);
+    o->ready("address");
+    return scripted_result(why);
+}
+
+INSTEAD(int, dsdn_wasi_link,
+        (struct dsdn_view module, uint32_t reserve_bytes, struct dsdn_wasi_linked *out, ERROR))
+{
+    if (!scripted("SIZE")) return __real_dsdn_wasi_link(module, reserve_bytes, out, why);
+    TRACE("reserve=%u", reserve_bytes);
+    out->len = scripted("SIZE");
+    out->module = calloc(out->len + 1, 1);
+    return DSDN_OK;
+}
+
+INSTEAD(uint32_t, dsdn_draft_approve, (struct dsdn_draft * d, const struct dsdn_sign_key *key))
+{
+    TRACE("approved by %s", who(key->public_key));
+    return scripted("NEEDED") ? 1 : __real_dsdn_draft_approve(d, key);
+}
+
+/* With RENTED, the space has the rent of its owner. */
+INSTEAD(struct dsdn_rent_outlook, client_rent_outlook, (const struct dsdn *a, const uint8_t owner[32]))
+{
+    return __real_client_rent_outlook(a, scripted("RENTED") ? rig_key(BOB) : owner);
+}
+
+static void the_playground_and_the_linker_get_their_options(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"DSDN_DEV=/n dev playground builds 65535", 0,
+         "home=/n/user data=builds log=/n/coordinator/log bin=d port=65535\n{\"url\":\"address\"}\n"},
+        {"SIZE=4194304 link wasi -o /dev/null --reserve 3 --json", 0,
+         "reserve=3145728|\"size\":4194304|!larger"},
+        {"SIZE=4194305 link wasi -o /dev/null", 0, "reserve=0|larger than 4 MiB"},
+        {"link bare -o none", 1, "needs no linking|(file bare)"},
+        {"RENTED=1 deploy site --space 1", 0, "paid until 1970-04-04"},
+        {"RENTED=1 deploy site --space 2", 0, "!paid until"},
+        {"SUBJECTS=1 deploy job", 0, "subject object ab0{62}|!subject workload"},
+        {"SUBJECTS=1 status job", 0, "subject object ab0{62}"},
+        {"FULL=1 deploy job", 2, "writing standard output"},
+        {"open site", 0, "address\nserving site|!summary"},
+    };
+    (void)unused;
+    /* (module (memory 1) (func (export "dsdn_run") (result i32) i32.const 0)) */
+    static const uint8_t bare[] =
+        "\0asm\1\0\0\0\1\5\1\x60\0\1\x7f\3\2\1\0\5\3\1\0\1\7\14\1\10dsdn_run\0\0\12\6\1\4\0\x41\0\13";
+    spew(sub(&rig.home, "bare").text, bare, sizeof bare - 1);
+    spew(sub(&rig.home, "wasi").text, EMPTY_WASI_PROGRAM, sizeof EMPTY_WASI_PROGRAM - 1);
+    RUN_WITH_KEYS(lines);
 }
 
 int __wrap_main(void)
@@ -423,6 +523,7 @@ int __wrap_main(void)
         cmocka_unit_test(deployments_are_reported),
         cmocka_unit_test(projects_are_created_and_linked),
         cmocka_unit_test(init_takes_only_a_plain_url_from_the_coordinator),
+        cmocka_unit_test(the_playground_and_the_linker_get_their_options),
         cmocka_unit_test(drafts_keep_their_options),
     };
     return cmocka_run_group_tests(tests, set_up, rig_end);

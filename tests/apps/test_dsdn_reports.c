@@ -12,7 +12,9 @@
    --wrap=client_names_resolve --wrap=client_workloads_find --wrap=client_workloads_report
    --wrap=dsdn_cancel_workload --wrap=report_placement --wrap=client_rent_outlook
    --wrap=client_rent_loss_pending
-   --wrap=client_receipt_fetch --wrap=client_receipt_report */
+   --wrap=client_receipt_fetch --wrap=client_receipt_report --wrap=client_committee_report
+   --wrap=deploy_find_workload --wrap=dsdn_get_result --wrap=report_monthly_costs
+   --wrap=client_trail_add_subject */
 /* The command line of dsdn: which report a command asks for, claims, and notices about rent
  * (docs/man/dsdn.1). */
 #include "tests/apps/dsdn_rig.h"
@@ -29,6 +31,9 @@
 #include "client/certify.h"
 #include "client/signed_report.h"
 #include "client/committee.h"
+#include "client/deploy/deploy.h"
+#include "client/result.h"
+#include "views/wallet.h"
 
 INSTEAD(int, report_market_list, (const struct report *r, enum market_list list, const uint8_t *id, ERROR))
 {
@@ -382,6 +387,59 @@ static void a_local_product_is_written(void **unused)
     RUN_LINES(lines, rig.home.text);
 }
 
+INSTEAD(int, client_committee_report, (struct dsdn * a, const struct report *r, ERROR))
+{
+    TRACE("committee for %s indonesian=%d writes=%d", who(r->user), r->indonesian, a->use == AGENT_WRITES);
+    return scripted_result(why);
+}
+
+INSTEAD(int, deploy_find_workload,
+        (struct dsdn * a, uint32_t space, const char *text, uint8_t workload[32], ERROR))
+{
+    TRACE("space=%u", space);
+    return __real_deploy_find_workload(a, space, text, workload, why);
+}
+
+INSTEAD(int, dsdn_get_result,
+        (struct dsdn * a, const uint8_t workload[32], bool with_store, struct dsdn_result **result, ERROR))
+{
+    struct work_result *r = calloc(1, sizeof *r);
+    (void)a;
+    TRACE("result %s store=%d", hex_of(workload, 4), with_store);
+    r->result = (struct dsdn_result){.output = (const uint8_t *)"printed",
+                                     .output_len = 7,
+                                     .log = (const uint8_t *)"logged",
+                                     .log_len = 6};
+    *result = &r->result;
+    return scripted_result(why);
+}
+
+INSTEAD(void, report_monthly_costs,
+        (const struct report *r, struct usd_rate rate, uint64_t size, uint64_t rent, uint64_t egress_gib))
+{
+    (void)r, (void)rate;
+    TRACE("size=%d rent=%d egress=%d", (int)size, (int)rent, (int)egress_gib);
+}
+
+static void reports_get_their_numbers_and_language(void **unused)
+{
+    static const struct command_line lines[] = {
+        {"committee", 0, "committee for BOB indonesian=0 writes=0"},
+        {"FAILS=IO committee --language id", 2, "indonesian=1"},
+        {"logs 1{64} --space 2", 0, "space=2|result 1111 store=0|logged|!printed"},
+        {"logs 1{64} --json", 0, "\"workload\":{|\"log\":\"logged\""},
+        {"result 11", 0, "result 1111 store=0|printed|!logged"},
+        {"NAME=NOT_FOUND status 1{64} --space 2", 0, "space=2"},
+        {"NAME=NOT_FOUND CACHED=1 status x{64} --owner BOB", 2, "no name"},
+        {"NAME=NOT_FOUND why x{64}", 2, "!no object"},
+        {"why x --json", 0, "\"table\":\"object\""},
+        {"estimate a --copies 2 --egress 5", 0, "size=7 rent=5184000 egress=5"},
+        {"FAILS=INCOMPLETE claim a", 6, "!(file a)"},
+    };
+    (void)unused;
+    RUN_WITH_KEYS(lines);
+}
+
 int __wrap_main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -390,6 +448,7 @@ int __wrap_main(void)
         cmocka_unit_test(a_name_is_a_file_before_it_is_a_workload),
         cmocka_unit_test(lost_and_expiring_rent_is_reported),
         cmocka_unit_test(receipts_and_reports_are_verified),
+        cmocka_unit_test(reports_get_their_numbers_and_language),
         cmocka_unit_test(a_local_product_is_written),
     };
     return cmocka_run_group_tests(tests, open_home, rig_end);

@@ -59,6 +59,8 @@ static const struct command_line lines[] = {
      ".host.peering.history_days=36500|.host.peering.relay_mbit=1000000"},
     {"--history all --relay-mbit off", 0,
      ".host.peering.history_days=4294967295|.host.peering.relay_mbit=4294967295"},
+    {"--history 5x", 1, "--history"},
+    {"--relay-mbit 5x", 1, "--relay-mbit"},
     {"--history 0", 1, "--history"},
     {"--history 36501", 1, "--history"},
     {"--relay-mbit 0", 1, "--relay-mbit"},

@@ -1,7 +1,8 @@
 /* link: --wrap=audit_inspect --wrap=audit_query --wrap=audit_why --wrap=audit_whatif --wrap=audit_exec
    --wrap=audit_shard --wrap=audit_prove --wrap=audit_checkpoint --wrap=audit_replay
    --wrap=loop_catch --wrap=dashboard_open
-   --wrap=isatty --wrap=dsdn_fixture_check --wrap=dsdn_fixture_record --wrap=dsdn_fixture_minimize */
+   --wrap=isatty --wrap=dsdn_fixture_check --wrap=dsdn_fixture_record --wrap=dsdn_fixture_minimize
+   --wrap=ioctl */
 /* The command line of dsdn-replay (docs/man/dsdn-replay.1). */
 #include "tests/support/command_lines.h"
 
@@ -12,6 +13,7 @@
 #include "net/loop.h"
 #include "roles/fixture/fixture.h"
 #include "views/dashboard/dashboard.h"
+#include "tests/apps/terminal_width.h"
 
 #define OPTIONS struct options
 
@@ -36,7 +38,7 @@ INSTEAD(int, audit_replay, (const struct audit_options *o, ERROR))
     TRACE("(%s) stop=%d bar=%d", o->command_line, (int)*o->stop, o->progress != NULL);
     if (o->progress)
         o->progress(o->self, &(struct audit_step){.verb = "reading",
-                                                  .done = 1,
+                                                  .done = !scripted("STARTING"),
                                                   .total = scripted("TOTAL"),
                                                   .events = scripted("EVENTS"),
                                                   .elapsed_ms = scripted("MS")});
@@ -215,6 +217,19 @@ static const struct command_line lines[] = {
     {"TTY=4 log", 0, "bar=0"},
     {"TTY=2 TERM=x log", 0, "bar=0|.audit.all_hashes=0"},
     {"HIDES=2 log --progress always", 0, "0/s  0:00\r\033[K|![K\r"},
+    {"STARTING=1 TOTAL=4 MS=2000 log --progress always", 0, "0/s  0:02|!left"},
+    {"COLUMNS=46 TOTAL=3 log --progress always", 0, "\033[Kreading   33%"},
+    {"COLUMNS=47 TOTAL=3 log --progress always", 0, "\033[Kreading █▎    33%"},
+    {"COLUMNS=0 TOTAL=1000 log --progress always", 0, "\033[Kreading {41}0%"},
+    {"COLUMNS=300 TOTAL=1000 log --progress always", 0, "\033[Kreading {44}0%"},
+    {"DSDN_CPU= log -v", 0, "processor features:|!masked"},
+    {"DSDN_CPU= log -vq", 0, "!processor features"},
+    {"DSDN_CPU= log", 0, "!processor features"},
+    {"TTY=4 TERM=x FAILS=ROOT FOUND=1 log --progress never", 3, "\033[1;31merror"},
+    {"explain", 0, "ROOT {15}exit 3|outcomes of events:\n  OK|NODE_UNKNOWN"},
+    {"explain node_unknown", 0, "NODE_UNKNOWN: code"},
+    {"inspect log -o none/file", 2, "!audit_inspect"},
+    {"checkpoint create log -o none/file", 2, "!audit_checkpoint"},
     {"log -v", 0, "!processor features"},
     {"log --state /dev/null", 2, "!stop=0"},
     {"IGNORES=1 SIGNAL=1 log", 0, "stop=0"},
@@ -281,6 +296,7 @@ static void fixtures_are_found_by_folder_or_file(void **unused)
     static const struct command_line fixtures[] = {
         {"fixture check ./vesting/story.txt", 0,
          "ok   vesting: 1 batch, 2 refused, 3 events, 4 ways|1 story passed"},
+        {"FAILS=NOT_FOUND fixture record absent", 2, "scripted failure"},
         {"fixture check vesting -q", 0, "!ok|!verdict"},
         {"FAILS=ROOT fixture check vesting", 3, "difference\nFAIL vesting|1 of 1 story failed"},
         {"SIGNAL=2 fixture check . missing", 5, "!vesting|!verdict"},
