@@ -1,10 +1,14 @@
-/* link: dsdn_exec */
+/* link: dsdn_exec --wrap=malloc --wrap=calloc --wrap=realloc --wrap=mmap */
 /* A WebAssembly workload from its module to its answer (docs/formats/wasm.md). */
 #include "tests/support/scratch.h"
 
+#include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasi/run.h"
 #include "sinks/exec/workload.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/wat.h"
+
+#include <sys/mman.h>
 
 #define TEXT(text)       ((struct dsdn_view){(const uint8_t *)(text), sizeof(text) - 1})
 #define HOST(name, type) "(import \"dsdn\" \"" name "\" (func $" name " " type "))"
@@ -89,7 +93,7 @@ static void only_a_run_that_returns_has_effects(void **unused)
 
 static void a_logged_line_is_plain_text(void **unused)
 {
-    char lines[] = "65535 a\n3 65535 b\n655350\n65535 \n65535 c";
+    char lines[] = "65535 a\n3 65535 b\n655350\n65535 \n65535 c\n65535 ";
     (void)unused;
     run("a\\1b\\nb\\n\\nc\\td\\0d",
         "i32.const 3 i32.const 0 i32.const 6 call $log i32.const 65535 i32.const 6 i32.const 4 call $log");
@@ -97,7 +101,7 @@ static void a_logged_line_is_plain_text(void **unused)
     assert_string_equal(shown, "c d ");
     dsdn_workload_end(&w);
     assert_text((struct dsdn_view){(uint8_t *)lines, dsdn_wasi_strip_log(lines, strlen(lines))},
-                "a\n3 65535 b\n655350\n\nc");
+                "a\n3 65535 b\n655350\n\nc\n");
 }
 
 /* 63 lines are cut to 1 KiB each, which leaves room for one of 808 bytes. */
@@ -158,6 +162,10 @@ static void every_end_has_a_description(void **unused)
         const char *part;
     } cases[] = {{DSDN_WASM_RETURNED, UINT32_MAX, "returned -1"},
                  {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_DIVISION, "by zero"},
+                 {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_OVERFLOW, "integer overflow"},
+                 {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_CONVERSION, "conversion"},
+                 {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_TABLE, "table access"},
+                 {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_TYPE, "type mismatch"},
                  {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_MEMORY, "memory access"},
                  {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_EMPTY, "uninitialized"},
                  {DSDN_WASM_TRAPPED, DSDN_WASM_TRAP_STACK, "stack overflow"},
@@ -168,6 +176,10 @@ static void every_end_has_a_description(void **unused)
                  {DSDN_ANSWER_KILLED, UINT32_MAX, "(?)"},
                  {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_OUTPUT - 1, "aborted with"},
                  {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_OUTPUT, "exceeds 16 MiB"},
+                 {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_ADDRESS, "address"},
+                 {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_ENVELOPE, "envelope"},
+                 {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_IMAGE, "image"},
+                 {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_RESERVE, "reserve"},
                  {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_PATH, "1,023 bytes"},
                  {DSDN_WASM_ABORTED, DSDN_WASI_ABORT_PATH + 1, "aborted with"}};
     char word[DSDN_ANSWER_WORD];
@@ -196,6 +208,7 @@ static void a_run_is_refused_beyond_its_limits(void **unused)
                                          &(struct dsdn_wasm_options){.steps_max = 99, .trace = traced}, &r,
                                          &error),
                          DSDN_OK);
+        assert_int_equal(dsdn_wasm_go(r, 0, &error), DSDN_OK);
         assert_int_equal(dsdn_wasm_function_now(r), UINT32_MAX);
         assert_int_equal(dsdn_wasm_go(r, traced ? 1 : 99, &error), DSDN_OK);
         assert_int_equal(dsdn_wasm_commit(r, &c, &roots, &cnt, &error), DSDN_E_USAGE);
@@ -282,6 +295,96 @@ static void the_start_function_runs_first(void **state)
     dsdn_workload_end(&w);
 }
 
+static void every_area_can_be_filled_to_its_limit(void **state)
+{
+    (void)state;
+    uint8_t *zeros = calloc(1, 64 << 20);
+    w = (struct dsdn_workload){.input = {zeros, 16 << 20}, .store = {zeros, 64 << 20}, .steps_max = 1 << 20};
+    w.module =
+        wat("%s %s (memory 256) (data (i32.const 0) \"x\") (func (export \"dsdn_run\") (result i32) "
+            "i32.const 0x3ffffff i32.const 0 i32.const 1 call $store_write "
+            "i32.const 0 i32.const 0x1000000 call $output_write i32.or)",
+            HOST("store_write", THREE "(result i32)"), HOST("output_write", "(param i32 i32) (result i32)"));
+    assert_int_equal(dsdn_wasm_load(w.module.bytes, w.module.len, &w.program, &error), DSDN_OK);
+    assert_int_equal(dsdn_workload_begin(&w, false, &error), DSDN_OK);
+    assert_int_equal(dsdn_workload_run(&w, &answer, &store, &error), DSDN_OK);
+    assert_true(answer.status == DSDN_WASM_RETURNED && !answer.code && answer.output.len == 16 << 20);
+    assert_true(store.len == 64 << 20 && store.bytes[store.len - 1] == 'x');
+    dsdn_workload_end(&w);
+    free(zeros);
+}
+
+#define ALLOCATOR(type, name, parameters, arguments, failure)                                                \
+    INSTEAD(type, name, parameters)                                                                          \
+    {                                                                                                        \
+        return call_fails(#name, NULL) ? (failure) : __real_##name arguments;                                \
+    }
+ALLOCATOR(void *, malloc, (size_t len), (len), NULL)
+ALLOCATOR(void *, calloc, (size_t cnt, size_t len), (cnt, len), NULL)
+ALLOCATOR(void *, realloc, (void *old, size_t len), (old, len), NULL)
+ALLOCATOR(void *, mmap, (void *at, size_t len, int how, int flags, int fd, off_t offset),
+          (at, len, how, flags, fd, offset), MAP_FAILED)
+
+static int digest_of_run(struct dsdn_view module, uint8_t digest[32])
+{
+    struct dsdn_wasm_commitment c;
+    const uint8_t *roots;
+    uint32_t cnt;
+    w = (struct dsdn_workload){
+        .module = module, .input = TEXT("input"), .store = TEXT("old"), .steps_max = 1000};
+    int rc = dsdn_workload_load(&w, &ids, &error);
+    if (!rc) rc = dsdn_workload_begin(&w, true, &error);
+    if (!rc) rc = dsdn_workload_run(&w, &answer, &store, &error);
+    if (!rc) rc = dsdn_wasm_commit(w.run, &c, &roots, &cnt, &error);
+    if (!rc) dsdn_workload_hash((struct dsdn_view){(const uint8_t *)&c, sizeof c}, digest);
+    dsdn_workload_end(&w);
+    return rc;
+}
+
+static int digest_of_link(struct dsdn_view module, uint8_t digest[32])
+{
+    struct dsdn_wasi_linked linked = {0};
+    int rc = dsdn_wasi_link(module, 0, &linked, &error);
+    if (!rc) dsdn_workload_hash((struct dsdn_view){linked.module, linked.len}, digest);
+    dsdn_wasi_linked_free(&linked);
+    return rc;
+}
+
+static void fail_each_allocation(int (*digest_of)(struct dsdn_view, uint8_t[32]), struct dsdn_view module)
+{
+    uint8_t expected[32], digest[32];
+    assert_int_equal(digest_of(module, expected), DSDN_OK);
+    for (unsigned call = 1;; call++) {
+        fail_call(call, DSDN_E_NO_MEMORY);
+        int rc = digest_of(module, digest);
+        if (!call_failed()) break;
+        if (rc ? rc != DSDN_E_NO_MEMORY : !dsdn_equal32(digest, expected))
+            fail_msg("call %u, %s: %s", call, failed_name, rc ? error.message : "another result");
+    }
+}
+
+/* A node that commits to another result loses its stake. */
+static void a_lack_of_memory_never_changes_the_result(void **state)
+{
+    static const char items[] =
+        "(memory 1) (data (i32.const 0) \"active\") (data \"passive\") (global (mut i32) (i32.const 3))"
+        "(table 1 1 funcref) (elem (i32.const 0) $f) (elem func $f) (start $f)"
+        "(func $f (local i32) (block (block (br_table 0 1 (local.get 0))))"
+        "(i32.store (i32.const 9) (global.get 0)))";
+    static const char *const endings[] = {"", "(drop (i32.load (i32.const -1)))",
+                                          "(if (global.get 0) (then unreachable))"};
+    (void)state;
+    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
+        fail_each_allocation(
+            digest_of_run, wat("%s %s (func (export \"dsdn_run\") (result i32) (call_indirect (i32.const 0)) "
+                               "%s i32.const 1 i32.const 0 i32.const 12 call $store_write)",
+                               HOST("store_write", THREE "(result i32)"), items, endings[i]));
+    fail_each_allocation(digest_of_link,
+                         wat("(import \"wasi_snapshot_preview1\" \"proc_exit\" (func (param i32)))"
+                             "%s (func (export \"_start\") (call 0 (i32.const 1)))",
+                             items));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +398,8 @@ int main(void)
         cmocka_unit_test(a_stack_above_the_data_is_recognized),
         cmocka_unit_test(host_functions_stay_within_the_memory),
         cmocka_unit_test(a_write_beyond_its_area_is_refused_as_a_whole),
+        cmocka_unit_test(every_area_can_be_filled_to_its_limit),
+        cmocka_unit_test(a_lack_of_memory_never_changes_the_result),
         cmocka_unit_test(the_start_function_runs_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -596,7 +596,7 @@ bool wasm_translate(struct wasm_code *code)
         translate_function(t);
         ok = !t->failed;
     }
-    if (t) code->words = t->words;
+    if (t && labels) code->words = t->words;
     free(labels);
     free(t);
     return ok;
@@ -628,7 +628,7 @@ uint32_t wasm_cell_of(const struct wasm_code *code, uint32_t word)
                                   .first = first,
                                   .end = end,
                                   .found = WASM_NONE};
-        wasm_push(&t->words); /* word 0 is nowhere, so the function begins at 1 */
+        t->failed = !wasm_push(&t->words); /* word 0 is nowhere, so the function begins at 1 */
         t->looked_for = word - code->entries.at[first].at + 1;
         translate_function(t);
         cell = t->failed ? WASM_NONE : t->found;
