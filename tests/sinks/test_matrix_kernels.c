@@ -131,6 +131,10 @@ static void malformed_matrices_are_refused(void **unused)
     assert_int_equal(dsdn_product_check(&p, (struct dsdn_view){bytes, 15}, NULL, NULL), DSDN_E_MALFORMED);
     assert_int_equal(dsdn_product_validate(&(struct dsdn_product){.rows = 0}, NULL), DSDN_E_MALFORMED);
     assert_int_equal(dsdn_product_validate(&(struct dsdn_product){4097, 1, 1, {bytes, 4097}, {bytes, 1}}, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_product_check(&p, (struct dsdn_view){(uint8_t[17]){0}, 17}, NULL, NULL),
+                     DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_kernel_parse("portable", &kernel, NULL), DSDN_OK);
+    assert_string_equal(dsdn_kernel_name(kernel), "portable");
     assert_int_equal(dsdn_kernel_parse("cuda", &kernel, NULL), DSDN_E_USAGE);
 }
 

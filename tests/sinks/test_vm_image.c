@@ -51,6 +51,7 @@ static void programs_are_told_from_modules(void **unused)
     assert_false(dsdn_is_program((struct dsdn_view){tar, AT_MAGIC + 4}));
     assert_true(dsdn_is_program((struct dsdn_view){tar + BLOCK, 4}));
     assert_false(dsdn_is_program((struct dsdn_view){tar + BLOCK, 3}));
+    assert_false(dsdn_is_program((struct dsdn_view){tar + 1, BLOCK}));
     memcpy(tar, (const uint8_t[]){0, 'a', 's', 'm'}, 4); /* a module with "mustard" in its data */
     assert_false(dsdn_is_program(archive));
 }
@@ -224,6 +225,26 @@ static void no_limit_may_be_zero(void **unused)
     }
 }
 
+static void the_checksum_must_be_exact(void **unused)
+{
+    static const int changes[][2] = {{AT_SIZE, -1}, {AT_SIZE, 1}, {AT_SUM + 6, 'x'}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        put_binary(0, "main", EM_X86_64)[changes[i][0]] += (uint8_t)changes[i][1];
+        assert_true(dsdn_vm_check(archive, &error) && strstr(error.message, "damaged"));
+    }
+}
+
+static void a_foreign_program_is_told_where_it_cannot_run(void **unused)
+{
+    (void)unused;
+    put_binary(0, "main", EM_RISCV);
+    for (int here = 0; here < 2; here++) {
+        assert_int_equal(dsdn_program_check_processor(archive, here, &error), DSDN_E_FORMAT);
+        assert_non_null(strstr(error.message, here ? "this machine runs only" : "nodes run only x86-64"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +255,8 @@ int main(void)
         cmocka_unit_test(a_loader_is_found_in_any_program_header),
         cmocka_unit_test(main_decides_the_processor_and_the_runtime),
         cmocka_unit_test(a_workload_gets_the_limits_of_the_log),
+        cmocka_unit_test(the_checksum_must_be_exact),
+        cmocka_unit_test(a_foreign_program_is_told_where_it_cannot_run),
         cmocka_unit_test(no_limit_may_be_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

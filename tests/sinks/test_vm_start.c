@@ -1,7 +1,7 @@
 /* link: dsdn_exec --wrap=syscall --wrap=prctl --wrap=write --wrap=mkdir --wrap=dup3 --wrap=pipe2
  * --wrap=socketpair
  * --wrap=getrlimit --wrap=setrlimit --wrap=sched_getcpu --wrap=sched_getaffinity --wrap=dsdn_vm_filter
- * --wrap=dsdn_vm_stay_one_process */
+ * --wrap=dsdn_vm_stay_one_process --wrap=open */
 /* A start ends at the first system call that fails.  The image is not executable, so a start that ignores the
  * failure reports ENOEXEC instead. */
 #include "sinks/exec/vm/inside.h"
@@ -10,6 +10,7 @@
 #include "tests/support/uninstrumented.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -63,6 +64,17 @@ CALL(int, dsdn_vm_stay_one_process, (void), (), 0)
 VARIADIC(long, syscall)
 VARIADIC(int, prctl)
 
+/* The fault is named after the file. */
+INSTEAD(UNINSTRUMENTED int, open, (const char *path, int flags, ...))
+{
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = flags & O_CREAT ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    const char *name = strrchr(path, '/');
+    return fault.call && name && fails(name, 0) ? -1 : __real_open(path, flags, mode);
+}
+
 enum { IMAGE_LEN = 512, INPUT_LEN = 100 };
 
 static bool start_ends_with(int errno_value)
@@ -105,6 +117,9 @@ static void every_step_of_the_sandbox_is_required(void **state)
                                           {"write", sizeof "1000" - 1, 0},
                                           {"write", INPUT_LEN, 0},
                                           {"write", IMAGE_LEN, 0},
+                                          {"/gid_map", 0, 0},
+                                          {"/uid_map", 0, 0},
+                                          {"/null", 0, 0},
                                           {"mkdir", 0, 0},
                                           {"mkdir", 0, 1},
                                           {"dup3", 0, 0},

@@ -185,6 +185,7 @@ static void only_a_canonical_image_is_read(void **unused)
         const char *refusal;
     } cases[] = {{7, '2', "does not begin"},
                  {9, 2, "header"},
+                 {9, 8, "header"},
                  {12, 0, "header"},
                  {14, 1, "header"},
                  {17, 3, "header"},
@@ -215,6 +216,7 @@ static void only_a_canonical_image_is_read(void **unused)
         expect_image(image, sizeof image, cases[i].refusal);
     }
     expect_image(bytes, 23, "does not begin");
+    expect_image(bytes, 24, "it is truncated");
 }
 
 static void bytes_and_entries_are_limited(void **unused)
@@ -277,6 +279,7 @@ static void keys_and_credentials_are_not_published(void **unused)
     const struct path data = sub(&dir, "data");
     (void)unused;
     spew_private("data.key", "beside the folder");
+    assert_true(dsdn_wasi_folder_may_publish("/", "data.key", &error) && strstr(error.message, "secret key"));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const struct path file = sub(&data, cases[i].name);
         spew(file.text, (uint8_t[66]){0}, cases[i].len);
@@ -424,6 +427,7 @@ static void unusable_paths_are_refused(void **state)
     (void)state;
     char option[PATH_MAX + 1] = "";
     struct dsdn_wasi_call call = {.files = &files};
+    assert_true(try_claim("/proc") == DSDN_E_USAGE && strstr(error.message, "is a mount point"));
     assert_int_equal(try_claim("missing/data"), DSDN_E_NOT_FOUND);
     assert_true(try_claim("data/old/x") && strstr(error.message, "opening"));
     assert_true(dsdn_wasi_folder_pack("data/old/x", &bytes, &len, &error));
@@ -512,6 +516,16 @@ static void a_leftover_of_another_user_is_not_restored(void **state)
     assert_true(rc && access("data", F_OK) != 0);
 }
 
+static void a_folder_that_is_too_large_is_named(void **state)
+{
+    (void)state;
+    files.bytes_max = 1;
+    spew_private("data/more", "x");
+    assert_int_equal(dsdn_wasi_folder_mount(&(struct dsdn_wasi_call){.files = &files}, "data", NULL, &error),
+                     DSDN_E_TOO_LARGE);
+    assert_string_equal(error.file, "data");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -534,6 +548,7 @@ int main(void)
         TEST(a_folder_is_not_replaced_without_its_directories_and_permissions),
         TEST(the_set_group_id_bit_is_not_given_to_another_group),
         TEST(a_folder_that_cannot_be_read_is_not_packed_in_part),
+        TEST(a_folder_that_is_too_large_is_named),
         TEST(a_leftover_of_another_user_is_not_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -100,6 +100,8 @@ static void only_commands_of_preview_1_are_linked(void **unused)
         {"(import \"dsdn\" \"abort\" (func (param i32)))" EXIT START, "dsdn.abort", "-nostdlib"},
         {WASI_IMPORT("sock_open", "") START, "sock_open", "not a function of WASI preview 1"},
         {WASI_IMPORT("dsdn_run", "(result i32)") START, "dsdn_run", "not a function of WASI preview 1"},
+        {WASI_IMPORT("proc_exit", "(param i32 i32)") START, "proc_exit", "another type"},
+        {WASI_IMPORT("proc_exit", "(param i32) (result i32)") START, "proc_exit", "another type"},
         {WASI_IMPORT("proc_exit", "(param i64)") START, "proc_exit", "another type"},
         {WASI_IMPORT("fd_close", "(param i32)") START, "fd_close", "another type"},
     };
@@ -198,6 +200,9 @@ static void a_module_without_wasi_is_checked_too(void **unused)
         {"(import \"dsdn\" \"abort\" (func (param i64)))" RUN, DSDN_E_FORMAT, "wrong type"},
         {"(import \"dsdn\" \"abort\" (func (param i32 i32)))" RUN, DSDN_E_FORMAT, "wrong type"},
         {"(import \"dsdn\" \"abort\" (func (param i32) (result i32)))" RUN, DSDN_E_FORMAT, "wrong type"},
+        {"(import \"dsdn\" \"abort\" (func))" RUN, DSDN_E_FORMAT, "wrong type"},
+        {"(import \"e\" \"g\" (global funcref)) (elem funcref (global.get 0))" RUN, DSDN_E_MALFORMED,
+         "an imported global"},
         {"(import \"a\" \"ab\" (func))" RUN, DSDN_E_FORMAT, "not available"},
         {"(import \"env\" \"__linear_memory\" (memory 1))", DSDN_E_FORMAT, "object file"},
         {"(import \"env\" \"__memory_base\" (global i32))", DSDN_E_FORMAT, "shared library"},
@@ -239,6 +244,30 @@ static void opcodes_belong_to_their_proposals(void **unused)
     }
 }
 
+static void long_import_names_are_shortened(void **unused)
+{
+    (void)unused;
+    refused(wat("(import \"%040d%0200d\" \"2%0200d\" (func))" RUN, 1, 0, 0), DSDN_E_FORMAT, "01.20",
+            "not available");
+}
+
+static void a_constant_expression_has_a_limited_depth(void **unused)
+{
+    static const uint8_t head[] = HEADER "\1\4\1\x60\0\0\3\2\1\0\6", global[] = {1, 0x7F, 0, 0x41, 0},
+                         tail[] = "\x0B\7\12\1\6_start\0\0\12\4\1\2\0\x0B";
+    uint8_t bytes[4096];
+    (void)unused;
+    for (size_t depth = 1024; depth <= 1025; depth++) {
+        uint8_t *at = put_length(mempcpy(bytes, head, sizeof head - 1), sizeof global + 3 * depth + 1);
+        at = mempcpy(at, global, sizeof global);
+        memset(at, 0x41, 2 * depth);         /* i32.const -63 */
+        memset(at + 2 * depth, 0x6A, depth); /* i32.add */
+        at = mempcpy(at + 3 * depth, tail, sizeof tail - 1);
+        assert_int_equal(link_and_load((struct dsdn_view){bytes, (size_t)(at - bytes)}),
+                         depth == 1024 ? DSDN_OK : DSDN_E_MALFORMED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(features_name_their_flag),
@@ -250,6 +279,8 @@ int main(void)
                                        cmocka_unit_test(a_truncated_module_is_refused),
                                        cmocka_unit_test(a_module_without_wasi_is_checked_too),
                                        cmocka_unit_test(wasi_is_found_behind_any_import),
+                                       cmocka_unit_test(long_import_names_are_shortened),
+                                       cmocka_unit_test(a_constant_expression_has_a_limited_depth),
                                        cmocka_unit_test(opcodes_belong_to_their_proposals)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
