@@ -130,7 +130,7 @@ const char *__wrap_dial_failure(const struct dial *d)
 
 const char *__wrap_dial_explain(const struct dial *d, char *out, size_t cap)
 {
-    (void)snprintf(out, cap, "%s", __wrap_dial_failure(d));
+    (void)snprintf(out, cap, "%s%s", second_route.failure ? "tcp: " : "", __wrap_dial_failure(d));
     return out;
 }
 
@@ -549,6 +549,53 @@ static void a_name_is_resolved_within_five_seconds_or_the_request_is_lost(void *
     assert_true(echo(c) == 1 && last.what == DSDN_CARRY_ANSWER);
 }
 
+static void a_loss_names_the_ways_if_several_were_tried(void **state)
+{
+    (void)state;
+    START(.refusals = true);
+    route.failure = second_route.failure = "filtered";
+    ask(1);
+    assert_true(events() == 1 && is_lost("tcp: filtered"));
+}
+
+static void unfinished_messages_give_way_by_their_own_age(void **state)
+{
+    static const uint8_t half[12 + 6] = {[7] = 100, 0x80};
+    (void)state;
+    START(.halves_max = 10);
+    struct connection *a = client("10.0.0.1"), *b = client("10.0.0.1"), *idle = client("10.0.0.1");
+    assert_false(say(b, half, sizeof half) || say(a, half, sizeof half) || pass(0));
+    assert_true(b->closed && !a->closed && !idle->closed);
+}
+
+static void a_waiting_client_still_gets_its_replies(void **state)
+{
+    (void)state;
+    START(.requests = 2);
+    struct connection *c = client("10.0.0.1");
+    c->full = true;
+    assert_int_equal(request(c, 2), 1);
+    const uint8_t *room = memset(dsdn_carry_room(carrier, last.slot), 'x', 1);
+    assert_ptr_equal(dsdn_carry_room(carrier, last.slot), room);
+    dsdn_carry_reply(carrier, last.slot, 1);
+    assert_true(!events() && !c->closed);
+    c->full = false;
+    assert_true(events() == 1 && unread_messages(c) == 1);
+}
+
+static void a_client_that_leaves_frees_no_slot_twice(void **state)
+{
+    (void)state;
+    START(.requests = 4);
+    struct connection *c = client("10.0.0.1");
+    assert_int_equal(request(c, 2), 2);
+    dsdn_carry_answer(carrier, 0, one_byte);
+    shutdown(c->fds[1], SHUT_WR);
+    assert_true(!events() && c->closed && carrier->busy_cnt == 1);
+    dsdn_carry_answer(carrier, 1, one_byte);
+    assert_int_equal(carrier->busy_cnt, 0);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -571,6 +618,10 @@ int main(void)
         TEST(an_answer_counts_once_and_only_with_its_number),
         TEST(the_given_address_explains_a_rejection_before_a_found_one),
         TEST(a_name_is_resolved_within_five_seconds_or_the_request_is_lost),
+        TEST(a_loss_names_the_ways_if_several_were_tried),
+        TEST(unfinished_messages_give_way_by_their_own_age),
+        TEST(a_waiting_client_still_gets_its_replies),
+        TEST(a_client_that_leaves_frees_no_slot_twice),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

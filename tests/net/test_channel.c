@@ -1,10 +1,13 @@
-/* link: --wrap=nng_listener_start --wrap=nng_pipe_notify --wrap=nng_pipe_close */
+/* link: --wrap=nng_listener_start --wrap=nng_pipe_notify --wrap=nng_pipe_close --wrap=nng_listener_get_addr
+ * --wrap=connect */
 /* When a channel replaces its listener.  The test listens in place of nng, so that it decides what a probe
  * meets. */
 #include "net/channel.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
+#include <errno.h>
+#include <netinet/in.h>
 #include <nng/nng.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -14,11 +17,13 @@ static struct sockaddr_un address = {.sun_family = AF_UNIX};
 static char url[CHANNEL_URL_CAP];
 static struct channel *channel;
 static nng_pipe_cb on_pipe;
+static nng_socket opened;
+static bool is_real; /* nng listens */
 static int listening = -1, start_cnt, start_result, refused_cnt;
 
 INSTEAD(int, nng_listener_start, (nng_listener listener, int flags))
 {
-    (void)listener, (void)flags;
+    if (is_real) return __real_nng_listener_start(listener, flags);
     start_cnt++;
     if (start_result) return start_result;
     if (listening >= 0) close(listening);
@@ -29,7 +34,8 @@ INSTEAD(int, nng_listener_start, (nng_listener listener, int flags))
 
 INSTEAD(int, nng_pipe_notify, (nng_socket socket, nng_pipe_ev event, nng_pipe_cb callback, void *self))
 {
-    (void)socket, (void)event, (void)self;
+    (void)event, (void)self;
+    opened = socket;
     on_pipe = callback;
     return 0;
 }
@@ -132,6 +138,64 @@ static void a_path_too_long_for_a_socket_goes_through_proc(void **state)
     assert_string_equal(url, "ipc:///proc/self/fd/7/s");
 }
 
+static void a_publisher_has_its_limits_and_its_socket_is_private(void **state)
+{
+    const struct path file = sub(&dir, "real");
+    struct channel *server;
+    struct stat status;
+    size_t max;
+    nng_duration ms;
+    int queued;
+    (void)state;
+    channel_url(dir.text, -1, "real", url);
+    is_real = true;
+    assert_int_equal(channel_listen(CHANNEL_PUBLISH, url, &server, NULL), 0);
+    is_real = false;
+    assert_true(!stat(file.text, &status) && (status.st_mode & 0777) == 0600);
+    assert_true(!nng_socket_get_size(opened, NNG_OPT_RECVMAXSZ, &max) && max == 4096);
+    assert_true(!nng_socket_get_int(opened, NNG_OPT_SENDBUF, &queued) && queued == 512);
+    assert_true(!nng_socket_get_ms(opened, NNG_OPT_SENDTIMEO, &ms) && ms == 1000);
+    assert_true(!nng_socket_get_ms(opened, NNG_OPT_RECONNMINT, &ms) && ms == 100);
+    channel_close(server);
+}
+
+static nng_sockaddr bound;
+static struct sockaddr_storage probed;
+static int connect_error; /* 0: it connects */
+
+INSTEAD(int, nng_listener_get_addr, (nng_listener listener, const char *option, nng_sockaddr *out))
+{
+    (void)listener, (void)option;
+    *out = bound;
+    return 0;
+}
+
+int __wrap_connect(int fd, const void *to, socklen_t len),
+    __real_connect(int fd, const void *to, socklen_t len);
+int __wrap_connect(int fd, const void *to, socklen_t len)
+{
+    if (!connect_error) return __real_connect(fd, to, len);
+    memcpy(&probed, to, len);
+    errno = connect_error;
+    return -1;
+}
+
+static void a_tcp_listener_is_replaced_only_if_its_port_refuses(void **state)
+{
+    static const int errors[] = {EINPROGRESS, EAGAIN, ECONNREFUSED};
+    const struct sockaddr_in expected = {AF_INET, htons(258), {htonl(INADDR_LOOPBACK)}, {0}};
+    (void)state;
+    bound.s_in = (nng_sockaddr_in){NNG_AF_INET, expected.sin_port, expected.sin_addr.s_addr};
+    channel_close(channel);
+    assert_int_equal(channel_listen(CHANNEL_REPLY, "tcp://127.0.0.1:0", &channel, NULL), 0);
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        connect_error = errors[i];
+        assert_int_equal(starts_in(3), errors[i] == ECONNREFUSED ? 3 : 0);
+        assert_memory_equal(&probed, &expected, sizeof expected);
+    }
+    connect_error = 0;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -142,6 +206,8 @@ int main(void)
         TEST(a_channel_stops_listening_while_refused_clients_pile_up),
         TEST(errors_tell_a_wrong_url_from_an_absent_server),
         TEST(a_path_too_long_for_a_socket_goes_through_proc),
+        TEST(a_publisher_has_its_limits_and_its_socket_is_private),
+        TEST(a_tcp_listener_is_replaced_only_if_its_port_refuses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

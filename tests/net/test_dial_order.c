@@ -1,5 +1,6 @@
-/* link: --wrap=way_find */
-/* What the dialer concludes from one way for the others.  The ways are scripted and open no socket, and the clock stands still. */
+/* link: --wrap=way_find --wrap=timerfd_settime */
+/* What the dialer concludes from one way for the others.  The ways are scripted and open no socket, and the
+ * clock stands still. */
 #include "net/clock.h"
 #include "net/link/dial.h"
 #include "net/link/way.h"
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -24,6 +26,8 @@ static enum connection_way asked;     /* for which way_find was called last */
 static uint8_t answers[WAY_CNT];      /* the first byte of the key that answers at once; 0: none */
 static char starts[256];              /* what has started, and how long after begun_ms */
 static uint64_t begun_ms;
+static uint32_t interfaces[WAY_CNT];
+static bool wants_write;
 
 uint64_t clock_ticks(void)
 {
@@ -40,6 +44,7 @@ static void *start(const struct way_request *request, const char **why)
 {
     note_start(asked == WAY_QUIC && request->relay[0] ? "punch" : connection_way_name(asked));
     started |= 1u << asked;
+    interfaces[asked] = request->interface;
     *why = failures[asked];
     int *fd = *why ? NULL : malloc(sizeof *fd);
     if (fd) *fd = eventfd(0, 0);
@@ -49,7 +54,7 @@ static void *start(const struct way_request *request, const char **why)
 static enum connection_state advance(void *attempt, struct way_step *step)
 {
     step->fd = *(int *)attempt;
-    if (!answers[asked]) return CONNECTION_WANTS_READ;
+    if (!answers[asked]) return wants_write ? CONNECTION_WANTS_WRITE : CONNECTION_WANTS_READ;
     const struct connection_stream stream = {.fd = -1, .remote.key = {answers[asked]}};
     step->connection = connection_over(&stream, CONNECTION_PLAIN_RPC, NULL);
     return CONNECTION_OPEN;
@@ -259,6 +264,48 @@ static void a_search_continues_while_a_route_runs(void **state)
     assert_string_equal(starts_within(50), "search 50, ");
 }
 
+static int64_t alarm_ms; /* -1: the timer is off */
+
+__typeof__(timerfd_settime) __wrap_timerfd_settime;
+int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *when, struct itimerspec *old)
+{
+    const struct timespec t = when->it_value;
+    (void)fd, (void)flags, (void)old;
+    alarm_ms = t.tv_sec || t.tv_nsec ? t.tv_sec * 1000 + t.tv_nsec / 1000000 : -1;
+    return 0;
+}
+
+static void the_timer_is_set_for_the_next_route_deadline_or_search(void **state)
+{
+    static const int steps[][2] = {{0, 500}, {100, 400}, {400, 250}, {250, -1}};
+    (void)state;
+    dial_add_address(dial, &address, 3);
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+        assert_true(after((uint64_t)steps[i][0]) == CONNECTION_WANTS_READ && alarm_ms == steps[i][1]);
+    assert_true(interfaces[WAY_TCP] == 3 && interfaces[WAY_QUIC] == 3 && interfaces[WAY_WEBSOCKET] == 3);
+    failures[WAY_TCP] = strerrordesc_np(ECONNREFUSED);
+    redial(CONNECTION_RPC, 1, false);
+    assert_true(after(0) == CONNECTION_WANTS_READ && alarm_ms == DIAL_REFUSED_MS);
+    dialer_set_finder(dialer, search_in_vain, NULL);
+    redial(CONNECTION_PLAIN_RPC, 1, false);
+    assert_true(after(0) == CONNECTION_WANTS_READ && alarm_ms == 50);
+    dialer_set_finder(dialer, NULL, NULL);
+    assert_int_equal(after(50), CONNECTION_FAILED);
+}
+
+static void a_way_is_woken_only_by_what_it_waits_for(void **state)
+{
+    (void)state;
+    for (int i = 1; i >= 0; i--) {
+        wants_write = i;
+        answers[WAY_TCP] = 0;
+        redial(CONNECTION_RPC, 1, false);
+        assert_int_equal(after(0), CONNECTION_WANTS_READ);
+        answers[WAY_TCP] = 1;
+        assert_int_equal(after(0), wants_write ? CONNECTION_OPEN : CONNECTION_WANTS_READ);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -273,6 +320,8 @@ int main(void)
         TEST(a_target_without_a_key_is_remembered_by_its_address),
         TEST(a_dial_uses_only_its_ways_and_prefers_a_failure_to_silence),
         TEST(another_key_also_ends_the_running_routes_to_its_address),
-        TEST(a_search_continues_while_a_route_runs)};
+        TEST(a_search_continues_while_a_route_runs),
+        TEST(the_timer_is_set_for_the_next_route_deadline_or_search),
+        TEST(a_way_is_woken_only_by_what_it_waits_for)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

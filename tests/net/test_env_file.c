@@ -81,10 +81,34 @@ static void the_search_skips_directories(void **state)
     assert_reads(NULL, "1");
 }
 
+static void the_mainnet_file_goes_first_and_errors_name_their_file(void **state)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct env_file *found, *named;
+    (void)state;
+    (void)remove(".env.mainnet");
+    spew_private(".env.mainnet", "A=1\r\na=3");
+    spew_private(".env", "A=2");
+    assert_int_equal(env_file_load(NULL, &found, NULL), 0);
+    assert_int_equal(env_file_load(".env", &named, NULL), 0);
+    assert_string_equal(env_file_found(found), ".env.mainnet");
+    assert_string_equal(env_file_value(found, "A"), "1");
+    env_file_free(found);
+    assert_string_equal(env_file_value(named, "A"), "2");
+    env_file_free(named);
+    for (int searches = 0; searches < 2; searches++) {
+        const char *path = searches ? ".env.mainnet" : "file";
+        spew_private(path, "A");
+        assert_int_equal(env_file_load(searches ? NULL : path, &found, &error), DSDN_E_MALFORMED);
+        assert_string_equal(error.file, path);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(lines_are_read_or_refused),
-                                       cmocka_unit_test(a_file_sets_at_most_256_names),
-                                       cmocka_unit_test(the_search_skips_directories)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lines_are_read_or_refused), cmocka_unit_test(a_file_sets_at_most_256_names),
+        cmocka_unit_test(the_search_skips_directories),
+        cmocka_unit_test(the_mainnet_file_goes_first_and_errors_name_their_file)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -230,6 +230,35 @@ static void the_old_file_is_kept_only_if_no_event_is_missing_unnoticed(void **st
     expect_after_restart(4, "05 ");
 }
 
+static void the_file_is_private_and_ids_hold_the_run_and_the_position(void **state)
+{
+    static const char expected[] =
+        ":start\nid: 456789abcdef-000000000026\n\ndata: 00\nid: 456789abcdef-00000000004e\n\n"
+        "\n:stop\nid: 456789abcdef-000000000074\n\n"
+        ":start\nid: 000000000002-00000000009a\n\n";
+    struct event_history *h = event_history_open(&dsdn_io_system, path, SEGMENT, 0x0123456789abcdef);
+    struct stat file;
+    (void)state;
+    append(h, 0);
+    assert_string_equal(after(h, "456789abcdef-000000000001"), "unknown");
+    event_history_close(h);
+    assert_true(!stat(path, &file) && (file.st_mode & 0777) == 0600 && !truncate(path, 900));
+    h = event_history_open(&dsdn_io_system, path, SEGMENT, 2);
+    assert_true(!stat(path, &file) && file.st_size == sizeof expected - 1);
+    assert_int_equal(event_history_read(h, 0, rest, sizeof rest), sizeof expected - 1);
+    assert_memory_equal(rest, expected, sizeof expected - 1);
+    event_history_close(h);
+}
+
+static void an_old_file_that_overlaps_the_current_one_is_removed(void **state)
+{
+    (void)state;
+    event_history_close(two_files(0));
+    spew_private(old_path, "data: 04\nid: 000000000001-0000000000ee\n\n");
+    expect_after_restart(4, "05 ");
+    assert_int_equal(access(old_path, F_OK), -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +270,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_file_that_cannot_be_renamed_or_read_is_not_served, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_old_file_is_kept_only_if_no_event_is_missing_unnoticed, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_file_is_private_and_ids_hold_the_run_and_the_position, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_old_file_that_overlaps_the_current_one_is_removed, set_up,
                                         tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

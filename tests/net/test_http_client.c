@@ -1,9 +1,10 @@
-/* link: --wrap=clock_gettime */
+/* link: --wrap=clock_gettime --wrap=curl_easy_setopt --wrap=curl_multi_setopt */
 /* The HTTP client (net/http.h), against a loopback socket that the test answers by hand. */
 #include "net/http.h"
 #include "tests/support/scratch.h"
 
 #include <arpa/inet.h>
+#include <curl/curl.h>
 #include <time.h>
 
 #define COUNT(array)       (sizeof(array) / sizeof *(array))
@@ -222,6 +223,90 @@ static void silence_lasts_until_16_kib_or_a_streamed_byte_arrive(void **state)
     }
 }
 
+/* ---- the options that libcurl is given; no request is run ---- */
+
+static struct {
+    bool is_set;
+    long number;
+    const void *pointer;
+} options[1000];
+static long pool_options[1000];
+
+#define OPTION(name) options[CURLOPT_##name % 1000]
+
+__typeof__(curl_easy_setopt) __wrap_curl_easy_setopt, __real_curl_easy_setopt;
+CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
+{
+    bool is_number = option < CURLOPTTYPE_OBJECTPOINT || option >= CURLOPTTYPE_OFF_T;
+    va_list args;
+    va_start(args, option);
+    options[option % 1000].is_set = true;
+    CURLcode code =
+        is_number
+            ? __real_curl_easy_setopt(curl, option, options[option % 1000].number = va_arg(args, long))
+            : __real_curl_easy_setopt(curl, option, options[option % 1000].pointer = va_arg(args, void *));
+    va_end(args);
+    return code;
+}
+
+__typeof__(curl_multi_setopt) __wrap_curl_multi_setopt, __real_curl_multi_setopt;
+CURLMcode __wrap_curl_multi_setopt(CURLM *multi, CURLMoption option, ...)
+{
+    va_list args;
+    va_start(args, option);
+    pool_options[option % 1000] = va_arg(args, long);
+    va_end(args);
+    return __real_curl_multi_setopt(multi, option, pool_options[option % 1000]);
+}
+
+static void configure(struct dsdn_http_request request)
+{
+    struct dsdn_http_call *unsent;
+    memset(options, 0, sizeof options);
+    assert_int_equal(dsdn_http_start(http, &request, &unsent, NULL), 0);
+    const struct curl_slist *headers = OPTION(HTTPHEADER).pointer;
+    assert_string_equal(headers->next->data, "Expect:");
+    dsdn_http_end_call(http, unsent);
+}
+
+static void limits_are_passed_on(void **state)
+{
+    struct dsdn_http *other;
+    (void)state;
+    for (int once = 0; once < 2; once++) {
+        configure((struct dsdn_http_request){.url = url, .once = once, .timeout_ms = once ? 9999 : 10001});
+        assert_int_equal(OPTION(TIMEOUT_MS).number, once ? 9999 : 10001);
+        assert_int_equal(OPTION(CONNECTTIMEOUT_MS).number, once ? 9999 : 10000);
+        assert_true(OPTION(FRESH_CONNECT).number == once && OPTION(FORBID_REUSE).number == once);
+    }
+    assert_true(OPTION(NOSIGNAL).number && OPTION(TCP_KEEPALIVE).number &&
+                OPTION(MAXFILESIZE_LARGE).number == 64 << 20);
+    assert_int_equal(OPTION(HTTP_VERSION).number, CURL_HTTP_VERSION_1_1);
+    assert_string_equal(OPTION(PROTOCOLS_STR).pointer, "http,https");
+    assert_string_equal(OPTION(USERAGENT).pointer, "dsdn/" DSDN_VERSION);
+    for (uint32_t cnt = 0; cnt <= 3; cnt += 3) {
+        assert_int_equal(dsdn_http_new(cnt, &other, NULL), 0);
+        assert_int_equal(pool_options[CURLMOPT_MAX_HOST_CONNECTIONS], cnt ? cnt : 32);
+        assert_int_equal(pool_options[CURLMOPT_MAXCONNECTS], cnt ? 12 : 128);
+        dsdn_http_free(other);
+    }
+}
+
+static void only_https_to_another_host_may_use_a_proxy_and_empty_authorities_are_ignored(void **state)
+{
+    (void)state;
+    configure((struct dsdn_http_request){.url = "http://node.invalid"});
+    assert_string_equal(OPTION(PROXY).pointer, "");
+    for (int named = 0; named < 4; named++) {
+        setenv("SSL_CERT_FILE", named & 1 ? "file" : "", 1);
+        setenv("SSL_CERT_DIR", named & 2 ? "dir" : "", 1);
+        configure((struct dsdn_http_request){.url = "https://node.invalid"});
+        assert_true(!OPTION(PROXY).is_set && OPTION(SSLVERSION).number == CURL_SSLVERSION_TLSv1_2);
+        assert_ptr_equal(OPTION(CAINFO).pointer, named & 1 ? getenv("SSL_CERT_FILE") : NULL);
+        assert_ptr_equal(OPTION(CAPATH).pointer, named & 2 ? getenv("SSL_CERT_DIR") : NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +315,8 @@ int main(void)
         cmocka_unit_test(urls_are_judged_and_shown_without_their_path),
         cmocka_unit_test(https_on_loopback_uses_no_proxy),
         cmocka_unit_test(a_failed_handshake_gets_advice),
-        cmocka_unit_test(silence_lasts_until_16_kib_or_a_streamed_byte_arrive)};
+        cmocka_unit_test(silence_lasts_until_16_kib_or_a_streamed_byte_arrive),
+        cmocka_unit_test(limits_are_passed_on),
+        cmocka_unit_test(only_https_to_another_host_may_use_a_proxy_and_empty_authorities_are_ignored)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

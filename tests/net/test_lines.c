@@ -1,3 +1,4 @@
+/* link: --wrap=clock_gettime --wrap=nanosleep */
 /* Lines for people: their forms, trouble that is told once, and what a service manager is told. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -5,9 +6,11 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "net/clock.h"
 #include "net/lines.h"
 #include "tests/support/scratch.h"
 #include "net/service.h"
+#include "tests/support/uninstrumented.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -179,14 +182,158 @@ static void the_environment_counts_only_if_it_names_this_process(void **state)
     setenv("WATCHDOG_PID", text, 1);
     setenv("WATCHDOG_USEC", "4000000", 1);
     assert_int_equal(dsdn_service_watchdog_ms(), 2000);
+    setenv("WATCHDOG_PID", "2147483647", 1);
+    assert_int_equal(dsdn_service_watchdog_ms(), 0);
     setenv("CREDENTIALS_DIRECTORY", "/run/credentials/x", 1);
     assert_false(dsdn_service_credential("/run/credentials/y/key"));
+}
+
+/* ---- under an exact clock ---- */
+
+#define NOW "2001-09-09T01:46:40.007Z"
+
+static uint64_t now_ms; /* 0: the real clocks */
+static struct timespec slept;
+
+__typeof__(clock_gettime) __wrap_clock_gettime, __real_clock_gettime;
+UNINSTRUMENTED int __wrap_clock_gettime(clockid_t clock, struct timespec *t)
+{
+    if ((clock != CLOCK_REALTIME && clock != CLOCK_MONOTONIC) || !now_ms)
+        return __real_clock_gettime(clock, t);
+    uint64_t ms = clock == CLOCK_REALTIME ? 1000000000007 : now_ms;
+    t->tv_sec = (time_t)(ms / 1000);
+    t->tv_nsec = (long)(ms % 1000) * 1000000 + 999999;
+    return 0;
+}
+
+__typeof__(nanosleep) __wrap_nanosleep;
+int __wrap_nanosleep(const struct timespec *t, struct timespec *left)
+{
+    (void)left;
+    slept = *t;
+    return 0;
+}
+
+static void clocks_count_whole_milliseconds(void **state)
+{
+    (void)state;
+    now_ms = 123456;
+    clock_sleep(2345);
+    assert_true(clock_ticks() == 123456 && clock_time() == 1000000000007);
+    assert_true(slept.tv_sec == 2 && slept.tv_nsec == 345000000);
+}
+
+static void copy_line(void *self, const char *line, size_t len)
+{
+    snprintf(self, 200, "%.*s", (int)len, line);
+}
+
+static void lines_have_utc_and_a_priority_and_a_listener_gets_every_level(void **state)
+{
+    static const char *const expected[] = {"<3>" NOW " error c: m\n", "<4>" NOW " warn  c: m\n",
+                                           "<6>" NOW " info  c: m\n", "<7>" NOW " debug c: m\n"};
+    struct dsdn_lines l = open_lines(false, DSDN_DEBUG);
+    char copy[200];
+    (void)state;
+    now_ms = 1000000;
+    setenv("TZ", "WIB-7", 1);
+    tzset();
+    l.journal = true;
+    l.also = copy_line;
+    l.self = copy;
+    for (unsigned level = 0; level <= DSDN_DEBUG; level++) {
+        dsdn_line(&l, level, "c", "m");
+        assert_string_equal(heard(), expected[level]);
+    }
+    l.most = DSDN_ERROR_LINE;
+    dsdn_trouble_on(&l, &(struct dsdn_trouble){0}, "c", "m", "a");
+    assert_string_equal(heard(), "");
+    assert_string_equal(copy,
+                        "{\"time\":\"" NOW
+                        "\",\"level\":\"warn\",\"component\":\"c\",\"message\":\"m\",\"advice\":\"a\"}");
+    close_lines();
+}
+
+static void trouble_is_logged_once_it_lasts_and_again_after_a_minute(void **state)
+{
+    static const struct {
+        uint64_t after_ms;
+        const char *message; /* NULL: it is over */
+        const char *logged;
+    } steps[] = {{0, "x", NULL},
+                 {999, "x", NULL},
+                 {0, NULL, NULL},
+                 {1, "x", NULL},
+                 {1000, "x 1", "x 1"},
+                 {2999, "x 2", NULL},
+                 {0, NULL, "resolved after 3 s: x 2\n"},
+                 {0, NULL, NULL},
+                 {1, "x 3", NULL},
+                 {56999, "x 4", NULL},
+                 {1, "x 5", "x 5"},
+                 {600000, "x 6", NULL},
+                 {0, "x abcdefABCDEFabcd", NULL},
+                 {0, "x abcdefABCDEFabc", "x abc"}};
+    const struct dsdn_lines l = open_lines(false, DSDN_INFO);
+    struct dsdn_trouble t = {.passing_ms = 1000};
+    (void)state;
+    now_ms = 1000000;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        now_ms += steps[i].after_ms;
+        if (steps[i].message)
+            dsdn_trouble_on(&l, &t, "c", steps[i].message, "advice");
+        else
+            dsdn_trouble_off(&l, &t, "c");
+        const char *line = heard();
+        if (steps[i].logged ? !strstr(line, steps[i].logged) : *line) fail_msg("step %zu: %s", i, line);
+    }
+    assert_true(t.times == 6 && strcmp(t.advice, "advice") == 0);
+    close_lines();
+}
+
+static void the_eight_newest_kinds_of_trouble_are_remembered(void **state)
+{
+    static const char kinds[] = "ijklmnopiqjikj", logged[] = "yyyyyyyy-y-y-y";
+    const struct dsdn_lines l = open_lines(false, DSDN_INFO);
+    struct dsdn_trouble t = {0};
+    (void)state;
+    now_ms = 1000000;
+    for (size_t i = 0; kinds[i]; i++, now_ms += 60000) {
+        dsdn_trouble_on(&l, &t, "c", (const char[]){kinds[i], 0}, NULL);
+        assert_int_equal(*heard() != 0, logged[i] == 'y');
+    }
+    close_lines();
+}
+
+static void a_long_status_is_cut_and_a_relative_socket_is_ignored(void **state)
+{
+    const struct sockaddr_un address = {AF_UNIX, "notify"};
+    const struct path dir = scratch_make(), name = sub(&dir, "notify");
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+    char text[2000];
+    (void)state;
+    assert_false(chdir(dir.text) || bind(fd, (const struct sockaddr *)&address, sizeof address));
+    for (int absolute = 0; absolute < 2; absolute++) {
+        setenv("NOTIFY_SOCKET", absolute ? name.text : "notify", 1);
+        dsdn_service_tell("STATUS=%1017s", "");
+        assert_int_equal(recv(fd, text, sizeof text, 0), absolute ? 1023 : -1);
+    }
+    assert_false(close(fd) || chdir("/"));
+    scratch_remove(&dir);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(forms), cmocka_unit_test(trouble), cmocka_unit_test(service),
-        cmocka_unit_test(long_start), cmocka_unit_test(the_environment_counts_only_if_it_names_this_process)};
+        cmocka_unit_test(forms),
+        cmocka_unit_test(trouble),
+        cmocka_unit_test(service),
+        cmocka_unit_test(a_long_status_is_cut_and_a_relative_socket_is_ignored),
+        cmocka_unit_test(long_start),
+        cmocka_unit_test(the_environment_counts_only_if_it_names_this_process),
+        cmocka_unit_test(clocks_count_whole_milliseconds),
+        cmocka_unit_test(lines_have_utc_and_a_priority_and_a_listener_gets_every_level),
+        cmocka_unit_test(trouble_is_logged_once_it_lasts_and_again_after_a_minute),
+        cmocka_unit_test(the_eight_newest_kinds_of_trouble_are_remembered)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,10 @@
+/* link: --wrap=mallopt */
 /* What ends the wait of a loop or a waker, and what does not. */
 #include "net/loop.h"
 #include "net/waker.h"
 #include "tests/support/scratch.h"
 
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -116,12 +118,52 @@ static void a_waker_forgets_its_wakes_but_not_the_descriptor(void **unused)
     assert_int_equal(waker.fd, -1);
 }
 
+static int mapped_from, trimmed_from;
+
+__typeof__(mallopt) __wrap_mallopt;
+int __wrap_mallopt(int option, int value)
+{
+    if (option == M_MMAP_THRESHOLD) mapped_from = value;
+    if (option == M_TRIM_THRESHOLD) trimmed_from = value;
+    return 1;
+}
+
+static void the_heap_keeps_the_buffers_of_messages(void **state)
+{
+    (void)state;
+    assert_true(mapped_from > 1440 << 10 && trimmed_from >= 16 * mapped_from);
+}
+
+static void a_descriptor_that_cannot_be_watched_is_an_error(void **state)
+{
+    int fd = open("/", O_RDONLY);
+    (void)state;
+    assert_int_equal(loop_watch(&loop, fd, NULL), DSDN_E_IO);
+    close(fd);
+}
+
+static void a_waker_is_not_inherited_and_its_descriptor_is_closed(void **state)
+{
+    struct waker waker;
+    (void)state;
+    assert_int_equal(waker_open(&waker, NULL), DSDN_OK);
+    int fd = waker.fd;
+    assert_true(fcntl(fd, F_GETFD) == FD_CLOEXEC && fcntl(fd, F_GETFL) & O_NONBLOCK);
+    waker_close(&waker);
+    assert_int_equal(fcntl(fd, F_GETFD), -1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(a_new_loop_has_neither_ticked_nor_stopped),
-                                       TEST(a_descriptor_wakes_only_while_it_can_be_read), TEST(a_wake_counts_once_and_ticks_go_on),
-                                       TEST(only_the_first_signal_is_caught), TEST(a_waker_forgets_its_wakes_but_not_the_descriptor)};
+                                       TEST(a_descriptor_wakes_only_while_it_can_be_read),
+                                       TEST(a_wake_counts_once_and_ticks_go_on),
+                                       TEST(only_the_first_signal_is_caught),
+                                       TEST(a_waker_forgets_its_wakes_but_not_the_descriptor),
+                                       TEST(the_heap_keeps_the_buffers_of_messages),
+                                       TEST(a_descriptor_that_cannot_be_watched_is_an_error),
+                                       TEST(a_waker_is_not_inherited_and_its_descriptor_is_closed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

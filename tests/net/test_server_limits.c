@@ -587,6 +587,124 @@ static void connections_leave_descriptors_for_files(void **state)
     }
 }
 
+static ssize_t read_events(struct dsdn_request *r, size_t cap)
+{
+    ssize_t len = ((struct request *)r)->read(r, 0, heard, cap);
+    heard[len > 0 ? len : 0] = 0;
+    return len;
+}
+
+static void a_feed_is_not_cached_and_no_comment_splits_an_event(void **state)
+{
+    (void)state;
+    restart(0, NULL);
+    feed = (struct dsdn_feed){.behind_max = 20};
+    assert_non_null(strstr(hear(listen_after("", "")), "\nCache-Control: no-store\r"));
+    assert_true(strstr(heard, "\nX-Accel-Buffering: no\r") &&
+                strstr(heard, "\nContent-Type: text/event-stream\r"));
+    uv_timer_t *silence = ((struct request *)last)->timer;
+    silence->timer_cb(silence);
+    assert_true(read_events(last, 1) == 1 && *heard == ':');
+    silence->timer_cb(silence);
+    assert_true(read_events(last, 9) == 2 && *heard == '\n');
+    dsdn_feed_tell(&feed, "a", "1", 1);
+    assert_int_equal(read_events(last, 3), 3);
+    silence->timer_cb(silence);
+    (void)read_events(last, 99);
+    assert_string_equal(heard, "nt: a\ndata: 1\n\n");
+    dsdn_feed_tell(&feed, "a", "1234", 4);
+    assert_int_equal(read_events(last, 99), DSDN_STREAM_BREAK);
+    settle();
+}
+
+static void a_listener_that_leaves_while_resuming_returns_its_share(void **state)
+{
+    const struct path dir = scratch_make(), file = sub(&dir, "events");
+    char request[128];
+    (void)state;
+    restart(0, NULL);
+    feed = (struct dsdn_feed){.history = event_history_open(&dsdn_io_system, file.text, 4096, 1)};
+    assert_memory_equal(body_of(ask("GET /events HTTP/1.0\r\n\r\n")), "event: position\n", 16);
+    snprintf(request, sizeof request, "GET /park?last_event_id=%s HTTP/1.0\r\n\r\n",
+             event_history_last_id(feed.history));
+    dsdn_feed_tell(&feed, "a", "1", 1);
+    (void)ask(request);
+    dsdn_feed_join(&feed, last);
+    assert_int_equal(feed.resuming, 1);
+    dsdn_request_cut(last);
+    settle();
+    assert_int_equal(feed.resuming, 0);
+    stop(NULL);
+    event_history_close(feed.history);
+    scratch_remove(&dir);
+}
+
+static void names_and_schemes_are_read_in_any_case(void **state)
+{
+    static const char *const cases[][2] = {
+        {HEAD("GET HTTP://x/rest/a", ""), "\r\n\r\na"},
+        {HEAD("GET HTTPS://x", ""), "\r\n\r\n-"},
+        {HEAD("GET /admin", "oRIGIN: x\r\n"), "NOT_LOCAL"},
+        {HEAD("PUT /", "content-length: 0\r\ntransfer-encoding: chunked\r\n"), "FRAMING"},
+        {HEAD("GET /socket", "upgrade: WebSocket\r\nconnection: upgrade\r\nsec-websocket-key: "
+                             "a\r\nsec-websocket-version: 13\r\n"),
+         " 101 "}};
+    (void)state;
+    restart(0, NULL);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        if (!strstr(hear(ask(cases[i][0])), cases[i][1])) fail_msg("%s%s", cases[i][0], heard);
+}
+
+static void a_handler_cannot_change_the_framing_or_send_part_of_its_headers(void **state)
+{
+    static const char *const names[] = {"", "a:", "content-length", "transfer-encoding"};
+    static char value[256 << 10];
+    (void)state;
+    restart(0, NULL);
+    int fd = ask(HEAD("GET /park", ""));
+    for (size_t i = 0; i < COUNT(names); i++) dsdn_answer_header(last, names[i], "chunked");
+    assert_int_equal(((struct request *)last)->headers.len, 0);
+    dsdn_answer_header(last, "A", memset(value, 'x', sizeof value - 1));
+    on_echo(NULL, last);
+    assert_true(!status_of(fd) && !is_open(fd));
+}
+
+static void at_most_64_mib_of_an_unwanted_body_are_read(void **state)
+{
+    (void)state;
+    restart(0, NULL);
+    int fd = ask(UNFINISHED("PUT /nowhere"));
+    server->connections->request->dropped_len = (64 << 20) - 2;
+    assert_true(is_open(say(fd, "ab")));
+    assert_false(is_open(say(fd, "c")));
+}
+
+static void count_message(struct dsdn_socket *socket, void *self, const uint8_t *bytes, size_t len)
+{
+    (void)socket, (void)bytes;
+    *(size_t *)self += len;
+}
+
+static void a_websocket_reads_what_came_with_its_head_and_ends_when_it_cannot_send(void **state)
+{
+    static char request[6000] =
+        HEAD("GET /park",
+             "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: a\r\n") "\x82\xfe\x13\x88mask";
+    size_t received = 0;
+    (void)state;
+    restart(0, NULL);
+    closed_cnt = 0;
+    memset(request + strlen(request), 'x', 5000);
+    int fd = ask(request);
+    struct dsdn_socket *socket =
+        dsdn_answer_socket(last, &(struct dsdn_socket_use){count_message, on_closed, 5000}, &received);
+    assert_true(status_of(fd) == 101 && received == 5000 && !closed_cnt);
+    shutdown(fd, SHUT_RD);
+    dsdn_socket_send(socket, "x", 1);
+    settle();
+    assert_int_equal(closed_cnt, 1);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop)
 
 int main(void)
@@ -609,7 +727,13 @@ int main(void)
         TEST(a_resuming_listener_is_cut_off_only_when_the_history_has_moved_on),
         TEST(an_address_gets_no_more_room_for_bodies_than_stays_free),
         TEST(a_websocket_needs_its_fields_and_delivers_nothing_once_closed),
-        TEST(connections_leave_descriptors_for_files)};
+        TEST(connections_leave_descriptors_for_files),
+        TEST(a_feed_is_not_cached_and_no_comment_splits_an_event),
+        TEST(a_listener_that_leaves_while_resuming_returns_its_share),
+        TEST(names_and_schemes_are_read_in_any_case),
+        TEST(a_handler_cannot_change_the_framing_or_send_part_of_its_headers),
+        TEST(at_most_64_mib_of_an_unwanted_body_are_read),
+        TEST(a_websocket_reads_what_came_with_its_head_and_ends_when_it_cannot_send)};
     signal(SIGPIPE, SIG_IGN);
     return uv_loop_init(&loop) || cmocka_run_group_tests(tests, NULL, NULL) || uv_loop_close(&loop);
 }

@@ -1,4 +1,4 @@
-/* link: --wrap=uv_now */
+/* link: --wrap=uv_now --wrap=stat */
 /* HTTPS between the server and the client in this process: certificate files, their renewal, and waiting
  * handshakes. */
 #include "net/http.h"
@@ -14,6 +14,7 @@ static struct dsdn_error error;
 static struct path dir, chains[2], keys[2];
 static uint64_t now_ms = 1000000;
 static int renewals, refusals;
+static const char *algorithm = "ED25519";
 
 __typeof__(uv_now) __wrap_uv_now;
 uint64_t __wrap_uv_now(const uv_loop_t *unused)
@@ -32,7 +33,7 @@ static void write_key(const char *path, EVP_PKEY *key, const char *passphrase)
 
 static void write_pair(int i, const char *passphrase)
 {
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, (const uint8_t[32]){(uint8_t)i}, 32);
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, algorithm, "P-256");
     X509 *certificate = X509_new();
     X509_NAME *name = X509_get_subject_name(certificate);
     FILE *file = fopen(chains[i].text, "w");
@@ -187,6 +188,82 @@ static void a_stalled_handshake_is_suspended_until_its_deadline(void **state)
     close(pair[1]);
 }
 
+static void keys_of_other_algorithms_must_match_too(void **state)
+{
+    static const char *const algorithms[] = {"EC", "ED448"};
+    (void)state;
+    for (size_t i = 0; i < sizeof algorithms / sizeof *algorithms; i++) {
+        algorithm = algorithms[i];
+        for (int n = 0; n < 2; n++) write_pair(n, NULL);
+        assert_int_equal(start(chains[0].text, keys[0].text), 0);
+        dsdn_server_free(server);
+        assert_int_equal(start(chains[0].text, keys[1].text), DSDN_E_MALFORMED);
+        assert_non_null(strstr(error.message, "next.key is not the key of"));
+    }
+    algorithm = "ED25519";
+}
+
+static const struct stat *key_status; /* NULL: the real one */
+
+__typeof__(stat) __wrap_stat, __real_stat;
+int __wrap_stat(const char *path, struct stat *status)
+{
+    if (!key_status || strcmp(path, keys[0].text) != 0) return __real_stat(path, status);
+    *status = *key_status;
+    return 0;
+}
+
+static void another_inode_size_or_change_time_means_a_new_file(void **state)
+{
+    static const struct stat cases[] = {
+        {.st_atim = {1, 1}}, {.st_ino = 1}, {.st_size = 1}, {.st_ctim = {1, 0}}, {.st_ctim = {0, 1}}};
+    (void)state;
+    key_status = cases;
+    assert_int_equal(start(chains[0].text, keys[0].text), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        key_status = &cases[i];
+        assert_int_equal(certificate_changed(&server->tls), i > 0);
+    }
+    key_status = NULL;
+    server->options.renewed = NULL;
+    pass(0);
+    assert_false(certificate_changed(&server->tls));
+}
+
+/* Whether a client with these priorities completes its handshake. */
+static bool serves(const char *priorities)
+{
+    const struct sockaddr_in from = {.sin_family = AF_INET};
+    gnutls_certificate_credentials_t credentials;
+    gnutls_session_t tls;
+    int pair[2], rc = GNUTLS_E_AGAIN;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+    assert_int_equal(gnutls_init(&tls, GNUTLS_CLIENT | GNUTLS_NONBLOCK), 0);
+    assert_int_equal(gnutls_certificate_allocate_credentials(&credentials), 0);
+    assert_false(gnutls_credentials_set(tls, GNUTLS_CRD_CERTIFICATE, credentials) ||
+                 gnutls_priority_set_direct(tls, priorities, NULL));
+    gnutls_handshake_set_timeout(tls, 0);
+    gnutls_transport_set_int(tls, pair[1]);
+    dsdn_server_adopt(server, pair[0], (const struct sockaddr *)&from, sizeof from);
+    for (int i = 0; i < 10 && rc == GNUTLS_E_AGAIN; i++, pass(0)) rc = gnutls_handshake(tls);
+    assert_true(rc || (!server->connections->waiting && !server->connections->in_handshake));
+    gnutls_deinit(tls);
+    gnutls_certificate_free_credentials(credentials);
+    close(pair[1]);
+    return !rc;
+}
+
+static void tls_before_1_2_is_refused(void **state)
+{
+    (void)state;
+    algorithm = "EC";
+    write_pair(0, NULL);
+    algorithm = "ED25519";
+    assert_int_equal(start(chains[0].text, keys[0].text), 0);
+    assert_false(serves("NORMAL:-VERS-ALL:+VERS-TLS1.0") || serves("NORMAL:-VERS-ALL:+VERS-TLS1.1"));
+    assert_true(serves("NORMAL:-VERS-ALL:+VERS-TLS1.2"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -195,6 +272,9 @@ int main(void)
         TEST(unusable_files_are_explained),
         TEST(a_certificate_is_replaced_once_both_files_match),
         TEST(a_stalled_handshake_is_suspended_until_its_deadline),
+        TEST(keys_of_other_algorithms_must_match_too),
+        TEST(another_inode_size_or_change_time_means_a_new_file),
+        TEST(tls_before_1_2_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

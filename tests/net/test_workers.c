@@ -33,7 +33,7 @@ static void done(struct work_item *item)
 
 static void wake(void *self)
 {
-    (void)self;
+    if (self) ++*(int *)self;
 }
 
 static void expect_start(const struct job *job)
@@ -80,8 +80,23 @@ static void users_go_first_and_scrubs_leave_them_a_thread(void **state)
     assert_ptr_equal(latest, &jobs[LATE]);
 }
 
+static void every_finished_or_posted_job_wakes_the_owner(void **state)
+{
+    struct job jobs[2] = {{.item = {.run = run, .done = done}}, {.item.done = done}};
+    struct workers *w;
+    int wake_cnt = 0;
+    (void)state;
+    sem_init(&jobs[0].release, 0, 1);
+    assert_int_equal(workers_new(17, wake, &wake_cnt, &w, NULL), DSDN_OK);
+    workers_add(w, WORK_HEAL, &jobs[0].item);
+    workers_post(w, &jobs[1].item);
+    workers_free(w);
+    assert_true(wake_cnt == 2 && jobs[0].done_cnt == 1 && jobs[1].done_cnt == 1);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(users_go_first_and_scrubs_leave_them_a_thread)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(users_go_first_and_scrubs_leave_them_a_thread),
+                                       cmocka_unit_test(every_finished_or_posted_job_wakes_the_owner)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

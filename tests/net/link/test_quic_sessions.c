@@ -1,5 +1,5 @@
 /* link: --wrap=clock_gettime --wrap=udp_send --wrap=udp_receive --wrap=gnutls_certificate_get_peers
- * --wrap=gnutls_alpn_get_selected_protocol */
+ * --wrap=gnutls_alpn_get_selected_protocol --wrap=ngtcp2_conn_writev_stream_versioned */
 /* Two QUIC endpoints without their threads, under an exact clock (docs/formats/transports.md).  Datagrams
  * go through a queue in memory, so their addresses can be anything. */
 #include "net/link/quic/sessions.h"
@@ -7,6 +7,7 @@
 #include "tests/support/scratch.h"
 
 #include <errno.h>
+#include <ngtcp2/ngtcp2.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
@@ -565,6 +566,74 @@ static void a_slow_reader_gets_all_bytes_after_the_connection_has_ended(void **s
     assert_true(sent == 0 && is_closed(ends[1]));
 }
 
+static void a_retry_token_does_not_outlive_its_server(void **state)
+{
+    (void)state;
+    assert_int_equal(count_admitted(8, true), 8);
+    const struct packet p = proven_from(1);
+    sessions_free(server.sessions);
+    start(&server, 2, "198.51.100.1");
+    assert_int_equal(count_admitted(8, true), 8);
+    assert_false(inject(&p));
+}
+
+static void own_dials_do_not_count_as_handshakes_of_others(void **state)
+{
+    const struct packet p = initial_from(1);
+    (void)state;
+    is_cut = true;
+    for (int i = 0, pair[2]; i < QUIC_RETRY_ABOVE; i++) {
+        assert_true(sessions_pair(pair));
+        sessions_dial(server.sessions, pair[0], &client.port.address, CONNECTION_PEER);
+        (void)close_later(pair[1]);
+    }
+    assert_true(inject(&p));
+}
+
+static void connection_ids_and_the_filler_of_resets_are_random(void **state)
+{
+    const struct packet stray = {.from = address_of("203.0.113.1"), .len = 100, .bytes = {0x40}};
+    (void)state;
+    is_cut = true;
+    assert_false(dial() < 0 || inject(&stray));
+    const struct packet initial = client.last_sent, reset = server.last_sent;
+    assert_false(dial() < 0 || inject(&stray));
+    for (size_t at = 6; at < 38; at += 8)
+        assert_memory_not_equal(initial.bytes + at, client.last_sent.bytes + at, 8);
+    assert_memory_not_equal(reset.bytes, server.last_sent.bytes, 25);
+}
+
+static enum { STREAM_STAYS, STREAM_FINISHES, STREAM_RESETS } stream_end; /* with its next bytes */
+
+__typeof__(ngtcp2_conn_writev_stream_versioned) __wrap_ngtcp2_conn_writev_stream_versioned,
+    __real_ngtcp2_conn_writev_stream_versioned;
+ngtcp2_ssize __wrap_ngtcp2_conn_writev_stream_versioned(ngtcp2_conn *conn, ngtcp2_path *path, int version,
+                                                        ngtcp2_pkt_info *info, uint8_t *out, size_t cap,
+                                                        ngtcp2_ssize *taken, uint32_t flags, int64_t id,
+                                                        const ngtcp2_vec *parts, size_t cnt,
+                                                        ngtcp2_tstamp now)
+{
+    if (cnt && stream_end == STREAM_FINISHES) flags |= NGTCP2_WRITE_STREAM_FLAG_FIN;
+    ngtcp2_ssize len = __real_ngtcp2_conn_writev_stream_versioned(conn, path, version, info, out, cap, taken,
+                                                                  flags, id, parts, cnt, now);
+    if (*taken > 0 && stream_end == STREAM_RESETS)
+        assert_int_equal(ngtcp2_conn_shutdown_stream_write(conn, id, 0), 0);
+    return len;
+}
+
+static void the_end_of_its_stream_ends_a_connection(void **state)
+{
+    int ends[2];
+    char byte;
+    (void)state;
+    for (stream_end = STREAM_RESETS; stream_end != STREAM_STAYS; stream_end--) {
+        connect_both(ends);
+        assert_int_equal(write(ends[0], "x", 1), 1);
+        pass(1000);
+        assert_true(read(ends[1], &byte, 1) == 1 && is_closed(ends[1]) && is_closed(ends[0]));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -588,6 +657,10 @@ int main(void)
         TEST(a_handshake_counts_against_its_address_until_it_is_complete),
         TEST(a_handshake_needs_our_protocol_and_one_certificate),
         TEST(a_slow_reader_gets_all_bytes_after_the_connection_has_ended),
+        TEST(a_retry_token_does_not_outlive_its_server),
+        TEST(own_dials_do_not_count_as_handshakes_of_others),
+        TEST(connection_ids_and_the_filler_of_resets_are_random),
+        TEST(the_end_of_its_stream_ends_a_connection),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,7 +30,8 @@ INSTEAD(int, quic_dial,
          struct connection **c, ERROR))
 {
     int pair[2];
-    (void)why;
+    *c = NULL;
+    if (call_fails("quic_dial", why)) return DSDN_E_IO;
     if (dialled.fd >= 0) close(dialled.fd);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
     (void)ip_format(address, dialled.address);
@@ -90,10 +91,34 @@ static void each_failure_doubles_the_pause_and_a_success_ends_it(void **state)
     quic_way.release(shared);
 }
 
+static void the_pause_has_a_limit_and_another_key_starts_afresh(void **state)
+{
+    const char *why;
+    (void)state;
+    shared = NULL;
+    fail_call(1, DSDN_E_IO);
+    assert_true(!quic_way.start(&request, &why) && strstr(why, "descriptors"));
+    for (int i = 0; i <= PUNCH_PAUSE_DOUBLINGS + 2; i++) {
+        fail_call(2, DSDN_E_IO);
+        assert_string_equal(attempt(1, public_node), "no memory or descriptors for QUIC");
+        expect_pause(UINT64_C(5) << (i < PUNCH_PAUSE_DOUBLINGS ? i : PUNCH_PAUSE_DOUBLINGS));
+    }
+    request.key[31] = 1;
+    struct way_step step;
+    void *a = quic_way.start(&request, &why);
+    shutdown(dialled.fd, SHUT_RD);
+    assert_int_equal(quic_way.advance(a, &step), CONNECTION_FAILED);
+    assert_string_equal(step.why, "Broken pipe");
+    quic_way.end(a);
+    expect_pause(5);
+    quic_way.release(shared);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_failure_doubles_the_pause_and_a_success_ends_it),
+        cmocka_unit_test(the_pause_has_a_limit_and_another_key_starts_afresh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -517,6 +517,62 @@ static void nothing_is_written_after_the_socket_has_ended(void **state)
     }
 }
 
+static void only_a_proxy_on_this_host_may_name_the_sender(void **state)
+{
+    const struct ip_port from = {{[10] = 0xff, 0xff, 10, 0, 0, 1}, 258};
+    int pair[2];
+    (void)state;
+    listener_handle_guests(listener, take, NULL);
+    for (int serves_tls = 0; serves_tls < 2; serves_tls++) {
+        listener_handle(listener, CONNECTION_PEER, serves_tls ? take : NULL, NULL);
+        listener_handle(listener, CONNECTION_RPC, NULL, NULL);
+        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
+        say(pair[1], BYTES(GUEST "X-Forwarded-For: 192.0.2.1\r\n\r\n"));
+        listener_adopt(listener, &(struct connection_stream){.fd = pair[0], .remote.address = from});
+        assert_true(serves_tls ? taken && ip_equal(&connection_remote(taken)->address, &from)
+                               : poll(&(struct pollfd){.fd = pair[1]}, 1, 0) == 1);
+        hang_up(pair[1]);
+    }
+}
+
+static void a_client_draws_its_key_and_masks_and_says_goodbye(void **state)
+{
+    uint8_t frames[2][3][7], last[9];
+    char requests[2][UPGRADE_TEXT_CAP] = {""}, response[UPGRADE_TEXT_CAP];
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        int fd = attach(NULL);
+        assert_true(ip_parse("::1", 258, &stream.remote.address) &&
+                    websocket_open(&stream, &reason) == CONNECTION_WANTS_READ);
+        assert_true(read(fd, requests[i], UPGRADE_TEXT_CAP - 1) > 0 &&
+                    strstr(requests[i], "\nHost: [::1]:258\r"));
+        assert_true(upgrade_answer((struct dsdn_view){(uint8_t *)requests[i], strlen(requests[i])}, 3,
+                                   &(struct upgrade_request){0}, response));
+        assert_non_null(strstr(response, "\nConnection: Upgrade\r"));
+        say(fd, response, strlen(response));
+        assert_int_equal(websocket_open(&stream, &reason), CONNECTION_OPEN);
+        for (int n = 0; n < 3; n++)
+            assert_true(put(1) == 1 && read(fd, frames[i][n], 7) == 7 && dsdn_load16(frames[i][n]) == 0x8182);
+        connection_stream_close(&stream);
+        assert_int_equal(read(fd, last, sizeof last), 8);
+        assert_true(last[0] == 0x88 && ((last[2] ^ last[6]) << 8 | (last[3] ^ last[7])) == 1000);
+        close(fd);
+    }
+    assert_string_not_equal(requests[0], requests[1]);
+    assert_memory_not_equal(frames[0], frames[1], sizeof frames[0]);
+}
+
+static void a_reset_is_told_from_a_close(void **state)
+{
+    int fd = attach(GUEST "\r\n");
+    (void)state;
+    assert_int_equal(websocket_open(&stream, &reason), CONNECTION_OPEN);
+    close(fd); /* with the response unread */
+    assert_int_equal(get(), -1);
+    assert_string_equal(reason, "Connection reset by peer");
+    connection_stream_close(&stream);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +591,9 @@ int main(void)
         cmocka_unit_test(an_upgrade_waits_for_room_and_fails_if_it_cannot_be_sent),
         cmocka_unit_test(a_full_socket_holds_one_frame_of_128_kib_and_no_pongs),
         cmocka_unit_test(nothing_is_written_after_the_socket_has_ended),
+        cmocka_unit_test(only_a_proxy_on_this_host_may_name_the_sender),
+        cmocka_unit_test(a_client_draws_its_key_and_masks_and_says_goodbye),
+        cmocka_unit_test(a_reset_is_told_from_a_close),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
