@@ -91,7 +91,8 @@ static int settle(struct dsdn_archive_writer *w, uint64_t end, struct dsdn_error
     uint64_t from = end > DSDN_ARCHIVE_TORN_MAX ? end - DSDN_ARCHIVE_TORN_MAX : 0;
     int rc = dsdn_io_settle(w->io, w->fd, from, end, w->path, error);
     w->file_len = w->synced = end;
-    return rc;
+    /* Its creator may have been killed before it synced the directory. */
+    return rc ? rc : dsdn_io_sync_parent(w->io, w->path, error);
 }
 
 int dsdn_archive_resume(const struct dsdn_io *io, const char *path, bool unchecked,
@@ -121,7 +122,6 @@ int dsdn_archive_resume(const struct dsdn_io *io, const char *path, bool uncheck
     if (rc == DSDN_E_EXISTS) { /* finished, also if the writer could not make the footer durable */
         struct dsdn_error failure = DSDN_ERROR_INIT;
         int failed = settle(w, size, &failure);
-        if (!failed) failed = dsdn_io_sync_parent(io, path, &failure);
         if (failed) *error = failure, rc = failed;
     }
     if (rc) {

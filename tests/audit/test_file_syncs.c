@@ -148,7 +148,7 @@ static struct sync_case cases[] = {
     {"replace a partial output", with_a_partial_output, write_output,
      "try out.partial, try out.partial, sync out.partial, rename out, sync .", "", 0},
     {"create an archive", NULL, open_archive, "try " PART ", sync " PART ", sync .", "", 0},
-    {"resume an archive", interrupted, resume_archive, "try " PART ", sync " PART, "", 0},
+    {"resume an archive", interrupted, resume_archive, "try " PART ", sync " PART ", sync .", "", 0},
     {"finish an archive", open_archive, finish_log,
      "sync " PART ", sync " PART ", sync ., rename a.dsdn, sync .", "", 0},
     {"write through no link", with_links, refuse_links, "", "", 0},

@@ -292,6 +292,100 @@ static void the_genesis_and_the_window_can_have_their_largest_size(void **unused
     ZSTD_freeDCtx(zstd);
 }
 
+static uint8_t zeros[4 * MIB]; /* as a batch, a takeover */
+
+static struct dsdn_archive_writer *create_unchecked(void)
+{
+    struct dsdn_archive_options options = script_options(&s);
+    struct dsdn_archive_writer *w;
+    options.unchecked = true;
+    (void)memory_unlink(&m, MEMORY_PATH);
+    assert_int_equal(dsdn_archive_create(&m.io, MEMORY_PATH, &options, &w, NULL), DSDN_OK);
+    return w;
+}
+
+static void add_batch(struct dsdn_archive_writer *w, size_t content_len)
+{
+    assert_int_equal(dsdn_archive_append(w, zeros, content_len - 4, NULL), DSDN_OK);
+}
+
+static void add_certificate(struct dsdn_archive_writer *w, uint64_t sequence, size_t len)
+{
+    assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_CERTIFICATE, sequence, zeros, len, NULL),
+                     DSDN_OK);
+}
+
+/* Returns the number of frames. */
+static uint64_t finish(struct dsdn_archive_writer *w)
+{
+    struct dsdn_archive_info info;
+    assert_int_equal(dsdn_archive_finish(w, &info, NULL), DSDN_OK);
+    dsdn_archive_writer_close(w);
+    return info.frames;
+}
+
+/* Its creator may have been killed before it synced the directory. */
+static void a_resumed_archive_has_a_durable_name(void **state)
+{
+    struct dsdn_archive_writer *w;
+    (void)state;
+    dsdn_archive_writer_close(create_unchecked());
+    m.durable_exists = false;
+    assert_int_equal(dsdn_archive_resume(&m.io, MEMORY_PATH, true, &w, NULL, NULL), DSDN_OK);
+    dsdn_archive_writer_close(w);
+    assert_true(m.durable_exists);
+}
+
+static void blobs_and_resumed_frames_are_cut_at_exactly_one_mib(void **state)
+{
+    (void)state;
+    for (size_t len = MIB - 1; len <= MIB; len++) {
+        struct dsdn_archive_writer *w = create_unchecked();
+        const size_t header_len = m.len;
+        add_certificate(w, 1, len - 13);
+        assert_int_equal(m.len > header_len, len == MIB);
+        dsdn_archive_writer_close(w);
+
+        add_batch(w = create_unchecked(), 1000);
+        add_certificate(w, 1, len - 1000 - 13);
+        assert_int_equal(m.len > header_len, len == MIB);
+        dsdn_archive_writer_close(w);
+
+        add_certificate(w = create_unchecked(), 1, 1000 - 13);
+        add_batch(w, len - 1000);
+        assert_int_equal(finish(w), 1);
+        m.len -= DSDN_ARCHIVE_FOOTER_LEN;
+        assert_int_equal(dsdn_archive_resume(&m.io, MEMORY_PATH, true, &w, NULL, NULL), DSDN_OK);
+        add_batch(w, 1000);
+        assert_int_equal(finish(w), len == MIB ? 2 : 1);
+    }
+}
+
+static void a_stream_keeps_4_mib_of_certificates_and_drops_past_ones_first(void **state)
+{
+    enum { FIRST = 4 * MIB - 2 * 12 - 100 };
+    struct dsdn_record record;
+    int fd;
+    (void)state;
+    for (size_t second = 100; second <= 101; second++) {
+        struct dsdn_archive_writer *w = create_unchecked();
+        add_certificate(w, 1, FIRST);
+        add_certificate(w, 1, second);
+        add_batch(w, 1000);
+        add_certificate(w, 2, MIB);
+        add_certificate(w, 1, 1);
+        add_batch(w, 1000);
+        assert_int_equal(finish(w), 2);
+        struct dsdn_source *source = open_stream(&fd);
+        assert_int_equal(dsdn_source_next(source, &buffer, &record, NULL), DSDN_OK);
+        assert_int_equal(record.certificate.len, second == 100 ? FIRST + 100 : FIRST);
+        assert_int_equal(dsdn_source_next(source, &buffer, &record, NULL), DSDN_OK);
+        assert_int_equal(record.certificate.len, MIB);
+        expect_end(source, "end of the archive");
+        close(fd);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -304,6 +398,9 @@ int main(void)
         TEST(a_writer_refuses_the_last_sequence_and_reserved_kinds),
         TEST(a_finished_archive_is_reported_only_once_it_is_durable),
         TEST(the_genesis_and_the_window_can_have_their_largest_size),
+        TEST(a_resumed_archive_has_a_durable_name),
+        TEST(blobs_and_resumed_frames_are_cut_at_exactly_one_mib),
+        TEST(a_stream_keeps_4_mib_of_certificates_and_drops_past_ones_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
