@@ -125,6 +125,21 @@ static void test_a_lack_of_space_is_no_fault_of_the_checkpoint(void **unused)
     end();
 }
 
+static void test_a_restored_state_needs_exactly_one_head_row(void **state)
+{
+    struct dsdn_engine *e;
+    (void)state;
+    must(dsdn_engine_new(&neutral_catalogue, NULL, &e, test_error()));
+    assert_int_equal(dsdn_engine_restored(e, NULL), DSDN_E_MALFORMED);
+    dsdn_engine_free(e);
+    e = fixture_engine(&neutral_catalogue, 0, 0);
+    struct dsdn_state *s = dsdn_engine_state_for_restore(e);
+    must(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_head], 1, test_error()));
+    dsdn_sys_head_insert(s, "\1");
+    assert_int_equal(dsdn_engine_restored(e, NULL), DSDN_E_MALFORMED);
+    dsdn_engine_free(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +147,7 @@ int main(void)
         cmocka_unit_test(test_unfit_ones_are_skipped),
         cmocka_unit_test(test_the_sequence_of_an_incomplete_file),
         cmocka_unit_test(test_a_lack_of_space_is_no_fault_of_the_checkpoint),
+        cmocka_unit_test(test_a_restored_state_needs_exactly_one_head_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

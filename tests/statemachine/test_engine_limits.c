@@ -6,6 +6,7 @@
 #include "statemachine/direct.h"
 #include "statemachine/engine/engine_internal.h"
 #include "statemachine/proof.h"
+#include "statemachine/quorum.h"
 #include "statemachine/row_json.h"
 
 static struct log *const l = &rig.chain.log;
@@ -215,6 +216,72 @@ static void the_first_of_many_bad_signatures_is_reported(void **unused)
     assert_int_equal(rig.error.bundle, 297);
 }
 
+static void outcomes_and_versions_are_named(void **state)
+{
+    const uint64_t versions[] = {DSDN_PROTOCOL(1, 2, 3), DSDN_PROTOCOL(7, 8, 9), 0};
+    struct dsdn_error why;
+    (void)state;
+    assert_int_equal(dsdn_outcome_find("Bad_Signature"), DSDN_OUTCOME_BAD_SIGNATURE);
+    assert_int_equal(dsdn_outcome_find("BAD"), -1);
+    for (int i = 0; i < DSDN_OUTCOME_CNT; i++)
+        assert_int_equal(dsdn_outcome_find(dsdn_outcome_name((uint8_t)i)), i);
+    assert_string_equal(dsdn_outcome_doc(DSDN_OUTCOME_CNT), "?");
+    assert_int_equal(
+        dsdn_catalogue_version(&(struct dsdn_catalogue){.versions = versions}, DSDN_PROTOCOL(4, 5, 6), &why),
+        DSDN_E_UPGRADE_REQUIRED);
+    assert_string_equal(why.message, "protocol version 4.5.6 is active; this program supports 1.2.3 7.8.9");
+}
+
+static void combined_roots_have_the_first_form(void **state)
+{
+    const struct dsdn_table_desc table = {.role = 0x0102, .id = 0x0304}, *tables[] = {&table};
+    uint8_t entry[34] = {4, 3, 9}, role[34] = {2, 1}, root[32];
+    struct dsdn_roots roots = {.tables = {{9}}};
+    (void)state;
+    dsdn_tagged("dsdn/role/1", entry, sizeof entry, role + 2);
+    dsdn_tagged("dsdn/state/1", role, sizeof role, root);
+    dsdn_roots_combine(tables, 1, &roots);
+    assert_memory_equal(roots.state, root, 32);
+}
+
+static void a_remembered_signature_holds_only_for_its_key_and_digest(void **state)
+{
+    struct dsdn_context c = {.good = calloc(1, sizeof *c.good)};
+    struct dsdn_sign_key key;
+    uint8_t all[128] = {0}; /* key, digest and signature */
+    (void)state;
+    dsdn_sign_key_from_seed(&key, all);
+    memcpy(all, key.public_key, 32);
+    dsdn_sign(&key, all + 32, all + 64);
+    for (size_t at = 31; at < sizeof all; at += 32) {
+        assert_true(dsdn_signature_valid(&c, all, all + 32, all + 64));
+        all[at] ^= 1;
+        for (int again = 0; again < 2; again++)
+            assert_false(dsdn_signature_valid(&c, all, all + 32, all + 64));
+        all[at] ^= 1;
+    }
+    free(c.good);
+}
+
+static void a_quorum_replaces_the_current_set_and_an_older_one_of_its_number(void **state)
+{
+    static const uint8_t members[96] = {1, [32] = 2, [64] = 3};
+    uint8_t found[96];
+    (void)state;
+    struct dsdn_state *s = dsdn_engine_state_for_restore(l->engine);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_quorum_member], 8, NULL), DSDN_OK);
+    for (uint32_t cnt = 3; cnt >= 2; cnt--) {
+        dsdn_sys_head_edit(s, 0)->quorum_set = 0;
+        dsdn_quorum_replace(s, 0x0501020304, members, cnt);
+        dsdn_state_settle(s);
+        assert_int_equal(dsdn_quorum_members(s, found, 3), cnt);
+        assert_memory_equal(found, members, 32 * (size_t)cnt);
+    }
+    assert_true(dsdn_head(s)->authority_epoch == 0x0501020304 && dsdn_quorum_members(s, found, 1) == 1);
+    assert_int_not_equal(dsdn_sys_quorum_member_find(s, "\1\2\3\4\0\1"), DSDN_NO_ROW);
+    assert_int_equal(dsdn_sys_quorum_member_find(s, "\0\0\0\0\0\0"), DSDN_NO_ROW);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -229,6 +296,10 @@ int main(void)
         TEST(only_a_table_of_the_state_has_proofs),
         TEST(unknown_numbers_and_keys_are_not_guessed),
         TEST(the_first_of_many_bad_signatures_is_reported),
+        cmocka_unit_test(outcomes_and_versions_are_named),
+        cmocka_unit_test(combined_roots_have_the_first_form),
+        cmocka_unit_test(a_remembered_signature_holds_only_for_its_key_and_digest),
+        TEST(a_quorum_replaces_the_current_set_and_an_older_one_of_its_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

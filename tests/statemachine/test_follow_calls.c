@@ -1,5 +1,8 @@
+/* link: --wrap=dsdn_engine_apply --wrap=dsdn_store_sync */
 /* What the programs ask of their follower beside heights: verdicts on batches not signed yet, selections,
  * signers, other sources, the call behind each batch; and what it says when it cannot go on. */
+#include "statemachine/follow/follow_internal.h"
+#include "tests/support/fail_call.h"
 #include "tests/support/follow_one.h"
 #include "tests/support/follow_watch.h"
 
@@ -698,6 +701,56 @@ static void test_a_height_below_the_start_is_ignored(void **state)
     end();
 }
 
+FAILS(dsdn_engine_apply, (struct dsdn_engine * e, struct dsdn_prepared *p, ERROR), (e, p, why))
+FAILS(dsdn_store_sync, (struct dsdn_store * s, ERROR), (s, why))
+
+static void test_a_batch_that_was_appended_but_not_applied_is_synced_and_reused(void **state)
+{
+    (void)state;
+    begin(NULL);
+    int tip = publish(GENESIS, 101);
+    fol_read(&fol, START);
+    fail_named("dsdn_engine_apply", DSDN_E_NO_SPACE);
+    assert_int_equal(fol_feed(&fol, 101), DSDN_E_NO_SPACE);
+    fail_named("dsdn_store_sync", DSDN_E_IO);
+    assert_int_equal(fol_feed(&fol, 101), DSDN_E_IO);
+    fol_read(&fol, 101);
+    assert_true(fol.known == 1 && status_now().durable == 1);
+    fol_is_at(&fol, tip);
+    end();
+}
+
+static void test_syncs_and_large_checkpoints_are_due_at_their_exact_sizes(void **state)
+{
+    (void)state;
+    for (uint64_t less = 0; less < 2; less++) {
+        begin(NULL);
+        const size_t len = net.nodes[publish(GENESIS, 101)].len;
+        fol.f->options.checkpoint_every = 1;
+        fol.f->checkpoint_bytes = 100 << 20;
+        fol.f->grown_bytes = (100 << 20) - len - less;
+        fol.f->unsynced_bytes = (16 << 20) - len - less;
+        fol_read(&fol, 101);
+        assert_true(status_now().durable == !less && fol.f->checkpoint_cnt == !less);
+        assert_true(less || !(fol.f->unsynced_bytes || fol.f->unsynced_batches || fol.f->grown_bytes));
+        end();
+    }
+}
+
+static void test_a_past_state_is_reused_only_for_its_own_sequence(void **state)
+{
+    static const uint64_t sequences[] = {2, 1, 3};
+    (void)state;
+    begin(NULL);
+    chain_of(GENESIS, 101, 103);
+    fol_read(&fol, 103);
+    for (size_t i = 0; i < sizeof sequences / sizeof *sequences; i++) {
+        need(dsdn_follow_past(fol.f, sequences[i], &error));
+        assert_int_equal(dsdn_head(dsdn_engine_state(fol.f->scratch))->sequence, sequences[i]);
+    }
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -723,6 +776,9 @@ int main(void)
         cmocka_unit_test(test_resume_repeats_a_failed_rollback),
         cmocka_unit_test(test_without_a_primary_the_caller_rescans_source_zero),
         cmocka_unit_test(test_a_height_below_the_start_is_ignored),
+        cmocka_unit_test(test_a_batch_that_was_appended_but_not_applied_is_synced_and_reused),
+        cmocka_unit_test(test_syncs_and_large_checkpoints_are_due_at_their_exact_sizes),
+        cmocka_unit_test(test_a_past_state_is_reused_only_for_its_own_sequence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
-/* A follower switches to a checkpoint that is ahead of its log, loses nothing if it is killed meanwhile, and never goes
- * back.  It keeps the checkpoints whose roots are declared. */
+/* link: --wrap=dsdn_checkpoint_restore --wrap=dsdn_checkpoint_write --wrap=dsdn_replay */
+/* A follower switches to a checkpoint that is ahead of its log, loses nothing if it is killed meanwhile, and
+ * never goes back.  It keeps the checkpoints whose roots are declared. */
 #include "tests/support/io_calls.h" /* before the global `error` is declared */
 
 #include "tests/support/follow_util.h"
@@ -7,6 +8,9 @@
 
 #include "sinks/join/declare.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/follow/follow_internal.h"
+#include "statemachine/replay.h"
+#include "statemachine/settled.h"
 
 enum { LAST = 150, AWAY = 120, EARLY = 3, LATE = 18, EVERY = 5 };
 
@@ -352,6 +356,129 @@ static void test_a_relative_directory_loses_its_older_copy(void **unused)
     scene_close(&s);
 }
 
+static void test_both_logs_are_durable_before_they_are_renamed(void **state)
+{
+    struct scene s;
+    uint64_t settled;
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    fol_read(&s.f, AWAY + 4);
+    assert_true(s.f.f->unsynced_batches > 0);
+    s.f.f->refused = 7;
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    const struct path kept = sub(&s.home, "log.before-000000000019");
+    assert_int_equal(log_in(&kept).next_sequence, s.f.next);
+    assert_true(!dsdn_settled_read(kept.text, &settled, NULL) && settled == s.f.settled);
+    assert_true(!dsdn_settled_read(s.f.dir.text, &settled, NULL) && settled == LATE + 1);
+    assert_int_equal(s.f.f->refused, 7);
+    scene_close(&s);
+}
+
+static void test_the_size_of_the_checkpoint_paces_the_next_one(void **state)
+{
+    (void)state;
+    for (int restored = 0; restored < 2; restored++) {
+        struct scene s;
+        struct stat file;
+        scene_open(&s);
+        fol_start(&s.f);
+        assert_int_equal(stat(s.late.text, &file), 0);
+        need(restored ? switch_restored(&s, &s.late, s.late_root)
+                      : dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+        assert_int_equal(s.f.f->checkpoint_bytes, file.st_size);
+        scene_close(&s);
+    }
+}
+
+static void test_a_restored_state_of_another_network_is_refused(void **state)
+{
+    static struct net other;
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    net_open(&other, true, NULL);
+    fol_open(&s.f, &other);
+    assert_int_equal(switch_restored(&s, &s.late, s.late_root), DSDN_E_WRONG_GENESIS);
+    assert_non_null(strstr(error.message, "the trusted state belongs to another network"));
+    fol_close(&s.f);
+    net_close(&other);
+    scene_close(&s);
+}
+
+static void test_a_switch_removes_no_newer_log_and_follows_no_link(void **state)
+{
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    const struct path newer = sub(&s.home, "log.before-000000000020"), link = sub(&s.home, "log.new");
+    fol_start(&s.f);
+    assert_false(mkdir(newer.text, 0700) || symlink(newer.text, link.text));
+    spew_private(sub(&newer, "file").text, "");
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    assert_int_equal(scratch_count(newer.text), 1);
+    scene_close(&s);
+}
+
+/* ---- options ---- */
+
+static unsigned restore_threads, write_threads, replay_threads, unverified_cnt;
+
+__typeof__(dsdn_checkpoint_restore) __real_dsdn_checkpoint_restore, __wrap_dsdn_checkpoint_restore;
+int __wrap_dsdn_checkpoint_restore(const struct dsdn_catalogue *c, const struct dsdn_checkpoint_options *o,
+                                   const struct dsdn_io *io, const char *path, struct dsdn_engine **e,
+                                   struct dsdn_checkpoint_info *info, struct dsdn_error *why)
+{
+    struct dsdn_checkpoint_options alone = *o;
+    alone.threads = 1;
+    restore_threads = o->threads;
+    unverified_cnt += !o->verify;
+    return __real_dsdn_checkpoint_restore(c, &alone, io, path, e, info, why);
+}
+
+__typeof__(dsdn_checkpoint_write) __real_dsdn_checkpoint_write, __wrap_dsdn_checkpoint_write;
+int __wrap_dsdn_checkpoint_write(struct dsdn_engine *e, struct dsdn_view genesis, unsigned threads,
+                                 const struct dsdn_io *io, const char *path,
+                                 struct dsdn_checkpoint_info *info, struct dsdn_error *why)
+{
+    write_threads = threads;
+    return __real_dsdn_checkpoint_write(e, genesis, 1, io, path, info, why);
+}
+
+__typeof__(dsdn_replay) __real_dsdn_replay, __wrap_dsdn_replay;
+int __wrap_dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const struct dsdn_replay_options *o,
+                       struct dsdn_replay_result *result, struct dsdn_error *why)
+{
+    struct dsdn_replay_options alone = *o;
+    replay_threads = o->jobs;
+    alone.jobs = 1;
+    return __real_dsdn_replay(e, source, &alone, result, why);
+}
+
+static void test_the_seed_and_the_threads_are_passed_on(void **state)
+{
+    static const unsigned cases[][3] = {
+        /* jobs, threads that restore, threads that write */ {1, 1, 1}, {2, 2, 2}, {17, 16, 2}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct scene s;
+        scene_open(&s);
+        s.f.options.jobs = cases[i][0];
+        s.f.options.hash_seed = 77;
+        fol_start(&s.f);
+        assert_true(replay_threads == cases[i][0] && restore_threads == cases[i][1] &&
+                    dsdn_engine_seed(s.f.f->engine) == 77);
+        need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+        assert_true(write_threads == cases[i][2] && restore_threads == cases[i][1] &&
+                    dsdn_engine_seed(s.f.f->engine) == 77);
+        fol_stop(&s.f);
+        s.f.dir = sub(&s.home, "empty");
+        fol_start(&s.f);
+        assert_true(dsdn_engine_seed(s.f.f->engine) == 77 && !unverified_cnt);
+        scene_close(&s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +495,11 @@ int main(void)
         cmocka_unit_test(test_a_checkpoint_that_cannot_be_moved_is_written_again),
         cmocka_unit_test(test_only_an_existing_log_excuses_an_unfinished_switch),
         cmocka_unit_test(test_a_relative_directory_loses_its_older_copy),
+        cmocka_unit_test(test_both_logs_are_durable_before_they_are_renamed),
+        cmocka_unit_test(test_the_size_of_the_checkpoint_paces_the_next_one),
+        cmocka_unit_test(test_a_restored_state_of_another_network_is_refused),
+        cmocka_unit_test(test_a_switch_removes_no_newer_log_and_follows_no_link),
+        cmocka_unit_test(test_the_seed_and_the_threads_are_passed_on),
     };
     net_open(&net, true, (const struct net_parameter[]){{"attest_every", EVERY}, {NULL, 0}});
     tip = GENESIS;

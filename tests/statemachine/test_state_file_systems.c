@@ -1,10 +1,12 @@
-/* link: --wrap=open --wrap=open64 --wrap=fstatfs --wrap=fstatfs64 --wrap=ioctl --wrap=mmap */
+/* link: --wrap=open --wrap=open64 --wrap=fstatfs --wrap=fstatfs64 --wrap=ioctl --wrap=mmap --wrap=madvise */
 /* Which file systems can hold the scratch files of a state. */
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
 
 #include "statemachine/memory.h"
+#include "statemachine/state/memory_files.h"
 #include "statemachine/state_dir.h"
+#include "tests/support/uninstrumented.h"
 
 #include <errno.h>
 #include <linux/fs.h>
@@ -71,6 +73,9 @@ static void a_directory_must_reserve_space_and_stays_empty(void **unused)
         {NFS_SUPER_MAGIC, .unnamed_errno = EOPNOTSUPP},
         {EXT4_SUPER_MAGIC, .unnamed_errno = EIO, .code = DSDN_E_IO},
         {0, .code = DSDN_E_USAGE},
+        {0x2fc12fc1, .code = DSDN_E_USAGE}, /* ZFS */
+        {0xca451a4e, .code = DSDN_E_USAGE}, /* bcachefs */
+        {NILFS_SUPER_MAGIC, .code = DSDN_E_USAGE},
         {BTRFS_SUPER_MAGIC, .has_flags = true},
         {BTRFS_SUPER_MAGIC, .code = DSDN_E_USAGE},
         {OVERLAYFS_SUPER_MAGIC, .has_flags = true},
@@ -112,11 +117,46 @@ static void test_a_limit_on_address_space(void **unused)
     scratch_remove(&dir);
 }
 
+static uint32_t advised; /* a bit for each kind of advice */
+
+__typeof__(madvise) __real_madvise, __wrap_madvise;
+UNINSTRUMENTED int __wrap_madvise(void *at, size_t len, int kind)
+{
+    advised |= 1u << kind % 32;
+    return __real_madvise(at, len, kind);
+}
+
+static void test_files_stay_out_of_children_and_core_dumps(void **state)
+{
+    static const struct system ext4 = {.type = EXT4_SUPER_MAGIC};
+    struct path parent = scratch_make(), dir = sub(&parent, "state");
+    struct dsdn_pages pages = {0};
+    struct stat status;
+    (void)state;
+    current = &ext4;
+    assert_int_equal(dsdn_pages_use_files(dir.text, 1, NULL), DSDN_OK);
+    assert_true(!stat(dir.text, &status) && (status.st_mode & 0777) == 0700 && !rmdir(dir.text));
+    for (int avoid = 1; avoid >= 0; avoid--) {
+        advised = 0;
+        dsdn_pages_avoid_files(avoid);
+        assert_int_equal(dsdn_pages_grow(&pages, 1 << 20, "rows", NULL), DSDN_OK);
+        assert_int_equal(dsdn_pages_in_files(&pages), !avoid);
+        if (avoid)
+            assert_true(advised >> MADV_HUGEPAGE & 1 && (uintptr_t)pages.start % (2 << 20) == 0);
+        else
+            assert_true(advised >> MADV_DONTFORK & 1 && advised >> MADV_DONTDUMP & 1);
+        dsdn_pages_free(&pages);
+    }
+    assert_true(!stat(dir.text, &status) && (status.st_mode & 0777) == 0700);
+    scratch_remove(&parent);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_directory_must_reserve_space_and_stays_empty),
         cmocka_unit_test(test_a_limit_on_address_space),
+        cmocka_unit_test(test_files_stay_out_of_children_and_core_dumps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
