@@ -97,11 +97,65 @@ static void test_what_is_masked_in_openssl(void **unused)
     }
 }
 
+#if defined(__x86_64__)
+/* A copy of cpu.c whose processor lacks one feature. */
+#include <cpuid.h>
+static const char *lacking;
+__typeof__(dsdn_cpu_offered) copied_offered;
+__typeof__(dsdn_cpu_parse) copied_parse;
+__typeof__(dsdn_cpu_has) copied_has;
+#define dsdn_cpu_offered             copied_offered
+#define dsdn_cpu_parse               copied_parse
+#define dsdn_cpu_has                 copied_has
+#define __builtin_cpu_supports(name) (strcmp(name, lacking) != 0)
+#define __get_cpuid_count            copied_cpuid
+
+static bool copied_cpuid(unsigned leaf, unsigned part, unsigned *a, unsigned *b, unsigned *c, unsigned *d)
+{
+    *a = *c = *d = 0;
+    *b = strcmp(lacking, "sha") != 0 ? 1u << 29 : ~(1u << 29);
+    return leaf == 7 && part == 0 && strcmp(lacking, "leaf 7") != 0;
+}
+
+#include "log/cpu.c" /* NOLINT(bugprone-suspicious-include) */
+#endif
+
+static void test_a_feature_needs_all_of_its_instructions(void **state)
+{
+    (void)state;
+#if defined(__x86_64__)
+    enum { CRC = DSDN_CPU_CRC, IFMA = DSDN_CPU_IFMA, WIDE = DSDN_CPU_AVX512 | IFMA };
+    static const struct {
+        const char *lacking;
+        unsigned lost;
+    } cases[] = {{"sse4.2", CRC},
+                 {"pclmul", CRC},
+                 {"sse4.1", SHA},
+                 {"sha", SHA},
+                 {"leaf 7", SHA},
+                 {"avx2", AVX2 | WIDE},
+                 {"fma", AVX2 | WIDE},
+                 {"avx512f", WIDE},
+                 {"avx512bw", WIDE},
+                 {"avx512dq", WIDE},
+                 {"avx512vl", WIDE},
+                 {"avx512ifma", IFMA},
+                 {"", 0}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        lacking = cases[i].lacking;
+        assert_int_equal(copied_offered(), ALL & ~cases[i].lost);
+    }
+    setenv("DSDN_CPU", "-sha", 1);
+    assert_true(copied_has(CRC | AVX2) && !copied_has(CRC | SHA));
+#endif
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_which_hash_backends_are_tried),
         cmocka_unit_test(test_what_is_masked_in_openssl),
+        cmocka_unit_test(test_a_feature_needs_all_of_its_instructions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

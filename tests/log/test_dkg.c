@@ -525,6 +525,34 @@ static void test_packages_that_make_no_group(void **state)
     assert_false(dsdn_dkg_group(pair, 2, g.ids, 1, key, share));
 }
 
+static void test_a_package_with_invalid_points_opens_no_share(void **state)
+{
+    static const uint8_t no_points[96] = {2};
+    uint8_t sealed[32], share[32];
+    (void)state;
+    assert_true(dsdn_dkg_seal(&g.dealers[0], g.ids[2], g.members[2].public_key, sealed));
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_dkg_package package = g.packages[0];
+        *(i ? &package.commitments : &package.one_time_key) = no_points;
+        assert_false(dsdn_dkg_open(&package, g.ids[2], &g.members[2], sealed, memset(share, 1, 32)));
+        assert_true(sodium_is_zero(share, 32));
+    }
+}
+
+static void test_a_group_has_a_limited_number_of_dealers(void **state)
+{
+    static struct dsdn_dkg_package packages[DSDN_FROST_MEMBERS_MAX + 1];
+    uint8_t key[32];
+    (void)state;
+    for (uint16_t i = 0; i <= DSDN_FROST_MEMBERS_MAX; i++)
+        packages[i] = (struct dsdn_dkg_package){.session = g.session,
+                                                .dealer = (uint16_t)(i + 1),
+                                                .threshold = 1,
+                                                .commitments = dsdn_curve_base};
+    assert_true(dsdn_dkg_group(packages, DSDN_FROST_MEMBERS_MAX, NULL, 0, key, NULL));
+    assert_false(dsdn_dkg_group(packages, DSDN_FROST_MEMBERS_MAX + 1, NULL, 0, key, NULL));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -544,6 +572,8 @@ int main(void)
         cmocka_unit_test(test_a_mixed_order_shared_point_under_a_good_proof),
         cmocka_unit_test(test_shares_that_are_refused),
         cmocka_unit_test(test_packages_that_make_no_group),
+        cmocka_unit_test(test_a_package_with_invalid_points_opens_no_share),
+        cmocka_unit_test(test_a_group_has_a_limited_number_of_dealers),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, make_group, NULL);

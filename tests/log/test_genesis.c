@@ -501,15 +501,53 @@ static void test_tariff_bounds(void **state)
         }
 }
 
+static void test_a_file_may_have_the_largest_size(void **state)
+{
+    static char text[DSDN_GENESIS_MAX];
+    struct dsdn_genesis genesis;
+    (void)state;
+    memcpy(memset(text, ' ', sizeof text), good_text, sizeof good_text - 1);
+    assert_int_equal(dsdn_genesis_parse(&genesis, text, sizeof text, NULL), DSDN_OK);
+    dsdn_genesis_free(&genesis);
+    assert_int_equal(dsdn_genesis_decode(&genesis, (uint8_t *)text, sizeof text, NULL), DSDN_E_MALFORMED);
+    assert_int_equal(dsdn_genesis_decode(&genesis, NULL, 0, NULL), DSDN_E_MALFORMED);
+}
+
+static void test_a_file_is_refused_with_a_hint(void **state)
+{
+    static const char *const cases[][3] = {
+        {"da_start\"", "DA_STRAT\"", "unknown field \"DA_STRAT\"; did you mean da_start?"},
+        {"0606", "0X06", "payload.coordinator: expected 64 hex digits in quotes, without 0x"},
+        {"profile\":\"", "\\u001bx\":\"", "unknown field \"?x\""},
+        {"version\"", "\\u001bx\"", "unknown key \"?x\""}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_genesis genesis;
+        char text[sizeof good_text];
+        memcpy(strstr(memcpy(text, good_text, sizeof text), cases[i][0]), cases[i][1], strlen(cases[i][1]));
+        assert_int_equal(dsdn_genesis_parse(&genesis, text, sizeof text - 1, &error), DSDN_E_MALFORMED);
+        if (!strstr(error.message, cases[i][2])) fail_msg("%s", error.message);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forms_agree),  cmocka_unit_test(test_load),
-        cmocka_unit_test(test_simple_rules), cmocka_unit_test(test_primary),
-        cmocka_unit_test(test_params),       cmocka_unit_test(test_accounts),
-        cmocka_unit_test(test_operators),    cmocka_unit_test(test_committee),
-        cmocka_unit_test(test_no_memory),    cmocka_unit_test(test_whole_network),
-        cmocka_unit_test(test_supply),       cmocka_unit_test(test_tariff_bounds),
+        cmocka_unit_test(test_forms_agree),
+        cmocka_unit_test(test_load),
+        cmocka_unit_test(test_simple_rules),
+        cmocka_unit_test(test_primary),
+        cmocka_unit_test(test_params),
+        cmocka_unit_test(test_accounts),
+        cmocka_unit_test(test_operators),
+        cmocka_unit_test(test_committee),
+        cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_whole_network),
+        cmocka_unit_test(test_supply),
+        cmocka_unit_test(test_tariff_bounds),
+        cmocka_unit_test(test_a_file_may_have_the_largest_size),
+        cmocka_unit_test(test_a_file_is_refused_with_a_hint),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -4,18 +4,20 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/store_util.h"
 
+#include "log/store/index_rows.h"
 #include "log/store/store_private.h"
 #include "log/trim.h"
 
 #include <errno.h>
 #include <lmdb.h>
 
+static int open_result;
 static bool unsynced; /* something was committed since the last sync */
 
 INSTEAD(int, mdb_env_open, (MDB_env * env, const char *path, unsigned flags, mdb_mode_t mode))
 {
     assert_false(flags & (MDB_NOSYNC | MDB_MAPASYNC | MDB_NOLOCK)); /* a power loss leaves no half commit */
-    return __real_mdb_env_open(env, path, flags, mode);
+    return open_result ? open_result : __real_mdb_env_open(env, path, flags, mode);
 }
 
 INSTEAD(int, mdb_env_sync, (MDB_env * env, int force))
@@ -122,11 +124,57 @@ static void test_a_log_closes_an_index_that_cannot_commit(void **unused)
     }
 }
 
+static void test_errors_of_lmdb_get_their_codes_and_the_file(void **state)
+{
+    static const int cases[][2] = {{MDB_NOTFOUND, DSDN_E_NOT_FOUND},
+                                   {MDB_CORRUPTED, DSDN_E_CHECKSUM},
+                                   {MDB_PAGE_NOTFOUND, DSDN_E_CHECKSUM},
+                                   {MDB_PANIC, DSDN_E_CHECKSUM},
+                                   {MDB_INVALID, DSDN_E_FORMAT},
+                                   {MDB_VERSION_MISMATCH, DSDN_E_FORMAT},
+                                   {MDB_MAP_FULL, DSDN_E_NO_SPACE},
+                                   {MDB_BAD_TXN, DSDN_E_IO},
+                                   {ENOSPC, DSDN_E_NO_SPACE}};
+    struct path dir = scratch_make(), file = sub(&dir, "data.mdb");
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        struct dsdn_index *index;
+        open_result = cases[i][0];
+        assert_int_equal(dsdn_index_open(dir.text, test_genesis_hash, true, &index, &why), cases[i][1]);
+        assert_string_equal(why.file, file.text);
+    }
+    open_result = 0;
+    scratch_remove(&dir);
+}
+
+static void test_the_map_is_four_times_the_file_and_a_drop_removes_both_files(void **state)
+{
+    struct path dir = scratch_make();
+    char long_name[PATH_MAX] = "";
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        struct dsdn_index *index;
+        MDB_envinfo info;
+        if (i) assert_int_equal(truncate(sub(&dir, "data.mdb").text, (256 << 20) + (i - 1) * 65536), 0);
+        must(dsdn_index_open(dir.text, test_genesis_hash, true, &index, test_error()));
+        assert_int_equal(mdb_env_info(index->env, &info), 0);
+        assert_int_equal(info.me_mapsize >> 30, i < 2 ? 1 : 2);
+        dsdn_index_close(index);
+    }
+    assert_true(!dsdn_index_drop(dir.text, NULL) && !scratch_count(dir.text));
+    assert_int_equal(dsdn_index_drop(memset(long_name, 'a', PATH_MAX - strlen("/data.mdb")), NULL),
+                     DSDN_E_USAGE);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_failure),
         cmocka_unit_test(test_a_log_closes_an_index_that_cannot_commit),
+        cmocka_unit_test(test_errors_of_lmdb_get_their_codes_and_the_file),
+        cmocka_unit_test(test_the_map_is_four_times_the_file_and_a_drop_removes_both_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

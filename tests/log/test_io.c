@@ -1,5 +1,7 @@
 /* File operations and their errors: special files, the order of syncs, interrupted and short calls. */
+#include "log/da.h"
 #include "log/io.h"
+#include "log/source.h"
 #include "tests/support/io_calls.h"
 
 #include <setjmp.h>
@@ -287,6 +289,33 @@ static void test_an_unknown_code_has_a_text(void **unused)
     assert_string_equal(dsdn_error_advice(9999), "");
 }
 
+static void test_da_answers_have_a_name_and_a_text(void **state)
+{
+    (void)state;
+    assert_string_equal(dsdn_da_answer_name(DSDN_DA_FUTURE), "FUTURE");
+    assert_string_equal(dsdn_da_answer_text(DSDN_DA_FUTURE), "above the head");
+    assert_string_equal(dsdn_da_answer_name(DSDN_DA_ANSWER_CNT), "?");
+    assert_string_equal(dsdn_da_answer_text(DSDN_DA_ANSWER_CNT), "?");
+}
+
+static void test_a_damaged_record_is_located(void **state)
+{
+    const struct dsdn_record record = {.has_crc = true,
+                                       .checked = (const uint8_t *)"x",
+                                       .checked_len = 1,
+                                       .file = "a\033b",
+                                       .offset = 5,
+                                       .sequence = 6};
+    struct dsdn_error error;
+    char text[128] = "\n";
+    (void)state;
+    assert_int_equal(dsdn_record_check(&record, &error), DSDN_E_CHECKSUM);
+    dsdn_error_format(&error, text, 0);
+    assert_string_equal(text, "\n");
+    dsdn_error_format(&error, text, sizeof text);
+    assert_string_equal(strchr(text, '('), "(file a?b, offset 5, batch 6)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +330,8 @@ int main(void)
         cmocka_unit_test(test_a_pipe_is_read_without_offsets),
         cmocka_unit_test(test_a_path_that_is_too_long_is_not_shortened),
         cmocka_unit_test(test_an_unknown_code_has_a_text),
+        cmocka_unit_test(test_da_answers_have_a_name_and_a_text),
+        cmocka_unit_test(test_a_damaged_record_is_located),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,19 @@
-/* link: --wrap=fsync --wrap=renameat2 */
+/* link: --wrap=fsync --wrap=renameat2 --wrap=free */
 /* Key files are private and durable, and are never overwritten. */
+#include "log/frost.h"
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
 #include "tests/support/scratch.h"
+#include "tests/support/uninstrumented.h"
 
 #include <errno.h>
+#include <malloc.h>
 
 static char synced[8];      /* f: a file with content, d: a directory */
 static size_t failing_sync; /* counted from 1 */
 
 static const char *unfinished; /* may not exist while a file is synced */
-static int rename_errno;
+static int rename_errno, sync_errno = EIO;
 static bool rival; /* another process creates the file just before the rename */
 
 __typeof__(renameat2) __real_renameat2, __wrap_renameat2;
@@ -28,7 +31,7 @@ int __wrap_fsync(int fd)
     assert_int_equal(fstat(fd, &status), 0);
     if (cnt + 1 < sizeof synced) synced[cnt] = S_ISDIR(status.st_mode) ? 'd' : status.st_size ? 'f' : '?';
     if (unfinished && !S_ISDIR(status.st_mode)) assert_int_equal(access(unfinished, F_OK), -1);
-    errno = EIO;
+    errno = sync_errno;
     return cnt + 1 == failing_sync ? -1 : 0;
 }
 
@@ -133,6 +136,62 @@ static void test_a_key_is_named_once_it_is_durable(void **state)
     rename_errno = 0, failing_sync = 0;
 }
 
+#define SEED "5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed5eed"
+
+static bool watches_heap, freed_secret;
+
+__typeof__(free) __real_free, __wrap_free;
+UNINSTRUMENTED void __wrap_free(void *block)
+{
+    if (watches_heap && block) freed_secret |= memmem(block, malloc_usable_size(block), SEED, 8) != NULL;
+    __real_free(block);
+}
+
+static void test_no_copy_of_a_key_stays_on_the_heap(void **state)
+{
+    static const char *const texts[] = {(SEED "\xff"), (SEED "x"), SEED, ("\uFEFF\uFEFF\uFEFF\uFEFF" SEED)};
+    struct path dir = scratch_make(), file = sub(&dir, "key");
+    struct dsdn_sign_key key;
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        spew_private(file.text, texts[i]);
+        watches_heap = true;
+        assert_int_equal(dsdn_key_file_load(file.text, &key, NULL) == DSDN_OK, i >= 2);
+        watches_heap = false;
+        assert_false(freed_secret);
+    }
+    dsdn_frost_wipe(&key, sizeof key);
+    assert_memory_equal(&key, (const uint8_t[sizeof key]){0}, sizeof key);
+    assert_int_equal(chmod(dir.text, 0755), 0);
+    assert_int_not_equal(dsdn_key_file_load(dir.text, &key, NULL),
+                         DSDN_E_USAGE); /* only regular files must be private */
+    scratch_remove(&dir);
+}
+
+static void test_a_directory_that_cannot_be_synced_at_all_is_no_error(void **state)
+{
+    static const int cases[][2] = {{EINVAL, DSDN_OK}, {ENOTSUP, DSDN_OK}, {EIO, DSDN_E_IO}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memset(synced, 0, sizeof synced);
+        failing_sync = 1;
+        sync_errno = cases[i][0];
+        assert_int_equal(dsdn_io_sync_dir(&dsdn_io_system, ".", NULL), cases[i][1]);
+    }
+    failing_sync = 0;
+}
+
+static void test_a_new_key_is_random_in_every_part(void **state)
+{
+    struct path dir = scratch_make();
+    struct dsdn_sign_key a, b;
+    (void)state;
+    assert_int_equal(dsdn_key_file_make(sub(&dir, "a").text, &a, NULL), DSDN_OK);
+    assert_int_equal(dsdn_key_file_make(sub(&dir, "b").text, &b, NULL), DSDN_OK);
+    for (size_t at = 0; at < 32; at += 8) assert_memory_not_equal(a.secret + at, b.secret + at, 8);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -140,6 +199,9 @@ int main(void)
         cmocka_unit_test(test_a_key_is_private_and_never_replaced),
         cmocka_unit_test(test_external_keys),
         cmocka_unit_test(test_a_key_is_named_once_it_is_durable),
+        cmocka_unit_test(test_no_copy_of_a_key_stays_on_the_heap),
+        cmocka_unit_test(test_a_directory_that_cannot_be_synced_at_all_is_no_error),
+        cmocka_unit_test(test_a_new_key_is_random_in_every_part),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

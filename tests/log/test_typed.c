@@ -297,6 +297,7 @@ static void test_suggestions(void **state)
         assert_string_equal(guess.name ? guess.name : "none", cases[i].meant ? cases[i].meant : "none");
     }
     memset(name, 'a', 65);
+    assert_int_equal(dsdn_guess_for(name + 1).distance, 21); /* at most 20 mistakes */
     assert_int_equal(dsdn_name_distance(name + 1, name + 1), 0);
     assert_int_equal(dsdn_name_distance(name, "a"), UINT32_MAX);
     assert_int_equal(dsdn_name_distance("a", name), UINT32_MAX);

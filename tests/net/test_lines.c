@@ -178,6 +178,12 @@ static void the_environment_counts_only_if_it_names_this_process(void **state)
         dsdn_lines_init(&l, false, DSDN_INFO);
         assert_int_equal(l.journal, !wrong);
     }
+    for (unsigned long long wrong = 1; wrong < 3; wrong++) {
+        snprintf(text, sizeof text, "%llu:%llu", file.st_dev - (wrong & 1), file.st_ino - (wrong >> 1));
+        setenv("JOURNAL_STREAM", text, 1);
+        dsdn_lines_init(&l, false, DSDN_INFO);
+        assert_false(l.journal);
+    }
     snprintf(text, sizeof text, "%d", getpid());
     setenv("WATCHDOG_PID", text, 1);
     setenv("WATCHDOG_USEC", "4000000", 1);

@@ -1,8 +1,10 @@
-/* link: --wrap=connection_read --wrap=connection_write_parts --wrap=connection_fd --wrap=connection_close */
+/* link: --wrap=connection_read --wrap=connection_write_parts --wrap=connection_fd --wrap=connection_close
+ * --wrap=setsockopt */
 /* Framing of messages over a connection that takes and gives any number of bytes at a time. */
 #include "net/rpc/wire.h"
 #include "tests/support/scratch.h"
 
+#include <sys/socket.h>
 #include <sys/uio.h>
 
 enum { MESSAGE_MAX = 5000, GREETING = 8 };
@@ -162,6 +164,44 @@ static void each_connection_is_widened_for_its_first_long_message(void **unused)
     assert_false(answers.widened);
 }
 
+static int marks[4], mark_cnt;
+
+__typeof__(setsockopt) __wrap_setsockopt;
+int __wrap_setsockopt(int fd, int level, int name, const void *value, socklen_t len)
+{
+    (void)fd;
+    assert_true(level == SOL_SOCKET && name == SO_RCVLOWAT && len == sizeof(int));
+    marks[mark_cnt++ % 4] = *(const int *)value;
+    return 0;
+}
+
+/* TLS may hold one record of 16 KiB, which the socket would wait for in vain. */
+static void the_low_water_mark_stays_a_record_below_what_is_missing(void **state)
+{
+    static const struct {
+        uint32_t len;
+        int marks[4]; /* before and after one more byte */
+    } cases[] = {{1000, {1}},
+                 {16384 + 4096, {1}},
+                 {16384 + 4097, {2 << 20, 4097, 1}},
+                 {100000, {2 << 20, 83616, 83615}},
+                 {1 << 19, {2 << 20, 1 << 18}}};
+    (void)state;
+    answers.message_max = 1 << 19;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        reconnect();
+        mark_cnt = 0;
+        memset(marks, 0, sizeof marks);
+        dsdn_store64_be(line + written, cases[i].len + 4);
+        dsdn_store32_be(line + written + 8, FIRST);
+        written += DSDN_WIRE_PREFIX;
+        for (int n = 0; n < 2; n++, written++) assert_false(comes(FIRST, 0));
+        assert_memory_equal(marks, cases[i].marks, sizeof marks);
+    }
+    reconnect();
+    answers.message_max = MESSAGE_MAX;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,7 +209,8 @@ int main(void)
         cmocka_unit_test(other_protocols_and_long_messages_end_the_connection),
         cmocka_unit_test(only_messages_that_have_not_begun_are_dropped),
         cmocka_unit_test(a_new_connection_starts_afresh),
-        cmocka_unit_test(each_connection_is_widened_for_its_first_long_message)};
+        cmocka_unit_test(each_connection_is_widened_for_its_first_long_message),
+        cmocka_unit_test(the_low_water_mark_stays_a_record_below_what_is_missing)};
     asks = (struct dsdn_wire){.side = DSDN_WIRE_ASKS, .over = on_over};
     answers = (struct dsdn_wire){.side = DSDN_WIRE_ANSWERS, .message_max = MESSAGE_MAX};
     for (size_t i = 0; i < sizeof text; i++) text[i] = (uint8_t)(i % 251);

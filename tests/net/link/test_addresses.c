@@ -152,6 +152,20 @@ static void a_bucket_refills_up_to_its_burst_and_keeps_debts(void **state)
     assert_int_equal(rate_wait_ms(&r, limit, 0, 9000), 1000);
 }
 
+static void only_a_pair_of_brackets_is_removed(void **state)
+{
+    static const char *const cases[][2] = {{"[::1:7", "[::1"}, {"::1]:7", "::1]"}, {"[]:7", ""}};
+    char host[256], port[8];
+    struct dsdn_resolve *r;
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        assert_true(dsdn_resolve_split(cases[i][0], host, port));
+        assert_string_equal(host, cases[i][1]);
+    }
+    assert_true(dsdn_resolve_new("127.0.0.1", &r, NULL) == DSDN_E_USAGE && !r);
+    assert_int_equal(ip_from_socket(NULL).port, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_range_has_its_scope),
@@ -159,6 +173,7 @@ int main(void)
                                        cmocka_unit_test(addresses_survive_text_and_socket_form),
                                        cmocka_unit_test(host_and_port_are_split),
                                        cmocka_unit_test(a_listener_covers_the_addresses_that_reach_it),
-                                       cmocka_unit_test(a_bucket_refills_up_to_its_burst_and_keeps_debts)};
+                                       cmocka_unit_test(a_bucket_refills_up_to_its_burst_and_keeps_debts),
+                                       cmocka_unit_test(only_a_pair_of_brackets_is_removed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,7 +86,8 @@ int __wrap_quic_dial(const struct ip_port *address, enum connection_protocol pro
 __typeof__(quic_punch) __wrap_quic_punch;
 void __wrap_quic_punch(struct identity *identity, const struct ip_port *caller)
 {
-    (void)identity, (void)caller;
+    (void)identity;
+    assert_int_equal(caller->ip[15], 6);
     punch_cnt++;
 }
 
@@ -102,7 +103,8 @@ int __wrap_uv_timer_start(uv_timer_t *timer, uv_timer_cb callback, uint64_t time
 static bool call(void *self, const uint8_t key[32], const uint8_t token[PUNCH_TOKEN_LEN],
                  const struct ip_port *caller)
 {
-    (void)self, (void)caller;
+    (void)self;
+    assert_true(ip_equal(caller, &connections[connection_cnt - 1].remote.address));
     assert_memory_not_equal(last_token, token, 16);
     memcpy(last_token, token, 16);
     return memcmp(key, node_key, 32) == 0;

@@ -17,6 +17,7 @@ static uv_loop_t loop;
 static struct relay *relay;
 static uint64_t now_ms = 1000000;
 static uint8_t token[32];
+static struct ip_port last_caller;
 static int fds[300], fd_cnt;
 
 uint64_t clock_ticks(void)
@@ -27,7 +28,8 @@ uint64_t clock_ticks(void)
 /* Node 0 has no reservation. */
 static bool on_call(void *self, const uint8_t node[32], const uint8_t given[32], const struct ip_port *caller)
 {
-    (void)self, (void)caller;
+    (void)self;
+    last_caller = *caller;
     memcpy(token, given, 32);
     return node[31];
 }
@@ -315,6 +317,39 @@ static void without_a_list_everybody_is_a_stranger(void **state)
     for (int i = 0; i <= 20; i++) assert_int_equal(refusal(call(KNOWN, 0)), i < 20 ? 1 : 2);
 }
 
+static void a_node_is_told_the_caller_and_a_new_token(void **state)
+{
+    uint8_t before[32];
+    (void)state;
+    call(1, 1);
+    memcpy(before, token, 32);
+    call(2, 1);
+    assert_true(last_caller.ip[14] == 2 && last_caller.port == 1);
+    for (size_t at = 0; at < 32; at += 8) assert_memory_not_equal(before + at, token + at, 8);
+}
+
+static void a_reset_by_one_end_closes_the_other(void **state)
+{
+    int caller = call(1, 1);
+    (void)state;
+    (void)answer();
+    pass(0);
+    close(fds[--fd_cnt]); /* with the hello unread */
+    pass(0);
+    assert_int_equal(received(caller), CLOSED);
+    shutdown(caller, SHUT_WR);
+    pass(0);
+    assert_true(!relay_counters(relay)->open && !uv_run(&loop, UV_RUN_NOWAIT));
+}
+
+static void of_equally_quiet_strangers_the_first_is_evicted(void **state)
+{
+    int first = call(1, 1), second = call(2, 1);
+    (void)state;
+    for (int i = 2; i <= RELAY_NODE_CIRCUITS; i++) call(KNOWN, 1);
+    assert_true(received(first) == CLOSED && received(second) == OPEN);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -331,6 +366,9 @@ int main(void)
                                        TEST(a_call_outlasts_an_answer_that_cannot_receive),
                                        TEST(a_circuit_lasts_ten_seconds_after_the_node_has_finished),
                                        TEST(nothing_is_lost_to_throttling_or_a_full_receiver),
-                                       TEST(without_a_list_everybody_is_a_stranger)};
+                                       TEST(without_a_list_everybody_is_a_stranger),
+                                       TEST(a_node_is_told_the_caller_and_a_new_token),
+                                       TEST(a_reset_by_one_end_closes_the_other),
+                                       TEST(of_equally_quiet_strangers_the_first_is_evicted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

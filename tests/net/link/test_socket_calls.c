@@ -2,12 +2,15 @@
  * --wrap=recvmsg */
 /* The system calls with which ways, listeners and UDP ports use their sockets, and what follows when one
  * fails. Every socket is one end of a pair.  A build without QUIC lacks udp.c, so its source is included. */
-#include "net/link/quic.h"
 #include "net/link/quic/udp.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "net/link/circuit.h"
 #include "net/link/listener.h"
+#include "net/link/private.h"
+#include "net/link/quic.h"
+#include "net/link/relay.h"
 #include "net/link/way.h"
+#include "net/server.h"
 #include "tests/support/scratch.h"
 
 #include <arpa/inet.h>
@@ -82,14 +85,15 @@ int __wrap_setsockopt(int fd, int level, int name, const void *value, socklen_t 
     static const struct {
         int level, name;
         const char *text;
-    } options[] = {OPTION(SOL_SOCKET, SO_REUSEADDR),        OPTION(SOL_SOCKET, SO_RCVBUF),
-                   OPTION(SOL_SOCKET, SO_SNDBUF),           OPTION(IPPROTO_TCP, TCP_NODELAY),
-                   OPTION(IPPROTO_TCP, TCP_DEFER_ACCEPT),   OPTION(IPPROTO_UDP, UDP_GRO),
-                   OPTION(IPPROTO_UDP, UDP_SEGMENT),        OPTION(IPPROTO_IP, IP_RECVERR),
-                   OPTION(IPPROTO_IP, IP_MTU_DISCOVER),     OPTION(IPPROTO_IP, IP_PKTINFO),
-                   OPTION(IPPROTO_IPV6, IPV6_V6ONLY),       OPTION(IPPROTO_IPV6, IPV6_RECVERR),
-                   OPTION(IPPROTO_IPV6, IPV6_MTU_DISCOVER), OPTION(IPPROTO_IPV6, IPV6_RECVPKTINFO)};
-    assert_true(fd == own_fd && len == sizeof(int));
+    } options[] = {OPTION(SOL_SOCKET, SO_REUSEADDR),       OPTION(SOL_SOCKET, SO_RCVBUF),
+                   OPTION(SOL_SOCKET, SO_SNDBUF),          OPTION(IPPROTO_TCP, TCP_NODELAY),
+                   OPTION(IPPROTO_TCP, TCP_NOTSENT_LOWAT), OPTION(IPPROTO_TCP, TCP_DEFER_ACCEPT),
+                   OPTION(IPPROTO_UDP, UDP_GRO),           OPTION(IPPROTO_UDP, UDP_SEGMENT),
+                   OPTION(IPPROTO_IP, IP_RECVERR),         OPTION(IPPROTO_IP, IP_MTU_DISCOVER),
+                   OPTION(IPPROTO_IP, IP_PKTINFO),         OPTION(IPPROTO_IPV6, IPV6_V6ONLY),
+                   OPTION(IPPROTO_IPV6, IPV6_RECVERR),     OPTION(IPPROTO_IPV6, IPV6_MTU_DISCOVER),
+                   OPTION(IPPROTO_IPV6, IPV6_RECVPKTINFO)};
+    assert_true((fd == own_fd || fd == other_fd) && len == sizeof(int));
     for (size_t i = 0; i < COUNT(options); i++)
         if (options[i].level == level && options[i].name == name)
             return call("%s %d", options[i].text, *(const int *)value);
@@ -106,7 +110,7 @@ int __wrap_bind(int fd, const void *name, socklen_t len)
 __typeof__(listen) __wrap_listen;
 int __wrap_listen(int fd, int backlog)
 {
-    assert_true(fd == own_fd && backlog == SOMAXCONN);
+    assert_true(fd == own_fd && backlog >= 1024);
     return call("listen");
 }
 
@@ -117,7 +121,7 @@ int __wrap_connect(int fd, const struct sockaddr_in6 *name, socklen_t len)
     return call("connect %s on %u", text_of(name), len == sizeof *name ? name->sin6_scope_id : 0);
 }
 
-__typeof__(sendmsg) __wrap_sendmsg;
+__typeof__(sendmsg) __wrap_sendmsg, __real_sendmsg;
 ssize_t __wrap_sendmsg(int fd, const struct msghdr *message, int flags)
 {
     struct msghdr m = *message;
@@ -125,7 +129,7 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *message, int flags)
     struct in6_pktinfo v6;
     uint16_t segment_len = 0;
     char source[INET6_ADDRSTRLEN] = "any";
-    (void)fd, (void)flags;
+    if (!m.msg_name) return __real_sendmsg(fd, message, flags);
     (void)find_control(&m, IPPROTO_UDP, UDP_SEGMENT, &segment_len, sizeof segment_len);
     if (find_control(&m, IPPROTO_IP, IP_PKTINFO, &v4, sizeof v4))
         inet_ntop(AF_INET, &v4.ipi_spec_dst, source, sizeof source);
@@ -353,6 +357,51 @@ static void quic_needs_an_identity_and_reports_a_taken_port(void **state)
     assert_false(uv_run(&loop, UV_RUN_DEFAULT) || uv_loop_close(&loop));
 }
 
+static void both_ends_of_a_peer_link_keep_little_in_the_kernel(void **state)
+{
+    const struct ip_port to = address_of("127.0.0.1");
+    struct identity *identity;
+    (void)state;
+    assert_int_equal(identity_new(NULL, IDENTITY_NO_EXPIRY, &identity, NULL), 0);
+    for (unsigned protocol = CONNECTION_PEER; protocol <= CONNECTION_RPC; protocol++) {
+        struct connection *ends[2];
+        begin(NULL, 0);
+        assert_int_equal(connection_dial(&to, protocol, identity, &ends[0], NULL), 0);
+        ends[1] = connection_accept(&(struct connection_stream){.fd = other_fd}, identity, 1u << protocol);
+        begin(NULL, 0);
+        for (int i = 0; i < 4; i++)
+            assert_int_equal(connection_open(ends[i % 2]), i < 2 ? CONNECTION_WANTS_READ : CONNECTION_OPEN);
+        assert_string_equal(
+            trace, protocol == CONNECTION_PEER ? "TCP_NOTSENT_LOWAT 32768; TCP_NOTSENT_LOWAT 32768; " : "");
+        connection_close(ends[0]);
+        assert_int_equal(read(other_fd, &(char){0}, 1), 1); /* the closing alert */
+        connection_close(ends[1]);
+        other_fd = -1;
+    }
+    identity_free(identity);
+}
+
+static void a_relay_forwards_without_delay_and_a_server_can_restart_at_once(void **state)
+{
+    const struct ip_port from = address_of("127.0.0.1");
+    struct dsdn_server *server;
+    uv_loop_t loop;
+    (void)state;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    struct relay *relay = relay_new(&(struct relay_options){.loop = &loop});
+    begin(NULL, 0);
+    relay_accept(relay, relay_connect(&from), &from);
+    assert_non_null(strstr(trace, "TCP_NODELAY 1"));
+    relay_free(relay);
+    begin("listen", EADDRINUSE);
+    assert_int_equal(
+        dsdn_server_new(&(struct dsdn_server_options){.loop = &loop, .host = "[::1]", .port = 258}, &server,
+                        NULL),
+        DSDN_E_IO);
+    assert_string_equal(trace, "socket 6; SO_REUSEADDR 1; bind [::1]:258; listen; ");
+    assert_true(is_closed() && !uv_run(&loop, UV_RUN_DEFAULT) && !uv_loop_close(&loop));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,6 +413,8 @@ int main(void)
         cmocka_unit_test(a_burst_is_tried_twice_and_split_if_the_device_cannot),
         cmocka_unit_test(icmp_errors_of_both_families_are_reported_except_for_the_mtu),
         cmocka_unit_test(quic_needs_an_identity_and_reports_a_taken_port),
+        cmocka_unit_test(both_ends_of_a_peer_link_keep_little_in_the_kernel),
+        cmocka_unit_test(a_relay_forwards_without_delay_and_a_server_can_restart_at_once),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
