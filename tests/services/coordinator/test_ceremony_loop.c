@@ -44,7 +44,7 @@ STUB_VOID(dsdn_carry_reply, (struct dsdn_carry * c, uint32_t slot, uint32_t len)
 STUB(int, pin_ask,
      (struct dsdn_carry * c, const char *address, const uint8_t key[32], const struct pin *pin, uint64_t tag,
       struct dsdn_view head, struct dsdn_view body, ERROR),
-     called("%d", (int)ticks_ms), call_fails("ask", why))
+     assert_true(key &&dsdn_zero32(key)), called("%d", (int)ticks_ms), call_fails("ask", why))
 STUB(int, dsdn_ceremony_new, (const struct dsdn_ceremony_options *o, struct dsdn_ceremony **out, ERROR),
      t.ceremony = *o, DSDN_OK)
 STUB(int, dsdn_ceremony_ask, (struct dsdn_ceremony * c, uint32_t member, struct dsdn_buffer *out, ERROR),
@@ -90,7 +90,9 @@ static int run_until(uint64_t stop_ms)
     uint32_t index;
     forget_lines();
     *calls = 0, ticks_ms = 0, t.stop_ms = stop_ms;
-    return ceremony_run(&t.options, &t.roster, &index, &error);
+    int rc = ceremony_run(&t.options, &t.roster, &index, &error);
+    assert_true(rc || (index == 2 && t.roster.members.threshold == t.ceremony.threshold));
+    return rc;
 }
 
 static void the_threshold_is_over_two_thirds_or_two_of_three(void **unused)

@@ -8,7 +8,9 @@
    --wrap=dsdn_optimistic_issue --wrap=dsdn_pool_fill --wrap=dsdn_seats_free --wrap=dsdn_seats_look
    --wrap=dsdn_applicant_free --wrap=dsdn_applicant_applied --wrap=dsdn_applicant_word
    --wrap=dsdn_lead_lost --wrap=dsdn_authority_anew --wrap=peers_ask --wrap=dsdn_carry_release
-   --wrap=dsdn_carry_reply --wrap=dsdn_carry_answer --wrap=dsdn_pool_stats --wrap=api_refuse */
+   --wrap=dsdn_carry_reply --wrap=dsdn_carry_answer --wrap=dsdn_pool_stats --wrap=api_refuse
+   --wrap=dsdn_publisher_signed --wrap=dsdn_applicant_said --wrap=dsdn_carry_new --wrap=publish_promises
+   --wrap=intake_member --wrap=dsdn_carry_cancel */
 /* A coordinator without a seat, between a mock keyring and a mock carrier.  The committee has one member,
  * with the key {2}. */
 #include "tests/support/chain_util.h"
@@ -34,6 +36,8 @@ static struct {
     struct dsdn_carry_in in;
     uint32_t questions, receipts, inputs, answer_len, waiting, bundles;
     uint64_t lacks;
+    struct dsdn_lead_end end;
+    uint32_t ends;
     bool credential, shunned;
 } t;
 
@@ -60,12 +64,13 @@ STUB(int, dsdn_seats_work,
      (struct dsdn_seats * s, struct dsdn_view proposal, uint64_t time_ms, uint64_t now_ms, ERROR), DSDN_OK)
 STUB(bool, dsdn_seats_ended,
      (struct dsdn_seats * s, uint64_t now_ms, struct dsdn_lead_end *end, uint32_t *receipts),
-     *receipts = t.receipts, false)
+     *receipts = t.receipts, *end = t.end, t.ends &&t.ends--)
 STUB(int, dsdn_seats_hear,
      (struct dsdn_seats * s, struct dsdn_view message, uint64_t time_ms, struct dsdn_buffer *answer, ERROR),
      answer->len = t.answer_len, DSDN_OK)
-STUB(int, dsdn_keyring_open, (const struct dsdn_keyring_options *o, struct dsdn_keyring **out, ERROR),
-     DSDN_OK)
+STUB(int, dsdn_keyring_open, (const struct dsdn_keyring_options *options, struct dsdn_keyring **out, ERROR),
+     assert_ptr_equal(options->lock, &m->lock.with),
+     assert_string_equal(options->path, "data/keyring.journal"), DSDN_OK)
 STUB(const struct dsdn_frost_secret_share *, dsdn_keyring_share, (const struct dsdn_keyring *k, uint32_t n),
      n < 2 ? &t.shares[n] : NULL)
 STUB(int, dsdn_keyring_over, (struct dsdn_keyring * k, uint64_t epoch, ERROR),
@@ -276,6 +281,74 @@ static void waiting_transactions_are_forwarded_every_three_seconds(void **unused
     assert_calls("b:2 bundles fill 65536");
 }
 
+STUB(int, dsdn_publisher_signed, (struct dsdn_publisher * p, const struct dsdn_batch *batch, ERROR),
+     called("signed %d", batch->bytes[DSDN_HEADER_LEN + 63]), call_fails("signed", why))
+STUB_VOID(dsdn_applicant_said, (struct dsdn_applicant * self, uint64_t height),
+          called("said %d", (int)height))
+STUB(int, dsdn_carry_new, (const struct dsdn_carry_options *options, struct dsdn_carry **carrier, ERROR),
+     called("carrier"), DSDN_OK)
+STEP_VOID(publish_promises, struct coordinator *self)
+STEP_VOID(intake_member, struct coordinator *self, struct dsdn_view bundles)
+STEP_VOID(dsdn_carry_cancel, struct dsdn_carry *carrier, uint64_t tag)
+
+static void a_seat_has_the_settings_of_its_network(void **unused)
+{
+    static const char *const wildcards[] = {"*:1", "0.0.0.0:1", "[::]:1"};
+    c.genesis.event.coordinator = member;
+    for (size_t i = 0; i < COUNT(wildcards); i++) {
+        c.genesis.event.chain_profile = i ? DSDN_PROFILE_TESTNET : DSDN_PROFILE_DEVNET;
+        assert_int_equal(reopen(wildcards[i]), 0);
+        assert_calls("share 0 share 1 hides");
+        assert_true(t.seats.slot_ms == (i ? 5000 : 1000) && t.seats.first == member);
+    }
+    assert_false(committee_forwards(m)); /* another key began the network */
+    t.seats.bundles(t.seats.self, nothing);
+    committee_said(m, 8);
+    assert_calls("intake_member said 8");
+    c.key.public_key[31] = 1;
+    committee_look(&c);
+    assert_true(dsdn_zero32(c.key.public_key)); /* it has no seat */
+}
+
+static void a_signed_batch_is_counted_published_and_promised(void **unused)
+{
+    chain_apply(&chain);
+    t.ends = 2;
+    assert_true(!committee_turn(&c, NULL) && m->failures == 2 && !m->signatures);
+    t.end = (struct dsdn_lead_end){
+        .good = true, .ms = 7, .signature = {[63] = 99}, .work.body = {chain.log.batch, chain.log.batch_len}};
+    t.ends = 2;
+    fail_call(2, DSDN_E_IO);
+    assert_int_equal(committee_turn(&c, NULL), DSDN_E_IO);
+    assert_calls("signed 99 publish_promises signed 99");
+    assert_true(m->signatures == 2 && m->sign_ms == 7 && m->failures == 2);
+    register_member();
+    assert_true(committee_ask(m, member, 3, nothing, nothing));
+    ticks_ms += 5000;
+    assert_int_equal(committee_turn(&c, NULL), 0);
+    assert_calls("b:2 empty dsdn_carry_cancel lost 3 b:2 empty");
+}
+
+static void a_former_sequencer_forwards_to_the_committee(void **unused)
+{
+    register_member();
+    c.committee = NULL;
+    for (int i = 0; i < 4; i++) {
+        c.host.has_state = i != 0;
+        dsdn_sys_head_edit(chain_state(&chain), 0)->authority_epoch = i == 1;
+        c.key = chain.keys[BOB];
+        if (i == 2) memcpy(c.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
+        assert_int_equal(committee_turn(&c, NULL), 0);
+        assert_calls(i == 3 ? "carrier b:2 empty" : "");
+    }
+    ticks_ms += 5000;
+    assert_int_equal(committee_turn(&c, NULL), 0);
+    assert_calls("dsdn_carry_cancel b:2 empty");
+    assert_memory_equal(c.courier->key.public_key, key_bytes(&chain, BOB), 32);
+    committee_close(c.courier);
+    c.courier = NULL;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +359,9 @@ int main(void)
         TEST(at_most_1024_questions_are_open),
         TEST(a_member_whose_request_is_answered_is_present_for_ten_seconds),
         TEST(waiting_transactions_are_forwarded_every_three_seconds),
+        TEST(a_seat_has_the_settings_of_its_network),
+        TEST(a_signed_batch_is_counted_published_and_promised),
+        TEST(a_former_sequencer_forwards_to_the_committee),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,6 +31,8 @@ INSTEAD(int, dsdn_primary_prove, (const struct dsdn_primary_span *heights, struc
 {
     (void)archive;
     assert_true(heights->from == span.from && heights->to == span.to && dsdn_equal32(heights->to_hash, span.hash));
+    assert_true(heights->url == c.options->host.da && heights->token_file == c.options->host.token_file);
+    assert_true(heights->timeout_ms == 5 && heights->genesis == &c.genesis);
     *set = signing_set;
     return atomic_load(heights->stop) ? DSDN_E_INTERRUPTED : call_fails("prove", why);
 }
@@ -63,7 +65,8 @@ INSTEAD(int, dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, E
 
 static int set_up(void **state)
 {
-    static const struct coordinator_options options;
+    static const struct coordinator_options options = {.host = {.da = "url", .token_file = "token"},
+                                                       .timeout_ms = 5};
     struct dsdn_source *source;
     (void)state;
     c.options = &options;

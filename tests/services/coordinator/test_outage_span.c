@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_follow_status --wrap=dsdn_follow_sequencer --wrap=dsdn_sequencer_root
- * --wrap=dsdn_sequencer_facts --wrap=dsdn_follow_origin --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
- * --wrap=dsdn_store_read --wrap=clock_ticks */
+   --wrap=dsdn_sequencer_facts --wrap=dsdn_follow_origin --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
+   --wrap=dsdn_store_read --wrap=clock_ticks --wrap=dsdn_io_sync_parent */
 /* Which batches and heights the coordinator puts into the proof of an outage, and when it has the file made.
  * The log is a story, and whoever makes the file does what the test says. */
 #include "services/coordinator/coordinator.h"
@@ -294,12 +294,51 @@ static void a_short_record_or_a_log_on_avail_gives_no_proof(void **state)
     assert_false(begins());
 }
 
+static bool directory_is_durable;
+
+INSTEAD(int, dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR))
+{
+    directory_is_durable |= strcmp(path, sub(&dir, "outages").text) == 0;
+    return __real_dsdn_io_sync_parent(io, path, why);
+}
+
+static void the_directory_is_private_and_synced(void **unused)
+{
+    (void)unused;
+    struct stat status;
+    directory_is_durable = false;
+    begin("b");
+    assert_true(directory_is_durable && !stat(c.recovery.dir, &status) && (status.st_mode & 0777) == 0700);
+}
+
+static void any_change_of_the_checksum_is_noticed(void **unused)
+{
+    (void)unused;
+    size_t len;
+    begin("bqb");
+    read_to(3);
+    uint8_t *bytes = slurp(sub(&dir, "outages/seen").text, &len);
+    for (int high = 0; high < 2; high++) {
+        dsdn_store32(bytes + len - 4, high ? UINT32_MAX : 0);
+        spew(sub(&dir, "outages/seen").text, bytes, len);
+        start();
+        assert_int_equal(c.recovery.due.end, 0);
+    }
+    free(bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(spans),       cmocka_unit_test(one_behind_the_other),
-        cmocka_unit_test(tried_again), cmocka_unit_test(files),
-        cmocka_unit_test(read_again),  cmocka_unit_test(a_short_record_or_a_log_on_avail_gives_no_proof)};
+        cmocka_unit_test(spans),
+        cmocka_unit_test(one_behind_the_other),
+        cmocka_unit_test(tried_again),
+        cmocka_unit_test(files),
+        cmocka_unit_test(read_again),
+        cmocka_unit_test(a_short_record_or_a_log_on_avail_gives_no_proof),
+        cmocka_unit_test(the_directory_is_private_and_synced),
+        cmocka_unit_test(any_change_of_the_checksum_is_noticed),
+    };
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     scratch_remove(&dir);
     return rc;

@@ -63,6 +63,10 @@ static void a_choice_overrides_the_recommendation(void **state)
     assert_int_equal(listed("leave_ms", LATEST, false), 600000);
     assert_int_equal(listed("leave_ms", LATEST, true), 600000);
     assert_int_equal(listed("committee_seats", LATEST, false), -1);
+    assert_true(add("gas_price_min", 7)); /* a choice is never dropped silently */
+    assert_int_equal(listed("gas_price_min", DSDN_PROTOCOL(1, 0, 0), false), 7);
+    assert_int_equal(listed("challenge_ms", DSDN_PROTOCOL(2, 0, 0), false), -1);
+    assert_true(listed("publisher_reward_bps", LATEST, false) > 0);
 }
 
 int main(void)

@@ -182,11 +182,31 @@ static void each_metric_has_its_own_counter(void **state)
     says("\ndsdn_repair_mass_failure 1\n");
 }
 
+static void a_bad_replica_counts_as_failing_and_one_outage_is_no_mass_failure(void **unused)
+{
+    (void)unused;
+    nodes[2].doubt_cnt = 1, nodes[2].doubts[0].strikes = DSDN_LIVENESS_STRIKES;
+    nodes[3].id[0] = 9; /* not registered */
+    struct dsdn_row_node *n = dsdn_node_edit(chain_state(&chain), 2);
+    n->status = DSDN_NODE_CLOSED, n->replica_cnt = 7;
+    render(node_health_list);
+    assert_true(says("\"status\":\"Closed\",\"replicas\":7,") < says("\"id\":\"01"));
+    c.prober.liveness.up = 20, c.prober.liveness.down = 1;
+    render(node_health_metrics);
+    says("\ndsdn_repair_mass_failure 0\n");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {TEST(a_node_that_was_never_reached),           TEST(the_most_serious_reason_is_given),
-                                       TEST(only_a_failing_node_is_probed_on_request), TEST(nodes_that_are_not_probed),
-                                       TEST(failing_nodes_are_listed_first),          TEST(each_metric_has_its_own_counter)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_node_that_was_never_reached),
+        TEST(the_most_serious_reason_is_given),
+        TEST(only_a_failing_node_is_probed_on_request),
+        TEST(nodes_that_are_not_probed),
+        TEST(failing_nodes_are_listed_first),
+        TEST(each_metric_has_its_own_counter),
+        TEST(a_bad_replica_counts_as_failing_and_one_outage_is_no_mass_failure),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

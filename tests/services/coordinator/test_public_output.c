@@ -1,12 +1,15 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=follower_state --wrap=dsdn_answer_text
    --wrap=dsdn_answer_header --wrap=dashboard_open --wrap=host_listen --wrap=dsdn_server_port
-   --wrap=peers_set_url --wrap=dsdn_feed_tell */
+   --wrap=peers_set_url --wrap=dsdn_feed_tell --wrap=dsdn_answer_stream --wrap=dsdn_answer_error
+   --wrap=checkpoints_path --wrap=checkpoints_open --wrap=dsdn_declarer_next --wrap=intake_member
+   --wrap=committee_share --wrap=dsdn_da_health --wrap=peers_add_members */
 /* A coordinator's event stream and its lists of snapshots, and how a command reads its errors. */
 #include "tests/support/chain_util.h"
 
 #include "services/coordinator/coordinator.h"
 #include "services/coordinator/request.h"
-#include "tests/support/host_says.h"
+#include "tests/services/stubs.h"
+#include "services/coordinator/committee_private.h"
 
 static struct chain chain;
 static struct coordinator c;
@@ -65,7 +68,7 @@ INSTEAD(int, peers_set_url, (struct coordinator * self, uint16_t port, ERROR))
     return DSDN_OK;
 }
 
-static int begin(void **unused)
+static int set_up(void **unused)
 {
     static const struct coordinator_options options;
     (void)unused;
@@ -75,7 +78,7 @@ static int begin(void **unused)
     return 0;
 }
 
-static int end(void **unused)
+static int tear_down(void **unused)
 {
     (void)unused;
     chain_close(&chain);
@@ -162,13 +165,115 @@ static void an_error_response_gives_a_code_and_both_messages(void **unused)
     }
 }
 
+static dsdn_stream_read *read_stream;
+static size_t declaration_len;
+static bool too_old;
+
+STUB_VOID(dsdn_answer_stream,
+          (struct dsdn_request * r, unsigned status, const char *type, uint64_t len, dsdn_stream_read *read),
+          called("%u %d", status, (int)len), read_stream = read)
+STUB_VOID(dsdn_answer_error,
+          (struct dsdn_request * r, unsigned status, const char *code, const char *message),
+          called("%u", status))
+STUB_VOID(checkpoints_path,
+          (const struct checkpoints *k, uint64_t sequence, const char *kind, char path[CHECKPOINTS_PATH_CAP]),
+          (void)snprintf(path, CHECKPOINTS_PATH_CAP, "%s/%d.%s", k->data, (int)sequence, kind))
+STUB(int, checkpoints_open, (struct checkpoints * k, ERROR), DSDN_OK)
+STUB(struct dsdn_view, dsdn_declarer_next,
+     (struct dsdn_declarer * d, struct dsdn_follow *follow, const struct dsdn_sign_key *key, uint64_t now_ms),
+     called(key == &c.key ? "sequencer" : "member"), (struct dsdn_view){.len = declaration_len})
+STUB_VOID(intake_member, (struct coordinator * self, struct dsdn_view bundles),
+          called("pool %zu", bundles.len))
+STUB_VOID(committee_share, (struct committee * m, const uint8_t *bundle, size_t len),
+          called("share %zu", m ? len : 0))
+STUB(struct dsdn_da_health, dsdn_da_health, (const struct dsdn_da *da),
+     (struct dsdn_da_health){.too_old = too_old})
+STUB_VOID(peers_add_members, (const struct coordinator *self, struct coordinators *list),
+          called("after %u", list->cnt))
+
+static void a_checkpoint_is_served_in_ranges(void **unused)
+{
+    static const struct {
+        uint8_t sequence, from, bytes;
+        const char *answer;
+    } cases[] = {{9, 0, 0, "200 6"}, {9, 6, 0, "200 0"}, {9, 7, 0, "400"},
+                 {9, 2, 5, "200 4"}, {8, 0, 0, "404"},   {9, 2, 3, "200 3"}};
+    static const struct dsdn_route route = {.answer = joining_checkpoint};
+    static struct path dir;
+    struct dsdn_request r;
+    char piece[2];
+    dir = scratch_make();
+    c.host.checkpoints =
+        (struct checkpoints){.data = dir.text, .cnt = 1, .kept = {{.offered.declared.sequence = 9}}};
+    spew_private(sub(&dir, "8.checkpoint").text, "not listed");
+    spew_private(sub(&dir, "9.checkpoint").text, "abcdef");
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        r = (struct dsdn_request){.route = &route,
+                                  .values = {{.number = cases[i].sequence},
+                                             {.given = cases[i].from, .number = cases[i].from},
+                                             {.given = cases[i].bytes, .number = cases[i].bytes}}};
+        joining_checkpoint(&c, &r);
+        assert_calls(cases[i].answer);
+    }
+    assert_true(read_stream(&r, 1, piece, 2) == 2 && memcmp(piece, "de", 2) == 0);
+    assert_true(read_stream(&r, 4, piece, 2) == DSDN_STREAM_BREAK);
+    scratch_remove(&dir);
+    assert_true(read_stream(&r, 0, piece, 2) == DSDN_STREAM_BREAK);
+    joining_checkpoint(&c, &r);
+    assert_calls("404");
+}
+
+static void the_genesis_and_the_public_node_are_offered(void **unused)
+{
+    static struct coordinator_options options = {.public_da = "http://da.test",
+                                                 .host.coordinator = "http://a.test"};
+    struct dsdn_request r = {.state = NULL};
+    char piece[8];
+    c.options = &options, c.genesis = chain.log.genesis, c.lines = noted_lines();
+    int64_t every = dsdn_genesis_parameter(&c.genesis.event, DSDN_PARAMETER_attest_every);
+    for (int64_t hours = 84; hours <= 85; hours++) { /* half of Celestia's week */
+        options.idle_ms = (uint32_t)(hours * 3600000 / every);
+        joining_close(&c);
+        assert_int_equal(joining_open(&c, NULL), 0);
+        assert_int_equal(count_in(said, "lower --idle"), hours > 84);
+        assert_int_not_equal(c.joining.others.cnt, 0);
+    }
+    joining_network(&c, &r);
+    assert_has(output, "'public_da':'http://da.test'");
+    joining_genesis(&c, &r);
+    assert_int_equal(read_stream(&r, 0, piece, 8), 8);
+    assert_true(read_stream(&r, c.joining.genesis.len - 2, piece, 8) == 2 && memcmp(piece, "}\n", 2) == 0);
+    assert_true(read_stream(&r, c.joining.genesis.len, piece, 8) == DSDN_STREAM_END);
+    joining_close(&c);
+    options.public_da = "ftp://da.test";
+    assert_int_not_equal(joining_open(&c, NULL), 0);
+    joining_close(&c);
+}
+
+static void members_get_declarations_and_are_asked_for_checkpoints(void **unused)
+{
+    static struct committee member;
+    reset_stubs();
+    c.joining.others.cnt = 5, c.joining.others.configured_cnt = 2;
+    joining_declare(&c);
+    joining_turn(&c);
+    assert_calls("sequencer");
+    c.committee = &member, declaration_len = 7, too_old = true;
+    joining_declare(&c);
+    joining_turn(&c);
+    assert_calls("member pool 7 share 7 after 2");
+}
+
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
     const struct CMUnitTest tests[] = {
         TEST(the_event_stream_has_no_local_paths),
         TEST(snapshots_are_listed_newest_first_with_their_signers),
         TEST(an_error_response_gives_a_code_and_both_messages),
+        TEST(a_checkpoint_is_served_in_ranges),
+        TEST(the_genesis_and_the_public_node_are_offered),
+        TEST(members_get_declarations_and_are_asked_for_checkpoints),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

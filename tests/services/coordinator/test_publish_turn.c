@@ -20,6 +20,8 @@ static struct {
     struct dsdn_submit submit;
     struct dsdn_submitter_trouble trouble;
     bool posting, backfilling, away;
+    struct dsdn_publisher_view view;
+    size_t bytes_max;
     uint32_t certified, batches, word_len;
     uint32_t posted, backfilled;
     uint64_t publisher_height, outage_height, word_height;
@@ -33,11 +35,11 @@ STUB(struct dsdn_publisher_view, dsdn_publisher_look,
 STUB(int, dsdn_publisher_follow,
      (struct dsdn_publisher * p, struct dsdn_follow *f, struct dsdn_publisher_once *once,
       struct dsdn_publisher_view view, ERROR),
-     DSDN_OK)
+     mock.view = view, DSDN_OK)
 STUB(uint32_t, dsdn_publisher_post,
      (struct dsdn_publisher * p, const struct dsdn_publisher_view *view, struct dsdn_view *blobs,
       uint32_t cap, size_t bytes),
-     mock.batches < cap ? mock.batches : cap)
+     mock.bytes_max = bytes, mock.batches < cap ? mock.batches : cap)
 STUB(const struct dsdn_submit *, dsdn_submitter_state, (const struct dsdn_submitter *s), &mock.submit)
 STUB(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, (const struct dsdn_submitter *s),
      &mock.trouble)
@@ -48,7 +50,7 @@ STUB(int, dsdn_submitter_post,
 STUB(int, dsdn_submitter_run, (struct dsdn_submitter * s, uint64_t head, uint32_t ms, ERROR), DSDN_OK)
 STUB(struct dsdn_view, committee_word, (struct committee * m, uint64_t height),
      (struct dsdn_view){.len = mock.word_len})
-STUB(bool, outage_saves, (const struct coordinator *self), false)
+STUB(bool, outage_saves, (const struct coordinator *self), mock.away)
 STUB(bool, outage_publishes, (const struct coordinator *self), !mock.away)
 STUB(int, outage_offer, (struct coordinator * self, ERROR), DSDN_OK)
 STUB(uint32_t, outage_post, (struct coordinator * self, struct dsdn_view *blobs, ERROR), mock.certified)
@@ -132,11 +134,27 @@ static void certified_batches_go_first_and_a_ceremony_message_has_room(void **un
     }
 }
 
+static void after_a_restart_nothing_is_published_before_the_first_head_is_read(void **unused)
+{
+    c.first_head = 10;
+    for (c.saw_height = 9; c.saw_height <= 10; c.saw_height++) {
+        mock.away = c.saw_height == 9;
+        turn();
+        assert_true(mock.view.head_height == (c.saw_height < 10 ? UINT64_MAX : 0) &&
+                    mock.view.saves == mock.away);
+    }
+    assert_int_equal(mock.bytes_max, DSDN_SUBMIT_BYTES_MAX - 4096);
+    c.first_head = 0;
+    turn();
+    assert_int_equal(mock.view.head_height, UINT64_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_result_goes_to_whoever_posted),
         cmocka_unit_test(certified_batches_go_first_and_a_ceremony_message_has_room),
+        cmocka_unit_test(after_a_restart_nothing_is_published_before_the_first_head_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,10 @@
    --wrap=mock_heard --wrap=mock_missed --wrap=mock_misses --wrap=trail_write_find --wrap=trail_find
    --wrap=trail_sequence --wrap=dsdn_request_is_admin --wrap=dsdn_schedule_choose --wrap=trail_wrote
    --wrap=mock_say --wrap=dsdn_answer_text --wrap=dsdn_follow_status --wrap=mock_proof --wrap=mock_chunks
-   --wrap=dsdn_request_after --wrap=node_health_answer --wrap=dsdn_answer_error --wrap=dsdn_io_sync_dir */
+   --wrap=dsdn_request_after --wrap=node_health_answer --wrap=dsdn_answer_error --wrap=dsdn_io_sync_dir
+   --wrap=rewards_sum --wrap=rewards_write_list --wrap=dsdn_reward_of --wrap=rewards_write_receipt
+   --wrap=rewards_write_lease --wrap=chain_call --wrap=dsdn_submitter_new --wrap=dsdn_submitter_post
+   --wrap=dsdn_submitter_run --wrap=dsdn_submitter_state */
 /* The routes of `dsdn-coordinator serve` about nodes, objects and scheduling, on a state that is made row by
  * row.  Nodes 0 ("a") and 1 ("b") are played by the mock network; node 2 ("own") has its own key. */
 #include "tests/support/placement_world.h"
@@ -14,6 +17,8 @@
 #include "services/coordinator/node_health.h"
 #include "sinks/schedule/schedule.h"
 #include "tests/services/stubs.h"
+#include "views/rewards.h"
+#include "views/chain_calls.h"
 
 typedef void route(void *self, struct dsdn_request *r);
 enum { ASSIGNED = DSDN_REPLICA_ASSIGNED, LIVE = DSDN_REPLICA_LIVE, SUSPECT = DSDN_REPLICA_SUSPECT, NONE };
@@ -366,6 +371,7 @@ static void a_node_is_found_by_key_or_by_a_unique_label(void **unused)
     api.mock = NULL;
     assert_has(get(api_node_one, "a"), "AMBIGUOUS");
     assert_has(get(api_object_one, "file"), "400 {'code':'BAD_ID'");
+    assert_has(get(api_object_one, memset((char[65]){0}, 'z', 64)), "BAD_ID");
     assert_has(get(serve_node_health, "b"), "CATCHING_UP");
     c.host.has_state = true;
     assert_has(get(serve_node_health, "twin"), "AMBIGUOUS");
@@ -374,6 +380,8 @@ static void a_node_is_found_by_key_or_by_a_unique_label(void **unused)
     assert_calls("health 1");
     c.api = NULL;
     get(serve_node_health, "b");
+    assert_calls("400 PARAMETER");
+    get(serve_node_health, memset((char[65]){0}, 'z', 64));
     assert_calls("400 PARAMETER");
 }
 
@@ -426,6 +434,9 @@ static void an_object_has_the_copies_of_its_weakest_chunk(void **unused)
     assert_has(t.answer, "'ordinal':2,'type':'ReplicaAssigned'},{'sequence':0,'ordinal':3}");
     assert_int_equal(count_in(t.answer, "\"ReplicaAssigned"), 5);
     dsdn_sys_head_edit(&world, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    o->deleted = 1;
+    assert_has(get(api_object_one, "file"), "'deleted':true");
+    o->deleted = 0;
     o->root[0] = 9;
     assert_has(get(api_object_one, "file"),
                "{'hash':'09%062d','size':50,'live_copies':1,'missing':1},'details':{'key':'%s'", 0,
@@ -592,6 +603,106 @@ static void only_a_mock_network_restricts_the_routes_that_sign(void **unused)
     }
 }
 
+STUB(struct dsdn_reward_sum, rewards_sum,
+     (const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms), called("sum %d", (int)time_ms),
+     (struct dsdn_reward_sum){0})
+STUB_VOID(rewards_write_list,
+          (struct dsdn_text * text, const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms,
+           const struct dsdn_reward_sum *sum),
+          called("list %d", (int)time_ms))
+STUB(struct dsdn_reward, dsdn_reward_of, (const struct dsdn_state *s, uint32_t receipt, uint64_t time_ms),
+     called("stage %d", (int)time_ms), (struct dsdn_reward){0})
+STUB_VOID(rewards_write_receipt,
+          (struct dsdn_text * text, const struct dsdn_state *s, uint32_t row, uint64_t time_ms),
+          called("receipt %u %d", row, (int)time_ms))
+STUB(bool, rewards_write_lease,
+     (struct dsdn_text * text, const struct dsdn_state *s, const uint8_t owner[32], uint64_t time_ms),
+     called("lease %d", (int)time_ms), true)
+STUB(bool, chain_call,
+     (struct dsdn_text * text, const char *call, const struct dsdn_state *s, const uint8_t address[32],
+      uint64_t time_ms),
+     called("%d %d", *address, (int)time_ms), *call)
+
+static void money_is_shown_at_the_later_of_the_clock_and_the_log(void **unused)
+{
+    static const uint8_t id[32];
+    assert_has(get(api_receipt, ""), "404 {'code':'RECEIPT_UNKNOWN'");
+    assert_has(get(api_lease, ""), "404 {'code':'LEASE_UNKNOWN'");
+    assert_has(get(api_chain, ""), "400 {");
+    (void)ADD_ROW(&world, dsdn, receipt, t.object);
+    (void)ADD_ROW(&world, dsdn, receipt, id);
+    (void)ADD_ROW(&world, dsdn, lease, id);
+    t.trail = (struct trail_key){.first = {12, 0x0101}};
+    for (int i = 0; i < 2; i++) {
+        unix_ms = i ? 7 : 6, dsdn_sys_head_edit(&world, 0)->time_ms = i ? 6 : 7;
+        assert_has(get(api_rewards, "b"), "200 {'summary':{'id':'%s',", node_id(1));
+        assert_calls("sum 7 list 7");
+        assert_has(get(api_receipt, ""), "'ordinal':12");
+        assert_calls("stage 7 receipt 1 7");
+        assert_has(get(api_lease, ""), "'ordinal':12");
+        assert_calls("lease 7");
+        assert_has(ask(api_chain, (struct dsdn_request){.values = {{.text = "get_stake"}, {.id = {5}}}}),
+                   "'address':'0500");
+        assert_calls("5 7");
+    }
+}
+
+static struct dsdn_submit submission;
+
+STUB(int, dsdn_submitter_new,
+     (struct dsdn_da * given_da, const struct dsdn_submitter_options *options,
+      struct dsdn_submitter **submitter, ERROR),
+     called("namespace %d", options->post.ns[DSDN_NAMESPACE_LEN - 1]), call_fails("new", why))
+STUB(int, dsdn_submitter_post,
+     (struct dsdn_submitter * submitter, const struct dsdn_view *blobs, uint32_t blob_cnt, ERROR),
+     called("%.*s", (int)blobs->len, (const char *)blobs->bytes), call_fails("post", why))
+STUB(int, dsdn_submitter_run, (struct dsdn_submitter * submitter, uint64_t head, uint32_t timeout_ms, ERROR),
+     ticks_ms += 10000, call_fails("run", why))
+STUB(const struct dsdn_submit *, dsdn_submitter_state, (const struct dsdn_submitter *submitter), &submission)
+
+static void a_blob_is_posted_outside_the_namespace_of_the_log(void **unused)
+{
+    static const char *const malformed[] = {"", "{", "{}", "{'data':''}", "{'data':'aGkh!!!!'}"};
+    static const uint8_t ns[DSDN_NAMESPACE_LEN] = {[DSDN_NAMESPACE_LEN - 1] = 5};
+    static const char body[] = "{'data':'aGk='}";
+    static struct dsdn_da da = {.name = "da.test"};
+    c.da = &da, c.genesis.event.da_namespace = ns;
+    for (size_t i = 0; i < COUNT(malformed); i++)
+        assert_has(post(api_da_post, NULL, "%s", malformed[i]), "400 {");
+    assert_has(post(api_da_post, NULL, "%s", body), "503 {");
+    assert_int_equal(ticks_ms, 130000);
+    submission.phase = DSDN_SUBMIT_FAILED;
+    assert_has(post(api_da_post, NULL, "%s", body), "503 {");
+    assert_int_equal(t.waited_ms, 0);
+    submission = (struct dsdn_submit){.returned = 8, .commitments = {{4}}};
+    for (unsigned call = 4; call--;) {
+        fail_call(call, DSDN_E_IO);
+        assert_has(post(api_da_post, NULL, "%s", body),
+                   call ? "was made to fail" : "200 {'summary':{'height':8,'commitment':'BAAA");
+        assert_int_equal(t.waited_ms, 0);
+    }
+    assert_calls("namespace 4 hi");
+    assert_has(t.answer,
+               "'namespace':'%058d','rpc_url':'da.test','get':{'jsonrpc':'2.0','id':1,'method':'blob.Get','"
+               "params':[8,'AAAA",
+               4);
+    assert_has(t.answer, "AAAQ=','BAAA");
+    api.mock = NULL;
+    assert_has(post(api_da_post, NULL, "%s", body), "NOT_MOCK");
+}
+
+static void routes_that_need_no_state_are_served_while_the_log_is_read(void **unused)
+{
+    for (const struct dsdn_route *r = serve_routes(&c.serve.openapi, true, false); r->method; r++) {
+        if (r->answer == faucet_pay || r->answer == faucet_challenge) assert_true(r->any_origin);
+        if (r->any_phase && r->answer != serve_dashboard) called("%s", r->path);
+    }
+    assert_calls("/status /peers /health /ready /metrics /events /node/{id}/health /nonce/{id} "
+                 "/faucet/{address} /faucet/{address} /genesis /network /checkpoints/{sequence} "
+                 "/checkpoints/{sequence}/declarations /snapshots /da/post /da/metrics /da/routing "
+                 "/fallback/status /fallback/proof /system/info /event/{id} /openapi.json /docs /docs.js");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -609,6 +720,9 @@ int main(void)
         TEST(a_write_has_a_state_and_a_finality),
         TEST(the_system_is_described),
         TEST(only_a_mock_network_restricts_the_routes_that_sign),
+        TEST(money_is_shown_at_the_later_of_the_clock_and_the_log),
+        TEST(a_blob_is_posted_outside_the_namespace_of_the_log),
+        TEST(routes_that_need_no_state_are_served_while_the_log_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=mock_primary_start --wrap=mock_primary_url
-   --wrap=genesis_create --wrap=mock_primary_stop */
+   --wrap=genesis_create --wrap=mock_primary_stop --wrap=dsdn_io_sync_parent */
 /* What `dsdn-coordinator serve` prepares before it runs. */
 #include "tests/services/stubs.h"
 
@@ -13,6 +13,7 @@ static struct coordinator_api api;
 static struct coordinator_options options;
 static struct genesis_options created;
 static struct dsdn_error error;
+static char synced[256]; /* the names that were made durable */
 
 STUB(int, mock_primary_start, (const char *path, struct mock_primary **out, ERROR),
      called("start %s", path + strlen(s.data)), call_fails("start", why))
@@ -41,7 +42,7 @@ static int tear_down(void **unused)
 static int prepare(void)
 {
     memset(&s, 0, sizeof s);
-    *calls = 0;
+    *calls = *synced = 0;
     return serving_open(&s, &options, &(struct genesis_options){.chain_id = "chain"}, &error);
 }
 
@@ -114,6 +115,16 @@ static void a_mock_network_is_temporary_without_a_directory(void **unused)
     assert_true(access(data.text, F_OK) && !access(sub(&kept, "file").text, F_OK));
 }
 
+STUB(int, dsdn_io_sync_parent, (const struct dsdn_io *io, const char *path, ERROR),
+     strcat(synced, strrchr(path, '/')), DSDN_OK)
+
+static void each_new_directory_is_synced(void **unused)
+{
+    options.ns = ns;
+    assert_int_equal(prepare(), 0);
+    assert_string_equal(synced, "/.dsdn/coordinator");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +132,7 @@ int main(void)
         TEST(an_existing_network_is_not_replaced),
         TEST(an_unusable_directory_is_an_error),
         TEST(a_mock_network_is_temporary_without_a_directory),
+        TEST(each_new_directory_is_synced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

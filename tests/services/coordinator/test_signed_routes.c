@@ -180,7 +180,10 @@ static void only_what_is_durable_is_acknowledged(void **state)
     }
 }
 
-/* A request body with the events F (FeeOffered) and H (NodeHeartbeat).  Only the pool reads their payloads.
+static uint16_t other_type;
+
+/* A request body with the events F (FeeOffered), H (NodeHeartbeat) and O (other_type).  Only the pool reads
+ * their payloads.
  */
 static const char *bundle_of(const char *events)
 {
@@ -189,7 +192,12 @@ static const char *bundle_of(const char *events)
     dsdn_batch_builder_reset(b);
     assert_int_equal(dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, id, 1, 0, NULL), 0);
     for (; *events; events++)
-        assert_int_equal(dsdn_batch_builder_event(b, *events == 'F' ? 0x080F : 0x0105, 1, id, 16, NULL), 0);
+        assert_int_equal(dsdn_batch_builder_event(b,
+                                                  *events == 'F'   ? 0x080F
+                                                  : *events == 'H' ? 0x0105
+                                                                   : other_type,
+                                                  1, id, 16, NULL),
+                         0);
     assert_int_equal(dsdn_batch_builder_end(b, id, &chain.keys[NODE], NULL), 0);
     return request_body("");
 }
@@ -248,6 +256,22 @@ static void a_repeated_bundle_is_recorded_once(void **state)
     assert_int_equal(recorded, 1);
 }
 
+static void each_route_takes_its_own_events(void **unused)
+{
+    (void)unused;
+    static const struct {
+        route *handler;
+        uint16_t type;
+    } cases[] = {{api_register, 0x0101}, {api_register, 0x0102}, {api_object_register, 0x0201},
+                 {api_missing, 0x0207},  {api_healed, 0x0204},   {api_healed, 0x0208}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        other_type = cases[i].type;
+        expect(cases[i].handler, bundle_of("O"), 202, "pending", "offer sync ");
+    }
+    other_type = 0x0901;
+    expect(api_node_stats_post, bundle_of("OH"), 400, "the event that this route submits", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +282,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_accepted_that_nobody_will_publish, begin, end),
         cmocka_unit_test_setup_teardown(only_a_new_bundle_goes_to_the_committee, begin, end),
         cmocka_unit_test_setup_teardown(a_repeated_bundle_is_recorded_once, begin, end),
+        cmocka_unit_test_setup_teardown(each_route_takes_its_own_events, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,14 +2,19 @@
    --wrap=dsdn_submitter_spent --wrap=dsdn_fee_totals --wrap=outage_pending --wrap=outage_is_manual
    --wrap=outage_routes --wrap=fallback_quorum_percent --wrap=fallback_quorum --wrap=dsdn_follow_status
    --wrap=dsdn_publisher_status --wrap=dsdn_pool_stats --wrap=dsdn_da_write --wrap=dsdn_answer_text
-   --wrap=clock_ticks --wrap=clock_time */
+   --wrap=clock_ticks --wrap=clock_time --wrap=host_figures --wrap=host_sequencer_figures
+   --wrap=page_write_metrics --wrap=absence_count --wrap=dsdn_server_stats --wrap=dsdn_da_counter
+   --wrap=node_health_metrics --wrap=committee_metrics --wrap=host_write_chain_metrics
+   --wrap=host_write_peer_metrics */
 /* The coordinator's /status, /da and /fallback responses: each member has its own source, and no message has
  * a local path. */
 #include "tests/support/chain_util.h"
 
 #include "roles/gas/queries.h"
 #include "services/coordinator/api.h"
-#include "tests/support/host_says.h"
+#include "tests/services/stubs.h"
+#include "services/coordinator/absence.h"
+#include "services/coordinator/node_health.h"
 
 static struct chain chain;
 static struct coordinator c;
@@ -70,7 +75,7 @@ INSTEAD(void, dsdn_answer_text,
     dsdn_text_free(t);
 }
 
-static int begin(void **unused)
+static int set_up(void **unused)
 {
     static const struct coordinator_options options = {.api = &settings};
     static struct dsdn_da da = {.name = "primary.test"};
@@ -90,7 +95,7 @@ static int begin(void **unused)
     return 0;
 }
 
-static int end(void **unused)
+static int tear_down(void **unused)
 {
     (void)unused;
     dsdn_text_free(fresh_text());
@@ -270,9 +275,84 @@ static void consistency_is_unknown_until_something_is_compared(void **unused)
     }
 }
 
+STUB(uint32_t, host_figures, (const struct host *host, struct figure out[HOST_FIGURES]), 3)
+STUB(uint32_t, host_sequencer_figures, (const struct host *h, struct figure out[2]), 2)
+STUB_VOID(page_write_metrics,
+          (const struct health *h, const char *ready, const struct figure *f, uint32_t cnt,
+           struct dsdn_text *t),
+          called("%u figures", cnt))
+STUB(uint32_t, absence_count, (const struct coordinator *self), 32)
+STUB(struct dsdn_server_stats, dsdn_server_stats, (const struct dsdn_server *server),
+     (struct dsdn_server_stats){.connections = 71, .requests = 72})
+STUB(bool, dsdn_da_counter, (const struct dsdn_da *da, uint32_t index, struct dsdn_da_counter *counter),
+     *counter =
+         (struct dsdn_da_counter){.method = "m", .calls = index ? 81 : 0, .failures = 82, .microseconds = 83},
+     index < 2)
+STEP_VOID(node_health_metrics, const struct coordinator *self, struct dsdn_text *t)
+STEP_VOID(committee_metrics, const struct committee *m, struct dsdn_text *t)
+STEP_VOID(host_write_chain_metrics, const struct host *host, struct dsdn_text *t)
+STEP_VOID(host_write_peer_metrics, const struct host *host, struct dsdn_text *t)
+
+/* The samples without their prefix, separated by commas.  Exactly the counters end in _total. */
+static const char *samples(void)
+{
+    static const struct service service;
+    static char text[4096];
+    struct dsdn_text *t = fresh_text();
+    char *at = text, *rest;
+    bool counter = false;
+    c.host.service = &service;
+    coordinator_metrics(&c, t);
+    for (char *line = strtok_r(t->bytes, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+        if (strstr(line, "# TYPE")) counter = strstr(line, " counter");
+        if (*line == '#') continue;
+        assert_int_equal(count_in(line, "_total"), counter);
+        at += sprintf(at, "%s, ", line + strlen("dsdn_"));
+    }
+    return text;
+}
+
+static void each_metric_has_its_own_source(void **unused)
+{
+    struct dsdn_drill *d = &c.drills.rules;
+    assert_has(samples(), "head_age_seconds 0,");
+    assert_calls(
+        "5 figures node_health_metrics committee_metrics host_write_chain_metrics host_write_peer_metrics");
+    assert_has(samples(), "drill_good 0,");
+    assert_has(samples(), "fallback_active 0,");
+    ticks_ms = 9000, c.host.health = (struct health){.head = 1, .head_ms = 7000, .answered_ms = 6000};
+    mock.log = (struct dsdn_follow_status){.next = 4, .settled = 5, .rollbacks = 7, .refused = 9};
+    dsdn_sys_head_edit(chain_state(&chain), 0)->event_count = 6, c.evidence = 8, c.self_dealing = 10;
+    mock.pool = (struct dsdn_pool_stats){.waiting = 11, .waiting_bytes = 12, .expired = 13};
+    for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++) mock.pool.answers[i] = 100 + i;
+    mock.publisher =
+        (struct dsdn_publisher_status){.flight = 21, .made = 22, .included = 23, .abandoned = 24};
+    mock.away = true, mock.pending = 33, c.outage.rules.reconciled = 34, c.drills.ended_time_ms = 43000;
+    d->told.done = 41, d->told.failed = 42, d->told.ended_ms = 1, d->told.certified_ms = 44;
+    const char *text = samples();
+    assert_has(text, "head_height 1, head_age_seconds 2, node_silence_seconds 3, log_next_batch 4, "
+                     "log_settled_batch 5, log_events 6, log_rollbacks_total 7, log_evidence_total 8, "
+                     "log_refused_batches_total 9, self_dealing_suspected_total 10, pool_bundles 11, "
+                     "mempool_size 11, pool_bytes 12, pool_expired_bundles_total 13,");
+    for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)
+        assert_has(text, "bundles_total{answer='%s'} %u,", dsdn_pool_answer_name((enum dsdn_pool_answer)i),
+                   100 + i);
+    assert_has(
+        text,
+        "batches_in_flight 21, batches_made_total 22, batches_included_total 23, batches_abandoned_total 24, "
+        "submissions_total 51, submitted_bytes_total 52, fees_utia_total 53, fallback_active 1, "
+        "fallback_members_absent 32, fallback_pending_batches 33, fallback_brought_batches_total 34, "
+        "drills_total 41, drills_failed_total 42, drill_time_seconds 43, drill_good 1, "
+        "drill_certified_milliseconds 44, node_calls_total{method='m'} 81, node_failures_total{method='m'} "
+        "82, node_microseconds_total{method='m'} 83, http_connections 71, http_requests_total 72,");
+    d->told.trouble = "late", d->phase = DSDN_DRILL_CERTIFIES;
+    assert_has(samples(), "drill_good 0,");
+    assert_has(samples(), "fallback_active 0,");
+}
+
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
     const struct CMUnitTest tests[] = {
         TEST(the_status_has_each_counter),
         TEST(the_status_has_the_last_drill),
@@ -281,6 +361,7 @@ int main(void)
         TEST(the_fallback_status_has_the_values_in_effect),
         TEST(reconciling_ends_the_pause),
         TEST(consistency_is_unknown_until_something_is_compared),
+        TEST(each_metric_has_its_own_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
