@@ -1,4 +1,4 @@
-/* link: --wrap=link */
+/* link: --wrap=link --wrap=gethostname */
 /* The file that names a machine to the buckets that it writes. */
 #include "tests/support/scratch.h"
 
@@ -88,11 +88,35 @@ static void the_first_file_stays_and_hard_links_are_optional(void **state)
     link_error = 0;
 }
 
+static const char *host_name = "host";
+
+INSTEAD(int, gethostname, (char *out, size_t cap))
+{
+    return snprintf(out, cap, "%s", host_name) < 0;
+}
+
+static void a_new_writer_has_a_random_id_and_the_name_of_its_host(void **unused)
+{
+    (void)unused;
+    struct bucket_writer writers[2];
+    for (int i = 0; i < 2; i++) {
+        struct path dir = scratch_make();
+        host_name = i ? "laptop" : "";
+        assert_int_equal(bucket_writer_load(dir.text, &writers[i], NULL), DSDN_OK);
+        assert_string_equal(writers[i].name, i ? "laptop" : "unnamed");
+        scratch_remove(&dir);
+    }
+    assert_memory_not_equal(writers[0].id + 8, writers[1].id + 8, 8);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_id_but_zero_is_valid),
-                                       cmocka_unit_test(a_name_is_one_printable_line),
-                                       cmocka_unit_test(a_directory_keeps_its_writer),
-                                       cmocka_unit_test(the_first_file_stays_and_hard_links_are_optional)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_id_but_zero_is_valid),
+        cmocka_unit_test(a_name_is_one_printable_line),
+        cmocka_unit_test(a_directory_keeps_its_writer),
+        cmocka_unit_test(the_first_file_stays_and_hard_links_are_optional),
+        cmocka_unit_test(a_new_writer_has_a_random_id_and_the_name_of_its_host),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,8 @@
+/* link: --wrap=dsdn_pages_refusals */
 /* A full disk is borne, and one that loses what it took is not. */
 #include "services/host/full.h"
+#include "tests/support/fail_call.h"
+#include "statemachine/state_dir.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,8 +42,32 @@ static void room_in_vain(void **state)
     assert_int_equal(borne, 5);
 }
 
+static uint64_t refusals;
+
+INSTEAD(uint64_t, dsdn_pages_refusals, (void))
+{
+    return refusals;
+}
+
+static void a_full_state_directory_or_a_success_restarts_the_count(void **unused)
+{
+    (void)unused;
+    struct full f = {.advice = "make room"};
+    for (int round = 0; round < 3; round++) {
+        for (int i = 0; i < 5; i++) assert_true(!bear(&f, DSDN_SOURCE_DIR, DSDN_E_NO_SPACE) && f.trouble.on);
+        refusals += round == 0;
+        assert_int_equal(bear(&f, DSDN_SOURCE_DIR, round == 1 ? DSDN_OK : DSDN_E_NO_SPACE),
+                         round == 2 ? DSDN_E_NO_SPACE : DSDN_OK);
+        assert_int_equal(f.trouble.on, round != 1);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(no_room), cmocka_unit_test(room_in_vain)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_room),
+        cmocka_unit_test(room_in_vain),
+        cmocka_unit_test(a_full_state_directory_or_a_success_restarts_the_count),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

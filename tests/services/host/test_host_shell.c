@@ -1,13 +1,15 @@
-/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open --wrap=workers_new --wrap=workers_add --wrap=workers_done
-   --wrap=workers_free --wrap=loop_turn --wrap=dsdn_service_tell --wrap=dsdn_service_watchdog_ms */
-/* The shell of a daemon (host.h) around a service that only takes notes: phases, failures, listeners, health and metrics.
- * A test's script runs between two rounds of the loop, and each round is a tick. */
+/* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_primary_open --wrap=workers_new
+   --wrap=workers_add --wrap=workers_done --wrap=workers_free --wrap=loop_turn --wrap=dsdn_service_tell
+   --wrap=dsdn_service_watchdog_ms --wrap=dsdn_sequencer_overdue --wrap=dsdn_committee_resigned */
+/* The shell of a daemon (host.h) around a service that only takes notes: phases, failures, listeners, health
+ * and metrics. A test's script runs between two rounds of the loop, and each round is a tick. */
 #include "tests/support/host_primary.h"
 
 #include "net/service.h"
 #include "roles/tables.h"
 #include "services/host/control/feed.h"
 #include "services/host/host.h"
+#include "roles/committee/queries.h"
 
 #include <arpa/inet.h>
 
@@ -687,6 +689,55 @@ static void the_ledger_has_its_totals(void **unused)
     need(run(report_totals));
 }
 
+INSTEAD(bool, dsdn_sequencer_overdue, (const struct dsdn_state *s, uint64_t time_ms))
+{
+    return time_ms == 77 && time_ms == dsdn_head(s)->time_ms;
+}
+
+INSTEAD(uint32_t, dsdn_committee_resigned, (const struct dsdn_state *s))
+{
+    return dsdn_head(s)->time_ms == 77 ? 3 : 0;
+}
+
+static bool report_the_sequencer(int round)
+{
+    struct figure f[2];
+    assert_true(host_sequencer_figures(&host, f) == 2 && !f[0].value && !f[1].value);
+    dsdn_sys_head_edit(edit_state(), 0)->time_ms = 77;
+    assert_true(host_sequencer_figures(&host, f) == 2 && f[0].value == 1 && f[1].value == 3);
+    return round < 0;
+}
+
+static void an_overdue_sequencer_is_in_the_figures(void **unused)
+{
+    (void)unused;
+    need(run(report_the_sequencer));
+}
+
+static bool stay_silent(int round)
+{
+    primary.silent = true;
+    assert_int_equal(count_in(get("/ready"), "NODE_SILENT"), round == 2);
+    ticks_ms += 15000;
+    return round < 2;
+}
+
+static void slow_polling_gives_the_node_more_time(void **unused)
+{
+    (void)unused;
+    options.poll_ms = 4000;
+    need(run(stay_silent));
+}
+
+static void without_a_log_the_head_is_what_the_service_has_read(void **unused)
+{
+    (void)unused;
+    host =
+        (struct host){.service = &service, .options = &options, .lines = *noted_lines(), .log.complete = 9};
+    host_check_health(&host);
+    assert_true(!host.health.code && host.health.head == 9);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -708,6 +759,9 @@ int main(void)
         TEST(the_metrics_say_where_the_log_stands),
         TEST(each_validator_has_its_series),
         TEST(the_ledger_has_its_totals),
+        TEST(an_overdue_sequencer_is_in_the_figures),
+        TEST(slow_polling_gives_the_node_more_time),
+        TEST(without_a_log_the_head_is_what_the_service_has_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,8 @@
    --wrap=dsdn_store_read --wrap=dsdn_header_decode --wrap=dsdn_client_new --wrap=dsdn_carry_next
    --wrap=dsdn_exchange_step --wrap=dsdn_rent_lease --wrap=dsdn_rent_needed --wrap=dsdn_rent_cost
    --wrap=dsdn_follow_status --wrap=dsdn_store_info --wrap=loop_watch --wrap=loop_watch_end
-   --wrap=dsdn_carry_release --wrap=dsdn_exchange_take */
+   --wrap=dsdn_carry_release --wrap=dsdn_exchange_take --wrap=dsdn_carry_new --wrap=remote_take
+   --wrap=follower_address */
 /* A remote that runs on a daemon's host (services/host/bucket_remote.h). */
 #include "tests/support/chain_util.h"
 
@@ -15,7 +16,7 @@ static struct chain chain;
 static struct host h;
 static struct remote *r;
 static struct dsdn_lease_now lease;
-static uint64_t settled, durable, inputs, last_read;
+static uint64_t settled, durable, inputs, last_read, client_seed;
 static const struct dsdn_sign_key *client_key;
 
 STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chain_state(&chain))
@@ -30,7 +31,7 @@ STUB(int, dsdn_store_read,
 STUB(int, dsdn_header_decode, (const uint8_t *bytes, size_t len, struct dsdn_header *header, ERROR),
      header->time_ms = 100 + last_read, call_fails("decode", why))
 STUB(struct dsdn_client *, dsdn_client_new, (const struct dsdn_client_options *o), client_key = o->key,
-     __real_dsdn_client_new(o))
+     client_seed = dsdn_load64(o->seed), __real_dsdn_client_new(o))
 STEP(loop_watch, struct loop *loop, int fd)
 STEP_VOID(loop_watch_end, struct loop *loop)
 STUB(bool, dsdn_carry_next, (struct dsdn_carry * c, struct dsdn_carry_in *in), inputs &&inputs--)
@@ -131,6 +132,40 @@ static void rows_are_free_without_tokens(void **unused)
     }
 }
 
+STUB(int, dsdn_carry_new, (const struct dsdn_carry_options *options, struct dsdn_carry **carrier, ERROR),
+     assert_true(options->refusals && options->dialer == p2p_dialer(h.p2p)),
+     __real_dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true}, carrier, why))
+STUB(bool, remote_take, (struct remote * remote, const struct dsdn_client_out *out), called("result"), true)
+STUB(bool, follower_address, (const struct follower *f, const uint8_t node[32], char *out, size_t cap),
+     f == &h.follower && *node == 1)
+
+static void transfers_have_fresh_secrets_and_the_routes_of_the_host(void **unused)
+{
+    static struct p2p p2p = {.dialer = (void *)&h};
+    const struct dsdn_sign_key key = *client_key;
+    const uint64_t seed = client_seed;
+    remote_close(r);
+    h.p2p = &p2p;
+    assert_int_equal(remote_open_on_host(&h, &(struct remote_options){.key = NULL}, &r, NULL), 0);
+    assert_true(client_seed != seed && !dsdn_equal32(client_key->public_key, key.public_key) &&
+                r->exchange.pin);
+    for (uint8_t node[32] = {0}; *node < 2; ++*node)
+        assert_int_equal(r->exchange.address(r, node, NULL, 0), *node);
+    r->exchange.take(r->exchange.self, NULL);
+    assert_has(calls, "result");
+}
+
+static void the_block_time_is_the_average_since_the_genesis(void **unused)
+{
+    static const uint64_t cases[][3] = {{14, 25000, 6000}, {10, 25000, 0}, {14, 999, 0}};
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(chain_state(&chain), 0);
+    h.follower.genesis.event.da_start = 10, h.follower.genesis.event.genesis_time = 1000;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        head->origin_height = cases[i][0], head->origin_time = cases[i][1];
+        assert_int_equal(payer_rent_view(&h.follower, key_bytes(&chain, BOB)).block_ms, cases[i][2]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +173,8 @@ int main(void)
         TEST(the_settled_time_is_that_of_the_newest_final_batch_on_disk),
         TEST(declared_bytes_count_until_the_lease_is_over),
         TEST(rows_are_free_without_tokens),
+        TEST(transfers_have_fresh_secrets_and_the_routes_of_the_host),
+        TEST(the_block_time_is_the_average_since_the_genesis),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,6 +29,7 @@ static struct {
     enum dsdn_follow_event_kind event;
     uint64_t head, refusals, events;
     bool archives;
+    struct dsdn_follow_options log;
 } t;
 
 STUB(int, dsdn_genesis_load, (struct dsdn_genesis * g, const struct dsdn_io *io, const char *path, ERROR),
@@ -40,6 +41,7 @@ STUB(const struct dsdn_catalogue *, catalogue_of_genesis, (const struct dsdn_gen
 STUB(int, dsdn_follow_open,
      (const struct dsdn_follow_options *o, struct dsdn_follow **out, struct dsdn_follow_report *report,
       ERROR),
+     t.log = *o,
      called("log %d %d %s", o->changes, o->trusted ? o->trusted_root[31] : 0, o->trusted ? o->trusted : "-"),
      DSDN_OK)
 STUB(int, dsdn_follow_retain, (struct dsdn_follow * log, struct dsdn_retention retention, ERROR), DSDN_OK)
@@ -113,6 +115,13 @@ static void options_reach_the_log(void **unused)
     t.options.trusted = "0000000000000000000000000000000000000000000000000000000000000003:file";
     assert_int_equal(follower_open(&f, &t.options, NULL), 0);
     assert_calls("log 1 3 file node");
+    assert_true(t.log.advance && t.log.attested && !t.log.attests && !t.log.keep_direct);
+    const uint64_t seed = t.log.hash_seed;
+    follower_close(&f);
+    t.options.attests = t.options.keep_direct = t.options.start.whole_history = true, t.options.self = &t;
+    assert_int_equal(follower_open(&f, &t.options, NULL), 0);
+    assert_true(t.log.attests && t.log.keep_direct && t.log.self == &t && t.log.hash_seed != seed);
+    assert_true(f.join.start.whole_history && f.join.p2p == &p2p && f.join.self == &t);
 }
 
 static void nothing_is_read_before_the_start_is_chosen(void **unused)

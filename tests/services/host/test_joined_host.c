@@ -2,7 +2,9 @@
    --wrap=follower_open --wrap=dsdn_follow_engine --wrap=dsdn_engine_state --wrap=dsdn_engine_catalogue
    --wrap=post_open --wrap=dsdn_shelf_settled --wrap=p2p_watch --wrap=p2p_close --wrap=feed_follow_soft
    --wrap=checkpoints_open --wrap=checkpoints_applied --wrap=dsdn_pages_use_files --wrap=host_check_health
-   --wrap=loop_turn --wrap=workers_add --wrap=workers_done */
+   --wrap=loop_turn --wrap=workers_add --wrap=workers_done --wrap=dsdn_agent_on_wait
+   --wrap=dsdn_sign_on_failure --wrap=dsdn_lines_init --wrap=loop_catch --wrap=dsdn_service_starting
+   --wrap=_Exit */
 /* The host of a daemon that has peers, a control socket, or no log. */
 #include "tests/services/stubs.h"
 
@@ -12,6 +14,7 @@
 #include "services/host/control/feed.h"
 #include "services/host/host.h"
 #include "statemachine/state_dir.h"
+#include "net/service.h"
 
 static struct host h;
 static struct p2p p2p;
@@ -172,6 +175,54 @@ static void another_catalogue_has_no_checkpoints(void **unused)
     assert_calls("");
 }
 
+static void (*on_wait)(const char *socket_path, bool waiting), (*on_failure)(const struct dsdn_error *error);
+static unsigned catches, startups;
+static int exit_status;
+static jmp_buf exited;
+
+STUB_VOID(dsdn_agent_on_wait, (void (*handler)(const char *socket_path, bool waiting)), on_wait = handler)
+STUB_VOID(dsdn_sign_on_failure, (void (*handler)(const struct dsdn_error *error)), on_failure = handler)
+STUB_VOID(dsdn_lines_init, (struct dsdn_lines * l, bool json, enum dsdn_level most),
+          __real_dsdn_lines_init(l, json, most), l->fd = -1, l->also = note_line)
+STUB_VOID(loop_catch, (struct loop * loop), catches++)
+STUB_VOID(dsdn_service_starting, (uint32_t every_ms), startups++)
+STUB_VOID(_Exit, (int code), exit_status = code, longjmp(exited, 1))
+
+static void a_lost_ssh_agent_is_logged_and_ends_the_process(void **unused)
+{
+    static const struct dsdn_error gone = {.code = DSDN_E_IO, .message = "the agent is gone"};
+    on_wait("socket", true);
+    assert_has(said, "'warn','component':'signer','message':'waiting for the SSH agent at socket");
+    on_wait("socket", false);
+    assert_has(said, "at socket signs again");
+    if (!setjmp(exited)) on_failure(&gone);
+    assert_int_equal(exit_status, dsdn_error_exit(DSDN_E_IO));
+    assert_has(said, "the agent is gone. To do");
+}
+
+static void a_run_extends_the_start_timeout_and_catches_signals(void **unused)
+{
+    catches = startups = 0;
+    assert_true(!host_run(&t.service, &h, &t.options, NULL) && catches == 1 && startups == 1);
+}
+
+static uint64_t oldest_needed(const struct dsdn_state *state)
+{
+    return 0;
+}
+
+static void the_post_and_the_retention_get_their_options(void **unused)
+{
+    t.options.da = "url", t.options.coordinator = "http://a.test", t.service.oldest_needed = oldest_needed;
+    h.follower.genesis.hash[31] = 5;
+    assert_int_equal(host_open_log(&h, (void *)&t, NULL), 0);
+    assert_true(t.post.coordinator == t.options.coordinator && t.post.data == t.options.data);
+    assert_true(!t.post.read_only && t.post.genesis[31] == 5 && h.reading.passing_ms == 3000);
+    assert_true(h.follower.options.retention.oldest_needed == oldest_needed);
+    h.follower.options.trimmed(&h, 6);
+    assert_has(said, "deleted the history before batch 6");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +232,9 @@ int main(void)
         TEST(the_log_level_and_the_state_directory_apply),
         TEST(certificates_and_checkpoints_are_kept_for_peers),
         TEST(another_catalogue_has_no_checkpoints),
+        TEST(a_lost_ssh_agent_is_logged_and_ends_the_process),
+        TEST(a_run_extends_the_start_timeout_and_catches_signals),
+        TEST(the_post_and_the_retention_get_their_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

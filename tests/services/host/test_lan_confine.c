@@ -1,6 +1,9 @@
-/* What dsdn-lan can still do once it has confined itself.  It belongs to no library, so its source is included. */
+/* link: --wrap=prctl */
+/* What dsdn-lan can still do once it has confined itself.  It belongs to no library, so its source is
+ * included. */
 #define DSDN_SANITIZED
 #include "services/lan/confine.c" /* NOLINT(bugprone-suspicious-include) */
+#include "tests/support/fail_call.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -8,6 +11,25 @@
 #include <sys/wait.h>
 
 #include <cmocka.h>
+
+static bool in_root, without_cores, few_descriptors, without_new_privileges;
+
+/* The filter refuses these questions, so they are asked just before it is installed. */
+INSTEAD(int, prctl, (int option, ...))
+{
+    struct rlimit limit;
+    char dir[2];
+    va_list args;
+    va_start(args, option);
+    int mode = va_arg(args, int);
+    const void *filter = option == PR_SET_SECCOMP ? va_arg(args, const void *) : NULL;
+    va_end(args);
+    in_root = getcwd(dir, sizeof dir);
+    without_cores = !getrlimit(RLIMIT_CORE, &limit) && !limit.rlim_max;
+    few_descriptors = !getrlimit(RLIMIT_NOFILE, &limit) && limit.rlim_max == 32;
+    without_new_privileges = __real_prctl(PR_GET_NO_NEW_PRIVS, 0L, 0L, 0L, 0L) == 1;
+    return __real_prctl(option, (long)mode, filter, 0L, 0L);
+}
 
 static bool is_refused(long result)
 {
@@ -21,6 +43,7 @@ static long check_confined(void)
     if (!confine()) return 1;
     int fd = socket(AF_INET, SOCK_DGRAM, 0);
     const bool checks[] = {fd >= 0,
+                           in_root && without_cores && few_descriptors && without_new_privileges,
                            socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE) >= 0,
                            fcntl(fd, F_SETFL, O_NONBLOCK) == 0,
                            is_refused(fcntl(fd, F_SETOWN, own)),

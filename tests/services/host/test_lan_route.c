@@ -28,6 +28,11 @@ INSTEAD(ssize_t, send, (int fd, const void *bytes, size_t len, int flags))
     const struct nlmsghdr *request = bytes;
     (void)fd, (void)flags;
     assert_true(request->nlmsg_len == len && request->nlmsg_type == RTM_GETROUTE);
+    const struct rtmsg *route = (const void *)(request + 1);
+    const struct rtattr *attribute = (const void *)(route + 1);
+    assert_true(request->nlmsg_flags == NLM_F_REQUEST && route->rtm_family == AF_INET &&
+                route->rtm_dst_len == 32);
+    assert_true(attribute->rta_len == 8 && attribute->rta_type == RTA_DST);
     assert_memory_equal((const char *)bytes + len - 4, ((uint8_t[]){203, 0, 113, 1}), 4);
     return (ssize_t)len;
 }
@@ -50,6 +55,7 @@ static void a_route_needs_a_router_and_an_own_address(void **state)
                  {sizeof answer, RTM_NEWROUTE, 5, RTA_OIF, 0, 3},
                  {sizeof answer, RTM_NEWROUTE, 0, RTA_GATEWAY, 0, 0},
                  {sizeof answer, NLMSG_ERROR, 5, RTA_GATEWAY, 0, 0},
+                 {sizeof answer, RTM_DELROUTE, 5, RTA_GATEWAY, 0, 0},
                  {-1, RTM_NEWROUTE, 5, RTA_GATEWAY, 0, 0}};
     struct route route;
     (void)state;

@@ -1,14 +1,16 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=follower_state --wrap=follower_away --wrap=swarm_next
-   --wrap=swarm_find --wrap=swarm_ended --wrap=swarm_counters --wrap=discovery_book --wrap=discovery_record
-   --wrap=discovery_counters --wrap=discovery_required --wrap=discovery_retry --wrap=gossip_counters
-   --wrap=soft_counters --wrap=soft_at --wrap=dht_counters --wrap=reach_status --wrap=p2p_relay_counters
-   --wrap=heights_status --wrap=heights_claimed_by --wrap=beacons_status --wrap=partition_step
-   --wrap=p2p_look_up --wrap=p2p_end_lookup --wrap=discovery_score --wrap=pipes_remote */
+   --wrap=swarm_find --wrap=swarm_ended --wrap=swarm_counters --wrap=discovery_book
+   --wrap=discovery_record --wrap=discovery_counters --wrap=discovery_required --wrap=discovery_retry
+   --wrap=gossip_counters --wrap=soft_counters --wrap=soft_at --wrap=dht_counters --wrap=reach_status
+   --wrap=p2p_relay_counters --wrap=heights_status --wrap=heights_claimed_by --wrap=beacons_status
+   --wrap=partition_step --wrap=p2p_look_up --wrap=p2p_end_lookup --wrap=discovery_score
+   --wrap=pipes_remote --wrap=soft_count --wrap=guests_count --wrap=discovery_reset
+   --wrap=swarm_clear_bans */
 /* What a daemon reports about its peers: replies to `dsdn peers`, tickets, metrics and readiness.  The p2p
  * never turns, so it connects to none of these addresses. */
 #include "services/host/p2p/pipes.h"
 #include "tests/support/chain_util.h"
-#include "tests/support/host_says.h"
+#include "tests/services/stubs.h"
 
 #include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
@@ -19,6 +21,7 @@
 #include "services/host/p2p/dht.h"
 #include "services/host/p2p/peers_file.h"
 #include "services/host/p2p/reach.h"
+#include "adapters/p2p/guests.h"
 
 #define KEY(first) hex_of((const uint8_t[32]){first})
 
@@ -511,6 +514,8 @@ static void each_metric_has_its_own_counter(void **unused)
         {"bootstrap_pex_role_filter_used", &mock.discovery.pex_role_filter_used},
         {"bootstrap_pex_via_bootstrap_node", &mock.discovery.pex_via_bootstrap},
         {"bootstrap_fallback_triggered{from='static_ip'}", &mock.discovery.fallbacks[FROM_STATIC_IP]},
+        {"bootstrap_fallback_triggered{from='peers_dat'}", &mock.discovery.fallbacks[FROM_PEERS_DAT]},
+        {"bootstrap_fallback_triggered{from='dns_seed'}", &mock.discovery.fallbacks[FROM_DNS_SEED]},
         {"bootstrap_time_to_first_required_peer_ms", &mock.discovery.first_required_ms},
         {"dsdn_reach_checks_total", &mock.reach.checks},
         {"dsdn_reach_dial_backs_total", &mock.reach.dial_backs},
@@ -556,6 +561,10 @@ static void each_metric_has_its_own_counter(void **unused)
                                          "bootstrap_active_peers_by_role{role='validator'} 2",
                                          "bootstrap_active_peers_by_class{class='none'} 3",
                                          "bootstrap_peers_dat_size 1",
+                                         "bootstrap_peers_dat_by_role{role='storage-compute'} 1",
+                                         "bootstrap_peers_dat_by_class{class='reguler'} 1",
+                                         "dsdn_soft_batches 7",
+                                         "dsdn_guests 8",
                                          "bootstrap_blockchain_peer_count 2",
                                          "bootstrap_blockchain_sync_started 0",
                                          "# TYPE dsdn_peers_bans counter",
@@ -655,8 +664,6 @@ static void only_a_partition_replaces_another_reason(void **unused)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 static void a_daemon_lists_the_sources_that_were_added(void **unused)
 {
     (void)unused;
@@ -733,22 +740,49 @@ static void the_status_says_how_far_the_log_is_trusted(void **unused)
     assert_has(t->bytes, "\ndsdn_dht_serving 0\n");
 }
 
+STUB(uint32_t, soft_count, (const struct soft *s), 7)
+STUB(uint32_t, guests_count, (const struct guests *g), 8)
+STEP_VOID(discovery_reset, struct discovery *d)
+STEP_VOID(swarm_clear_bans, struct swarm *s)
+
+static void a_reset_also_lifts_bans(void **unused)
+{
+    add_entry(1, "10.0.0.1", CLASS_REGULAR);
+    assert_has(ask("reset"), "'removed':1}");
+    assert_calls("discovery_reset swarm_clear_bans");
+}
+
+static void a_daemon_without_a_state_says_so(void **unused)
+{
+    feed_add_switch(host.feed);
+    assert_has(ask("feed 1"), "'topic':'switched'");
+    host.has_state = false;
+    check_after(1000);
+    assert_true(mock.steps == 1 && !mock.view.has_state);
+    host.p2p->follower = NULL;
+    assert_lacks(ask("stats"), "'heights'");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(wrong_requests_are_refused),
-                                       TEST(the_list_merges_links_and_the_book),
-                                       TEST(attempts_are_found_by_key_or_address),
-                                       TEST(a_stopped_daemon_is_answered_from_its_files),
-                                       TEST(a_lookup_is_polled_until_it_is_done),
-                                       TEST(a_ticket_names_dialled_peers_that_are_no_more_local),
-                                       TEST(a_ticket_holds_only_what_was_verified),
-                                       TEST(the_status_has_heights_and_soft_batches),
-                                       TEST(each_metric_has_its_own_counter),
-                                       TEST(the_detector_gets_a_view_every_second),
-                                       TEST(only_a_partition_replaces_another_reason),
-                                       TEST(a_daemon_lists_the_sources_that_were_added),
-                                       TEST(links_show_their_way_and_who_ended_them),
-                                       TEST(the_book_of_a_home_is_where_its_settings_say),
-                                       TEST(the_status_says_how_far_the_log_is_trusted)};
+    const struct CMUnitTest tests[] = {
+        TEST(wrong_requests_are_refused),
+        TEST(the_list_merges_links_and_the_book),
+        TEST(attempts_are_found_by_key_or_address),
+        TEST(a_stopped_daemon_is_answered_from_its_files),
+        TEST(a_lookup_is_polled_until_it_is_done),
+        TEST(a_ticket_names_dialled_peers_that_are_no_more_local),
+        TEST(a_ticket_holds_only_what_was_verified),
+        TEST(the_status_has_heights_and_soft_batches),
+        TEST(each_metric_has_its_own_counter),
+        TEST(the_detector_gets_a_view_every_second),
+        TEST(only_a_partition_replaces_another_reason),
+        TEST(a_daemon_lists_the_sources_that_were_added),
+        TEST(links_show_their_way_and_who_ended_them),
+        TEST(the_book_of_a_home_is_where_its_settings_say),
+        TEST(the_status_says_how_far_the_log_is_trusted),
+        TEST(a_reset_also_lifts_bans),
+        TEST(a_daemon_without_a_state_says_so),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

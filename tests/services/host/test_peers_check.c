@@ -162,6 +162,12 @@ static void the_own_port_is_tried_unless_it_is_behind_a_router(void **unused)
     }
 }
 
+static void a_source_that_is_no_seed_is_a_static_peer(void **unused)
+{
+    assert_has(check(json_pack("{s:[{s:s,s:b}]}", "sources", "name", "127.0.0.2", "seed", 0), 0),
+               "'kind':'static peer'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +175,7 @@ int main(void)
         TEST(the_first_cause_of_a_failure_is_reported),
         TEST(eight_addresses_of_a_seed_are_tried),
         TEST(the_own_port_is_tried_unless_it_is_behind_a_router),
+        TEST(a_source_that_is_no_seed_is_a_static_peer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,14 @@
-/* The data directory that `dsdn s3 init` prepares from a home.  It holds secrets, and belongs to one space of one network. */
+/* link: --wrap=geteuid --wrap=lchown */
+/* The data directory that `dsdn s3 init` prepares from a home.  It holds secrets, and belongs to one space of
+ * one network. */
 #include "tests/support/scratch.h"
 
 #include "tests/support/chain_util.h"
 
+#include <errno.h>
+
 #include "services/host/s3_directory.h"
+#include "tests/support/fail_call.h"
 
 static struct path home, dir, token;
 static struct dsdn_sign_key space;
@@ -176,6 +181,35 @@ static void a_missing_genesis_is_not_taken_for_another_network(void **state)
     assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_E_NOT_FOUND);
 }
 
+static bool as_root;
+static char given_away[512];
+
+INSTEAD(uid_t, geteuid, (void))
+{
+    return as_root ? 0 : __real_geteuid();
+}
+
+INSTEAD(int, lchown, (const char *path, uid_t user, gid_t group))
+{
+    struct stat owner;
+    assert_true(!stat(dir.text, &owner) && user == owner.st_uid && group == owner.st_gid);
+    if (as_root) strcat(given_away, strrchr(path, '/'));
+    return call_fails("lchown", NULL) ? errno = EPERM, -1 : 0;
+}
+
+static void root_gives_every_file_to_the_owner_of_the_directory(void **unused)
+{
+    (void)unused;
+    as_root = true;
+    assert_int_equal(s3_directory_prepare(&setup, NULL), DSDN_OK);
+    assert_string_equal(given_away, "/" S3_FILE_GENESIS "/" S3_FILE_TOKEN "/" S3_FILE_SETTINGS
+                                    "/" S3_FILE_SPACE_KEY "/" S3_FILE_KEYS);
+    assert_int_equal(umask(0), 0);
+    fail_call(1, DSDN_E_IO);
+    assert_true(s3_directory_change_keys(dir.text, NULL, NULL, NULL) && call_failed());
+    as_root = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +222,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_directory_outside_the_home_gets_copies, begin, end),
         cmocka_unit_test_setup_teardown(a_failure_names_its_cause, begin, end),
         cmocka_unit_test_setup_teardown(a_missing_genesis_is_not_taken_for_another_network, begin, end),
+        cmocka_unit_test_setup_teardown(root_gives_every_file_to_the_owner_of_the_directory, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

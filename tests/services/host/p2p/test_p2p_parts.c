@@ -358,6 +358,10 @@ static struct dsdn_row_node *add_node(int person, uint8_t role, uint8_t status)
 static void the_options_reach_the_protocols(void **unused)
 {
     (void)unused;
+    const struct swarm_options first = *swarm_options(p2p->swarm);
+    assert_string_equal(first.name, "test");
+    assert_true(first.genesis[0] == 1 && given.discovery.bound.port == first.port &&
+                given.soft.guests == p2p->guests);
     assert_true(!given.reach.port && !given.reach.refuses_reservations && !given.reach.tests_relays);
     options = (struct p2p_options){.listen = "127.0.0.1:0", .address = "node.invalid:77", .role = ROLE_STORAGE, .class_ = CLASS_DATACENTER,
                                    .outbound_max = 3, .inbound_max = 4, .connect_ms = 5, .serve_mbit = 6, .relay_mbit = CONFIG_RATE_OFF,
@@ -366,7 +370,9 @@ static void the_options_reach_the_protocols(void **unused)
     const struct swarm_options *swarm = swarm_options(p2p->swarm);
     assert_true(swarm->role == ROLE_STORAGE && swarm->class_ == CLASS_DATACENTER && swarm->port == listener_address(p2p->listener).port);
     assert_true(given.discovery.outbound_max == 3 && swarm->inbound_max == 4 && swarm->connect_ms == 5 && swarm->serve_mbit == 6);
-    assert_true(given.gates.strangers_kib == 7 && given.discovery.address == options.address && !dsdn_zero32(swarm->key));
+    assert_memory_not_equal(first.secret, swarm->secret, sizeof first.secret);
+    assert_true(given.gates.strangers_kib == 7 && given.discovery.address == options.address &&
+                !dsdn_zero32(swarm->key));
     assert_true(given.reach.port == 77 && given.reach.refuses_reservations && given.reach.tests_relays && !p2p->quic);
     options.address = "node.invalid";
     reopen();
@@ -444,6 +450,8 @@ static void the_log_hints_at_active_nodes(void **unused)
     assert_false(given.discovery.hint(p2p, 2, found, &address));
     assert_true(given.discovery.hint(p2p, 3, found, &address) && dsdn_equal32(found, key(OTHER)));
     assert_string_equal(text_of(&address), "192.0.2.1:45831");
+    dsdn_node_edit(chain_state(&chain), 1)->address[0] = 'x';
+    assert_false(given.discovery.hint(p2p, 3, found, &address));
 }
 
 static void beacons_come_from_both_committees_and_the_quorum(void **unused)
@@ -520,9 +528,10 @@ static void a_promise_needs_the_sequencer_of_its_epoch(void **unused)
         uint64_t epoch, time_ms;
         int publisher, signer;
         bool allowed;
-    } cases[] = {{1, 0, ALICE, ALICE, true},   {1, 0, ALICE, CAROL, true},  {1, 0, ALICE, DAVE, false},   {1, 500, BOB, BOB, false},
-                 {2, 500, ALICE, ALICE, false}, {2, 500, BOB, BOB, true},    {2, 499, BOB, BOB, false},    {2, 500, BOB, DAVE, true},
-                 {2, 500, BOB, CAROL, false},   {3, 500, BOB, BOB, false}};
+    } cases[] = {{1, 0, ALICE, ALICE, true}, {1, 0, ALICE, CAROL, true},    {1, 0, ALICE, DAVE, false},
+                 {1, 500, BOB, BOB, false},  {2, 500, ALICE, ALICE, false}, {2, 500, BOB, BOB, true},
+                 {2, 499, BOB, BOB, false},  {2, 500, BOB, DAVE, true},     {2, 500, BOB, CAROL, false},
+                 {3, 500, BOB, BOB, false},  {0, 0, ALICE, ALICE, false}};
     (void)unused;
     memcpy(head()->authority, key(ALICE), 32);
     memcpy(head()->next_authority, key(BOB), 32);
@@ -536,6 +545,11 @@ static void a_promise_needs_the_sequencer_of_its_epoch(void **unused)
         memcpy(promise.header.publisher, key(cases[i].publisher), 32);
         assert_int_equal(given.soft.may_sign(p2p, &promise), cases[i].allowed);
     }
+    struct promise lie = {.header.sequence = 77, .signer = key(BOB)};
+    given.soft.discredited(p2p, &lie);
+    assert_has(said, "coordinator %s promised a false", hex_of(lie.signer));
+    p2p->follower = NULL;
+    assert_false(given.soft.may_sign(p2p, &lie));
 }
 
 static void lines_about_strangers_are_limited(void **unused)
@@ -841,6 +855,26 @@ static void a_child_that_ends_is_restarted_ever_more_slowly(void **unused)
     assert_false(uv_is_active((uv_handle_t *)given.lan_timer));
 }
 
+static void a_nonce_is_used_within_the_window_or_below_it(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint64_t nonce;
+        bool used;
+    } cases[] = {{101, false}, {100, true}, {99, false}, {98, true}, {37, false}, {36, true}, {35, true}};
+    struct dsdn_state *s = with_room_in(dsdn_sys_TABLE_nonce);
+    struct dsdn_sys_row_nonce *row = dsdn_sys_nonce_edit(s, dsdn_sys_nonce_insert(s, key(OTHER)));
+    struct gate_facts facts;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        row->highest = 100, row->window = cases[i].nonce > 50 ? 5 : 0;
+        assert_true(given.gates.facts(
+            p2p, &(struct dsdn_bundle){.author = key(OTHER), .nonce = cases[i].nonce}, &facts));
+        assert_true(facts.nonce_used == cases[i].used && dsdn_equal32(facts.genesis, chain.log.genesis.hash));
+    }
+    p2p->follower = NULL;
+    assert_false(given.gates.facts(p2p, NULL, &facts));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -865,6 +899,7 @@ int main(void)
         TEST(only_hints_that_were_asked_for_are_taken),
         TEST(a_problem_is_logged_once_and_ends_the_mapping),
         TEST(a_child_that_ends_is_restarted_ever_more_slowly),
+        TEST(a_nonce_is_used_within_the_window_or_below_it),
     };
     return dsdn_sign_self_test(NULL) ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

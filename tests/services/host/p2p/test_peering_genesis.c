@@ -6,6 +6,7 @@
 #include "adapters/p2p/genesis_exchange.h"
 #include "services/host/p2p/peering.h"
 #include "tests/support/host_says.h"
+#include "services/host/p2p/genesis.h"
 
 static struct path dir;
 static struct peering g;
@@ -178,6 +179,48 @@ static void a_timeout_names_three_dialled_addresses(void **unused)
         DSDN_E_INTERRUPTED);
 }
 
+static bool never(void *self)
+{
+    return self != &mock;
+}
+
+static void a_seed_is_enough_to_fetch_from(void **unused)
+{
+    (void)unused;
+    resolve(PEERING_NODE, false);
+    assert_true(config_list_add(&g.dialed.dns_seeds, "seed.invalid"));
+    mock.arrival_ms = ticks_ms + 1000;
+    assert_int_equal(peering_genesis(&g, NULL, &(struct peering_fetch){noted_lines(), 0, never, &mock}, NULL),
+                     0);
+}
+
+static void peers_get_the_saved_genesis_until_the_log_is_open(void **unused)
+{
+    (void)unused;
+    static struct follower follower = {.genesis.len = 5};
+    struct dsdn_genesis genesis;
+    struct p2p *p;
+    sig_atomic_t stopped = 0;
+    resolve(PEERING_NODE, true);
+    assert_int_equal(fetch(0, 0), 0);
+    assert_int_equal(p2p_open(&(struct p2p_options){.dir = dir.text, .class_ = CLASS_NONE, .genesis = {1}},
+                              noted_lines(), &p, NULL),
+                     0);
+    for (int same = 0; same < 2; same++) {
+        assert_int_equal(p2p_fetch_genesis(p, 1000, &stopped, &genesis, NULL), 0);
+        assert_false(mock.exchange->wanted);
+        assert_int_equal(mock.exchange->own(p).len, same ? genesis.len : 0);
+        memcpy(p->options.genesis, genesis.hash, 32);
+        assert_int_equal(mock.exchange->own(p).len,
+                         same ? genesis.len : 0); /* the file is read once for each fetch */
+        dsdn_genesis_free(&genesis);
+    }
+    p->follower = &follower;
+    assert_int_equal(mock.exchange->own(p).len, 5);
+    p->follower = NULL;
+    p2p_close(p);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -186,6 +229,8 @@ int main(void)
         TEST(another_hash_or_name_is_refused),
         TEST(a_bootstrap_node_fetches_only_to_learn_the_hash),
         TEST(a_timeout_names_three_dialled_addresses),
+        TEST(a_seed_is_enough_to_fetch_from),
+        TEST(peers_get_the_saved_genesis_until_the_log_is_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
