@@ -1,12 +1,12 @@
 /* link: --wrap=host_run --wrap=clock_ticks --wrap=host_find_network --wrap=host_join --wrap=host_open_log
- * --wrap=host_open_jobs --wrap=host_listen --wrap=host_announce_url --wrap=follower_state
- * --wrap=loop_watch --wrap=loop_watch_end --wrap=dsdn_gateway_new --wrap=remote_open
- * --wrap=sites_open --wrap=handlers_open --wrap=dsdn_gateway_step --wrap=sites_step
- * --wrap=handlers_step --wrap=dsdn_gateway_counts --wrap=sites_counts --wrap=handlers_counts
- * --wrap=dsdn_server_stats --wrap=dsdn_find_site --wrap=dsdn_hash_blocked --wrap=dsdn_host_blocked
- * --wrap=dsdn_request_header --wrap=dsdn_request_query --wrap=dsdn_request_address
- * --wrap=dsdn_answer_header --wrap=dsdn_answer_error --wrap=serve_file --wrap=serve_site
- * --wrap=handlers_applies --wrap=handlers_serve --wrap=handlers_serve_logbook */
+   --wrap=host_open_jobs --wrap=host_listen --wrap=host_announce_url --wrap=follower_state
+   --wrap=loop_watch --wrap=loop_watch_end --wrap=dsdn_gateway_new --wrap=remote_open --wrap=sites_open
+   --wrap=handlers_open --wrap=dsdn_gateway_step --wrap=sites_step --wrap=handlers_step
+   --wrap=dsdn_gateway_counts --wrap=sites_counts --wrap=handlers_counts --wrap=dsdn_server_stats
+   --wrap=dsdn_find_site --wrap=dsdn_hash_blocked --wrap=dsdn_host_blocked --wrap=dsdn_request_header
+   --wrap=dsdn_request_query --wrap=dsdn_request_address --wrap=dsdn_answer_header
+   --wrap=dsdn_answer_error --wrap=serve_file --wrap=serve_site --wrap=handlers_applies
+   --wrap=handlers_serve --wrap=handlers_serve_logbook --wrap=host_offer --wrap=handlers_cancel */
 /* How the gateway service connects its options, lists and routes to the parts that serve files, sites and
  * handlers. */
 #include "tests/support/chain_util.h"
@@ -22,6 +22,7 @@ static const uint8_t site_key[32] = {1};
 static struct chain chain;
 static struct gateway_options options;
 static struct path dir, denied, hosts;
+static const void *offered, *cancelled;
 
 static struct {
     const char *host, *path, *download;
@@ -264,6 +265,10 @@ SCENARIO(each_part_gets_its_options_and_its_steps)
     options.proxy = options.apps = true;
     start();
     assert_true(fake.proxy && fake.announced && fake.service->prunes);
+    assert_true(seen.sites.seed && seen.handlers.seed && seen.sites.more == serve_more &&
+                offered == options.listen);
+    fake.service->cancel(fake.host);
+    assert_non_null(cancelled);
     assert_true(seen.files.zone == options.zone && seen.remote.zone == options.zone);
     assert_true(seen.files.rate == 30 && seen.sites.rate == 30 && seen.handlers.rate == 30);
     assert_true(seen.files.memory_max == 64 << 20 && seen.sites.memory_max == 32 << 20);
@@ -404,6 +409,41 @@ SCENARIO(each_metric_has_its_value_and_a_closed_market_has_none)
     assert_string_equal(ask("GET", "/explorer/{part}", "accounts"), "501 NOT_PUBLIC");
 }
 
+INSTEAD(void, host_offer, (struct host * h, const char *name, const char *address))
+{
+    (void)h;
+    assert_string_equal(name, "gateway");
+    offered = address;
+}
+
+INSTEAD(void, handlers_cancel, (struct handlers * handlers))
+{
+    cancelled = handlers;
+    __real_handlers_cancel(handlers);
+}
+
+SCENARIO(an_invalid_host_name_is_no_site)
+{
+    options.site_domain = "a/b";
+    assert_int_equal(fake.service->open(fake.host, NULL), DSDN_E_USAGE);
+    options.site_domain = NULL;
+    start();
+    given.host = "a.test/";
+    assert_string_equal(ask("GET", "", "x"), "no route");
+    fake.routes->answer(fake.host, &(struct dsdn_request){.route = fake.routes});
+    assert_string_equal(seen.answer, "404 NOT_FOUND");
+    spew_private(hosts.text, "a/b " LABEL "\n");
+    tick_after(1000);
+    assert_true(logged("hosts, line 1"));
+}
+
+SCENARIO(it_does_not_start_without_threads_for_handlers)
+{
+    options.apps = true;
+    fail_named("host_open_jobs", DSDN_E_IO);
+    assert_int_equal(fake.service->open(fake.host, NULL), DSDN_E_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,6 +455,8 @@ int main(void)
         cmocka_unit_test(handlers_run_only_for_sites_that_are_not_blocked),
         cmocka_unit_test(every_query_counts_against_the_rate),
         cmocka_unit_test(each_metric_has_its_value_and_a_closed_market_has_none),
+        cmocka_unit_test(an_invalid_host_name_is_no_site),
+        cmocka_unit_test(it_does_not_start_without_threads_for_handlers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

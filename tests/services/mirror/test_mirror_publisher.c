@@ -608,6 +608,21 @@ INSTEAD(natsStatus, natsOptions_LoadCertificatesChain, (natsOptions * o, const c
     return strcpy(js.login, "certificate"), NATS_OK;
 }
 
+static void the_index_is_shared_only_with_tables_that_read_the_same_directory(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 4; i++) {
+        options.log = i & 1 ? dir.text : NULL, options.unsettled = mirror.has_database = i & 2;
+        need(mirror_nats_open(&mirror, &error));
+        assert_true(publisher->path == (i & 1 ? dir.text : mirror.dir) &&
+                    publisher->other == (i == 3 ? &mirror.feed : NULL));
+        assert_true(publisher->unsettled == options.unsettled && publisher->stopped == &mirror.stopped);
+    }
+    append(1, 1);
+    tick_after(0);
+    assert_true(mirror.nats.begun && mirror.nats.shown.next == 1 && mirror.host.log.next == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -640,6 +655,7 @@ int main(void)
         TEST(an_expired_initial_state_is_continued_even_with_unsettled),
         TEST(a_failure_without_advice_ends_the_service),
         TEST_WITH_DA(a_followers_batches_are_published_once_settled_and_durable),
+        TEST(the_index_is_shared_only_with_tables_that_read_the_same_directory),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     (void)nats_CloseAndWait(0); /* libnats frees messages in a thread of its own */

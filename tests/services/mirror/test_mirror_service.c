@@ -1,12 +1,12 @@
 /* link: --wrap=host_run --wrap=clock_ticks --wrap=host_find_network --wrap=host_join --wrap=host_open_log
- * --wrap=host_open_jobs --wrap=host_listen --wrap=host_announce_url --wrap=dsdn_mirror_new
- * --wrap=dsdn_mirror_free --wrap=dsdn_mirror_open --wrap=dsdn_mirror_close --wrap=dsdn_mirror_advice
- * --wrap=dsdn_mirror_check --wrap=dsdn_mirror_hash --wrap=dsdn_mirror_begin --wrap=dsdn_mirror_batch
- * --wrap=dsdn_mirror_due --wrap=dsdn_mirror_waits --wrap=dsdn_mirror_commit
- * --wrap=dsdn_mirror_counts --wrap=host_call --wrap=workers_post --wrap=dsdn_follow_store
- * --wrap=dsdn_follow_engine --wrap=dsdn_checkpoint_nearest
- * --wrap=mirror_nats_open --wrap=mirror_nats_tick --wrap=mirror_nats_done --wrap=mirror_nats_health
- * --wrap=mirror_nats_figures --wrap=dsdn_answer_text --wrap=host_figures --wrap=host_write_peers */
+   --wrap=host_open_jobs --wrap=host_listen --wrap=host_announce_url --wrap=dsdn_mirror_new
+   --wrap=dsdn_mirror_free --wrap=dsdn_mirror_open --wrap=dsdn_mirror_close --wrap=dsdn_mirror_advice
+   --wrap=dsdn_mirror_check --wrap=dsdn_mirror_hash --wrap=dsdn_mirror_begin --wrap=dsdn_mirror_batch
+   --wrap=dsdn_mirror_due --wrap=dsdn_mirror_waits --wrap=dsdn_mirror_commit --wrap=dsdn_mirror_counts
+   --wrap=host_call --wrap=workers_post --wrap=dsdn_follow_store --wrap=dsdn_follow_engine
+   --wrap=dsdn_checkpoint_nearest --wrap=mirror_nats_open --wrap=mirror_nats_tick --wrap=mirror_nats_done
+   --wrap=mirror_nats_health --wrap=mirror_nats_figures --wrap=dsdn_answer_text --wrap=host_figures
+   --wrap=host_write_peers --wrap=_exit */
 /* When the mirror writes, where it resumes, and what it does after a failure: a real log, and tables in
  * memory. */
 #include "tests/support/fail_call.h"
@@ -271,6 +271,7 @@ SCENARIO(a_directory_is_polled_and_an_idle_database_checked_every_second)
     AFTER(POLL_MS - 1, "");
     AFTER(1, "batch commit batch commit");
     assert_true(fake.host->log.next == 4 && !fake.host->loop.stopped);
+    assert_int_equal(fake.host->log.complete, net.nodes[chain[3]].header.origin.height);
     for (int i = 0; i < 2; i++) {
         AFTER(999, "");
         AFTER(1, "check");
@@ -573,6 +574,7 @@ SCENARIO(tables_and_a_stream_go_together)
     append(1, 1);
     need(fake.service->open(fake.host, &error));
     assert_string_equal(db.options.to, "own");
+    assert_string_equal(db.options.schema, "own");
     m->nats.trouble.on = true;
     expect_health("NATS: away");
     m->nats.trouble.on = stream_done = false;
@@ -618,6 +620,74 @@ SCENARIO(an_archive_ends_at_its_last_batch)
     assert_memory_equal(dsdn_head(dsdn_engine_state(follower.engine))->batch_hash, hash, 32);
 }
 
+static struct service seen_service;
+
+static void note_service(void)
+{
+    seen_service = *fake.service;
+}
+
+static void only_tables_need_changes_and_only_a_single_run_needs_its_disk(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 4; i++) {
+        fake = (struct fake_host){.scenario = note_service};
+        options = (struct mirror_options){.once = i & 1,
+                                          .to = i & 1 ? "db" : NULL,
+                                          .host.state_dir = i & 2 ? "dir" : NULL,
+                                          .nats.urls = i & 2 ? "url" : NULL};
+        need(mirror_run(&options, &error));
+        assert_true(seen_service.needs_disk == (i == 3) && seen_service.changes == (i != 2) &&
+                    seen_service.any_catalogue);
+    }
+}
+
+SCENARIO(a_follower_on_another_branch_is_not_joined)
+{
+    options.log = NULL;
+    fake.host->peering.joined = fake.host->has_state = true; /* peers replace --da */
+    need(fake.service->open(fake.host, &error));
+    append(1, 1);
+    start_follower();
+    need(dsdn_store_cut(store, batches = 0, &error));
+    append(1, 2);
+    AFTER(0, "open load@0 batch commit");
+    assert_false(((struct mirror *)fake.host)->live);
+}
+
+SCENARIO(a_batch_that_is_applied_again_makes_it_find_its_place)
+{
+    options.log = NULL, options.host.da = "unused", fake.host->has_state = true;
+    need(fake.service->open(fake.host, &error));
+    append(2, 1);
+    start_follower();
+    AFTER(0, "open load@0 batch batch commit");
+    fake.service->applied(fake.host, follower.engine, &(struct dsdn_prepared){.batch.header.sequence = 1});
+    AFTER(0, "open resume@2");
+}
+
+static jmp_buf exited;
+
+INSTEAD(void, _exit, (int code))
+{
+    assert_int_equal(code, 0);
+    longjmp(exited, 1);
+}
+
+static bool exits_after(uint64_t ms)
+{
+    fake.now_ms += ms;
+    if (setjmp(exited)) return true;
+    fake.service->waiting(fake.host);
+    return false;
+}
+
+SCENARIO(a_step_gets_three_seconds_to_stop)
+{
+    fake.host->loop.stopped = true;
+    assert_true(!exits_after(0) && !exits_after(2999) && exits_after(1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -635,6 +705,10 @@ int main(void)
         cmocka_unit_test(tables_and_a_stream_go_together),
         cmocka_unit_test(a_feed_reaches_a_batch_by_the_current_branch),
         cmocka_unit_test(an_archive_ends_at_its_last_batch),
+        cmocka_unit_test(only_tables_need_changes_and_only_a_single_run_needs_its_disk),
+        cmocka_unit_test(a_follower_on_another_branch_is_not_joined),
+        cmocka_unit_test(a_batch_that_is_applied_again_makes_it_find_its_place),
+        cmocka_unit_test(a_step_gets_three_seconds_to_stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

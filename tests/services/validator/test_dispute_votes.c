@@ -27,7 +27,7 @@ static char lines[4096], votes[64];
 
 static struct {
     bool voted[8];      /* the log has the vote */
-    bool fetch_fails, spawn_fails, no_sandbox;
+    bool fetch_fails, spawn_fails, no_sandbox, killed;
     uint8_t outputs[2]; /* of the first and the second run */
     uint32_t code;      /* exit status of the program */
     uint64_t run_ms;
@@ -153,12 +153,13 @@ INSTEAD(int, dsdn_program_load, (struct dsdn_view image, struct dsdn_view input,
 INSTEAD(int, dsdn_program_run,
         (struct dsdn_program * p, struct dsdn_vm_commitment *commitment, struct dsdn_answer *answer, struct dsdn_program_use *use, ERROR))
 {
-    (void)use, (void)why;
+    (void)use;
     seen.program = *p;
     now_ms += world.run_ms;
     *commitment = (struct dsdn_vm_commitment){.output_hash = {world.outputs[seen.runs++ % 2]}, .output_bytes = OUTPUT_BYTES};
-    *answer = (struct dsdn_answer){.status = DSDN_WASM_RETURNED, .code = world.code};
-    return DSDN_OK;
+    *answer = (struct dsdn_answer){.status = world.killed ? DSDN_WASM_RETURNED + 1 : DSDN_WASM_RETURNED,
+                                   .code = world.code};
+    return call_fails("run", why);
 }
 
 /* ---- the rig ---- */
@@ -469,21 +470,49 @@ static void nothing_is_run_without_the_rows_or_a_directory(void **state)
     assert_non_null(strstr(lines, "making /dev/null/rerun"));
 }
 
+static void a_run_that_does_not_end_normally_convicts_nobody(void **unused)
+{
+    (void)unused;
+    dispute(1, VOTE_MS);
+    turn();
+    fail_call(2, DSDN_E_IO);
+    assert_string_equal(child_finds(OTHER, OTHER), "");
+    expect_abstention("run was made to fail");
+    dispute(2, VOTE_MS);
+    turn();
+    world.killed = true;
+    assert_string_equal(child_finds(OTHER, OTHER), "");
+    expect_abstention("fails on this machine");
+}
+
+static void a_download_that_has_begun_is_continued(void **unused)
+{
+    (void)unused;
+    dispute(1, VOTE_MS);
+    validator.disputes.fetch.download = (void *)&world;
+    turn();
+    assert_true(!seen.fetches && seen.spawns == 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(a_vote_is_offered_until_the_log_has_it),
-                                       TEST(only_two_equal_runs_convict),
-                                       TEST(a_reported_timeout_is_wrong_only_far_from_the_limit),
-                                       TEST(a_run_gets_a_third_of_the_time_that_is_left),
-                                       TEST(a_program_may_have_no_input),
-                                       TEST(what_the_log_does_not_name_is_not_run),
-                                       TEST(some_workloads_are_not_even_fetched),
-                                       TEST(the_dearest_workload_runs_first_and_alone),
-                                       TEST(fetching_is_tried_eight_times_in_four_minutes),
-                                       TEST(a_child_without_a_finding_is_started_three_times),
-                                       TEST(the_end_of_the_vote_ends_the_run),
-                                       TEST(closing_kills_a_rerun),
-                                       TEST(nothing_is_run_without_the_rows_or_a_directory)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_vote_is_offered_until_the_log_has_it),
+        TEST(only_two_equal_runs_convict),
+        TEST(a_reported_timeout_is_wrong_only_far_from_the_limit),
+        TEST(a_run_gets_a_third_of_the_time_that_is_left),
+        TEST(a_program_may_have_no_input),
+        TEST(what_the_log_does_not_name_is_not_run),
+        TEST(some_workloads_are_not_even_fetched),
+        TEST(the_dearest_workload_runs_first_and_alone),
+        TEST(fetching_is_tried_eight_times_in_four_minutes),
+        TEST(a_child_without_a_finding_is_started_three_times),
+        TEST(the_end_of_the_vote_ends_the_run),
+        TEST(closing_kills_a_rerun),
+        TEST(nothing_is_run_without_the_rows_or_a_directory),
+        TEST(a_run_that_does_not_end_normally_convicts_nobody),
+        TEST(a_download_that_has_begun_is_continued),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,8 @@
    --wrap=dsdn_follow_store --wrap=dsdn_follow_engine --wrap=dsdn_audit_writer_step
    --wrap=dsdn_audit_writer_progress --wrap=dsdn_audit_mirror_offer --wrap=dsdn_outbox_turn
    --wrap=dsdn_outbox_put --wrap=dsdn_outbox_next --wrap=dsdn_declare_due --wrap=validator_watch_reports
-   --wrap=validator_report --wrap=post_send --wrap=post_force --wrap=relays_ask */
+   --wrap=validator_report --wrap=post_send --wrap=post_force --wrap=relays_ask
+   --wrap=dsdn_audit_writer_new */
 /* When a validator does its duties and writes its audit log, and which way each transaction takes. */
 #include "tests/support/chain_util.h"
 
@@ -264,6 +265,17 @@ static void a_failing_audit_log_is_retried_until_it_is_current(void **unused)
     assert_true(f[0].value == 2 && f[1].value == 3 && f[2].value == 1 && f[3].value == 4);
     validator_write_audit(&v, now_ms);
     assert_true(!v.audit.trouble.on && !v.audit.pause_ms);
+}
+
+INSTEAD(struct dsdn_audit_writer *, dsdn_audit_writer_new,
+        (const struct dsdn_audit_writer_options *given_options))
+{
+    assert_string_equal(given_options->path, "unused/audit.jsonl");
+    assert_string_equal(given_options->log, "unused/log");
+    forget_lines();
+    given_options->warn(given_options->self, "torn");
+    assert_has(said, "torn");
+    return __real_dsdn_audit_writer_new(given_options);
 }
 
 int main(void)

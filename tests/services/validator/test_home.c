@@ -1,4 +1,4 @@
-/* link: --wrap=fsync */
+/* link: --wrap=fsync --wrap=open */
 /* What a validator's key signed is known in one directory only: a copy of that is told from the original, and
  * from one that was moved. */
 #include "tests/support/scratch.h"
@@ -112,6 +112,30 @@ static void moved_needs_no_file_but_a_directory(void **state)
     assert_non_null(strstr(error.message, "cannot read"));
 }
 
+static const char *machine_id; /* the file in place of /etc/machine-id */
+
+INSTEAD(int, open, (const char *path, int flags, ...))
+{
+    return __real_open(machine_id && strcmp(path, "/etc/machine-id") == 0 ? machine_id : path, flags, 0600);
+}
+
+static void the_whole_id_of_the_machine_counts(void **unused)
+{
+    (void)unused;
+    static struct path dir, id;
+    dir = scratch_make(), id = sub(&dir, "id");
+    machine_id = id.text;
+    assert_false(check(dir.text, false) || check(dir.text, false)); /* a container without an ID */
+    for (int i = 0; i < 2; i++) {
+        spew_private(id.text,
+                     i ? "0123456789abcdef0123456789abcde1\n" : "0123456789abcdef0123456789abcde0\n");
+        assert_int_equal(check(dir.text, false), DSDN_E_INCOMPLETE);
+        assert_false(check(dir.text, true) || check(dir.text, false));
+    }
+    machine_id = NULL;
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +144,7 @@ int main(void)
         cmocka_unit_test(the_file_gets_its_name_once_it_is_durable),
         cmocka_unit_test(a_read_error_is_not_reported_as_a_copy),
         cmocka_unit_test(moved_needs_no_file_but_a_directory),
+        cmocka_unit_test(the_whole_id_of_the_machine_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

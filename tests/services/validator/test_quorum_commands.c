@@ -4,7 +4,8 @@
    --wrap=dsdn_submitter_new --wrap=dsdn_submitter_run --wrap=dsdn_submitter_state
    --wrap=dsdn_submitter_trouble --wrap=dsdn_proposal_executable --wrap=dsdn_action_refusal
    --wrap=dsdn_version_known --wrap=dsdn_outbox_begin --wrap=dsdn_outbox_add_payload
-   --wrap=dsdn_outbox_end --wrap=agreement_end --wrap=dsdn_submitter_post */
+   --wrap=dsdn_outbox_end --wrap=agreement_end --wrap=dsdn_submitter_post --wrap=dsdn_shelf_blob
+   --wrap=dsdn_follow_sync --wrap=dsdn_output_write_file --wrap=dsdn_follow_store */
 /* How `takeover`, `dismiss` and `declare` fail, and which passed proposals a validator submits.  Each wait
  * takes a second. */
 #include "tests/support/chain_util.h"
@@ -15,6 +16,7 @@
 #include "services/validator/private.h"
 #include "sinks/fallback/takeover.h"
 #include "tests/services/stubs.h"
+#include "sinks/files/output.h"
 
 static const uint8_t heir[32] = {7};
 static struct chain chain;
@@ -27,6 +29,8 @@ static struct {
     uint64_t number, height;
     uint8_t bundle[1];
     dsdn_outcome refusal;
+    unsigned refusals;
+    bool certifies, heir_wins;
 } t;
 
 STUB(int, validator_begin, (struct validator * p, const struct validator_options *o, ERROR),
@@ -35,10 +39,20 @@ STUB(const struct dsdn_state *, follower_state, (const struct follower *f), chai
 STUB(int, follower_turn, (struct follower * f, uint32_t ms, ERROR), ticks_ms += 1000,
      call_fails("turn", why) ? why->code : DSDN_E_AGAIN)
 STUB(bool, dsdn_sequencer_overdue, (const struct dsdn_state *s, uint64_t time_ms), true)
-STUB(int, agreement_ask, (struct agreement * a, struct fallback *f, uint32_t event, void *fields, ERROR),
-     a->asking = true, a->petition.bundle = (struct dsdn_buffer){t.bundle, 1, 1}, call_fails("ask", why))
-STUB(enum agreement_state, agreement_look, (const struct agreement *a, ERROR), AGREEMENT_SIGNED)
-STUB_VOID(agreement_end, (struct agreement * a, struct fallback *f), (void)a)
+INSTEAD(int, agreement_ask, (struct agreement * a, struct fallback *f, uint32_t event, void *fields, ERROR))
+{
+    const struct dsdn_ev_quorum_validator_set_declared *set = fields;
+    const struct dsdn_ev_sequencer_dismissed *dismissal = fields;
+    if (event == dsdn_EVENT_sequencer_dismissed)
+        called("epoch %d to %d", (int)dismissal->epoch, *dismissal->publisher);
+    else
+        called("set %d at %d%% from %d", (int)set->set_id, set->threshold_pct, *set->members.items);
+    a->asking = true, a->petition.bundle = (struct dsdn_buffer){t.bundle, 1, 1};
+    return call_fails("ask", why);
+}
+STUB(enum agreement_state, agreement_look, (const struct agreement *a, ERROR),
+     t.refusals &&t.refusals-- ? AGREEMENT_FAILED : AGREEMENT_SIGNED)
+STUB_VOID(agreement_end, (struct agreement * a, struct fallback *f), a->asking = false)
 STUB(int, dsdn_shelf_open,
      (const struct dsdn_io *io, const char *path, const uint8_t genesis[32], struct dsdn_shelf **shelf,
       ERROR),
@@ -47,8 +61,13 @@ STUB(int, dsdn_takeover_make,
      (struct dsdn_follow * f, const uint8_t genesis[32], const uint8_t authority[32],
       struct dsdn_batch_builder *b, struct dsdn_view *batch, ERROR),
      *batch = (struct dsdn_view){NULL, 0}, DSDN_OK)
-STUB(int, fallback_offer, (struct fallback * f, bool quorum, struct dsdn_view batch, ERROR),
-     call_fails("offer", why))
+INSTEAD(int, fallback_offer, (struct fallback * f, bool quorum, struct dsdn_view batch, ERROR))
+{
+    assert_true(quorum);
+    t.head->sequence += t.certifies;
+    if (t.heir_wins) memcpy(t.head->authority, heir, 32);
+    return call_fails("offer", why);
+}
 STUB(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da), (struct dsdn_da_head){.height = 1})
 STUB(int, dsdn_submitter_new,
      (struct dsdn_da * da, const struct dsdn_submitter_options *o, struct dsdn_submitter **s, ERROR), DSDN_OK)
@@ -165,6 +184,37 @@ static void an_upgrade_is_submitted_once_its_version_is_known(void **unused)
     assert_has(said, "submitting UpgradeScheduled for proposal 3");
 }
 
+STUB(int, dsdn_shelf_blob,
+     (const struct dsdn_shelf *shelf, struct dsdn_store *store, uint64_t sequence, struct dsdn_buffer *out,
+      ERROR),
+     called("blob %d", (int)sequence), DSDN_OK)
+STEP(dsdn_follow_sync, struct dsdn_follow *f)
+STEP(dsdn_output_write_file, const char *path, const void *bytes, size_t len)
+
+static void a_refusing_quorum_is_asked_again_for_a_minute(void **unused)
+{
+    t.options.output = "file", t.options.member_cnt = 2, t.options.members[0][0] = 9,
+    t.options.members[1][0] = 8;
+    t.head->quorum_set = 4, t.refusals = 1;
+    assert_int_equal(validator_declare(&t.options, &error), 0);
+    assert_calls("set 5 at 67% from 8 set 5 at 67% from 8 dsdn_output_write_file");
+    t.head->authority_epoch = 3, t.refusals = 99;
+    expect(validator_dismiss, DSDN_E_INCOMPLETE, "the quorum does not agree", 61);
+    assert_int_equal(count_in(calls, "epoch 3 to 7"), 61);
+}
+
+static void a_takeover_is_posted_unless_another_batch_took_its_place(void **unused)
+{
+    t.head->sequence = 5, t.certifies = true, t.submit.returned = 50;
+    expect(validator_take_over, DSDN_E_AUTHORITY, "another batch 5", 1);
+    t.heir_wins = true;
+    expect(validator_take_over, DSDN_OK, "", 1);
+    assert_calls("dsdn_follow_sync blob 6 dsdn_submitter_post");
+    assert_true(t.number == 6 && t.height == 50);
+}
+
+STUB(struct dsdn_store *, dsdn_follow_store, (struct dsdn_follow * f), NULL)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +222,8 @@ int main(void)
         TEST(a_takeover_waits_a_minute_for_the_quorum),
         TEST(a_dismissal_waits_for_celestia_and_then_for_the_log),
         TEST(an_upgrade_is_submitted_once_its_version_is_known),
+        TEST(a_refusing_quorum_is_asked_again_for_a_minute),
+        TEST(a_takeover_is_posted_unless_another_batch_took_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,12 @@
+/* link: --wrap=submission_start */
 /* What a validator posts for others, and when (services/validator/relay.h). */
+#include "tests/support/fail_call.h"
 #include "tests/support/follow_util.h"
 
 #include "services/validator/relay.h"
 
 enum { NOW = 1000000, DUE = NOW + RELAY_WAIT_MS, VALID = NOW + 600000, DAILY = 4000 };
-enum what { HEARTBEAT, REMOVAL, NO_DUTY, MOVE };
+enum what { HEARTBEAT, REMOVAL, NO_DUTY, MOVE, OFFER_FIRST, OFFER_LAST };
 
 static struct net net;
 static struct dsdn_state *state;
@@ -47,9 +49,11 @@ static struct dsdn_view bundle(const struct dsdn_sign_key *key, uint64_t nonce, 
     const uint8_t *me = key->public_key;
     dsdn_batch_builder_reset(net.builder);
     need(dsdn_batch_builder_begin(net.builder, DSDN_BUNDLE_POOL, me, nonce, valid_until, &error));
+    if (what == OFFER_FIRST) put(dsdn_EVENT_fee_offered, &(struct dsdn_ev_fee_offered){0});
     put(dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){me, me, 0});
     if (what == MOVE) put(dsdn_EVENT_bisection_move, &(struct dsdn_ev_bisection_move){.game = me});
     if (what != REMOVAL && what != MOVE) put(dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){me, 0, me});
+    if (what == OFFER_LAST) put(dsdn_EVENT_fee_offered, &(struct dsdn_ev_fee_offered){0});
     if (what == NO_DUTY) net_object(&net, 0, 1);
     need(dsdn_batch_builder_end(net.builder, net.genesis.hash, key, &error));
     need(dsdn_batch_builder_finish(net.builder, &header, NULL, &batch, &error));
@@ -227,6 +231,46 @@ static void the_version_and_the_parameters_of_the_log_apply(void **unused)
     assert_int_equal(take(b), DSDN_ANSWER_KEPT);
 }
 
+static unsigned offers;
+
+INSTEAD(int, submission_start,
+        (struct submission * s, struct coordinators *c, struct dsdn_view bundle, ERROR))
+{
+    (void)s, (void)c, (void)why;
+    assert_int_equal(*bundle.bytes, DSDN_BUNDLE_POOL);
+    offers++;
+    return DSDN_OK;
+}
+
+static void the_sequencer_gets_a_minute_from_the_first_offer(void **unused)
+{
+    (void)unused;
+    static struct coordinators one = {.cnt = 1};
+    static const uint32_t steps[][2] = {{5, 1}, {20004, 1}, {20005, 2}};
+    relay.coordinators = &one;
+    assert_int_equal(take(bundle(&net.member[0], 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
+    for (size_t i = 0; i < 3; i++) {
+        relay_turn(&relay, state, NOW + steps[i][0]);
+        assert_int_equal(offers, steps[i][1]);
+    }
+    assert_true(relay_due(&relay, DUE, DUE + 4, blobs) == 0 && relay_due(&relay, DUE, DUE + 5, blobs) == 1);
+    relay_turn(&relay, state, DUE + 5);
+    lands(blobs[0]);
+    assert_true(offers == 2 && !relay.bytes && !relay.refused);
+}
+
+static void only_a_validator_may_offer_a_fee_before_its_duties(void **unused)
+{
+    (void)unused;
+    const struct dsdn_sign_key *key = &net.member[0];
+    is_not_taken(bundle(key, 0, VALID, OFFER_FIRST), DSDN_ANSWER_REFUSED, "only duties");
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_validator], 1, &error));
+    dsdn_sys_validator_insert(state, key->public_key);
+    is_not_taken(bundle(key, 0, VALID, OFFER_FIRST), DSDN_ANSWER_REFUSED, "next nonce");
+    is_not_taken(bundle(key, 0, VALID, OFFER_LAST), DSDN_ANSWER_REFUSED, "only duties");
+    assert_int_equal(relay.refused, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +281,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_move_passes_challenges_and_uses_the_reserve, begin, end),
         cmocka_unit_test_setup_teardown(nonces_and_expiry_have_exact_bounds, begin, end),
         cmocka_unit_test_setup_teardown(the_version_and_the_parameters_of_the_log_apply, begin, end),
+        cmocka_unit_test_setup_teardown(the_sequencer_gets_a_minute_from_the_first_offer, begin, end),
+        cmocka_unit_test_setup_teardown(only_a_validator_may_offer_a_fee_before_its_duties, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
