@@ -34,7 +34,9 @@ static int note(const char *format, ...)
 static void *new_server(const AvahiServerConfig *config)
 {
     assert_false(config->use_ipv6 || config->enable_wide_area || config->publish_addresses ||
-                 config->publish_hinfo || config->publish_workstation);
+                 config->publish_hinfo || config->publish_workstation || config->publish_domain ||
+                 config->publish_aaaa_on_ipv4);
+    assert_int_equal(config->n_cache_entries_max, 2048);
     assert_int_equal(mock.lock_cnt, 1);
     for (AvahiStringList *name = config->allow_interfaces; name; name = name->next)
         note("on %s;", (const char *)avahi_string_list_get_text(name));

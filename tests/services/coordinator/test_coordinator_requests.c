@@ -1,11 +1,14 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=dsdn_http_new --wrap=dsdn_http_run
    --wrap=dsdn_http_silent_ms --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=clock_sleep
-   --wrap=dsdn_http_free --wrap=dsdn_http_end_call */
+   --wrap=dsdn_http_free --wrap=dsdn_http_end_call --wrap=stream_open --wrap=stream_close */
 /* The requests that commands send to a running coordinator. */
+#include <errno.h>
+
 #include "tests/services/stubs.h"
 
 #include "net/http.h"
 #include "services/coordinator/request.h"
+#include "sinks/files/stream.h"
 
 static struct response response;
 static struct dsdn_error error;
@@ -15,6 +18,7 @@ static struct {
     long status;
     const char *body, *detail;
     int open;
+    bool unwritable;
 } server;
 
 STUB_VOID(clock_sleep, (uint32_t ms), ticks_ms += ms)
@@ -31,7 +35,8 @@ INSTEAD(int, dsdn_http_start,
 {
     called("%s %s %zu %u", r->get ? "GET" : "POST", r->url, r->body.len, r->timeout_ms);
     if (r->stream && server.status == 200)
-        assert_true(r->stream(r->self, (const uint8_t *)server.body, strlen(server.body)));
+        assert_true(r->stream(r->self, (const uint8_t *)server.body, strlen(server.body)) !=
+                    server.unwritable);
     *call = NULL;
     server.silent_ms = 0;
     server.open++;
@@ -45,6 +50,12 @@ INSTEAD(bool, dsdn_http_done, (const struct dsdn_http_call *call, struct dsdn_ht
                                    .body = {(const uint8_t *)server.body, strlen(server.body)},
                                    .detail = server.detail};
     return server.silent_ms >= server.answers_ms;
+}
+
+static ssize_t write_to_full_disk(void *cookie, const char *bytes, size_t len)
+{
+    errno = ENOSPC;
+    return 0;
 }
 
 static int set_up(void **unused)
@@ -128,12 +139,35 @@ static void only_a_complete_download_is_saved(void **unused)
     scratch_remove(&dir);
 }
 
+static void a_download_reports_a_full_disk(void **unused)
+{
+    static char large[1 << 17];
+    server.body = memset(large, 'x', sizeof large - 1), server.unwritable = true;
+    assert_int_equal(request_file("http://c.test", "/", "proof", &response, &error), DSDN_E_NO_SPACE);
+    assert_has(error.message, "cannot write proof");
+}
+
+INSTEAD(int, stream_open, (struct stream * s, const char *path, ERROR))
+{
+    if (!server.unwritable) return __real_stream_open(s, path, why);
+    s->file = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_to_full_disk});
+    return DSDN_OK;
+}
+
+INSTEAD(int, stream_close, (struct stream * s, int rc, ERROR))
+{
+    if (!server.unwritable) return __real_stream_close(s, rc, why);
+    (void)fclose(s->file);
+    return rc;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_response_must_be_json),
         TEST(only_a_refused_connection_is_retried),
         TEST(only_a_complete_download_is_saved),
+        TEST(a_download_reports_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

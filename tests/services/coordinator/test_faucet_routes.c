@@ -299,6 +299,15 @@ static void the_options_have_defaults(void **unused)
     scratch_remove(&dir);
 }
 
+static void a_pending_opening_holds_payments_back(void **unused)
+{
+    open_in_log(1, 1);
+    faucet_turn(&c);
+    assert_has(calls, "nonce 1,");
+    open_in_log(LIMIT, COOLDOWN_MS);
+    assert_has(pay(BOB, 1), "503 FAUCET_BUSY the faucet is not open yet");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,6 +320,7 @@ int main(void)
         TEST(it_is_opened_with_growing_pauses),
         TEST(a_failure_to_open_is_logged_once),
         TEST(the_options_have_defaults),
+        TEST(a_pending_opening_holds_payments_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,9 +47,9 @@ static void expect_new(const uint8_t id[32])
 static void expect_object(const struct dsdn_bundle *b)
 {
     const uint8_t *at = b->events, *end = at + b->events_len;
-    struct dsdn_ev_object_declared object;
-    struct dsdn_ev_chunk_declared chunk;
-    struct dsdn_frame f;
+    struct dsdn_ev_object_declared object = {0};
+    struct dsdn_ev_chunk_declared chunk = {0};
+    struct dsdn_frame f = {0};
     assert_int_equal(dsdn_frame_next(b->events, &at, end, &f, NULL), 0);
     assert_true(dsdn_decode_object_declared(f.payload, at, f.version, &object));
     assert_true(object.chunk_count + 1 == b->event_count && object.size == object.chunk_count << 20 &&

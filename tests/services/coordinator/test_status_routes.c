@@ -5,7 +5,7 @@
    --wrap=clock_ticks --wrap=clock_time --wrap=host_figures --wrap=host_sequencer_figures
    --wrap=page_write_metrics --wrap=absence_count --wrap=dsdn_server_stats --wrap=dsdn_da_counter
    --wrap=node_health_metrics --wrap=committee_metrics --wrap=host_write_chain_metrics
-   --wrap=host_write_peer_metrics */
+   --wrap=host_write_peer_metrics --wrap=fallback_works */
 /* The coordinator's /status, /da and /fallback responses: each member has its own source, and no message has
  * a local path. */
 #include "tests/support/chain_util.h"
@@ -350,6 +350,36 @@ static void each_metric_has_its_own_source(void **unused)
     assert_has(samples(), "fallback_active 0,");
 }
 
+static bool layer_works[2]; /* the emergency store, the quorum */
+
+STUB(bool, fallback_works, (const struct fallback *f, bool quorum),
+     layer_works[quorum] || __real_fallback_works(f, quorum))
+
+static void only_a_single_sequencer_with_a_working_layer_enters_fallback_manually(void **unused)
+{
+    static struct dsdn_lines lines = {.fd = -1};
+    c.lines = &lines, c.outage.rules.monitor.forced = -1;
+    assert_null(outage_set_manual(&c, false));
+    assert_has(outage_set_manual(&c, true), "no fallback layer");
+    layers->cnt = 1;
+    assert_has(outage_set_manual(&c, true), "too few validators");
+    for (int quorum = 0; quorum < 2; quorum++) {
+        layer_works[quorum] = true;
+        c.key = chain.keys[BOB], c.drills.rules.phase = DSDN_DRILL_RESTS + 1;
+        assert_has(outage_set_manual(&c, true), "a failover test is running");
+        c.drills.rules.phase = DSDN_DRILL_RESTS;
+        assert_has(outage_set_manual(&c, true), "only a single sequencer");
+        memcpy(c.key.public_key, dsdn_head(chain_state(&chain))->authority, 32);
+        c.committee = (void *)&c;
+        assert_has(outage_set_manual(&c, true), "only a single sequencer");
+        c.committee = NULL;
+        assert_true(!outage_set_manual(&c, true) && c.outage.rules.monitor.forced == DSDN_PRIMARY_DEGRADED);
+        layer_works[quorum] = false;
+        assert_true(!outage_set_manual(&c, true) && __real_outage_is_manual(&c));
+        assert_true(!outage_set_manual(&c, false) && c.outage.rules.monitor.forced == -1);
+    }
+}
+
 int main(void)
 {
 
@@ -362,6 +392,7 @@ int main(void)
         TEST(reconciling_ends_the_pause),
         TEST(consistency_is_unknown_until_something_is_compared),
         TEST(each_metric_has_its_own_source),
+        TEST(only_a_single_sequencer_with_a_working_layer_enters_fallback_manually),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,10 @@
-/* link: --wrap=follower_state --wrap=host_is_partitioned --wrap=dsdn_gateway_admit --wrap=dsdn_claim_refusal
- * --wrap=clock_time
- * --wrap=submission_start --wrap=submission_poll --wrap=submission_end --wrap=coordinators_turn
- * --wrap=dsdn_answer
- * --wrap=dsdn_answer_text --wrap=dsdn_answer_error --wrap=dsdn_answer_header --wrap=dsdn_request_after
- * --wrap=dsdn_request_address
- * --wrap=dsdn_request_header
- * --wrap=dsdn_follow_status --wrap=dsdn_request_query --wrap=dashboard_open --wrap=dashboard_close
- * --wrap=dashboard_explore --wrap=explorer_serve_state --wrap=explorer_serve_delegator */
+/* link: --wrap=follower_state --wrap=host_is_partitioned --wrap=dsdn_gateway_admit
+   --wrap=dsdn_claim_refusal --wrap=clock_time --wrap=submission_start --wrap=submission_poll
+   --wrap=submission_end --wrap=coordinators_turn --wrap=dsdn_answer --wrap=dsdn_answer_text
+   --wrap=dsdn_answer_error --wrap=dsdn_answer_header --wrap=dsdn_request_after
+   --wrap=dsdn_request_address --wrap=dsdn_request_header --wrap=dsdn_follow_status
+   --wrap=dsdn_request_query --wrap=dashboard_open --wrap=dashboard_close --wrap=dashboard_explore
+   --wrap=explorer_serve_state --wrap=explorer_serve_delegator --wrap=dsdn_block_shown */
 /* Which transactions a gateway forwards and how it responds, and which host names are those of sites. */
 #include "tests/support/chain_util.h"
 
@@ -16,6 +14,7 @@
 #include "views/dashboard/dashboard.h"
 #include "views/explorer/http.h"
 #include "tests/support/logged_lines.h"
+#include "roles/storage/queries.h"
 
 enum { NODE = 5 }; /* its operator is ALICE */
 
@@ -32,6 +31,7 @@ static struct {
     struct dsdn_http_answer answer;
     uint64_t now_ms;
     const char *host;
+    struct dsdn_claim_due due;
 } given;
 
 static struct {
@@ -461,6 +461,29 @@ static void a_damaged_or_unfounded_claim_is_refused(void **state)
     post("/claims", 400, "MALFORMED");
 }
 
+INSTEAD(bool, dsdn_block_shown,
+        (const struct dsdn_view *bytes, const struct dsdn_list *path, uint32_t block, uint32_t blocks,
+         const uint8_t root[32]))
+{
+    if (!given.due.chunk) return __real_dsdn_block_shown(bytes, path, block, blocks, root);
+    assert_true(block == given.due.block && blocks == given.due.blocks && *root == 7);
+    return bytes->len || path->count;
+}
+
+static void a_claim_that_shows_the_drawn_block_is_forwarded(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 1, NULL), 0);
+    uint32_t row = dsdn_receipt_insert(s, subject);
+    struct dsdn_row_receipt *receipt = dsdn_receipt_edit_indexed(s, row);
+    memcpy(receipt->node, key_bytes(&chain, NODE), 32);
+    receipt->chunk[0] = 1, receipt->leaf_root[0] = 7, receipt->size = 1 << 20;
+    given.due = dsdn_claim_due(s, row);
+    sign(NODE, "bp");
+    post("/claims", 202, "{\"claims\":[{");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -475,6 +498,7 @@ int main(void)
         CASE(the_domain_leaves_room_for_a_label),
         CASE(each_route_answers_from_its_source),
         CASE(a_damaged_or_unfounded_claim_is_refused),
+        CASE(a_claim_that_shows_the_drawn_block_is_forwarded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

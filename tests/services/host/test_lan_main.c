@@ -186,6 +186,32 @@ static void it_does_nothing_unconfined(void **state)
     assert_string_equal(trace, "");
 }
 
+static void it_stops_with_its_parent_and_survives_a_closed_pipe(void **unused)
+{
+    (void)unused;
+    int number = 0;
+    assert_true(handle_signals() && !prctl(PR_GET_PDEATHSIG, &number));
+    assert_int_equal(number, SIGTERM);
+    stopping = 0;
+    assert_false(raise(SIGPIPE) || stopping);
+    assert_true(!raise(SIGINT) && stopping);
+    close(wake_fd);
+}
+
+static void a_report_is_one_whole_line_or_nothing(void **unused)
+{
+    (void)unused;
+    char text[1100];
+    int ends[2], saved = dup(STDOUT_FILENO);
+    assert_true(!pipe(ends) && dup2(ends[1], STDOUT_FILENO) >= 0);
+    lan_report("%512s", "a");
+    lan_report("%511s", "b");
+    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && !close(saved) && !close(ends[1]));
+    assert_int_equal(read(ends[0], text, sizeof text), 512);
+    assert_memory_equal(text + 510, "b\n", 2);
+    close(ends[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -193,6 +219,8 @@ int main(void)
         cmocka_unit_test(it_refreshes_every_30_seconds_or_when_told_to),
         cmocka_unit_test(nothing_extends_the_time_limit_of_a_stop),
         cmocka_unit_test(it_does_nothing_unconfined),
+        cmocka_unit_test(it_stops_with_its_parent_and_survives_a_closed_pipe),
+        cmocka_unit_test(a_report_is_one_whole_line_or_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

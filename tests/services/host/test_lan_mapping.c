@@ -189,15 +189,42 @@ static void no_router_is_asked_for_an_address_that_needs_no_mapping(void **state
     assert_string_equal(refresh(), "problem no-route");
 }
 
+static void a_new_route_or_a_failed_renewal_starts_afresh(void **unused)
+{
+    (void)unused;
+    lan.speaks[NATPMP] = false;
+    assert_string_equal(refresh(), "mapped 44.1.2.3:45800 upnp");
+    lan.speaks[NATPMP] = true;
+    lan.route.own = address_of("192.168.1.8");
+    assert_string_equal(refresh(), "mapped 44.1.2.3:45800 natpmp");
+    lan.speaks[NATPMP] = lan.speaks[UPNP] = false;
+    for (int i = 0; i < 6; i++) assert_string_equal(refresh(), "problem no-router");
+    assert_string_equal(refresh(), "");
+    mapping_remove(&lan.options); /* there is no router to ask */
+    assert_true(lan.mapped[false] && lan.mapped[true]);
+}
+
+static void the_highest_port_is_mapped_once_and_removed_once(void **unused)
+{
+    (void)unused;
+    lan.options.listen.port = lan.tcp_from = 65535;
+    assert_string_equal(refresh(), "mapped 44.1.2.3:65535 natpmp");
+    for (int i = 0; i < 2; i++) mapping_remove(&lan.options);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, start)
-    const struct CMUnitTest tests[] = {TEST(a_mapping_is_renewed_without_a_search_and_removed_at_the_end),
-                                       TEST(the_other_protocol_takes_over),
-                                       TEST(eight_ports_are_tried_and_the_one_found_is_kept),
-                                       TEST(udp_has_the_same_port_or_none),
-                                       TEST(a_router_behind_another_gets_no_mapping),
-                                       TEST(searches_become_rare_until_the_route_changes),
-                                       TEST(no_router_is_asked_for_an_address_that_needs_no_mapping)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_mapping_is_renewed_without_a_search_and_removed_at_the_end),
+        TEST(the_other_protocol_takes_over),
+        TEST(eight_ports_are_tried_and_the_one_found_is_kept),
+        TEST(udp_has_the_same_port_or_none),
+        TEST(a_router_behind_another_gets_no_mapping),
+        TEST(searches_become_rare_until_the_route_changes),
+        TEST(no_router_is_asked_for_an_address_that_needs_no_mapping),
+        TEST(a_new_route_or_a_failed_renewal_starts_afresh),
+        TEST(the_highest_port_is_mapped_once_and_removed_once),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

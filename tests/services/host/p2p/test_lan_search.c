@@ -20,7 +20,8 @@ INSTEAD(uint64_t, clock_ticks, (void))
 
 INSTEAD(int, lan_child_start, (struct lan_child * c, const char *const *arguments, ERROR))
 {
-    (void)c, (void)arguments;
+    (void)c;
+    assert_true(!strcmp(arguments[1], "--mdns") && !arguments[2]);
     int rc = call_fails("start", why);
     is_running = !rc;
     return rc;
@@ -146,11 +147,24 @@ static void failures_of_the_child_end_the_search(void **state)
     expect_failure(DSDN_E_IO, "dsdn-lan has ended");
 }
 
+static void silence_names_the_network_only_if_one_was_given(void **unused)
+{
+    (void)unused;
+    expect_failure(DSDN_E_IO, "no peer has answered on the local network within 8 s");
+    config.genesis[31] = 1;
+    expect_failure(DSDN_E_IO, "no peer of this network has answered");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, reset)
-    const struct CMUnitTest tests[] = {TEST(the_whole_name_must_match), TEST(the_genesis_overrules_the_name),
-                                       TEST(four_distinct_private_peers_are_kept), TEST(several_networks_are_refused),
-                                       TEST(failures_of_the_child_end_the_search)};
+    const struct CMUnitTest tests[] = {
+        TEST(the_whole_name_must_match),
+        TEST(the_genesis_overrules_the_name),
+        TEST(four_distinct_private_peers_are_kept),
+        TEST(several_networks_are_refused),
+        TEST(failures_of_the_child_end_the_search),
+        TEST(silence_names_the_network_only_if_one_was_given),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* link: --wrap=genesis_want --wrap=p2p_turn --wrap=swarm_ended --wrap=swarm_count --wrap=swarm_counters
-   --wrap=clock_ticks --wrap=clock_time --wrap=clock_gettime */
+   --wrap=clock_ticks --wrap=clock_time --wrap=clock_gettime --wrap=dns_start */
 /* How a program that joins a network gets its genesis, and what it says if no peer sends it. */
 #include "tests/support/chain_util.h"
 
@@ -7,6 +7,7 @@
 #include "services/host/p2p/peering.h"
 #include "tests/support/host_says.h"
 #include "services/host/p2p/genesis.h"
+#include "net/link/dns.h"
 
 static struct path dir;
 static struct peering g;
@@ -219,6 +220,12 @@ static void peers_get_the_saved_genesis_until_the_log_is_open(void **unused)
     assert_int_equal(mock.exchange->own(p).len, 5);
     p->follower = NULL;
     p2p_close(p);
+}
+
+INSTEAD(int, dns_start, (const struct dns_options *options, struct dns_lookup **lookup, ERROR))
+{
+    (void)options, (void)lookup;
+    return dsdn_fail(why, DSDN_E_IO, "no DNS in this test");
 }
 
 int main(void)
