@@ -73,11 +73,29 @@ int dsdn_chunks_make_day(struct dsdn_chunks *s, const struct name *file, struct 
     return dsdn_io_sync_parent(s->io, day.text, error);
 }
 
+/* Replaces a damaged row with the one that a rebuild would make.  NOT_FOUND: there is no file, and the row
+ * has been removed. */
+static int row_from_size(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row,
+                         struct dsdn_error *error)
+{
+    const struct kept_change removal = {.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk};
+    struct name path = dsdn_chunks_file(s, KEPT_STORED, chunk, 0);
+    struct stat file;
+    if (stat(path.text, &file) == 0) {
+        *row = (struct kept_row){.size = file.st_size <= DSDN_CHUNK_MAX ? (uint32_t)file.st_size : 0};
+        return DSDN_OK;
+    }
+    if (errno != ENOENT) return dsdn_fail_errno(error, errno, "cannot get the size of %s", path.text);
+    int rc = dsdn_chunks_change(s, &removal, 1, error);
+    return rc ? rc : DSDN_E_NOT_FOUND;
+}
+
 /* The row goes first: between the two the file is one that nobody knows, and such files are looked for. */
 int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error)
 {
     struct kept_row row;
     int rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, error);
+    if (rc == DSDN_E_CHECKSUM) rc = row_from_size(s, chunk, &row, error);
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (rc) return rc;
     if (dsdn_chunks_is_pinned(s, chunk, row.size)) time_ms = PINNED_MS;
@@ -194,6 +212,21 @@ static int expire_kind(struct dsdn_chunks *s, enum kept_kind kind, uint64_t time
     }
 }
 
+struct day_search {
+    const struct dsdn_chunks *s;
+    struct kept_entry *entry;
+};
+
+/* A damaged row has no time, so its file counts from the end of the day whose directory holds it. */
+static int date_by_day(void *self, const char *day)
+{
+    const struct day_search *search = self;
+    uint64_t end_ms = (strtoull(day, NULL, 10) + 1) * DAY_MS - 1;
+    if (access(dsdn_chunks_file(search->s, KEPT_TRASH, search->entry->chunk, end_ms).text, F_OK) == 0)
+        search->entry->time_ms = end_ms;
+    return DSDN_OK;
+}
+
 int dsdn_chunks_empty_trash(struct dsdn_chunks *s, uint64_t time_ms, bool (*wanted)(void *self, const uint8_t chunk[32]),
                             void *self, struct dsdn_error *error)
 {
@@ -204,7 +237,9 @@ int dsdn_chunks_empty_trash(struct dsdn_chunks *s, uint64_t time_ms, bool (*want
     int rc = dsdn_kept_list(s->kept, KEPT_TRASH, NULL, page, PAGE, &cnt, error);
     while (!rc && cnt) {
         for (uint32_t i = 0; i < cnt && !rc; i++) {
-            if (!is_due(page[i].time_ms, time_ms) || wanted(self, page[i].chunk)) continue;
+            if (!page[i].size)
+                rc = dsdn_chunks_list(s, "trash", date_by_day, &(struct day_search){s, &page[i]}, error);
+            if (rc || !is_due(page[i].time_ms, time_ms) || wanted(self, page[i].chunk)) continue;
             pthread_mutex_lock(&s->names);
             rc = expire_entry(s, KEPT_TRASH, &page[i], &gone, &bytes, error);
             pthread_mutex_unlock(&s->names);

@@ -783,6 +783,84 @@ static void a_file_system_need_not_support_preallocation(void **state)
     }
 }
 
+static void a_chunk_with_a_damaged_row_goes_to_the_trash(void **state)
+{
+    (void)state;
+    for (uint64_t has_file = 0; has_file < 2; has_file++) {
+        damage = (struct damage){.table = FILES_TABLE, .flip = 1};
+        must(store(w.s, &small, NOW, test_error()));
+        if (!has_file) assert_int_equal(unlink(chunk_path(&w, &small, "objects").text), 0);
+        must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+        assert_true(!usage().stored_cnt && usage().trash_cnt == has_file);
+        check_usage(&w);
+    }
+    must(dsdn_chunks_reserve(w.s, small.id, SMALL, small.root, NOW, &place, test_error()));
+    must(read_back(w.s, &small, test_error()));
+}
+
+static void trash_with_a_damaged_row_is_emptied_after_its_last_day(void **state)
+{
+    (void)state;
+    const uint64_t day_end = (NOW / DAY + 1) * DAY;
+    assert_int_equal(mkdir(sub(&w.dir, "trash/99999").text, 0700), 0);
+    trash_with_a_damaged_row();
+    for (uint64_t due = 0; due < 2; due++) {
+        must(dsdn_chunks_empty_trash(w.s, day_end + DSDN_CHUNKS_TRASH_MS - 2 + due, unwanted, NULL,
+                                     test_error()));
+        assert_int_equal(usage().trash_cnt, !due);
+        check_usage(&w);
+    }
+}
+
+static void kept_trash_leaves_at_most_8_gib_of_spare_room(void **state)
+{
+    (void)state;
+    w.options.keeps_trash = true;
+    must(store(w.s, &small, NOW, test_error()));
+    must(dsdn_chunks_drop(w.s, small.id, DSDN_DROP_TRASH, NOW, test_error()));
+    damage = (struct damage){HEAD_TABLE, 44 + 5, 1, 0, true}; /* 1 TiB is stored */
+    must(store(w.s, &big, NOW, test_error()));
+    world_reopen(&w);
+    for (uint64_t lacks = 0; lacks < 2; lacks++) {
+        w.space.free_bytes = w.options.floor_bytes + 8 * GIB - lacks;
+        must(dsdn_chunks_expire(w.s, NOW + DSDN_CHUNKS_TRASH_MS, NULL, test_error()));
+        assert_int_equal(usage().trash_cnt, !lacks);
+    }
+}
+
+static void a_refusal_names_the_limit_that_was_reached(void **state)
+{
+    (void)state;
+    w.space.free_bytes = w.options.floor_bytes + 1;
+    for (uint64_t lacks = 0; lacks < 2; lacks++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        dsdn_chunks_set_quota(w.s, w.options.reserve_bytes + SMALL - lacks);
+        assert_int_equal(stage(w.s, &small, NOW, &error), DSDN_E_NO_SPACE);
+        assert_non_null(
+            strstr(error.message, lacks ? "65536 of 69631 are used" : "1048577 are free, and 1048576 must"));
+    }
+}
+
+static void a_chunk_of_the_largest_size_is_staged_and_resumed(void **state)
+{
+    (void)state;
+    must(dsdn_chunks_expect(w.s, big.id, DSDN_CHUNK_MAX, big.root, NOW, &place, test_error()));
+    world_reopen(&w);
+    assert_true(w.report.staged_cnt == 1 && !usage().staged_bytes);
+}
+
+static void a_leaf_that_is_uploaded_again_counts_once(void **state)
+{
+    (void)state;
+    stage_first_leaf(true);
+    world_reopen(&w);
+    flip(chunk_path(&w, &big, "staging"), 0);
+    for (uint32_t i = 1; i < 3; i++) must(put_leaf(w.s, &big, i, test_error()));
+    assert_int_equal(dsdn_chunks_commit(w.s, big.id, 1, NOW, NULL, NULL), DSDN_E_INCOMPLETE);
+    must(put_leaf(w.s, &big, 0, test_error()));
+    assert_int_equal(usage().staged_bytes, BIG);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -822,6 +900,12 @@ int main(void)
         TEST(trash_with_a_damaged_row_expires_on_time),
         TEST(trash_expires_after_a_failed_read_of_the_index),
         TEST(a_file_system_need_not_support_preallocation),
+        TEST(a_chunk_with_a_damaged_row_goes_to_the_trash),
+        TEST(trash_with_a_damaged_row_is_emptied_after_its_last_day),
+        TEST(kept_trash_leaves_at_most_8_gib_of_spare_room),
+        TEST(a_refusal_names_the_limit_that_was_reached),
+        TEST(a_chunk_of_the_largest_size_is_staged_and_resumed),
+        TEST(a_leaf_that_is_uploaded_again_counts_once),
     };
     small = chunk_make(1, SMALL);
     big = chunk_make(2, BIG);
