@@ -1,11 +1,14 @@
 /* link: --wrap=space_step --wrap=space_find --wrap=space_list --wrap=space_create --wrap=space_reached
- * --wrap=bucket_get --wrap=bucket_cursor_next --wrap=bucket_write --wrap=bucket_download_read */
+ * --wrap=bucket_get --wrap=bucket_cursor_next --wrap=bucket_write --wrap=bucket_download_read
+ * --wrap=workers_add --wrap=bucket_upload_new --wrap=bucket_upload_drain --wrap=bucket_upload_finish
+ * --wrap=bucket_download_new */
 /* What S3 and the registry answer when a call to the bucket fails, or has to be repeated. */
 #include "tests/support/s3_rig.h"
 
 #include "services/s3/registry.h"
 #include "sinks/oci/manifest.h"
 #include "tests/support/fail_call.h"
+#include "services/s3/registry_private.h"
 
 #define LOGIN "\nauthorization:Basic T1dORVIwMDAwMDAwMDAwMDAwMDAwOk9XTkVSMDAwMDAwMDAwMDAwMDAwMA=="
 #define HELLO "sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"
@@ -25,6 +28,15 @@ FAILS(bucket_write,
       (struct bucket * b, const struct bucket_change *c, uint32_t cnt, unsigned flags, uint64_t *serial,
        ERROR),
       (b, c, cnt, flags, serial, why))
+
+FAILS(bucket_upload_new, (struct bucket * b, uint64_t size, struct bucket_upload **u, ERROR),
+      (b, size, u, why))
+FAILS(bucket_upload_drain, (struct bucket_upload * u, ERROR), (u, why))
+FAILS(bucket_upload_finish, (struct bucket_upload * u, struct bucket_entry *e, ERROR), (u, e, why))
+FAILS(bucket_download_new,
+      (struct bucket * b, const struct bucket_entry *e, uint64_t at, uint64_t len, struct bucket_download **d,
+       ERROR),
+      (b, e, at, len, d, why))
 
 static unsigned stalls; /* AGAIN before each piece of a download */
 
@@ -216,6 +228,82 @@ static void a_download_continues_after_each_wait(void **state)
     stalls = 0;
 }
 
+static bool holds_job;
+static struct work_item *held_job;
+
+INSTEAD(void, workers_add, (struct workers * w, enum work_kind kind, struct work_item *job))
+{
+    if (holds_job)
+        held_job = job;
+    else
+        __real_workers_add(w, kind, job);
+    holds_job = false;
+}
+
+static void a_request_outlives_its_connection_while_a_worker_has_its_bytes(void **state)
+{
+    (void)state;
+    static uint8_t bytes[(64 << 10) + 1];
+    holds_job = true;
+    int fd = gw_open("PUT /test/k", sizeof bytes);
+    gw_send(fd, (struct dsdn_view){bytes, sizeof bytes});
+    GW_UNTIL(held_job);
+    dsdn_server_free(gw.server);
+    gw.server = NULL;
+    close(fd);
+    assert_true(s3_api_stats(gw.api).active == 1 && s3_api_stats(gw.api).answers[0] == 1);
+    held_job->run(held_job);
+    held_job->done(held_job);
+    assert_int_equal(s3_api_stats(gw.api).active, 0);
+    rig_expect(rig.sides[0].bucket, "k", NULL);
+}
+
+static void a_bucket_that_is_deleted_during_a_request_is_reported_as_missing(void **state)
+{
+    (void)state;
+    static const char body[] = "<Tagging><TagSet/></Tagging>", *const requests[] = {"PUT /test/k",
+                                                                                    "PUT /test/k?tagging"};
+    int fds[2];
+    for (int i = 0; i < 2; i++) fds[i] = gw_open(requests[i], strlen(body));
+    GW_UNTIL(s3_api_stats(gw.api).active == 2);
+    ASK(204, "", "DELETE /test");
+    for (int i = 0; i < 2; i++) {
+        gw_send(fds[i], bucket_key_of(body));
+        assert_int_equal(gw_close(fds[i]), 404);
+        assert_true(gw_has("NoSuchBucket"));
+    }
+}
+
+static void all_requests_that_wait_are_woken(void **state)
+{
+    (void)state;
+    static const char *const requests[] = {"PUT /test/a\nif-none-match:*", "PUT /test/b\nif-none-match:*"};
+    int fds[2];
+    gw.turns = false;
+    for (int i = 0; i < 2; i++) fds[i] = gw_open(requests[i], 0);
+    GW_UNTIL(s3_api_stats(gw.api).waiting == 2);
+    side_flush(&rig.sides[0]);
+    s3_api_wake(gw.api);
+    assert_int_equal(s3_api_stats(gw.api).waiting, 0);
+    for (int i = 0; i < 2; i++) assert_int_equal(gw_close(fds[i]), 200);
+}
+
+static void referrers_with_incomplete_entries_are_not_listed(void **state)
+{
+    (void)state;
+    static const struct bucket_attribute cases[][2] = {{{OCI_DESCRIPTOR, BLOB}, {"x", ""}},
+                                                       {{OCI_DESCRIPTOR, "{}"}, {OCI_TYPE, "t"}}};
+    const struct raw_key key = oci_referrer_key("a", HELLO, HELLO);
+    for (size_t i = 0; i < 2; i++) {
+        const struct bucket_entry entry = oci_empty_entry(&key, cases[i], 2);
+        RIG_OK(bucket_write(rig.sides[0].bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL,
+                            &rig.error));
+        assert_int_equal(send_request("GET /v2/a/referrers/" HELLO "?artifactType=t", ""), 200);
+        assert_string_equal(gw.body, "{\"schemaVersion\":2,\"mediaType\":\"application/"
+                                     "vnd.oci.image.index.v1+json\",\"manifests\":[]}");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +311,13 @@ int main(void)
                                         gw_teardown),
         cmocka_unit_test_setup_teardown(a_call_that_waits_does_not_change_the_answer, setup, gw_teardown),
         cmocka_unit_test_setup_teardown(each_failure_has_its_code, setup, gw_teardown),
-        cmocka_unit_test_setup_teardown(a_download_continues_after_each_wait, setup, gw_teardown)};
+        cmocka_unit_test_setup_teardown(a_download_continues_after_each_wait, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(a_request_outlives_its_connection_while_a_worker_has_its_bytes, setup,
+                                        gw_teardown),
+        cmocka_unit_test_setup_teardown(a_bucket_that_is_deleted_during_a_request_is_reported_as_missing,
+                                        setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(all_requests_that_wait_are_woken, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(referrers_with_incomplete_entries_are_not_listed, setup,
+                                        gw_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

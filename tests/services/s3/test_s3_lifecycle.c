@@ -3,7 +3,7 @@
    --wrap=s3_directory_load_space_key --wrap=remote_open_on_host --wrap=remote_calls --wrap=remote_status
    --wrap=clock_ticks --wrap=clock_time --wrap=host_announce --wrap=remote_turn
    --wrap=dsdn_request_after
- * --wrap=space_list */
+ * --wrap=space_list --wrap=remote_applied --wrap=space_requests_answer --wrap=host_route_metrics */
 /* The S3 daemon from its start to its end, on a network in memory.  The test is its host and its clock. */
 #include "tests/support/s3_rig.h"
 
@@ -13,6 +13,7 @@
 #include "sinks/buckets/private.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
+#include "services/host/control/space_requests.h"
 
 #define NOW_MS UINT64_C(0x0190abcdef12)
 #define DAY_MS UINT64_C(86400000)
@@ -90,9 +91,13 @@ INSTEAD(const struct bucket_remote *, remote_calls, (const struct remote *remote
     return &rig.sides[0].writer->remote;
 }
 
+static unsigned transfers_end; /* a bit for each of the next turns */
+
 INSTEAD(bool, remote_turn, (struct remote * remote, uint64_t now_ms))
 {
-    return false;
+    bool ended = transfers_end & 1;
+    transfers_end >>= 1;
+    return ended;
 }
 
 static unsigned timers;
@@ -363,6 +368,12 @@ static void a_damaged_file_leaves_the_access_keys_in_force(void)
     ticks += 1000;
     assert_false(d->keys_file.trouble.on || watched_changed(&d->keys_file));
     d->keys_file.seen.st_ctim.tv_nsec ^= 1; /* as after an edit in place that keeps the size */
+    assert_true(watched_changed(&d->keys_file));
+    d->keys_file.seen.st_ctim.tv_sec++;
+    assert_true(watched_changed(&d->keys_file));
+    d->keys_file.seen.st_ino++;
+    assert_true(watched_changed(&d->keys_file));
+    d->keys_file.seen.st_size++;
     assert_true(watched_changed(&d->keys_file));
     assert_int_equal(unlink(d->keys_file.path), 0);
     ASK(403, "InvalidAccessKeyId", "GET /");
@@ -644,6 +655,81 @@ static void a_takeover_fails_for_an_unreadable_bucket_after_the_others(void **st
     assert_int_equal(run(take_over_what_can_be_read), DSDN_OK);
 }
 
+INSTEAD(void, remote_applied, (struct remote * remote, const struct dsdn_prepared *batch))
+{
+    (void)remote, (void)batch;
+    function_called();
+}
+
+INSTEAD(int, space_requests_answer,
+        (struct space * s, const uint8_t key[32], uint64_t sequence, const struct request *r,
+         struct dsdn_text *t, ERROR))
+{
+    (void)r, (void)t, (void)why;
+    assert_true(s == d->space && dsdn_equal32(key, rig.key.public_key));
+    return (int)sequence;
+}
+
+INSTEAD(void, host_route_metrics, (void *self, struct dsdn_request *r))
+{
+    (void)self;
+    dsdn_answer(r, 200, NULL, "figures", 7);
+}
+
+static void pass_on_calls(void)
+{
+    const struct service *s = d->host.service;
+    assert_true(s->prunes && s->bulk && s->cancel == s3_sts_cancel && s->health == s3_daemon_health);
+    assert_true(s->figures == s3_daemon_figures && s->metrics == s3_daemon_metrics);
+    assert_int_equal(s->io(d, NULL), DSDN_OK);
+    for (unsigned ends = 0; ends < 3; ends++) {
+        transfers_end = ends;
+        assert_int_equal(s->io(d, NULL), DSDN_OK);
+        assert_int_equal(d->host.busy, ends != 0);
+    }
+    d->sequence = 77;
+    assert_int_equal(s->request(d, NULL, NULL, NULL), 77);
+    expect_function_call(__wrap_remote_applied);
+    d->remote = (struct remote *)d;
+    s->applied(d, NULL, NULL);
+    d->remote = NULL;
+    s->applied(d, NULL, NULL);
+    s->cancel(d);
+
+    s3_api_tasks(gw.api)->stats.slowed = 9;
+    for (unsigned i = 0; i < 6; i++) s3_api_tasks(gw.api)->stats.answers[i] = 10 + i;
+    s3_daemon_metrics(d, &gw.got);
+    assert_true(figure("slowed_requests") == 9 && gw_has("\"3xx\"} 13\n") && gw_has("\"5xx\"} 15\n"));
+    gw.as = NULL;
+    ASK(200, "figures", "GET /metrics\nhost:localhost");
+}
+
+static void calls_of_the_host_reach_the_remote_and_the_space(void **state)
+{
+    (void)state;
+    assert_int_equal(run(pass_on_calls), DSDN_OK);
+}
+
+/* There is no tick, so the issuer is never asked. */
+static void ask_for_credentials(void)
+{
+    assert_false(logged("no access key yet"));
+    d->host.has_state = true;
+    gw.as = NULL;
+    SEND(400, "InvalidAction", "Action=Other", "POST /");
+    SEND(400, "InvalidArgument", "Action=%00", "POST /");
+    assert_true(figure("oidc_refused") == 1 && !figure("oidc_granted") && !figure("oidc_failing"));
+}
+
+static void an_issuer_enables_the_token_service(void **state)
+{
+    (void)state;
+    options.oidc = "https://issuer.test";
+    spew_private(sub(&rig.dir, "roles.json").text, "[]");
+    assert_int_equal(unlink(sub(&rig.dir, "access.keys").text), 0);
+    assert_int_equal(run(ask_for_credentials), DSDN_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -662,6 +748,8 @@ int main(void)
         TEST(monitoring_paths_yield_to_a_virtual_host),
         TEST(an_early_request_is_held_and_the_host_drives_the_space),
         TEST(a_takeover_fails_for_an_unreadable_bucket_after_the_others),
+        TEST(calls_of_the_host_reach_the_remote_and_the_space),
+        TEST(an_issuer_enables_the_token_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@ enum { NOW = 1000000 }; /* seconds */
 
 static struct s3_key issued;
 static unsigned answered;
-static char body[2048];
+static char body[2048], header[64];
 static int verdict; /* of jwt_verify */
 static struct issuer *refreshed;
 static bool may_not_refresh;
@@ -40,7 +40,8 @@ INSTEAD(int, jwt_verify,
         (const struct jwt_keys *keys, const char *token, const char *issuer, uint64_t now,
          struct dsdn_json_document *claims, ERROR))
 {
-    (void)keys, (void)issuer;
+    (void)keys;
+    assert_string_equal(issuer, "https://issuer.test");
     assert_int_equal(now, NOW);
     if (verdict) return verdict;
     return dsdn_json_load(claims, (const uint8_t *)token, strlen(token), why);
@@ -53,15 +54,18 @@ INSTEAD(const struct s3_keys *, s3_daemon_keys, (void *self))
 
 INSTEAD(int, s3_keys_issue, (const struct s3_keys *keys, struct s3_key *key, char token[S3_TOKEN_CAP], ERROR))
 {
-    (void)keys, (void)why;
+    (void)keys;
     issued = *key;
-    *token = 0;
-    return DSDN_OK;
+    memcpy(key->id, "id", 3);
+    memcpy(key->secret, "secret", 7);
+    memcpy(token, "token", 6);
+    return call_fails("s3_keys_issue", why);
 }
 
 INSTEAD(void, dsdn_answer_header, (struct dsdn_request * r, const char *name, const char *value))
 {
-    (void)r, (void)name, (void)value;
+    (void)r;
+    (void)snprintf(header, sizeof header, "%s: %s", name, value);
 }
 
 INSTEAD(void, dsdn_answer_text,
@@ -164,6 +168,14 @@ static void requests_wait_once_for_the_keys_of_the_issuer(void **state)
     r[0].gone(&r[0]);
     r[255].gone(&r[255]);
     assert_true(strstr(body, "<Expiration>1970-01-12T14:46:40.000Z<") && strstr(body, "<Audience>a<"));
+    assert_non_null(strstr(
+        body, "Result><Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>"
+              "<SessionToken>token</SessionToken><Expiration>"));
+    assert_non_null(strstr(
+        body,
+        "</Credentials><SubjectFromWebIdentityToken>s ~&#xa;</SubjectFromWebIdentityToken>"
+        "<Audience>a</Audience></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"));
+    assert_string_equal(header, "Cache-Control: no-store");
     assert_string_equal(issued.name, "s ~?");
     assert_string_equal(issued.scope.buckets, "one");
     refreshed->trouble.on = true;
@@ -226,6 +238,16 @@ static void refusals_name_their_cause_and_roles_are_reloaded(void **state)
     r.gone(&r);
     assert_true(answered == 200 && *issued.name == '?' && strlen(issued.name) == 128);
     assert_true(s3_sts_figures(&d, figures) && !figures[2].value);
+    fail_call(1, DSDN_E_USAGE);
+    assert_int_equal(assume(&d, &r, action), 403);
+    assert_non_null(
+        strstr(body, "<Message>s3_keys_issue was made to fail</Message></Error></ErrorResponse>"));
+    for (size_t len = 128; len >= 127; len--) { /* of the role's name */
+        token[len] = 0;
+        s3_sts_answer(&d, &r, params, 3);
+        r.gone(&r);
+        assert_int_equal(strstr(body, "ValidationError") != NULL, len == 128);
+    }
     spew_private(roles.text, "damaged");
     s3_sts_tick(&d);
     assert_true(s3_sts_figures(&d, figures) && figures[2].value && ticked == refreshed);
