@@ -1,4 +1,5 @@
-/* link: --wrap=dsdn_replay --wrap=dsdn_audit_reader_next */
+/* link: --wrap=dsdn_replay --wrap=dsdn_audit_reader_next --wrap=dsdn_checkpoint_nearest
+ * --wrap=dsdn_store_info */
 /* The audit log file survives crashes, full disks, rollbacks, checkpoints and its own loss. */
 #include "tests/support/fail_call.h"
 #include "tests/support/follow_retention.h"
@@ -7,6 +8,7 @@
 
 #include "sinks/audit/writer.h"
 #include "statemachine/replay.h"
+#include "statemachine/checkpoint.h"
 
 static struct path work, generated, file;
 static struct dsdn_store *store;
@@ -431,25 +433,79 @@ static void test_a_file_that_cannot_be_set_aside_is_an_error(void **state)
     dsdn_audit_writer_free(w);
 }
 
+INSTEAD(int, dsdn_checkpoint_nearest,
+        (const struct dsdn_catalogue *c, const struct dsdn_checkpoint_options *o, struct dsdn_store *s,
+         const char *dir, uint64_t latest, struct dsdn_engine **engine, struct dsdn_checkpoint_info *info,
+         char path[DSDN_CHECKPOINT_PATH]))
+{
+    int rc = failing.name ? call_fails("dsdn_checkpoint_nearest", NULL) : DSDN_OK;
+    assert_true(!rc || (o->engine->hash_seed == 5 && strcmp(dir, generated.text) == 0));
+    return rc ? rc : __real_dsdn_checkpoint_nearest(c, o, s, dir, latest, engine, info, path);
+}
+
+static bool trimmed; /* the log appears to start at batch 1 */
+
+INSTEAD(void, dsdn_store_info, (const struct dsdn_store *s, struct dsdn_store_info *info))
+{
+    __real_dsdn_store_info(s, info);
+    info->first_sequence += trimmed;
+}
+
+static void test_genesis_does_not_replace_a_checkpoint_that_is_needed(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+        remove_files(NULL);
+        trimmed = !i;
+        fail_named("dsdn_checkpoint_nearest", i ? DSDN_E_NO_SPACE : DSDN_E_NOT_FOUND);
+        assert_int_equal(dsdn_audit_writer_step(w, store, batches, &error),
+                         i ? DSDN_E_NO_SPACE : DSDN_E_INCOMPLETE);
+        dsdn_audit_writer_free(w);
+    }
+}
+
+static void test_the_last_record_is_compared_in_full_unless_it_cannot_be_read(void **state)
+{
+    (void)state;
+    restart_gives_expected();
+    struct dsdn_audit_writer *w = writer_of(generated.text, &dsdn_io_system);
+    need(dsdn_audit_writer_step(w, store, 0, &error)); /* it checks the chain */
+    fail_named("dsdn_audit_reader_next", DSDN_E_IO);
+    assert_true(catch_up(w, store, batches) == DSDN_E_IO && !*warned);
+    need(dsdn_audit_writer_step(w, store, 0, &error));
+    size_t len;
+    uint8_t *bytes = slurp(file.text, &len);
+    bytes[len - 2] = '\n';
+    spew(file.text, bytes, len - 1);
+    free(bytes);
+    need(catch_up(w, store, batches));
+    assert_non_null(strstr(warned, "differs from what the log yields"));
+    dsdn_audit_writer_free(w);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, remove_files)
-    const struct CMUnitTest tests[] = {TEST(test_crash_at_every_call),
-                                       TEST(test_full_disk_at_every_call),
-                                       TEST(test_torn_tail),
-                                       TEST(test_added_record_is_noticed),
-                                       TEST(test_damaged_file_is_kept),
-                                       TEST(test_file_of_another_network_is_kept),
-                                       TEST(test_file_is_lost_or_cut_while_running),
-                                       TEST(test_file_is_ahead_of_the_follower),
-                                       TEST(test_rolled_back_batch_is_never_written),
-                                       TEST(test_log_that_starts_at_a_checkpoint),
-                                       TEST(test_a_line_that_does_not_continue_the_chain_is_named),
-                                       TEST(test_a_long_log_is_replayed_in_steps),
-                                       TEST(test_a_step_ends_after_four_mebibytes),
-                                       TEST(test_a_failed_read_does_not_condemn_the_file),
-                                       TEST(test_a_file_that_is_one_batch_ahead_is_kept),
-                                       TEST(test_a_file_that_cannot_be_set_aside_is_an_error)};
+    const struct CMUnitTest tests[] = {
+        TEST(test_crash_at_every_call),
+        TEST(test_full_disk_at_every_call),
+        TEST(test_torn_tail),
+        TEST(test_added_record_is_noticed),
+        TEST(test_damaged_file_is_kept),
+        TEST(test_file_of_another_network_is_kept),
+        TEST(test_file_is_lost_or_cut_while_running),
+        TEST(test_file_is_ahead_of_the_follower),
+        TEST(test_rolled_back_batch_is_never_written),
+        TEST(test_log_that_starts_at_a_checkpoint),
+        TEST(test_a_line_that_does_not_continue_the_chain_is_named),
+        TEST(test_a_long_log_is_replayed_in_steps),
+        TEST(test_a_step_ends_after_four_mebibytes),
+        TEST(test_a_failed_read_does_not_condemn_the_file),
+        TEST(test_a_file_that_is_one_batch_ahead_is_kept),
+        TEST(test_a_file_that_cannot_be_set_aside_is_an_error),
+        TEST(test_genesis_does_not_replace_a_checkpoint_that_is_needed),
+        TEST(test_the_last_record_is_compared_in_full_unless_it_cannot_be_read)};
     struct dsdn_store_info info;
     work = scratch_make();
     generated = sub(&work, "log/");

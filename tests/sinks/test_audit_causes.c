@@ -1,5 +1,5 @@
 /* link: --wrap=dsdn_watch_take --wrap=dsdn_json_write_payload --wrap=dsdn_prepared_position
- * --wrap=dsdn_engine_state_for_restore --wrap=dsdn_engine_observe */
+ * --wrap=dsdn_engine_state_for_restore --wrap=dsdn_engine_observe --wrap=dsdn_buffer_reserve */
 /* The audit records of row changes and outcomes that are rare in logs (docs/formats/audit-log.md). */
 #include "tests/support/placement_world.h"
 
@@ -231,6 +231,39 @@ static void a_time_after_the_year_9999_is_a_number(void **state)
     event_gives(dsdn_EVENT_param_changed, DSDN_OUTCOME_OK, "time:253402300800000,");
 }
 
+static void a_manifest_that_changes_without_an_event_has_no_verdict(void **state)
+{
+    (void)state;
+    static const struct dsdn_row_manifest manifest;
+    change_gives(dsdn_TABLE_manifest, &manifest, &manifest, NULL);
+    change_gives(dsdn_TABLE_manifest, &manifest, NULL, NULL);
+}
+
+FAILS(dsdn_buffer_reserve, (struct dsdn_buffer * b, size_t len, ERROR), (b, len, why))
+
+static void a_change_that_could_not_be_noted_fails_the_batch(void **state)
+{
+    (void)state;
+    static const uint32_t tables[DSDN_WATCH_TABLES + 1] = {dsdn_TABLE_stake};
+    struct dsdn_watch w;
+    assert_int_equal(dsdn_watch_begin(&w, NULL, tables, DSDN_WATCH_TABLES + 1, NULL), DSDN_E_USAGE);
+    const uint32_t row = add_stake(0x70);
+    bool failed = true;
+    for (unsigned n = 1; failed; n++) {
+        fail_call(n, DSDN_E_NO_MEMORY);
+        int rc = dsdn_watch_begin(&w, NULL, tables, 1, NULL);
+        if (!failing.failed) {
+            (void)dsdn_stake_edit(&s, row);
+            observer(&w, &s, &(struct dsdn_step){.kind = DSDN_STEP_EVENT});
+            rc = __real_dsdn_watch_take(&w, &watched, NULL);
+        }
+        failed = call_failed();
+        assert_int_equal(rc, failed ? DSDN_E_NO_MEMORY : DSDN_OK);
+        dsdn_watch_free(&w);
+    }
+    assert_int_equal(watched.change_cnt, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +275,8 @@ int main(void)
         cmocka_unit_test(a_punishment_without_a_loss_is_a_slash),
         cmocka_unit_test(a_reused_row_number_is_a_removal_and_an_addition),
         cmocka_unit_test(a_time_after_the_year_9999_is_a_number),
+        cmocka_unit_test(a_manifest_that_changes_without_an_event_has_no_verdict),
+        cmocka_unit_test(a_change_that_could_not_be_noted_fails_the_batch),
     };
     world_begin(&s, 5);
     room(&s, dsdn_sys_TABLE_head);

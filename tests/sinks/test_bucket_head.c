@@ -1,9 +1,12 @@
-/* link: --wrap=packs_size --wrap=packs_read --wrap=bucket_commit_open --wrap=packs_stored --wrap=packs_discard */
-/* A bucket's transactions and spooled packs as its head moves and rolls back.  The test stands in for the log and the packs. */
+/* link: --wrap=packs_size --wrap=packs_read --wrap=bucket_commit_open --wrap=packs_stored
+ * --wrap=packs_discard --wrap=run_blocks */
+/* A bucket's transactions and spooled packs as its head moves and rolls back.  The test stands in for the log
+ * and the packs. */
 #include "sinks/buckets/private.h"
 #include "sinks/files/format.h"
 #include "tests/support/random.h"
 #include "tests/support/scratch.h"
+#include "tests/support/fail_call.h"
 
 enum { OURS = 7, THEIRS = 8, PACKS = 8, ROOT_PACK = 1 };
 
@@ -308,6 +311,72 @@ static void leftovers_go_only_if_neither_log_nor_head_has_them(void **unused)
     assert_int_equal(world.discarded, 0);
 }
 
+static struct {
+    uint64_t block_pack;
+    int code;
+} index_of_head;
+
+INSTEAD(int, run_blocks,
+        (const struct run_source *source, const struct bucket_run *run,
+         void (*each)(void *, struct bucket_span), void *self, ERROR))
+{
+    (void)source, (void)run, (void)why;
+    each(self, (struct bucket_span){index_of_head.block_pack, 0, 1});
+    each(self, (struct bucket_span){ROOT_PACK, 0, 1});
+    return index_of_head.code;
+}
+
+static void leftovers_stay_if_the_index_needs_one_or_cannot_be_read(void **state)
+{
+    (void)state;
+    world.packs[ROOT_PACK] = (struct remote_pack){.copies = 1, .live = 1};
+    follow(0);
+    bucket.commit.run_cnt = 1;
+    for (int i = 0; i < 3; i++) {
+        index_of_head.block_pack = i == 1 ? 3 : ROOT_PACK;
+        index_of_head.code = i == 2 ? DSDN_E_IO : DSDN_OK;
+        sort_leftovers();
+        assert_int_equal(i ? owed() : world.discarded, 0x7c);
+        assert_int_equal(i ? world.discarded : owed(), 0);
+    }
+}
+
+static void a_block_may_be_as_long_as_the_limit_for_entries(void **state)
+{
+    (void)state;
+    const struct run_source source = bucket_source(&bucket);
+    space.options.entry_max = 1 << 20;
+    for (uint32_t over = 0; over < 2; over++)
+        assert_int_equal(
+            source.read(source.self, (struct bucket_span){1, 0, (1 << 20) + over}, false, NULL, NULL),
+            over ? DSDN_E_TOO_LARGE : DSDN_OK);
+    assert_int_equal(space_index_bytes(&space), 1 << 20);
+}
+
+static void nothing_is_assumed_or_forgotten_without_a_head(void **state)
+{
+    (void)state;
+    const struct transaction *t = add("a", 0);
+    bucket.known = false;
+    bucket.unpublished = NULL; /* as after reading the journal */
+    bucket_forget(&bucket, 9);
+    assert_true(bucket.first == t && !bucket_assume_empty(&bucket, "test"));
+}
+
+static void an_internal_key_has_a_longest_form(void **state)
+{
+    (void)state;
+    static const uint8_t key[BUCKET_RAW_KEY_MAX + 1] = {BUCKET_INTERNAL};
+    for (size_t over = 0; over < 2; over++) {
+        const struct bucket_entry entry = {.key = {key, BUCKET_RAW_KEY_MAX + over}, .kind = BUCKET_DELETED};
+        struct transaction *t = NULL;
+        assert_int_equal(transaction_new(&(struct transaction_header){.origin = OURS, .serial = 1}, &settings,
+                                         &(struct bucket_change){.entry = &entry}, 1, &t, NULL),
+                         over ? DSDN_E_TOO_LARGE : DSDN_OK);
+        free(t);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -320,6 +389,10 @@ int main(void)
                                        TEST(pending_changes_are_ordered_by_key_and_age),
                                        TEST(a_set_has_each_pack_once),
                                        TEST(a_transaction_waits_for_earlier_packs_only),
-                                       TEST(leftovers_go_only_if_neither_log_nor_head_has_them)};
+                                       TEST(leftovers_go_only_if_neither_log_nor_head_has_them),
+                                       TEST(leftovers_stay_if_the_index_needs_one_or_cannot_be_read),
+                                       TEST(a_block_may_be_as_long_as_the_limit_for_entries),
+                                       TEST(nothing_is_assumed_or_forgotten_without_a_head),
+                                       TEST(an_internal_key_has_a_longest_form)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -494,6 +494,46 @@ static void lengths_and_ciphers_of_blocks_are_checked(void **state)
     assert_int_equal(run_blocks(&source, &run, count_block, seen, NULL), DSDN_E_MALFORMED);
 }
 
+static void only_a_single_uncompressed_entry_may_exceed_a_block(void **state)
+{
+    (void)state;
+    static uint8_t bytes[RUN_SMALL_MAX + 64];
+    for (uint32_t over = 0; over < 2; over++) {
+        struct run_writer *writer = run_writer_new(&sink, DSDN_FILE_PLAIN);
+        struct bucket_run run;
+        /* The level, and two items with their lengths and keys. */
+        const struct dsdn_view rest = {noise, RUN_TEXT_MAX - 1 - (3 + 100) - 5 + over};
+        assert_int_equal(run_writer_add(writer, bucket_key_of("a"), (struct dsdn_view){noise, 100}, &error),
+                         0);
+        assert_int_equal(run_writer_add(writer, bucket_key_of("b"), rest, &error), 0);
+        assert_int_equal(run_writer_finish(writer, &run, &error), 0);
+        run_writer_free(writer);
+        assert_int_equal(run.root.pack, over ? 3 : 0); /* one block, and then three */
+        assert_int_equal(scan(run), 0);
+    }
+    bytes[0] = RUN_RAW;
+    bytes[1] = 1;
+    const struct bucket_run large = run_store_forge(&store, bytes, sizeof bytes);
+    assert_int_equal(scan(branch(2, "a", large, large)), DSDN_E_MALFORMED);
+    assert_non_null(strstr(error.message, "level is too high"));
+}
+
+static void large_entries_may_follow_each_other(void **state)
+{
+    (void)state;
+    static const size_t lengths[] = {100, 40000, 40001};
+    struct run_writer *writer = run_writer_new(&sink, DSDN_FILE_PLAIN);
+    struct bucket_run run;
+    key_len = 8;
+    for (uint32_t i = 0; i < 3; i++)
+        assert_int_equal(run_writer_add(writer, key_number(i), (struct dsdn_view){noise, lengths[i]}, &error),
+                         0);
+    assert_int_equal(run_writer_finish(writer, &run, &error), 0);
+    run_writer_free(writer);
+    for (uint32_t i = 0; i < 3; i++)
+        assert_true(!run_find(&source, &run, 1, key_number(i), &value, &error) && value.len == lengths[i]);
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
@@ -514,6 +554,8 @@ int main(void)
         TEST(forged_blocks),
         TEST(a_failed_append_closes_the_writer),
         TEST(lengths_and_ciphers_of_blocks_are_checked),
+        TEST(only_a_single_uncompressed_entry_may_exceed_a_block),
+        TEST(large_entries_may_follow_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

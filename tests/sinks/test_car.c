@@ -281,6 +281,23 @@ static void a_failed_read_is_not_the_end(void **state)
     assert_int_equal(read_all(&(struct input){.rest = bytes_of(HEADER "06"), .piece = 5, .at_end = DSDN_E_IO}), DSDN_E_IO);
 }
 
+static void an_unsupported_hash_is_named(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t code;
+        const char *name;
+    } cases[] = {{0x11, "sha1"},       {0x13, "sha2-512"},       {0x14, "sha3-512"},
+                 {0x15, "sha3-384"},   {0x16, "sha3-256"},       {0x17, "sha3-224"},
+                 {0x1b, "keccak-256"}, {0x22, "murmur3-x64-64"}, {0x56, "dbl-sha2-256"}};
+    const struct dsdn_view byte = {(const uint8_t *)"\1", 1};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        assert_true(cid_check(&(struct cid){byte, byte, cases[i].code}, byte, &why) &&
+                    strstr(why.message, cases[i].name));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(varints_are_minimal),
@@ -289,6 +306,7 @@ int main(void)
                                        cmocka_unit_test(blocks_are_checked_against_their_cids),
                                        cmocka_unit_test(files_are_read_in_pieces_of_any_size),
                                        cmocka_unit_test(each_fault_has_its_code_and_place),
-                                       cmocka_unit_test(a_failed_read_is_not_the_end)};
+                                       cmocka_unit_test(a_failed_read_is_not_the_end),
+                                       cmocka_unit_test(an_unsupported_hash_is_named)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

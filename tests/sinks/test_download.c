@@ -424,12 +424,58 @@ static void widening_keeps_to_the_memory_limit(void **unused)
     }
 }
 
+static uint32_t refusals;
+
+static int refuse_once(void *self, const struct dsdn_download_want *w, struct dsdn_error *e)
+{
+    return w->chunk.index == 2 && !refusals++ ? DSDN_E_AGAIN : large_fetch(self, w, e);
+}
+
+static void at_most_sixteen_chunks_of_the_right_size_are_fetched(void **state)
+{
+    (void)state;
+    static uint8_t head[DSDN_FILE_HEAD_MAX], manifest[DSDN_FILE_MANIFEST_MAX];
+    const struct dsdn_download_options o = {.io = &dsdn_io_system, .len = UINT64_MAX, .parallel = 17};
+    struct large l = {.file = {.size = 20 << 20, .chunk_bytes = 1 << 20, .name = "n"}};
+    const struct dsdn_download_world world = {&l, forged_object, large_chunk, refuse_once, forged_write};
+    struct dsdn_download *d;
+    enum dsdn_download_next next;
+    uint32_t len = dsdn_file_manifest(&l.file, head,
+                                      dsdn_file_head(DSDN_FILE_PLAIN, o.object, o.object, o.object, 0, head),
+                                      NULL, NULL, manifest);
+    forged_put(&l.manifest, 0, manifest, len);
+    l.manifest.cnt = dsdn_file_chunks(&l.file);
+    must(dsdn_download_open(&o, &world, &d, &error));
+    step_until_waiting(d);
+    memcpy(l.manifest.want[0].bytes, manifest, len);
+    dsdn_download_decoded(d, 0, 0);
+    step_until_waiting(d);
+    l.file.chunk_bytes++;
+    assert_int_equal(dsdn_download_step(d, &next, &error), DSDN_E_MALFORMED);
+    l.file.chunk_bytes--;
+    step_until_waiting(d);
+    assert_true(l.asked_bytes == 16 << 20 && refusals == 2);
+    dsdn_download_free(d);
+    for (uint32_t over = 0; over < 2; over++) {
+        l.manifest.chunk[0].size = DSDN_FILE_MANIFEST_MAX + over;
+        must(dsdn_download_open(&o, &world, &d, &error));
+        assert_int_equal(dsdn_download_step(d, &next, &error), over ? DSDN_E_FORMAT : DSDN_OK);
+        dsdn_download_free(d);
+    }
+    free(l.manifest.bytes[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranges), cmocka_unit_test(readers), cmocka_unit_test(liars),
-        cmocka_unit_test(owners), cmocka_unit_test(files), cmocka_unit_test(widened_midway),
+        cmocka_unit_test(ranges),
+        cmocka_unit_test(readers),
+        cmocka_unit_test(liars),
+        cmocka_unit_test(owners),
+        cmocka_unit_test(files),
+        cmocka_unit_test(widened_midway),
         cmocka_unit_test(widening_keeps_to_the_memory_limit),
+        cmocka_unit_test(at_most_sixteen_chunks_of_the_right_size_are_fetched),
     };
     folder = scratch_make();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* link: dsdn_views --wrap=dsdn_client_fetch */
+/* link: dsdn_views --wrap=dsdn_client_fetch --wrap=dsdn_download_open */
 /* What uploads, downloads and the check for exposed chunks read from rows that the test writes. */
 #include "tests/support/view_files.h"
 
@@ -10,12 +10,13 @@
 #include "tests/support/scratch.h"
 
 static unsigned fetches;
+static uint32_t expected_offset, expected_len = 2000;
 
 INSTEAD(int, dsdn_client_fetch,
         (struct dsdn_client * c, const struct dsdn_fetch *f, uint64_t now_ms, dsdn_transfer_id *id, ERROR))
 {
     (void)c, (void)now_ms, (void)why;
-    assert_true(f->len == 2000 && (f->node_cnt || f->stripe));
+    assert_true(f->offset == expected_offset && f->len == expected_len && (f->node_cnt || f->stripe));
     *id = ++fetches;
     return DSDN_OK;
 }
@@ -158,6 +159,65 @@ static void an_input_needs_all_its_chunks_and_a_source(void **state)
     succeeds(fetch('G'));
 }
 
+static struct dsdn_download_world download_world;
+
+INSTEAD(int, dsdn_download_open,
+        (const struct dsdn_download_options *o, const struct dsdn_download_world *world,
+         struct dsdn_download **d, ERROR))
+{
+    assert_true(o->replace && o->parallel == 1);
+    download_world = *world;
+    return __real_dsdn_download_open(o, world, d, why);
+}
+
+static void only_the_wanted_leaves_of_a_declared_chunk_are_fetched(void **state)
+{
+    (void)state;
+    uint8_t byte = 0;
+    struct dsdn_download_want want = {.first = 2, .leaf_cnt = 1, .bytes = &byte};
+    struct dsdn_object_fetch f;
+    succeeds(dsdn_object_fetch_open(
+        &f, &(struct dsdn_object_fetch_options){.object = KEY_OF('F'), .name = "input"}, NULL));
+    f.state = rig.s;
+    EDIT(chunk, 'C')->size = 4 * DSDN_LEAF_BYTES;
+    fails(DSDN_E_NOT_FOUND, download_world.fetch(&f, &want, &rig.error), "no node has chunk 0");
+    fails(DSDN_E_INCOMPLETE, download_world.chunk(&f, 1, &want.chunk, want.key, &rig.error), "chunk 1");
+    succeeds(download_world.chunk(&f, 0, &want.chunk, want.key, NULL));
+    expected_offset = 2 * DSDN_LEAF_BYTES;
+    expected_len = DSDN_LEAF_BYTES;
+    succeeds(download_world.fetch(&f, &want, NULL));
+    dsdn_object_fetch_take(&f, &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAF,
+                                                         .offset = expected_offset,
+                                                         .bytes = {KEY_OF('x'), 1}});
+    dsdn_object_fetch_take(&f, &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE});
+    assert_int_equal(byte, 'x');
+    EDIT(object, 'F')->deleted = 1;
+    fails(DSDN_E_INCOMPLETE, download_world.chunk(&f, 0, &want.chunk, want.key, &rig.error), "chunk 0");
+    dsdn_object_fetch_close(&f);
+}
+
+static void erased_rows_are_neither_nodes_nor_versions(void **state)
+{
+    (void)state;
+    struct dsdn_census census = {.cnt = 0};
+    struct dsdn_natural natural = {.census = &census};
+    struct dsdn_versions versions;
+    const uint32_t node = rig_node('M', 'm'), file = rig_file('G', 1, 1);
+    rig_node('N', 'n');
+    rig_file('H', 1, 1);
+    dsdn_node_erase(rig.s, node);
+    dsdn_object_erase(rig.s, file);
+    dsdn_state_settle(rig.s);
+    assert_true(dsdn_natural_update(&natural, rig.s) && !natural.member_cnt);
+    assert_true(dsdn_census_take(&census, rig.s) && census.cnt == 3);
+    assert_true(dsdn_natural_update(&natural, rig.s) && natural.member_cnt == 3 && !natural.altered);
+    succeeds(dsdn_versions_load(rig.s, KEY_OF('P'), &versions, NULL));
+    assert_int_equal(versions.cnt, 2);
+    dsdn_versions_free(&versions);
+    dsdn_natural_free(&natural);
+    free(census.nodes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +229,9 @@ int main(void)
                                         rig_end),
         cmocka_unit_test_setup_teardown(a_file_of_the_first_protocol_is_complete_once_a_node_had_it, begin,
                                         rig_end),
-        cmocka_unit_test_setup_teardown(an_input_needs_all_its_chunks_and_a_source, begin, rig_end)};
+        cmocka_unit_test_setup_teardown(an_input_needs_all_its_chunks_and_a_source, begin, rig_end),
+        cmocka_unit_test_setup_teardown(only_the_wanted_leaves_of_a_declared_chunk_are_fetched, begin,
+                                        rig_end),
+        cmocka_unit_test_setup_teardown(erased_rows_are_neither_nodes_nor_versions, begin, rig_end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "sinks/files/object_fetch.h"
 #include "sinks/files/unicode.h"
+#include <sys/stat.h>
 
 enum { SECOND = 1000, MINUTE = 60 * SECOND, LARGE = DSDN_FILE_INSIDE + 1 };
 
@@ -717,6 +718,51 @@ static void names_are_composed_decomposed_or_folded(void **unused)
     }
 }
 
+static void a_chunk_that_loses_its_nodes_waits_a_second(void **state)
+{
+    (void)state;
+    start_small_upload();
+    t.seen.node_cnt = 0;
+    answer(DSDN_E_IO);
+    t.seen.node_cnt = 2;
+    expect_parcel_after(SECOND, 0);
+}
+
+static void failures_are_not_reported_once_the_chunk_is_live(void **state)
+{
+    (void)state;
+    t.seen.node_cnt = 1;
+    for (int full = 0; full < 2; full++) {
+        t.seen.declared = false;
+        start_small_upload();
+        answer(full ? DSDN_E_NO_SPACE : DSDN_E_IO);
+        assert_true(upload_status().full == full && upload_status().away == !full);
+        t.seen.declared = true;
+        t.seen.live = 1;
+        after(SECOND);
+        assert_false(upload_status().full || upload_status().away);
+    }
+    t.seen.object = true;
+    t.seen.rf = 4;
+    expect_refusal(try_after(SECOND), DSDN_E_EXISTS, "--copies 4, not 3");
+}
+
+static void an_upload_ends_or_restarts_only_without_its_journal(void **state)
+{
+    (void)state;
+    for (int restarts = 0; restarts < 2; restarts++) {
+        t.seen = (struct dsdn_upload_seen){.declared = true};
+        start_small_upload();
+        assert_true(unlink(t.journal.text) == 0 && mkdir(t.journal.text, 0700) == 0);
+        t.seen.live = 3;
+        if (restarts) dsdn_upload_restart(t.upload);
+        assert_true(try_after(SECOND) && strstr(error.message, "cannot remove"));
+        assert_int_equal(rmdir(t.journal.text), 0);
+        after(SECOND);
+        assert_int_equal(upload_status().phase, DSDN_UPLOAD_STORED);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -749,6 +795,9 @@ int main(void)
         TEST(a_delivered_chunk_forgets_earlier_failures),
         TEST(a_file_that_grew_between_two_runs_is_uploaded_anew),
         TEST(a_fixed_chunk_size_limits_the_size_of_a_file),
+        TEST(a_chunk_that_loses_its_nodes_waits_a_second),
+        TEST(failures_are_not_reported_once_the_chunk_is_live),
+        TEST(an_upload_ends_or_restarts_only_without_its_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

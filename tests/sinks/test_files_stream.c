@@ -1,8 +1,14 @@
-/* A command's output as a stream: a file is replaced only by complete output, and a failed write is reported. */
+/* link: --wrap=dup */
+/* A command's output as a stream: a file is replaced only by complete output, and a failed write is reported.
+ */
 #include "sinks/files/stream.h"
 #include "tests/support/scratch.h"
+#include "tests/support/fail_call.h"
 
 #include <signal.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 
 static int write_to(const char *path, const char *text, int rc)
 {
@@ -70,11 +76,51 @@ static void standard_output_is_flushed_and_stays_open(void **state)
     assert_true(written && refused);
 }
 
+static bool without_descriptors;
+
+INSTEAD(int, dup, (int fd))
+{
+    return without_descriptors ? (errno = EMFILE, -1) : __real_dup(fd);
+}
+
+static void a_stream_that_cannot_be_opened_leaves_nothing(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make(), file = sub(&dir, "out");
+    without_descriptors = true;
+    assert_int_not_equal(write_to(file.text, "text", DSDN_OK), DSDN_OK);
+    without_descriptors = false;
+    assert_int_equal(scratch_count(dir.text), 0);
+    assert_int_equal(mknod(file.text, S_IFSOCK | 0600, 0), 0);
+    assert_int_not_equal(write_to(file.text, "text", DSDN_OK), DSDN_OK);
+    scratch_remove(&dir);
+}
+
+static void only_the_same_file_is_standard_output_and_a_short_write_fails(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[1 << 17];
+    const struct path dir = scratch_make(), files[2] = {sub(&dir, "a"), sub(&dir, "b")};
+    for (int i = 0; i < 2; i++) spew(files[i].text, bytes, 1);
+    for (int i = 0; i < 2; i++) {
+        int saved = dup(STDOUT_FILENO), fd = open(files[i].text, O_RDONLY);
+        assert_true(saved >= 0 && fd >= 0 && fflush(stdout) == 0 && dup2(fd, STDOUT_FILENO) >= 0);
+        bool right = dsdn_output_is_stdout(files[i].text) && !dsdn_output_is_stdout(files[!i].text) &&
+                     dsdn_output_write_file("-", bytes, sizeof bytes, NULL) != DSDN_OK;
+        clearerr(stdout);
+        assert_true(dup2(saved, STDOUT_FILENO) >= 0 && close(saved) == 0 && close(fd) == 0 && right);
+    }
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all),
-                                       cmocka_unit_test(a_pipe_is_written_in_place),
-                                       cmocka_unit_test(standard_output_is_flushed_and_stays_open)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all),
+        cmocka_unit_test(a_pipe_is_written_in_place),
+        cmocka_unit_test(standard_output_is_flushed_and_stays_open),
+        cmocka_unit_test(a_stream_that_cannot_be_opened_leaves_nothing),
+        cmocka_unit_test(only_the_same_file_is_standard_output_and_a_short_write_fails)};
     signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* link: --wrap=dsdn_client_fetch --wrap=dsdn_client_stop */
+/* link: --wrap=dsdn_client_fetch --wrap=dsdn_client_stop --wrap=dsdn_hash_blocked --wrap=dsdn_stake_minimum
+ * --wrap=dsdn_stake_of --wrap=dsdn_chain_affinity */
 /* What the gateway fetches and when, with the test in place of the transfer client; and which object a name
  * means. */
 #include "tests/support/placement_world.h"
@@ -7,6 +8,8 @@
 #include "sinks/gateway/label.h"
 #include "sinks/gateway/private.h"
 #include "tests/support/fail_call.h"
+#include "roles/blocklist/queries.h"
+#include "roles/chain/queries.h"
 
 enum { MIB = 1 << 20, LEAF = DSDN_LEAF_BYTES, SIZE = 6 * MIB, FETCHES = 32 };
 
@@ -362,6 +365,184 @@ static void unusual_headers_are_read_as_the_rfcs_say(void **unused)
     assert_false(site_host_parse(memset(host, 'a', 254), text));
 }
 
+static uint32_t add_namesake(uint8_t id, uint64_t declared_ms, bool live)
+{
+    uint32_t chunk = world_chunk(&state, (uint8_t[32]){id}, (uint8_t[32]){id, 9}, 3);
+    uint32_t row = dsdn_chunk_at(&state, chunk)->object;
+    struct dsdn_row_object *o = dsdn_object_edit_indexed(&state, row);
+    memcpy(dsdn_chunk_edit(&state, chunk)->content, name, 32);
+    memcpy(o->root, name, 32);
+    o->visibility = 1;
+    o->declared_ms = declared_ms;
+    dsdn_state_settle(&state);
+    if (live) world_replica(&state, chunk, t.node, DSDN_REPLICA_LIVE);
+    return row;
+}
+
+static void among_namesakes_a_stored_one_wins_and_then_the_oldest(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint8_t id;
+        uint64_t declared_ms;
+        bool live, wins;
+    } cases[] = {{9, 2000, false, false}, {8, 1, false, false}, {7, 900, true, true},
+                 {3, 901, true, false},   {6, 900, true, true}, {10, 900, true, false}};
+    uint32_t best = 0, row;
+    edit_object()->declared_ms = 1000;
+    dsdn_state_settle(&state);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint32_t added = add_namesake(cases[i].id, cases[i].declared_ms, cases[i].live);
+        if (cases[i].wins) best = added;
+        assert_int_equal(dsdn_find_file(&state, name, NULL, &row), DSDN_FOUND_FILE);
+        assert_int_equal(row, best);
+    }
+}
+
+static const uint8_t *blocked, *rich, *related;
+static uint64_t rich_stake;
+
+INSTEAD(bool, dsdn_hash_blocked, (const struct dsdn_state *s, const uint8_t hash[32]))
+{
+    return (void)s, blocked && dsdn_equal32(hash, blocked);
+}
+
+INSTEAD(uint64_t, dsdn_stake_minimum, (const struct dsdn_state *s, uint8_t role, uint8_t node_class))
+{
+    return rich ? 100 : __real_dsdn_stake_minimum(s, role, node_class);
+}
+
+INSTEAD(uint64_t, dsdn_stake_of,
+        (const struct dsdn_state *s, const uint8_t id[32], const uint8_t by[32], uint8_t role))
+{
+    return rich && dsdn_equal32(id, rich) ? rich_stake : __real_dsdn_stake_of(s, id, by, role);
+}
+
+INSTEAD(uint8_t, dsdn_chain_affinity, (const struct dsdn_state *s, const uint8_t a[32], const uint8_t b[32]))
+{
+    return (void)s, (void)a, related && dsdn_equal32(b, related);
+}
+
+static void a_file_is_blocked_under_each_of_its_names(void **unused)
+{
+    (void)unused;
+    static const uint8_t root[32] = {4};
+    const uint8_t *const cases[][2] = {{name, object}, {object, name}, {object, root}}; /* asked, blocked */
+    for (int i = 0; i < 3; i++) {
+        struct dsdn_gateway_ask ask = {.head = true};
+        if (i) memcpy(edit_object()->root, root, 32);
+        dsdn_state_settle(&state);
+        memcpy(ask.name, cases[i][0], 32);
+        blocked = cases[i][1];
+        dsdn_get_free(t.get);
+        t.get = dsdn_gateway_get(t.gateway, &ask, t.now_ms);
+        assert_true(!t.cnt && dsdn_get_answer(t.get)->status == 451);
+    }
+    blocked = NULL;
+}
+
+/* Of the chunks after the file's own two. */
+static unsigned firsts_of_the_rich(uint64_t stake)
+{
+    uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
+    unsigned cnt = 0;
+    rich_stake = stake;
+    for (uint32_t chunk = 2; chunk < state.tables[dsdn_TABLE_chunk].row_end; chunk++)
+        cnt += dsdn_find_holders(&state, chunk, NULL, nodes) == 2 && dsdn_equal32(nodes[0], rich);
+    return cnt;
+}
+
+static void stake_counts_for_seven_doublings_and_not_for_the_owners_nodes(void **unused)
+{
+    (void)unused;
+    const struct spot spot = spot_of(1, 0);
+    const uint32_t other = world_node(&state, &spot);
+    for (uint32_t i = 0; i < 600; i++) {
+        uint32_t chunk = world_chunk(&state, object, (uint8_t[32]){(uint8_t)i, (uint8_t)(i >> 8), 1}, 3);
+        world_replica(&state, chunk, t.node, DSDN_REPLICA_LIVE);
+        world_replica(&state, chunk, other, DSDN_REPLICA_LIVE);
+    }
+    rich = dsdn_node_at(&state, other)->id;
+    assert_in_range(firsts_of_the_rich(199), 260, 340);
+    assert_in_range(firsts_of_the_rich(200), 360, 440);
+    assert_true(firsts_of_the_rich(12799) < firsts_of_the_rich(12800));
+    assert_int_equal(firsts_of_the_rich(12800), firsts_of_the_rich(UINT64_MAX));
+    memset(dsdn_node_edit(&state, other)->operator, 0x55, 32);
+    for (int i = 0; i < 2; i++) {
+        related = i ? rich : dsdn_node_at(&state, other)->operator;
+        assert_int_equal(firsts_of_the_rich(200), 0);
+    }
+    rich = related = NULL;
+}
+
+static void the_largest_manifest_is_fetched_within_the_given_patience(void **unused)
+{
+    (void)unused;
+    dsdn_gateway_free(t.gateway);
+    t.gateway = dsdn_gateway_new(&(struct dsdn_gateway_options){
+        .patience_ms = 70, .state = state_of, .more = on_more, .self = &state});
+    dsdn_chunk_edit(&state, 0)->size = DSDN_FILE_MANIFEST_MAX;
+    t.get = dsdn_gateway_get(t.gateway, &(struct dsdn_gateway_ask){.name = {1}}, t.now_ms);
+    assert_true(t.fetches[0].len == DSDN_FILE_MANIFEST_MAX && t.gateway->promised == DSDN_FILE_MANIFEST_MAX);
+    pass(69);
+    assert_true(!dsdn_get_answer(t.get) && read_body() == DSDN_GET_WAIT);
+    dsdn_object_erase(&state, 0);
+    dsdn_state_settle(&state);
+    pass(1);
+    assert_string_equal(dsdn_get_answer(t.get)->message,
+                        "the nodes that store the file did not respond in time");
+}
+
+static void a_piece_that_cannot_be_asked_for_fails_only_before_the_status(void **unused)
+{
+    (void)unused;
+    fail_call(2, DSDN_E_AGAIN);
+    request(NULL);
+    assert_true(dsdn_get_answer(t.get)->status == 502 && t.woken == 1 && t.cnt == 1);
+    request(NULL);
+    for (uint32_t leaf = 0; leaf < 4; leaf++) deliver(1, leaf);
+    fail_call(1, DSDN_E_AGAIN);
+    assert_true(read_body() == MIB && call_failed() && read_body() == DSDN_GET_WAIT);
+    pass(499);
+    assert_int_equal(t.cnt, 5);
+    pass(1);
+    assert_int_equal(t.fetches[5].offset, 4 * MIB);
+}
+
+static void extensions_have_their_registered_types_in_any_case(void **unused)
+{
+    (void)unused;
+    static const char *const cases[][2] = {{"a.HTM", "text/html; charset=utf-8"},
+                                           {"a.csv", "text/csv; charset=utf-8"},
+                                           {"a.vtt", "text/vtt; charset=utf-8"},
+                                           {"a.mjs", "text/javascript; charset=utf-8"},
+                                           {"a.webmanifest", "application/manifest+json"},
+                                           {"a.atom", "application/atom+xml"},
+                                           {"a.rss", "application/rss+xml"},
+                                           {"a.otf", "font/otf"},
+                                           {"a.ttf", "font/ttf"},
+                                           {"a.woff", "font/woff"},
+                                           {"a.woff2", "font/woff2"},
+                                           {"a.epub", "application/epub+zip"},
+                                           {"a.Gif", "image/gif"},
+                                           {"a.webp", "image/webp"},
+                                           {"a.avif", "image/avif"},
+                                           {"a.ico", "image/x-icon"},
+                                           {"a.webm", "video/webm"},
+                                           {"a.mkv", "video/x-matroska"},
+                                           {"a.mov", "video/quicktime"},
+                                           {"a.mp3", "audio/mpeg"},
+                                           {"a.ogg", "audio/ogg"},
+                                           {"a.opus", "audio/ogg"},
+                                           {"a.flac", "audio/flac"},
+                                           {"a.m4a", "audio/mp4"},
+                                           {"a.wav", "audio/wav"},
+                                           {"a.zip", "application/zip"},
+                                           {"a.7z", "application/x-7z-compressed"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_string_equal(dsdn_http_type_of_name(cases[i][0]), cases[i][1]);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -377,6 +558,12 @@ int main(void)
         TEST(the_first_64_objects_of_a_name_are_searched),
         TEST(each_zone_is_named_once),
         TEST(unusual_headers_are_read_as_the_rfcs_say),
+        TEST(among_namesakes_a_stored_one_wins_and_then_the_oldest),
+        TEST(a_file_is_blocked_under_each_of_its_names),
+        TEST(stake_counts_for_seven_doublings_and_not_for_the_owners_nodes),
+        TEST(the_largest_manifest_is_fetched_within_the_given_patience),
+        TEST(a_piece_that_cannot_be_asked_for_fails_only_before_the_status),
+        TEST(extensions_have_their_registered_types_in_any_case),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "sinks/handler/private.h"
+#include "log/hash.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -258,6 +259,61 @@ static void an_evicted_site_leaves_nothing_to_the_next(void **state)
     apps_free(&apps);
 }
 
+static void a_proof_signs_the_site_the_time_and_the_host(void **state)
+{
+    (void)state;
+    static const uint8_t text[42] = {5, [32] = 1, 2, [40] = 'h', 'o'};
+    struct dsdn_sign_key key;
+    uint8_t digest[32], signature[64];
+    char proof[LOGBOOK_PROOF_CAP], expected[LOGBOOK_PROOF_CAP] = "DSDN 513 ";
+    dsdn_sign_key_from_seed(&key, text);
+    dsdn_tagged("dsdn/handler-log/1", text, sizeof text, digest);
+    dsdn_sign(&key, digest, signature);
+    dsdn_hex_encode(signature, 64, strchr(expected, 0));
+    logbook_prove(&key, text, "ho", 513, proof);
+    assert_string_equal(proof, expected);
+}
+
+static void names_of_headers_have_no_case(void **state)
+{
+    (void)state;
+    static const struct dsdn_pair fields[] = {
+        {"COOKIE", "a"},        {"CONTENT-type", "t"}, {"Cookie", "b"},   {"HOST", ""},
+        {"Connection", ""},     {"Keep-Alive", ""},    {"TE", ""},        {"Transfer-Encoding", ""},
+        {"Upgrade", ""},        {"Expect", ""},        {"Via", ""},       {"Proxy", ""},
+        {"Proxy-A", ""},        {"Forwarded", ""},     {"X-Real-IP", ""}, {"X-Forwarded-A", ""},
+        {"Content-Length", ""}, {"DSDN-A", ""},        {"Tea", "c"}};
+    static const char output[] =
+        "STATUS: 201\ncontent-LENGTH: 9\ncontent-TYPE: t\nALLOW: 0\ncache-control: 1\n"
+        "content-disposition: 2\ncontent-encoding: 3\ncontent-language: 4\netag: 5\n"
+        "last-modified: 6\nlocation: /\nretry-after: 8\nset-cookie: 9\nvary:\tv\nA: 1\nB: 2\n\n";
+    static struct cgi_response r;
+    struct cgi_environment e;
+    assert_int_equal(
+        cgi_environment_make(&(struct dsdn_http_head){"GET", "/api/", fields, sizeof fields / sizeof *fields},
+                             "/", 0, &e, NULL),
+        DSDN_OK);
+    assert_int_equal(e.cnt, 11);
+    assert_memory_equal(e.variables[8], "HTTP_COOKIE=a; b\0CONTENT_TYPE=t\0HTTP_TEA=c", 43);
+    dsdn_text_free(&e.text);
+    assert_int_equal(cgi_response_read((struct dsdn_view){(const uint8_t *)output, strlen(output)}, &r, NULL),
+                     DSDN_OK);
+    assert_true(r.status == 201 && r.field_cnt == 11 && !strcmp(r.type, "t") && !strcmp(r.dropped, "A"));
+    assert_true(!strcmp(r.fields[10].name, "Vary") && !strcmp(r.fields[10].value, "v"));
+}
+
+static void a_module_that_is_running_is_not_evicted(void **state)
+{
+    (void)state;
+    static struct apps apps;
+    for (uint8_t i = 0; i < 17; i++) {
+        struct app *app = apps_take(&apps, (uint8_t[32]){i});
+        app->has_turn = true;
+        assert_true(apps_reserve(&apps, app, 1) && apps.all[0]->module);
+    }
+    apps_free(&apps);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(environment),
@@ -271,6 +327,9 @@ int main(void)
                                        cmocka_unit_test(statuses_and_fields),
                                        cmocka_unit_test(a_response_has_32_headers_in_8_kib),
                                        cmocka_unit_test(a_proof_is_bound_to_its_time_and_form),
-                                       cmocka_unit_test(an_evicted_site_leaves_nothing_to_the_next)};
+                                       cmocka_unit_test(an_evicted_site_leaves_nothing_to_the_next),
+                                       cmocka_unit_test(a_proof_signs_the_site_the_time_and_the_host),
+                                       cmocka_unit_test(names_of_headers_have_no_case),
+                                       cmocka_unit_test(a_module_that_is_running_is_not_evicted)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,8 @@
    --wrap=dsdn_answer_text --wrap=dsdn_answer_not_modified --wrap=dsdn_request_head
    --wrap=dsdn_request_header --wrap=dsdn_request_address --wrap=sites_get --wrap=site_get_free
    --wrap=site_get_answer --wrap=site_get_read --wrap=serve_site --wrap=serve_wrong_method
-   --wrap=workers_add --wrap=clock_ticks --wrap=clock_time --wrap=clock_gettime */
+   --wrap=workers_add --wrap=clock_ticks --wrap=clock_time --wrap=clock_gettime --wrap=dsdn_wasi_envelope
+   --wrap=dsdn_limit_new */
 /* Requests for handlers (docs/reference/deploy.md).  The modules are real; the server, sites, workers and
  * clocks are fakes. */
 #include "tests/support/scratch.h"
@@ -14,6 +15,7 @@
 #include "sinks/handler/private.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/wat.h"
+#include "sinks/gateway/limit.h"
 
 #include <time.h>
 
@@ -508,6 +510,45 @@ static void a_gateway_keeps_the_log_without_printing_it(void **state)
     expect_log(&(struct dsdn_sign_key){.public_key = {1}}, 0, 403, "NOT_OWNER");
 }
 
+FAILS(dsdn_wasi_envelope, (const struct dsdn_wasi_call *call, uint8_t **input, size_t *len, ERROR),
+      (call, input, len, why))
+
+static void an_input_that_cannot_be_made_is_not_shown(void **state)
+{
+    (void)state;
+    t.headers[0] = (struct dsdn_pair){"DSDN-Show", "input"};
+    fail_named("dsdn_wasi_envelope", DSDN_E_NO_MEMORY);
+    expect(ask(1, 1, ""), 503, "BUSY");
+    t.head.field_cnt = CGI_VARIABLES_MAX;
+    expect(ask(1, 1, ""), 431, "TOO_LARGE");
+}
+
+static void all_requests_that_wait_for_their_sites_start_in_one_step(void **state)
+{
+    (void)state;
+    t.site[1].status = 0;
+    for (uint8_t site = 1; site <= 3; site++) ask(site, site, "\n");
+    t.site[1].status = 200;
+    handlers_step(t.h);
+    assert_int_equal(t.job_cnt, 3);
+}
+
+static uint64_t limit_seed;
+
+INSTEAD(struct dsdn_limit *, dsdn_limit_new, (uint32_t rate, uint64_t seed))
+{
+    limit_seed = seed;
+    return __real_dsdn_limit_new(rate, seed);
+}
+
+static void the_rate_limit_gets_the_seed(void **state)
+{
+    (void)state;
+    handlers_close(t.h);
+    assert_int_equal(handlers_open(&(struct handlers_options){.rate = 1, .seed = 77}, &t.h, NULL), DSDN_OK);
+    assert_int_equal(limit_seed, 77);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +565,9 @@ int main(void)
         TEST(the_owner_reads_the_log_from_a_position),
         TEST(the_log_has_200_bytes_of_a_path),
         TEST(a_gateway_keeps_the_log_without_printing_it),
+        TEST(an_input_that_cannot_be_made_is_not_shown),
+        TEST(all_requests_that_wait_for_their_sites_start_in_one_step),
+        TEST(the_rate_limit_gets_the_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -143,27 +143,73 @@ static void test_advice(void **unused)
 {
     static const struct {
         const char *state, *message, *advice;
-    } cases[] = {{NULL, "Connection refused", "running and reachable"},
-                 {NULL, "FATAL:  password authentication failed for user \"u\"", "the user and the password"},
-                 {NULL, "FATAL:  no pg_hba.conf entry for host \"h\", user \"u\", database \"d\"", "pg_hba.conf"},
-                 {NULL, "FATAL:  database \"d\" does not exist", "createdb"},
-                 {NULL, "FATAL:  permission denied for database \"d\"", "GRANT"},
-                 {NULL, "FATAL:  database \"d\" is not currently accepting connections", "ALLOW_CONNECTIONS"},
-                 {NULL, "FATAL:  too many connections for role \"u\"", "connection limit"},
-                 {NULL, "FATAL:  something new", "has the details"},
-                 {"08P01", "query_wait_timeout", "enlarge its pool"},
-                 {"0A000", "cannot set transaction read-write mode during recovery", "primary server"},
-                 {"0A000", "something new", "has the details"},
-                 {"23505", "duplicate key value violates unique constraint \"password\"", "drop or relax it"},
-                 {"53100", "could not extend file", "disk space"},
-                 {"53200", "out of memory", "insufficient resources"},
-                 {"57014", "canceling statement due to user request", "was cancelled"},
-                 {"57P01", "terminating connection due to administrator command", "stopping or starting"}};
+    } cases[] = {
+        {NULL, "Connection refused", "running and reachable"},
+        {NULL, "FATAL:  password authentication failed for user \"u\"", "the user and the password"},
+        {NULL, "FATAL:  no pg_hba.conf entry for host \"h\", user \"u\", database \"d\"", "pg_hba.conf"},
+        {NULL, "FATAL:  database \"d\" does not exist", "createdb"},
+        {NULL, "FATAL:  permission denied for database \"d\"", "GRANT"},
+        {NULL, "FATAL:  database \"d\" is not currently accepting connections", "ALLOW_CONNECTIONS"},
+        {NULL, "FATAL:  too many connections for role \"u\"", "connection limit"},
+        {NULL, "FATAL:  something new", "has the details"},
+        {"08P01", "query_wait_timeout", "enlarge its pool"},
+        {"0A000", "cannot set transaction read-write mode during recovery", "primary server"},
+        {"0A000", "something new", "has the details"},
+        {"23505", "duplicate key value violates unique constraint \"password\"", "drop or relax it"},
+        {NULL, "No space left on device", "disk space"},
+        {NULL, "no password supplied", "the user and the password"},
+        {NULL, "Peer authentication failed", "the user and the password"},
+        {NULL, "remaining connection slots are reserved", "connection limit"},
+        {NULL, "no more connections allowed", "connection limit"},
+        {"08P01", "not allowed in statement pooling mode", "pool_mode"},
+        {NULL, "unsupported startup parameter: options", "PGOPTIONS"},
+        {NULL, "no such database: d", "pooler's configuration"},
+        {NULL, "role \"u\" does not exist", "PGUSER"},
+        {NULL, "the database system is starting up", "stopping or starting"},
+        {NULL, "certificate verify failed", "sslrootcert"},
+        {NULL, "server does not support SSL", "turn on TLS"},
+        {"22003", "", "drop or relax it"},
+        {"25006", "", "primary server"},
+        {"28P01", "", "the user and the password"},
+        {"3D000", "", "createdb"},
+        {"40P01", "", "conflicted"},
+        {"42501", "", "GRANT"},
+        {"42710", "", "schema"},
+        {"53300", "", "connection limit"},
+        {"54000", "", "drop or relax it"},
+        {"55P03", "", "long transactions"},
+        {"P0001", "", "drop or relax it"},
+        {"53100", "could not extend file", "disk space"},
+        {"53200", "out of memory", "insufficient resources"},
+        {"57014", "canceling statement due to user request", "was cancelled"},
+        {"57P01", "terminating connection due to administrator command", "stopping or starting"}};
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const char *advice = dsdn_postgres_advice(cases[i].state, cases[i].message);
         if (!strstr(advice, cases[i].advice)) fail_msg("%s: %s", cases[i].message, advice);
     }
+}
+
+/* COPY refuses a field whose width is not that of its column's type. */
+static void test_types_match_the_encoding(void **state)
+{
+    (void)state;
+    static const char *const numbers[DSDN_COLUMN_bytes + 1] = {
+        [DSDN_COLUMN_u8] = "smallint",   [DSDN_COLUMN_u16] = "integer", [DSDN_COLUMN_u32] = "bigint",
+        [DSDN_COLUMN_i64] = "bigint",    [DSDN_COLUMN_u64] = "numeric", [DSDN_COLUMN_time] = "numeric",
+        [DSDN_COLUMN_height] = "numeric"};
+    struct dsdn_mirror_tables tables;
+    assert_int_equal(dsdn_mirror_tables_make(&tables, &dsdn_catalogue, NULL), DSDN_OK);
+    for (const struct dsdn_mirror_table *t = tables.list; t < tables.list + tables.cnt; t++)
+        for (const struct dsdn_mirror_column *c = t->columns; c < t->columns + t->column_cnt; c++) {
+            bool refers = c->of->kind >= DSDN_COLUMN_ref && c->of->kind <= DSDN_COLUMN_refs;
+            const struct dsdn_column *of = refers ? tables.list[c->of->target].columns[0].of : c->of;
+            const char *type = numbers[of->kind] ? numbers[of->kind] : "bytea";
+            if (c->names || of->kind == DSDN_COLUMN_str) type = "text";
+            assert_int_equal(strncmp(c->type, type, strlen(type)), 0);
+            assert_string_equal(c->type + strlen(type), c->of->kind == DSDN_COLUMN_refs ? "[]" : "");
+        }
+    dsdn_mirror_tables_free(&tables);
 }
 
 int main(void)
@@ -174,6 +220,7 @@ int main(void)
                                        cmocka_unit_test(test_names_are_quoted),
                                        cmocka_unit_test(test_every_table_can_be_written),
                                        cmocka_unit_test(test_passwords_are_refused),
-                                       cmocka_unit_test(test_advice)};
+                                       cmocka_unit_test(test_advice),
+                                       cmocka_unit_test(test_types_match_the_encoding)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

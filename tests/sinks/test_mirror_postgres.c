@@ -3,7 +3,8 @@
  * --wrap=PQsetnonblocking --wrap=PQsetNoticeProcessor --wrap=PQparameterStatus
  * --wrap=PQserverVersion --wrap=PQbackendPID --wrap=PQsendQuery --wrap=PQflush --wrap=PQisBusy
  * --wrap=PQgetResult --wrap=PQputCopyData --wrap=PQputCopyEnd
- * --wrap=PQhost --wrap=PQhostaddr --wrap=PQport --wrap=PQsocket --wrap=PQconsumeInput */
+ * --wrap=PQhost --wrap=PQhostaddr --wrap=PQport --wrap=PQsocket --wrap=PQconsumeInput
+ * --wrap=PQresultErrorField */
 /* The connection to PostgreSQL, with a server of any version in place of libpq's network calls. */
 #include "tests/support/scratch.h"
 
@@ -22,6 +23,7 @@ static struct server {
     char message[512], parameters[512], query[512];
     const char *copied; /* the end of the last piece */
     int pieces, busy, socket;
+    bool quiet, has_fields;
 } db;
 
 INSTEAD(PGconn *, PQconnectdbParams, (const char *const *names, const char *const *values, int expand))
@@ -58,6 +60,7 @@ INSTEAD(int, PQsetnonblocking, (PGconn * c, int on))
 
 INSTEAD(PQnoticeProcessor, PQsetNoticeProcessor, (PGconn * c, PQnoticeProcessor f, void *self))
 {
+    db.quiet = f != NULL;
     return (void)c, (void)self, f;
 }
 
@@ -314,6 +317,23 @@ static void it_waits_until_the_socket_is_ready(void **state)
     close(ends[1]);
 }
 
+INSTEAD(char *, PQresultErrorField, (const PGresult *r, int field))
+{
+    static char message[] = "cannot extend.", code[] = "53100";
+    if (!db.has_fields) return __real_PQresultErrorField(r, field);
+    return field == PG_DIAG_MESSAGE_PRIMARY ? message : field == PG_DIAG_SQLSTATE ? code : NULL;
+}
+
+static void a_failed_statement_has_its_own_message_and_advice(void **state)
+{
+    (void)state;
+    assert_true(!connect_after(0, "of the connection") && db.quiet);
+    db.has_fields = true;
+    db.status = PGRES_FATAL_ERROR;
+    assert_int_equal(dsdn_postgres_run(&postgres, "INSERT", &error), DSDN_E_AGAIN);
+    assert_true(!strcmp(error.message, "cannot extend") && strstr(postgres.advice, "disk space"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +344,7 @@ int main(void)
         TEST(rows_are_copied_in_pieces_of_a_mebibyte),
         TEST(a_second_connection_goes_to_the_same_server),
         TEST(it_waits_until_the_socket_is_ready),
+        TEST(a_failed_statement_has_its_own_message_and_advice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -168,6 +168,24 @@ static void a_saved_hash_must_be_hexadecimal(void **state)
     assert_false(oci_hasher_load(&hasher, HEX63 "x", 64) || oci_hasher_load(&hasher, NULL, 64));
 }
 
+static void a_login_is_base64_to_its_end_after_a_scheme_in_any_case(void **state)
+{
+    (void)state;
+    struct s3_key stored = {.id = "abc", .secret = "12345678"}, key;
+    const struct s3_keys keys = {.cnt = 1, .keys = &stored};
+    assert_true(oci_authenticate("bASIC  YWJjOjEyMzQ1Njc4", &keys, 0, &key) && !*key.secret);
+    assert_false(oci_authenticate("Basic YWJjOjEyMzQ1Njc4!", &keys, 0, &key));
+}
+
+static void a_manifest_over_four_mebibytes_is_not_parsed(void **state)
+{
+    (void)state;
+    static uint8_t zeros[(4 << 20) + 1];
+    oci_manifest_free(&manifest);
+    assert_int_equal(oci_manifest_parse((struct dsdn_view){zeros, sizeof zeros}, IMAGE, &manifest, NULL),
+                     DSDN_E_TOO_LARGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -179,6 +197,8 @@ int main(void)
         cmocka_unit_test(a_path_may_have_the_longest_name),
         cmocka_unit_test(only_the_whole_secret_logs_in),
         cmocka_unit_test(a_saved_hash_must_be_hexadecimal),
+        cmocka_unit_test(a_login_is_base64_to_its_end_after_a_scheme_in_any_case),
+        cmocka_unit_test(a_manifest_over_four_mebibytes_is_not_parsed),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     oci_manifest_free(&manifest);

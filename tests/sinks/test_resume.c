@@ -1,6 +1,7 @@
 /* The journal of an upload: what it keeps, what a power loss may take, and which damage is refused. */
 #include "sinks/files/resume.h"
 #include "tests/support/io_fault.h"
+#include "log/hash.h"
 
 enum { CHUNKS = 4, CHUNK_LEN = 72 };
 
@@ -171,12 +172,73 @@ static void a_failed_write_leaves_the_old_journal(void **unused)
     assert_int_equal(dsdn_resume_note(&io, path.text, &made, 0, NULL), DSDN_E_IO);
 }
 
+static void the_journal_has_its_documented_layout(void **state)
+{
+    (void)state;
+    enum { FRONT = 176 + 14 + 128, LEN = FRONT + 4 + CHUNKS * (CHUNK_LEN + 1) };
+    static const struct {
+        size_t at, len;
+        uint8_t value;
+        int code;
+    } damaged[] = {{0, 175, 'D', DSDN_E_FORMAT},
+                   {0, LEN + 1, 'D', DSDN_E_CHECKSUM},
+                   {152, LEN, 0, DSDN_E_MALFORMED},
+                   {159, LEN, DSDN_FILE_TYPE_MAX + 1, DSDN_E_MALFORMED},
+                   {159, LEN, DSDN_FILE_TYPE_MAX, DSDN_E_CHECKSUM}};
+    uint8_t expected[LEN + 1] = {'D',
+                                 'S',
+                                 'D',
+                                 'N',
+                                 'U',
+                                 'P',
+                                 'L',
+                                 '2',
+                                 1,
+                                 [39] = 2,
+                                 3,
+                                 [71] = 4,
+                                 5,
+                                 [103] = 6,
+                                 8,
+                                 [135] = 9,
+                                 [140] = 5,
+                                 [147] = 2,
+                                 128,
+                                 [152] = CHUNKS,
+                                 [156] = DSDN_FILE_AES,
+                                 7,
+                                 5,
+                                 9};
+    uint8_t *chunk = expected + FRONT + 4 + CHUNK_LEN;
+    size_t len;
+    memcpy(stpcpy((char *)expected + 176, "a.pngimage/png"), made.head, 128);
+    dsdn_store32(expected + FRONT, dsdn_crc32c(0, expected, FRONT));
+    dsdn_store32(chunk, 1001);
+    memset(chunk + 4, 0x11, 32);
+    memset(chunk + 36, 0x21, 32);
+    dsdn_store32(chunk + 68, dsdn_crc32c(0, chunk, 68));
+    expected[LEN - CHUNKS + 1] = made.sent[1] = 1;
+    learn(1);
+    must(dsdn_resume_write(&dsdn_io_system, path.text, &made, test_error()));
+    uint8_t *bytes = slurp(path.text, &len);
+    assert_int_equal(len, LEN);
+    assert_memory_equal(bytes, expected, LEN);
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        memcpy(expected, bytes, LEN);
+        expected[damaged[i].at] = damaged[i].value;
+        spew(path.text, expected, damaged[i].len);
+        assert_int_equal(read_again(), damaged[i].code);
+    }
+    free(bytes);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(everything_is_read_as_it_was_written), TEST(every_damaged_byte_is_noticed),
-                                       TEST(only_the_last_note_may_be_torn), TEST(journal_and_notes_survive_a_power_loss),
-                                       TEST(a_failed_write_leaves_the_old_journal)};
+    const struct CMUnitTest tests[] = {
+        TEST(everything_is_read_as_it_was_written),  TEST(every_damaged_byte_is_noticed),
+        TEST(only_the_last_note_may_be_torn),        TEST(journal_and_notes_survive_a_power_loss),
+        TEST(a_failed_write_leaves_the_old_journal), TEST(the_journal_has_its_documented_layout)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

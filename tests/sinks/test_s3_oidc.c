@@ -316,17 +316,54 @@ static void the_members_of_a_role_have_a_longest_form(void **state)
         }
 }
 
+static void no_claim_that_all_users_share_selects_one(void **state)
+{
+    (void)state;
+    static const char *const common[] = {"iss",       "aud",   "azp", "client_id", "typ",
+                                         "token_use", "scope", "acr", "amr",       "email_verified"};
+    struct s3_roles roles;
+    char text[CAP];
+    for (size_t i = 0; i < sizeof common / sizeof *common; i++) {
+        (void)snprintf(text, sizeof text, ROLE "'claims':{'%s':'x'}}]", common[i]);
+        assert_int_equal(s3_roles_parse(json(text), &roles, NULL), DSDN_E_MALFORMED);
+    }
+}
+
+static void a_prefix_may_name_a_claim_of_254_bytes_and_a_role_reads_by_default(void **state)
+{
+    (void)state;
+    struct s3_roles roles;
+    struct dsdn_json_document claims;
+    struct s3_grant grant;
+    char text[CAP];
+    for (int len = 255; len >= 254; len--) {
+        (void)snprintf(text, sizeof text, ROLE "'claims':{'sub':'s','acr':'1'},'prefix':'${%0*d}/'}]", len,
+                       0);
+        assert_int_equal(s3_roles_parse(json(text), &roles, NULL), len == 254 ? DSDN_OK : DSDN_E_MALFORMED);
+    }
+    (void)snprintf(text, sizeof text, "{'aud':'a','sub':'s','acr':'1','%0254d':'v'}", 0);
+    assert_int_equal(dsdn_json_load(&claims, json(text).bytes, strlen(text), NULL), DSDN_OK);
+    assert_true(s3_roles_match(&roles, NULL, claims.root, &grant) && !grant.scope.write &&
+                grant.seconds == 3600);
+    assert_string_equal(grant.scope.prefix, "v/");
+    dsdn_json_unload(&claims);
+    s3_roles_free(&roles);
+}
+
 int main(void)
 {
     static const uint8_t seed[32] = {7};
-    const struct CMUnitTest tests[] = {cmocka_unit_test(headers_and_claims_are_checked),
-                                       cmocka_unit_test(every_change_of_a_token_is_refused),
-                                       cmocka_unit_test(weak_and_foreign_keys_are_skipped),
-                                       cmocka_unit_test(a_role_must_select_users),
-                                       cmocka_unit_test(claims_map_to_a_scope),
-                                       cmocka_unit_test(rsa_and_p256_keys_verify_their_signatures),
-                                       cmocka_unit_test(documents_and_tokens_have_a_largest_size),
-                                       cmocka_unit_test(the_members_of_a_role_have_a_longest_form)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(headers_and_claims_are_checked),
+        cmocka_unit_test(every_change_of_a_token_is_refused),
+        cmocka_unit_test(weak_and_foreign_keys_are_skipped),
+        cmocka_unit_test(a_role_must_select_users),
+        cmocka_unit_test(claims_map_to_a_scope),
+        cmocka_unit_test(rsa_and_p256_keys_verify_their_signatures),
+        cmocka_unit_test(documents_and_tokens_have_a_largest_size),
+        cmocka_unit_test(the_members_of_a_role_have_a_longest_form),
+        cmocka_unit_test(no_claim_that_all_users_share_selects_one),
+        cmocka_unit_test(a_prefix_may_name_a_claim_of_254_bytes_and_a_role_reads_by_default)};
     if (sodium_init() < 0) return 1;
     crypto_sign_seed_keypair(public_key, secret_key, seed);
     return cmocka_run_group_tests(tests, NULL, NULL);

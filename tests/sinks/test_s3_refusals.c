@@ -1,3 +1,4 @@
+/* link: --wrap=randombytes_buf */
 /* The limits and refusals of the S3 protocol (sinks/s3), each beside the nearest input that is accepted. */
 #include "tests/support/scratch.h"
 
@@ -5,6 +6,7 @@
 #include "sinks/s3/hmac.h"
 #include "sinks/s3/xml.h"
 #include "tests/support/s3_text.h"
+#include "tests/support/fail_call.h"
 
 #include <openssl/hmac.h>
 #include <sodium.h>
@@ -587,6 +589,98 @@ static void a_signed_chunk_needs_a_whole_signature(void **state)
     }
 }
 
+static void hosts_encodings_and_trailers_have_no_case(void **state)
+{
+    (void)state;
+    char encoding[32];
+    expect(S3_OK, "GET /k\nhost:AZ.S3.Test:9\nx: \ta\t \nX:b");
+    assert_string_equal(got.request->bucket, "az");
+    assert_string_equal(s3_header(got.request, "x"), "a,b");
+    assert_true(s3_content_encoding("AWS-Chunked,\tbr, gzip", encoding) && !strcmp(encoding, "br, gzip"));
+    expect(S3_OK, CHUNKED TRAILER DIGITS "X-AMZ-CHECKSUM-CRC32:\ty/Q5Jg==");
+    expect(S3_OK, CHUNKED "\nA\r\n0123456789\r\n0\r\n");
+}
+
+static void each_checksum_has_its_header(void **state)
+{
+    (void)state;
+    static const char *const sums[] = {
+        "crc32c:4waSgw==", "crc64nvme:rosUhgp5mIg=", "sha1:98O8HYCOBHMq32eZZczDTKeuNEE=",
+        "sha256:FeKw08M4keuw8e9gnsQZQgwg4yDOlMZfvIwzEkSOsiU="};
+    for (size_t i = 0; i < COUNT(sums); i++) {
+        expect(S3_OK, text_of(PUT "content-length:9\nx-amz-checksum-%s\n\n123456789", sums[i]));
+        expect(S3_BAD_DIGEST, text_of(PUT "content-length:9\nx-amz-checksum-%s\n\n123456780", sums[i]));
+    }
+}
+
+static void a_body_keeps_its_checksum_and_its_first_failure(void **state)
+{
+    (void)state;
+    struct s3_body body;
+    expect(S3_OK, PUT "x-amz-checksum-crc32:AAAAAA==\ncontent-md5:1B2M2Y8AsgTpgAmY7PhCfg==");
+    assert_int_equal(s3_body_init(&body, got.request, &got.caller, 0, &got.failure), S3_OK);
+    assert_true(!s3_body_use(&body, S3_NO_CHECKSUM, &got.failure) && body.algorithm == S3_CRC32);
+    assert_int_equal(s3_body_finish(&body, NULL, &got.failure), S3_BAD_DIGEST);
+    assert_int_equal(s3_body_decode(&body, &(uint8_t){0}, &(size_t){1}, &got.failure), S3_BAD_DIGEST);
+
+    expect(S3_OK, CHUNKED TRAILER DIGITS CRC);
+    assert_int_equal(s3_body_init(&body, got.request, &got.caller, 0, &got.failure), S3_OK);
+    body.trailer_signed = true; /* nothing may follow the signature */
+    char *late = text_of("0\r\n" CRC);
+    assert_int_equal(s3_body_decode(&body, (uint8_t *)late, &(size_t){strlen(late)}, &got.failure),
+                     S3_MALFORMED_TRAILER);
+}
+
+static void a_token_carries_the_longest_scope(void **state)
+{
+    (void)state;
+    struct s3_key key = {.scope = {.buckets = "*"}, .expires = NOW + 1}, opened;
+    char token[S3_TOKEN_CAP];
+    memset(key.name, 'n', sizeof key.name - 1);
+    memset(key.scope.prefix, 'p', sizeof key.scope.prefix - 1);
+    assert_int_equal(s3_keys_issue(&example_keys, &key, token, NULL), DSDN_OK);
+    assert_int_equal(s3_keys_resolve(&example_keys, key.id, token, NOW, &opened, &got.failure), S3_OK);
+    assert_true(!strcmp(opened.name, key.name) && !strcmp(opened.scope.prefix, key.scope.prefix));
+    for (size_t i = 0; i < sizeof key.scope.buckets; i++) key.scope.buckets[i] = i % 10 == 9 ? ',' : 'b';
+    assert_int_equal(s3_keys_issue(&example_keys, &key, token, NULL), DSDN_E_USAGE);
+    assert_int_equal(parse_keys("'buckets'", "'bucket'"), DSDN_E_MALFORMED);
+    assert_int_equal(parse_keys("'keys'", "'key'"), DSDN_E_MALFORMED);
+}
+
+static bool counts_up;
+
+INSTEAD(void, randombytes_buf, (void *const bytes, const size_t len))
+{
+    __real_randombytes_buf(bytes, len);
+    for (size_t i = 0; counts_up && i < len; i++) ((uint8_t *)bytes)[i] = (uint8_t)(48 + i);
+}
+
+static void the_id_of_a_key_shares_no_random_byte_with_its_secret(void **state)
+{
+    (void)state;
+    struct s3_key key;
+    counts_up = true;
+    s3_key_generate(&key);
+    counts_up = false;
+    assert_string_equal(key.id, "DSDNQRSTUVWXYZ234567");
+    assert_string_equal(key.secret, "404142434445464748494a4b4c4d4e4f50515253");
+}
+
+static void xml_keeps_spaces_and_replaces_stray_bytes(void **state)
+{
+    (void)state;
+    static const char document[] = "<a><b>x&#32;y&#9;</b></a>";
+    struct s3_xml *root;
+    struct dsdn_text out;
+    assert_int_equal(s3_xml_parse(document, strlen(document), "a", &root, &got.failure), S3_OK);
+    assert_string_equal(s3_xml_child_text(root, "b"), "x y\t");
+    free(root);
+    dsdn_text_init(&out, 100, 0);
+    s3_xml_string(&out, "a", "\x7f\x80");
+    assert_string_equal(out.bytes, "<a>\x7f\xef\xbf\xbd</a>");
+    dsdn_text_free(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -608,6 +702,12 @@ int main(void)
         cmocka_unit_test(a_composite_checksum_counts_its_parts),
         cmocka_unit_test(a_key_is_checked_before_it_is_added),
         cmocka_unit_test(a_signed_chunk_needs_a_whole_signature),
+        cmocka_unit_test(hosts_encodings_and_trailers_have_no_case),
+        cmocka_unit_test(each_checksum_has_its_header),
+        cmocka_unit_test(a_body_keeps_its_checksum_and_its_first_failure),
+        cmocka_unit_test(a_token_carries_the_longest_scope),
+        cmocka_unit_test(the_id_of_a_key_shares_no_random_byte_with_its_secret),
+        cmocka_unit_test(xml_keeps_spaces_and_replaces_stray_bytes),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     received_free(&got);

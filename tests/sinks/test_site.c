@@ -1,6 +1,6 @@
 /* link: --wrap=bucket_download_read --wrap=space_index_bytes --wrap=dsdn_answer --wrap=dsdn_answer_header
  * --wrap=dsdn_answer_error --wrap=dsdn_answer_not_modified --wrap=dsdn_answer_stream --wrap=dsdn_request_head
- * --wrap=dsdn_request_header --wrap=dsdn_request_address --wrap=clock_ticks */
+ * --wrap=dsdn_request_header --wrap=dsdn_request_address --wrap=clock_ticks --wrap=dsdn_limit_new */
 /* Sites on the fake network: which file answers a path, with which headers, and what a hostile owner or
  * client can make it cost. */
 #include "sinks/gateway/label.h"
@@ -9,6 +9,9 @@
 #include "tests/support/fail_call.h"
 #include "sinks/gateway/site.h"
 #include "tests/support/space_rig.h"
+#include "sinks/buckets/private.h"
+#include "sinks/gateway/limit.h"
+#include "sinks/gateway/site_private.h"
 
 enum { MEMORY = 16 << 20, RATE = 20, BODY_MAX = 3 << 20 };
 enum site_name { PUBLIC_SITE, PRIVATE_SITE, NO_SITE, DENIED_SITE };
@@ -564,24 +567,161 @@ static void each_answer_reaches_the_server(void **state)
     assert_true(serve_ask(&head, key).head && serve_ask(&head, key).if_range == asked.value);
 }
 
+enum { FIRST_CHARGE = (32 + 64 + 256) << 10 }; /* of a request whose file is not yet known */
+
+static void reopen_with_room_for(uint64_t charges, uint32_t rate)
+{
+    const struct sites_options options = {.remote = &fake_join(rig.net, NULL)->remote,
+                                          .genesis = t.side->options.genesis,
+                                          .rate = rate,
+                                          .memory_max = 2 * charges,
+                                          .patience_ms = 3000,
+                                          .find = find,
+                                          .more = more};
+    sites_close(t.sites);
+    RIG_OK(sites_open(&options, &t.sites, &rig.error));
+    sites_step(t.sites, rig.now_ms);
+}
+
+static uint64_t charged(void)
+{
+    struct dsdn_gateway_counts counts;
+    sites_counts(t.sites, &counts);
+    return counts.memory;
+}
+
+static void a_request_waits_for_memory_and_gets_it_as_soon_as_it_is_free(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t room, rate, admitted;
+    } cases[] = {{2 * FIRST_CHARGE - 1, 0, 1},
+                 {2 * FIRST_CHARGE, 0, 2},
+                 {4 * FIRST_CHARGE - 1, RATE, 1},
+                 {4 * FIRST_CHARGE, RATE, 2}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct site_get *gets[2];
+        reopen_with_room_for(cases[i].room, cases[i].rate);
+        for (int j = 0; j < 2; j++) gets[j] = sites_get(t.sites, &(struct site_ask){.path = ""}, rig.now_ms);
+        assert_int_equal(charged(), cases[i].admitted * FIRST_CHARGE);
+        site_get_free(gets[0]);
+        sites_step(t.sites, rig.now_ms);
+        assert_int_equal(charged(), FIRST_CHARGE);
+        sites_step(t.sites, rig.now_ms + 3000);
+        assert_int_equal(site_get_answer(gets[1])->status, 504);
+        site_get_free(gets[1]);
+    }
+}
+
+static void an_entry_is_charged_for_all_of_its_parts(void **state)
+{
+    (void)state;
+    static char value[20000];
+    const struct bucket_attribute attribute = {"name", memset(value, 'v', sizeof value - 1)};
+    put_entry("small", &attribute, 1, NULL, 0);
+    put_entry("large", &attribute, 1, &(struct bucket_span){bucket_root_pack(t.bucket->root), 0, 1 << 20}, 1);
+    side_flush(t.side);
+    reopen_with_room_for(FIRST_CHARGE, 0);
+    assert_int_equal(ASK(.path = "small"), 200);
+    assert_int_equal(charged(), (16 << 10) + 2 * t.len +
+                                    strlen("small"
+                                           "name") +
+                                    strlen(value) + sizeof attribute + sizeof(struct bucket_extent) +
+                                    sizeof(struct bucket_span));
+    assert_int_equal(ASK(.path = "large"), 503);
+}
+
+static uint64_t limit_seed;
+
+INSTEAD(struct dsdn_limit *, dsdn_limit_new, (uint32_t rate, uint64_t seed))
+{
+    limit_seed = seed;
+    return __real_dsdn_limit_new(rate, seed);
+}
+
+static void the_rate_limit_gets_the_seed(void **state)
+{
+    (void)state;
+    assert_int_equal(limit_seed, 0x9e3779b97f4a7c15);
+}
+
+static void each_refusal_has_its_status_code_and_pause(void **state)
+{
+    (void)state;
+    static const char *const expected[] = {[SITE_NO_SITE] = "404 NOT_FOUND none",
+                                           [SITE_NO_FILE] = "404 NOT_FOUND none",
+                                           [SITE_IS_DENIED] = "410 DENIED none",
+                                           [SITE_IS_UNLAWFUL] = "451 UNLAWFUL none",
+                                           [SITE_CHANGED] = "412 CHANGED none",
+                                           [SITE_RANGE] = "416 RANGE none",
+                                           [SITE_RATE] = "429 RATE 1",
+                                           [SITE_BUSY] = "503 BUSY 5",
+                                           [SITE_DAMAGED] = "502 NO_FILE none",
+                                           [SITE_COSTLY] = "502 TOO_COSTLY none",
+                                           [SITE_NO_HOLDER] = "502 NO_HOLDER 10",
+                                           [SITE_SLOW] = "504 SLOW 10"};
+    static struct site_answer a;
+    char text[64];
+    t.answer = &a.http;
+    for (unsigned why = 0; why < sizeof expected / sizeof *expected; why++) {
+        site_refuse(&a, (enum site_refusal)why, 0);
+        (void)snprintf(text, sizeof text, "%u %s %s", a.http.status, a.http.code, header("Retry-After"));
+        assert_string_equal(text, expected[why]);
+        assert_true(*a.http.message && !strcmp(header("Cache-Control"), "no-store") &&
+                    !strcmp(header("X-Content-Type-Options"), "nosniff"));
+    }
+}
+
+static void an_unknown_type_yields_to_the_extension_in_any_case(void **state)
+{
+    (void)state;
+    static const struct bucket_attribute types[] = {{"content-type", "Application/Octet-Stream"},
+                                                    {"content-type", "Binary/Octet-Stream"}};
+    struct site_answer a = {.location = NULL};
+    for (int i = 0; i < 2; i++) {
+        site_describe(&a, &(struct site_ask){.path = ""},
+                      &(struct bucket_entry){
+                          .key = bucket_key_of("a.png"), .attributes = &types[i], .attribute_cnt = 1},
+                      false);
+        assert_string_equal(a.http.type, "image/png");
+    }
+}
+
+static void a_key_of_64_characters_is_hexadecimal(void **state)
+{
+    (void)state;
+    char text[65] = "";
+    uint8_t key[32];
+    assert_true(site_key_parse(memset(text, 'f', 64), 64, key) && key[31] == 255);
+    text[63] = 'g';
+    assert_false(site_key_parse(text, 64, key));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {SITE_TEST(paths_find_files),
-                                       SITE_TEST(conditions_and_ranges),
-                                       SITE_TEST(few_attributes_become_headers),
-                                       SITE_TEST(a_response_stays_at_one_commit),
-                                       SITE_TEST(costly_entries_are_refused),
-                                       SITE_TEST(absent_nodes),
-                                       SITE_TEST(a_page_with_many_assets),
-                                       cmocka_unit_test(labels_and_hosts),
-                                       SITE_TEST(the_values_of_headers_have_limits),
-                                       SITE_TEST(an_exact_path_has_no_substitute),
-                                       SITE_TEST(a_lookup_may_take_twenty_seconds),
-                                       SITE_TEST(a_redirect_keeps_a_query_of_2048_bytes),
-                                       SITE_TEST(a_body_outlasts_a_short_outage_and_a_long_one_is_counted),
-                                       SITE_TEST(a_request_that_finds_no_memory_in_time_is_refused),
-                                       SITE_TEST(a_failure_before_the_body_has_its_code),
-                                       SITE_TEST(useless_attributes_are_ignored),
-                                       SITE_TEST(each_answer_reaches_the_server)};
+    const struct CMUnitTest tests[] = {
+        SITE_TEST(paths_find_files),
+        SITE_TEST(conditions_and_ranges),
+        SITE_TEST(few_attributes_become_headers),
+        SITE_TEST(a_response_stays_at_one_commit),
+        SITE_TEST(costly_entries_are_refused),
+        SITE_TEST(absent_nodes),
+        SITE_TEST(a_page_with_many_assets),
+        cmocka_unit_test(labels_and_hosts),
+        SITE_TEST(the_values_of_headers_have_limits),
+        SITE_TEST(an_exact_path_has_no_substitute),
+        SITE_TEST(a_lookup_may_take_twenty_seconds),
+        SITE_TEST(a_redirect_keeps_a_query_of_2048_bytes),
+        SITE_TEST(a_body_outlasts_a_short_outage_and_a_long_one_is_counted),
+        SITE_TEST(a_request_that_finds_no_memory_in_time_is_refused),
+        SITE_TEST(a_failure_before_the_body_has_its_code),
+        SITE_TEST(useless_attributes_are_ignored),
+        SITE_TEST(each_answer_reaches_the_server),
+        SITE_TEST(a_request_waits_for_memory_and_gets_it_as_soon_as_it_is_free),
+        SITE_TEST(an_entry_is_charged_for_all_of_its_parts),
+        SITE_TEST(the_rate_limit_gets_the_seed),
+        SITE_TEST(each_refusal_has_its_status_code_and_pause),
+        SITE_TEST(an_unknown_type_yields_to_the_extension_in_any_case),
+        SITE_TEST(a_key_of_64_characters_is_hexadecimal)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,12 @@
+/* link: --wrap=dsdn_carry_new --wrap=pin_ask */
 /* Health checks and holds against a transfer server on a loopback port. */
 #include "net/link/identity.h"
 #include "sinks/transfer/check.h"
 #include "sinks/transfer/hold.h"
 #include "tests/support/scratch.h"
 #include "tests/support/sim/transfer.h"
+#include "sinks/transfer/client_private.h"
+#include "tests/support/fail_call.h"
 
 enum { NOW_MS = 1000, WAITS = 60000 }; /* The clock stands still, so nothing is ever late. */
 
@@ -131,12 +134,84 @@ static void only_a_node_that_agreed_is_released(void **unused)
     }
 }
 
+static struct dialer *dialer_given;
+static char dialled[64];
+static bool offline;
+
+INSTEAD(int, dsdn_carry_new, (const struct dsdn_carry_options *options, struct dsdn_carry **out, ERROR))
+{
+    struct dsdn_carry_options plain = *options;
+    assert_true(!offline || options->refusals);
+    dialer_given = options->dialer;
+    plain.dialer = NULL;
+    return __real_dsdn_carry_new(&plain, out, why);
+}
+
+/* Offline, the address "down" fails at once and all others are silent. */
+INSTEAD(int, pin_ask,
+        (struct dsdn_carry * c, const char *to, const uint8_t key[32], const struct pin *pin, uint64_t tag,
+         struct dsdn_view head, struct dsdn_view leaf, ERROR))
+{
+    if (!offline) return __real_pin_ask(c, to, key, pin, tag, head, leaf, why);
+    (void)snprintf(strchr(dialled, 0), 16, "%.4s %u %u;", to, key[0], pin->fingerprint[0]);
+    return strcmp(to, "down") == 0 ? dsdn_fail(why, DSDN_E_IO, "down") : DSDN_OK;
+}
+
+static void each_node_of_a_hold_is_asked_with_its_own_address_pin_and_chunk(void **state)
+{
+    (void)state;
+    static struct dsdn_hold hold = {
+        .cnt = 2,
+        .leaf = 9,
+        .dialer = (struct dialer *)&node,
+        .nodes = {{.id = {1}, .address = "down", .pin.fingerprint = {3}},
+                  {.id = {2}, .chunk = {5}, .address = "slow", .pin.fingerprint = {4}}}};
+    const struct dsdn_client_options client = {
+        .genesis = sim_genesis, .key = &user, .seed = random_bytes, .tries = 1};
+    offline = true;
+    assert_int_equal(dsdn_hold_begin(&hold, &client, NOW_MS, NULL), DSDN_OK);
+    assert_true(!dsdn_hold_poll(&hold, NOW_MS) && !hold.nodes[0].transfer && dialer_given == hold.dialer);
+    assert_string_equal(dialled, "down 1 3;slow 2 4;");
+    const struct transfer *t = hold.exchange.client->transfers[0];
+    assert_true(t->chunk[0] == 5 && t->held_leaf == 9 && t->hold_ms == DSDN_HOLD_MAX_MS);
+    hold.nodes[0].agreed = true;
+    dsdn_hold_release(&hold, NOW_MS);
+    assert_true(t->stopped && !hold.nodes[1].transfer && !hold.exchange.client->transfers[1]->hold_ms);
+    dsdn_hold_end(&hold);
+    offline = false;
+}
+
+static void a_check_has_one_try_and_separate_random_bytes_for_key_and_block(void **state)
+{
+    (void)state;
+    static const uint8_t random[64] = {1, [32] = 2};
+    const struct dsdn_check_options options = {
+        .genesis = sim_genesis,
+        .key = &user,
+        .random = random,
+        .address = "slow",
+        .dialer = (struct dialer *)&node,
+        .chunk = {.chunk = random, .leaf_root = random, .size = 1, .nodes = random, .node_cnt = 1}};
+    struct dsdn_check c;
+    offline = true;
+    assert_int_equal(dsdn_check_begin(&c, &options, NOW_MS, NULL), DSDN_OK);
+    assert_true(c.client->seed[0] == 1 && c.client->transfers[0]->random[0] == 2);
+    assert_true(c.client->answer_ms == 10000 && c.client->busy_ms == 10000 && dialer_given == options.dialer);
+    assert_false(dsdn_check_poll(&c, NOW_MS));
+    assert_true(dsdn_check_poll(&c, NOW_MS + 3000) && !c.reached && c.error.code == DSDN_E_AGAIN);
+    dsdn_check_end(&c);
+    offline = false;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_node_passes_only_with_the_right_block), TEST(another_key_or_certificate_is_not_the_node),
-                                       TEST(only_a_node_that_agreed_is_released)};
+    const struct CMUnitTest tests[] = {TEST(a_node_passes_only_with_the_right_block),
+                                       TEST(another_key_or_certificate_is_not_the_node),
+                                       TEST(only_a_node_that_agreed_is_released),
+                                       TEST(each_node_of_a_hold_is_asked_with_its_own_address_pin_and_chunk),
+                                       TEST(a_check_has_one_try_and_separate_random_bytes_for_key_and_block)};
     if (dsdn_sign_self_test(NULL)) return 1;
     dsdn_sign_key_from_seed(&user, (const uint8_t[32]){7});
     dsdn_leaf_hash(bytes, sizeof bytes, chunk.hashes[0]);

@@ -1,5 +1,7 @@
 /* Transfers whose requests overlap, and the limits of a transfer. */
 #include "tests/support/transfer_rig.h"
+#include "log/hash.h"
+#include <sodium.h>
 
 static void a_spread_of_one_leaves_the_second_holder_alone(void **state)
 {
@@ -154,6 +156,115 @@ static void a_receipt_does_not_answer_a_leaf(void **state)
     expect_failure(DSDN_E_MALFORMED, "a different request");
 }
 
+static void reserve_nothing(struct dsdn_reply *reply)
+{
+    reply->have = (struct dsdn_have){.place = DSDN_HAVE_ABSENT};
+}
+
+static void name_an_unknown_place(struct dsdn_reply *reply)
+{
+    reply->have.place = DSDN_HAVE_STORED + 1;
+}
+
+static void an_offer_must_be_staged_or_stored(void **state)
+{
+    (void)state;
+    for (int unknown = 0; unknown < 2; unknown++) {
+        begin(100);
+        w.nodes[0].edit = unknown ? name_an_unknown_place : reserve_nothing;
+        push(false);
+        expect_failure(DSDN_E_MALFORMED, unknown ? "malformed" : "no free space");
+    }
+}
+
+static void a_node_that_will_not_talk_is_greeted_once(void **state)
+{
+    (void)state;
+    static const uint32_t refusals[] = {DSDN_STATUS_OTHER_NETWORK, DSDN_STATUS_OTHER_NODE,
+                                        DSDN_STATUS_BAD_VERSION};
+    for (size_t i = 0; i < 3; i++) {
+        begin(100);
+        w.nodes[0].status[DSDN_ASK_HELLO] = refusals[i];
+        fetch_from(1);
+        assert_true(finish() == 0 && w.out.code && w.nodes[0].asked[DSDN_ASK_HELLO] == 1);
+    }
+}
+
+static void forge_the_greeting(struct dsdn_reply *reply)
+{
+    reply->clock_ms++;
+}
+
+static void an_impostor_is_greeted_once(void **state)
+{
+    (void)state;
+    begin(100);
+    w.nodes[0].edit = forge_the_greeting;
+    fetch_from(1);
+    expect_failure(DSDN_E_SIGNATURE, "does not have its key");
+    assert_int_equal(w.nodes[0].asked[DSDN_ASK_HELLO], 1);
+}
+
+static int without_hashes(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
+{
+    (void)self, (void)chunk, (void)hashes;
+    *cnt = 0;
+    return DSDN_OK;
+}
+
+static uint8_t answer_frame[DSDN_FRAME_MAX];
+
+static struct dsdn_reply reply_to(const struct dsdn_serve *serve, const struct dsdn_job *job)
+{
+    struct dsdn_reply reply;
+    must(dsdn_reply_decode(answer_frame, dsdn_serve_run(serve, job, 0, answer_frame), &reply, test_error()));
+    return reply;
+}
+
+static void a_server_names_its_pause_and_needs_leaf_hashes(void **state)
+{
+    (void)state;
+    const struct dsdn_transfer_store store = {.self = w.nodes, .have = store_have, .leaves = without_hashes};
+    struct dsdn_job job = {.store = &store, .ask = {.kind = DSDN_ASK_LEAVES, .chunk = genesis}};
+    begin(100);
+    struct dsdn_serve *serve = dsdn_serve_new(
+        &(struct dsdn_serve_options){.genesis = genesis, .key = &w.key, .seed = genesis, .busy_ms = 7});
+    assert_int_equal(reply_to(serve, &job).status, DSDN_STATUS_ABSENT);
+    job.ask.kind = DSDN_ASK_CHALLENGE;
+    assert_int_equal(reply_to(serve, &job).status, DSDN_STATUS_ABSENT);
+    job.status = DSDN_STATUS_BUSY;
+    assert_int_equal(reply_to(serve, &job).wait_ms, 7);
+    dsdn_serve_free(serve);
+}
+
+/* All else that goes into them is public. */
+static void ephemeral_keys_depend_on_the_secret_seeds(void **state)
+{
+    (void)state;
+    const uint8_t seed[32] = {1, [31] = 2};
+    uint8_t text[56] = {1, [31] = 2}, hash[32], secret[32], key[32];
+    struct dsdn_job job;
+    begin(100);
+    dsdn_client_free(w.client);
+    w.client =
+        dsdn_client_new(&(struct dsdn_client_options){.genesis = genesis, .key = &w.key, .seed = seed});
+    fetch_from(1);
+    take_outputs();
+    dsdn_serve_take(w.nodes[0].serve, w.queue[0].bytes, w.queue[0].len, 0, 77, &job);
+    dsdn_tagged("dsdn/transfer/client/1", text, 40, hash);
+    dsdn_tagged("dsdn/transfer/ephemeral/1", hash, 32, secret);
+    assert_true(crypto_scalarmult_base(key, secret) == 0 && dsdn_equal32(key, job.ask.ephemeral));
+
+    const struct dsdn_reply reply = reply_to(w.nodes[0].serve, &job);
+    memcpy(text, w.nodes[0].key.public_key, 32); /* its seed in this rig */
+    dsdn_tagged("dsdn/transfer/session/1", text, 40, hash);
+    assert_memory_equal(reply.session, hash, 16);
+    memcpy(text + 32, hash, 16);
+    text[48] = 77;
+    dsdn_tagged("dsdn/transfer/half/1", text, 56, secret);
+    assert_true(crypto_scalarmult_base(key, secret) == 0 && dsdn_equal32(key, reply.ephemeral));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,7 +276,12 @@ int main(void)
         cmocka_unit_test(a_leaf_that_has_arrived_cannot_be_lost),
         cmocka_unit_test(leaves_that_are_refused_together_cause_one_new_offer),
         cmocka_unit_test(a_leaf_that_an_offer_has_confirmed_counts_once),
-        cmocka_unit_test(a_receipt_does_not_answer_a_leaf)};
+        cmocka_unit_test(a_receipt_does_not_answer_a_leaf),
+        cmocka_unit_test(an_offer_must_be_staged_or_stored),
+        cmocka_unit_test(a_node_that_will_not_talk_is_greeted_once),
+        cmocka_unit_test(an_impostor_is_greeted_once),
+        cmocka_unit_test(a_server_names_its_pause_and_needs_leaf_hashes),
+        cmocka_unit_test(ephemeral_keys_depend_on_the_secret_seeds)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     end();
     return failed;

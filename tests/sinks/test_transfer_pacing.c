@@ -232,6 +232,50 @@ static void an_answer_from_an_earlier_session_is_no_failure(void **unused)
     assert_string_equal(asked(NOW), "11");
 }
 
+static void a_hedge_passes_a_full_holder_even_for_a_slow_one(void **state)
+{
+    (void)state;
+    begin(1);
+    assert_string_equal(asked(NOW), "0");
+    c->peers[1].under_way = c->peers[1].window;
+    c->peers[1].round_ms = 8;
+    c->peers[2].round_ms = 8000;
+    assert_string_equal(asked(NOW + 300), "2");
+}
+
+static void a_leaf_is_wanted_again_when_both_of_its_requests_expire_together(void **state)
+{
+    (void)state;
+    begin(1);
+    assert_string_equal(asked(NOW), "0");
+    assert_string_equal(asked(NOW + 300), "1");
+    assert_string_equal(asked(NOW + 30300), "2");
+}
+
+static void a_piece_of_64_kib_is_as_quick_as_a_greeting(void **state)
+{
+    (void)state;
+    begin(1);
+    for (t->size = 65536; t->size <= 65537; t->size++)
+        assert_int_equal(dsdn_client_piece_patience(c, &(struct request){.transfer = t, .sent_ms = NOW}),
+                         t->size == 65536 ? NOW + 3000 : UINT64_MAX);
+}
+
+static void the_status_names_the_oldest_request_wherever_it_is_listed(void **state)
+{
+    (void)state;
+    char text[100];
+    begin(2);
+    assert_string_equal(asked(NOW), "00");
+    c->requests[1].sent_ms -= 5;
+    dsdn_client_say(c, t->id, NOW, text, sizeof text);
+    assert_string_equal(text, "leaf 1 from node 00000000, for 5 ms, at most 30000 ms");
+    c->requests[1].transfer = NULL;
+    c->requests[1].kind = DSDN_ASK_HELLO;
+    dsdn_client_say(c, t->id, NOW, text, sizeof text);
+    assert_non_null(strstr(text, " to node 00000000, for 5 ms"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -246,6 +290,10 @@ int main(void)
         cmocka_unit_test(one_slow_holder_makes_a_failure_temporary),
         cmocka_unit_test(each_greeting_has_a_new_key),
         cmocka_unit_test(an_answer_from_an_earlier_session_is_no_failure),
+        cmocka_unit_test(a_hedge_passes_a_full_holder_even_for_a_slow_one),
+        cmocka_unit_test(a_leaf_is_wanted_again_when_both_of_its_requests_expire_together),
+        cmocka_unit_test(a_piece_of_64_kib_is_as_quick_as_a_greeting),
+        cmocka_unit_test(the_status_names_the_oldest_request_wherever_it_is_listed),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

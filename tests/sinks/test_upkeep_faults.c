@@ -5,6 +5,7 @@
 
 #include "sinks/buckets/upkeep_private.h"
 #include "tests/support/fail_call.h"
+#include "sinks/buckets/packs_private.h"
 
 enum { MIB = 1 << 20, DAY = 86400000 };
 
@@ -263,15 +264,195 @@ static void a_rewrite_moves_long_spans_through_half_of_the_spool(void **state)
     free(e);
 }
 
+/* ---- single steps of a round ---- */
+
+/* Adds a pack that no commit names and that is old enough to be deleted. */
+static struct remote_pack *declare_unused(const struct bucket *b, uint64_t id)
+{
+    struct remote_pack *pack = &fake_put(rig.net, FAKE_PACK, &b->id, id)->pack;
+    *pack = (struct remote_pack){.id = id, .size = (uint32_t)id};
+    return pack;
+}
+
+static struct upkeep *advance_to_deletion(struct bucket *b, enum upkeep_mode mode)
+{
+    struct upkeep *u = upkeep_new(b, mode);
+    for (int i = 0; i < 9 && u->phase != UPKEEP_DELETE; i++)
+        assert_int_equal(upkeep_advance(u, &rig.error), DSDN_E_AGAIN);
+    assert_int_equal(u->phase, UPKEEP_DELETE);
+    return u;
+}
+
+static void deletions_are_proposed_in_portions_and_surveyed_again_after_a_rollback(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    struct remote_change changes[3];
+    commit(s, "a");
+    for (uint64_t id = 1; id <= 3; id++) declare_unused(s->bucket, id);
+    for (int i = 0; i < 3; i++) {
+        struct upkeep *u = advance_to_deletion(s->bucket, UPKEEP_COMPACT);
+        assert_int_equal(upkeep_propose(u, changes, 2), 2);
+        u->survey->log.sequence += i == 1;
+        u->survey->history.head.time_ms -= i == 2; /* the same head was applied again */
+        assert_int_equal(upkeep_advance(u, &rig.error), DSDN_E_AGAIN);
+        assert_int_equal(u->phase, i ? UPKEEP_DRAIN : UPKEEP_DELETE);
+        upkeep_free(u);
+    }
+}
+
+static void a_report_keeps_the_deletions_that_a_rollback_has_left(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    commit(s, "a");
+    for (uint64_t id = 1; id <= 4; id *= 2) declare_unused(s->bucket, id);
+    struct upkeep *u = advance_to_deletion(s->bucket, UPKEEP_SWEEP);
+    for (uint64_t id = 1; id <= 4; id *= 2) declare_unused(s->bucket, id)->deleted = true;
+    assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->report.deleted_bytes == 7);
+    fake_erase(rig.net, fake_find(rig.net, FAKE_PACK, &s->bucket->id, 1));
+    declare_unused(s->bucket, 4);
+    u->deleted_in++; /* pack 2 is held by no node, so its deletion need not be settled */
+    u->report.spared_packs = u->report.spared_bytes = u->report.snapshot_bytes = 9;
+    assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->phase == UPKEEP_DRAIN);
+    assert_memory_equal(&u->report, (&(struct upkeep_report){.deleted_packs = 2, .deleted_bytes = 3}),
+                        sizeof u->report);
+    upkeep_free(u);
+}
+
+static void a_purge_waits_for_unnamed_packs_and_a_hurried_round_not_for_settlement(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    struct bucket_span span;
+    commit(s, "a");
+    RIG_OK(packs_append(s->space->packs, &s->bucket->id, NULL, bucket_key_of("x"), PACKS_WHOLE, &span,
+                        &rig.error));
+    struct upkeep *u = upkeep_new(s->bucket, UPKEEP_PURGE);
+    assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->phase == UPKEEP_DRAIN);
+    rig_turns(4);
+    s->space->lost[s->space->lost_cnt++] = u->serial; /* a write that lost does not stop it */
+    assert_true(upkeep_advance(u, &rig.error) == DSDN_E_AGAIN && u->phase == UPKEEP_SURVEY);
+    const uint64_t work = s->space->upkeep_work;
+    assert_int_equal(upkeep_await_settlement(u, "it", NULL), DSDN_E_AGAIN);
+    u->hurried = true;
+    assert_int_equal(upkeep_await_settlement(u, "it", NULL), DSDN_E_IO);
+    assert_int_equal(s->space->upkeep_work, work + 1);
+    upkeep_free(u);
+}
+
+static void name_span(struct bucket *b, const char *key, struct bucket_span span)
+{
+    const struct bucket_extent x = {.size = span.len, .span_cnt = 1, .spans = &span};
+    store(b,
+          (struct bucket_entry){.key = bucket_key_of(key), .size = span.len, .extent_cnt = 1, .extents = &x});
+}
+
+static struct side *start_public(void)
+{
+    struct side *s = &rig.sides[0];
+    RIG_OK(side_try_start(s));
+    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "test", .copies = 3, .keep_ms = DAY},
+                        &s->bucket, NULL, &rig.error));
+    return s;
+}
+
+static void shared_spans_with_the_same_start_keep_their_lengths(void **state)
+{
+    (void)state;
+    static const char *const keys[] = {"a", "b", "c", "d", "e", "f"}, *const texts[] = {"te", "t", "tex"};
+    struct side *s = start_public();
+    struct upkeep_report report;
+    const uint64_t pack = commit(s, "text");
+    rig_delete(s->bucket, "text");
+    for (int i = 0; i < 6; i++)
+        name_span(s->bucket, keys[i], (struct bucket_span){pack, 0, (uint32_t)strlen(texts[i % 3])});
+    assert_int_equal(upkeep(s, UPKEEP_PURGE, &report), DSDN_OK);
+    assert_int_equal(report.moved_bytes, 6);
+    for (int i = 0; i < 6; i++) rig_expect(s->bucket, keys[i], texts[i % 3]);
+}
+
+static void compaction_leaves_half_of_the_memory_and_limits_the_backlog(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t memory, spooled, unstored;
+        bool moves;
+    } cases[] = {{48 << 20, 0, 17 << 20, false},
+                 {0, 0, 256 << 20, false},
+                 {0, (UINT64_C(4) << 30) + 1, 17 << 20, false},
+                 {(48 << 20) - 1, UINT64_C(4) << 30, (256 << 20) - 1, true}};
+    struct side *s = side_start(0);
+    struct upkeep_report report = {0};
+    commit(s, "a");
+    struct bucket_survey *v = survey(s);
+    struct compaction *c = compaction_new(v, UPKEEP_PURGE, &report);
+    struct packs_status *packs = &s->space->packs->status;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        s->space->pending_memory = cases[i].memory;
+        packs->spool_bytes = cases[i].spooled;
+        packs->unstored_bytes = cases[i].unstored;
+        assert_int_equal(compaction_step(c, &rig.error), DSDN_E_AGAIN);
+        assert_int_equal(report.moved_bytes != 0, cases[i].moves);
+    }
+    compaction_free(c);
+    bucket_survey_free(v);
+}
+
+static void a_missing_commit_ends_the_history(void **state)
+{
+    (void)state;
+    uint8_t key[HISTORY_KEY_LEN] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    const struct bucket_entry gone = {.key = {key, sizeof key}, .kind = BUCKET_DELETED};
+    struct side *s = side_start(0);
+    for (int i = 0; i < 2; i++) commit(s, "a");
+    dsdn_store64_be(key + 2, s->bucket->moved_ms);
+    dsdn_store64_be(key + 10, 2);
+    commit(s, "a");
+    RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = &gone}, 1, 0, NULL, &rig.error));
+    side_flush(s);
+    RIG_OK(bucket_history_read(s->bucket, &history, &rig.error));
+    assert_true(history.commit_cnt == 2 && history.commits[0].generation == 3);
+    bucket_history_free(&history);
+}
+
+static void a_snapshot_is_not_changed_while_the_index_cannot_be_read(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    rig_put(s->bucket, "a", "1");
+    side_flush(s);
+    fail_named("packs_read", DSDN_E_IO);
+    assert_int_equal(bucket_snapshot_create(s->bucket, "s", NULL, &rig.error), DSDN_E_IO);
+    assert_true(call_failed() && !s->bucket->unpublished);
+}
+
+static void a_bucket_without_a_commit_has_an_empty_survey(void **state)
+{
+    (void)state;
+    struct bucket_survey *v = survey(side_start(0));
+    assert_true(!survey_pack(v, 1) && !v->generation && !v->missing.cnt);
+    bucket_survey_free(v);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {RIG_TEST(a_purge_that_meets_a_failure_loses_nothing),
-                                       RIG_TEST(a_survey_fails_or_waits_with_each_of_its_reads),
-                                       RIG_TEST(a_survey_catches_up_with_every_later_commit),
-                                       RIG_TEST(a_survey_compares_the_history_with_the_commits),
-                                       RIG_TEST(an_unsettled_change_of_what_is_kept_is_not_covered),
-                                       RIG_TEST(a_malformed_snapshot_fails_the_history),
-                                       RIG_TEST(a_key_that_resembles_an_upload_does_not_expire),
-                                       RIG_TEST(a_rewrite_moves_long_spans_through_half_of_the_spool)};
+    const struct CMUnitTest tests[] = {
+        RIG_TEST(a_purge_that_meets_a_failure_loses_nothing),
+        RIG_TEST(a_survey_fails_or_waits_with_each_of_its_reads),
+        RIG_TEST(a_survey_catches_up_with_every_later_commit),
+        RIG_TEST(a_survey_compares_the_history_with_the_commits),
+        RIG_TEST(an_unsettled_change_of_what_is_kept_is_not_covered),
+        RIG_TEST(a_malformed_snapshot_fails_the_history),
+        RIG_TEST(a_key_that_resembles_an_upload_does_not_expire),
+        RIG_TEST(a_rewrite_moves_long_spans_through_half_of_the_spool),
+        RIG_TEST(deletions_are_proposed_in_portions_and_surveyed_again_after_a_rollback),
+        RIG_TEST(a_report_keeps_the_deletions_that_a_rollback_has_left),
+        RIG_TEST(a_purge_waits_for_unnamed_packs_and_a_hurried_round_not_for_settlement),
+        RIG_TEST(shared_spans_with_the_same_start_keep_their_lengths),
+        RIG_TEST(compaction_leaves_half_of_the_memory_and_limits_the_backlog),
+        RIG_TEST(a_missing_commit_ends_the_history),
+        RIG_TEST(a_snapshot_is_not_changed_while_the_index_cannot_be_read),
+        RIG_TEST(a_bucket_without_a_commit_has_an_empty_survey)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
