@@ -435,6 +435,43 @@ static void a_bucket_without_a_commit_has_an_empty_survey(void **state)
     bucket_survey_free(v);
 }
 
+static void a_long_history_is_surveyed_in_steps(void **state)
+{
+    (void)state;
+    struct side *s = side_start(0);
+    struct bucket_survey *late;
+    commit(s, "a");
+    struct bucket_survey *early = survey(s);
+    for (int i = 0; i < 70; i++) commit(s, "a");
+    assert_int_equal(survey_catch_up(early, &rig.error), DSDN_E_AGAIN);
+    RIG_OK(survey_catch_up(early, &rig.error));
+    RIG_OK(survey_new(s->bucket, &late, &rig.error));
+    assert_int_equal(survey_step(late, &rig.error), DSDN_E_AGAIN);
+    RIG_OK(survey_step(late, &rig.error));
+    assert_true(early->generation == 71 && late->pack_cnt == 71);
+    for (size_t i = 0; i < late->pack_cnt; i++) assert_true(late->packs[i].marks & MARK_KEPT);
+    bucket_survey_free(early);
+    bucket_survey_free(late);
+}
+
+static void a_write_to_another_bucket_keeps_no_pack(void **state)
+{
+    (void)state;
+    struct side *s = start_public();
+    struct bucket *other;
+    struct remote_change change;
+    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "other", .copies = 1}, &other, NULL,
+                        &rig.error));
+    commit(s, "a");
+    declare_unused(s->bucket, 1);
+    s->space->rounds.current = advance_to_deletion(s->bucket, UPKEEP_COMPACT);
+    for (int own = 0; own < 2; own++) {
+        name_span(own ? s->bucket : other, "b", (struct bucket_span){1, 0, 1});
+        assert_int_equal(upkeep_propose(s->space->rounds.current, &change, 1), !own);
+    }
+    bucket_release(other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -453,6 +490,8 @@ int main(void)
         RIG_TEST(compaction_leaves_half_of_the_memory_and_limits_the_backlog),
         RIG_TEST(a_missing_commit_ends_the_history),
         RIG_TEST(a_snapshot_is_not_changed_while_the_index_cannot_be_read),
-        RIG_TEST(a_bucket_without_a_commit_has_an_empty_survey)};
+        RIG_TEST(a_bucket_without_a_commit_has_an_empty_survey),
+        RIG_TEST(a_long_history_is_surveyed_in_steps),
+        RIG_TEST(a_write_to_another_bucket_keeps_no_pack)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,6 +44,7 @@ INSTEAD(int, bucket_download_read, (struct bucket_download * d, struct dsdn_view
 {
     static unsigned calls;
     int rc = ++calls % (stalls + 1) ? DSDN_E_AGAIN : call_fails("bucket_download_read", why);
+    if (rc == DSDN_E_TRUNCATED) return *bytes = (struct dsdn_view){NULL, 0}, DSDN_OK; /* an early end */
     return rc ? rc : __real_bucket_download_read(d, bytes, why);
 }
 
@@ -66,8 +67,11 @@ INSTEAD(bool, space_step, (struct space * s, uint64_t now_ms, uint64_t time_ms))
     return changed;
 }
 
+static struct dsdn_request *latest;
+
 static bool on_begin(void *self, struct dsdn_request *r)
 {
+    latest = r;
     return gw.as ? s3_api_routes[0].begin(self, r) : registry_begin(self, "test", r);
 }
 
@@ -304,6 +308,68 @@ static void referrers_with_incomplete_entries_are_not_listed(void **state)
     }
 }
 
+static void an_object_that_ends_early_is_an_error(void **state)
+{
+    (void)state;
+    SEND(200, "", "hello", "PUT /test/k");
+    fail_named("bucket_download_read", DSDN_E_TRUNCATED);
+    ASK(500, "shorter than its entry", "GET /test/k");
+}
+
+/* Sends the head of a request with a body of one byte, and returns its task. */
+static void *begin_request(const char *request, int *fd)
+{
+    latest = NULL;
+    *fd = gw_open(request, 1);
+    GW_UNTIL(latest);
+    return latest->state;
+}
+
+static void a_body_of_unknown_length_ends_at_five_gibibytes(void **state)
+{
+    (void)state;
+    for (uint64_t over = 0; over < 2; over++) {
+        int fd;
+        struct call *c = begin_request("PUT /test/k", &fd);
+        c->body.size = S3_SIZE_UNKNOWN;
+        c->body.decoded = (UINT64_C(5) << 30) - 1 + over;
+        gw_send(fd, bucket_key_of("x"));
+        assert_int_equal(gw_close(fd), over ? 400 : 200);
+        assert_int_equal(gw_has("EntityTooLarge"), over);
+    }
+}
+
+static void a_chunk_continues_only_the_bytes_that_it_began_after(void **state)
+{
+    (void)state;
+    char id[GW_CAP], request[512];
+    int fd;
+    assert_int_equal(send_request("POST /v2/a/blobs/uploads/", ""), 202);
+    assert_true(gw_between(NULL, "Upload-UUID: ", "\r", id, sizeof id));
+    assert_int_equal(send_request("POST /v2/a/blobs/uploads/", ""), 202);
+    assert_false(gw_has(id + 12)); /* the random part */
+    (void)snprintf(request, sizeof request, "PATCH /v2/a/blobs/uploads/%s" LOGIN, id);
+    struct oci_call *c = begin_request(request, &fd);
+    c->state[0] ^= 1; /* as if another writer had stored other bytes of the same length */
+    gw_send(fd, bucket_key_of("x"));
+    assert_int_equal(gw_close(fd), 416);
+}
+
+static void count_write(void *cnt)
+{
+    ++*(unsigned *)cnt;
+}
+
+static void a_write_that_waits_tells_the_host_once(void **state)
+{
+    (void)state;
+    static unsigned told;
+    s3_api_tasks(gw.api)->options.wrote = count_write;
+    s3_api_tasks(gw.api)->options.self = &told;
+    ASK(200, "", "PUT /test/k\nif-none-match:*");
+    assert_int_equal(told, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,7 +383,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_bucket_that_is_deleted_during_a_request_is_reported_as_missing,
                                         setup, gw_teardown),
         cmocka_unit_test_setup_teardown(all_requests_that_wait_are_woken, setup, gw_teardown),
-        cmocka_unit_test_setup_teardown(referrers_with_incomplete_entries_are_not_listed, setup,
-                                        gw_teardown)};
+        cmocka_unit_test_setup_teardown(referrers_with_incomplete_entries_are_not_listed, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(an_object_that_ends_early_is_an_error, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(a_body_of_unknown_length_ends_at_five_gibibytes, setup, gw_teardown),
+        cmocka_unit_test_setup_teardown(a_chunk_continues_only_the_bytes_that_it_began_after, setup,
+                                        gw_teardown),
+        cmocka_unit_test_setup_teardown(a_write_that_waits_tells_the_host_once, setup, gw_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
