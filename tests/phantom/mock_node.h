@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 #include <stdlib.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,6 +26,8 @@ struct mock_node {
      * then they are applied. */
     const char *statuses;
     uint32_t coin_cnt, seat_cnt, submissions, applied_cnt, payjoin_calls, templates;
+    uint32_t locked_sleeps; /* those during which another command could not use the wallet */
+    bool idle;              /* no seat is in a committee */
     struct wallet_coin coins[NODE_ITEMS];
     struct wallet_seat seats[NODE_ITEMS];
     struct phantom_draft applied; /* the latest */
@@ -83,7 +87,7 @@ static void node_write_seats(struct dsdn_text *t)
         dsdn_text_member_string(t, "address", seat->keys.address);
         dsdn_text_member_decimal(t, "bond", seat->bond);
         dsdn_text_member_u64(t, "leaving", seat->leaving);
-        dsdn_text_member_u64(t, "committees", 1);
+        dsdn_text_member_u64(t, "committees", !node->idle);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -169,10 +173,19 @@ int __wrap_dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_reques
     return dsdn_fail(error, DSDN_E_AGAIN, "the receiver is away");
 }
 
+static bool wallet_is_locked(void)
+{
+    int fd = open("wallet", O_RDONLY);
+    bool locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
+    close(fd);
+    return locked;
+}
+
 __typeof__(clock_sleep) __wrap_clock_sleep;
 void __wrap_clock_sleep(uint32_t ms)
 {
     node->now_ms += ms;
+    node->locked_sleeps += wallet_is_locked();
 }
 
 __typeof__(clock_ticks) __wrap_clock_ticks;

@@ -19,6 +19,8 @@ static const char *turns;
 INSTEAD(int, dsdn_server_new, (const struct dsdn_server_options *o, struct dsdn_server **server, ERROR))
 {
     endpoint = *o;
+    fprintf(stderr, "%s %s on %s port %u", o->routes->method, o->routes->path, o->host, o->port);
+    if (o->tls_cert) fprintf(stderr, " with %s and %s", o->tls_cert, o->tls_key);
     *server = NULL;
     return (void)why, 0;
 }
@@ -40,6 +42,8 @@ INSTEAD(void, dsdn_answer_text,
     printf("%u ", status);
     if (!phantom_draft_read(&proposal, text->bytes, text->len, NULL))
         printf("spends %s PC, ", phantom_amount(proposal.inputs[0].value + proposal.inputs[1].value).text);
+    else
+        fprintf(stderr, "%s\n", text->bytes);
     dsdn_text_free(text);
 }
 
@@ -57,6 +61,7 @@ INSTEAD(void, loop_turn, (struct loop * loop, bool wait))
 {
     char body[8192];
     (void)wait;
+    if (wallet_is_locked()) abort();
     node->now_ms += 1000;
     loop->stopped = !*turns;
     if (loop->stopped) return;
@@ -250,12 +255,18 @@ static void test_a_sender_sends_the_original_only_if_payjoin_has_certainly_faile
     } failures[] = {{400, "{\"errorCode\":\"not-enough-money\"}", "", "400: not-enough-money"},
                     {503, "{\"errorCode\":\"pay me\"}", "", "503: no reason given"},
                     {200, "{}", "", "not a valid draft"},
+                    {200, "", "", "not a valid draft"},
+                    {404, "", "", "404: no reason given"},
+                    {502, "<html>", "", "502: no reason given"},
+                    {400, "{}", "", "400: no reason given"},
+                    {503, "{\"errorCode\":\"unavailable\"}", "", "503: unavailable"},
+                    {400, "{\"errorCode\":\"original-psbt-rejected\"}", "", "400: original-psbt-rejected"},
                     {0, "", "", "connection closed"},
                     {200, NULL, "r", "was rejected"}};
     uint8_t id[32];
     char hex[65];
     (void)state;
-    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 20 * PC, 0);
     payjoin_receiver = respond;
     for (size_t i = 0; i < sizeof failures / sizeof *failures; i++) {
         response = (struct dsdn_http_answer){
@@ -273,7 +284,56 @@ static void test_a_sender_sends_the_original_only_if_payjoin_has_certainly_faile
     assert_true(strstr(out, hex) && !exists("wallet/pending.json"));
     node->statuses = "ppppp";
     run(2, "https://h/?v=1 1000 ms", "pay phantom:%s?amount=1&pj=https://h/ --timeout 1", payee(0));
-    assert_true(exists("wallet/pending.json") && node->applied_cnt == 5);
+    assert_true(exists("wallet/pending.json") && node->applied_cnt == sizeof failures / sizeof *failures);
+}
+
+static void test_an_endpoint_may_have_a_query(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 1, 10 * PC, 0);
+    payjoin_receiver = respond;
+    response = (struct dsdn_http_answer){.end = DSDN_HTTP_ANSWERED, .status = 200};
+    response_body = NULL;
+    node->statuses = "aA";
+    run(0, "https://h/p?a=1&b&v=1 60000 ms; Paid 1 PC by PayJoin",
+        "pay phantom:%s?amount=1&pj=https://h/p%%3Fa%%3D1%%26b", payee(0));
+    assert_non_null(strstr(err, "from shard 1 to shard 0"));
+    receive(5, "&pj=http://localhost/p%3Fa%3D1\n", "", "--public-url http://localhost/p?a=1");
+    receive(1, "must use https", "", "--public-url http://shop.invalid?@localhost");
+}
+
+static void test_an_endpoint_is_printable_and_has_no_user_or_fragment(void **state)
+{
+    (void)state;
+    static const char *const urls[] = {"https://h/caf\xc3\xa9",
+                                       "https://u@h/?a",
+                                       "https://h/?a#b",
+                                       "https://h/#",
+                                       "https://h/?\t",
+                                       "https://h/?\x7f",
+                                       "?a"};
+    turns = "";
+    for (size_t i = 0; i < sizeof urls / sizeof *urls; i++)
+        run(1, "invalid PayJoin endpoint", "receive 1 --listen h:1 --public-url %s", urls[i]);
+    assert_int_equal(wallet_check_endpoint("https://h/?a b", NULL), DSDN_E_USAGE);
+    assert_int_equal(wallet_check_endpoint("https://h/?!~", NULL), DSDN_OK);
+}
+
+static void test_a_receiver_listens_as_told_and_uses_the_codes_of_bip_78(void **state)
+{
+    (void)state;
+    write_original();
+    turns = "";
+    run(5, "POST /payjoin on [::1] port 9 with c and k",
+        "receive 1 --listen [::1]:9 --tls-cert c --tls-key k");
+    receive(5, "{\"errorCode\":\"version-unsupported\",\"message\":\"only", "2", "");
+    receive(5, "{\"errorCode\":\"original-psbt-rejected\"", "e", "");
+    give(PHANTOM_CHAIN_RECEIVE, 2, 3 * PC, 0);
+    node->coins[--node->coin_cnt].coin.id[31] = 0xab;
+    receive(0, "ab\",\"shard\":2,\"amount\":\"300000000\",\"fee\":\"0\",\"payjoin\":false}", "+",
+            "--shard 2 --json");
+    node->coin_cnt--;
+    receive(0, "{\"errorCode\":\"unavailable\"", "o", "");
 }
 
 int __wrap_main(void);
@@ -286,6 +346,9 @@ int __wrap_main(void)
         TEST(test_a_silent_request_is_paid_in_its_shard_and_met_only_by_a_new_coin),
         TEST(test_a_request_needs_an_amount_and_a_usable_endpoint),
         TEST(test_a_sender_sends_the_original_only_if_payjoin_has_certainly_failed),
+        TEST(test_an_endpoint_may_have_a_query),
+        TEST(test_an_endpoint_is_printable_and_has_no_user_or_fragment),
+        TEST(test_a_receiver_listens_as_told_and_uses_the_codes_of_bip_78),
     };
     return cmocka_run_group_tests(tests, set_up_group, NULL);
 }

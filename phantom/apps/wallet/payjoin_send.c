@@ -3,10 +3,22 @@
 
 #define PROPOSAL_TIMEOUT_S 60u
 
+/* BIP-78 allows a query, which dsdn_http_check does not.  A fragment would swallow the appended `v=1`. */
+static bool is_endpoint(const char *url)
+{
+    char without_query[PHANTOM_REQUEST_MAX];
+    for (const char *p = url; *p; p++)
+        if (*p <= ' ' || *p > '~' || *p == '#') return false;
+    snprintf(without_query, sizeof without_query, "%.*s", (int)strcspn(url, "?"), url);
+    return !dsdn_http_check(without_query, NULL);
+}
+
 int wallet_check_endpoint(const char *url, struct dsdn_error *error)
 {
-    struct dsdn_error cause;
-    if (dsdn_http_check(url, &cause)) return dsdn_fail(error, DSDN_E_USAGE, "invalid PayJoin endpoint: %s", cause.message);
+    if (!is_endpoint(url))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "invalid PayJoin endpoint: use the form https://shop.example/payjoin, in ASCII and "
+                         "without a space, user, password or fragment");
     if (!dsdn_http_exposed(url)) return 0;
     return dsdn_fail(error, DSDN_E_USAGE,
                      "a PayJoin endpoint on another machine must use https://, or the payment could be redirected "
