@@ -41,6 +41,7 @@ target_link_libraries(phantom_mocked_wallet PUBLIC phantom_keyring phantom_libra
 target_compile_options(phantom_mocked_wallet PRIVATE -O0)
 target_link_options(phantom_mocked_wallet INTERFACE
                     LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks)
+target_link_libraries(test_phantom_replica PRIVATE phantom_views)
 target_link_libraries(test_phantom_commands PRIVATE phantom_mocked_wallet)
 target_link_libraries(test_phantom_payjoin_commands PRIVATE phantom_mocked_wallet)
 target_link_options(test_phantom_pow_keys PRIVATE

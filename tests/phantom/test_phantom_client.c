@@ -1,6 +1,10 @@
+/* link: --wrap=workers_new --wrap=workers_add --wrap=workers_free --wrap=phantom_mint_hash
+ * --wrap=dsdn_http_run */
 /* What the clients of a node make of its responses: the miner, a devnet and the wallet.  The linker replaces
  * HTTP with a script, and the clock with one that only sleeping advances. */
 #include "net/clock.h"
+#include "net/workers.h"
+#include "phantom/rules/ledger/mint.h"
 #include "phantom/apps/wallet/wallet.h"
 #include "phantom/node/bond.h"
 #include "phantom/node/miner.h"
@@ -25,6 +29,7 @@ static struct wallet w;
 static struct dsdn_error error;
 static uint64_t now_ms;
 static size_t locks_asked;
+static unsigned turns_left; /* until the response is there */
 
 INSTEAD(int, dsdn_http_start,
         (struct dsdn_http * http, const struct dsdn_http_request *request, struct dsdn_http_call **call,
@@ -36,6 +41,7 @@ INSTEAD(int, dsdn_http_start,
     char *rest;
     if (strncmp(path, line, len) != 0) fail_msg("expected %s, got %.80s", line, path);
     assert_int_equal(request->get, !request->body.len);
+    assert_true(request->binary && request->timeout_ms > 60000); /* a node waits for up to a minute */
     assert_true(strlen(path) / 65 <= 200);
     locks_asked += strlen(path) / 65;
     response.status = strtol(line + len, &rest, 10);
@@ -49,7 +55,13 @@ INSTEAD(int, dsdn_http_start,
 INSTEAD(bool, dsdn_http_done, (const struct dsdn_http_call *call, struct dsdn_http_answer *answer))
 {
     *answer = response;
-    return (void)call, true;
+    return (void)call, !turns_left;
+}
+
+INSTEAD(int, dsdn_http_run, (struct dsdn_http * http, uint32_t wait_ms, ERROR))
+{
+    turns_left--;
+    return (void)http, (void)wait_ms, (void)why, DSDN_OK;
 }
 
 INSTEAD(void, dsdn_http_end_call, (struct dsdn_http * http, struct dsdn_http_call *call))
@@ -241,6 +253,82 @@ static void a_payjoin_needs_an_original_that_can_be_applied_now(void **state)
     GIVES(DSDN_OK, wallet_check_network(&w, &draft, &error), STATUS(0));
 }
 
+static void a_signal_ends_the_wait_for_a_response(void **state)
+{
+    (void)state;
+    static volatile sig_atomic_t stopped;
+    for (int i = 0; i < 3; i++) {
+        w.node.stopped = i ? &stopped : NULL;
+        stopped = i == 2;
+        turns_left = 2;
+        GIVES(stopped ? DSDN_E_INTERRUPTED : DSDN_OK, phantom_client_get(&w.node, "/x", &error), "/x 200 {}");
+        assert_int_equal(turns_left, 2 * stopped);
+    }
+    turns_left = 0;
+}
+
+/* ---- a miner whose threads run one after another ---- */
+
+static const char *hashes; /* + meets the difficulty, - does not, and ! fails; each takes 500 ms */
+static uint8_t mint_id[32];
+static uint32_t searches;
+
+INSTEAD(int, workers_new, (uint32_t cnt, void (*wake)(void *), void *self, struct workers **workers, ERROR))
+{
+    assert_int_equal(cnt, 3);
+    *workers = NULL;
+    return (void)wake, (void)self, (void)why, DSDN_OK;
+}
+
+INSTEAD(void, workers_add, (struct workers * workers, enum work_kind kind, struct work_item *item))
+{
+    (void)workers, (void)kind;
+    searches++;
+    item->run(item);
+}
+
+INSTEAD(void, workers_free, (struct workers * workers))
+{
+    (void)workers;
+}
+
+INSTEAD(int, phantom_mint_hash,
+        (const struct phantom_ev_mint_submitted *mint, const uint8_t genesis[32], uint8_t hash[32], ERROR))
+{
+    static uint64_t previous;
+    assert_true(*hashes && genesis[31] == 1 && mint->prev_mint_id[31] == 2 && mint->key[31] == 3 &&
+                mint->lock[31] == 4);
+    assert_true(mint->kind == PHANTOM_LOCK_PREDICATE && mint->pow == PHANTOM_POW_RANDOMX);
+    assert_true(mint->nonce != previous && mint->nonce > 2); /* each search starts at random */
+    previous = mint->nonce;
+    now_ms += 500;
+    memset(hash, *hashes == '+' ? 0 : 0xff, 32);
+    phantom_mint_id(mint, genesis, mint_id);
+    return *hashes++ == '!' ? dsdn_fail(why, DSDN_E_NO_MEMORY, "no cache") : DSDN_OK;
+}
+
+static void the_miner_takes_a_new_template_each_second_until_a_hash_meets_it(void **state)
+{
+    (void)state;
+    struct phantom_miner miner = {
+        .client = &w.node, .kind = PHANTOM_LOCK_PREDICATE, .lock[31] = 4, .threads = 3};
+    struct phantom_mined mined;
+    char line[512];
+    (void)snprintf(line, sizeof line,
+                   "/get_mint_template 200 "
+                   "{'pow':'randomx','network':'%064d','prev_mint_id':'%064d','key':'%064d','difficulty':'5',"
+                   "'reward':'6','number':'7'}",
+                   1, 2, 3);
+    hashes = "--+!";
+    GIVES(DSDN_OK, phantom_miner_mint(&miner, &mined, &error), line, line,
+          "/submit_mint_solution 200 {'status':'applied','index':'8'}");
+    assert_true(miner.hashes == 3 && searches == 6 && mined.value == 6 && mined.number == 7 &&
+                mined.index == 8);
+    assert_memory_equal(mined.id, mint_id, 32);
+    GIVES(DSDN_E_NO_MEMORY, phantom_miner_mint(&miner, &mined, &error), line);
+    assert_string_equal(error.message, "no cache");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -254,6 +342,8 @@ int main(void)
         TEST(locks_are_looked_up_200_at_a_time),
         TEST(a_wait_outlasts_an_outage_but_not_another_error),
         TEST(a_payjoin_needs_an_original_that_can_be_applied_now),
+        TEST(a_signal_ends_the_wait_for_a_response),
+        TEST(the_miner_takes_a_new_template_each_second_until_a_hash_meets_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

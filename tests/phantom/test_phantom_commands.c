@@ -1,10 +1,15 @@
-/* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that nothing is paid twice. */
+/* link: --wrap=flock */
+/* The commands of dsdn-wallet and the miner, against a mock node: which coins move, where they go, and that
+ * nothing is paid twice. */
 #include "phantom/crypto/blake3.h"
 #include "tests/phantom/mock_wallet.h"
 
 #include "phantom/node/home.h"
 #include "phantom/node/init.h"
 #include "phantom/node/miner.h"
+#include "tests/support/fail_call.h"
+
+#include <errno.h>
 
 static void test_a_payment_spends_only_mature_coins_of_its_source(void **state)
 {
@@ -540,6 +545,128 @@ static void test_bonds_bring_no_warning_if_there_are_enough_seats_or_the_node_do
     run(0, "needs 8 seats", "unbond %064d", 0);
 }
 
+static unsigned failing_locks;
+
+INSTEAD(int, flock, (int fd, int operation))
+{
+    if (!failing_locks) return __real_flock(fd, operation);
+    failing_locks--;
+    errno = operation & LOCK_NB ? EWOULDBLOCK : ENOLCK;
+    return -1;
+}
+
+static void test_a_payment_locks_the_wallet_and_a_wait_for_coins_does_not(void **state)
+{
+    (void)state;
+    give(PHANTOM_CHAIN_RECEIVE, 0, 10 * PC, 0);
+    run(2, "within 1 seconds", "balance --at-least 11 --timeout 1");
+    assert_true(node->now_ms == 1000 && !node->locked_sleeps);
+    for (failing_locks = 0; failing_locks < 2; failing_locks++) {
+        node->statuses = "p";
+        run(0, "Paid", "pay %s 1", payee(0));
+        assert_int_equal(strstr(err, "waiting for another command") != NULL, failing_locks);
+        assert_int_equal(node->locked_sleeps, failing_locks + 1);
+    }
+    run(2, "cannot lock wallet: No locks", "address");
+    failing_locks = 0;
+}
+
+static void test_only_a_rescan_reads_the_log_again(void **state)
+{
+    (void)state;
+    node->fixed = (struct mock_response){.path = "/2/transactions",
+                                         .text = "{\"events\":[],\"next\":\"1\",\"sequence\":\"1\"}"};
+    run(0, "", "balance");
+    assert_string_equal(out, "spendable  0 PC\n");
+    node->fixed = (struct mock_response){"/2/transactions?since=0", "{}", DSDN_E_USAGE, 0};
+    give(PHANTOM_CHAIN_RECEIVE, 2, PC, 0);
+    add_seat(0, PC, false);
+    run(0, "\"coins\":[{\"shard\":2,", "balance --json");
+    assert_non_null(strstr(out, "\"leaving\":false"));
+    run(0, "00 1 PC\n", "balance");
+    run(1, "the mock refuses", "balance --rescan");
+}
+
+static void test_a_payment_waits_for_its_moved_coins(void **state)
+{
+    (void)state;
+    for (uint8_t shard = 0; shard < NODE_SHARDS; shard++)
+        give(PHANTOM_CHAIN_RECEIVE, shard, (2u + shard) * PC, 0);
+    run(0, "so 6 PC stay", "pay %s all --draft d", payee(1));
+    run(1, "above --max-fee", "pay %s 5 --max-fee 0.00001", payee(0));
+    node->statuses = "aA"; /* only the first move arrives */
+    run(2, "did not arrive", "pay %s 8 --timeout 1", payee(0));
+    assert_int_equal(node->submissions, 2);
+    node->statuses = "upuu";
+    run(0, "\"shard\":1,\"amount\":\"100000000\",\"fee\":\"2400\",\"payjoin\":false}", "pay %s 1 --json",
+        payee(1));
+    assert_string_equal(err, "the mock refuses; trying again until --timeout has passed.\n");
+}
+
+static void test_a_command_needs_only_the_secrets_that_sign(void **state)
+{
+    (void)state;
+    struct phantom_home_keys keys;
+    char seed[PHANTOM_SEED_TEXT_CAP];
+    assert_int_equal(phantom_home_keys("node", true, &keys, NULL), 0);
+    give(PHANTOM_CHAIN_RECEIVE, 0, 101 * PC, 0);
+    give(PHANTOM_CHAIN_PAYOUT, 0, 2 * PC, 0);
+    add_seat(0, PC, false);
+    node->idle = true;
+    phantom_seed_format((uint8_t[32]){1}, seed);
+    write_text("seed", seed);
+    run(0, "", "restore -w p --seed-file seed --role payout");
+    run(0, "", "restore -w b --seed-file seed --role bond");
+    run(0, "not complete", "pay -w p phantom:%s?amount=1&pj=http://shop.invalid --draft 1", payee(1));
+    run(0, "not complete", "bond node -w p --address seat.invalid --draft 2");
+    run(0, "not complete", "unbond %064d -w p --draft 3", 0);
+    assert_true(!keyring_load_draft(&node->applied, "3", NULL) && node->applied.genesis[0] == node->network);
+    node->statuses = "AA";
+    run(0, "Paid", "pay -w p %s 1 --from payout", payee(0));
+    run(0, "Started", "unbond %064d -w b", 0);
+    assert_string_equal(err, "");
+}
+
+static void test_a_key_for_change_is_used_once_even_if_its_coin_is_not_seen(void **state)
+{
+    (void)state;
+    add_seat(0, PC, false);
+    for (uint32_t i = 0; i < 4; i++) {
+        node->coin_cnt = 0;
+        give(PHANTOM_CHAIN_RECEIVE, 0, 3 * PC, 0);
+        if (i % 2)
+            run(0, "", "unbond %064d", 0);
+        else
+            run(0, "", "pay %s 2", payee(0));
+        assert_memory_equal(node->applied.outputs[0].address.lock,
+                            address_at(&own, PHANTOM_CHAIN_CHANGE, i, 0).lock, 32);
+    }
+}
+
+static void test_control_characters_are_not_printed(void **state)
+{
+    (void)state;
+    run(0, "Created", "init -w a\033b --seed-file c\033d");
+    assert_null(strchr(out, '\033'));
+    give(PHANTOM_CHAIN_RECEIVE, 0, 3 * PC, 0);
+    node->fixed = (struct mock_response){.path = "/events",
+                                         .text = "{\"status\":\"rejected\",\"message\":\"\\u001b\"}"};
+    run(1, "rejected", "pay %s 1", payee(0));
+    assert_null(strchr(err, '\033'));
+}
+
+static void test_the_directory_has_a_name_of_at_most_3000_bytes(void **state)
+{
+    (void)state;
+    char name[3002] = "wallet";
+    for (size_t len = 3000; len <= 3001; len++) {
+        memset(name + 6, '/', len - 6);
+        setenv("DSDN_PHANTOM_WALLET", name, 1);
+        run(len > 3000, len > 3000 ? "too long" : "pckey1", "key");
+        unsetenv("DSDN_PHANTOM_WALLET");
+    }
+}
+
 int __wrap_main(void);
 int __wrap_main(void)
 {
@@ -570,6 +697,13 @@ int __wrap_main(void)
         TEST(test_a_watching_wallet_has_no_secret_and_a_failed_creation_leaves_no_seed),
         TEST(test_only_a_definite_refusal_ends_the_record_of_a_payment),
         TEST(test_bonds_bring_no_warning_if_there_are_enough_seats_or_the_node_does_not_tell),
+        TEST(test_a_payment_locks_the_wallet_and_a_wait_for_coins_does_not),
+        TEST(test_only_a_rescan_reads_the_log_again),
+        TEST(test_a_payment_waits_for_its_moved_coins),
+        TEST(test_a_command_needs_only_the_secrets_that_sign),
+        TEST(test_a_key_for_change_is_used_once_even_if_its_coin_is_not_seen),
+        TEST(test_control_characters_are_not_printed),
+        TEST(test_the_directory_has_a_name_of_at_most_3000_bytes),
     };
     return cmocka_run_group_tests(tests, set_up_group, NULL);
 }

@@ -4,13 +4,15 @@
    --wrap=phantom_seat_receive --wrap=phantom_seat_submit --wrap=phantom_downloads_await
    --wrap=phantom_downloads_tick --wrap=phantom_duties_new --wrap=phantom_duties_tick
    --wrap=phantom_links_tick --wrap=phantom_peers_open --wrap=phantom_peers_listening
-   --wrap=phantom_peers_turn --wrap=phantom_peers_want --wrap=phantom_peers_find --wrap=phantom_peers_send */
+   --wrap=phantom_peers_turn --wrap=phantom_peers_want --wrap=phantom_peers_find --wrap=phantom_peers_send
+   --wrap=phantom_clock_ns --wrap=dsdn_service_tell --wrap=phantom_routes_wake */
 /* What the daemon starts, whom it dials and where it passes messages.  The states are those of a hub and two
  * shards; the replicas, peers and duties only record their calls. */
 #include "tests/support/scratch.h"
 
 #include "net/clock.h"
-#include "phantom/node/node.h"
+#include "net/service.h"
+#include "phantom/node/routes.h"
 #include "tests/phantom/linked.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
@@ -118,7 +120,7 @@ INSTEAD(int, phantom_seat_receive,
         (struct phantom_seat * seat, uint32_t peer, const uint8_t *message, size_t len, uint64_t now_ms,
          ERROR))
 {
-    (void)now_ms;
+    assert_int_equal(now_ms, script.now_ms);
     NOTE("shard %d: %.*s from %u; ", shard_of(seat), (int)len, (const char *)message, peer);
     return call_fails("receive", why);
 }
@@ -326,6 +328,10 @@ static void use_callbacks(void)
     for (uint32_t n = 0; n < 3; n++) duties.send(node, net->nodes[n].key.public_key, text.bytes, 2);
     assert_string_equal(calls, "shard 1: ab as 7.1; channel 255: ab to 0; ");
     assert_int_equal(script.wanted, 6);
+    *calls = 0;
+    peers.changed(node, 2, true);
+    assert_string_equal(calls, "shard 0: 2 up; shard 1: 2 up; ");
+    assert_memory_equal(peers.network, net->shards[PHANTOM_HUB]->genesis.hash, 32);
     assert_true(!duties.batch_hash(node, 1, 10, hash) && duties.batch_hash(node, 1, 9, hash) &&
                 hash[31] == 9);
     assert_true(duties.state(node, 1) == net->shards[1]->s && !duties.state(node, 2) &&
@@ -344,7 +350,7 @@ static void messages_and_events_reach_the_shard_that_they_name(void **state)
 {
     (void)state;
     options.light = true;
-    assert_int_equal(run((struct script){.seat = 3, .started = use_callbacks}), DSDN_OK);
+    assert_int_equal(run((struct script){.seat = 3, .started = use_callbacks, .now_ms = 7}), DSDN_OK);
 }
 
 static void duties_pause_only_while_the_hub_is_behind_and_advancing(void **state)
@@ -392,6 +398,37 @@ static void the_files_name_the_addresses_of_the_running_node(void **state)
                 strstr(chain_error.message, "dsdn-dag-node init"));
 }
 
+static uint64_t stage_ns[PHANTOM_STAGE_CNT];
+static unsigned ready;
+
+INSTEAD(uint64_t, phantom_clock_ns, (void))
+{
+    return 1000000 + script.duty_ticks + 100 * script.shard_ticks + 10000 * script.download_ticks;
+}
+
+INSTEAD(void, phantom_routes_wake, (struct phantom_node * n))
+{
+    memcpy(stage_ns, n->stage_ns, sizeof stage_ns);
+}
+
+INSTEAD(void, dsdn_service_tell, (const char *message, ...))
+{
+    ready += strcmp(message, "READY=1") == 0 && phantom_home_has(dir.text, "url");
+}
+
+static void a_node_reports_that_it_is_ready_and_times_each_stage(void **state)
+{
+    (void)state;
+    static const uint64_t expected[PHANTOM_STAGE_CNT] = {
+        [PHANTOM_STAGE_DUTIES] = 1, [PHANTOM_STAGE_SHARDS] = 600, [PHANTOM_STAGE_DOWNLOADS] = 20000};
+    ready = 0;
+    spew_private(sub(&dir, "peer").text, "damaged");
+    assert_int_equal(run((struct script){.turns = 3}), DSDN_OK);
+    assert_string_equal(calls, "listen 127.0.0.1:0; ");
+    assert_memory_equal(stage_ns, expected, sizeof expected);
+    assert_int_equal(ready, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -401,6 +438,7 @@ int main(void)
         TEST(messages_and_events_reach_the_shard_that_they_name),
         TEST(duties_pause_only_while_the_hub_is_behind_and_advancing),
         TEST(the_files_name_the_addresses_of_the_running_node),
+        TEST(a_node_reports_that_it_is_ready_and_times_each_stage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
 
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #define NOTE(...) ((void)snprintf(calls + strlen(calls), sizeof calls - strlen(calls), __VA_ARGS__))
@@ -29,7 +30,10 @@ INSTEAD(int, execv, (const char *program, char *const argv[]))
     *calls = 0;
     for (int i = 1; argv[i]; i++) NOTE("%s ", argv[i]);
     if (strcmp(argv[2], "d") != 0) dprintf(STDERR_FILENO, "output");
-    _exit(getpgrp() != getpid() || phantom_home_write_line(argv[2], "arguments", calls, NULL));
+    int on_orphaned = 0;
+    prctl(PR_GET_PDEATHSIG, &on_orphaned);
+    _exit(getpgrp() != getpid() || on_orphaned != SIGKILL ||
+          phantom_home_write_line(argv[2], "arguments", calls, NULL));
 }
 
 INSTEAD(pid_t, waitpid, (pid_t pid, int *status, int flags))
@@ -73,6 +77,7 @@ INSTEAD(void, clock_sleep, (uint32_t ms))
 INSTEAD(int, phantom_funder_bond, (const struct phantom_funder *f, const char *home, ERROR))
 {
     assert_true(f->client->stopped && dsdn_equal32(f->key->public_key, f->profile->founder_lock));
+    assert_false(dsdn_zero32(f->profile->seed));
     NOTE("bond %s; ", home);
     return call_fails("bond", why);
 }

@@ -44,6 +44,7 @@ INSTEAD(int, p2p_open, (const struct p2p_options *o, const struct dsdn_lines *li
 {
     static struct p2p layer;
     (void)lines, (void)why;
+    assert_memory_equal(o->genesis, seat, 32);
     t.p2p = *o;
     *p = &layer;
     return DSDN_OK;
@@ -340,6 +341,31 @@ static void a_lookup_that_is_under_way_keeps_its_place(void **state)
     assert_int_equal(dials_after(0), 127);
 }
 
+static void a_join_address_learns_its_key_only_from_its_own_dial(void **state)
+{
+    (void)state;
+    phantom_peers_want(t.peers, address, NULL);
+    assert_int_equal(dials_after(0), 1);
+    for (size_t i = 0; i < 3; i++) {
+        t.links[i] = (struct swarm_peer){.key = {1}, .outbound = i != 0, .address = t.dialled};
+        t.links[i].address.port += i == 1;
+        t.protocol->up(t.peers, &t.links[i]);
+        assert_int_equal(role_of(1), i == 2 ? ROLE_VALIDATOR : ROLE_STORAGE);
+    }
+}
+
+static void the_end_of_a_link_delays_no_other_seat(void **state)
+{
+    (void)state;
+    phantom_peers_want(t.peers, address, (uint8_t[32]){2});
+    link_ends(BYE_DUPLICATE, true);
+    link_ends(BYE_TOO_MANY_PEERS, true);
+    t.protocol->up(t.peers, t.links);
+    assert_int_equal(dials_after(0), 1);
+    phantom_peers_want(t.peers, "127.0.0.2", (uint8_t[32]){2}); /* it has moved */
+    assert_true(dials_after(0) == 1 && t.dialled.port == 45841);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -352,6 +378,8 @@ int main(void)
         TEST(a_peer_gets_125_packets_and_1900_kib_a_second),
         TEST(only_its_own_dial_counts_as_the_failure_of_an_address),
         TEST(a_lookup_that_is_under_way_keeps_its_place),
+        TEST(a_join_address_learns_its_key_only_from_its_own_dial),
+        TEST(the_end_of_a_link_delays_no_other_seat),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -242,6 +242,24 @@ static void an_offer_must_fit_into_half_of_the_free_disk_space(void **state)
     assert_int_equal(tick_after(30000), KIND_MANIFEST); /* only parts can be too slow */
 }
 
+static void shards_take_turns_and_an_attempt_prolongs_only_its_own_search(void **state)
+{
+    (void)state;
+    linked_free(net);
+    net = linked_new(3, 1, 1);
+    hub.log.engine = net->shards[PHANTOM_HUB]->engine;
+    for (uint32_t shard = 1; shard <= 2; shard++) {
+        phantom_shard_edit(hub_state(), shard)->sequence = BATCHES;
+        assert_true(phantom_downloads_await(node.downloads, shard));
+    }
+    for (int turn = 0; turn < 4; turn++) {
+        honest.sequence = phantom_offer_name(2, turn == 1 ? 11 : 12);
+        assert_int_equal(offer_after(200, honest), turn == 3 ? KIND_MANIFEST : 0);
+    }
+    now_ms += 30000 + BATCHES;
+    assert_true(!awaits() && phantom_downloads_await(node.downloads, 2));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -252,6 +270,7 @@ int main(void)
         TEST(a_peer_that_fails_is_slow_or_lies_is_avoided),
         TEST(a_checkpoint_is_synced_before_it_becomes_a_log),
         TEST(an_offer_must_fit_into_half_of_the_free_disk_space),
+        TEST(shards_take_turns_and_an_attempt_prolongs_only_its_own_search),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

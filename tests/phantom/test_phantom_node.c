@@ -1,5 +1,6 @@
 /* The parts of a node that need no network: packets, outcomes, the choice of a checkpoint, the vertex store and its caches,
  * the log with its checkpoints, and a new directory. */
+#include "phantom/crypto/curve.h"
 #include "phantom/node/cache.h"
 #include "phantom/node/choice.h"
 #include "phantom/node/home.h"
@@ -579,6 +580,100 @@ static void a_draft_waits_for_the_log_and_only_four_checkpoints_are_offered(void
     scratch_remove(&top);
 }
 
+static void what_an_interrupted_download_left_is_removed(void **state)
+{
+    (void)state;
+    const struct path top = scratch_make(), late = sub(&top, "late");
+    const struct phantom_row_profile profile = chain_profile();
+    struct chain *c = chain_new(&profile, 1);
+    struct phantom_log log = {0};
+    struct dsdn_checkpoint_info info;
+    struct dsdn_store_info ends;
+    char path[PATH_MAX];
+    reopen_log(&log, sub(&top, "whole").text, c);
+    grow_log(&log, c, 2);
+    assert_false(mkdir(late.text, 0700) || mkdir(sub(&late, "checkpoints").text, 0700));
+    spew_private(phantom_log_checkpoint_path(late.text, 9, path), "");
+    spew_private(sub(&late, "download").text, "");
+    CHAIN_MUST(phantom_log_verify_checkpoint(phantom_log_checkpoint_path(log.dir, 2, path), log.draft.root,
+                                             &info, &chain_error));
+    assert_true(log.draft.verified && log.draft.bytes == info.bytes &&
+                dsdn_equal32(log.draft.sha256, info.file_hash));
+    CHAIN_MUST(phantom_log_create_from(late.text, &c->genesis, path, &info, &chain_error));
+    reopen_log(&log, late.text, c);
+    dsdn_store_info(log.store, &ends);
+    assert_true(log.checkpointed == 2 && ends.next_event == 2);
+    assert_true(checkpoints_in(late.text) == 1 << 2 && !phantom_home_has(late.text, "download"));
+    phantom_log_close(&log);
+    log = (struct phantom_log){0};
+    c->genesis.hash[0] ^= 1;
+    assert_int_equal(phantom_log_open(&log, late.text, &c->genesis, NULL), DSDN_E_WRONG_GENESIS);
+    phantom_log_close(&log);
+    chain_free(c);
+    scratch_remove(&top);
+}
+
+static void payloads_have_their_own_cache_and_the_newest_keys_are_listed(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make();
+    struct phantom_vertices_stats stats = {0};
+    struct phantom_vertices *s;
+    struct dsdn_buffer keys = {0};
+    uint8_t key[PHANTOM_STORE_KEY_LEN] = {[PHANTOM_STORE_AT_KIND] = PHANTOM_STORE_PAYLOAD};
+    struct dsdn_view value;
+    CHAIN_MUST(phantom_vertices_open(
+        dir.text, &(struct phantom_vertices_options){.write = true, .payload_cache = 1, .stats = &stats}, &s,
+        &chain_error));
+    for (uint8_t i = 0; i < 4; i++) {
+        key[sizeof key - 1] = i;
+        CHAIN_MUST(phantom_vertices_put(s, key, (struct dsdn_view){&i, 1}, &chain_error));
+    }
+    for (uint8_t i = 0; i < 8; i++) {
+        key[sizeof key - 1] = i % 4;
+        assert_true(!phantom_vertices_get(s, key, &value, NULL) && value.bytes[0] == i % 4);
+    }
+    assert_true(stats.payloads.hits == 4 && stats.payloads.misses == 4 && !stats.headers.time.count);
+    CHAIN_MUST(phantom_vertices_list(s, PHANTOM_STORE_PAYLOAD, 1, &keys, &chain_error));
+    assert_memory_equal(keys.bytes, key, sizeof key);
+    dsdn_buffer_free(&keys);
+    phantom_vertices_close(s);
+    scratch_remove(&dir);
+}
+
+static void host_names_keep_their_port_and_lines_lose_their_ending(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make();
+    char text[PHANTOM_HOST_CAP];
+    uint16_t port;
+    assert_true(phantom_peers_split_address("Az-0_9.x:010", text, &port) && port == 10);
+    assert_string_equal(text, "Az-0_9.x");
+    spew_private(sub(&dir, "address").text, "a:1\r\n");
+    assert_true(phantom_home_read_line(dir.text, "address", text, sizeof text));
+    assert_string_equal(text, "a:1");
+    assert_int_equal(
+        phantom_home_key(dir.text, "absent.key", false, &(struct phantom_home_key){.secret = {0}}, NULL),
+        DSDN_E_NOT_FOUND);
+
+    scratch_remove(&dir);
+}
+
+static void the_founder_cannot_have_a_silent_address(void **state)
+{
+    (void)state;
+    const struct path dir = scratch_make();
+    struct phantom_address payee = {.silent = true};
+    char address[PHANTOM_ADDRESS_CAP];
+    uint8_t secret[32] = {1};
+    assert_true(phantom_point_even(payee.scan_key, secret) && phantom_point_even(payee.spend_key, secret));
+    phantom_address_format(&payee, address);
+    assert_int_equal(
+        phantom_init(&(struct phantom_init){.dir = dir.text, .address = address}, secret, secret, NULL),
+        DSDN_E_USAGE);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -603,6 +698,10 @@ int main(void)
         cmocka_unit_test(unusable_keys_payees_and_folders_are_refused),
         cmocka_unit_test(a_full_store_reports_a_lack_of_space),
         cmocka_unit_test(a_draft_waits_for_the_log_and_only_four_checkpoints_are_offered),
+        cmocka_unit_test(what_an_interrupted_download_left_is_removed),
+        cmocka_unit_test(payloads_have_their_own_cache_and_the_newest_keys_are_listed),
+        cmocka_unit_test(the_founder_cannot_have_a_silent_address),
+        cmocka_unit_test(host_names_keep_their_port_and_lines_lose_their_ending),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,11 +76,15 @@ static const struct command_line lines[] = {
     {"devnet a --set nothing=1", 1, "no constant"},
     {"NODE=a devnet a", 2, "first=1 shards=1 seats=4,4 least=4 pow=1 epoch=40 maturity=20"},
     {"devnet a --seats 1 --shards 1 --pow blake3", 2, "cannot start node 0"},
+    {"devnet a --seats 2", 1, "was created with"},
+    {"devnet a --shards 2", 1, "was created with"},
     {"devnet a --unbonded", 1, "was created with"},
     {"devnet a --pow randomx", 1, "was created with"},
     {"devnet a --set maturity=3", 1, "was created with"},
     {"NODE=b/nodes/2 devnet b --shards 2 --set hub_seats=2 --pow randomx", 2,
      "first=1 shards=2 seats=2,1 least=1 pow=0"},
+    {"devnet b --shards 2 --set hub_seats=3 --pow randomx", 1, "was created with"},
+    {"init p --pay-to nobody", 1, "address"},
     {"NODE=c/nodes/1 devnet c --seats 2 --unbonded", 2, "first=2 shards=1 seats=2,2 least=2"},
 };
 

@@ -54,6 +54,7 @@ static void test_requests(void **state)
     FAILS(parse_request(&r, "phantom:", "?pj=a%0Ab"), DSDN_E_USAGE, "invalid character");
     FAILS(parse_request(&r, "phantom:", "?pj=a%4"), DSDN_E_USAGE, "invalid character");
     FAILS(parse_request(&r, "phantom:", "?x=\n&amount=1"), DSDN_E_USAGE, "one line");
+    FAILS(phantom_request_parse(&r, "a\0b", 3, &error), DSDN_E_USAGE, "one line");
 }
 
 static void test_key_files(void **state)
@@ -658,6 +659,54 @@ static void test_every_field_of_the_public_keys_is_needed(void **state)
     phantom_book_free(&book);
 }
 
+static void test_the_search_for_exact_coins_backtracks(void **state)
+{
+    (void)state;
+    const uint64_t values[] = {5 * PC, 4 * PC, 3 * PC};
+    struct phantom_draft d = payment((struct phantom_address){0}, 7 * PC - 3400);
+    OK(select_from(&d, values, 3, false, false));
+    assert_true(d.output_cnt == 1 && d.inputs[0].value == 4 * PC && phantom_draft_fee(&d) == 3400);
+    d = payment((struct phantom_address){0}, 12 * PC);
+    FAILS(select_from(&d, values, 3, false, false), DSDN_E_AGAIN,
+          "12.0000054 PC are needed with the fee, and 11.9999571 PC can");
+    FAILS(select_from(&d, values, 3, true, false), DSDN_E_AGAIN, "12.0001097 PC are needed");
+}
+
+static void test_a_sweep_of_coins_with_long_witnesses_fits_a_transaction(void **state)
+{
+    (void)state;
+    struct phantom_draft d = payment((struct phantom_address){0}, 0);
+    struct phantom_coin coins[PHANTOM_TX_ITEMS_MAX];
+    char text[2048] = "thresh(1";
+    for (uint32_t i = 0; i < PHANTOM_PREDICATE_LEAVES; i++) {
+        text[strlen(text)] = ',';
+        phantom_policy_key_format(address_of(&bob, PHANTOM_CHAIN_RECEIVE).lock, text + strlen(text));
+    }
+    text[strlen(text)] = ')';
+    OK(phantom_policy_parse(&d.policy, text, strlen(text), &error));
+    for (uint32_t i = 0; i < PHANTOM_TX_ITEMS_MAX; i++)
+        coins[i] = (struct phantom_coin){.index = i, .value = PC, .kind = d.policy.kind, .datum.len = 32};
+    OK(phantom_draft_fund(&d, &(struct phantom_funding){coins, PHANTOM_TX_ITEMS_MAX, rates, .sweep = true},
+                          &error));
+    assert_in_range(phantom_draft_len(&d), PHANTOM_TX_MAX - 2048, PHANTOM_TX_MAX);
+    assert_int_equal(phantom_draft_fee(&d), rates.fee_per_byte * phantom_draft_len(&d));
+}
+
+static void test_payjoin_reveals_no_silent_address_and_trusts_no_path_of_the_receiver(void **state)
+{
+    (void)state;
+    struct join j;
+    make_original(&j, true);
+    assert_true(j.original.outputs[1].address.silent && !j.sent.outputs[1].address.silent);
+    phantom_book_annotate(&bob.book, &j.proposal);
+    OK(phantom_payjoin_accept(&j.proposal, &j.original, &alice.book, rates, &error));
+    assert_int_equal(j.proposal.path_cnt, j.original.path_cnt);
+    j.proposal.outputs[1].value = 7 * PC;
+    OK(judge(&j, j.proposal));
+    j.proposal.outputs[1].value--;
+    FAILS(judge(&j, j.proposal), DSDN_E_USAGE, "into fees");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -684,6 +733,9 @@ int main(void)
         TEST(test_selection_takes_a_coin_that_just_suffices),
         TEST(test_a_scan_finds_silent_payments_only_between_key_locks),
         TEST(test_every_field_of_the_public_keys_is_needed),
+        TEST(test_the_search_for_exact_coins_backtracks),
+        TEST(test_a_sweep_of_coins_with_long_witnesses_fits_a_transaction),
+        TEST(test_payjoin_reveals_no_silent_address_and_trusts_no_path_of_the_receiver),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
