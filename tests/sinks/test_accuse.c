@@ -156,6 +156,34 @@ static void pairs_are_found_among_many_messages_of_interleaved_epochs(void **sta
     assert_true(finds(2, 0));
 }
 
+static void evidence_is_joined_across_journals_and_reported_once(void **state)
+{
+    (void)state;
+    const struct path second = sub(&dir, "second");
+    const char *paths[] = {file.text, file.text, second.text};
+    record_batch(1, 5, DSDN_HEADER_LEN);
+    dsdn_member_record_close(journal);
+    assert_int_equal(dsdn_member_record_open(second.text, genesis, 1 << 20, &journal, NULL), DSDN_OK);
+    record_batch(1, 5, DSDN_HEADER_LEN);
+    for (uint32_t cnt = 2; cnt <= 3; cnt++) {
+        pairs = 0;
+        assert_int_equal(
+            dsdn_accuse_find(&(struct dsdn_accuse_search){&s, genesis, on_found, NULL}, paths, cnt, NULL),
+            DSDN_OK);
+        assert_int_equal(pairs, cnt == 3);
+    }
+}
+
+static void both_words_of_a_pair_must_be_signed_by_the_member(void **state)
+{
+    (void)state;
+    for (uint8_t i = 0; i < 16; i++) {
+        dsdn_sign_key_from_seed(&key, ID(i % 2));
+        record_batch(1, i / 2, DSDN_HEADER_LEN);
+    }
+    assert_true(finds(0, 0));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -164,6 +192,8 @@ int main(void)
         TEST(a_pair_needs_one_epoch_and_both_headers),
         TEST(a_signed_receipt_is_restored_from_the_state),
         TEST(pairs_are_found_among_many_messages_of_interleaved_epochs),
+        TEST(evidence_is_joined_across_journals_and_reported_once),
+        TEST(both_words_of_a_pair_must_be_signed_by_the_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

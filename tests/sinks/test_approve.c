@@ -584,6 +584,16 @@ static void a_dismissal_needs_an_overdue_epoch_and_the_agreed_heir(void **state)
     dsdn_engine_free(engine);
 }
 
+static void a_manual_request_signs_the_network_the_activation_and_the_time(void **state)
+{
+    (void)state;
+    static const uint8_t bytes[72] = {[31] = 1, [63] = 2, [64] = 3, [71] = 4};
+    uint8_t digest[32], expected[32];
+    dsdn_tagged("dsdn/manual-fallback/1", bytes, sizeof bytes, expected);
+    dsdn_manual_message(bytes, bytes + 32, UINT64_C(0x0400000000000003), digest);
+    assert_memory_equal(digest, expected, 32);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -598,7 +608,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(course, begin, end),
         cmocka_unit_test_setup_teardown(figures, begin, end),
         cmocka_unit_test_setup_teardown(an_author_signs_one_event_that_expires_soon, begin, end),
-        cmocka_unit_test_setup_teardown(a_dismissal_needs_an_overdue_epoch_and_the_agreed_heir, begin, end)};
+        cmocka_unit_test_setup_teardown(a_dismissal_needs_an_overdue_epoch_and_the_agreed_heir, begin, end),
+        cmocka_unit_test(a_manual_request_signs_the_network_the_activation_and_the_time),
+    };
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     dsdn_buffer_free(&answer);
     return rc;

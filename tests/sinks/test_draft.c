@@ -12,6 +12,7 @@
 #include "roles/dsdn.h"
 #include "sinks/publish/draft.h"
 #include "sinks/publish/registration.h"
+#include "sinks/transfer/pin.h"
 
 static const uint64_t v1 = DSDN_PROTOCOL(1, 0, 0), v2 = DSDN_PROTOCOL(2, 0, 0);
 static struct dsdn_sign_key ada, bert, cora;
@@ -279,19 +280,75 @@ static void test_a_registration_needs_a_zone_and_an_address(void **state)
     }
 }
 
+static bool is_text(struct dsdn_view view, const char *text)
+{
+    return view.len == strlen(text) && memcmp(view.bytes, text, view.len) == 0;
+}
+
+static void test_every_field_of_a_registration(void **state)
+{
+    (void)state;
+    const uint64_t now_ms = 1700000000123, expiry_ms = now_ms + UINT64_C(3650) * 86400000;
+    for (int grade = -1; grade <= 1; grade++) {
+        const struct dsdn_registration r = {.node = &bert,
+                                            .zone = "z",
+                                            .address = "a:1",
+                                            .label = grade ? "l" : NULL,
+                                            .capacity_gb = grade < 0 ? 0 : 70000,
+                                            .coordinator = grade<0, .datacenter = grade> 0};
+        struct dsdn_draft d = {.catalogue = &dsdn_catalogue, .author = {9}};
+        struct dsdn_ev_node_registered e;
+        uint8_t pin[32];
+        assert_int_equal(dsdn_registration_write(&r, v2, now_ms, &d, &error), DSDN_OK);
+        assert_int_equal(dsdn_event_decode(&dsdn_event_table.events[d.events->event], d.events->version,
+                                           d.events->payload, d.events->len, &e, &error),
+                         DSDN_OK);
+        assert_true(dsdn_equal32(e.node_id, bert.public_key) && dsdn_equal32(e.operator, d.author));
+        assert_true(e.role == (r.coordinator ? 3 : 1) && e.node_class == grade &&
+                    e.capacity_gb == r.capacity_gb);
+        assert_true(is_text(e.zone, "z") && is_text(e.address, "a:1") && is_text(e.label, grade ? "l" : "z"));
+        assert_int_equal(e.binding_expiry, expiry_ms);
+        dsdn_sha256(bert.public_key, 32, pin);
+        assert_int_equal(e.tls_not_after, r.coordinator ? expiry_ms : pin_make(&bert, expiry_ms, pin));
+        assert_memory_equal(e.tls_fingerprint, pin, 32);
+        dsdn_draft_free(&d);
+    }
+}
+
+static void test_approvers_are_sorted_and_an_optional_signature_may_be_absent(void **state)
+{
+    (void)state;
+    char text[1024];
+    snprintf(text, sizeof text,
+             "[{\"type\":\"UpgradeCancelled\",\"payload\":{\"major\":2,\"minor\":0,\"patch\":0,"
+             "\"height\":\"9\",\"approvals\":[\"%064d\",\"%064d\"]}},"
+             "{\"type\":\"WalletAffinityDeclared\",\"payload\":{\"a\":\"%s\",\"b\":\"%s\",\"kind\":0,"
+             "\"evidence\":\"%064d\",\"b_sig\":null}}]",
+             2, 1, hex_of(&ada), hex_of(&cora), 0);
+    struct dsdn_draft d = draft_of(&ada, v1, text);
+    const uint8_t *end = d.events->payload + d.events->len;
+    assert_true(end[-96 - 65] == 1 && end[-65] == 2); /* the last bytes of the keys */
+    assert_int_equal(dsdn_draft_approve(&d, &cora), 0);
+    dsdn_draft_free(&d);
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(&error)) return 1;
     key_make(&ada, 'a'), key_make(&bert, 'b'), key_make(&cora, 'c');
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_approvals),
-                                       cmocka_unit_test(test_named_signers),
-                                       cmocka_unit_test(test_refused),
-                                       cmocka_unit_test(test_versions),
-                                       cmocka_unit_test(test_payloads_of_earlier_versions),
-                                       cmocka_unit_test(test_head_of_a_draft),
-                                       cmocka_unit_test(test_limits_of_a_registration),
-                                       cmocka_unit_test(test_size_limits),
-                                       cmocka_unit_test(test_an_error_names_the_event_or_the_head),
-                                       cmocka_unit_test(test_a_registration_needs_a_zone_and_an_address)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_approvals),
+        cmocka_unit_test(test_named_signers),
+        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_versions),
+        cmocka_unit_test(test_payloads_of_earlier_versions),
+        cmocka_unit_test(test_head_of_a_draft),
+        cmocka_unit_test(test_limits_of_a_registration),
+        cmocka_unit_test(test_size_limits),
+        cmocka_unit_test(test_an_error_names_the_event_or_the_head),
+        cmocka_unit_test(test_a_registration_needs_a_zone_and_an_address),
+        cmocka_unit_test(test_every_field_of_a_registration),
+        cmocka_unit_test(test_approvers_are_sorted_and_an_optional_signature_may_be_absent),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -133,9 +133,34 @@ static void off(void **state)
     for (; f.now_ms < UINT64_C(1) << 40; f.now_ms *= 2) assert_false(dsdn_drill_look(&d, &f));
 }
 
+static void a_drill_gets_its_whole_time_and_is_counted(void **state)
+{
+    (void)state;
+    struct dsdn_drill_facts f;
+    for (int passes = 0; passes < 2; passes++) {
+        struct dsdn_drill d = begun(&f);
+        d.told.done = d.told.failed = 3;
+        f.now_ms += 29999;
+        assert_false(dsdn_drill_look(&d, &f));
+        f.next = 8;
+        assert_true(dsdn_drill_look(&d, &f));
+        f.now_ms += 570000;
+        assert_false(dsdn_drill_look(&d, &f));
+        f.now_ms++, f.included = 8, f.over = passes;
+        assert_true(dsdn_drill_look(&d, &f));
+        assert_int_equal(d.told.done, 3 + passes);
+        assert_int_equal(d.told.failed, 4 - passes);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(good), cmocka_unit_test(bad),
-                                       cmocka_unit_test(nobody), cmocka_unit_test(off)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(good),
+        cmocka_unit_test(bad),
+        cmocka_unit_test(nobody),
+        cmocka_unit_test(off),
+        cmocka_unit_test(a_drill_gets_its_whole_time_and_is_counted),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

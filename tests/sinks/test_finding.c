@@ -1,5 +1,8 @@
 /* When a validator votes on a Linux program that it ran again, and when it abstains. */
 #include "sinks/validator/finding.h"
+#include "roles/wasm/area.h"
+#include "roles/wasm/machine.h"
+#include "sinks/exec/answer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,8 +50,48 @@ static void a_difference_in_speed_convicts_nobody(void **unused)
                      DSDN_FINDING_TOO_SLOW);
 }
 
+static void only_a_claimed_timeout_excuses_a_slow_program(void **state)
+{
+    (void)state;
+    const struct dsdn_rerun_output late = dsdn_rerun_timed_out();
+    assert_int_equal(after((struct dsdn_rerun_claim){one, LIMIT, LIMIT}, two, two, LIMIT - 1),
+                     DSDN_FINDING_WRONG);
+    assert_int_equal(after((struct dsdn_rerun_claim){late, LIMIT, LIMIT / 2}, one, one, LIMIT / 4),
+                     DSDN_FINDING_WRONG);
+    assert_int_equal(dsdn_finding_of(&(struct dsdn_rerun_claim){one, LIMIT, LIMIT},
+                                     (struct dsdn_rerun[]){{two, 1, false}, {two, 1, true}}, 2),
+                     DSDN_FINDING_FAILED);
+}
+
+static void a_timeout_is_an_empty_output_that_used_up_its_time(void **state)
+{
+    (void)state;
+    struct dsdn_wasm_extent empty = {.len = 0};
+    const struct dsdn_rerun_output late = dsdn_rerun_timed_out();
+    uint8_t hash[32] = {0};
+    dsdn_wasm_area_root(hash, 0, empty.root);
+    dsdn_wasm_output_hash(DSDN_WASM_USED_UP, DSDN_ANSWER_TIME, &empty, hash);
+    assert_memory_equal(late.hash, hash, 32);
+    assert_int_equal(late.bytes, 0);
+}
+
+static void each_finding_has_its_reason(void **state)
+{
+    (void)state;
+    static const char *const words[] = {"run again", "committed",        "agree", "in time", "quarter",
+                                        "fails",     "different outputs"};
+    for (enum dsdn_finding f = 0; f <= DSDN_FINDING_UNSTABLE; f++)
+        assert_non_null(strstr(dsdn_finding_reason(f), words[f]));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_two_equal_runs_convict), cmocka_unit_test(a_difference_in_speed_convicts_nobody)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_two_equal_runs_convict),
+        cmocka_unit_test(a_difference_in_speed_convicts_nobody),
+        cmocka_unit_test(only_a_claimed_timeout_excuses_a_slow_program),
+        cmocka_unit_test(a_timeout_is_an_empty_output_that_used_up_its_time),
+        cmocka_unit_test(each_finding_has_its_reason),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* link: --wrap=crypto_pwhash */
 /* A coordinator's secrets of key ceremonies (sinks/committee/keyring.h): what it was given once it is given
  * again, wherever it was killed and whatever a power loss left, and nobody reads them without the key. */
 #include "tests/support/committee_util.h"
@@ -5,6 +6,9 @@
 
 #include "sinks/committee/keyring.h"
 #include "sinks/publish/journal.h"
+#include "tests/support/fail_call.h"
+
+#include <sodium.h>
 
 enum { EPOCH = 7 };
 
@@ -170,12 +174,78 @@ static void an_unknown_record_is_refused(void **state)
     }
 }
 
+/* A quick stand-in for Argon2id, which checks its costs. */
+INSTEAD(int, crypto_pwhash,
+        (unsigned char *key, unsigned long long key_len, const char *phrase, unsigned long long len,
+         const unsigned char *salt, unsigned long long passes, size_t memory, int algorithm))
+{
+    assert_true(passes == 3 && memory == 64 << 20 && algorithm == crypto_pwhash_ALG_ARGON2ID13);
+    return call_fails("hash", NULL)
+               ? -1
+               : crypto_generichash(key, key_len, salt, 16, (const uint8_t *)phrase, len);
+}
+
+static void a_sealed_share_has_the_documented_layout_and_key(void **state)
+{
+    (void)state;
+    const struct dsdn_frost_secret_share share = {.id = 0x102, .scalar[31] = 5, .group_key[31] = 6};
+    struct dsdn_share_lock lock = {.key = &owner};
+    uint8_t file[DSDN_SHARE_FILE_LEN], key[32], scalar[32];
+    for (int phrase = 0; phrase < 2; phrase++) {
+        if (phrase) lock.passphrase = (struct dsdn_view){stranger.secret, 32};
+        memset(file, 0xff, sizeof file);
+        assert_int_equal(dsdn_share_seal(&share, owner.public_key, &lock, file, NULL), 0);
+        assert_memory_equal(file, phrase ? "DSDNSHR1\2\0\2\1" : "DSDNSHR1\1\0\2\1", 12);
+        assert_true(dsdn_equal32(file + 12, share.group_key) && dsdn_equal32(file + 44, owner.public_key));
+        assert_int_equal(dsdn_load64(file + 92), phrase ? 3 + (UINT64_C(65536) << 32) : 0);
+        assert_memory_not_equal(file + 76, file + 100, 16);
+        crypto_generichash(key, 32, file + 76, 16, phrase ? stranger.secret : owner.secret, 32);
+        assert_int_equal(crypto_aead_xchacha20poly1305_ietf_decrypt(scalar, NULL, NULL, file + 124, 48, file,
+                                                                    124, file + 100, key),
+                         0);
+        assert_memory_equal(scalar, share.scalar, 32);
+    }
+    fail_call(1, DSDN_E_NO_MEMORY);
+    assert_int_equal(dsdn_share_seal(&share, genesis, &lock, file, NULL), DSDN_E_NO_MEMORY);
+}
+
+static void only_the_newest_seed_is_kept_and_a_share_is_never_one(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    struct dsdn_keyring *k;
+    uint8_t random[32];
+    assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), 0);
+    for (uint8_t epoch = 1; epoch <= 3; epoch++) {
+        assert_int_equal(dsdn_keyring_random(k, epoch, false, random, &error), 0);
+        assert_int_equal(dsdn_keyring_keep(k, epoch, &(struct dsdn_frost_secret_share){.group_key = {epoch}},
+                                           genesis, &error),
+                         0);
+    }
+    for (uint64_t epoch = 1; epoch <= 4; epoch++)
+        assert_int_equal(dsdn_keyring_random(k, epoch, true, random, NULL),
+                         epoch == 3 ? 0 : DSDN_E_NOT_FOUND);
+    for (uint8_t epoch = 1; epoch <= 3; epoch++) {
+        assert_int_equal(dsdn_keyring_over(k, epoch, &error), 0);
+        dsdn_keyring_close(k);
+        assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), 0);
+        for (uint8_t group = 1; group <= 3; group++) assert_int_equal(has(k, group), group >= epoch);
+    }
+    dsdn_keyring_close(k);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(keeps_and_forgets), cmocka_unit_test(survives),
-                                       cmocka_unit_test(the_present_share_stays),
-                                       cmocka_unit_test(a_full_ring_gives_up_its_oldest_epoch),
-                                       cmocka_unit_test(an_unknown_record_is_refused)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(keeps_and_forgets),
+        cmocka_unit_test(survives),
+        cmocka_unit_test(the_present_share_stays),
+        cmocka_unit_test(a_full_ring_gives_up_its_oldest_epoch),
+        cmocka_unit_test(an_unknown_record_is_refused),
+        cmocka_unit_test(a_sealed_share_has_the_documented_layout_and_key),
+        cmocka_unit_test(only_the_newest_seed_is_kept_and_a_share_is_never_one),
+    };
     const uint8_t seeds[2][32] = {{1}, {2}};
     dsdn_sign_key_from_seed(&owner, seeds[0]);
     dsdn_sign_key_from_seed(&stranger, seeds[1]);

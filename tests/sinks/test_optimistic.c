@@ -1,4 +1,5 @@
-/* The life of an optimistic receipt: signed by one key, challenged within its window, upgraded, and paid once. */
+/* The life of an optimistic receipt: signed by one key, challenged within its window, upgraded, and paid
+ * once. */
 #include "tests/support/game_util.h"
 
 #include "sinks/committee/optimistic.h"
@@ -206,15 +207,31 @@ static void the_status_follows_the_row_and_the_epoch(void **state)
     assert_int_equal(check(&receipt), DSDN_E_AUTHORITY);
 }
 
+static void a_receipt_has_the_current_epoch_and_shows_a_vote_as_a_challenge(void **state)
+{
+    (void)state;
+    dsdn_sys_head_edit(chain_state(&chain), 0)->authority_epoch = 7;
+    assert_int_equal(issue(SEQUENCER, key, &receipt), 0);
+    assert_int_equal(receipt.epoch, 7);
+    assert_int_equal(status().challenge_until_ms, receipt.challenge_until_ms);
+    assert_int_equal(dsdn_table_reserve(&chain_state(&chain)->tables[dsdn_TABLE_task_dispute], 1, NULL), 0);
+    const uint32_t row = dsdn_task_dispute_insert(chain_state(&chain), receipt.workload);
+    assert_true(status().challenged);
+    dsdn_task_dispute_erase(chain_state(&chain), row);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(an_upgrade_pays_once),
-                                       TEST(a_challenge_in_the_window_voids_it),
-                                       TEST(only_coordinators_count),
-                                       TEST(a_false_statement_is_found),
-                                       TEST(the_signature_covers_every_field),
-                                       TEST(a_text_needs_each_member_and_a_bounded_length),
-                                       TEST(the_status_follows_the_row_and_the_epoch)};
+    const struct CMUnitTest tests[] = {
+        TEST(an_upgrade_pays_once),
+        TEST(a_challenge_in_the_window_voids_it),
+        TEST(only_coordinators_count),
+        TEST(a_false_statement_is_found),
+        TEST(the_signature_covers_every_field),
+        TEST(a_text_needs_each_member_and_a_bounded_length),
+        TEST(the_status_follows_the_row_and_the_epoch),
+        TEST(a_receipt_has_the_current_epoch_and_shows_a_vote_as_a_challenge),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -239,20 +239,84 @@ static void a_pause_holds_back_only_its_own_subject(void **unused)
     assert_string_equal(turn(0, &lower, 1), "2");
 }
 
+static void the_copy_has_all_events_after_an_offer_of_no_gas(void **state)
+{
+    (void)state;
+    const struct dsdn_duty d = duty(1, true);
+    struct dsdn_outgoing out[2] = {0};
+    open_with(NULL, 0);
+    view.cut_off = true;
+    dsdn_outbox_turn(box, &view);
+    assert_true(dsdn_outbox_begin(box, &d) && dsdn_outbox_add(box, d.event, &fields) &&
+                dsdn_outbox_add(box, d.event, &fields));
+    assert_true(dsdn_outbox_end(box) && dsdn_outbox_next(box, &out[0]) && dsdn_outbox_next(box, &out[1]));
+    assert_true(out[0].place == DSDN_OUTBOX_COPY && out[1].place == DSDN_OUTBOX_URGENT);
+    const uint8_t *offer = out[0].bundle.bytes + DSDN_BUNDLE_LEN;
+    assert_int_equal(out[0].bundle.len, out[1].bundle.len + 20);
+    assert_int_equal(dsdn_load16(offer), dsdn_event_table.events[dsdn_EVENT_fee_offered].type);
+    assert_memory_equal(offer + 4, root, 16);
+    assert_memory_equal(offer + 20, out[1].bundle.bytes + DSDN_BUNDLE_LEN,
+                        out[1].bundle.len - DSDN_BUNDLE_LEN);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(dsdn_load64(out[i].bundle.bytes + DSDN_BUNDLE_AT_VALID_UNTIL),
+                         view.time_ms + 3 * UINT64_C(3600000));
+    assert_string_equal(turn(5000, NULL, 0), "");
+}
+
+static void each_urgent_duty_has_two_tries(void **state)
+{
+    (void)state;
+    open_with(NULL, 0);
+    for (uint64_t i = 0; i < 4; i++) {
+        const struct dsdn_duty d = duty(i / 2, true);
+        assert_int_equal(strtoul(turn(0, &d, 1), NULL, 10), i + 1);
+        use(i + 1);
+    }
+}
+
+/* Offers a duty and lets the log use its nonce.  False: the duty has to wait. */
+static bool completes(struct dsdn_duty d)
+{
+    dsdn_outbox_turn(box, &view);
+    if (!dsdn_outbox_begin(box, &d)) return false;
+    assert_true(dsdn_outbox_add(box, dsdn_EVENT_checkpoint_declared, &fields) && dsdn_outbox_end(box));
+    use(nonces()->highest + 1);
+    view.now_ms++;
+    return true;
+}
+
+static void the_pause_that_ends_first_makes_room(void **state)
+{
+    (void)state;
+    struct dsdn_duty once = {.event = dsdn_EVENT_vote_cast, .once = true};
+    open_with(NULL, 0);
+    assert_true(completes(once));
+    once.subject++;
+    assert_true(completes(once)); /* it takes the place of the earlier subject */
+    for (uint64_t i = 0; i < 64; i++) assert_true(completes(duty(i, false)));
+    assert_false(completes(once));
+    for (uint64_t i = 64; i--;) assert_int_equal(completes(duty(i, false)), i == 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, close_all)
-    const struct CMUnitTest tests[] = {TEST(repeats_forces_and_expires),
-                                       TEST(a_refused_duty_makes_way),
-                                       TEST(rollbacks_and_other_programs),
-                                       TEST(routine_duties_leave_the_gas),
-                                       TEST(routine_duties_leave_forced_inclusion),
-                                       TEST(a_transaction_fits_one_free_step),
-                                       TEST(the_sequencer_cannot_use_up_the_copy),
-                                       TEST(pauses_double_up_to_an_hour),
-                                       TEST(a_transaction_lives_for_three_hours_or_63_nonces),
-                                       TEST(duties_with_the_same_subject_differ_by_their_event),
-                                       TEST(a_transaction_fills_exactly_one_step_of_the_allowance),
-                                       TEST(a_pause_holds_back_only_its_own_subject)};
+    const struct CMUnitTest tests[] = {
+        TEST(repeats_forces_and_expires),
+        TEST(a_refused_duty_makes_way),
+        TEST(rollbacks_and_other_programs),
+        TEST(routine_duties_leave_the_gas),
+        TEST(routine_duties_leave_forced_inclusion),
+        TEST(a_transaction_fits_one_free_step),
+        TEST(the_sequencer_cannot_use_up_the_copy),
+        TEST(pauses_double_up_to_an_hour),
+        TEST(a_transaction_lives_for_three_hours_or_63_nonces),
+        TEST(duties_with_the_same_subject_differ_by_their_event),
+        TEST(a_transaction_fills_exactly_one_step_of_the_allowance),
+        TEST(a_pause_holds_back_only_its_own_subject),
+        TEST(the_copy_has_all_events_after_an_offer_of_no_gas),
+        TEST(each_urgent_duty_has_two_tries),
+        TEST(the_pause_that_ends_first_makes_room),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -116,11 +116,29 @@ static void signing_resumes_after_the_next_batch_of_a_current_log(void **unused)
     assert_true(stops(NEXT + 1, NEXT + 1));
 }
 
+static void a_certificate_counts_only_for_its_set_and_its_members(void **state)
+{
+    (void)state;
+    assert_true(stops(SEQUENCE, SEQUENCE));
+    for (uint8_t i = 0; i < 3; i++) {
+        const struct dsdn_certificate c = {.set_id = SET_ID - (i == 0),
+                                           .member_count = PLACE + (i != 1),
+                                           .bitmap = bitmap,
+                                           .signatures = signatures[0]};
+        past.from = 0;
+        dsdn_past_saw(&past, SEQUENCE, hash, &c);
+        assert_int_equal(past.from != 0, i == 2);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test_setup(only_a_real_signature_counts, begin),
-                                       cmocka_unit_test_setup(a_recorded_signature_is_no_surprise, begin),
-                                       cmocka_unit_test_setup(signing_resumes_after_the_next_batch_of_a_current_log, begin)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(only_a_real_signature_counts, begin),
+        cmocka_unit_test_setup(a_recorded_signature_is_no_surprise, begin),
+        cmocka_unit_test_setup(signing_resumes_after_the_next_batch_of_a_current_log, begin),
+        cmocka_unit_test_setup(a_certificate_counts_only_for_its_set_and_its_members, begin),
+    };
     if (dsdn_sign_self_test(NULL)) return 1;
     dsdn_sign_key_from_seed(&key, (const uint8_t[32]){3});
     memcpy(members[PLACE], key.public_key, 32);

@@ -1,5 +1,7 @@
 /* link: --wrap=dsdn_verify --wrap=dsdn_sign --wrap=dsdn_journal_append */
 /* What the pool reports for a bundle after restarts, and when batches that it did not fill use the nonce. */
+#include "sinks/publish/pool_private.h"
+
 #include "tests/support/pool_rig.h"
 
 static struct dsdn_pool_stats stats(void)
@@ -173,6 +175,117 @@ static void a_nonce_that_a_rollback_left_too_far_ahead_waits(void **state)
     assert_int_equal(stats().waiting, 1);
 }
 
+static void a_bundle_waits_if_an_earlier_one_may_spend_its_fee(void **state)
+{
+    (void)state;
+    struct dsdn_pool_filled filled;
+    struct dsdn_header header = {.sequence = 0};
+    struct dsdn_sign_key author = {0};
+    struct dsdn_view batch;
+    const uint8_t *id = key(0);
+    memcpy(author.public_key, key(ADA), 32);
+    set_parameter(DSDN_PARAMETER_row_fee, 3);
+    log_begin(&follower);
+    log_bundle(&follower, DSDN_BUNDLE_POOL, &author, 1, 0);
+    log_event(&follower, dsdn_EVENT_transfer, 1,
+              &(struct dsdn_ev_transfer){.to = id, .amount = {0, 1000}, .max_fee = {0, 200}});
+    log_event(&follower, dsdn_EVENT_rent_paid, 1, &(struct dsdn_ev_rent_paid){id, .amount = {0, 30}});
+    log_event(&follower, dsdn_EVENT_delete_requested, 1, &(struct dsdn_ev_delete_requested){id, 1, 0});
+    for (int i = 0; i < 2; i++)
+        log_event(&follower, dsdn_EVENT_chunk_declared, 1,
+                  &(struct dsdn_ev_chunk_declared){.chunk = id, .object = id, .leaf_root = id});
+    log_end(&follower);
+    must(dsdn_batch_builder_finish(follower.builder, &header, NULL, &batch, test_error()));
+    assert_int_equal(dsdn_pool_offer(pool, follower.engine, now_ms, batch.bytes + DSDN_BATCH_FIXED_LEN,
+                                     batch.len - DSDN_BATCH_FIXED_LEN, &(size_t){0}, (uint8_t[32]){0}, NULL),
+                     DSDN_POOL_ACCEPTED);
+    OFFER(ACCEPTED, ADA, 2);
+    struct dsdn_state *s = dsdn_engine_state_for_restore(ahead.engine);
+    const uint64_t rows = UINT64_C(5) * 32, proofs = UINT64_C(2) * DSDN_HOLDER_MAX;
+    const uint64_t needed = pool_entries_author(&pool->entries, key(ADA))->waiting.fees + 1230 + 3 * rows +
+                            dsdn_proof_fee(s) * proofs;
+    for (uint64_t i = 0; i < 4; i++) {
+        if (i == 2) restart();
+        dsdn_account_edit(s, dsdn_account_find(s, key(ADA)))->balance = needed - i % 2;
+        log_begin(&ahead);
+        must(dsdn_pool_fill(pool, ahead.engine, now_ms, SIZE_MAX, 100, ahead.builder, &filled, test_error()));
+        assert_int_equal(filled.bundles, 2 - i % 2);
+    }
+}
+
+static void an_event_of_unknown_cost_holds_back_the_next_bundle(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, .governs = true);
+    OFFER(ACCEPTED, ADA, 2);
+    assert_string_equal(publish(100), "3.1");
+    assert_string_equal(publish(100), "3.2");
+}
+
+static void the_highest_price_cannot_be_replaced(void **state)
+{
+    (void)state;
+    struct pool_entry offer = {.terms = {.offered = true, .price = UINT64_MAX}};
+    const struct pool_entry old = {.rank.price = UINT64_MAX};
+    assert_int_equal(pool_judge_fee(pool, log_state(&ahead), key(ADA), &offer, &old, NULL),
+                     DSDN_POOL_NONCE_TAKEN);
+}
+
+static void a_change_of_price_does_not_extend_the_hour_of_a_bundle(void **state)
+{
+    (void)state;
+    publish(100);
+    settle();
+    OFFER(ACCEPTED, ADA, 1);
+    for (uint64_t step = 0; step < 7; step++) {
+        pool_reprice(pool, log_state(&ahead), PRICE + step);
+        now_ms += 600000;
+        sign_batch();
+        settle();
+    }
+    assert_ended(last, DSDN_POOL_DROPPED, "TIMED_OUT");
+    assert_int_equal(stats().expired, 1);
+}
+
+static void a_used_nonce_is_not_reported_as_an_expiry(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 0, now_ms);
+    put_item(&ahead, (struct item){.author = ADA, .nonce = 1});
+    now_ms++;
+    sign_foreign_batch();
+    assert_string_equal(publish(100), "");
+    must(dsdn_pool_settled(pool, 1, test_error()));
+    assert_ended(last, DSDN_POOL_DROPPED, "NONCE_USED");
+    assert_int_equal(stats().expired, 0);
+}
+
+static void a_bundle_without_a_successful_event_counts_against_the_rate_limits(void **state)
+{
+    (void)state;
+    struct dsdn_publisher *publisher;
+    struct dsdn_authority *authority = dsdn_authority_new(&(struct dsdn_authority_options){0});
+    must(dsdn_publisher_new(
+        &(struct dsdn_publisher_options){
+            .catalogue = &dsdn_catalogue, .pool = pool, .authority = authority, .group = true},
+        &publisher, test_error()));
+    set_parameter(DSDN_PARAMETER_row_fee, 1);
+    for (uint32_t author = ADA; author <= BERT; author++) {
+        const uint64_t cost_us = UINT64_C(175) * 1000000 / 1024 / DSDN_POOL_VOLUME_KIB;
+        set_parameter(DSDN_PARAMETER_gas_price_min, author == ADA ? PRICE : 0);
+        OFFER(ACCEPTED, author, 1, .amount = 2 * RICH);
+        publish(100);
+        dsdn_publisher_applied(publisher, ahead.engine, &ahead.prepared);
+        const struct pool_author *a = pool_entries_author(&pool->entries, key(author));
+        assert_int_equal(a->volume_us, 1000 * now_ms + cost_us);
+        assert_int_equal(a->debt_ms, now_ms + ahead.prepared.ops->len * DSDN_POOL_REFUSED_MS / 1024);
+        assert_int_equal(pool->shared_us,
+                         author == ADA ? 0 : 1000 * now_ms + cost_us / DSDN_POOL_SHARED_AUTHORS);
+    }
+    dsdn_publisher_free(publisher);
+    dsdn_authority_free(authority);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -186,6 +299,12 @@ int main(void)
         TEST(a_replacement_survives_a_lost_end_record),
         TEST(a_bundle_that_is_in_the_journal_twice_is_kept_once),
         TEST(a_nonce_that_a_rollback_left_too_far_ahead_waits),
+        TEST(a_bundle_waits_if_an_earlier_one_may_spend_its_fee),
+        TEST(an_event_of_unknown_cost_holds_back_the_next_bundle),
+        TEST(the_highest_price_cannot_be_replaced),
+        TEST(a_change_of_price_does_not_extend_the_hour_of_a_bundle),
+        TEST(a_used_nonce_is_not_reported_as_an_expiry),
+        TEST(a_bundle_without_a_successful_event_counts_against_the_rate_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,7 +5,10 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <stdio.h>
+
 #include "roles/events.h"
+#include "roles/tables.h"
 #include "sinks/publish/pool.h"
 #include "sinks/publish/volume.h"
 
@@ -85,10 +88,48 @@ static void real_use_is_within_the_limit(void **state)
     assert_in_range(volume_of_many(dsdn_EVENT_transfer, &pay, 300000), 1, DSDN_POOL_VOLUME_BURST);
 }
 
+static void only_the_listed_events_are_discounted(void **state)
+{
+    (void)state;
+    static const char free_events[] =
+        " ReplicaAdded ReplicaHealed ReplicaRemoved ExecutionCommitted ResultHeld EntryRefuted "
+        "BenchResultSubmitted BenchOpened RedundantResultPosted UsageProofSubmitted BisectionMove "
+        "BisectionStepProof ClaimSubmitted DkgRound1Published DkgRound2Published ";
+    static const char reduced[] =
+        " ObjectDeclared ChunkDeclared DeleteRequested ReplicaMissingReported RewardCollected RentCollected ";
+    for (uint16_t event = 0; event < dsdn_EVENT_CNT; event++) {
+        char name[80];
+        (void)snprintf(name, sizeof name, " %s ", dsdn_event_table.events[event].name);
+        size_t expected = strstr(free_events, name) ? 0 : strstr(reduced, name) ? WHOLE / 16 : WHOLE;
+        if (volume(event, event, DSDN_OUTCOME_OK) != expected) fail_msg("%s", name);
+    }
+    assert_int_equal(volume(dsdn_EVENT_transfer, dsdn_EVENT_replica_added, DSDN_OUTCOME_OK),
+                     WHOLE - EVENT_BYTES);
+}
+
+static void each_bundle_is_charged_for_its_own_events(void **state)
+{
+    (void)state;
+    struct dsdn_op ops[] = {{.event = dsdn_EVENT_replica_added, .len = DSDN_BLOCK},
+                            {.event = dsdn_EVENT_replica_added, .len = DSDN_BLOCK + 1},
+                            {.event = dsdn_EVENT_bisection_step_proof, .len = DSDN_BLOCK + 1}};
+    dsdn_outcome outcomes[3] = {DSDN_OUTCOME_OK};
+    const struct dsdn_prepared batch = {.ops = ops, .outcomes = outcomes};
+    for (uint32_t i = 0; i < 3; i++)
+        assert_int_equal(dsdn_volume_of(&batch, &(struct dsdn_prepared_bundle){.first_op = i, .op_cnt = 1}),
+                         i == 1 ? (DSDN_BUNDLE_LEN + FRAME_BYTES + DSDN_BLOCK + 1) / 16 : 0);
+    assert_int_equal(dsdn_volume_of(&batch, &(struct dsdn_prepared_bundle){.op_cnt = 0}), DSDN_BUNDLE_LEN);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(weights), cmocka_unit_test(rejected_proofs_count_little),
-                                       cmocka_unit_test(repeated_proofs_are_not_free),
-                                       cmocka_unit_test(real_use_is_within_the_limit)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(weights),
+        cmocka_unit_test(rejected_proofs_count_little),
+        cmocka_unit_test(repeated_proofs_are_not_free),
+        cmocka_unit_test(real_use_is_within_the_limit),
+        cmocka_unit_test(only_the_listed_events_are_discounted),
+        cmocka_unit_test(each_bundle_is_charged_for_its_own_events),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -148,10 +148,46 @@ static void limits(void **state)
     refused("price=0,time=1", "[1,\"2027-01-01T00:00:00Zx\"]", "RFC 3339");
 }
 
+static void a_quote_has_the_time_of_its_source_or_of_its_reading(void **state)
+{
+    (void)state;
+    static const char json[] = "[0,1798761599.5,2,3,4,5,6,7,8,9,10]";
+    struct dsdn_quote_source source;
+    struct dsdn_quote quote;
+    uint16_t used;
+    for (int timed = 0; timed < 2; timed++) {
+        assert_int_equal(parse(timed ? "u#price=10,time=1" : "u#price=010", &source), 0);
+        assert_int_equal(dsdn_quote_read(&source, (struct dsdn_view){(const uint8_t *)json, sizeof json - 1},
+                                         NOW_MS, &quote, NULL),
+                         0);
+        assert_true(quote.price == 10000000000 && quote.time_ms == NOW_MS - (timed ? 500 : 0));
+    }
+    assert_int_equal(dsdn_quote_median(&quote, 1, NOW_MS - 1000, &used), quote.price);
+    assert_int_equal(price_in("price=0", "[1e-08]"), 10);
+}
+
+static void a_response_of_the_largest_size_may_be_full_of_numbers(void **state)
+{
+    (void)state;
+    static char json[DSDN_QUOTE_RESPONSE_MAX + 1];
+    memset(json, '0', DSDN_QUOTE_RESPONSE_MAX);
+    for (size_t i = 0; i < DSDN_QUOTE_RESPONSE_MAX; i += 16) json[i] = i ? ',' : '[';
+    json[15] = '1';
+    json[DSDN_QUOTE_RESPONSE_MAX - 1] = ']';
+    assert_int_equal(price_in("price=0", json), 1000000000);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sources), cmocka_unit_test(numbers_are_exact),
-                                       cmocka_unit_test(paths),   cmocka_unit_test(times),
-                                       cmocka_unit_test(median),  cmocka_unit_test(limits)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sources),
+        cmocka_unit_test(numbers_are_exact),
+        cmocka_unit_test(paths),
+        cmocka_unit_test(times),
+        cmocka_unit_test(median),
+        cmocka_unit_test(limits),
+        cmocka_unit_test(a_quote_has_the_time_of_its_source_or_of_its_reading),
+        cmocka_unit_test(a_response_of_the_largest_size_may_be_full_of_numbers),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* The node that POST /schedule recommends on a network without paid work. */
 #include "tests/support/placement_world.h"
 
+#include "roles/storage/placement.h"
 #include "sinks/schedule/schedule.h"
 #include "tests/support/sink_rows.h"
 
@@ -85,6 +86,29 @@ static void the_score_weighs_every_statistic(void **state)
     }
 }
 
+static void the_order_is_size_then_reports_then_score_then_the_ring(void **state)
+{
+    (void)state;
+    unsigned firsts = 0;
+    for (uint8_t i = 0; i < 8; i++) {
+        struct dsdn_placement ring;
+        memset(request.workload, 37 * i, 32);
+        dsdn_placement_of(&s, NOW, request.workload, 2, &ring);
+        firsts |= 1u << ring.node[0];
+        memcpy(reports[1], reports[0], sizeof *reports);
+        assert_true(chooses(ring.node[0]));
+        reports[1][DSDN_STAT_CPU] = 99;
+        UNLESS(!chooses(0), reports[1][DSDN_STAT_RAM], DSDN_STAT_UNKNOWN);
+    }
+    assert_int_equal(firsts, 3);
+    request.assumed_cpu = 2, request.assumed_memory_gb = 3;
+    reports[1][DSDN_STAT_CPU] = reports[1][DSDN_STAT_RAM] = DSDN_STAT_UNKNOWN;
+    reports[0][DSDN_STAT_IO] = 100; /* a negative score */
+    UNLESS(chooses(0), reports[1][DSDN_STAT_GPU], 0);
+    UNLESS(chooses(0), reports[0][DSDN_STAT_CPU], 0);
+    UNLESS(chooses(0), reports[0][DSDN_STAT_RAM], 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -93,6 +117,7 @@ int main(void)
         TEST(a_node_must_be_available_and_large_enough),
         TEST(a_node_of_known_size_beats_a_higher_score),
         TEST(the_score_weighs_every_statistic),
+        TEST(the_order_is_size_then_reports_then_score_then_the_ring),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "tests/support/fail_nth.h"
 #include "tests/support/store_util.h"
 
+#include "log/fallback_message.h"
 #include "sinks/fallback/outage.h"
 #include "sinks/fallback/shelf.h"
 
@@ -158,9 +159,33 @@ static void without_memory(void **state)
     scratch_remove(&dir);
 }
 
+static void a_large_file_is_emptied_once_everything_is_settled(void **state)
+{
+    (void)state;
+    static const uint8_t text[DSDN_CERTIFICATE_MAX];
+    const struct path dir = scratch_make(), file = sub(&dir, "certificates");
+    struct dsdn_shelf *s = reopen(NULL, &dir);
+    const uint64_t cnt = (1 << 20) / sizeof text + 1;
+    struct stat status;
+    for (uint64_t i = 0; i < 2 * cnt; i++)
+        must(dsdn_shelf_put(s, i / 2, genesis, (struct dsdn_view){text, sizeof text}, NULL));
+    must(dsdn_shelf_settled(s, cnt - 1, NULL));
+    must(stat(file.text, &status));
+    assert_int_equal(status.st_size, 64 + cnt * (20 + 40 + sizeof text) + 20 + 8); /* each certificate once */
+    must(dsdn_shelf_settled(s, cnt, NULL));
+    must(stat(file.text, &status));
+    assert_int_equal(status.st_size, 64);
+    dsdn_shelf_close(s);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(kept_until_settled),
-                                       cmocka_unit_test(to_the_primary), cmocka_unit_test(without_memory)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(kept_until_settled),
+        cmocka_unit_test(to_the_primary),
+        cmocka_unit_test(without_memory),
+        cmocka_unit_test(a_large_file_is_emptied_once_everything_is_settled),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
