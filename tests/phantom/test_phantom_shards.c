@@ -568,6 +568,54 @@ static void test_a_relayed_link_is_bound_to_its_place(void **state)
                      PHANTOM_REFUSE(WRONG_SHARD));
 }
 
+static void expect_roots(const char *expected)
+{
+    uint8_t all[3][32], hash[32];
+    char text[17];
+    for (int n = 0; n < 3; n++) {
+        struct dsdn_roots roots;
+        CHAIN_MUST(dsdn_engine_root(net->shards[n]->engine, 1, &roots, &chain_error));
+        memcpy(all[n], roots.state, 32);
+    }
+    dsdn_sha256(all, sizeof all, hash);
+    dsdn_hex_encode(hash, 8, text);
+    assert_string_equal(text, expected);
+}
+
+/* The roots were recorded from this code.  If one changes, so has a rule, or the time at which a duty acts.
+ */
+static void test_three_shards_reach_the_recorded_state_roots(void **state)
+{
+    (void)state;
+    expect_roots("b6381ef4111519f4");
+    chain_vertex(net->shards[1], 2);
+    for (uint32_t i = 0; i < 60; i++) chain_pay(net->shards[1], &alice, BOB, (uint8_t)(i % 3), 100000 + i);
+    net->shards[1]->absent = 2;
+    linked_run(net, 6);
+    expect_roots("6ba06951241e3c31");
+    linked_run(net, 20);
+    uint32_t members[4], cnt = 0;
+    for (uint32_t n = 1; n < net->node_cnt; n++)
+        if (phantom_member_find(hub->s, PHANTOM_HUB, phantom_epoch(hub->s), net->nodes[n].key.public_key) >=
+            0)
+            members[cnt++] = n;
+    CHAIN_MUST(cnt != 4);
+    assert_true(seats_claims(net->shards[1], 0, NULL, true).cnt);
+    assert_int_equal(seats_apply(hub, seats_equivocation(hub, members[0], phantom_epoch(hub->s), 1)),
+                     DSDN_OUTCOME_OK);
+    assert_int_equal(
+        seats_apply(hub, seats_invalid_vote(hub, 4, members[1], 1, seats_heartbeat(hub, 4, false))),
+        DSDN_OUTCOME_OK);
+    assert_int_equal(
+        seats_apply(hub, seats_conflict(hub, members[3], members[3], phantom_epoch(hub->s) - 1, 4)),
+        DSDN_OUTCOME_OK);
+    seats_add_unlock(hub, members[2], SEATS_BOND + members[2], BOB);
+    linked_run(net, 2);
+    expect_roots("687cdb6fca8a0228");
+    linked_run(net, 36);
+    expect_roots("9cb9b9c3553b301d");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -586,6 +634,7 @@ int main(void)
         TEST(test_a_datum_a_predicate_and_absences_cross_shards),
         cmocka_unit_test(test_signers_are_ascending_and_more_than_two_thirds),
         TEST(test_a_relayed_link_is_bound_to_its_place),
+        TEST(test_three_shards_reach_the_recorded_state_roots),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -437,17 +437,55 @@ static void the_service_manager_may_keep_a_share_readable(void **state)
     scratch_remove(&dir);
 }
 
+static void the_session_and_the_transcript_are_the_documented_hashes(void **state)
+{
+    (void)state;
+    static struct group g;
+    static struct dsdn_members members;
+    struct dsdn_ceremony *c[N];
+    struct dsdn_buffer board = {NULL, 0, 0};
+    struct dsdn_sha256 words;
+    uint8_t opening[3][32] = {{0}}, expected[32], transcript[32];
+    group_open(&g, 2, 2, c);
+    for (int stage = 0; stage < 4; stage++) {
+        assert_true(tell(c, 0) && tell(c, 1));
+        for (int i = 0; i < 2; i++)
+            assert_int_equal(dsdn_ceremony_step(c[i], NULL), stage < 3 ? DSDN_E_AGAIN : DSDN_OK);
+    }
+    assert_int_equal(dsdn_ceremony_ask(c[1], 0, &board, NULL), 0);
+    dsdn_tag_init(&words, "dsdn/transcript/1");
+    const uint8_t *p = board.bytes + DSDN_MEMBER_HEAD_LEN;
+    for (unsigned i = 0; i < 6; i++, p += 4 + dsdn_load32(p)) {
+        struct dsdn_member_message m;
+        assert_int_equal(dsdn_member_read(p + 4, dsdn_load32(p), &m, NULL), 0);
+        assert_true(m.from == 1 + i % 2 && m.about.leader == m.from && m.about.sequence == i / 2);
+        dsdn_sha256_update(&words, p + 4, dsdn_load32(p));
+        memcpy(opening[0], m.genesis, 32);
+        if (i < 2) memcpy(opening[m.from], m.body.bytes, 32);
+        dsdn_tagged("dsdn/ceremony/session/1", opening, sizeof opening, expected);
+        if (i >= 2) assert_memory_equal(m.about.digest, expected, 32);
+    }
+    dsdn_sha256_final(&words, expected);
+    dsdn_ceremony_result(c[0], &members, transcript);
+    assert_memory_equal(transcript, expected, 32);
+    for (int i = 0; i < 2; i++) dsdn_ceremony_free(c[i]);
+    dsdn_buffer_free(&board);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named),
-                                       cmocka_unit_test(other_options),
-                                       cmocka_unit_test(a_false_complaint_names_its_author),
-                                       cmocka_unit_test(who_may_take_part),
-                                       cmocka_unit_test(share_file),
-                                       cmocka_unit_test(each_field_of_a_board_and_its_words_is_checked),
-                                       cmocka_unit_test(nobody_finishes_before_every_share_is_stored),
-                                       cmocka_unit_test(members_are_valid_distinct_and_ascending),
-                                       cmocka_unit_test(strangers_and_cut_boards_are_not_heard),
-                                       cmocka_unit_test(the_service_manager_may_keep_a_share_readable)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(liars_are_named),
+        cmocka_unit_test(other_options),
+        cmocka_unit_test(a_false_complaint_names_its_author),
+        cmocka_unit_test(who_may_take_part),
+        cmocka_unit_test(share_file),
+        cmocka_unit_test(each_field_of_a_board_and_its_words_is_checked),
+        cmocka_unit_test(nobody_finishes_before_every_share_is_stored),
+        cmocka_unit_test(members_are_valid_distinct_and_ascending),
+        cmocka_unit_test(strangers_and_cut_boards_are_not_heard),
+        cmocka_unit_test(the_service_manager_may_keep_a_share_readable),
+        cmocka_unit_test(the_session_and_the_transcript_are_the_documented_hashes),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

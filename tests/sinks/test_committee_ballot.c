@@ -309,6 +309,62 @@ static void a_new_lock_does_not_delay_the_first_batch(void **state)
     assert_true(dsdn_load64(told.bytes) <= START); /* it has read no block */
 }
 
+static void a_new_batch_in_the_log_clears_commitments_and_the_count_of_bad_batches(void **state)
+{
+    (void)state;
+    const int loser = net_make(&net, &(struct net_batch){.parent = GENESIS, .origin = START, .pool = 1});
+    propose(net_make(&net, &(struct net_batch){.parent = loser, .origin = net.now}), 0);
+    for (int i = 0; i < 7; i++) refuses(COMMIT, "");
+    propose(one, 0);
+    agrees(COMMIT);
+    agrees(SIGN);
+    include(one);
+    propose(net_make(&net, &(struct net_batch){.parent = rival, .origin = net.now}), 0);
+    refuses(COMMIT, "");
+    propose(net_make(&net, &(struct net_batch){.parent = one, .origin = net.now}), 0);
+    agrees(COMMIT);
+
+    /* The other seat of this coordinator signs it, so the earlier signature is no reason to wait. */
+    struct dsdn_batch batch;
+    enum dsdn_signer_answer answer;
+    need(dsdn_batch_decode(ask.body.bytes, ask.body.len, &batch, &error));
+    need(dsdn_signer_hold(signer, &batch, net.now, LAG, &answer, &error));
+    assert_int_equal(stands(), DSDN_STAND_HOLDS);
+}
+
+static void a_stand_and_a_message_have_the_documented_layout(void **state)
+{
+    (void)state;
+    struct dsdn_member_message
+        m = {.kind = DSDN_MEMBER_STANDS,
+             .from = 0x0300,
+             .genesis[31] = 4,
+             .about = {1, 0x0500, UINT64_C(6) << 56, UINT64_C(7) << 56, 8 << 24, 9 << 24, {[31] = 10}}},
+        back;
+    const uint8_t body[65] = {[7] = 11, 2, [47] = 10, [51] = 8, [55] = 9, [57] = 5, [60] = 1, [64] = 's'};
+    uint8_t expected[DSDN_MEMBER_HEAD_LEN] = {
+        'D', 'S', 'D', 'M',      1,        2,        1,        0,        0,
+        3,   0,   5,   [43] = 4, [51] = 6, [59] = 7, [63] = 8, [67] = 9, [99] = 10};
+    uint8_t head[DSDN_MEMBER_HEAD_LEN], digest[32];
+    m.body = (struct dsdn_view){body, sizeof body};
+    assert_true(dsdn_stand_read(&(struct dsdn_signing){1, 0, m.about.epoch, m.about.sequence, .view = 0},
+                                m.body, &stand));
+    assert_true(stand.height == UINT64_C(11) << 56 && dsdn_signing_same(&stand.signed_in, &m.about));
+    need(dsdn_stand_write(&stand, &told, &error));
+    assert_int_equal(told.len, sizeof body);
+    assert_memory_equal(told.bytes, body, sizeof body);
+
+    dsdn_sha256(body, sizeof body, expected + 100);
+    dsdn_tagged("dsdn/member/1", expected, 132, digest);
+    dsdn_sign(&net.authority, digest, expected + 132);
+    memset(head, 0xFF, sizeof head);
+    dsdn_member_write(&m, &net.authority, head);
+    assert_memory_equal(head, expected, sizeof head);
+    need(dsdn_member_read(head, sizeof head, &back, &error));
+    assert_true(back.from == m.from && dsdn_signing_same(&back.about, &m.about) &&
+                dsdn_equal32(back.genesis, m.genesis));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -323,6 +379,8 @@ int main(void)
         TEST(a_batch_that_is_truncated_or_of_a_later_sequence_or_epoch_is_refused),
         TEST(the_signers_of_an_expired_batch_do_not_vouch_for_its_replacement),
         TEST(a_new_lock_does_not_delay_the_first_batch),
+        TEST(a_new_batch_in_the_log_clears_commitments_and_the_count_of_bad_batches),
+        TEST(a_stand_and_a_message_have_the_documented_layout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -234,12 +234,34 @@ static void the_first_sequencer_may_pass_on_transactions_without_a_seat(void **s
         memcpy(body, cases[i].key->public_key, 32);
         memcpy(m.genesis, net.genesis.hash, 32);
         dsdn_member_write(&m, cases[i].key, bytes);
+        for (size_t at = 5; at < sizeof bytes && !i; at += 10) {
+            bytes[at] ^= 1;
+            (void)dsdn_seats_hear(seats, (struct dsdn_view){bytes, sizeof bytes}, 0, &reply, NULL);
+            assert_false(received || reply.len);
+            bytes[at] ^= 1;
+        }
         need(dsdn_seats_hear(seats, (struct dsdn_view){bytes, DSDN_MEMBER_HEAD_LEN + m.body.len}, 0, &reply,
                              &error));
         assert_int_equal(reply.len != 0, cases[i].taken);
         assert_int_equal(received, 8);
         dsdn_buffer_free(&reply);
     }
+}
+
+static void a_session_names_the_view_the_origin_and_the_digest_of_its_batch(void **state)
+{
+    (void)state;
+    struct dsdn_lead_end ended;
+    uint32_t receipts = 0;
+    uint8_t digest[32];
+    const struct dsdn_view batch = batch_of(EPOCH, 0);
+    take(EPOCH, ID);
+    assert_int_equal(leads_at(2400), EPOCH);
+    need(dsdn_seats_work(seats, batch, 2400, 100, &error));
+    assert_true(dsdn_seats_ended(seats, 700, &ended, &receipts));
+    dsdn_batch_message(batch.bytes, digest);
+    assert_true(ended.work.view == 1 && ended.work.height == START &&
+                dsdn_equal32(ended.work.digest, digest));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -255,6 +277,7 @@ int main(void)
         TEST(a_second_share_of_one_group_is_ignored),
         TEST(a_rollback_replaces_the_session_and_a_late_one_has_no_time),
         TEST(the_first_sequencer_may_pass_on_transactions_without_a_seat),
+        TEST(a_session_names_the_view_the_origin_and_the_digest_of_its_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
