@@ -348,7 +348,7 @@ static void a_join_address_learns_its_key_only_from_its_own_dial(void **state)
     assert_int_equal(dials_after(0), 1);
     for (size_t i = 0; i < 3; i++) {
         t.links[i] = (struct swarm_peer){.key = {1}, .outbound = i != 0, .address = t.dialled};
-        t.links[i].address.port += i == 1;
+        if (i == 1) t.links[i].address.port++;
         t.protocol->up(t.peers, &t.links[i]);
         assert_int_equal(role_of(1), i == 2 ? ROLE_VALIDATOR : ROLE_STORAGE);
     }
