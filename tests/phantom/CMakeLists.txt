@@ -39,7 +39,7 @@ file(GLOB wallet_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/phantom/apps/wa
 add_library(phantom_mocked_wallet OBJECT ${wallet_sources})
 target_link_libraries(phantom_mocked_wallet PUBLIC phantom_keyring phantom_libraries)
 target_compile_options(phantom_mocked_wallet PRIVATE -O0)
-target_link_options(phantom_mocked_wallet INTERFACE
+target_link_options(phantom_mocked_wallet INTERFACE LINKER:--wrap=phantom_keys_point
                     LINKER:--wrap=main,--wrap=phantom_client_call,--wrap=dsdn_http_start,--wrap=clock_sleep,--wrap=clock_ticks)
 target_link_libraries(test_phantom_replica PRIVATE phantom_views)
 target_link_libraries(test_phantom_commands PRIVATE phantom_mocked_wallet)

@@ -14,6 +14,24 @@
 static struct phantom_keys own, other;
 static char directory[64];
 
+/* Each command derives hundreds of keys.  Those of `own` are cached in memory that the commands share. */
+enum { CACHED_CHAINS = sizeof own.chains / sizeof *own.chains, CACHED_KEYS = 128 };
+static uint8_t (*own_points)[CACHED_KEYS][33];
+
+__typeof__(phantom_keys_point) __real_phantom_keys_point, __wrap_phantom_keys_point;
+
+bool __wrap_phantom_keys_point(const struct phantom_keys *keys, const struct phantom_path *path,
+                               uint8_t point[33])
+{
+    if (path->chain == PHANTOM_CHAIN_SILENT || path->index >= CACHED_KEYS ||
+        memcmp(&keys->chains[path->chain], &own.chains[path->chain], sizeof *own.chains) != 0)
+        return __real_phantom_keys_point(keys, path, point);
+    uint8_t *cached = own_points[path->chain][path->index];
+    if (!cached[0] && !__real_phantom_keys_point(keys, path, cached)) return false;
+    memcpy(point, cached, 33);
+    return true;
+}
+
 static inline struct phantom_address address_at(const struct phantom_keys *keys, enum phantom_chain chain,
                                                 uint32_t index, uint8_t shard)
 {
@@ -108,7 +126,9 @@ static inline int set_up_group(void **state)
 {
     (void)state;
     node = mmap(NULL, sizeof *node, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (node == MAP_FAILED || dsdn_sign_self_test(NULL) ||
+    own_points = mmap(NULL, CACHED_CHAINS * sizeof *own_points, PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (node == MAP_FAILED || own_points == MAP_FAILED || dsdn_sign_self_test(NULL) ||
         phantom_keys_from_seed(&own, (uint8_t[32]){1}, PHANTOM_ALL_ROLES, NULL) ||
         phantom_keys_from_seed(&other, (uint8_t[32]){2}, 0, NULL))
         return 1;
