@@ -1,13 +1,17 @@
-/* link: --wrap=follower_state --wrap=p2p_state --wrap=dsdn_follow_status --wrap=clock_ticks --wrap=statvfs --wrap=post_say
- * --wrap=post_bundle --wrap=discovery_record --wrap=swarm_count --wrap=swarm_add --wrap=reach_status --wrap=host_peer_port
- * --wrap=listener_address --wrap=uv_interface_addresses --wrap=uv_free_interface_addresses */
-/* A node from its first start until the log has its registration: by itself, by `dsdn-node init`, or by adoption.  Nothing here
- * connects to the addresses. */
+/* link: --wrap=follower_state --wrap=p2p_state --wrap=dsdn_follow_status --wrap=clock_ticks --wrap=statvfs
+ --wrap=post_say
+ * --wrap=post_bundle --wrap=discovery_record --wrap=swarm_count --wrap=swarm_add --wrap=reach_status
+ --wrap=host_peer_port
+ * --wrap=listener_address --wrap=uv_interface_addresses --wrap=uv_free_interface_addresses
+   --wrap=offer_genesis */
+/* A node from its first start until the log has its registration: by itself, by `dsdn-node init`, or by
+ * adoption.  Nothing here connects to the addresses. */
 #include "tests/support/chain_util.h"
 
 #include "adapters/p2p/discovery.h"
 #include "log/key_file.h"
 #include "services/host/p2p/reach.h"
+#include "services/host/offer.h"
 #include "services/node/private.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/logged_lines.h"
@@ -30,6 +34,8 @@ static struct {
     struct peer_record record;
     struct reach_status reach;
     uint32_t peers;
+    struct ip_port bound;
+    bool is_reading, is_public;
     uint8_t bundle[2048];
     size_t bundle_len;
     unsigned posts;
@@ -42,7 +48,7 @@ INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 
 INSTEAD(const struct dsdn_state *, p2p_state, (const struct p2p *p))
 {
-    return (void)p, chain_state(&chain);
+    return (void)p, t.is_reading ? NULL : chain_state(&chain);
 }
 
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *status))
@@ -109,7 +115,7 @@ INSTEAD(uint16_t, host_peer_port, (const struct host *h))
 
 INSTEAD(struct ip_port, listener_address, (const struct listener *l))
 {
-    return (void)l, (struct ip_port){.port = PORT};
+    return (void)l, t.bound;
 }
 
 INSTEAD(int, uv_interface_addresses, (uv_interface_address_t **list, int *cnt))
@@ -123,6 +129,14 @@ INSTEAD(int, uv_interface_addresses, (uv_interface_address_t **list, int *cnt))
 INSTEAD(void, uv_free_interface_addresses, (uv_interface_address_t *list, int cnt))
 {
     (void)list, (void)cnt;
+}
+
+INSTEAD(int, offer_genesis,
+        (const char *source, const char *hash, struct dsdn_buffer *text, struct dsdn_genesis *genesis, ERROR))
+{
+    int rc = __real_offer_genesis(source, hash, text, genesis, why);
+    if (t.is_public) genesis->event.chain_profile = DSDN_PROFILE_TESTNET;
+    return rc;
 }
 
 /* ---- the rig ---- */
@@ -143,6 +157,7 @@ static void open_network(uint8_t level)
     dsdn_text_free(&text);
     t.ticks = 1000000;
     t.first_batch = 10;
+    t.bound.port = PORT;
     t.free_bytes = 21 * GIB;
     t.options.host.data = t.data.text;
     p2p.reach = (struct reach *)(void *)&t;
@@ -268,6 +283,12 @@ static void a_lost_key_or_store_is_not_replaced(void **state)
     node.host.peering.joined = false;
     t.options.label = "label";
     assert_true(!enrol_prepare(&node, &error) && logged("--label has no effect without --join"));
+    t.options.label = NULL, t.options.datacenter = true;
+    assert_true(!enrol_prepare(&node, &error) && logged("--datacenter has no"));
+    t.options.capacity_gb = 1;
+    assert_true(!enrol_prepare(&node, &error) && logged("--capacity has no"));
+    t.options.zone = "west";
+    assert_true(!enrol_prepare(&node, &error) && logged("--zone has no"));
 }
 
 static void the_address_and_the_zone_follow_from_what_peers_see(void **state)
@@ -615,6 +636,9 @@ static void an_adopted_node_signs_the_terms_and_voids_its_code(void **state)
     request.terms.capacity_gb = 8;
     request.terms.datacenter = true;
     memcpy(request.operator, key_bytes(&chain, BOB), 32);
+    t.is_reading = true;
+    assert_int_equal(a->sign(a->self, &request, &body, &error), DSDN_E_AGAIN);
+    t.is_reading = false;
     assert_int_equal(a->sign(a->self, &request, &body, &error), 0);
     assert_int_equal(a->bind(a->self, request.operator, &error), 0);
 
@@ -735,6 +759,62 @@ static void a_private_ipv6_address_has_not_moved_to_other_kinds(void **state)
     assert_true(!node.enrol.moved.on && logged("--capacity differs"));
 }
 
+static void the_code_has_only_private_addresses_that_the_node_listens_on(void **state)
+{
+    (void)state;
+    start();
+    seen_at("198.51.100.7", NULL);
+    for (int listens = 0; listens <= 1; listens++) {
+        assert_true(ip_parse(listens ? "192.168.7.7" : "192.168.7.8", PORT, &t.bound));
+        assert_int_equal(adoption_offer(&node, "198.51.100.7:4000", NULL), 0);
+        assert_int_equal(saved_code().address_cnt, 1 + listens);
+        adoption_withdraw(&node); /* a rollback can undo the registration, so this happens again */
+        assert_false(node.adoption.adoptee.open || has("adoption.code"));
+    }
+}
+
+static void an_adoption_needs_no_label_and_no_datacenter(void **state)
+{
+    const struct adoptee *a = &node.adoption.adoptee;
+    const struct adoption_request request = {
+        .nonce = 1, .terms = {.zone = "west", .address = "a.test:1", .capacity_gb = 1}};
+    struct adoption_body body;
+    struct dsdn_ev_node_registered e;
+    (void)state;
+    start();
+    assert_int_equal(a->sign(a->self, &request, &body, &error), 0);
+    assert_int_equal(dsdn_event_decode(&dsdn_event_table.events[dsdn_EVENT_node_registered], body.bytes[0],
+                                       body.bytes + 1, (uint32_t)body.len - 1, &e, NULL),
+                     0);
+    assert_true(!e.node_class && e.label.len == 4); /* the zone is the default label */
+}
+
+static void init_uses_the_nonce_and_keeps_the_directory_private(void **state)
+{
+    struct node_options o = init_options();
+    struct node_registration out = {.is_queued = true};
+    struct dsdn_bundle bundle;
+    struct stat about;
+    size_t len;
+    (void)state;
+    o.nonce = 9, o.host.coordinator = "http://up.invalid";
+    assert_false(rmdir(t.data.text) || node_init(&o, &out, &error) || out.is_queued || t.posts);
+    assert_false(stat(t.data.text, &about) || about.st_mode & 077);
+    uint8_t *bytes = slurp(out.path, &len);
+    assert_int_equal(dsdn_bundle_next(bytes, &(const uint8_t *){bytes}, bytes + len, &bundle, NULL), 0);
+    assert_true(bundle.nonce == 9 && dsdn_equal32(bundle.author, out.node));
+    free(bytes);
+}
+
+static void init_needs_an_operator_on_a_public_network(void **state)
+{
+    const struct node_options o = init_options();
+    (void)state;
+    t.is_public = true;
+    refuse_init(&o, DSDN_E_USAGE, "needs an operator");
+    assert_true(has("chunks/store.id"));
+}
+
 int main(void)
 {
 #define TEST(name, set_up) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -760,6 +840,10 @@ int main(void)
         TEST(init_takes_the_genesis_of_a_joined_node, with_stake),
         TEST(a_registration_that_cannot_be_written_is_not_submitted, without_stake),
         TEST(a_private_ipv6_address_has_not_moved_to_other_kinds, without_stake),
+        TEST(the_code_has_only_private_addresses_that_the_node_listens_on, without_stake),
+        TEST(an_adoption_needs_no_label_and_no_datacenter, without_stake),
+        TEST(init_uses_the_nonce_and_keeps_the_directory_private, without_stake),
+        TEST(init_needs_an_operator_on_a_public_network, without_stake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -280,6 +280,50 @@ static void the_oldest_result_makes_room_in_any_order(void **unused)
     }
 }
 
+static void the_stores_before_and_after_a_run_are_counted_and_removed(void **unused)
+{
+    static const char *const names[] = {"store", "after", "module.part", "input.part", "store.part"};
+    char dir[4096], path[4096];
+    (void)unused;
+    (void)work_put(1, BOB, DSDN_WORK_DONE);
+    compute_keep_folder(&keep, key_for(1), dir);
+    for (size_t i = 0; i < 5; i++) {
+        compute_path(dir, names[i], path);
+        spew(path, key_for(1), i + 1);
+    }
+    for (int digits = 63; digits <= 64; digits++) { /* neither is a workload's folder */
+        char name[80];
+        snprintf(name, sizeof name, "%0*dx", digits, 0);
+        assert_int_equal(mkdir(sub(&folder, name).text, 0700), 0);
+    }
+    assert_int_equal(compute_keep_open(&keep, NULL), 0);
+    assert_true(keep.cnt == 1 && keep.parts == 2 * BYTES + 1 && keep.results == BYTES + 2);
+    assert_true(!compute_keep_take(&keep, key_for(2)) && keep.cnt == 1);
+    assert_true(!compute_keep_take(&keep, key_for(1)) && !keep.results);
+    compute_keep_give(&keep, key_for(1), false);
+    tidy_after(0);
+    tidy_after(IDLE_MS);
+    for (size_t i = 0; i < 5; i++) assert_int_equal(has(1, names[i]), i == 1);
+    keep.most = 0;
+    tidy_after(0);
+    assert_false(has(1, "after") || keep.results);
+}
+
+static void a_rollback_restarts_the_wait_before_removal(void **unused)
+{
+    struct dsdn_row_workload *w = work_put(1, BOB, DSDN_WORK_FAILED);
+    (void)unused;
+    compute_keep_give(&keep, key_for(1), false);
+    tidy_after(0);
+    w->state = DSDN_WORK_ASSIGNED;
+    tidy_after(IDLE_MS);
+    w->state = DSDN_WORK_FAILED;
+    tidy_after(IDLE_MS);
+    assert_true(has(1, "module"));
+    tidy_after(IDLE_MS);
+    assert_false(has(1, ".") || keep.cnt);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +334,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
         cmocka_unit_test_setup_teardown(each_result_is_released_by_its_own_workload, begin, end),
         cmocka_unit_test_setup_teardown(the_oldest_result_makes_room_in_any_order, begin, end),
+        cmocka_unit_test_setup_teardown(the_stores_before_and_after_a_run_are_counted_and_removed, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_rollback_restarts_the_wait_before_removal, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

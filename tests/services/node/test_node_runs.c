@@ -1,10 +1,14 @@
-/* link: --wrap=follower_state --wrap=clock_ticks --wrap=statvfs --wrap=setrlimit --wrap=setpriority --wrap=prctl
- * --wrap=uv_spawn --wrap=uv_process_kill --wrap=uv_close --wrap=uv_is_closing --wrap=dsdn_client_fetch --wrap=dsdn_client_stop
- * --wrap=dsdn_object_fetch_open --wrap=dsdn_object_fetch_step --wrap=dsdn_object_fetch_close --wrap=dsdn_node_rests
+/* link: --wrap=follower_state --wrap=clock_ticks --wrap=statvfs --wrap=setrlimit --wrap=setpriority
+ --wrap=prctl
+ * --wrap=uv_spawn --wrap=uv_process_kill --wrap=uv_close --wrap=uv_is_closing --wrap=dsdn_client_fetch
+ --wrap=dsdn_client_stop
+ * --wrap=dsdn_object_fetch_open --wrap=dsdn_object_fetch_step --wrap=dsdn_object_fetch_close
+ --wrap=dsdn_node_rests
  * --wrap=dsdn_node_computed --wrap=dsdn_node_not_computed --wrap=dsdn_node_replayed --wrap=dsdn_node_proved
- * --wrap=getrlimit --wrap=dsdn_program_load --wrap=dsdn_program_run */
-/* A workload's way through a node: its parts are fetched, a process runs it, and the node hears the result.  The test plays the other
- * nodes, and runs the process's work itself. */
+ * --wrap=getrlimit --wrap=dsdn_program_load --wrap=dsdn_program_run
+   --wrap=clock_gettime */
+/* A workload's way through a node: its parts are fetched, a process runs it, and the node hears the result.
+ * The test plays the other nodes, and runs the process's work itself. */
 #include "tests/support/rent_util.h"
 
 #include "roles/attestation/bench.h"
@@ -13,6 +17,7 @@
 #include "sinks/exec/program.h"
 #include "sinks/files/object_fetch.h"
 #include "tests/support/fail_call.h"
+#include "tests/support/logged_lines.h"
 #include "tests/support/scratch.h"
 
 #include <sys/prctl.h>
@@ -89,7 +94,7 @@ INSTEAD(int, statvfs, (const char *path, struct statvfs *about))
     return (void)path, 0;
 }
 
-/* The runtime of AddressSanitizer calls these two as well, before instrumented code can run. */
+/* The runtime of AddressSanitizer calls these as well, before instrumented code can run. */
 #define UNINSTRUMENTED __attribute__((no_sanitize("address", "undefined")))
 
 UNINSTRUMENTED INSTEAD(int, getrlimit, (__rlimit_resource_t what, struct rlimit *limit))
@@ -107,6 +112,13 @@ UNINSTRUMENTED INSTEAD(int, setrlimit, (__rlimit_resource_t what, const struct r
     return 0;
 }
 
+UNINSTRUMENTED INSTEAD(int, clock_gettime, (clockid_t id, struct timespec *now))
+{
+    if (!t.is_in_process || id != CLOCK_PROCESS_CPUTIME_ID) return __real_clock_gettime(id, now);
+    *now = (struct timespec){2, 3};
+    return 0;
+}
+
 INSTEAD(int, setpriority, (__priority_which_t which, id_t who, int priority))
 {
     t.niced = which == PRIO_PROCESS && !who && priority > 0;
@@ -115,8 +127,12 @@ INSTEAD(int, setpriority, (__priority_which_t which, id_t who, int priority))
 
 INSTEAD(int, prctl, (int option, ...))
 {
-    t.dies_with_parent |= option == PR_SET_PDEATHSIG;
-    t.gains_nothing |= option == PR_SET_NO_NEW_PRIVS;
+    va_list args;
+    va_start(args, option);
+    int value = va_arg(args, int);
+    va_end(args);
+    t.dies_with_parent |= option == PR_SET_PDEATHSIG && value == SIGKILL;
+    t.gains_nothing |= option == PR_SET_NO_NEW_PRIVS && value == 1;
     return 0;
 }
 
@@ -124,6 +140,8 @@ INSTEAD(int, uv_spawn, (uv_loop_t *loop, uv_process_t *process, const uv_process
 {
     (void)loop;
     assert_null(options->env[0]);
+    assert_true(options->stdio_count == 3 && options->stdio[1].flags == UV_IGNORE &&
+                options->stdio[2].data.fd == 2);
     for (t.argument_cnt = 0; options->args[t.argument_cnt]; t.argument_cnt++)
         snprintf(t.arguments[t.argument_cnt], PATH_MAX, "%s", options->args[t.argument_cnt]);
     if (t.spawn_error) return t.spawn_error;
@@ -175,6 +193,7 @@ INSTEAD(int, dsdn_program_run,
 INSTEAD(int, dsdn_object_fetch_open, (struct dsdn_object_fetch *f, const struct dsdn_object_fetch_options *o, ERROR))
 {
     int part = o->object[0] - 1;
+    assert_ptr_equal(o->self, node.key.public_key);
     f->options = *o;
     f->download = (struct dsdn_download *)(void *)f;
     t.most[part] = o->most;
@@ -185,7 +204,8 @@ INSTEAD(int, dsdn_object_fetch_open, (struct dsdn_object_fetch *f, const struct 
 
 INSTEAD(int, dsdn_object_fetch_step, (struct dsdn_object_fetch *f, const struct dsdn_state *s, uint64_t now_ms, bool *done, ERROR))
 {
-    (void)s, (void)now_ms;
+    (void)s;
+    assert_int_equal(now_ms, t.ticks);
     *done = !t.unreadable || strcmp(t.unreadable, f->options.name) != 0;
     return *done ? DSDN_OK : dsdn_fail(why, DSDN_E_IO, "no holder");
 }
@@ -197,12 +217,13 @@ INSTEAD(void, dsdn_object_fetch_close, (struct dsdn_object_fetch *f))
 
 INSTEAD(int, dsdn_client_fetch, (struct dsdn_client *c, const struct dsdn_fetch *ask, uint64_t now_ms, dsdn_transfer_id *id, ERROR))
 {
-    (void)c, (void)now_ms, (void)why;
+    (void)c;
+    assert_int_equal(now_ms, t.ticks);
     assert_in_range(ask->node_cnt, 1, 3);
     t.ask = *ask;
     memcpy(t.holders, ask->nodes, 32 * (size_t)ask->node_cnt);
     *id = ++t.asks;
-    return DSDN_OK;
+    return call_fails("fetch", why);
 }
 
 INSTEAD(void, dsdn_client_stop, (struct dsdn_client *c, dsdn_transfer_id id))
@@ -222,7 +243,8 @@ INSTEAD(void, dsdn_node_computed, (struct dsdn_node *n, const struct dsdn_node_c
 
 INSTEAD(void, dsdn_node_not_computed, (struct dsdn_node *n, const uint8_t key[32], enum dsdn_node_failed why, uint64_t now_ms))
 {
-    (void)n, (void)key, (void)now_ms;
+    (void)n, (void)key;
+    assert_int_equal(now_ms, t.ticks);
     t.failure = why;
 }
 
@@ -266,6 +288,7 @@ static int set_up(void **state)
     t.folder = sub(&t.dir, name);
     t.free_bytes = (uint64_t)1 << 40;
     t.files_max = 1024;
+    t.ticks = 5;
     t.options = (struct node_options){.host.data = t.dir.text, .computes = 3};
     node = (struct node_service){.options = &t.options, .key = chain.keys[ME], .kernel = DSDN_KERNEL_PORTABLE, .host.has_state = true};
     return compute_open(&node, NULL);
@@ -345,6 +368,13 @@ static void finish(void)
     t.exited(t.process, rc, 0);
     t.process = NULL;
     turns();
+}
+
+static uint8_t ordered_kernel(void)
+{
+    struct compute_order order;
+    assert_int_equal(compute_order_read(t.arguments[2], &order, NULL), 0);
+    return order.kernel;
 }
 
 static const struct dsdn_node_question whole;
@@ -518,6 +548,7 @@ static void a_watcher_keeps_parts_only_while_it_doubts(void **state)
 {
     (void)state;
     assign(DSDN_WORK_WASM, OTHER);
+    t.row->replicas = 1;
     run();
     assert_true(has("said") && !has("module") && !has("answer") && !has("after") && !has("trace"));
     struct dsdn_row_execution *x = commit();
@@ -712,6 +743,8 @@ static void a_product_is_computed_from_the_factors(void **state)
     finish();
     dsdn_matrix_root(product, sizeof product, root);
     assert_true(t.results == 1 && !t.result.failed && t.result.output_bytes == sizeof product && t.niced);
+    assert_int_equal(ordered_kernel(), DSDN_KERNEL_PORTABLE);
+    assert_int_equal(t.result.steps, 2000000003);
     assert_memory_equal(t.result.output_hash, root, 32);
     expect_result("answer", product, sizeof product);
 
@@ -795,6 +828,7 @@ static void a_keeper_holds_the_product_even_without_a_factor(void **state)
     expect_result("answer", product, sizeof product);
     check(task, product, matrix_a);
     assert_true(t.results == 3 && !t.result.failed && !t.proof_len);
+    assert_int_equal(ordered_kernel(), DSDN_KERNEL_CPU);
 }
 
 static void a_keeper_that_has_confirmed_replaces_a_lost_copy(void **state)
@@ -840,6 +874,7 @@ static void a_benchmark_is_computed_and_then_opened(void **state)
     finish();
     assert_true(t.results == 1 && !t.proof_len && !t.asks);
     assert_false(t.niced); /* it is timed */
+    assert_int_equal(ordered_kernel(), DSDN_KERNEL_PORTABLE);
     memcpy(root, t.result.output_hash, 32);
     begin(device->draw, whole);
     finish();
@@ -877,6 +912,42 @@ static void a_node_without_room_rests(void **state)
     }
 }
 
+static void only_a_node_that_computes_warns_of_a_full_disk(void **state)
+{
+    (void)state;
+    node.host.lines = logged_lines();
+    for (unsigned i = 0; i < 5; i++, t.ticks += 10000) {
+        t.options.computes = i;
+        t.free_bytes = i < 3 ? 0 : 256 * MIB;
+        turns();
+        assert_int_equal(logged_has("not accepting"), i == 1);
+        assert_int_equal(logged("workloads again"), i == 3);
+    }
+}
+
+static void a_node_does_not_check_its_own_product(void **state)
+{
+    const struct dsdn_row_matrix_task *task = assign_matrix(ME);
+    struct stat about;
+    (void)state;
+    (void)commit();
+    fail_named("fetch", DSDN_E_IO);
+    begin(workload, whole);
+    assert_int_equal(t.failure, DSDN_NODE_UNREADABLE);
+    begin(workload, whole);
+    assert_memory_equal(t.ask.chunk, task->a_chunk, 32);
+    assert_false(stat(t.folder.text, &about) || about.st_mode & 077);
+    assert_false(stat(sub(&t.folder, "module").text, &about) || about.st_mode & 077);
+}
+
+static void a_question_fetches_parts_that_are_gone(void **state)
+{
+    (void)state;
+    assign(DSDN_WORK_WASM, OTHER);
+    replay(0, 4, 1);
+    assert_true(t.replays == 1 && *t.fetched && has("module") && !has("said"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -903,6 +974,9 @@ int main(void)
         TEST(a_wrong_product_is_refuted),
         TEST(a_benchmark_is_computed_and_then_opened),
         TEST(a_node_without_room_rests),
+        TEST(only_a_node_that_computes_warns_of_a_full_disk),
+        TEST(a_node_does_not_check_its_own_product),
+        TEST(a_question_fetches_parts_that_are_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,22 @@
-/* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs --wrap=host_listen
- * --wrap=host_listen_rpc --wrap=host_aside --wrap=host_announce --wrap=dsdn_server_port --wrap=follower_state --wrap=follower_behind
+/* link: --wrap=host_run --wrap=host_find_network --wrap=host_join --wrap=host_open_log --wrap=host_open_jobs
+ --wrap=host_listen
+ * --wrap=host_listen_rpc --wrap=host_aside --wrap=host_announce --wrap=dsdn_server_port --wrap=follower_state
+ --wrap=follower_behind
  * --wrap=dsdn_follow_status --wrap=clock_ticks --wrap=post_limit --wrap=post_say --wrap=relays_step
- * --wrap=relays_ask --wrap=dsdn_carry_next --wrap=dsdn_exchange_step --wrap=dsdn_client_fetch --wrap=dsdn_client_stop
- * --wrap=dsdn_node_new --wrap=dsdn_node_look --wrap=dsdn_node_stale --wrap=dsdn_node_beats --wrap=dsdn_node_owes_beat
- * --wrap=dsdn_node_next --wrap=dsdn_node_counts --wrap=dsdn_node_bids --wrap=dsdn_node_unpaid --wrap=dsdn_node_evidence
- * --wrap=dsdn_node_fetched --wrap=dsdn_program_able --wrap=dsdn_gpu_find --wrap=dsdn_chunks_open --wrap=dsdn_chunks_close
+ * --wrap=relays_ask --wrap=dsdn_carry_next --wrap=dsdn_exchange_step --wrap=dsdn_client_fetch
+ --wrap=dsdn_client_stop
+ * --wrap=dsdn_node_new --wrap=dsdn_node_look --wrap=dsdn_node_stale --wrap=dsdn_node_beats
+ --wrap=dsdn_node_owes_beat
+ * --wrap=dsdn_node_next --wrap=dsdn_node_counts --wrap=dsdn_node_bids --wrap=dsdn_node_unpaid
+ --wrap=dsdn_node_evidence
+ * --wrap=dsdn_node_fetched --wrap=dsdn_program_able --wrap=dsdn_gpu_find --wrap=dsdn_chunks_open
+ --wrap=dsdn_chunks_close
  * --wrap=dsdn_chunks_set_quota --wrap=dsdn_chunks_set_share --wrap=dsdn_chunks_usage --wrap=upkeep_step
  * --wrap=dsdn_http_start --wrap=dsdn_http_done --wrap=dsdn_http_end_call
- * --wrap=dsdn_node_leaves --wrap=dsdn_node_leaf --wrap=dsdn_node_decoded_leaf --wrap=dsdn_node_decoded */
-/* The node between its host and its decisions: what the options become, when it looks at the state, where its transactions go, and
- * what it tells the operator. */
+ * --wrap=dsdn_node_leaves --wrap=dsdn_node_leaf --wrap=dsdn_node_decoded_leaf --wrap=dsdn_node_decoded
+   --wrap=workers_post --wrap=dsdn_node_lost --wrap=dsdn_follow_engine --wrap=dsdn_engine_root */
+/* The node between its host and its decisions: what the options become, when it looks at the state, where its
+ * transactions go, and what it tells the operator. */
 #include "tests/support/rent_util.h"
 
 #include "log/key_file.h"
@@ -58,6 +65,10 @@ static struct {
     const char *report; /* NULL: the coordinator has not answered yet */
     long status;
     unsigned polls, open_calls;
+    unsigned threads, upkeeps;
+    uint64_t relays_ms, posted_ms;
+    bool beats;
+    uint8_t root;
 } t;
 
 /* ---- the host ---- */
@@ -97,7 +108,8 @@ INSTEAD(int, host_open_log, (struct host *h, struct dsdn_shelf *shelf, ERROR))
 
 INSTEAD(int, host_open_jobs, (struct host *h, uint32_t threads, ERROR))
 {
-    return (void)h, (void)threads, (void)why, DSDN_OK;
+    t.threads = threads;
+    return (void)h, (void)why, DSDN_OK;
 }
 
 INSTEAD(int, host_listen, (struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy, ERROR))
@@ -158,6 +170,7 @@ INSTEAD(uint64_t, clock_ticks, (void))
 INSTEAD(void, upkeep_step, (struct node_service *p))
 {
     (void)p;
+    t.upkeeps++;
 }
 
 /* ---- the network ---- */
@@ -170,14 +183,16 @@ INSTEAD(void, post_limit, (struct post *p, const struct follower *follower, uint
 
 INSTEAD(void, post_say, (struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms))
 {
-    (void)bundle, (void)now_ms;
+    (void)bundle;
+    t.posted_ms = now_ms;
     t.post = p;
     t.urgent = urgent;
 }
 
 INSTEAD(void, relays_step, (struct relays *r, const struct host *h, uint64_t now_ms))
 {
-    (void)r, (void)h, (void)now_ms;
+    (void)r, (void)h;
+    t.relays_ms = now_ms;
 }
 
 INSTEAD(void, relays_ask, (struct relays *r, const struct host *h, uint64_t now_ms))
@@ -247,6 +262,7 @@ INSTEAD(int, dsdn_node_look, (struct dsdn_node *n, const struct dsdn_node_view *
 {
     (void)n, (void)why;
     t.view = *v;
+    t.root = v->root ? *v->root : 0;
     t.looks++;
     t.ticks += t.look_takes_ms;
     return t.look_fails ? DSDN_E_NO_MEMORY : DSDN_OK;
@@ -259,7 +275,7 @@ INSTEAD(bool, dsdn_node_stale, (const struct dsdn_node *n))
 
 INSTEAD(bool, dsdn_node_beats, (const struct dsdn_node *n, const struct dsdn_node_view *v))
 {
-    return (void)n, (void)v, false;
+    return (void)n, (void)v, t.beats;
 }
 
 INSTEAD(bool, dsdn_node_owes_beat, (const struct dsdn_node *n, const struct dsdn_node_view *v))
@@ -333,7 +349,7 @@ INSTEAD(struct dsdn_node_job *, dsdn_node_decoded,
 
 INSTEAD(int, dsdn_program_able, (const char *cgroup, ERROR))
 {
-    (void)cgroup;
+    assert_ptr_equal(cgroup, t.options.cgroup);
     return t.lacks_isolation ? dsdn_fail(why, DSDN_E_IO, "no namespaces") : DSDN_OK;
 }
 
@@ -376,6 +392,29 @@ INSTEAD(int, dsdn_chunks_usage, (struct dsdn_chunks *store, struct dsdn_chunks_u
     *usage = (struct dsdn_chunks_usage){.stored_cnt = 31, .stored_bytes = 32, .staged_bytes = 33, .trash_bytes = 34, .bad_bytes = 35,
                                         .room_bytes = 36, .disk.free_bytes = 37};
     return DSDN_OK;
+}
+
+INSTEAD(void, workers_post, (struct workers * w, struct work_item *item))
+{
+    (void)w;
+    item->done(item);
+}
+
+INSTEAD(void, dsdn_node_lost, (struct dsdn_node * n, const uint8_t content[32]))
+{
+    (void)n;
+    snprintf(t.heard, sizeof t.heard, "lost %u", content[31]);
+}
+
+INSTEAD(struct dsdn_engine *, dsdn_follow_engine, (struct dsdn_follow * f))
+{
+    return (void)f, NULL;
+}
+
+INSTEAD(int, dsdn_engine_root, (struct dsdn_engine * e, unsigned threads, struct dsdn_roots *roots, ERROR))
+{
+    *roots = (struct dsdn_roots){.state = {9}};
+    return (void)e, (void)threads, call_fails("root", why);
 }
 
 /* ---- the rig ---- */
@@ -543,6 +582,8 @@ static void the_state_is_looked_at_when_it_may_have_changed(void **state)
         assert_true(looks_after(0));
         assert_false(looks_after(0));
     }
+    t.log.next--;
+    assert_true(looks_after(0));
     assert_true(t.view.settled == 2 && t.view.rollbacks == 3 && t.view.now_ms == t.ticks && t.view.time_ms > t.ticks);
     assert_false(looks_after(29999));
     assert_true(looks_after(1));
@@ -574,6 +615,7 @@ static void a_full_disk_still_gets_its_duties_from_a_current_state(void **state)
         t.looks = 0;
         assert_int_equal(t.service.tick(&node, &error), 0);
         assert_int_equal(t.looks, bits == 3);
+        assert_true(t.upkeeps == bits + 1 && t.relays_ms == t.ticks);
     }
 }
 
@@ -656,6 +698,14 @@ static void changes_are_logged_once(void **state)
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
     look();
     assert_true(logged("up to 300 MiB"));
+    worker.slots = 2;
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
+    look();
+    assert_true(logged("programs: 2 at a time"));
+    worker.programs = false;
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
+    look();
+    assert_true(logged("WebAssembly: 2 at a time"));
     worker = (struct dsdn_ev_worker_declared){.node_id = worker.node_id};
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &worker));
     look();
@@ -735,8 +785,9 @@ static void games_and_challenges_are_urgent(void **state)
     node.host.has_state = true;
     decide(say);
     assert_true(t.post == &node.host.post && !t.urgent && t.relays_asked == 1);
+    assert_int_equal(t.posted_ms, t.ticks++);
     decide((struct dsdn_node_out){.what = DSDN_NODE_SAY, .challenges = true});
-    assert_true(t.post == &node.host.aside && t.urgent);
+    assert_true(t.post == &node.host.aside && t.urgent && t.posted_ms == t.ticks);
     t.counts = (struct dsdn_node_counts){.playing = 1};
     decide(say);
     assert_true(t.post == &node.host.post && t.urgent);
@@ -852,6 +903,52 @@ static void the_coordinators_are_asked_whether_they_reach_it(void **state)
     assert_string_equal(node.probed.reason, "no?[0m ?~");
 }
 
+static void a_heartbeat_gets_the_state_root(void **state)
+{
+    (void)state;
+    start();
+    look();
+    assert_true(!t.root && !logged("order book"));
+    t.beats = t.stale = true;
+    fail_named("root", DSDN_E_IO);
+    assert_int_equal(t.service.duties(&node, &error), DSDN_E_IO);
+    look();
+    assert_int_equal(t.root, 9);
+}
+
+static void a_lost_chunk_is_logged_and_reaches_the_decisions(void **state)
+{
+    static const uint8_t content[32] = {[31] = 5};
+    (void)state;
+    start();
+    t.store.lost(t.store.self, content, "before there are workers");
+    assert_string_equal(t.heard, "");
+    node.host.jobs = (void *)&t;
+    t.store.lost(t.store.self, content, "bad leaf");
+    assert_true(!strcmp(t.heard, "lost 5") && logged("fetched again: bad leaf"));
+}
+
+static void options_reach_the_host(void **state)
+{
+    (void)state;
+    t.options.threads = 3, t.options.computes = 1, t.options.cgroup = "/group", t.options.listen = "a.test:1";
+    t.options.host.genesis = "own.json", t.options.host.da = "http://b.test:2";
+    t.options.host.peering.network = "test";
+    for (int programs = 0; programs <= 1; programs++) {
+        t.options.programs = programs;
+        start();
+        assert_true(t.made.programs == programs && !t.made.by_hand && !t.made.attests &&
+                    t.made.self == &node);
+    }
+    assert_true(t.threads == 3 && !t.host_options.peering.network && !t.host_options.peering.datacenter);
+    assert_string_equal(node.options->listen, "a.test:1");
+    assert_string_equal(node.options->host.genesis, "own.json");
+    assert_string_equal(node.options->host.da, "http://b.test:2");
+    t.service.close(&node);
+    node.node = NULL;
+    assert_true(dsdn_zero32(node.key.secret));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -872,6 +969,9 @@ int main(void)
         TEST(every_fetch_frees_its_place),
         TEST(the_parts_of_a_fetch_reach_the_decisions),
         TEST(the_coordinators_are_asked_whether_they_reach_it),
+        TEST(a_heartbeat_gets_the_state_root),
+        TEST(a_lost_chunk_is_logged_and_reaches_the_decisions),
+        TEST(options_reach_the_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,8 @@
    --wrap=dsdn_chunks_open --wrap=dsdn_chunks_usage --wrap=dsdn_server_new --wrap=dsdn_server_port
    --wrap=post_ask --wrap=dsdn_node_trouble --wrap=host_join --wrap=host_run --wrap=host_save_network
    --wrap=host_announce --wrap=node_transfer_close --wrap=swarm_remove --wrap=dsdn_server_free
-   --wrap=dsdn_node_retry --wrap=dsdn_node_collect --wrap=upkeep_all --wrap=dsdn_answer_text */
+   --wrap=dsdn_node_retry --wrap=dsdn_node_collect --wrap=upkeep_all --wrap=dsdn_answer_text
+   --wrap=host_peer_port */
 /* How a node or a bootstrap node starts, and how its commands reach it.  Nothing here opens a socket. */
 #include "tests/services/stubs.h"
 
@@ -20,6 +21,7 @@ static struct {
     const char *route; /* requested while the node runs */
     uint64_t stored_cnt;
     bool joined;
+    char announced[256];
 } t;
 
 STUB(int, host_find_network, (struct host * h, enum peering_program program, ERROR),
@@ -32,13 +34,12 @@ STUB(int, host_open_jobs, (struct host * h, uint32_t threads, ERROR), DSDN_OK)
 STUB(int, host_listen,
      (struct host * h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
       ERROR),
-     called("http %s", address), t.routes = routes, call_fails("listen", why))
+     assert_false(proxy), called("http %s", address), t.routes = routes, call_fails("listen", why))
 STEP(host_save_network, struct host *h)
-STUB_VOID(host_announce, (struct host * h, const char *members, ...),
-          called(h->has_state ? "ready" : "announced"))
+STUB(uint16_t, host_peer_port, (const struct host *h), 7)
 STUB(uint32_t, host_figures, (const struct host *h, struct figure out[HOST_FIGURES]), 0)
 STUB(int, node_transfer_open, (struct node_service * p, ERROR), called("chunks %s", p->options->listen),
-     DSDN_OK)
+     p->port = 6, p->host.follower.genesis.hash[0] = 0xab, call_fails("transfer", why))
 STUB_VOID(node_transfer_close, (struct node_service * p), (void)p)
 STUB(int, swarm_add, (struct swarm * s, const struct swarm_protocol *protocol, void *self, ERROR), DSDN_OK)
 STEP_VOID(swarm_remove, struct swarm *s, const struct swarm_protocol *protocol)
@@ -63,6 +64,15 @@ STUB(bool, dsdn_node_trouble, (const struct dsdn_node *n, uint32_t *at, struct d
 STUB_VOID(dsdn_answer_text,
           (struct dsdn_request * r, unsigned status, const char *type, struct dsdn_text *text),
           called("%u %s", status, text->bytes), dsdn_text_free(text))
+
+INSTEAD(void, host_announce, (struct host * h, const char *members, ...))
+{
+    va_list args;
+    va_start(args, members);
+    (void)vsnprintf(t.announced, sizeof t.announced, members, args);
+    va_end(args);
+    called(h->has_state ? "ready" : "announced");
+}
 
 INSTEAD(int, host_join, (struct host * h, const struct dsdn_sign_key *key, ERROR))
 {
@@ -182,6 +192,7 @@ static void a_bootstrap_node_needs_one_source_for_its_network(void **unused)
         assert_int_equal(start(), 0);
         assert_calls("bootstrap peers *:7 http 127.0.0.1:7 host_save_network ready");
         assert_int_equal(count_in(said, "peers of any network"), i != 0);
+        assert_has(t.announced, "'bootstrap':'%s','port':7,'http':80", hex_of(t.key.public_key));
         *sources[i] = NULL;
     }
     spew_private(sub(&t.dir, "dsdn.toml").text, "bootstrap.role = 'bootstrap'\n");
@@ -193,6 +204,31 @@ static void a_bootstrap_node_needs_one_source_for_its_network(void **unused)
     assert_calls("bootstrap peers *:7 http own:1 host_save_network");
 }
 
+static void a_node_announces_itself_only_after_every_step_has_succeeded(void **unused)
+{
+    t.options.host.tls_cert = "cert.pem";
+    for (unsigned call = 1; call <= 5; call++) {
+        fail_call(call, DSDN_E_IO);
+        assert_true(start() == DSDN_E_IO && !*t.announced);
+        assert_lacks(error.message, "dsdn-node init");
+    }
+    t.route = "/status";
+    assert_int_equal(start(), 0);
+    assert_has(t.announced, "'node':'%s','port':6,'http':80", hex_of(t.key.public_key));
+    assert_has(calls, "public 200 {'node':'%s','genesis':'ab00", hex_of(t.key.public_key));
+    assert_has(calls, "'ready':");
+    assert_has(calls, "'not_bidding':null}\n");
+}
+
+static void a_path_is_never_truncated(void **unused)
+{
+    static char data[4094];
+    char path[4096];
+    t.options.host.data = memset(data, 'a', sizeof data - 1);
+    assert_int_equal(node_path(&t.options, "b", path, NULL), 0);
+    assert_int_equal(node_path(&t.options, "bc", path, NULL), DSDN_E_USAGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +237,8 @@ int main(void)
         TEST(commands_find_the_http_server),
         TEST(routes_with_an_effect_are_administrative),
         TEST(a_bootstrap_node_needs_one_source_for_its_network),
+        TEST(a_node_announces_itself_only_after_every_step_has_succeeded),
+        TEST(a_path_is_never_truncated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

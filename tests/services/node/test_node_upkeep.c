@@ -23,6 +23,7 @@ static struct {
     uint64_t ticks;
     struct work_item *jobs[8];
     unsigned job_cnt;
+    bool door_is_tidying;
     bool read_only;
     int chunk_trouble, scrub_error, drop_error, expire_error, statvfs_errno;
     struct dsdn_chunks_scrubbed scrubbed;
@@ -119,10 +120,11 @@ INSTEAD(int, dsdn_chunks_drop, (struct dsdn_chunks *store, const uint8_t chunk[3
 INSTEAD(int, dsdn_chunks_tidy_pins,
         (struct dsdn_chunks *store, uint64_t time_ms, enum dsdn_pin_use (*use)(void *, const uint8_t[32]), void *self, ERROR))
 {
-    (void)store, (void)time_ms, (void)why;
+    (void)store;
+    assert_int_equal(time_ms, t.scrub_ms);
     note("pins");
     for (int i = 0; i < CONTENTS; i++) t.uses[i] = use(self, t.contents[i]);
-    return DSDN_OK;
+    return call_fails("pins", why);
 }
 
 INSTEAD(int, dsdn_chunks_empty_trash, (struct dsdn_chunks *store, uint64_t time_ms, bool (*wanted)(void *, const uint8_t[32]), void *self, ERROR))
@@ -138,6 +140,7 @@ INSTEAD(void, dsdn_door_tidy_begin, (struct dsdn_door *door, const struct dsdn_s
 {
     (void)door, (void)s;
     note("list");
+    t.door_is_tidying = true;
 }
 
 INSTEAD(void, dsdn_door_tidy_run, (const struct dsdn_door *door))
@@ -149,6 +152,7 @@ INSTEAD(void, dsdn_door_tidy_run, (const struct dsdn_door *door))
 INSTEAD(void, dsdn_door_tidy_end, (struct dsdn_door *door))
 {
     (void)door;
+    t.door_is_tidying = false;
 }
 
 static int set_up(void **state)
@@ -184,6 +188,7 @@ static void finish_jobs(void)
         t.jobs[i]->done(t.jobs[i]);
     }
     t.job_cnt = 0;
+    assert_false(t.door_is_tidying);
 }
 
 /* Returns what was done to the store. */
@@ -391,6 +396,24 @@ static void a_file_system_that_cannot_be_queried_is_reported(void **state)
     expect_disk("querying the file system");
 }
 
+static void the_trash_is_kept_if_pins_cannot_be_tidied(void **state)
+{
+    (void)state;
+    fail_named("pins", DSDN_E_IO);
+    assert_string_equal(step_after(0), TIDY " orphans pins");
+    expect_disk("pins");
+}
+
+static void the_warning_about_orphans_lasts_until_the_next_sweep(void **state)
+{
+    (void)state;
+    node.key = chain.keys[DAVE]; /* not registered */
+    t.orphans = (struct dsdn_chunks_orphans){.cnt = 17, .stored_cnt = 20, .too_many = true};
+    step_after(0);
+    step_after(MINUTE_MS);
+    assert_true(!t.dropped && node.upkeep.orphans.on && logged("17 of 20 stored"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -408,6 +431,8 @@ int main(void)
         TEST(a_skipped_chunk_is_reported_and_stops_nothing),
         TEST(a_failed_expiry_ends_the_step),
         TEST(a_file_system_that_cannot_be_queried_is_reported),
+        TEST(the_trash_is_kept_if_pins_cannot_be_tidied),
+        TEST(the_warning_about_orphans_lasts_until_the_next_sweep),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

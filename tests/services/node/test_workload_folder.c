@@ -273,6 +273,92 @@ static void a_matrix_that_the_log_does_not_have_is_unreadable(void **unused)
     assert_calls("unreadable");
 }
 
+/* A node reads the files of earlier releases.  Here, each byte but the padding is its own offset. */
+static void orders_and_results_keep_their_layout(void **unused)
+{
+    struct compute_order o;
+    struct dsdn_node_computed r;
+    uint8_t bytes[192];
+    size_t len;
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (i >= 2 && i < 8) || (i >= 106 && i < 112) ? 0 : (uint8_t)i;
+    put("order", bytes, 136);
+    put("said", bytes, 192);
+    assert_int_equal(compute_order_read(t.folder.text, &o, NULL), 0);
+    assert_int_equal(compute_said(t.folder.text, &r, NULL), 0);
+    const uint64_t fields[] = {*o.program,      *o.input_hash,  *o.state_root, o.steps_max,    o.kind,
+                               o.kernel,        o.processes,    o.sides.m,     o.processors,   o.sides.k,
+                               o.memory_mb,     o.sides.n,      r.failed,      *r.input_hash,  *r.output_hash,
+                               *r.store_before, *r.store_after, *r.trace_root, r.output_bytes, r.steps,
+                               r.memory_byte_s};
+    for (size_t i = 0; i < COUNT(fields); i++) called("%u", (uint8_t)fields[i]);
+    assert_calls("0 32 64 96 104 105 112 116 120 124 128 132 0 8 40 72 104 136 168 176 184");
+    assert_false(compute_order_write(t.folder.text, &o, NULL) || compute_say(t.folder.text, &r, NULL));
+    for (int i = 0; i < 2; i++) {
+        uint8_t *written = slurp(sub(&t.folder, i ? "said" : "order").text, &len);
+        assert_int_equal(len, i ? 192 : 136);
+        assert_memory_equal(written, bytes, len);
+        free(written);
+    }
+}
+
+static void a_product_has_four_bytes_for_each_entry(void **unused)
+{
+    for (enum compute_part part = 0; part < COMPUTE_PARTS; part++)
+        assert_int_equal(compute_most(COMPUTE_CHECK, part), part == COMPUTE_STORE ? 64 << 20 : 16 << 20);
+}
+
+static void truncated_states_are_not_an_answer(void **unused)
+{
+    static const uint8_t roots[64];
+    struct dsdn_node_states states = {
+        .question = {2, 5, 3}, .roots = roots, .root_cnt = 2, .witness = {workload, 1}};
+    const struct dsdn_node_question asked = states.question;
+    assert_int_equal(compute_states_write(t.folder.text, &states, NULL), 0);
+    for (off_t len = 97; len >= 95; len -= 2) {
+        uint8_t *bytes;
+        memset(&states, 0, sizeof states);
+        assert_int_equal(truncate(sub(&t.folder, "states").text, len), 0);
+        assert_int_equal(compute_states(t.folder.text, &asked, &states, &bytes, NULL),
+                         len < 96 ? DSDN_E_NOT_FOUND : 0);
+        if (len == 97)
+            assert_true(states.question.hi == 5 && states.witness.len == 1 &&
+                        *states.witness.bytes == *workload);
+        free(bytes);
+    }
+}
+
+static void a_question_for_too_many_states_fails(void **unused)
+{
+    assert_int_equal(run((uint64_t[]){0, 2, 0}), DSDN_E_TOO_LARGE);
+}
+
+static void a_lack_of_memory_is_not_blamed_on_the_module(void **unused)
+{
+    fail_named("dsdn_workload_load", DSDN_E_NO_MEMORY);
+    assert_true(run(NULL) == DSDN_E_NO_MEMORY && !has("said"));
+}
+
+static void a_failed_matrix_transfer_leaves_no_file(void **unused)
+{
+    static const struct dsdn_error timeout = {.message = "timeout"};
+    for (int writable = 0; writable <= 1; writable++) {
+        struct matrix_fetch f = {.is_open = true};
+        compute_path(t.folder.text, "store", f.path);
+        f.fd = open(f.path, O_CREAT | (writable ? O_WRONLY : O_RDONLY), 0600);
+        assert_false(matrix_fetch_take(
+            &f, &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAVES, .bytes = {workload, 32}}));
+        assert_false(matrix_fetch_take(
+            &f, &(struct dsdn_client_out){.what = DSDN_CLIENT_LEAF, .bytes = {workload, 1}}));
+        assert_int_equal(compute_size(t.folder.text, "store"), writable);
+        assert_true(matrix_fetch_take(&f, &(struct dsdn_client_out){.what = DSDN_CLIENT_DONE,
+                                                                    .code = writable ? DSDN_E_IO : 0,
+                                                                    .error = &timeout}));
+        assert_true(f.error.code && !has("store") && fcntl(f.fd, F_GETFD) < 0);
+        assert_int_equal(count_in(f.error.message, "timeout"), writable);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +369,12 @@ int main(void)
         TEST(the_files_of_another_order_are_removed),
         TEST(a_fetch_lasts_several_turns_and_keeps_its_place),
         TEST(a_matrix_that_the_log_does_not_have_is_unreadable),
+        TEST(orders_and_results_keep_their_layout),
+        TEST(a_product_has_four_bytes_for_each_entry),
+        TEST(truncated_states_are_not_an_answer),
+        TEST(a_question_for_too_many_states_fails),
+        TEST(a_lack_of_memory_is_not_blamed_on_the_module),
+        TEST(a_failed_matrix_transfer_leaves_no_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
