@@ -1,4 +1,5 @@
-/* link: --wrap=access --wrap=popen --wrap=pclose */
+/* link: --wrap=access --wrap=popen --wrap=pclose
+   --wrap=fopen */
 /* The description of a GPU.  All inputs are hand-written: none was recorded from a real device. */
 #include "log/hash.h"
 #include "sinks/node/gpu.h"
@@ -72,6 +73,13 @@ INSTEAD(FILE *, popen, (const char *command, const char *mode))
     return printed ? fmemopen((void *)printed, strlen(printed), mode) : NULL;
 }
 
+INSTEAD(FILE *, fopen, (const char *path, const char *mode))
+{
+    static char id[] = "0x10de\n";
+    if (strstr(path, "/sys/bus/pci/devices/0000:0a:00.0/") != path) return __real_fopen(path, mode);
+    return fmemopen(id, strstr(path, "vendor") ? strlen(id) : 0, "r");
+}
+
 INSTEAD(int, pclose, (FILE * file))
 {
     return fclose(file);
@@ -97,6 +105,7 @@ static void nvidia_smi_is_asked_only_if_the_driver_is_loaded(void **state)
         printed = cases[i].printed;
         assert_int_equal(dsdn_gpu_find(&gpu, NULL), cases[i].code);
         assert_int_equal(gpu.memory_mb, cases[i].memory_mb);
+        assert_int_equal(gpu.pci_by_bus, gpu.memory_mb ? 0x10de0000 : 0);
     }
 }
 

@@ -85,6 +85,8 @@ static void a_nonce_is_used_or_stale(void **unused)
     log_has(100, 5);
     for (uint64_t nonce = 1; nonce < 200; nonce++)
         assert_int_equal(node_nonce_used(node, view.state, nonce), nonce <= 36 || nonce == 98 || nonce == 100);
+    log_has(100, 4);
+    assert_true(node_nonce_used(node, view.state, 36));
 }
 
 static void a_new_challenge_waits_its_turn_and_repeats_the_pending_ones(void **unused)
@@ -165,9 +167,10 @@ static void a_subsidy_is_claimed_when_it_is_worth_its_fee(void **unused)
         node_subsidy_look(node, &view);
         if (node->subsidy.due != cases[i].due || node->subsidy.needs_receipt != cases[i].needs_receipt) fail_msg("case %zu", i);
     }
+    node->subsidy.needs_receipt = true;
     node->bundle = malloc(1); /* it may contain the claim */
     node_subsidy_look(node, &view);
-    assert_false(node->subsidy.due);
+    assert_false(node->subsidy.due || node->subsidy.needs_receipt);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

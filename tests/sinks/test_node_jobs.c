@@ -1,7 +1,15 @@
+/* link: --wrap=dsdn_chunks_have --wrap=dsdn_chunks_drop */
 /* What a node's jobs do with its chunk store (sinks/node/work.c). */
 #include "tests/support/chunks_util.h"
 
 #include "sinks/node/private.h"
+#include "tests/support/fail_call.h"
+
+FAILS(dsdn_chunks_have, (struct dsdn_chunks * c, const uint8_t id[32], struct dsdn_chunk_have *have, ERROR),
+      (c, id, have, why))
+FAILS(dsdn_chunks_drop,
+      (struct dsdn_chunks * c, const uint8_t id[32], enum dsdn_chunk_drop how, uint64_t ms, ERROR),
+      (c, id, how, ms, why))
 
 static struct world w;
 static struct chunk big;
@@ -110,6 +118,58 @@ static void a_proof_needs_the_declared_size_and_root_but_a_claim_does_not(void *
     }
 }
 
+static void the_first_leaf_brings_the_hashes(void **unused)
+{
+    (void)unused;
+    slot.hash_cnt = 3;
+    assert_int_equal(run(WORK_RESERVE), DSDN_OK);
+    for (job->leaf = 3; job->leaf--;) {
+        job->put = big.bytes + (size_t)job->leaf * DSDN_LEAF_BYTES;
+        job->len = job->leaf == 2 ? 776 : DSDN_LEAF_BYTES - 1;
+        assert_int_not_equal(run(WORK_LEAF), DSDN_OK);
+        job->len++;
+        assert_int_equal(run(WORK_LEAF), DSDN_OK);
+    }
+    assert_true(!run(WORK_PROVE) && !job->path_cnt);
+}
+
+static void a_path_begins_at_a_leaf_of_the_declared_size(void **unused)
+{
+    static const struct {
+        uint32_t leaf_size, leaf, path_cnt;
+    } cases[] = {{1024, 5, 11},   {4096, 5, 9},    {4096, 128, 2}, {1 << 18, 1, 3},
+                 {1 << 19, 0, 2}, {1 << 19, 1, 2}, {1 << 20, 0, 1}};
+    (void)unused;
+    must(store(w.s, &big, NOW, test_error()));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t root[32];
+        job->leaf_size = cases[i].leaf_size;
+        job->due = (struct dsdn_possession){cases[i].leaf, (BIG - 1) / job->leaf_size + 1, false};
+        assert_int_equal(run(WORK_PROVE), DSDN_OK);
+        assert_int_equal(job->path_cnt, cases[i].path_cnt);
+        dsdn_leaves_root(big.leaves[0], 2, root);
+        if (job->path_cnt == 1)
+            assert_memory_equal(job->path[0], big.root, 32);
+        else
+            assert_memory_equal(job->path[job->path_cnt - 1],
+                                job->due.leaf + 1 < job->due.leaves ? big.leaves[2] : root, 32);
+    }
+}
+
+static void errors_of_the_store_reach_the_job(void **unused)
+{
+    static const enum work works[] = {WORK_RESERVE, WORK_PURGE, WORK_TRASH,
+                                      WORK_PROVE,   WORK_LEAF,  WORK_DECODED};
+    (void)unused;
+    for (size_t i = 0; i < sizeof works / sizeof *works; i++) {
+        fail_call(1, DSDN_E_IO);
+        assert_int_equal(run(works[i]), DSDN_E_IO);
+    }
+    job->len = 1;
+    fail_call(1, DSDN_E_IO);
+    assert_true(!run(WORK_CHECK) && !job->len); /* an error is not a loss */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -119,6 +179,9 @@ int main(void)
         TEST(leaves_without_a_reservation_fail_unless_the_chunk_is_stored),
         TEST(a_reservation_replaces_a_false_offer_but_is_not_a_stored_file),
         TEST(a_proof_needs_the_declared_size_and_root_but_a_claim_does_not),
+        TEST(the_first_leaf_brings_the_hashes),
+        TEST(a_path_begins_at_a_leaf_of_the_declared_size),
+        TEST(errors_of_the_store_reach_the_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

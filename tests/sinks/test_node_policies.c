@@ -37,7 +37,7 @@ static uint8_t pending[9];
 static struct answers {
     bool short_of_gas, wanted, described, weight_due, keeps, inputs_gone, final, untimely, lapsed;
     uint64_t gas, mark, least, ceiling, funds, quota;
-    uint32_t chunk;
+    uint32_t chunk, priced_kind;
     dsdn_outcome refusal;
     int event; /* the latest one, and the fields of those that the tests look at */
     struct dsdn_ev_attestation_submitted description;
@@ -67,7 +67,8 @@ ANSWER(dsdn_outcome, dsdn_bid_refusal, t.refusal, STATE, const uint8_t id[32],
        const struct dsdn_ev_bid_placed *e, uint64_t ms, uint64_t reading)
 ANSWER(uint64_t, dsdn_bid_ceiling, t.ceiling, STATE, const struct dsdn_row_auction *a, uint32_t reputation)
 ANSWER(uint64_t, dsdn_bid_bond, escrow, uint64_t escrow, uint32_t reputation)
-ANSWER(uint64_t, dsdn_work_worth, (w->steps_max * w->cpu), STATE, const struct dsdn_row_workload *w)
+ANSWER(uint64_t, dsdn_work_worth, (t.priced_kind = w->kind, w->steps_max * w->cpu), STATE,
+       const struct dsdn_row_workload *w)
 ANSWER(uint64_t, dsdn_work_least, t.least, STATE)
 ANSWER(uint64_t, dsdn_chain_spendable, t.funds, STATE, const uint8_t id[32], uint64_t ms)
 ANSWER(bool, dsdn_handover_timely, !t.untimely, STATE, uint32_t node)
@@ -333,6 +334,7 @@ static void an_offer_has_the_slots_that_are_left(void **unused)
     n->options.offer.slots = 5;
     assert_true(offered() == 4 && e->price.units == 11 && e->expiry == NOW + HOUR_MS - 1);
     UNLESS(offered(), n->options.programs, false);
+    n->options.offer.programs = n->options.programs = false;
     UNLESS(offered(), n->options.direct, true);
     UNLESS(offered(), n->compute.rests, true);
     UNLESS(offered(), n->bundle, pending);
@@ -350,6 +352,8 @@ static void an_offer_has_the_slots_that_are_left(void **unused)
     assert_true(!offered() && !node_offer_presses(n));
     quote(2, DSDN_QUOTE_OFFER); /* the operator's */
     assert_true(!offered() && node_offer_presses(n) && n->offers.cancelled[0] == 2);
+    n->compute.rests = false;
+    UNLESS(offered() || !n->offers.cancels, n->options.computes, 0);
     assert_true(node_offer_put(n, &saying) == 1 && t.event == dsdn_EVENT_quote_cancelled &&
                 !node_offer_presses(n));
     n->compute.rests = false;
@@ -368,6 +372,7 @@ static void contracts_are_collected_if_they_cover_the_fee(void **unused)
         assert_int_equal(node_offer_put(n, &saying), due < 16 ? due : 16);
         assert_false(node_offer_presses(n));
     }
+    offered();
     n->options.direct = true;
     offered();
     assert_true(node_offer_put(n, &saying) == 1 && n->offers.due[0][0] == 17 &&
@@ -415,6 +420,7 @@ static void a_bid_has_the_price_and_time_of_its_kind(void **unused)
         w->deadline = NOW + 1000 + cases[i].run_ms + 30000;
         assert_true(bids() && bid->needed_ms == cases[i].run_ms + 30000);
         UNLESS(bids(), w->deadline, w->deadline - 1);
+        assert_int_equal(t.priced_kind, cases[i].kind);
     }
     t.least = 1500001;
     assert_true(bids() && bid->price == t.least);
@@ -439,6 +445,7 @@ static void each_limit_on_bids_is_exact(void **unused)
     HELD(TOO_CHEAP, t.ceiling, t.ceiling - 1);
     HELD(BONDS, n->options.bid.bonds, 9);
     HELD(FUNDS, t.funds, 9);
+    HELD(CANNOT_RUN, n->compute.rests, true);
     HELD(BUSY, worker->slots, 3);
     HELD(BUSY, n->options.computes, 3);
     HELD(NO_HOLD, head->time_ms, NOW + 1000);
@@ -482,6 +489,8 @@ static void a_handover_leaves_the_quota_for_half_of_the_replicas(void **unused)
     UNLESS(hands_over(), t.quota, 10);
     UNLESS(hands_over(), t.short_of_gas, true);
     UNLESS(hands_over(), t.untimely, true);
+    n->tasks = calloc(1, sizeof *n->tasks);
+    UNLESS(hands_over(), n->task_cnt, 1);
     UNLESS(hands_over(), t.chunk, DSDN_NO_ROW);
     UNLESS(hands_over(), n->options.direct, true);
     UNLESS(hands_over(), n->bundle, pending);
@@ -628,9 +637,11 @@ static void a_rollback_restarts_a_workload_and_an_unpaid_one_ends(void **state)
     assert_true(errands() && e->step == STEP_READY);
     w->state = DSDN_WORK_ASSIGNED;
     assert_true(errands() && e->step == STEP_REST);
+    e->enough_ms = e->tries = 1;
     e->gave_up = true;
     w->assigned_ms--;
     assert_true(errands() && !e->gave_up);
+    assert_false(e->enough_ms || e->tries);
 }
 
 static void a_new_draw_keeps_only_a_good_result_or_a_run(void **state)
@@ -661,6 +672,7 @@ static void a_new_draw_keeps_only_a_good_result_or_a_run(void **state)
         node_further_look(n, &view, true);
         assert_true(e->step == cases[i].then && e->result.failed == cases[i].failed_then);
         assert_true(!e->gave_up && !e->tries && !e->next_ms && e->until_ms > TICKS);
+        assert_int_equal(e->until_ms, TICKS + dsdn_work_seals_due(w) - NOW - 60000);
     }
     assert_true(node_further_awaited(e, &view, 0));
     view.now_ms += 30000;
@@ -742,6 +754,34 @@ static void a_withheld_answer_keeps_its_pause_and_stays_given_up(void **state)
     assert_int_equal(node_compute_since(n), UINT64_MAX);
 }
 
+static void the_most_specific_reason_against_a_bid_is_reported(void **state)
+{
+    for (uint8_t id = 1; id <= 4; id++) auction(id)->kind = id == 2 ? DSDN_WORK_WASM : DSDN_WORK_VM;
+    n->options.bid.programs = false;
+    dsdn_auction_erase(&s, 3);
+    dsdn_state_settle(&s);
+    assert_true(bids() == 1 && !dsdn_node_bids(n).hold);
+    HELD(REFUSED, t.refusal, 5);
+    assert_true(dsdn_node_bids(n).refusal == 5 && dsdn_node_bids(n).open == 3);
+    t.ceiling = t.funds = 0;
+    assert_true(!bids() && dsdn_node_bids(n).hold == DSDN_BID_TOO_CHEAP);
+}
+
+static void a_new_assignment_keeps_a_good_result_or_a_run(void **state)
+{
+    static const uint8_t cases[][3] = {
+        {STEP_SAID, 0, STEP_READY}, {STEP_SAID, DSDN_NODE_BROKEN, STEP_REST}, {STEP_WORK, 0, STEP_WORK}};
+    struct dsdn_row_workload *w = assigned(1, DSDN_PRICING_AUCTION, ME);
+    struct errand *e = n->compute.errands;
+    w->steps_max = 1; /* the tariff is above its escrow */
+    assert_true(errands() && e->promised);
+    for (size_t i = 0; i < 3; i++) {
+        e->known = true, e->step = cases[i][0], e->result.failed = cases[i][1];
+        w->assigned_ms++;
+        assert_true(errands() && e->step == cases[i][2]);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -770,6 +810,8 @@ int main(void)
         TEST(duties_wait_for_a_free_errand_and_end_with_their_rows),
         TEST(a_rollback_of_an_outage_moves_a_deadline_too),
         TEST(a_withheld_answer_keeps_its_pause_and_stays_given_up),
+        TEST(the_most_specific_reason_against_a_bid_is_reported),
+        TEST(a_new_assignment_keeps_a_good_result_or_a_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

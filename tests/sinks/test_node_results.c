@@ -114,6 +114,31 @@ static void an_impossible_size_is_neither_written_nor_served(void **unused)
     }
 }
 
+static void the_head_and_the_body_need_not_be_adjacent(void **unused)
+{
+    static const uint8_t head[8] = {0, 1}, body[8] = {2, 3, 4};
+    (void)unused;
+    assert_int_equal(dsdn_result_write(sub(&folder, "answer").text, (struct dsdn_view){head, 2},
+                                       (struct dsdn_view){body, 3}, NULL),
+                     DSDN_OK);
+    expect_served(answer_key, 5);
+}
+
+static void a_result_has_at_least_one_byte_and_at_most_a_chunk(void **unused)
+{
+    static const uint32_t sizes[] = {0, 1, DSDN_CHUNK_MAX, DSDN_CHUNK_MAX + 1};
+    (void)unused;
+    for (size_t i = 0; i < 4; i++) {
+        struct dsdn_have have;
+        uint8_t bytes[4];
+        dsdn_store32(bytes, sizes[i]);
+        assert_int_equal(dsdn_io_write_file(&dsdn_io_system, sub(&folder, "answer").text, bytes, 4, NULL),
+                         DSDN_OK);
+        assert_int_equal(results.store.have(&results, answer_key, &have), DSDN_OK);
+        assert_int_equal(have.place == DSDN_HAVE_STORED, i == 1 || i == 2);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -122,6 +147,8 @@ int main(void)
         TEST(both_files_are_served_unsigned_unless_withheld),
         TEST(a_chunk_or_an_error_comes_before_a_result),
         TEST(an_impossible_size_is_neither_written_nor_served),
+        TEST(the_head_and_the_body_need_not_be_adjacent),
+        TEST(a_result_has_at_least_one_byte_and_at_most_a_chunk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,8 @@
  * --wrap=dsdn_rent_due
  * --wrap=dsdn_rent_earned --wrap=dsdn_gas_price --wrap=dsdn_gas_left --wrap=dsdn_retiring
  * --wrap=dsdn_retire_has_target
- * --wrap=dsdn_handover_next --wrap=dsdn_handover_target --wrap=dsdn_handover_period */
+ * --wrap=dsdn_handover_next --wrap=dsdn_handover_target --wrap=dsdn_handover_period
+   --wrap=dsdn_claim_refusal --wrap=dsdn_claim_due */
 /* The exact moments at which a node beats, collects, renews its pin and releases replicas
  * (docs/reference/node.md). */
 #include "tests/support/placement_world.h"
@@ -32,7 +33,8 @@ static struct dsdn_node_view view;
 static struct task task;
 static struct answers {
     uint64_t beat_ms, reward, gas_price, gas;
-    uint32_t events, target;
+    uint32_t events, target, block;
+    dsdn_outcome refusal;
     bool retiring;
 } t;
 
@@ -41,7 +43,7 @@ ANSWER(dsdn_outcome, dsdn_collect_refusal, 0, STATE, const uint8_t id[32], uint6
 ANSWER(struct dsdn_collection, dsdn_collection_of,
        ((struct dsdn_collection){.reward = t.reward, .events = t.events}), STATE, const uint8_t id[32],
        uint64_t ms)
-ANSWER(dsdn_outcome, dsdn_rent_due, (*reward = t.reward, 0), STATE, const uint8_t owner[32],
+ANSWER(dsdn_outcome, dsdn_rent_due, (*reward = t.reward, t.refusal), STATE, const uint8_t owner[32],
        const uint8_t id[32], uint64_t ms, uint64_t *reward)
 ANSWER(uint64_t, dsdn_rent_earned, t.reward, STATE, const uint8_t owner[32], const uint8_t id[32],
        uint64_t ms)
@@ -52,6 +54,9 @@ ANSWER(bool, dsdn_retire_has_target, true, STATE, uint32_t chunk)
 ANSWER(uint32_t, dsdn_handover_next, 0, STATE, uint64_t ms, uint32_t holder, uint8_t cursor[32])
 ANSWER(uint32_t, dsdn_handover_target, t.target, STATE, uint64_t ms, uint32_t chunk, uint32_t holder)
 ANSWER(uint64_t, dsdn_handover_period, 0, STATE)
+ANSWER(dsdn_outcome, dsdn_claim_refusal, t.refusal ? t.refusal + row : 0, STATE, uint32_t row, uint64_t ms)
+ANSWER(struct dsdn_claim_due, dsdn_claim_due,
+       ((struct dsdn_claim_due){dsdn_receipt_at(&s, row)->chunk, t.block, 9}), STATE, uint32_t row)
 
 static int begin(void **unused)
 {
@@ -114,6 +119,9 @@ static void heartbeats_keep_the_minimum_interval(void **state)
     SETTING(liveness_timeout_ms) = SETTING(heartbeat_min_interval_ms) = 500;
     me->last_seen_ms = TIME - 1500;
     UNLESS(dsdn_node_beats(n, &view), me->last_seen_ms, TIME - 1499);
+    n->beats.made_ms = NOW - 1500;
+    UNLESS(dsdn_node_beats(n, &view), view.now_ms, NOW - 1);
+    UNLESS(dsdn_node_beats(n, &view), n->bundle, task.chunk);
     me->status = DSDN_NODE_BANNED;
     me->replica_cnt = 1;
     UNLESS(dsdn_node_beats(n, &view), head->version, DSDN_PROTOCOL(2, 0, 0));
@@ -128,6 +136,9 @@ static void a_heartbeat_about_an_unknown_batch_reveals_a_copy(void **state)
         node_beat_look(n, &view);
         assert_int_equal(n->counts.twice, beat->applied_seq == 9);
     }
+    n->beats.soon = false;
+    node_beat_look(n, &view);
+    assert_false(n->beats.soon); /* the copy is answered only once */
 }
 
 /* ---- collections ---- */
@@ -157,6 +168,10 @@ static void a_node_collects_only_while_it_is_healthy(void **state)
     pot->due_ms = me->status_ms = TIME - 99;
     UNLESS(!collects(), pot->due_ms, TIME - 100);
     UNLESS(!collects(), me->status_ms, TIME - 100);
+    me->status_ms--;
+    UNLESS(collects(), me->status, DSDN_NODE_QUARANTINED);
+    pot->lost = 0, pot->collected_ms = pot->due_ms = TIME;
+    UNLESS(collects(), pot->due_ms, TIME + 1);
 }
 
 static void a_collection_waits_until_it_is_worth_its_bytes(void **state)
@@ -168,6 +183,7 @@ static void a_collection_waits_until_it_is_worth_its_bytes(void **state)
     n->pay.asked_ms = n->retirement.since_ms = pot->collected_ms = last_ms;
     t.reward = 24999;
     UNLESS(!collects(), t.reward, 25000);
+    UNLESS(!collects(), n->subsidy.needs_receipt, true);
     UNLESS(!collects(), head->time_ms, TIME + 1);
     UNLESS(!collects(), n->pay.asked_ms, last_ms + 1);
     UNLESS(!collects(), n->retirement.since_ms, last_ms + 1);
@@ -262,6 +278,10 @@ static void a_handover_forfeits_at_most_an_hour_of_rent(void **state)
     n->retirement = (struct retirement){.since_ms = TIME - HOUR, .releases = 9};
     UNLESS(node_retire_releases(n, &s, 0), k->suspects_cnt, DSDN_SUSPECT_MAX);
     UNLESS(node_retire_releases(n, &s, 0), head->time_ms, TIME + 1);
+    UNLESS(node_retire_releases(n, &s, 0), n->bundle, task.chunk);
+    n->retirement.releases = 1, head->feature_level = 1,
+    head->time_ms++; /* there is no rent to collect first */
+    assert_true(node_retire_releases(n, &s, 0) && !n->retirement.releases);
 }
 
 static uint64_t new_expiry(void)
@@ -281,6 +301,12 @@ static void a_certificate_is_changed_only_with_enough_lead(void **state)
     me->tls_not_after = TIME + (2000 << 9) + 1;
     assert_int_equal(new_expiry(), TIME + (2000 << 9));
     UNLESS(new_expiry(), me->tls_not_after, me->tls_not_after - 1);
+    me->status = DSDN_NODE_QUARANTINED;
+    UNLESS(new_expiry(), me->status, DSDN_NODE_BANNED);
+    UNLESS(new_expiry(), n->bundle, task.chunk);
+    assert_true(new_expiry() &&
+                node_retire_put(n, &view, &(struct saying){.n = n, .v = &view, .rc = DSDN_E_AGAIN}));
+    assert_true(n->retirement.tries == 11 && !n->retirement.not_after);
 }
 
 /* ---- pins ---- */
@@ -301,15 +327,110 @@ static void a_pin_is_repeated_after_growing_pauses(void **state)
     t.gas_price = 1, t.gas = 100 + 4 * 34000;
     UNLESS(pins(), t.gas, t.gas - 1);
     UNLESS(pins(), n->retirement.not_after, 1);
+    UNLESS(pins(), me->status, DSDN_NODE_BANNED);
+    UNLESS(pins(), ME[0], ME[0] ^ 1);
+    UNLESS(pins(), n->bundle, task.chunk);
+    UNLESS(pins(), n->options.pin, DSDN_NODE_PIN_OFF);
+    t.retiring = true;
+    UNLESS(pins(), head->version, DSDN_PROTOCOL(2, 0, 0));
     for (int i = 0; i < 9; i++) {
         assert_true(pins() &&
                     node_certificate_put(n, &view, &(struct saying){.n = n, .v = &view, .rc = DSDN_E_AGAIN}));
+        assert_false(node_certificate_presses(n));
         view.now_ms += UINT64_C(600000) << (i < 7 ? i : 7);
         UNLESS(pins(), view.now_ms, view.now_ms - 1);
     }
     me->tls_not_after = pin_make(&key, TIME + PIN_LIFETIME_MS, me->tls_fingerprint);
     head->time_ms = me->tls_not_after - PIN_LIFETIME_MS / 10;
     UNLESS(pins(), head->time_ms, head->time_ms - 1);
+    assert_int_equal(n->certificate.tries, 0);
+}
+
+/* ---- claims ---- */
+
+static struct dsdn_row_receipt *receipt(uint8_t id, uint8_t state)
+{
+    struct dsdn_row_receipt *r = ROW(receipt, ID(id));
+    head->version = DSDN_PROTOCOL(2, 0, 0);
+    memcpy(r->node, ME, 32);
+    r->state = state, r->chunk[0] = id, r->leaf_root[0] = 3;
+    dsdn_state_settle(&s);
+    return r;
+}
+
+static void a_claim_follows_its_draw_and_ends_when_it_would_be_refused(void **state)
+{
+    struct task *claim = &n->pay.claims[0].task;
+    receipt(1, DSDN_RECEIPT_READY)->end_ms = 6;
+    receipt(9, DSDN_RECEIPT_READY + 1);
+    for (uint32_t i = 0; i < 3; i++) {
+        t.block = 4 + i % 2;
+        collects();
+        assert_true(n->pay.claim_cnt == 1 && !n->ready && claim->due.leaf == t.block &&
+                    claim->due.leaves == 9);
+        claim->step = STEP_SAID;
+        collects();
+        assert_true(claim->step == STEP_SAID && claim->leaf_root[0] == 3);
+        node_ready(n, claim, NOW);
+        node_pay_look(n, &view, true);
+        assert_int_equal(claim->step, STEP_READY);
+    }
+    receipt(2, DSDN_RECEIPT_READY)->end_ms = 5;
+    receipt(3, DSDN_RECEIPT_READY)->end_ms = 7;
+    t.refusal = 10;
+    collects();
+    assert_true(!n->pay.claim_cnt && dsdn_node_unpaid(n).end_ms == 5 && dsdn_node_unpaid(n).why == 12);
+}
+
+static void only_a_pausing_claim_gives_up_its_place(void **state)
+{
+    struct claim *c = n->pay.claims;
+    for (int id = 1; id <= CLAIMS + 1; id++) receipt((uint8_t)id, DSDN_RECEIPT_READY);
+    collects();
+    c[0].task.step = STEP_WORK, c[0].task.next_ms = c[2].task.next_ms = NOW + 1, c[1].task.next_ms = NOW;
+    collects();
+    assert_int_equal(c[2].receipt[0], CLAIMS + 1);
+    dsdn_receipt_erase(&s, 2);
+    dsdn_state_settle(&s);
+    receipt(99, DSDN_RECEIPT_READY); /* it gets the row, but not the pause */
+    c[1].task.next_ms++;
+    collects();
+    assert_int_equal(c[1].receipt[0], 99);
+}
+
+static void a_chosen_interval_is_kept_if_the_rent_covers_the_fees(void **state)
+{
+    holding(0, TIME - DAY), holding(1, TIME - DAY), holding(2, TIME + 1);
+    SETTING(claim_ms) = 60 * DAY;
+    n->options.collect_ms = DAY, n->options.direct = true;
+    t.reward = 3 * 16384 / 2;
+    assert_int_equal(collects(), 2);
+    UNLESS(collects(), head->time_ms, TIME - 1);
+    UNLESS(collects(), t.reward, t.reward - 1);
+    UNLESS(collects(), t.refusal, 5);
+    assert_int_equal(node_pay_since(n), UINT64_MAX);
+    SETTING(claim_ms) = 0, n->options.collect_ms = DSDN_NODE_ASKED, head->time_ms++;
+    assert_false(collects());
+    dsdn_node_collect(n);
+    n->bundle = task.chunk;
+    assert_true(dsdn_node_stale(n) && !collects());
+    n->bundle = NULL;
+    assert_int_equal(collects(), 3);
+    for (int i = 3; i < OWNERS + 2; i++) holding((uint8_t)i, 0);
+    assert_int_equal(collects(), OWNERS);
+}
+
+static void a_handover_waits_for_receipts_and_asks_for_its_rent_once(void **state)
+{
+    struct dsdn_row_holding *h = holding(0, TIME);
+    struct dsdn_row_receipt *r = receipt(1, DSDN_RECEIPT_READY);
+    world_chunk(&s, ID(1), ID(2), 1);
+    n->handover.cursor[0] = 2;
+    UNLESS(hands_over(false) && !n->handover.asked_ms, n->pay.owner_cnt, 1);
+    UNLESS(hands_over(false), r->state, DSDN_RECEIPT_READY - 1);
+    h->paid_ms = 0;
+    UNLESS(!hands_over(false) && n->handover.asked_ms == TIME, n->options.collect_ms, DSDN_NODE_ASKED);
+    assert_false(hands_over(true) || n->handover.asked_ms);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -328,6 +449,10 @@ int main(void)
         TEST(a_handover_forfeits_at_most_an_hour_of_rent),
         TEST(a_certificate_is_changed_only_with_enough_lead),
         TEST(a_pin_is_repeated_after_growing_pauses),
+        TEST(a_claim_follows_its_draw_and_ends_when_it_would_be_refused),
+        TEST(only_a_pausing_claim_gives_up_its_place),
+        TEST(a_chosen_interval_is_kept_if_the_rent_covers_the_fees),
+        TEST(a_handover_waits_for_receipts_and_asks_for_its_rent_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
