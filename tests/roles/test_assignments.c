@@ -7,6 +7,7 @@
 #include "roles/book/queries.h"
 #include "roles/committee/rotation.h"
 #include "roles/duties/handover.h"
+#include "roles/duties/retire.h"
 #include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
@@ -23,7 +24,7 @@ static struct dsdn_authority *authority;
 static struct dsdn_liveness liveness;
 static struct {
     char text[256]; /* for each event a letter for its type, and the first byte of its subject */
-    uint8_t last[256];
+    uint8_t last[256], assignment[256]; /* the last event, and the last ReplicaAssigned */
     uint8_t version;
     uint64_t allowed_ms; /* by the last event, if it has a deadline */
 } events;
@@ -43,6 +44,7 @@ INSTEAD(int, dsdn_batch_builder_event,
     (void)snprintf(events.text + at, sizeof events.text - at, "%s%c%c", at ? " " : "", letter ? letter : '?',
                    payload[0]);
     memcpy(events.last, payload, len < sizeof events.last ? len : sizeof events.last);
+    if (letter == 'a') memcpy(events.assignment, payload, len);
     events.version = version;
     if (len >= 8) events.allowed_ms = dsdn_load64(payload + len - 8) - T(0);
     return __real_dsdn_batch_builder_event(b, type, version, payload, len, why);
@@ -56,6 +58,7 @@ static const char *look_at(uint64_t time_ms)
     succeeds(dsdn_authority_look(authority, rig.s, time_ms, &cnt, &rig.error));
     succeeds(dsdn_authority_say(authority, builder, &rig.error));
     assert_int_equal((strlen(events.text) + 2) / 3, cnt);
+    assert_true(dsdn_authority_bytes(authority) >= dsdn_batch_builder_size(builder));
     dsdn_batch_builder_free(builder);
     return events.text;
 }
@@ -146,6 +149,9 @@ static void a_look_is_repeated_after_a_second_or_a_batch(void **unused)
     file('C', 1, "");
     dsdn_authority_anew(authority);
     assert_string_equal(look_at(T(1)), "aA aB aC");
+    size_t bytes = dsdn_authority_bytes(authority);
+    look_at(T(2));
+    assert_int_equal(dsdn_authority_bytes(authority), bytes);
 }
 
 static void a_deadline_grows_by_a_second_for_each_64_kib_up_to_an_hour(void **unused)
@@ -319,6 +325,10 @@ static void a_look_releases_four_copies_unless_sixteen_moves_wait(void **unused)
     memset(EDIT(node, 'L')->operator, 'K', 32);
     for (uint8_t id = 'A'; id <= 'G'; id++) file(id, 2, "KL");
     EDIT(chunk, 'A')->deleted = 1;
+    setting("storage_price", 1);
+    PUT(pot, .node = ID('L'), .stage = DSDN_POT_PROVING);
+    SAYS("", DEFAULTS);
+    setting("storage_price", 0);
     SAYS("rF rG rB rC", DEFAULTS);
     assert_int_equal(events.last[32], 'L');
     EDIT(node, 'O')->retiring = 1;
@@ -486,7 +496,7 @@ static void watch_nodes(void)
 }
 
 /* Concludes a batch that has `room` bytes left for events.  Each handover is three letters: author, chunk and
- * node. */
+ * node.  With "!" it reports a real loss. */
 static const char *conclude(const char *handovers, uint64_t time_ms, int64_t room)
 {
     struct dsdn_batch_builder *b = dsdn_batch_builder_new();
@@ -494,7 +504,8 @@ static const char *conclude(const char *handovers, uint64_t time_ms, int64_t roo
     struct dsdn_sign_key key;
     dsdn_sign_key_from_seed(&key, KEY_OF(1));
     for (const uint8_t *h = (const uint8_t *)handovers; *h; h += h[3] ? 4 : 3) {
-        const struct dsdn_ev_replica_missing_reported e = {KEY_OF(h[1]), KEY_OF(h[2]), DSDN_HANDOVER_MARK};
+        const struct dsdn_ev_replica_missing_reported e = {KEY_OF(h[1]), KEY_OF(h[2]),
+                                                           h[3] == '!' ? T(0) : DSDN_HANDOVER_MARK};
         uint8_t payload[128];
         uint32_t len;
         memset(key.public_key, h[0], 32); /* signatures are not checked here */
@@ -540,6 +551,12 @@ static void only_a_sound_holder_hands_over_and_only_while_the_batch_has_room(voi
         liveness.nodes[K].vouched_ms = liveness.nodes[L].vouched_ms = 0;
         assert_string_equal(conclude(cases[i].handovers, T(0), cases[i].room), cases[i].answers);
     }
+    assert_string_equal(conclude("KAK!", T(0), 512), "");
+    rig_replica('B', 'L', DSDN_REPLICA_LIVE)->deadline_ms = T(9);
+    assert_string_equal(conclude("LBL", T(0), 512), "");
+    rig_head()->version = DSDN_PROTOCOL(3, 0, 0);
+    assert_string_equal(conclude("KAK", T(0), 512), "");
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
     assert_string_equal(conclude("KAK", T(0), 512), "vA");
     assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms - 1, 512), "");
     assert_string_equal(conclude("KAK", T(0) + 8 * liveness.grace_ms, 512), "vA");
@@ -560,7 +577,169 @@ static void a_node_moves_one_replica_in_a_batch(void **unused)
     assert_int_equal(cnt, 2);
     (void)snprintf(handovers, sizeof handovers, "K%cK K%cK", movable[0], movable[1]);
     (void)snprintf(answers, sizeof answers, "a%c v%c", movable[0], movable[0]);
+    liveness.nodes[K].vouched_ms = T(0); /* that limits only handovers which move nothing */
     assert_string_equal(conclude(handovers, T(0), 512), answers);
+    assert_memory_equal(events.assignment + 64, "\4zone", 5);
+    assert_int_equal(dsdn_load64(events.assignment + 69), T(1200));
+    file('A', 2, "L");
+    (void)snprintf(handovers, sizeof handovers, "LAL K%cK", movable[0]);
+    assert_non_null(strstr(conclude(handovers, T(0), 512), answers));
+    assert_int_equal(dsdn_handover_next(rig.s, T(0), K, (uint8_t[32]){movable[0]}), movable[0] - 'a');
+}
+
+/* ---- sources and stripes ---- */
+
+static void probe_all(void)
+{
+    succeeds(dsdn_liveness_step(&liveness, rig.s, (struct dsdn_liveness_clock){.ticks_ms = 1}, &rig.error));
+    for (uint32_t i = 0; i < liveness.cnt; i++) liveness.nodes[i].probes = 1;
+    liveness.up = 4;
+}
+
+static void copies_wait_for_a_probe_but_a_last_assignment_does_not(void **unused)
+{
+    (void)unused;
+    damaged_stripe('A');
+    file('X', 2, "K");
+    file('Y', 1, "")->open_ms = T(-60);
+    SAYS("aY", .liveness = &liveness);
+    probe_all();
+    SAYS("aA hX aY", .liveness = &liveness);
+}
+
+static void a_suspect_replica_is_the_last_source(void **unused)
+{
+    (void)unused;
+    for (uint8_t id = 'A'; id <= 'C'; id++) {
+        file(id, 1, "O");
+        rig_replica(id, 'O', DSDN_REPLICA_SUSPECT);
+    }
+    EDIT(chunk, 'C')->content[0] = 0; /* of protocol 1.0.0 */
+    probe_all();
+    SAYS("", .liveness = &liveness);
+    EDIT(node, 'O')->status = DSDN_NODE_QUARANTINED;
+    SAYS("aA aB", .liveness = &liveness);
+    rig_replica('A', 'K', DSDN_REPLICA_ASSIGNED);
+    SAYS("aB", .liveness = &liveness);
+    uint32_t zone = PUT(zone, .name = DSDN_ZONE_RETIRING);
+    EDIT(node, 'O')->zone = zone, EDIT(node, 'O')->retiring = 1;
+    SAYS("", DEFAULTS);
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    SAYS("aB", DEFAULTS);
+    EDIT(node, 'N')->status = DSDN_NODE_CLOSED, EDIT(node, 'N')->status_ms = T(0);
+    file('D', 1, "")->open_ms = 0; /* only N may still have it */
+    SAYS("aB aD", DEFAULTS);
+}
+
+static void the_pieces_of_one_look_get_different_nodes(void **unused)
+{
+    (void)unused;
+    rig_file('S', 1, 5);
+    for (uint8_t i = 0; i < 5; i++) {
+        struct dsdn_row_chunk *k = dsdn_chunk_edit(rig.s, rig_chunk('A' + i, 'S', i));
+        k->content[0] = k->ec_k = 2, k->ec_n = 5, k->ec_row = i, k->open_ms = T(0);
+    }
+    SAYS("aA aB aC aD", DEFAULTS);
+    SAYS("aA", .events_max = 1);
+    probe_all();
+    liveness.nodes[events.last[32] - 'K'].probes = 0;
+    SAYS("", .liveness = &liveness); /* the others wait for the first */
+    EDIT(node, 'O')->retiring = 1;
+    for (uint8_t id = 'A'; id <= 'E'; id++)
+        rig_replica(id, 'O', DSDN_REPLICA_LIVE), EDIT(chunk, id)->open_ms = 0;
+    SAYS("hA hB hC hD", .heals_node = 9);
+}
+
+static void a_stripe_is_urgent_if_it_can_afford_one_more_loss(void **unused)
+{
+    (void)unused;
+    file('X', 3, "KL");
+    damaged_stripe('A');
+    SAYS("aA hX", DEFAULTS);
+    for (uint8_t id = 'A'; id <= 'D'; id++) EDIT(chunk, id)->ec_k = 1;
+    SAYS("hX aA", DEFAULTS);
+}
+
+static void a_chunk_without_a_free_node_keeps_no_other_waiting(void **unused)
+{
+    (void)unused;
+    damaged_stripe('A');
+    rig_replica('B', 'N', DSDN_REPLICA_SUSPECT);
+    file('X', 4, "K");
+    for (uint8_t id = 'L'; id <= 'N'; id++) rig_replica('X', id, DSDN_REPLICA_SUSPECT);
+    file('Y', 2, "K");
+    SAYS("hY", .events_max = 1);
+}
+
+/* One owner may book 4 GiB, and a sixteenth of that again. */
+static void an_upload_that_lapsed_has_a_smaller_allowance(void **unused)
+{
+    (void)unused;
+    file('A', 1, "")->size = 100 * MIB;
+    rig_replica('A', 'K', DSDN_REPLICA_ASSIGNED);
+    file('B', 2, "")->size = 100 * MIB;
+    SAYS("aB aB", DEFAULTS);
+    EDIT(chunk, 'B')->place = 1;
+    SAYS("", DEFAULTS);
+    EDIT(chunk, 'B')->open_ms = T(-60);
+    SAYS("aB", DEFAULTS);
+}
+
+/* ---- the time for a workload ---- */
+
+static void a_workload_has_time_to_fetch_and_to_run(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint8_t kind, tries;
+        uint64_t steps, allowed_ms;
+    } cases[] = {{DSDN_WORK_WASM, 0, 100000000, 181007},
+                 {DSDN_WORK_VM, 0, 100000000, 180107},
+                 {DSDN_WORK_WASM, 1, 1, 360014},
+                 {DSDN_WORK_WASM, 2, 1, 3000000},
+                 {DSDN_WORK_WASM, 0, 0, 3000000}};
+    PUT(worker, .node = ID('K'), .on_ring = 1, .slots = 1, .programs = 1);
+    for (uint8_t id = 1; id <= 3; id++) PUT(object, .object = {id}, .size = 32u << id);
+    struct dsdn_row_workload *w = queued('A');
+    w->module[0] = 1, w->input[0] = 2, w->store[0] = 3, w->replicas = 1;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        w->kind = cases[i].kind, w->tries = cases[i].tries, w->steps_max = cases[i].steps;
+        SAYS("wA", DEFAULTS);
+        assert_int_equal(events.allowed_ms, cases[i].allowed_ms);
+    }
+    w->deadline = T(0);
+    SAYS("fA", DEFAULTS);
+}
+
+static void workloads_that_have_waited_ten_minutes_come_first(void **unused)
+{
+    (void)unused;
+    PUT(worker, .node = ID('K'), .on_ring = 1, .slots = 2);
+    setting("claim_ms", 60 * MINUTE);
+    queued('A')->end_ms = T(3000) + 1;
+    queued('B')->end_ms = T(3000);
+    queued('C')->assigned_ms = T(-600) + 1, EDIT(workload, 'C')->tries = 1;
+    SAYS("wB wA wC", DEFAULTS);
+    assert_int_equal(strlen(look_with((struct dsdn_authority_options){.events_max = 3})), strlen("wB wA"));
+}
+
+static void a_call_lapses_after_a_minute_and_a_handoff_is_completed_once(void **unused)
+{
+    (void)unused;
+    struct dsdn_rotation next;
+    setting("rotation", 1);
+    setting("committee_epoch_ms", 5000);
+    setting("ceremony_ms", 1000);
+    rig_head()->authority_epoch = 6;
+    PUT_SYS(committee, .epoch = BE64(6), .method = 2);
+    assert_true(dsdn_rotation_plan(rig.s, T(0), &next) && dsdn_load64(next.payload) == 6);
+    assert_int_equal(next.event, dsdn_EVENT_committee_handoff_completed);
+    PUT_SYS(committee, .epoch = BE64(6), .method = 2, .completed = 1);
+    PUT(ceremony, .epoch = 6, .state = DSDN_CEREMONY_DONE);
+    assert_true(dsdn_rotation_plan(rig.s, T(0), &next) && dsdn_load64(next.payload) == 7 &&
+                dsdn_rotation_draws(rig.s, T(0)));
+    PUT(ceremony, .epoch = 7, .state = DSDN_CEREMONY_CALLED, .due_ms = T(-118));
+    assert_true(dsdn_rotation_draws(rig.s, T(1)) && !dsdn_rotation_plan(rig.s, T(1) + 1, &next) && !next.len);
 }
 
 int main(void)
@@ -590,6 +769,15 @@ int main(void)
         TEST(a_ceremony_starts_when_the_epoch_ends_and_forms_one_committee),
         TEST(only_a_sound_holder_hands_over_and_only_while_the_batch_has_room),
         TEST(a_node_moves_one_replica_in_a_batch),
+        TEST(copies_wait_for_a_probe_but_a_last_assignment_does_not),
+        TEST(a_suspect_replica_is_the_last_source),
+        TEST(the_pieces_of_one_look_get_different_nodes),
+        TEST(a_stripe_is_urgent_if_it_can_afford_one_more_loss),
+        TEST(a_chunk_without_a_free_node_keeps_no_other_waiting),
+        TEST(an_upload_that_lapsed_has_a_smaller_allowance),
+        TEST(a_workload_has_time_to_fetch_and_to_run),
+        TEST(workloads_that_have_waited_ten_minutes_come_first),
+        TEST(a_call_lapses_after_a_minute_and_a_handoff_is_completed_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

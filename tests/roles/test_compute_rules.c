@@ -3,6 +3,7 @@
 #include "tests/support/rules_rig.h"
 
 #include "log/chunk_tree.h"
+#include "roles/attestation/bench.h"
 #include "roles/attestation/queries.h"
 #include "roles/book/book.h"
 #include "roles/book/effects.h"
@@ -711,6 +712,26 @@ static void a_factor_is_gone_when_its_row_is(void **unused)
     assert_false(dsdn_matrix_inputs_gone(rig.s, KEY_OF('W')));
 }
 
+static void an_entry_outside_the_product_is_not_refuted(void **unused)
+{
+    static const uint8_t a[] = {1, 2}, bt[] = {3, 4}, c[16];
+    static uint8_t bytes[DSDN_REFUTATION_MAX];
+    const struct dsdn_matrices x = {{2, 1, 2}, a, bt, c};
+    uint8_t hashes[3][32];
+    const struct dsdn_matrix_roots roots = {hashes[0], hashes[1], hashes[2]};
+    (void)unused;
+    dsdn_matrix_root(a, sizeof a, hashes[0]);
+    dsdn_matrix_root(bt, sizeof bt, hashes[1]);
+    dsdn_matrix_root(c, sizeof c, hashes[2]);
+    const struct dsdn_view proof = {bytes, dsdn_refutation_build(&x, 0, 0, bytes)};
+    for (uint32_t i = 0; i <= 2; i++)
+        for (uint32_t j = 0; j <= 2; j++)
+            assert_int_equal(dsdn_refutation_judge(x.sides, &roots, i, j, proof),
+                             i < 2 && j < 2 ? DSDN_ENTRY_WRONG : DSDN_ENTRY_UNPROVEN);
+    assert_int_equal(dsdn_bench_opening_judge(hashes[0], hashes[1], 0, hashes[2], proof),
+                     DSDN_ENTRY_UNPROVEN);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -752,6 +773,7 @@ int main(void)
         TEST(the_root_of_a_matrix_covers_each_leaf_once),
         TEST(a_fault_since_the_assignment_reduces_the_slash_for_silence),
         TEST(a_factor_is_gone_when_its_row_is),
+        TEST(an_entry_outside_the_product_is_not_refuted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

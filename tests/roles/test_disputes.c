@@ -84,11 +84,14 @@ static const struct dsdn_row_dispute *newest(void)
 
 /* ---- words ---- */
 
+static uint64_t word_epoch; /* of the words that batch_word makes */
+
 /* Member `who` signs the header of a batch that never came. */
 static uint32_t batch_word(uint32_t who, uint64_t sequence, uint64_t height, uint8_t mark, uint8_t *out,
                            struct word_share *share)
 {
-    struct dsdn_header header = {.sequence = sequence, .time_ms = 5, .origin = {.height = height}};
+    struct dsdn_header header = {
+        .sequence = sequence, .time_ms = 5, .committee_epoch = word_epoch, .origin = {.height = height}};
     uint8_t bytes[DSDN_HEADER_LEN], digest[32];
     memcpy(header.genesis, chain.log.genesis.hash, 32);
     memcpy(header.publisher, group.key, 32);
@@ -101,6 +104,7 @@ static uint32_t batch_word(uint32_t who, uint64_t sequence, uint64_t height, uin
                                         .from = group.ids[who],
                                         .subject = 1,
                                         .sequence = sequence,
+                                        .epoch = word_epoch,
                                         .digest = digest,
                                         .content = {bytes, sizeof bytes},
                                         .share = share},
@@ -1048,6 +1052,25 @@ static void without_money_nothing_is_judged(void **unused)
     chain_close(&chain);
 }
 
+static void batches_of_two_epochs_are_no_fault(void **unused)
+{
+    (void)unused;
+    uint8_t words[2][WORD_MOST], evidence[2 * WORD_MOST];
+    struct word_share share;
+    open_seated(0);
+    for (uint8_t mark = 1; mark <= 8; mark++) { /* so that either epoch comes first */
+        word_epoch = 1;
+        batch_word(1, 70, 100, mark, words[1], &share);
+        word_epoch = 0;
+        uint32_t len = batch_word(1, 70, 100, mark, words[0], &share);
+        int first = memcmp(words[0] + 68, words[1] + 68, 32) > 0;
+        memcpy(evidence, words[first], len);
+        memcpy(evidence + len, words[!first], len);
+        gives(NO(EVIDENCE_SHAPE), open_by(BOB, TWO_BATCHES, evidence, 2 * len));
+    }
+    chain_close(&chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1076,6 +1099,7 @@ int main(void)
         cmocka_unit_test(when_the_rows_of_a_committee_go),
         cmocka_unit_test(the_same_fault_in_another_epoch_is_another),
         cmocka_unit_test(without_money_nothing_is_judged),
+        cmocka_unit_test(batches_of_two_epochs_are_no_fault),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

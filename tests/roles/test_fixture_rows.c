@@ -141,12 +141,18 @@ static void false_assertions_fail(void **state)
          "status is Banned, expected Active; banned_until is @1h, expected @90m"},
         {BANNED("1") "expect node $node1 {\"operator\": \"$node2\", \"label\": \"\"}\n",
          "operator is $olga, expected $node2; label is x, expected \"\""},
+        {BANNED("1") "expect node $node1 {\"banned_until\": \"@0\"}\n", "expected @0d"},
+        {BANNED("1") "expect node $node1 {\"status_ms\": \"18446744073709551615\"}\n",
+         "expected 18446744073709551615"},
+        {BANNED("1") "expect node $node1 {\"status_ms\": \"@1001ms\"}\n", "expected @1001ms"},
+        {BANNED("1") "expect node $node1 {\"status_ms\": 5}\n", "expected 5"},
         {BANNED("1") "expect node $node1 absent\n", "node $node1: the row exists, but should be absent"},
         {BANNED("1") "expect replica %tls $node1\n", "replica %tls $node1: the row does not exist"},
         {BANNED("1") "expect head {\"sequence\": 2}\nbatch\n", "head: sequence is 1, expected 2"},
         {BEGIN "parameter ban_ms 5000\nexpect parameter ban_ms {\"value\": -5000}\nbatch\n",
          "line 7: parameter ban_ms: value is 5000, expected -5000"},
-        {IN_BATCH("NodeStatusSet {\"node_id\": \"$node1\"}"), "(NODE_UNKNOWN: no node with this key is registered)"},
+        {IN_BATCH("NodeStatusSet {\"node_id\": \"$node1\"}"),
+         "(NODE_UNKNOWN: no node with this key is registered)"},
     };
     (void)state;
     assert_failures(cases, sizeof cases / sizeof *cases, DSDN_E_TRANSCRIPT);
@@ -166,7 +172,9 @@ static void lists_of_references_are_compared_in_any_order(void **state)
     static const struct failure cases[] = {
         {ASSIGNED "expect chunk %tls {\"holders\": [\"$node1\"]}\n", "expected [\"$node1\"]"},
         {ASSIGNED "expect chunk %tls {\"holders\": [\"$node1\", \"$node1\"]}\n", "holders is "},
-        {ASSIGNED "expect replica %tls $node1 {\"heal_from\": \"$node2\"}\n", "heal_from is null, expected $node2"},
+        {ASSIGNED "expect chunk %tls {\"holders\": [\"$node1\", \"$node2\", \"$olga\"]}\n", "holders is "},
+        {ASSIGNED "expect replica %tls $node1 {\"heal_from\": \"$node2\"}\n",
+         "heal_from is null, expected $node2"},
     };
     struct dsdn_error error = DSDN_ERROR_INIT;
     (void)state;
@@ -308,12 +316,55 @@ static void stories_are_found_in_subfolders(void **state)
     assert_int_equal(dsdn_fixture_find(top.text, &found, &error), 0);
     assert_int_equal(found.len, wanted.len);
     assert_memory_equal(found.bytes, wanted.bytes, wanted.len);
+    assert_int_equal(dsdn_fixture_find(sub(&top, "a/").text, &found, &error), 0);
+    assert_string_equal(found.bytes + wanted.len, wanted.bytes);
     assert_int_equal(dsdn_fixture_find(sub(&top, "empty").text, &found, &error), DSDN_E_NOT_FOUND);
     assert_non_null(strstr(error.message, "no story.txt in this folder or its subfolders"));
     assert_int_equal(dsdn_fixture_find(sub(&top, "nowhere").text, &found, &error), DSDN_E_NOT_FOUND);
     dsdn_text_free(&found);
     dsdn_text_free(&wanted);
     scratch_remove(&top);
+}
+
+static void a_report_names_the_section_of_the_first_difference(void **state)
+{
+    static const char *const cases[][3] = {
+        {"a\n", "b\n", "1 @@ genesis\n-a\n+b\n"},
+        {"batch 1 -\na", "batch 1 -\na\n", "2 @@ batch 1\n-a\n+a\n"},
+        {"refused x\na\nb\nc\nd\n", "refused x\n", "2 @@ refused x\n-a\n-b\n-c\n"},
+        {"end x\ny\n", "end x\ny\nz\n", "3 @@ end x\n+z\n"},
+        {"table x\n\033\n", "table x\n", "2 @@ table x\n-?\n"},
+        {"\ntable system.head\n{\"zero\":0}\n", "\ntable system.head\n{\"zero\":0,\"sequence\":\"\"}\n",
+         "3 @@ table system.head\nhead:\n  sequence: (not set) -> \"\"\n"}};
+    struct dsdn_story s;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_text report;
+    (void)state;
+    compile_good(&s, BEGIN "batch\n");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct dsdn_word recorded = {cases[i][0], strlen(cases[i][0])},
+                               played = {cases[i][1], strlen(cases[i][1])};
+        dsdn_text_init(&report, DSDN_FIXTURE_MAX, 0);
+        assert_int_equal(dsdn_story_compare(&s, "split", recorded, played, &report, &error), DSDN_E_ROOT);
+        assert_string_equal(report.bytes + strlen("--- expect.txt\n+++ split\n@@ line "), cases[i][2]);
+        assert_null(strstr(error.message, "bless"));
+        dsdn_text_free(&report);
+    }
+    dsdn_story_close(&s);
+}
+
+static void a_path_that_is_too_long_is_refused(void **state)
+{
+    static char path[4096 - sizeof "story.txt" + 1];
+    struct dsdn_source *source;
+    struct dsdn_text out;
+    (void)state;
+    memset(path, 'a', sizeof path - 1);
+    dsdn_text_init(&out, DSDN_FIXTURE_MAX, 0);
+    assert_int_equal(dsdn_fixture_find(path, &out, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_fixture_minimize(&dsdn_catalogue, path, &out, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_fixture_source_open(&dsdn_catalogue, path, &source, NULL), DSDN_E_USAGE);
+    dsdn_text_free(&out);
 }
 
 int main(void)
@@ -330,6 +381,8 @@ int main(void)
         cmocka_unit_test(a_report_shows_lines_if_no_row_changed),
         cmocka_unit_test(a_report_is_bounded),
         cmocka_unit_test(stories_are_found_in_subfolders),
+        cmocka_unit_test(a_report_names_the_section_of_the_first_difference),
+        cmocka_unit_test(a_path_that_is_too_long_is_refused),
     };
     struct dsdn_error error = DSDN_ERROR_INIT;
     return dsdn_sign_self_test(&error) || cmocka_run_group_tests(tests, NULL, NULL);

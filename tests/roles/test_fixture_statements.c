@@ -1,5 +1,8 @@
+/* link: --wrap=dsdn_engine_root --wrap=dsdn_engine_judge */
 /* Statements of stories: their limits, their attributes, and words that must not be ignored. */
 #include "tests/support/story_util.h"
+
+#include "tests/support/fail_call.h"
 
 #include "roles/reducers.h"
 
@@ -105,6 +108,8 @@ static void the_key_of_a_dkg_signs_bundles_and_payloads(void **unused)
     compile_good(&s, story.bytes);
     if (dsdn_story_play(&s, &(struct dsdn_play_options){.seed = 0}, &out, NULL, NULL, &error))
         fail_msg("%s", error.message);
+    dsdn_text_format(&story, "group another word\n");
+    assert_compilation(story.bytes, "write `group NAME`");
     dsdn_story_close(&s);
     dsdn_text_free(&story);
     dsdn_text_free(&out);
@@ -218,6 +223,13 @@ static void malformed_statements_are_refused(void **unused)
         {BEGIN "profile %tree", "no such name"},
         {BEGIN "profile $tree.root", "no such name"},
         {BEGIN "group g", "after a DKG"},
+        {BEGIN "plan", "expected the hash of a chunk"},
+        {BEGIN "source", "expected the hash of a chunk"},
+        {BEGIN "source %x a", "expected the hash of a chunk"},
+        {BEGIN "object o tls %tls", "write `object"},
+        {BEGIN "chunk c olga %tls x", "write `object"},
+        {BEGIN "protocol 1.0.65536\nbatch", "protocol version 0."},
+        {BEGIN "batch\nbundle\nevent OperatorBound {\"node_sig\": \"sign:x\"}", "no such name"},
         {BEGIN "source %tls a b", "expected one name"},
         {BEGIN "workload w olga %tls x", "write `workload"},
         {BEGIN "game g tls %tls", "write `game"},
@@ -395,6 +407,7 @@ static void each_part_of_a_payload_is_checked(void **unused)
                                         "path:tree[:1/]",
                                         "path:[tree/x]:1",
                                         "path:tree:[1/x]",
+                                        "path:tree:[4/5]",
                                         "served:olga:%[tls/x]:1:%tls",
                                         "served:olga:%tls:[1/x]:%tls",
                                         "served:olga:%tls:429496729[5/6]:%tls",
@@ -432,6 +445,114 @@ static void each_part_of_a_payload_is_checked(void **unused)
     assert_patterns("batch\nauthority\nevent ", events, COUNT_OF(events), "");
 }
 
+/* ---- other cuts ---- */
+
+static char cut[16]; /* the batch of each event */
+
+static dsdn_outcome note_batch(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version)
+{
+    (void)payload, (void)len, (void)version;
+    cut[strlen(cut)] = (char)('0' + dsdn_head(c->state)->sequence);
+    return DSDN_UNMET(NODE_UNKNOWN);
+}
+
+static void bundles_are_split_merged_and_repeated(void **unused)
+{
+#define BUNDLE(nonce) "bundle author=olga nonce=" #nonce "\n" LEAVES
+    static const char story[] = BEGIN "level 1\naccount olga 1\nbatch time=1s\n" BUNDLE(1)
+        BUNDLE(2) "batch time=1s\n" BUNDLE(3) "batch time=2s\n" BUNDLE(4);
+    static const struct {
+        enum dsdn_recut how;
+        const char *cut;
+    } cases[] = {{DSDN_RECUT_SPLIT, "0123"}, {DSDN_RECUT_MERGED, "0001"}, {DSDN_RECUT_REPEATED, "0024"}};
+    static struct dsdn_reducer reducers[DSDN_EVENTS_MAX];
+    struct dsdn_catalogue catalogue = dsdn_catalogue;
+    struct dsdn_story s = {.tip = DSDN_STORY_NONE};
+    struct dsdn_engine *engine;
+    struct dsdn_roots roots;
+    (void)unused;
+    memcpy(reducers, catalogue.reducers, catalogue.events->event_cnt * sizeof *reducers);
+    reducers[dsdn_EVENT_node_deregistered].apply = note_batch;
+    catalogue.reducers = reducers;
+    assert_int_equal(dsdn_story_compile(&s, &catalogue, story, sizeof story - 1, NULL), DSDN_OK);
+    assert_int_equal(dsdn_story_engine(&s, s.tip, 0, &engine, NULL), DSDN_OK);
+    assert_int_equal(dsdn_engine_root(engine, 1, &roots, NULL), DSDN_OK);
+    dsdn_engine_free(engine);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        memset(cut, 0, sizeof cut);
+        assert_int_equal(dsdn_story_recut(&s, cases[i].how, &roots, NULL), DSDN_OK);
+        assert_string_equal(cut, cases[i].cut);
+    }
+    for (int change = 0; change < 4; change++) {
+        struct dsdn_roots other = roots;
+        if (change == 0) other.roles[1].root[31]++;
+        if (change == 1) other.roles[1].role++;
+        if (change == 2) other.role_cnt--;
+        if (change == 3) other.roles[other.role_cnt++] = roots.roles[1];
+        memset(cut, 0, sizeof cut);
+        assert_int_equal(dsdn_story_recut(&s, DSDN_RECUT_MERGED, &other, NULL), DSDN_E_ROOT);
+    }
+    dsdn_story_close(&s);
+}
+
+static void a_story_is_text(void **unused)
+{
+    static const char story[] = BEGIN "batch\n# \0\n";
+    struct dsdn_story s = {.tip = DSDN_STORY_NONE};
+    (void)unused;
+    assert_int_equal(dsdn_story_compile(&s, &dsdn_catalogue, story, sizeof story - 1, NULL),
+                     DSDN_E_MALFORMED);
+    dsdn_story_close(&s);
+}
+
+/* ---- a faulty engine ---- */
+
+INSTEAD(int, dsdn_engine_root, (struct dsdn_engine * e, unsigned threads, struct dsdn_roots *roots, ERROR))
+{
+    int rc = __real_dsdn_engine_root(e, threads, roots, why);
+    if (call_fails("root", NULL)) roots->state[0]++, roots->roles[1].root[0]++;
+    return rc;
+}
+
+FAILS(dsdn_engine_judge,
+      (const struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_certificate *certificate,
+       ERROR),
+      (e, p, certificate, why))
+
+static void each_root_of_each_way_is_compared(void **unused)
+{
+    static const char *const expected[] = {"after the rollback differs",
+                                           ": the refused batch changes",
+                                           "again, the refused batch changes",
+                                           "replayed:",
+                                           "split: at the end",
+                                           "merged: at the end",
+                                           "after the repeated bundles"};
+    struct dsdn_story s;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_text messages;
+    (void)unused;
+    compile_good(&s, BEGIN
+                 "level 1\naccount olga 1\nbatch name=a\nbatch refused=SIGNATURE signer=olga\nrollback a\n");
+    dsdn_text_init(&messages, DSDN_FIXTURE_MAX, 0);
+    for (unsigned call = 1;; call++) {
+        fail_named("root", DSDN_E_ROOT);
+        failing.left = call;
+        if (dsdn_story_ways(&s, &error)) dsdn_text_format(&messages, "%s\n", error.message);
+        if (!call_failed()) break;
+    }
+    for (size_t i = 0; i < COUNT_OF(expected); i++)
+        if (!strstr(messages.bytes, expected[i])) fail_msg("no \"%s\" in: %s", expected[i], messages.bytes);
+    fail_named("dsdn_engine_judge", DSDN_E_MALFORMED);
+    failing.left = 2;
+    assert_int_equal(
+        dsdn_story_play(&s, &(struct dsdn_play_options){.twice = true}, &messages, NULL, NULL, &error),
+        DSDN_E_TRANSCRIPT);
+    assert_non_null(strstr(error.message, "gives MALFORMED instead of CHAIN"));
+    dsdn_text_free(&messages);
+    dsdn_story_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -448,6 +569,9 @@ int main(void)
         cmocka_unit_test(each_way_exposes_its_kind_of_faulty_reducer),
         cmocka_unit_test(each_part_of_a_statement_is_checked),
         cmocka_unit_test(each_part_of_a_payload_is_checked),
+        cmocka_unit_test(bundles_are_split_merged_and_repeated),
+        cmocka_unit_test(a_story_is_text),
+        cmocka_unit_test(each_root_of_each_way_is_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* link: --wrap=dsdn_governed --wrap=dsdn_quorum_agrees */
 /* Conditions of stake, governance, the economy and committees that random logs rarely reach.  The rows are
  * written by hand. */
 #include "tests/support/rules_rig.h"
@@ -15,6 +16,7 @@
 #include "roles/duty/duty.h"
 #include "roles/economy/economy.h"
 #include "roles/gas/queries.h"
+#include "roles/governance/effects.h"
 #include "roles/governance/governance.h"
 #include "roles/governance/queries.h"
 #include "roles/market/queries.h"
@@ -23,6 +25,7 @@
 #include "roles/registry/queries.h"
 #include "roles/system/queries.h"
 #include "roles/work/queries.h"
+#include "tests/support/fail_call.h"
 
 static int begin(void **unused)
 {
@@ -598,6 +601,49 @@ static void only_an_active_validator_blocks_without_approvals(void **unused)
     }
 }
 
+/* ---- events that need approvals ---- */
+
+enum { APPROVED = '!' }; /* this author needs none */
+
+INSTEAD(dsdn_outcome, dsdn_governed,
+        (const struct dsdn_context *c, const struct dsdn_list *approvals, uint32_t *proposal))
+{
+    if (!dsdn_equal32(c->author, KEY_OF(APPROVED))) return __real_dsdn_governed(c, approvals, proposal);
+    *proposal = DSDN_NO_ROW;
+    return DSDN_RESULT(OK);
+}
+
+INSTEAD(dsdn_outcome, dsdn_quorum_agrees, (const struct dsdn_context *c, const struct dsdn_list *approvals))
+{
+    return dsdn_equal32(c->author, KEY_OF(APPROVED)) ? DSDN_RESULT(OK)
+                                                     : __real_dsdn_quorum_agrees(c, approvals);
+}
+
+static void one_changed_driver_gives_a_list_its_effect(void **unused)
+{
+    static const uint8_t drivers[3][32] = {ID('A'), ID('B'), ID('C')};
+    (void)unused;
+    PUT(listed_driver, .driver = ID('B'));
+    for (int again = 0; again <= 1; again++)
+        assert_int_equal(REDUCE(whitelist_updated, APPROVED, 0, .drivers = {drivers[0], 3, sizeof drivers}),
+                         again ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(OK));
+}
+
+static void an_activation_with_another_reason_is_a_conflict(void **unused)
+{
+    (void)unused;
+    PUT(fallback, .activation_id = ID('A'), .layer = 1, TEXT(reason, "ab"));
+    for (uint8_t last = 'a'; last <= 'c'; last++) {
+        const uint8_t reason[] = {'a', last};
+        const struct dsdn_ev_fallback_activated e = {
+            .activation_id = KEY_OF('A'), .layer = 1, .reason = {reason, 2}};
+        struct dsdn_context *c = rules_context(APPROVED, 0, 0);
+        c->has_primary = true;
+        assert_int_equal(dsdn_reduce_fallback_activated(c, &e),
+                         last == 'b' ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT));
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -633,6 +679,8 @@ int main(void)
         TEST(a_signed_header_has_the_network_epoch_and_sequence_of_its_message),
         TEST(a_list_of_signers_is_no_longer_than_the_largest_committee),
         TEST(only_an_active_validator_blocks_without_approvals),
+        TEST(one_changed_driver_gives_a_list_its_effect),
+        TEST(an_activation_with_another_reason_is_a_conflict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

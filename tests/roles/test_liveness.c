@@ -626,6 +626,158 @@ static void a_suspect_replica_is_a_source_if_its_node_is_healthy_and_out_of_serv
     }
 }
 
+/* ---- the survey ---- */
+
+static void a_probe_names_the_address_and_the_root(void **unused)
+{
+    (void)unused;
+    struct dsdn_probe probe;
+    memcpy(node->address, "a.test:12", 9);
+    node->address_len = 8, EDIT(chunk, 'C')->leaf_root[31] = 5;
+    step(1000, 0);
+    step(1000, 0);
+    assert_true(health->wanted && next_probe(&probe) && probe.leaf_root[31] == 5);
+    assert_string_equal(probe.address, "a.test:1");
+    probe_ends(0, DSDN_PROBE_PASSED);
+    rig_node('A', 'A');
+    step(1000, 0);
+    assert_true(l.nodes[0].id[0] == 'A' && l.totals.reachable == 1 && l.totals.unknown == 4);
+}
+
+static void each_survey_finds_the_open_duties_anew(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint8_t state, deadline, other;
+        bool assigned, fetchable, asked;
+    } cases[] = {{DSDN_REPLICA_ASSIGNED, 1, DSDN_REPLICA_LIVE, true, true, false},
+                 {DSDN_REPLICA_ASSIGNED, 1, DSDN_REPLICA_SUSPECT, true, false, false},
+                 {DSDN_REPLICA_LIVE, 1, DSDN_REPLICA_LIVE, false, false, true},
+                 {DSDN_REPLICA_LIVE, 0, DSDN_REPLICA_ASSIGNED, false, false, false}};
+    rig_chunk('D', 'F', 1);
+    rig_replica('D', 'K', DSDN_REPLICA_LIVE);
+    health->idle_ms = GRACE / 2;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        rig_replica('C', 'K', cases[i].state)->deadline_ms = cases[i].deadline;
+        rig_replica('C', 'L', cases[i].other);
+        step(1000, 0);
+        assert_true(health->assigned == cases[i].assigned && health->fetchable == cases[i].fetchable &&
+                    health->asked == cases[i].asked);
+    }
+}
+
+static void a_node_out_of_service_holds_only_what_was_not_rebuilt(void **unused)
+{
+    (void)unused;
+    node->status = DSDN_NODE_QUARANTINED;
+    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT);
+    rig_chunk('D', 'F', 1); /* never stored */
+    EDIT(chunk, 'D')->content[0] = 1, EDIT(chunk, 'D')->open_ms = 1;
+    for (uint8_t live = 0; live <= 2; live++) {
+        if (live) rig_replica('C', 'K' + live, DSDN_REPLICA_LIVE);
+        step(1000, 0);
+        assert_true(health->holds == (live < 2) && l.totals.lost == !live && !l.nodes[3].holds);
+    }
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    step(1000, 0);
+    assert_true(health->holds);
+}
+
+static void the_sample_of_a_failing_node_stays_while_its_chunk_exists(void **unused)
+{
+    (void)unused;
+    for (uint32_t misses = 0; misses <= 1; misses++) {
+        rig_chunk('D', 'F', 1);
+        memset(health->sample, 'D', 32);
+        health->misses = misses, health->stalled = !misses, health->idle_ms = misses ? 0 : GRACE;
+        step(1000, 0);
+        assert_true(health->sample[0] == 'D' && !health->wanted && l.stalled == !misses);
+        ERASE(chunk, 'D');
+        health->idle_ms = l.nodes[1].idle_ms = GRACE;
+        step(1000, 0);
+        assert_true(health->sample[0] == 'C' && l.stalled == !misses);
+    }
+}
+
+static void both_samples_follow_the_paid_bytes_independently(void **unused)
+{
+    (void)unused;
+    uint32_t cnt[4] = {0};
+    rig_chunk('D', 'F', 1);
+    EDIT(chunk, 'D')->size = 3 << 18;
+    rig_replica('D', 'K', DSDN_REPLICA_LIVE);
+    for (int i = 0; i < 1600; i++) {
+        step(1000, 0);
+        cnt[(health->sample[0] == 'D') + 2 * (health->isolation.spare[0] == 'D')]++;
+    }
+    assert_true(health->seen == 4 && health->isolation.seen == 4);
+    static const uint32_t expected[] = {100, 300, 300, 900};
+    for (size_t i = 0; i < 4; i++) assert_in_range(cnt[i], expected[i] - 60, expected[i] + 60);
+}
+
+static void the_second_half_of_an_idle_time_counts_only_while_others_submit(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint64_t idle_ms, silent_ms, rest_ms;
+        bool counts;
+    } cases[] = {{GRACE / 2 - 1, GRACE, 1, true},
+                 {GRACE / 2, GRACE / 2 - 2, 0, true},
+                 {GRACE / 2, GRACE / 2 - 1, 0, false},
+                 {0, 0, 2, false}};
+    rig_replica('C', 'L', DSDN_REPLICA_ASSIGNED);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        l.nodes[1].idle_ms = cases[i].idle_ms, l.nodes[1].rest_ms = l.batch_ms + cases[i].rest_ms;
+        l.silent_ms = cases[i].silent_ms;
+        step(1000, 1);
+        assert_true(l.nodes[1].idle_ms == cases[i].idle_ms + cases[i].counts && !health->idle_ms);
+    }
+    l.silent_ms = 150000 - 2, node->last_seen_ms = 1;
+    step(1000, 1), step(1000, 1);
+    assert_int_equal(health->quiet_ms, 1);
+    step(1000, (uint64_t)-5); /* a rollback */
+    assert_int_equal(l.silent_ms, 150000);
+}
+
+static void a_mass_failure_counts_holders_once_all_nodes_are_probed(void **unused)
+{
+    (void)unused;
+    health->holds = false;
+    for (uint64_t i = 0; i < 3; i++, step(0, 7)) probe_ends(0, DSDN_PROBE_UNREACHABLE);
+    assert_true(!l.down && health->failing_ms == 14);
+    l.down = 1, l.pending = 0;
+    for (uint32_t up = 2; up--;) {
+        l.up = up;
+        step(0, 0);
+        assert_int_equal(l.distrusted_ms, up ? 0 : l.now.log_ms);
+    }
+}
+
+static void only_a_release_by_decision_halves_the_evidence(void **unused)
+{
+    (void)unused;
+    for (uint8_t status = DSDN_NODE_PENDING; status <= DSDN_NODE_QUARANTINED; status++) {
+        const struct dsdn_row_node n = {.status = status, .reason = DSDN_REASON_NOT_STORED, .replica_cnt = 1};
+        struct dsdn_row_node decided = n;
+        struct dsdn_isolation i = {.confined = true, .evidence = 15};
+        decided.cause = DSDN_CAUSE_DECISION;
+        dsdn_isolation_survey(&i, &decided);
+        assert_true(i.evidence == (status == DSDN_NODE_PENDING ? 30 : 15) && !dsdn_isolation_quarantined(&n));
+    }
+}
+
+static void lapses_stop_growing_at_their_limit(void **unused)
+{
+    (void)unused;
+    health->doubts[health->doubt_cnt++] = (struct dsdn_doubt){.chunk = ID('C'), .strikes = 2};
+    for (enum dsdn_trial kind = DSDN_TRIAL_NONE; kind <= DSDN_TRIAL_PLAIN; kind++) {
+        health->isolation.lapses = 84;
+        for (int i = 0; i < 2; i++)
+            dsdn_isolation_done(&l, &(struct dsdn_probe){.node = ID('K'), .chunk = ID('C')}, kind, false);
+        assert_int_equal(health->isolation.lapses, 90);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -649,6 +801,15 @@ int main(void)
         TEST(a_batch_has_at_most_16_quarantines_and_64_requests),
         TEST(a_node_blocks_a_chunk_only_if_a_healthy_one_is_free),
         TEST(a_suspect_replica_is_a_source_if_its_node_is_healthy_and_out_of_service),
+        TEST(a_probe_names_the_address_and_the_root),
+        TEST(each_survey_finds_the_open_duties_anew),
+        TEST(a_node_out_of_service_holds_only_what_was_not_rebuilt),
+        TEST(the_sample_of_a_failing_node_stays_while_its_chunk_exists),
+        TEST(both_samples_follow_the_paid_bytes_independently),
+        TEST(the_second_half_of_an_idle_time_counts_only_while_others_submit),
+        TEST(a_mass_failure_counts_holders_once_all_nodes_are_probed),
+        TEST(only_a_release_by_decision_halves_the_evidence),
+        TEST(lapses_stop_growing_at_their_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
+/* link: --wrap=dsdn_collection_of --wrap=dsdn_pot_settling */
 /* The parts of the authority's plan and of a node's duties, each on rows that are written by hand. */
 #include "tests/support/view_files.h"
 
+#include "log/hash.h"
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
@@ -16,6 +18,7 @@
 #include "roles/receipts/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/work/queries.h"
+#include "tests/support/fail_call.h"
 
 #define MINUTE UINT64_C(60000)
 #define HOUR   (60 * MINUTE)
@@ -25,6 +28,19 @@
 enum { K, L, M, N, NODE_CNT }; /* rows */
 
 static struct dsdn_liveness liveness;
+static uint64_t reward;
+static bool is_settling;
+
+INSTEAD(bool, dsdn_pot_settling, (const struct dsdn_state *s, const uint8_t id[32], uint64_t since_ms))
+{
+    return is_settling || __real_dsdn_pot_settling(s, id, since_ms);
+}
+
+INSTEAD(struct dsdn_collection, dsdn_collection_of,
+        (const struct dsdn_state *s, const uint8_t id[32], uint64_t ms))
+{
+    return (void)s, (void)id, (void)ms, (struct dsdn_collection){.reward = reward};
+}
 
 static uint32_t stored_chunk(uint8_t id, uint8_t file, uint32_t index)
 {
@@ -240,6 +256,11 @@ static void both_kinds_of_trial_are_equally_likely(void **unused)
     h->misses = 0;
     h->doubts[h->doubt_cnt++] = (struct dsdn_doubt){.chunk = ID('C'), .strikes = 1};
     assert_trials(0, 0);
+    h->doubts[0].chunk[0]++;
+    assert_trials(48, 0);
+    assert_int_equal(
+        dsdn_isolation_plan(&liveness, rig.s, &(struct dsdn_probe){.node = ID('K')}, 0, &(uint32_t){0}),
+        DSDN_TRIAL_NONE);
 }
 
 static void a_trial_involves_the_other_holders_of_a_stripe_with_the_live_ones_first(void **unused)
@@ -255,6 +276,7 @@ static void a_trial_involves_the_other_holders_of_a_stripe_with_the_live_ones_fi
     assert_true(holders[0].node == M && holders[0].chunk == 5 && holders[0].live);
     assert_true(holders[1].node == L && holders[1].chunk == 1 && !holders[1].live);
     assert_int_equal(dsdn_isolation_holders(rig.s, 0, KEY_OF('K'), holders), 1);
+    assert_int_equal(dsdn_isolation_holders(rig.s, stored_chunk('D', 'F', 1), KEY_OF('K'), holders), 0);
 }
 
 /* ---- assignments ---- */
@@ -294,6 +316,9 @@ static void an_owner_books_no_more_than_the_allowance(void **unused)
     assert_int_equal(a.nodes, NODE_CNT);
     assert_int_equal(a.free, (UINT64_C(300) << 30) - 5000 + 4000);
     assert_int_equal(a.lent, 2 * MIB - 2000);
+    a.free = UINT64_MAX - 1;
+    dsdn_allowance_see(&a, rig.s, 1);
+    assert_int_equal(a.free, UINT64_MAX);
     free(a.owners);
 }
 
@@ -324,6 +349,9 @@ static void the_live_pieces_of_a_stripe_decide_about_a_lost_one(void **unused)
         assert_int_equal(dsdn_piece_urgent(rig.s, 1), live <= 3);
         assert_int_equal(dsdn_piece_blocked(rig.s, 1, NODE_CNT), live == NODE_CNT);
     }
+    rig_node('O', 'o'); /* not on the ring */
+    rig_replica('a', 'O', DSDN_REPLICA_SUSPECT);
+    assert_false(dsdn_piece_blocked(rig.s, 1, NODE_CNT + 1));
 }
 
 static void a_lost_chunk_is_tried_for_ten_minutes_a_day_after_its_first_hour(void **unused)
@@ -353,6 +381,8 @@ static void a_departed_node_is_tried_for_a_week_with_32_chunks_at_a_time(void **
     n->status = DSDN_NODE_CLOSED;
     n->status_ms = T(0) - 7 * DAY + 1;
     assert_false(dsdn_departed(rig.s, N)); /* from 3.0.0 on it keeps its rows */
+    n->unplaced = 1;
+    assert_true(dsdn_departed(rig.s, N));
     rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
     memset(rig_head()->batch_hash, 0, 32);
     rig_head()->batch_hash[0] = 20;
@@ -382,6 +412,10 @@ static void a_workload_is_ended_when_its_time_contract_or_node_is_gone(void **un
     for (uint32_t row = 0, cnt = 0; dsdn_dispatch_orphan(rig.s, T(0), &row, &e);)
         ended[cnt++] = (char)e.workload[0];
     assert_string_equal(ended, "ace");
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0); /* there the deadline ends one that is due */
+    EDIT(workload, 'e')->due_ms = T(0) + 1;
+    for (uint64_t late = 0; late <= 1; late++)
+        assert_int_equal(dsdn_dispatch_orphan(rig.s, T(0) + late, &(uint32_t){4}, &e), !late);
 }
 
 static void a_receipt_is_signed_only_if_the_state_agrees(void **unused)
@@ -427,7 +461,9 @@ static void former_holders_are_the_nearest_nodes_without_a_replica(void **unused
         uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(rig.s, all[i]));
         assert_true(all[i] >= NODE_CNT && distance > last);
         last = distance;
+        some[i] = DSDN_NO_ROW;
         assert_int_equal(dsdn_former_holders(rig.s, 0, some, i), i);
+        assert_int_equal(some[i], DSDN_NO_ROW);
         assert_memory_equal(some, all, i * sizeof *all);
     }
     rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
@@ -443,7 +479,11 @@ static void only_content_that_was_stored_and_is_wanted_is_kept(void **unused)
         EDIT(chunk, 'C')->open_ms = flags & 2;
         assert_ptr_equal(dsdn_former_content(rig.s, 0), flags ? NULL : dsdn_chunk_at(rig.s, 0)->content);
         assert_int_equal(dsdn_chunk_short(rig.s, 0), !flags);
+        assert_int_equal(dsdn_chunk_lost(rig.s, 0), !flags);
     }
+    stored_chunk('D', 'F', 1);
+    ERASE(chunk, 'D');
+    assert_null(dsdn_former_content(rig.s, 1));
 }
 
 static void a_replica_moves_just_after_a_receipt_or_when_none_is_collected(void **unused)
@@ -627,6 +667,56 @@ static void a_retiring_node_waits_only_for_workloads_that_depend_on_it(void **un
     assert_int_equal(dsdn_retire_progress(rig.s, K).workloads, 1);
 }
 
+static void the_places_of_a_node_follow_from_its_id_and_salt(void **unused)
+{
+    (void)unused;
+    for (uint8_t salt = 0; salt <= 1; salt++) {
+        uint64_t places[DSDN_NODE_PLACES];
+        uint8_t message[65] = {9, [32] = salt ? 1 : 7, [64] = 7}, hash[32];
+        dsdn_node_places(&(struct dsdn_row_node){.id = {9}, .salt = {salt}}, places);
+        dsdn_tagged("dsdn/ring/1", message, salt ? 65 : 33, hash);
+        assert_int_equal(places[31], dsdn_load64(hash + 24));
+    }
+}
+
+static struct dsdn_duty duty_of(uint32_t node)
+{
+    struct dsdn_follower f = {.has_second = true};
+    struct dsdn_duty duty;
+    dsdn_follow(&f, rig.s, node);
+    assert_true(dsdn_follow_next(&f, &duty));
+    return duty;
+}
+
+static void a_suspect_replica_is_kept_if_it_would_add_a_zone(void **unused)
+{
+    (void)unused;
+    const uint32_t second = PUT(zone, .name = "second"), third = PUT(zone, .name = "third");
+    rig_head()->version = DSDN_PROTOCOL(2, 0, 0);
+    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT)->assigned_ordinal = 3;
+    rig_replica('C', 'L', DSDN_REPLICA_LIVE)->state_ordinal = 8;
+    rig_replica('C', 'M', DSDN_REPLICA_LIVE)->state_ordinal = 7;
+    assert_true(duty_of(K).cause_ordinal == 8 && duty_of(K).assigned_ordinal == 3);
+    EDIT(node, 'K')->zone = second;
+    assert_int_equal(duty_of(K).duty, DSDN_DUTY_HOLD);
+    EDIT(node, 'M')->zone = third;
+    assert_int_equal(duty_of(K).duty, DSDN_DUTY_DROP);
+}
+
+static void a_retiring_node_waits_for_rent_that_is_worth_a_receipt(void **unused)
+{
+    (void)unused;
+    rig_replica('C', 'K', DSDN_REPLICA_LIVE)->leaving = EDIT(chunk, 'C')->leaving_cnt = 1;
+    rig_replica('C', 'L', DSDN_REPLICA_LIVE);
+    assert_int_equal(dsdn_retire_progress(rig.s, K).chunks, 1);
+    is_settling = true;
+    for (reward = 0; reward <= 3; reward++) {
+        setting("receipt_min", reward ? 2 : 0);
+        assert_int_equal(dsdn_retire_collecting(rig.s, K), reward >= 2);
+    }
+    is_settling = false;
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -657,6 +747,9 @@ int main(void)
         TEST(the_search_for_crowded_replicas_examines_256_chunks),
         TEST(replicas_on_inactive_nodes_make_no_other_replica_surplus),
         TEST(a_retiring_node_waits_only_for_workloads_that_depend_on_it),
+        TEST(the_places_of_a_node_follow_from_its_id_and_salt),
+        TEST(a_suspect_replica_is_kept_if_it_would_add_a_zone),
+        TEST(a_retiring_node_waits_for_rent_that_is_worth_a_receipt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * by hand. */
 #include "tests/support/rules_rig.h"
 
+#include "log/chunk_tree.h"
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/gas/queries.h"
@@ -594,6 +595,44 @@ static void a_proven_block_has_exactly_its_declared_length(void **unused)
             k.size == 32 ? DSDN_RESULT(OK) : DSDN_UNMET(PROOF_PATH));
 }
 
+static void a_spare_suspect_of_a_closed_node_is_removed_as_left(void **unused)
+{
+    (void)unused;
+    EDIT(node, 'K')->status = DSDN_NODE_CLOSED;
+    rig_replica('C', 'K', DSDN_REPLICA_SUSPECT);
+    for (uint8_t id = 'L'; id <= 'M'; id++) {
+        rig_replica('C', id, DSDN_REPLICA_LIVE);
+        assert_int_equal(dsdn_copies_remove(rules_context('K', 'C', 'K'),
+                                            &(struct dsdn_replica_rows){.node = K}, DSDN_REMOVED_LEFT),
+                         id == 'M' ? DSDN_RESULT(OK) : DSDN_UNMET(REPLICA_NOT_SURPLUS));
+    }
+}
+
+/* The result of a look ahead is kept for the event, while earlier events may change the receipt. */
+static void a_claim_is_judged_by_the_present_draw(void **unused)
+{
+    static const uint8_t blocks[2 * DSDN_BLOCK] = {1};
+    static const struct dsdn_op op;
+    uint8_t path[2][32];
+    const struct dsdn_ev_claim_submitted e = {.proof_path = {path[0], 2, sizeof path},
+                                              .block = {blocks, DSDN_BLOCK}};
+    (void)unused;
+    PUT(receipt, .receipt = ID('R'), .chunk = ID('C'), .size = sizeof blocks);
+    struct dsdn_context *c = rules_context('K', 0, 0);
+    struct dsdn_row_receipt *r = EDIT(receipt, 'R');
+    uint8_t *const inputs[] = {r->origin_hash, r->chunk, r->node};
+    c->op = &op, c->op_end = &op + 1;
+    dsdn_leaf_hash(blocks, sizeof blocks, r->leaf_root);
+    for (size_t i = 0; i < 2; i++) dsdn_leaf_hash(blocks + i * DSDN_BLOCK, DSDN_BLOCK, path[i]);
+    for (size_t i = 0; i < 48; i++) {
+        inputs[i % 3][31]++;
+        bool drawn = dsdn_leaf_draw(r->origin_hash, r->chunk, r->node, 2) == 0;
+        assert_int_equal(dsdn_claim_shown(c, 0, &e), drawn);
+        WITH(r->size, DSDN_BLOCK, dsdn_claim_shown(c, 0, &e), false);
+        assert_int_equal(dsdn_claim_shown(c, 0, &e), drawn);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, rig_end)
@@ -632,6 +671,8 @@ int main(void)
         TEST(a_node_waits_for_no_collection_where_storage_is_free),
         TEST(the_deadline_of_another_state_leaves_a_replica_alone),
         TEST(a_proven_block_has_exactly_its_declared_length),
+        TEST(a_spare_suspect_of_a_closed_node_is_removed_as_left),
+        TEST(a_claim_is_judged_by_the_present_draw),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
