@@ -105,6 +105,7 @@ static void a_task_follows_the_state(void **state)
     set_duty(0, DUTY(PROVE, SUSPECT));
     SETTING(abandon_ms) = 5;
     UNLESS(task()->unasked && !task()->pressing, r->state, DSDN_REPLICA_ASSIGNED);
+    assert_true(task()->unasked);
     r->deadline_ms = NOW + 5;
     UNLESS(task()->pressing && !task()->unasked, r->deadline_ms, NOW + 6);
     UNLESS(!task()->rebuilds, t.rebuildable, true);
@@ -191,6 +192,7 @@ static void a_moving_replica_leaves_once_it_has_a_successor(void **state)
     dsdn_chunk_edit(&s, 0)->holders_cnt++;
     UNLESS(new_task() != NULL, r->deadline_ms, 1);
     assert_int_equal(new_task()->aim, AIM_LEAVE);
+    node->tasks[0].shared = false; /* even then the file outlasts the row */
     expect_nothing();
 }
 
@@ -233,6 +235,10 @@ static void a_deletion_spares_a_file_that_another_chunk_needs(void **state)
     look();
     for (uint8_t i = 1; i <= 6; i++) finish(job(i < 6 ? WORK_PURGE : WORK_TRASH, i), DSDN_OK);
     assert_int_equal(node->lost_cnt, 6); /* a replica may have come meanwhile */
+    for (uint32_t i = 0; i < 6; i++) node->tasks[i].have = HAVE_UNKNOWN;
+    t.cnt = 0, view.rollbacks++;
+    dsdn_chunk_edit(&s, 6)->content[0] = contents[0];
+    assert_true(task()->elsewhere);
 }
 
 static void wanted_contents_are_those_of_replicas_and_of_short_chunks(void **state)
@@ -319,7 +325,7 @@ static void less_likely_sources_are_asked_last(void **state)
 {
     give(1, DSDN_REPLICA_LIVE, 0);
     set_duty(0, DUTY(PROVE, ASKED));
-    t.rebuildable = t.staying = 1;
+    t.rebuildable = true, t.staying = 1;
     assert_true(!*sources(0) && out.stripe && !out.stripe->piece[0].doubtful);
     t.rebuildable = false;
     world_replica(&s, 0, 2, DSDN_REPLICA_SUSPECT);
@@ -510,6 +516,7 @@ static void only_proofs_that_are_coming_delay_a_transaction(void **state)
 
 static void tasks_without_a_deadline_wait_for_spare_gas(void **state)
 {
+    assert_true(node_has_spare_gas(node, &s));
     t.gas_price = 1;
     for (uint8_t aim = AIM_RESTORE; aim <= AIM_TRASH; aim++)
         assert_int_equal(node_affords(node, &(struct task){.aim = aim}, &s),
@@ -524,6 +531,8 @@ static void tasks_without_a_deadline_wait_for_spare_gas(void **state)
     node->bundle = malloc(1);
     t.gas *= 3;
     UNLESS(node_affords(node, node->tasks, &s), t.gas, t.gas - 1);
+    t.gas = UINT64_MAX, node->ready = 100000; /* more than its quota of reports */
+    UNLESS(node_affords(node, node->tasks, &s), node->tasks[0].aim, AIM_REPORT);
 }
 
 static bool starts_a_proof(uint32_t ready)
@@ -559,6 +568,40 @@ static void a_retiring_node_moves_64_replicas_at_a_time(void **state)
     assert_true(node->retirement.since_ms == NOW && !node->retirement.tries);
 }
 
+/* ---- other inputs ---- */
+
+static void an_upload_leaves_a_running_fetch_alone(void **state)
+{
+    give(1, DSDN_REPLICA_ASSIGNED, 1);
+    set_duty(0, DUTY(PROVE, HEALING));
+    sources(0);
+    node->tasks[0].hope = false;
+    dsdn_node_stored(node, ID(1));
+    dsdn_node_full(node, ID(1), "full", NOW);
+    expect_nothing();
+    assert_int_equal(trouble(), DSDN_OK);
+}
+
+static void a_piece_that_was_refuted_can_still_be_proved(void **state)
+{
+    struct dsdn_ev_replica_healed e;
+    give(1, DSDN_REPLICA_SUSPECT, 1);
+    set_duty(0, DUTY(PROVE, SUSPECT));
+    t.duties[0].leaves = 0; /* no path is asked for */
+    task()->refutes = true;
+    finish(job(WORK_PROVE, 1), DSDN_OK);
+    expect_event(dsdn_EVENT_replica_healed, &e);
+    assert_true(*e.chunk == 1 && dsdn_equal32(e.node, ME));
+}
+
+static void an_earlier_pause_ends_before_that_of_a_full_disk(void **state)
+{
+    give(1, DSDN_REPLICA_SUSPECT, 1);
+    set_duty(0, DUTY(PROVE, SUSPECT));
+    task()->next_ms = NOW + 5, node->full_ms = NOW + 6;
+    expect_pause(5);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -588,6 +631,9 @@ int main(void)
         TEST(tasks_without_a_deadline_wait_for_spare_gas),
         TEST(proofs_wait_for_room_and_last_replicas_have_more),
         TEST(a_retiring_node_moves_64_replicas_at_a_time),
+        TEST(an_upload_leaves_a_running_fetch_alone),
+        TEST(a_piece_that_was_refuted_can_still_be_proved),
+        TEST(an_earlier_pause_ends_before_that_of_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

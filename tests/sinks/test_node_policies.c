@@ -176,6 +176,7 @@ static void expect_repeat_after_rejection(struct errand *e, __typeof__(node_atte
 
 static void prove(struct errand *e)
 {
+    dsdn_node_proved(n, e->workload, (struct dsdn_view){pending, sizeof pending}); /* it does not run */
     e->step = STEP_WORK;
     dsdn_node_proved(n, ID(99), (struct dsdn_view){pending, sizeof pending});
     assert_null(e->proof);

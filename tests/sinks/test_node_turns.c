@@ -129,7 +129,7 @@ static void each_side_has_its_stages(void **state)
 
 static void the_sixteen_most_urgent_games_are_played(void **state)
 {
-    for (uint8_t id = 1; id <= 18; id++) game(id, false)->due_ms = id * 7 % 18;
+    for (uint8_t id = 1; id <= 18; id++) game(id, false)->due_ms = id * 7u % 18;
     assert_int_equal(errands(), 16);
     for (uint32_t i = 0; i < 16; i++) assert_int_equal(n->compute.errands[i].due_ms, i);
 }
@@ -201,6 +201,7 @@ static void only_an_outvoted_node_watches_beyond_its_sample(void **state)
     dsdn_node_computed(n, &(struct dsdn_node_computed){.workload = {1}}, NOW);
     assert_true(node_say_due(n) == NOW && node_compute_since(n) == UINT64_MAX);
     assert_true(!says() && node_say_due(n) == NOW + 20000); /* it agrees after all */
+    assert_false(n->counts.doubted || n->challenges.nonce);
     assert_true(!errands() && n->counts.watched == 1);
 }
 
@@ -254,7 +255,8 @@ static void an_opening_leaves_room_for_few_tasks(void **state)
     struct errand *e = errand(ERRAND_BENCH, 0);
     head->version = DSDN_PROTOCOL(5, 0, 0);
     e->step = STEP_READY, e->proof = (uint8_t *)strdup("opening"), e->proof_len = 7;
-    assert_false(says());
+    errand(ERRAND_CHECK, 5)->step = STEP_READY; /* the log has neither of them */
+    assert_false(says() || e[0].put || e[1].put);
     ROW(device, ME)->stage = DSDN_BENCH_DRAWN;
     e->step = STEP_READY, e->next_ms = 0, n->compute.attest.weighs = true;
     n->tasks = calloc(9, sizeof *n->tasks), n->task_cnt = n->ready = 9;
