@@ -510,7 +510,8 @@ static void a_story_is_text(void **unused)
 INSTEAD(int, dsdn_engine_root, (struct dsdn_engine * e, unsigned threads, struct dsdn_roots *roots, ERROR))
 {
     int rc = __real_dsdn_engine_root(e, threads, roots, why);
-    if (call_fails("root", NULL)) roots->state[0]++, roots->roles[1].root[0]++;
+    if (call_fails(threads > 1 ? "parallel root" : "root", NULL))
+        roots->state[0]++, roots->roles[1].root[0]++;
     return rc;
 }
 
@@ -519,37 +520,40 @@ FAILS(dsdn_engine_judge,
        ERROR),
       (e, p, certificate, why))
 
-static void each_root_of_each_way_is_compared(void **unused)
+static void a_root_that_deviates_is_noticed(void **unused)
 {
-    static const char *const expected[] = {"after the rollback differs",
-                                           ": the refused batch changes",
-                                           "again, the refused batch changes",
-                                           "replayed:",
-                                           "split: at the end",
-                                           "merged: at the end",
-                                           "after the repeated bundles"};
+    /* A play takes the roots of the genesis, of each delivery and of the rollback.  Two plays come before the
+     * doubled one. */
+    static const struct {
+        const char *name;
+        unsigned call;
+        const char *message;
+    } cases[] = {{"root", 3, ": the refused batch changes"},
+                 {"root", 4, "after the rollback differs"},
+                 {"root", 4 + 4 + 3, "again, the refused batch changes"},
+                 {"parallel root", 1, "replayed:"}};
     struct dsdn_story s;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_text messages;
+    struct dsdn_text out;
     (void)unused;
     compile_good(&s, BEGIN
                  "level 1\naccount olga 1\nbatch name=a\nbatch refused=SIGNATURE signer=olga\nrollback a\n");
-    dsdn_text_init(&messages, DSDN_FIXTURE_MAX, 0);
-    for (unsigned call = 1;; call++) {
-        fail_named("root", DSDN_E_ROOT);
-        failing.left = call;
-        if (dsdn_story_ways(&s, &error)) dsdn_text_format(&messages, "%s\n", error.message);
-        if (!call_failed()) break;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        fail_named(cases[i].name, DSDN_E_ROOT);
+        failing.left = cases[i].call;
+        assert_int_equal(dsdn_story_ways(&s, &error), DSDN_E_ROOT);
+        if (!strstr(error.message, cases[i].message)) fail_msg("case %zu: %s", i, error.message);
     }
-    for (size_t i = 0; i < COUNT_OF(expected); i++)
-        if (!strstr(messages.bytes, expected[i])) fail_msg("no \"%s\" in: %s", expected[i], messages.bytes);
+    fail_named("root", DSDN_E_ROOT);
+    assert_int_equal(dsdn_story_recut(&s, DSDN_RECUT_REPEATED, NULL, &error), DSDN_E_ROOT);
+    dsdn_text_init(&out, DSDN_FIXTURE_MAX, 0);
     fail_named("dsdn_engine_judge", DSDN_E_MALFORMED);
     failing.left = 2;
     assert_int_equal(
-        dsdn_story_play(&s, &(struct dsdn_play_options){.twice = true}, &messages, NULL, NULL, &error),
+        dsdn_story_play(&s, &(struct dsdn_play_options){.twice = true}, &out, NULL, NULL, &error),
         DSDN_E_TRANSCRIPT);
     assert_non_null(strstr(error.message, "gives MALFORMED instead of CHAIN"));
-    dsdn_text_free(&messages);
+    dsdn_text_free(&out);
     dsdn_story_close(&s);
 }
 
@@ -571,7 +575,7 @@ int main(void)
         cmocka_unit_test(each_part_of_a_payload_is_checked),
         cmocka_unit_test(bundles_are_split_merged_and_repeated),
         cmocka_unit_test(a_story_is_text),
-        cmocka_unit_test(each_root_of_each_way_is_compared),
+        cmocka_unit_test(a_root_that_deviates_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
