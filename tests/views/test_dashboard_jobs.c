@@ -16,7 +16,8 @@ static struct question question;
 static struct path scratch;
 static struct world {
     uint64_t now_ms, batch_ms; /* reading a batch takes batch_ms */
-    int open_fails, read_fails;
+    int open_fails, read_fails, seek_fails;
+    bool at_end;
     unsigned opens;
     struct work_item *job;
     const struct dsdn_source_ops *real;
@@ -48,6 +49,13 @@ static int read_next(struct dsdn_source *s, struct dsdn_buffer *buffer, struct d
     return world.read_fails ? dsdn_fail(why, world.read_fails, "unreadable") : rc;
 }
 
+/* Unlike a fixture, a log directory has a position at its end. */
+static int seek(struct dsdn_source *s, uint64_t sequence, ERROR)
+{
+    if (world.seek_fails) return dsdn_fail(why, world.seek_fails, "trimmed");
+    return world.at_end ? DSDN_OK : world.real->seek(s, sequence, why);
+}
+
 static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source **source, ERROR)
 {
     (void)self;
@@ -56,7 +64,7 @@ static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source 
     succeeds(dsdn_fixture_source_open(&dsdn_catalogue, DSDN_SOURCE_DIR "/replay-fixtures/paid-work", source,
                                       NULL));
     world.real = (*source)->ops;
-    world.ops = (struct dsdn_source_ops){read_next, world.real->seek, world.real->close};
+    world.ops = (struct dsdn_source_ops){read_next, seek, world.real->close};
     (*source)->ops = &world.ops;
     succeeds(dsdn_engine_new(&dsdn_catalogue, NULL, engine, NULL));
     return dsdn_engine_genesis(*engine, (*source)->genesis.bytes, (*source)->genesis.len, why);
@@ -193,6 +201,20 @@ static void a_catalogue_has_only_its_own_pages(void **state)
     assert_true(catalogue_add(&original));
 }
 
+static void an_error_at_the_end_of_the_log_lasts_until_it_can_be_read_again(void **unused)
+{
+    (void)unused;
+    json_has(ask(QUESTION_MONEY, UINT64_MAX), "{'trouble':null}");
+    world.at_end = true;
+    world.read_fails = DSDN_E_IO;
+    json_has(ask(QUESTION_MONEY, UINT64_MAX), "{'trouble':'unreadable'}");
+    world.read_fails = 0;
+    world.seek_fails = DSDN_E_NOT_FOUND;
+    json_has(ask(QUESTION_MONEY, UINT64_MAX), "{'trouble':'unreadable'}");
+    world.seek_fails = 0;
+    json_has(ask(QUESTION_MONEY, UINT64_MAX), "{'trouble':null}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +222,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(reading_goes_on_after_an_io_error_but_not_after_damage, begin, end),
         cmocka_unit_test_setup_teardown(a_first_batch_that_does_not_fit_is_no_rollback, begin, end),
         cmocka_unit_test_setup_teardown(other_pages_work_without_the_index_of_the_explorer, begin, end),
-        cmocka_unit_test_setup_teardown(a_catalogue_has_only_its_own_pages, begin, end)};
+        cmocka_unit_test_setup_teardown(a_catalogue_has_only_its_own_pages, begin, end),
+        cmocka_unit_test_setup_teardown(an_error_at_the_end_of_the_log_lasts_until_it_can_be_read_again,
+                                        begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,7 +68,10 @@ static bool read_on(struct reader *r)
         r->trouble.code = 0;
         return true;
     }
-    if (rc == DSDN_E_AGAIN) return false;
+    if (rc == DSDN_E_AGAIN) {
+        if (!r->moved) r->trouble.code = 0; /* the log was read to its end */
+        return false;
+    }
     if (rc == DSDN_E_CHAIN && r->history && r->history->point_cnt) { /* it was rolled back: another log now */
         shut(r);
         return false;
