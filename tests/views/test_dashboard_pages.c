@@ -757,6 +757,21 @@ static void long_tables_show_their_first_rows(void **state)
     assert_true(catalogue_add(&original));
 }
 
+static void the_last_of_sixteen_holders_is_named_when_it_loses_its_copy(void **unused)
+{
+    (void)unused;
+    rig_file('F', 16, 1);
+    rig_chunk('C', 'F', 0);
+    for (uint8_t node = 'a'; node <= 'p'; node++) {
+        rig_node(node, node);
+        rig_replica('C', node, DSDN_REPLICA_LIVE);
+    }
+    batch(0);
+    rig_replica('C', 'p', DSDN_REPLICA_SUSPECT);
+    batch(1);
+    json_has(ASK(state, NEWEST), "{'files':{'list':[{'cause':'silent','live':15,'lost':{'id':'#p'}}]}}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -792,6 +807,7 @@ int main(void)
         TEST(a_key_has_a_bounded_number_of_workloads_games_and_receipts),
         TEST(tokens_leave_the_supply_once),
         TEST(long_tables_show_their_first_rows),
+        TEST(the_last_of_sixteen_holders_is_named_when_it_loses_its_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,7 @@ static bool among(uint32_t node, const uint32_t *nodes, uint32_t cnt)
 /* Of the nodes that held it one that does not any more. */
 static uint32_t gone(const struct part *p, const struct copies *c)
 {
-    for (uint32_t i = 0; i < p->held_cnt; i++)
+    for (uint32_t i = 0; i < p->live; i++)
         if (!among(p->held[i], c->live, c->live_cnt)) return p->held[i];
     return DSDN_NO_ROW;
 }
@@ -85,8 +85,7 @@ static void remember(struct history *h, struct part *p, const struct copies *c)
     if (c->live_cnt > p->live) h->now.copied += (uint64_t)(c->live_cnt - p->live) * p->size;
     p->live = (uint8_t)c->live_cnt;
     p->brought |= c->live_cnt > 0;
-    p->held_cnt = (uint8_t)(c->live_cnt < HELD_MAX ? c->live_cnt : HELD_MAX);
-    memcpy(p->held, c->live, p->held_cnt * sizeof *p->held);
+    memcpy(p->held, c->live, p->live * sizeof *p->held);
 }
 
 static bool counts(const struct span *lack)

@@ -20,7 +20,6 @@
 #include "views/catalogues.h"
 
 #define HISTORY_BYTES ((size_t)512 << 20)
-#define HELD_MAX      4u /* holders of a chunk that are remembered by name */
 #define STATUS_CNT    5u /* of nodes: Pending, Active, Quarantined, Banned, Closed */
 
 /* Why a chunk has fewer live copies than its file wants. */
@@ -49,8 +48,8 @@ struct part {
     uint8_t key[32], content[32];
     uint32_t file, index, size; /* of its file; bytes */
     uint32_t next;              /* of the same file, + 1; 0: the last */
-    uint32_t held[HELD_MAX];    /* by these */
-    uint8_t held_cnt, live;
+    uint32_t held[DSDN_HOLDER_MAX]; /* the nodes with a live copy */
+    uint8_t live;
     bool brought; /* it had a live copy once */
 };
 
