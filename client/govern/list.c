@@ -40,25 +40,21 @@ static int read_batch(struct dsdn_store *store, uint64_t sequence, struct dsdn_b
     return rc ? rc : dsdn_batch_decode(record.batch, record.len, batch, NULL);
 }
 
-static bool is_same(struct dsdn_view a, const uint8_t *bytes, size_t len)
-{
-    return a.len == len && memcmp(a.bytes, bytes, len) == 0;
-}
-
-static bool find_in_batch(const struct dsdn_batch *batch, const struct dsdn_row_proposal *p, struct dsdn_view *description)
+/* A rejected or later proposal can have the same fields, so only the ordinal identifies the event. */
+static bool find_in_batch(struct dsdn_store *store, const struct dsdn_batch *batch,
+                          const struct dsdn_row_proposal *p, struct dsdn_view *description)
 {
     const uint8_t *at = batch->body, *end = at + batch->header.body_len;
     struct dsdn_ev_proposal_submitted e;
+    struct dsdn_position position;
     struct dsdn_bundle b;
     struct dsdn_frame f;
+    if (dsdn_store_position(store, batch->header.sequence, &position, NULL)) return false;
+    uint64_t ordinal = position.first_event;
     while (at < end && !dsdn_bundle_next(batch->bytes, &at, end, &b, NULL)) {
-        if (!dsdn_equal32(b.author, p->proposer)) continue;
         for (const uint8_t *q = b.events, *last = q + b.events_len; q < last && !dsdn_frame_next(b.events, &q, last, &f, NULL);) {
-            if (f.type != dsdn_event_table.events[dsdn_EVENT_proposal_submitted].type ||
-                !dsdn_decode_proposal_submitted(f.payload, f.payload + f.len, f.version, &e) || !is_same(e.title, p->title, p->title_len) ||
-                !is_same(e.action, p->action, p->action_len))
-                continue;
-            if (e.action_type != p->action_type || e.action_version != p->action_version) continue;
+            if (ordinal++ != p->ordinal) continue;
+            if (!dsdn_decode_proposal_submitted(f.payload, f.payload + f.len, f.version, &e)) return false;
             *description = e.description;
             return true;
         }
@@ -84,7 +80,7 @@ static bool find_description(struct dsdn *a, const struct dsdn_row_proposal *p, 
         else high = middle;
     }
     for (; !rc && low < status.next && !read_batch(store, low, buffer, &batch) && batch.header.time_ms == p->created_ms; low++)
-        if (find_in_batch(&batch, p, description)) return true;
+        if (find_in_batch(store, &batch, p, description)) return true;
     return false;
 }
 

@@ -683,6 +683,7 @@ static void a_description_is_that_of_the_same_title_and_action(void **unused)
     static const struct dsdn_ev_proposal_submitted rejected[] = {
         {.title = {(const uint8_t *)"b", 1}},
         {.title = {(const uint8_t *)"ab", 2}},
+        {.title = {(const uint8_t *)"a", 1}},
         {.action_version = 1, .title = {(const uint8_t *)"a", 1}},
         {.title = {(const uint8_t *)"a", 1}, .action = {(const uint8_t *)"x", 1}},
         {.action_type = 0xffff, .title = {(const uint8_t *)"a", 1}}};
@@ -705,6 +706,12 @@ static void a_description_is_that_of_the_same_title_and_action(void **unused)
     assert_status("1", "description is older");
     options.json = true;
     assert_status("1", "\"description\":null");
+    chain_add(&chain, CAROL, dsdn_EVENT_proposal_submitted, rejected);
+    chain_add(
+        &chain, BOB, dsdn_EVENT_proposal_submitted,
+        &(struct dsdn_ev_proposal_submitted){.title = rejected->title, .description = rejected[1].title});
+    chain_apply(&chain);
+    assert_status("2", "| ab\n");
 }
 
 static unsigned terminals; /* a bit for each descriptor */
