@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, PEM_MAX = 16 << 20 };
+enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, SCAN_BYTES = 64 << 10 };
 
 static bool has(const struct project *p, const char *name)
 {
@@ -155,14 +155,25 @@ static bool has_name_of_key(const char *path)
 }
 
 /* Only the names that TLS and SSH keys usually have are read, so a page may show a key. */
-static bool is_private_key(struct project *p, const struct source *source)
+static int refuse_private_key(struct project *p, const struct source *source, struct dsdn_error *error)
 {
     static const char mark[] = "PRIVATE KEY-----";
-    uint8_t *text = NULL;
-    if (!has_name_of_key(source->name) && !has_name_of_key(source->real)) return false;
-    bool found = !sources_read(&p->sources, source, PEM_MAX, &text, &(struct dsdn_error){0}) && memmem(text, (size_t)source->size, mark, sizeof mark - 1);
-    free(text);
-    return found;
+    uint8_t piece[SCAN_BYTES];
+    if (!has_name_of_key(source->name) && !has_name_of_key(source->real)) return DSDN_OK;
+    int fd, rc = sources_open(&p->sources, source, &fd, error);
+    if (rc) return rc;
+    /* The pieces overlap, so that one of them has the whole mark. */
+    for (uint64_t at = 0; at < source->size && !rc; at += sizeof piece - sizeof mark) {
+        size_t len = source->size - at < sizeof piece ? (size_t)(source->size - at) : sizeof piece;
+        rc = dsdn_io_read_at(&dsdn_io_system, fd, piece, len, at, source->real, error);
+        if (!rc && memmem(piece, len, mark, sizeof mark - 1))
+            rc = dsdn_fail(
+                error, DSDN_E_USAGE,
+                "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE,
+                source->name);
+    }
+    close(fd);
+    return rc;
 }
 
 static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
@@ -176,13 +187,13 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
         agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
         return DSDN_OK;
     }
-    if (source && p->intent.visibility == INTENT_PUBLIC && is_private_key(p, source))
-        return dsdn_fail(error, DSDN_E_USAGE, "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE, source->name);
+    int rc = source && p->intent.visibility == INTENT_PUBLIC ? refuse_private_key(p, source, error) : DSDN_OK;
+    if (rc) return rc;
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
     if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
     file->source = source;
     p->file_cnt++;
-    int rc = bucket_key_check(bucket_key_of(file->key), error);
+    rc = bucket_key_check(bucket_key_of(file->key), error);
     if (rc) dsdn_error_at(error, name, DSDN_NO_OFFSET);
     return rc;
 }

@@ -79,20 +79,24 @@ static void ordinary_spellings(void **state)
 
 static void mistakes_are_named(void **state)
 {
-    static const char *const cases[][2] = {{"type: ai\n\nvisibilty: public\n", "line 3: unknown key \"visibilty\"; did you mean visibility?"},
-                                           {"replicas: 5\n", "line 1: unknown key \"replicas\"; the keys are"},
-                                           {"type: webapp\n", "did you mean web_app?"},
-                                           {"visibility: Public\n", "did you mean public?"},
-                                           {"visibility: yes\n", "visibility must be private or public"},
-                                           {"visibility: \"public\\0\"\n", "did you mean public?"},
-                                           {"priority:\n", "line 1: priority must be low, normal or high"},
-                                           {"type: [static]\n", "type must be"},
-                                           {"visibility: private\nvisibility: public\n", "line 2: visibility is set twice"},
-                                           {"type:static\n", "a colon, a space and a value"},
-                                           {"type: ai\n---\ntype: batch\n", "line 2: a second document"},
-                                           {"type: ai\npriority: \"low\n", "line 2: "},
-                                           {"\"\\e[2J\": 1\n", "unknown key \"?[2J\""},
-                                           {"type: caf\xe9\n", "UTF-8"}};
+    static const char *const cases[][2] = {
+        {"type: ai\n\nvisibilty: public\n", "line 3: unknown key \"visibilty\"; did you mean visibility?"},
+        {"replicas: 5\n", "line 1: unknown key \"replicas\"; the keys are"},
+        {"type: webapp\n", "did you mean web_app?"},
+        {"visibility: Public\n", "did you mean public?"},
+        {"visibility: yes\n", "visibility must be private or public"},
+        {"visibility: \"public\\0\"\n", "did you mean public?"},
+        {"priority:\n", "line 1: priority must be low, normal or high"},
+        {"type: [static]\n", "type must be"},
+        {"type: ai\n\n- low\n", "line 3: did not find"},
+        {"type: ai\n...\n%", "line 3: "},
+        {HEX "x: 1", "unknown key \"" HEX "\""},
+        {"visibility: private\nvisibility: public\n", "line 2: visibility is set twice"},
+        {"type:static\n", "a colon, a space and a value"},
+        {"type: ai\n---\ntype: batch\n", "line 2: a second document"},
+        {"type: ai\npriority: \"low\n", "line 2: "},
+        {"\"\\e[2J\": 1\n", "unknown key \"?[2J\""},
+        {"type: caf\xe9\n", "UTF-8"}};
     struct intent intent;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -200,6 +204,8 @@ static void detection(void **state)
                  {{"Cargo.toml"}, INTENT_BATCH},
                  {{"main.c", "index.html"}, INTENT_BATCH},
                  {{"job.wasm"}, INTENT_BATCH},
+                 {{"main.c", "handler.wasm"}, INTENT_BATCH},
+                 {{"main.cc", "c"}, 0},
                  {{"src/main.c"}, 0}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -522,6 +528,9 @@ static void a_source_is_read_only_at_the_size_that_was_scanned(void **state)
     assert_int_equal(sources_read(&s, s.files, 1, &bytes, &error), DSDN_E_TOO_LARGE);
     put("a", "123");
     assert_int_equal(sources_read(&s, s.files, 2, &bytes, &error), DSDN_E_IO);
+    put("a", "1");
+    assert_int_equal(sources_read(&s, s.files, 2, &bytes, &error), DSDN_E_IO);
+    assert_says(error.message, "has changed");
     sources_free(&s);
 }
 
@@ -695,6 +704,46 @@ static void a_template_needs_its_exact_name_and_a_usable_folder(void **unused)
     assert_true(*notices && !look(false) && detected == INTENT_WEB_APP);
 }
 
+static void a_private_key_is_found_anywhere_in_a_large_file(void **unused)
+{
+    (void)unused;
+    static const char mark[] = "PRIVATE KEY-----";
+    static const long offsets[] = {0, 65536 - 16, 65536 - 15, 65536 - 1, 16 << 20};
+    put("index.html", "");
+    put(INTENT_FILE, "visibility: public\n");
+    for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++) {
+        FILE *file = fopen("slides.key", "w");
+        assert_true(file && !fseek(file, offsets[i], SEEK_SET) && fputs(mark, file) >= 0 && !fclose(file));
+        assert_int_equal(look(true), DSDN_E_USAGE);
+        assert_int_equal(truncate("slides.key", offsets[i] + 15), 0);
+        assert_int_equal(look(true), 0);
+    }
+    struct project p;
+    assert_int_equal(project_open(&p, &client, ".", &error), 0);
+    put("slides.key", mark);
+    assert_int_equal(project_build(&p, &error), DSDN_E_IO);
+    project_close(&p);
+}
+
+static void a_description_has_the_name_id_and_url(void **unused)
+{
+    (void)unused;
+    struct deployment d = {
+        .intent = {INTENT_STATIC, INTENT_LOW, INTENT_PUBLIC}, .name = "n", .url = "u", .spec.site = true};
+    struct dsdn_text t;
+    assert_true(dsdn_hex_decode(HEX, 32, d.id));
+    for (int i = 0; i < 2; i++, *d.url = 0) {
+        dsdn_text_init(&t, DEPLOY_RECORD_MAX, 0);
+        dsdn_text_open(&t, '{');
+        deploy_describe(&d, &t);
+        assert_says(t.bytes, "{\"name\":\"n\",\"id\":\"" HEX);
+        assert_says(t.bytes, i ? HEX "\",\"intent\"" : "\"url\":\"u\",\"intent\"");
+        assert_says(t.bytes, "\"encrypted\":false,\"site\":true");
+        assert_string_equal(strrchr(t.bytes, ','), ",\"bytes\":0");
+        dsdn_text_free(&t);
+    }
+}
+
 int main(void)
 {
 #define IN_FOLDER(test) cmocka_unit_test_setup_teardown(test, enter, leave)
@@ -726,6 +775,8 @@ int main(void)
                                        IN_FOLDER(unusable_settings_and_names_stop_the_deployment),
                                        IN_FOLDER(a_source_is_read_only_at_the_size_that_was_scanned),
                                        IN_FOLDER(each_language_is_built_by_its_tool),
-                                       IN_FOLDER(a_record_has_a_fixed_form_and_limits)};
+                                       IN_FOLDER(a_record_has_a_fixed_form_and_limits),
+                                       IN_FOLDER(a_private_key_is_found_anywhere_in_a_large_file),
+                                       IN_FOLDER(a_description_has_the_name_id_and_url)};
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
