@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 static const char *const reasons[] = {
@@ -72,7 +73,7 @@ static int find_copies(const struct dsdn_state *s, uint32_t object, const char *
         char id[65];
         if (dsdn_chunk_at(s, d.chunk)->object != object || d.replica == before) continue; /* the first duty says why */
         dsdn_hex_encode(dsdn_node_at(s, d.node)->id, 32, id);
-        if (prefix && strncmp(id, prefix, strlen(prefix)) != 0) continue;
+        if (prefix && strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
         before = d.replica;
         if (*cnt == cap) {
             cap = cap ? 2 * cap : 64;

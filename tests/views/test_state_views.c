@@ -183,6 +183,7 @@ static void each_replica_is_explained_once_in_the_order_of_chunks(void **unused)
     succeeds(why("4d"));
     mentions("    dsdn-replay why 'home/log' --table replica --key #C/#M\n");
     writes("{'replicas':[{'node':'#M'},{'node':'#M'}],'missing':[]}");
+    succeeds(why("4D"));
     fails(DSDN_E_NOT_FOUND, why("4e"), "no node whose id begins with 4e");
 
     EDIT(object, 'F')->deleted = 1;
@@ -469,6 +470,8 @@ static void workers_are_ranked_by_reputation(void **unused)
     mentions("90 %        6        5           50     4000  yes       \n");
     omits("benchmark");
     only_a_is_found_by(MARKET_WORKERS, "AO");
+    list(MARKET_WORKERS, 'B');
+    mentions("active      4        5000        -  ");
     EDIT(device, 'A')->passed_until_ms = T(0);
     PUT(reputation, .node = ID('A'), .bad = 100 * TOKEN, .aged_ms = T(0));
     page(MARKET_WORKERS, 1, 1);
@@ -629,6 +632,43 @@ static void erased_rows_are_not_in_the_market(void **state)
     mentions("10de:2204, but the bus reports 10de:2205");
 }
 
+static void every_replica_of_a_long_file_has_its_time(void **unused)
+{
+    (void)unused;
+    rig_file('F', 3, 70);
+    for (uint8_t i = 1; i < 70; i++) {
+        rig_chunk(200 - i, 'F', i);
+        rig_replica(200 - i, 'N', DSDN_REPLICA_ASSIGNED);
+    }
+    succeeds(why(NULL));
+    mentions("stores it (since 2027");
+    mentions("a missing copy (since 2027");
+    mentions("receive it (since 2027-01-15 07:59:55 UTC)\nchunk 69 ");
+}
+
+static void a_loss_is_counted_again_in_a_reused_row(void **unused)
+{
+    (void)unused;
+    recovery = (struct recovery){.begun = false};
+    const uint32_t row = rig_chunk('B', 'F', 1);
+    has_live(0, 'B', 3);
+    has_live(1, 'B', 2);
+    recovery_member(&recovery, NULL, object());
+    writes("{'recovery':{'open':{'count':1}}}");
+    ERASE(chunk, 'B');
+    assert_int_equal(rig_chunk('D', 'F', 1), row);
+    has_live(2, 'D', 3);
+    after_batch(2, 'B', row);
+    has_live(3, 'D', 1);
+    writes("{'recovery':{'healed':{'count':0},'open':{'count':1,'chunk':'#D'}}}");
+    ERASE(chunk, 'D');
+    after_batch(4, 'D', row);
+    rig_chunk('D', 'F', 1);
+    has_live(5, 'D', 3);
+    writes("{'recovery':{'healed':{'count':0},'open':{'count':0}}}");
+    recovery_free(&recovery);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -656,6 +696,8 @@ int main(void)
         VIEW_TEST(a_lost_piece_says_whether_it_can_be_decoded),
         VIEW_TEST(the_head_of_a_bucket_has_no_replicas),
         VIEW_TEST(erased_rows_are_not_in_the_market),
+        FILE_TEST(every_replica_of_a_long_file_has_its_time),
+        FILE_TEST(a_loss_is_counted_again_in_a_reused_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
