@@ -19,6 +19,7 @@ struct planning {
     struct dsdn *a;
     const struct trade_request *request;
     struct wallet_plan plan;
+    struct amount typed; /* the price before conversion; the rate may change until a repetition */
     uint8_t intent[32];
     struct dsdn_error *error;
 };
@@ -44,16 +45,15 @@ static int finish(struct planning *p, dsdn_outcome refusal, uint32_t event, cons
     return wallet_finish(&account, &p->plan, event, fields, p->plan.preview.amount, p->error);
 }
 
-static int read_amount(const struct planning *p, const char *text, uint64_t *units)
+static int read_amount(struct planning *p, const char *text, uint64_t *units)
 {
-    struct amount amount;
-    int rc = amount_parse(text, &amount, p->error);
-    return rc ? rc : amount_units(amount, usd_rate_of(state_of(p), agent_now(p->a)), units, p->error);
+    int rc = amount_parse(text, &p->typed, p->error);
+    return rc ? rc : amount_units(p->typed, usd_rate_of(state_of(p), agent_now(p->a)), units, p->error);
 }
 
 /* ---- orders and offers ---- */
 
-static int read_quote(const struct planning *p, struct trade *t)
+static int read_quote(struct planning *p, struct trade *t)
 {
     const struct trade_request *r = p->request;
     uint64_t slots, longest_ms = dsdn_whole(DSDN_SETTING(state_of(p), claim_ms)) / 2, wait_ms = 1000 * r->expires_s;
@@ -96,8 +96,9 @@ static void name_quote(struct planning *p, const uint8_t node[32], uint8_t id[32
     const struct trade *t = &p->plan.preview.trade;
     uint8_t bytes[54] = {(uint8_t)t->action, t->programs, t->tier, t->slots};
     dsdn_store16(bytes + 4, t->hours);
-    dsdn_store64(bytes + 6, t->price);
+    dsdn_store64(bytes + 6, p->typed.value);
     memcpy(bytes + 14, node, 32);
+    bytes[46] = p->typed.unit == AMOUNT_USD;
     dsdn_sha256(bytes, sizeof bytes, p->intent);
     dsdn_store64(bytes + 46, agent_next(p->a, p->a->key.public_key));
     dsdn_sha256(bytes, sizeof bytes, id);

@@ -3,7 +3,8 @@
  --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
- --wrap=wallet_trace */
+ --wrap=wallet_trace
+ --wrap=wallet_replay */
 /* The wallet applies a request at most once, however often it is interrupted and repeated
  * (client/wallet/wallet.h), and the transactions of the market (client/wallet/trade.h). */
 #include "tests/support/client_rig.h"
@@ -741,6 +742,115 @@ static void an_offer_expires_when_asked_or_as_late_as_the_log_allows(void **unus
     }
 }
 
+static void set_token_price(uint64_t nano_usd)
+{
+    struct dsdn_state *s = rig_state();
+    uint32_t row = dsdn_tariff_find(s, "\0");
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_TABLE_tariff], 1, no_error()));
+    struct dsdn_row_tariff *t = dsdn_tariff_edit(s, row == DSDN_NO_ROW ? dsdn_tariff_insert(s, "\0") : row);
+    t->price = nano_usd;
+    t->price_at = chain.time_ms;
+    dsdn_state_settle(s);
+}
+
+static void an_interrupted_order_in_usd_is_posted_once_although_the_rate_moves(void **unused)
+{
+    (void)unused;
+    set_token_price(1000000000);
+    rig.stalled = true;
+    fails(INCOMPLETE, "may still be applied", TRADE("order", "1", "1usd", .hours = 5, .expires_s = 7200));
+    rig.stalled = false;
+    rig_publish();
+    set_token_price(1100000000);
+    succeeds(TRADE("order", "1", "10", .hours = 5, .expires_s = 7200)); /* as many base units as nano-USD */
+    succeeds(TRADE("order", "1", "2usd", .hours = 5, .expires_s = 7200));
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 3);
+    succeeds(TRADE("order", "1", "1usd", .hours = 5, .expires_s = 7200));
+    assert_int_equal(rows_of(dsdn_TABLE_quote), 3);
+}
+
+static void the_tier_and_the_programs_tell_orders_apart(void **unused)
+{
+    (void)unused;
+    rig.stalled = true;
+    for (uint32_t i = 0; i < 3; i++) {
+        fails(INCOMPLETE, "may still be applied",
+              TRADE("order", "1", "1", .tier = i == 1 ? "gold" : NULL, .hours = 5, .expires_s = 7200,
+                    .programs = i == 2));
+        assert_int_equal(held_bundle(i).nonce, 1 + i);
+    }
+    dry_run = true;
+    succeeds(TRADE("order", "1", "1", .hours = 5, .expires_s = 7200));
+    assert_lacks(printed.json.bytes, "\"list\"");
+}
+
+static void a_record_has_a_fixed_layout_and_the_payment_its_reference(void **unused)
+{
+    (void)unused;
+    uint8_t expected[40] = "DSDNWTX1", reference[32];
+    struct outbox box;
+    size_t len;
+    for (int i = 0; i < 3; i++) rig_pass(1);
+    rig.unsettled = 1;
+    const struct path dir = sub(&rig.home, "wallet"),
+                      path = sub(&dir, pay_in_vain(CAROL, "1", "order 7").text);
+    uint8_t *bytes = slurp(path.text, &len);
+    dsdn_store64(expected + 16, 2);
+    dsdn_store64(expected + 24, T0 + 3);
+    dsdn_store64(expected + 32, TOKEN + preview.fee);
+    dsdn_sha256("order 7", 7, reference);
+    assert_memory_equal(bytes, expected, sizeof expected);
+    assert_memory_equal(bytes + 72, reference, 32);
+    assert_non_null(memmem(rig.held->bytes, rig.held->len, reference, 32));
+    free(bytes);
+    succeeds(outbox_load(&box, rig.home.text, chain.log.genesis.hash, rig_key(BOB), T0, no_error()));
+    assert_int_equal(box.entries->since, 2);
+    outbox_free(&box);
+
+    assert_false(unlink(path.text) || symlink("deleted", path.text));
+    assert_int_equal(count_records(BOB, chain.log.genesis.hash, T0), 0);
+    assert_false(unlink(path.text) || mkdir(path.text, 0700));
+    assert_int_not_equal(pay(CAROL, "1", "order 7"), DSDN_OK);
+    fails(IO, "reading", outbox_load(&box, key_file_of(BOB), reference, reference, T0, no_error()));
+}
+
+static void a_bump_keeps_the_reference(void **unused)
+{
+    (void)unused;
+    const struct id id = pay_in_vain(CAROL, "1", "order 7");
+    rig_drop();
+    succeeds(bump(id.text));
+    assert_string_equal(hex_of(preview.target, 64), id.text);
+    fails(USAGE, "another recipient or amount", pay(DAVE, "1", "order 7"));
+}
+
+static bool starts_at_head; /* a replay begins with the present state, as after pruning */
+
+INSTEAD(int, wallet_replay,
+        (const struct wallet_log *log, uint64_t from, const struct wallet_watcher *w, ERROR))
+{
+    if (!starts_at_head) return __real_wallet_replay(log, from, w, why);
+    assert_false(w->before(w->self, rig_state(), NULL));
+    return DSDN_OK;
+}
+
+static void a_month_needs_the_log_from_its_first_millisecond(void **unused)
+{
+    (void)unused;
+    struct statement m = {.type = STATEMENT_INVOICE};
+    struct wallet_log log;
+    chain_at(&chain, 31 * DAY_MS - 1);
+    rig_pass(1);
+    succeeds(STATS(.month = "1970-02"));
+    starts_at_head = true;
+    fails(INCOMPLETE, "older history", STATS(.month = "1970-02"));
+    assert_false(wallet_log_open(rig.client, &log, NULL) || statement_month(&m, "1970-02", 0, NULL));
+    fails(INCOMPLETE, "older history", wallet_statement(&log, &m, no_error()));
+    starts_at_head = false;
+    dsdn_sys_head_edit(rig_state(), 0)->feature_level = 1;
+    fails(USAGE, "does not pay", STATS(.month = "1970-02"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -776,6 +886,11 @@ int main(void)
         TEST(an_outcome_that_could_not_be_printed_is_shown_again),
         TEST(only_its_own_nonce_and_request_matter_to_a_transaction),
         TEST(an_offer_expires_when_asked_or_as_late_as_the_log_allows),
+        TEST(an_interrupted_order_in_usd_is_posted_once_although_the_rate_moves),
+        TEST(the_tier_and_the_programs_tell_orders_apart),
+        TEST(a_record_has_a_fixed_layout_and_the_payment_its_reference),
+        TEST(a_bump_keeps_the_reference),
+        TEST(a_month_needs_the_log_from_its_first_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
