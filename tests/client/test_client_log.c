@@ -1,7 +1,8 @@
 /* link: --wrap=clock_ticks --wrap=clock_time --wrap=clock_sleep --wrap=follower_state
  --wrap=follower_behind --wrap=follower_away --wrap=follower_open_layers --wrap=fallback_current
  --wrap=dsdn_follow_status --wrap=dsdn_da_head --wrap=height_cache_top --wrap=fsync --wrap=futimens
- --wrap=sendfile */
+ --wrap=sendfile
+ --wrap=dsdn_shelf_settled --wrap=linkat */
 /* Where a command gets its log from: during an outage (client/outage.h), and beside other commands
  * (client/log_copy.h). */
 #include "tests/support/chain_util.h"
@@ -80,7 +81,8 @@ INSTEAD(bool, fallback_current, (const struct fallback *f))
 INSTEAD(void, dsdn_follow_status, (const struct dsdn_follow *f, struct dsdn_follow_status *status))
 {
     (void)f;
-    *status = (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms)};
+    *status =
+        (struct dsdn_follow_status){.newest.time_ms = (uint64_t)(NOW_MS - now.block_age_ms), .settled = 7};
 }
 
 INSTEAD(struct dsdn_da_head, dsdn_da_head, (const struct dsdn_da *da))
@@ -395,6 +397,52 @@ static void only_a_complete_and_synced_copy_is_used(void **unused)
     assert_false(client_log_copy_enter(&same, false));
 }
 
+static uint64_t settled;
+
+INSTEAD(int, dsdn_shelf_settled, (struct dsdn_shelf * shelf, uint64_t next, ERROR))
+{
+    return __real_dsdn_shelf_settled(shelf, settled = next, why);
+}
+
+static void an_unusable_file_of_certificates_is_replaced(void **unused)
+{
+    (void)unused;
+    assert_int_equal(mkdir(sub(&home, "follow/certificates").text, 0700), 0);
+    for (int usable = 0; usable < 2; usable++) {
+        begin((struct situation){.why = 0});
+        client.copy = own;
+        client.follower.hold_fallback = false;
+        client_outage_open(&client);
+        assert_true(client.follower.hold_fallback && !opened_cnt);
+        assert_int_equal(client.follower.fallback.shelf != NULL, usable);
+        client_outage_close(&client);
+        assert_true(!client.outage.certificates && settled == (usable ? 7 : 0));
+    }
+}
+
+INSTEAD(int, linkat, (int from, const char *a, int to, const char *b, int flags))
+{
+    return call_fails("linkat", NULL) ? fail_with_errno() : __real_linkat(from, a, to, b, flags);
+}
+
+static void a_duplicate_is_private_and_needs_no_links(void **unused)
+{
+    (void)unused;
+    tops[1] = 1;
+    assert_int_equal(rename(sub(&home, "follow").text, sub(&home, "follow.old").text), 0);
+    refresh(&own, false);
+    fail_named("linkat", DSDN_E_IO);
+    refresh(&own, false);
+    assert_true(call_failed());
+    assert_int_equal(stat_of("follow/log/a").st_mode, S_IFREG | 0600);
+    assert_int_equal(stat_of("follow/log").st_mode & 0777, 0700);
+    for (long ms = 2; ms; ms--) {
+        write_source("a", (struct timespec){1, ms * 1000000});
+        refresh(&own, false);
+        assert_int_equal(stat_of("follow/log/a").st_mtim.tv_nsec, ms * 1000000);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -409,6 +457,8 @@ int main(void)
         TEST(a_copy_that_is_in_use_is_neither_read_nor_replaced),
         TEST(a_command_that_catches_up_is_awaited_while_it_advances),
         TEST(only_a_complete_and_synced_copy_is_used),
+        TEST(an_unusable_file_of_certificates_is_replaced),
+        TEST(a_duplicate_is_private_and_needs_no_links),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -309,6 +309,36 @@ static void a_name_as_long_as_an_id_is_still_a_name(void **unused)
     fails(USAGE, "nothing was deleted", dsdn_delete_file(rig.client, &o, no_error()));
 }
 
+static void keep_entry(void *self, const struct dsdn_entry *entry)
+{
+    *(struct dsdn_entry *)self = *entry;
+}
+
+static void a_listing_has_size_and_time_from_the_manifest_or_the_cache(void **unused)
+{
+    (void)unused;
+    open_with("a.");
+    for (int i = 0; i < 2; i++) {
+        struct dsdn_entry e = {.size = 0};
+        t.manifest.file.size = i ? 0 : 77;
+        succeeds(dsdn_list_files(rig.client, NULL, keep_entry, &e, no_error()));
+        assert_int_equal(e.size, 77);
+        assert_int_equal(e.declared_ms, dsdn_object_at(rig_state(), 0)->declared_ms);
+    }
+}
+
+static void expired_versions_need_no_confirmation(void **unused)
+{
+    (void)unused;
+    const struct dsdn_delete_options o = {.struct_size = sizeof o, .file = "a", .deleted = on_deleted};
+    struct dsdn_entry e;
+    open_with("a.a.");
+    succeeds(dsdn_list_files(rig.client, NULL, keep_entry, &e, no_error()));
+    dsdn_lease_edit(rig_state(), dsdn_lease_find(rig_state(), rig_key(BOB)))->generation++;
+    succeeds(client_delete_file(rig.client, &o, true, no_error()));
+    assert_string_equal(t.deleted, "01");
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, rig_end)
 
 int main(void)
@@ -322,6 +352,8 @@ int main(void)
         TEST(a_private_file_is_stored_again_if_anything_differs),
         TEST(a_listing_is_unsure_of_what_is_older_than_an_unreadable_version),
         TEST(a_name_as_long_as_an_id_is_still_a_name),
+        TEST(a_listing_has_size_and_time_from_the_manifest_or_the_cache),
+        TEST(expired_versions_need_no_confirmation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

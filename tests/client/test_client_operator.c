@@ -13,6 +13,7 @@
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
 #include "roles/registry/queries.h"
+#include "client/fee.h"
 
 #define PUBLIC "203.0.113.7:1" /* nothing is dialled here */
 
@@ -24,13 +25,16 @@ static struct {
     enum swarm_status status;
     bool malformed, cheats, datacenter;
     struct adopter *adopter;
+    uint8_t dialled[32];
     char address[TICKET_ADDRESS_CAP]; /* the hosts "down" and "mute" do not respond */
 } t;
 
 INSTEAD(int, p2p_open, (const struct p2p_options *o, const struct dsdn_lines *lines, struct p2p **p, ERROR))
 {
     static struct p2p peer;
-    (void)lines, (void)why;
+    (void)why;
+    assert_memory_equal(o->genesis, chain.log.genesis.hash, 32);
+    assert_true(lines->fd < 0 && !o->key && dsdn_hex_decode(o->static_peers[0], 32, t.dialled));
     (void)snprintf(t.address, sizeof t.address, "%s", o->static_peers[0] + 65);
     *p = &peer;
     return DSDN_OK;
@@ -46,6 +50,7 @@ INSTEAD(int, swarm_add, (struct swarm * s, const struct swarm_protocol *protocol
 {
     (void)s, (void)protocol, (void)why;
     t.adopter = self;
+    assert_memory_equal(t.dialled, rig_key(*t.adopter->request.secret), 32);
     return DSDN_OK;
 }
 
@@ -59,7 +64,7 @@ INSTEAD(const struct discovery_source *, discovery_source, (const struct discove
 {
     static const struct discovery_source source = {.failure = "refused"};
     (void)d, (void)index;
-    return &source;
+    return strcmp(t.address, "misspelt:1") != 0 ? &source : NULL;
 }
 
 INSTEAD(bool, adoption_terms_read, (struct dsdn_view body, struct adoption_terms *terms))
@@ -145,6 +150,9 @@ static void each_failure_of_a_node_is_explained(void **unused)
     set_code(0, FIRST, "mute:1", "down:1");
     fails(IO, "(mute:1: no response; down:1: refused)", PLAN(1, .zone = NULL));
     assert_in_range(rig.ticks - begun, 30000, 30100);
+    set_code(0, FIRST, "misspelt:1", "down:1");
+    fails(IO, "misspelt:1: it is not an address", PLAN(1, .zone = NULL));
+    assert_has(rig.error.message, hex_of(rig_key(FIRST), 8));
 }
 
 static void a_plan_refuses_what_the_log_would(void **unused)
@@ -381,6 +389,50 @@ static void a_conviction_counts_whoever_has_brought_it(void **unused)
     fails(USAGE, "does not slash", client_accuse(rig.client, NULL, 1, add_slash, &sum, no_error()));
 }
 
+static void a_plan_has_the_gas_of_both_events(void **unused)
+{
+    (void)unused;
+    chain_set(&chain, "gas_price_min", 2);
+    const uint64_t gas = client_fee_bound(rig.client, dsdn_EVENT_stake_deposited, 128, 1) +
+                         client_fee_bound(rig.client, dsdn_EVENT_node_registered, ADOPTION_MESSAGE_MAX, 1);
+    succeeds(PLAN(1, .zone = NULL));
+    assert_true(gas && t.price.amount == STAKE + 3 * ROW_FEE + gas && t.price.balance == 1000 * TOKEN);
+}
+
+static void force_is_not_advised_for_last_copies(void **unused)
+{
+    (void)unused;
+    rig_become(ALICE);
+    progress = (struct dsdn_retire_progress){.chunks = 1, .stuck = 1, .last_copies = 1};
+    fails(INCOMPLETE, "no other node", retire(true, false));
+    assert_lacks(rig.error.message, "--force");
+}
+
+static void a_node_stays_if_it_gets_work_just_before_it_leaves(void **unused)
+{
+    (void)unused;
+    rig_become(ALICE);
+    progress = (struct dsdn_retire_progress){.workloads = UINT32_MAX};
+    rising = &progress.workloads; /* the first look finds none */
+    rig.cancels_at = rig.ticks + 2000;
+    fails(INTERRUPTED, "",
+          client_node_retire(rig.client, &(struct retire_request){.prefix = hex_of(rig_key(NODE_0), 8)},
+                             &retired, no_error()));
+    assert_true(!retired.left && rig.submitted_cnt == 1 && dsdn_equal32(retired.node, rig_key(NODE_0)));
+}
+
+static void a_stake_has_the_role_of_its_node(void **unused)
+{
+    (void)unused;
+    uint8_t id[32];
+    chain_node(&chain, (uint8_t[32]){0xab, 0xcd, 0xef, 1}, DSDN_NODE_ROLE_VALIDATOR, 0, DSDN_NODE_ACTIVE);
+    assert_true(client_node_is_abbreviated("ABCDEF01") && !client_node_is_abbreviated("abcdef01x"));
+    succeeds(client_node_expand(rig_state(), NULL, "ABCDEF01", id, no_error()));
+    rig_become(ALICE);
+    succeeds(agent_begin(rig.client, AGENT_WRITES, no_error()));
+    fails(AUTHORITY, "STAKE_OWNER", client_stake(rig.client, id, 9, false, no_error()));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, rig_end)
 
 int main(void)
@@ -395,6 +447,10 @@ int main(void)
         TEST(a_datacenter_needs_the_stake_of_its_class),
         TEST(a_prefix_must_name_one_node),
         TEST(a_conviction_counts_whoever_has_brought_it),
+        TEST(a_plan_has_the_gas_of_both_events),
+        TEST(force_is_not_advised_for_last_copies),
+        TEST(a_node_stays_if_it_gets_work_just_before_it_leaves),
+        TEST(a_stake_has_the_role_of_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,9 @@
  --wrap=agent_open_transfers --wrap=follower_address --wrap=dsdn_check_begin --wrap=dsdn_check_poll
  --wrap=client_probe_last_contacts --wrap=dsdn_client_challenge --wrap=dsdn_client_fetch
  --wrap=dsdn_client_stop --wrap=dsdn_client_is_far --wrap=dsdn_download_open --wrap=dsdn_download_step
- --wrap=dsdn_client_push */
+ --wrap=dsdn_client_push
+ --wrap=pin_of --wrap=dsdn_download_widen --wrap=dsdn_download_file
+ --wrap=dsdn_download_written --wrap=dsdn_download_got --wrap=dsdn_download_decoded */
 /* Which nodes the client probes, challenges and downloads from, and how it counts copies (client/dsdn.h).
  * Nodes 0 and 1 share a zone, as do 2 and 3.  Nodes 1 and 2 share an operator. */
 #include "tests/support/client_rig.h"
@@ -17,6 +19,7 @@
 #include "sinks/files/download.h"
 #include "sinks/transfer/check.h"
 #include "sinks/transfer/stripe.h"
+#include "sinks/transfer/pin.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
@@ -34,6 +37,8 @@ static struct {
     struct dsdn_download_options options;
     int (*step)(struct dsdn_error *why);
     struct dsdn_download_want want;
+    enum dsdn_download_next *next;
+    bool far;
 } net;
 
 static uint8_t object[32];
@@ -46,6 +51,19 @@ static int number_of(const uint8_t *node)
 }
 
 /* ---- the nodes ---- */
+
+static bool is_fresh(const uint8_t random[32])
+{
+    static uint8_t last[16];
+    bool differs = memcmp(last, random + 16, 16) != 0;
+    memcpy(last, random + 16, 16);
+    return differs;
+}
+
+INSTEAD(struct pin, pin_of, (const struct dsdn_state *s, const uint8_t node[32]))
+{
+    return (struct pin){.set = dsdn_node_find(s, node) != DSDN_NO_ROW};
+}
 
 INSTEAD(int, agent_open_transfers, (struct dsdn * a, ERROR))
 {
@@ -65,6 +83,8 @@ INSTEAD(int, dsdn_check_begin,
     const char kind = net.nodes[number_of(o->chunk.nodes)];
     char id[9];
     (void)now_ms, (void)why;
+    assert_true(o->key == &rig.client->key && o->genesis == rig.client->follower.genesis.hash);
+    assert_true(o->pin.set && is_fresh(o->random + 32));
     *c = (struct dsdn_check){.over = kind != 's', .reached = kind == '.' || kind == 'b'};
     dsdn_hex_encode(o->chunk.nodes, 4, id);
     dsdn_fail(&c->error, DSDN_E_IO, "greeting node %s: refused", id);
@@ -110,7 +130,8 @@ INSTEAD(int, dsdn_client_challenge,
          dsdn_transfer_id *id, ERROR))
 {
     (void)c, (void)now_ms, (void)id, (void)why;
-    assert_true(!dsdn_zero32(random) && ask->size == CHUNK_SIZE && net.nodes[number_of(ask->nodes)] != 'x');
+    assert_true(is_fresh(random) && !dsdn_zero32(random) && ask->size == CHUNK_SIZE &&
+                net.nodes[number_of(ask->nodes)] != 'x');
     return end_transfer(ask->nodes, ask->user);
 }
 
@@ -147,7 +168,7 @@ INSTEAD(void, dsdn_client_stop, (struct dsdn_client * c, dsdn_transfer_id id))
 INSTEAD(bool, dsdn_client_is_far, (const struct dsdn_client *c))
 {
     (void)c;
-    return false;
+    return net.far;
 }
 
 INSTEAD(int, dsdn_download_open,
@@ -161,6 +182,7 @@ INSTEAD(int, dsdn_download_open,
 
 INSTEAD(int, dsdn_download_step, (struct dsdn_download * d, enum dsdn_download_next *next, ERROR))
 {
+    net.next = next;
     return net.step ? net.step(why) : __real_dsdn_download_step(d, next, why);
 }
 
@@ -637,6 +659,78 @@ static void the_head_of_a_bucket_has_no_file_status(void **unused)
     memset(object, 0, sizeof object);
 }
 
+INSTEAD(void, dsdn_download_widen, (struct dsdn_download * d))
+{
+    (void)d, TRACE("wider,");
+}
+
+INSTEAD(void, dsdn_download_got, (struct dsdn_download * d, uint32_t index, int code))
+{
+    (void)d, TRACE("got %u %d,", index, code);
+}
+
+INSTEAD(void, dsdn_download_decoded, (struct dsdn_download * d, uint32_t index, int code))
+{
+    (void)d, TRACE("decoded %u %d,", index, code);
+}
+
+INSTEAD(void, dsdn_download_written, (const struct dsdn_download *d, uint64_t *written, uint64_t *total))
+{
+    (void)d, *written = 3, *total = 4;
+}
+
+INSTEAD(const struct dsdn_file *, dsdn_download_file, (const struct dsdn_download *d))
+{
+    static const struct dsdn_file file = {.size = 4, .hash = {[31] = 5}, .name = "name", .type = "a/b"};
+    (void)d;
+    return &file;
+}
+
+static void trace_progress(void *self, const struct dsdn_progress *p)
+{
+    (void)self, TRACE("%s%s,", p->text, p->last ? "." : "");
+}
+
+/* Each step takes most of the timeout.  Two end with data from a node, and two only write. */
+static int step_slowly(ERROR)
+{
+    static uint8_t bytes[40], hashes[32];
+    const uint32_t step = net.want.chunk.index++;
+    const struct dsdn_client_out outs[] = {
+        {.what = DSDN_CLIENT_LEAVES, .user = &net.want, .bytes = {rig_key(ALICE), 32}},
+        {.what = DSDN_CLIENT_LEAF,
+         .user = &net.want,
+         .offset = DSDN_LEAF_BYTES + 8,
+         .bytes = {rig_key(BOB), 32}},
+        {.what = DSDN_CLIENT_DONE, .user = &net.want, .decoded = step, .code = 1}};
+    (void)why;
+    net.want.first = 1, net.want.bytes = bytes, net.want.hashes = hashes;
+    rig.ticks += 4 * SECOND_MS;
+    for (size_t i = 0; step < 2 && i < COUNT(outs); i++) rig.client->out(rig.client->self, &outs[i]);
+    assert_true(dsdn_equal32(hashes, rig_key(ALICE)) && dsdn_equal32(bytes + 8, rig_key(BOB)));
+    net.far = step == 2;
+    *net.next = step < 2 ? DSDN_DOWNLOAD_WAIT : step < 4 ? DSDN_DOWNLOAD_WORK : DSDN_DOWNLOAD_DONE;
+    if (step == 4) rig.ticks += MINUTE_MS;
+    return DSDN_OK;
+}
+
+static void a_slow_download_reports_changes_and_describes_the_file(void **unused)
+{
+    (void)unused;
+    struct dsdn_file_info info = {.struct_size = sizeof info};
+    make_object(1, "L...", "");
+    const struct dsdn_get_options o = {
+        .struct_size = sizeof o, .file = hex_of(object, 64), .write = refuse_bytes};
+    rig.client->options.progress = trace_progress;
+    net.step = step_slowly;
+    dsdn_set_timeout(rig.client, 5);
+    succeeds(dsdn_get_file(rig.client, &o, &info, no_error()));
+    assert_string_equal(net.trace, "got 1 1,3 of 4 bytes,decoded 2 1,wider,3 of 4 bytes.,");
+    assert_true(dsdn_equal32(info.object, object) && info.size == 4 && info.sha256[31] == 5 &&
+                info.is_public);
+    assert_true(!strcmp(info.name, "name") && !strcmp(info.type, "a/b"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -652,6 +746,7 @@ int main(void)
         TEST(a_search_covers_later_chunks_and_ends_with_the_object),
         TEST(a_raw_object_goes_to_its_assigned_node_and_each_replica_restarts_the_timeout),
         TEST(the_head_of_a_bucket_has_no_file_status),
+        TEST(a_slow_download_reports_changes_and_describes_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -132,6 +132,7 @@ static int tear_down(void **unused)
 /* ---- the faucet ---- */
 
 static struct faucet_payment payment;
+static uint8_t paying_transaction[32];
 
 /* The number 3 solves it. */
 static void respond_with_challenge(const uint8_t genesis[32])
@@ -156,6 +157,7 @@ static void dispense(int author, int to, uint64_t units)
 static void the_faucet_pays(void)
 {
     dispense(FAUCET, BOB, 40);
+    dsdn_bundle_message(chain.log.genesis.hash, &chain.log.prepared.bundles->bundle, paying_transaction);
     dispense(FAUCET, CAROL, 50);
     dispense(CAROL, BOB, 60);
     rig_transfer(FAUCET, rig_key(BOB), 70);
@@ -185,6 +187,7 @@ static void the_faucets_payment_is_taken_from_the_log(void **unused)
     succeeds(ask_faucet(0));
     assert_true(payment.units == 40 && dsdn_equal32(payment.faucet, rig_key(FAUCET)) && !dsdn_zero32(payment.id));
     assert_lacks(servers.requests[4], "amount");
+    assert_memory_equal(payment.id, paying_transaction, 32);
     assert_null(rig.client->applied);
 }
 
@@ -355,6 +358,16 @@ static void a_receipt_must_be_that_of_the_workload(void **unused)
     assert_has(printed.json.bytes, "\"stage\":\"optimistic\"");
     assert_has(printed.json.bytes, "\"signers\":0,\"challenged\":false,\"challenge_until_ms\":\"");
     assert_has(printed.text, "optimistic: ");
+    char expected[200];
+    const struct dsdn_row_receipt *r = dsdn_receipt_at(rig_state(), row);
+    (void)snprintf(expected, sizeof expected,
+                   "coordinator %s has signed: node %s earns 0.%08u tokens for workload %s\n",
+                   hex_of(chain.log.authority.public_key, 16), hex_of(r->node, 16), (unsigned)r->reward,
+                   hex_of(key, 16));
+    assert_has(printed.text, expected);
+    (void)snprintf(expected, sizeof expected, "GET http://first.invalid/receipt/%s/optimistic",
+                   hex_of(key, 64));
+    assert_string_equal(servers.requests[0], expected);
     receipt_sign(&chain, row);
     succeeds(report_receipt(document));
     assert_has(printed.json.bytes, "\"stage\":\"upgraded\"");
@@ -544,6 +557,13 @@ static void a_member_is_offline_if_the_coordinator_says_so_or_omits_it(void **un
     rig.cancels_at = rig.ticks;
     fails(INTERRUPTED, "", report_committee_members());
     assert_int_equal(servers.asked_cnt, 5);
+    forget_script();
+    respond_with_members(chain.log.genesis.hash, "1", "online");
+    rig.client->coordinators.preferred = 1;
+    succeeds(report_committee_members());
+    assert_string_equal(servers.requests[0], "GET http://second.invalid/committee");
+    assert_string_equal(servers.requests[1], "GET http://first.invalid/committee");
+    assert_false(offline[1]);
 }
 
 static const struct dsdn_optimistic_status *forced_status;
@@ -673,6 +693,23 @@ static void a_claim_for_a_workload_shows_no_block_and_may_follow_other_events(vo
     dsdn_buffer_free(&bundle);
 }
 
+static void the_preferred_coordinator_is_asked_about_32_unreachable_nodes(void **unused)
+{
+    (void)unused;
+    struct probe probes[34];
+    char expected[128];
+    for (uint8_t i = 0; i < 34; i++)
+        probes[i] = (struct probe){.node = {i}, .result = i ? PROBE_UNREACHABLE : PROBE_REACHABLE};
+    respond(200, "{\"last_contact_ms\":5}");
+    respond(200, "{\"last_contact_ms\":6}");
+    rig.client->coordinators.preferred = 1;
+    client_probe_last_contacts(rig.client, probes, 34);
+    for (int i = 0; i < 34; i++) assert_int_equal(probes[i].last_contact_ms, i % 33 ? 5 + (i > 1) : 0);
+    (void)snprintf(expected, sizeof expected, "GET http://second.invalid/node/%s/health",
+                   hex_of(probes[1].node, 64));
+    assert_string_equal(servers.requests[0], expected);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -691,6 +728,7 @@ int main(void)
         TEST(each_stage_of_a_receipt_is_told),
         TEST(a_claim_shows_a_block_from_the_middle_of_a_chunk),
         TEST(a_claim_for_a_workload_shows_no_block_and_may_follow_other_events),
+        TEST(the_preferred_coordinator_is_asked_about_32_unreachable_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,8 @@
 #include "adapters/p2p/soft.h"
 #include "client/wallet/wallet.h"
 
+#include <glob.h>
+
 static struct soft_counters counters; /* `confirmed` batches, of two transactions each, are soft */
 static struct printed printed;
 
@@ -150,6 +152,25 @@ static void the_wallet_shows_a_promised_transaction_as_pending(void **unused)
     counters.confirmed = 0;
     succeeds(show(id));
     assert_has(printed.text, "applied in batch 0");
+    const uint64_t applied_at = rig.ticks;
+    assert_true(!show(id) && rig.ticks == applied_at);
+}
+
+static void a_nonce_that_cannot_be_recorded_is_a_warning(void **unused)
+{
+    (void)unused;
+    glob_t found;
+    succeeds(pay(1));
+    assert_int_equal(glob(sub(&rig.home, "nonce.*").text, 0, NULL, &found), 0);
+    assert_true(!truncate(*found.gl_pathv, 7) && !client_soft_nonce(rig.client));
+    assert_false(unlink(*found.gl_pathv) || mkdir(*found.gl_pathv, 0700));
+    globfree(&found);
+    succeeds(send_again(0));
+    assert_has(rig.notices, "[warning] send nothing more");
+    fails(USAGE, "has not joined", client_soft_allow(rig.client, no_error()));
+    assert_false(rig.client->soft.suffices);
+    rig.client->peers.peering.joined = true;
+    assert_true(!client_soft_allow(rig.client, NULL) && rig.client->soft.suffices);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -159,6 +180,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_promise_ends_the_wait_and_reserves_the_nonce),
         TEST(the_wallet_shows_a_promised_transaction_as_pending),
+        TEST(a_nonce_that_cannot_be_recorded_is_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,8 @@
  --wrap=bucket_id --wrap=bucket_release --wrap=bucket_survey_run --wrap=bucket_history_read
  --wrap=client_space_flush_gateway --wrap=client_space_await_gateway --wrap=follower_away
  --wrap=follower_behind --wrap=fallback_current --wrap=remote_take --wrap=remote_renew
- --wrap=remote_is_renewing */
+ --wrap=remote_is_renewing
+ --wrap=waker_wait --wrap=dsdn_carry_fd */
 /* Opening, funding and describing a space (client/space.h).  The space and its remote are scripted: a copy
  * of a byte costs one base unit. */
 #include "tests/support/client_rig.h"
@@ -18,6 +19,7 @@
 #include "client/bucket_history.h"
 #include "client/bucket_report.h"
 #include "client/space_quote.h"
+#include "net/waker.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
@@ -35,6 +37,8 @@ static struct {
     int list_rc, afford_rc, survey_rc, visit_rc, reached[3];
     unsigned flushed_cnt, awaited_cnt, reached_cnt, released_cnt, overtake_cnt;
     bool applies, remote_changes, space_changes, away, behind, fallback_current;
+    uint64_t due_in_ms;
+    unsigned applied_cnt, done_cnt, napped_ms;
     unsigned renewing_cnt, pending_cnt, taken_cnt;
     uint8_t visited;
 } t;
@@ -52,7 +56,7 @@ INSTEAD(int, agent_open_transfers_as,
 INSTEAD(uint64_t, dsdn_client_due, (const struct dsdn_client *c))
 {
     (void)c;
-    return 0;
+    return rig.ticks + t.due_in_ms;
 }
 
 INSTEAD(int, workers_new, (uint32_t threads, void (*wake)(void *), void *self, struct workers **jobs, ERROR))
@@ -64,18 +68,20 @@ INSTEAD(int, workers_new, (uint32_t threads, void (*wake)(void *), void *self, s
 INSTEAD(void, workers_done, (struct workers * jobs))
 {
     (void)jobs;
+    t.done_cnt++;
 }
 
 INSTEAD(int, remote_open, (const struct remote_options *o, struct remote **r, ERROR))
 {
-    (void)r, (void)why;
+    (void)r;
     t.remote_options = *o;
-    return DSDN_OK;
+    return call_fails("remote_open", why);
 }
 
 INSTEAD(void, remote_applied, (struct remote * r, const struct dsdn_prepared *batch))
 {
     (void)r, (void)batch;
+    t.applied_cnt++;
 }
 
 INSTEAD(bool, remote_turn, (struct remote * r, uint64_t now_ms))
@@ -99,9 +105,9 @@ INSTEAD(struct remote_quote, remote_quote, (const struct remote *r, uint64_t byt
 
 INSTEAD(int, remote_withdraw, (struct remote * r, const uint8_t to[32], uint64_t *units, ERROR))
 {
-    (void)r, (void)units, (void)why;
+    (void)r, (void)units;
     assert_memory_equal(to, rig_key(BOB), 32);
-    return DSDN_OK;
+    return call_fails("remote_withdraw", why);
 }
 
 static int submitted(void *self, ERROR)
@@ -175,7 +181,7 @@ INSTEAD(int, space_list, (struct space * s, void (*each)(void *, struct bucket *
     (void)s;
     for (size_t i = 0; i < COUNT(t.buckets) && t.buckets[i].copies; i++)
         each(self, (struct bucket *)&t.buckets[i]);
-    return t.list_rc ? dsdn_fail(why, t.list_rc, "unreadable") : DSDN_OK;
+    return t.list_rc ? dsdn_fail(why, t.list_rc, "unreadable") : call_fails("space_list", why);
 }
 
 INSTEAD(int, space_reached,
@@ -223,7 +229,7 @@ INSTEAD(int, bucket_survey_run, (struct bucket * b, struct bucket_survey **s, st
                                .snapshot = {1, 16, 17},
                                .history = {1, 18, 19},
                                .unused = {0, 20, 21}};
-    return t.survey_rc ? dsdn_fail(why, t.survey_rc, "no survey") : DSDN_OK;
+    return t.survey_rc ? dsdn_fail(why, t.survey_rc, "no survey") : call_fails("bucket_survey_run", why);
 }
 
 INSTEAD(int, bucket_history_read, (struct bucket * b, struct bucket_history *h, ERROR))
@@ -479,9 +485,9 @@ static void reports_have_each_figure_in_its_place(void **unused)
                                         "writer:      desk",
                                         "reader:      cc00",
                                         "commit:      8,",
-                                        "300 bytes in 3 packs",
-                                        "18 bytes for the history",
-                                        "16 bytes for snapshots",
+                                        "300 bytes in 3 packs, for 0.00000600 tokens",
+                                        "18 bytes for the history, for 0.00000019 ",
+                                        "16 bytes for snapshots, for 0.00000017 ",
                                         "14 bytes in 13 files",
                                         "2 packs with too few copies, 1 of",
                                         "5 changes and 7 bytes"};
@@ -527,6 +533,9 @@ static void reports_have_each_figure_in_its_place(void **unused)
     assert_has(p.json.bytes, hex_of(space->key.public_key, 64));
     assert_has(p.json.bytes, "'buckets':1,'balance':'2','paid_bytes':3,'deletion_ms':4,'unpublished':0");
     assert_has(p.text, "3 bytes\nlasts until:");
+    assert_has(p.text, " 0.00000002 tokens");
+    assert_has(p.text, hex_of(space->key.public_key, 64));
+    assert_has(p.json.bytes, "'space':1,");
     t.remote.deletion_ms = UINT64_MAX;
     t.list_rc = DSDN_E_INCOMPLETE;
     succeeds(describe(NULL));
@@ -691,6 +700,81 @@ static void a_bucket_has_one_line_in_a_list(void **unused)
     printed_free(&p);
 }
 
+INSTEAD(int, dsdn_carry_fd, (const struct dsdn_carry *carrier))
+{
+    (void)carrier;
+    return 77;
+}
+
+INSTEAD(bool, waker_wait, (const struct waker *w, int fd, uint32_t ms))
+{
+    assert_true(w && fd == 77 && ms);
+    t.napped_ms = ms;
+    return false;
+}
+
+static void a_wait_sleeps_until_a_transfer_is_due(void **unused)
+{
+    (void)unused;
+    for (t.due_in_ms = 0; t.due_in_ms < 30; t.due_in_ms += 7) {
+        t.done_cnt = 0;
+        succeeds(client_space_wait(space, NULL));
+        assert_int_equal(t.napped_ms, t.due_in_ms < 20 ? t.due_in_ms : 20);
+        assert_int_equal(t.done_cnt, 2);
+    }
+    rig_transfer(ALICE, rig_key(BOB), 1);
+    assert_int_equal(t.applied_cnt, 1);
+    assert_memory_equal(t.options.genesis, chain.log.genesis.hash, 32);
+    assert_ptr_equal(t.remote_options.key, &space->key);
+}
+
+static void calls_of_the_space_are_repeated_after_again(void **unused)
+{
+    (void)unused;
+    uint64_t units = 1;
+    t.applies = true;
+    fail_named("bucket_survey_run", DSDN_E_AGAIN);
+    assert_true(!describe(t.buckets) && call_failed() && !*rig.notices);
+    fail_named("space_list", DSDN_E_AGAIN);
+    assert_true(!describe(NULL) && call_failed());
+    printed_free(&p);
+    fail_named("space_list", DSDN_E_AGAIN);
+    assert_true(!FUND(0, .bytes = 1) && call_failed());
+    fail_named("remote_withdraw", DSDN_E_AGAIN);
+    assert_true(!client_space_withdraw(space, &units, no_error()) && call_failed());
+    fail_named("remote_open", DSDN_E_IO);
+    fails(IO, "remote_open", reopen(1, false));
+}
+
+static void fund_elsewhere(void)
+{
+    rig_transfer(BOB, space->key.public_key, TOKEN);
+}
+
+static void a_space_that_another_command_has_funded_gets_nothing_more(void **unused)
+{
+    (void)unused;
+    rig.meanwhile = fund_elsewhere;
+    succeeds(FUND(0, .bytes = 1));
+    assert_int_equal(space_balance(), TOKEN);
+}
+
+static void a_space_without_an_account_is_known_by_its_lease_or_nonce(void **unused)
+{
+    (void)unused;
+    struct dsdn_sign_key key;
+    for (uint32_t number = 1; number <= 2; number++) {
+        struct dsdn_table *table =
+            &rig_state()->tables[number == 1 ? (int)dsdn_TABLE_lease : (int)dsdn_sys_TABLE_nonce];
+        fails(USAGE, "", client_spaces_check_number(rig.client, number + CLIENT_SPACE_GAP, no_error()));
+        bucket_space_key(&rig.client->key, number, &key);
+        succeeds(dsdn_table_reserve(table, 1, no_error()));
+        (void)dsdn_table_insert(table, key.public_key,
+                                dsdn_key_hash(&rig_state()->hash_key, key.public_key, 32));
+        succeeds(client_spaces_check_number(rig.client, number + CLIENT_SPACE_GAP, no_error()));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -709,6 +793,10 @@ int main(void)
         TEST(a_renewal_is_awaited_and_its_trouble_is_a_warning),
         TEST(a_space_that_cannot_be_used_gets_no_tokens),
         TEST(a_bucket_has_one_line_in_a_list),
+        TEST(a_wait_sleeps_until_a_transfer_is_due),
+        TEST(calls_of_the_space_are_repeated_after_again),
+        TEST(a_space_that_another_command_has_funded_gets_nothing_more),
+        TEST(a_space_without_an_account_is_known_by_its_lease_or_nonce),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,8 @@
 #include "client/workloads.h"
 #include "sinks/handler/logbook.h"
 #include "tests/support/empty_program.h"
+#include "sinks/exec/wasi/link.h"
+#include "roles/storage/chunk.h"
 
 #include <netinet/in.h>
 #include <sys/eventfd.h>
@@ -551,6 +553,64 @@ static void only_a_handler_has_a_log_to_follow(void **unused)
     deploy_tail_close(&tail);
 }
 
+static void note_line(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self, (void)level;
+    (void)snprintf(nodes.asked, sizeof nodes.asked, "%s", text);
+}
+
+static void the_local_server_runs_the_handler_for_any_method(void **unused)
+{
+    (void)unused;
+    memcpy(w.client.follower.genesis.hash, t.side->options.genesis, 32);
+    RIG_OK(deploy(""));
+    w.client.options.notice = note_line;
+    browser.request = "DELETE /api/a HTTP/1.1\r\nHost: ";
+    RIG_OK(browse(false));
+    browser.request = NULL;
+    assert_has(browser.reply, "HTTP/1.1 502"); /* it prints nothing */
+    assert_has(nodes.asked, "DELETE /api/a");
+    w.turn_rc = DSDN_E_IO;
+    assert_int_equal(browse(false), DSDN_E_IO);
+}
+
+static void roll_back(void)
+{
+    struct deployment d;
+    RIG_OK(deploy_rollback(&w.client, &w.options, NULL, &d, &rig.error));
+}
+
+static void a_result_is_not_stored_after_a_rollback(void **unused)
+{
+    (void)unused;
+    RIG_OK(deploy("type: static"));
+    nodes.meanwhile = roll_back;
+    assert_int_equal(deploy("type: batch"), DSDN_E_EXISTS);
+    rig_expect(published(), ".dsdn/output", NULL);
+}
+
+static void the_linked_program_is_stored(void **unused)
+{
+    (void)unused;
+    struct dsdn_wasi_linked linked;
+    struct store s;
+    uint8_t *bytes, id[32];
+    size_t len;
+    RIG_OK(deploy("type: batch"));
+    RIG_OK(dsdn_wasi_link((struct dsdn_view){EMPTY_WASI_PROGRAM, sizeof EMPTY_WASI_PROGRAM - 1}, 0, &linked,
+                          &rig.error));
+    RIG_OK(store_find(&s, &w.client, &w.options, false, &w.d, &rig.error));
+    dsdn_object_key(rig.key.public_key, bucket_id(s.bucket)->head, id);
+    assert_memory_equal(w.d.id, id, 32);
+    RIG_OK(store_close(&s,
+                       store_read(&s, s.bucket, ".dsdn/program.wasm", linked.len, &bytes, &len, &rig.error)));
+    assert_true(len == linked.len && w.d.bytes == len && !memcmp(bytes, linked.module, len));
+    assert_int_equal(w.d.intent.priority, INTENT_NORMAL);
+    assert_int_equal(access("upkeep", F_OK), 0);
+    free(bytes);
+    dsdn_wasi_linked_free(&linked);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -565,6 +625,9 @@ int main(void)
         TEST(a_private_site_is_served_only_under_its_newest_token),
         TEST(the_local_server_needs_a_host_and_its_own_port),
         TEST(only_a_handler_has_a_log_to_follow),
+        TEST(the_local_server_runs_the_handler_for_any_method),
+        TEST(a_result_is_not_stored_after_a_rollback),
+        TEST(the_linked_program_is_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

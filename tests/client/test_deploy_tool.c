@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -116,6 +117,34 @@ static void each_variable_is_set_once_and_a_tool_must_be_executable(void **state
     assert_true(!setenv("TMPDIR", "relative", 1) && !scratch_make(path, NULL) && !rmdir(path));
 }
 
+static void a_tool_inherits_neither_input_nor_ignored_or_blocked_signals(void **unused)
+{
+    (void)unused;
+    const struct tool sleeper = {.arguments = (const char *const[]){"sleep", "600", NULL}};
+    sigset_t blocked;
+    int ends[2];
+    assert_true(!pipe(ends) && write(ends[1], "y", 1) == 1 && !close(ends[1]) &&
+                dup2(ends[0], STDIN_FILENO) >= 0);
+    assert_true(!shell("cat") && !output.len);
+    assert_true(signal(SIGPIPE, SIG_IGN) != SIG_ERR);
+    assert_int_equal(shell("kill -PIPE $$"), DSDN_E_IO);
+    assert_false(sigemptyset(&blocked) || sigaddset(&blocked, SIGTERM) ||
+                 sigprocmask(SIG_BLOCK, &blocked, NULL));
+    cancels = true;
+    assert_int_equal(tool_run(&client, dir, &sleeper, &why), DSDN_E_INTERRUPTED);
+    assert_false(sigprocmask(SIG_UNBLOCK, &blocked, NULL));
+}
+
+static void removing_a_scratch_directory_follows_no_link(void **unused)
+{
+    (void)unused;
+    char path[AGENT_PATH_LEN];
+    assert_false(shell("mkdir kept gone && : >kept/file && ln -s ../kept gone/link") ||
+                 client_path(dir, "gone", path, NULL));
+    scratch_remove(path);
+    assert_int_equal(shell("test -e kept/file && ! test -e gone"), DSDN_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +153,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_tool_runs_in_the_folder_with_its_variables, begin, end),
         cmocka_unit_test_setup_teardown(all_output_is_read, begin, end),
         cmocka_unit_test_setup_teardown(each_variable_is_set_once_and_a_tool_must_be_executable, begin, end),
+        cmocka_unit_test_setup_teardown(a_tool_inherits_neither_input_nor_ignored_or_blocked_signals, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(removing_a_scratch_directory_follows_no_link, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -268,6 +268,73 @@ static void each_level_of_a_trail_adds_evidence(void **state)
     json_decref(audit);
 }
 
+static void an_error_has_both_languages_and_its_batch(void **unused)
+{
+    (void)unused;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    dsdn_fail(&error, DSDN_E_CHECKSUM, "why");
+    error.sequence = 9;
+    for (int with_cause = 0; with_cause < 2; with_cause++) {
+        client_explain_error(begin(), &error, with_cause);
+        json_t *e = end();
+        assert_string_equal(string(e, "message_en"), "The data is damaged.");
+        assert_string_equal(string(e, "message_id"), "Datanya rusak.");
+        assert_memory_equal(string(e, "suggestion_en"), "Get it", 6);
+        assert_memory_equal(string(e, "suggestion_id"), "Ambil", 5);
+        assert_int_equal(json_integer_value(json_object_get(e, "number")), DSDN_E_CHECKSUM);
+        assert_int_equal(json_integer_value(json_object_get(e, "batch")), with_cause ? 9 : 0);
+        assert_int_equal(json_object_size(e), with_cause ? 10 : 8);
+        json_decref(e);
+    }
+    client_describe_result(begin(), &(struct dsdn_result){.failure = error, .exit_code = 1});
+    json_t *r = end();
+    assert_true(json_is_false(json_object_get(r, "succeeded")) &&
+                json_is_null(json_object_get(r, "exit_code")));
+    assert_string_equal(string(json_object_get(r, "failure"), "cause"), "why");
+    json_decref(r);
+}
+
+static void a_time_that_json_cannot_hold_exactly_is_null(void **unused)
+{
+    (void)unused;
+    static const time_t seconds[] = {9007199254738, 9007199254739, -9007199254738, -9007199254739};
+    for (size_t i = 0; i < 4; i++) {
+        client_describe_key(begin(), &(struct folder_place){.key = "a"},
+                            &(struct folder_file){.name = "a", .time.tv_sec = seconds[i]},
+                            &(struct bucket_entry){.size = 0});
+        json_t *key = end();
+        assert_int_equal(json_is_null(json_object_get(key, "time_ms")), i % 2);
+        assert_string_equal(string(key, "key"), "a");
+        json_decref(key);
+    }
+}
+
+static void a_trail_records_its_own_bundle_of_a_batch(void **unused)
+{
+    (void)unused;
+    static const uint8_t ours[32] = {1}, theirs[32] = {2};
+    static struct trail trail = {.dir = "d"};
+    dsdn_outcome outcomes[] = {DSDN_OUTCOME_OK, DSDN_OUTCOME_OK, DSDN_OUTCOME_DUPLICATE};
+    struct dsdn_prepared_bundle bundles[] = {
+        {.bundle.author = theirs, .op_cnt = 1},
+        {.bundle = {.author = ours, .nonce = 8}, .first_op = 1, .op_cnt = 2}};
+    const struct dsdn_prepared batch = {
+        .batch = {.header = {.sequence = 3, .time_ms = 4, .origin.height = 5}, .hash = {6}},
+        .bundles = bundles,
+        .bundle_cnt = 2,
+        .outcomes = outcomes};
+    client_trail_add_batch(&trail, &batch, ours);
+    assert_int_equal(trail.transactions->batch.time_ms, 4);
+    assert_printed(&trail, TRAIL_PROOFS, "");
+    trail.has_log = true;
+    trail.genesis[0] = trail.head.hash[0] = 9;
+    assert_printed(&trail, TRAIL_PROOFS,
+                   "genesis: 09\nbatch: 0 09 (provisional)\nDA: after height 0\n"
+                   "transaction: nonce 8 of 01, 2 events, 1 rejected\n"
+                   "  batch: 3 06 (provisional)\n  DA: after height 5\n"
+                   "check: dsdn-replay --verify 'd/log' --to seq:0\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +346,9 @@ int main(void)
         cmocka_unit_test(files_and_folders_have_the_documented_members),
         cmocka_unit_test(rent_and_results_have_the_documented_members),
         cmocka_unit_test(each_level_of_a_trail_adds_evidence),
+        cmocka_unit_test(an_error_has_both_languages_and_its_batch),
+        cmocka_unit_test(a_time_that_json_cannot_hold_exactly_is_null),
+        cmocka_unit_test(a_trail_records_its_own_bundle_of_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

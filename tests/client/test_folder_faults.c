@@ -1,10 +1,12 @@
 /* link: dsdn_folders --wrap=readdir --wrap=write --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
  --wrap=utimensat --wrap=symlinkat --wrap=renameat --wrap=unlinkat --wrap=mkdirat --wrap=fstatat
- --wrap=flock */
+ --wrap=flock
+ --wrap=folder_screen --wrap=folder_file_of_entry --wrap=packs_prefetch --wrap=poll */
 /* client/folders/ when system calls fail, when files change under it, and at the limits of names. */
 #include "tests/support/fail_call.h"
 #include "tests/support/folders_rig.h"
 
+#include <poll.h>
 #include <sys/file.h>
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
@@ -54,9 +56,13 @@ INSTEAD(int, fstat, (int fd, struct stat *st))
     return rc;
 }
 
+static bool tracing; /* syncs are added to the events */
+
 INSTEAD(int, syncfs, (int fd))
 {
-    (void)fd;
+    struct stat st;
+    assert_int_equal(fstat(fd, &st), 0);
+    if (tracing) (void)snprintf(strchr(t.events, 0), 16, st.st_ino == mount_point ? "sync-mount " : "sync ");
     t.syncs++;
     return is_refused("syncfs") ? -1 : 0;
 }
@@ -116,8 +122,11 @@ static void each_file_system_is_synced_before_and_after_naming(void **unused)
     }
     put("out/a", "");
     t.syncs = 0;
+    tracing = true;
     RIG_OK(down("dsdn://test", "out"));
     assert_int_equal(t.syncs, 3 * 2);
+    assert_string_equal(t.events, "sync D:a sync sync-mount D:d/b sync-mount sync D:e sync ");
+    tracing = false;
     mount_point = 0;
 }
 
@@ -238,6 +247,99 @@ static void nothing_is_paid_for_excluded_files_or_another_writers_bucket(void **
     assert_int_equal(up("in", "dsdn://test/d"), DSDN_E_LOCKED);
 }
 
+static uint64_t pretended_size; /* of each downloaded file; 0: its own */
+
+INSTEAD(struct folder_file, folder_file_of_entry,
+        (const struct folder_place *place, const char *name, const struct bucket_entry *entry))
+{
+    struct folder_file file = __real_folder_file_of_entry(place, name, entry);
+    if (pretended_size) file.size = pretended_size;
+    return file;
+}
+
+static void a_download_syncs_after_64_mib_or_1024_files(void **unused)
+{
+    (void)unused;
+    put_many(5);
+    RIG_OK(up("in", "dsdn://test"));
+    tracing = true;
+    pretended_size = 32 << 20;
+    RIG_OK(down("dsdn://test", "large"));
+    assert_string_equal(t.events, "sync D:0000 D:0001 sync D:0002 D:0003 sync D:0004 sync ");
+    pretended_size = 0;
+    fail_named("syncfs", EIO);
+    failing.left = 2;
+    assert_int_equal(down("dsdn://test", "unsynced"), DSDN_E_IO);
+    put_many(1026);
+    RIG_OK(up("in", "dsdn://test"));
+    t.syncs = 0;
+    RIG_OK(down("dsdn://test", "many"));
+    const char *rest = strstr(t.events + 1, "sync");
+    assert_true(t.syncs == 3 && (size_t)(rest - t.events) == strlen("sync ") + 1024 * strlen("D:0000 "));
+    tracing = false;
+}
+
+static const struct bucket_span *pretended_spans; /* of the files, by name */
+
+INSTEAD(int, folder_screen, (struct folders * f, struct folder_items *items, ERROR))
+{
+    for (size_t i = 0; pretended_spans && i < items->cnt; i++) items->items[i].first = pretended_spans[i];
+    return __real_folder_screen(f, items, why);
+}
+
+/* Lists the files written so far, the pack, and the range in KiB. */
+INSTEAD(void, packs_prefetch, (struct packs * packs, const struct bucket_id *id, struct bucket_span span))
+{
+    if (!pretended_spans || span.pack > 9)
+        __real_packs_prefetch(packs, id, span);
+    else
+        (void)snprintf(strchr(t.listing, 0), 64, "%zu:%u:%u+%u ", count_entries("out"), (unsigned)span.pack,
+                       span.offset >> 10, span.len >> 10);
+}
+
+static void neighbours_are_prefetched_together_and_at_most_8_mib_ahead(void **unused)
+{
+    (void)unused;
+    enum { K = 1024 };
+    static const struct bucket_span spans[] = {{3, 0, 9000 * K}, {1, 21 * K, K},   {1, K, 4 * K},
+                                               {1, 39 * K, K},   {2, 0, 2048 * K}, {2, 2048 * K, 2048 * K},
+                                               {4, 0, K},        {0, 0, 0}};
+    put_many(COUNT(spans));
+    RIG_OK(up("in", "dsdn://test"));
+    pretended_spans = spans;
+    RIG_OK(down("dsdn://test", "out"));
+    pretended_spans = NULL;
+    assert_string_equal(t.listing, "0:1:1+21 0:1:39+1 0:2:0+2048 0:2:2048+2048 0:3:0+2048 5:4:0+1 ");
+    assert_string_equal(t.events, "D:0007 D:0002 D:0001 D:0003 D:0004 D:0005 D:0000 D:0006 ");
+}
+
+INSTEAD(int, poll, (struct pollfd * fds, nfds_t cnt, int timeout_ms))
+{
+    return is_refused("poll") ? 0 : __real_poll(fds, cnt, timeout_ms);
+}
+
+static void a_silent_producer_is_awaited(void **unused)
+{
+    (void)unused;
+    struct folder_place place;
+    put("stream", "late");
+    const struct folder_source source = {NULL, "a", open("stream", O_RDONLY)};
+    RIG_OK(begin("dsdn://test", FOLDER_NEW, &place));
+    fail_named("poll", EIO);
+    RIG_OK(end(&place, folder_send(&t.f, &source, 1, &place, &t.bucket, &rig.error)));
+    assert_true(call_failed() && t.f.totals.bytes == 4);
+    close(source.fd);
+}
+
+static void the_same_inode_on_another_device_is_not_the_home(void **unused)
+{
+    (void)unused;
+    const struct folder_tree tree = {.has_home = true, .home = {.st_dev = 2, .st_ino = 7}};
+    for (dev_t device = 1; device <= 3; device++)
+        assert_int_equal(folder_tree_is_home(&tree, &(struct stat){.st_dev = device, .st_ino = 7}),
+                         device == 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
 
 int main(void)
@@ -250,6 +352,10 @@ int main(void)
         TEST(an_obstacle_in_a_subfolder_is_deleted_first),
         TEST(a_public_key_is_written_to_a_descriptor_or_a_readable_file),
         TEST(nothing_is_paid_for_excluded_files_or_another_writers_bucket),
+        TEST(a_download_syncs_after_64_mib_or_1024_files),
+        TEST(neighbours_are_prefetched_together_and_at_most_8_mib_ahead),
+        TEST(a_silent_producer_is_awaited),
+        TEST(the_same_inode_on_another_device_is_not_the_home),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

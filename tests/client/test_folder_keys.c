@@ -263,6 +263,7 @@ static void lengths_of_addresses_and_names(void **state)
     assert_true(folder_path_fault(text) && !folder_path_fault(text + 1) && !folder_path_fault(".../.a/b./"));
     assert_true(!folder_bucket_name(text, name, NULL) && strlen(name) == 63);
     assert_true(!folder_bucket_name("_AZ__az09", name, NULL) && !strcmp(name, "az-az09"));
+    assert_true(!folder_bucket_name("a{b`c[d@e:f/g", name, NULL) && !strcmp(name, "a-b-c-d-e-f-g"));
     assert_true(!folder_bucket_name("ABC", name, NULL) && !strcmp(name, "abc"));
 }
 
@@ -431,6 +432,146 @@ static void folders_merge_and_a_refused_move_moves_nothing(void **state)
     assert_string_equal(list("dsdn://test/to/d/b", false), "b ");
 }
 
+static void the_origin_is_a_keyed_hash_of_the_host_and_the_path(void **unused)
+{
+    (void)unused;
+    char input[46 + HOST_NAME_MAX + 1 + PATH_MAX] = "dsdn/folder/1", hex[33];
+    struct bucket_entry *e;
+    uint8_t hash[32];
+    open_test_bucket();
+    put("in/a", "a");
+    put("other/b", "b");
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(up("other", "dsdn://test"));
+    memcpy(input + 14, rig.key.secret, 32);
+    assert_int_equal(gethostname(input + 46, HOST_NAME_MAX + 1), 0);
+    char *path = strchr(input + 46, 0) + 1;
+    assert_non_null(realpath("in", path));
+    dsdn_sha256(input, (size_t)(path - input) + strlen(path) + 1, hash);
+    dsdn_hex_encode(hash, 16, hex);
+    RIG_OK(bucket_get(t.side->bucket,
+                      (struct dsdn_view){(const uint8_t[]){BUCKET_INTERNAL, BUCKET_FOLDER}, 2}, &e,
+                      &rig.error));
+    assert_string_equal(bucket_entry_attribute(e, ":origin"), hex);
+    free(e);
+    t.bucket.exclusive = true;
+    RIG_OK(up("other", "dsdn://test/below"));
+    RIG_OK(send_one((struct folder_source){"other", "named", -1}));
+}
+
+static void a_long_stream_pays_ahead_in_growing_steps(void **unused)
+{
+    (void)unused;
+    const int fd = open("stream", O_RDWR | O_CREAT, 0600);
+    assert_int_equal(ftruncate(fd, (2 << 20) + 1), 0);
+    t.bucket.settings.copies = 2;
+    *payments = 0;
+    RIG_OK(begin("dsdn://test", FOLDER_NEW, &place));
+    t.f.host.fund = note_payment;
+    t.f.done = 15 << 20;
+    RIG_OK(end(&place,
+               folder_send(&t.f, &(struct folder_source){NULL, "a", fd}, 1, &place, &t.bucket, &rig.error)));
+    assert_string_equal(payments, "16777216 1 2;20971520 1 2;");
+    close(fd);
+}
+
+static void moves_and_readers_are_paid_for_but_dry_runs_are_not(void **unused)
+{
+    (void)unused;
+    struct folder_place to;
+    struct dsdn_sign_key reader;
+    put("in/d/a", "1");
+    put("in/d/b", "2");
+    t.bucket.settings.copies = 4;
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(begin("dsdn://test", 0, &to));
+    RIG_OK(begin("dsdn://test/d", 0, &place));
+    *payments = 0;
+    t.f.host.fund = note_payment;
+    for (uint8_t i = 1; i <= 2; i++) {
+        dsdn_sign_key_from_seed(&reader, (uint8_t[32]){i});
+        RIG_OK(folder_share(&t.f, &to, reader.public_key, &rig.error));
+    }
+    assert_int_equal(bucket_settings(to.bucket)->reader_cnt, 2);
+    memcpy(to.key, "e/", 3);
+    for (int i = 0; i < 2; i++) {
+        t.f.options.dry_run = !i;
+        RIG_OK(folder_move(&t.f, &place, &to, &rig.error));
+    }
+    assert_string_equal(payments, "0 1 4;0 1 4;0 2 4;");
+    assert_int_equal(t.f.totals.bytes, 0);
+    folder_release(&to);
+    RIG_OK(end(&place, 0));
+}
+
+static uint64_t shown[2];
+
+static void note_progress(void *self, uint64_t done, uint64_t total)
+{
+    (void)self;
+    shown[0] = done;
+    shown[1] = total;
+}
+
+static void expect_progress(uint64_t done, uint64_t total)
+{
+    t.f.host.progress = note_progress;
+    RIG_OK(folder_work(&t.f, 1 << 20, &rig.error));
+    assert_true(shown[0] == done && shown[1] == total && !t.f.work);
+}
+
+static void uploaded_bytes_count_once_they_are_stored(void **unused)
+{
+    (void)unused;
+    put("in/a", "12345");
+    for (int i = 0; i < 2; i++) {
+        RIG_OK(begin("dsdn://test", FOLDER_NEW, &place));
+        RIG_OK(
+            i ? folder_send_bytes(&t.f, bucket_key_of("67890"), "b", &place, &t.bucket, &rig.error)
+              : folder_send(&t.f, &(struct folder_source){"in", "", -1}, 1, &place, &t.bucket, &rig.error));
+        expect_progress(0, 5);
+        RIG_OK(end(&place, 0));
+        expect_progress(5, 5);
+    }
+    RIG_OK(down("dsdn://test", "out"));
+    expect_progress(10, 10);
+    RIG_OK(get("dsdn://test/a", 2, 9, "part"));
+    expect_progress(3, 3);
+}
+
+static void a_link_is_stored_without_a_type_and_saved_without_its_mode(void **unused)
+{
+    (void)unused;
+    struct bucket_entry *e;
+    open_test_bucket();
+    assert_false(mkdir("in", 0755) || symlink("x", "in/a.png"));
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(bucket_get(t.side->bucket, bucket_key_of("a.png"), &e, &rig.error));
+    assert_null(bucket_entry_attribute(e, "content-type"));
+    assert_string_equal(bucket_entry_attribute(e, FOLDER_MODE), "41471");
+    free(e);
+    RIG_OK(get("dsdn://test/a.png", 0, UINT64_MAX, "out"));
+    assert_string_equal(t.events, "W:a.png D:a.png ");
+    assert_int_equal(status_of("out").st_mode, S_IFREG | 0600);
+}
+
+static void replace_in_the_same_pack(void)
+{
+    rig_put(t.side->bucket, "a", "2");
+}
+
+static void new_attributes_are_not_put_on_a_neighbour_in_the_pack(void **unused)
+{
+    (void)unused;
+    open_test_bucket();
+    rig_put(t.side->bucket, "a", "1");
+    put("in/a", "1");
+    t.options.checksum = true;
+    t.on_fund = replace_in_the_same_pack;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_string_equal(t.events, "F:a ");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
@@ -453,6 +594,12 @@ int main(void)
         TEST(a_file_that_appears_during_a_download_stays),
         TEST(a_full_disk_or_lack_of_memory_stops_the_other_files),
         TEST(folders_merge_and_a_refused_move_moves_nothing),
+        TEST(the_origin_is_a_keyed_hash_of_the_host_and_the_path),
+        TEST(a_long_stream_pays_ahead_in_growing_steps),
+        TEST(moves_and_readers_are_paid_for_but_dry_runs_are_not),
+        TEST(uploaded_bytes_count_once_they_are_stored),
+        TEST(a_link_is_stored_without_a_type_and_saved_without_its_mode),
+        TEST(new_attributes_are_not_put_on_a_neighbour_in_the_pack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

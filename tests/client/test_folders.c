@@ -583,7 +583,9 @@ static void texts(void **state)
     static const struct {
         const char *text;
         uint32_t mode;
-    } modes[] = {{"33261", 0755}, {"100644", 0644}, {"640", 0640}, {"40755", 0755}, {"41471", S_IFLNK | 0777}, {"120777", S_IFLNK | 0777}};
+    } modes[] = {{"33261", 0755},           {"100644", 0644}, {"640", 0640},
+                 {"0100640", 0640},         {"40755", 0755},  {"41471", S_IFLNK | 0777},
+                 {"120777", S_IFLNK | 0777}};
     static const char *const bad_modes[] = {NULL, "", "999", "648", "-644", "644 ", "00000644"};
     char name[BUCKET_NAME_MAX + 1], bar[METER_CAP];
     struct folder_address a;
@@ -688,6 +690,26 @@ static void a_move_warns_of_a_file_and_a_folder_of_one_name(void **state)
     }
 }
 
+static void a_folder_is_checked_for_a_clash_after_one_with_a_longer_name(void **unused)
+{
+    (void)unused;
+    open_test_bucket();
+    plant("d", "", NULL);
+    put("f", "");
+    RIG_OK(up_named((struct folder_source[]){{"f", "d.x/a", -1}, {"f", "d/a", -1}}, 2, "dsdn://test"));
+    assert_string_equal(t.events, "W:d/ U:d.x/a U:d/a ");
+}
+
+static void a_download_does_not_read_unrelated_folders(void **unused)
+{
+    (void)unused;
+    put("in/a", "a");
+    put("out/other/unreadable", "");
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(t.events, "D:a ");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
@@ -718,6 +740,8 @@ int main(void)
         TEST(a_named_file_whose_key_is_too_long_fails_alone),
         TEST(an_upload_warns_of_a_file_and_a_folder_of_one_name),
         TEST(a_move_warns_of_a_file_and_a_folder_of_one_name),
+        TEST(a_folder_is_checked_for_a_clash_after_one_with_a_longer_name),
+        TEST(a_download_does_not_read_unrelated_folders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "tests/support/fail_call.h"
 #include "tests/support/http_client.h"
 
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 static struct path dir;
@@ -31,7 +32,7 @@ static int set_up(void **unused)
     const struct path bin = sub(&dir, "bin");
     assert_int_equal(mkdir(bin.text, 0700), 0);
     const struct playground_options options = {
-        .data = dir.text, .log = "log", .bin = bin.text, .ready = on_ready};
+        .data = dir.text, .home = "home", .log = "log", .bin = bin.text, .ready = on_ready};
     assert_int_equal(pipe(url_pipe), 0);
     playground.pid = fork();
     if (playground.pid == 0) _exit(prctl(PR_SET_PDEATHSIG, SIGTERM) || playground_serve(&options, NULL));
@@ -40,6 +41,7 @@ static int set_up(void **unused)
     close(url_pipe[0]);
     playground.port = (uint16_t)strtoul(strrchr(url, ':') + 1, NULL, 10);
     (void)snprintf(token, sizeof token, "%s", strchr(url, '#') + 1);
+    assert_true(strlen(token) == 32 && memcmp(token + 16, token + 24, 8) != 0);
     return 0;
 }
 
@@ -91,6 +93,8 @@ static void an_export_that_fails_or_times_out_is_incomplete(void **unused)
     assert_broken(request_log("exit 1"));
     assert_broken(request_log("kill -ALRM $PPID; sleep 600"));
     assert_response(request_log("exit 0"), 200, "archive\n");
+    assert_response(request_log("echo $1 $2 $3 $5 $6 >\"$4\""), 200, "export log -o --force --quiet\n");
+    assert_int_equal(access(sub(&dir, "log.dsdn").text, F_OK), -1);
 }
 
 static void an_export_that_is_stopped_is_incomplete(void **unused)
@@ -193,6 +197,9 @@ static void compilers_are_looked_for_as_the_build_does(void **unused)
         dsdn_text_open(&t, '{');
         languages_describe(&t);
         assert_non_null(strstr(t.bytes, cases[i][2]));
+        assert_non_null(strstr(t.bytes, "{\"id\":\"rust\",\"title\":\"Rust\",\"file\":\"main.rs\""));
+        assert_non_null(strstr(t.bytes, "{\"id\":\"sort\",\"title\":\"Sort lines\",\"language\":\"go\""));
+        assert_non_null(strstr(t.bytes, "\"arguments\":\"-r\",\"input\":\"Jakarta"));
         dsdn_text_free(&t);
     }
     assert_false(setenv("PATH", path, 1) || unsetenv("WASI_SDK_PATH") || chdir("/"));
@@ -202,13 +209,16 @@ static void compilers_are_looked_for_as_the_build_does(void **unused)
 /* ---- runs.  The program prints a description of its workload. ---- */
 
 static struct dsdn client;
+static rlim_t limits[2]; /* of memory and of a file */
+static bool lacks_receipt;
 static char printed[TASK_TEXT_MAX + 2];
 
 /* A limit on memory would stop the sanitizers. */
 int __wrap_setrlimit(int resource, const void *limit);
 int __wrap_setrlimit(int resource, const void *limit)
 {
-    (void)resource, (void)limit;
+    if (resource == RLIMIT_DATA || resource == RLIMIT_FSIZE)
+        limits[resource == RLIMIT_FSIZE] = ((const struct rlimit *)limit)->rlim_max;
     return 0;
 }
 
@@ -242,6 +252,15 @@ INSTEAD(int, dsdn_run_workload,
                    (unsigned)o->steps);
     if (!strcmp(o->input_bytes, "long"))
         (void)snprintf(printed, sizeof printed, "%*s", TASK_TEXT_MAX + 1, "yz");
+    if (!strcmp(o->input_bytes, "limits")) {
+        int on_death = 0;
+        (void)prctl(PR_GET_PDEATHSIG, &on_death);
+        (void)snprintf(printed, sizeof printed, "%s %us GiB=%u,%u alarm=%d tmp=%d term=%d %s",
+                       a->options.home, a->options.timeout_s, (unsigned)(limits[0] >> 30),
+                       (unsigned)(limits[1] >> 30), alarm(0) > 0, !strcmp(getenv("TMPDIR"), dir.text),
+                       on_death == SIGTERM, o->arguments[0]);
+    }
+    lacks_receipt = !strcmp(o->input_bytes, "unbilled");
     memset(workload, 7, 32);
     return DSDN_OK;
 }
@@ -256,19 +275,28 @@ INSTEAD(int, dsdn_get_result,
     return DSDN_OK;
 }
 
-/* The workload has already left the log, so there is no receipt to wait for. */
+/* Unless it lacks its receipt, the workload has already left the log. */
 INSTEAD(const struct dsdn_state *, follower_state, (const struct follower *f))
 {
     static struct chain chain;
+    uint8_t key[32];
     (void)f;
+    if (chain.log.engine) return chain_state(&chain);
     chain_open(&chain, &(struct chain_options){.version = 5});
+    memset(key, 7, 32);
+    if (lacks_receipt && !dsdn_table_reserve(&chain_state(&chain)->tables[dsdn_TABLE_workload], 1, NULL))
+        dsdn_workload_insert(chain_state(&chain), key);
     return chain_state(&chain);
 }
 
 INSTEAD(int, dsdn_poll, (struct dsdn * a, uint32_t wait_ms, ERROR))
 {
-    (void)a, (void)wait_ms, (void)why;
-    _exit(1);
+    static int polls;
+    (void)why;
+    if (!lacks_receipt || !wait_ms || ++polls > 2) _exit(1);
+    dsdn_workload_edit((struct dsdn_state *)follower_state(&a->follower), 0)->receipt[0] = a->connected =
+        polls == 2;
+    return DSDN_OK;
 }
 
 static void a_run_has_limits_and_reports_its_stages(void **unused)
@@ -287,6 +315,8 @@ static void a_run_has_limits_and_reports_its_stages(void **unused)
         {"c", "long", 1, 0, 0, 200, " y\""},
         {"c", "", 1, 0, 0, 200, "\n{\"workload\":{"},
         {"c", "slow", 1, 0, 0, 200, "time limit"},
+        {"c", "limits", 1, 0, 1, 200, "home 150s GiB=4,1 alarm=1 tmp=1 term=1 a\""},
+        {"c", "unbilled", 1, 0, 0, 200, "\"state\":\"queued\""},
         {"c", "", 262145, 0, 0, 413, "TOO_LARGE"},
         {"c", "", 1, 262145, 0, 413, "TOO_LARGE"},
         {"c", "", 1, 0, 65, 413, "TOO_LARGE"},

@@ -1,7 +1,8 @@
 /* link: dsdn_deploy --wrap=client_space_open --wrap=client_space_close --wrap=client_space_wait
    --wrap=client_space_turn --wrap=client_space_progress --wrap=client_space_flush --wrap=client_space_fund
    --wrap=remote_calls --wrap=agent_now --wrap=client_quote_placement --wrap=space_requests_ask
-   --wrap=clock_ticks */
+   --wrap=clock_ticks
+ --wrap=space_list --wrap=space_upkeep --wrap=clock_time */
 /* Deployments, CAR files and upkeep on a network in memory, beside a scripted gateway. */
 #include "client/car.h"
 #include "tests/support/client_space_rig.h"
@@ -418,6 +419,159 @@ static void nothing_is_paid_for_the_bucket_of_another_writer(void **state)
     assert_int_equal(w.payments, 0);
 }
 
+FAILS(space_list, (struct space * s, void (*each)(void *, struct bucket *), void *self, ERROR),
+      (s, each, self, why))
+
+/* If set, each upkeep takes the next of these reports, and appends its mode to `modes`. */
+static const struct upkeep_report *reports;
+static char modes[64];
+
+INSTEAD(int, space_upkeep,
+        (struct space * s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, ERROR))
+{
+    int rc = call_fails("space_upkeep", why);
+    if (rc || !reports) return rc ? rc : __real_space_upkeep(s, name, mode, report, why);
+    (void)snprintf(strchr(modes, 0), 16, "%s %s;", space_requests_modes[mode], name ? name : "*");
+    *report = *reports++;
+    return DSDN_OK;
+}
+
+static uint64_t fixed_time_ms;
+
+INSTEAD(uint64_t, clock_time, (void))
+{
+    return fixed_time_ms ? fixed_time_ms : __real_clock_time();
+}
+
+static void a_purge_adds_up_the_sweeps_of_both_sides(void **unused)
+{
+    (void)unused;
+    static const struct upkeep_report own[] = {
+        {.deleted_packs = 1, .deleted_bytes = 10, .spared_packs = 9, .spared_bytes = 90},
+        {.deleted_packs = 4, .deleted_bytes = 40}};
+    const struct scripted runs = {"space", .reply.sequence = UINT64_MAX};
+    struct upkeep_report r;
+    reports = own;
+    *modes = 0;
+    PLAY(runs, runs, {"sweep test start", .reply.upkeep = {.deleted_packs = 2, .deleted_bytes = 20}},
+         {"flush", .reply.flushed = true}, runs, runs, {.request = "sweep test start"});
+    RIG_OK(client_bucket_upkeep(&w.space, "test", UPKEEP_PURGE, &r, &rig.error));
+    assert_true(r.deleted_packs == 7 && r.deleted_bytes == 70 && r.spared_packs == 3 && r.spared_bytes == 30);
+    assert_string_equal(modes, "purge test;sweep test;");
+    reports = NULL;
+}
+
+static void the_daily_compaction_warns_of_failures_but_not_of_interruptions(void **unused)
+{
+    (void)unused;
+    static const struct {
+        time_t age;
+        int rc;
+        unsigned warnings;
+        const char *modes;
+    } cases[] = {{86399, 0, 0, ""},
+                 {86400, 0, 0, "compact *;"},
+                 {-86399, 0, 0, ""},
+                 {-86400, 0, 0, "compact *;"},
+                 {86400, DSDN_E_INTERRUPTED, 0, ""},
+                 {86400, DSDN_E_IO, 1, ""}};
+    static const struct upkeep_report nothing;
+    client_space_tidy(&w.space);
+    fixed_time_ms = 1000000000;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        set_time("upkeep", 1000000 - cases[i].age, 0);
+        reports = &nothing;
+        *modes = 0;
+        if (cases[i].rc) fail_named("space_upkeep", cases[i].rc);
+        client_space_tidy(&w.space);
+        assert_string_equal(modes, cases[i].modes);
+        assert_int_equal(w.notices[DSDN_NOTICE_WARNING], cases[i].warnings);
+    }
+    fixed_time_ms = 0;
+    reports = NULL;
+}
+
+static void a_list_of_buckets_is_awaited_and_may_be_incomplete(void **unused)
+{
+    (void)unused;
+    static const int codes[] = {DSDN_E_AGAIN, DSDN_E_INCOMPLETE, DSDN_E_IO};
+    struct deployment *all;
+    uint64_t changes;
+    size_t cnt;
+    RIG_OK(deploy("page"));
+    assert_false(mkdir("gateway", 0700) || mkdir("gateway/buckets", 0700));
+    for (size_t i = 0; i < COUNT(codes); i++) {
+        const int rc = codes[i] == DSDN_E_IO ? DSDN_E_IO : DSDN_OK;
+        fail_named("space_list", codes[i]);
+        assert_int_equal(deploy_list(&w.client, &w.options, &all, &cnt, &rig.error), rc);
+        assert_true(cnt == !i && w.notices[DSDN_NOTICE_WARNING] == (i > 0));
+        free(all);
+        PLAY({"space", .rc = DSDN_E_NOT_FOUND});
+        fail_named("space_list", codes[i]);
+        assert_int_equal(client_space_gateway_backlog(&w.space, &changes, &rig.error), rc);
+    }
+}
+
+static void a_rollback_skips_commits_without_a_record(void **unused)
+{
+    (void)unused;
+    RIG_OK(deploy("1"));
+    rig_delete(published(), DEPLOY_RECORD);
+    rig_delete(published(), "index.html");
+    side_flush(&rig.sides[1]);
+    RIG_OK(deploy("22"));
+    assert_int_equal(deploy_rollback(&w.client, &w.options, NULL, &w.d, &rig.error), DSDN_E_NOT_FOUND);
+    assert_non_null(strstr(rig.error.message, "no earlier deployment"));
+}
+
+static void a_private_record_in_a_public_bucket_is_refused(void **unused)
+{
+    (void)unused;
+    RIG_OK(deploy("page"));
+    RIG_OK(down("dsdn://test", "copy"));
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    RIG_OK(up("copy", "dsdn://open"));
+    w.options.name = "open";
+    assert_int_equal(deploy_find(&w.client, &w.options, &w.d, &rig.error), DSDN_E_MALFORMED);
+}
+
+static void keep_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    (void)self, (void)level;
+    (void)snprintf(strchr(t.listing, 0), 256, "%s\n", text);
+}
+
+static void an_import_counts_its_blocks_and_mentions_a_wrapper(void **unused)
+{
+    (void)unused;
+    w.client.options.notice = keep_notice;
+    RIG_OK(import(CAR_HEADER BLOCK(62, 62) BLOCK(61, 61) BLOCK(62, 62), false));
+    assert_string_equal(t.listing, "blocks: 3, of which new: 2\n");
+    RIG_OK(import("0aa16776657273696f6e02"
+                  "00000000000000000000000000000000"
+                  "330000000000000022000000000000000000000000000000" CAR_HEADER BLOCK(61, 61),
+                  true));
+    assert_non_null(strstr(t.listing, "without the index\nblocks: 1, of which new: 0\n"));
+}
+
+static void a_long_export_can_be_interrupted(void **unused)
+{
+    (void)unused;
+    uint8_t car[27 + 64 * 7];
+    assert_true(dsdn_hex_decode(CAR_HEADER BLOCK(61, 61), 34, car));
+    for (size_t at = 34; at < sizeof car; at++) car[at] = car[at - 7];
+    spew("in.car", car, sizeof car);
+    RIG_OK(client_car_import(&w.space, &(struct car_job){"dsdn://test/p", "in.car", false, on_root},
+                             &t.bucket.settings, &rig.error));
+    w.turn_rc = DSDN_E_INTERRUPTED;
+    assert_int_equal(export_to("out.car", false), DSDN_E_INTERRUPTED);
+    w.turn_rc = 0;
+    put("target", "");
+    assert_int_equal(symlink("target", "out.car"), 0);
+    RIG_OK(export_to("out.car", true));
+    assert_int_equal(status_of("target").st_size, sizeof car);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
@@ -438,6 +592,13 @@ int main(void)
         TEST(names_ports_and_links_are_checked),
         TEST(a_list_skips_damaged_records_and_a_rollback_other_contents),
         TEST(nothing_is_paid_for_the_bucket_of_another_writer),
+        TEST(a_purge_adds_up_the_sweeps_of_both_sides),
+        TEST(the_daily_compaction_warns_of_failures_but_not_of_interruptions),
+        TEST(a_list_of_buckets_is_awaited_and_may_be_incomplete),
+        TEST(a_rollback_skips_commits_without_a_record),
+        TEST(a_private_record_in_a_public_bucket_is_refused),
+        TEST(an_import_counts_its_blocks_and_mentions_a_wrapper),
+        TEST(a_long_export_can_be_interrupted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

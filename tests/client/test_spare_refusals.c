@@ -18,6 +18,7 @@ static void *pusher;
 static int response; /* of every node */
 static uint32_t pushes, warnings;
 static uint64_t ticks;
+static char last_asked[17], passed_over[512];
 static struct circumstances {
     bool unreachable, known, changed; /* the nodes; the file was stored before; the local file differs */
     bool holder_lies;
@@ -72,7 +73,12 @@ int __wrap_agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *why)
 
 void __wrap_client_notice(const struct dsdn_options *options, int level, const char *format, ...)
 {
+    va_list args;
     (void)options;
+    va_start(args, format);
+    if (strstr(format, "no spare copy: %s"))
+        (void)snprintf(passed_over, sizeof passed_over, "%s", va_arg(args, const char *));
+    va_end(args);
     warnings += level == DSDN_NOTICE_WARNING && strstr(format, "Keep the original");
 }
 
@@ -89,6 +95,11 @@ int __wrap_dsdn_client_push(struct dsdn_client *client, const struct dsdn_push *
 {
     (void)client, (void)now_ms, (void)why;
     *id = ++pushes;
+    assert_true(push->others && push->offer.index == DSDN_OFFER_SPARE && push->offer.size == FILE_SIZE);
+    assert_true(dsdn_equal32(push->chunk, file.key) && dsdn_equal32(push->offer.object, file.id));
+    assert_memory_equal(push->offer.hashes, file.hash, 32);
+    assert_memory_equal(push->bytes, file.block, FILE_SIZE);
+    dsdn_hex_encode(push->node, 8, last_asked);
     pusher = push->user;
     return DSDN_OK;
 }
@@ -163,6 +174,7 @@ static void a_small_network_excuses_no_other_refusal(void **unused)
 {
     (void)unused;
     assert_int_equal(upload(1, DSDN_E_IO), 1);
+    assert_true(strlen(passed_over) == 18 * NODES - 2 && strstr(passed_over, last_asked));
     assert_int_equal(pushes, NODES);
 }
 

@@ -18,6 +18,8 @@
 #include "tests/support/scratch.h"
 #include "views/wallet.h"
 
+#include <ctype.h>
+
 enum { VALIDATOR = 5, RIVAL, STRANGER, HOUR = 3600000, GAS_PRICE = 8, ROW_FEE = 10000 };
 
 static struct {
@@ -230,6 +232,12 @@ static void all_at_the_threshold_of_links(void **unused)
     DOES(ALICE, PAY, address(CAROL), "100.00237960");
     DOES(CAROL, PAY, address(VALIDATOR), "all");
     assert_int_equal(w.plan.preview.amount, 100 * TOKEN - 1);
+    DOES(ALICE, PAY, address(DAVE), "100.00242960");
+    DOES(DAVE, PAY, address(VALIDATOR), "all");
+    assert_int_equal(w.plan.preview.amount, 100 * TOKEN);
+    DOES(ALICE, PAY, address(DAVE), "100.00232960");
+    DOES(DAVE, PAY, address(BOB), "all");
+    assert_int_equal(w.plan.preview.amount, 100 * TOKEN - 1);
 }
 
 static void usd_needs_a_fresh_price(void **unused)
@@ -258,6 +266,7 @@ static void delegation(void **unused)
     REFUSES(VALIDATOR, COMMISSION, NULL, "11.01", "at most 11 %");
     DOES(VALIDATOR, COMMISSION, NULL, "11");
     says(w.text, "takes effect on");
+    assert_int_equal(w.plan.preview.due_ms - w.chain.time_ms, DSDN_SETTING(state(), commission_notice_ms));
     REFUSES(VALIDATOR, COMMISSION, NULL, "11", "announced already");
     REFUSES(VALIDATOR, COMMISSION, NULL, "10.5", "COMMISSION_PENDING");
     assert_int_equal(plan(VALIDATOR, REQUEST(COMMISSION, .value = "10")), 0);
@@ -267,6 +276,10 @@ static void delegation(void **unused)
     says(w.json.bytes, "pending_restarts");
     DOES(ALICE, UNDELEGATE, "one", "50");
     assert_int_equal(w.plan.preview.returned, 50 * TOKEN);
+    assert_int_equal(plan(ALICE, REQUEST(UNDELEGATE, .target = "one", .value = "all")), 0);
+    assert_int_equal(dsdn_load64(w.plan.payload + w.plan.len - 8), UINT64_MAX);
+    assert_int_equal(plan(ALICE, REQUEST(DELEGATE, .target = "one", .value = "100")), 0);
+    assert_int_equal(w.plan.preview.due_ms, w.chain.time_ms + HOUR);
     for (int i = 0; i < 3; i++) window(0);
     REFUSES(ALICE, UNDELEGATE, "one", "9000", "worth only");
     REFUSES(ALICE, UNDELEGATE, "one", "450", "must keep at least 100 NUSA");
@@ -279,6 +292,7 @@ static void delegation(void **unused)
         assert_int_equal(after.unbonding - before.unbonding, w.plan.preview.unbonding);
         assert_int_equal(before.total - after.total, w.plan.preview.gas + w.plan.preview.rounding);
         lost += w.plan.preview.rounding;
+        assert_int_equal(w.plan.preview.due_ms - w.chain.time_ms, DSDN_SETTING(state(), unbonding_ms));
     }
     assert_true(lost <= 8);
     assert_int_equal(account_totals(state(), key(ALICE), w.chain.time_ms).delegated, 0);
@@ -338,6 +352,7 @@ static void stake_and_jail(void **unused)
     DOES(ALICE, STAKE, NULL, "10");
     says(w.json.bytes, "below_minimum");
     DOES(ALICE, UNSTAKE, NULL, "all");
+    assert_int_equal(w.plan.preview.due_ms - w.chain.time_ms, DSDN_SETTING(state(), unbonding_ms));
     DOES(ALICE, NODE_STAKE, address(DAVE), ".5");
     assert_int_equal(plan(ALICE, REQUEST(NODE_UNSTAKE, .target = address(DAVE), .value = "1")), DSDN_E_AUTHORITY);
     window(0);
@@ -404,6 +419,7 @@ static void transactions_are_found(void **unused)
     assert_int_equal(transaction_open(&tx, w.chain.log.genesis.hash, (struct dsdn_view){last->body, last->header.body_len}, NULL), 0);
     assert_int_equal(wallet_trace(&log, 0, &tx, NULL), 0);
     assert_int_equal(tx.status, TRANSACTION_REPLACED);
+    assert_true(!tx.fee && tx.time_ms == T0 + 1);
     assert_memory_equal(tx.replacement, id, 32);
     assert_int_equal(wallet_search(&log, w.chain.log.genesis.hash, "00000000", &tx, NULL), DSDN_E_NOT_FOUND);
     transaction_close(&tx);
@@ -439,6 +455,7 @@ static void invoices_have_the_prices_of_their_time(void **unused)
     says(w.text, "$0.0024 (0.0024296 NUSA)");
     says(w.text, "$0.0047 (0.0023296 NUSA)");
     says(w.text, "rent paid       $6.00 (3 NUSA)");
+    says(w.text, " Transfer\n");
     says(w.text, address(VALIDATOR));
     says(w.json.bytes, "\"total\":{\"amount\":\"475920\",\"usd\":\"0.007088800\"");
     print_invoice("1970-02");
@@ -623,6 +640,7 @@ static void a_validator_is_found_by_six_digits_or_its_whole_name(void **unused)
     for (size_t len = 32; len >= 5; len--) {
         uint8_t found[32] = {0};
         hex[len] = 0;
+        hex[32 - len] = (char)toupper((unsigned char)hex[32 - len]);
         bool named = !wallet_find_validator(state(), hex, found, NULL) && dsdn_equal32(found, key(RIVAL));
         assert_int_equal(named, len >= 6 && len < 32);
     }
@@ -768,6 +786,42 @@ static void a_month_ends_at_midnight_and_withdrawn_rent_is_no_cost(void **unused
     }
 }
 
+/* Two transactions are refused for their gas, and then forced in for 1,000 units each. */
+static void forced_inclusion_decides_the_outcome_and_is_billed(void **unused)
+{
+    (void)unused;
+    struct dsdn_store *store;
+    struct dsdn_buffer buffer = {.len = 0};
+    struct dsdn_batch batch;
+    struct dsdn_bundle b;
+    uint64_t start_ms, fees = 0, sums[STATEMENT_KINDS] = {0};
+    const struct path dir = sub(&w.dir, "fixture");
+    struct dsdn_engine *engine =
+        store_fixture(DSDN_SOURCE_DIR "/replay-fixtures/v3-gas-forced", dir.text, &store, &start_ms);
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
+    struct wallet_log log = {store, dir.text, 0, 2, 2, NULL};
+    assert_int_equal(wallet_log_read(&log, 0, &buffer, &batch, NULL), 0);
+    const uint8_t *at = batch.body;
+    for (int i = 0; i < 2; i++) {
+        struct transaction tx = {.fee = 0};
+        const uint8_t *begin = at;
+        assert_int_equal(dsdn_bundle_next(batch.bytes, &at, batch.body + batch.header.body_len, &b, NULL), 0);
+        assert_int_equal(
+            transaction_open(&tx, head->genesis, (struct dsdn_view){begin, (size_t)(at - begin)}, NULL), 0);
+        log.end = 1;
+        assert_true(!wallet_trace(&log, 0, &tx, NULL) && tx.outcome == DSDN_UNMET(FEE_TOO_LOW) && !tx.final);
+        log.end = 2;
+        assert_true(!wallet_trace(&log, 0, &tx, NULL) && tx.status == TRANSACTION_APPLIED && tx.final);
+        fees += tx.fee;
+        transaction_close(&tx);
+    }
+    sum_invoices(&log, b.author, start_ms, head->time_ms, sums);
+    assert_true(fees == 2000 && sums[STATEMENT_FEE] == 2000);
+    dsdn_buffer_free(&buffer);
+    dsdn_store_close(store);
+    dsdn_engine_free(engine);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -794,6 +848,7 @@ int main(void)
         TEST(only_pending_tokens_leave_when_too_many_amounts_are_unbonding),
         TEST(a_transaction_has_its_first_failure_and_needs_its_batch),
         TEST(a_month_ends_at_midnight_and_withdrawn_rent_is_no_cost),
+        TEST(forced_inclusion_decides_the_outcome_and_is_billed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -110,10 +110,17 @@ static void addresses_catch_every_typing_error(void **state)
 
 static void wrong_addresses_are_not_repeated(void **state)
 {
-    static const char *const cases[][2] = {{"dsdn1secret", "has 11 characters"},
-                                           {"5ec2e75ec2e7", "neither an address"},
-                                           {"secret b c d e f g h i j k l", "recovery phrase"},
-                                           {"-----BEGIN PRIVATE KEY-----secret", "private key"}};
+    static const char *const cases[][2] = {
+        {"dsdn1secret", "has 11 characters"},
+        {"5ec2e75ec2e7", "neither an address"},
+        {"dsdn1", "has 5 characters"},
+        {"secret  b c d e f g h i j k", "neither an address"},
+        /* The checksums are right, but a padding bit is set. */
+        {"dsdn1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqp7udaqu", "typing error"},
+        {"dsdn1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqga7ayrn", "typing error"},
+
+        {"secret b c d e f g h i j k l", "recovery phrase"},
+        {"-----BEGIN PRIVATE KEY-----secret", "private key"}};
     uint8_t key[32];
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -134,6 +141,13 @@ static void limits_are_inclusive(void **state)
     assert_int_equal(units_of("$18446744073.709551615", (struct usd_rate){TOKEN, DSDN_PRICE_FRESH}, &error),
                      UINT64_MAX);
     assert_string_equal(usd_text(1040000, text), "$0.001");
+    assert_string_equal(usd_text(14900000, text), "$0.01");
+    assert_int_equal(units_of("ALL", five_cents, &error), 0);
+    assert_says(&error, "needs a number");
+    assert_int_equal(units_of("allx", five_cents, &error), 0);
+    assert_says(&error, "not a number");
+    assert_int_equal(units_of("184467440738", five_cents, &error), 0);
+    assert_int_equal(units_of("$1", (struct usd_rate){TOKEN, DSDN_PRICE_EMERGENCY}, &error), 0);
     assert_int_equal(units_of("usd", five_cents, &error), 0);
     for (int len = 32; len <= 33; len++) {
         (void)snprintf(text, sizeof text, "x%0*d", len - 1, 0);

@@ -64,10 +64,23 @@ static void test_every_table_leads_to_its_catalogue(void **unused)
         }
 }
 
+static void at_most_eight_catalogues_are_known(void **unused)
+{
+    (void)unused;
+    static struct dsdn_catalogue more[8];
+    size_t cnt = 0;
+    while (catalogues[cnt].catalogue) cnt++;
+    for (size_t i = 0; i < 8; i++)
+        assert_int_equal(catalogue_add(&(struct catalogue_entry){.catalogue = &more[i], .profile = "x"}),
+                         cnt + i < 8);
+    assert_true(catalogues[7].catalogue && !catalogues[8].catalogue);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_existing_logs_keep_their_catalogue),
                                        cmocka_unit_test(test_profile_selects_a_row),
-                                       cmocka_unit_test(test_every_table_leads_to_its_catalogue)};
+                                       cmocka_unit_test(test_every_table_leads_to_its_catalogue),
+                                       cmocka_unit_test(at_most_eight_catalogues_are_known)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

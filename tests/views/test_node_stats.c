@@ -154,6 +154,39 @@ static void another_operator_is_not_counted(void **state)
     assert_false(stats.income[NODE_STORAGE].units || stats.income[NODE_SUBSIDY].units);
 }
 
+static void costs_without_a_price_are_only_in_usd(void **unused)
+{
+    (void)unused;
+    stats.costs[NODE_BANDWIDTH] = 2000000000;
+    prints("Payments in 2026-12\n"
+           "  Storage                 $0.00                    0 NUSA\n"
+           "  Compute                 $0.00                    0 NUSA\n"
+           "  Subsidy                 $0.00                    0 NUSA\n"
+           "Revenue                   $0.00                    0 NUSA\n"
+           "  Server                  $0.00                    0 NUSA\n"
+           "  Bandwidth               $2.00                    ? NUSA\n"
+           "Costs                     $2.00                    ? NUSA\n"
+           "Profit                   -$2.00                    ? NUSA\n"
+           "? The network had no token price at that time.\n",
+           "\"profit\":{\"units\":null,\"usd\":\"-2.000000000\"}");
+}
+
+static void one_payment_without_a_price_leaves_the_revenue_unknown(void **unused)
+{
+    (void)unused;
+    earn(NODE_0, DSDN_RECEIPT_COMPUTE, 7 * TOKEN);
+    money_windows(&chain, 1, FIVE_CENTS);
+    earn(NODE_0, DSDN_RECEIPT_COMPUTE, 7 * TOKEN);
+    prints("Payments in 2026-12\n"
+           "  Storage                 $0.00                    0 NUSA\n"
+           "  Compute                     ?                   14 NUSA\n"
+           "  Subsidy                 $0.00                    0 NUSA\n"
+           "Revenue                       ?                   14 NUSA\n"
+           "For costs and profit, add --server-cost and --bandwidth-cost, as in --server-cost 100usd.\n"
+           "? The network had no token price at that time.\n",
+           "{\"month\":\"2026-12\",\"complete\":true,\"price\":{\"usd\":\"0.050000000\"");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +194,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_month_with_costs, begin, end),
         cmocka_unit_test_setup_teardown(one_node_with_a_loss_and_a_payment_without_a_price, begin, end),
         cmocka_unit_test_setup_teardown(another_operator_is_not_counted, begin, end),
+        cmocka_unit_test_setup_teardown(costs_without_a_price_are_only_in_usd, begin, end),
+        cmocka_unit_test_setup_teardown(one_payment_without_a_price_leaves_the_revenue_unknown, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

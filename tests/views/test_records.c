@@ -1,4 +1,5 @@
-/* link: --wrap=fsync */
+/* link: --wrap=fsync
+ --wrap=isatty */
 /* Output files, lists of records in each format, events and rows for people, and the report page. */
 #include "tests/support/view_rig.h"
 
@@ -7,10 +8,13 @@
 #include "views/names.h"
 #include "views/picture.h"
 #include "views/story.h"
+#include "views/reasons.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sqlite3.h>
+#include <sys/resource.h>
 
 static struct path dir;
 static unsigned syncs, failing_sync; /* failing_sync: counted from 1; 0: none */
@@ -594,6 +598,104 @@ static void only_the_file_of_standard_output_is_standard(void **state)
     assert_true(own && !other);
 }
 
+static bool is_terminal;
+
+int __wrap_isatty(int fd);
+int __wrap_isatty(int fd)
+{
+    (void)fd;
+    return is_terminal;
+}
+
+static void csv_loses_control_characters_only_on_a_terminal(void **unused)
+{
+    (void)unused;
+    for (int i = 1; i >= 0; i--) {
+        is_terminal = i;
+        open_list(FORMAT_CSV, NULL);
+        succeeds(records_close(&records, add_record(1, "a\033b", 2), NULL));
+        mentions(i ? "a?b" : "a\033b");
+    }
+}
+
+static void a_stream_needs_no_writable_directory(void **unused)
+{
+    (void)unused;
+    char name[NAME_MAX + 1] = ""; /* no longer name can be made beside it */
+    memset(name, 'p', NAME_MAX);
+    assert_int_not_equal(output_check(in_dir(name), NULL), DSDN_OK);
+    assert_int_equal(mkfifo(in_dir(name), 0600), 0);
+    succeeds(output_check(in_dir(name), NULL));
+    succeeds(output_check_writable("--report", in_dir(name), NULL));
+    succeeds(output_check(NULL, NULL));
+    assert_int_equal(symlink("nowhere", in_dir("link")), 0);
+    succeeds(write_file("link", "new", true, DSDN_OK));
+    text_is(contents("link"), "new");
+}
+
+static void a_database_that_cannot_be_written_is_not_kept(void **unused)
+{
+    (void)unused;
+    struct rlimit usual;
+    struct database *d;
+    fails(DSDN_E_IO, database_open(&d, in_dir("none/a"), "list", fields, 3, &rig.error), "cannot create");
+    text_has(rig.error.file, "none/a");
+    open_list(FORMAT_SQLITE, in_dir("a.db"));
+    assert_true(signal(SIGXFSZ, SIG_IGN) != SIG_ERR && !getrlimit(RLIMIT_FSIZE, &usual));
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){10, usual.rlim_max}), 0);
+    int rc = records_close(&records, DSDN_OK, &rig.error);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_true(rc && !scratch_count(dir.text));
+    text_has(rig.error.message, "cannot finish");
+}
+
+static void rows_in_a_list_get_their_names(void **unused)
+{
+    (void)unused;
+    struct dsdn_text *t = object();
+    report_open_list(&rig.report, "rows");
+    for (uint64_t status = 0; status < 2; status++) {
+        size_t at = t->len;
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "status", status);
+        dsdn_text_member_u64(t, "role", 1);
+        dsdn_text_close(t, '}');
+        names_row(t, at, rig.s->tables[dsdn_TABLE_node].desc->columns());
+    }
+    dsdn_text_close(t, ']');
+    writes("{'rows':[{'status':0,'names':{'status':'Pending'}},{'names':{'status':'Active'}}]}");
+    text_is(row_story("{\"ab\":1,\"b\":12}", "{\"a\":1,\"b\":1}"),
+            "    a                  1\n    b                  1  (was 12)\n");
+}
+
+static void the_report_has_the_largest_tables_and_the_sequencers_rejections(void **unused)
+{
+    (void)unused;
+    struct picture *p = picture_new();
+    apply_three_events();
+    rig.chain.log.prepared.batch.header.origin.height = 77;
+    for (uint8_t i = 1; i <= 250; i++) {
+        PUT(model, .model = ID(i));
+        if (i % 125 == 0) succeeds(picture_batch(p, rig.chain.log.engine, &rig.chain.log.prepared, 1, NULL));
+    }
+    json_t *root = picture_json(p), *tables = json_object_get(root, "tables");
+    writes("{'spans':[{'height':77},{}],'authors':[{'author':'authority','events':2},{}]}");
+    text_has(rig.json.bytes, "\"first\":\"1.1.1\"");
+    text_has(rig.json.bytes, reason_of(DSDN_UNMET(BALANCE_TOO_LOW)).meaning);
+    char *largest = json_dumps(json_array_get(tables, 0), 0);
+    json_has(largest, "{'table':'model','rows':[125,250]}");
+    json_int_t before = 250;
+    for (size_t i = 1; i < json_array_size(tables); i++) {
+        json_int_t rows =
+            json_integer_value(json_array_get(json_object_get(json_array_get(tables, i), "rows"), 1));
+        assert_true(rows > 1 && rows < 250 && rows <= before);
+        before = rows;
+    }
+    free(largest);
+    json_decref(root);
+    picture_free(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -620,6 +722,11 @@ int main(void)
         TEST(a_database_key_has_any_number_of_columns),
         TEST(a_failed_write_or_rename_is_reported),
         TEST(only_the_file_of_standard_output_is_standard),
+        TEST(csv_loses_control_characters_only_on_a_terminal),
+        TEST(a_stream_needs_no_writable_directory),
+        TEST(a_database_that_cannot_be_written_is_not_kept),
+        TEST(rows_in_a_list_get_their_names),
+        TEST(the_report_has_the_largest_tables_and_the_sequencers_rejections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
