@@ -4,6 +4,8 @@
 
 #include "roles/fixture/fixture.h"
 #include "views/dashboard/reader.h"
+#include "views/reasons.h"
+#include "views/dashboard/answer.h"
 
 #define NEWEST UINT64_MAX
 
@@ -11,6 +13,7 @@ static struct reader reader;
 static struct question question;
 
 static size_t history_max; /* bytes; 0: the default */
+static uint64_t history_first; /* the first batch that the history sees */
 
 static int close_log(void **unused)
 {
@@ -36,6 +39,10 @@ static void read_batches(void)
     succeeds(history_new(&reader.history, reader.engine, NULL));
     if (history_max) reader.history->bytes_max = history_max;
     while (!dsdn_source_next(reader.source, &reader.buffer, &record, NULL)) {
+        if (history_first && dsdn_head(dsdn_engine_state(reader.engine))->sequence == history_first) {
+            history_free(reader.history);
+            succeeds(history_new(&reader.history, reader.engine, NULL));
+        }
         succeeds(dsdn_prepare(&reader.batch, &dsdn_catalogue, dsdn_engine_seed(reader.engine), record.batch,
                               record.len, NULL));
         succeeds(dsdn_engine_judge(reader.engine, &reader.batch, NULL, NULL));
@@ -258,6 +265,66 @@ static void a_workload_has_the_moves_of_its_games(void **state)
     text_has(works(computing_work(&reader.history->computing, 0)->key, NEWEST), ":BisectionMove");
 }
 
+static void a_list_ends_after_the_newest_64_changes(void **unused)
+{
+    (void)unused;
+    char more[512] = "";
+    for (int i = 0; i < 70; i++) (void)snprintf(strchr(more, 0), 8, "batch\n");
+    read_story("paid-work", "batch name=rent", more);
+    struct fullness f = {.span.subject = dsdn_node_find(dsdn_engine_state(reader.engine), named("node3"))};
+    for (f.used = 1; f.used <= 70; f.used++)
+        succeeds(spans_set(&reader.history->full, (uint32_t)f.used, &f.span, NULL));
+    assert_memory_equal(events(QUESTION_EVENTS, named("node3"), NEWEST, ""), "70:- 69:- 68:-", 14);
+    json_has(question.text.bytes, "{'searched_to':7,'more':true}");
+    json_has(ask(QUESTION_EVENTS, named("node3"), 6, ""), "{'more':false}");
+}
+
+static void a_rejection_has_its_meaning(void **unused)
+{
+    (void)unused;
+    char expected[512];
+    read_story("paid-work", NULL, "");
+    (void)snprintf(expected, sizeof expected, "\"meaning\":\"%s\"",
+                   reason_of(history_refused(reader.history, 0)->outcome).meaning);
+    text_has(ask(QUESTION_EVENTS, NULL, 1, "outcome != OK"), expected);
+    text_has(ask(QUESTION_STATE, NULL, 1, ""), expected);
+}
+
+static void workloads_are_found_in_either_case(void **unused)
+{
+    (void)unused;
+    char id[9];
+    read_story("v5-auction", NULL, "");
+    const uint8_t *key = computing_work(&reader.history->computing, 0)->key;
+    (void)snprintf(id, sizeof id, "%02X%02X%02X%02X", key[0], key[1], key[2], key[3]);
+    assert_non_null(strpbrk(id, "ABCDEF"));
+    json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, id), "{'workloads':{'count':1}}");
+    json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, "Done"), "{'workloads':{'count':1}}");
+    json_has(ask(QUESTION_COMPUTING, NULL, NEWEST, "Final"), "{'workloads':{'count':1}}");
+    json_has(ask(QUESTION_COMPUTING, NULL, 2, "Running"), "{'workloads':{'count':1}}");
+    assert_true(wanted_node(&(struct dsdn_row_node){TEXT(label, "North Rack")}, "TH ra"));
+}
+
+static void a_history_that_begins_at_a_checkpoint_counts_from_there(void **unused)
+{
+    (void)unused;
+    uint32_t number;
+    for (history_first = 0; history_first <= 6; history_first += 6) {
+        static char whole[2][16384];
+        read_story("paid-work", NULL, "");
+        for (int i = 0; i < 2; i++) {
+            const char *answer = i ? computing(12) : ask(QUESTION_WORKS, named("sara"), NEWEST, "");
+            answer = strstr(answer, i ? "\"states\"" : "\"events\"");
+            if (history_first) assert_string_equal(answer, whole[i]);
+            (void)snprintf(whole[i], sizeof whole[i], "%s", answer);
+        }
+        assert_int_equal(history_find(reader.history, 0, &number)->sequence, history_first);
+        assert_int_equal(history_find(reader.history, 9, &number)->sequence, 9);
+    }
+    history_first = 0;
+    json_has(ask(QUESTION_EVENTS, NULL, NEWEST, ""), "{'searched_to':6,'more':false}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +339,10 @@ int main(void)
         cmocka_unit_test(merged_points_keep_the_ordinals_of_events),
         cmocka_unit_test(a_list_ends_within_a_batch),
         cmocka_unit_test(a_workload_has_the_moves_of_its_games),
+        cmocka_unit_test(a_list_ends_after_the_newest_64_changes),
+        cmocka_unit_test(a_rejection_has_its_meaning),
+        cmocka_unit_test(workloads_are_found_in_either_case),
+        cmocka_unit_test(a_history_that_begins_at_a_checkpoint_counts_from_there),
     };
     return cmocka_run_group_tests(tests, NULL, close_log);
 }

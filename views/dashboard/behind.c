@@ -156,7 +156,8 @@ static int search(struct search *f, uint32_t last, struct dsdn_error *error)
         rc = look_at_point(f, point, error);
         if (!rc && f->point_cnt && !f->filter.filter && found == f->found) put_deadline(f, point);
     }
-    f->more = (i < cnt || f->found == EVENTS_MAX) && f->sequence > f->r->history->first;
+    f->more = (i < cnt || f->found == EVENTS_MAX || f->point_cnt == POINTS_MAX) &&
+              f->sequence > f->r->history->first;
     return rc;
 }
 
