@@ -261,6 +261,7 @@ static void proposals_have_their_rules_and_are_found_by_title(void **unused)
     text_has(get("proposal", "2x", NULL), "id must be");
     json_has(get("search", "\tLOWER\t", NULL), "{'results':[{'id':'26'}," EIGHT_MORE "{'id':'17'}]}");
     json_has(get("search", "7", NULL), "{'results':[{'kind':'proposal','id':'7','name':'Lower 7 fees'}]}");
+    json_has(get("search", "higher", NULL), "{'results':[]}");
 }
 
 static void a_search_has_ten_results_of_each_kind(void **unused)
@@ -517,6 +518,9 @@ static void a_search_skips_what_is_malformed_or_gone(void **state)
     json_has(get("search", "@K/60", NULL), "{'results':[{'id':'#K'}]}");
     json_has(get("search", "@K/20b", NULL), "{'results':[]}");
     json_has(get("search", "dsdn1", NULL), "{'results':[]}");
+    PUT(model, .model = {0xff, 0xff, 0xff});
+    json_has(get("search", "DSDN1LLLL", NULL), "{'results':[{'kind':'market'}]}");
+    json_has(get("search", "0XFFFF", NULL), "{'results':[{'kind':'market'}]}");
     (void)snprintf(text, sizeof text, "%063dx", 0);
     text_has(get("batch", text, NULL), "id must be");
     text_has(get("transaction", text, NULL), "id must be");

@@ -4,6 +4,7 @@
 #include "roles/delegation/queries.h"
 #include "views/address.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 enum { HITS_MAX = 10, DIGITS_MIN = 4 }; /* of each kind; of a prefix */
@@ -77,9 +78,9 @@ static bool address_prefix(const char *text, struct id_prefix *prefix)
     static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"; /* BIP 173 */
     char hex[65] = {0};
     uint32_t bits = 0, bit_cnt = 0, digits = 0;
-    if (strncmp(text, "dsdn1", 5) != 0) return false;
+    if (strncasecmp(text, "dsdn1", 5) != 0) return false;
     for (text += 5; *text && digits < 64; text++) {
-        const char *at = strchr(alphabet, *text);
+        const char *at = strchr(alphabet, tolower((unsigned char)*text));
         if (!at) return false;
         bits = (bits & 0xf) << 5 | (uint32_t)(at - alphabet);
         for (bit_cnt += 5; bit_cnt >= 4 && digits < 64; bit_cnt -= 4) hex[digits++] = "0123456789abcdef"[bits >> (bit_cnt - 4) & 0xf];
@@ -101,7 +102,8 @@ static int read_text(struct search *f)
         f->prefix.digits = 64;
         return address_parse("the address", f->text, f->prefix.bytes, f->r->error);
     }
-    bool parsed = address_prefix(f->text, &f->prefix) || id_prefix_parse(f->text + (strncmp(f->text, "0x", 2) == 0 ? 2 : 0), &f->prefix);
+    bool parsed = address_prefix(f->text, &f->prefix) ||
+                  id_prefix_parse(f->text + (strncasecmp(f->text, "0x", 2) == 0 ? 2 : 0), &f->prefix);
     f->is_id = parsed && f->prefix.digits >= DIGITS_MIN;
     return DSDN_OK;
 }
