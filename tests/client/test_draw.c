@@ -458,6 +458,35 @@ static void new_small_and_the_submitters_own_nodes_are_not_in_the_order(void **u
     assert_int_equal(confirm(), DSDN_OK);
 }
 
+static void a_worker_is_probed_after_exactly_a_week_of_silence(void **unused)
+{
+    (void)unused;
+    add_workers(1);
+    prepare(1);
+    set_status(0, DSDN_NODE_QUARANTINED);
+    chain_at(&chain, chain.time_ms + 1);
+    chain_at(&chain,
+             chain.time_ms + dsdn_node_heard(state(), node_of(0)) + 7 * DAY - 1 - dsdn_clock_latest(state()));
+    assert_true(order_length() == 1 && probed == 0);
+    chain_at(&chain, chain.time_ms + 1);
+    assert_true(order_length() == 1 && probed == 1);
+}
+
+static void an_empty_or_unreadable_record_confirms_nothing(void **unused)
+{
+    (void)unused;
+    prepare(1);
+    record();
+    add_workers(2);
+    include();
+    run_attempt(true);
+    assert_int_equal(confirm(), DSDN_E_PROOF);
+    int rc = client_draw_confirm("/dev/null", state(), key, &why);
+    assert_true(rc && rc != DSDN_E_NOT_FOUND);
+    dsdn_workload_edit(state(), dsdn_workload_find(state(), key))->state = DSDN_WORK_FAILED;
+    assert_int_equal(confirm(), DSDN_OK); /* there is no result to doubt */
+}
+
 int main(void)
 {
 #define TEST(chosen) cmocka_unit_test_setup_teardown(chosen, setup, teardown)
@@ -476,6 +505,8 @@ int main(void)
         TEST(a_record_stays_as_long_as_its_workload),
         TEST(a_record_is_durable_and_private),
         TEST(new_small_and_the_submitters_own_nodes_are_not_in_the_order),
+        TEST(a_worker_is_probed_after_exactly_a_week_of_silence),
+        TEST(an_empty_or_unreadable_record_confirms_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,8 @@
  --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
  --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
- --wrap=dsdn_grant_limit --wrap=isatty */
+ --wrap=dsdn_grant_limit --wrap=isatty
+ --wrap=usd_rate_of --wrap=dsdn_version_known */
 /* The governance commands of dsdn-validator, against the reducers (docs/how-to/govern-a-network.md).  ALICE
  * and BOB are validators with 60 % and 40 % of the power.  Where there are founders, they are CAROL, DAVE and
  * ERIN. */
@@ -16,6 +17,7 @@
 #include "services/host/host.h"
 #include "views/address.h"
 #include "views/proposals.h"
+#include "roles/duty/queries.h"
 
 enum { ERIN = 9, BLOCK_MS = 2000, NOTICE = 500, TEXT_CAP = 1 << 15 };
 
@@ -461,6 +463,10 @@ static void a_delegator_gives_advice(void **unused)
         succeeds(run(govern_vote, DAVE, yes ? "1 yes" : "1 no"));
         assert_has(out, yes ? "Community  20 yes, 0 no, 0 abstain" : "Community  0 yes, 20 no, 0 abstain");
     }
+    chain_set(&chain, "gas_price_min", 5);
+    options.community = options.dry_run = true;
+    succeeds(run(govern_vote, DAVE, "1 no"));
+    assert_has(told, "Gas        at most");
 }
 
 /* ---- founders ---- */
@@ -777,6 +783,64 @@ static void a_validators_options_name_the_network_and_the_home(void **unused)
     assert_string_equal(g.home, sub(&data, ".dsdn").text);
 }
 
+static struct usd_rate rate;
+static uint64_t known_version;
+
+INSTEAD(struct usd_rate, usd_rate_of, (const struct dsdn_state *s, uint64_t now_ms))
+{
+    return rate.nano_usd ? rate : __real_usd_rate_of(s, now_ms);
+}
+
+INSTEAD(bool, dsdn_version_known, (const struct dsdn_state *s, uint64_t version))
+{
+    return version == known_version || __real_dsdn_version_known(s, version);
+}
+
+static void a_preview_follows_the_state(void **unused)
+{
+    (void)unused;
+    char line[100];
+    open_network(5, 1, DSDN_MODE_BOOTSTRAP);
+    dsdn_sys_head_edit(rig_state(), 0)->quorum_pct = 67;
+    succeeds(decide(CAROL, "mode transition"));
+    assert_lacks(told, "no quorum set");
+    chain_set(&chain, "duty_ms", HOUR_MS);
+    (void)snprintf(line, sizeof line, "treasury %s 1", hex_of(rig_key(DAVE), 64));
+    struct dsdn_row_account *dave =
+        dsdn_account_edit(rig_state(), dsdn_account_find(rig_state(), rig_key(DAVE)));
+    dave->vest_start = chain.time_ms, dave->vest_len_s = 1000;
+    for (uint64_t i = 0; i < 4; i++) {
+        dave->vest_total = i / 2 * TOKEN;
+        rate = (struct usd_rate){7000000, i ? DSDN_PRICE_STALE : DSDN_PRICE_FRESH};
+        options = (struct govern_options){.title = "docs", .vest_ms = i % 2 * 1000};
+        succeeds(preview(line));
+        assert_int_equal(strstr(told, "other tokens that vest") != NULL, i == 3);
+        assert_int_equal(strstr(told, "7.00") != NULL, i == 0);
+    }
+    known_version = DSDN_PROTOCOL(6, 1, 2);
+    options.height = 900000;
+    succeeds(preview("upgrade 6.1.2"));
+    assert_lacks(told, "two thirds");
+    rate.nano_usd = known_version = 0;
+}
+
+static void output_that_cannot_be_written_is_a_failure(void **unused)
+{
+    (void)unused;
+    open_network(5, 0, DSDN_MODE_FULL);
+    for (int buffered = 0; buffered < 2; buffered++) {
+        FILE *real = stdout;
+        struct dsdn_text t;
+        dsdn_text_init(&t, 100, 0);
+        dsdn_text_format(&t, "too long");
+        stdout = fmemopen(out, 2, buffered ? "w" : "r");
+        int rc = govern_print(&t, no_error());
+        fclose(stdout);
+        stdout = real;
+        assert_int_not_equal(rc, DSDN_OK);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, rig_end)
 
 int main(void)
@@ -807,6 +871,8 @@ int main(void)
         TEST(a_description_is_that_of_the_same_title_and_action),
         TEST(a_terminal_is_asked_for_consent),
         TEST(a_validators_options_name_the_network_and_the_home),
+        TEST(a_preview_follows_the_state),
+        TEST(output_that_cannot_be_written_is_a_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,13 +6,16 @@
  --wrap=follower_open --wrap=follower_close --wrap=follower_catch_up --wrap=follower_turn
  --wrap=follower_state --wrap=dsdn_follow_status --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
  --wrap=client_outage_open --wrap=client_outage_turn --wrap=client_outage_report
- --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+ --wrap=coordinators_discover --wrap=submission_start --wrap=submission_poll --wrap=submission_end
+ --wrap=client_draw_record --wrap=client_raw_transfer --wrap=client_raw_fetch
+ --wrap=dsdn_wasi_function_name --wrap=dsdn_wasm_stack_above_data */
 /* Workloads with a model, a contract or several nodes, and what tells one submission from another. */
 #include "tests/support/workload_rig.h"
 
 #include "client/draw.h"
 #include "client/files.h"
 #include "roles/attestation/queries.h"
+#include "client/raw.h"
 
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
@@ -48,12 +51,44 @@ INSTEAD(int, dsdn_get_file,
     return o->write(o->self, model_file.bytes, model_file.len);
 }
 
+static struct dsdn_row_workload recorded;
+static int record_code;
+
+INSTEAD(int, client_draw_record,
+        (const char *home, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms,
+         const struct draw_prober *prober, ERROR))
+{
+    struct probe p = {.result = PROBE_UNKNOWN};
+    assert_true(!prober->probe(prober->self, &p, 1, why) && p.result == PROBE_REACHABLE);
+    assert_int_equal(time_ms, agent_now(rig.client));
+    recorded = *w;
+    return record_code ? dsdn_fail(why, record_code, "no record")
+                       : __real_client_draw_record(home, s, w, time_ms, prober, why);
+}
+
+static uint32_t transfer_cnt, stopped_transfer; /* counted from 1 */
+
+INSTEAD(int, client_raw_transfer,
+        (struct dsdn * a, const struct dsdn_fetch *f, const char *what, uint8_t **bytes, ERROR))
+{
+    if (++transfer_cnt == stopped_transfer) return dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped");
+    return __real_client_raw_transfer(a, f, what, bytes, why);
+}
+
+INSTEAD(int, client_raw_fetch,
+        (struct dsdn * a, const uint8_t chunk[32], const char *what, uint8_t **bytes, ERROR))
+{
+    if (++transfer_cnt == stopped_transfer) return dsdn_fail(why, DSDN_E_INTERRUPTED, "stopped");
+    return __real_client_raw_fetch(a, chunk, what, bytes, why);
+}
+
 static int with_workers(void **unused)
 {
     set_up(unused);
     rent_workers(&chain);
     dsdn_set_timeout(rig.client, 1);
-    draw_verdict = DSDN_OK;
+    draw_verdict = record_code = DSDN_OK;
+    transfer_cnt = stopped_transfer = 0;
     all_agreed = unattested = false;
     return 0;
 }
@@ -318,6 +353,12 @@ static void a_redundant_result_may_be_withheld_for_half_a_minute(void **unused)
     assert_described("\"cost\":\"120\"", NULL);
     bill->agreed = 1;
     assert_described("\"cost\":\"360\"", NULL);
+    char expected[80] = "done by nodes";
+    for (int i = 0; i < 3; i++)
+        (void)snprintf(strchr(expected, 0), 20, " %s%c", hex_of(rig_key(NODE_0 + i), 16), ",,:"[i]);
+    report_it();
+    assert_has(printed.text, expected);
+    assert_has(printed.text, "costs 0.00000360 tokens");
 }
 
 static void an_auction_is_reported_with_its_files_and_bid(void **unused)
@@ -390,6 +431,112 @@ static void measuring_never_raises_the_memory_and_can_be_cancelled(void **unused
     assert_int_equal(job.asks.steps_max, 5000);
 }
 
+static void the_draw_is_recorded_before_anybody_can_know_the_workload(void **unused)
+{
+    (void)unused;
+    uint8_t first[32];
+    record_code = DSDN_E_IO;
+    for (int i = 0; i < 2; i++) fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3)));
+    assert_true(!rig.submitted_cnt && dsdn_zero32(key));
+    assert_true(recorded.replicas == 3 && dsdn_equal32(recorded.submitter, rig_key(BOB)));
+    memcpy(first, recorded.workload, 32);
+    uint8_t *const inputs[] = {rig.client->key.secret, dsdn_sys_head_edit(rig_state(), 0)->genesis};
+    for (size_t i = 0; i < COUNT(inputs); i++) {
+        inputs[i][31] ^= 1;
+        fails(IO, "no record", run(PROGRAM(linux_program, .nodes = 3)));
+        assert_false(dsdn_equal32(first, recorded.workload));
+        inputs[i][31] ^= 1;
+    }
+    record_code = DSDN_OK;
+    succeeds(run(PROGRAM(linux_program, .nodes = 3)));
+    assert_memory_equal(key, first, 32);
+}
+
+static void stop_at_transfer(uint32_t number)
+{
+    transfer_cnt = 0;
+    stopped_transfer = number;
+    fails(INTERRUPTED, "stopped", get_result(false));
+    assert_string_equal(rig.error.message, "stopped");
+    assert_int_equal(transfer_cnt, number);
+}
+
+static void an_interrupted_download_asks_no_other_node(void **unused)
+{
+    (void)unused;
+    uint8_t product[4 * SIDE * SIDE] = {0}, root[32];
+    succeeds(MULTIPLY(.days = 0));
+    assert_int_equal(workload()->steps_max, 10 * SECOND_NS + SIDE * INNER * SIDE);
+    assign();
+    dsdn_matrix_root(product, sizeof product, root);
+    commit((struct dsdn_ev_execution_committed){.output_hash = root, .output_bytes = sizeof product});
+    dsdn_matrix_task_edit(rig_state(), 0)->keepers_len = 64;
+    stop_at_transfer(2);
+    serve(worker(), key, product, sizeof product);
+    for (uint32_t number = 1; number <= 3; number++) stop_at_transfer(number);
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    exit_with(0);
+    edit_workload()->replicas = 3;
+    all_agreed = true;
+    stop_at_transfer(2);
+}
+
+static void prefixes_match_in_either_case_and_must_be_unique(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = rig_state();
+    uint8_t found[32];
+    succeeds(run(PROGRAM(succeeding, PLAIN)));
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], 2, no_error()));
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_TABLE_workload], 2, no_error()));
+    for (uint8_t i = 0; i < 2; i++) {
+        struct dsdn_row_workload *w =
+            dsdn_workload_edit_indexed(s, dsdn_workload_insert(s, (uint8_t[32]){0xab, 0xab, i}));
+        memcpy(w->submitter, rig_key(BOB), 32);
+        memset(w->receipt, 0xcd, 4u + i);
+        w->state = DSDN_WORK_CANCELLED;
+        w->deadline = 2u - i;
+        memcpy(dsdn_receipt_edit_indexed(s, dsdn_receipt_insert(s, w->receipt))->payer, rig_key(BOB), 32);
+        dsdn_state_settle(s);
+    }
+    fails(USAGE, "2 workloads begin", client_workloads_receipt(rig.client, "ABAB", found, no_error()));
+    fails(USAGE, "2 receipts begin", client_workloads_receipt(rig.client, "CDCDCDCD", found, no_error()));
+    succeeds(client_workloads_receipt(rig.client, "ABAB01", found, no_error()));
+    assert_string_equal(hex_of(found, 12), "cdcdcdcdcd00");
+    succeeds(
+        printed_close(&printed, client_workloads_report_all(rig.client, printed_open(&printed), no_error())));
+    assert_has(strstr(printed.text, "abab01"), "abab00"); /* at the same time, the deadline decides */
+}
+
+static bool stack_above_data;
+
+INSTEAD(bool, dsdn_wasm_stack_above_data, (const struct dsdn_wasm_program *program))
+{
+    return program && stack_above_data;
+}
+
+INSTEAD(const char *, dsdn_wasi_function_name, (const struct dsdn_wasi_linked *linked, uint32_t function))
+{
+    return linked && !function ? "first" : NULL;
+}
+
+static void a_local_run_points_out_a_trap_and_an_unguarded_stack(void **unused)
+{
+    (void)unused;
+    for (int faulty = 1; faulty >= 0; faulty--) {
+        const struct dsdn_run_options *options =
+            faulty ? PROGRAM(trapping, PLAIN) : PROGRAM(exiting_7, PLAIN);
+        stack_above_data = faulty;
+        succeeds(load(options));
+        succeeds(client_job_try(&job, 1000, 1000, no_error()));
+        assert_int_equal(strstr(rig.notices, "--stack-first") != NULL, faulty);
+        assert_int_equal(strstr(rig.notices, "trapped in the function first") != NULL, faulty);
+        dsdn_free_result(result);
+        succeeds(dsdn_run_local(NULL, options, &result, no_error()));
+        assert_int_equal(strstr(result->failure.message, ", in the function first") != NULL, faulty);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, with_workers, tear_down)
 
 int main(void)
@@ -406,6 +553,10 @@ int main(void)
         TEST(an_auction_is_reported_with_its_files_and_bid),
         TEST(a_product_is_refuted_once),
         TEST(measuring_never_raises_the_memory_and_can_be_cancelled),
+        TEST(the_draw_is_recorded_before_anybody_can_know_the_workload),
+        TEST(an_interrupted_download_asks_no_other_node),
+        TEST(prefixes_match_in_either_case_and_must_be_unique),
+        TEST(a_local_run_points_out_a_trap_and_an_unguarded_stack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,6 +28,10 @@ static void validators_and_payouts_have_one_order(void **state)
     assert_int_equal(account_totals(rig.s, KEY_OF('U'), T(0)).bonds, 0);
     report_validator(report(), KEY_OF('A'));
     omits("pending");
+    PUT(delegation_pool, .validator = ID('V'));
+    PUT(undelegation, .delegator = ID('U'), .validator = ID('V'), .due = BE64(T(1)), .shares = 2);
+    account_write_unbonding(object(), rig.s, KEY_OF('U'));
+    writes("{'unbonding':[{'from':'#A'},{'from':'#V'},{'from':'#B'},{'from':'#C'}]}");
 }
 
 static void other_assets_and_malformed_events_are_not_shown_as_tokens(void **state)

@@ -1,8 +1,12 @@
+/* link: --wrap=dsdn_gate_slashing_status --wrap=dsdn_dispute_losses */
 /* What programs ask by name about stake and standing (views/chain_calls.h), as gateway and
  * coordinator answer it. */
 #include "tests/support/chain_util.h"
 
 #include "views/chain_calls.h"
+#include "roles/disputes/queries.h"
+#include "roles/registry/queries.h"
+#include "tests/support/fail_call.h"
 
 static struct chain chain;
 
@@ -69,8 +73,36 @@ static void each_kind_of_address(void **unused)
     chain_close(&chain);
 }
 
+static const uint8_t offender[32] = {0xee};
+
+INSTEAD(struct dsdn_gate_slashing, dsdn_gate_slashing_status,
+        (const struct dsdn_state *s, uint64_t time_ms, const uint8_t node[32]))
+{
+    if (node != offender) return __real_dsdn_gate_slashing_status(s, time_ms, node);
+    assert_int_equal(time_ms, chain.time_ms);
+    return (struct dsdn_gate_slashing){.banned_until = 5, .cooldown_until = 6, .faults = 2};
+}
+
+INSTEAD(struct dsdn_dispute_losses, dsdn_dispute_losses, (const struct dsdn_state *s, const uint8_t key[32]))
+{
+    return key == offender ? (struct dsdn_dispute_losses){3, 40} : __real_dsdn_dispute_losses(s, key);
+}
+
+static void each_penalty_has_its_own_member(void **unused)
+{
+    (void)unused;
+    chain_open(&chain, &(struct chain_options){.version = 0});
+    assert_non_null(strstr(answer("check_slashing_status", offender),
+                           "\"banned_until_ms\":\"5\",\"cooldown_until_ms\":\"6\",\"faults\":2,"
+                           "\"convictions\":3,\"slashed\":\"40\"}"));
+    gives(OK, chain_deposit(&chain, ALICE, key_bytes(&chain, ALICE), 2, 7 * TOKEN));
+    assert_string_equal(answer("get_stake", key_bytes(&chain, ALICE)), "{\"stake\":\"700000000\"}");
+    chain_close(&chain);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_kind_of_address)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_kind_of_address),
+                                       cmocka_unit_test(each_penalty_has_its_own_member)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -173,11 +173,50 @@ static void the_report_names_the_phase(void **state)
     }
 }
 
+static void the_json_has_the_phase_and_each_seat(void **unused)
+{
+    (void)unused;
+    static const struct {
+        enum stage stage;
+        uint64_t time_ms;
+        const char *phase, *remaining;
+    } cases[] = {{ALONE, START + 1, "running", "5999"},
+                 {ALONE, END, "ended", "0"},
+                 {FORMED, END, "forming", "0"},
+                 {ANNOUNCED, HANDOFF, "handoff", "0"}};
+    struct dsdn_state *s = chain_state(&chain);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char expected[1024], hex[4][65];
+        struct dsdn_committee_key key;
+        struct dsdn_text t;
+        go_to(cases[i].stage);
+        dsdn_sys_committee_member_edit(s, dsdn_sys_committee_member_find(s, (uint8_t[10]){[7] = 1}))
+            ->share_index = 5;
+        assert_true(dsdn_committee_signs(s, 1, START, &key));
+        const uint8_t *ids[] = {dsdn_head(s)->genesis, key.group, key_bytes(&chain, FIRST_MEMBER),
+                                key_bytes(&chain, ALICE)};
+        for (int k = 0; k < 4; k++) dsdn_hex_encode(ids[k], 32, hex[k]);
+        int len = snprintf(
+            expected, sizeof expected,
+            "{\"genesis\":\"%s\",\"epoch\":\"1\",\"phase\":\"%s\",\"key\":\"%s\",\"threshold\":2,"
+            "\"observed\":%s,\"ends_ms\":\"16000\",\"remaining_ms\":\"%s\","
+            "\"members\":[{\"epoch\":\"1\",\"id\":5,\"key\":\"%s\",\"validator\":\"%s\"",
+            hex[0], cases[i].phase, hex[1], i ? "true" : "false", cases[i].remaining, hex[2], hex[3]);
+        dsdn_text_init(&t, 1 << 16, 0);
+        dsdn_text_open(&t, '{');
+        committee_view_write(&t, s, cases[i].time_ms,
+                             (struct committee_presence){i ? is_that_key : NULL, ids[0]});
+        if (strncmp(t.bytes, expected, (size_t)len) != 0) fail_msg("%s", t.bytes);
+        dsdn_text_free(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(queries_by_time, begin, end),
         cmocka_unit_test_setup_teardown(status_and_stake_of_members, begin, end),
-        cmocka_unit_test_setup_teardown(the_report_names_the_phase, begin, end)};
+        cmocka_unit_test_setup_teardown(the_report_names_the_phase, begin, end),
+        cmocka_unit_test_setup_teardown(the_json_has_the_phase_and_each_seat, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

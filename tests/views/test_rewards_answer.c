@@ -1,8 +1,11 @@
+/* link: --wrap=dsdn_rent_lease --wrap=dsdn_reward_of */
 /* What gateway and coordinator say of a node's rewards (views/rewards.h) takes bounded work, however
  * many receipts it has. */
 #include "tests/support/rent_util.h"
 
 #include "views/rewards.h"
+#include "views/reasons.h"
+#include "tests/support/fail_call.h"
 
 static struct chain chain;
 
@@ -91,8 +94,61 @@ static void a_missed_draw(void **unused)
     chain_close(&chain);
 }
 
+static const uint8_t tenant[32] = {0xee};
+static struct dsdn_reward given; /* if it has units, rewards and leases are mocked */
+
+INSTEAD(bool, dsdn_rent_lease,
+        (const struct dsdn_state *s, const uint8_t owner[32], uint64_t time_ms, struct dsdn_lease_now *out))
+{
+    if (!given.units) return __real_dsdn_rent_lease(s, owner, time_ms, out);
+    *out = (struct dsdn_lease_now){true, 1, 2, 3, 4, 5, 6, 7, 8, 9, time_ms};
+    return true;
+}
+
+INSTEAD(struct dsdn_reward, dsdn_reward_of, (const struct dsdn_state *s, uint32_t receipt, uint64_t time_ms))
+{
+    return given.units ? given : __real_dsdn_reward_of(s, receipt, time_ms);
+}
+
+static void each_figure_has_its_own_member(void **unused)
+{
+    (void)unused;
+    const struct reason why = reason_of(NO(STAKE_MISSING));
+    char receipt[2048];
+    struct dsdn_text t;
+    rent_open(&chain, (struct chain_options){.version = 3});
+    gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
+    receipts(DSDN_RECEIPT_READY, 1);
+    given = (struct dsdn_reward){
+        DSDN_REWARD_UNCLAIMED, 1, NO(STAKE_MISSING), tenant, tenant, DSDN_RECEIPT_STORAGE, 2, 3, 4, 5};
+    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_open(&t, '{');
+    rewards_write_sum(&t,
+                      &(struct dsdn_reward_sum){
+                          .earned = 1, .paid_cnt = 2, .paid_ms = 3, .due_ms = 4, .forfeited = 5, .fine = 6});
+    rewards_write_receipt(&t, chain_state(&chain), 0, chain.time_ms);
+    assert_true(rewards_write_lease(&t, chain_state(&chain), key_bytes(&chain, BOB), 10));
+    given.units = 0;
+    (void)snprintf(receipt, sizeof receipt,
+                   "\"stage\":\"unclaimed\",\"kind\":\"storage\",\"units\":\"1\",\"payer\":\"ee%062d\","
+                   "\"since_ms\":\"2\",\"made_ms\":\"3\",\"ends_ms\":\"4\",\"paid_ms\":\"5\","
+                   "\"refused\":\"STAKE_MISSING\",\"why\":\"%s\",\"why_id\":\"%s\","
+                   "\"advice\":\"%s\",\"advice_id\":\"%s\"",
+                   0, why.meaning, why.meaning_id, why.advice, why.advice_id);
+    const char *const parts[] = {
+        receipt, "\"earned\":\"1\",\"receipts_paid\":2,\"last_paid_ms\":\"3\"",
+        "\"next_receipt_ms\":\"4\",\"forfeited\":\"5\",\"fine\":\"6\"",
+        "\"funds\":\"1\",\"left\":\"2\",\"spare\":\"3\",\"bytes\":\"4\",\"price\":\"5\",\"until_ms\":\"6\"",
+        "\"declared\":\"7\",\"debt\":\"8\",\"arrears_ms\":\"9\",\"deletion_ms\":\"10\",\"over\":true"};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (!strstr(t.bytes, parts[i])) fail_msg("%s lacks %s", t.bytes, parts[i]);
+    dsdn_text_free(&t);
+    chain_close(&chain);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(many_receipts), cmocka_unit_test(a_missed_draw)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(many_receipts), cmocka_unit_test(a_missed_draw),
+                                       cmocka_unit_test(each_figure_has_its_own_member)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
