@@ -219,6 +219,9 @@ static int plan_stake(const struct job *j)
     uint32_t node = dsdn_node_find(j->s, p->target);
     /* A storage node is registered after its stake. */
     uint8_t role = p->kind == PREVIEW_STAKE ? DSDN_NODE_ROLE_VALIDATOR : node == DSDN_NO_ROW ? DSDN_NODE_ROLE_STORAGE : dsdn_node_at(j->s, node)->role;
+    if (role == DSDN_NODE_ROLE_COORDINATOR)
+        return REFUSE(
+            j, "that node is a coordinator and takes no stake; it is drawn by the stake of its validator");
     int rc = take_amount(j, 0);
     if (rc) return rc;
     if (stake && (stake->amount | stake->unbonding) && stake->role != role) return wallet_refuse(DSDN_UNMET(STAKE_ROLE), j->error);

@@ -222,7 +222,7 @@ static int plan_model(struct planning *p)
 {
     const struct trade_request *r = p->request;
     struct preview *v = &p->plan.preview;
-    uint8_t object[32], terms[40 + NAME_MAX_LEN] = {0}; /* the module, the royalty and the name */
+    uint8_t object[32], terms[41 + NAME_MAX_LEN] = {0}; /* the module, the royalty, its unit and the name */
     uint32_t row;
     int rc = r->name ? wallet_check_text("--name", r->name, NAME_MAX_LEN, p->error) : REFUSE(p, "`market publish` needs --name");
     if (!rc) rc = client_market_admitted(p->a, p->error);
@@ -232,8 +232,9 @@ static int plan_model(struct planning *p)
     if ((rc = check_program(p, terms))) return rc;
     v->name = (struct dsdn_view){(const uint8_t *)r->name, strlen(r->name)};
     v->fee = row_fees(p, 1);
-    dsdn_store64(terms + 32, v->trade.price);
-    memcpy(terms + 40, v->name.bytes, v->name.len);
+    dsdn_store64(terms + 32, p->typed.value);
+    terms[40] = p->typed.unit == AMOUNT_USD;
+    memcpy(terms + 41, v->name.bytes, v->name.len);
     dsdn_sha256(terms, sizeof terms, p->intent);
     dsdn_model_key(p->a->key.public_key, p->intent, v->target);
     if (dsdn_model_find(state_of(p), v->target) != DSDN_NO_ROW) return REFUSE(p, "that model is published already; `dsdn market models` lists it");

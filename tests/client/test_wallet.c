@@ -660,6 +660,8 @@ static void a_stake_keeps_its_role_and_answers_for_its_node(void **unused)
     chain_node(&w.chain, key(DAVE), DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
     dsdn_hex_encode(key(DAVE), 4, node);
     REFUSES(ALICE, DELEGATE, address(DAVE), "100", "the key of a node");
+    chain_node(&w.chain, (uint8_t[32]){0xab, 0xcd, 0xef, 1}, DSDN_NODE_ROLE_COORDINATOR, 0, DSDN_NODE_ACTIVE);
+    REFUSES(ALICE, NODE_STAKE, "abcdef01", "1", "is a coordinator");
     assert_int_equal(plan(ALICE, REQUEST(NODE_STAKE, .target = node, .value = "5000")), DSDN_E_AUTHORITY);
     REFUSES(ALICE, NODE_UNSTAKE, node, "1", "STAKE_UNKNOWN");
     DOES(ALICE, NODE_STAKE, node, "2nusa");

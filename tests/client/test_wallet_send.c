@@ -742,26 +742,15 @@ static void an_offer_expires_when_asked_or_as_late_as_the_log_allows(void **unus
     }
 }
 
-static void set_token_price(uint64_t nano_usd)
-{
-    struct dsdn_state *s = rig_state();
-    uint32_t row = dsdn_tariff_find(s, "\0");
-    succeeds(dsdn_table_reserve(&s->tables[dsdn_TABLE_tariff], 1, no_error()));
-    struct dsdn_row_tariff *t = dsdn_tariff_edit(s, row == DSDN_NO_ROW ? dsdn_tariff_insert(s, "\0") : row);
-    t->price = nano_usd;
-    t->price_at = chain.time_ms;
-    dsdn_state_settle(s);
-}
-
 static void an_interrupted_order_in_usd_is_posted_once_although_the_rate_moves(void **unused)
 {
     (void)unused;
-    set_token_price(1000000000);
+    rig_set_token_price(1000000000);
     rig.stalled = true;
     fails(INCOMPLETE, "may still be applied", TRADE("order", "1", "1usd", .hours = 5, .expires_s = 7200));
     rig.stalled = false;
     rig_publish();
-    set_token_price(1100000000);
+    rig_set_token_price(1100000000);
     succeeds(TRADE("order", "1", "10", .hours = 5, .expires_s = 7200)); /* as many base units as nano-USD */
     succeeds(TRADE("order", "1", "2usd", .hours = 5, .expires_s = 7200));
     assert_int_equal(rows_of(dsdn_TABLE_quote), 3);

@@ -122,6 +122,21 @@ static int multiply(int inner, uint32_t product_cnt, struct multiply_options o, 
 
 /* ---- submitting ---- */
 
+static void a_model_priced_in_usd_is_published_once_although_the_rate_moves(void **unused)
+{
+    struct file f;
+    (void)unused;
+    file_store(&chain, &f, CAROL, 1, 1);
+    rig_become(CAROL);
+    model_file = (struct dsdn_view){(const uint8_t *)succeeding, sizeof succeeding - 1};
+    rig_set_token_price(1000000000);
+    succeeds(TRADE("publish", hex_of(f.id, 64), .name = "m", .royalty = "1usd"));
+    rig_set_token_price(1100000000);
+    fails(USAGE, "published already", TRADE("publish", hex_of(f.id, 64), .name = "m", .royalty = "1usd"));
+    succeeds(TRADE("publish", hex_of(f.id, 64), .name = "m",
+                   .royalty = "10")); /* as many base units as nano-USD */
+}
+
 static void a_model_is_published_once_and_run_for_its_royalty(void **unused)
 {
     const struct dsdn_run_options plain = {.struct_size = sizeof plain},
@@ -542,6 +557,7 @@ static void a_local_run_points_out_a_trap_and_an_unguarded_stack(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_model_priced_in_usd_is_published_once_although_the_rate_moves),
         TEST(a_model_is_published_once_and_run_for_its_royalty),
         TEST(pending_runs_with_other_limits_or_files_are_other_workloads),
         TEST(a_pending_product_stands_in_only_for_one_with_the_same_pricing),

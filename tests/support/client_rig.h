@@ -398,4 +398,15 @@ static inline void printed_free(struct printed *p)
     dsdn_text_free(&p->json);
 }
 
+static inline void rig_set_token_price(uint64_t nano_usd)
+{
+    struct dsdn_state *s = rig_state();
+    uint32_t row = dsdn_tariff_find(s, "\0");
+    succeeds(dsdn_table_reserve(&s->tables[dsdn_TABLE_tariff], 1, no_error()));
+    struct dsdn_row_tariff *t = dsdn_tariff_edit(s, row == DSDN_NO_ROW ? dsdn_tariff_insert(s, "\0") : row);
+    t->price = nano_usd;
+    t->price_at = chain.time_ms;
+    dsdn_state_settle(s);
+}
+
 #endif
