@@ -1,5 +1,5 @@
 /* link: --wrap=dsdn_follow_engine --wrap=dsdn_follow_store --wrap=dsdn_submitter_trouble
-   --wrap=dsdn_submitter_spent --wrap=dsdn_fee_totals --wrap=outage_pending --wrap=outage_is_manual
+   --wrap=dsdn_submitter_spent --wrap=dsdn_fee_totals --wrap=outage_pending
    --wrap=outage_routes --wrap=fallback_quorum_percent --wrap=fallback_quorum --wrap=dsdn_follow_status
    --wrap=dsdn_publisher_status --wrap=dsdn_pool_stats --wrap=dsdn_da_write --wrap=dsdn_answer_text
    --wrap=clock_ticks --wrap=clock_time --wrap=host_figures --wrap=host_sequencer_figures
@@ -27,7 +27,7 @@ static struct {
     struct dsdn_pool_stats pool;
     struct dsdn_submitter_trouble posting;
     uint64_t pending;
-    bool away, manual, quorum;
+    bool away, quorum;
 } mock;
 
 #define RETURNS(type, name, parameter, ...)                                                                  \
@@ -53,7 +53,6 @@ RETURNS(struct dsdn_submitter_spent, dsdn_submitter_spent, const struct dsdn_sub
 RETURNS(struct dsdn_row_fee_total, dsdn_fee_totals, const struct dsdn_state *self,
         (struct dsdn_row_fee_total){.fees = 61, .publisher_fees = 62, .publisher_rewards = 63})
 RETURNS(uint64_t, outage_pending, const struct coordinator *self, mock.pending)
-RETURNS(bool, outage_is_manual, const struct coordinator *self, mock.manual)
 RETURNS(bool, outage_routes, const struct outage *self, mock.away)
 RETURNS(uint8_t, fallback_quorum_percent, const struct fallback *self, 67)
 RETURNS(struct dsdn_da *, fallback_quorum, const struct fallback *self, mock.quorum ? c.da : NULL)
@@ -89,6 +88,7 @@ static int set_up(void **unused)
     c.api = &api;
     c.options = &options;
     c.da = &da;
+    c.outage.rules.monitor.forced = -1;
     c.genesis = chain.log.genesis;
     layers->router = &c.host.follower.router;
     ticks_ms = 1000, unix_ms = 5000;
@@ -206,11 +206,13 @@ static void the_route_has_a_reason(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         layers->cnt = cases[i].layers;
-        mock.pending = cases[i].pending, mock.manual = cases[i].manual, mock.away = cases[i].away;
+        mock.pending = cases[i].pending;
+        c.outage.rules.monitor.forced = cases[i].manual ? DSDN_PRIMARY_DEGRADED : -1;
+        mock.away = cases[i].away;
         assert_has(get(api_da_routing), "%s", cases[i].routing);
         assert_has(get(api_fallback_reconcile), "%s", cases[i].reconcile);
         assert_has(get(api_fallback_status), "'fallback_active':%s,'manual':%s", mock.away ? "true" : "false",
-                   mock.manual ? "true" : "false");
+                   cases[i].manual ? "true" : "false");
         assert_int_equal(count_in(output, "no fallback layer is configured"), !layers->cnt);
     }
 }
@@ -358,7 +360,7 @@ STUB(bool, fallback_works, (const struct fallback *f, bool quorum),
 static void only_a_single_sequencer_with_a_working_layer_enters_fallback_manually(void **unused)
 {
     static struct dsdn_lines lines = {.fd = -1};
-    c.lines = &lines, c.outage.rules.monitor.forced = -1;
+    c.lines = &lines;
     assert_null(outage_set_manual(&c, false));
     assert_has(outage_set_manual(&c, true), "no fallback layer");
     layers->cnt = 1;
@@ -375,14 +377,13 @@ static void only_a_single_sequencer_with_a_working_layer_enters_fallback_manuall
         c.committee = NULL;
         assert_true(!outage_set_manual(&c, true) && c.outage.rules.monitor.forced == DSDN_PRIMARY_DEGRADED);
         layer_works[quorum] = false;
-        assert_true(!outage_set_manual(&c, true) && __real_outage_is_manual(&c));
+        assert_true(!outage_set_manual(&c, true) && outage_is_manual(&c));
         assert_true(!outage_set_manual(&c, false) && c.outage.rules.monitor.forced == -1);
     }
 }
 
 int main(void)
 {
-
     const struct CMUnitTest tests[] = {
         TEST(the_status_has_each_counter),
         TEST(the_status_has_the_last_drill),
