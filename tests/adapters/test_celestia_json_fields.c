@@ -341,6 +341,19 @@ static void counts_ids_and_denominations_are_checked(void **state)
         DSDN_E_MALFORMED);
 }
 
+static void a_quote_after_an_even_number_of_backslashes_ends_a_string(void **unused)
+{
+    static const char *const strings[] = {"\"a\\\\\"", "\"\\\\\\\\\"", "\"\\\",\"", "\"\\\\\\\",\""};
+    (void)unused;
+    for (size_t i = 0; i < COUNT(strings); i++) {
+        struct dsdn_view array;
+        char text[64];
+        snprintf(text, sizeof text, "[%s,1,[%s],\"b\"]", strings[i], strings[i]);
+        assert_int_equal(dsdn_span_check(text, strlen(text), &array, NULL), DSDN_OK);
+        assert_int_equal(dsdn_span_count(array, 10), 4);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +364,7 @@ int main(void)
         cmocka_unit_test(sync_state_fields),
         cmocka_unit_test(only_an_error_may_lack_the_id_of_its_request),
         cmocka_unit_test(request_fields),
+        cmocka_unit_test(a_quote_after_an_even_number_of_backslashes_ends_a_string),
         cmocka_unit_test(escapes_become_utf8_without_control_characters),
         cmocka_unit_test(base64_accepts_only_its_alphabet_at_every_position),
         cmocka_unit_test(base64_and_hex_fit_their_room_exactly),

@@ -199,6 +199,7 @@ static const struct command_line lines[] = {
     {"explain conflict", 0, "To see why"},
     {"explain PRECONDITION:NODE_UNKNOWN", 0, "NODE_UNKNOWN: code|To see why"},
     {"explain row_fee", 0, "row_fee: parameter, 10000"},
+    {"explain origin_lag_max", 0, "1200 heights|development networks 60; 1 to 1000000|maximum distance"},
     {"explain Transfer", 0, "Transfer: event|max_fee"},
     {"explain nonsense", 1, "unknown name"},
     {"FULL=1 explain ROOT", 2, "cannot write to standard output"},

@@ -208,6 +208,22 @@ static void every_run_has_its_own_key(void **state)
     }
 }
 
+/* A block's number is its nonce, and a reader accepts any. */
+static void no_two_blocks_of_a_run_share_a_nonce(void **state)
+{
+    struct run_writer *writer = run_writer_new(&sink, 1);
+    struct bucket_run run;
+    (void)state;
+    key_len = 8;
+    for (uint32_t i = 0; i < 3; i++)
+        assert_int_equal(
+            run_writer_add(writer, key_number(i), (struct dsdn_view){noise, RUN_TEXT_MAX}, &error), 0);
+    assert_int_equal(run_writer_finish(writer, &run, &error), 0);
+    run_writer_free(writer);
+    assert_int_equal(store.cnt, 4);
+    for (uint32_t i = 0; i < store.cnt; i++) assert_int_equal(dsdn_load32(store.blocks[i].bytes), i);
+}
+
 static void waits_overlap(void **state)
 {
     (void)state;
@@ -551,6 +567,7 @@ int main(void)
         TEST(forged_trees),
         TEST(many_keys),
         TEST(every_run_has_its_own_key),
+        TEST(no_two_blocks_of_a_run_share_a_nonce),
         TEST(forged_blocks),
         TEST(a_failed_append_closes_the_writer),
         TEST(lengths_and_ciphers_of_blocks_are_checked),

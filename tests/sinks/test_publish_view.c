@@ -96,6 +96,7 @@ static void origins(void **state)
                 view.now_ms == 77);
     assert_true(origin_when(false) == START + 3 && origin_when(true) == START + 3);
     says.newest = header_at(START + 1);
+    head_row()->time_ms += 5000; /* batches go on during an outage, and their origin keeps its time */
     assert_true(origin_when(false) == START + 1 && origin_when(true) == START + 2);
     says.complete = DSDN_HEIGHT_NONE;
     assert_true(origin_when(false) == 0 && origin_when(true) == START + 2);
