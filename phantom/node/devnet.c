@@ -163,8 +163,10 @@ static int spawn(struct devnet *d, uint32_t node, struct dsdn_error *error)
     (void)snprintf(witness, sizeof witness, "%u", o->witness_ms ? o->witness_ms : WITNESS_MS);
     (void)snprintf(every, sizeof every, "%" PRIu64, o->checkpoint_every);
     if (o->lines.most != DSDN_INFO) argv[cnt++] = o->lines.most == DSDN_DEBUG ? "--verbose" : "--quiet";
-    argv[cnt++] = node ? "--light" : "--keep-vertices";
+    /* The short unbonding time would let the others prune vertices before a delayed first node has them. */
+    argv[cnt++] = "--keep-vertices";
     if (node) {
+        argv[cnt++] = "--light";
         list_peers(d, node, peers, sizeof peers);
         argv[cnt++] = "--join";
         argv[cnt++] = peers;

@@ -3,7 +3,7 @@
 # usage: test_phantom_checkpoint.sh DIRECTORY with the programs
 # shellcheck source=tests/phantom/devnet.sh
 . "$(dirname "$0")/devnet.sh"
-shape=(--seats 1 --shards 2 --witness-ms 50 --set "epoch_anchors=20,activation_epochs=0,unbonding_anchors=30")
+shape=(--seats 1 --shards 2 --witness-ms 50 --set "epoch_anchors=20,activation_epochs=0,unbonding_anchors=4000")
 
 start_node() { # DIR OPTION...: sets $node to its process
     rm -f "$1/url"
