@@ -43,9 +43,15 @@ endif()
 if(CMAKE_C_COMPILER_ID MATCHES "Clang") # gcc looks for changes of sign, and does not take enumerations for unsigned
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion)
 endif()
+# Link options for what is never installed: tests, and sanitized programs.  lld takes a third of the time of ld; its own threads only
+# compete with the other jobs of the build.  With -O0 it does not merge the strings of the debugging information.
+find_program(LLD ld.lld)
+if(LLD)
+  set(DSDN_FAST_LINK -fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
+endif()
 if(DSDN_SANITIZE)
   add_compile_options(-fsanitize=${DSDN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  add_link_options(-fsanitize=${DSDN_SANITIZE})
+  add_link_options(-fsanitize=${DSDN_SANITIZE} ${DSDN_FAST_LINK})
 endif()
 if(DSDN_SANITIZE MATCHES "address") # a hundred thousand relocations would slow down every link and every start
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie> LINKER:--as-needed)

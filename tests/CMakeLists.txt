@@ -1,9 +1,4 @@
-# Hundreds of programs are linked.  lld takes a third of the time of ld; its own threads only compete with the other jobs of the build.
-# With -O0 it does not merge the strings of the debugging information.
-find_program(LLD ld.lld)
-if(LLD)
-  add_link_options(-fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
-endif()
+add_link_options(${DSDN_FAST_LINK})
 # Each program would contain a copy of the libraries' debugging information: 6 GB in all.  The debug and sanitizer presets keep it.
 add_link_options($<$<CONFIG:Release>:LINKER:--strip-debug>)
 

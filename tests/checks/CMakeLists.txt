@@ -1,22 +1,24 @@
 # Checks of the tree itself.
-add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
-add_test(NAME check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
+if(NOT DSDN_SANITIZE) # these read only the sources, so a sanitizer adds nothing
+  add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+  add_test(NAME check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
+  add_test(NAME check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
+  add_test(NAME check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
+endif()
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   # The reducers, and the threshold signatures and the VRF, which they may check.
   set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
   set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|neutral/bench_file|neutral/digest|.*/stories)")
-  add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
-                                     -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
-                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+  set(purity env NM=${CMAKE_NM} bash ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.sh)
+  add_test(NAME check_purity COMMAND ${purity} "$<FILTER:${objects},EXCLUDE,${others}>" COMMAND_EXPAND_LISTS)
   if(TARGET phantom_libraries)
     # Phantom's rules also verify its own signatures, proofs and work.  The commit rule owns its graph, so it may allocate.
     set(also_rules "phantom_[a-z0-9_]+" "__u?(div|mod)ti3" "dsdn_(frame_bad|genesis_encode|log_event_table|outcome_doc|proof_check_of)"
                    "dsdn_(sign|verify|verify_many|vrf_prove)")
     set(also_dag "phantom_[a-z0-9_]+" "(m|c|re)alloc" free qsort)
     foreach(part rules dag)
-      add_test(NAME check_purity_phantom_${part}
-               COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<TARGET_OBJECTS:phantom_${part}>" -DNM=${CMAKE_NM} "-DALSO=${also_${part}}"
-                       -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+      list(JOIN also_${part} "|" also)
+      add_test(NAME check_purity_phantom_${part} COMMAND ${purity} --also ${also} $<TARGET_OBJECTS:phantom_${part}> COMMAND_EXPAND_LISTS)
     endforeach()
   endif()
   add_test(NAME check_unique_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_unique_symbols.sh ${PROJECT_BINARY_DIR})
@@ -28,11 +30,7 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   target_link_libraries(released_sdk PRIVATE dsdn_sdk Threads::Threads)
 endif()
 
-# The manual: its links and paths exist, its generated pages are current, and its example of embedding works.
-add_test(NAME check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
-if(NOT DSDN_SANITIZE)
-  add_test(NAME check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
-endif()
+# The manual's generated pages are current, and its example of embedding works.
 add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
