@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PAUSE_MS = 100, PAUSE_MOST_MS = 5000, BUSY_MOST_MS = 5000 };
+enum { PAUSE_MS = 100, PAUSE_MOST_MS = 5000, BUSY_MOST_MS = 5000, HANDSHAKE_PAUSE_MS = 500 };
 
 int dsdn_client_peer(struct dsdn_client *c, const uint8_t node[32])
 {
@@ -30,24 +30,6 @@ void dsdn_client_forget(struct dsdn_client *c, uint32_t peer)
     dsdn_session_end(&p->session);
     p->epoch++;
     p->prove_len = 0;
-}
-
-void dsdn_client_greeted(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a,
-                         const uint8_t *frame)
-{
-    struct peer *p = &c->peers[r->peer];
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    if (r->epoch != p->epoch) return;
-    if (r->kind == DSDN_ASK_HELLO)
-        p->prove_len = dsdn_session_prove(&p->session, a, c->key, c->now_ms + c->answer_ms, p->prove, &error);
-    else
-        (void)dsdn_session_proved(&p->session, a, frame, &error); /* its error is examined below */
-    if (p->session.state == DSDN_SESSION_READY) p->greeted_cnt = 0;
-    if (!error.code) return;
-    dsdn_client_forget(c, r->peer);
-    bool final = a->status == DSDN_STATUS_OK || a->status == DSDN_STATUS_OTHER_NETWORK ||
-                 a->status == DSDN_STATUS_OTHER_NODE || a->status == DSDN_STATUS_BAD_VERSION;
-    dsdn_client_vain(c, r, final, error.code, error.message);
 }
 
 static void vain(struct dsdn_client *c, struct holder *h, const struct request *r, bool final, int code,
@@ -84,9 +66,18 @@ void dsdn_client_vain(struct dsdn_client *c, const struct request *r, bool final
         for (struct transfer *t = c->peers[i].first; t; t = t->next) vain_greeting(c, t, r, final, code, why);
 }
 
+/* Gives a holder up once it has answered nothing but BUSY for c->busy_ms. */
+static void holder_busy(struct dsdn_client *c, struct holder *h, const struct request *r)
+{
+    if (!h->busy_ms) h->busy_ms = c->now_ms;
+    if (c->now_ms - h->busy_ms < c->busy_ms) return;
+    char why[WHY];
+    snprintf(why, sizeof why, "busy for %u ms", c->busy_ms);
+    vain(c, h, r, true, DSDN_E_AGAIN, why);
+}
+
 void dsdn_client_busy(struct dsdn_client *c, const struct request *r, uint32_t wait_ms)
 {
-    struct holder *h = holder_of(r);
     struct peer *p = &c->peers[r->peer];
     if (r->sent_ms >= p->shrunk_ms) { /* once for all that were under way together */
         p->window = p->window > 1 ? p->window / 2 : 1;
@@ -94,11 +85,46 @@ void dsdn_client_busy(struct dsdn_client *c, const struct request *r, uint32_t w
         p->answered = 0;
     }
     p->pause_ms = c->now_ms + (!wait_ms ? 1 : wait_ms < BUSY_MOST_MS ? wait_ms : BUSY_MOST_MS);
-    if (!h->busy_ms) h->busy_ms = c->now_ms;
-    if (c->now_ms - h->busy_ms < c->busy_ms) return;
-    char why[WHY];
-    snprintf(why, sizeof why, "busy for %u ms", c->busy_ms);
-    dsdn_client_vain(c, r, true, DSDN_E_AGAIN, why);
+    holder_busy(c, holder_of(r), r);
+}
+
+static void transfer_busy(struct dsdn_client *c, struct transfer *t, const struct request *r)
+{
+    if (t->others) vain_greeting(c, t, r, true, DSDN_E_AGAIN, dsdn_status_text(DSDN_STATUS_BUSY));
+    for (uint32_t i = 0; i < t->holder_cnt; i++)
+        if (t->holders[i].peer == r->peer) holder_busy(c, &t->holders[i], r);
+}
+
+/* A node grants one key only a few sessions in DSDN_SESSION_PROVE_MS, so a loop of short commands has to wait
+ * for the next. */
+static void handshake_busy(struct dsdn_client *c, const struct request *r)
+{
+    c->peers[r->peer].pause_ms = c->now_ms + HANDSHAKE_PAUSE_MS;
+    for (uint32_t i = 0; i < c->transfer_cnt; i++) transfer_busy(c, c->transfers[i], r);
+    for (uint32_t i = 0; i < c->peer_cnt; i++)
+        for (struct transfer *t = c->peers[i].first; t; t = t->next) transfer_busy(c, t, r);
+}
+
+void dsdn_client_greeted(struct dsdn_client *c, const struct request *r, const struct dsdn_reply *a,
+                         const uint8_t *frame)
+{
+    struct peer *p = &c->peers[r->peer];
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    if (r->epoch != p->epoch) return;
+    if (r->kind == DSDN_ASK_HELLO)
+        p->prove_len = dsdn_session_prove(&p->session, a, c->key, c->now_ms + c->answer_ms, p->prove, &error);
+    else
+        (void)dsdn_session_proved(&p->session, a, frame, &error); /* its error is examined below */
+    if (p->session.state == DSDN_SESSION_READY) p->greeted_cnt = 0;
+    if (!error.code) return;
+    dsdn_client_forget(c, r->peer);
+    if (a->status == DSDN_STATUS_BUSY) {
+        handshake_busy(c, r);
+        return;
+    }
+    bool final = a->status == DSDN_STATUS_OK || a->status == DSDN_STATUS_OTHER_NETWORK ||
+                 a->status == DSDN_STATUS_OTHER_NODE || a->status == DSDN_STATUS_BAD_VERSION;
+    dsdn_client_vain(c, r, final, error.code, error.message);
 }
 
 /* The time that 95 of the last 100 leaves stayed below. */

@@ -45,7 +45,6 @@ static void only_a_refusal_that_may_pass_is_tried_again(void **state)
         {DSDN_ASK_HELLO, DSDN_STATUS_OTHER_NETWORK, 1, DSDN_E_WRONG_GENESIS},
         {DSDN_ASK_HELLO, DSDN_STATUS_OTHER_NODE, 1, DSDN_E_AUTHORITY},
         {DSDN_ASK_HELLO, DSDN_STATUS_BAD_VERSION, 1, DSDN_E_UPGRADE_REQUIRED},
-        {DSDN_ASK_HELLO, DSDN_STATUS_BUSY, 3, DSDN_E_AGAIN},
         {DSDN_ASK_PROVE, DSDN_STATUS_FORGED, 3, DSDN_E_SIGNATURE},
         {DSDN_ASK_OFFER, DSDN_STATUS_LATE, 3, DSDN_E_AGAIN},
         {DSDN_ASK_OFFER, DSDN_STATUS_REPLAYED, 3, DSDN_E_EXISTS},
@@ -81,6 +80,37 @@ static void a_busy_node_is_asked_when_it_says_for_a_minute(void **state)
         assert_int_equal(finish(), 60000);
         expect_failure(DSDN_E_AGAIN, "busy for 60000 ms");
         assert_int_equal(w.nodes[0].asked[DSDN_ASK_GET], cases[i].asked);
+    }
+}
+
+static void a_busy_handshake_is_repeated_unless_other_nodes_will_do(void **state)
+{
+    static const enum dsdn_frame_kind kinds[] = {DSDN_ASK_HELLO, DSDN_ASK_PROVE};
+    (void)state;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        for (int others = 0; others < 2; others++) {
+            begin(100);
+            w.nodes[0].status[kinds[i]] = DSDN_STATUS_BUSY;
+            push(others);
+            assert_int_equal(finish(), others ? 0 : 60000);
+            expect_failure(DSDN_E_AGAIN, "busy");
+            assert_int_equal(w.nodes[0].asked[kinds[i]], others ? 1 : 121);
+        }
+}
+
+/* Each client stands for one command in a shell loop. */
+static void the_seventeenth_client_of_a_key_waits_for_a_session(void **state)
+{
+    (void)state;
+    begin(100);
+    for (uint8_t i = 1; i <= 17; i++) {
+        dsdn_client_free(w.client);
+        w.client = dsdn_client_new(
+            &(struct dsdn_client_options){.genesis = genesis, .key = &w.key, .seed = (const uint8_t[32]){i}});
+        memset(&w.out, 0, sizeof w.out);
+        fetch_from(1);
+        assert_int_equal(finish(), i < 17 ? 0 : DSDN_SESSION_PROVE_MS + 500);
+        expect_bytes(0, 100);
     }
 }
 
@@ -683,6 +713,8 @@ int main(void)
         cmocka_unit_test(a_silent_node_gets_three_tries_or_one_if_there_are_others),
         cmocka_unit_test(only_a_refusal_that_may_pass_is_tried_again),
         cmocka_unit_test(a_busy_node_is_asked_when_it_says_for_a_minute),
+        cmocka_unit_test(a_busy_handshake_is_repeated_unless_other_nodes_will_do),
+        cmocka_unit_test(the_seventeenth_client_of_a_key_waits_for_a_session),
         cmocka_unit_test(a_good_answer_gives_a_busy_node_another_minute),
         cmocka_unit_test(busy_halves_the_window_once_for_what_was_under_way),
         cmocka_unit_test(requests_that_are_lost_together_count_as_one_failure),
