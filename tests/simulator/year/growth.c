@@ -1,6 +1,6 @@
 /* growth.c: what a daemon keeps in memory and on disk must follow the size of the state, not the length of the history.
  * The log's segments and index have their own limit, which follows from the retention period; coordinators and validators
- * keep all history.  A node's chunks are its users' data. */
+ * keep all history.  A node's chunks are its users' data.  The files from which an event stream resumes have a fixed limit. */
 #include "tests/simulator/year/year.h"
 
 #include <ftw.h>
@@ -19,6 +19,8 @@ enum { SAMPLES = 14, STATE_COPIES = 16, RESERVED_PER_SLOT = 24 };
 #define WARM_MS      (7 * DAY)
 #define MEMORY_SLACK (2 * MIB)
 
+#define STREAM_MAX (160 * MIB) /* docs/reference/data-directories.md */
+
 /* What each kind of daemon may need whatever the state.  The signer's journal is compacted at 8 MiB, others at 1 MiB. */
 static const struct {
     uint64_t memory, disk;
@@ -28,7 +30,7 @@ static const struct {
              [DAEMON_GATEWAY] = {24 * MIB, 2 * MIB}};
 
 struct sample {
-    uint64_t state, reserved, memory, disk, history, log;
+    uint64_t state, reserved, memory, disk, history, log, stream;
 };
 
 static uint64_t every_ms, due_ms, largest_state;
@@ -43,6 +45,8 @@ static int add_file(const char *path, const struct stat *st, int type, struct FT
     if (type != FTW_F) return strcmp(path + at->base, "chunks") == 0 ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
     if (strstr(path, "/segments/") || strstr(path, "/index/"))
         walked.history += size;
+    else if (!strcmp(path + at->base, "events") || !strcmp(path + at->base, "events.old"))
+        walked.stream += size;
     else
         walked.disk += size;
     if (strstr(path, "/log/segments/") || strstr(path, "/log/index/")) walked.log += size;
@@ -128,6 +132,7 @@ void growth_step(void)
         struct sample s = measure(d);
         limit(d, "memory", s.memory, fixed[d->kind].memory + STATE_COPIES * largest_state);
         limit(d, "disk", s.disk, fixed[d->kind].disk + STATE_COPIES * largest_state);
+        limit(d, "event stream", s.stream, d->kind == DAEMON_COORDINATOR ? STREAM_MAX : 0);
         if (d->kind == DAEMON_NODE || d->kind == DAEMON_GATEWAY) limit(d, "history", s.log, history_limit());
     }
 }
