@@ -43,6 +43,10 @@ endif()
 if(CMAKE_C_COMPILER_ID MATCHES "Clang") # gcc looks for changes of sign, and does not take enumerations for unsigned
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments -Wno-sign-conversion)
 endif()
+# gcc 14 does not see that a decoder which succeeds has filled its event (statemachine/declare_reducers.h).
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+  set(DSDN_INLINED_REDUCERS -Wno-maybe-uninitialized)
+endif()
 # Link options for what is never installed: tests, and sanitized programs.  lld takes a third of the time of ld; its own threads only
 # compete with the other jobs of the build.  With -O0 it does not merge the strings of the debugging information.
 find_program(LLD ld.lld)

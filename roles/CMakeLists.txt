@@ -1,6 +1,7 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_roles STATIC ${sources})
 target_link_libraries(dsdn_roles PUBLIC dsdn_build dsdn_statemachine dsdn_log)
+set_property(SOURCE neutral/neutral.c PROPERTY COMPILE_OPTIONS ${DSDN_INLINED_REDUCERS})
 
 # Who judges a step of WebAssembly uses no floating-point unit, not even by mistake.
 include(CheckCCompilerFlag)

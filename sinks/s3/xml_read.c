@@ -3,6 +3,9 @@
 #include <expat.h>
 #include <stdlib.h>
 
+/* Newer versions of Expat deprecate XML_GetCurrentLineNumber, and older ones lack its replacement. */
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
 /* ---- characters that a key may have and XML 1.0 forbids ----
  * Expat refuses them, so each is replaced by a processing instruction <?c NUMBER?>, which the reader turns back. */
 

@@ -42,6 +42,7 @@ set_tests_properties(example_embed PROPERTIES PASS_REGULAR_EXPRESSION
 # The same example, with a catalogue of its own, as the first released version had them: a program outside of the tree.
 add_executable(released_embed ../released/outside/embed.c ../released/outside/roles/neutral/neutral.c)
 target_include_directories(released_embed BEFORE PRIVATE ../released/outside)
+target_compile_options(released_embed PRIVATE ${DSDN_INLINED_REDUCERS})
 target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
 add_test(NAME released_embed COMMAND released_embed)
 set_tests_properties(released_embed PROPERTIES PASS_REGULAR_EXPRESSION
