@@ -135,31 +135,46 @@ int sdk_call_end(struct dsdn_sdk_call *call, int rc, const struct dsdn_error *er
     return call->json.failed ? DSDN_E_NO_MEMORY : rc;
 }
 
-int dsdn_sdk_code(dsdn_sdk_call *call)
+/* The call was running when the process forked, and this is the child, where no thread will end it. */
+static bool is_orphaned(const struct dsdn_sdk_call *call)
 {
-    return call ? call->code : DSDN_E_NO_MEMORY;
+    return call->code == DSDN_SDK_RUNNING && sdk_is_forked(call->sdk);
 }
 
-/* This error is written without allocating: the text has its buffer from the start, and its limit keeps it from growing. */
-static char no_memory[SMALL_JSON_MAX];
-
-static void describe_no_memory(void)
+int dsdn_sdk_code(dsdn_sdk_call *call)
 {
-    struct dsdn_text t = {.bytes = no_memory, .cap = sizeof no_memory, .max = sizeof no_memory / 2};
+    if (!call) return DSDN_E_NO_MEMORY;
+    return is_orphaned(call) ? DSDN_E_USAGE : call->code;
+}
+
+/* The errors of calls whose own JSON cannot be used. */
+static char no_memory[SMALL_JSON_MAX], orphaned[SMALL_JSON_MAX];
+
+/* Does not allocate: the text has its buffer from the start, and its limit keeps it from growing. */
+static void describe(char (*json)[SMALL_JSON_MAX], int code, const char *message)
+{
+    struct dsdn_text t = {.bytes = *json, .cap = sizeof *json, .max = sizeof *json / 2};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    dsdn_fail(&error, DSDN_E_NO_MEMORY, "out of memory for a handle, a call or its result");
+    dsdn_fail(&error, code, "%s", message);
     dsdn_text_open(&t, '{');
     client_explain_error(&t, &error, true);
     dsdn_text_close(&t, '}');
+}
+
+static void describe_errors(void)
+{
+    describe(&no_memory, DSDN_E_NO_MEMORY, "out of memory for a handle, a call or its result");
+    describe(&orphaned, DSDN_E_USAGE, "the call continues in the parent process; connect again after a fork");
 }
 
 const char *dsdn_sdk_json(dsdn_sdk_call *call)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     if (dsdn_sdk_code(call) == DSDN_SDK_RUNNING) return NULL;
-    if (call && !call->json.failed) return call->json.bytes;
-    pthread_once(&once, describe_no_memory);
-    return no_memory;
+    pthread_once(&once, describe_errors);
+    if (!call) return no_memory;
+    if (is_orphaned(call)) return orphaned;
+    return call->json.failed ? no_memory : call->json.bytes;
 }
 
 /* ---- bytes ---- */

@@ -203,6 +203,11 @@ static void test_a_forked_child_leaves_running_calls_alone(void **state)
     dsdn_sdk_call *call = start_blocking(sdk);
     (void)state;
     sdk->process++;
+    assert_int_equal(dsdn_sdk_code(call), DSDN_E_USAGE);
+    assert_int_equal(dsdn_sdk_poll(call, -1), DSDN_E_USAGE);
+    assert_non_null(strstr(dsdn_sdk_json(call), "continues in the parent process"));
+    dsdn_sdk_interrupt(call);
+    assert_false(call->interrupted);
     assert_non_null(strstr(dsdn_sdk_progress(call), "\"starting\""));
     dsdn_sdk_free(call);
     assert_int_equal(sdk->users, 2);
