@@ -278,7 +278,7 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
     if (found)
         dsdn_text_format(t, "blocked by\n%s:\n", r->maker_line.bytes);
     else if (facts.len)
-        dsdn_text_format(t, "blocked by:\n");
+        dsdn_text_format(t, "possibly blocked by:\n");
     dsdn_text_put(t, facts.bytes, facts.len);
     dsdn_text_free(&facts);
     put_verdict(r, found, &one, verdict, sizeof verdict);

@@ -159,6 +159,7 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
     assert_int_equal(json_array_size(member("in_the_way")), 1);
     has_string("in_the_way.0.column", "deleted");
     succeeds(audit_why, ON(FIXTURE("placement-zone-moves"), .event = "1.1.1", .format = "story"));
+    says("\npossibly blocked by:\n");
     assert_int_equal(count_of(last.out, "\n  zone "),
                      2); /* the one that the event names, and that of the node */
 }
