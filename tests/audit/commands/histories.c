@@ -144,6 +144,7 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
         {"chunk-declare", "0.2.0", "chunk_count of the object is 4 (number of chunks) since event 0.0.1\n"},
         {"node-status", "1.0.3", "status of the node is Active since event 1.0.0\n"},
         {"transfer-refused", "0.0.6", "    balance            10000000000\n"},
+        {"transfer-refused", "0.0.6", "\npossibly blocked by:\n"},
         {"heartbeat-limit", "1.0.0", "it would have been applied without event 0.1.0\n"},
         /* Other rows have columns with words of these codes. */
         {"v4-jail", "0.1.0", "REPORT_WINDOW: no single value"},
@@ -159,7 +160,6 @@ static void a_rejection_is_explained_by_the_state_that_the_event_met(void **stat
     assert_int_equal(json_array_size(member("in_the_way")), 1);
     has_string("in_the_way.0.column", "deleted");
     succeeds(audit_why, ON(FIXTURE("placement-zone-moves"), .event = "1.1.1", .format = "story"));
-    says("\npossibly blocked by:\n");
     assert_int_equal(count_of(last.out, "\n  zone "),
                      2); /* the one that the event names, and that of the node */
 }
