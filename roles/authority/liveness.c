@@ -57,9 +57,10 @@ struct dsdn_node_health *dsdn_liveness_find(const struct dsdn_liveness *l, const
 
 bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health *h)
 {
-    bool recent = h->probes && l->now.ticks_ms - h->probed_ticks <= RECENT_MS;
-    h->wanted |= !recent;
-    return recent;
+    uint64_t age_ms = h->probes ? l->now.ticks_ms - h->probed_ticks : UINT64_MAX;
+    /* Renew the result before it expires.  A gap would drop the planned event, and restart its batch's delay. */
+    h->wanted |= age_ms > RECENT_MS / 2;
+    return age_ms <= RECENT_MS;
 }
 
 bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_node_health *h)

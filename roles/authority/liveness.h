@@ -134,8 +134,8 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
 /* dsdn_liveness_find returns NULL for a node that is not watched.  Valid until the next step. */
 struct dsdn_node_health *dsdn_liveness_find(const struct dsdn_liveness *l, const uint8_t id[32]);
 
-/* dsdn_liveness_recent is true if the node's last result is at most five seconds old.  If not, it has the
- * node probed soon. */
+/* dsdn_liveness_recent is true if the node's last result is at most five seconds old.  From half that age on,
+ * it has the node probed soon. */
 bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health *h);
 
 /* A third of the nodes may fail together; in a small network two, but never more than half.  Beyond that the

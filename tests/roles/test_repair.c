@@ -184,6 +184,21 @@ static void uploads_avoid_an_unreachable_node(void **unused)
     assert_int_equal(net.copies, 0);
 }
 
+/* The coordinator publishes only what has been planned without a break for its --delay. */
+static void an_assignment_stays_planned_while_its_batch_is_delayed(void **unused)
+{
+    (void)unused;
+    network(4, 3, 1);
+    declare_chunks(1);
+    for (int second = 0; second < 30; second++) {
+        uint32_t events;
+        net.w->time_ms += SECOND;
+        probe_all(SECOND);
+        must(dsdn_authority_look(net.authority[0], state(net.w), net.w->time_ms, &events, &error));
+        if (second) assert_int_equal(events, 3);
+    }
+}
+
 static void heartbeat(int node)
 {
     static const uint8_t root[32] = {1};
@@ -447,7 +462,12 @@ static void a_node_that_serves_nothing_is_replaced(void **unused)
     network(4, 3, 1);
     run(6 * HOUR);
     net.hosts[1].refuses = true;
-    run(75 * MINUTE);
+    const struct dsdn_node_health *health = dsdn_liveness_find(&net.liveness[0], id_of(1));
+    for (int minutes = 0; dsdn_node_bad_replicas(health) < DSDN_LIVENESS_DOUBTS; minutes++) {
+        assert_true(minutes < 20); /* spot checks draw the replicas at random */
+        run(MINUTE);
+    }
+    run(69 * MINUTE); /* the grace period and leave_ms */
     expect_whole();
     assert_in_range(net.questions, 1, DSDN_LIVENESS_DOUBTS);
 }
@@ -554,6 +574,7 @@ int main(void)
         TEST(a_node_that_vanishes_after_its_sweep_is_challenged),
         TEST(a_node_that_answers_once_and_then_deletes_is_challenged_again),
         TEST(uploads_avoid_an_unreachable_node),
+        TEST(an_assignment_stays_planned_while_its_batch_is_delayed),
         TEST(uploads_avoid_a_stalled_node),
         TEST(uploads_avoid_a_new_node_that_is_stalled),
         TEST(an_upload_that_never_arrives_condemns_nobody),
