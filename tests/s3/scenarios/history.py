@@ -3,6 +3,7 @@ import base64
 import os
 import shutil
 import time
+from contextlib import suppress
 
 from rig import Gateway, Network, check, check_same, content, main, write_folder
 
@@ -84,7 +85,10 @@ def privacy():
 
     # Blobs and checkpoints may be compressed, so the log is also searched as decoded events.
     others = [path for path in network.dir.rglob('*') if path.is_file() and network.home not in path.parents]
-    seen = [path.read_bytes() for path in others] + [network.events()]
+    seen = [network.events()]
+    for path in others:
+        with suppress(FileNotFoundError):  # the daemons rename their temporary files meanwhile
+            seen.append(path.read_bytes())
     for kind, word in words.items():
         forms = word.encode(), word.encode().hex().encode(), base64.b64encode(word.encode()[:18])
         is_seen = any(form in data for data in seen for form in forms)

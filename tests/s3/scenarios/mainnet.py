@@ -54,6 +54,7 @@ def outage(network, gateway):
 def slow_blocks():
     network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='6000', DSDN_IDLE_MS='60000', DSDN_PARAMETERS='',
                       DSDN_PROTOCOL='' if OLD_NODES else '3.0.0')
+    wait_for('the new nodes to get their ring positions', lambda: network.nodes_on_ring() == 4)
     gateway = Gateway(network)
     print(small_files(network, gateway), flush=True)
     return outage(network, gateway)

@@ -31,12 +31,13 @@ def commits_during_a_trickle(gateway, seconds):
     return gateway.metric('commits') - before
 
 
-def fetched_by_second_reading(gateway, cache_mib):
-    """Returns also the size of the cache.  A restart empties the cache in memory."""
+def fetched_after_restart(gateway, cache_mib):
+    """Returns also the size of the cache.  The object does not fit in memory, so its second reading fetches it again and caches it."""
     gateway.erase('--cache', cache_mib)
-    for _ in range(2):
-        gateway.restart('--cache', cache_mib)
-        check(gateway.get('usual/large') == content(0, 24 * MIB), 'the object has other bytes')
+    for reading in range(3):
+        if reading == 2:
+            gateway.restart('--cache', cache_mib)
+        check(gateway.get('usual/large') == content(0, 96 * MIB), 'the object has other bytes')
     return gateway.metric('fetched_bytes') // MIB, disk_bytes(gateway.data / 'buckets/cache') // MIB
 
 
@@ -56,12 +57,12 @@ def effects():
     new_buckets(network, gateway)
     often, rarely = commits_during_a_trickle(gateway, 1), commits_during_a_trickle(gateway, 3600)
     check(often >= 3 and rarely <= 1, f'--commit-every 1 gives {often} commits, and 3600 gives {rarely}')
-    gateway.put('usual/large', content(0, 24 * MIB), headers={'if-none-match': '*'})
-    small, large = fetched_by_second_reading(gateway, 4), fetched_by_second_reading(gateway, 64)
-    check(small[0] >= 20 and small[1] <= 4 and large[0] == 0, f'MiB fetched and cached: {small} with --cache 4, {large} with 64')
+    gateway.put('usual/large', content(0, 96 * MIB), headers={'if-none-match': '*'})
+    small, large = fetched_after_restart(gateway, 4), fetched_after_restart(gateway, 128)
+    check(small[0] >= 90 and small[1] <= 4 and large[0] == 0, f'MiB fetched and cached: {small} with --cache 4, {large} with 128')
     proxy(gateway)
     return (f'--copies, --cipher, --keep and --proxy hold; {often} and {rarely} commits in 10 s with --commit-every 1 and 3600; '
-            f'a second reading of 24 MiB fetches {small[0]} and {large[0]} MiB with --cache 4 and 64')
+            f'a third reading of 96 MiB fetches {small[0]} and {large[0]} MiB with --cache 4 and 128')
 
 
 main(effects)

@@ -111,9 +111,15 @@ class Network:
             self.dsdn('sync', address, folder, *options, home=home or self.new_home())
             return read_folder(folder)
 
+    def replay(self, command, *options):
+        return subprocess.run(['dsdn-replay', command, self.dir / 'coordinator/log', '--genesis', self.dir / 'genesis.json', '--format', 'ndjson',
+                               *options], capture_output=True, check=True).stdout
+
     def events(self):
-        return subprocess.run(['dsdn-replay', 'inspect', self.dir / 'coordinator/log', '--genesis', self.dir / 'genesis.json', '--format', 'ndjson'],
-                              capture_output=True, check=True).stdout
+        return self.replay('inspect')
+
+    def nodes_on_ring(self):
+        return sum(json.loads(row)['on_ring'] for row in self.replay('query', '--table', 'node').splitlines())
 
     def last_batch(self):
         with urlopen(f'{self.said("coordinator", "listening")}/status') as response:
