@@ -143,11 +143,18 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
     return false;
 }
 
+/* Being given up costs the winner of an auction its bond, and five seconds of downtime can cause a quarantine. */
+static bool winner_may_return(const struct dsdn_row_workload *w, const struct dsdn_row_node *n, uint64_t time_ms)
+{
+    return w->pricing == DSDN_PRICING_AUCTION && n->status == DSDN_NODE_QUARANTINED && time_ms < n->status_ms + LEAST_MS;
+}
+
 /* Its time is over, or its node is out. */
 static bool is_orphan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms)
 {
     if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && (w->deadline <= time_ms || dsdn_contract_lapsed(s, w));
     uint32_t node = dsdn_node_find(s, w->node);
+    if (node != DSDN_NO_ROW && winner_may_return(w, dsdn_node_at(s, node), time_ms)) return false;
     return (dsdn_state_v3(s) || w->due_ms > time_ms) && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
 }
 

@@ -35,7 +35,8 @@ bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uin
                         uint64_t most_ms, struct dsdn_ev_workload_assigned *e);
 
 /* dsdn_dispatch_orphan: the next workload from *row on whose node is not Active any more, or that has none
- * and no time left, so that nobody waits for it; *row is behind it then.  False: there is none. */
+ * and no time left, so that nobody waits for it; *row is behind it then.  False: there is none.
+ * The winner of an auction keeps its workload for the first three minutes of a quarantine. */
 bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,
                           struct dsdn_ev_workload_failed *e);
 

@@ -419,6 +419,27 @@ static void a_workload_is_ended_when_its_time_contract_or_node_is_gone(void **un
         assert_int_equal(dsdn_dispatch_orphan(rig.s, T(0) + late, &(uint32_t){4}, &e), !late);
 }
 
+static void a_quarantined_winner_has_three_minutes_to_return(void **unused)
+{
+    static const struct {
+        uint8_t pricing, status;
+        uint32_t since_ms;
+        bool ended;
+    } cases[] = {{DSDN_PRICING_AUCTION, DSDN_NODE_QUARANTINED, 179999, false},
+                 {DSDN_PRICING_AUCTION, DSDN_NODE_QUARANTINED, 180000, true},
+                 {DSDN_PRICING_AUCTION, DSDN_NODE_BANNED, 0, true},
+                 {DSDN_PRICING_TARIFF, DSDN_NODE_QUARANTINED, 0, true}};
+    struct dsdn_ev_workload_failed e;
+    (void)unused;
+    PUT(workload, .workload = ID('a'), .state = DSDN_WORK_ASSIGNED, .node = ID('L'));
+    EDIT(node, 'L')->status_ms = T(0);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        EDIT(workload, 'a')->pricing = cases[i].pricing;
+        EDIT(node, 'L')->status = cases[i].status;
+        assert_int_equal(dsdn_dispatch_orphan(rig.s, T(0) + cases[i].since_ms, &(uint32_t){0}, &e), cases[i].ended);
+    }
+}
+
 static void a_receipt_is_signed_only_if_the_state_agrees(void **unused)
 {
     static const struct {
@@ -735,6 +756,7 @@ int main(void)
         TEST(a_lost_chunk_is_tried_for_ten_minutes_a_day_after_its_first_hour),
         TEST(a_departed_node_is_tried_for_a_week_with_32_chunks_at_a_time),
         TEST(a_workload_is_ended_when_its_time_contract_or_node_is_gone),
+        TEST(a_quarantined_winner_has_three_minutes_to_return),
         TEST(a_receipt_is_signed_only_if_the_state_agrees),
         TEST(former_holders_are_the_nearest_nodes_without_a_replica),
         TEST(only_content_that_was_stored_and_is_wanted_is_kept),
