@@ -172,6 +172,9 @@ int archive_audit(struct input *in, const struct audit_options *options, struct 
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                   const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error);
 
+/* Makes in->dir the directory `state`, or without one a directory that goes with the input. */
+int log_directory(struct input *in, const char *state, struct dsdn_error *error);
+
 /* A directory in TMPDIR, and its removal with all that is in it. */
 int temporary_directory(char *path, size_t cap, struct dsdn_error *error);
 void temporary_remove(const char *path);

@@ -1,4 +1,5 @@
 #include "audit/celestia.h"
+#include "audit/heights/source.h"
 
 #include "log/archive.h"
 #include "log/hash.h"
@@ -42,8 +43,7 @@ void temporary_remove(const char *path)
     if (path[0]) nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-/* --state DIR, or a directory that goes with the input. */
-static int log_directory(struct input *in, const char *state, struct dsdn_error *error)
+int log_directory(struct input *in, const char *state, struct dsdn_error *error)
 {
     if (!state) {
         in->temporary = true;
@@ -113,87 +113,33 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
     return rc;
 }
 
-/* ---- a node ---------------------------------------------------------------------------------- */
+/* ---- a source of heights ---------------------------------------------------------------------- */
 
-/* Fails if the node's header at da_start is not the one that the genesis names.  A node that has pruned it passes. */
-static int check_same_chain(struct celestia *c, struct dsdn_error *error)
+static int get_height(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
 {
-    struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct dsdn_da_height first;
-    c->pin_height = c->genesis.event.da_start;
-    memcpy(c->pin_hash, c->genesis.event.da_start_hash, 32);
-    int rc = celestia_reader(c, 0, c->pin_height, false, NULL, &source.reader, &why);
-    if (!rc) rc = feed_from_reader(&source, c->pin_height, &first, &why);
-    dsdn_reader_free(source.reader);
-    if (dsdn_error_exit(rc) != 3 && rc != DSDN_E_INTERRUPTED) return DSDN_OK;
-    if (error) *error = why;
-    return rc;
+    struct height_source *source = self;
+    return source->ops->get(source, height, out, error);
 }
 
-/* --state had everything that was asked for, so nothing has been compared with the node yet. */
-static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, struct dsdn_error *error)
+int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, struct dsdn_error *error)
 {
-    int rc = check_same_chain(c, error);
-    if (rc || head >= known || c->options->to || c->options->follow) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "the node is behind, or its chain was reset: its head is height %llu, and --state has already read %llu",
-                     (unsigned long long)head, (unsigned long long)known);
-}
-
-static int feed_from_given(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
-{
-    struct feed_reader *node = self;
-    return node->options->given->get(node->options->given->self, node, height, out, error);
-}
-
-static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct dsdn_error *error)
-{
-    const struct given_heights *given = c->options->given;
-    struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
+    const struct audit_options *o = in->options;
     struct progress progress = {0};
     struct place place = {PLACE_NONE, 0, NULL};
-    struct feed feed = {.options = c->options,
-                        .to = to,
-                        .settle = UINT64_MAX,
-                        .get = given ? feed_from_given : feed_from_reader,
-                        .self = &source,
-                        .progress = &progress,
-                        .facts = in->da};
-    if (c->options->to)
-        options_place("to", c->options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
+    struct feed feed = {.options = o, .to = source->last, .settle = UINT64_MAX, .get = get_height, .self = source, .progress = &progress};
+    uint64_t trusted_end;
+    if (o->to) options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
     if (place.kind == PLACE_SEQUENCE) feed.settle = place.number + 1;
-    int rc = feed_follow(in->dir, &c->genesis, c->options, c->options->trusted_state, &feed.follow, error);
-    if (!rc && !c->options->trusted_header) dsdn_follow_anchor(feed.follow, &c->pin_height, c->pin_hash);
-    if (!rc) rc = celestia_reader(c, 0, to, false, in->dir, &source.reader, error);
+    int rc = make_facts(in, genesis, error);
+    feed.facts = in->da;
+    if (!rc) rc = feed_follow(in->dir, genesis, o, o->trusted_state, &feed.follow, error);
+    if (!rc && source->ops->begin) rc = source->ops->begin(source, feed.follow, error);
     if (!rc) {
-        uint64_t want = dsdn_follow_want(feed.follow);
-        feed.first = want;
-        progress_start(&progress, c->options, "following", want <= to ? to + 1 - want : 0);
+        feed.first = dsdn_follow_want(feed.follow);
+        progress_start(&progress, o, "following", feed.first <= feed.to ? feed.to + 1 - feed.first : 0);
+        rc = source->ops->conclude(source, feed_run(&feed, error), in->da, &trusted_end, error);
     }
-    if (!rc) {
-        rc = feed_run(&feed, error);
-        feed_anchor(in->da, given ? given->anchor : dsdn_reader_anchor(source.reader));
-    }
-    if (!rc && !in->da->heights) rc = check_unread_node(c, to, feed.first - 1, error);
-    dsdn_reader_free(source.reader);
     dsdn_follow_close(feed.follow);
-    return rc;
-}
-
-int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
-{
-    struct celestia *c = calloc(1, sizeof *c);
-    uint64_t to = options->given ? options->given->to : 0;
-    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    in->kind = INPUT_DA;
-    int rc = celestia_bind(c, in->name, options, error);
-    if (!rc && !options->given) rc = celestia_end(c, &to, error);
-    if (!rc) rc = log_directory(in, options->state, error);
-    if (!rc) rc = make_facts(in, &c->genesis, error);
-    if (!rc) rc = follow_node(in, c, to, error);
-    celestia_release(c);
-    free(c);
     if (!rc) rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
     return rc ? rc : dsdn_store_source(in->store, &in->source, error);
 }

@@ -1,0 +1,37 @@
+/* source.h: where an audit gets Celestia's heights: a node, peers, or stored proofs.
+ *
+ * Every source is read once, upward.  A height that it gives is proved complete against its own header, and that header links
+ * to the one below.  Whether the headers are Celestia's is known only when the trusted header has been reached, so the verdict
+ * waits for `conclude`.  An implementation embeds struct height_source as its first member. */
+#ifndef DSDN_AUDIT_HEIGHTS_SOURCE_H
+#define DSDN_AUDIT_HEIGHTS_SOURCE_H
+
+#include "audit/source.h"
+#include "statemachine/follow.h"
+
+struct height_source {
+    const struct height_source_ops *ops;
+    uint64_t last; /* the last height to follow; `get` may end earlier */
+};
+
+struct height_source_ops {
+    /* Sees the follower before the first height, for example to go on where an earlier run stopped.  May be NULL. */
+    int (*begin)(struct height_source *s, struct dsdn_follow *follow, struct dsdn_error *error);
+    /* Waits for a height, which lives until the next call.  A follower may go back.  NOT_FOUND: the source ends below it. */
+    int (*get)(struct height_source *s, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
+    /* Reads on as far as is needed to link the heights to the trusted header, and puts that header into the facts.  It gets and
+     * may replace the outcome of following.  Heights below *trusted_end follow from the trusted header.  If higher ones were
+     * followed, the caller starts again and stops below it. */
+    int (*conclude)(struct height_source *s, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error);
+    void (*close)(struct height_source *s);
+};
+
+static inline void height_source_close(struct height_source *s)
+{
+    if (s) s->ops->close(s);
+}
+
+/* heights_follow derives the log from a source in in->dir, fills in->da, and makes in->store and in->source that log. */
+int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, struct dsdn_error *error);
+
+#endif
