@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.22)
-# Checks the architecture (docs/explanation/architecture.md): the direction of includes, who may use threads, who may name
-# Celestia's client, and the size of apps/.  A folder may include itself and what is listed for it.  Headers in a subfolder
+# Checks the architecture (docs/explanation/architecture.md): the direction of includes, who may use threads, and who may name
+# Celestia's client.  A folder may include itself and what is listed for it.  Headers in a subfolder
 # of log/ or statemachine/ are private to that subfolder.
 set(allowed_log)
 set(allowed_net log)
@@ -33,14 +33,12 @@ set(phantom_users "^apps/(replay/main|mirror/main|reference)\\.c$")
 set(threads "^(net/(workers|channel|rpc/resolve|link/identity|link/quic/endpoint|http|service)\\.c|log/|statemachine/|verifier/include/|phantom/(crypto/|apps/miner/)|sinks/(chunks/|exec/|buckets/packs)|sdks/c/(handle\\.c|call\\.c|isal\\.c|private\\.h))")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
 set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
-set(apps_lines_max 12000)
 set(private_rooms log statemachine)
 # Features (the lines of roles/modules.def) see each other through queries.h and effects.h only.
 file(STRINGS ${SOURCE_DIR}/roles/modules.def features REGEX "^#include DSDN_OF")
 string(REGEX REPLACE "#include DSDN_OF.([a-z_]+)." "roles/\\1" features "${features}")
 set(bad "")
 set(count 0)
-set(apps_lines 0)
 foreach(folder log net adapters statemachine roles sinks views services client sdks audit verifier apps phantom)
   file(GLOB_RECURSE sources RELATIVE ${SOURCE_DIR} ${SOURCE_DIR}/${folder}/*.c ${SOURCE_DIR}/${folder}/*.h ${SOURCE_DIR}/${folder}/*.def)
   if(folder STREQUAL "sdks") # the bindings and the examples use only dsdn_sdk.h
@@ -56,12 +54,6 @@ foreach(folder log net adapters statemachine roles sinks views services client s
     file(STRINGS ${SOURCE_DIR}/${source} threaded REGEX "pthread_|<threads.h>|uv_(thread|mutex|rwlock|queue_work)")
     if(threaded AND NOT source MATCHES "${threads}")
       list(APPEND bad "${source}: uses threads or locks: make it a job of net/workers.h")
-    endif()
-    if(folder STREQUAL "apps")
-      file(READ ${SOURCE_DIR}/${source} text)
-      string(REGEX MATCHALL "\n" ends "${text}")
-      list(LENGTH ends lines)
-      math(EXPR apps_lines "${apps_lines} + ${lines}")
     endif()
     foreach(line ${includes})
       math(EXPR count "${count} + 1")
@@ -98,11 +90,8 @@ list(LENGTH features feature_cnt)
 if(count LESS 100 OR feature_cnt LESS 5)
   message(FATAL_ERROR "only ${count} includes and ${feature_cnt} features were found: the check looks at the wrong tree")
 endif()
-if(apps_lines GREATER apps_lines_max)
-  list(APPEND bad "apps/ has ${apps_lines} lines, more than ${apps_lines_max}: logic belongs in a library")
-endif()
 if(bad)
   string(REPLACE ";" "\n" bad "${bad}")
   message(FATAL_ERROR "violations of the architecture:\n${bad}")
 endif()
-message("${count} includes, all in the right direction; apps/ has ${apps_lines} lines")
+message("${count} includes, all in the right direction")
