@@ -85,6 +85,11 @@ struct dsdn_embedded {
 
 enum dsdn_embedded_verdict { DSDN_EMBEDDED_UNCHECKED = 0, DSDN_EMBEDDED_GOOD, DSDN_EMBEDDED_BAD };
 
+/* What a catalogue worked out about an event without the state, in a layout of its own: see `hint` below. */
+struct dsdn_hint {
+    uint64_t words[8];
+};
+
 /* One framed, checked and hashed event, ready to reduce. */
 struct dsdn_op {
     const uint8_t *payload;
@@ -96,6 +101,7 @@ struct dsdn_op {
     uint8_t embedded;                   /* enum dsdn_embedded_verdict (dsdn_prepare_embedded) */
     uint64_t hash[DSDN_EVENT_KEYS_MAX]; /* and its hash */
     const uint8_t *author;              /* of its bundle, 32 bytes */
+    const struct dsdn_hint *hint;       /* NULL: none (dsdn_prepare_hints) */
 };
 
 struct dsdn_insert {
@@ -170,6 +176,8 @@ struct dsdn_fees {
 
 #define DSDN_EVENTS_MAX 512u /* events of a catalogue */
 
+struct dsdn_prepared;
+
 struct dsdn_catalogue {
     const char *name;                       /* "dsdn", "neutral" */
     const struct dsdn_event_table *events;
@@ -215,6 +223,10 @@ struct dsdn_catalogue {
      * A failure makes the batch invalid, and is never an outcome.  NULL: nothing. */
     int (*check)(const uint8_t genesis[32], uint16_t type, uint8_t version, const uint8_t *payload, uint32_t len,
                  struct dsdn_error *error);
+    /* Does work of the reducers that needs no state, such as hashing, for consecutive batches at once and on any thread.  It may
+     * fill p->hints[i] and point p->ops[i].hint at it.  The events are canonical, but their signatures may be unchecked.
+     * A reducer must come to the same outcome and the same rows with and without a hint.  NULL: no hints. */
+    void (*hint)(struct dsdn_prepared *const *batches, uint32_t cnt);
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -116,7 +116,7 @@ struct dsdn_roots {
 };
 
 /* dsdn_engine_root brings the trees up to date and computes all roots.  The first call builds the trees; from
- * then on rows that change are marked.  threads 1 or 2. */
+ * then on rows that change are marked.  It uses up to `threads` threads; the roots do not depend on that. */
 int dsdn_engine_root(struct dsdn_engine *e, unsigned threads, struct dsdn_roots *roots,
                      struct dsdn_error *error);
 

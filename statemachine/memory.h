@@ -1,7 +1,6 @@
 /* memory.h: big growing arrays in whole pages: zero-filled, on huge pages where it pays, and seldom copied: arrays below
- * 64 KiB come from the heap, larger ones grow by mremap; one that passes 1 MiB moves into an address range with room for 32 GiB, of which
- * only what is used is backed by memory.  Where the system refuses such a range the array goes on growing by
- * mremap. */
+ * 64 KiB come from the heap, larger ones grow by mremap; one that passes 1 MiB moves into an address range of a few times its size, of
+ * which only what is used is backed by memory.  Where addresses are limited or charged, the range is no larger than the array. */
 #ifndef DSDN_STATEMACHINE_MEMORY_H
 #define DSDN_STATEMACHINE_MEMORY_H
 

@@ -42,6 +42,8 @@ struct dsdn_prepared {
     uint32_t checked;                             /* DSDN_CHECK_* done */
     dsdn_outcome *outcomes;                       /* op_cnt, filled by the engine */
     const struct dsdn_catalogue *catalogue;       /* the one that dsdn_prepare was given */
+    struct dsdn_hint *hints;                      /* room for the hints of hint_cap ops */
+    uint32_t hint_cap;
 };
 
 void dsdn_prepared_free(struct dsdn_prepared *p);
@@ -55,6 +57,11 @@ int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *catalogue
 /* dsdn_prepare_hashes does BODY and EVENT_IDS of cnt prepared batches together (interleaving pays). */
 int dsdn_prepare_hashes(struct dsdn_prepared *const *batches, uint32_t cnt, uint32_t checks,
                         struct dsdn_error *error);
+
+/* dsdn_prepare_hints lets the catalogue do the stateless part of its reducers' work.  The batches must have been prepared without
+ * an error, for one catalogue.  Pass as many as possible, in the order of the log: their hashes share vector lanes.  Hints affect
+ * only speed, so the call is optional and cannot fail.  Other threads may verify signatures of the batches meanwhile. */
+void dsdn_prepare_hints(struct dsdn_prepared *const *batches, uint32_t cnt);
 
 /* dsdn_prepared_signatures is how many numbers the signatures of a batch have: 0 is the batch's own, 1 + i
  * that of bundle i (those of kind 0 have none), and those inside payloads follow in the order of

@@ -8,7 +8,7 @@
  *   empty subtree    = 32 zero bytes; a subtree with exactly one leaf is that leaf's hash, at whatever depth
  *
  * The root therefore depends on the rows alone, not on the order of writes.  The tree is lazy: writes only
- * mark, hashing is done when a root is asked for, level by level with interleaved SHA-256, on one or two
+ * mark, hashing is done when a root is asked for, level by level with interleaved SHA-256, on one or more
  * threads. */
 #ifndef DSDN_STATEMACHINE_TREE_H
 #define DSDN_STATEMACHINE_TREE_H
@@ -31,15 +31,14 @@ bool dsdn_tree_has(const struct dsdn_tree *t, uint32_t row);
 
 /* dsdn_tree_set gives `cnt` distinct rows the value hashes vh (32 bytes each, in order of rows).  kh are their key
  * hashes: a row that has no leaf gets one under it; that of a row with a leaf is what it was.  Two rows with one
- * key, or a row without room, stop the process.  threads is 1 or 2, as for dsdn_tree_root. */
+ * key, or a row without room, stop the process.  threads is as for dsdn_tree_root. */
 void dsdn_tree_set(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *kh, const uint8_t *vh, uint32_t cnt,
                    unsigned threads);
 /* dsdn_tree_remove takes a row's leaf out; no effect when it has none. */
 void dsdn_tree_remove(struct dsdn_tree *t, uint32_t row);
 
-/* dsdn_tree_root brings the tree up to date and writes its root.  threads is 1 or 2; the second is started
- * only when there is work enough for it, and when it cannot be started the caller does all: the result is the
- * same. */
+/* dsdn_tree_root brings the tree up to date and writes its root.  It uses up to `threads` threads, as many as there
+ * is work for and as can be started: the result is the same. */
 void dsdn_tree_root(struct dsdn_tree *t, unsigned threads, uint8_t root[32]);
 
 /* A path from a position to the root: siblings[0] is next to the root.  depth <= 256. */

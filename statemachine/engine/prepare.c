@@ -10,6 +10,7 @@ void dsdn_prepared_free(struct dsdn_prepared *p)
     free(p->ops);
     free(p->embedded);
     free(p->outcomes);
+    free(p->hints);
     *p = (struct dsdn_prepared){0};
 }
 
