@@ -139,6 +139,10 @@ int dsdn_sequencer_restore(struct dsdn_sequencer *s, const uint8_t *bytes, size_
 enum dsdn_verdict dsdn_sequencer_blob(struct dsdn_sequencer *s, const struct dsdn_place *place,
                                       const uint8_t *bytes, size_t len, struct dsdn_error *error);
 
+/* dsdn_sequencer_verified is dsdn_sequencer_blob for a blob that is exactly this batch, whose signature and body hash the caller has
+ * found good. */
+enum dsdn_verdict dsdn_sequencer_verified(struct dsdn_sequencer *s, const struct dsdn_place *place, const struct dsdn_batch *batch);
+
 /* dsdn_sequencer_keep holds the bytes of a batch that was applied and has been rolled back, should its branch be chosen again: nobody
  * else may have them. */
 void dsdn_sequencer_keep(struct dsdn_sequencer *s, const uint8_t *bytes, size_t len);

@@ -2,7 +2,7 @@
  * (protocol.md, sections 5, 7, 8 and 12; docs/explanation/following.md).
  *
  * It joins the sequencer (which batch counts), the engine (what it does), the log directory (what is kept)
- * and the queue of direct bundles (what a batch must hold).  No socket, clock or thread: the caller reads a
+ * and the queue of direct bundles (what a batch must hold).  No socket or clock: the caller reads a
  * DA layer as it likes and feeds heights; the follower says which it wants next.
  *
  *     while ((height = dsdn_follow_want(f)) != DSDN_HEIGHT_NONE && read(height, &h))
@@ -42,6 +42,15 @@
 #define DSDN_FOLLOW_DIRECT_MAX ((size_t)128 << 20)
 
 struct dsdn_follow;
+struct dsdn_workers;
+
+/* What the log directory is for.  A scratch directory is thrown away afterwards and must not be opened by another follower: it gets no
+ * fsync and no index, and checkpoints only as far as rollbacks need them. */
+enum dsdn_follow_scratch {
+    DSDN_FOLLOW_DURABLE = 0,
+    DSDN_FOLLOW_SCRATCH_LOG,  /* the whole log can be read from it after dsdn_follow_sync */
+    DSDN_FOLLOW_SCRATCH_STATE /* only the state is wanted: batches that no rollback can need are deleted */
+};
 
 struct dsdn_follow_options {
     const struct dsdn_catalogue *catalogue;
@@ -57,8 +66,7 @@ struct dsdn_follow_options {
     bool keep_direct;          /* keep direct bundles, for a publisher */
     bool recheck;       /* at opening, verify again the signatures of the own log; INCOMPLETE when an older
                            program left out the certificate of a takeover */
-    unsigned jobs;      /* threads of a replay at opening or after a rollback; 0: 1.  With more than one, a second
-                           thread also verifies signatures during dsdn_follow_height */
+    unsigned jobs;      /* threads, the calling one among them, for replays and for dsdn_follow_ahead; 0: 1 */
     uint64_t hash_seed; /* random in apps */
     bool no_index;      /* leave DIR/index alone: neither evidence nor DA references are kept */
     /* A checkpoint, or an archive from batch 0 on, and the root (32 bytes) of the state that it leads to, as
@@ -78,6 +86,10 @@ struct dsdn_follow_options {
     /* Checkpoints are written after the batches whose roots are declared (multiples of attest_every), and after
      * multiples of checkpoint_every.  With `attests` the first kind is written however large the state is. */
     bool attested, attests;
+    enum dsdn_follow_scratch scratch;
+    bool fingerprint; /* `applied` calls dsdn_engine_fingerprint */
+    bool event_ids;   /* `applied` reads p->event_id_sum */
+    struct dsdn_workers *workers; /* shared with the caller, and outliving the follower; NULL: it has `jobs` of its own */
 };
 
 /* dsdn_follow_read_trusted reads "ROOT:FILE" for `trusted` and `trusted_root`, the root as 64 hex digits. */
@@ -120,6 +132,22 @@ void dsdn_follow_close(struct dsdn_follow *f);
 /* dsdn_follow_want: height of the primary to feed next; DSDN_HEIGHT_NONE: none (halted, or a network without
  * a primary). */
 uint64_t dsdn_follow_want(const struct dsdn_follow *f);
+
+/* Reading ahead.  A caller that has later heights at hand gives them to the follower first.  Their batches are then decoded, hashed
+ * and verified together, on `jobs` threads.  This changes the speed and nothing else.
+ *
+ *     while ((height = dsdn_follow_want_ahead(f)) != DSDN_HEIGHT_NONE && read_now(height, &h)) dsdn_follow_ahead(f, &h);
+ *     if ((next = dsdn_follow_next(f))) rc = dsdn_follow_height(f, next, &error);
+ *
+ * dsdn_follow_want_ahead: the height after those that wait, or the wanted one if none does.  DSDN_HEIGHT_NONE: enough are waiting
+ * (16 MiB or 8,192 heights at most, and one more height), or the follower has gone back.
+ * dsdn_follow_ahead copies that height, with its proof and step.  False: it is another one, or there is no memory for it.
+ * dsdn_follow_next hands out the copy of the wanted height once; NULL: there is none.  It lives until the next call of these four.
+ * dsdn_follow_forget_ahead drops the heights that wait. */
+uint64_t dsdn_follow_want_ahead(struct dsdn_follow *f);
+bool dsdn_follow_ahead(struct dsdn_follow *f, const struct dsdn_da_height *height);
+const struct dsdn_da_height *dsdn_follow_next(struct dsdn_follow *f);
+void dsdn_follow_forget_ahead(struct dsdn_follow *f);
 
 /* dsdn_follow_height takes all blobs of one height of the primary, proved complete by the caller, and does
  * everything that follows from them.  Above dsdn_follow_want: USAGE.  CHAIN when its header is not the one of
@@ -234,5 +262,11 @@ struct dsdn_engine *dsdn_follow_engine(struct dsdn_follow *f);
 struct dsdn_store *dsdn_follow_store(struct dsdn_follow *f);
 const struct dsdn_sequencer *dsdn_follow_sequencer(const struct dsdn_follow *f);
 const struct dsdn_direct_queue *dsdn_follow_queue(const struct dsdn_follow *f);
+
+/* dsdn_follow_take_engine makes the engine the caller's.  Only dsdn_follow_close may follow. */
+struct dsdn_engine *dsdn_follow_take_engine(struct dsdn_follow *f);
+
+/* dsdn_follow_settled is `settled` of dsdn_follow_status, and cheap enough to ask after every height. */
+uint64_t dsdn_follow_settled(const struct dsdn_follow *f);
 
 #endif

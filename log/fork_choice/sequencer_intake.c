@@ -10,6 +10,7 @@ struct parsed {
     const uint8_t *batch, *certificate_bytes;
     size_t len;
     bool certified;
+    bool verified; /* the caller has checked signature and body, and `hash` is set */
     struct dsdn_certificate certificate;
     uint8_t hash[32];
 };
@@ -60,17 +61,11 @@ static enum dsdn_verdict admit(struct dsdn_sequencer *s, const struct parsed *p,
     return DSDN_BLOB_UNKNOWN_PUBLISHER;
 }
 
-/* Signature, body hash and certificate.  *wait: the set that the certificate needs cannot be read yet; until
- * then it is worth keeping only if the head's set signed it. */
-static enum dsdn_verdict check(struct dsdn_sequencer *s, const struct parsed *p,
-                               const struct dsdn_place *place, enum dsdn_carrier *carrier, bool *wait,
-                               struct dsdn_error *error)
+static enum dsdn_verdict check_batch(struct dsdn_sequencer *s, const struct parsed *p, struct dsdn_error *error)
 {
     uint8_t digest[32];
-    bool takeover = dsdn_zero32(p->header.publisher);
-    *carrier = DSDN_CARRIER_COUNT; /* the batch itself is not known to be good yet */
     dsdn_batch_message(p->batch, digest);
-    if (!takeover && !dsdn_verify(s->keys, p->header.publisher, digest, p->batch + DSDN_HEADER_LEN)) {
+    if (!dsdn_zero32(p->header.publisher) && !dsdn_verify(s->keys, p->header.publisher, digest, p->batch + DSDN_HEADER_LEN)) {
         dsdn_fail(error, DSDN_E_SIGNATURE, "the batch signature does not verify");
         return DSDN_BLOB_BAD_SIGNATURE;
     }
@@ -79,6 +74,19 @@ static enum dsdn_verdict check(struct dsdn_sequencer *s, const struct parsed *p,
         dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the header");
         return DSDN_BLOB_BODY_MISMATCH;
     }
+    return DSDN_BLOB_ACCEPTED;
+}
+
+/* Signature, body hash and certificate.  *wait: the set that the certificate needs cannot be read yet; until
+ * then it is worth keeping only if the head's set signed it. */
+static enum dsdn_verdict check(struct dsdn_sequencer *s, const struct parsed *p,
+                               const struct dsdn_place *place, enum dsdn_carrier *carrier, bool *wait,
+                               struct dsdn_error *error)
+{
+    bool takeover = dsdn_zero32(p->header.publisher);
+    *carrier = DSDN_CARRIER_COUNT; /* the batch itself is not known to be good yet */
+    enum dsdn_verdict verdict = p->verified ? DSDN_BLOB_ACCEPTED : check_batch(s, p, error);
+    if (verdict != DSDN_BLOB_ACCEPTED) return verdict;
     *carrier = DSDN_CARRIER_BARE;
     *wait = p->certified && !dsdn_hold_parent_applied(s, p->header.prev, p->header.sequence);
     if (p->certified && (!dsdn_hold_certificate(s, &p->certificate, *wait ? s->head.next : p->header.sequence,
@@ -162,7 +170,7 @@ static bool too_far(const struct dsdn_sequencer *s, uint64_t sequence)
 }
 
 static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place *place, const uint8_t *bytes,
-                              size_t len, struct dsdn_error *error)
+                              size_t len, const uint8_t *verified_hash, struct dsdn_error *error)
 {
     struct parsed p;
     enum dsdn_carrier carrier;
@@ -171,7 +179,11 @@ static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place 
     enum dsdn_verdict verdict = parse(s, bytes, len, &p, error);
     if (verdict == DSDN_BLOB_ACCEPTED) verdict = admit(s, &p, place, error);
     if (verdict != DSDN_BLOB_ACCEPTED) return verdict;
-    dsdn_batch_hash(p.batch, p.hash);
+    p.verified = verified_hash != NULL;
+    if (p.verified)
+        memcpy(p.hash, verified_hash, 32);
+    else
+        dsdn_batch_hash(p.batch, p.hash);
     uint32_t node = dsdn_fork_choice_find(s->fork, p.hash);
     bool known = node != DSDN_FORK_NONE;
     if (known && !worth_checking(s, node, &p, place)) return DSDN_BLOB_DUPLICATE;
@@ -215,7 +227,14 @@ static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place 
 enum dsdn_verdict dsdn_sequencer_blob(struct dsdn_sequencer *s, const struct dsdn_place *place,
                                       const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
-    enum dsdn_verdict verdict = take(s, place, bytes, len, error);
+    enum dsdn_verdict verdict = take(s, place, bytes, len, NULL, error);
+    s->stats.verdicts[verdict]++;
+    return verdict;
+}
+
+enum dsdn_verdict dsdn_sequencer_verified(struct dsdn_sequencer *s, const struct dsdn_place *place, const struct dsdn_batch *batch)
+{
+    enum dsdn_verdict verdict = take(s, place, batch->bytes, batch->len, batch->hash, NULL);
     s->stats.verdicts[verdict]++;
     return verdict;
 }

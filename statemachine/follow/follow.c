@@ -208,6 +208,11 @@ static uint64_t included(const struct dsdn_follow *f, uint64_t low, uint64_t hig
     return low;
 }
 
+uint64_t dsdn_follow_settled(const struct dsdn_follow *f)
+{
+    return f->primary ? f->root.next : 0;
+}
+
 void dsdn_follow_status(const struct dsdn_follow *f, struct dsdn_follow_status *status)
 {
     struct dsdn_store_info info;
@@ -216,7 +221,7 @@ void dsdn_follow_status(const struct dsdn_follow *f, struct dsdn_follow_status *
         .start = f->start,
         .complete = f->read_to != DSDN_HEIGHT_NONE && f->read_to >= f->start ? f->read_to : DSDN_HEIGHT_NONE,
         .next = dsdn_head(dsdn_engine_state(f->engine))->sequence,
-        .settled = f->primary ? f->root.next : 0,
+        .settled = dsdn_follow_settled(f),
         .durable = info.durable_next,
         .want = dsdn_follow_want(f),
         .halted = f->halted || f->fatal.code,
@@ -254,6 +259,12 @@ int dsdn_follow_select(struct dsdn_follow *f, const struct dsdn_origin *origin, 
 struct dsdn_engine *dsdn_follow_engine(struct dsdn_follow *f)
 {
     return f->engine;
+}
+struct dsdn_engine *dsdn_follow_take_engine(struct dsdn_follow *f)
+{
+    struct dsdn_engine *e = f->engine;
+    f->engine = NULL;
+    return e;
 }
 struct dsdn_store *dsdn_follow_store(struct dsdn_follow *f)
 {

@@ -177,6 +177,7 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
 {
     uint64_t at = f->options.attested ? next - 1 : next;
     bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
+    if (f->options.scratch && !f->looked_back) return dsdn_follow_scratch_due(f);
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
     /* The first one is estimated once, so it is written even if the state grows faster than the log. */
     if (!f->checkpoint_bytes) f->checkpoint_bytes = dsdn_checkpoint_least_bytes(f->engine);
@@ -190,6 +191,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     bool known;
     int rc = dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->engine), a->bytes.bytes, a->bytes.len,
                           error);
+    if (!rc && f->options.event_ids) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_EVENT_IDS, error);
     if (!rc) dsdn_prepare_embedded(p, f->options.catalogue, 0, UINT32_MAX, f->keys);
     if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_cnt, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
@@ -213,12 +215,11 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     if (due && dsdn_follow_checkpoint(f, &failed)) {
         dsdn_error_in(&failed, a->sequence); /* it costs time later, not the log: told, and gone on without */
         tell(f, DSDN_FOLLOW_ALARM, a->sequence)->error = failed;
-    } else if (due && (rc = dsdn_follow_retention_note(f, error))) {
+    } else if (due && ((rc = dsdn_follow_retention_note(f, error)) || (rc = dsdn_follow_scratch_trim(f, error)))) {
         return rc;
     }
-    return f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES
-               ? dsdn_follow_sync(f, error)
-               : DSDN_OK;
+    bool sync = f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES;
+    return sync && !f->options.scratch ? dsdn_follow_sync(f, error) : DSDN_OK;
 }
 
 /* Batches that the primary does not hold may be in no log any more once everybody has gone back, and the

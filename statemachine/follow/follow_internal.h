@@ -138,6 +138,7 @@ struct dsdn_follow {
     struct dsdn_error halt;  /* why a batch could not be judged */
     struct dsdn_error no_space; /* why a confirmation was put off; the end of dsdn_follow_act reports it */
     bool halted;
+    bool looked_back; /* a state of the past was needed since opening */
     bool full,
         told_full; /* there is no room for the direct bundles from queue_next on; the alarm was given */
     uint64_t rollbacks, refused;
@@ -177,6 +178,15 @@ int dsdn_follow_switch_finish(const struct dsdn_follow *f, struct dsdn_error *er
 
 /* A checkpoint of the applied state has just been written: make it a cut point if one is due. */
 int dsdn_follow_retention_note(struct dsdn_follow *f, struct dsdn_error *error);
+
+/* ---- follow_scratch.c ---- */
+
+/* The operating system without fsync. */
+const struct dsdn_io *dsdn_follow_scratch_io(void);
+/* Is a checkpoint of the applied state worth its time in a scratch directory whose past was never needed? */
+bool dsdn_follow_scratch_due(struct dsdn_follow *f);
+/* A checkpoint has just been written: delete the batches below the newest settled one, if only the state is wanted. */
+int dsdn_follow_scratch_trim(struct dsdn_follow *f, struct dsdn_error *error);
 
 /* ---- follow_begin.c ---- */
 

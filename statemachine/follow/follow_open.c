@@ -262,7 +262,8 @@ static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
 
 struct dsdn_engine_options dsdn_follow_engine_options(const struct dsdn_follow *f)
 {
-    return (struct dsdn_engine_options){.hash_seed = f->options.hash_seed, .changes = f->options.changes};
+    return (struct dsdn_engine_options){
+        .hash_seed = f->options.hash_seed, .fingerprint = f->options.fingerprint, .changes = f->options.changes};
 }
 
 int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c,
@@ -327,6 +328,7 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
 {
     struct dsdn_engine *e = NULL;
     int rc = DSDN_E_NOT_FOUND;
+    f->looked_back |= f->s != NULL;
     for (size_t i = f->checkpoint_cnt; rc && i-- > 0;) {
         struct dsdn_error bad = DSDN_ERROR_INIT;
         if (f->checkpoints[i].next > next) continue;
@@ -515,7 +517,8 @@ int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *op
     f->options.checkpoint_small =
         options->checkpoint_small ? options->checkpoint_small : FOLLOW_CHECKPOINT_SMALL;
     f->options.direct_bytes = options->direct_bytes ? options->direct_bytes : DSDN_FOLLOW_DIRECT_MAX;
-    f->io = options->io ? options->io : &dsdn_io_system;
+    f->options.no_index |= options->scratch != DSDN_FOLLOW_DURABLE;
+    f->io = options->io ? options->io : options->scratch ? dsdn_follow_scratch_io() : &dsdn_io_system;
     f->fetch = DSDN_HEIGHT_NONE;
     size_t len = strlen(options->dir);
     int rc =

@@ -21,6 +21,7 @@
 #define pthread_mutex_destroy(mutex)                           ((void)(mutex))
 #define pthread_cond_init(condition, attributes)               ((void)(condition))
 #define pthread_cond_broadcast(condition)                      ((void)(condition))
+#define pthread_cond_signal(condition)                         ((void)(condition))
 #define pthread_cond_destroy(condition)                        ((void)(condition))
 #define pthread_cond_wait(condition, mutex)                    __builtin_trap()
 
