@@ -137,16 +137,16 @@ uint64_t dsdn_follow_want(const struct dsdn_follow *f);
  * and verified together, on `jobs` threads.  This changes the speed and nothing else.
  *
  *     while ((height = dsdn_follow_want_ahead(f)) != DSDN_HEIGHT_NONE && read_now(height, &h)) dsdn_follow_ahead(f, &h);
- *     if ((next = dsdn_follow_next(f))) rc = dsdn_follow_height(f, next, &error);
+ *     if ((next = dsdn_follow_next_ahead(f))) rc = dsdn_follow_height(f, next, &error);
  *
  * dsdn_follow_want_ahead: the height after those that wait, or the wanted one if none does.  DSDN_HEIGHT_NONE: enough are waiting
  * (16 MiB or 8,192 heights at most, and one more height), or the follower has gone back.
  * dsdn_follow_ahead copies that height, with its proof and step.  False: it is another one, or there is no memory for it.
- * dsdn_follow_next hands out the copy of the wanted height once; NULL: there is none.  It lives until the next call of these four.
+ * dsdn_follow_next_ahead hands out the copy of the wanted height once; NULL: there is none.  It lives until the next call of these four.
  * dsdn_follow_forget_ahead drops the heights that wait. */
 uint64_t dsdn_follow_want_ahead(struct dsdn_follow *f);
 bool dsdn_follow_ahead(struct dsdn_follow *f, const struct dsdn_da_height *height);
-const struct dsdn_da_height *dsdn_follow_next(struct dsdn_follow *f);
+const struct dsdn_da_height *dsdn_follow_next_ahead(struct dsdn_follow *f);
 void dsdn_follow_forget_ahead(struct dsdn_follow *f);
 
 /* dsdn_follow_height takes all blobs of one height of the primary, proved complete by the caller, and does
