@@ -26,11 +26,13 @@ void dsdn_devnet_config_default(struct dsdn_devnet_config *config)
 
 void dsdn_devnet_config_text(const struct dsdn_devnet_config *c, char out[DSDN_DEVNET_CONFIG_TEXT_MAX])
 {
+    char foreign[32] = "";
+    if (c->foreign_k) snprintf(foreign, sizeof foreign, "foreign=%u ", c->foreign_k);
     snprintf(out, DSDN_DEVNET_CONFIG_TEXT_MAX,
-             "chain_id=%s genesis_time=%" PRId64 ".%09" PRId32 " step_ms=%u validators=%u rotate_every=%u "
+             "%s%schain_id=%s genesis_time=%" PRId64 ".%09" PRId32 " step_ms=%u validators=%u rotate_every=%u "
              "replace_at=%" PRIu64 " seed=%s",
-             c->chain_id, c->genesis_time.seconds, c->genesis_time.nanos, c->step_ms, c->validator_cnt,
-             c->rotate_every, c->replace_at, c->seed);
+             c->aged ? "aged " : "", foreign, c->chain_id, c->genesis_time.seconds, c->genesis_time.nanos,
+             c->step_ms, c->validator_cnt, c->rotate_every, c->replace_at, c->seed);
 }
 
 static bool printable(const char *text, char least)
@@ -56,8 +58,17 @@ static int config_check(const struct dsdn_devnet_config *c, struct dsdn_error *e
         c->genesis_time.nanos >= 1000 * MILLI)
         return dsdn_fail(error, DSDN_E_USAGE, "genesis time %" PRId64 " is outside 1970 to 2106",
                          c->genesis_time.seconds);
+    uint32_t k = c->foreign_k;
+    if (k && (k < DSDN_DEVNET_FOREIGN_K_MIN || k > DSDN_DEVNET_FOREIGN_K_MAX || k > c->square_max || (k & (k - 1))))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the square of foreign blobs is %u wide; it must be a power of two from %d to %d, "
+                         "and no wider than the largest square",
+                         k, DSDN_DEVNET_FOREIGN_K_MIN, DSDN_DEVNET_FOREIGN_K_MAX);
+    if (c->aged && !c->step_ms) return dsdn_fail(error, DSDN_E_USAGE, "a chain with an age needs a time step above 0");
     return DSDN_OK;
 }
+
+static int make_foreign(struct dsdn_devnet_chain *c, uint32_t number, struct dsdn_error *error);
 
 int dsdn_devnet_chain_new(const struct dsdn_devnet_config *config, struct dsdn_devnet_chain **chain,
                           struct dsdn_error *error)
@@ -71,7 +82,7 @@ int dsdn_devnet_chain_new(const struct dsdn_devnet_config *config, struct dsdn_d
     dsdn_devnet_account_make(c->seed, &c->account);
     dsdn_devnet_validators_init(&c->validators, c->seed, config->validator_cnt, config->rotate_every,
                                 config->replace_at, false);
-    c->sealer = (struct dsdn_devnet_sealer){c->config.chain_id, APP_VERSION, &c->validators, c->empty_roots};
+    c->sealer = (struct dsdn_devnet_sealer){c->config.chain_id, APP_VERSION, &c->validators, c->empty_roots, config->aged};
     struct dsdn_square square;
     dsdn_share_padding(dsdn_namespace_tail_padding, 0, c->empty_share);
     rc = dsdn_square_extend(c->empty_share, 1, &square, error);
@@ -82,8 +93,12 @@ int dsdn_devnet_chain_new(const struct dsdn_devnet_config *config, struct dsdn_d
     memcpy(c->empty_roots, square.roots, sizeof c->empty_roots);
     memcpy(c->empty_data_root, square.data_root, 32);
     dsdn_square_free(&square);
-    *chain = c;
-    return DSDN_OK;
+    for (uint32_t i = 0; !rc && config->foreign_k && i < DSDN_DEVNET_FOREIGN_CNT; i++) rc = make_foreign(c, i, error);
+    if (rc)
+        dsdn_devnet_chain_free(c);
+    else
+        *chain = c;
+    return rc;
 }
 
 static void pool_free(struct dsdn_devnet_chain *c)
@@ -95,7 +110,8 @@ static void pool_free(struct dsdn_devnet_chain *c)
 void dsdn_devnet_chain_free(struct dsdn_devnet_chain *c)
 {
     if (!c) return;
-    for (uint64_t i = 0; i < c->head; i++) dsdn_devnet_block_free(c->blocks[i]);
+    for (uint64_t i = 0; i < c->head - c->base; i++) dsdn_devnet_block_free(c->blocks[i]);
+    for (uint32_t i = 0; i < DSDN_DEVNET_FOREIGN_CNT; i++) dsdn_devnet_block_free(c->foreign[i]);
     pool_free(c);
     dsdn_devnet_validators_free(&c->validators);
     free(c->blocks);
@@ -106,15 +122,18 @@ void dsdn_devnet_chain_free(struct dsdn_devnet_chain *c)
 
 uint64_t dsdn_devnet_chain_tail(const struct dsdn_devnet_chain *c)
 {
-    uint64_t keep = c->config.keep_heights;
-    return keep && c->head > keep ? c->head - keep + 1 : 1;
+    return c->pruned + 1;
+}
+
+static struct dsdn_devnet_block *block_at(const struct dsdn_devnet_chain *c, uint64_t height)
+{
+    return height > c->base ? c->blocks[height - c->base - 1] : NULL;
 }
 
 int dsdn_devnet_chain_describe(const struct dsdn_devnet_chain *c, uint64_t height,
                                struct dsdn_devnet_described *out, struct dsdn_error *error)
 {
-    return dsdn_devnet_describe(&c->sealer, c->blocks[height - 1], height > 1 ? c->blocks[height - 2] : NULL,
-                                out, error);
+    return dsdn_devnet_describe(&c->sealer, block_at(c, height), block_at(c, height - 1), out, error);
 }
 
 /* ---- mempool ----------------------------------------------------------------------------------- */
@@ -257,16 +276,34 @@ static void drop_first(struct dsdn_devnet_chain *c, const struct dsdn_devnet_tx 
     memmove(c->pool + at, c->pool + at + 1, (--c->pool_cnt - at) * sizeof *c->pool);
 }
 
+static bool is_later(struct dsdn_celestia_time a, struct dsdn_celestia_time b)
+{
+    return a.seconds > b.seconds || (a.seconds == b.seconds && a.nanos > b.nanos);
+}
+
+static struct dsdn_celestia_time time_plus(struct dsdn_celestia_time t, uint64_t ms)
+{
+    uint64_t nanos = (uint64_t)t.nanos + ms % 1000 * MILLI;
+    return (struct dsdn_celestia_time){t.seconds + (int64_t)(ms / 1000 + nanos / 1000000000),
+                                       (int32_t)(nanos % 1000000000)};
+}
+
+static struct dsdn_celestia_time last_time(const struct dsdn_devnet_chain *c)
+{
+    return c->head ? block_at(c, c->head)->time : c->config.genesis_time;
+}
+
+bool dsdn_devnet_chain_is_due(const struct dsdn_devnet_chain *c, struct dsdn_celestia_time now)
+{
+    return c->config.aged && !is_later(time_plus(last_time(c), c->config.step_ms), now);
+}
+
 static struct dsdn_celestia_time next_time(const struct dsdn_devnet_chain *c, struct dsdn_celestia_time now)
 {
-    struct dsdn_celestia_time last = c->head ? c->blocks[c->head - 1]->time : c->config.genesis_time;
-    if (!c->config.step_ms) {
-        bool later = now.seconds > last.seconds || (now.seconds == last.seconds && now.nanos > last.nanos);
-        if (later) return now;
-    }
-    uint64_t nanos = (uint64_t)last.nanos + (c->config.step_ms ? c->config.step_ms : 1) * UINT64_C(1000000);
-    return (struct dsdn_celestia_time){last.seconds + (int64_t)(nanos / 1000000000),
-                                       (int32_t)(nanos % 1000000000)};
+    struct dsdn_celestia_time last = last_time(c);
+    bool by_step = c->config.aged ? dsdn_devnet_chain_is_due(c, now) : c->config.step_ms != 0;
+    if (by_step) return time_plus(last, c->config.step_ms);
+    return is_later(now, last) ? now : time_plus(last, 1);
 }
 
 /* Extends the square of a block with transactions. */
@@ -283,11 +320,60 @@ static int extend(struct dsdn_devnet_block *b, const struct dsdn_layout *layout,
     return DSDN_OK;
 }
 
+static int make_foreign(struct dsdn_devnet_chain *c, uint32_t number, struct dsdn_error *error)
+{
+    struct dsdn_layout layout = {0};
+    struct dsdn_devnet_block *b = c->foreign[number] = calloc(1, sizeof *b);
+    if (b) b->txs = malloc(sizeof *b->txs);
+    if (!b || !b->txs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
+    int rc = dsdn_devnet_foreign_tx(c->seed, c->config.foreign_k, number, b->txs, error);
+    b->tx_cnt = !rc;
+    if (!rc) rc = dsdn_devnet_block_lay(b, &layout, error);
+    if (!rc) rc = extend(b, &layout, error);
+    dsdn_layout_free(&layout);
+    return rc;
+}
+
+/* A block without transactions of the mempool.  NULL: no memory. */
+static struct dsdn_devnet_block *plain_block(const struct dsdn_devnet_chain *c, uint64_t height)
+{
+    const struct dsdn_devnet_block *foreign = c->foreign[height % DSDN_DEVNET_FOREIGN_CNT];
+    struct dsdn_devnet_block *b = malloc(sizeof *b);
+    if (!b) return NULL;
+    *b = foreign ? *foreign : (struct dsdn_devnet_block){.k = 1};
+    if (!foreign) memcpy(b->data_hash, c->empty_data_root, 32);
+    b->height = height;
+    b->shared = foreign != NULL;
+    return b;
+}
+
+static bool is_past_keeping(const struct dsdn_devnet_chain *c, uint64_t height)
+{
+    const struct dsdn_devnet_config *o = &c->config;
+    return (o->keep_heights && c->head - height >= o->keep_heights) ||
+           (o->keep_ms && is_later(last_time(c), time_plus(block_at(c, height)->time, o->keep_ms)));
+}
+
+/* An aged chain keeps only the newest pruned block, which the tail's header links to. */
+static void prune(struct dsdn_devnet_chain *c)
+{
+    while (c->pruned + 1 < c->head && is_past_keeping(c, c->pruned + 1)) {
+        dsdn_devnet_block_prune(block_at(c, ++c->pruned));
+        if (!c->config.aged || c->pruned - 1 == c->base) continue;
+        dsdn_devnet_block_free(block_at(c, c->pruned - 1));
+        c->blocks[c->pruned - c->base - 2] = NULL;
+    }
+    uint64_t gone = c->config.aged && c->pruned ? c->pruned - 1 - c->base : 0, left = c->head - c->base - gone;
+    if (gone < left) return;
+    memcpy(c->blocks, c->blocks + gone, left * sizeof *c->blocks);
+    c->base += gone;
+}
+
 static int append_room(struct dsdn_devnet_chain *c, struct dsdn_error *error)
 {
     uint64_t cap = c->block_cap;
     void *blocks = c->blocks;
-    if (!room(&blocks, sizeof *c->blocks, c->head, &cap))
+    if (!room(&blocks, sizeof *c->blocks, c->head - c->base, &cap))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for another block");
     c->blocks = blocks;
     c->block_cap = cap;
@@ -299,21 +385,28 @@ static int append(struct dsdn_devnet_chain *c, struct dsdn_devnet_block *b, cons
                   struct dsdn_error *error)
 {
     int rc = append_room(c, error);
-    if (!rc) rc = dsdn_devnet_seal(&c->sealer, b, c->head ? c->blocks[c->head - 1] : NULL, 0, error);
+    if (!rc) rc = dsdn_devnet_seal(&c->sealer, b, block_at(c, c->head), 0, error);
     if (!rc && hash && !dsdn_equal32(hash, b->hash))
         rc = dsdn_fail(error, DSDN_E_CHAIN, "block %" PRIu64 " does not follow from the one before it",
                        b->height);
     if (rc) return rc;
-    c->blocks[c->head++] = b;
-    for (uint64_t tail = dsdn_devnet_chain_tail(c); c->pruned + 1 < tail; c->pruned++) {
-        struct dsdn_devnet_block *old = c->blocks[c->pruned];
-        for (uint32_t i = 0; i < old->tx_cnt; i++) free(old->txs[i].bytes);
-        free(old->txs);
-        free(old->roots);
-        old->txs = NULL;
-        old->roots = NULL;
-        old->tx_cnt = 0;
-    }
+    c->blocks[c->head++ - c->base] = b;
+    prune(c);
+    return DSDN_OK;
+}
+
+/* Begins an aged chain behind a block whose predecessor is unknown. */
+static int begin_behind(struct dsdn_devnet_chain *c, struct dsdn_devnet_block *b, const uint8_t hash[32],
+                        struct dsdn_error *error)
+{
+    int rc = append_room(c, error);
+    if (!rc) rc = dsdn_devnet_seal(&c->sealer, b, NULL, 0, error);
+    if (rc) return rc;
+    memcpy(b->hash, hash, 32);
+    dsdn_devnet_block_prune(b);
+    c->blocks[0] = b;
+    c->head = c->pruned = b->height;
+    c->base = b->height - 1;
     return DSDN_OK;
 }
 
@@ -332,36 +425,50 @@ static void take(struct dsdn_devnet_chain *c, struct dsdn_devnet_block *b,
     c->pool_cnt = kept;
 }
 
+static int copy_tx(const struct dsdn_devnet_tx *tx, struct dsdn_devnet_tx *out, struct dsdn_error *error)
+{
+    *out = *tx;
+    out->bytes = malloc(tx->len);
+    if (!out->bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
+    memcpy(out->bytes, tx->bytes, tx->len);
+    return DSDN_OK;
+}
+
 int dsdn_devnet_chain_produce(struct dsdn_devnet_chain *c, struct dsdn_celestia_time now,
                               struct dsdn_error *error)
 {
-    const struct dsdn_devnet_tx *chosen[PAYMENTS_MAX];
+    const struct dsdn_devnet_tx *chosen[PAYMENTS_MAX + 1];
     struct dsdn_layout layout = {0};
-    struct dsdn_devnet_block *b = calloc(1, sizeof *b);
+    struct dsdn_devnet_tx foreign = {.bytes = NULL};
+    struct dsdn_devnet_block *b = plain_block(c, c->head + 1);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
-    b->height = c->head + 1;
     b->time = next_time(c, now);
-    b->k = 1;
-    memcpy(b->data_hash, c->empty_data_root, 32);
-    uint32_t cnt;
+    uint32_t cnt, most;
     int rc;
     for (;;) {
-        uint32_t most = cnt = choose(c, chosen);
+        most = cnt = choose(c, chosen);
+        if (cnt && b->shared) chosen[cnt++] = b->txs; /* last, so that it yields in a full block */
         rc = lay_what_fits(c, chosen, &cnt, &layout, error);
         if (rc || cnt || !most) break;
         drop_first(c, chosen[0]);
     }
+    if (!rc && cnt > most) rc = copy_tx(chosen[--cnt], &foreign, error);
     if (!rc && cnt) {
-        b->txs = malloc(cnt * sizeof *b->txs);
+        dsdn_devnet_block_prune(b);
+        b->shared = false;
+        b->txs = malloc((cnt + 1) * sizeof *b->txs);
         rc = b->txs ? extend(b, &layout, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
     }
     dsdn_layout_free(&layout);
     if (!rc) rc = append(c, b, NULL, error);
-    if (rc)
+    if (rc) {
+        free(foreign.bytes);
         dsdn_devnet_block_free(b);
-    else
-        take(c, b, chosen, cnt);
-    return rc;
+        return rc;
+    }
+    if (cnt) take(c, b, chosen, cnt);
+    if (foreign.bytes) b->txs[b->tx_cnt++] = foreign;
+    return DSDN_OK;
 }
 
 /* ---- records ----------------------------------------------------------------------------------- */
@@ -371,19 +478,20 @@ enum { RECORD_FIXED = 60, RECORD_TX = 16 };
 int dsdn_devnet_record_make(const struct dsdn_devnet_block *b, uint8_t **record, size_t *len,
                             struct dsdn_error *error)
 {
-    size_t roots = b->tx_cnt ? (size_t)4 * b->k * DSDN_NMT_NODE_LEN : 0, whole = RECORD_FIXED + roots;
-    for (uint32_t i = 0; i < b->tx_cnt; i++) whole += RECORD_TX + b->txs[i].len;
+    uint32_t tx_cnt = b->shared ? 0 : b->tx_cnt;
+    size_t roots = tx_cnt ? (size_t)4 * b->k * DSDN_NMT_NODE_LEN : 0, whole = RECORD_FIXED + roots;
+    for (uint32_t i = 0; i < tx_cnt; i++) whole += RECORD_TX + b->txs[i].len;
     uint8_t *bytes = malloc(whole), *at = bytes + RECORD_FIXED;
     if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the record of a block");
     dsdn_store64(bytes, b->height);
     dsdn_store64(bytes + 8, (uint64_t)b->time.seconds);
     dsdn_store32(bytes + 16, (uint32_t)b->time.nanos);
     dsdn_store32(bytes + 20, b->k);
-    dsdn_store32(bytes + 24, b->tx_cnt);
+    dsdn_store32(bytes + 24, tx_cnt);
     memcpy(bytes + 28, b->hash, 32);
     if (roots) memcpy(at, b->roots, roots);
     at += roots;
-    for (uint32_t i = 0; i < b->tx_cnt; i++, at += RECORD_TX + b->txs[i - 1].len) {
+    for (uint32_t i = 0; i < tx_cnt; i++, at += RECORD_TX + b->txs[i - 1].len) {
         dsdn_store32(at, b->txs[i].len);
         dsdn_store32(at + 4, b->txs[i].flags);
         dsdn_store64(at + 8, b->txs[i].fee);
@@ -434,28 +542,29 @@ int dsdn_devnet_chain_restore(struct dsdn_devnet_chain *c, const uint8_t *record
                               struct dsdn_error *error)
 {
     if (len < RECORD_FIXED) return bad_record(error, "length");
-    if (dsdn_load64(record) != c->head + 1)
+    uint64_t height = dsdn_load64(record);
+    bool begins_later = c->config.aged && !c->head && height > 1 && height < INT64_MAX / 2;
+    if (height != c->head + 1 && !begins_later)
         return dsdn_fail(error, DSDN_E_CHAIN, "block %" PRIu64 " stands where block %" PRIu64 " belongs",
-                         dsdn_load64(record), c->head + 1);
-    struct dsdn_devnet_block *b = calloc(1, sizeof *b);
+                         height, c->head + 1);
+    uint32_t k = dsdn_load32(record + 20), tx_cnt = dsdn_load32(record + 24);
+    struct dsdn_devnet_block *b = tx_cnt ? calloc(1, sizeof *b) : plain_block(c, height);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
-    b->height = c->head + 1;
+    b->height = height;
     b->time =
         (struct dsdn_celestia_time){(int64_t)dsdn_load64(record + 8), (int32_t)dsdn_load32(record + 16)};
-    b->k = dsdn_load32(record + 20);
-    memcpy(b->data_hash, c->empty_data_root, 32);
-    uint32_t tx_cnt = dsdn_load32(record + 24);
+    if (tx_cnt) b->k = k;
     int rc = 0;
     if (b->time.nanos < 0 || b->time.nanos >= 1000000000)
         rc = bad_record(error, "time");
     else if (tx_cnt)
         rc = restore_txs(b, tx_cnt, record + RECORD_FIXED, record + len, error);
-    else if (b->k != 1 || len != RECORD_FIXED)
+    else if (k != b->k || len != RECORD_FIXED)
         rc = bad_record(error, "length");
     uint64_t own = 0, fees = 0;
     for (uint32_t i = 0; i < b->tx_cnt; i++)
         if (b->txs[i].flags & DSDN_DEVNET_TX_OWN) own++, fees += b->txs[i].fee;
-    if (!rc) rc = append(c, b, record + 28, error);
+    if (!rc) rc = begins_later ? begin_behind(c, b, record + 28, error) : append(c, b, record + 28, error);
     if (rc) {
         dsdn_devnet_block_free(b);
         return rc;

@@ -13,14 +13,16 @@
  *     28  32 bytes  header hash
  *     60  ...       with transactions: 4k roots, 90 bytes each
  *     ..  ...       each transaction: u32 length, u32 flags, u64 fee, bytes
- * All else follows from the configuration and the block before; the header hash shows that it did. */
+ * All else follows from the configuration and the block before; the header hash shows that it did.  A block
+ * that has only other people's blobs is stored like an empty one.  The records of an aged chain may begin at
+ * any height; that block is then pruned. */
 #ifndef DSDN_ADAPTERS_DEVNET_CHAIN_H
 #define DSDN_ADAPTERS_DEVNET_CHAIN_H
 
 #include "adapters/celestia/layout.h"
 #include "adapters/celestia/square.h"
+#include "adapters/devnet/foreign.h"
 #include "adapters/devnet/pay.h"
-#include "adapters/devnet/seal.h"
 
 #define DSDN_DEVNET_SEED_MAX 64u /* characters */
 
@@ -33,7 +35,12 @@ struct dsdn_devnet_config {
     uint64_t replace_at;
     uint32_t square_max;   /* k of the largest square: a power of two, 1 to DSDN_SQUARE_K_MAX */
     uint64_t keep_heights; /* what is older is pruned; 0: nothing is */
+    uint64_t keep_ms;      /* the same, by the time of the newest block */
     uint64_t balance;      /* of the account at the beginning, utia */
+    uint32_t foreign_k;    /* every block has other people's blobs, which alone give this width; 0: none */
+    /* A chain that began long ago.  Its blocks are step_ms apart until they reach the time given to produce,
+     * they are signed on demand (seal.h), and nothing remains of those that are pruned. */
+    bool aged;
 };
 
 /* dsdn_devnet_config_default: chain "devnet-1", seed "devnet", four validators, squares up to 256, a million
@@ -49,7 +56,9 @@ struct dsdn_devnet_chain {
     uint8_t empty_share[DSDN_SHARE_LEN];
     struct dsdn_nmt_node empty_roots[4];
     uint8_t empty_data_root[32];
-    struct dsdn_devnet_block **blocks; /* of height i + 1 */
+    struct dsdn_devnet_block *foreign[DSDN_DEVNET_FOREIGN_CNT]; /* only their data */
+    struct dsdn_devnet_block **blocks; /* of height base + i + 1 */
+    uint64_t base;                     /* above 0 on an aged chain only */
     uint64_t head;                     /* 0: no block yet */
     size_t block_cap;
     uint64_t pruned; /* heights up to here have lost their data */
@@ -87,14 +96,17 @@ void dsdn_devnet_chain_drop_pool(struct dsdn_devnet_chain *chain);
 int dsdn_devnet_chain_produce(struct dsdn_devnet_chain *chain, struct dsdn_celestia_time now,
                               struct dsdn_error *error);
 
-/* dsdn_devnet_chain_block is the block of a height in [1, head]. */
+/* dsdn_devnet_chain_is_due: the next block of an aged chain has a time up to `now`. */
+bool dsdn_devnet_chain_is_due(const struct dsdn_devnet_chain *chain, struct dsdn_celestia_time now);
+
+/* dsdn_devnet_chain_block is the block of a height in [1, head]; on an aged chain in [tail - 1, head]. */
 static inline const struct dsdn_devnet_block *dsdn_devnet_chain_block(const struct dsdn_devnet_chain *chain,
                                                                       uint64_t height)
 {
-    return chain->blocks[height - 1];
+    return chain->blocks[height - chain->base - 1];
 }
 
-/* dsdn_devnet_chain_describe: the header of a height in [1, head].  NO_MEMORY. */
+/* dsdn_devnet_chain_describe: the header of a height in [1, head]; on an aged chain in [tail, head].  NO_MEMORY. */
 int dsdn_devnet_chain_describe(const struct dsdn_devnet_chain *chain, uint64_t height,
                                struct dsdn_devnet_described *out, struct dsdn_error *error);
 

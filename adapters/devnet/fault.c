@@ -156,6 +156,17 @@ static bool method_matches(const char *scope, const char *method)
     return strcmp(scope, method) == 0;
 }
 
+/* The requests of one second may come at once. */
+static bool within_rate(struct dsdn_devnet_fault *f, uint64_t now_us)
+{
+    enum { SECOND_US = 1000000 };
+    if (!f->value) return false;
+    uint64_t until_us = (f->busy_until_us > now_us ? f->busy_until_us : now_us) + SECOND_US / f->value;
+    if (until_us > now_us + SECOND_US) return false;
+    f->busy_until_us = until_us;
+    return true;
+}
+
 const struct dsdn_devnet_fault *dsdn_devnet_faults_hit(struct dsdn_devnet_faults *faults,
                                                        enum dsdn_devnet_fault_kind kind, const char *method,
                                                        uint64_t height)
@@ -167,6 +178,7 @@ const struct dsdn_devnet_fault *dsdn_devnet_faults_hit(struct dsdn_devnet_faults
                                                    : height >= f->from && height <= f->to;
         if (!in || (f->times && f->fired >= f->times)) continue;
         if (++f->seen % f->every) continue;
+        if (kind == DSDN_DEVNET_FAULT_rate_limit && within_rate(f, faults->now_us)) continue;
         f->fired++;
         return f;
     }

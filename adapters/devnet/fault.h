@@ -38,7 +38,8 @@
     X(submit_taken, "the transaction is included, but the connection closes without a response")                    \
     X(submit_restart, "the transaction is included, and the node goes down for VALUE ms")                 \
     X(refuse, "Submit fails with the chain's code VALUE: 5, 11, 13, 19 (still included), 20, 21")              \
-    X(sequence, "Submit fails: account sequence mismatch")
+    X(sequence, "Submit fails: account sequence mismatch")                                                    \
+    X(rate_limit, "pass VALUE requests per second; the others get HTTP status 429 with Retry-After")
 
 enum dsdn_devnet_fault_kind {
 #define X(name, text) DSDN_DEVNET_FAULT_##name,
@@ -62,11 +63,13 @@ struct dsdn_devnet_fault {
     uint64_t value;
     char text[DSDN_DEVNET_FAULT_TEXT];
     uint64_t seen, fired; /* calls in scope; changed ones */
+    uint64_t busy_until_us; /* rate_limit: when the requests that it has passed are paid off */
 };
 
 struct dsdn_devnet_faults {
     struct dsdn_devnet_fault list[DSDN_DEVNET_FAULTS_MAX];
     uint32_t cnt, last_id;
+    uint64_t now_us; /* for rate_limit */
 };
 
 const char *dsdn_devnet_fault_name(enum dsdn_devnet_fault_kind kind);

@@ -11,6 +11,7 @@ struct dsdn_devnet_call {
     struct dsdn_devnet_node *node;
     uint32_t permissions;
     bool websocket;
+    char path[DSDN_DEVNET_METER_PATH];
     char *text; /* the request, owned */
     size_t len;
     struct dsdn_view root;
@@ -104,6 +105,8 @@ enum method_outcome p2p_network(struct dsdn_devnet_call *call);
 enum method_outcome das_sampling_stats(struct dsdn_devnet_call *call);
 enum method_outcome done_at_once(struct dsdn_devnet_call *call);
 enum method_outcome devnet_produce(struct dsdn_devnet_call *call);
+enum method_outcome devnet_catch_up(struct dsdn_devnet_call *call);
+enum method_outcome devnet_counters(struct dsdn_devnet_call *call);
 enum method_outcome devnet_fault(struct dsdn_devnet_call *call);
 enum method_outcome devnet_faults(struct dsdn_devnet_call *call);
 enum method_outcome devnet_clear(struct dsdn_devnet_call *call);

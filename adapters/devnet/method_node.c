@@ -190,6 +190,34 @@ enum method_outcome devnet_produce(struct dsdn_devnet_call *call)
     return METHOD_DONE;
 }
 
+enum method_outcome devnet_catch_up(struct dsdn_devnet_call *call)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_devnet_node *n = call->node;
+    struct dsdn_celestia_time until = n->now;
+    uint64_t ago_s;
+    if (!n->chain->config.aged) return call_fail(call, "devnet: only a chain that was started with --age can catch up");
+    if (!dsdn_span_u64(call->request.params[0], UINT32_MAX, &ago_s))
+        return call_fail(call, "devnet: the parameter is the number of seconds to stay behind the clock");
+    until.seconds -= (int64_t)ago_s;
+    if (dsdn_devnet_node_catch_up(n, until, &error)) return call_fail_error(call, &error);
+    n->current = n->current || !ago_s;
+    struct dsdn_text *t = call_result(call);
+    if (t) dsdn_text_u64(t, n->chain->head);
+    return METHOD_DONE;
+}
+
+enum method_outcome devnet_counters(struct dsdn_devnet_call *call)
+{
+    char path[DSDN_DEVNET_METER_PATH];
+    if (dsdn_span_kind(call->request.params[0]) != '"')
+        return call_fail(call, "devnet: the parameter is the path of a URL, or \"\" for all");
+    dsdn_span_text(call->request.params[0], path, sizeof path);
+    struct dsdn_text *t = call_result(call);
+    if (t) dsdn_devnet_meter_write(&call->node->meter, path, t);
+    return METHOD_DONE;
+}
+
 enum method_outcome devnet_fault(struct dsdn_devnet_call *call)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;

@@ -48,10 +48,11 @@ void dsdn_devnet_node_free(struct dsdn_devnet_node *n)
     free(n);
 }
 
-int dsdn_devnet_node_produce(struct dsdn_devnet_node *n, uint64_t cnt, struct dsdn_error *error)
+/* until: NULL, or only the blocks that are due then. */
+static int produce(struct dsdn_devnet_node *n, uint64_t cnt, const struct dsdn_celestia_time *until, struct dsdn_error *error)
 {
     int rc = 0;
-    while (!rc && cnt--) {
+    while (!rc && cnt-- && (!until || dsdn_devnet_chain_is_due(n->chain, *until))) {
         rc = dsdn_devnet_chain_produce(n->chain, n->now, error);
         if (!rc && n->stored)
             rc =
@@ -59,6 +60,16 @@ int dsdn_devnet_node_produce(struct dsdn_devnet_node *n, uint64_t cnt, struct ds
     }
     int synced = n->stored ? dsdn_devnet_store_sync(&n->store, rc ? NULL : error) : 0;
     return rc ? rc : synced;
+}
+
+int dsdn_devnet_node_produce(struct dsdn_devnet_node *n, uint64_t cnt, struct dsdn_error *error)
+{
+    return produce(n, cnt, NULL, error);
+}
+
+int dsdn_devnet_node_catch_up(struct dsdn_devnet_node *n, struct dsdn_celestia_time until, struct dsdn_error *error)
+{
+    return produce(n, UINT64_MAX, &until, error);
 }
 
 /* ---- lies about headers ------------------------------------------------------------------------ */
@@ -104,7 +115,8 @@ static int describe_fork(struct dsdn_devnet_node *n, const struct dsdn_devnet_fa
 {
     uint32_t twist = f->value ? (uint32_t)f->value : 1;
     bool forger = strcmp(f->text, "forger") == 0;
-    uint64_t from = f->from ? f->from : 1;
+    uint64_t from = f->from ? f->from : 1, tail = dsdn_devnet_chain_tail(n->chain);
+    if (n->chain->config.aged && from < tail) from = tail; /* the blocks below are gone */
     if (n->fork.from != from || n->fork.twist != twist || n->fork.forger != forger) fork_free(&n->fork);
     n->fork.from = from;
     n->fork.twist = twist;

@@ -3,6 +3,7 @@
 #define DSDN_ADAPTERS_DEVNET_NODE_H
 
 #include "adapters/devnet/fault.h"
+#include "adapters/devnet/meter.h"
 #include "adapters/devnet/shelf.h"
 #include "adapters/devnet/store.h"
 #include "adapters/devnet/token.h"
@@ -24,6 +25,7 @@ struct dsdn_devnet_node {
     struct dsdn_devnet_store store;
     bool stored; /* blocks go to `store` */
     struct dsdn_devnet_faults faults;
+    struct dsdn_devnet_meter meter;
     struct dsdn_devnet_validators forger;
     struct dsdn_devnet_sealer forger_sealer;
     struct dsdn_devnet_fork fork;
@@ -31,6 +33,7 @@ struct dsdn_devnet_node {
     bool skip_auth;                /* everybody may do everything */
     bool bridge;                   /* serves the namespace data of wide squares, which a light node cannot */
     bool produce_on_submit;        /* a block as soon as something is submitted */
+    bool current;                  /* an aged chain has caught up with the clock, and keeps up with it */
     struct dsdn_celestia_time now; /* set by whoever has a clock, before each use */
     uint64_t garbage_cnt;     /* calls of devnet.Garbage and devnet.Post so far: part of their contents */
     bool restart_wanted;      /* devnet.Restart was called: the server closes every connection, */
@@ -45,6 +48,9 @@ void dsdn_devnet_node_free(struct dsdn_devnet_node *node);
 
 /* dsdn_devnet_node_produce makes cnt blocks; they are durable when it returns. */
 int dsdn_devnet_node_produce(struct dsdn_devnet_node *node, uint64_t cnt, struct dsdn_error *error);
+
+/* dsdn_devnet_node_catch_up does so with all blocks of an aged chain that are due at `until`. */
+int dsdn_devnet_node_catch_up(struct dsdn_devnet_node *node, struct dsdn_celestia_time until, struct dsdn_error *error);
 
 /* ---- lies ---- */
 

@@ -6,6 +6,8 @@
 
 #define BODY_MAX ((size_t)1 << 28)
 
+static const char too_many_requests[] = "rate limit exceeded\n";
+
 enum { HEIGHT = 1, CHANNEL = 2 }; /* the first parameter is a height; over WebSocket only */
 
 /* name, number of parameters, permission, flags, function (NULL: a devnet has no use for it).  The node's own
@@ -83,7 +85,9 @@ static const struct method {
     {"state.SubmitPayForBlob", 2, DSDN_DEVNET_WRITE, 0, NULL},
     {"state.Transfer", 3, DSDN_DEVNET_WRITE, 0, NULL},
     {"state.Undelegate", 3, DSDN_DEVNET_WRITE, 0, NULL},
+    {"devnet.CatchUp", 1, DSDN_DEVNET_ADMIN, 0, devnet_catch_up},
     {"devnet.Clear", 1, DSDN_DEVNET_ADMIN, 0, devnet_clear},
+    {"devnet.Counters", 1, DSDN_DEVNET_ADMIN, 0, devnet_counters},
     {"devnet.Fault", 1, DSDN_DEVNET_ADMIN, 0, devnet_fault},
     {"devnet.Faults", 0, DSDN_DEVNET_ADMIN, 0, devnet_faults},
     {"devnet.Garbage", 4, DSDN_DEVNET_ADMIN, 0, devnet_garbage},
@@ -217,14 +221,19 @@ static bool transport_faults(struct dsdn_devnet_call *call, uint64_t height)
     if (f) a->drip = f->value ? f->value : 1;
     if (call_fault(call, DSDN_DEVNET_FAULT_drop, height)) a->drop = true;
     if (a->drop) return true;
-    f = call_fault(call, DSDN_DEVNET_FAULT_body, height);
+    call->node->faults.now_us = (uint64_t)call->node->now.seconds * 1000000 + (uint64_t)call->node->now.nanos / 1000;
+    a->retry_later = call_fault(call, DSDN_DEVNET_FAULT_rate_limit, height) != NULL;
+    f = a->retry_later ? NULL : call_fault(call, DSDN_DEVNET_FAULT_body, height);
     const char *text = f ? f->text : NULL;
-    if (!f) {
+    if (a->retry_later) {
+        a->status = 429;
+        text = too_many_requests;
+    } else if (!f) {
         f = call_fault(call, DSDN_DEVNET_FAULT_status, height);
         if (!f) return false;
         a->status = f->value >= 200 && f->value <= 599 ? (int)f->value : 500;
         text = *f->text           ? f->text
-               : a->status == 429 ? "rate limit exceeded\n"
+               : a->status == 429 ? too_many_requests
                : a->status == 503 ? "server busy, try again later\n"
                                   : NULL;
         if (!text && a->status == 500) {
@@ -261,9 +270,8 @@ static enum method_outcome run(struct dsdn_devnet_call *call, const struct metho
 }
 
 /* True when the request is done. */
-static bool request_step(struct dsdn_devnet_call *call, bool *ends_all)
+static bool answer_request(struct dsdn_devnet_call *call, const struct method *m, bool *ends_all)
 {
-    const struct method *m = method_find(call->request.method);
     uint64_t height = DSDN_DEVNET_ANY_HEIGHT;
     if (m && (m->flags & HEIGHT) && call->request.param_cnt)
         dsdn_span_u64(call->request.params[0], INT64_MAX, &height);
@@ -281,6 +289,20 @@ static bool request_step(struct dsdn_devnet_call *call, bool *ends_all)
     else if (call->result_open)
         dsdn_rpc_end_answer(&call->answer.body);
     return true;
+}
+
+/* A request counts when it arrives, and its response when it is complete. */
+static bool request_step(struct dsdn_devnet_call *call, bool *ends_all)
+{
+    const struct method *m = method_find(call->request.method);
+    const struct dsdn_devnet_answer *a = &call->answer;
+    struct dsdn_devnet_count count = {.requests = !call->waited};
+    size_t before = a->body.len;
+    bool done = answer_request(call, m, ends_all);
+    count.refused = a->status == 429;
+    count.bytes = a->plain ? a->body.len : a->body.len - before;
+    dsdn_devnet_meter_add(&call->node->meter, call->path, m ? m->name : "unknown", count);
+    return done;
 }
 
 /* Takes the next request of the text.  False: there is none. */
@@ -352,6 +374,11 @@ void dsdn_devnet_call_free(struct dsdn_devnet_call *call)
     dsdn_text_free(&call->answer.body);
     free(call->text);
     free(call);
+}
+
+void dsdn_devnet_call_path(struct dsdn_devnet_call *call, const char *path)
+{
+    (void)snprintf(call->path, sizeof call->path, "%s", path);
 }
 
 struct dsdn_view dsdn_devnet_call_id(const struct dsdn_devnet_call *call)

@@ -26,6 +26,7 @@ struct dsdn_devnet_answer {
     int status; /* HTTP */
     struct dsdn_text body;
     bool plain;           /* the body is no JSON */
+    bool retry_later;     /* add the header Retry-After */
     bool drop;            /* close the connection instead of answering */
     uint64_t delay_ms;    /* before answering */
     uint64_t truncate_at; /* close the connection behind so many bytes of the body; UINT64_MAX: do not */
@@ -48,6 +49,9 @@ struct dsdn_devnet_call;
 struct dsdn_devnet_call *dsdn_devnet_call_new(struct dsdn_devnet_node *node, uint32_t permissions,
                                               bool websocket, const void *request, size_t len);
 void dsdn_devnet_call_free(struct dsdn_devnet_call *call);
+
+/* dsdn_devnet_call_path names the path of the URL, under which the call is counted (meter.h). */
+void dsdn_devnet_call_path(struct dsdn_devnet_call *call, const char *path);
 
 /* dsdn_devnet_call_step goes on as far as possible.  True: *answer is complete and belongs to the call;
  * false: step again after a block or a change of faults.  A call can change the chain: compare its head. */

@@ -21,12 +21,27 @@ static const uint8_t consensus_hash[32] = {0xc0, 0xb6, 0xa6, 0x34, 0xb7, 0x2a, 0
                                            0x6d, 0x27, 0x7a, 0x73, 0xab, 0xa1, 0x38, 0x6b, 0xa3, 0xcf, 0xc6,
                                            0xd0, 0xf2, 0x69, 0x63, 0x60, 0x2f, 0x7f, 0x6f, 0xfc, 0xd6};
 
+static int no_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to seal a block");
+}
+
+void dsdn_devnet_block_prune(struct dsdn_devnet_block *b)
+{
+    if (!b->shared) {
+        for (uint32_t i = 0; i < b->tx_cnt; i++) free(b->txs[i].bytes);
+        free(b->txs);
+        free(b->roots);
+    }
+    b->txs = NULL;
+    b->roots = NULL;
+    b->tx_cnt = 0;
+}
+
 void dsdn_devnet_block_free(struct dsdn_devnet_block *b)
 {
     if (!b) return;
-    for (uint32_t i = 0; i < b->tx_cnt; i++) free(b->txs[i].bytes);
-    free(b->txs);
-    free(b->roots);
+    dsdn_devnet_block_prune(b);
     free(b->signatures);
     free(b);
 }
@@ -46,8 +61,8 @@ static struct dsdn_celestia_time vote_time(struct dsdn_celestia_time t, uint32_t
     return t;
 }
 
-static void describe_votes(const struct dsdn_devnet_block *b, const struct dsdn_devnet_set *set, uint32_t cnt,
-                           struct dsdn_celestia_vote *votes)
+static void describe_votes(const struct dsdn_devnet_block *b, const uint8_t *signatures,
+                           const struct dsdn_devnet_set *set, uint32_t cnt, struct dsdn_celestia_vote *votes)
 {
     for (uint32_t i = 0; i < cnt; i++) {
         enum dsdn_celestia_flag flag = flag_of(b->height, i, cnt);
@@ -55,8 +70,7 @@ static void describe_votes(const struct dsdn_devnet_block *b, const struct dsdn_
         if (flag == DSDN_CELESTIA_ABSENT) continue;
         votes[i].address = VIEW(set->members[i].address);
         votes[i].time = vote_time(b->time, i);
-        votes[i].signature =
-            (struct dsdn_view){b->signatures + (size_t)i * DSDN_SIGNATURE_LEN, DSDN_SIGNATURE_LEN};
+        votes[i].signature = (struct dsdn_view){signatures + (size_t)i * DSDN_SIGNATURE_LEN, DSDN_SIGNATURE_LEN};
     }
 }
 
@@ -65,19 +79,17 @@ static struct dsdn_celestia_block_id block_id(const struct dsdn_devnet_block *b)
     return (struct dsdn_celestia_block_id){VIEW(b->hash), PARTS_TOTAL, VIEW(b->parts_hash)};
 }
 
-int dsdn_devnet_describe(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
-                         const struct dsdn_devnet_block *previous, struct dsdn_devnet_described *out,
-                         struct dsdn_error *error)
+int dsdn_devnet_describe_header(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
+                                const struct dsdn_devnet_block *previous, struct dsdn_celestia_block *out,
+                                struct dsdn_error *error)
 {
     struct dsdn_devnet_validators *v = sealer->validators;
     const struct dsdn_devnet_set *set = dsdn_devnet_validators_at(v, b->height),
                                  *next = dsdn_devnet_validators_at(v, b->height + 1);
-    if (!set || !next) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a validator set");
+    if (!set || !next) return no_memory(error);
     const struct dsdn_nmt_node *roots = b->roots ? b->roots : sealer->empty_roots;
     uint32_t rows = 2 * b->k;
-    dsdn_devnet_set_describe(v, set, out->validators);
-    describe_votes(b, set, v->cnt, out->votes);
-    out->block = (struct dsdn_celestia_block){
+    *out = (struct dsdn_celestia_block){
         .header = {.version_block = BLOCK_PROTOCOL,
                    .version_app = sealer->version_app,
                    .chain_id = {(const uint8_t *)sealer->chain_id, strlen(sealer->chain_id)},
@@ -92,15 +104,40 @@ int dsdn_devnet_describe(const struct dsdn_devnet_sealer *sealer, const struct d
                    .last_results_hash = VIEW(empty_hash),
                    .evidence_hash = VIEW(empty_hash),
                    .proposer_address = VIEW(set->members[b->height % v->cnt].address)},
-        .commit = {.height = (int64_t)b->height,
-                   .block_id = block_id(b),
-                   .votes = out->votes,
-                   .vote_cnt = v->cnt},
-        .validators = out->validators,
-        .validator_cnt = v->cnt,
         .dah = {roots, roots + rows, rows, rows}};
-    if (previous) out->block.header.last_block_id = block_id(previous);
+    if (previous) out->header.last_block_id = block_id(previous);
     return DSDN_OK;
+}
+
+/* Describes a block with the votes in `signatures`, which are written first if `sign` is set. */
+static int describe(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
+                    const struct dsdn_devnet_block *previous, uint8_t *signatures, bool sign,
+                    struct dsdn_devnet_described *out, struct dsdn_error *error)
+{
+    struct dsdn_devnet_validators *v = sealer->validators;
+    int rc = dsdn_devnet_describe_header(sealer, b, previous, &out->block, error);
+    if (rc) return rc;
+    const struct dsdn_devnet_set *set = dsdn_devnet_validators_at(v, b->height);
+    dsdn_devnet_set_describe(v, set, out->validators);
+    describe_votes(b, signatures, set, v->cnt, out->votes);
+    out->block.commit = (struct dsdn_celestia_commit){
+        .height = (int64_t)b->height, .block_id = block_id(b), .votes = out->votes, .vote_cnt = v->cnt};
+    out->block.validators = out->validators;
+    out->block.validator_cnt = v->cnt;
+    for (uint32_t i = 0; sign && i < v->cnt; i++) {
+        uint8_t message[DSDN_CELESTIA_VOTE_LEN_MAX];
+        if (out->votes[i].flag == DSDN_CELESTIA_ABSENT) continue;
+        size_t len = dsdn_celestia_vote_bytes(&out->block.commit, i, out->block.header.chain_id, message);
+        crypto_sign_detached(signatures + (size_t)i * DSDN_SIGNATURE_LEN, NULL, message, len, set->members[i].secret);
+    }
+    return DSDN_OK;
+}
+
+int dsdn_devnet_describe(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
+                         const struct dsdn_devnet_block *previous, struct dsdn_devnet_described *out,
+                         struct dsdn_error *error)
+{
+    return describe(sealer, b, previous, b->signatures ? b->signatures : out->signatures, !b->signatures, out, error);
 }
 
 void dsdn_devnet_commit_hash(const struct dsdn_celestia_vote *votes, uint32_t cnt, uint8_t out[32])
@@ -122,45 +159,47 @@ void dsdn_devnet_commit_hash(const struct dsdn_celestia_vote *votes, uint32_t cn
     dsdn_merkle_root(leaves, cnt, out);
 }
 
+static int hash_last_commit(struct dsdn_devnet_validators *v, const struct dsdn_devnet_block *previous, uint8_t out[32],
+                            struct dsdn_error *error)
+{
+    struct dsdn_celestia_vote votes[DSDN_DEVNET_VALIDATORS_MAX];
+    const struct dsdn_devnet_set *set = dsdn_devnet_validators_at(v, previous->height);
+    if (!set) return no_memory(error);
+    describe_votes(previous, previous->signatures, set, v->cnt, votes);
+    dsdn_devnet_commit_hash(votes, v->cnt, out);
+    return DSDN_OK;
+}
+
+static int sign_block(const struct dsdn_devnet_sealer *sealer, struct dsdn_devnet_block *b,
+                      const struct dsdn_devnet_block *previous, struct dsdn_error *error)
+{
+    struct dsdn_devnet_described *d = malloc(sizeof *d);
+    if (!b->signatures) b->signatures = calloc(sealer->validators->cnt, DSDN_SIGNATURE_LEN);
+    int rc = d && b->signatures ? describe(sealer, b, previous, b->signatures, true, d, error) : no_memory(error);
+    free(d);
+    return rc;
+}
+
 int dsdn_devnet_seal(const struct dsdn_devnet_sealer *sealer, struct dsdn_devnet_block *b,
                      const struct dsdn_devnet_block *previous, uint32_t twist, struct dsdn_error *error)
 {
-    struct dsdn_devnet_validators *v = sealer->validators;
-    const struct dsdn_devnet_set *set = dsdn_devnet_validators_at(v, b->height);
-    struct dsdn_devnet_described *d = malloc(sizeof *d);
-    if (!b->signatures) b->signatures = calloc(v->cnt, DSDN_SIGNATURE_LEN);
-    if (!set || !d || !b->signatures) {
-        free(d);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to seal a block");
-    }
+    struct dsdn_celestia_block described;
     uint8_t bytes[32 + 32 + 8 + 4] = {0};
-    if (previous) memcpy(bytes, previous->app_hash, 32);
+    int rc = DSDN_OK;
+    if (previous && !sealer->on_demand) memcpy(bytes, previous->app_hash, 32);
     memcpy(bytes + 32, b->data_hash, 32);
     dsdn_store64(bytes + 64, b->height);
     dsdn_store32(bytes + 72, twist);
     dsdn_tagged("DSDN-devnet-app-v1", bytes, sizeof bytes, b->app_hash);
     dsdn_tagged("DSDN-devnet-parts-v1", bytes, sizeof bytes, b->parts_hash);
-    memcpy(b->last_commit_hash, empty_hash, 32);
-    if (previous) {
-        const struct dsdn_devnet_set *last = dsdn_devnet_validators_at(v, previous->height);
-        if (!last) {
-            free(d);
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to seal a block");
-        }
-        describe_votes(previous, last, v->cnt, d->votes);
-        dsdn_devnet_commit_hash(d->votes, v->cnt, b->last_commit_hash);
-    }
-    int rc = dsdn_devnet_describe(sealer, b, previous, d, error);
-    if (!rc) {
-        dsdn_celestia_header_hash(&d->block.header, b->hash);
-        for (uint32_t i = 0; i < v->cnt; i++) {
-            uint8_t message[DSDN_CELESTIA_VOTE_LEN_MAX];
-            if (d->votes[i].flag == DSDN_CELESTIA_ABSENT) continue;
-            size_t len = dsdn_celestia_vote_bytes(&d->block.commit, i, d->block.header.chain_id, message);
-            crypto_sign_detached(b->signatures + (size_t)i * DSDN_SIGNATURE_LEN, NULL, message, len,
-                                 set->members[i].secret);
-        }
-    }
-    free(d);
-    return rc;
+    if (!previous)
+        memcpy(b->last_commit_hash, empty_hash, 32);
+    else if (sealer->on_demand)
+        dsdn_sha256(previous->hash, 32, b->last_commit_hash);
+    else
+        rc = hash_last_commit(sealer->validators, previous, b->last_commit_hash, error);
+    if (!rc) rc = dsdn_devnet_describe_header(sealer, b, previous, &described, error);
+    if (rc) return rc;
+    dsdn_celestia_header_hash(&described.header, b->hash);
+    return sealer->on_demand ? DSDN_OK : sign_block(sealer, b, previous, error);
 }

@@ -25,12 +25,15 @@ struct dsdn_devnet_block {
     uint64_t height;
     struct dsdn_celestia_time time;
     uint8_t hash[32], data_hash[32], last_commit_hash[32], app_hash[32], parts_hash[32];
-    uint8_t *signatures;         /* 64 bytes a validator; owned */
-    uint32_t k;                  /* side of the square of data */
+    uint8_t *signatures;         /* 64 bytes a validator; owned.  NULL: they are made when the block is described */
     struct dsdn_nmt_node *roots; /* 2k of rows, then 2k of columns; NULL: those of the empty block.  Owned */
     struct dsdn_devnet_tx *txs;  /* owned; none in the empty block */
     uint32_t tx_cnt;
+    uint32_t k;  /* side of the square of data */
+    bool shared; /* it has only other people's blobs: roots and txs belong to the chain */
 };
+/* dsdn_devnet_block_prune frees the transactions and the roots. */
+void dsdn_devnet_block_prune(struct dsdn_devnet_block *b);
 void dsdn_devnet_block_free(struct dsdn_devnet_block *b);
 
 /* A block in the form of the node's API.  Must not be moved: it has views into itself. */
@@ -38,6 +41,7 @@ struct dsdn_devnet_described {
     struct dsdn_celestia_block block;
     struct dsdn_celestia_validator validators[DSDN_DEVNET_VALIDATORS_MAX];
     struct dsdn_celestia_vote votes[DSDN_DEVNET_VALIDATORS_MAX];
+    uint8_t signatures[DSDN_DEVNET_VALIDATORS_MAX * DSDN_SIGNATURE_LEN]; /* of a block that has none */
 };
 
 struct dsdn_devnet_sealer {
@@ -45,6 +49,9 @@ struct dsdn_devnet_sealer {
     uint64_t version_app;
     struct dsdn_devnet_validators *validators;
     const struct dsdn_nmt_node *empty_roots; /* four: those of the empty block */
+    /* Signing takes hundreds of times as long as the rest, so a long chain signs only the blocks that somebody asks for.  The
+     * last_commit_hash of its headers is then not the hash of the votes, which no light client checks. */
+    bool on_demand;
 };
 
 /* dsdn_devnet_seal completes *b, whose height, time, data_hash, k and roots are set: application hash, hash
@@ -53,7 +60,10 @@ struct dsdn_devnet_sealer {
 int dsdn_devnet_seal(const struct dsdn_devnet_sealer *sealer, struct dsdn_devnet_block *b,
                      const struct dsdn_devnet_block *previous, uint32_t twist, struct dsdn_error *error);
 
-/* dsdn_devnet_describe: b is sealed.  NO_MEMORY. */
+/* dsdn_devnet_describe: b is sealed.  dsdn_devnet_describe_header leaves out the commit and the validators.  NO_MEMORY. */
+int dsdn_devnet_describe_header(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
+                                const struct dsdn_devnet_block *previous, struct dsdn_celestia_block *out,
+                                struct dsdn_error *error);
 int dsdn_devnet_describe(const struct dsdn_devnet_sealer *sealer, const struct dsdn_devnet_block *b,
                          const struct dsdn_devnet_block *previous, struct dsdn_devnet_described *out,
                          struct dsdn_error *error);

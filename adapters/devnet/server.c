@@ -12,10 +12,12 @@ void session_now(struct dsdn_devnet_server *s)
 
 /* ---- sessions ---------------------------------------------------------------------------------- */
 
-struct session *session_new(struct dsdn_devnet_server *s)
+struct session *session_new(struct dsdn_devnet_server *s, const struct dsdn_request *r)
 {
-    struct session *c = calloc(1, sizeof *c);
+    const struct dsdn_http_head *head = dsdn_request_head(r);
+    struct session *c = head ? calloc(1, sizeof *c) : NULL;
     if (!c) return NULL;
+    (void)snprintf(c->path, sizeof c->path, "%.*s", (int)strcspn(head->target, "?"), head->target);
     c->server = s;
     c->next = s->sessions;
     if (s->sessions) s->sessions->previous = c;
@@ -89,7 +91,10 @@ static void on_timer(uv_timer_t *timer)
 {
     struct dsdn_devnet_server *s = timer->data;
     session_now(s);
-    s->rc = dsdn_devnet_node_produce(s->node, 1, &s->error); /* a failure ends run */
+    struct dsdn_devnet_node *n = s->node;
+    s->rc = n->current && dsdn_devnet_chain_is_due(n->chain, n->now) /* a failure ends run */
+                ? dsdn_devnet_node_catch_up(n, n->now, &s->error)
+                : dsdn_devnet_node_produce(n, 1, &s->error);
     if (!s->rc) session_pump(s);
 }
 

@@ -43,6 +43,7 @@ static void deliver(struct dsdn_request *r)
     const struct session *c = r->state;
     const char *type = c->answer->plain ? "text/plain; charset=utf-8" : "application/json";
     uint64_t len = body_len(c);
+    if (c->answer->retry_later) dsdn_answer_header(r, "Retry-After", "1");
     if (c->answer->drop)
         dsdn_request_cut(r);
     else if (!len)
@@ -69,7 +70,7 @@ static void on_gone(struct dsdn_request *r)
 
 void http_begin(struct dsdn_devnet_server *s, struct dsdn_request *r, uint32_t permissions)
 {
-    struct session *c = s->busy < SESSION_BUSY_MAX ? session_new(s) : NULL;
+    struct session *c = s->busy < SESSION_BUSY_MAX ? session_new(s, r) : NULL;
     if (!c) {
         dsdn_answer(r, 503, NULL, NULL, 0);
         return;
@@ -79,6 +80,7 @@ void http_begin(struct dsdn_devnet_server *s, struct dsdn_request *r, uint32_t p
     r->state = c;
     r->gone = on_gone;
     c->call = dsdn_devnet_call_new(s->node, permissions, false, r->body, r->body_len);
+    if (c->call) dsdn_devnet_call_path(c->call, c->path);
     if (!c->call)
         dsdn_request_cut(r);
     else if (dsdn_devnet_call_step(c->call, &c->answer))

@@ -86,6 +86,7 @@ static void on_message(struct dsdn_socket *socket, void *self, const uint8_t *by
         dsdn_socket_close(socket);
         return;
     }
+    dsdn_devnet_call_path(call, c->path);
     if (dsdn_devnet_call_step(call, &answer)) {
         websocket_answer(c, call, answer);
         dsdn_devnet_call_free(call);
@@ -104,7 +105,7 @@ static void on_closed(struct dsdn_socket *socket, void *self)
 void websocket_begin(struct dsdn_devnet_server *s, struct dsdn_request *r, uint32_t permissions)
 {
     static const struct dsdn_socket_use use = {on_message, on_closed, DSDN_DEVNET_REQUEST_MAX};
-    struct session *c = session_new(s);
+    struct session *c = session_new(s, r);
     if (!c) {
         dsdn_request_cut(r);
         return;
@@ -129,6 +130,9 @@ void websocket_tell(struct session *c, uint64_t height)
         }
         dsdn_text_init(&t, (size_t)1 << 28, 0);
         dsdn_devnet_channel_value(c->server->node, &t, channel->number, channel->kind, channel->ns, height);
+        dsdn_devnet_meter_add(&c->server->node->meter, c->path,
+                              channel->kind == DSDN_DEVNET_BLOBS ? "blob.Subscribe" : "header.Subscribe",
+                              (struct dsdn_devnet_count){.bytes = t.len});
         queue(c, &t);
         dsdn_text_free(&t);
     }

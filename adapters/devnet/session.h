@@ -22,6 +22,7 @@ struct channel {
 struct session {
     struct dsdn_devnet_server *server;
     struct session *next, *previous;
+    char path[DSDN_DEVNET_METER_PATH]; /* of the URL */
     struct dsdn_request *request; /* HTTP */
     struct dsdn_devnet_call *call;
     struct dsdn_devnet_answer *answer;
@@ -53,7 +54,7 @@ struct dsdn_devnet_server {
 void session_now(struct dsdn_devnet_server *server);
 
 /* session_new: NULL when there is no memory. */
-struct session *session_new(struct dsdn_devnet_server *server);
+struct session *session_new(struct dsdn_devnet_server *server, const struct dsdn_request *r);
 void session_free(struct session *c);
 
 /* session_pump goes on with whatever waits, after anything that could have changed the chain or the faults.

@@ -120,6 +120,8 @@ static int restore(struct dsdn_devnet_store *s, uint64_t size, const char *confi
         free(record);
         s->end += FRAME_LEN + len;
     }
+    if (!rc && chain->head && chain->pruned == chain->head)
+        rc = dsdn_fail_at(error, DSDN_E_FORMAT, s->path, s->end, "the file has only a pruned block");
     /* What the process before left unsynced is not known: all of it counts from now on. */
     if (!rc) rc = dsdn_io_settle(s->io, s->fd, 0, s->end, s->path, error);
     if (!rc) rc = dsdn_io_sync_parent(s->io, s->path, error);
@@ -179,8 +181,12 @@ int dsdn_devnet_store_config(const struct dsdn_io *io, const char *home, struct 
     }
     dsdn_devnet_store_close(&s);
     if (rc || !record) return rc;
+    char *text = (char *)record;
+    stored.aged = strncmp(text, "aged ", 5) == 0;
+    if (stored.aged) text += 5;
+    stored.foreign_k = strncmp(text, "foreign=", 8) == 0 ? (uint32_t)strtoul(text + 8, &text, 10) : 0;
     int fields =
-        sscanf((const char *)record,
+        sscanf(text + (stored.foreign_k && *text == ' '),
                "chain_id=%50s genesis_time=%" SCNd64 ".%9" SCNd32 " step_ms=%u validators=%u "
                "rotate_every=%u replace_at=%" SCNu64 " seed=%64[^\n]",
                stored.chain_id, &stored.genesis_time.seconds, &stored.genesis_time.nanos, &stored.step_ms,

@@ -53,16 +53,21 @@ static int configure(const struct options *o, struct dsdn_devnet_config *c, stru
     if (o->validator_cnt != UNSAID) c->validator_cnt = o->validator_cnt;
     if (o->rotate_every != UNSAID) c->rotate_every = o->rotate_every;
     if (o->replace_at != UINT64_MAX) c->replace_at = o->replace_at;
+    if (o->foreign_k != UNSAID) c->foreign_k = o->foreign_k;
+    if (o->age_ms && o->genesis_time != INT64_MIN)
+        return dsdn_fail(error, DSDN_E_USAGE, "give --age or --genesis-time, not both");
+    if (o->age_ms) c->aged = true;
     if (o->step_ms != UNSAID)
         c->step_ms = o->step_ms;
     else if (!found)
-        c->step_ms = o->blocks == BLOCKS_EVERY ? 0 : STEP_MS;
+        c->step_ms = o->blocks == BLOCKS_EVERY && !c->aged ? 0 : STEP_MS;
     if (o->genesis_time != INT64_MIN)
         c->genesis_time = (struct dsdn_celestia_time){o->genesis_time, 0};
     else if (!found)
-        c->genesis_time.seconds = time(NULL) - (c->step_ms ? DAY : 0);
+        c->genesis_time.seconds = time(NULL) - (c->aged ? (int64_t)(o->age_ms / 1000) : c->step_ms ? DAY : 0);
     c->square_max = o->square_max;
     c->keep_heights = o->keep_heights;
+    c->keep_ms = o->keep_ms;
     c->balance = o->balance;
     return DSDN_OK;
 }
@@ -158,6 +163,8 @@ static int serve(const struct options *o, struct dsdn_devnet_node *node, struct 
     for (uint32_t i = 0; i < o->fault_cnt; i++) dsdn_devnet_faults_add(&node->faults, o->faults + i);
     set_now(node);
     int rc = node->chain->head ? 0 : dsdn_devnet_node_produce(node, o->first_blocks, error);
+    node->current = !o->first_blocks;
+    if (!rc && node->current) rc = dsdn_devnet_node_catch_up(node, node->now, error);
     if (!rc && o->token_file) rc = write_tokens(node, o->token_file, error);
     if (!rc) rc = dsdn_devnet_server_new(node, &options, &server, error);
     if (rc) return rc;
@@ -212,6 +219,7 @@ int main(int argc, char **argv)
                         .step_ms = UNSAID,
                         .validator_cnt = UNSAID,
                         .rotate_every = UNSAID,
+                        .foreign_k = UNSAID,
                         .square_max = usual.square_max,
                         .balance = usual.balance};
     struct cli cli = {

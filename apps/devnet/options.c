@@ -35,6 +35,17 @@ static bool read_genesis(void *self, const char *text)
     return end && !*end && tm.tm_mday == day; /* timegm takes 30 February for 2 March */
 }
 
+static bool read_age(void *self, const char *text)
+{
+    struct options *o = self;
+    return cli_duration(text, &o->age_ms) && o->age_ms;
+}
+
+static bool read_keep_for(void *self, const char *text)
+{
+    return cli_duration(text, &((struct options *)self)->keep_ms);
+}
+
 static bool read_fault(void *self, const char *text)
 {
     struct options *o = self;
@@ -55,6 +66,12 @@ const struct cli_option devnet_options[] = {
      "produce N blocks before listening, if there are none yet", NULL},
     {"keep", 0, CLI_NUMBER, "N", AT(keep_heights), 0, INT64_MAX, CLI_ALL, NULL, NULL,
      "prune all but the last N heights (0: none)", NULL},
+    {"keep-for", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL,
+     "prune the heights that are so much older than the newest, such as 7d (0: none)", read_keep_for},
+    {"age", 0, CLI_READ, "DURATION", 0, 0, 0, CLI_ALL, NULL, NULL,
+     "begin so long ago, such as 90d, and catch up with the clock; with --first-blocks, only on devnet.CatchUp", read_age},
+    {"foreign-blobs", 0, CLI_SMALL, "K", AT(foreign_k), 0, UNSAID - 1, CLI_ALL, NULL, NULL,
+     "put other people's blobs in every block, in a square of width K: 4, 8, 16, 32 or 64 (0: none)", NULL},
     {"chain-id", 0, CLI_TEXT, "ID", AT(chain_id), 0, 0, CLI_ALL, NULL, NULL,
      "chain id in headers and votes (devnet-1)", NULL},
     {"seed", 0, CLI_TEXT, "TEXT", AT(seed), 0, 0, CLI_ALL, NULL, NULL,
@@ -62,7 +79,7 @@ const struct cli_option devnet_options[] = {
     {"genesis-time", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, NULL, NULL,
      "2026-01-31T12:00:00Z; default now, or a day ago when blocks have virtual time", read_genesis},
     {"time-step", 0, CLI_SMALL, "MS", AT(step_ms), 0, 86400000, CLI_ALL, NULL, NULL,
-     "virtual time between blocks; 0: real time (default 0 with every=, else 2600)", NULL},
+     "virtual time between blocks; 0: real time (default 2600, but 0 with every= and no --age)", NULL},
     {"validators", 0, CLI_SMALL, "N", AT(validator_cnt), 0, UNSAID - 1, CLI_ALL, NULL, NULL,
      "size of the validator set, 1 to 100 (4)", NULL},
     {"rotate-every", 0, CLI_SMALL, "N", AT(rotate_every), 0, UNSAID - 1, CLI_ALL, NULL, NULL,

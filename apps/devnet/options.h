@@ -24,9 +24,10 @@ struct options {
     const char *chain_id, *seed; /* NULL: unsaid */
     int64_t genesis_time;        /* seconds; INT64_MIN: unsaid */
     uint64_t replace_at;         /* a height; UINT64_MAX: unsaid */
-    uint32_t step_ms, validator_cnt, rotate_every;
+    uint64_t age_ms;             /* 0: unsaid */
+    uint32_t step_ms, validator_cnt, rotate_every, foreign_k;
     uint32_t square_max;
-    uint64_t keep_heights, balance;
+    uint64_t keep_heights, keep_ms, balance;
 };
 
 extern const struct cli_option devnet_options[];
