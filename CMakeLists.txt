@@ -50,8 +50,11 @@ endif()
 # Link options for what is never installed: tests, and sanitized programs.  lld takes a third of the time of ld; its own threads only
 # compete with the other jobs of the build.  With -O0 it does not merge the strings of the debugging information.
 find_program(LLD ld.lld)
+find_program(GOLD ld.gold) # nearly as fast, and does not need LLVM
 if(LLD)
   set(DSDN_FAST_LINK -fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
+elseif(GOLD AND NOT CMAKE_CROSSCOMPILING AND NOT DSDN_SANITIZE)
+  set(DSDN_FAST_LINK -fuse-ld=gold LINKER:--build-id=none)
 endif()
 if(DSDN_SANITIZE)
   add_compile_options(-fsanitize=${DSDN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)

@@ -5,6 +5,17 @@ add_link_options($<$<CONFIG:Release>:LINKER:--strip-debug>)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
+include(tiers.cmake)
+
+# Everything that is installed, and the libraries that it is made of.
+add_custom_target(programs)
+add_dependencies(programs completions) # of packaging/, which comes later
+list(REMOVE_ITEM folders bench tests)
+foreach(folder ${folders})
+  get_property(targets DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)
+  add_dependencies(programs ${targets})
+endforeach()
+
 if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
   add_subdirectory(fuzz)
 endif()
@@ -26,7 +37,7 @@ if(DSDN_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID MATCHES "Clang" AND C
   target_include_directories(check_asan_copy PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(check_asan_copy PRIVATE -fno-sanitize=all)
   target_link_libraries(check_asan_copy PRIVATE PkgConfig::CMOCKA)
-  add_test(NAME check_asan_copy COMMAND check_asan_copy)
+  dsdn_test(check_asan_copy TARGETS check_asan_copy COMMAND check_asan_copy)
 endif()
 
 # Every test_*.c is one program, named after what it tests, in the folder that mirrors the source's.  A first comment
@@ -68,8 +79,7 @@ foreach(source ${unit_tests})
       endif()
     endforeach()
   endif()
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900) # ends a test that hangs; no test comes near it
+  dsdn_test(${name} TARGETS ${name} COMMAND ${name})
 endforeach()
 
 # These spend much of their time in their own loops.
@@ -186,8 +196,7 @@ file(GLOB stories CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replay-fixtures/*/stor
 foreach(story ${stories})
   get_filename_component(folder ${story} DIRECTORY)
   get_filename_component(name ${folder} NAME)
-  add_test(NAME fixture_${name} COMMAND dsdn-replay fixture check ${folder})
-  set_tests_properties(fixture_${name} PROPERTIES TIMEOUT 900)
+  dsdn_test(fixture_${name} TARGETS dsdn-replay COMMAND dsdn-replay fixture check ${folder})
 endforeach()
 
 # What ThreadSanitizer runs: `cmake --build --preset tsan --target threaded`, then `ctest -L threads`.  A test that starts threads, itself or
@@ -197,11 +206,12 @@ set(threaded test_carrier test_carrier_limits test_celestia_client test_celestia
              test_s3_api test_s3_stored test_sdk_handle test_wasm_run test_workers test_deploy_runs test_channel test_engine_threads test_s3_answers test_nats_stream)
 add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
-set_tests_properties(${threaded} PROPERTIES LABELS threads)
+set_property(TEST ${threaded} APPEND PROPERTY LABELS threads)
 
-foreach(folder checks e2e simulator tools twin)
+foreach(folder tools checks e2e simulator twin)
   add_subdirectory(${folder})
 endforeach()
 if(TARGET phantom_libraries)
   add_subdirectory(phantom)
 endif()
+dsdn_write_test_list()

@@ -1,16 +1,15 @@
 # Checks of the tree itself.
-if(NOT DSDN_SANITIZE) # these read only the sources, so a sanitizer adds nothing
-  add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
-  add_test(NAME check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
-  add_test(NAME check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
-  add_test(NAME check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
-endif()
+dsdn_test(check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+dsdn_test(check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
+dsdn_test(check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
+dsdn_test(check_site COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_site.py)
+dsdn_test(check_tiers COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tiers.sh ${PROJECT_SOURCE_DIR})
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   # The reducers, and the threshold signatures and the VRF, which they may check.
   set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
   set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|neutral/bench_file|neutral/digest|.*/stories)")
   set(purity env NM=${CMAKE_NM} bash ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.sh)
-  add_test(NAME check_purity COMMAND ${purity} "$<FILTER:${objects},EXCLUDE,${others}>" COMMAND_EXPAND_LISTS)
+  dsdn_test(check_purity TARGETS dsdn_roles COMMAND ${purity} "$<FILTER:${objects},EXCLUDE,${others}>")
   if(TARGET phantom_libraries)
     # Phantom's rules also verify its own signatures, proofs and work.  The commit rule owns its graph, so it may allocate.
     set(also_rules "phantom_[a-z0-9_]+" "__u?(div|mod)ti3" "dsdn_(frame_bad|genesis_encode|log_event_table|outcome_doc|proof_check_of)"
@@ -18,24 +17,25 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
     set(also_dag "phantom_[a-z0-9_]+" "(m|c|re)alloc" free qsort)
     foreach(part rules dag)
       list(JOIN also_${part} "|" also)
-      add_test(NAME check_purity_phantom_${part} COMMAND ${purity} --also ${also} $<TARGET_OBJECTS:phantom_${part}> COMMAND_EXPAND_LISTS)
+      dsdn_test(check_purity_phantom_${part} TARGETS programs COMMAND ${purity} --also ${also} $<TARGET_OBJECTS:phantom_${part}>)
     endforeach()
   endif()
-  add_test(NAME check_unique_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_unique_symbols.sh ${PROJECT_BINARY_DIR})
-  add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
+  dsdn_test(check_unique_symbols TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_unique_symbols.sh ${PROJECT_BINARY_DIR})
+  dsdn_test(check_client_symbols TARGETS programs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
                                              $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
-  add_test(NAME check_sdk_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_sdk_symbols.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:dsdn_sdk>)
+  dsdn_test(check_sdk_symbols TARGETS dsdn_sdk COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_sdk_symbols.sh ${PROJECT_SOURCE_DIR} $<TARGET_FILE:dsdn_sdk>)
   # A program and the header as version 1 of the SDK first had it; tests/e2e/test_sdk_library.sh runs it.
   add_executable(released_sdk ../released/sdk-1/program.c)
   target_link_libraries(released_sdk PRIVATE dsdn_sdk Threads::Threads)
+  add_dependencies(test-tools released_sdk)
 endif()
 
 # The manual's generated pages are current, and its example of embedding works.
-add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
+dsdn_test(check_reference TARGETS dsdn-reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
 target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
-add_test(NAME example_embed COMMAND example_embed)
+dsdn_test(example_embed TARGETS example_embed COMMAND example_embed)
 set_tests_properties(example_embed PROPERTIES PASS_REGULAR_EXPRESSION
                      "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
                                                FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")
@@ -44,7 +44,7 @@ add_executable(released_embed ../released/outside/embed.c ../released/outside/ro
 target_include_directories(released_embed BEFORE PRIVATE ../released/outside)
 target_compile_options(released_embed PRIVATE ${DSDN_INLINED_REDUCERS})
 target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
-add_test(NAME released_embed COMMAND released_embed)
+dsdn_test(released_embed TARGETS released_embed COMMAND released_embed)
 set_tests_properties(released_embed PROPERTIES PASS_REGULAR_EXPRESSION
                      "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
                                                FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")

@@ -52,7 +52,7 @@ def problems(site):
 subprocess.run([ROOT / "scripts/site", "check"], check=True)
 if not shutil.which("mkdocs"):
     print("[  SKIPPED ] site (mkdocs is not installed)")
-    sys.exit()
+    sys.exit(77)
 with tempfile.TemporaryDirectory() as folder:
     subprocess.run([ROOT / "scripts/site", "build", f"{folder}/site"], check=True)
     sys.exit("\n".join(sorted(problems(Path(folder, "site")))) or None)

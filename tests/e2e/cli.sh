@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 # cli.sh: what the tests of programs share.  They source it before they go to a folder of their own, $work.
 
-failed=0
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "${BASH_SOURCE[0]}")/harness.sh"
+
 patience=${DSDN_PATIENCE:-120} # seconds for what must come: only a test that fails waits for so long, however busy the machine is
 export DSDN_S3=0               # scripts/dev-run.sh starts no S3 gateway, unless a test asks for one
 
@@ -12,11 +14,6 @@ no_missed_challenges=answer_ms=3600000
 # For tests that are not about rent: a devnet otherwise pays and proves a few base units every few seconds.
 # shellcheck disable=SC2034
 no_storage_receipts=collect_ms=3600000
-
-fail() {
-    echo "FAIL: $*"
-    failed=1
-}
 
 # A new process takes longer than what is mostly waited for.  So questions are asked, and time passes, without any.
 exec {never}<> <(:) # a pipe that nobody writes to

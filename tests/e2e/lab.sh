@@ -5,13 +5,12 @@
 # The test runs on the router, in $work, and reaches every host.  A daemon is named after its host: it has the data directory NAME,
 # writes NAME.out and NAME.log, listens for peers on port 45831, and serves HTTP on $http_port.
 
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "${BASH_SOURCE[0]}")/harness.sh"
 tests=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
 lab=$tests/../scripts/lab
 if [ -z "${DSDN_LAB:-}" ]; then
-    if ! why=$("$lab" run true 2>&1); then
-        echo "cannot open a lab (${why%%$'\n'*}): skipped"
-        exit 0
-    fi
+    needs ip nft tc dnsmasq lab
     exec "$lab" run bash "$0" "$(realpath "$1")" "${@:2}"
 fi
 # shellcheck source=tests/e2e/cli.sh
@@ -24,10 +23,7 @@ cd "$work" || exit 1
 export PATH=$1:$PATH HOME=$work
 unset DA_AUTH_TOKEN
 
-fail() { # each step needs those before it
-    echo "FAIL: $*"
-    exit 1
-}
+after_failure() { exit 1; } # each step needs those before it
 
 # hosts NAME...: adds the hosts `da`, `co` and these.  Only `co` reaches `da`; `"$lab" heal da NAME` lets another one.
 hosts() {

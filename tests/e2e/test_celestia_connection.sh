@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs node
 bin=$(realpath "$1")
 front=$(realpath "$(dirname "$0")/node_front.mjs")
 work=$(in_memory)

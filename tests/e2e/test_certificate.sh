@@ -1,6 +1,9 @@
 #!/bin/bash
 # A determinism certificate of a small log, from the given programs alone: it can be checked, and changed or false ones are refused.
 set -euo pipefail
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
+needs ssh-keygen
 DSDN_BIN=$(realpath "$1")
 export DSDN_BIN
 determinism=$(realpath "$(dirname "$0")/../../scripts/determinism")
@@ -8,7 +11,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-fail() { echo "FAILED: $1"; cat said; exit 1; }
+after_failure() { cat said; exit 1; }
 refused() { # refused TEXT ARGUMENT...
     local status=0
     "$determinism" "${@:2}" >said 2>&1 || status=$?

@@ -3,11 +3,10 @@
 # loopback interface in a network namespace; the test is skipped where it cannot create one.
 # usage: test_clear_text.sh DIRECTORY with the programs
 set -u
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 if [ "${2:-}" != inside ]; then
-    if ! unshare -Urn true 2>/dev/null || ! command -v ip >/dev/null; then
-        echo "cannot create a network namespace: skipped"
-        exit 0
-    fi
+    needs ip namespaces
     exec unshare -Urn bash "$0" "$(realpath "$1")" inside
 fi
 ip link set lo up && ip addr add 192.0.2.1/32 dev lo || exit 1

@@ -6,6 +6,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs wasi
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 examples=$(realpath "$(dirname "$0")/../../docs/examples/guest")
@@ -15,8 +16,7 @@ export DSDN_PARAMETERS="$no_missed_challenges challenge_ms=600000 challenge_max_
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }

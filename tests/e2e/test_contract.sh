@@ -5,8 +5,10 @@
 # usage: test_contract.sh DIRECTORY with dsdn-coordinator, dsdn-devnet and dsdn
 set -u
 shopt -s extglob
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 if [ "${2:-}" != inside ]; then
-    unshare -Urn true 2>/dev/null && command -v ip >/dev/null || { echo "no network of its own can be made: skipped"; exit 0; }
+    needs ip namespaces
     exec unshare -Urn bash "$0" "$(realpath "$1")" inside
 fi
 table=$(realpath "$(dirname "$0")/contract.tsv")

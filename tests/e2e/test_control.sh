@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs nngcat
 example=$(realpath "$(dirname "$0")/../../docs/examples/subscribe.py")
 PATH=$(realpath "$1"):$PATH
 work=$(in_memory)

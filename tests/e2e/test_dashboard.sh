@@ -175,9 +175,7 @@ say object placement abc
 jq -e . out >/dev/null || fail "the coordinator does not answer"
 
 # ---- the page
-if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
-    echo "no browser, or not what it needs (scripts/packages test): the page was not opened"
-else
+if can_run "the page" browser; then
     coordinator=$url
     serve dsdn-replay serve "$tests/../replay-fixtures/v5-auction" --listen 127.0.0.1:0
     market=$url

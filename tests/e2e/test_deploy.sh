@@ -14,10 +14,7 @@ trap '"$run" stop; clean_up $server' EXIT
 cd "$work" || exit 1
 
 # Each step builds on those before it.  After a failure, every later wait would last for all of $patience.
-fail() {
-    echo "FAIL: $*"
-    exit 1
-}
+after_failure() { exit 1; }
 status_is() { # STATUS URL [CURL-OPTION...]: the body is in ./answer, the headers in ./headers
     got=$(curl -s -m "$patience" --noproxy '*' -D headers -o answer -w '%{http_code}' "${@:3}" "$2")
     [ "$got" = "$1" ]
@@ -225,10 +222,9 @@ programs() {
     ends 0 dsdn status "${workload:0:6}" --json
     detail_is '.type == "workload"'
 }
-if [ -e /usr/lib/wasm32-wasi/libc.a ] && command -v clang >/dev/null; then
+if can_run programs wasi; then
     programs
 else
-    echo "[  SKIPPED ] programs: clang or wasi-libc is not installed"
     open_site draft
     shows unannounced "$secret"
     close_site

@@ -18,7 +18,6 @@ export HOME=$work/home PATH=$work/usr/bin:$PATH LANG=C DSDN_PORTS=$port_range DS
 dev=$HOME/.dsdn-dev
 mkdir "$HOME"
 
-skip() { echo "[  SKIPPED ] $1: $2"; }
 holds() { jq -e "$1" out >/dev/null || fail "not $1: $(head -c 600 out)"; }
 processes() { grep -lsaFf <(echo "$dev/") /proc/[0-9]*/cmdline; }
 no_process() { [ -z "$(processes)" ]; }
@@ -55,7 +54,7 @@ says "using the development network" err
 site=$(<out)
 await curl -sf --noproxy '*' -o /dev/null "$site" || fail "the gateway does not serve $site"
 
-if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+if can_run "the page" browser; then
     ends 0 env HOME="$work" node "$tests/browser/playground.js" "$playground" "$site"
     says "3 words"
     mv out seen
@@ -66,10 +65,8 @@ if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/
         ends 0 dsdn-replay --verify "$dev/coordinator/log" --to "seq:$((batches - 1))" --expect-root "$root"
     else
         [ ! -e usr/share/dsdn/verifier ] || fail "the playground does not find the verifier"
-        skip test_dev_verifier "the verifier for browsers was not built"
+        skip_part "the verifier" "the verifier for browsers was not built"
     fi
-else
-    skip test_dev_browser "no Chromium, or not what it needs (scripts/packages test)"
     ends 0 curl -f --noproxy '*' "${site}api/count" --data "one two three"
 fi
 ends 0 dsdn dev logs app
@@ -104,7 +101,7 @@ if [[ $(go tool dist list 2>/dev/null) = *wasip1/wasm* ]]; then
     says "wrote 3 totals"
     refuses 2 "flag provided but not defined" dsdn exec data-pipeline -- --nonsense
 else
-    skip test_dev_go "the template data-pipeline needs Go 1.21 or later"
+    skip_part "Go" "the template data-pipeline needs Go 1.21 or later"
 fi
 [ ! -e "$HOME/.dsdn" ] || fail "$HOME/.dsdn was created"
 

@@ -184,7 +184,7 @@ for format in table json ndjson; do
     run 0 query acting --table node --format $format
     grep -qP '\x1B|\xC2\x9B|\xE2\x80\xAE' out && fail "a table as $format acts on a terminal: $(cat -v out)"
 done
-if command -v script >/dev/null; then
+if can_run "output to a terminal" script; then
     script -qec "$replay query acting --table node --format csv" typescript >out </dev/null
     says "?[31mred" out
 fi

@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs nginx
 root=$(realpath "$(dirname "$0")/../..")
 PATH=$(realpath "$1"):$PATH:/usr/sbin
 work=$(in_memory)
@@ -59,9 +60,7 @@ until_says '"GET /p2p HTTP/1.1" 101' access.log
 echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$(printf '%064d' 5)\",\"amount\":{\"asset\":0,\"units\":\"1\"},\"max_fee\":{\"asset\":0,\"units\":\"0\"}}}" >gift.json
 dsdn key stranger.key >/dev/null
 ends 0 dsdn sign gift.json --genesis genesis.json --key stranger.key --nonce 1 -o bundle
-if [ -d "$root/tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+if can_run "a guest in a browser" browser; then
     node "$root/tests/browser/guest.js" "ws://$peer/p2p" "wss://$secure/p2p" "$genesis" "$(dsdn key key)" bundle || fail "the guest in Chromium"
-else
-    echo "[  SKIPPED ] guest: Chromium or the packages of tests/browser are missing (scripts/packages test)"
 fi
 exit $failed

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs nginx haproxy
 patience=${DSDN_PATIENCE:-120}
 bin=$(realpath "$1")
 docs=$(realpath "$(dirname "$0")/../../docs")

@@ -76,7 +76,7 @@ sed 's/.*/#include "&"/' headers | while read -r line; do
 done || fail "a header does not compile alone"
 
 # ---- Debian packages, in a root of their own
-if command -v dpkg-shlibdeps >/dev/null; then
+if can_run "the Debian packages" dpkg-shlibdeps; then
     succeeds bash -c 'umask 077 && exec cpack "$@"' - --config "$build/CPackConfig.cmake" -B "$work/packages"
     mkdir -p debian/var/lib/dpkg/{info,updates}
     touch debian/var/lib/dpkg/status

@@ -19,10 +19,7 @@ born=$(date -u -d '-168 hours -1 minute' +%FT%TZ)
 for name in da co second proxy node chunks gateway v1 v2 v3; do http[$name]=$(free_port); done
 url=http://127.0.0.1:${http[da]} co=http://127.0.0.1:${http[co]} proxy=http://127.0.0.1:${http[proxy]}
 
-fail() { # each step needs those before it
-    echo "FAIL: $*"
-    exit 1
-}
+after_failure() { exit 1; } # each step needs those before it
 start() { # NAME COMMAND...
     : >"$1.out"
     "${@:2}" >"$1.out" 2>>"$1.log" </dev/null &

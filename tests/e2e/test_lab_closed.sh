@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs skopeo
 hosts node
 "$lab" host s3=10.0.0.2 office=10.0.0.3 && "$lab" cut office co,node && "$lab" cut da s3,office || fail "cannot add the hosts"
 PATH=$PATH:/usr/sbin:/sbin

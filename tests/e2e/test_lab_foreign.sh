@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs node
 
 hosts first second user guest vandal left right
 "$lab" cut co first,user,left,right

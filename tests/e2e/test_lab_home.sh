@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs miniupnpd
 relays=(r1 r2 r3) homes=(mapped punched relayed)
 hosts "${relays[@]}" user
 "$lab" home box1 maps && "$lab" home box2 drops && "$lab" home box3 randomises || fail "cannot add the routers"

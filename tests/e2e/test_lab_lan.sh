@@ -2,12 +2,9 @@
 # mDNS, --join lan and port mapping, with real home routers.  Nodes a and b share one that speaks NAT-PMP; c is behind one with UPnP.
 # usage: test_lab_lan.sh DIRECTORY with the programs
 set -u
-if [ ! -x "$1/dsdn-lan" ]; then
-    echo "dsdn-lan was not built: skipped"
-    exit 0
-fi
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs "$1/dsdn-lan" miniupnpd
 hosts far
 "$lab" home first natpmp && "$lab" home second upnp && "$lab" home inner=100.64.0.1 maps && "$lab" behind first a b user &&
     "$lab" behind second c d && "$lab" behind inner e || fail "cannot add the home routers"

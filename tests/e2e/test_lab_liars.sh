@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs node
 
 lies=(proof height silence part manifest)
 hosts whole quick "${lies[@]}"

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs ssh-agent
 hosts a v user
 mode=${2:-memory} module=/usr/lib/softhsm/libsofthsm2.so socket=$work/agent
 export SSH_AUTH_SOCK=$socket SOFTHSM2_CONF=$work/softhsm.conf SSH_ASKPASS=$work/pin SSH_ASKPASS_REQUIRE=force PIN=1234 ADMIN_PIN=5678

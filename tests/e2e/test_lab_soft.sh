@@ -6,6 +6,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
+needs node
 mode=${2:-small} node_cnt=2 body_bytes=100000 lag=200
 [ "$mode" != full ] || node_cnt=20 body_bytes=$((1572864 - 289))
 mapfile -t nodes < <(seq -f n%g $node_cnt)

@@ -3,11 +3,10 @@
 # interface in a network namespace; the test is skipped where it cannot create one.
 # usage: test_listeners.sh DIRECTORY with dsdn, dsdn-coordinator and dsdn-node
 set -u
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 if [ "${2:-}" != inside ]; then
-    if ! unshare -Urn true 2>/dev/null || ! command -v ip >/dev/null; then
-        echo "cannot create a network namespace: skipped"
-        exit 0
-    fi
+    needs ip namespaces
     exec unshare -Urn bash "$0" "$(realpath "$1")" inside
 fi
 ip link set lo up && for host in 1 2 3; do ip addr add "192.0.2.$host/32" dev lo; done || exit 1

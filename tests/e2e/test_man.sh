@@ -1,12 +1,13 @@
 #!/bin/bash
 # Man pages name the commands and options that the programs themselves name, and no others.
 # usage: test_man.sh DIRECTORY with the programs
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 bin=$(realpath "$1")
 man=$(realpath "$(dirname "$0")/../../docs/man")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
-failed=0
 phantom=()
 [ ! -x "$bin/dsdn-dag-node" ] || phantom=(dsdn-dag-node dsdn-miner dsdn-wallet dsdn-signer)
 for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet "${phantom[@]}"; do
@@ -29,7 +30,7 @@ released=$man/../../tests/released/options.txt
 cut -d' ' -f1 "$released" | uniq | while read -r program; do "$bin/$program" help --man | sed "s/^/$program /"; done >taken
 awk '{ for (c = split($2, commands, ","); c; c--) for (i = 3; i <= NF; i++) print $1, commands[c], $i }' "$released" >promised
 ! grep -vxFf taken promised || { echo "FAIL: these commands no longer take these options"; failed=1; }
-if command -v mandoc >/dev/null; then
+if can_run "the syntax of the pages" mandoc; then
     mandoc -T lint -W warning "$man"/*.1 || failed=1
 fi
 exit $failed

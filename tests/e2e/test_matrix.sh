@@ -14,8 +14,7 @@ export DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts challenge_ms=
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }

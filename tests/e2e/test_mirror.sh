@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs postgres pgrep
 kills=${DSDN_KILLS:-6}
 patience=${DSDN_PATIENCE:-120}
 docs=$(realpath "$(dirname "$0")/../../docs")

@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs postgres pgbouncer
 bin=$(realpath "$1")
 export PATH=$bin:$PATH:/usr/sbin
 work=$(in_memory)

@@ -5,12 +5,12 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs promtool
 patience=${DSDN_PATIENCE:-120}
 monitoring=$(realpath "$(dirname "$0")/../../packaging/monitoring")
 manual=$(realpath "$(dirname "$0")/../../docs/MAINNET_OPERATIONS.md")
 bin=$(realpath "$1")
 export PATH=$bin:$PATH
-command -v promtool >/dev/null || { echo "no promtool: scripts/packages test"; exit 1; }
 work=$(in_memory)
 declare -A pid=()
 trap 'clean_up "${pid[@]}"' EXIT

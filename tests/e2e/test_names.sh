@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs wasi
 bin=$(realpath "$1")
 source=$(realpath "$(dirname "$0")/../..")
 run=$source/scripts/dev-run.sh

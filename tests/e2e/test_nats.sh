@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs nats-server
 kills=${DSDN_CRASH_CYCLES:-3}
 client=$(realpath "$(dirname "$0")/nats_client.py")
 bin=$(realpath "$1")

@@ -15,8 +15,7 @@ export DSDN_PARAMETERS=$no_missed_challenges
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     tail -n 3 network/*.log
     exit 1
 }

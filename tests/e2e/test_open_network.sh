@@ -3,13 +3,12 @@
 # the coordinator reaches Celestia.  Then it tries the other ways in which an adoption can go.  Skipped without namespaces.
 # usage: test_open_network.sh DIRECTORY with the programs
 set -u
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 root=$(realpath "$(dirname "$0")/../..")
 lab=$root/scripts/lab
 if [ "${2:-}" != inside ]; then
-    if ! "$lab" run true 2>/dev/null; then
-        echo "cannot create a lab of network namespaces: skipped"
-        exit 0
-    fi
+    needs ip nft tc dnsmasq lab
     exec "$lab" run bash "$0" "$(realpath "$1")" inside
 fi
 # shellcheck source=tests/e2e/cli.sh

@@ -118,7 +118,7 @@ ends 4 dsdn sign bad.json --genesis genesis.json --key key
 says 'unknown key "memo"' err
 
 # ---- the report on an archive does not claim that nothing was left out ----
-if command -v chromium >/dev/null; then
+if can_run "the report in a browser" chromium; then
     succeeds dsdn-replay report log.dsdn -o report.html
     mkdir browser
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \

@@ -17,8 +17,7 @@ export DSDN_PARAMETERS="$no_missed_challenges leave_ms=3600000" # a node that is
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     tail -n 3 network/*.log
     exit 1
 }

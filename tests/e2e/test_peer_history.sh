@@ -15,10 +15,7 @@ unset DA_AUTH_TOKEN
 for name in da co v first second; do http[$name]=$(free_port) peers[$name]=$(free_port); done
 url=http://127.0.0.1:${http[da]}
 
-fail() { # each step needs those before it
-    echo "FAIL: $*"
-    exit 1
-}
+after_failure() { exit 1; } # each step needs those before it
 start() { # NAME COMMAND...
     : >"$1.out"
     "${@:2}" >"$1.out" 2>>"$1.log" </dev/null &

@@ -21,7 +21,6 @@ start_devnet
 write_genesis 1 # the driver signs the reports of v1
 listen=127.0.0.1:$(free_port)
 python3 "$driver" "$mode" $authors "$size" "http://$listen" dsdn-coordinator --genesis genesis.json --key coordinator.key \
-    --data coordinator --da "$da" --token-file token.write --poll 50 --listen "$listen" --idle 1000
-failed=$?
-[ $failed = 0 ] || tail -5 coordinator.log
+    --data coordinator --da "$da" --token-file token.write --poll 50 --listen "$listen" --idle 1000 ||
+    fail "the load ended badly: $(tail -5 coordinator.log)"
 finish

@@ -14,8 +14,7 @@ export DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_LINUX=1 DSDN_OPERATORS=4 DSDN_PARAM
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }
@@ -55,8 +54,7 @@ dsdn run dynamic --here 2>err && fail "a program that is not static"
 grep -q "is not static" err || fail "a program that is not static: $(cat err)"
 dsdn run tool --here --input add >out 2>err
 if grep -q "cannot sandbox programs" err; then
-    echo "skipped: $(cat err)"
-    exit 0
+    skip "$(cat err)"
 fi
 [ "$(cat out err)" = "42
 to add" ] || fail "here: $(cat out err)"
@@ -68,7 +66,7 @@ says "--steps has no effect" err
 cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
 refuses 4 "built for another processor: this machine runs" dsdn run foreign --here
 refuses 4 "nodes run only x86-64 programs" dsdn run foreign
-if command -v go >/dev/null; then
+if can_run "a Go program" go; then
     printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
     # Compiling the runtime takes 15 s, so it is cached beside the C objects.
     cache=$(ccache --get-config cache_dir)/dsdn-go && [[ $cache = /* ]] && mkdir -p "$cache" && [ -w "$cache" ] || cache=$work/go-cache

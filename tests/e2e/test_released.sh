@@ -3,6 +3,8 @@
 # the tree still compiles: tests/released/ holds data written by that version, and its embedding example with a catalogue of
 # its own.  usage: test_released.sh BIN
 set -euo pipefail
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 bin=$(cd "$1" && pwd)
 here=$(cd "$(dirname "$0")/.." && pwd)/released
 work=$(mktemp -d)

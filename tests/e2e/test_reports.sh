@@ -8,6 +8,7 @@ estimate=$(realpath "$(dirname "$0")/../../scripts/estimate-rewards.py")
 manual=$(realpath "$(dirname "$0")/../../docs/how-to/run-a-validator.md")
 # shellcheck source=tests/e2e/reports.sh
 . "$(dirname "$0")/reports.sh" "$1"
+needs promtool
 
 # ---- sources ----
 start_outside

@@ -4,5 +4,6 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs node rclone restic s3cmd
 [ ! -w /dev/shm ] || export TMPDIR=/dev/shm
 DSDN_BIN=$1 DSDN_PORTS=$port_range "$(dirname "$0")/../../scripts/s3-clients" --quick javascript rclone restic s3cmd

@@ -45,8 +45,6 @@ head -c 300000 /dev/urandom >big
 echo small >small
 refuses 2 "\`dsdn s3 key add NAME\` creates it" dsdn-s3 --data none
 refuses 1 "run \`dsdn init\` first" dsdn s3 key add first
-node "$source/tests/e2e/oidc_issuer.mjs" >issuer.out 2>issuer.err </dev/null &
-pid[issuer]=$!
 COORDINATOR_PEERS=127.0.0.1:$(free_port)
 export COORDINATOR_PEERS
 DSDN_S3=1 DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
@@ -107,36 +105,42 @@ says "2 changes (300" gateway.err
 "$run" again devnet
 
 # ---- OpenID Connect ----
-wait_line issuer.out
-issuer=$(text issuer issuer.out)
-refuses 1 "--oidc must be the issuer's https:// URL" dsdn-s3 "${tls[@]}" --oidc ftp://127.0.0.1
-refuses 1 "--oidc needs the file" dsdn-s3 "${tls[@]}" --oidc "$issuer"
-echo '[{"name":"staff","audience":"gateway","claims":{"groups":"staff"},"buckets":["health"],"prefix":"home/${sub}/","write":true}]' >roles
-launch gateway dsdn-s3 "${tls[@]}" --oidc "$issuer" --oidc-roles roles
-assumes() { # STATUS TOKEN TEXT OPTION...
-    answers "$1" "$url/" -d "Action=AssumeRoleWithWebIdentity&RoleArn=arn:aws:iam::0:role/staff" --data-urlencode "WebIdentityToken@$2.jwt" "${@:4}"
-    says "$3"
-}
-for algorithm in RS256 ES256 EdDSA; do
-    assumes 400 altered-$algorithm "signature is not valid"
-    assumes 200 $algorithm "<SubjectFromWebIdentityToken>ana<"
-done
-user=$(element AccessKeyId):$(element SecretAccessKey) token=x-amz-security-token:$(element SessionToken)
-s3 200 health/home/ana/note -T small -H "$token"
-s3 403 health/first -H "$token"
-user=$owner
-assumes 400 expired ExpiredTokenException
-assumes 403 stranger AccessDenied
-assumes 400 hmac "must be signed with"
-assumes 400 EdDSA "session policies" -d Policy=x
-fetched=$(grep -c ^/keys issuer.out) since=$SECONDS
-for _ in 1 2 3; do assumes 400 unknown InvalidIdentityToken; done
-[ "$(grep -c ^/keys issuer.out)" -le $((fetched + 1 + (SECONDS - since) / 9)) ] || fail "each unknown key causes a fetch"
-echo broken >roles
-assumes 403 EdDSA AccessDenied
-answers 200 "$url/metrics"
-says "dsdn_s3_oidc_failing 1"
-for metric in $(grep -o 'dsdn_s3_[a-z_]*' "$source/packaging/monitoring/s3.rules.yml" | sort -u); do says $'\n'"$metric"; done
+if can_run "OpenID Connect" node; then
+    node "$source/tests/e2e/oidc_issuer.mjs" >issuer.out 2>issuer.err </dev/null &
+    pid[issuer]=$!
+    wait_line issuer.out
+    issuer=$(text issuer issuer.out)
+    refuses 1 "--oidc must be the issuer's https:// URL" dsdn-s3 "${tls[@]}" --oidc ftp://127.0.0.1
+    refuses 1 "--oidc needs the file" dsdn-s3 "${tls[@]}" --oidc "$issuer"
+    echo '[{"name":"staff","audience":"gateway","claims":{"groups":"staff"},"buckets":["health"],"prefix":"home/${sub}/","write":true}]' >roles
+    launch gateway dsdn-s3 "${tls[@]}" --oidc "$issuer" --oidc-roles roles
+    assumes() { # STATUS TOKEN TEXT OPTION...
+        answers "$1" "$url/" -d "Action=AssumeRoleWithWebIdentity&RoleArn=arn:aws:iam::0:role/staff" --data-urlencode "WebIdentityToken@$2.jwt" "${@:4}"
+        says "$3"
+    }
+    for algorithm in RS256 ES256 EdDSA; do
+        assumes 400 altered-$algorithm "signature is not valid"
+        assumes 200 $algorithm "<SubjectFromWebIdentityToken>ana<"
+    done
+    user=$(element AccessKeyId):$(element SecretAccessKey) token=x-amz-security-token:$(element SessionToken)
+    s3 200 health/home/ana/note -T small -H "$token"
+    s3 403 health/first -H "$token"
+    user=$owner
+    assumes 400 expired ExpiredTokenException
+    assumes 403 stranger AccessDenied
+    assumes 400 hmac "must be signed with"
+    assumes 400 EdDSA "session policies" -d Policy=x
+    fetched=$(grep -c ^/keys issuer.out) since=$SECONDS
+    for _ in 1 2 3; do assumes 400 unknown InvalidIdentityToken; done
+    [ "$(grep -c ^/keys issuer.out)" -le $((fetched + 1 + (SECONDS - since) / 9)) ] || fail "each unknown key causes a fetch"
+    echo broken >roles
+    assumes 403 EdDSA AccessDenied
+    answers 200 "$url/metrics"
+    says "dsdn_s3_oidc_failing 1"
+    for metric in $(grep -o 'dsdn_s3_[a-z_]*' "$source/packaging/monitoring/s3.rules.yml" | sort -u); do says $'\n'"$metric"; done
+else
+    launch gateway dsdn-s3 "${tls[@]}"
+fi
 
 # ---- SIGTERM commits; another machine reads it all from the network, and takes over ----
 dsdn s3 init --space 1 --data funded >funding.out 2>funding.err </dev/null & # a new space is funded

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs wasi git
 bin=$(realpath "$1")
 source_dir=$(realpath "$(dirname "$0")/../..")
 # shellcheck source=tests/e2e/sdks.sh

@@ -15,8 +15,7 @@ declare -A pid=() id=() port=()
 trap 'clean_up "${pid[@]}"' EXIT
 cd "$work" || exit 1
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     tail -n 4 ./*.err
     exit 1
 }

@@ -5,6 +5,7 @@ set -u
 guest=$(realpath "$(dirname "$0")/../../docs/examples/guest/words.c")
 # shellcheck source=tests/e2e/economy.sh
 . "$(dirname "$0")/economy.sh" "$1"
+needs wasi
 
 zero=$(printf '%064d' 0)
 add_account buyer 1000

@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs parallel sshd slurmd
 tests=$(realpath "$(dirname "$0")")
 PATH=$(realpath "$1"):$PATH
 work=$(in_memory)
@@ -63,7 +64,7 @@ if "${isolated[@]}" true 2>/dev/null; then
     (cd engines && exec "${isolated[@]}" bash "$tests/shard_engines.sh" "$work/ssh" "$odd" 3) >engines.log 2>&1 &
     engines=$! pids+=($!)
 else
-    echo "sshd and slurmd need root: the engines are skipped"
+    skip_part "GNU parallel and Slurm" "sshd and slurmd need root"
 fi
 
 # ---- a valid log ----

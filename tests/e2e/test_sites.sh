@@ -78,9 +78,7 @@ gets 200 gateway "/object/$hash/docs/"
 says "Content-Security-Policy: sandbox" head
 
 browser=
-if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
-    echo "no browser, or not what it needs (scripts/packages test): the sites were not opened"
-else
+if can_run "the sites in a browser" browser; then
     node "$tests/browser/sites.js" "http://$site:$port/" "http://$other:$port/" "$gate/object/$hash" >browser.log 2>&1 &
     browser=$!
 fi

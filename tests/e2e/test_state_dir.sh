@@ -2,11 +2,10 @@
 # --state-dir on a real file system that fills up: a small tmpfs in a mount namespace.
 # usage: test_state_dir.sh DIRECTORY with dsdn, dsdn-replay, dsdn-ingress, dsdn-coordinator and dsdn-devnet
 set -u
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 if [ $# = 1 ]; then
-    if ! why=$(unshare --map-root-user --mount true 2>&1); then
-        echo "cannot open a mount namespace ($why): skipped"
-        exit 0
-    fi
+    needs namespaces
     exec unshare --map-root-user --mount bash "$0" "$1" inside
 fi
 # shellcheck source=tests/e2e/cli.sh

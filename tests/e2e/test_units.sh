@@ -2,12 +2,13 @@
 # The units of packaging/systemd are what systemd understands, name options that the programs have, and keep services apart
 # from the rest of the machine.
 # usage: test_units.sh DIRECTORY with the programs
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 bin=$(realpath "$1")
 units=$(realpath "$(dirname "$0")/../../packaging/systemd")
-command -v systemd-analyze >/dev/null || { echo "no systemd-analyze: the units are not checked"; exit 0; }
+needs systemd-analyze
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-failed=0
 for unit in "$units"/*.service; do
     name=$(basename "$unit" .service)
     name=${name/%@/@someone} # a template is checked as an instance

@@ -13,10 +13,7 @@ trap 'clean_up "${pids[@]}"' EXIT
 cd "$work" || exit 1
 export HOME=$work TMPDIR=$work
 
-if [ ! -e "$dist/verifier.html" ] || ! command -v node >/dev/null; then
-    echo "[  SKIPPED ] verifier: it was not built, or Node is missing (scripts/packages test)"
-    exit 0
-fi
+needs node "$dist/verifier.html"
 
 # ---- logs
 generate() { succeeds dsdn-replay generate --seed 7 --protocol 4.0.0 --events-per-batch 50 "$@"; }
@@ -85,10 +82,8 @@ succeeds dsdn-replay capsule data --to seq:1 -o markup.html
 ends 3 node --wasm-max-mem-pages=200 "$tests/tools/verify_in_node.mjs" "$dist" format-2.dsdn
 says '"NOT CHECKED: NO_MEMORY'
 node "$tests/browser/verifier_logs.js" "$dist" "$bin" || fail "the verifier in Node"
-if [ -d "$tests/browser/node_modules" ] && command -v "${CHROMIUM:-chromium}" >/dev/null; then
+if can_run "the pages" browser; then
     export LC_ALL=C.UTF-8 # Chromium needs it to open a file whose name is not ASCII
     node "$tests/browser/verifier_pages.js" "$dist" || fail "the pages in Chromium"
-else
-    echo "[  SKIPPED ] verifier_pages: Chromium or the packages of tests/browser are missing (scripts/packages test)"
 fi
 exit $failed

@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs wasi
 bin=$(realpath "$1")
 root=$(realpath "$(dirname "$0")/../..")
 run=$root/scripts/dev-run.sh

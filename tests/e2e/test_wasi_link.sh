@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
+needs wasi wasm-opt
 bin=$(realpath "$1")
 random=$(realpath "$(dirname "$0")/../official/link.mjs")
 work=$(mktemp -d)
@@ -95,10 +96,8 @@ refuses 1 "does not use WASI" dsdn-replay exec run bare.wasm -- x
 [ ! -e refused.wasm ] || fail "a refused module was written"
 
 # ---- random programs
-if command -v node >/dev/null; then
+if can_run "random programs" node; then
     node "$random" "$bin" "${DSDN_SEED:-1}" "${DSDN_MODULES:-30}" || fail "a linked program differs from V8"
-else
-    echo "[  SKIPPED ] random_programs"
     echo "node is not installed"
 fi
 

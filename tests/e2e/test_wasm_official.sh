@@ -1,6 +1,8 @@
 #!/bin/bash
 # The official tests of WebAssembly (tests/official/), on the fast loop and cell by cell.
 set -euo pipefail
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 here=$(cd "$(dirname "$0")/.." && pwd)/official
 bin=$(realpath "$1")
 files=$(mktemp -d)

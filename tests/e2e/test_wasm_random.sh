@@ -3,9 +3,11 @@
 # DSDN_MODULES=10000 DSDN_SEED=1 for a campaign; the modules with the one that is run differently stay where the last line says.
 # Prints hashes of all states, which are the same on every machine (scripts/aarch64).
 set -euo pipefail
+# shellcheck source=tests/e2e/harness.sh
+. "$(dirname "$0")/harness.sh"
 bin=$(realpath "$1")
 v8=$(realpath "$(dirname "$0")/..")/official/v8.mjs
-command -v wasm-opt >/dev/null || { echo "no wasm-opt: nothing is compared"; exit 0; }
+needs wasm-opt node
 first=${DSDN_SEED:-1}
 last=$((first + ${DSDN_MODULES:-20} - 1))
 files=$(mktemp -d)
@@ -23,7 +25,7 @@ while [ "$first" -le "$last" ]; do # a hundred at a time: starting programs woul
         wasm-opt -ttf seed -o "$name.wasm" "${features[@]}" $denan 2>/dev/null
     done
     "$bin/wasm-compare" ./*.wasm >said || { tail -1 said; echo "$files"; exit 1; }
-    if command -v node >/dev/null && compgen -G 'denan-*' >/dev/null; then
+    if compgen -G 'denan-*' >/dev/null; then
         "$bin/wasm-compare" --results denan-*.wasm >results
         node "$v8" <results || { echo "$files"; exit 1; }
     fi

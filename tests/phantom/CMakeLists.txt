@@ -15,8 +15,7 @@ foreach(source ${unit_tests})
     list(JOIN wraps "," wraps)
     target_link_options(${name} PRIVATE "LINKER:${wraps}")
   endif()
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900)
+  dsdn_test(${name} TARGETS ${name} COMMAND ${name})
 endforeach()
 target_link_options(test_phantom_peers PRIVATE LINKER:--wrap=clock_ticks)
 target_link_options(test_phantom_routes PRIVATE
@@ -61,7 +60,7 @@ target_link_options(test_phantom_miner_main PRIVATE LINKER:--wrap=phantom_miner_
 
 # Golden fixtures.  The target phantom-fixtures records them again, with the catalogue's reference page.
 set(fixtures ${CMAKE_CURRENT_SOURCE_DIR}/fixtures)
-add_test(NAME fixture_phantom COMMAND dsdn-replay fixture check ${fixtures})
+dsdn_test(fixture_phantom TARGETS dsdn-replay COMMAND dsdn-replay fixture check ${fixtures})
 add_executable(phantom-record-story record_story.c)
 target_link_libraries(phantom-record-story PRIVATE phantom_rules dsdn_roles)
 target_compile_options(phantom-record-story PRIVATE -O0)

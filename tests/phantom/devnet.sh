@@ -13,8 +13,7 @@ pids=()
 trap 'clean_up "${pids[@]}"' EXIT
 cd "$work" || exit 1
 
-fail() { # each step needs those before it
-    echo "FAIL: $*"
+after_failure() { # each step needs those before it
     tail -n 8 net.log net/nodes/*/log 2>/dev/null
     exit 1
 }

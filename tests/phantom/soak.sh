@@ -13,8 +13,7 @@ seats=(n{1..10})
 nodes=(first "${seats[@]}")
 pause=25 # seconds; an epoch takes about 12
 
-fail() {
-    echo "FAIL: $*"
+after_failure() {
     report
     exit 1
 }

@@ -4,6 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/../e2e/cli.sh"
+needs postgres
 tests=$(realpath "$(dirname "$0")/..")
 PATH=$(realpath "$1"):$PATH
 work=$(in_memory)
@@ -95,9 +96,7 @@ done
 holds '.state.tables.seat | .count == 4 and .sums.bond == "4000000000"'
 fetch "$url/dashboard/catalogue" >out
 holds '.time_unit == "anchor" and .view == "phantom" and .pages == ["state", "log"]'
-if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
-    echo "[  SKIPPED ] the page in a browser: no browser, or not what it needs (scripts/packages test)"
-else
+if can_run "the page" browser; then
     succeeds node "$tests/browser/dashboard.js" "$url/" phantom
 fi
 exit $failed

@@ -49,3 +49,8 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     set_target_properties(${program}-next PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/next)
   endforeach()
 endif()
+
+# All that the scripts use besides the programs.
+get_property(tools DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+add_custom_target(test-tools)
+add_dependencies(test-tools ${tools} link-compare test_schema vm_guest wasm-compare wasm-official)

@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# harness.sh: decides whether a test script has passed, failed or was skipped.  Every test_*.sh sources it before it does anything else,
+# directly or through cli.sh, lab.sh or economy.sh.
+#
+#     fail MESSAGE                  the test fails, however the script ends, and also if a subshell calls this
+#     after_failure() { exit 1; }   what `fail` does next; by default the script goes on
+#     needs WHAT...                 skips the test unless all of these are there
+#     if can_run PART WHAT...       the same for a part of the test
+#     skip REASON                   skips the test
+#     skip_part PART REASON         reports a part that did not run
+#
+# WHAT is a program, a path, or one of the words in `is_available`.  The exit status is 0 for passed, 77 for skipped, and 1 for failed.
+
+# The script is started again as a child, so that none of its traps and exits can change the verdict.
+if [[ ${0##*/} = test_*.sh && -z ${DSDN_VERDICT:-} ]]; then
+    mapfile -d '' command_line </proc/$$/cmdline
+    DSDN_VERDICT=$(mktemp) || exit 1
+    export DSDN_VERDICT
+    trap 'rm -f "$DSDN_VERDICT"' EXIT
+    status=0
+    "$BASH" "${command_line[@]:1}" || status=$?
+    if grep '^FAIL' "$DSDN_VERDICT"; then exit 1; fi # once more, because the script may have redirected them
+    if [ $status = 0 ] || { [ $status = 77 ] && [ -s "$DSDN_VERDICT" ]; }; then exit $status; fi
+    echo "FAIL: the script ended with status $status"
+    exit 1
+fi
+
+failed=0
+tests_folder=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
+
+after_failure() { :; }
+fail() {
+    echo "FAIL: $*"
+    echo "FAIL: $*" >>"${DSDN_VERDICT:-/dev/null}"
+    # shellcheck disable=SC2034
+    failed=1
+    after_failure
+}
+
+skip_part() { echo "[  SKIPPED ] $1 ($2)"; }
+skip() {
+    skip_part "${0##*/}" "$1"
+    echo skipped >>"${DSDN_VERDICT:-/dev/null}"
+    exit 77
+}
+
+is_available() {
+    case $1 in
+    namespaces) unshare --map-root-user --net --mount true ;;
+    lab) "$tests_folder/../scripts/lab" run true ;;
+    browser) [ -d "$tests_folder/browser/node_modules" ] && type -P node && type -P "${CHROMIUM:-chromium}" ;;
+    wasi) [ -e /usr/lib/wasm32-wasi/libc.a ] && type -P clang ;;
+    postgres) compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
+    */*) [ -e "$1" ] ;;
+    *) PATH=$PATH:/usr/sbin:/sbin type -P "$1" ;;
+    esac
+} &>/dev/null
+
+needs() {
+    local what
+    for what; do is_available "$what" || skip "needs ${what##*/}"; done
+}
+can_run() {
+    local what
+    for what in "${@:2}"; do
+        is_available "$what" || { skip_part "$1" "needs ${what##*/}"; return 1; }
+    done
+}
