@@ -71,41 +71,44 @@ int dsdn_celestia_verify_contents(const struct dsdn_celestia_block *b, enum dsdn
     return verdict(check, DSDN_CELESTIA_OK, 0);
 }
 
-/* Says of every vote for the block whether its signature is good.  DSDN's own rule is quicker by far and
- * implies ZIP 215, which decides what it refuses. */
-static void good_votes(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,
+/* Says of the votes for the block whether their signatures are good, until these have more than `enough` power.  DSDN's own
+ * rule is quicker by far and implies ZIP 215, which decides what it refuses. */
+static void good_votes(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache, uint64_t enough,
                        bool good[DSDN_CELESTIA_VALIDATORS_MAX])
 {
-    enum { TOGETHER = 64 }; /* votes that are verified side by side */
+    enum { TOGETHER = 96 }; /* votes that are verified side by side */
     uint8_t messages[TOGETHER][DSDN_CELESTIA_VOTE_LEN_MAX];
     struct dsdn_signature items[TOGETHER];
     uint32_t validators[TOGETHER], cnt = 0;
+    uint64_t power = 0; /* of the votes that are good or wait in `items` */
     bool quick[TOGETHER];
-    for (uint32_t i = 0; i < b->validator_cnt; i++) {
-        good[i] = false;
+    memset(good, 0, b->validator_cnt * sizeof *good);
+    for (uint32_t i = 0; i < b->validator_cnt && power <= enough; i++) {
         if (b->commit.votes[i].flag == DSDN_CELESTIA_COMMIT) {
             size_t len = dsdn_celestia_vote_bytes(&b->commit, i, b->header.chain_id, messages[cnt]);
             items[cnt] = (struct dsdn_signature){b->validators[i].key.bytes,
                                                  b->commit.votes[i].signature.bytes, messages[cnt], len};
             validators[cnt++] = i;
+            power += (uint64_t)b->validators[i].power;
         }
-        if (cnt < TOGETHER && i + 1 < b->validator_cnt) continue;
+        if (cnt < TOGETHER && i + 1 < b->validator_cnt && power <= enough) continue;
         dsdn_verify_many(cache, items, cnt, quick);
-        for (uint32_t j = 0; j < cnt; j++)
+        for (uint32_t j = 0; j < cnt; j++) {
             good[validators[j]] = quick[j] || dsdn_zip215_verify(items[j].public_key, items[j].message,
                                                                  items[j].len, items[j].signature);
+            if (!good[validators[j]]) power -= (uint64_t)b->validators[validators[j]].power;
+        }
         cnt = 0;
     }
 }
 
-int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,
-                               bool counts[DSDN_CELESTIA_VALIDATORS_MAX], enum dsdn_celestia_check *check,
-                               struct dsdn_error *error)
+static int verify_votes(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache, uint64_t enough, bool *counts,
+                        enum dsdn_celestia_check *check, struct dsdn_error *error)
 {
     uint64_t total = 0, good = 0, bad = 0; /* no overflow: the shape bounds the sum by 2^60 */
     uint32_t first_bad = 0;
     bool counted[DSDN_CELESTIA_VALIDATORS_MAX];
-    good_votes(b, cache, counted);
+    good_votes(b, cache, enough, counted);
     for (uint32_t i = 0; i < b->validator_cnt; i++) {
         uint64_t power = (uint64_t)b->validators[i].power;
         total += power;
@@ -126,10 +129,40 @@ int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *b, struct dsdn_
                   (long long)b->header.height, first_bad));
 }
 
+int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,
+                               bool counts[DSDN_CELESTIA_VALIDATORS_MAX], enum dsdn_celestia_check *check,
+                               struct dsdn_error *error)
+{
+    return verify_votes(b, cache, UINT64_MAX, counts, check, error);
+}
+
+static bool has_key_twice(const struct dsdn_celestia_block *b)
+{
+    enum { PLACES = 2 * DSDN_CELESTIA_VALIDATORS_MAX };
+    const uint8_t *keys[PLACES] = {NULL};
+    for (uint32_t i = 0; i < b->validator_cnt; i++) {
+        const uint8_t *key = b->validators[i].key.bytes;
+        uint32_t at = dsdn_load32(key) % PLACES;
+        for (; keys[at]; at = (at + 1) % PLACES)
+            if (dsdn_equal32(keys[at], key)) return true;
+        keys[at] = key;
+    }
+    return false;
+}
+
+int dsdn_celestia_verify_quorum(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,
+                                bool counts[DSDN_CELESTIA_VALIDATORS_MAX], enum dsdn_celestia_check *check,
+                                struct dsdn_error *error)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < b->validator_cnt; i++) total += (uint64_t)b->validators[i].power;
+    return verify_votes(b, cache, has_key_twice(b) ? UINT64_MAX : 2 * total / 3, counts, check, error);
+}
+
 int dsdn_celestia_verify_commit(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,
                                 enum dsdn_celestia_check *check, struct dsdn_error *error)
 {
-    return dsdn_celestia_verify_votes(b, cache, NULL, check, error);
+    return dsdn_celestia_verify_quorum(b, cache, NULL, check, error);
 }
 
 int dsdn_celestia_verify(const struct dsdn_celestia_block *b, struct dsdn_key_cache *cache,

@@ -138,6 +138,10 @@ size_t dsdn_celestia_vote_bytes(const struct dsdn_celestia_commit *commit, uint3
 int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *block, struct dsdn_key_cache *cache,
                                bool counts[DSDN_CELESTIA_VALIDATORS_MAX], enum dsdn_celestia_check *check,
                                struct dsdn_error *error);
+/* dsdn_celestia_verify_quorum has the same verdict, but stops when the good votes suffice, unless a key is in the set twice. */
+int dsdn_celestia_verify_quorum(const struct dsdn_celestia_block *block, struct dsdn_key_cache *cache,
+                                bool counts[DSDN_CELESTIA_VALIDATORS_MAX], enum dsdn_celestia_check *check,
+                                struct dsdn_error *error);
 int dsdn_celestia_verify_commit(const struct dsdn_celestia_block *block, struct dsdn_key_cache *cache,
                                 enum dsdn_celestia_check *check, struct dsdn_error *error);
 

@@ -86,12 +86,18 @@ static void trust(struct dsdn_light_trusted *t, const struct dsdn_celestia_block
     }
 }
 
+static bool is_known(const struct dsdn_light_options *options)
+{
+    return options->known && options->known->verified;
+}
+
 enum dsdn_light_verdict dsdn_light_anchor(const struct dsdn_light_options *options,
                                           const struct dsdn_celestia_block *block, const uint8_t hash[32],
                                           struct dsdn_light_trusted *trusted, enum dsdn_celestia_check *check,
                                           struct dsdn_error *error)
 {
-    if (dsdn_celestia_verify(block, options->keys, check, error)) return DSDN_LIGHT_FORGED;
+    *check = DSDN_CELESTIA_OK;
+    if (!is_known(options) && dsdn_celestia_verify(block, options->keys, check, error)) return DSDN_LIGHT_FORGED;
     if (!dsdn_equal32(block->commit.block_id.hash.bytes, hash))
         return forged(block, DSDN_CELESTIA_BAD_ANCHOR, check, error);
     trust(trusted, block, hash, true);
@@ -135,7 +141,7 @@ enum dsdn_light_verdict dsdn_light_upward(const struct dsdn_light_options *optio
                   (long long)trusted->height, (unsigned long long)options->period);
         return DSDN_LIGHT_EXPIRED;
     }
-    if (dsdn_celestia_verify_contents(block, check, error)) return DSDN_LIGHT_FORGED;
+    if (!is_known(options) && dsdn_celestia_verify_contents(block, check, error)) return DSDN_LIGHT_FORGED;
     if (!same_chain(trusted, h)) return forged(block, DSDN_CELESTIA_BAD_CHAIN_ID, check, error);
     if (h->height <= trusted->height) return forged(block, DSDN_CELESTIA_BAD_HEIGHT, check, error);
     if (compare_times(&h->time, &trusted->time) <= 0)
@@ -145,10 +151,17 @@ enum dsdn_light_verdict dsdn_light_upward(const struct dsdn_light_options *optio
         return forged(block, DSDN_CELESTIA_BAD_NEXT_VALIDATORS, check, error);
     if (adjacent && (!h->last_block_id.hash.len || !dsdn_equal32(h->last_block_id.hash.bytes, trusted->hash)))
         return forged(block, DSDN_CELESTIA_BAD_LAST_BLOCK, check, error);
-    if (dsdn_celestia_verify_votes(block, options->keys, counts, check, error)) return DSDN_LIGHT_FORGED;
+    if (is_known(options))
+        memcpy(counts, options->known->counts, sizeof counts);
+    else if (dsdn_celestia_verify_quorum(block, options->keys, counts, check, error))
+        return DSDN_LIGHT_FORGED;
     if (apart(&now, &h->time, options->drift)) return ahead_of_clock(h, &now, check, error);
     if (!adjacent) {
         int64_t power = overlap(trusted, block, counts);
+        if (power >= 0 && 3 * power <= trusted->power) { /* the votes that the quorum did not need may help */
+            if (dsdn_celestia_verify_votes(block, options->keys, counts, check, error)) return DSDN_LIGHT_FORGED;
+            power = overlap(trusted, block, counts);
+        }
         if (power < 0) return forged(block, DSDN_CELESTIA_BAD_OVERLAP, check, error);
         if (3 * power <= trusted->power) {
             dsdn_fail(error, DSDN_E_AGAIN,

@@ -42,9 +42,16 @@ struct dsdn_light_trusted {
     } validators[DSDN_CELESTIA_VALIDATORS_MAX];
 };
 
+/* What dsdn_celestia_verify_quorum found out about a block beforehand, perhaps on another thread. */
+struct dsdn_light_signed {
+    bool verified;
+    bool counts[DSDN_CELESTIA_VALIDATORS_MAX];
+};
+
 struct dsdn_light_options {
-    uint64_t period, drift;      /* seconds */
-    struct dsdn_key_cache *keys; /* may be NULL */
+    uint64_t period, drift;                /* seconds */
+    struct dsdn_key_cache *keys;           /* may be NULL */
+    const struct dsdn_light_signed *known; /* of the block that is judged; may be NULL.  It changes no verdict. */
 };
 
 /* dsdn_light_anchor accepts a block because its hash is the given one; it must verify in itself. */

@@ -5,8 +5,8 @@
  * of the namespace (dah.h), and the shares with their NMT proofs.  A header needs no signatures when a later
  * one links down to it by last_block_id: so an empty height takes about 600 bytes.
  *
- * Verification is in two steps: first the headers of all heights, lowest to highest, which gives the hash of
- * each that follows from the trusted one; then the heights themselves, in any order. */
+ * Verification has two parts.  A proof is checked against its own header, which needs no other height and can be done
+ * on any thread.  An audit takes the headers, lowest to highest, and says which of them follow from the trusted one. */
 #ifndef DSDN_ADAPTERS_CELESTIA_PROOF_H
 #define DSDN_ADAPTERS_CELESTIA_PROOF_H
 
@@ -56,7 +56,27 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
                                const uint8_t hash[32], struct dsdn_height_blobs *out,
                                struct dsdn_error *error);
 
+/* What a proof shows by itself.  A check that fails gives no reason: the audit or dsdn_celestia_proof_verify gives it. */
+struct dsdn_proof_check {
+    struct dsdn_view proof, step; /* the input; `step` is kept beside the proof, and may be empty */
+    bool wants_blobs;             /* the input too */
+    bool readable;                /* `header` and `hash` are set */
+    bool proved;                  /* `blobs` are set, but without share commitments */
+    struct dsdn_celestia_header header;
+    uint8_t hash[32];
+    struct dsdn_height_blobs blobs;
+    struct dsdn_light_signed *steps; /* one for each step, the one beside the proof last; may be NULL */
+};
+
+/* dsdn_celestia_proofs_check checks many proofs side by side; all but their input must be zero.  It is fastest for consecutive heights.
+ * keys may be NULL, and so may ns if no blobs are wanted.  dsdn_sign_self_test must have passed. */
+void dsdn_celestia_proofs_check(struct dsdn_proof_check *checks, size_t cnt, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                                struct dsdn_key_cache *keys);
+void dsdn_proof_check_free(struct dsdn_proof_check *check);
+
 struct dsdn_celestia_audit;
+
+#define DSDN_AUDIT_RECENT 4096u /* an audit remembers the hashes of so many headers */
 
 struct dsdn_audit_options {
     const char *chain_id; /* that every header must name; NULL: any, but one */
@@ -64,6 +84,9 @@ struct dsdn_audit_options {
     uint8_t pin_hash[32];
     uint64_t period; /* trusting period in seconds; 0: DSDN_LIGHT_PERIOD.  Held against the
                         times of the headers themselves, because an audit may be years later */
+    /* Finds the hash of a scanned header that the audit has forgotten, for a step that repeats it.  May be NULL. */
+    int (*recall)(void *self, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
+    void *self;
 };
 
 int dsdn_celestia_audit_new(const struct dsdn_audit_options *options, struct dsdn_celestia_audit **audit,
@@ -76,6 +99,9 @@ void dsdn_celestia_audit_free(struct dsdn_celestia_audit *audit);
 int dsdn_celestia_audit_scan(struct dsdn_celestia_audit *audit, struct dsdn_view proof,
                              struct dsdn_error *error);
 
+/* dsdn_celestia_audit_take is the same for a proof that has been through dsdn_celestia_proofs_check. */
+int dsdn_celestia_audit_take(struct dsdn_celestia_audit *audit, const struct dsdn_proof_check *check, struct dsdn_error *error);
+
 /* What the scanned proofs say. */
 struct dsdn_audit_result {
     uint64_t first, end;    /* scanned heights, end exclusive */
@@ -83,6 +109,9 @@ struct dsdn_audit_result {
     uint64_t anchor_height; /* the pin, or the step that stands for it */
     uint8_t anchor_hash[32];
     bool pinned;
+    uint64_t signed_end; /* heights below it are linked to a step, whether or not that follows from the pin */
+    uint8_t hash[32];    /* of header end - 1 */
+    uint64_t time_ms;
 };
 void dsdn_celestia_audit_result(const struct dsdn_celestia_audit *audit, struct dsdn_audit_result *result);
 
@@ -90,7 +119,15 @@ void dsdn_celestia_audit_result(const struct dsdn_celestia_audit *audit, struct 
  * Later proofs must have no new step below it.  True: it follows from the pin. */
 bool dsdn_celestia_audit_last_step(const struct dsdn_celestia_audit *audit, uint64_t *height, uint8_t hash[32]);
 
-/* dsdn_celestia_audit_height verifies one of the scanned heights: its number is in the proof.  As
+/* dsdn_celestia_audit_hash is the hash of a scanned header.  NULL: the audit has forgotten it, or has not seen it. */
+const uint8_t *dsdn_celestia_audit_hash(const struct dsdn_celestia_audit *audit, uint64_t height);
+
+/* dsdn_celestia_audit_state is all that an audit has learned, as bytes for this machine.  They live until the next scan.
+ * dsdn_celestia_audit_restore puts them into an audit with the same options, to go back or to go on later.  False: they do not fit. */
+struct dsdn_view dsdn_celestia_audit_state(const struct dsdn_celestia_audit *audit);
+bool dsdn_celestia_audit_restore(struct dsdn_celestia_audit *audit, struct dsdn_view state);
+
+/* dsdn_celestia_audit_height verifies one of the recently scanned heights: its number is in the proof.  As
  * dsdn_celestia_proof_verify; UNVERIFIED for a height that does not follow from the pin. */
 int dsdn_celestia_audit_height(const struct dsdn_celestia_audit *audit, struct dsdn_view proof,
                                const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_height_blobs *out,

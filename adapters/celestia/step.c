@@ -5,14 +5,19 @@
 _Static_assert(4 + STEP_LEN_MAX <= DSDN_STEP_MAX, "every step must fit");
 _Static_assert(PROOF_FIXED + HEADER_LEN_MAX == DSDN_PROOF_PREFIX, "every header must fit");
 
-bool dsdn_header_link_read(struct dsdn_view header, struct dsdn_header_link *out)
+static bool read_link(struct dsdn_view header, struct dsdn_header_link *out)
 {
     struct dsdn_celestia_header h;
-    if (header.len > HEADER_LEN_MAX || proof_header(header, &h, NULL)) return false;
+    if (proof_header(header, &h, NULL)) return false;
     *out = (struct dsdn_header_link){.height = (uint64_t)h.height, .time_ms = dsdn_celestia_time_ms(h.time)};
     dsdn_celestia_header_hash(&h, out->hash);
     if (h.last_block_id.hash.len == 32) memcpy(out->previous, h.last_block_id.hash.bytes, 32);
     return true;
+}
+
+bool dsdn_header_link_read(struct dsdn_view header, struct dsdn_header_link *out)
+{
+    return header.len <= HEADER_LEN_MAX && read_link(header, out);
 }
 
 bool dsdn_proof_header_of(struct dsdn_view proof, struct dsdn_view *header)
@@ -20,6 +25,12 @@ bool dsdn_proof_header_of(struct dsdn_view proof, struct dsdn_view *header)
     if (proof.len < PROOF_FIXED || dsdn_load64(proof.bytes) != DSDN_PROOF_VERSION) return false;
     *header = (struct dsdn_view){proof.bytes + PROOF_FIXED, dsdn_load16(proof.bytes + 14)};
     return header->len <= proof.len - PROOF_FIXED;
+}
+
+bool dsdn_proof_link_read(struct dsdn_view proof, struct dsdn_header_link *out)
+{
+    struct proof_parts parts;
+    return !proof_split(proof, &parts, NULL) && read_link(parts.header, out);
 }
 
 static bool header_of_step(struct dsdn_view step, struct dsdn_view *header)

@@ -1,5 +1,7 @@
 /* stream.h: stored proofs of Celestia's heights, in rising order and not verified yet: those of an archive, a data directory or
- * a folder of days.  An implementation embeds struct proof_stream as its first member. */
+ * a folder of days.  An implementation embeds struct proof_stream as its first member.
+ *
+ * The functions are called one at a time, but not always from the same thread. */
 #ifndef DSDN_AUDIT_HEIGHTS_STREAM_H
 #define DSDN_AUDIT_HEIGHTS_STREAM_H
 

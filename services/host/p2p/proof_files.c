@@ -76,6 +76,31 @@ static int write_at(const struct files *s, const struct open_file *o, const void
     return dsdn_io_write_at(s->options.io, o->fd, bytes, len, offset, s->dir, error);
 }
 
+static bool read_name(const char *name, struct file *f)
+{
+    char *end;
+    if (*name < '0' || *name > '9') return false;
+    f->heights.first = strtoull(name, &end, 10);
+    f->complete = *end == '-';
+    f->heights.last = f->complete ? strtoull(end + 1, &end, 10) : f->heights.first;
+    return !*end && f->heights.first && f->heights.last < INT64_MAX && f->heights.last - f->heights.first < FILE_HEIGHTS;
+}
+
+/* The writer may have completed, and so renamed, a file since a reader listed it. */
+static int open_renamed(const struct files *s, uint64_t first)
+{
+    char path[PATH_CAP];
+    DIR *dir = opendir(s->dir);
+    struct file f;
+    int fd = -1;
+    for (const struct dirent *entry; dir && fd < 0 && (entry = readdir(dir));)
+        if (read_name(entry->d_name, &f) && f.heights.first == first &&
+            dsdn_io_open(s->options.io, path_of(s, &f, path), O_RDONLY, 0, &fd, NULL))
+            fd = -1;
+    if (dir) closedir(dir);
+    return fd;
+}
+
 static struct open_file *open_file(struct files *s, const struct file *f)
 {
     char path[PATH_CAP];
@@ -83,7 +108,8 @@ static struct open_file *open_file(struct files *s, const struct file *f)
     if (o->fd >= 0 && o->first == f->heights.first) return o;
     close_file(s, o);
     o->first = f->heights.first;
-    if (dsdn_io_open(s->options.io, path_of(s, f, path), O_RDWR, 0, &o->fd, NULL)) o->fd = -1;
+    if (dsdn_io_open(s->options.io, path_of(s, f, path), s->options.read_only ? O_RDONLY : O_RDWR, 0, &o->fd, NULL))
+        o->fd = s->options.read_only && !f->complete ? open_renamed(s, o->first) : -1;
     if (o->fd >= 0 && (dsdn_io_size(s->options.io, o->fd, &o->size, path, NULL) || !read_at(s, o, o->index, sizeof o->index, INDEX_AT)))
         close_file(s, o);
     return o->fd >= 0 ? o : NULL;
@@ -121,7 +147,7 @@ static void delete_file(struct files *s, size_t at)
 {
     char path[PATH_CAP];
     close_file(s, at == s->cnt - 1 ? &s->newest : &s->older);
-    (void)unlink(path_of(s, &s->list[at], path));
+    if (!s->options.read_only) (void)unlink(path_of(s, &s->list[at], path));
     memmove(s->list + at, s->list + at + 1, (--s->cnt - at) * sizeof *s->list);
 }
 
@@ -386,16 +412,6 @@ static int by_first_height(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static bool read_name(const char *name, struct file *f)
-{
-    char *end;
-    if (*name < '0' || *name > '9') return false;
-    f->heights.first = strtoull(name, &end, 10);
-    f->complete = *end == '-';
-    f->heights.last = f->complete ? strtoull(end + 1, &end, 10) : f->heights.first;
-    return !*end && f->heights.first && f->heights.last < INT64_MAX && f->heights.last - f->heights.first < FILE_HEIGHTS;
-}
-
 /* Finds where the intact heights of a file end, and forgets the others.  False: it has none. */
 static bool recover(struct files *s, struct file *f)
 {
@@ -458,8 +474,9 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
     DIR *dir = opendir(s->dir);
     bool listed = true;
     struct file f;
-    for (const struct dirent *entry; dir && listed && (entry = readdir(dir));)
-        if (read_name(entry->d_name, &f)) listed = append_to_list(s, f);
+    for (int pass = 0; dir && pass <= options->read_only; pass++, rewinddir(dir)) /* one pass can miss a file that is being renamed */
+        for (const struct dirent *entry; listed && (entry = readdir(dir));)
+            if (read_name(entry->d_name, &f)) listed = append_to_list(s, f);
     if (dir) closedir(dir);
     if (!listed) {
         close_files(&s->base);

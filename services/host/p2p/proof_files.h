@@ -12,6 +12,7 @@ struct proof_files_options {
     const char *dir;   /* of the store; it is made for the first height */
     uint64_t keep_ms;  /* by the times of the headers; 0: all */
     uint64_t reserve;  /* bytes that it leaves free on the disk */
+    bool read_only;    /* nothing may be added; another process may be adding meanwhile */
     const struct dsdn_io *io;       /* NULL: the system's */
     const struct dsdn_lines *lines; /* told when storing stops and resumes; may be NULL */
 };

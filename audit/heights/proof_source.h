@@ -1,0 +1,61 @@
+/* proof_source.h: stored proofs as a source of heights, and the streams of an archive and of a data directory.
+ *
+ * The source reads its stream once, upward, by the trust rules of docs/formats/celestia.md ("Proofs of heights").  `get` gives any
+ * height, also one far ahead or one that it gave before; the blobs have no share commitments.  If the stream has `replace`, a height is
+ * given only when a signed or trusted header covers it, and a false copy is replaced.
+ *
+ * `conclude` reads the remaining headers.  A fault in any of them replaces the outcome of following, and a fault at a height that does
+ * not follow from the trusted header is dropped.  Afterwards `get` gives only trusted heights, and `conclude` may be called again. */
+#ifndef DSDN_AUDIT_HEIGHTS_PROOF_SOURCE_H
+#define DSDN_AUDIT_HEIGHTS_PROOF_SOURCE_H
+
+#include "audit/heights/source.h"
+#include "audit/heights/stream.h"
+
+struct proof_source_options {
+    const struct audit_options *options; /* must outlive the source */
+    const struct dsdn_genesis *genesis;
+    uint64_t pin_height; /* the trusted header; 0: the first step stands for it */
+    uint8_t pin_hash[32];
+    bool stops_early;       /* `conclude` stops as soon as the heights that were given are trusted */
+    struct dsdn_view saved; /* by proof_source_save; it is ignored unless it is intact and has the same genesis and trusted header */
+};
+
+/* Takes the stream over, also on failure.  *out is NULL if the stream has no proofs or the network does not use Celestia.
+ * (*out)->last is INT64_MAX if the stream does not know its last height. */
+int proof_source_open(const struct proof_source_options *options, struct proof_stream *stream, struct height_source **out,
+                      struct dsdn_error *error);
+
+/* What the headers that were read so far show. */
+struct proofs_read {
+    uint64_t first, end;  /* the heights [first, end) have proofs */
+    uint64_t trusted_end; /* those below follow from the trusted header */
+    uint64_t hole;        /* the height whose proof is missing between others; 0: none */
+    uint8_t hash[32];     /* of header end - 1 */
+    uint64_t time_ms;
+    uint64_t step_height; /* the newest step, which may lie above `end`; 0: none */
+    uint8_t step_hash[32];
+    bool step_trusted;
+    bool overran; /* the last `conclude` found that untrusted heights had been given: the caller must start again */
+};
+void proof_source_result(const struct height_source *source, struct proofs_read *out);
+
+/* `conclude` fills facts->gap if some heights are not trusted.  This fills it in any case, for a log of which the proofs contain
+ * only `proved` batches. */
+void proof_source_explain(const struct height_source *source, uint64_t proved, struct da_facts *facts);
+
+/* Appends what a later source needs to go on without reading the earlier proofs: 20 KB, and 100 KB for a year of heights.  That source
+ * believes it, so keep it where the follower's state is kept.  NO_MEMORY. */
+int proof_source_save(const struct height_source *source, struct dsdn_buffer *out, struct dsdn_error *error);
+
+/* ---- streams ---- */
+
+/* The proofs of an archive file, which must outlive the stream.  Its batches may be read meanwhile, but dsdn_archive_check must wait until
+ * the stream is closed. */
+int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, struct dsdn_error *error);
+
+/* The proofs that a daemon keeps in `dir` (DATA/proofs), which may be missing.  Nothing is written, and the daemon may be running.  The
+ * stream begins at the last step at or below `start`, and ends at the newest step, or at `pin_height` if that is higher and stored. */
+int store_stream_open(const char *dir, uint64_t start, uint64_t pin_height, struct proof_stream **out, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,107 @@
+/* stream_archive.c: the proofs of an archive.  One that does not fit a section is cut into consecutive sections with the same key. */
+#include "audit/heights/proof_source.h"
+
+#include "adapters/celestia/keep.h"
+#include "log/archive.h"
+
+#include <stdlib.h>
+
+enum { PLACE_EVERY = 256 }; /* heights */
+
+struct place_in_file {
+    uint64_t height, cursor;
+};
+
+struct archive_stream {
+    struct proof_stream base;
+    struct dsdn_source *archive;
+    struct dsdn_buffer places; /* struct place_in_file, with rising heights */
+    uint64_t from;             /* lower heights are skipped, until another one has been given */
+    uint64_t cursor;
+    bool pending; /* `blob` has been read and not given */
+    struct dsdn_archive_blob blob;
+    struct dsdn_buffer section, whole;
+};
+
+static int remember_place(struct archive_stream *s, struct place_in_file place, struct dsdn_error *error)
+{
+    uint64_t newest = s->places.len ? dsdn_load64(s->places.bytes + s->places.len - sizeof place) : 0;
+    if (place.height < newest || place.height - newest < PLACE_EVERY) return DSDN_OK;
+    return dsdn_buffer_add(&s->places, (const uint8_t *)&place, sizeof place, error);
+}
+
+/* Behind the last section nothing is pending. */
+static int next_section(struct archive_stream *s, struct dsdn_error *error)
+{
+    int rc = dsdn_archive_blob_next(s->archive, &s->cursor, 1u << DSDN_ARCHIVE_PROOF, &s->section, &s->blob, error);
+    s->pending = !rc;
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
+}
+
+static int next_proof(struct archive_stream *s, struct stored_proof *out, struct dsdn_error *error)
+{
+    int rc = s->pending ? DSDN_OK : next_section(s, error);
+    if (rc) return rc;
+    if (!s->pending) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no more proofs");
+    const struct dsdn_buffer spare = s->whole;
+    const uint64_t height = s->blob.key;
+    s->whole = s->section;
+    s->section = spare;
+    rc = remember_place(s, (struct place_in_file){height, s->blob.offset}, error);
+    while (!rc && !(rc = next_section(s, error)) && s->pending && s->blob.key == height) {
+        if (s->blob.len > DSDN_HEIGHT_PROOF_MAX - s->whole.len)
+            return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof of height %llu has more than %u bytes", (unsigned long long)height,
+                             DSDN_HEIGHT_PROOF_MAX);
+        rc = dsdn_buffer_add(&s->whole, s->blob.bytes, s->blob.len, error);
+    }
+    *out = (struct stored_proof){.height = height, .proof = {s->whole.bytes, s->whole.len}};
+    return rc;
+}
+
+static int archive_next(struct proof_stream *stream, struct stored_proof *out, struct dsdn_error *error)
+{
+    struct archive_stream *s = (struct archive_stream *)stream;
+    int rc = next_proof(s, out, error);
+    while (!rc && out->height < s->from) rc = next_proof(s, out, error);
+    s->from = 0;
+    return rc;
+}
+
+static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsdn_error *error)
+{
+    struct archive_stream *s = (struct archive_stream *)stream;
+    const struct place_in_file *places = (const void *)s->places.bytes;
+    size_t low = 0;
+    (void)error;
+    for (size_t high = s->places.len / sizeof *places; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (places[middle].height <= height)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    s->cursor = low ? places[low - 1].cursor : 0;
+    s->pending = false;
+    s->from = height;
+    return DSDN_OK;
+}
+
+static void archive_close(struct proof_stream *stream)
+{
+    struct archive_stream *s = (struct archive_stream *)stream;
+    dsdn_buffer_free(&s->places);
+    dsdn_buffer_free(&s->section);
+    dsdn_buffer_free(&s->whole);
+    free(s);
+}
+
+int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, struct dsdn_error *error)
+{
+    static const struct proof_stream_ops ops = {.next = archive_next, .seek = archive_seek, .close = archive_close};
+    struct archive_stream *s = calloc(1, sizeof *s);
+    *out = s ? &s->base : NULL;
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for reading proofs");
+    s->base.ops = &ops;
+    s->archive = archive;
+    return DSDN_OK;
+}

@@ -1,0 +1,42 @@
+/* windows.h: reads a stream of proofs ahead, in windows of consecutive heights, and checks what each proof shows by itself.
+ * Private to proof_source.c.  What a window contains does not depend on the number of threads. */
+#ifndef DSDN_AUDIT_HEIGHTS_WINDOWS_H
+#define DSDN_AUDIT_HEIGHTS_WINDOWS_H
+
+#include "adapters/celestia/proof.h"
+#include "audit/heights/stream.h"
+
+enum { WINDOW_HEIGHTS = 256 };
+
+struct window {
+    struct window *next; /* for its owner's list */
+    uint64_t first;      /* as the stream says */
+    uint32_t cnt;
+    struct dsdn_error end; /* why the stream has nothing behind this window; code 0: it has more */
+    char file[256];        /* that all these proofs come from; may be "" */
+    struct dsdn_buffer bytes;
+    struct dsdn_proof_check checks[WINDOW_HEIGHTS];
+};
+
+struct windows;
+
+/* Starts at the stream's position.  The stream must outlive the windows.  NO_MEMORY. */
+int windows_new(struct proof_stream *stream, const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t jobs, struct windows **out,
+                struct dsdn_error *error);
+void windows_free(struct windows *w);
+
+/* Blobs are wanted from this height on.  Windows that have been read already may lack them. */
+void windows_want_blobs(struct windows *w, uint64_t height);
+
+/* The next window, which the caller owns until it releases it.  It must not be called again after a window with an `end`, or with
+ * a height out of order.  NULL: no memory. */
+struct window *windows_next(struct windows *w);
+void windows_release(struct windows *w, struct window *window);
+
+/* Lends the stream to the caller until the next windows_next. */
+void windows_pause(struct windows *w);
+
+/* The same, and forgets what was read ahead: the next window begins at or above this height. */
+void windows_restart(struct windows *w, uint64_t height);
+
+#endif
