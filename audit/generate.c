@@ -6,7 +6,7 @@
 
 #include "log/typed.h"
 #include "views/catalogues.h"
-#include "roles/generator/generator.h"
+#include "roles/generator/shape.h"
 #include "statemachine/engine.h"
 
 struct generating {
@@ -48,13 +48,37 @@ static int start_engine(struct generating *g, const struct dsdn_genesis *genesis
     return rc ? rc : dsdn_engine_track(g->engine, error);
 }
 
+static int finish(struct generating *g, int rc, struct dsdn_error *error)
+{
+    progress_hide(&g->progress);
+    rc = log_output_close(&g->out, rc, false, error);
+    if (!rc && !g->out.options->quiet) log_output_remark(&g->out);
+    return rc;
+}
+
+static int generate_shape(const struct audit_options *o, struct dsdn_error *error)
+{
+    struct generating g = {0};
+    struct dsdn_genesis genesis;
+    const struct dsdn_shape_options make = {.shape = o->shape, .seed = o->seed, .events = o->events, .emit = emit, .self = &g};
+    if (o->protocol || o->families || o->per_batch || o->signatures != SIGNED_NONE)
+        return dsdn_fail(error, DSDN_E_USAGE, "--shape cannot be combined with --protocol, --families, --signed or --events-per-batch");
+    int rc = dsdn_shape_genesis(&make, &genesis, error);
+    if (rc) return rc;
+    progress_start(&g.progress, o, "generating", o->events);
+    rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
+    if (!rc) rc = finish(&g, dsdn_shape_generate(&make, error), error);
+    dsdn_genesis_free(&genesis);
+    return rc;
+}
+
 int audit_generate(const struct audit_options *o, struct dsdn_error *error)
 {
     struct generating g = {0};
     struct dsdn_genesis genesis = {0};
     struct dsdn_generator_options make = {.seed = o->seed,
                                           .events = o->events,
-                                          .signed_percent = (uint32_t)o->signatures,
+                                          .signed_percent = o->signatures == SIGNED_NONE ? DSDN_GENERATE_SIGNED_DEFAULT : (uint32_t)o->signatures,
                                           .families = DSDN_GENERATE_ALL,
                                           .protocol = DSDN_PROTOCOL(1, 0, 0),
                                           .events_per_batch = (uint32_t)o->per_batch,
@@ -63,6 +87,7 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
     if (!o->output || !o->events || o->seed == SEED_NONE)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "generate requires --seed N, --events N and -o ARCHIVE or -o DIR/");
+    if (o->shape) return generate_shape(o, error);
     if (o->protocol && !dsdn_typed_protocol(o->protocol, &make.protocol))
         return dsdn_fail(error, DSDN_E_USAGE, "--protocol expects a version such as 2.0.0, not \"%.40s\"",
                          o->protocol);
@@ -75,12 +100,7 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
         rc = start_engine(&g, &genesis, error);
     }
     if (!rc) rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
-    if (!rc) {
-        rc = dsdn_generate(&make, error);
-        progress_hide(&g.progress);
-        rc = log_output_close(&g.out, rc, false, error);
-        if (!rc && !o->quiet) log_output_remark(&g.out);
-    }
+    if (!rc) rc = finish(&g, dsdn_generate(&make, error), error);
     dsdn_prepared_free(&g.prepared);
     dsdn_engine_free(g.engine);
     dsdn_genesis_free(&genesis);

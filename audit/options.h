@@ -10,7 +10,8 @@
 #define JOBS_MAX       64u
 #define SEED_NONE      UINT64_MAX
 #define AUDIT_LIST_MAX 8u
-#define AUDIT_DEFAULTS .max_errors = 1, .repeat = 1, .signatures = 10, .seed = SEED_NONE, .steps = 10000000000
+#define SIGNED_NONE UINT64_MAX /* --signed was not given */
+#define AUDIT_DEFAULTS .max_errors = 1, .repeat = 1, .signatures = SIGNED_NONE, .seed = SEED_NONE, .steps = 10000000000
 
 struct audit_list {
     const char *items[AUDIT_LIST_MAX];
@@ -57,7 +58,7 @@ struct audit_options {
     const char *cosigners, *cosignatures, *keep_checkpoints;
     const char *confidence, *of, *checkpoints, *seed_from;
     uint64_t sample;
-    const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
+    const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol, *shape;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     const char *source, *worker_key, *workers, *expect_plan;
     uint64_t shards;

@@ -193,6 +193,8 @@ const struct cli_option replay_options[] = {
      "random seed", NULL},
     {"events", 0, CLI_NUMBER, "N", AT(audit.events), 1, UINT64_C(1) << 40, COMMAND_GENERATE, NULL, NULL,
      "number of events", NULL},
+    {"shape", 0, CLI_TEXT, "NAME", AT(audit.shape), 0, 0, COMMAND_GENERATE, NULL, "quiet busy",
+     "write what a storage network writes: quiet or busy", NULL},
     {"signed", 0, CLI_NUMBER, "P", AT(audit.signatures), 0, 100, COMMAND_GENERATE, NULL, NULL,
      "author signatures per 100 events (default 10)", NULL},
     {"families", 0, CLI_TEXT, "A,B", AT(audit.families), 0, 0, COMMAND_GENERATE, NULL, NULL,
