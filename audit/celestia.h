@@ -30,6 +30,7 @@ struct da_facts {
     uint64_t next, included, settled; /* batches below: canonical, on the primary, settled */
     uint8_t root[32];                 /* state root behind batch next - 1, as the follower has it */
     uint64_t rollbacks, refused;
+    uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
     uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
     bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
     enum dsdn_anchor_source source;
@@ -159,14 +160,19 @@ void proofs_result(const struct proofs *proofs, uint64_t *first, uint64_t *end, 
 /* proofs_last_step is dsdn_celestia_audit_last_step. */
 bool proofs_last_step(const struct proofs *proofs, uint64_t *height, uint8_t hash[32]);
 
-/* ---- celestia_source.c: both as sources ---- */
+/* ---- heights/: both as sources ---- */
 
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
-/* archive_audit follows the proofs that the archive in *in has, compares its batches with the log that comes
- * out, and fills in->da; without proofs it does nothing. */
-int archive_audit(struct input *in, const struct audit_options *options, struct dsdn_error *error);
+/* stored_audit follows the proofs that the archive in *in has, compares its batches with the log that comes
+ * out, and fills in->da; without proofs it does nothing.  With --state it leaves what --resume needs, until
+ * stored_forget. */
+int stored_audit(struct input *in, struct dsdn_error *error);
+void stored_forget(const struct input *in);
+
+/* Makes in->da the facts before any height. */
+int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error);
 
 /* A follower in a directory.  trusted: ROOT:FILE, behind whose state a new one begins; NULL: at genesis. */
 int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
@@ -174,6 +180,9 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
 
 /* Makes in->dir the directory `state`, or without one a directory that goes with the input. */
 int log_directory(struct input *in, const char *state, struct dsdn_error *error);
+
+/* Removes the log from such a directory, and nothing else. */
+void log_directory_clear(const char *dir);
 
 /* A directory in TMPDIR, and its removal with all that is in it. */
 int temporary_directory(char *path, size_t cap, struct dsdn_error *error);

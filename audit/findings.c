@@ -33,13 +33,11 @@ int findings_open(struct run *run, struct dsdn_error *error)
     return dsdn_error_at(error, path, DSDN_NO_OFFSET), rc;
 }
 
-/* One line in one write, so that a reader of the growing file sees whole lines. */
-static int put_line(struct run *run, struct dsdn_text *text, struct dsdn_error *error)
+static int put(struct run *run, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
-    dsdn_text_line(text);
-    int rc = dsdn_text_status(text, error);
-    for (size_t at = 0; !rc && at < text->len;) {
-        ssize_t n = write(run->events_fd, text->bytes + at, text->len - at);
+    int rc = DSDN_OK;
+    for (size_t at = 0; !rc && at < len;) {
+        ssize_t n = write(run->events_fd, bytes + at, len - at);
         if (n >= 0)
             at += (size_t)n;
         else if (errno != EINTR) {
@@ -47,7 +45,24 @@ static int put_line(struct run *run, struct dsdn_text *text, struct dsdn_error *
             dsdn_error_at(error, run->options->events_out, DSDN_NO_OFFSET);
         }
     }
+    return rc;
+}
+
+/* One line in one write, so that a reader of the growing file sees whole lines. */
+static int put_line(struct run *run, struct dsdn_text *text, struct dsdn_error *error)
+{
+    dsdn_text_line(text);
+    const uint8_t *line = (const uint8_t *)text->bytes;
+    int rc = dsdn_text_status(text, error);
+    if (!rc) rc = run->watch ? dsdn_buffer_add(&run->held, line, text->len, error) : put(run, line, text->len, error);
     dsdn_text_free(text);
+    return rc;
+}
+
+int findings_release(struct run *run, struct dsdn_error *error)
+{
+    int rc = put(run, run->held.bytes, run->held.len, error);
+    dsdn_buffer_free(&run->held);
     return rc;
 }
 

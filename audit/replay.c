@@ -273,9 +273,11 @@ static int note_found(struct run *run, int rc, struct dsdn_error *error)
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
-    int rc = input_open(&run->input, o->arguments.items[0], o, error);
+    int rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
+    if (!rc && o->verify && run->input.kind == INPUT_ARCHIVE) rc = stored_audit(&run->input, error);
+    int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
+    if (!rc) rc = ended;
     if (run->input.untouched) return rc;
-    if (!rc && o->verify && run->input.kind == INPUT_ARCHIVE) rc = archive_audit(&run->input, o, error);
     if (rc == DSDN_E_INTERRUPTED && o->state && celestia_named(o->arguments.items[0]))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     return note_found(run, rc, error);
@@ -301,6 +303,7 @@ static int verdict(struct run *run, struct dsdn_error *error)
 /* Behind the batches, which name their damage better. */
 static int check_container(struct run *run, struct dsdn_error *error)
 {
+    if (run->adopted && run->input.kind == INPUT_DA && !run->options->follow) return DSDN_OK; /* nothing was read from it */
     int rc = input_check(&run->input, error), class = dsdn_error_exit(rc);
     if (class < 3 || class > 4) return rc;
     struct dsdn_error found = *error;
@@ -318,12 +321,37 @@ static int check_results(struct run *run, int rc, struct dsdn_error *error)
     return results;
 }
 
+/* Saves what can be saved, and says so. */
+static int interrupted(struct run *run, struct dsdn_error *error)
+{
+    unsigned long long next = session_next(&run->session);
+    if (run->signature_out || run->cosigners) /* saved progress would be taken on trust */
+        return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted before batch %llu; run the command again", next);
+    if (run->hooks.self) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
+    int rc = resume_save(run, error);
+    if (rc) return rc;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted before batch %llu; %s", next,
+                     run->saved ? "progress is saved" : "progress was not saved (use --state DIR)");
+}
+
+/* The follower of stored proofs can go on.  What the run has counted meanwhile is saved with it. */
+static int interrupted_following(struct run *run, struct dsdn_error *error)
+{
+    options_resume(run->options, run->resume, sizeof run->resume);
+    if (!run->options->resume) resume_forget(run); /* of another run */
+    if (!run->adopted || !run->batches) return DSDN_E_INTERRUPTED;
+    run->started = true;
+    int rc = findings_release(run, error);
+    return rc ? rc : interrupted(run, error);
+}
+
 static int work(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     int rc = findings_open(run, error);
     if (!rc && run->hooks.before) rc = run->hooks.before(run->hooks.self, error);
     if (!rc) rc = open_source(run, error);
+    if (rc == DSDN_E_INTERRUPTED && run->input.bookmarked) return interrupted_following(run, error);
     if (!rc && run->hooks.opened) rc = run->hooks.opened(run->hooks.self, run, error);
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
@@ -331,27 +359,15 @@ static int work(struct run *run, struct dsdn_error *error)
     if (!rc && run->signature_out) rc = cosign_from_genesis(run, error);
     if (!rc)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
+    if (rc && run->adopted) run_forget(run);
     if (rc) return rc;
-    run->conditions.changes = run->picture && catalogue_has(run->input.catalogue, CATALOGUE_STORAGE);
-    const struct dsdn_event_table *events = run->input.catalogue->events;
-    run->attesting = (o->verify || o->root_every || o->trusted_validators) &&
-                     dsdn_event_named(events, "checkpoint_declared") >= 0;
+    run_choose_checks(run, run->input.catalogue);
     rc = repeat(run, error);
     run->whole = !rc;
     if (!rc && o->verify) rc = check_container(run, error);
     if (!rc) rc = verdict(run, error);
     if (!rc && run->signature_out) rc = cosign_write(run, error);
-    if (rc == DSDN_E_INTERRUPTED && (run->signature_out || run->cosigners)) /* saved progress would be taken on trust */
-        return dsdn_fail(error, rc, "interrupted before batch %llu; run the command again",
-                         (unsigned long long)session_next(&run->session));
-    if (rc == DSDN_E_INTERRUPTED && run->hooks.self) return dsdn_fail(error, rc, "interrupted; run the command again");
-    if (rc == DSDN_E_INTERRUPTED) {
-        int saved = resume_save(run, error);
-        if (saved) return saved;
-        return dsdn_fail(error, rc, "interrupted before batch %llu; %s",
-                         (unsigned long long)session_next(&run->session),
-                         run->saved ? "progress is saved" : "progress was not saved (use --state DIR)");
-    }
+    if (rc == DSDN_E_INTERRUPTED) return interrupted(run, error);
     if (!rc && o->resume) resume_forget(run);
     return run->results && (!rc || dsdn_error_exit(rc) == 6) ? check_results(run, rc, error) : rc;
 }
@@ -379,6 +395,7 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
     run->signature_out = signature_out;
     int rc = read_options(run, options, error);
     if (!rc) rc = work(run, error);
+    if (rc != DSDN_E_INTERRUPTED && run->input.bookmarked) stored_forget(&run->input);
     progress_hide(&run->progress);
     int printed = tell(run, rc, error, &late);
     if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);

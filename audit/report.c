@@ -436,6 +436,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_milli(t, ms);
     dsdn_text_member_u64(t, "events_per_second", per_second(run->events, ms));
     dsdn_text_member_u64(t, "bytes", run->bytes);
+    if (run->options->verbose) dsdn_text_member_u64(t, "batches_applied", run->input.applied + run->replayed);
     dsdn_text_member_u64(t, "peak_rss_bytes", peak_rss());
     if (run->resume[0]) {
         dsdn_text_key(t, "resume");

@@ -227,6 +227,14 @@ static int read_progress(struct run *run, const char *path, json_t *object, uint
     return DSDN_OK;
 }
 
+bool resume_due(const struct run *run)
+{
+    char dir[RESUME_PATH], json[RESUME_PATH], state[RESUME_PATH];
+    if (!run->input.continued || !folder(run, dir)) return true;
+    file_names(dir, json, state);
+    return access(json, F_OK) == 0;
+}
+
 int resume_load(struct run *run, struct dsdn_error *error)
 {
     char dir[RESUME_PATH], json[RESUME_PATH], state[RESUME_PATH];

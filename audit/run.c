@@ -199,7 +199,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
     int64_t every = DSDN_SETTING(state, attest_every);
     if (every > 0 && sequence % (uint64_t)every == 0) {
         struct dsdn_roots roots;
-        int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs > 1 ? 2 : 1, &roots, error);
+        int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
         if (!rc) rc = run_remember_root(run, sequence, roots.state, error);
         if (!rc && run->options->keep_checkpoints) rc = keep_checkpoint(run, sequence, error);
         if (rc) return rc;
@@ -225,6 +225,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
                    const struct dsdn_record *record, struct dsdn_error *error)
 {
     struct run *run = self;
+    run->replayed += !run->watch;
     run->events_seen += p->op_cnt;
     progress_at(&run->progress, record->sequence + 1 - run->session.begin, run->events_seen);
     if (run->in_span) {
@@ -232,7 +233,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         run->bytes += record->len;
         run->batches++;
         run->next = record->sequence + 1;
-        if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run)) run->signatures += 1u + p->signed_cnt;
+        if (run->checks & DSDN_CHECK_SIGNATURES || run->watch || run_proved(run)) run->signatures += 1u + p->signed_cnt;
         for (int i = 0; i < 32; i++) run->event_id_sum[i] ^= p->event_id_sum[i];
     }
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
@@ -268,12 +269,33 @@ static int rooted(void *self, uint64_t sequence, const struct dsdn_roots *roots,
     return rc ? rc : run_remember_root(run, sequence, roots->state, error);
 }
 
+int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_record record = {.sequence = p->batch.header.sequence, .batch = p->batch.bytes, .len = p->batch.len};
+    uint64_t every = run->options->root_every;
+    struct dsdn_roots roots;
+    int rc = applied(run, run->session.engine, p, &record, error);
+    if (rc || !every || (record.sequence + 1) % every) return rc;
+    rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &roots, error);
+    return rc ? rc : rooted(run, record.sequence, &roots, error);
+}
+
+void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue)
+{
+    const struct audit_options *o = run->options;
+    run->conditions.changes = run->picture && catalogue_has(catalogue, CATALOGUE_STORAGE);
+    run->attesting = (o->verify || o->root_every || o->trusted_validators) &&
+                     dsdn_event_named(catalogue->events, "checkpoint_declared") >= 0;
+}
+
 static int begin(struct run *run, struct dsdn_error *error)
 {
     uint64_t latest = run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
+    if (run->adopted) return findings_release(run, error);
     if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
-    int rc = run->options->resume ? resume_load(run, error)
-                                  : session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
+    int rc = run->options->resume && resume_due(run)
+                 ? resume_load(run, error)
+                 : session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
     if (rc) return rc;
     bool noted = run->gap_cnt && !run->gaps[0].from; /* before the interruption */
     /* Where a follower has the state too, the root at the end says whether the checkpoint's was right. */
@@ -286,7 +308,7 @@ static int begin(struct run *run, struct dsdn_error *error)
 
 static int finish(struct run *run, struct dsdn_error *error)
 {
-    int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs > 1 ? 2 : 1, &run->roots, error);
+    int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs, &run->roots, error);
     run->has_roots = !rc;
     if (!rc && run->options->digest) {
         rc = neutral_digest(dsdn_engine_state(run->session.engine), run->digest, error);
@@ -366,13 +388,24 @@ void run_reset(struct run *run)
     run->receipts = NULL;
     run->results = NULL;
     session_end(&run->session);
-    run->started = run->in_span = run->has_roots = run->has_digest = false;
+    run->adopted = run->started = run->in_span = run->has_roots = run->has_digest = false;
     run->first = run->next = run->batches = run->events = run->bytes = run->signatures = run->attestations =
         0;
     run->events_seen = 0;
     memset(run->event_id_sum, 0, 32);
     run->rooted_cnt = run->finding_cnt = 0;
     run->gap_cnt = 0;
+    run->held.len = 0;
+}
+
+void run_forget(struct run *run)
+{
+    size_t findings = run->finding_cnt;
+    run_reset(run);
+    run->finding_cnt = findings;
+    if (run->picture) picture_clear(run->picture);
+    recovery_free(&run->recovery);
+    run->recovery = (struct recovery){0};
 }
 
 void run_free(struct run *run)
@@ -384,6 +417,7 @@ void run_free(struct run *run)
     session_end(&run->session);
     input_close(&run->input);
     recovery_free(&run->recovery);
+    dsdn_buffer_free(&run->held);
     free(run->rooted);
     free(run->vouchers);
     cosigners_free(run->cosigners);

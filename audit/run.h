@@ -63,6 +63,8 @@ struct run_hooks {
     const char *caveat;                               /* added to a good verdict */
 };
 
+struct watch;
+
 struct run {
     struct run_hooks hooks;
     const struct audit_options *options;
@@ -70,6 +72,8 @@ struct run {
     struct input input;
     struct session session;
     struct progress progress;
+    struct watch *watch; /* watch.c; NULL: the batches are applied by the replay */
+    bool adopted;        /* the session goes on from a follower's state */
 
     struct picture *picture; /* what `report` shows; NULL: nobody asked */
     struct recovery recovery; /* for `report`, if conditions.changes */
@@ -109,6 +113,7 @@ struct run {
     uint64_t told;              /* --follow: run->next when people were told last */
     bool in_span;               /* the batches that come now are of the span */
     uint64_t events_seen;       /* with those before the span: for the bar */
+    uint64_t replayed;          /* batches that this process has applied without a follower */
     uint64_t begun;             /* clock at the start */
     uint64_t seconds_before_ms; /* time of the part before a resume */
 
@@ -122,6 +127,7 @@ struct run {
     struct gap gaps[GAPS_MAX];
     uint32_t gap_cnt;
     int events_fd;     /* --events-out; -1: none */
+    struct dsdn_buffer held; /* lines for it about batches that a follower may still take back */
     bool saved;        /* the progress of an interrupted run */
     char resume[8192]; /* the command that goes on, "" when nothing was saved or it is too long */
 };
@@ -135,6 +141,12 @@ int run_span(struct run *run, struct dsdn_error *error);
 /* run_enter_span starts counting at the session's state. */
 void run_enter_span(struct run *run);
 
+/* run_choose_checks sets what depends on the log's catalogue. */
+void run_choose_checks(struct run *run, const struct dsdn_catalogue *catalogue);
+
+/* run_count_batch counts and checks a batch that a follower has applied to the session's engine. */
+int run_count_batch(struct run *run, const struct dsdn_prepared *p, struct dsdn_error *error);
+
 /* Keeps the root after a batch; sequences must rise. */
 int run_remember_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
 /* The root after a batch of the span, or after the one before it; NULL if it was not computed. */
@@ -142,6 +154,8 @@ const uint8_t *run_computed_root(const struct run *run, uint64_t sequence);
 
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);
+/* run_forget forgets what a follower showed, also for `report`.  Findings stay. */
+void run_forget(struct run *run);
 void run_free(struct run *run);
 
 /* run_gap notes what was not checked. */
@@ -158,6 +172,14 @@ enum assurance run_assurance(const struct run *run);
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);
 
+/* ---- watch.c ---- */
+
+/* watch_begin returns the watcher for the run's input, or NULL if the options need a replay of their own. */
+struct watcher *watch_begin(struct run *run);
+/* watch_end comes when the source has been followed.  If it is `wanted` and all went as a replay would have gone,
+ * the run keeps what was counted, and its session begins at the follower's state.  Otherwise the run is as new. */
+int watch_end(struct run *run, bool wanted, struct dsdn_error *error);
+
 /* ---- replay.c ---- */
 
 /* audit_replay with hooks.  An interrupted run saves no progress. */
@@ -172,6 +194,8 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
 /* finding_root and finding_fingerprint write a line to --events-out. */
 int finding_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
 int finding_fingerprint(struct run *run, uint64_t sequence, const uint8_t hash[32], struct dsdn_error *error);
+/* findings_release writes the lines that were held back. */
+int findings_release(struct run *run, struct dsdn_error *error);
 /* findings_scan looks for further faults behind the one that stopped the replay, up to --max-errors, without
  * state. */
 int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error);
@@ -207,6 +231,8 @@ int cosign_write(struct run *run, struct dsdn_error *error);
 /* resume_save keeps the state and the counters of an interrupted run, and composes run->resume.  Without a
  * place to keep them nothing happens. */
 int resume_save(struct run *run, struct dsdn_error *error);
+/* resume_due is false if the interrupted run has saved only its follower, and had counted nothing. */
+bool resume_due(const struct run *run);
 /* resume_load goes on with them: the session, the counters.  NOT_FOUND when there is nothing to resume. */
 int resume_load(struct run *run, struct dsdn_error *error);
 /* resume_forget removes them, after a run that ended. */

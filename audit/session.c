@@ -122,6 +122,16 @@ int session_begin(struct session *s, struct input *input, const struct condition
     return rc;
 }
 
+int session_adopt(struct session *s, struct input *input, struct dsdn_error *error)
+{
+    *s = (struct session){.input = input, .engine = input->followed};
+    input->followed = NULL;
+    s->begin = session_next(s);
+    int rc = seek(s, error);
+    s->begin = 0;
+    return rc;
+}
+
 void session_end(struct session *s)
 {
     dsdn_engine_free(s->engine);

@@ -36,6 +36,8 @@ struct conditions conditions_make(const struct audit_options *options);
  */
 int session_begin(struct session *s, struct input *input, const struct conditions *conditions,
                   const struct place *from, uint64_t latest, struct dsdn_error *error);
+/* session_adopt takes the state that a follower of the input reached from the genesis. */
+int session_adopt(struct session *s, struct input *input, struct dsdn_error *error);
 void session_end(struct session *s);
 
 /* session_next is the sequence of the batch that comes next. */

@@ -199,7 +199,13 @@ static int check_known(const struct input *in, struct dsdn_error *error)
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error)
 {
-    *in = (struct input){.options = options, .name = argument, .fd = -1};
+    return input_open_watched(in, argument, options, NULL, error);
+}
+
+int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
+                       struct watcher *watcher, struct dsdn_error *error)
+{
+    *in = (struct input){.options = options, .name = argument, .fd = -1, .watcher = watcher};
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
     if (!rc && !in->catalogue) in->catalogue = catalogue_of_genesis(&in->genesis);
@@ -210,9 +216,16 @@ int input_open(struct input *in, const char *argument, const struct audit_option
     return rc;
 }
 
+void input_drop_followed(struct input *in)
+{
+    dsdn_engine_free(in->followed);
+    in->followed = NULL;
+}
+
 void input_close(struct input *in)
 {
     if (!in->name) return;
+    input_drop_followed(in);
     dsdn_genesis_free(&in->genesis);
     dsdn_source_close(in->source);
     if (in->store) dsdn_store_close(in->store);

@@ -12,6 +12,8 @@
 #include "views/output.h"
 
 struct da_facts;
+struct dsdn_engine;
+struct watcher;
 
 #define INPUT_DIR_MAX 4096u
 
@@ -31,6 +33,11 @@ struct input {
     struct dsdn_genesis genesis;
     const struct dsdn_catalogue *catalogue;
     bool untouched; /* input_open failed for the file of --genesis: that says nothing about the log */
+    struct watcher *watcher;      /* of the follower that derives the log (heights/watcher.h); may be NULL */
+    struct dsdn_engine *followed; /* the last state that it saw, for it to take; may be NULL */
+    uint64_t applied;             /* batches that followers have applied for it, also those taken back */
+    bool made_state;              /* stored_audit has created the directory of --state, */
+    bool continued, bookmarked;   /* has found an interrupted run's follower there, has left its own */
 };
 
 /* A derivation computes a log again from whatever ordered it, and verifies that.  It creates the log in `directory`, which is
@@ -46,6 +53,9 @@ void input_add_derivation(const char *prefix, input_derivation *derive);
  * zeroed. */
 int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error);
+int input_open_watched(struct input *in, const char *argument, const struct audit_options *options,
+                       struct watcher *watcher, struct dsdn_error *error);
+void input_drop_followed(struct input *in);
 void input_close(struct input *in);
 
 /* input_log_dir finds the log directory in a daemon's data directory, a client's home or the directory of `dsdn dev`.

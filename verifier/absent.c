@@ -1,9 +1,21 @@
 /* absent.c: what dsdn-replay calls in every run, for features that the module lacks.  absent.txt lists what it never calls here. */
 #include "audit/run.h"
 
-int archive_audit(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+struct watcher *watch_begin(struct run *run)
 {
-    (void)in, (void)options, (void)error;
+    (void)run;
+    return NULL;
+}
+
+int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
+{
+    (void)run, (void)wanted, (void)error;
+    return DSDN_OK;
+}
+
+int stored_audit(struct input *in, struct dsdn_error *error)
+{
+    (void)in, (void)error;
     return DSDN_OK; /* verifier.c adds to the verdict that Celestia proofs were not checked */
 }
 

@@ -40,6 +40,13 @@ struct picture *picture_new(void)
     return p;
 }
 
+void picture_clear(struct picture *p)
+{
+    free(p->refusals);
+    memset(p, 0, sizeof *p);
+    p->width = 1;
+}
+
 void picture_free(struct picture *p)
 {
     if (!p) return;

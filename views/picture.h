@@ -14,6 +14,8 @@ struct picture;
 /* picture_new makes an empty one, picture_free frees it.  NULL: no memory. */
 struct picture *picture_new(void);
 void picture_free(struct picture *p);
+/* picture_clear makes it empty again. */
+void picture_clear(struct picture *p);
 
 /* picture_batch adds an applied batch.  NO_MEMORY. */
 int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch,

@@ -169,6 +169,7 @@ static inline json_t *steady_report(void)
     assert_non_null(report);
     json_object_del(report, "seconds");
     json_object_del(report, "events_per_second");
+    json_object_del(report, "batches_applied");
     json_object_del(report, "peak_rss_bytes");
     return report;
 }

@@ -1,0 +1,81 @@
+#include "audit/heights/compare.h"
+
+/* The follower has the batches below `next`, and no others.  False: an earlier one is not the source's. */
+static bool go_back(struct comparison *c, uint64_t next)
+{
+    if (next > c->equal_end) return false;
+    c->equal_end = next > c->source->first ? next : c->source->first;
+    c->fault = (struct dsdn_error)DSDN_ERROR_INIT;
+    return true;
+}
+
+/* Reads batch equal_end.  False: the source ends before it, or there is a fault. */
+static bool read_next(struct comparison *c, struct dsdn_record *record)
+{
+    int rc = c->at == c->equal_end ? DSDN_OK : dsdn_source_seek(c->source, c->equal_end, &c->fault);
+    if (rc == DSDN_E_NOT_FOUND) rc = DSDN_E_AGAIN;
+    if (!rc) rc = dsdn_source_next(c->source, &c->buffer, record, &c->fault);
+    if (!rc) rc = dsdn_record_check(record, &c->fault);
+    if (rc == DSDN_E_AGAIN) c->fault = (struct dsdn_error)DSDN_ERROR_INIT;
+    c->at = rc ? UINT64_MAX : c->equal_end + 1;
+    return !rc;
+}
+
+static void compare(struct comparison *c, const struct dsdn_batch *batch)
+{
+    struct dsdn_record record;
+    uint64_t sequence = batch->header.sequence;
+    if (!go_back(c, sequence) || sequence < c->source->first || !read_next(c, &record)) return;
+    if (record.len == batch->len && memcmp(record.batch, batch->bytes, record.len) == 0) {
+        c->equal_end++;
+        return;
+    }
+    c->takeover = record.len >= DSDN_BATCH_FIXED_LEN && dsdn_batch_takeover(record.batch);
+    (void)dsdn_fail_at(&c->fault, DSDN_E_CHAIN, record.file, record.offset,
+                       "the batch differs from the canonical batch on Celestia");
+    dsdn_error_in(&c->fault, sequence);
+}
+
+static void opening(struct watcher *w, struct dsdn_follow_options *options)
+{
+    struct comparison *c = (struct comparison *)w;
+    if (c->inner) c->inner->opening(c->inner, options);
+}
+
+static void opened(struct watcher *w, struct dsdn_engine *engine)
+{
+    struct comparison *c = (struct comparison *)w;
+    c->equal_end = UINT64_MAX;
+    (void)go_back(c, dsdn_head(dsdn_engine_state(engine))->sequence);
+    if (c->inner) c->inner->opened(c->inner, engine);
+}
+
+static void applied(struct watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct comparison *c = (struct comparison *)w;
+    compare(c, &batch->batch);
+    if (c->inner) c->inner->applied(c->inner, engine, batch);
+}
+
+void comparison_begin(struct comparison *c, struct dsdn_source *source, struct watcher *inner)
+{
+    *c = (struct comparison){.base = {opening, opened, applied},
+                             .inner = inner,
+                             .source = source,
+                             .at = UINT64_MAX,
+                             .equal_end = source->first,
+                             .fault = DSDN_ERROR_INIT};
+}
+
+int comparison_end(struct comparison *c, uint64_t next, struct dsdn_error *error)
+{
+    struct dsdn_record record;
+    if (go_back(c, next) && next > c->source->first) (void)read_next(c, &record); /* damage is not an end */
+    if (c->fault.code && error) *error = c->fault;
+    return c->fault.code;
+}
+
+void comparison_free(struct comparison *c)
+{
+    dsdn_buffer_free(&c->buffer);
+}

@@ -1,0 +1,58 @@
+/* directory.c: the directories in which logs are derived. */
+#include "audit/celestia.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+int temporary_directory(char *path, size_t cap, struct dsdn_error *error)
+{
+    const char *where = getenv("TMPDIR");
+    int len = snprintf(path, cap, "%s/dsdn-replay-XXXXXX", where && *where ? where : "/tmp");
+    if (len < 0 || (size_t)len >= cap) {
+        path[0] = 0;
+        return dsdn_fail(error, DSDN_E_USAGE, "TMPDIR is too long");
+    }
+    if (mkdtemp(path)) return DSDN_OK;
+    int rc = dsdn_fail_errno(error, errno, "cannot create a temporary directory");
+    dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    path[0] = 0;
+    return rc;
+}
+
+static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *walk)
+{
+    (void)st, (void)walk;
+    return flag == FTW_DP ? rmdir(path) : unlink(path);
+}
+
+void temporary_remove(const char *path)
+{
+    if (path[0]) nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+int log_directory(struct input *in, const char *state, struct dsdn_error *error)
+{
+    if (!state) {
+        in->temporary = true;
+        return temporary_directory(in->dir, sizeof in->dir, error);
+    }
+    if (snprintf(in->dir, sizeof in->dir, "%s", state) >= (int)sizeof in->dir)
+        return dsdn_fail(error, DSDN_E_USAGE, "--state is too long");
+    if (mkdir(in->dir, 0777) == 0 || errno == EEXIST) return DSDN_OK;
+    int rc = dsdn_fail_errno(error, errno, "cannot create the --state directory");
+    return dsdn_error_at(error, in->dir, DSDN_NO_OFFSET), rc;
+}
+
+void log_directory_clear(const char *dir)
+{
+    /* Without the first two there is no log, whatever a crash leaves of the rest. */
+    static const char *const parts[] = {"follow", "durable", "genesis.bin", "segments", "index", "checkpoints"};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        char path[INPUT_DIR_MAX + 16];
+        (void)snprintf(path, sizeof path, "%s/%s", dir, parts[i]);
+        temporary_remove(path);
+    }
+}

@@ -1,0 +1,167 @@
+/* follow.c: a source of heights through a follower. */
+#include "audit/celestia.h"
+#include "audit/heights/source.h"
+#include "audit/heights/watcher.h"
+
+#include "log/typed.h"
+#include "net/clock.h"
+#include "statemachine/checkpoint.h"
+
+#include <stdlib.h>
+#include <sys/random.h>
+
+/* ---- opening a follower ---- */
+
+/* The root that a state has to have: the one that is named; where validators vouch for it later, its own. */
+static int trusted_root(const struct audit_options *options, const char *trusted, struct dsdn_follow_options *o,
+                        uint8_t root[32], struct dsdn_error *error)
+{
+    struct dsdn_checkpoint_info info;
+    if (!trusted) return DSDN_OK;
+    o->trusted_root = root;
+    if (!options->trusted_validators) {
+        if (!dsdn_follow_read_trusted(trusted, root, &o->trusted))
+            return dsdn_fail(error, DSDN_E_USAGE,
+                             "--trusted-state expects ROOT:FILE (64 hex digits), not \"%.100s\"", trusted);
+        return dsdn_typed_keep(&o->trusted, UINT64_MAX - 1, error);
+    }
+    if (!options->trusted_header || strcmp(options->trusted_header, "node") == 0 || options->state)
+        return dsdn_fail(
+            error, DSDN_E_USAGE,
+            "--trusted-validators requires --trusted-header HEIGHT:HASH and cannot be used with --state, which saves "
+            "only verified states");
+    o->trusted = trusted;
+    int rc = dsdn_typed_keep(&o->trusted, UINT64_MAX - 1, error);
+    if (!rc) rc = dsdn_checkpoint_info(&dsdn_io_system, o->trusted, &info, error);
+    if (!rc) memcpy(root, info.roots.state, 32);
+    return rc;
+}
+
+/* *o has the directory, and whatever else only the caller knows. */
+static int open_follower(struct dsdn_follow_options o, const struct dsdn_genesis *genesis,
+                         const struct audit_options *options, const char *trusted, struct dsdn_follow **follow,
+                         struct dsdn_error *error)
+{
+    uint8_t root[32];
+    struct dsdn_follow_report report = {0};
+    o.catalogue = catalogue_of_genesis(genesis);
+    o.genesis = (struct dsdn_view){genesis->bytes, genesis->len};
+    o.jobs = options_jobs(options);
+    int rc = trusted_root(options, trusted, &o, root, error);
+    if (rc) return rc;
+    if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
+        o.hash_seed = clock_ticks();
+    rc = dsdn_follow_open(&o, follow, &report, error);
+    if (!rc && report.record_lost && !options->quiet)
+        (void)fprintf(options->err,
+                      "dsdn-replay: %s: the record of the last final batch is damaged; reading all heights again\n",
+                      o.dir);
+    return rc;
+}
+
+int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
+                const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error)
+{
+    return open_follower((struct dsdn_follow_options){.dir = dir}, genesis, options, trusted, follow, error);
+}
+
+/* ---- one pass ---- */
+
+struct pass {
+    struct input *in;
+    const struct dsdn_genesis *genesis;
+    struct height_source *source;
+    struct feed feed;
+    uint64_t asked_end;   /* the follower got or failed at no height from here on */
+    uint64_t trusted_end; /* as the source concluded */
+};
+
+static int get_height(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
+{
+    struct pass *p = self;
+    int rc = p->source->ops->get(p->source, height, out, error);
+    if (rc != DSDN_E_NOT_FOUND && height >= p->asked_end) p->asked_end = height + 1;
+    return rc;
+}
+
+static void applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct pass *p = self;
+    struct watcher *watcher = p->in->watcher;
+    (void)engine; /* computing a root needs it writable */
+    p->in->applied++;
+    if (watcher) watcher->applied(watcher, dsdn_follow_engine(p->feed.follow), batch);
+}
+
+int input_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    if (!in->da) in->da = malloc(sizeof *in->da);
+    if (!in->da) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    *in->da = (struct da_facts){
+        .da_start = genesis->event.da_start, .start = DSDN_HEIGHT_NONE, .complete = DSDN_HEIGHT_NONE};
+    return DSDN_OK;
+}
+
+static enum dsdn_follow_scratch scratch(const struct input *in)
+{
+    if (!in->temporary) return DSDN_FOLLOW_DURABLE;
+    if (in->source) return DSDN_FOLLOW_SCRATCH_STATE;
+    /* Whoever does not replay from the genesis needs the checkpoints and their index. */
+    return in->watcher && !in->options->trusted_state ? DSDN_FOLLOW_SCRATCH_LOG : DSDN_FOLLOW_DURABLE;
+}
+
+static int open_pass(struct pass *p, struct dsdn_error *error)
+{
+    struct input *in = p->in;
+    struct watcher *watcher = in->watcher;
+    struct dsdn_follow_options o = {.catalogue = catalogue_of_genesis(p->genesis), .dir = in->dir, .scratch = scratch(in), .applied = applied, .self = p};
+    if (watcher) watcher->opening(watcher, &o);
+    int rc = open_follower(o, p->genesis, in->options, in->options->trusted_state, &p->feed.follow, error);
+    if (!rc && watcher) watcher->opened(watcher, dsdn_follow_engine(p->feed.follow));
+    return rc || !p->source->ops->begin ? rc : p->source->ops->begin(p->source, p->feed.follow, error);
+}
+
+static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
+{
+    struct input *in = p->in;
+    const struct audit_options *o = in->options;
+    struct progress progress = {0};
+    struct place place = {PLACE_NONE, 0, NULL};
+    int rc = input_facts(in, p->genesis, error);
+    struct feed *feed = &p->feed;
+    *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da};
+    if (o->to) (void)options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
+    /* The report on an archive tells how far all its proofs go. */
+    if (place.kind == PLACE_SEQUENCE && in->kind != INPUT_ARCHIVE) feed->settle = place.number + 1;
+    p->asked_end = 0;
+    p->trusted_end = UINT64_MAX;
+    if (!rc) rc = open_pass(p, error);
+    if (!rc) {
+        feed->first = dsdn_follow_want(feed->follow);
+        progress_start(&progress, o, in->source ? "auditing" : "following",
+                       feed->first <= last && last != UINT64_MAX ? last + 1 - feed->first : 0);
+        rc = p->source->ops->conclude(p->source, feed_run(feed, error), in->da, &p->trusted_end, error);
+    }
+    if (in->watcher && (!rc || rc == DSDN_E_INTERRUPTED) && feed->follow) in->followed = dsdn_follow_take_engine(feed->follow);
+    dsdn_follow_close(feed->follow);
+    feed->progress = NULL;
+    return rc;
+}
+
+int heights_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source,
+                   struct dsdn_error *error)
+{
+    struct pass p = {.in = in, .genesis = genesis, .source = source};
+    struct dsdn_error first = DSDN_ERROR_INIT;
+    int rc = follow_to(&p, source->last, &first);
+    if (rc != DSDN_E_INTERRUPTED && p.asked_end > p.trusted_end) {
+        input_drop_followed(in);
+        log_directory_clear(in->dir);
+        rc = follow_to(&p, p.trusted_end ? p.trusted_end - 1 : 0, error);
+    } else if (rc && error) {
+        *error = first;
+    }
+    if (rc || in->source) return rc;
+    rc = dsdn_store_open(in->dir, NULL, &in->store, NULL, error);
+    return rc ? rc : dsdn_store_source(in->store, &in->source, error);
+}

@@ -1,0 +1,19 @@
+/* watcher.h: who looks on while heights_follow applies batches, so that they need not be applied again. */
+#ifndef DSDN_AUDIT_HEIGHTS_WATCHER_H
+#define DSDN_AUDIT_HEIGHTS_WATCHER_H
+
+#include "statemachine/follow.h"
+
+/* An implementation embeds this as its first member.  The follower's last state is left in in->followed. */
+struct watcher {
+    /* A follower is about to be opened, and the watcher sets the options that it needs.  What an earlier
+     * follower showed is void. */
+    void (*opening)(struct watcher *w, struct dsdn_follow_options *options);
+    /* Its state before the first height, which is that of the genesis unless the log was begun earlier. */
+    void (*opened)(struct watcher *w, struct dsdn_engine *engine);
+    /* After each batch.  A sequence that was shown before means a rollback, and another engine.  A rollback
+     * after the last batch shows only in the last state. */
+    void (*applied)(struct watcher *w, struct dsdn_engine *engine, const struct dsdn_prepared *batch);
+};
+
+#endif

@@ -1,0 +1,145 @@
+/* watch.c: a run that looks on while a follower applies the batches, instead of applying them again.
+ *
+ * It is only a short cut.  After a fault, or anything else that it cannot follow, it looks away, and the run
+ * replays the log as if nobody had watched.  So every fault is found and reported by the replay. */
+#include "audit/heights/watcher.h"
+#include "audit/run.h"
+
+#include <stdlib.h>
+
+enum { UNDO_MAX = 4096 }; /* batches that a rollback may take back */
+
+/* What the run had counted before a batch. */
+struct mark {
+    uint64_t events, bytes, signatures, attestations;
+    size_t rooted_cnt, held_len;
+    uint32_t attestation_rows, gap_cnt;
+    uint8_t event_id_sum[32], fingerprint[32];
+};
+
+struct watch {
+    struct watcher base;
+    struct run *run;
+    bool looking;
+    bool takeover;      /* one of the batches was a failover */
+    uint64_t marked;    /* the highest sequence that has had a mark */
+    struct mark *marks; /* by sequence modulo UNDO_MAX */
+};
+
+static void mark(struct watch *w)
+{
+    const struct run *run = w->run;
+    struct mark *m = &w->marks[run->next % UNDO_MAX];
+    *m = (struct mark){.events = run->events,
+                       .bytes = run->bytes,
+                       .signatures = run->signatures,
+                       .attestations = run->attestations,
+                       .rooted_cnt = run->rooted_cnt,
+                       .held_len = run->held.len,
+                       .attestation_rows = run->attestation_rows,
+                       .gap_cnt = run->gap_cnt};
+    memcpy(m->event_id_sum, run->event_id_sum, 32);
+    memcpy(m->fingerprint, run->fingerprint, 32);
+    if (run->next > w->marked) w->marked = run->next;
+}
+
+/* Makes `next` the batch that the run waits for.  False: that cannot be done. */
+static bool go_back(struct watch *w, uint64_t next)
+{
+    struct run *run = w->run;
+    const struct mark *m = &w->marks[next % UNDO_MAX];
+    if (next == run->next) return true;
+    if (next > run->next || w->marked - next >= UNDO_MAX) return false;
+    if (run->picture || run->receipts || run->results) return false; /* these cannot take a batch back */
+    run->next = run->batches = next;
+    run->events = run->events_seen = m->events;
+    run->bytes = m->bytes;
+    run->signatures = m->signatures;
+    run->attestations = m->attestations;
+    run->rooted_cnt = m->rooted_cnt;
+    run->held.len = m->held_len;
+    run->attestation_rows = m->attestation_rows;
+    run->gap_cnt = m->gap_cnt;
+    memcpy(run->event_id_sum, m->event_id_sum, 32);
+    memcpy(run->fingerprint, m->fingerprint, 32);
+    return true;
+}
+
+static void opening(struct watcher *watcher, struct dsdn_follow_options *follow)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct audit_options *o = run->options;
+    const struct dsdn_catalogue *catalogue = follow->catalogue;
+    run_forget(run);
+    if (!w->marks) w->marks = malloc(UNDO_MAX * sizeof *w->marks);
+    w->takeover = false;
+    w->marked = 0;
+    w->looking = w->marks && !catalogue->certified && (!o->receipts || catalogue_has(catalogue, CATALOGUE_MONEY)) &&
+                 (!o->reexecute || catalogue_has(catalogue, CATALOGUE_COMPUTING));
+    if (!w->looking) return;
+    run_choose_checks(run, catalogue);
+    follow->changes = run->conditions.changes;
+    follow->fingerprint = run->conditions.fingerprint;
+    follow->event_ids = (run->checks & DSDN_CHECK_EVENT_IDS) != 0;
+}
+
+static void opened(struct watcher *watcher, struct dsdn_engine *engine)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    w->looking = w->looking && !dsdn_head(state)->sequence;
+    if (w->looking && (run->attesting || run->options->root_every)) w->looking = !dsdn_engine_track(engine, NULL);
+    if (!w->looking) return;
+    run->session.engine = engine; /* lent for this call */
+    run_enter_span(run);
+    run->session.engine = NULL;
+    run->attestation_rows = state->tables[dsdn_sys_TABLE_attestation].row_end;
+}
+
+static void applied(struct watcher *watcher, struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct watch *w = (struct watch *)watcher;
+    struct run *run = w->run;
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    w->looking = w->looking && go_back(w, batch->batch.header.sequence);
+    if (!w->looking) return;
+    mark(w);
+    w->takeover |= dsdn_zero32(batch->batch.header.publisher);
+    run->session.engine = engine; /* lent for this call */
+    w->looking = !run_count_batch(run, batch, &ignored);
+    run->session.engine = NULL;
+}
+
+struct watcher *watch_begin(struct run *run)
+{
+    const struct audit_options *o = run->options;
+    bool whole = run->from.kind <= PLACE_GENESIS && (run->to.kind == PLACE_NONE || run->to.kind == PLACE_HEIGHT);
+    if (!whole || run->hooks.self || o->resume || o->repeat > 1 || o->keep_checkpoints) return NULL;
+    run->watch = malloc(sizeof *run->watch);
+    if (!run->watch) return NULL;
+    *run->watch = (struct watch){.base = {opening, opened, applied}, .run = run};
+    return &run->watch->base;
+}
+
+int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
+{
+    struct watch *w = run->watch;
+    struct input *in = &run->input;
+    if (!w) return DSDN_OK;
+    bool good = wanted && w->looking && in->followed && go_back(w, dsdn_head(dsdn_engine_state(in->followed))->sequence);
+    /* Where the proofs fall short, a replay wants the certificate of a failover from the source itself. */
+    if (good && !run_proved(run)) good = run->options->verify && !w->takeover;
+    in->watcher = NULL;
+    run->watch = NULL;
+    free(w->marks);
+    free(w);
+    if (good) {
+        run->adopted = true;
+        return session_adopt(&run->session, in, error);
+    }
+    input_drop_followed(in);
+    run_forget(run);
+    return DSDN_OK;
+}
