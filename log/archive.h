@@ -127,6 +127,24 @@ int dsdn_archive_finish(struct dsdn_archive_writer *w, struct dsdn_archive_info 
 /* dsdn_archive_writer_close frees the writer.  Without a finish before it the file stays unfinished. */
 void dsdn_archive_writer_close(struct dsdn_archive_writer *w);
 
+/* ---- growing ---- */
+
+/* What spares dsdn_archive_grow reading the whole file: the content hash before it was finalised.  It may be stored as it is. */
+struct dsdn_archive_memo {
+    uint8_t bytes[160];
+};
+
+/* dsdn_archive_memo describes the archive that this writer has finished. */
+void dsdn_archive_memo(const struct dsdn_archive_writer *w, struct dsdn_archive_memo *memo);
+
+/* dsdn_archive_grow opens a finished archive that begins at batch 0, for more batches and blobs, and locks it.  All blobs stay, and
+ * the batches below `keep`.  The archive changes only in dsdn_archive_finish, and is either the old or the new one after a crash;
+ * until then the new part is in a nameless file in the same directory, and dsdn_archive_sync acknowledges nothing.
+ * The whole file is read and checked unless all batches stay and `memo` (may be NULL) is this archive's.  LOCKED, USAGE, and the errors
+ * of dsdn_archive_check. */
+int dsdn_archive_grow(const struct dsdn_io *io, const char *path, uint64_t keep, const struct dsdn_archive_memo *memo,
+                      struct dsdn_archive_writer **out, struct dsdn_error *error);
+
 /* ---- reading ---- */
 
 #define DSDN_ARCHIVE_RECOVER 1u /* open an unfinished or damaged archive up to its first bad section */
@@ -176,5 +194,23 @@ struct dsdn_archive_blob {
 int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigned kinds,
                            struct dsdn_buffer *buffer, struct dsdn_archive_blob *blob,
                            struct dsdn_error *error);
+
+/* dsdn_archive_blob_seek sets the cursor before the first blob of a kind whose key is at least `key`.  Their keys must rise.  It reads only
+ * section headers, and of those few more than stand between two frames. */
+int dsdn_archive_blob_seek(struct dsdn_source *source, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error);
+
+/* A scan reads the blobs of an archive that arrives piece by piece, and checks what dsdn_archive_check does on the way. */
+struct dsdn_archive_scan;
+
+/* Delivers the next len bytes, or fails. */
+typedef int dsdn_archive_pull(void *self, void *bytes, size_t len, struct dsdn_error *error);
+
+/* dsdn_archive_scan_open reads the file header, and gives the genesis hash.  name is for messages, and borrowed. */
+int dsdn_archive_scan_open(dsdn_archive_pull *pull, void *self, const char *name, uint8_t genesis[32], struct dsdn_archive_scan **out,
+                           struct dsdn_error *error);
+/* dsdn_archive_scan_next gives the next section, which lives until the next call; of a frame, its content.  NOT_FOUND after a good
+ * footer. */
+int dsdn_archive_scan_next(struct dsdn_archive_scan *scan, struct dsdn_archive_blob *blob, struct dsdn_error *error);
+void dsdn_archive_scan_close(struct dsdn_archive_scan *scan);
 
 #endif

@@ -131,6 +131,34 @@ int dsdn_archive_header_check(const struct dsdn_buffer *header, const struct dsd
     return rc;
 }
 
+/* A mark takes the place of `prev`, which equals the genesis hash, and moves the checksum into the reserved bytes. */
+enum { MARK_VERSION = 256, M_CUT = H_PREV, M_AT = H_PREV + 8, M_LEN = H_PREV + 16, M_ZERO = H_PREV + 24 };
+
+void dsdn_archive_mark_encode(const struct dsdn_archive_mark *mark, uint8_t h[DSDN_ARCHIVE_HEADER_LEN])
+{
+    dsdn_store32(h + H_VERSION, dsdn_load32(h + H_VERSION) + MARK_VERSION);
+    dsdn_store64(h + M_CUT, mark->cut);
+    dsdn_store64(h + M_AT, mark->at);
+    dsdn_store64(h + M_LEN, mark->len);
+    dsdn_store64(h + M_ZERO, 0);
+    memcpy(h + H_ZERO, h + H_CRC, 4);
+    dsdn_store32(h + H_CRC, dsdn_crc32c(0, h, H_CRC));
+}
+
+bool dsdn_archive_mark_decode(uint8_t h[DSDN_ARCHIVE_HEADER_LEN], struct dsdn_archive_mark *mark)
+{
+    const uint32_t version = dsdn_load32(h + H_VERSION);
+    *mark = (struct dsdn_archive_mark){dsdn_load64(h + M_CUT), dsdn_load64(h + M_AT), dsdn_load64(h + M_LEN)};
+    if (version / MARK_VERSION != 1 || dsdn_load32(h + H_CRC) != dsdn_crc32c(0, h, H_CRC) || dsdn_load64(h + M_ZERO) ||
+        mark->cut < DSDN_ARCHIVE_HEADER_LEN || mark->at < mark->cut || mark->at > INT64_MAX || mark->len > INT64_MAX - mark->at)
+        return false;
+    dsdn_store32(h + H_VERSION, version - MARK_VERSION);
+    memcpy(h + H_PREV, h + H_GENESIS, 32);
+    memcpy(h + H_CRC, h + H_ZERO, 4);
+    dsdn_store32(h + H_ZERO, 0);
+    return true;
+}
+
 /* ---- sections ---- */
 
 void dsdn_archive_section_encode(struct dsdn_archive_section *section, uint8_t *p)

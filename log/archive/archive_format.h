@@ -146,6 +146,29 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
                            struct dsdn_error *error);
 void dsdn_archive_walk_free(struct dsdn_archive_walk *w);
 
+/* While the end of a growing archive is replaced, its file header is *marked*: the archive is then the file's first `cut` bytes,
+ * followed by the `len` bytes at offset `at`. */
+struct dsdn_archive_mark {
+    uint64_t cut, at, len;
+};
+/* encode turns the header of an archive that begins at batch 0 into a marked one.  decode does the reverse; false: there is no mark. */
+void dsdn_archive_mark_encode(const struct dsdn_archive_mark *mark, uint8_t header[DSDN_ARCHIVE_HEADER_LEN]);
+bool dsdn_archive_mark_decode(uint8_t header[DSDN_ARCHIVE_HEADER_LEN], struct dsdn_archive_mark *mark);
+
+/* A view shows an open file as the archive that it held when it was opened: without a mark, and with the seek table and footer that
+ * growing overwrites.  Its `io` can only read, tell the size and close. */
+struct dsdn_archive_view {
+    struct dsdn_io io;
+    const struct dsdn_io *file;
+    bool marked;
+    struct dsdn_archive_mark mark;
+    uint8_t header[DSDN_ARCHIVE_HEADER_LEN];
+    size_t header_len;      /* 0: the file is too short */
+    struct dsdn_buffer end; /* the bytes from end_at on; the owner fills and frees it */
+    uint64_t end_at;
+};
+int dsdn_archive_view_open(struct dsdn_archive_view *v, const struct dsdn_io *io, int fd, const char *path, struct dsdn_error *error);
+
 /* dsdn_archive_stream_info is dsdn_archive_info of a stream. */
 const struct dsdn_archive_info *dsdn_archive_stream_info(const struct dsdn_source *source);
 

@@ -15,7 +15,8 @@ struct certificate_place {
 struct archive {
     struct dsdn_source source; /* first */
     struct dsdn_archive_info info;
-    const struct dsdn_io *io;
+    struct dsdn_archive_view view;
+    const struct dsdn_io *io; /* the view's */
     int fd;
     char *path;
     struct dsdn_buffer header, table, stored, content, certificate;
@@ -241,6 +242,7 @@ static void archive_close(struct dsdn_source *source)
 {
     struct archive *a = (struct archive *)source;
     if (a->fd >= 0) a->io->close(a->io->self, a->fd);
+    dsdn_buffer_free(&a->view.end);
     dsdn_buffer_free(&a->header);
     dsdn_buffer_free(&a->table);
     dsdn_buffer_free(&a->stored);
@@ -319,8 +321,13 @@ static int open_finished(struct archive *a, uint64_t size, struct dsdn_error *er
     if (rc) return rc;
     memcpy(a->table.bytes, a->stored.bytes + DSDN_ARCHIVE_SECTION_LEN, len);
     a->table.len = len;
+    a->stored.len = DSDN_ARCHIVE_SECTION_LEN + len;
     rc = table_check(a, &f, error);
+    if (!rc) rc = dsdn_buffer_add(&a->stored, bytes, sizeof bytes, error);
     if (rc) return rc;
+    a->view.end = a->stored;
+    a->view.end_at = f.table_offset;
+    a->stored = (struct dsdn_buffer){0};
 
     a->info.finished = true;
     a->info.batches = f.batches;
@@ -413,6 +420,8 @@ int dsdn_archive_open(const struct dsdn_io *io, const char *path, unsigned flags
     a->io = io;
     a->path = copy;
     int rc = dsdn_io_open(io, path, O_RDONLY, 0, &a->fd, error);
+    if (!rc) rc = dsdn_archive_view_open(&a->view, io, a->fd, path, error);
+    if (!rc) a->io = &a->view.io;
     if (!rc) rc = archive_open(a, flags, error);
     if (rc) {
         dsdn_error_at(error, path, DSDN_NO_OFFSET);
@@ -421,6 +430,17 @@ int dsdn_archive_open(const struct dsdn_io *io, const char *path, unsigned flags
     }
     *out = &a->source;
     return DSDN_OK;
+}
+
+/* The file no longer has the footer that it was opened with, in that place. */
+static bool has_grown(const struct archive *a)
+{
+    uint8_t now[DSDN_ARCHIVE_FOOTER_LEN];
+    struct dsdn_archive_view view;
+    const struct dsdn_buffer *end = &a->view.end;
+    if (!end->len || dsdn_archive_view_open(&view, a->view.file, a->fd, a->path, NULL)) return false;
+    return view.marked || (!dsdn_io_read_at(&view.io, a->fd, now, sizeof now, a->info.len - sizeof now, a->path, NULL) &&
+                           memcmp(now, end->bytes + end->len - sizeof now, sizeof now) != 0);
 }
 
 int dsdn_archive_check(struct dsdn_source *source, struct dsdn_error *error)
@@ -435,7 +455,7 @@ int dsdn_archive_check(struct dsdn_source *source, struct dsdn_error *error)
     if (rc == DSDN_E_AGAIN) {
         uint64_t size;
         rc = dsdn_io_size(a->io, a->fd, &size, a->path, error);
-        if (!rc && size != w.info.len)
+        if (!rc && size != w.info.len && !has_grown(a))
             rc = dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, w.info.len, "bytes follow the footer");
     }
     dsdn_archive_walk_free(&w);
@@ -495,6 +515,25 @@ int dsdn_archive_group_end(struct dsdn_source *source, uint64_t offset, uint64_t
     }
     *end = at;
     return DSDN_OK;
+}
+
+int dsdn_archive_blob_seek(struct dsdn_source *source, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error)
+{
+    if (source->ops != &archive_ops)
+        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
+    struct archive *a = (struct archive *)source;
+    struct dsdn_archive_section s;
+    int rc;
+    *cursor = 0;
+    for (uint64_t low = 0, high = a->info.frames; low < high;) {
+        uint64_t middle = low + (high - low) / 2, at = entry_of(a, middle).offset;
+        if (!blob_find(a, &at, 1u << kind, &s, NULL) && s.key < key)
+            low = middle + 1, *cursor = at;
+        else
+            high = middle;
+    }
+    while (!(rc = blob_find(a, cursor, 1u << kind, &s, error)) && s.key < key) *cursor += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len;
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 
 int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigned kinds,

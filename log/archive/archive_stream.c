@@ -19,11 +19,12 @@ struct stream {
     uint64_t frame_offset;    /* of its section */
     size_t at;                /* frame.len: the frame is used up */
     struct dsdn_buffer waiting;
+    bool marked; /* the file was left in the middle of growing */
+    struct dsdn_archive_mark mark;
     struct dsdn_error end; /* why nothing more comes: code AGAIN after a good footer, 0 before the end */
 };
 
-static int stream_read(struct dsdn_archive_walk *w, void *bytes, size_t len, uint64_t offset,
-                       struct dsdn_error *error)
+static int read_fully(struct dsdn_archive_walk *w, void *bytes, size_t len, uint64_t offset, struct dsdn_error *error)
 {
     for (size_t got = 0; got < len;) {
         ssize_t n = read(w->fd, (uint8_t *)bytes + got, len - got);
@@ -38,6 +39,21 @@ static int stream_read(struct dsdn_archive_walk *w, void *bytes, size_t len, uin
     return DSDN_OK;
 }
 
+/* A mark's cut lies between two sections, so no read spans it. */
+static int stream_read(struct dsdn_archive_walk *w, void *bytes, size_t len, uint64_t offset, struct dsdn_error *error)
+{
+    struct stream *s = (struct stream *)(void *)((char *)w - offsetof(struct stream, walk));
+    uint8_t skipped[4096];
+    int rc = DSDN_OK;
+    for (uint64_t left = s->marked && offset == s->mark.cut ? s->mark.at - offset : 0, n; !rc && left; left -= n) {
+        n = left < sizeof skipped ? left : sizeof skipped;
+        rc = read_fully(w, skipped, (size_t)n, offset, error);
+    }
+    if (!rc) rc = read_fully(w, bytes, len, offset, error);
+    if (!rc && !offset) s->marked = dsdn_archive_mark_decode(bytes, &s->mark);
+    return rc;
+}
+
 /* The footer was good: nothing may follow it. */
 static int stream_end(struct stream *s, struct dsdn_error *error)
 {
@@ -48,7 +64,7 @@ static int stream_end(struct stream *s, struct dsdn_error *error)
     s->source.count = s->walk.info.batches;
     s->source.bytes = s->walk.info.bytes;
     s->source.events = s->walk.info.events;
-    if (n == 0) return dsdn_fail(error, DSDN_E_AGAIN, "end of the archive stream");
+    if (n == 0 || s->marked) return dsdn_fail(error, DSDN_E_AGAIN, "end of the archive stream");
     int rc = n < 0 ? dsdn_fail_errno(error, errno, "cannot read the archive stream")
                    : dsdn_fail(error, DSDN_E_MALFORMED, "bytes follow the footer");
     return dsdn_error_at(error, s->walk.path, s->walk.info.len), rc;

@@ -35,7 +35,7 @@ static int put(struct dsdn_archive_writer *w, const void *bytes, size_t len, uin
                struct dsdn_error *error)
 {
     int rc = w->file_len > offset ? dsdn_archive_writer_truncate(w, offset, error) : DSDN_OK;
-    if (!rc) rc = dsdn_io_write_at(w->io, w->fd, bytes, len, offset, w->path, error);
+    if (!rc) rc = dsdn_io_write_at(w->io, w->fd, bytes, len, offset - w->base, w->path, error);
     if (!rc) w->file_len = offset + len;
     return rc;
 }
@@ -151,7 +151,7 @@ int dsdn_archive_writer_new(const struct dsdn_io *io, const char *path, bool unc
     struct dsdn_archive_writer *w = calloc(1, sizeof *w);
     if (w) {
         w->io = io;
-        w->fd = -1;
+        w->fd = w->grown_fd = -1;
         w->unchecked = unchecked;
         w->path = strdup(path);
         w->cctx = ZSTD_createCCtx();
@@ -332,7 +332,7 @@ int dsdn_archive_finish(struct dsdn_archive_writer *w, struct dsdn_archive_info 
     dsdn_archive_footer_encode(&w->state, &footer, bytes);
     rc = put(w, bytes, sizeof bytes, w->state.offset, error);
     if (!rc) rc = dsdn_archive_writer_sync(w, error);
-    if (!rc) rc = dsdn_io_sync_parent(w->io, w->path, error);
+    if (!rc) rc = w->grown_fd >= 0 ? dsdn_archive_writer_commit(w, error) : dsdn_io_sync_parent(w->io, w->path, error);
     if (rc) return fail(w, rc, error);
     w->finished = true;
     dsdn_archive_state_info(&w->state, &footer, &w->info);
@@ -344,6 +344,7 @@ void dsdn_archive_writer_close(struct dsdn_archive_writer *w)
 {
     if (!w) return;
     if (w->fd >= 0) w->io->close(w->io->self, w->fd);
+    if (w->grown_fd >= 0) w->io->close(w->io->self, w->grown_fd);
     dsdn_buffer_free(&w->table);
     dsdn_buffer_free(&w->out);
     dsdn_buffer_free(&w->pending.content);

@@ -35,6 +35,9 @@ struct dsdn_archive_writer {
      * file.  When it is closed unchanged the file is left alone and the state becomes this one. */
     struct dsdn_archive_state reopened;
     size_t reopened_content, reopened_blobs; /* 0: no such group */
+    /* Of an archive that grows: its descriptor, else -1.  `fd` is then a file for the bytes from offset `base` on. */
+    int grown_fd;
+    uint64_t base;
     struct dsdn_error failed;
 };
 
@@ -50,5 +53,7 @@ int dsdn_archive_writer_new(const struct dsdn_io *io, const char *path, bool unc
                             struct dsdn_archive_writer **out, struct dsdn_error *error);
 int dsdn_archive_writer_truncate(struct dsdn_archive_writer *w, uint64_t len, struct dsdn_error *error);
 int dsdn_archive_writer_sync(struct dsdn_archive_writer *w, struct dsdn_error *error);
+/* Moves the finished new part into the archive that grows. */
+int dsdn_archive_writer_commit(struct dsdn_archive_writer *w, struct dsdn_error *error);
 
 #endif
