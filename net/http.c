@@ -26,7 +26,7 @@ struct dsdn_http_call {
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
     enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY; else ANSWERED */
-    bool done;
+    bool done, ranged;
     uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
     struct dsdn_http_answer answer;
     char why[CURL_ERROR_SIZE];
@@ -192,12 +192,18 @@ static int connected(void *self, char *remote, char *local, int remote_port, int
     return CURL_PREREQFUNC_OK;
 }
 
+bool dsdn_http_is_partial(const struct dsdn_http_call *call)
+{
+    long status = 0;
+    return call->ranged && !curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status) && status == 206;
+}
+
 static size_t take(char *bytes, size_t size, size_t cnt, void *self)
 {
     struct dsdn_http_call *c = self;
     size_t len = size * cnt;
     long status = 0;
-    if (c->stream && !curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status) && status == 200) {
+    if (c->stream && !curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status) && (status == 200 || dsdn_http_is_partial(c))) {
         c->moved_ms = now_ms();
         if (c->stream(c->self, (const uint8_t *)bytes, len)) return len;
         c->refused = DSDN_HTTP_DROPPED;
@@ -258,6 +264,11 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, r->body.bytes);
     if (!code && r->get) code = curl_easy_setopt(c->easy, CURLOPT_HTTPGET, 1L);
+    if (!code && c->ranged) {
+        char range[24];
+        (void)snprintf(range, sizeof range, "%llu-", (unsigned long long)r->from);
+        code = curl_easy_setopt(c->easy, CURLOPT_RANGE, range);
+    }
     if (!code && !c->stream) code = curl_easy_setopt(c->easy, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)c->max);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_WRITEFUNCTION, take);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_WRITEDATA, c);
@@ -282,6 +293,7 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
     c->http = http;
     c->stream = request->stream;
     c->self = request->self;
+    c->ranged = request->from != 0;
     c->max = request->answer_max ? request->answer_max : DSDN_HTTP_BODY_MAX;
     c->easy = curl_easy_init();
     /* "Expect" empty: no round trip before a body */
@@ -328,7 +340,7 @@ static enum dsdn_http_end end_of(const struct dsdn_http_call *c, CURLcode code)
 
 static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode code)
 {
-    curl_off_t microseconds = 0, sending = 0;
+    curl_off_t microseconds = 0, sending = 0, retry_after = 0;
     c->done = true;
     c->answer.end = end_of(c, code);
     curl_easy_getinfo(c->easy, CURLINFO_PRETRANSFER_TIME_T, &sending);
@@ -337,6 +349,8 @@ static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode co
     curl_easy_getinfo(c->easy, CURLINFO_REDIRECT_URL, &c->answer.location);
     curl_easy_getinfo(c->easy, CURLINFO_TOTAL_TIME_T, &microseconds);
     c->answer.microseconds = (uint64_t)microseconds;
+    curl_easy_getinfo(c->easy, CURLINFO_RETRY_AFTER, &retry_after);
+    c->answer.retry_after_s = retry_after < 0 ? 0 : retry_after < UINT32_MAX ? (uint32_t)retry_after : UINT32_MAX;
     c->answer.received = c->len;
     c->why[dsdn_shown(c->why, strlen(c->why))] = 0; /* it may quote the certificate */
     c->answer.detail = c->answer.end == DSDN_HTTP_TLS ? c->why : "";

@@ -78,6 +78,7 @@ struct dsdn_http_request {
      * DROPPED.  May be NULL. */
     bool (*stream)(void *self, const uint8_t *bytes, size_t len);
     void *self;
+    uint64_t from; /* with `get` and `stream`: asks for the bytes from this offset on; see dsdn_http_is_partial */
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */
@@ -94,6 +95,7 @@ struct dsdn_http_answer {
     uint64_t microseconds; /* from start to end */
     uint64_t received;     /* bytes of body, also of an answer that broke off */
     const char *location;  /* target of a redirect, or NULL; lives as long as the body */
+    uint32_t retry_after_s; /* what Retry-After asks for; 0: nothing */
     const char *detail;    /* TLS: libcurl's reason; else "".  The call's, until dsdn_http_end_call */
 };
 
@@ -102,6 +104,9 @@ const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer);
 
 /* dsdn_http_done says whether a call ended, and describes the end. */
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
+
+/* Whether the response begins at the request's `from`.  A server may send the whole file instead. */
+bool dsdn_http_is_partial(const struct dsdn_http_call *call);
 
 /* dsdn_http_silent_ms is how long the server has taken for the next DSDN_HTTP_PROGRESS bytes of its response, so a
  * trickle counts as silence.  It is measured at the last dsdn_http_run: a caller that was busy since then does not
