@@ -31,6 +31,8 @@ struct da_facts {
     uint8_t root[32];                 /* state root behind batch next - 1, as the follower has it */
     uint64_t rollbacks, refused;
     uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
+    struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
+    bool from_directory;       /* only the data directory names the genesis */
     uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
     bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
     enum dsdn_anchor_source source;
@@ -165,7 +167,7 @@ bool proofs_last_step(const struct proofs *proofs, uint64_t *height, uint8_t has
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
-/* stored_audit follows the proofs that the archive in *in has, compares its batches with the log that comes
+/* stored_audit follows the proofs that the archive or data directory in *in has, compares its batches with the log that comes
  * out, and fills in->da; without proofs it does nothing.  With --state it leaves what --resume needs, until
  * stored_forget. */
 int stored_audit(struct input *in, struct dsdn_error *error);

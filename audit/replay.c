@@ -111,9 +111,9 @@ static int read_places(struct run *run, struct dsdn_error *error)
     bool begun =
         run->input.kind == INPUT_DA && run->input.source->first; /* more than included cannot be shown */
     if (o->verify && !o->require)
-        run->required = !run->input.da ? ASSURANCE_AUTHORISED
-                        : begun        ? ASSURANCE_INCLUDED
-                                       : ASSURANCE_CANONICAL;
+        run->required = !run->input.da || run->input.kind == INPUT_LOG ? ASSURANCE_AUTHORISED
+                        : begun                                        ? ASSURANCE_INCLUDED
+                                                                       : ASSURANCE_CANONICAL;
     return DSDN_OK;
 }
 
@@ -211,6 +211,7 @@ static const char *reason(const struct run *run)
     if (da && run_assurance(run) == ASSURANCE_INCLUDED)
         return "; the log starts from a trusted state, not from genesis";
     if (!da || run_assurance(run) != ASSURANCE_AUTHORISED) return "";
+    if (run->input.kind == INPUT_LOG && !da->anchored) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
     if (da->anchored) return "; the latest batches are not on Celestia";
     return run->input.kind == INPUT_DA
                ? "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)"
@@ -250,6 +251,10 @@ static int judge(struct run *run, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %llu to %llu are unverified: %s",
                          (unsigned long long)run->gaps[0].from, (unsigned long long)run->gaps[0].to,
                          run->gaps[0].why);
+    if (run_assurance(run) < run->required && run_unproved(run))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s: batches from %llu on are not proven: %s",
+                         assurance_name(run_assurance(run)), assurance_name(run->required),
+                         (unsigned long long)run_canonical_end(run), run_unproved(run));
     if (run_assurance(run) < run->required)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "assurance is %s, below the required %s%s",
                          assurance_name(run_assurance(run)), assurance_name(run->required), reason(run));
@@ -270,11 +275,20 @@ static int note_found(struct run *run, int rc, struct dsdn_error *error)
     return rc;
 }
 
+/* The proofs of a data directory cover all of its log, which is too much work for a part of it unless that is required. */
+static bool uses_stored_proofs(const struct run *run)
+{
+    const struct audit_options *o = run->options;
+    if (!o->verify || run->input.kind != INPUT_LOG) return o->verify && run->input.kind == INPUT_ARCHIVE;
+    bool whole = run->from.kind <= PLACE_GENESIS && !run->to.kind;
+    return !o->follow && !run->hooks.self && (whole || run->required > ASSURANCE_AUTHORISED);
+}
+
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     int rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
-    if (!rc && o->verify && run->input.kind == INPUT_ARCHIVE) rc = stored_audit(&run->input, error);
+    if (!rc && uses_stored_proofs(run)) rc = stored_audit(&run->input, error);
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
@@ -290,7 +304,12 @@ static int verdict(struct run *run, struct dsdn_error *error)
     uint64_t have = da && da->next > run->first ? da->next : run->first;
     if (run->input.source->unverified && run->batches)
         run_gap(run, run->first, run->next - 1, "%s", run->input.source->unverified);
-    if (da && da->gap[0] && have < run->next) run_gap(run, have, run->next - 1, "%s", da->gap);
+    if (da && da->gap[0] && have < run->next && run->input.kind != INPUT_LOG) run_gap(run, have, run->next - 1, "%s", da->gap);
+    if (da && da->differs.code && da->equal_end < run->next) {
+        int added = finding_add(run, &da->differs, error);
+        if (!added && error) *error = da->differs;
+        return added ? added : da->differs.code;
+    }
     int rc = compare_follower(run, error);
     if (rc) return rc;
     if (da && da->found_cnt) {

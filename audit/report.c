@@ -132,13 +132,33 @@ static uint64_t holds_from(const struct run *run, uint8_t root[32])
     return first;
 }
 
-/* Batches after the end of an archive that its own proofs contain. */
+/* Batches after the end of an archive or a data directory that its own proofs contain. */
 static uint64_t missing_batches(const struct run *run)
 {
     const struct input *in = &run->input;
-    if (!in->da || in->kind != INPUT_ARCHIVE) return 0;
-    uint64_t end = in->source->first + in->source->count;
+    if (!in->da || (in->kind != INPUT_ARCHIVE && (in->kind != INPUT_LOG || in->da->gap[0]))) return 0;
+    uint64_t end = in->kind == INPUT_LOG ? in->da->equal_end : in->source->first + in->source->count;
     return in->da->next > end ? in->da->next - end : 0;
+}
+
+static const char *container(const struct run *run)
+{
+    return run->input.kind == INPUT_LOG ? "directory" : "archive";
+}
+
+/* How far the proofs of a data directory go, and what they rest on if only the directory names its network. */
+static void add_directory(const struct run *run, char *out, size_t cap)
+{
+    const struct da_facts *da = run->input.da;
+    char genesis[65], header[65];
+    if (run->input.kind != INPUT_LOG || !run_canonical_end(run)) return;
+    if (run_unproved(run))
+        snprintf(out + strlen(out), cap - strlen(out), "; they are proven canonical up to batch %llu", (unsigned long long)run_canonical_end(run) - 1);
+    if (!da->from_directory) return;
+    dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
+    dsdn_hex_encode(da->header_hash, 32, header);
+    snprintf(out + strlen(out), cap - strlen(out), "; this rests on the directory's own genesis %s and on Celestia header %llu:%s", genesis,
+             (unsigned long long)da->header_height, header);
 }
 
 /* What the next levels of assurance would add; NULL at the highest. */
@@ -181,8 +201,8 @@ static void shown_good(const struct run *run, char *out, size_t cap)
                   ? snprintf(out, cap, "valid: %s are part of the network's canonical log, in order", span)
                   : snprintf(out, cap, means[run_assurance(run)], span);
     if (missing)
-        len += snprintf(out + len, cap - (size_t)len, "; the proofs show %s that the archive lacks",
-                        COUNTED(missing, "further batch", "further batches"));
+        len += snprintf(out + len, cap - (size_t)len, "; the proofs show %s that the %s lacks",
+                        COUNTED(missing, "further batch", "further batches"), container(run));
     if (run->results)
         len += snprintf(out + len, cap - (size_t)len, "; re-execution reproduced %s",
                         COUNTED(reexecution_good(run->results), "workload result", "workload results"));
@@ -197,6 +217,7 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
+    add_directory(run, out, cap);
     if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
 }
 
@@ -312,6 +333,8 @@ static void put_as_of(struct dsdn_text *t, const struct run *run)
 static const char *anchor_source(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
+    if (run->input.kind == INPUT_LOG && da && !da->anchored) da = NULL;
+    if (da && da->from_directory && !run->options->trusted_header) return "directory";
     if (da && !da->anchored) return run->input.kind == INPUT_DA ? "node" : "archive";
     if (da) return da->source == DSDN_ANCHOR_PRIOR ? "prior" : "pinned";
     return run->options->genesis || run->has_expected ? "pinned" : NULL;
@@ -340,6 +363,16 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
         dsdn_text_string(t, source);
     else
         dsdn_text_null(t);
+    dsdn_text_close(t, '}');
+}
+
+static void put_unproven(struct dsdn_text *t, const struct run *run)
+{
+    if (!run_unproved(run)) return;
+    dsdn_text_key(t, "unproven");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "from", run_canonical_end(run));
+    dsdn_text_member_string(t, "why", run_unproved(run));
     dsdn_text_close(t, '}');
 }
 
@@ -399,6 +432,7 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
         dsdn_text_string(t, not_proven(run));
     else
         dsdn_text_null(t);
+    put_unproven(t, run);
     put_holds_from(t, run);
     put_as_of(t, run);
     put_anchor(t, run);
@@ -567,9 +601,9 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
                      missing ? "proven" : "complete", COUNTED(da->included, "batch", "batches"),
                      (unsigned long long)da->settled);
     if (missing)
-        dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the archive\n",
+        dsdn_text_format(t, "%-13s %s (%llu..%llu) in the proofs, but not in the %s\n",
                          "missing:", COUNTED(missing, "batch", "batches"),
-                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1);
+                         (unsigned long long)(da->next - missing), (unsigned long long)da->next - 1, container(run));
     if (!da->header_height) return;
     dsdn_hex_encode(da->header_hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,
@@ -624,6 +658,8 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                          "verified:", COUNTED(run->signatures, "signature", "signatures"),
                          COUNTED(run->attestations, "declared root", "declared roots"));
     lines_primary(t, run);
+    if (run_unproved(run))
+        dsdn_text_format(t, "%-13s from batch %llu on: %s\n", "unproven:", (unsigned long long)run_canonical_end(run), run_unproved(run));
     for (uint32_t i = 0; i < run->gap_cnt; i++)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->gaps[i].from,
                          (unsigned long long)run->gaps[i].to, run->gaps[i].why);

@@ -166,6 +166,11 @@ void run_gap(struct run *run, uint64_t from, uint64_t to, const char *format, ..
  * checked on the way in, takeovers with their certificates. */
 bool run_proved(const struct run *run);
 
+/* run_unproved says why a data directory's proofs end before the batches that were replayed; NULL: they do not.  The
+ * batches below run_canonical_end are canonical. */
+const char *run_unproved(const struct run *run);
+uint64_t run_canonical_end(const struct run *run);
+
 /* run_assurance is what the run has shown. */
 enum assurance run_assurance(const struct run *run);
 

@@ -35,6 +35,14 @@ void input_log_dir(const char *name, char dir[INPUT_DIR_MAX])
     snprintf(dir, INPUT_DIR_MAX, "%s", name);
 }
 
+bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX])
+{
+    if (in->kind != INPUT_LOG || in->temporary || strcmp(in->dir, in->name) == 0) return false;
+    snprintf(dir, INPUT_DIR_MAX, "%.*s/proofs", (int)(strrchr(in->dir, '/') - in->dir), in->dir);
+    if (!is_directory(dir)) snprintf(dir, INPUT_DIR_MAX, "%.4000s/proofs", in->name);
+    return is_directory(dir);
+}
+
 static int open_log(struct input *in, bool quiet, struct dsdn_error *error)
 {
     struct dsdn_store_report report = {0};
@@ -268,7 +276,7 @@ int input_place(struct input *in, struct place *place, bool end, struct dsdn_err
     uint64_t sequence, height = place->number;
     if (place->kind != PLACE_HEIGHT) return DSDN_OK;
     *place = (struct place){PLACE_NONE, 0, NULL};
-    if (end && in->da) { /* it was followed to there */
+    if (end && in->da && in->kind != INPUT_LOG) { /* it was followed to there */
         if (in->da->next) *place = (struct place){PLACE_SEQUENCE, in->da->next - 1, NULL};
         return DSDN_OK;
     }

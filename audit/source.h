@@ -62,6 +62,9 @@ void input_close(struct input *in);
  * Any other name is returned as it is. */
 void input_log_dir(const char *name, char dir[INPUT_DIR_MAX]);
 
+/* input_proofs_dir finds the Celestia proofs beside such a log.  False: there are none, or the log directory itself was named. */
+bool input_proofs_dir(const struct input *in, char dir[INPUT_DIR_MAX]);
+
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
  * there. */

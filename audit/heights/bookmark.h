@@ -7,7 +7,7 @@
 
 #include "audit/heights/source.h"
 
-/* A source of heights around another one, which it does not own. */
+/* A source of heights around another one, which it does not own.  It starts zeroed. */
 struct bookmark {
     struct height_source base;
     struct height_source *inner;
@@ -15,9 +15,13 @@ struct bookmark {
     struct dsdn_origin top;   /* this run's */
     bool read, met;           /* this run has read a height; the saved header */
     uint64_t trusted_end;     /* as the inner source concluded */
+    struct dsdn_view scan;    /* what the earlier run has saved of its source, within `file` */
+    uint8_t *file;
 };
 
-void bookmark_begin(struct bookmark *b, struct height_source *inner);
+void bookmark_wrap(struct bookmark *b, struct height_source *inner);
+/* Leaves it zeroed. */
+void bookmark_free(struct bookmark *b);
 
 /* Reads the bookmark of a directory and removes it, so that a directory is never ahead of its bookmark.  False:
  * there is none, or a damaged one. */
@@ -27,6 +31,6 @@ bool bookmark_take(struct bookmark *b, const char *dir);
 bool bookmark_confirmed(const struct bookmark *b);
 
 /* Writes the bookmark of a directory that is durable.  NOT_FOUND: no header stands for all of it. */
-int bookmark_leave(const struct bookmark *b, const char *dir, struct dsdn_error *error);
+int bookmark_leave(const struct bookmark *b, const char *dir, struct dsdn_view scan, struct dsdn_error *error);
 
 #endif

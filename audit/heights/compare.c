@@ -6,6 +6,7 @@ static bool go_back(struct comparison *c, uint64_t next)
     if (next > c->equal_end) return false;
     c->equal_end = next > c->source->first ? next : c->source->first;
     c->fault = (struct dsdn_error)DSDN_ERROR_INIT;
+    c->differs = false;
     return true;
 }
 
@@ -30,6 +31,7 @@ static void compare(struct comparison *c, const struct dsdn_batch *batch)
         c->equal_end++;
         return;
     }
+    c->differs = true;
     c->takeover = record.len >= DSDN_BATCH_FIXED_LEN && dsdn_batch_takeover(record.batch);
     (void)dsdn_fail_at(&c->fault, DSDN_E_CHAIN, record.file, record.offset,
                        "the batch differs from the canonical batch on Celestia");

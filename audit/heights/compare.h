@@ -12,7 +12,7 @@ struct comparison {
     uint64_t at;             /* where the source stands; UINT64_MAX: anywhere */
     uint64_t equal_end;      /* the source's batches below it are the follower's */
     struct dsdn_error fault; /* why batch equal_end is not; code 0: the source or the follower ends there */
-    bool takeover;           /* the source's batch that differs is a failover */
+    bool differs, takeover;  /* it was read, and is another one; a failover */
 };
 
 /* A follower that goes on from an earlier run is believed about the batches before its state. */

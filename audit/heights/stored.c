@@ -1,9 +1,12 @@
-/* stored.c: an archive or a data directory against the Celestia proofs that it keeps. */
+/* stored.c: an archive or a data directory against the Celestia proofs that it keeps.
+ *
+ * An archive with proofs claims to be canonical, so whatever they fail to show is a gap in the verdict.  A data
+ * directory claims nothing: its proofs may be pruned, or lag behind its log.  They raise the assurance as far as
+ * they go, and fail the run only if they are false or contradict the log. */
 #include "audit/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
-
-#include "log/text/plural.h"
+#include "audit/heights/proof_source.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -13,58 +16,12 @@
 struct audit {
     struct input *in;
     struct input derived; /* has the follower's directory, and borrows the batches of `in` */
-    struct height_source *proofs;
+    struct proof_source_options trust;
+    struct height_source *proofs; /* NULL: there are none */
     struct bookmark bookmark;
     struct comparison comparison;
     struct place to;
-    uint64_t pin_height;
-    uint8_t pin_hash[32];
 };
-
-/* ---- the proofs ---- */
-
-struct archive_heights {
-    struct height_source base;
-    struct proofs *proofs;
-};
-
-static int archive_get(struct height_source *s, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
-{
-    return proofs_get(((struct archive_heights *)s)->proofs, height, out, error);
-}
-
-static int archive_conclude(struct height_source *s, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
-{
-    uint64_t first, end;
-    (void)facts, (void)error;
-    proofs_result(((struct archive_heights *)s)->proofs, &first, &end, trusted_end);
-    return rc;
-}
-
-static void archive_close(struct height_source *s)
-{
-    proofs_close(((struct archive_heights *)s)->proofs);
-    free(s);
-}
-
-/* a->proofs stays NULL if there are none. */
-static int open_proofs(struct audit *a, struct dsdn_error *error)
-{
-    static const struct height_source_ops ops = {NULL, archive_get, archive_conclude, archive_close};
-    struct input *in = a->in;
-    struct proofs *proofs = NULL;
-    uint64_t first, end, trusted_end;
-    if (in->kind != INPUT_ARCHIVE) return DSDN_OK;
-    int rc = celestia_pin(in->options, &in->genesis, &a->pin_height, a->pin_hash, error);
-    if (!rc) rc = proofs_open(in->options, in->source, &in->genesis, a->pin_height, a->pin_hash, &proofs, error);
-    if (rc || !proofs) return rc;
-    struct archive_heights *h = malloc(sizeof *h);
-    if (!h) return proofs_close(proofs), dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    proofs_result(proofs, &first, &end, &trusted_end);
-    *h = (struct archive_heights){{&ops, end - 1}, proofs};
-    a->proofs = &h->base;
-    return DSDN_OK;
-}
 
 /* ---- the follower's directory ---- */
 
@@ -84,14 +41,9 @@ static int open_directory(struct audit *a, struct dsdn_error *error)
     const struct audit_options *o = a->in->options;
     char *dir = a->derived.dir;
     if (!can_resume(o) || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
-    a->in->made_state = mkdir(o->state, 0777) == 0;
-    if (mkdir(dir, 0777) != 0 && errno != EEXIST) return log_directory(&a->derived, NULL, error);
-    a->in->continued = bookmark_take(&a->bookmark, dir) && o->resume;
-    if (!a->in->continued) {
-        a->bookmark.saved.height = 0;
-        log_directory_clear(dir);
-    }
-    return DSDN_OK;
+    a->in->made_state |= mkdir(o->state, 0777) == 0;
+    if (!a->bookmark.saved.height) temporary_remove(dir);
+    return mkdir(dir, 0777) == 0 || errno == EEXIST ? DSDN_OK : log_directory(&a->derived, NULL, error);
 }
 
 void stored_forget(const struct input *in)
@@ -102,117 +54,200 @@ void stored_forget(const struct input *in)
     if (in->made_state || in->options->resume) (void)rmdir(in->options->state); /* if nothing else is in it */
 }
 
+static bool leave_bookmark(struct audit *a)
+{
+    struct dsdn_buffer scan = {0};
+    bool left = !proof_source_save(a->proofs, &scan, NULL) &&
+                !bookmark_leave(&a->bookmark, a->derived.dir, (struct dsdn_view){scan.bytes, scan.len}, NULL);
+    dsdn_buffer_free(&scan);
+    return left;
+}
+
 /* Evidence against the log is not saved, so a run that has seen any must start again. */
 static void close_directory(struct audit *a, int rc)
 {
-    const struct da_facts *da = a->in->da;
+    struct input *in = a->in;
     if (a->derived.temporary) {
         temporary_remove(a->derived.dir);
         return;
     }
-    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->found_cnt && a->comparison.equal_end >= da->settled;
-    a->in->bookmarked = sound && !bookmark_leave(&a->bookmark, a->derived.dir, NULL);
-    if (!a->in->bookmarked) stored_forget(a->in);
+    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && in->da && !in->da->found_cnt &&
+                 a->comparison.equal_end >= in->da->settled;
+    in->bookmarked = sound && leave_bookmark(a);
+    if (!in->bookmarked) stored_forget(in);
 }
 
 /* ---- what the proofs show ---- */
 
-static void explain_gap(const struct audit *a, struct da_facts *facts)
+static uint64_t source_end(const struct input *in)
 {
-    const struct proofs *proofs = ((struct archive_heights *)a->proofs)->proofs;
-    uint64_t first, end, trusted_end, hole = proofs_hole(proofs);
-    uint64_t equal = facts->equal_end - a->in->source->first;
-    proofs_result(proofs, &first, &end, &trusted_end);
-    unsigned long long unlinked = trusted_end > first ? trusted_end : first;
-    if (first > facts->da_start) hole = facts->da_start; /* the first of all is a hole too */
-    if (hole)
-        (void)snprintf(facts->gap, sizeof facts->gap,
-                       "height %llu has no proof, so height %llu and later heights are not linked to the trusted header",
-                       (unsigned long long)hole, unlinked);
-    else if (trusted_end < end)
-        (void)snprintf(facts->gap, sizeof facts->gap,
-                       "heights %llu to %llu are not linked to the trusted header (--trusted-header)", unlinked,
-                       (unsigned long long)end - 1);
-    else
-        (void)snprintf(facts->gap, sizeof facts->gap, "the proofs cover heights %llu to %llu, which contain only %s",
-                       (unsigned long long)first, (unsigned long long)end - 1, COUNTED(equal, "batch", "batches"));
+    return in->source->first + in->source->count;
+}
+
+static void explain_gap(const struct audit *a)
+{
+    struct da_facts *da = a->in->da;
+    proof_source_explain(a->proofs, da->equal_end - a->in->source->first, da);
 }
 
 static int judge_archive(struct audit *a, struct dsdn_error *error)
 {
-    const struct input *in = a->in;
-    struct da_facts *da = in->da;
+    struct da_facts *da = a->in->da;
     int rc = comparison_end(&a->comparison, da->next, error);
     da->equal_end = a->comparison.equal_end;
     if (rc) return rc;
+    if (a->to.kind != PLACE_HEIGHT) {
+        if (da->equal_end < source_end(a->in)) explain_gap(a);
+        return DSDN_OK;
+    }
+    da->gap[0] = 0;
+    da->to_height = a->to.number;
     /* The replay skips signatures and ends at the last proven batch.  Without one, it would have no end. */
-    if (a->to.kind == PLACE_HEIGHT && !da->next)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "nothing was checked: the archive proves no batch at height %llu or below",
-                         (unsigned long long)a->to.number);
-    if (a->to.kind == PLACE_HEIGHT)
-        da->to_height = a->to.number;
-    else if (da->equal_end < in->source->first + in->source->count || a->bookmark.trusted_end <= a->proofs->last)
-        explain_gap(a, da);
-    return DSDN_OK;
+    return da->next ? DSDN_OK
+                    : dsdn_fail(error, DSDN_E_INCOMPLETE,
+                                "nothing was checked: the archive proves no batch at height %llu or below",
+                                (unsigned long long)a->to.number);
 }
 
-static void note_anchor(const struct audit *a, struct da_facts *da)
+/* A batch that cannot be read or is not canonical is left to the replay first, which names its fault better. */
+static void judge_directory(struct audit *a)
 {
-    /* A genesis that only an archive names pins nothing. */
-    da->anchored = a->pin_height && a->in->options->genesis;
-    da->source = da->anchored ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
-    da->header_height = a->pin_height;
-    memcpy(da->header_hash, a->pin_hash, 32);
+    struct da_facts *da = a->in->da;
+    const struct comparison *c = &a->comparison;
+    bool faulty = comparison_end(&a->comparison, da->next, NULL) != DSDN_OK;
+    da->equal_end = c->equal_end;
+    da->gap[0] = 0;
+    if (faulty || da->equal_end < source_end(a->in)) explain_gap(a);
+    /* A failover may displace batches that are not final, at a height whose proof is still to come. */
+    if (c->differs && (!c->takeover || c->equal_end < da->settled)) da->differs = c->fault;
+    /* The genesis is the one that the directory's owner has joined.  The verdict names it. */
+    da->anchored = a->trust.pin_height != 0;
+    da->from_directory = !a->in->options->genesis;
+    if (da->anchored) da->source = DSDN_ANCHOR_PINNED;
+}
+
+/* The proofs of a directory show nothing, for a reason that is no fault of the log. */
+static int do_without(struct input *in, const char *why, struct dsdn_error *error)
+{
+    input_drop_followed(in);
+    int rc = input_facts(in, &in->genesis, error);
+    if (!rc) (void)snprintf(in->da->gap, sizeof in->da->gap, "%.159s", why);
+    return rc;
+}
+
+/* A failed audit rests on no header, and false headers prove no height. */
+static void retract(struct audit *a, int rc)
+{
+    struct da_facts *da = a->in->da;
+    uint64_t trusted_end;
+    if (!da) return;
+    int class = dsdn_error_exit(rc);
+    if ((class == 3 || class == 4) && a->proofs->ops->conclude(a->proofs, DSDN_OK, da, &trusted_end, NULL)) {
+        free(da);
+        a->in->da = NULL;
+        return;
+    }
+    da->anchored = false;
+    da->header_height = 0;
+    da->gap[0] = 0;
 }
 
 /* ---- the audit ---- */
 
+static int open_proofs(struct audit *a, struct dsdn_error *error)
+{
+    const struct input *in = a->in;
+    struct proof_stream *stream = NULL;
+    char dir[INPUT_DIR_MAX];
+    int rc = DSDN_OK;
+    if (in->kind == INPUT_ARCHIVE)
+        rc = archive_stream_open(in->source, &stream, error);
+    else if (input_proofs_dir(in, dir))
+        rc = store_stream_open(dir, in->genesis.event.da_start, a->trust.pin_height, &stream, error);
+    a->trust.saved = a->bookmark.scan;
+    return rc || !stream ? rc : proof_source_open(&a->trust, stream, &a->proofs, error);
+}
+
 static int follow(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in, *derived = &a->derived;
-    if (a->to.kind == PLACE_HEIGHT && a->to.number < a->bookmark.base.last) a->bookmark.base.last = a->to.number;
-    int rc = heights_follow(derived, &in->genesis, &a->bookmark.base, error);
-    if (rc != DSDN_E_INTERRUPTED && !bookmark_confirmed(&a->bookmark)) {
-        if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
-        input_drop_followed(derived);
-        log_directory_clear(derived->dir);
-        rc = heights_follow(derived, &in->genesis, &a->bookmark.base, error);
-    }
+    bool archive = in->kind == INPUT_ARCHIVE;
+    *derived = (struct input){
+        .options = in->options, .kind = in->kind, .source = in->source, .watcher = &a->comparison.base};
+    bookmark_wrap(&a->bookmark, a->proofs);
+    if (archive && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->bookmark.base.last = a->to.number;
+    int rc = open_directory(a, error);
+    if (rc) return rc;
+    comparison_begin(&a->comparison, in->source, in->watcher);
+    rc = heights_follow(derived, &in->genesis, &a->bookmark.base, error);
     in->da = derived->da;
     in->followed = derived->followed;
-    in->applied = derived->applied;
+    in->applied += derived->applied;
+    if (!rc && archive) rc = judge_archive(a, error);
+    if (!rc && !archive) judge_directory(a);
+    /* The follower's state is of use if the replay would pass through it. */
+    bool passed = in->da && !in->source->first && a->comparison.equal_end >= in->da->next;
+    if (!in->watcher || !passed || (!archive && a->to.kind)) input_drop_followed(in);
+    close_directory(a, rc);
+    comparison_free(&a->comparison);
+    if (rc) retract(a, rc);
     return rc;
 }
 
 static int audit(struct audit *a, struct dsdn_error *error)
 {
-    struct input *in = a->in;
-    const struct audit_options *o = in->options;
-    a->derived = (struct input){.options = o, .kind = in->kind, .source = in->source, .watcher = &a->comparison.base};
-    bookmark_begin(&a->bookmark, a->proofs);
-    comparison_begin(&a->comparison, in->source, in->watcher);
-    int rc = open_directory(a, error);
-    if (rc) return rc;
-    rc = follow(a, error);
-    if (!rc) rc = judge_archive(a, error);
-    if (!rc) note_anchor(a, in->da);
-    /* The follower's state is of use if a replay of the source would pass through it. */
-    if (!in->watcher || !in->da || in->source->first || a->comparison.equal_end < in->da->next) input_drop_followed(in);
-    close_directory(a, rc);
-    comparison_free(&a->comparison);
+    struct proofs_read read;
+    char why[160];
+    int rc = open_proofs(a, error);
+    if (rc || !a->proofs) return rc;
+    proof_source_result(a->proofs, &read);
+    uint64_t start = a->in->genesis.event.da_start;
+    if (a->in->kind == INPUT_ARCHIVE || read.first <= start) {
+        rc = follow(a, error);
+    } else {
+        (void)snprintf(why, sizeof why, "the proofs start at height %llu, but the log starts at height %llu",
+                       (unsigned long long)read.first, (unsigned long long)start);
+        rc = do_without(a->in, why, error);
+    }
+    height_source_close(a->proofs);
+    a->proofs = NULL;
     return rc;
+}
+
+/* An interrupted run is continued if these proofs turn out to be the ones that it has read. */
+static int audit_or_continue(struct audit *a, struct dsdn_error *error)
+{
+    struct input *in = a->in;
+    struct dsdn_error failure = DSDN_ERROR_INIT;
+    char dir[INPUT_DIR_MAX];
+    in->continued = in->options->resume && kept_directory(in->options, dir) && bookmark_take(&a->bookmark, dir);
+    if (!in->continued) return audit(a, error);
+    int rc = audit(a, &failure);
+    if (rc == DSDN_E_INTERRUPTED || (a->bookmark.inner && bookmark_confirmed(&a->bookmark))) {
+        if (rc) *error = failure;
+        return rc;
+    }
+    bookmark_free(&a->bookmark);
+    free(in->da);
+    in->da = NULL;
+    return audit(a, error);
 }
 
 int stored_audit(struct input *in, struct dsdn_error *error)
 {
+    const struct audit_options *o = in->options;
+    struct dsdn_error failure = DSDN_ERROR_INIT;
     struct audit *a = calloc(1, sizeof *a);
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->in = in;
-    int rc = options_place("to", in->options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, error);
-    if (!rc) rc = open_proofs(a, error);
-    if (!rc && a->proofs) rc = audit(a, error);
-    height_source_close(a->proofs);
+    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = in->kind != INPUT_ARCHIVE && o->to};
+    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, &failure);
+    if (!rc) rc = celestia_pin(o, &in->genesis, &a->trust.pin_height, a->trust.pin_hash, &failure);
+    if (!rc) rc = audit_or_continue(a, &failure);
+    bookmark_free(&a->bookmark);
     free(a);
+    bool unchecked = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
+    if (unchecked && in->kind != INPUT_ARCHIVE) return do_without(in, failure.message, error);
+    if (rc && error) *error = failure;
     return rc;
 }
