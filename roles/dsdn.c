@@ -10,6 +10,7 @@
 #include "roles/reducers.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/effects.h"
+#include "roles/storage/hints.h"
 #include "roles/system/author.h"
 #include "roles/system/notice.h"
 #include "roles/work/effects.h"
@@ -115,4 +116,5 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .answers = dsdn_system_answers,
     .migrations = migrations,
     .fees = &fees,
+    .hint = dsdn_storage_hint,
 };

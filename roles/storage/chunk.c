@@ -4,23 +4,30 @@
 #include "log/hash.h"
 #include "roles/gas/effects.h"
 #include "roles/rent/effects.h"
+#include "roles/storage/hints.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
 
 /* ---- names ---- */
 
-void dsdn_object_key(const uint8_t owner[32], const uint8_t object[32], uint8_t key[32])
+size_t dsdn_object_key_text(const uint8_t owner[32], const uint8_t object[32], uint8_t *text)
 {
-    uint8_t message[64];
+    uint8_t *message = dsdn_storage_text(text, "dsdn/object/2");
     memcpy(message, owner, 32);
     memcpy(message + 32, object, 32);
-    dsdn_tagged("dsdn/object/2", message, sizeof message, key);
+    return (size_t)(message + 64 - text);
 }
 
-void dsdn_chunk_key(const uint8_t object[32], uint32_t life, const struct dsdn_ev_chunk_declared *e, uint8_t key[32])
+void dsdn_object_key(const uint8_t owner[32], const uint8_t object[32], uint8_t key[32])
 {
-    uint8_t message[116];
+    uint8_t text[DSDN_STORAGE_TEXT_MAX];
+    dsdn_sha256(text, dsdn_object_key_text(owner, object, text), key);
+}
+
+size_t dsdn_chunk_key_text(const uint8_t object[32], uint32_t life, const struct dsdn_ev_chunk_declared *e, uint8_t *text)
+{
+    uint8_t *message = dsdn_storage_text(text, "dsdn/chunk/2");
     memcpy(message, object, 32);
     dsdn_store32(message + 32, life);
     dsdn_store32(message + 36, e->index);
@@ -28,7 +35,13 @@ void dsdn_chunk_key(const uint8_t object[32], uint32_t life, const struct dsdn_e
     dsdn_store64(message + 72, e->size);
     dsdn_store32(message + 80, e->leaf_size);
     memcpy(message + 84, e->leaf_root, 32);
-    dsdn_tagged("dsdn/chunk/2", message, sizeof message, key);
+    return (size_t)(message + 116 - text);
+}
+
+void dsdn_chunk_key(const uint8_t object[32], uint32_t life, const struct dsdn_ev_chunk_declared *e, uint8_t key[32])
+{
+    uint8_t text[DSDN_STORAGE_TEXT_MAX];
+    dsdn_sha256(text, dsdn_chunk_key_text(object, life, e, text), key);
 }
 
 uint64_t dsdn_chunk_place_next(const struct dsdn_row_chunk *chunk)
@@ -145,13 +158,14 @@ static dsdn_outcome declare_bytes(struct dsdn_context *c, const struct dsdn_ev_c
 static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_chunk_declared *e)
 {
     struct dsdn_state *s = c->state;
-    uint32_t object = dsdn_query_object(s, c->author, e->object);
+    const struct dsdn_key_hint *hint = dsdn_hint_of(c, dsdn_EVENT_chunk_declared);
+    uint8_t slot[dsdn_KEY_LEN_chunk_slot], key[32];
+    uint32_t object = dsdn_object_of_author(c, hint, e->object, key);
     if (object == DSDN_NO_ROW) return DSDN_UNMET(OBJECT_UNKNOWN);
     const struct dsdn_row_object *o = dsdn_object_at(s, object);
     struct dsdn_rec_erasure ec = erasure_of(e);
     dsdn_outcome sound = shape(c, o, e, &ec);
     if (sound) return sound;
-    uint8_t slot[dsdn_KEY_LEN_chunk_slot], key[32];
     dsdn_chunk_slot_key(o->object, e->index, slot);
     uint32_t old = dsdn_query_chunk(s, object, e->index);
     bool held = false;
@@ -163,7 +177,8 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
                                                                                           : DSDN_RESULT(CONFLICT);
         if (held && k->life == o->life) return DSDN_UNMET(DELETE_REQUESTED);
     }
-    dsdn_chunk_key(o->object, o->life, e, key);
+    if (hint && !o->life && dsdn_equal32(o->object, hint->object)) memcpy(key, hint->chunk, 32);
+    else dsdn_chunk_key(o->object, o->life, e, key);
     if (dsdn_chunk_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
     if (dsdn_v3(c) && e->ec.count && (sound = dsdn_stripe_admits(s, object, e, &ec))) return sound;
     dsdn_outcome paid = dsdn_rent_covers(s, c->author, dsdn_rent_size(e->size, 1) * o->rf, c->time_ms);

@@ -32,8 +32,9 @@ void dsdn_chunk_go(struct dsdn_state *s, uint32_t chunk);
 void dsdn_request_drop(struct dsdn_state *s, uint8_t kind, const uint8_t target[32]);
 
 /* dsdn_possession_shown: the event proves what is due of a replica (possession.c).  OK, PROOF_LEAF or PROOF_PATH.
- * exact: a block must also have the length that the chunk's size gives it. */
-dsdn_outcome dsdn_possession_shown(const struct dsdn_row_chunk *chunk, const struct dsdn_row_replica *replica,
-                                   const struct dsdn_ev_replica_added *e, bool exact);
+ * From version 3 on a block must also have the length that the chunk's size gives it.  The caller has compared the leaf_root
+ * of chunk and event. */
+dsdn_outcome dsdn_possession_shown(const struct dsdn_context *c, const struct dsdn_row_chunk *chunk,
+                                   const struct dsdn_row_replica *replica, const struct dsdn_ev_replica_added *e);
 
 #endif

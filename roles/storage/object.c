@@ -3,6 +3,7 @@
 #include "roles/economy/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
+#include "roles/storage/hints.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
@@ -50,11 +51,10 @@ static dsdn_outcome declare_name(struct dsdn_context *c, const struct dsdn_ev_ob
 static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_object_declared *e)
 {
     struct dsdn_state *s = c->state;
-    uint32_t own = dsdn_query_object(s, e->owner, e->object);
+    uint8_t key[32];
+    uint32_t own = dsdn_object_of_author(c, dsdn_hint_of(c, dsdn_EVENT_object_declared), e->object, key);
     if (own != DSDN_NO_ROW && !dsdn_object_gone(s, dsdn_object_at(s, own)))
         return same_object(dsdn_object_at(s, own), e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
-    uint8_t key[32];
-    dsdn_object_key(e->owner, e->object, key);
     uint32_t row = dsdn_object_find(s, key);
     bool again = row != DSDN_NO_ROW;
     if (again && !dsdn_equal32(dsdn_object_at(s, row)->owner, e->owner)) return DSDN_RESULT(CONFLICT);
@@ -142,7 +142,8 @@ dsdn_outcome dsdn_reduce_delete_requested(struct dsdn_context *c, const struct d
         if (chunk == DSDN_NO_ROW) return DSDN_UNMET(CHUNK_UNKNOWN);
         object = dsdn_chunk_at(s, chunk)->object;
     } else {
-        object = dsdn_v2(c) ? dsdn_query_object(s, c->author, e->target)
+        uint8_t key[32];
+        object = dsdn_v2(c) ? dsdn_object_of_author(c, dsdn_hint_of(c, dsdn_EVENT_delete_requested), e->target, key)
                             : dsdn_object_find_hashed(s, e->target, c->hash[1]);
         if (object == DSDN_NO_ROW) return DSDN_UNMET(OBJECT_UNKNOWN);
     }

@@ -1,6 +1,7 @@
 #include "roles/storage/queries.h"
 
 #include "roles/storage/chunk.h"
+#include "roles/storage/hints.h"
 
 #define INDEX_FIRST 0u /* each of these tables has one ordered index */
 
@@ -37,14 +38,26 @@ uint32_t dsdn_query_zone_next(struct dsdn_zone_cursor *q)
 
 /* ---- objects and chunks ---- */
 
-uint32_t dsdn_query_object(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t object[32])
+static uint32_t find_object(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t object[32], const uint8_t key[32])
 {
-    uint8_t key[32];
-    dsdn_object_key(owner, object, key);
     uint32_t row = dsdn_object_find(s, key);
     if (row != DSDN_NO_ROW && dsdn_equal32(dsdn_object_at(s, row)->owner, owner)) return row;
     row = dsdn_object_find(s, object);
     return row != DSDN_NO_ROW && dsdn_equal32(dsdn_object_at(s, row)->owner, owner) ? row : DSDN_NO_ROW;
+}
+
+uint32_t dsdn_query_object(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t object[32])
+{
+    uint8_t key[32];
+    dsdn_object_key(owner, object, key);
+    return find_object(s, owner, object, key);
+}
+
+uint32_t dsdn_object_of_author(const struct dsdn_context *c, const struct dsdn_key_hint *hint, const uint8_t object[32], uint8_t key[32])
+{
+    if (hint) memcpy(key, hint->object, 32);
+    else dsdn_object_key(c->author, object, key);
+    return find_object(c->state, c->author, object, key);
 }
 
 uint32_t dsdn_query_chunk(const struct dsdn_state *s, uint32_t object, uint32_t index)

@@ -385,7 +385,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     if (suspect && (known = dsdn_seniority_return(s, f.chunk, f.node))) return known;
     struct dsdn_deadline end; /* looked for now, needed at the end */
     deadline_of(c, r, &end);
-    dsdn_outcome shown = dsdn_possession_shown(k, r, e, dsdn_v3(c));
+    dsdn_outcome shown = dsdn_possession_shown(c, k, r, e);
     if (shown) return shown;
     if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) {
         struct dsdn_replica_rows displaced;

@@ -87,8 +87,8 @@ static void a_story_with_a_failover_is_not_recut(void **unused)
           "batch time=+1d origin=14400 publisher=nobody certificate=olga\nauthority\nevent "                 \
           "AuthorityReplaced {\"publisher\": \"$olga\"}\n"
     (void)unused;
-    assert_int_equal(checked(FAILOVER "batch publisher=olga epoch=1\n").ways, 5);
-    assert_int_equal(checked(FAILOVER "rollback a\n").ways, 8);
+    assert_int_equal(checked(FAILOVER "batch publisher=olga epoch=1\n").ways, 6);
+    assert_int_equal(checked(FAILOVER "rollback a\n").ways, 9);
 }
 
 static void the_key_of_a_dkg_signs_bundles_and_payloads(void **unused)
@@ -250,7 +250,7 @@ static void a_refusal_must_be_at_the_stated_position(void **unused)
     struct dsdn_error error = DSDN_ERROR_INIT;
     (void)unused;
     struct dsdn_fixture_result result = checked(REFUSED_AT("0.1"));
-    assert_true(result.batches == 3 && result.refused == 1 && result.events == 2 && result.ways == 8);
+    assert_true(result.batches == 3 && result.refused == 1 && result.events == 2 && result.ways == 9);
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
         assert_int_equal(record_and_check(&directory, wrong[i], &error), DSDN_E_TRANSCRIPT);
         assert_non_null(strstr(error.message, "refused for bundle 0, event 1"));

@@ -591,7 +591,8 @@ static void a_proven_block_has_exactly_its_declared_length(void **unused)
     dsdn_leaf_hash(e.block.bytes, 32, k.leaf_root);
     for (k.size = 31; k.size <= 33; k.size++)
         assert_int_equal(
-            dsdn_possession_shown(&k, &(struct dsdn_row_replica){.state = DSDN_REPLICA_LIVE}, &e, true),
+            dsdn_possession_shown(&(struct dsdn_context){.version = DSDN_PROTOCOL(3, 0, 0)}, &k,
+                                  &(struct dsdn_row_replica){.state = DSDN_REPLICA_LIVE}, &e),
             k.size == 32 ? DSDN_RESULT(OK) : DSDN_UNMET(PROOF_PATH));
 }
 
