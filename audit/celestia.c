@@ -82,7 +82,7 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
 {
     const char *ns;
     *c = (struct celestia){.options = options};
-    c->timeout_ms = (uint32_t)(options->timeout ? options->timeout : CELESTIA_TIMEOUT) * 1000;
+    c->timeout_ms = celestia_timeout_ms(options);
     int rc = parse(c, source, &ns, error);
     if (!rc && !options->genesis)
         rc = dsdn_fail(error, DSDN_E_USAGE,
@@ -184,17 +184,20 @@ static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint
                      end->meaning.answer == DSDN_DA_PRUNED ? "; use an archival node" : "");
 }
 
-int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
+static int ask_header(const struct celestia *c, uint64_t height, uint8_t hash[32], enum dsdn_da_answer *meaning,
+                      struct dsdn_error *error)
 {
     struct dsdn_endpoint endpoint;
     struct dsdn_rpc *rpc = NULL;
     struct dsdn_rpc_call *call = NULL;
     struct dsdn_block_answer answer;
+    *meaning = DSDN_DA_UNAVAILABLE;
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
     if (!rc) warn_of_exposure(c, &endpoint);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
+    if (call && dsdn_rpc_done(call)) *meaning = dsdn_rpc_done(call)->meaning.answer;
     if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
     if (!rc) {
         rc = dsdn_celestia_header_shape(&answer.block.header, error);
@@ -207,6 +210,21 @@ int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32],
     }
     dsdn_endpoint_close(&endpoint);
     return rc;
+}
+
+int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
+{
+    enum dsdn_da_answer unused;
+    return ask_header(c, height, hash, &unused, error);
+}
+
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
+                            enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    struct celestia c = {.options = options, .timeout_ms = celestia_timeout_ms(options)};
+    endpoint_options(&c, url, &c.endpoint);
+    c.endpoint.retry_cnt = 1;
+    return ask_header(&c, height, hash, answer, error);
 }
 
 static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns, uint64_t *size)
@@ -262,7 +280,7 @@ int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool p
         .endpoints = &c->endpoint,
         .endpoint_cnt = 1,
         .witnesses = c->witnesses,
-        .witness_cnt = c->options->witness.cnt,
+        .witness_cnt = c->without_witnesses ? 0 : c->options->witness.cnt,
         .chain_id = c->chain_id,
         .from = from ? from : c->genesis.event.da_start,
         .to = to,
@@ -271,6 +289,7 @@ int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool p
         .ahead = c->ahead,
         .state_dir = state_dir,
         .proofs = proofs,
+        .own_steps = c->own_steps,
     };
     memcpy(options.ns, c->ns, sizeof options.ns);
     memcpy(options.pin_hash, c->pin_hash, 32);

@@ -15,11 +15,18 @@
 #include "statemachine/follow.h"
 
 #define CELESTIA_PREFIX    "celestia:"
-#define CELESTIA_TIMEOUT   150u         /* default of --timeout: seconds without any height */
+#define CELESTIA_TIMEOUT   150u         /* default of --timeout: seconds in which nothing moves */
+
+static inline uint32_t celestia_timeout_ms(const struct audit_options *options)
+{
+    return (uint32_t)(options->timeout ? options->timeout : CELESTIA_TIMEOUT) * 1000;
+}
 
 /* ---- facts ---- */
 
-#define DA_FOUND_MAX 16u
+#define DA_FOUND_MAX    16u
+#define DA_WARNINGS_MAX 4u
+#define DA_WARNING_CAP  480u
 
 struct da_facts {
     uint64_t da_start;
@@ -38,6 +45,13 @@ struct da_facts {
     enum dsdn_anchor_source source;
     uint64_t header_height; /* of the trusted header */
     uint8_t header_hash[32];
+    uint64_t header_time_ms; /* 0: not known, or the source has refused an expired header itself */
+    bool from_ticket;        /* the trusted header is a ticket's */
+    uint8_t hash[32];        /* of the header of `complete` */
+    uint64_t lag_ms;         /* by which the source is normally behind the chain, for the warning about an old head */
+    uint64_t witnessed;      /* the highest header that a node of --witness has confirmed (heights/trust.h); 0: none */
+    char warnings[DA_WARNINGS_MAX][DA_WARNING_CAP];
+    uint32_t warning_cnt;
     char gap[160]; /* "": none; else why the heights behind `complete` are not proved */
     struct dsdn_error found[DA_FOUND_MAX]; /* evidence and alarms: what is false in the log itself */
     uint32_t found_cnt;
@@ -54,6 +68,7 @@ struct celestia {
     uint64_t pin_height; /* 0: the node's own word was asked for */
     uint8_t pin_hash[32];
     bool any_age; /* no trusting period, because the caller does not trust the pinned header anyway */
+    bool without_witnesses, own_steps; /* own_steps: as in struct dsdn_reader_options */
     uint16_t ahead; /* heights to fetch ahead; 0: the reader's default */
     uint32_t timeout_ms;
     struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
@@ -80,6 +95,10 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
 
 /* Asks the node for the hash of a header.  Nothing is verified. */
 int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
+
+/* The same from a node of --witness, without the rest of struct celestia.  *answer says why there is none. */
+int celestia_witness_header(const struct audit_options *options, const char *url, uint64_t height, uint8_t hash[32],
+                            enum dsdn_da_answer *answer, struct dsdn_error *error);
 
 /* Measures the bytes of the node's answers for some heights, in ascending order.  Once the node fails to answer, the
  * remaining heights get the average so far. */

@@ -1,61 +1,4 @@
 #include "audit/celestia.h"
-#include "net/clock.h"
-
-
-#define WAIT_MS 250u   /* between looks at the signal handler's word */
-#define TELL_MS 15000u /* a height that takes longer is reported while the run goes on waiting */
-
-/* ---- a reader as the giver -------------------------------------------------------------------- */
-
-static void say_needed(struct dsdn_error *error, const char *what)
-{
-    size_t len = strlen(error->message);
-    snprintf(error->message + len, sizeof error->message - len, "%s", what);
-}
-
-int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
-{
-    struct feed_reader *r = self;
-    enum dsdn_da_answer answer;
-    uint64_t begun = clock_ticks();
-    bool told = false;
-    int rc = DSDN_OK;
-    if (dsdn_reader_wanted(r->reader) != height) rc = dsdn_reader_seek(r->reader, height, error);
-    while (!rc) {
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        int got = dsdn_reader_next(r->reader, WAIT_MS, out, &answer, &why);
-        if (got != DSDN_E_AGAIN) {
-            if (got == DSDN_E_UNVERIFIED)
-                say_needed(&why, "; pass a newer one with --trusted-header HEIGHT:HASH, or the --state of a more "
-                                 "recent run");
-            else if (answer == DSDN_DA_PRUNED)
-                say_needed(&why, r->whole ? "; use an archival node"
-                                          : "; use an archival node, or start from a recent state with "
-                                            "--trusted-state ROOT:FILE");
-            if (got && error) *error = why;
-            return got;
-        }
-        if (options_stopped(r->options))
-            return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %llu", (unsigned long long)height);
-        uint64_t waited_ms = clock_ticks() - begun;
-        if (!told && answer != DSDN_DA_FUTURE && waited_ms >= TELL_MS) {
-            if (r->options->progress) r->options->progress(r->options->self, NULL);
-            fprintf(r->options->err, "dsdn-replay: still trying: %s\n", why.message);
-            told = true;
-        }
-        if (waited_ms < r->timeout_ms) continue;
-        rc = dsdn_fail(error, got, "no height was received for %u s: %s", r->timeout_ms / 1000, why.message);
-    }
-    return rc;
-}
-
-void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor)
-{
-    facts->source = anchor.source;
-    facts->anchored = anchor.source != DSDN_ANCHOR_NODE;
-    facts->header_height = anchor.height;
-    memcpy(facts->header_hash, anchor.hash, 32);
-}
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
@@ -131,6 +74,7 @@ static int fill_facts(struct feed *f, struct dsdn_error *error)
     facts->start = status.start;
     facts->complete = status.complete;
     facts->time_ms = status.newest.time_ms;
+    memcpy(facts->hash, status.newest.hash, 32);
     facts->next = status.next;
     facts->included = status.included;
     facts->settled = status.settled;

@@ -32,8 +32,9 @@ struct audit_wasi {
 struct audit_step {
     const char *verb;     /* "verifying" */
     uint64_t done, total; /* in a unit of the step's choice; total is 0 if it is unknown */
-    uint64_t events, elapsed_ms;
+    uint64_t events, elapsed_ms; /* events: AUDIT_NO_EVENTS if the step applies none */
 };
+#define AUDIT_NO_EVENTS UINT64_MAX
 
 /* All strings are borrowed.  Fields without a comment are the options of dsdn-replay with the same name. */
 struct audit_options {
@@ -46,6 +47,7 @@ struct audit_options {
     void (*problem)(void *self, const struct dsdn_error *found); /* called as soon as one is found */
     void *self;
     const char *command_line; /* quoted for a shell and without --resume; shown after an interruption */
+    bool progress_lines;      /* without `progress`, a long step writes a line to `err` now and then */
     bool force_progress;      /* report progress despite `quiet`, and while a list is written to `out` */
 
     struct audit_list arguments; /* positional ones, as many as the command requires */

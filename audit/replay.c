@@ -1,5 +1,7 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
 #include "audit/audit.h"
+#include "audit/heights/network.h"
+#include "audit/heights/trust.h"
 #include "views/output.h"
 #include "audit/run.h"
 #include "audit/sample.h"
@@ -292,7 +294,8 @@ static int open_source(struct run *run, struct dsdn_error *error)
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
-    if (rc == DSDN_E_INTERRUPTED && o->state && celestia_named(o->arguments.items[0]))
+    if (!rc && (run->input.da || o->witness.cnt)) rc = trust_review(&run->input, error);
+    if (rc == DSDN_E_INTERRUPTED && o->state && (celestia_named(o->arguments.items[0]) || peers_named(o->arguments.items[0])))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     return note_found(run, rc, error);
 }

@@ -176,6 +176,27 @@ static const char *not_proven(const struct run *run)
     return missing[run_assurance(run)];
 }
 
+/* The time up to which the verdict holds: that of the last proven block if the run came so far, or else of its last batch.  0: none. */
+static uint64_t verdict_time(const struct run *run)
+{
+    const struct da_facts *da = run->input.da;
+    if (!run->started || !run->batches) return 0;
+    if (run_proved(run) && da->time_ms && run->next == da->next) return da->time_ms;
+    return dsdn_head(dsdn_engine_state(run->session.engine))->time_ms;
+}
+
+/* The ticket comes from the party that is audited, so the sentence that is handed on says how far its header was checked. */
+static void add_ticket_header(const struct run *run, char *out, size_t cap)
+{
+    const struct da_facts *da = run->input.da;
+    char hex[65];
+    if (!da || !da->from_ticket) return;
+    dsdn_hex_encode(da->header_hash, 32, hex);
+    snprintf(out + strlen(out), cap - strlen(out), "; it rests on the ticket's Celestia header %llu:%s, which %s",
+             (unsigned long long)da->header_height, hex,
+             da->witnessed >= da->header_height ? "a witness confirmed" : "was not checked independently (--witness URL)");
+}
+
 /* What a run without a failure has shown, in words. */
 static void shown_good(const struct run *run, char *out, size_t cap)
 {
@@ -217,13 +238,19 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
+<<<<<<< HEAD
     add_directory(run, out, cap);
+=======
+    add_ticket_header(run, out, cap);
+>>>>>>> 86e8c9d4 (Audit a network from a ticket, and read a node upward from the genesis)
     if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
+    if (verdict_time(run))
+        snprintf(out + strlen(out), cap - strlen(out), "; as of %s", verdict_date(verdict_time(run), (char[VERDICT_DATE_CAP]){0}));
 }
 
 int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
 {
-    char good[640];
+    char good[VERDICT_MAX];
     struct dsdn_text text;
     shown_good(run, good, sizeof good);
     dsdn_text_init(&text, REPORT_MAX, 0);
@@ -336,6 +363,7 @@ static const char *anchor_source(const struct run *run)
     if (run->input.kind == INPUT_LOG && da && !da->anchored) da = NULL;
     if (da && da->from_directory && !run->options->trusted_header) return "directory";
     if (da && !da->anchored) return run->input.kind == INPUT_DA ? "node" : "archive";
+    if (da && da->from_ticket) return "ticket";
     if (da) return da->source == DSDN_ANCHOR_PRIOR ? "prior" : "pinned";
     return run->options->genesis || run->has_expected ? "pinned" : NULL;
 }
@@ -366,6 +394,7 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, '}');
 }
 
+<<<<<<< HEAD
 static void put_unproven(struct dsdn_text *t, const struct run *run)
 {
     if (!run_unproved(run)) return;
@@ -374,6 +403,26 @@ static void put_unproven(struct dsdn_text *t, const struct run *run)
     dsdn_text_member_u64(t, "from", run_canonical_end(run));
     dsdn_text_member_string(t, "why", run_unproved(run));
     dsdn_text_close(t, '}');
+=======
+/* What a reader can compare with a block explorer, and what should make them do so. */
+static void put_last_header(struct dsdn_text *t, const struct run *run)
+{
+    const struct da_facts *da = run->input.da;
+    dsdn_text_key(t, "last_header");
+    if (da && da->complete != DSDN_HEIGHT_NONE && !dsdn_zero32(da->hash)) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "height", da->complete);
+        put_hex(t, "hash", da->hash, true);
+        dsdn_text_close(t, '}');
+    } else {
+        dsdn_text_null(t);
+    }
+    if (da && da->witnessed) dsdn_text_member_u64(t, "witnessed_height", da->witnessed);
+    dsdn_text_key(t, "warnings");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; da && i < da->warning_cnt; i++) dsdn_text_string(t, da->warnings[i]);
+    dsdn_text_close(t, ']');
+>>>>>>> 86e8c9d4 (Audit a network from a ticket, and read a node upward from the genesis)
 }
 
 static void put_holds_from(struct dsdn_text *t, const struct run *run)
@@ -436,6 +485,12 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     put_holds_from(t, run);
     put_as_of(t, run);
     put_anchor(t, run);
+    put_last_header(t, run);
+    dsdn_text_key(t, "verdict_time");
+    if (verdict_time(run))
+        dsdn_text_u64(t, verdict_time(run));
+    else
+        dsdn_text_null(t);
 }
 
 static void put_network(struct dsdn_text *t, const struct run *run)
@@ -476,7 +531,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
-    char good[640];
+    char good[VERDICT_MAX];
     shown_good(run, good, sizeof good);
     verdict_member(t, run->input.untouched ? DSDN_E_IO : rc, failure, good);
     dsdn_text_key(t, "error");
@@ -608,6 +663,10 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
     dsdn_hex_encode(da->header_hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,
                      anchor_source(run));
+    if (dsdn_zero32(da->hash)) return;
+    dsdn_hex_encode(da->hash, 32, hex);
+    dsdn_text_format(t, "%-13s height %llu, %s (%s%s)\n", "last header:", (unsigned long long)da->complete, hex,
+                     verdict_date(da->time_ms, (char[VERDICT_DATE_CAP]){0}), da->witnessed >= da->complete ? ", witnessed" : "");
 }
 
 static void lines_trusted(struct dsdn_text *t, const struct run *run)

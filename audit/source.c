@@ -2,6 +2,7 @@
 
 #include "audit/avail.h"
 #include "audit/celestia.h"
+#include "audit/heights/network.h"
 #include "audit/ignored.h"
 #include "audit/witnesses.h"
 #include "log/archive.h"
@@ -147,7 +148,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     if (strcmp(in->name, "-") == 0) return open_stream(in, STDIN_FILENO, error);
     if (stat(in->name, &st) == 0) {
         if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
-        if (options->witness.cnt && !options->seed_from) warn_ignored(options, "--witness", in->name);
+        if (options->witness.cnt && !options->seed_from && !options->verify) warn_ignored(options, "--witness", in->name);
         if (options->timeout && !options->seed_from) warn_ignored(options, "--timeout", in->name);
         if (S_ISDIR(st.st_mode))
             return is_fixture(in->name) ? open_fixture(in, error) : open_log(in, quiet, error);
@@ -157,6 +158,7 @@ static int open_container(struct input *in, const struct audit_options *options,
     }
     int reason = errno;
     if (celestia_named(in->name)) return celestia_open(in, options, error);
+    if (peers_named(in->name)) return peers_open(in, options, error);
     if (avail_named(in->name)) return avail_open(in, options, error);
     if (witnesses_named(in->name)) return witnesses_open(in, options, error);
     if (derivation.prefix && strncmp(in->name, derivation.prefix, strlen(derivation.prefix)) == 0) return open_derived(in, error);

@@ -1,6 +1,17 @@
 #include "audit/verdict.h"
 
 #include <stdio.h>
+#include <time.h>
+
+const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP])
+{
+    time_t seconds = (time_t)(time_ms / 1000);
+    struct tm t;
+    if (!gmtime_r(&seconds, &t) || snprintf(out, VERDICT_DATE_CAP, "%04d-%02d-%02d %02d:%02d UTC", t.tm_year + 1900, t.tm_mon + 1, t.tm_mday,
+                                            t.tm_hour, t.tm_min) >= (int)VERDICT_DATE_CAP)
+        (void)snprintf(out, VERDICT_DATE_CAP, "an invalid date");
+    return out;
+}
 
 void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good)
 {

@@ -4,7 +4,11 @@
 
 #include "log/json.h"
 
-#define VERDICT_MAX 1536u
+#define VERDICT_MAX      1536u
+#define VERDICT_DATE_CAP 40u
+
+/* verdict_date writes a time as "2026-12-30 18:04 UTC", and returns `out`. */
+const char *verdict_date(uint64_t time_ms, char out[VERDICT_DATE_CAP]);
 
 /* verdict_write says how a command ends: `good` when rc is 0, otherwise what `failure` means for whoever
  * reads the report: FAILED, INCOMPLETE, INTERRUPTED or NOT CHECKED, and why. */

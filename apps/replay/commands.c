@@ -31,13 +31,14 @@ const struct cli_command replay_commands[] = {
      "--hashes also checks body hashes; --verify also checks signatures, declared roots and the container.\n"
      "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
+     "  a ticket, as `dsdn peers invite` prints it; the log and its Celestia proofs come from the network's peers\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  a daemon's data directory, a home such as ~/.dsdn, or ~/.dsdn-dev\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"
      "  avail:URL                              an Avail light client, which is trusted\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
-     "Network sources require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
+     "Network sources other than a ticket require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
      command_audit},
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"

@@ -65,18 +65,18 @@ static void draw_bar(char *out, size_t cap, unsigned permille, int width)
 static void draw(const struct audit_step *p, bool color)
 {
     uint64_t elapsed = p->elapsed_ms, done = p->done, events = p->events;
-    char count[24], rate[24], left[24], bar[BAR_MAX * 4 + 1] = "", text[96];
+    char count[24], rate[24], left[24], bar[BAR_MAX * 4 + 1] = "", counts[64] = "", text[128];
     format_count(events, count, sizeof count);
-    format_count(elapsed ? (uint64_t)((double)events * (double)SECOND / (double)elapsed) : 0, rate,
+    format_count(elapsed && events != AUDIT_NO_EVENTS ? (uint64_t)((double)events * (double)SECOND / (double)elapsed) : 0, rate,
                  sizeof rate);
+    if (events != AUDIT_NO_EVENTS) snprintf(counts, sizeof counts, "%s events  %s/s  ", count, rate);
     if (!p->total || !done) {
         format_time(elapsed / SECOND, left, sizeof left);
-        fprintf(stderr, "\r\033[K%s  %s events  %s/s  %s", p->verb, count, rate, left);
+        fprintf(stderr, "\r\033[K%s  %s%s", p->verb, counts, left);
     } else {
         double part = done >= p->total ? 1.0 : (double)done / (double)p->total;
         format_time((uint64_t)((double)elapsed / (double)SECOND * (1.0 - part) / part), left, sizeof left);
-        int len = snprintf(text, sizeof text, "%3u%%  %s events  %s/s  %s left", (unsigned)(part * 100),
-                           count, rate, left);
+        int len = snprintf(text, sizeof text, "%3u%%  %s%s left", (unsigned)(part * 100), counts, left);
         int room = columns() - (int)strlen(p->verb) - len - 6;
         if (room > BAR_MAX) room = BAR_MAX;
         if (room >= 4) draw_bar(bar, sizeof bar, (unsigned)(part * 1000), room);
@@ -103,6 +103,7 @@ int progress_connect(struct options *options, struct dsdn_error *error)
     if (!always && !automatic && strcmp(when, "never") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "--progress expects auto, always or never, not \"%.40s\"", when);
     options->audit.force_progress = always;
+    options->audit.progress_lines = automatic;
     options->audit.all_hashes = !isatty(STDOUT_FILENO); /* scripts read these labels */
     if (always || (automatic && isatty(STDERR_FILENO) && !dumb_terminal())) options->audit.progress = on_progress;
     return DSDN_OK;

@@ -1,16 +1,26 @@
-/* node.c: a Celestia node as the source of heights. */
-#include "audit/celestia.h"
-#include "audit/heights/source.h"
+/* node.c: a Celestia node as the source of heights.
+ *
+ * Up to the trusted header, a reader climbs from the start of the log, however old that is, and hash links tie its heights to the
+ * trusted header.  Above it, a second reader follows the signatures of Celestia's validators, within the trusting period. */
+#include "audit/heights/ascent.h"
+#include "audit/heights/network.h"
 
 #include <stdlib.h>
+
+enum { RELEASE_EVERY = 4096 /* heights */ };
 
 struct node_source {
     struct height_source base;
     struct celestia celestia;
+    struct ascent ascent;
     struct feed_reader reading;
-    const char *dir;
-    uint64_t first; /* that the follower wanted */
+    bool climbs;                 /* `reading` is the first of the two readers */
+    struct dsdn_origin previous; /* the highest header of the climb */
+    const char *dir;             /* of the follower; NULL: nothing is kept there */
+    uint64_t first;              /* that the follower wanted */
 };
+
+/* ---- a node that had nothing new ---- */
 
 /* Fails if the node's header at da_start is not the one that the genesis names.  A node that has pruned it passes. */
 static int check_same_chain(struct celestia *c, struct dsdn_error *error)
@@ -38,52 +48,162 @@ static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, 
                      (unsigned long long)head, (unsigned long long)known);
 }
 
+/* ---- the two readers ---- */
+
+static void pin(struct celestia *c, const struct dsdn_origin *header)
+{
+    c->pin_height = header->height;
+    memcpy(c->pin_hash, header->hash, 32);
+}
+
+/* A trusted header that is wrong or has expired shows at once, and not after the climb. */
+static int try_anchor(struct node_source *n, struct dsdn_error *error)
+{
+    struct celestia probe = n->celestia;
+    struct feed_reader reading = n->reading;
+    struct dsdn_da_height unused;
+    uint64_t height = probe.pin_height + (n->base.last > probe.pin_height);
+    probe.ahead = 1;
+    int rc = celestia_reader(&probe, height, height, false, NULL, &reading.reader, error);
+    if (!rc) rc = feed_from_reader(&reading, height, &unused, error);
+    dsdn_reader_free(reading.reader);
+    return rc;
+}
+
+static int open_climb(struct node_source *n, struct dsdn_error *error)
+{
+    struct celestia climb = n->celestia;
+    pin(&climb, &n->ascent.start);
+    climb.any_age = climb.without_witnesses = true;
+    n->climbs = true;
+    n->previous = n->ascent.start;
+    return celestia_reader(&climb, n->first, n->ascent.anchor.height, climb.own_steps, NULL, &n->reading.reader, error);
+}
+
+static int open_trusted(struct node_source *n, uint64_t from, struct dsdn_error *error)
+{
+    uint64_t to = n->base.last > n->ascent.goal ? n->base.last : n->ascent.goal;
+    dsdn_reader_free(n->reading.reader);
+    n->reading.reader = NULL;
+    n->climbs = false;
+    return celestia_reader(&n->celestia, from, to, n->celestia.own_steps, n->dir, &n->reading.reader, error);
+}
+
+/* The reader accepts a header on the signatures of validators who may have left long ago, so each link is checked. */
+static int check_link(struct node_source *n, const struct dsdn_da_height *h, struct dsdn_error *error)
+{
+    if (h->height <= n->previous.height) return DSDN_OK;
+    if (h->height == n->previous.height + 1 && !dsdn_equal32(dsdn_reader_parent(n->reading.reader), n->previous.hash))
+        return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: the header does not link to the header of height %llu",
+                         (unsigned long long)h->height, (unsigned long long)n->previous.height);
+    n->previous.height = h->height;
+    memcpy(n->previous.hash, h->hash, 32);
+    return h->height % RELEASE_EVERY ? DSDN_OK : dsdn_reader_release(n->reading.reader, h->height, error);
+}
+
+/* ---- the source ---- */
+
+/* --trusted-header node means the last header, as the node tells it. */
+static int choose_anchor(struct node_source *n, struct dsdn_follow *follow, struct dsdn_error *error)
+{
+    struct celestia *c = &n->celestia;
+    int rc = DSDN_OK;
+    n->ascent.source = c->pin_height ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
+    if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
+    if (!c->pin_height) {
+        c->pin_height = n->base.last;
+        rc = celestia_header(c, c->pin_height, c->pin_hash, error);
+    }
+    n->ascent.anchor.height = c->pin_height;
+    memcpy(n->ascent.anchor.hash, c->pin_hash, 32);
+    return rc;
+}
+
 static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct node_source *n = (struct node_source *)source;
     struct celestia *c = &n->celestia;
     n->first = dsdn_follow_want(follow);
-    n->reading = (struct feed_reader){.options = c->options, .timeout_ms = c->timeout_ms};
-    if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
-    return celestia_reader(c, 0, source->last, false, n->dir, &n->reading.reader, error);
+    n->reading = (struct feed_reader){.options = c->options, .timeout_ms = c->timeout_ms, .whole = c->own_steps};
+    if (c->options->given) { /* other workers have read the heights up to the trusted header */
+        if (!c->options->trusted_header) dsdn_follow_anchor(follow, &c->pin_height, c->pin_hash);
+        return open_trusted(n, 0, error);
+    }
+    int rc = choose_anchor(n, follow, error);
+    if (!rc) rc = ascent_begin(&n->ascent, follow, n->dir, error);
+    if (rc || !n->ascent.goal) return rc ? rc : open_trusted(n, 0, error);
+    rc = try_anchor(n, error);
+    return rc ? rc : open_climb(n, error);
 }
 
 static int get(struct height_source *source, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
 {
     struct node_source *n = (struct node_source *)source;
     const struct given_heights *given = n->celestia.options->given;
-    return given ? given->get(given->self, &n->reading, height, out, error) : feed_from_reader(&n->reading, height, out, error);
+    if (given) return given->get(given->self, &n->reading, height, out, error);
+    int rc = n->climbs && height > n->ascent.anchor.height ? open_trusted(n, height, error) : DSDN_OK;
+    if (!rc) rc = feed_from_reader(&n->reading, height, out, error);
+    if (!rc && n->climbs) rc = check_link(n, out, error);
+    return rc ? rc : ascent_pass(&n->ascent, out, error);
+}
+
+static struct dsdn_reader_anchor anchor_of(const struct node_source *n)
+{
+    const struct ascent *a = &n->ascent;
+    struct dsdn_reader_anchor anchor = {.source = a->source, .height = a->anchor.height};
+    memcpy(anchor.hash, a->anchor.hash, 32);
+    if (n->celestia.options->given) return n->celestia.options->given->anchor;
+    return n->climbs || a->source == DSDN_ANCHOR_NODE || !n->reading.reader ? anchor : dsdn_reader_anchor(n->reading.reader);
 }
 
 static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
 {
     struct node_source *n = (struct node_source *)source;
-    const struct given_heights *given = n->celestia.options->given;
+    if (!rc) rc = ascent_finish(&n->ascent, source, n->celestia.options, error);
+    ascent_close(&n->ascent);
     *trusted_end = UINT64_MAX;
-    feed_anchor(facts, given ? given->anchor : dsdn_reader_anchor(n->reading.reader));
+    feed_anchor(facts, anchor_of(n));
     return rc || facts->heights ? rc : check_unread_node(&n->celestia, source->last, n->first - 1, error);
 }
 
 static void close_source(struct height_source *source)
 {
     struct node_source *n = (struct node_source *)source;
+    ascent_close(&n->ascent);
     dsdn_reader_free(n->reading.reader);
     celestia_release(&n->celestia);
     free(n);
 }
 
+int node_source_open(const char *name, const struct audit_options *options, struct height_source **source,
+                     const struct dsdn_genesis **genesis, struct dsdn_error *error)
+{
+    static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude, .close = close_source};
+    struct node_source *n = calloc(1, sizeof *n);
+    *source = (struct height_source *)n;
+    if (!n) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    n->base = (struct height_source){.ops = &ops, .last = options->given ? options->given->to : 0};
+    *genesis = &n->celestia.genesis;
+    int rc = celestia_bind(&n->celestia, name, options, error);
+    n->celestia.own_steps = true;
+    return rc || options->given ? rc : celestia_end(&n->celestia, &n->base.last, error);
+}
+
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
-    static const struct height_source_ops ops = {begin, get, conclude, close_source};
-    struct node_source *n = calloc(1, sizeof *n);
-    if (!n) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    n->base = (struct height_source){&ops, options->given ? options->given->to : 0};
-    n->dir = in->dir;
+    struct height_source *source;
+    const struct dsdn_genesis *genesis;
     in->kind = INPUT_DA;
-    int rc = celestia_bind(&n->celestia, in->name, options, error);
-    if (!rc && !options->given) rc = celestia_end(&n->celestia, &n->base.last, error);
-    if (!rc) rc = log_directory(in, options->state, error);
-    if (!rc) rc = heights_follow(in, &n->celestia.genesis, &n->base, error);
-    height_source_close(&n->base);
+    int rc = node_source_open(in->name, options, &source, &genesis, error);
+    if (!rc) {
+        struct node_source *n = (struct node_source *)source;
+        struct dsdn_origin anchor = {.height = n->celestia.pin_height};
+        memcpy(anchor.hash, n->celestia.pin_hash, 32);
+        n->celestia.own_steps = false; /* nor proofs */
+        n->dir = in->dir;
+        n->ascent.facts = &in->da;
+        rc = saved_follow(in, genesis, source, "node", &anchor, error);
+    }
+    height_source_close(source);
     return rc;
 }

@@ -34,7 +34,7 @@ static void load(struct p2p *p)
 static struct dsdn_view own(void *self)
 {
     struct p2p *p = self;
-    if (!p->follower && !p->genesis->given.bytes && !p->genesis->looked) load(p);
+    if (!p->follower && p->options.dir && !p->genesis->given.bytes && !p->genesis->looked) load(p);
     const struct dsdn_genesis *genesis = p->follower ? &p->follower->genesis : &p->genesis->given;
     return (struct dsdn_view){genesis->bytes, genesis->len};
 }

@@ -21,7 +21,7 @@ enum p2p_switch { P2P_OFF, P2P_AUTO, P2P_ON };
 
 /* Strings must outlive the p2p.  A number that is 0 has its default. */
 struct p2p_options {
-    const char *dir;     /* the data directory, which exists */
+    const char *dir;     /* the data directory, which exists; NULL: nothing is stored */
     const char *listen;  /* HOST:PORT as for listener_open; NULL: it only dials */
     const char *address; /* HOST:PORT at which others reach it; NULL: as its peers see it */
     const char *name;    /* of the network; may be NULL */
@@ -85,6 +85,7 @@ struct p2p {
     struct proof_gaps *proof_gaps;
     bool expired_open; /* the record of an expired header has no end yet */
     struct checkpoint_exchange *checkpoints;
+    struct log_exchange *log; /* adapters/p2p/log_exchange.h */
     struct p2p_certified *certified;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
     struct gossip *gossip;   /* adapters/p2p/gossip.h */
@@ -135,6 +136,7 @@ struct p2p_part {
 };
 
 extern const struct p2p_part lan_part;
+extern const struct p2p_part log_part;
 extern const struct p2p_part transactions_part;
 
 int p2p_open_parts(struct p2p *p, struct dsdn_error *error);

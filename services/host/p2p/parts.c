@@ -35,6 +35,7 @@ static const struct p2p_part *const parts[] = {
     &lan_part,
     &heights_part,
     &snapshots_part,
+    &log_part,
     &certified_part,
     &gossip_part,
     &transactions_part,

@@ -79,7 +79,7 @@ static void batches_that_only_the_proofs_have_are_counted(void **state)
     has_number("as_of.missing", 2);
     succeeds(replay_with_longer_proofs, ON(RECORDED, .genesis = RECORDED_GENESIS, .verify = true));
     says("missing:      2 batches (1..2) in the proofs");
-    says("canonical log, in order; the proofs show 2 further batches that the archive lacks\n");
+    says("canonical log, in order; the proofs show 2 further batches that the archive lacks; as of 20");
     omits("complete");
 }
 

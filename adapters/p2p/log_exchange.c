@@ -1,0 +1,130 @@
+#include "adapters/p2p/log_exchange.h"
+
+#include "log/batch.h"
+
+enum {
+    REQUEST_LEN = 12,
+    RESPONSE_MAX = 512 << 10,
+    BATCHES_MAX = 1024, /* in one response */
+    ENTRY_FIXED = 8,    /* the lengths of the certificate and of the batch */
+    TIMEOUT_MS = 15000,
+};
+
+struct log_peer {
+    bool failed;
+    uint64_t retry_ms;
+};
+
+/* ---- serving ---- */
+
+/* Appends what fits of the bytes, less the first *skip. */
+static bool put(struct dsdn_buffer *out, struct dsdn_view bytes, size_t *skip)
+{
+    size_t skipped = *skip < bytes.len ? *skip : bytes.len, len = bytes.len - skipped;
+    *skip -= skipped;
+    if (len > RESPONSE_MAX - out->len) len = RESPONSE_MAX - out->len;
+    return !len || !dsdn_buffer_add(out, bytes.bytes + skipped, len, NULL);
+}
+
+static void put_entries(const struct log_exchange *x, uint64_t sequence, size_t skip, struct dsdn_buffer *out)
+{
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record r;
+    uint8_t fixed[ENTRY_FIXED];
+    for (uint32_t i = 0; i < BATCHES_MAX && out->len < RESPONSE_MAX && x->read(x->self, sequence + i, &buffer, &r); i++) {
+        dsdn_store32(fixed, (uint32_t)r.certificate.len);
+        dsdn_store32(fixed + 4, (uint32_t)r.len);
+        if (!put(out, (struct dsdn_view){fixed, sizeof fixed}, &skip) || !put(out, r.certificate, &skip) ||
+            !put(out, (struct dsdn_view){r.batch, r.len}, &skip) || !out->len)
+            break;
+    }
+    dsdn_buffer_free(&buffer);
+}
+
+static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    struct dsdn_buffer out = {NULL, 0, 0};
+    bool valid = m->body.len == REQUEST_LEN;
+    if (valid) put_entries(self, dsdn_load64(m->body.bytes), dsdn_load32(m->body.bytes + 8), &out);
+    swarm_respond(peer, m->kind, m->request, !valid ? SWARM_REFUSED : out.len ? SWARM_OK : SWARM_NOT_FOUND, (struct dsdn_view){out.bytes, out.len});
+    dsdn_buffer_free(&out);
+}
+
+/* ---- downloading ---- */
+
+static bool ask(struct log_exchange *x, struct swarm_peer *peer)
+{
+    uint8_t body[REQUEST_LEN];
+    dsdn_store64(body, x->next);
+    dsdn_store32(body + 8, (uint32_t)x->pending.len);
+    x->asked = swarm_request(peer, KIND_LOG, (struct dsdn_view){body, sizeof body}, TIMEOUT_MS, 0);
+    return x->asked;
+}
+
+/* Hands on the entries that are whole.  False: one is malformed. */
+static bool take_entries(struct log_exchange *x)
+{
+    struct dsdn_view rest = {x->pending.bytes, x->pending.len};
+    while (x->state == LOG_RUNNING && rest.len >= ENTRY_FIXED) {
+        uint64_t certificate_len = dsdn_load32(rest.bytes), len = dsdn_load32(rest.bytes + 4), total = ENTRY_FIXED + certificate_len + len;
+        if (len < DSDN_BATCH_FIXED_LEN || certificate_len + len > DSDN_BATCH_LIMIT) return false;
+        if (total > rest.len) break;
+        const struct dsdn_record record = {.sequence = x->next++,
+                                           .certificate = {rest.bytes + ENTRY_FIXED, (size_t)certificate_len},
+                                           .batch = rest.bytes + ENTRY_FIXED + certificate_len,
+                                           .len = (size_t)len};
+        if (!x->take(x->taker, &record)) x->state = LOG_COMPLETE;
+        rest = (struct dsdn_view){rest.bytes + total, rest.len - (size_t)total};
+    }
+    memmove(x->pending.bytes, rest.bytes, rest.len);
+    x->pending.len = rest.len;
+    return true;
+}
+
+static void on_response(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+{
+    struct log_exchange *x = self;
+    struct log_peer *p = swarm_state(peer, &log_protocol);
+    x->asked = false;
+    if (x->state != LOG_RUNNING) return;
+    bool good = r->status == SWARM_OK && r->body.len && !dsdn_buffer_add(&x->pending, r->body.bytes, r->body.len, NULL) && take_entries(x);
+    if (good && (x->state != LOG_RUNNING || ask(x, peer))) return;
+    if (r->status == SWARM_NOT_FOUND && x->next && !x->pending.len) x->state = LOG_COMPLETE;
+    p->failed = r->status != SWARM_BUSY;
+    p->retry_ms = swarm_now(x->swarm) + r->retry_ms;
+    x->pending.len = 0; /* the next peer starts this batch again */
+}
+
+static void on_tick(void *self)
+{
+    struct log_exchange *x = self;
+    bool any_left = false;
+    if (x->state != LOG_RUNNING || x->asked) return;
+    for (struct swarm_peer *peer = NULL; (peer = swarm_next(x->swarm, peer));) {
+        const struct log_peer *p = swarm_state(peer, &log_protocol);
+        if (!peer->outbound || p->failed) continue;
+        any_left = true;
+        if (p->retry_ms <= swarm_now(x->swarm) && ask(x, peer)) return;
+    }
+    if (!any_left) x->state = LOG_FAILED;
+}
+
+void log_download(struct log_exchange *x, bool (*take)(void *taker, const struct dsdn_record *record), void *taker)
+{
+    x->state = LOG_RUNNING;
+    x->take = take;
+    x->taker = taker;
+    x->next = 0;
+    on_tick(x);
+}
+
+void log_download_end(struct log_exchange *x)
+{
+    x->state = LOG_IDLE;
+    dsdn_buffer_free(&x->pending);
+}
+
+static const struct swarm_kind kinds[] = {{KIND_LOG, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true}, {0, LANE_CONTROL, 0, 0, false}};
+
+const struct swarm_protocol log_protocol = {
+    .kinds = kinds, .peer_size = sizeof(struct log_peer), .message = on_message, .response = on_response, .tick = on_tick};

@@ -1,0 +1,51 @@
+/* ascent.h: the way from the start of a log up to the trusted header, for sources on the network.
+ *
+ * Heights below the trusted header are followed before it is known that they lead to it.  A log directory that outlives the run
+ * therefore has the file `ascent`, which says how far they were read and which trusted header they have reached, if any.  A later
+ * run must meet the same header again before it builds on them. */
+#ifndef DSDN_AUDIT_HEIGHTS_ASCENT_H
+#define DSDN_AUDIT_HEIGHTS_ASCENT_H
+
+#include "audit/celestia.h"
+#include "audit/heights/source.h"
+
+/* Zeroed, but for `anchor`, `source` and `facts`, before ascent_begin. */
+struct ascent {
+    struct dsdn_origin anchor; /* the trusted header; its time is filled in when it is passed */
+    enum dsdn_anchor_source source;
+    struct dsdn_origin start;   /* the newest header that the follower's state rests on */
+    struct dsdn_origin top;     /* the highest one that has been read, also by earlier runs */
+    struct dsdn_origin reached; /* the trusted header that the heights have led to; height 0: none yet */
+    uint64_t goal;              /* heights up to it must be read before the verdict; 0: none */
+    uint64_t next;              /* above all heights of this run */
+    uint64_t synced_ms;
+    struct da_facts *const *facts; /* where the problems that the follower finds will be; may be NULL */
+    const char *dir; /* NULL: nothing is recorded */
+    int fd;
+};
+
+/* Compares the trusted header with where the follower stands.  dir: its directory, or NULL.  USAGE: the saved progress has reached
+ * no trusted header, and this one lies below it. */
+int ascent_begin(struct ascent *a, struct dsdn_follow *follow, const char *dir, struct dsdn_error *error);
+
+/* Takes each height before it is followed.  CHAIN: it is not the trusted header, or not the one that an earlier run has read. */
+int ascent_pass(struct ascent *a, const struct dsdn_da_height *height, struct dsdn_error *error);
+
+/* Reads the heights that remain up to the goal, when following has ended below it. */
+int ascent_finish(struct ascent *a, struct height_source *source, const struct audit_options *options, struct dsdn_error *error);
+
+/* Makes the record durable. */
+void ascent_close(struct ascent *a);
+
+/* ---- saved.c: where the log is kept meanwhile ---- */
+
+/* Reads the record of a directory.  False: it has none, or a damaged one, or the run found a problem in the log, which a run
+ * that went on from there would not see again. */
+bool ascent_recall(const char *dir, struct dsdn_origin *top, struct dsdn_origin *reached);
+
+/* Follows a source into --state.  Without that option, a long verification uses the user's cache directory, so that the same
+ * command goes on after an interruption; any other run uses TMPDIR.  kind: a word for the source, "node" or "peers". */
+int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
+                 const struct dsdn_origin *anchor, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,43 @@
+/* peers.h: an auditor's links to the peers of a network.  It has a random key, listens on no port and stores nothing. */
+#ifndef DSDN_AUDIT_HEIGHTS_PEERS_H
+#define DSDN_AUDIT_HEIGHTS_PEERS_H
+
+#include "audit/celestia.h"
+#include "services/host/p2p/config.h"
+#include "services/host/p2p/p2p.h"
+
+/* Zeroed before peers_connect. */
+struct peers {
+    const struct audit_options *options;
+    struct config ticket;
+    struct dsdn_lines lines;
+    struct p2p *p2p;
+    struct dsdn_genesis genesis;
+    char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
+    struct dsdn_da *da; /* between peers_read_from and peers_stop_reading */
+    uint32_t unturned;  /* heights since the links were last served */
+};
+
+/* ---- peers.c ---- */
+
+/* Dials the peers of a ticket, and gets the genesis from them.  Close them after a failure too. */
+int peers_connect(struct peers *p, const char *ticket, const struct audit_options *options, struct dsdn_error *error);
+void peers_close(struct peers *p);
+
+/* The newest height that a peer claims to have, once they have had time to say so; 0: none has any. */
+uint64_t peers_newest(struct peers *p);
+
+/* Starts to read heights whose headers follow from `start`, by the signatures of their own time. */
+int peers_read_from(struct peers *p, const struct dsdn_origin *start, uint64_t height, struct dsdn_error *error);
+void peers_stop_reading(struct peers *p);
+
+/* Waits for a height; a peer that withholds or alters it is passed over.  NOT_FOUND: it is above `required`, and above a block
+ * that has only just been made, so a peer's claim was false. */
+int peers_get(struct peers *p, uint64_t height, uint64_t required, uint64_t limit_ms, struct dsdn_da_height *out, struct dsdn_error *error);
+
+/* ---- first_answer.c ---- */
+
+/* Says on stderr what can be known before all proofs are read.  It never decides the verdict, so it fails only with INTERRUPTED. */
+int first_answer(struct peers *p, const struct dsdn_origin *anchor, struct dsdn_error *error);
+
+#endif

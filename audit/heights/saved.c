@@ -1,0 +1,92 @@
+/* saved.c: the directory in which a log from the network is derived. */
+#include "audit/heights/ascent.h"
+
+#include "log/private_dir.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+enum { WORTH_SAVING = 2000 /* heights */ };
+
+/* Other runs do not end at the head, or do not start at the genesis. */
+static bool is_worth_saving(const struct audit_options *o, const struct dsdn_genesis *genesis, uint64_t last)
+{
+    bool trusts_node = o->trusted_header && strcmp(o->trusted_header, "node") == 0;
+    return o->verify && !o->state && !o->to && !o->trusted_state && !o->given && !trusts_node && last >= genesis->event.da_start + WORTH_SAVING;
+}
+
+static bool descend_into(char dir[INPUT_DIR_MAX], const char *name)
+{
+    size_t len = strlen(dir);
+    return (size_t)snprintf(dir + len, INPUT_DIR_MAX - len, "/%s", name) < INPUT_DIR_MAX - len && !dsdn_private_dir_make(dir, NULL);
+}
+
+/* $XDG_CACHE_HOME/dsdn/audit-GENESIS-KIND, as in the XDG Base Directory Specification. */
+static bool make_cache_directory(char dir[INPUT_DIR_MAX], const struct dsdn_genesis *genesis, const char *kind)
+{
+    const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+    char hex[17], name[48];
+    bool named = cache && *cache == '/';
+    if (!named && (!home || *home != '/')) return false;
+    dsdn_hex_encode(genesis->hash, 8, hex);
+    (void)snprintf(name, sizeof name, "audit-%s-%s", hex, kind);
+    if (snprintf(dir, INPUT_DIR_MAX, "%s%s", named ? cache : home, named ? "" : "/.cache") >= (int)INPUT_DIR_MAX) return false;
+    return !dsdn_private_dir_make(dir, NULL) && descend_into(dir, "dsdn") && descend_into(dir, name);
+}
+
+/* The lock keeps a second audit of the same network out until the input is closed. */
+static bool lock_cache_directory(struct input *in, const struct dsdn_genesis *genesis, const char *kind)
+{
+    int fd = make_cache_directory(in->dir, genesis, kind) ? open(in->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd >= 0 && access(in->dir, W_OK) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0) {
+        in->fd = fd;
+        return true;
+    }
+    if (fd >= 0) (void)close(fd);
+    return false;
+}
+
+static bool discard(struct input *in, const struct dsdn_genesis *genesis, const char *kind)
+{
+    temporary_remove(in->dir);
+    (void)close(in->fd);
+    in->fd = -1;
+    return lock_cache_directory(in, genesis, kind);
+}
+
+/* Saved progress is used only if this run's own trusted header vouches for it. */
+static bool open_cache(struct input *in, const struct dsdn_genesis *genesis, const char *kind, const struct dsdn_origin *anchor, uint64_t last)
+{
+    struct dsdn_origin top, reached;
+    if (!lock_cache_directory(in, genesis, kind)) return false;
+    bool fits = ascent_recall(in->dir, &top, &reached) && top.height <= last &&
+                (anchor->height >= top.height || (anchor->height == reached.height && dsdn_equal32(anchor->hash, reached.hash)));
+    if (!fits) return discard(in, genesis, kind);
+    if (!in->options->quiet)
+        (void)fprintf(in->options->err, "dsdn-replay: continuing an earlier run, which had read up to height %llu\n", (unsigned long long)top.height);
+    return true;
+}
+
+/* A source that failed may work later, or be replaced.  A log that is false or damaged is not built upon. */
+static bool can_continue(const struct input *in, const struct dsdn_genesis *genesis, int rc)
+{
+    struct dsdn_origin top, reached;
+    int class = dsdn_error_exit(rc);
+    return (class == 2 || class == 5 || class == 6) && rc != DSDN_E_NO_SPACE && ascent_recall(in->dir, &top, &reached) &&
+           top.height > genesis->event.da_start;
+}
+
+int saved_follow(struct input *in, const struct dsdn_genesis *genesis, struct height_source *source, const char *kind,
+                 const struct dsdn_origin *anchor, struct dsdn_error *error)
+{
+    const struct audit_options *o = in->options;
+    bool cached = is_worth_saving(o, genesis, source->last) && open_cache(in, genesis, kind, anchor, source->last);
+    int rc = cached ? DSDN_OK : log_directory(in, o->state, error);
+    if (!rc) rc = heights_follow(in, genesis, source, error);
+    if (!cached) return rc;
+    in->temporary = !can_continue(in, genesis, rc);
+    if (!in->temporary) (void)fprintf(o->err, "dsdn-replay: the progress is saved in %s; run the same command to continue\n", in->dir);
+    return rc;
+}

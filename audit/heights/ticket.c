@@ -1,0 +1,155 @@
+/* ticket.c: the peers of a network as the source of heights.  The ticket names the genesis and the trusted header.  Its checkpoint
+ * is not used: the log is derived from the genesis. */
+#include "adapters/p2p/ticket.h"
+#include "audit/heights/ascent.h"
+#include "audit/heights/network.h"
+#include "audit/heights/peers.h"
+#include "audit/heights/trust.h"
+
+#include <stdlib.h>
+
+struct ticket_source {
+    struct height_source base;
+    struct peers peers;
+    struct ascent ascent;
+    bool from_ticket;   /* the trusted header is the ticket's */
+    uint64_t witnessed; /* its height, once --witness has confirmed it */
+    uint64_t required;  /* heights up to it must be delivered, whatever the peers claim */
+    const char *dir;    /* of the follower; NULL: nothing is kept there */
+};
+
+bool peers_named(const char *name)
+{
+    return ticket_is_meant(name);
+}
+
+/* ---- the source ---- */
+
+/* A trusted header below the follower's state says nothing about what is read now. */
+static void rest_on_earlier_run(struct ticket_source *t)
+{
+    struct ascent *a = &t->ascent;
+    if (a->goal || a->anchor.height == a->reached.height) return;
+    a->anchor = a->reached;
+    a->source = a->reached.height > t->peers.genesis.event.da_start ? DSDN_ANCHOR_PRIOR : DSDN_ANCHOR_PINNED;
+    t->from_ticket = false;
+}
+
+static int begin(struct height_source *source, struct dsdn_follow *follow, struct dsdn_error *error)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    struct ascent *a = &t->ascent;
+    const struct audit_options *o = t->peers.options;
+    int rc = ascent_begin(a, follow, t->dir, error);
+    if (rc) return rc;
+    if (!a->goal && !t->from_ticket && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
+    rest_on_earlier_run(t);
+    if (a->goal > t->required) t->required = a->goal;
+    bool is_new = a->top.height == t->peers.genesis.event.da_start;
+    if (is_new && o->verify && !o->quiet && !o->to) rc = first_answer(&t->peers, &a->anchor, error);
+    return rc ? rc : peers_read_from(&t->peers, &a->start, a->next, error);
+}
+
+static int get(struct height_source *source, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    int rc = peers_get(&t->peers, height, t->required, celestia_timeout_ms(t->peers.options), out, error);
+    return rc ? rc : ascent_pass(&t->ascent, out, error);
+}
+
+static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *error)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    const struct ascent *a = &t->ascent;
+    if (!rc) rc = ascent_finish(&t->ascent, source, t->peers.options, error);
+    ascent_close(&t->ascent);
+    *trusted_end = UINT64_MAX;
+    facts->anchored = true;
+    facts->source = a->source;
+    facts->from_ticket = t->from_ticket;
+    facts->header_height = a->anchor.height;
+    facts->header_time_ms = a->anchor.time_ms ? a->anchor.time_ms : 1; /* one of unknown age counts as expired */
+    memcpy(facts->header_hash, a->anchor.hash, 32);
+    facts->witnessed = t->witnessed;
+    return rc ? rc : trust_witness_last(t->peers.options, facts, true, error);
+}
+
+static void close_source(struct height_source *source)
+{
+    struct ticket_source *t = (struct ticket_source *)source;
+    ascent_close(&t->ascent);
+    peers_close(&t->peers);
+    free(t);
+}
+
+/* ---- opening ---- */
+
+/* --trusted-header, or else the ticket's header, or else the one in the genesis. */
+static int choose_anchor(struct ticket_source *t, struct dsdn_error *error)
+{
+    const struct audit_options *o = t->peers.options;
+    const struct ticket_header *offered = &t->peers.ticket.header;
+    struct dsdn_origin *anchor = &t->ascent.anchor;
+    t->ascent.source = DSDN_ANCHOR_PINNED;
+    t->from_ticket = !o->trusted_header && offered->height;
+    int rc = celestia_pin(o, &t->peers.genesis, &anchor->height, anchor->hash, error);
+    if (!rc && !anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source; a ticket has its own header");
+    if (t->from_ticket) {
+        *anchor = (struct dsdn_origin){.height = offered->height};
+        memcpy(anchor->hash, offered->hash, 32);
+    }
+    return rc;
+}
+
+/* The ticket says that the chain has come as far as its header, so peers that end below it are withholding heights. */
+static int choose_end(struct ticket_source *t, struct dsdn_error *error)
+{
+    const struct audit_options *o = t->peers.options;
+    uint64_t start = t->peers.genesis.event.da_start, newest = peers_newest(&t->peers);
+    struct place to;
+    int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &to, error);
+    if (rc) return rc;
+    t->required = t->peers.ticket.header.height > t->ascent.anchor.height ? t->peers.ticket.header.height : t->ascent.anchor.height;
+    if (t->required < start) t->required = start;
+    t->base.last = newest > t->required ? newest : t->required;
+    if (to.kind != PLACE_HEIGHT) return DSDN_OK;
+    if (to.number < start)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts at height %llu, above the last height to read, %llu",
+                         (unsigned long long)start, (unsigned long long)to.number);
+    if (to.number > t->base.last)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the newest height that the peers have is %llu, below --to height:%llu",
+                         (unsigned long long)t->base.last, (unsigned long long)to.number);
+    t->base.last = t->required = to.number;
+    return DSDN_OK;
+}
+
+int peers_source_open(const char *name, const struct audit_options *options, struct height_source **source,
+                      const struct dsdn_genesis **genesis, struct dsdn_error *error)
+{
+    static const struct height_source_ops ops = {.begin = begin, .get = get, .conclude = conclude, .close = close_source};
+    struct ticket_source *t = calloc(1, sizeof *t);
+    *source = (struct height_source *)t;
+    if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    t->base.ops = &ops;
+    *genesis = &t->peers.genesis;
+    int rc = peers_connect(&t->peers, name, options, error);
+    if (!rc) rc = choose_anchor(t, error);
+    if (!rc) rc = trust_witness_first(options, &t->ascent.anchor, &t->witnessed, error);
+    return rc ? rc : choose_end(t, error);
+}
+
+int peers_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
+{
+    struct height_source *source;
+    const struct dsdn_genesis *genesis;
+    in->kind = INPUT_DA;
+    int rc = peers_source_open(in->name, options, &source, &genesis, error);
+    if (!rc) {
+        struct ticket_source *t = (struct ticket_source *)source;
+        t->dir = in->dir;
+        t->ascent.facts = &in->da;
+        rc = saved_follow(in, genesis, source, "peers", &t->ascent.anchor, error);
+    }
+    height_source_close(source);
+    return rc;
+}
