@@ -52,7 +52,7 @@ INLINE struct factor carry(struct sum a)
 INLINE struct factor small_signed(struct sum a, words negate)
 {
     __mmask8 where = _mm512_movepi64_mask((__m512i)negate);
-    for (int i = 0; i < 5; i++)
+    LIMBS(i, 0)
         a.limb[i] = (words)_mm512_mask_sub_epi64(
             (__m512i)a.limb[i], where, _mm512_set1_epi64(2 * (long long)PRIME(i)), (__m512i)a.limb[i]);
     return small(a);
@@ -75,7 +75,7 @@ INLINE struct sum folded(const words column[10])
     struct sum r;
     words nineteen = ALL(19);
     __asm__("" : "+v"(nineteen)); /* keeps it one multiplication, where compilers would shift and add */
-    for (int i = 0; i < 5; i++) r.limb[i] = column[i] + column[i + 5] * nineteen;
+    LIMBS(i, 0) r.limb[i] = column[i] + column[i + 5] * nineteen;
     return r;
 }
 

@@ -6,16 +6,22 @@
 
 enum { CAPACITY_MAX = 1 << 20, HUGE_PAGE = 1 << 21 };
 
+/* A key gets wide combs at its WIDE_USES-th signature.  That number doubles with every WIDE_STEP keys that have them, so that there is
+ * room for the busiest keys however late they come. */
+enum { WIDE_USES = 128, WIDE_STEP = 32, WIDE_MAX = 512 };
+
 /* The keys lie in order of arrival, the newest in place of the oldest; chains lead from a hash to them.
  * Memory that no key has reached was never touched. */
 struct dsdn_key_cache {
     uint32_t capacity, cnt;
     uint32_t oldest; /* once the cache is full */
+    uint32_t wide_cnt;
     uint64_t call;   /* number of the current call: what it uses must stay */
     uint32_t *heads; /* capacity of them; 1 + a place, 0: none */
     struct place {
         uint64_t call; /* that used it last */
         uint32_t next; /* as heads */
+        uint32_t uses; /* UINT32_MAX: its wide combs were asked for */
         bool valid;
         bool pending; /* in a pool: a thread is still checking the key */
     } * places;
@@ -24,7 +30,7 @@ struct dsdn_key_cache {
     struct dsdn_key_pool *pool;
 };
 
-/* A cache that replaces no key.  A key that is not pending never changes, so its table is read without the mutex. */
+/* A cache that replaces no key.  The table of a key that is not pending never changes, so it is read without the mutex. */
 struct dsdn_key_pool {
     struct dsdn_key_cache *store;
     pthread_mutex_t mutex;
@@ -62,6 +68,8 @@ struct dsdn_key_cache *dsdn_key_cache_new(uint32_t capacity)
 void dsdn_key_cache_free(struct dsdn_key_cache *cache)
 {
     if (!cache) return;
+    for (uint32_t i = 0; cache->wide_cnt && i < cache->cnt; i++)
+        if (cache->places[i].uses == UINT32_MAX) free(cache->keys[i].wide);
     free(cache->heads);
     free(cache->places);
     if (cache->mapped != MAP_FAILED) munmap(cache->mapped, mapped_len(cache));
@@ -93,6 +101,11 @@ static uint32_t take_place(struct dsdn_key_cache *cache)
     uint32_t *link = chain_of(cache, cache->keys[at].bytes);
     while (*link != at + 1) link = &cache->places[*link - 1].next;
     *link = cache->places[at].next;
+    if (cache->places[at].uses == UINT32_MAX) {
+        free(cache->keys[at].wide);
+        cache->wide_cnt--;
+    }
+    cache->places[at].uses = 0;
     return at;
 }
 
@@ -111,6 +124,24 @@ static uint32_t insert(struct dsdn_key_cache *cache, const uint8_t key[32])
     memcpy(cache->keys[at].bytes, key, 32);
     cache->places[at].next = *chain;
     return *chain = at + 1;
+}
+
+/* Counts a signature of a valid key.  True, once: the caller is to give it wide combs. */
+static bool becomes_busy(struct dsdn_key_cache *cache, struct place *place)
+{
+    if (place->uses == UINT32_MAX || cache->wide_cnt == WIDE_MAX || ++place->uses < (uint32_t)WIDE_USES << cache->wide_cnt / WIDE_STEP)
+        return false;
+    place->uses = UINT32_MAX;
+    cache->wide_cnt++;
+    return true;
+}
+
+/* Without memory the key stays as it is. */
+static void widen(struct dsdn_ed25519_key *key)
+{
+    struct dsdn_ed25519_wide *combs = aligned_alloc(_Alignof(struct dsdn_ed25519_wide), sizeof *combs);
+    if (combs) dsdn_ed25519_make_wide(key->bytes, combs);
+    __atomic_store_n(&key->wide, combs, __ATOMIC_RELEASE);
 }
 
 /* ---- pools ---- */
@@ -181,15 +212,19 @@ void dsdn_key_pool_fill(struct dsdn_key_pool *pool, const struct dsdn_signature 
 static void pool_find(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n, dsdn_key_maker *make_keys,
                       uint32_t *at, const struct dsdn_ed25519_key **keys)
 {
-    const struct dsdn_key_cache *store = pool->store;
+    struct dsdn_key_cache *store = pool->store;
+    struct dsdn_ed25519_key *busy[DSDN_ED25519_BATCH];
+    size_t busy_cnt = 0;
     pthread_mutex_lock(&pool->mutex);
     pool_enter(pool, items, n, make_keys, at);
     for (size_t i = 0; i < n; i++) {
         if (!at[i]) continue;
         while (store->places[at[i] - 1].pending) pthread_cond_wait(&pool->checked, &pool->mutex);
         keys[i] = store->places[at[i] - 1].valid ? &store->keys[at[i] - 1] : NULL;
+        if (keys[i] && becomes_busy(store, &store->places[at[i] - 1])) busy[busy_cnt++] = &store->keys[at[i] - 1];
     }
     pthread_mutex_unlock(&pool->mutex);
+    while (busy_cnt) widen(busy[--busy_cnt]);
 }
 
 /* ---- finding ---- */
@@ -218,6 +253,12 @@ void dsdn_key_cache_find(struct dsdn_key_cache *cache, const struct dsdn_signatu
     }
     if (fresh_cnt) make_keys(fresh, fresh_cnt, valid);
     for (size_t i = 0; i < fresh_cnt; i++) cache->places[fresh[i] - cache->keys].valid = valid[i];
-    for (size_t i = 0; i < n; i++)
-        if (!pooled[i] && !cache->places[keys[i] - cache->keys].valid) keys[i] = NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (pooled[i]) continue;
+        ptrdiff_t at = keys[i] - cache->keys;
+        if (!cache->places[at].valid)
+            keys[i] = NULL;
+        else if (cache->pool && becomes_busy(cache, &cache->places[at]))
+            widen(&cache->keys[at]);
+    }
 }

@@ -12,7 +12,8 @@ typedef void dsdn_key_maker(struct dsdn_ed25519_key *const *keys, size_t n, bool
 uint32_t dsdn_key_cache_capacity(const struct dsdn_key_cache *cache);
 
 /* dsdn_key_cache_find points keys[i] at the key of items[i], NULL where it is not valid, n being at most the
- * capacity.  The keys stay until the next call.  make_keys checks those that are new, all at once. */
+ * capacity.  The keys stay until the next call.  make_keys checks those that are new, all at once.  In a cache with a pool, keys
+ * that are asked for often get wide combs. */
 void dsdn_key_cache_find(struct dsdn_key_cache *cache, const struct dsdn_signature *items, size_t n,
                          dsdn_key_maker *make_keys, const struct dsdn_ed25519_key **keys);
 

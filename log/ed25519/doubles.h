@@ -17,7 +17,7 @@ INLINE struct factor small(struct sum a)
 {
     const reals two52 = REAL(0x1p52);
     struct factor r;
-    for (int i = 0; i < 5; i++) r.limb[i] = (reals)(a.limb[i] | (words)two52) - two52;
+    LIMBS(i, 0) r.limb[i] = (reals)(a.limb[i] | (words)two52) - two52;
     return r;
 }
 
@@ -29,9 +29,9 @@ INLINE struct factor carry(struct sum a)
 INLINE struct factor small_signed(struct sum a, words negate)
 {
     struct sum other;
-    for (int i = 0; i < 5; i++) other.limb[i] = 2 * PRIME(i) - a.limb[i];
+    LIMBS(i, 0) other.limb[i] = 2 * PRIME(i) - a.limb[i];
     other = carried(other);
-    for (int i = 0; i < 5; i++) a.limb[i] = choose(negate, other.limb[i], a.limb[i]);
+    LIMBS(i, 0) a.limb[i] = choose(negate, other.limb[i], a.limb[i]);
     return small(a);
 }
 

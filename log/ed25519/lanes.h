@@ -24,6 +24,10 @@ typedef uint64_t words __attribute__((vector_size(8 * LANES)));
 #endif
 #define ALL(x) ((words){0} + (uint64_t)(x))
 
+/* Unrolled at every level of optimization: limbs then stay in registers.  Otherwise the compiler copies them in pieces that are
+ * narrower than the vectors, and each load waits for those stores. */
+#define LIMBS(i, first) _Pragma("GCC unroll 5") for (int i = first; i < 5; i++)
+
 #define LIMB (((uint64_t)1 << 51) - 1)
 /* Limb i of p. */
 #define PRIME(i) ((i) ? LIMB : LIMB - 18)
@@ -42,13 +46,13 @@ static const uint64_t zero[5] = {0}, one[5] = {1};
 INLINE struct sum number(const uint64_t limbs[5])
 {
     struct sum r;
-    for (int i = 0; i < 5; i++) r.limb[i] = ALL(limbs[i]);
+    LIMBS(i, 0) r.limb[i] = ALL(limbs[i]);
     return r;
 }
 
 INLINE struct sum add(struct sum a, struct sum b)
 {
-    for (int i = 0; i < 5; i++) a.limb[i] += b.limb[i];
+    LIMBS(i, 0) a.limb[i] += b.limb[i];
     return a;
 }
 
@@ -56,7 +60,7 @@ INLINE struct sum add(struct sum a, struct sum b)
  * be below those of it. */
 INLINE struct sum subtract(struct sum a, struct sum b)
 {
-    for (int i = 0; i < 5; i++) a.limb[i] += ALL(BIAS * PRIME(i)) - b.limb[i];
+    LIMBS(i, 0) a.limb[i] += ALL(BIAS * PRIME(i)) - b.limb[i];
     return a;
 }
 
@@ -67,7 +71,7 @@ INLINE struct sum negative(struct sum a)
 
 INLINE struct sum choose_sum(words mask, struct sum yes, struct sum no)
 {
-    for (int i = 0; i < 5; i++) yes.limb[i] = choose(mask, yes.limb[i], no.limb[i]);
+    LIMBS(i, 0) yes.limb[i] = choose(mask, yes.limb[i], no.limb[i]);
     return yes;
 }
 
@@ -78,7 +82,7 @@ INLINE struct sum carried(struct sum a)
     struct sum r;
     words top = a.limb[4] >> 51;
     r.limb[0] = (a.limb[0] & LIMB) + TIMES_19(top);
-    for (int i = 1; i < 5; i++) r.limb[i] = (a.limb[i] & LIMB) + (a.limb[i - 1] >> 51);
+    LIMBS(i, 1) r.limb[i] = (a.limb[i] & LIMB) + (a.limb[i - 1] >> 51);
     return r;
 }
 
@@ -94,9 +98,9 @@ INLINE void pack(words w[4], struct sum a)
 {
     a = carried(a);
     words over = ALL(19);
-    for (int i = 0; i < 5; i++) over = (a.limb[i] + over) >> 51;
+    LIMBS(i, 0) over = (a.limb[i] + over) >> 51;
     over = (0 - over) & 19; /* it is 1 where a >= p, and a - p = a + 19 - 2^255 */
-    for (int i = 0; i < 5; i++) {
+    LIMBS(i, 0) {
         over += a.limb[i];
         a.limb[i] = over & LIMB;
         over >>= 51;

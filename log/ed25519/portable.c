@@ -96,20 +96,48 @@ INLINE struct sum square(struct factor a)
 const struct dsdn_ed25519_backend dsdn_ed25519_portable = {"portable", 1, verify, make_keys, products};
 
 dsdn_ed25519_entry dsdn_ed25519_base[BASE_ENTRIES] __attribute__((aligned(64)));
+struct dsdn_ed25519_wide dsdn_ed25519_wide_base;
+
+/* A comb with more teeth than that of a key.  Returns the point of its top tooth. */
+static struct point make_comb(struct point p, int teeth, int columns, dsdn_ed25519_entry *comb)
+{
+    struct point lowest;
+    struct addend doubles[BASE_TEETH - 1];
+    p = comb_start(p, teeth, columns, &lowest, doubles);
+    for (int i = 0; i < 1 << (teeth - 1); i += KEY_ENTRIES) {
+        struct point from = lowest;
+        dsdn_ed25519_entry *out = &comb[i];
+        for (int bit = KEY_TEETH - 1; bit < teeth - 1; bit++)
+            if (i >> bit & 1) add_point(&from, &doubles[bit]);
+        comb_entries(&from, doubles, &out);
+    }
+    return p;
+}
+
+static void make_wide(struct point p, struct dsdn_ed25519_wide *out)
+{
+    for (int i = 0; i < WIDE_COMBS; i++) {
+        p = make_comb(p, WIDE_TEETH, WIDE_COLUMNS, out->combs[i]);
+        twice_often(&p, WIDE_COLUMNS);
+    }
+}
+
+void dsdn_ed25519_make_wide(const uint8_t key[32], struct dsdn_ed25519_wide *out)
+{
+    words w[4];
+    struct point p;
+    memcpy(w, key, 32);
+    w[3] ^= (uint64_t)1 << 63; /* the other sign of x: -A */
+    decode(&p, w);
+    make_wide(p, out);
+}
 
 void dsdn_ed25519_make_base(void)
 {
     static const uint64_t base[4] = {0x6666666666666658, 0x6666666666666666, 0x6666666666666666,
                                      0x6666666666666666}; /* y = 4/5, x even */
-    struct point p, lowest;
-    struct addend doubles[BASE_TEETH - 1];
+    struct point p;
     decode(&p, base);
-    comb_start(p, BASE_TEETH, BASE_COLUMNS, &lowest, doubles);
-    for (int i = 0; i < BASE_ENTRIES; i += KEY_ENTRIES) {
-        struct point from = lowest;
-        dsdn_ed25519_entry *out = &dsdn_ed25519_base[i];
-        for (int bit = KEY_TEETH - 1; bit < BASE_TEETH - 1; bit++)
-            if (i >> bit & 1) add_point(&from, &doubles[bit]);
-        comb_entries(&from, doubles, &out);
-    }
+    make_comb(p, BASE_TEETH, BASE_COLUMNS, dsdn_ed25519_base);
+    make_wide(p, &dsdn_ed25519_wide_base);
 }

@@ -152,7 +152,7 @@ static int test_library(const struct dsdn_signature *items, const uint8_t *torsi
 }
 #endif
 
-int dsdn_sign_self_test(struct dsdn_error *error)
+static int test_all(struct dsdn_error *error)
 {
     const struct dsdn_edge_case *known = dsdn_edge_cases;
     struct {
@@ -185,4 +185,14 @@ int dsdn_sign_self_test(struct dsdn_error *error)
             "node diverge from the network",
             wrong, which);
     return DSDN_OK;
+}
+
+int dsdn_sign_self_test(struct dsdn_error *error)
+{
+    static const char *passed; /* with this back end; several parts of one program ask for the test */
+    const char *backend = dsdn_sign_backend_name();
+    if (__atomic_load_n(&passed, __ATOMIC_ACQUIRE) == backend) return DSDN_OK;
+    int rc = test_all(error);
+    if (!rc) __atomic_store_n(&passed, backend, __ATOMIC_RELEASE);
+    return rc;
 }

@@ -65,27 +65,29 @@ static void verify_by(const struct dsdn_ed25519_backend *backend, const struct d
     struct dsdn_ed25519_item good[DSDN_ED25519_BATCH];
     uint8_t hashes[DSDN_ED25519_BATCH][crypto_hash_sha512_BYTES];
     bool results[DSDN_ED25519_BATCH];
-    size_t cnt = 0;
-    for (size_t i = 0; i < n; i++) {
+    uint8_t places[DSDN_ED25519_BATCH]; /* in `good`: first those with wide combs, and the others from the end */
+    size_t valid = 0, wide = 0;
+    for (size_t i = 0; i < n; i++) valid += keys[i] != NULL;
+    for (size_t i = 0, narrow = valid; i < n; i++) {
         if (!keys[i]) continue;
-        good[cnt] =
+        size_t at = __atomic_load_n(&keys[i]->wide, __ATOMIC_RELAXED) ? wide++ : --narrow;
+        places[i] = (uint8_t)at;
+        good[at] =
             (struct dsdn_ed25519_item){keys[i], items[i].signature, items[i].message, items[i].len != 32};
-        if (good[cnt].hashed) {
+        if (good[at].hashed) {
             crypto_hash_sha512_state state;
             crypto_hash_sha512_init(&state);
             crypto_hash_sha512_update(&state, items[i].signature, 32);
             crypto_hash_sha512_update(&state, items[i].public_key, 32);
             crypto_hash_sha512_update(&state, items[i].message, items[i].len);
-            crypto_hash_sha512_final(&state, hashes[cnt]);
-            good[cnt].message = hashes[cnt];
+            crypto_hash_sha512_final(&state, hashes[at]);
+            good[at].message = hashes[at];
         }
-        touch(good[cnt].signature, 64);
-        touch(good[cnt].message, 32);
-        cnt++;
+        touch(good[at].signature, 64);
+        touch(good[at].message, 32);
     }
-    if (cnt) (backend ? backend : backend_for(cnt))->verify(good, cnt, results);
-    cnt = 0;
-    for (size_t i = 0; i < n; i++) verdicts[i] = keys[i] && results[cnt++];
+    if (valid) (backend ? backend : backend_for(valid))->verify(good, valid, results);
+    for (size_t i = 0; i < n; i++) verdicts[i] = keys[i] && results[places[i]];
 }
 
 /* Without a cache a few keys at a time are made on the stack. */
@@ -106,7 +108,11 @@ static void make_and_verify(const struct dsdn_ed25519_backend *backend, const st
 
 const char *dsdn_ed25519_disagrees(const struct dsdn_signature *items, const bool *want, size_t n, size_t *which)
 {
+    struct dsdn_ed25519_wide combs;
+    struct dsdn_ed25519_key last = {.wide = &combs};
     pthread_once(&started, start);
+    memcpy(last.bytes, items[n - 1].public_key, 32);
+    dsdn_ed25519_make_wide(last.bytes, &combs);
     for (unsigned b = chosen;; b--) {
         for (size_t from = 0; from < n; from += DSDN_ED25519_LANES_MAX) {
             bool got[DSDN_ED25519_LANES_MAX];
@@ -115,6 +121,10 @@ const char *dsdn_ed25519_disagrees(const struct dsdn_signature *items, const boo
             for (*which = from; *which < from + cnt; ++*which)
                 if (got[*which - from] != want[*which]) return found[b]->name;
         }
+        bool good;
+        *which = n - 1;
+        verify_by(found[b], (const struct dsdn_ed25519_key *[]){&last}, &items[n - 1], 1, &good);
+        if (good != want[n - 1]) return found[b]->name;
         if (found[b] == backend_for(1)) return NULL;
     }
 }

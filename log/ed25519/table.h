@@ -48,8 +48,8 @@ static words decode(struct point *p, const words w[4])
 }
 
 /* What makes a comb: the entry of index 0 (the top tooth minus all others) and, for each other tooth, twice
- * its point: bit i of an index adds number i. */
-static void comb_start(struct point p, int teeth, int columns, struct point *lowest, struct addend *doubles)
+ * its point: bit i of an index adds number i.  Returns the point of the top tooth. */
+static struct point comb_start(struct point p, int teeth, int columns, struct point *lowest, struct addend *doubles)
 {
     struct point others = identity();
     for (int i = 0; i < teeth - 1; i++) {
@@ -64,6 +64,7 @@ static void comb_start(struct point p, int teeth, int columns, struct point *low
     struct addend top = addend(&p);
     add_point(&others, &top);
     *lowest = others;
+    return p;
 }
 
 /* KEY_ENTRIES entries from the one of index 0 on. */
@@ -126,6 +127,7 @@ static void make_keys(struct dsdn_ed25519_key *const *keys, size_t n, bool *vali
             struct dsdn_ed25519_key *key = keys[first + l < n ? first + l : n - 1];
             rows[l] = key->bytes;
             out[l] = key->comb;
+            key->wide = NULL;
             lanes_of(&combs)[l] = (uint64_t)(uintptr_t)key->comb;
         }
         load_rows(w, rows);

@@ -4,6 +4,8 @@ static const uint64_t key_offset[4] = {0x53799c831f80d8ac, 0xdd208235e5106740, 0
                                        0x0fffffffffffffff}; /* 2^258 - 1 modulo L */
 static const uint64_t base_offset[4] = {0x45af48bd6721e6ec, 0x35e51b3bab5ac67e, 0xffffffffffffffeb,
                                         0x0fffffffffffffff}; /* 2^260 - 1 modulo L */
+static const uint64_t wide_offset[4] = {0xd6ec31748d98951c, 0xc6ef5bf4737dcf70, 0xfffffffffffffffe,
+                                        0x0fffffffffffffff}; /* 2^256 - 1 modulo L */
 
 INLINE uint64_t *lanes_of(words *w)
 {
@@ -42,16 +44,44 @@ INLINE void add_column(struct point *p, const digit *column, bool want_t)
 }
 
 struct plan {
-    digit key[KEY_COLUMNS], base[BASE_COLUMNS];
+    union {
+        struct {
+            digit key[KEY_COLUMNS], base[BASE_COLUMNS];
+        };
+        digit wide[2 * WIDE_COMBS][WIDE_COLUMNS]; /* of the key, then of B */
+    };
     words below; /* S < L */
+    bool is_wide;
 };
+
+/* False: some lane has no wide combs. */
+INLINE bool wide_combs(const struct dsdn_ed25519_item *const items[LANES], words *combs)
+{
+    for (int l = 0; l < LANES; l++) {
+        lanes_of(combs)[l] = (uint64_t)(uintptr_t)__atomic_load_n(&items[l]->key->wide, __ATOMIC_ACQUIRE);
+        if (!lanes_of(combs)[l]) return false;
+    }
+    return true;
+}
+
+OUTLINE void plan_wide(digit out[WIDE_COMBS][WIDE_COLUMNS], const void *const scalars[LANES], const words *combs)
+{
+    words w[4];
+    load_rows(w, scalars);
+    for (size_t i = 0; i < WIDE_COMBS; i++) {
+        const words word[4] = {w[i], ALL(0), ALL(0), ALL(0)};
+        digits(word, WIDE_TEETH, WIDE_COLUMNS, *combs + ALL(i * WIDE_ENTRIES * sizeof(dsdn_ed25519_entry)), out[i]);
+        for (int column = 0; column < WIDE_COLUMNS; column++) fetch(&out[i][column]);
+    }
+}
 
 /* items: one a lane. */
 OUTLINE void plan_group(struct plan *plan, const struct dsdn_ed25519_item *const items[LANES])
 {
     const void *rows[4][LANES];
     uint64_t k_bits[LANES][4], s_bits[LANES][4];
-    words w[16], hash[8], combs;
+    words w[16], hash[8], combs, wide_at;
+    plan->is_wide = wide_combs(items, &wide_at);
     for (int l = 0; l < LANES; l++) {
         rows[0][l] = items[l]->signature;
         rows[1][l] = items[l]->key->bytes;
@@ -65,12 +95,18 @@ OUTLINE void plan_group(struct plan *plan, const struct dsdn_ed25519_item *const
         for (int i = 0; i < 8; i++) h[i] = lanes_of(hash)[i * LANES + l];
         if (items[l]->hashed) memcpy(h, items[l]->message, sizeof h);
         reduce(k, h);
-        signed_bits(k_bits[l], k, key_offset);
+        signed_bits(k_bits[l], k, plan->is_wide ? wide_offset : key_offset);
         memcpy(s, items[l]->signature + 32, sizeof s);
-        signed_bits(s_bits[l], s, base_offset);
+        signed_bits(s_bits[l], s, plan->is_wide ? wide_offset : base_offset);
         lanes_of(&plan->below)[l] = 0 - (uint64_t)below_order(s);
         rows[0][l] = k_bits[l];
         rows[1][l] = s_bits[l];
+    }
+    if (plan->is_wide) {
+        const words base = ALL((uintptr_t)&dsdn_ed25519_wide_base);
+        plan_wide(plan->wide, rows[0], &wide_at);
+        plan_wide(plan->wide + WIDE_COMBS, rows[1], &base);
+        return;
     }
     load_rows(w, rows[0]);
     digits(w, KEY_TEETH, KEY_COLUMNS, combs, plan->key);
@@ -102,6 +138,18 @@ OUTLINE void multiply_group(struct result *result, const struct plan *plan)
     result->z = carry(p.z);
 }
 
+OUTLINE void multiply_wide(struct result *result, const struct plan *plan)
+{
+    struct point p = identity();
+    for (int i = WIDE_COLUMNS - 1; i >= 0; i--) {
+        if (i < WIDE_COLUMNS - 1) twice(&p, true);
+        for (int comb = 0; comb < 2 * WIDE_COMBS; comb++) add_column(&p, &plan->wide[comb][i], comb < 2 * WIDE_COMBS - 1);
+    }
+    result->x = carry(p.x);
+    result->y = carry(p.y);
+    result->z = carry(p.z);
+}
+
 /* The items of group number `group`; the last one fills lanes that are left over. */
 static void pick(const struct dsdn_ed25519_item *picked[LANES], const struct dsdn_ed25519_item *items,
                  size_t n, size_t group)
@@ -124,7 +172,7 @@ static void verify(const struct dsdn_ed25519_item *items, size_t n, bool *verdic
             plan_group(&plans[(i + 1) % 2], picked);
         }
         below[i] = plans[i % 2].below;
-        multiply_group(&results[i], &plans[i % 2]);
+        (plans[i % 2].is_wide ? multiply_wide : multiply_group)(&results[i], &plans[i % 2]);
         results[i].product = i ? times(results[i - 1].product, results[i].z) : results[i].z;
     }
     /* Z is never zero for a point of the curve, and all of these are: one inversion serves all groups. */

@@ -155,6 +155,13 @@ static void published_cases(void **state)
                 }
                 fesetround(FE_TONEAREST);
             }
+            static struct dsdn_ed25519_wide wide;
+            if (valid) dsdn_ed25519_make_wide(key.bytes, key.wide = &wide);
+            for (unsigned b = 0; valid && b < backend_cnt; b++) {
+                bool got = want;
+                if (backends[b] != &ed25519_baseline) backends[b]->verify(&(struct dsdn_ed25519_item){&key, signature, hash, true}, 1, &got);
+                assert_int_equal(got, want);
+            }
         }
         json_decref(file);
     }
@@ -182,6 +189,7 @@ static void scalars_at_their_edges(void **state)
     (void)state;
     static struct dsdn_ed25519_key key;
     struct dsdn_ed25519_key *keys[1] = {&key};
+    static struct dsdn_ed25519_wide wide;
     size_t accepted = 0, rounds = 3000 / test_stride();
     for (size_t round = 0; round < rounds; round++) {
         uint8_t hash[64] = {0}, s[32] = {0}, secret[64], k[32], sb[32], ka[32], signature[64];
@@ -191,6 +199,7 @@ static void scalars_at_their_edges(void **state)
             make_pair(key.bytes, secret);
             backends[round / 50 % backend_cnt]->make_keys(keys, 1, &valid);
             assert_true(valid);
+            if (round % 100 == 0) dsdn_ed25519_make_wide(key.bytes, key.wide = &wide);
         }
         uint32_t at = random_below(33);
         switch (random_below(6)) {
@@ -352,7 +361,8 @@ static void damage(uint8_t signature[64], uint8_t digest[32])
 static void random_signatures(void **state)
 {
     (void)state;
-    enum { KEYS = 200 };
+    enum { KEYS = 200, WIDE = 20 }; /* so many have wide combs; every other round has mostly those */
+    static struct dsdn_ed25519_wide wide[WIDE];
     static struct dsdn_ed25519_key keys[KEYS];
     static uint8_t secrets[KEYS][64], signatures[DSDN_ED25519_BATCH][64], digests[DSDN_ED25519_BATCH][32];
     struct dsdn_ed25519_key *all[KEYS];
@@ -364,13 +374,14 @@ static void random_signatures(void **state)
         make_pair(keys[i].bytes, secrets[i]);
     }
     backends[backend_cnt - 2]->make_keys(all, KEYS, valid);
+    for (int i = 0; i < WIDE; i++) dsdn_ed25519_make_wide(keys[i].bytes, keys[i].wide = &wide[i]);
     for (size_t round = 0; done < total; round++) {
         struct dsdn_ed25519_item items[DSDN_ED25519_BATCH];
         bool want[DSDN_ED25519_BATCH], got[DSDN_ED25519_BATCH];
         size_t n = 1 + random_below(DSDN_ED25519_BATCH);
         random_bytes(digests, sizeof digests);
         for (size_t i = 0; i < n; i++) {
-            uint32_t key = random_below(KEYS);
+            uint32_t key = random_below(round % 2 ? WIDE : KEYS);
             crypto_sign_detached(signatures[i], NULL, digests[i], 32, secrets[key]);
             damage(signatures[i], digests[i]);
             if (random_below(50) == 0) key = random_below(KEYS);

@@ -308,6 +308,44 @@ static void pool_never_decides(void **state)
     dsdn_key_pool_free(NULL);
 }
 
+/* Keys get wide combs while threads use them, in the pool and, where that has no room, in caches that replace keys. */
+static void busy_keys_keep_their_verdicts(void **state)
+{
+    (void)state;
+    enum { BUSY = 2, KEYS = 20 };
+    static const uint8_t digest[32] = {9};
+    static struct dsdn_sign_key keys[KEYS];
+    uint8_t signed_by[KEYS][64];
+    struct dsdn_signature items[POOL_ITEMS];
+    bool want[POOL_ITEMS];
+    for (uint8_t i = 0; i < KEYS; i++) {
+        dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i, 6});
+        dsdn_sign(&keys[i], digest, signed_by[i]);
+    }
+    for (size_t i = 0; i < POOL_ITEMS; i++) {
+        size_t key = i < POOL_ITEMS - KEYS ? i % BUSY : i % KEYS;
+        want[i] = i % 7 != 3;
+        items[i] = (struct dsdn_signature){keys[key].public_key, signed_by[(key + !want[i]) % KEYS], digest, 32};
+    }
+    for (uint32_t capacity = 1; capacity <= 32; capacity *= 32) {
+        struct dsdn_key_pool *pool = dsdn_key_pool_new(capacity);
+        struct pool_user users[POOL_THREADS];
+        const struct dsdn_ed25519_key *first;
+        for (size_t t = 0; t < POOL_THREADS; t++) {
+            users[t] = (struct pool_user){.pool = pool, .items = items, .step = t ? 10 : 1};
+            assert_int_equal(pthread_create(&users[t].thread, NULL, use_pool, &users[t]), 0);
+        }
+        for (size_t t = 0; t < POOL_THREADS; t++) pthread_join(users[t].thread, NULL);
+        for (size_t t = 0; t < POOL_THREADS; t++) assert_memory_equal(users[t].got, want, sizeof want);
+        struct dsdn_key_cache *cache = dsdn_key_cache_new(1);
+        dsdn_key_cache_share(cache, pool);
+        dsdn_key_cache_find(cache, items, 1, NULL, &first);
+        assert_non_null(first->wide);
+        dsdn_key_cache_free(cache);
+        dsdn_key_pool_free(pool);
+    }
+}
+
 /* A thread that asks for a key while another one checks it. */
 static struct {
     struct dsdn_key_cache *cache;
@@ -362,7 +400,8 @@ int main(void)
         cmocka_unit_test(torsioned_keys), cmocka_unit_test(keys_published),
         cmocka_unit_test(signatures),     cmocka_unit_test(cache_never_decides),
         cmocka_unit_test(many),           cmocka_unit_test(cache_keeps_what_it_uses),
-        cmocka_unit_test(pool_never_decides), cmocka_unit_test(pool_waits_for_a_pending_key),
+        cmocka_unit_test(pool_never_decides),
+        cmocka_unit_test(busy_keys_keep_their_verdicts), cmocka_unit_test(pool_waits_for_a_pending_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
