@@ -1,6 +1,4 @@
-#include "statemachine/prepare.h"
-
-#include "log/hash.h"
+#include "statemachine/engine/prepare_parts.h"
 
 #include <stdlib.h>
 
@@ -125,14 +123,18 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
 int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64_t seed, const uint8_t *bytes,
                  size_t len, struct dsdn_error *error)
 {
+    int rc = dsdn_batch_decode(bytes, len, &p->batch, error);
+    return rc ? rc : dsdn_prepare_body(p, c, seed, error);
+}
+
+int dsdn_prepare_body(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64_t seed, struct dsdn_error *error)
+{
     uint32_t refused[DSDN_STATE_TABLES_MAX] = {0};
     struct dsdn_hash_key key;
     if (c->events->event_cnt > DSDN_EVENTS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a catalogue of %u events; at most %u fit",
                          c->events->event_cnt, DSDN_EVENTS_MAX);
-    int rc = dsdn_batch_decode(bytes, len, &p->batch, error);
-    if (rc) return rc;
-    rc = reserve_bundles(p, p->batch.header.bundle_count, error);
+    int rc = reserve_bundles(p, p->batch.header.bundle_count, error);
     if (rc) return rc;
     p->bundle_cnt = p->op_cnt = p->embedded_cnt = p->signed_cnt = p->takeover_cnt = p->checked = 0;
     p->catalogue = c;
@@ -144,7 +146,7 @@ int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64
     dsdn_hash_key_make(&key, seed);
     const uint8_t *at = p->batch.body, *end = at + p->batch.header.body_len;
     for (uint32_t i = 0; i < p->batch.header.bundle_count; i++) {
-        rc = dsdn_bundle_next(bytes, &at, end, &p->bundles[i].bundle, error);
+        rc = dsdn_bundle_next(p->batch.bytes, &at, end, &p->bundles[i].bundle, error);
         if (rc) return located(error, p, i, UINT32_MAX);
         rc = prepare_bundle(p, c, &key, i, refused, error);
         if (rc) return rc;
@@ -188,28 +190,27 @@ static void bundle_messages(struct dsdn_prepared *p, struct hashing *h)
 
 static const char evid_tag[] = "dsdn/evid/1";
 
-/* Ids of different bundles that are hashed side by side. */
+/* Ids of different bundles and batches that are hashed side by side. */
 struct loose_ids {
     uint32_t cnt;
     struct dsdn_sha256_job jobs[64];
     uint8_t messages[64][64], ids[64][32];
+    uint8_t *sums[64];
 };
 
-static void add_loose_ids(struct loose_ids *l, uint8_t sum[32])
+static void add_loose_ids(struct loose_ids *l)
 {
     dsdn_sha256_many(l->jobs, l->cnt);
     for (uint32_t i = 0; i < l->cnt; i++)
-        for (size_t k = 0; k < 32; k += 8) dsdn_store64(sum + k, dsdn_load64(sum + k) ^ dsdn_load64(l->ids[i] + k));
+        for (size_t k = 0; k < 32; k += 8) dsdn_store64(l->sums[i] + k, dsdn_load64(l->sums[i] + k) ^ dsdn_load64(l->ids[i] + k));
     l->cnt = 0;
 }
 
 /* All ids of a bundle share everything but the event index: one block each.  Those that would leave more than half of the lanes
  * empty are hashed together with those of other bundles. */
-static void event_ids(struct dsdn_prepared *p)
+static void event_ids(struct dsdn_prepared *p, struct loose_ids *loose)
 {
     const uint32_t lanes = (uint32_t)dsdn_sha256_lanes();
-    struct loose_ids loose;
-    loose.cnt = 0;
     for (uint32_t i = 0; i < p->bundle_cnt; i++) {
         const struct dsdn_prepared_bundle *b = &p->bundles[i];
         uint8_t message[1 + sizeof evid_tag - 1 + 32 + 4 + 4] = {sizeof evid_tag - 1}, *at = message + 1;
@@ -225,46 +226,58 @@ static void event_ids(struct dsdn_prepared *p)
         uint32_t done = 2 * rest > lanes ? b->op_cnt : b->op_cnt - rest;
         if (done) dsdn_sha256_counted(message, len, 0, done, p->event_id_sum, NULL);
         for (; done < b->op_cnt; done++) {
-            uint8_t *copy = memcpy(loose.messages[loose.cnt], message, sizeof message);
+            uint8_t *copy = memcpy(loose->messages[loose->cnt], message, sizeof message);
             dsdn_store32(copy + len - 4, done);
-            loose.jobs[loose.cnt] = (struct dsdn_sha256_job){copy, NULL, len, 0, loose.ids[loose.cnt]};
-            if (++loose.cnt == sizeof loose.jobs / sizeof *loose.jobs) add_loose_ids(&loose, p->event_id_sum);
+            loose->sums[loose->cnt] = p->event_id_sum;
+            loose->jobs[loose->cnt] = (struct dsdn_sha256_job){copy, NULL, len, 0, loose->ids[loose->cnt]};
+            if (++loose->cnt == sizeof loose->jobs / sizeof *loose->jobs) add_loose_ids(loose);
         }
     }
-    add_loose_ids(&loose, p->event_id_sum);
 }
 
-enum { GROUP_MAX = 16 };
+struct dsdn_sha256_job dsdn_prepare_body_job(const struct dsdn_batch *batch, uint8_t out[32])
+{
+    static const uint8_t tag[] = "\x0b"
+                                 "dsdn/body/1";
+    return (struct dsdn_sha256_job){tag, batch->body, sizeof tag - 1, batch->header.body_len, out};
+}
+
+int dsdn_prepare_bad_body(const struct dsdn_batch *batch, struct dsdn_error *error)
+{
+    dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the hash in its header");
+    return dsdn_error_in(error, batch->header.sequence), DSDN_E_BODY_HASH;
+}
+
+enum { GROUP_MAX = 128 };
 
 int dsdn_prepare_hashes(struct dsdn_prepared *const *batches, uint32_t cnt, uint32_t checks,
                         struct dsdn_error *error)
 {
-    static const uint8_t body_tag[] = "\x0b"
-                                      "dsdn/body/1";
     struct hashing h;
+    struct loose_ids loose;
     uint8_t hashes[GROUP_MAX][32];
-    for (uint32_t from = 0; from < cnt; from += GROUP_MAX) {
+    int rc = DSDN_OK;
+    loose.cnt = 0;
+    for (uint32_t from = 0; !rc && from < cnt; from += GROUP_MAX) {
         uint32_t n = cnt - from < GROUP_MAX ? cnt - from : GROUP_MAX;
         h.cnt = 0;
-        for (uint32_t i = 0; checks & DSDN_CHECK_BODY && i < n; i++) { /* the long ones first */
-            const struct dsdn_batch *b = &batches[from + i]->batch;
-            *next_job(&h) =
-                (struct dsdn_sha256_job){body_tag, b->body, sizeof body_tag - 1, b->header.body_len, hashes[i]};
-        }
+        for (uint32_t i = 0; checks & DSDN_CHECK_BODY && i < n; i++) /* the long ones first */
+            *next_job(&h) = dsdn_prepare_body_job(&batches[from + i]->batch, hashes[i]);
         for (uint32_t i = 0; checks & (DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES) && i < n; i++)
             bundle_messages(batches[from + i], &h);
         dsdn_sha256_many(h.jobs, h.cnt);
         for (uint32_t i = 0; i < n; i++) {
             struct dsdn_prepared *p = batches[from + i];
             if (checks & DSDN_CHECK_BODY && !dsdn_equal32(hashes[i], p->batch.header.body_hash)) {
-                dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the hash in its header");
-                return dsdn_error_in(error, p->batch.header.sequence), DSDN_E_BODY_HASH;
+                rc = dsdn_prepare_bad_body(&p->batch, error);
+                break;
             }
-            if (checks & DSDN_CHECK_EVENT_IDS) event_ids(p);
+            if (checks & DSDN_CHECK_EVENT_IDS) event_ids(p, &loose);
             p->checked |= checks & (DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS);
         }
     }
-    return DSDN_OK;
+    add_loose_ids(&loose);
+    return rc;
 }
 
 /* ---- signatures ---- */
@@ -274,6 +287,7 @@ enum { TOGETHER = 128 };
 
 struct together {
     uint32_t cnt;
+    struct dsdn_signature_span *spans[TOGETHER];
     uint32_t numbers[TOGETHER]; /* as in dsdn_prepare_verify */
     struct dsdn_signature items[TOGETHER];
     uint8_t digests[TOGETHER][32];
@@ -313,49 +327,69 @@ static bool embedded_signature(struct together *t, const struct dsdn_prepared *p
 }
 
 /* Adds signature number `number` if there is one. */
-static void gather(struct together *t, struct dsdn_prepared *p, const struct dsdn_catalogue *c,
-                   uint32_t number)
+static void gather(struct together *t, struct dsdn_signature_span *span, uint32_t number)
 {
+    static const uint8_t batch_tag[] = "\x0c"
+                                       "dsdn/batch/1";
+    const struct dsdn_prepared *p = span->p;
     struct dsdn_signature *item = &t->items[t->cnt];
+    uint8_t *digest = t->digests[t->cnt];
     if (number == 0) {
         if (p->catalogue->certified) return;
-        dsdn_batch_message(p->batch.bytes, t->digests[t->cnt]);
-        *item =
-            (struct dsdn_signature){p->batch.header.publisher, p->batch.signature, t->digests[t->cnt], 32};
+        t->jobs[t->job_cnt++] = (struct dsdn_sha256_job){batch_tag, p->batch.bytes, sizeof batch_tag - 1, DSDN_HEADER_LEN, digest};
+        *item = (struct dsdn_signature){p->batch.header.publisher, p->batch.signature, digest, 32};
     } else if (number <= p->bundle_cnt) {
         const struct dsdn_prepared_bundle *b = &p->bundles[number - 1];
         if (b->bundle.kind == DSDN_BUNDLE_AUTHORITY) return;
         *item = (struct dsdn_signature){b->bundle.author, b->bundle.signature, b->message, 32};
-    } else if (!embedded_signature(t, p, c, number, item, t->digests[t->cnt])) {
+    } else if (!embedded_signature(t, p, span->catalogue, number, item, digest)) {
         embedded_op(p, number)->embedded = DSDN_EMBEDDED_BAD;
         return;
     }
+    t->spans[t->cnt] = span;
     t->numbers[t->cnt++] = number;
 }
 
-/* Verifies what was gathered.  Numbers rise, so the first bad one is the first of the batch. */
-static int settle(struct together *t, struct dsdn_prepared *p, struct dsdn_key_cache *cache,
-                  struct dsdn_error *error)
+/* Verifies what was gathered. */
+static void settle(struct together *t, struct dsdn_key_cache *cache)
 {
     bool good[TOGETHER];
-    uint32_t bad = UINT32_MAX;
     dsdn_sha256_many(t->jobs, t->job_cnt);
-    t->job_cnt = 0;
-    t->text_len = 0;
     dsdn_verify_many(cache, t->items, t->cnt, good);
-    for (uint32_t i = 0; i < t->cnt; i++)
-        if (t->numbers[i] > p->bundle_cnt)
-            embedded_op(p, t->numbers[i])->embedded = good[i] ? DSDN_EMBEDDED_GOOD : DSDN_EMBEDDED_BAD;
-        else if (!good[i] && bad == UINT32_MAX)
-            bad = t->numbers[i];
-    t->cnt = 0;
-    if (bad == UINT32_MAX) return DSDN_OK;
-    if (bad > 0) {
+    for (uint32_t i = 0; i < t->cnt; i++) {
+        struct dsdn_signature_span *span = t->spans[i];
+        if (t->numbers[i] > span->p->bundle_cnt)
+            embedded_op(span->p, t->numbers[i])->embedded = good[i] ? DSDN_EMBEDDED_GOOD : DSDN_EMBEDDED_BAD;
+        else if (!good[i] && t->numbers[i] < span->bad)
+            span->bad = t->numbers[i];
+    }
+    t->cnt = t->job_cnt = 0;
+    t->text_len = 0;
+}
+
+void dsdn_prepare_verify_spans(struct dsdn_signature_span *spans, uint32_t cnt, struct dsdn_key_cache *cache)
+{
+    struct together t;
+    t.cnt = t.job_cnt = 0;
+    t.text_len = 0;
+    for (struct dsdn_signature_span *span = spans; span < spans + cnt; span++) {
+        span->bad = UINT32_MAX;
+        for (uint32_t i = span->from; span->bad == UINT32_MAX && i < span->to; i++) {
+            gather(&t, span, i);
+            if (t.cnt == TOGETHER) settle(&t, cache);
+        }
+    }
+    if (t.cnt) settle(&t, cache);
+}
+
+int dsdn_prepare_bad_signature(const struct dsdn_signature_span *span, struct dsdn_error *error)
+{
+    if (span->bad > 0) {
         dsdn_fail(error, DSDN_E_SIGNATURE, "a bundle's signature does not verify under its author's key");
-        return located(error, p, bad - 1, UINT32_MAX), DSDN_E_SIGNATURE;
+        return located(error, span->p, span->bad - 1, UINT32_MAX), DSDN_E_SIGNATURE;
     }
     dsdn_fail(error, DSDN_E_SIGNATURE, "the batch signature does not verify under its publisher's key");
-    return dsdn_error_in(error, p->batch.header.sequence), DSDN_E_SIGNATURE;
+    return dsdn_error_in(error, span->p->batch.header.sequence), DSDN_E_SIGNATURE;
 }
 
 /* Runs the catalogue's check on the events of the bundles whose signatures have the numbers [from, to). */
@@ -382,17 +416,9 @@ uint32_t dsdn_prepared_signatures(const struct dsdn_prepared *p)
 int dsdn_prepare_verify(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint32_t from, uint32_t to,
                         struct dsdn_key_cache *cache, struct dsdn_error *error)
 {
-    struct together t;
-    int rc = DSDN_OK;
-    t.cnt = t.job_cnt = 0;
-    t.text_len = 0;
-    if (to > dsdn_prepared_signatures(p)) to = dsdn_prepared_signatures(p);
-    for (uint32_t i = from; !rc && i < to; i++) {
-        gather(&t, p, c, i);
-        if (t.cnt == TOGETHER) rc = settle(&t, p, cache, error);
-    }
-    if (!rc) rc = settle(&t, p, cache, error);
-    return rc ? rc : check_bundles(p, from, to, error);
+    struct dsdn_signature_span span = {p, c, from, to < dsdn_prepared_signatures(p) ? to : dsdn_prepared_signatures(p), 0};
+    dsdn_prepare_verify_spans(&span, 1, cache);
+    return span.bad != UINT32_MAX ? dsdn_prepare_bad_signature(&span, error) : check_bundles(p, from, span.to, error);
 }
 
 int dsdn_prepare_signatures(struct dsdn_prepared *p, bool batch, uint32_t from, uint32_t to,

@@ -1,262 +1,70 @@
 #include "statemachine/replay.h"
 
-#include "log/hash.h"
-#include "log/key_pool.h"
+#include "statemachine/batch_group.h"
 #include "statemachine/quorum.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
-/* A ring of slots, oldest first.  A slot is FREE, BUSY (somebody reads, frames and hashes it), SIGNING (its
- * signatures, those inside payloads at least, are taken in portions by whoever is idle), or READY for the
- * engine.  One mutex guards states; the work is outside it.
+/* A ring of groups.  Workers read them in order, one at a time, and prepare them side by side.  The calling thread applies the oldest
+ * group and hands it back to be read again.
  *
- * A catalogue's check can take a second for one event.  So a batch of a certified log is HELD before SIGNING until
- * the applying thread has verified its certificate. */
-enum { SLOTS_MIN = 16, SLOTS_MAX = 64, PORTION = 128, KEYS = 1 << 14 };
-enum slot_state { FREE, BUSY, HELD, SIGNING, READY };
-
-struct slot {
-    enum slot_state state;
-    struct dsdn_buffer buffer;
-    struct dsdn_record record;
-    struct dsdn_prepared prepared;
-    uint32_t sign_first;           /* the first signature to verify; fixed before portions are handed out */
-    uint32_t portion_len;          /* signature numbers in one portion */
-    uint32_t portions;             /* of its signatures */
-    uint32_t sign_next, sign_left; /* next portion to hand out; portions not finished */
-    bool tried, certified;         /* its certificate was tried ahead of its turn; it was good for `quorum_set` */
-    uint32_t quorum_set;
-    int rc;
-    struct dsdn_error error;
+ * A catalogue's check can take a second for one event.  So a batch of a certified log is held until the applying thread has verified its
+ * certificate. */
+struct stage {
+    struct dsdn_task read;
+    struct ring *ring;
+    bool last; /* the source is exhausted, failed, or its end sequence was read */
+    struct {
+        bool certified; /* its certificate was good for `quorum_set`, ahead of its turn */
+        uint32_t quorum_set;
+    } ahead[DSDN_BATCH_GROUP_MAX];
+    struct dsdn_batch_group group;
 };
 
 struct ring {
     struct dsdn_engine *engine;
     struct dsdn_source *source;
     const struct dsdn_replay_options *options;
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
-    struct dsdn_key_pool *keys;
-    struct slot slots[SLOTS_MAX];
-    uint32_t slot_cnt;
-    uint64_t head, tail; /* slots [head, tail) are in use; slot of i is i % slot_cnt */
-    bool reading;        /* one reader at a time: a source is sequential */
-    bool ended;          /* the source is exhausted, failed, or its end sequence was read */
-    bool stopping;
-    uint32_t group; /* batches that one thread takes together */
+    struct dsdn_workers *workers;
+    bool ended; /* belongs to the reading task */
+    uint64_t head;             /* the stage that is being applied; stage i is at i % stage_cnt */
+    uint64_t tried_stage;      /* certificates were tried ahead of their turn up to this stage ... */
+    uint32_t tried_slot;       /* ... and this slot of it */
+    unsigned stage_cnt;
+    struct stage stages[];
 };
 
-struct worker {
-    struct ring *ring;
-    struct dsdn_key_cache *cache;
-    pthread_t thread;
-};
-
-static struct slot *slot_at(struct ring *r, uint64_t i)
+static struct stage *stage_at(struct ring *r, uint64_t i)
 {
-    return &r->slots[i % r->slot_cnt];
+    return &r->stages[i % r->stage_cnt];
 }
 
-/* Says in which record a fault is.  Whoever saw only the batch may have counted from its start: that is no
- * place in the file, and bundle and event say it better. */
-static void locate(struct dsdn_error *error, const struct dsdn_record *record)
+static void read_stage(struct dsdn_task *task, struct dsdn_key_cache *cache)
 {
-    if (!error->file[0]) error->offset = DSDN_NO_OFFSET;
-    dsdn_error_at(error, record->file, record->offset);
-    dsdn_error_in(error, record->sequence);
-}
-
-/* Reads up to `want` records into the slots from `first` on; returns how many slots hold something (a record
- * or the source's error). */
-static uint32_t read_group(struct ring *r, uint64_t first, uint32_t want, bool *ended)
-{
-    for (uint32_t i = 0; i < want; i++) {
-        struct slot *s = slot_at(r, first + i);
-        s->error = (struct dsdn_error)DSDN_ERROR_INIT;
+    struct stage *stage = (struct stage *)task;
+    struct ring *r = stage->ring;
+    const struct dsdn_replay_options *o = r->options;
+    struct dsdn_batch_group *g = &stage->group;
+    (void)cache;
+    for (bool full = false; !full && !r->ended;) {
+        struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
         s->rc = dsdn_source_next(r->source, &s->buffer, &s->record, &s->error);
-        if (s->rc == DSDN_E_AGAIN || (!s->rc && s->record.sequence >= r->options->end)) {
-            *ended = true;
-            return i;
-        }
-        if (s->rc) {
-            *ended = true;
-            return i + 1;
-        }
+        r->ended = s->rc || s->record.sequence >= o->end;
+        if (r->ended && (!s->rc || s->rc == DSDN_E_AGAIN)) break;
+        s->hashes = s->record.sequence >= o->checked_below;
+        s->signatures = o->checks & DSDN_CHECK_SIGNATURES && !(o->trust_checked && s->record.flags & DSDN_RECORD_SIGNATURES_CHECKED);
+        s->held = g->catalogue->certified && s->signatures && (s->record.certificate.len || !o->uncertified);
+        stage->ahead[g->cnt].certified = false;
+        full = dsdn_batch_group_add(g);
     }
-    return want;
-}
-
-static void check_group(struct ring *r, uint64_t first, uint32_t cnt)
-{
-    struct dsdn_prepared *good[DSDN_SHA256_LANES_MAX];
-    uint32_t n = 0;
-    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(r->engine);
-    for (uint32_t i = 0; i < cnt; i++) {
-        struct slot *s = slot_at(r, first + i);
-        if (s->rc) continue;
-        s->rc = dsdn_record_check(&s->record, &s->error);
-        if (!s->rc)
-            s->rc = dsdn_prepare(&s->prepared, catalogue, dsdn_engine_seed(r->engine), s->record.batch,
-                                 s->record.len, &s->error);
-        if (!s->rc && s->prepared.batch.header.sequence != s->record.sequence)
-            s->rc = dsdn_fail(&s->error, DSDN_E_CHAIN, "a record of sequence %llu holds batch %llu",
-                              (unsigned long long)s->record.sequence,
-                              (unsigned long long)s->prepared.batch.header.sequence);
-        if (s->rc)
-            locate(&s->error, &s->record);
-        else if (s->record.sequence >= r->options->checked_below)
-            good[n++] = &s->prepared;
-    }
-    if (!r->options->checks || !n) return;
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    if (!dsdn_prepare_hashes(good, n, r->options->checks, &error)) return;
-    for (uint32_t i = 0; i < cnt; i++) { /* rare: find out which one, by itself */
-        struct slot *s = slot_at(r, first + i);
-        struct dsdn_prepared *one = &s->prepared;
-        if (s->rc || s->record.sequence < r->options->checked_below) continue;
-        memset(one->event_id_sum, 0, 32);
-        s->rc = dsdn_prepare_hashes(&one, 1, r->options->checks, &s->error);
-        if (s->rc) locate(&s->error, &s->record);
-    }
-}
-
-static bool wants_signatures(const struct ring *r, const struct slot *s)
-{
-    if (s->rc || !(r->options->checks & DSDN_CHECK_SIGNATURES)) return false;
-    return !(r->options->trust_checked && s->record.flags & DSDN_RECORD_SIGNATURES_CHECKED);
-}
-
-/* One batch has too few new authors to fill the vectors that check keys, so those of a group are checked together. */
-static void check_authors(struct ring *r, uint64_t first, uint32_t cnt)
-{
-    struct dsdn_signature items[256];
-    size_t n = 0;
-    for (uint32_t i = 0; i < cnt; i++) {
-        const struct slot *s = slot_at(r, first + i);
-        if (s->record.sequence < r->options->checked_below) continue;
-        if (!wants_signatures(r, s) || s->prepared.signed_cnt > 2 * PORTION) continue; /* several threads share that one */
-        for (uint32_t k = 0; k < s->prepared.bundle_cnt; k++) {
-            const struct dsdn_bundle *b = &s->prepared.bundles[k].bundle;
-            if (b->kind != DSDN_BUNDLE_AUTHORITY) items[n++].public_key = b->author;
-            if (n < sizeof items / sizeof *items) continue;
-            dsdn_key_pool_add(r->keys, items, n);
-            n = 0;
-        }
-    }
-    if (n) dsdn_key_pool_add(r->keys, items, n);
-}
-
-/* Which of a slot's signatures (see dsdn_prepare_verify) are verified: without a check of signatures only
- * those inside payloads, which reducers need.  A takeover batch (publisher zero) carries a certificate
- * instead of its own, which the engine judges. */
-static uint32_t first_signature(const struct ring *r, const struct slot *s)
-{
-    if (!wants_signatures(r, s) || s->record.sequence < r->options->checked_below) return 1 + s->prepared.bundle_cnt;
-    return dsdn_zero32(s->prepared.batch.header.publisher) ? 1 : 0;
-}
-
-/* A catalogue's check costs about a signature for each event, so a portion then has about PORTION events. */
-static uint32_t portion_len(const struct ring *r, const struct slot *s)
-{
-    const struct dsdn_prepared *p = &s->prepared;
-    if (!wants_signatures(r, s) || !p->catalogue->check || !p->op_cnt) return PORTION;
-    return (uint32_t)(((uint64_t)PORTION * p->bundle_cnt + p->op_cnt - 1) / p->op_cnt);
-}
-
-static uint32_t portions(const struct slot *s)
-{
-    if (s->rc) return 0;
-    return (dsdn_prepared_signatures(&s->prepared) - s->sign_first + s->portion_len - 1) / s->portion_len;
-}
-
-static int verify_portion(const struct ring *r, struct slot *s, uint32_t portion,
-                          struct dsdn_key_cache *cache, struct dsdn_error *error)
-{
-    uint32_t from = s->sign_first + portion * s->portion_len;
-    int rc = dsdn_prepare_verify(&s->prepared, dsdn_engine_catalogue(r->engine), from, from + s->portion_len, cache,
-                                 error);
-    if (rc) locate(error, &s->record);
-    return rc;
-}
-
-static bool awaits_certificate(const struct ring *r, const struct slot *s)
-{
-    return s->prepared.catalogue->certified && wants_signatures(r, s) && (s->record.certificate.len || !r->options->uncertified);
-}
-
-/* Does one piece of work if there is any; called and returns with the mutex held. */
-static bool work(struct ring *r, struct dsdn_key_cache *cache)
-{
-    for (uint64_t i = r->head; i < r->tail; i++) {
-        struct slot *s = slot_at(r, i);
-        if (s->state != SIGNING || s->sign_next >= s->portions) continue;
-        uint32_t portion = s->sign_next++;
-        struct dsdn_error error = DSDN_ERROR_INIT;
-        pthread_mutex_unlock(&r->mutex);
-        int rc = verify_portion(r, s, portion, cache, &error);
-        pthread_mutex_lock(&r->mutex);
-        /* Of several bad bundles the first is reported, whoever finds it when. */
-        if (rc && (!s->rc || error.bundle + 1 < s->error.bundle + 1)) {
-            s->rc = rc;
-            s->error = error;
-        }
-        if (--s->sign_left == 0) {
-            s->state = READY;
-            pthread_cond_broadcast(&r->changed);
-        }
-        return true;
-    }
-    if (r->reading || r->ended || r->stopping || r->tail - r->head >= r->slot_cnt) return false;
-    uint64_t first = r->tail;
-    uint32_t want = r->slot_cnt - (uint32_t)(r->tail - r->head);
-    if (want > r->group)
-        want = r->group;
-    else if (want < r->group && r->tail != r->head)
-        return false; /* wait for a whole group */
-    for (uint32_t i = 0; i < want; i++) slot_at(r, first + i)->state = BUSY;
-    r->reading = true;
-    pthread_mutex_unlock(&r->mutex);
-    bool ended = false;
-    uint32_t cnt = read_group(r, first, want, &ended);
-    pthread_mutex_lock(&r->mutex);
-    r->reading = false;
-    r->ended |= ended;
-    r->tail = first + cnt;
-    for (uint32_t i = cnt; i < want; i++) slot_at(r, first + i)->state = FREE;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
-    check_group(r, first, cnt);
-    check_authors(r, first, cnt);
-    pthread_mutex_lock(&r->mutex);
-    for (uint32_t i = 0; i < cnt; i++) {
-        struct slot *s = slot_at(r, first + i);
-        s->sign_next = 0;
-        s->sign_first = first_signature(r, s);
-        s->portion_len = portion_len(r, s);
-        s->portions = s->sign_left = portions(s);
-        s->tried = s->certified = false;
-        s->state = !s->portions ? READY : awaits_certificate(r, s) ? HELD : SIGNING;
-    }
-    pthread_cond_broadcast(&r->changed);
-    return true;
-}
-
-static void *work_all(void *argument)
-{
-    struct worker *w = argument;
-    struct ring *r = w->ring;
-    pthread_mutex_lock(&r->mutex);
-    while (!r->stopping)
-        if (!work(r, w->cache)) pthread_cond_wait(&r->changed, &r->mutex);
-    pthread_mutex_unlock(&r->mutex);
-    return NULL;
+    stage->last = r->ended;
+    if (g->cnt) dsdn_batch_group_start(g);
 }
 
 /* ---- the applying thread ---- */
 
 /* The quorum's word for a takeover batch, which is valid otherwise. */
-static int judge_certificate(const struct ring *r, const struct slot *s, struct dsdn_error *error)
+static int judge_certificate(const struct ring *r, const struct dsdn_batch_slot *s, struct dsdn_error *error)
 {
     const struct dsdn_replay_options *o = r->options;
     struct dsdn_view rest = s->record.certificate;
@@ -279,21 +87,21 @@ static int judge_certificate(const struct ring *r, const struct slot *s, struct 
     return rc;
 }
 
-static int judge(const struct ring *r, const struct slot *s, struct dsdn_error *error)
+static int judge(const struct ring *r, const struct stage *stage, uint32_t at, struct dsdn_error *error)
 {
+    const struct dsdn_batch_slot *s = &stage->group.slots[at];
     int rc = dsdn_engine_judge(r->engine, &s->prepared, &dsdn_certificate_verified, error);
-    bool verified = s->certified && s->quorum_set == dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
-    if (!rc && !verified && dsdn_zero32(s->prepared.batch.header.publisher) && wants_signatures(r, s))
-        rc = judge_certificate(r, s, error);
+    bool verified = stage->ahead[at].certified && stage->ahead[at].quorum_set == dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
+    if (!rc && !verified && dsdn_zero32(s->prepared.batch.header.publisher) && s->signatures) rc = judge_certificate(r, s, error);
     return rc ? (dsdn_error_at(error, s->record.file, s->record.offset), rc) : DSDN_OK;
 }
 
-static bool is_past_end(const struct ring *r, const struct slot *s)
+static bool is_past_end(const struct ring *r, const struct dsdn_batch_slot *s)
 {
     return r->options->end_time_ms && s->prepared.batch.header.time_ms > r->options->end_time_ms;
 }
 
-static bool signed_by_current_quorum(const struct ring *r, const struct slot *s, struct dsdn_key_cache *cache)
+static bool signed_by_current_quorum(const struct ring *r, const struct dsdn_batch_slot *s)
 {
     const struct dsdn_state *state = dsdn_engine_state(r->engine);
     const struct dsdn_sys_row_head *head = dsdn_head(state);
@@ -304,35 +112,56 @@ static bool signed_by_current_quorum(const struct ring *r, const struct slot *s,
            !dsdn_certificate_decode(s->record.certificate.bytes, s->record.certificate.len, &certificate, NULL) &&
            certificate.set_id == head->quorum_set &&
            !dsdn_certificate_verify(&certificate, members, cnt, head->quorum_pct, head->genesis, s->record.sequence,
-                                    s->prepared.batch.hash, cache, NULL);
+                                    s->prepared.batch.hash, dsdn_workers_cache(r->workers), NULL);
 }
 
-/* Takes up the oldest HELD slot, if it can; called and returns with the mutex held.  A batch that the current quorum has not
- * signed, such as the first of the next one, is judged when its turn comes. */
-static bool release_held(struct ring *r, struct dsdn_key_cache *cache)
+static void release(struct ring *r, struct stage *stage, uint32_t at)
 {
-    if (!dsdn_engine_catalogue(r->engine)->certified) return false;
-    uint64_t i = r->head;
-    while (i < r->tail && slot_at(r, i)->state != HELD) i++;
-    struct slot *s = slot_at(r, i);
-    bool its_turn = i == r->head;
-    if (i == r->tail || (s->tried && !its_turn)) return false;
-    pthread_mutex_unlock(&r->mutex);
-    if (!its_turn) s->certified = signed_by_current_quorum(r, s, cache);
-    else if (!is_past_end(r, s)) s->certified = !(s->rc = judge(r, s, &s->error));
-    s->quorum_set = dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
-    s->tried = true;
-    pthread_mutex_lock(&r->mutex);
-    s->state = s->certified ? SIGNING : its_turn ? READY : HELD;
-    pthread_cond_broadcast(&r->changed);
-    return true;
+    stage->ahead[at].certified = true;
+    stage->ahead[at].quorum_set = dsdn_head(dsdn_engine_state(r->engine))->quorum_set;
+    dsdn_batch_group_release(&stage->group, &stage->group.slots[at]);
 }
 
-static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result *result, bool *done,
-                      struct dsdn_error *error)
+static bool is_prepared(struct ring *r, const struct stage *stage)
+{
+    return dsdn_workers_done(r->workers, &stage->read) && dsdn_workers_done(r->workers, &stage->group.task);
+}
+
+/* Releases the batch whose turn it is, and later ones that are prepared and signed by the current quorum.  A batch that this quorum has
+ * not signed, such as the first of the next one, stops that until its turn comes. */
+static void release_held(struct ring *r, uint32_t at)
+{
+    struct stage *stage = stage_at(r, r->head);
+    struct dsdn_batch_slot *s = &stage->group.slots[at];
+    if (!s->rc && s->held && (is_past_end(r, s) || (s->rc = judge(r, stage, at, &s->error)))) return;
+    if (!s->rc && s->held) release(r, stage, at);
+    if (r->tried_stage > r->head || (r->tried_stage == r->head && r->tried_slot > at + 1)) {
+        stage = stage_at(r, r->tried_stage);
+        if (r->tried_slot && stage->group.slots[r->tried_slot - 1].held) return;
+    } else {
+        r->tried_stage = r->head;
+        r->tried_slot = at + 1;
+    }
+    for (; r->tried_stage < r->head + r->stage_cnt; r->tried_stage++, r->tried_slot = 0) {
+        stage = stage_at(r, r->tried_stage);
+        if (!is_prepared(r, stage)) return;
+        while (r->tried_slot < stage->group.cnt) {
+            s = &stage->group.slots[r->tried_slot++];
+            if (!s->held) continue;
+            if (s->rc || !signed_by_current_quorum(r, s)) return;
+            release(r, stage, r->tried_slot - 1);
+        }
+        if (stage->last) return;
+    }
+}
+
+static int apply_slot(struct ring *r, uint32_t at, struct dsdn_replay_result *result, bool *done, struct dsdn_error *error)
 {
     const struct dsdn_replay_options *o = r->options;
-    int rc = s->rc;
+    struct stage *stage = stage_at(r, r->head);
+    struct dsdn_batch_slot *s = &stage->group.slots[at];
+    if (stage->group.catalogue->certified) release_held(r, at);
+    int rc = dsdn_batch_group_finish(&stage->group, s);
     /* One record past the end is read.  Damage there does not concern this replay. */
     if (rc && result->next >= o->end && dsdn_error_exit(rc) == 4) {
         *done = true;
@@ -347,19 +176,19 @@ static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result 
         *done = true;
         return DSDN_OK;
     }
-    rc = judge(r, s, error);
+    rc = judge(r, stage, at, error);
     if (!rc) rc = dsdn_engine_apply(r->engine, &s->prepared, error);
     if (rc) return rc;
     result->next = h->sequence + 1;
     result->batches++;
     result->events += s->prepared.op_cnt;
     result->bytes += s->record.len;
-    if (wants_signatures(r, s)) result->signatures += 1u + s->prepared.signed_cnt;
+    if (s->signatures) result->signatures += 1u + s->prepared.signed_cnt;
     for (int i = 0; i < 32; i++) result->event_id_sum[i] ^= s->prepared.event_id_sum[i];
     if (o->applied) rc = o->applied(o->self, r->engine, &s->prepared, &s->record, error);
     if (!rc && o->root_every && (h->sequence + 1) % o->root_every == 0) {
         struct dsdn_roots roots;
-        rc = dsdn_engine_root(r->engine, o->jobs > 1 ? 2 : 1, &roots, error);
+        rc = dsdn_engine_root(r->engine, dsdn_workers_jobs(r->workers), &roots, error);
         if (!rc && o->rooted) rc = o->rooted(o->self, h->sequence, &roots, error);
     }
     if (!rc && o->interrupted && __atomic_load_n(o->interrupted, __ATOMIC_RELAXED))
@@ -368,87 +197,51 @@ static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result 
     return rc;
 }
 
-static int apply_all(struct ring *r, struct dsdn_key_cache *cache, struct dsdn_replay_result *result,
-                     struct dsdn_error *error)
+static int apply_all(struct ring *r, struct dsdn_replay_result *result, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
-    bool done = false;
-    pthread_mutex_lock(&r->mutex);
-    while (!rc && !done) {
-        if (release_held(r, cache)) continue;
-        struct slot *s = slot_at(r, r->head);
-        if (r->head < r->tail && s->state == READY) {
-            pthread_mutex_unlock(&r->mutex);
-            rc = apply_slot(r, s, result, &done, error);
-            pthread_mutex_lock(&r->mutex);
-            s->state = FREE;
-            r->head++;
-            if (r->head == r->tail || (r->tail - r->head) % r->group == 0)
-                pthread_cond_broadcast(&r->changed);
-        } else if (r->head == r->tail && r->ended && !r->reading) {
-            break;
-        } else if (!work(r, cache)) {
-            pthread_cond_wait(&r->changed, &r->mutex);
+    for (unsigned i = 0; i < r->stage_cnt; i++) dsdn_workers_add(r->workers, &r->stages[i].read);
+    for (bool done = false;; r->head++) {
+        struct stage *stage = stage_at(r, r->head);
+        dsdn_workers_wait(r->workers, &stage->read);
+        dsdn_batch_group_wait(&stage->group);
+        for (uint32_t i = 0; i < stage->group.cnt; i++) {
+            int rc = apply_slot(r, i, result, &done, error);
+            if (rc || done) return rc;
         }
+        if (stage->last) return DSDN_OK;
+        dsdn_batch_group_clear(&stage->group);
+        dsdn_workers_add(r->workers, &stage->read);
     }
-    r->stopping = true;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
-    return rc;
+}
+
+static void ring_free(struct ring *r)
+{
+    for (unsigned i = r->stage_cnt; i-- > 0;) dsdn_workers_cancel(r->workers, &stage_at(r, r->head + i)->read);
+    for (unsigned i = r->stage_cnt; i-- > 0;) dsdn_batch_group_free(&stage_at(r, r->head + i)->group);
+    free(r);
 }
 
 int dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const struct dsdn_replay_options *options,
                 struct dsdn_replay_result *result, struct dsdn_error *error)
 {
-    struct ring *r = calloc(1, sizeof *r);
-    unsigned jobs = options->jobs < 1 ? 1 : options->jobs > 64 ? 64 : options->jobs;
-    struct worker *workers = calloc(jobs, sizeof *workers);
+    struct dsdn_workers *workers = dsdn_workers_new(options->jobs);
+    unsigned stage_cnt = workers ? dsdn_batch_groups_for(workers) : 0;
+    struct ring *r = workers ? calloc(1, sizeof *r + stage_cnt * sizeof *r->stages) : NULL;
     *result = (struct dsdn_replay_result){.first = dsdn_head(dsdn_engine_state(e))->sequence};
     result->next = result->first;
-    if (!r || !workers) {
-        free(r);
-        free(workers);
+    if (!r) {
+        dsdn_workers_free(workers);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start a replay");
     }
+    *r = (struct ring){.engine = e, .source = source, .options = options, .workers = workers, .stage_cnt = stage_cnt};
+    for (struct stage *stage = r->stages; stage < r->stages + stage_cnt; stage++) {
+        stage->read = (struct dsdn_task){.run = read_stage, .serial = true};
+        stage->ring = r;
+        dsdn_batch_group_init(&stage->group, workers, dsdn_engine_catalogue(e), dsdn_engine_seed(e), options->checks);
+    }
     int rc = options->root_every ? dsdn_engine_track(e, error) : DSDN_OK;
-    r->engine = e;
-    r->source = source;
-    r->options = options;
-    r->group = options->checks && dsdn_sha256_lanes() > 2 ? (uint32_t)dsdn_sha256_lanes() : 2; /* a body for each lane */
-    r->slot_cnt = r->group * (jobs + 2);
-    r->slot_cnt = r->slot_cnt < SLOTS_MIN ? SLOTS_MIN : r->slot_cnt > SLOTS_MAX ? SLOTS_MAX : r->slot_cnt;
-    r->keys = dsdn_key_pool_new(KEYS);
-    pthread_mutex_init(&r->mutex, NULL);
-    pthread_cond_init(&r->changed, NULL);
-    unsigned started = 0;
-    for (unsigned i = 0; !rc && i < jobs; i++) {
-        workers[i].ring = r;
-        workers[i].cache = dsdn_key_cache_new(KEYS);
-        if (!workers[i].cache || !r->keys)
-            rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
-        else
-            dsdn_key_cache_share(workers[i].cache, r->keys);
-        /* Worker 0 is the calling thread.  A thread that cannot be had costs speed, nothing else. */
-        if (!rc && i && pthread_create(&workers[i].thread, NULL, work_all, &workers[i]) == 0)
-            started = i;
-        else if (i)
-            break;
-    }
-    if (!rc) rc = apply_all(r, workers[0].cache, result, error);
-    pthread_mutex_lock(&r->mutex);
-    r->stopping = true;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
-    for (unsigned i = 1; i <= started; i++) pthread_join(workers[i].thread, NULL);
-    for (unsigned i = 0; i < jobs; i++) dsdn_key_cache_free(workers[i].cache);
-    dsdn_key_pool_free(r->keys);
-    for (uint32_t i = 0; i < r->slot_cnt; i++) {
-        dsdn_buffer_free(&r->slots[i].buffer);
-        dsdn_prepared_free(&r->slots[i].prepared);
-    }
-    pthread_cond_destroy(&r->changed);
-    pthread_mutex_destroy(&r->mutex);
-    free(workers);
-    free(r);
+    if (!rc) rc = apply_all(r, result, error);
+    ring_free(r);
+    dsdn_workers_free(workers);
     return rc;
 }

@@ -1,6 +1,7 @@
 #include "statemachine/workers.h"
 
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -105,13 +106,20 @@ static bool give_cache(struct dsdn_workers *w, struct worker *worker)
     return worker->cache != NULL;
 }
 
+/* The threads take no signals: those are for the owner, which may block them only later. */
 static void start_threads(struct dsdn_workers *w)
 {
+    w->no_more_threads = true;
+#ifndef __wasm__
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before);
     for (; w->started < w->jobs; w->started++) {
         struct worker *worker = &w->workers[w->started];
         if (!give_cache(w, worker) || pthread_create(&worker->thread, NULL, work, worker)) break;
     }
-    w->no_more_threads = true;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+#endif
 }
 
 static void insert(struct dsdn_workers *w, struct dsdn_task *task, bool first)
