@@ -1,5 +1,6 @@
 /* report.c: what a run has shown, as the JSON object that scripts rely on (docs/man/dsdn-replay.1) and
  * as lines. */
+#include "statemachine/workers.h"
 #include "views/output.h"
 #include "audit/run.h"
 #include "audit/verdict.h"
@@ -527,6 +528,8 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     dsdn_text_member_u64(t, "bytes", run->bytes);
     if (run->options->verbose) dsdn_text_member_u64(t, "batches_applied", run->input.applied + run->replayed);
     dsdn_text_member_u64(t, "peak_rss_bytes", peak_rss());
+    dsdn_text_key(t, "apply_cpu_seconds");
+    dsdn_text_milli(t, dsdn_workers_serial_ns() / 1000000);
     if (run->resume[0]) {
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);

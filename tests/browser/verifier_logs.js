@@ -14,7 +14,7 @@ const inFolder = (folder) => fs.readdirSync(path.join(root, folder)).map((name) 
 const run = (program, ...args) => execFileSync(path.join(bin, program), args, {encoding: 'utf8', maxBuffer: 1 << 28});
 const nativeReports = (sources) => run('verdicts', ...sources).trimEnd().split('\n').map((line) => JSON.parse(line));
 const sample = (list, step) => list.filter((_, i) => process.env.DSDN_ALL || i % step === 0);
-const untimed = (report) => ({...report, seconds: 0, events_per_second: 0, peak_rss_bytes: 0});
+const untimed = (report) => ({...report, seconds: 0, events_per_second: 0, peak_rss_bytes: 0, apply_cpu_seconds: 0});
 
 async function fixtures(verifier) {
   const all = inFolder('replay-fixtures').filter((folder) => fs.existsSync(path.join(folder, 'story.txt')));

@@ -454,7 +454,7 @@ run 3 --verify many.dsdn --root-every 1 --state saved --resume
 says "belongs to another checkpoint" err
 mv saved/progress.json.kept saved/progress.json
 run 0 --verify many.dsdn --root-every 1 --state saved --resume --json
-steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_bytes":[^,]*,//' "$1"; }
+steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_bytes":[^,]*,"apply_cpu_seconds":[^,]*,//' "$1"; }
 [ "$(steady out)" = "$(steady expected)" ] ||
     fail "a resumed run reports something else than an uninterrupted one: $(diff <(steady expected) <(steady out))"
 [ -e saved ] && fail "progress stays behind after the end"

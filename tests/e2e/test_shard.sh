@@ -26,7 +26,7 @@ run_all() {                                       # DIR OPTION...
     for ((task = 0; task < tasks; task++)); do dsdn-replay shard run "$1" $task -j 1 "${@:2}" 2>>tasks.log; done
 }
 comparable() { # FILE: a report without its measurements and without what only a merge says
-    sed -E 's/"(seconds|events_per_second|peak_rss_bytes)":[0-9.]+,//g; s/"shards":\{[^}]*\},//
+    sed -E 's/"(seconds|events_per_second|peak_rss_bytes|apply_cpu_seconds)":[0-9.]+,//g; s/"shards":\{[^}]*\},//
             s/; the workers are trusted to have run this program//' "$1"
 }
 plain() { # STATUS ARGUMENTS...: the report that `merges` expects

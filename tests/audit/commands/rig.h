@@ -171,6 +171,7 @@ static inline json_t *steady_report(void)
     json_object_del(report, "events_per_second");
     json_object_del(report, "batches_applied");
     json_object_del(report, "peak_rss_bytes");
+    json_object_del(report, "apply_cpu_seconds");
     return report;
 }
 
