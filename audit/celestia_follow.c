@@ -37,21 +37,59 @@ static int take_events(struct feed *f, uint64_t height, struct dsdn_error *error
 
 /* ---- the loop -------------------------------------------------------------------------------- */
 
+/* Heights are read ahead of the follower, which verifies their batches together. */
+struct reading {
+    uint64_t resume;    /* read on when the follower wants this height */
+    uint64_t failed_at; /* `get` failed for this height; that is reported when the follower wants it */
+    int rc;
+    struct dsdn_error why;
+};
+
+/* What a slow source has given within this time is fed before more is asked for. */
+enum { READ_AHEAD_MS = 100 };
+
+static void read_ahead(struct feed *f, struct reading *r, uint64_t want)
+{
+    uint64_t next, end = want, until = clock_ticks() + READ_AHEAD_MS;
+    bool slow = false;
+    while (!slow && (next = dsdn_follow_want_ahead(f->follow)) != DSDN_HEIGHT_NONE && next <= f->to) {
+        struct dsdn_da_height h;
+        r->failed_at = next;
+        if ((r->rc = f->get(f->self, next, &h, &r->why))) return;
+        if (!f->height) h.proof = h.step = (struct dsdn_view){NULL, 0}; /* nobody reads the copies */
+        slow = !dsdn_follow_ahead(f->follow, &h) || clock_ticks() >= until;
+        end = next + 1;
+    }
+    r->resume = slow ? end : want + (end - want) / 8;
+}
+
+static int next_height(struct feed *f, struct reading *r, uint64_t want, struct dsdn_da_height *h, struct dsdn_error *error)
+{
+    if (!r->rc && want >= r->resume) read_ahead(f, r, want);
+    const struct dsdn_da_height *waiting = dsdn_follow_next_ahead(f->follow);
+    if (waiting) return *h = *waiting, DSDN_OK;
+    if (!r->rc || want != r->failed_at) return f->get(f->self, want, h, error);
+    if (error) *error = r->why;
+    return r->rc;
+}
+
 static int feed_heights(struct feed *f, struct dsdn_error *error)
 {
-    struct dsdn_follow_status status;
+    struct reading r = {.why = DSDN_ERROR_INIT};
     for (;;) {
         struct dsdn_da_height h;
         uint64_t want = dsdn_follow_want(f->follow);
-        dsdn_follow_status(f->follow, &status);
-        if (status.settled >= f->settle) return DSDN_OK;
-        if (want == DSDN_HEIGHT_NONE)
+        if (dsdn_follow_settled(f->follow) >= f->settle) return DSDN_OK;
+        if (want == DSDN_HEIGHT_NONE) {
+            struct dsdn_follow_status status;
+            dsdn_follow_status(f->follow, &status);
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the follower is stalled at height %llu",
                              (unsigned long long)status.complete);
+        }
         if (want > f->to) return DSDN_OK;
-        if (options_stopped(f->options))
+        if (r.rc != DSDN_E_INTERRUPTED && options_stopped(f->options)) /* else what was read until then is fed first */
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %llu", (unsigned long long)want);
-        int rc = f->get(f->self, want, &h, error);
+        int rc = next_height(f, &r, want, &h, error);
         if (rc) return rc;
         if (f->height) rc = f->height(f->listener, &h, error);
         if (!rc) rc = dsdn_follow_height(f->follow, &h, error);
@@ -88,6 +126,7 @@ int feed_run(struct feed *f, struct dsdn_error *error)
 {
     struct dsdn_error late = DSDN_ERROR_INIT;
     int rc = feed_heights(f, error);
+    dsdn_follow_forget_ahead(f->follow);
     if (f->progress) progress_hide(f->progress);
     if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* the giver's last height was before `to` */
     int kept = fill_facts(f, rc ? &late : error);

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+enum { HEIGHTS_AHEAD = 1024 }; /* that the follower is given at once */
 enum { HEIGHTS_A_TURN = 64, HEIGHTS_A_SYNC = 1024, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
 
 static int make_dir(char path[PATH_LEN], const char *dir, const char *name, struct dsdn_error *error)
@@ -228,31 +229,61 @@ static int trim_log(struct follower *f, struct dsdn_error *error)
     return rc;
 }
 
+/* What reading a height came to. */
+struct reading {
+    uint64_t height;
+    int rc;
+    enum dsdn_da_answer answer;
+    struct dsdn_error why;
+};
+
+/* Gives the follower the later heights that the reader has ready, so that their batches are verified together.  A failure counts only if
+ * the follower gets to that height in this turn; otherwise the reader is asked again. */
+static void read_ahead(struct follower *f, struct reading *later)
+{
+    struct dsdn_da_height height;
+    for (int i = 0; i < HEIGHTS_AHEAD && !later->rc; i++) {
+        later->height = dsdn_follow_want_ahead(f->follow);
+        if (later->height == dsdn_follow_want(f->follow) || later->height != dsdn_da_wanted(f->da)) return;
+        later->rc = dsdn_da_next(f->da, 0, &height, &later->answer, &later->why);
+        if (!later->rc && !dsdn_follow_ahead(f->follow, &height)) return;
+    }
+}
+
 static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct dsdn_da_height height;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    enum dsdn_da_answer answer = DSDN_DA_FUTURE;
+    struct reading r = {.answer = DSDN_DA_FUTURE, .why = DSDN_ERROR_INIT}, later = r;
     int rc = DSDN_OK;
     if (!wait_ms) wait_ms = 1; /* without waiting at all the reader sends and hears nothing */
+    if (f->reading) read_ahead(f, &later);
     for (int i = 0; i < HEIGHTS_A_TURN && !rc; i++, wait_ms = 0) {
         uint64_t want = dsdn_follow_want(f->follow);
         if (want == DSDN_HEIGHT_NONE) break;
-        rc = next_height(f, want, wait_ms, &height, &answer, &why);
-        if (rc) {
-            bool failed = answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
-            if (failed && !join_failed(&f->join, answer, &why) && !may_pass(rc)) {
-                if (error) *error = why;
+        const struct dsdn_da_height *waiting = dsdn_follow_next_ahead(f->follow);
+        if (!waiting && later.rc && later.height == want)
+            r = later;
+        else if (!waiting)
+            r.rc = next_height(f, want, wait_ms, &height, &r.answer, &r.why);
+        if ((rc = r.rc)) {
+            bool failed = r.answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
+            if (failed && !join_failed(&f->join, r.answer, &r.why) && !may_pass(rc)) {
+                if (error) *error = r.why;
                 return rc;
             }
             /* Answers that fail verification also mean no progress, which must not pass for an outage. */
-            if (failed && !(answer == DSDN_DA_TIMEOUT && dsdn_error_exit(f->why.code) == 3)) f->why = why;
+            if (failed && !(r.answer == DSDN_DA_TIMEOUT && dsdn_error_exit(f->why.code) == 3)) f->why = r.why;
             break;
         }
+        if (!waiting && f->reading && dsdn_follow_ahead(f->follow, &height)) {
+            read_ahead(f, &later);
+            waiting = dsdn_follow_next_ahead(f->follow);
+        }
+        if (waiting) height = *waiting;
         f->why.code = 0;
         join_reset(&f->join);
         rc = dsdn_follow_height(f->follow, &height, error);
-        if (!rc && f->reading) height_cache_put(f->cache, &height);
+        if (!rc && (waiting || f->reading)) height_cache_put(f->cache, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
         if (!rc) rc = tell_events(f, error);
         if (rc) return rc;

@@ -36,21 +36,21 @@ static bool is_direct(const struct dsdn_da_blob *blob)
 static int feed(struct dsdn_follow *f, const struct dsdn_da_height *h, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    dsdn_follow_ahead_begin(f, h);
     for (uint32_t i = 0; !rc && i < h->blob_cnt; i++) {
         const struct dsdn_da_blob *blob = &h->blobs[i];
         struct dsdn_place place = {DSDN_SOURCE_PRIMARY, h->height, blob->index, h->time_ms};
         if (!blob->bytes) continue;
-        dsdn_follow_ahead_reach(f, i);
         if (is_direct(blob)) {
             rc = dsdn_follow_queue_add(f, h, blob, error);
             continue;
         }
-        enum dsdn_verdict verdict = dsdn_sequencer_blob(f->s, &place, blob->bytes, blob->len, NULL);
+        f->ready = dsdn_follow_ahead_take(f, blob);
+        enum dsdn_verdict verdict = f->ready ? dsdn_sequencer_verified(f->s, &place, &f->ready->batch)
+                                             : dsdn_sequencer_blob(f->s, &place, blob->bytes, blob->len, NULL);
         if (verdict == DSDN_BLOB_ACCEPTED || verdict == DSDN_BLOB_HELD) note_seen(f, &place, blob);
         if (verdict != DSDN_BLOB_GARBAGE) rc = dsdn_follow_act(f, error);
+        f->ready = NULL;
     }
-    dsdn_follow_ahead_end(f);
     return rc;
 }
 

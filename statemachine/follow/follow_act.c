@@ -155,9 +155,8 @@ static int append(struct dsdn_follow *f, const struct dsdn_action *a, uint32_t e
     return DSDN_OK;
 }
 
-static void told_applied(struct dsdn_follow *f, const struct dsdn_action *a, bool known)
+static void told_applied(struct dsdn_follow *f, const struct dsdn_action *a, const struct dsdn_prepared *p, bool known)
 {
-    const struct dsdn_prepared *p = &f->prepared;
     struct dsdn_follow_event *e = tell(f, DSDN_FOLLOW_APPLIED, a->sequence);
     memcpy(e->hash, a->hash, 32);
     e->time_ms = p->batch.header.time_ms;
@@ -185,14 +184,25 @@ static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
            (f->checkpoint_bytes <= f->options.checkpoint_small || f->grown_bytes >= f->checkpoint_bytes);
 }
 
+/* The batch of an action, with all that workers would have done for it. */
+static int prepare(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn_prepared **p, struct dsdn_error *error)
+{
+    *p = dsdn_follow_verified(f, a->bytes.bytes, a->hash);
+    if (*p && *p == f->ready) return DSDN_OK;
+    int rc = *p ? DSDN_OK : dsdn_follow_prepare(f, a->bytes.bytes, a->bytes.len, error);
+    *p = &f->prepared;
+    if (!rc && f->options.event_ids && !((*p)->checked & DSDN_CHECK_EVENT_IDS)) rc = dsdn_prepare_hashes(p, 1, DSDN_CHECK_EVENT_IDS, error);
+    if (rc) return rc;
+    dsdn_prepare_embedded(*p, f->options.catalogue, 0, UINT32_MAX, f->keys);
+    dsdn_prepare_hints(p, 1);
+    return DSDN_OK;
+}
+
 static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn_error *error)
 {
-    struct dsdn_prepared *p = &f->prepared;
+    struct dsdn_prepared *p;
     bool known;
-    int rc = dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->engine), a->bytes.bytes, a->bytes.len,
-                          error);
-    if (!rc && f->options.event_ids) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_EVENT_IDS, error);
-    if (!rc) dsdn_prepare_embedded(p, f->options.catalogue, 0, UINT32_MAX, f->keys);
+    int rc = prepare(f, a, &p, error);
     if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_cnt, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
     if (!rc) rc = append(f, a, p->op_cnt, &known, error);
@@ -201,7 +211,7 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     struct follow_applied *done = &f->applied[f->applied_cnt++];
     memcpy(done->hash, a->hash, 32);
     done->cursor = p->batch.header.cursor;
-    told_applied(f, a, known);
+    told_applied(f, a, p, known);
     if (f->options.applied) f->options.applied(f->options.self, f->engine, p);
     dsdn_direct_queue_release(&f->queue, &done->cursor);
     dsdn_follow_queue_moved(f);

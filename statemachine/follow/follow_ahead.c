@@ -1,94 +1,222 @@
-/* follow_ahead.c: a second thread verifies the signatures in the later batches of a height while the earlier ones are applied.
+/* follow_ahead.c: heights that wait for the follower, and the workers that prepare their batches meanwhile.
  *
- * It reads only the height's blobs, and reports only the hashes of batches whose signatures are all good.  The follower never waits
- * for a verdict: it verifies whatever has not been reported.  So timing affects the speed and nothing else. */
+ * A blob that looks like a new batch of the sequencer goes into a ring of groups (batch_group.h).  When the follower comes to that blob,
+ * it gets the prepared batch if everything in it is good.  Any other blob it examines by itself, as if nothing had been read ahead.  So
+ * neither timing nor the number of waiting heights changes anything but the speed. */
+#include "statemachine/batch_group.h"
 #include "statemachine/follow/follow_internal.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
-enum {
-    BYTES_MIN = 64 << 10, /* after the first blob; fewer are not worth a thread */
-    BATCHES_MAX = 1024,
-    KEYS = 2048,
+enum { HEIGHTS_MAX = 8192, BYTES_MAX = 16 << 20, RECENT = 256 };
+
+struct waiting {
+    struct dsdn_da_height height;
+    void *copy; /* of all that it points to */
+    size_t bytes;
 };
 
 struct follow_ahead {
-    pthread_t thread;
-    const struct dsdn_da_height *height;
-    const struct dsdn_catalogue *catalogue;
-    struct dsdn_key_cache *keys;
-    uint8_t genesis[32], authority[32];
-    uint64_t next;     /* lower sequences are passed over */
-    uint32_t reached;  /* atomic: the blob that the follower is at */
-    uint32_t good_cnt; /* atomic */
-    uint8_t good[BATCHES_MAX][32];
+    /* Heights [first, end) are held; height h is at h % HEIGHTS_MAX. */
+    uint64_t first, end;
+    bool lent; /* `first` was handed out */
+    size_t bytes;
+    struct dsdn_cursor scan; /* blobs before this position are in a group, or were passed over */
+    uint64_t recent[RECENT]; /* by sequence: the start of the signature that went into a group last */
+    /* Groups [head, tail) were started, and `tail` is being filled; group i is at i % group_cnt. */
+    uint64_t head, tail;
+    uint32_t taken; /* slots of `head` that the follower has passed */
+    unsigned group_cnt;
+    struct waiting heights[HEIGHTS_MAX];
+    struct dsdn_batch_group groups[];
 };
 
-/* Anybody can post a blob, so the costly checks come last. */
-static bool verifies(struct follow_ahead *a, const struct dsdn_da_blob *blob, struct dsdn_prepared *p)
+static struct dsdn_batch_group *group_at(struct follow_ahead *a, uint64_t i)
 {
-    struct dsdn_header header;
-    struct dsdn_error ignored = DSDN_ERROR_INIT;
-    if (!blob->bytes || dsdn_header_decode(blob->bytes, blob->len, &header, NULL)) return false;
-    if (header.sequence < a->next || !dsdn_equal32(header.genesis, a->genesis) || !dsdn_equal32(header.publisher, a->authority)) return false;
-    return !dsdn_prepare(p, a->catalogue, 0, blob->bytes, blob->len, &ignored) && !dsdn_prepare_signatures(p, true, 0, 0, a->keys, &ignored) &&
-           !dsdn_prepare_hashes(&p, 1, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, &ignored) &&
-           !dsdn_prepare_signatures(p, false, 0, UINT32_MAX, a->keys, &ignored);
+    return &a->groups[i % a->group_cnt];
 }
 
-static void *verify_all(void *argument)
-{
-    struct follow_ahead *a = argument;
-    struct dsdn_prepared p = {0};
-    for (uint32_t i = 0, cnt = 0; i < a->height->blob_cnt && cnt < BATCHES_MAX; i++) {
-        if (i <= __atomic_load_n(&a->reached, __ATOMIC_RELAXED) || !verifies(a, &a->height->blobs[i], &p)) continue;
-        a->next = p.batch.header.sequence + 1;
-        memcpy(a->good[cnt], p.batch.hash, 32);
-        __atomic_store_n(&a->good_cnt, ++cnt, __ATOMIC_RELEASE);
-    }
-    dsdn_prepared_free(&p);
-    return NULL;
-}
+/* ---- filling groups ---- */
 
-void dsdn_follow_ahead_begin(struct dsdn_follow *f, const struct dsdn_da_height *height)
+/* Anybody can post a blob, so this is cheap, and a group checks the signature before anything else.  Of several copies of a batch only
+ * the first is taken. */
+static bool is_new_batch(struct dsdn_follow *f, const struct dsdn_da_blob *blob, uint64_t *sequence)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(f->engine));
-    size_t bytes = 0;
-    for (uint32_t i = 1; i < height->blob_cnt; i++) bytes += height->blobs[i].len;
-    if (f->options.jobs < 2 || bytes < BYTES_MIN) return;
-    if (!f->ahead_keys) f->ahead_keys = dsdn_key_cache_new(KEYS);
-    struct follow_ahead *a = calloc(1, sizeof *a);
+    struct dsdn_header h;
+    if (!blob->bytes || dsdn_header_decode(blob->bytes, blob->len, &h, NULL) || blob->len != DSDN_BATCH_FIXED_LEN + (size_t)h.body_len)
+        return false;
+    if (h.sequence < head->sequence || !dsdn_equal32(h.genesis, f->genesis.hash) || dsdn_zero32(h.publisher)) return false;
+    if (!dsdn_equal32(h.publisher, head->authority) && !dsdn_equal32(h.publisher, head->next_authority)) return false;
+    uint64_t *recent = &f->ahead->recent[h.sequence % RECENT], mark = dsdn_load64(blob->bytes + DSDN_HEADER_LEN);
+    if (*recent == mark) return false;
+    *recent = mark;
+    *sequence = h.sequence;
+    return true;
+}
+
+static void fill_groups(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    while (a->scan.height < a->end && a->tail - a->head < a->group_cnt) {
+        const struct dsdn_da_height *h = &a->heights[a->scan.height % HEIGHTS_MAX].height;
+        uint64_t sequence;
+        if (a->scan.blob_index == h->blob_cnt || f->options.catalogue->certified) {
+            a->scan = (struct dsdn_cursor){h->height + 1, 0};
+            continue;
+        }
+        const struct dsdn_da_blob *blob = &h->blobs[a->scan.blob_index++];
+        if (!is_new_batch(f, blob, &sequence)) continue;
+        struct dsdn_batch_group *g = group_at(a, a->tail);
+        struct dsdn_batch_slot *s = dsdn_batch_group_slot(g);
+        s->record = (struct dsdn_record){.sequence = sequence, .batch = blob->bytes, .len = blob->len, .offset = h->height};
+        s->hashes = s->signatures = true;
+        if (dsdn_batch_group_add(g)) dsdn_batch_group_start(group_at(a, a->tail++));
+    }
+}
+
+/* ---- taking batches ---- */
+
+/* The oldest slot that the follower has not passed, or NULL. */
+static struct dsdn_batch_slot *next_slot(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    if (a->head < a->tail && a->taken == group_at(a, a->head)->cnt) {
+        dsdn_batch_group_clear(group_at(a, a->head++));
+        a->taken = 0;
+        fill_groups(f);
+    }
+    struct dsdn_batch_group *g = group_at(a, a->head);
+    return a->taken < g->cnt ? &g->slots[a->taken] : NULL;
+}
+
+/* Passes that slot.  No worker reads its blob afterwards. */
+static int take_slot(struct follow_ahead *a)
+{
+    struct dsdn_batch_group *g = group_at(a, a->head);
+    if (a->head == a->tail) dsdn_batch_group_start(group_at(a, a->tail++));
+    if (!a->taken) dsdn_batch_group_wait(g);
+    return dsdn_batch_group_finish(g, &g->slots[a->taken++]);
+}
+
+struct dsdn_prepared *dsdn_follow_ahead_take(struct dsdn_follow *f, const struct dsdn_da_blob *blob)
+{
+    struct dsdn_batch_slot *s = f->ahead ? next_slot(f) : NULL;
+    return s && s->record.batch == blob->bytes && s->record.len == blob->len && !take_slot(f->ahead) ? &s->prepared : NULL;
+}
+
+/* ---- heights ---- */
+
+static void free_first(struct follow_ahead *a)
+{
+    struct waiting *w = &a->heights[a->first++ % HEIGHTS_MAX];
+    a->bytes -= w->bytes;
+    a->lent = false;
+    free(w->copy);
+}
+
+/* Drops the height that was handed out, and those that the follower has got elsewhere. */
+static void drop_passed(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    while (a->first < a->end && (a->lent || a->first < f->want)) {
+        if (a->scan.height == a->first) a->scan = (struct dsdn_cursor){a->first + 1, 0};
+        if (a->heights[a->first % HEIGHTS_MAX].height.blob_cnt)
+            for (const struct dsdn_batch_slot *s; (s = next_slot(f)) && s->record.offset == a->first;) (void)take_slot(a);
+        free_first(a);
+    }
+}
+
+void dsdn_follow_forget_ahead(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
     if (!a) return;
-    a->height = height;
-    a->catalogue = f->options.catalogue;
-    a->keys = f->ahead_keys;
-    a->next = head->sequence;
-    memcpy(a->genesis, f->genesis.hash, 32);
-    memcpy(a->authority, head->authority, 32);
-    if (pthread_create(&a->thread, NULL, verify_all, a) == 0)
-        f->ahead = a;
-    else
-        free(a);
+    for (unsigned i = a->group_cnt; i-- > 0;) dsdn_batch_group_clear(group_at(a, a->head + i));
+    while (a->first < a->end) free_first(a);
+    a->head = a->tail = a->taken = 0;
+    a->scan = (struct dsdn_cursor){a->end, 0};
+    memset(a->recent, 0, sizeof a->recent);
 }
 
-void dsdn_follow_ahead_reach(struct dsdn_follow *f, uint32_t blob)
+void dsdn_follow_ahead_free(struct dsdn_follow *f)
 {
-    if (f->ahead) __atomic_store_n(&f->ahead->reached, blob, __ATOMIC_RELAXED);
-}
-
-bool dsdn_follow_ahead_verified(const struct dsdn_follow *f, const uint8_t hash[32])
-{
-    for (uint32_t i = f->ahead ? __atomic_load_n(&f->ahead->good_cnt, __ATOMIC_ACQUIRE) : 0; i-- > 0;)
-        if (dsdn_equal32(f->ahead->good[i], hash)) return true;
-    return false;
-}
-
-void dsdn_follow_ahead_end(struct dsdn_follow *f)
-{
-    if (!f->ahead) return;
-    dsdn_follow_ahead_reach(f, UINT32_MAX);
-    pthread_join(f->ahead->thread, NULL);
+    dsdn_follow_forget_ahead(f);
+    for (unsigned i = 0; f->ahead && i < f->ahead->group_cnt; i++) dsdn_batch_group_free(&f->ahead->groups[i]);
     free(f->ahead);
     f->ahead = NULL;
+}
+
+uint64_t dsdn_follow_want_ahead(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    uint64_t want = dsdn_follow_want(f);
+    if (a) drop_passed(f);
+    if (want != f->read_to + 1) return DSDN_HEIGHT_NONE; /* DSDN_HEIGHT_NONE + 1 is 0 */
+    if (!a || a->first == a->end) return want;
+    bool full = a->end - a->first == HEIGHTS_MAX || a->bytes >= BYTES_MAX || a->tail - a->head == a->group_cnt;
+    return full || want != a->first ? DSDN_HEIGHT_NONE : a->end;
+}
+
+static bool make_ring(struct dsdn_follow *f)
+{
+    unsigned cnt = dsdn_batch_groups_for(f->workers);
+    uint32_t checks = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES | (f->options.event_ids ? DSDN_CHECK_EVENT_IDS : 0);
+    struct follow_ahead *a = f->ahead = calloc(1, sizeof *a + cnt * sizeof *a->groups);
+    if (!a) return false;
+    a->group_cnt = cnt;
+    for (unsigned i = 0; i < cnt; i++) {
+        dsdn_batch_group_init(&a->groups[i], f->workers, f->options.catalogue, dsdn_engine_seed(f->engine), checks);
+        a->groups[i].strangers = true;
+    }
+    return true;
+}
+
+static const uint8_t *copy_to(uint8_t **at, const uint8_t *bytes, size_t len)
+{
+    if (!bytes) return NULL;
+    *at += len;
+    return memcpy(*at - len, bytes, len);
+}
+
+static bool copy_height(struct waiting *w, const struct dsdn_da_height *h)
+{
+    *w = (struct waiting){.height = *h, .bytes = h->blob_cnt * sizeof *h->blobs + h->proof.len + h->step.len};
+    for (uint32_t i = 0; i < h->blob_cnt; i++) w->bytes += h->blobs[i].bytes ? h->blobs[i].len : 0;
+    if (!w->bytes) return true;
+    struct dsdn_da_blob *blobs = w->copy = malloc(w->bytes);
+    if (!blobs) return false;
+    uint8_t *at = (uint8_t *)(blobs + h->blob_cnt);
+    for (uint32_t i = 0; i < h->blob_cnt; i++) {
+        blobs[i] = h->blobs[i];
+        blobs[i].bytes = copy_to(&at, h->blobs[i].bytes, h->blobs[i].len);
+    }
+    w->height.blobs = blobs;
+    w->height.proof.bytes = copy_to(&at, h->proof.bytes, h->proof.len);
+    w->height.step.bytes = copy_to(&at, h->step.bytes, h->step.len);
+    return true;
+}
+
+bool dsdn_follow_ahead(struct dsdn_follow *f, const struct dsdn_da_height *h)
+{
+    if (h->height == DSDN_HEIGHT_NONE || h->height != dsdn_follow_want_ahead(f) || (!f->ahead && !make_ring(f))) return false;
+    struct follow_ahead *a = f->ahead;
+    if (a->first == a->end) {
+        a->first = a->end = h->height;
+        a->scan = (struct dsdn_cursor){h->height, 0};
+    }
+    struct waiting *w = &a->heights[h->height % HEIGHTS_MAX];
+    if (!copy_height(w, h)) return false;
+    a->bytes += w->bytes;
+    a->end++;
+    fill_groups(f);
+    return true;
+}
+
+const struct dsdn_da_height *dsdn_follow_next_ahead(struct dsdn_follow *f)
+{
+    struct follow_ahead *a = f->ahead;
+    if (a) drop_passed(f);
+    if (!a || a->first == a->end || a->first != dsdn_follow_want(f)) return NULL;
+    a->lent = true;
+    return &a->heights[a->first % HEIGHTS_MAX].height;
 }

@@ -8,9 +8,9 @@
 #include "statemachine/engine.h"
 #include "statemachine/follow.h"
 #include "statemachine/retention.h"
+#include "statemachine/workers.h"
 
 enum {
-    FOLLOW_KEYS = 1 << 14,     /* checked keys that are remembered */
     FOLLOW_REFUSALS = 32,      /* reasons kept until the evidence comes: the sequencer's ring of evidence */
     FOLLOW_SEEN_MAX = 1 << 16, /* places of unsettled batches that are noted for the index */
     FOLLOW_SYNC_BATCHES = 256,
@@ -82,10 +82,12 @@ struct dsdn_follow {
     struct dsdn_engine *engine, *scratch; /* scratch: a state of the past, to confirm provisional batches */
     struct dsdn_sequencer *s;
     struct dsdn_state_view view;
-    struct dsdn_key_cache *keys;
-    struct follow_ahead *ahead;        /* the second thread, while a large height is fed */
-    struct dsdn_key_cache *ahead_keys; /* of that thread; may be NULL */
+    struct dsdn_workers *workers;
+    struct dsdn_key_cache *keys; /* the workers' for this thread */
+    struct follow_ahead *ahead;  /* NULL until a height is read ahead */
+    struct dsdn_prepared *ready; /* while a blob is fed: its batch, if the workers found all of it good */
     struct dsdn_prepared prepared;
+    bool verified; /* `prepared` is a batch that the sequencer gave to be judged, and its bundles' signatures are good */
     struct dsdn_buffer buffer;
     bool primary;
     uint64_t first; /* batch that the log begins with */
@@ -206,17 +208,19 @@ int dsdn_follow_era(struct dsdn_follow *f, struct dsdn_error *error);
 void dsdn_follow_eras_cut(struct dsdn_follow *f, uint64_t next);  /* states above next are undone */
 void dsdn_follow_eras_drop(struct dsdn_follow *f, uint64_t next); /* states below next are settled */
 
+/* A batch that the sequencer holds, if it is prepared already and its bundles' signatures are good; else NULL. */
+struct dsdn_prepared *dsdn_follow_verified(struct dsdn_follow *f, const uint8_t *bytes, const uint8_t hash[32]);
+/* Prepare any other in f->prepared. */
+int dsdn_follow_prepare(struct dsdn_follow *f, const uint8_t *bytes, size_t len, struct dsdn_error *error);
+
 /* Make f->scratch the state of the past with `next` batches. */
 int dsdn_follow_past(struct dsdn_follow *f, uint64_t next, struct dsdn_error *error);
 
 /* ---- follow_ahead.c ---- */
 
-/* A height is fed: _begin, _reach before each blob, _end. */
-void dsdn_follow_ahead_begin(struct dsdn_follow *f, const struct dsdn_da_height *height);
-void dsdn_follow_ahead_reach(struct dsdn_follow *f, uint32_t blob);
-void dsdn_follow_ahead_end(struct dsdn_follow *f);
-/* The body that this batch hash commits to has only good bundle signatures.  False: that is not known. */
-bool dsdn_follow_ahead_verified(const struct dsdn_follow *f, const uint8_t hash[32]);
+/* Called for each blob of a height in order.  Gives its batch if signatures and hashes were found good; it lives until the next call. */
+struct dsdn_prepared *dsdn_follow_ahead_take(struct dsdn_follow *f, const struct dsdn_da_blob *blob);
+void dsdn_follow_ahead_free(struct dsdn_follow *f);
 
 /* ---- follow_queue.c ---- */
 

@@ -478,8 +478,9 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     f->first = info.first_sequence;
     f->primary = f->genesis.event.da_chain_id.len > 0;
     if ((rc = find_root(f, report, error))) return rc;
-    if (!(f->keys = dsdn_key_cache_new(FOLLOW_KEYS)))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
+    f->workers = f->options.workers ? f->options.workers : dsdn_workers_new(f->options.jobs);
+    if (!f->workers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
+    f->keys = dsdn_workers_cache(f->workers);
     if (f->first && f->options.advance) dsdn_follow_vouch_first(f);
     rc = checkpoints_find(f, error);
     if (!rc) rc = load_state(f, report, error);
@@ -578,8 +579,8 @@ void dsdn_follow_release(struct dsdn_follow *f)
     dsdn_buffer_free(&f->buffer);
     dsdn_engine_free(f->engine);
     dsdn_engine_free(f->scratch);
-    dsdn_key_cache_free(f->keys);
-    dsdn_key_cache_free(f->ahead_keys);
+    dsdn_follow_ahead_free(f);
+    if (!f->options.workers) dsdn_workers_free(f->workers);
     dsdn_store_close(f->store);
     dsdn_genesis_free(&f->genesis);
 }

@@ -147,6 +147,29 @@ static void view_limits(void *self, struct dsdn_fork_limits *limits, uint32_t *b
 
 /* ---- judging ---- */
 
+/* The sequencer has compared the body with its hash, so the same header means the same body. */
+struct dsdn_prepared *dsdn_follow_verified(struct dsdn_follow *f, const uint8_t *bytes, const uint8_t hash[32])
+{
+    if (f->ready && memcmp(f->ready->batch.bytes, bytes, DSDN_BATCH_FIXED_LEN) == 0) return f->ready;
+    return f->verified && f->prepared.batch.bytes == bytes && dsdn_equal32(f->prepared.batch.hash, hash) ? &f->prepared : NULL;
+}
+
+int dsdn_follow_prepare(struct dsdn_follow *f, const uint8_t *bytes, size_t len, struct dsdn_error *error)
+{
+    f->verified = false;
+    return dsdn_prepare(&f->prepared, f->options.catalogue, dsdn_engine_seed(f->engine), bytes, len, error);
+}
+
+static int verify_bundles(struct dsdn_follow *f, const struct dsdn_batch *batch, struct dsdn_error *error)
+{
+    struct dsdn_prepared *p = &f->prepared;
+    int rc = dsdn_follow_prepare(f, batch->bytes, batch->len, error);
+    if (!rc) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES | (f->options.event_ids ? DSDN_CHECK_EVENT_IDS : 0), error);
+    if (!rc) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
+    f->verified = !rc;
+    return rc;
+}
+
 /* A fault of this program, not of the batch: what it is stays until the follower is opened again. */
 static enum dsdn_judgement give_up(struct dsdn_follow *f, const struct dsdn_error *error)
 {
@@ -200,13 +223,10 @@ static enum dsdn_judgement view_judge(void *self, const struct dsdn_batch *batch
                                       struct dsdn_error *error)
 {
     struct dsdn_follow *f = self;
-    struct dsdn_prepared *p = &f->prepared;
     if (f->fatal.code) return *error = f->fatal, DSDN_JUDGED_HALT;
-    int rc =
-        dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->engine), batch->bytes, batch->len, error);
-    bool verified = dsdn_follow_ahead_verified(f, batch->hash); /* the sequencer has compared the body with its hash */
-    if (!rc && !verified) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES, error);
-    if (!rc && !verified) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
+    const struct dsdn_prepared *p = dsdn_follow_verified(f, batch->bytes, batch->hash);
+    int rc = p ? DSDN_OK : verify_bundles(f, batch, error);
+    if (!p) p = &f->prepared;
     /* The sequencer takes a takeover for good only with a certificate that verifies. */
     if (!rc) rc = dsdn_engine_judge(f->engine, p, &dsdn_certificate_verified, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED) {
@@ -220,7 +240,7 @@ int dsdn_follow_judge(struct dsdn_follow *f, const struct dsdn_batch *batch, str
 {
     struct dsdn_prepared *p = &f->prepared;
     const struct dsdn_header *h = &batch->header;
-    int rc = dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->engine), batch->bytes, batch->len, error);
+    int rc = dsdn_follow_prepare(f, batch->bytes, batch->len, error);
     if (!rc) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, error);
     if (!rc) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
     if (!rc) rc = dsdn_engine_judge(f->engine, p, NULL, error);
@@ -266,9 +286,7 @@ static enum dsdn_judgement view_confirm(void *self, uint64_t sequence, uint64_t 
     if (f->no_space.code) return DSDN_JUDGED_WAIT; /* confirmations keep their order */
     int rc = dsdn_follow_past(f, sequence, error);
     if (!rc) rc = dsdn_store_read(f->store, sequence, &f->buffer, &record, error);
-    if (!rc)
-        rc = dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->scratch), record.batch, record.len,
-                          error);
+    if (!rc) rc = dsdn_follow_prepare(f, record.batch, record.len, error);
     if (rc) return cannot_confirm(f, wait, error);
     enum dsdn_judgement said = judge_data(f, f->scratch, p, wait, error);
     if (said == DSDN_JUDGED_VALID && dsdn_engine_apply(f->scratch, p, error)) return cannot_confirm(f, wait, error);

@@ -1,131 +1,259 @@
-/* link: --wrap=pthread_create --wrap=pthread_join */
-/* The second thread that verifies the signatures in a large height does not change what is applied. */
-#include "tests/support/fail_call.h"
+/* Reading ahead, threads, back ends and a scratch directory change nothing that a follower says or applies.  DSDN_SEEDS=n plays n
+ * worlds. */
+#include "tests/support/back_ends.h"
 #include "tests/support/follow_one.h"
+#include "tests/support/random.h"
 
-#include "statemachine/follow/follow_internal.h"
+static uint64_t seed;
+static unsigned bundles;
 
-#include <errno.h>
-#include <pthread.h>
-#include <unistd.h>
-
-/* Gives the second thread time to finish, so that its verdicts are used. */
-static void pause_at_first(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p)
+static uint64_t below(uint64_t n)
 {
-    (void)self;
-    (void)e;
-    if (p->batch.header.sequence == 0) usleep(50000);
+    return (test_xorshift(&seed) >> 11) % n;
 }
 
-/* The bundle signature of a good batch is replaced under the same header. */
-static void post_tampered(int node)
+static void fill(struct net *n)
+{
+    for (unsigned i = 0; i < bundles; i++) net_bundle(n, DSDN_BUNDLE_POOL, (int)(i % USERS), ++n->nonce[i % USERS], 1);
+}
+
+static void post_damaged(int node, size_t at)
 {
     net_post(&net, node, false);
-    net.blobs[net.blob_cnt - 1].bytes[DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_LEN - 1] ^= 1;
+    net.blobs[net.blob_cnt - 1].bytes[at] ^= 1;
 }
 
-static void test_verdicts_do_not_depend_on_threads(void **state)
+/* ---- a follower that reads ahead ---- */
+
+static struct {
+    struct dsdn_sha256 all; /* of every event and applied batch */
+    unsigned applied, by_workers;
+} heard;
+
+static void hear_event(struct fol *f, const struct dsdn_follow_event *e)
 {
-    static const uint8_t garbage[64 << 10];
-    (void)state;
+    const uint64_t numbers[] = {e->kind, e->sequence, e->from, e->height, e->events, e->provisional, (uint64_t)e->error.code, e->error.bundle};
+    (void)f;
+    dsdn_sha256_update(&heard.all, numbers, sizeof numbers);
+    dsdn_sha256_update(&heard.all, e->hash, 32);
+    dsdn_sha256_update(&heard.all, e->error.message, strlen(e->error.message));
+}
+
+static void hear_batch(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p)
+{
+    (void)self, (void)e;
+    dsdn_sha256_update(&heard.all, p->batch.bytes, p->batch.len);
+    dsdn_sha256_update(&heard.all, p->outcomes, p->op_cnt * sizeof *p->outcomes);
+    dsdn_sha256_update(&heard.all, p->event_id_sum, 32);
+    assert_int_equal(dsdn_zero32(p->event_id_sum), !p->op_cnt);
+    heard.applied++;
+    heard.by_workers += (p->checked & DSDN_CHECK_BODY) != 0; /* otherwise the sequencer compares the body */
+}
+
+static void open_follower(struct dsdn_follow_options options)
+{
+    fol_open(&fol, &net);
+    options.catalogue = options.catalogue ? options.catalogue : &dsdn_catalogue;
+    options.dir = fol.options.dir;
+    options.genesis = fol.options.genesis;
+    options.checkpoint_every = 4;
+    options.applied = hear_batch;
+    options.event_ids = true;
+    fol.options = options;
+    fol.watch = hear_event;
+    fol_restart(&fol);
+    memset(&heard, 0, sizeof heard);
+    dsdn_sha256_init(&heard.all);
+}
+
+/* The blobs that are given are overwritten at once, as a reader's would be. */
+static void give_ahead(uint64_t height)
+{
+    static struct dsdn_da_blob blobs[BLOBS_MAX];
+    struct dsdn_da_height h;
+    uint64_t proof = height;
+    net_height(&net, height, &h, blobs);
+    h.proof = (struct dsdn_view){(const uint8_t *)&proof, sizeof proof};
+    assert_true(dsdn_follow_ahead(fol.f, &h));
+    memset(blobs, 0xff, h.blob_cnt * sizeof *blobs);
+    proof = 0;
+}
+
+static void read_until(uint64_t last, uint64_t window, bool erratic)
+{
+    for (uint64_t want, next; (want = dsdn_follow_want(fol.f)) <= last;) {
+        if (erratic && !below(20)) dsdn_follow_forget_ahead(fol.f);
+        while ((next = dsdn_follow_want_ahead(fol.f)) <= last && next - want < window) give_ahead(next);
+        const struct dsdn_da_height *h = erratic && !below(10) ? NULL : dsdn_follow_next_ahead(fol.f);
+        if (!h) {
+            need(fol_feed(&fol, want));
+            continue;
+        }
+        assert_true(h->height == want && dsdn_load64(h->proof.bytes) == want);
+        need(dsdn_follow_height(fol.f, h, &error));
+        fol_listen(&fol);
+    }
+}
+
+/* ---- worlds ---- */
+
+static int post_batch(int tip, uint64_t height)
+{
+    struct net_batch b = {.parent = tip, .origin = height - 1, .pool = (int)below(USERS + 1), .fill = fill};
+    struct dsdn_sign_key stranger;
+    bundles = below(40) ? (unsigned)below(8) : 280;
+    key_make(&stranger, 77);
+    if (!below(8)) /* a rival, which wins if it is certified */
+        for (uint64_t up = 1 + below(3); up-- && b.parent != GENESIS;) b.parent = net.nodes[b.parent].parent;
+    b.invalid = b.bad_bundle = b.pool && !below(10);
+    if (!below(20)) b.invalid = true, b.by = &stranger;
+    int node = net_make(&net, &b);
+    if (!below(8)) post_damaged(node, DSDN_HEADER_LEN + below(64));
+    if (!below(8)) post_damaged(node, below(net.nodes[node].len));
+    if (!below(8)) net_blob(&net, below(2) ? "" : NULL, 0);
+    net_post(&net, node, b.parent != tip ? below(3) != 0 : !below(12));
+    if (!below(8)) net_again(&net, (int)below((uint64_t)net.blob_cnt));
+    return b.invalid || b.parent != tip ? tip : node;
+}
+
+/* Returns its last height. */
+static uint64_t make_world(void)
+{
     net_open(&net, true, NULL);
-    int tip = post_at(101, MAKE(.parent = GENESIS, .origin = 100, .pool = 1), false);
-    tip = post_at(101, MAKE(.parent = tip, .origin = 100, .pool = 2), false);
-    net_blob(&net, NULL, 0);
-    net_blob(&net, garbage, sizeof garbage);
-    tip = MAKE(.parent = tip, .origin = 100, .pool = 3);
-    post_tampered(tip);
-    post_at(101, tip, false);
-    post_at(101, MAKE(.parent = tip, .origin = 100, .pool = 4, .bad_bundle = true, .invalid = true), false);
-    tip = post_at(101, MAKE(.parent = tip, .origin = 100, .pool = 5), false);
-    for (unsigned run = 0; run < 3; run++) {
-        fol_open(&fol, &net);
-        fol.options.jobs = run ? 2 : 1;
-        fol.options.applied = run == 2 ? pause_at_first : NULL;
-        fol_restart(&fol);
-        fol_read(&fol, 101);
-        fol_is_at(&fol, tip);
-        assert_int_equal(status_now().refused, 1);
-        says(&fol.evidence, DSDN_E_SIGNATURE, "a bundle's signature");
+    fol_open(&fol, &net);
+    for (uint64_t height = START + 1; height <= START + 50; height++) {
+        fol_read(&fol, net.now);
+        int tip = fol.next ? fol.chain[fol.next - 1] : GENESIS;
+        net_block(&net, height);
+        if (!below(4)) net_direct(&net, (int)below(USERS), 100000 + height, 1);
+        for (uint64_t i = below(20) ? below(4) : 30; i--;) tip = post_batch(tip, height);
+    }
+    fol_close(&fol);
+    return net.now + WINDOW + 2;
+}
+
+static void test_followers_agree_however_far_they_read_ahead(void **unused)
+{
+    static const struct {
+        uint64_t window;
+        unsigned jobs;
+        enum dsdn_follow_scratch scratch;
+        bool erratic;
+    } ways[] = {{0, 1, DSDN_FOLLOW_DURABLE, false},          {1, 2, DSDN_FOLLOW_SCRATCH_LOG, false},
+                {1000, 1, DSDN_FOLLOW_SCRATCH_STATE, false}, {1000, 4, DSDN_FOLLOW_DURABLE, false},
+                {7, 3, DSDN_FOLLOW_SCRATCH_STATE, true}};
+    const char *text = getenv("DSDN_SEEDS");
+    uint64_t rollbacks = 0, refused = 0, trimmed = 0;
+    (void)unused;
+    for (uint64_t world = 1; world <= (text ? strtoull(text, NULL, 10) : 3); world++) {
+        uint8_t want[32], got[32];
+        seed = world * 0x9e3779b97f4a7c15u | 1;
+        uint64_t last = make_world();
+        for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
+            struct dsdn_store_info log;
+            use_back_ends(i ? world + i : 0);
+            /* With little room for direct bundles the follower goes back for them. */
+            open_follower((struct dsdn_follow_options){.jobs = ways[i].jobs,
+                                                       .scratch = ways[i].scratch,
+                                                       .checkpoint_small = 4096,
+                                                       .direct_bytes = world % 2 ? 0 : sizeof(struct dsdn_direct)});
+            read_until(last, ways[i].window, ways[i].erratic);
+            fol_root(&fol, got);
+            dsdn_sha256_update(&heard.all, got, 32);
+            dsdn_sha256_final(&heard.all, i ? got : want);
+            if (i && !dsdn_equal32(got, want)) fail_msg("world %llu: follower %zu differs", (unsigned long long)world, i);
+            assert_int_equal(heard.by_workers > heard.applied / 3, ways[i].window > 0);
+            dsdn_store_info(dsdn_follow_store(fol.f), &log);
+            if (ways[i].scratch != DSDN_FOLLOW_SCRATCH_STATE) fol_is_at(&fol, fol.chain[fol.next - 1]);
+            trimmed += log.first_sequence > 0;
+            rollbacks += status_now().rollbacks;
+            refused += status_now().refused;
+            fol_close(&fol);
+        }
+        use_back_ends(0);
+        net_close(&net);
+    }
+    assert_true(rollbacks && refused && trimmed);
+}
+
+/* ---- what it costs ---- */
+
+static unsigned decoded;
+
+static bool count_decoding(struct dsdn_op *op, const struct dsdn_hash_key *key, uint32_t *reserve)
+{
+    __atomic_add_fetch(&decoded, 1, __ATOMIC_RELAXED);
+    return dsdn_catalogue.reducers[dsdn_EVENT_object_declared].prepare(op, key, reserve);
+}
+
+/* One height has more batches than all groups hold. */
+static void test_each_batch_is_decoded_once_and_no_forgery_is(void **unused)
+{
+    enum { BATCHES = 200, BUNDLES = 8 };
+    static struct dsdn_reducer reducers[DSDN_EVENTS_MAX];
+    struct dsdn_catalogue counting = dsdn_catalogue;
+    struct dsdn_sign_key stranger;
+    int tip = GENESIS;
+    (void)unused;
+    memcpy(reducers, counting.reducers, counting.events->event_cnt * sizeof *reducers);
+    reducers[dsdn_EVENT_object_declared].prepare = count_decoding;
+    counting.reducers = reducers;
+    key_make(&stranger, 77);
+    net_open(&net, true, NULL);
+    bundles = BUNDLES;
+    for (uint64_t i = 0; i < BATCHES; i++) {
+        if (i % 10 == 0 && (i < 20 || i > 180)) net_block(&net, net.now + 1);
+        if (i % 20 == 1) {
+            net_post(&net, MAKE(.parent = tip, .origin = net.now - 1, .fill = fill, .by = &stranger), false);
+            int unposted = MAKE(.parent = tip, .origin = net.now - 1, .fill = fill);
+            post_damaged(unposted, DSDN_HEADER_LEN + 1);
+            post_damaged(unposted, net.nodes[unposted].len - 20);
+        }
+        tip = post_at(net.now, MAKE(.parent = tip, .origin = net.now - 1, .fill = fill), false);
+        if (i % 20 == 2) net_post(&net, tip, false);
+    }
+    for (unsigned jobs = 0; jobs <= 2; jobs++) {
+        open_follower((struct dsdn_follow_options){.catalogue = &counting, .jobs = jobs});
+        decoded = 0;
+        read_until(net.now, jobs ? 1000 : 0, false);
+        assert_int_equal(heard.applied, BATCHES);
+        assert_int_equal(heard.by_workers, jobs ? BATCHES : 0);
+        assert_int_equal(decoded, BATCHES * BUNDLES);
         fol_close(&fol);
     }
     net_close(&net);
 }
 
-static bool without_thread; /* its work is done at once */
-
-INSTEAD(int, pthread_create,
-        (pthread_t * thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument))
+static uint64_t heights_taken(size_t blob_len)
 {
-    if (call_fails("pthread_create", NULL)) return EAGAIN;
-    return without_thread ? run(argument), 0 : __real_pthread_create(thread, attributes, run, argument);
+    struct dsdn_da_blob blob = {.bytes = calloc(1, blob_len + 1), .len = blob_len};
+    struct dsdn_da_height h = {.blobs = &blob, .blob_cnt = blob_len > 0};
+    uint64_t cnt = 0;
+    for (; (h.height = dsdn_follow_want_ahead(fol.f)) != DSDN_HEIGHT_NONE; cnt++) assert_true(dsdn_follow_ahead(fol.f, &h));
+    h.height = START + cnt;
+    assert_false(dsdn_follow_ahead(fol.f, &h));
+    dsdn_follow_forget_ahead(fol.f);
+    assert_null(dsdn_follow_next_ahead(fol.f));
+    free((void *)(uintptr_t)blob.bytes);
+    return cnt;
 }
 
-INSTEAD(int, pthread_join, (pthread_t thread, void **result))
+static void test_the_window_is_bounded(void **unused)
 {
-    assert_false(failing.failed);
-    return without_thread ? 0 : __real_pthread_join(thread, result);
-}
-
-static void test_only_new_and_intact_batches_are_reported(void **state)
-{
-    enum { BATCHES = 8 };
-    struct dsdn_da_blob blobs[BATCHES + 1] = {{.bytes = NULL}};
-    struct dsdn_sign_key stranger;
-    int nodes[BATCHES];
-    (void)state;
+    (void)unused;
     begin(NULL);
-    dsdn_sign_key_from_seed(&stranger, (const uint8_t[32]){77});
-    int tip = nodes[1] = publish(GENESIS, 101);
-    fol_read(&fol, 101);
-    nodes[0] =
-        MAKE(.parent = tip, .origin = 100, .pool = 1); /* the follower verifies the first blob itself */
-    nodes[2] = MAKE(.parent = tip, .origin = 100, .by = &stranger, .invalid = true);
-    nodes[3] = MAKE(.parent = tip, .origin = 100, .pool = 1, .bad_bundle = true, .invalid = true);
-    for (int i = 4; i < BATCHES; i++) nodes[i] = MAKE(.parent = tip, .origin = 100, .pool = 2);
-    net.nodes[nodes[4]].bytes[DSDN_BATCH_FIXED_LEN - 2] ^= 1;
-    /* A body with good signatures, under the header of another. */
-    memcpy(net.nodes[nodes[5]].bytes + DSDN_BATCH_FIXED_LEN, net.nodes[nodes[7]].bytes + DSDN_BATCH_FIXED_LEN,
-           net.nodes[nodes[5]].len - DSDN_BATCH_FIXED_LEN);
-    size_t rest = 64 << 10;
-    for (int i = 0; i < BATCHES; i++) {
-        blobs[i] = (struct dsdn_da_blob){.bytes = net.nodes[nodes[i]].bytes,
-                                         .len = (uint32_t)net.nodes[nodes[i]].len};
-        if (i) rest -= blobs[i].len;
-    }
-    without_thread = true;
-    for (int run = 0; run < 3; run++) {
-        fol.f->options.jobs = run == 1 ? 1 : 2;
-        blobs[BATCHES].len = (uint32_t)rest - (run == 2);
-        dsdn_follow_ahead_begin(fol.f, &(struct dsdn_da_height){.blobs = blobs, .blob_cnt = BATCHES + 1});
-        for (int i = 0; i < BATCHES; i++)
-            assert_int_equal(dsdn_follow_ahead_verified(fol.f, net.nodes[nodes[i]].hash), !run && i == 6);
-        dsdn_follow_ahead_end(fol.f);
-    }
-    without_thread = false;
-    end();
-}
-
-static void test_the_thread_cannot_start(void **state)
-{
-    (void)state;
-    begin(NULL);
-    fol.f->options.jobs = 2;
-    int tip = publish(GENESIS, 101);
-    net_blob(&net, NULL, 64 << 10);
-    fail_call(1, DSDN_E_AGAIN);
-    fol_read(&fol, 101);
-    assert_true(call_failed());
-    fol_is_at(&fol, tip);
+    assert_int_equal(heights_taken(0), 8192);
+    assert_int_equal(heights_taken(1 << 20), 16);
+    assert_false(dsdn_follow_ahead(fol.f, &(struct dsdn_da_height){.height = START + 1}));
     end();
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_verdicts_do_not_depend_on_threads),
-        cmocka_unit_test(test_only_new_and_intact_batches_are_reported),
-        cmocka_unit_test(test_the_thread_cannot_start),
+        cmocka_unit_test(test_followers_agree_however_far_they_read_ahead),
+        cmocka_unit_test(test_each_batch_is_decoded_once_and_no_forgery_is),
+        cmocka_unit_test(test_the_window_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -236,11 +236,13 @@ static void while_it_is_behind_it_syncs_every_1024_heights(void **unused)
     (void)unused;
     (void)publish_after(GENESIS);
     primary.head = 1200;
-    while (primary.wanted + 64 < 1024) need(turn());
+    while (dsdn_follow_want(follower.follow) + 64 < 1024) need(turn());
+    assert_int_equal(primary.delivered, 1200 + 1 - START); /* the rest waits in the follower */
     assert_int_equal(syncs, 0);
     assert_true(!turn() && syncs == 1);
     injected.kind = DSDN_FOLLOW_WAITING;
     assert_true(!turn() && syncs == 1);
+    dsdn_follow_forget_ahead(follower.follow);
     primary.silent = true; /* nothing else is to do */
     assert_true(!turn() && syncs == 2);
     primary.silent = false;

@@ -5,7 +5,8 @@
    --wrap=join_wait --wrap=join_turn --wrap=swarm_count --wrap=p2p_certified_turn
    --wrap=p2p_accept_expired --wrap=p2p_keeps_all_history --wrap=dsdn_follow_status
    --wrap=dsdn_follow_anchor --wrap=dsdn_follow_resume --wrap=dsdn_router_close --wrap=join_begin
-   --wrap=soft_applied --wrap=p2p_update_soft --wrap=p2p_record_expired --wrap=proof_gaps_turn */
+   --wrap=soft_applied --wrap=p2p_update_soft --wrap=p2p_record_expired --wrap=proof_gaps_turn
+   --wrap=dsdn_follow_want_ahead --wrap=dsdn_follow_next_ahead */
 /* What a follower passes to its peer network, with a mock log and reader. */
 #include "tests/services/stubs.h"
 
@@ -49,6 +50,8 @@ STUB_VOID(dsdn_follow_status, (const struct dsdn_follow *log, struct dsdn_follow
           memset(out, 0, sizeof *out))
 STUB_VOID(dsdn_follow_anchor, (const struct dsdn_follow *log, uint64_t *height, uint8_t hash[32]), (void)log)
 STUB(uint64_t, dsdn_follow_want, (const struct dsdn_follow *log), 10)
+STUB(uint64_t, dsdn_follow_want_ahead, (struct dsdn_follow * log), 10)
+STUB(const struct dsdn_da_height *, dsdn_follow_next_ahead, (struct dsdn_follow * log), NULL)
 STUB(bool, dsdn_follow_event, (struct dsdn_follow * log, struct dsdn_follow_event *e),
      *e = (struct dsdn_follow_event){.kind = t.event, .sequence = 5}, t.events &&t.events--)
 STEP(dsdn_follow_resume, struct dsdn_follow *log)
