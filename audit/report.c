@@ -239,11 +239,8 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
-<<<<<<< HEAD
     add_directory(run, out, cap);
-=======
     add_ticket_header(run, out, cap);
->>>>>>> 86e8c9d4 (Audit a network from a ticket, and read a node upward from the genesis)
     if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
     if (verdict_time(run))
         snprintf(out + strlen(out), cap - strlen(out), "; as of %s", verdict_date(verdict_time(run), (char[VERDICT_DATE_CAP]){0}));
@@ -395,7 +392,6 @@ static void put_anchor(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, '}');
 }
 
-<<<<<<< HEAD
 static void put_unproven(struct dsdn_text *t, const struct run *run)
 {
     if (!run_unproved(run)) return;
@@ -404,7 +400,8 @@ static void put_unproven(struct dsdn_text *t, const struct run *run)
     dsdn_text_member_u64(t, "from", run_canonical_end(run));
     dsdn_text_member_string(t, "why", run_unproved(run));
     dsdn_text_close(t, '}');
-=======
+}
+
 /* What a reader can compare with a block explorer, and what should make them do so. */
 static void put_last_header(struct dsdn_text *t, const struct run *run)
 {
@@ -423,7 +420,6 @@ static void put_last_header(struct dsdn_text *t, const struct run *run)
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; da && i < da->warning_cnt; i++) dsdn_text_string(t, da->warnings[i]);
     dsdn_text_close(t, ']');
->>>>>>> 86e8c9d4 (Audit a network from a ticket, and read a node upward from the genesis)
 }
 
 static void put_holds_from(struct dsdn_text *t, const struct run *run)
