@@ -136,8 +136,8 @@ static int no_such_source(const char *name, struct dsdn_error *error)
     for (size_t i = 0; i < sizeof networks / sizeof *networks; i++)
         if (strcasecmp(name, networks[i]) == 0)
             return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                             "there is no such file, and networks have no names; write celestia:URL --genesis FILE, "
-                             "with the URL of a Celestia node");
+                             "there is no such file, and no network of that name is installed; use a ticket, or write "
+                             "celestia:URL --genesis FILE with the URL of a Celestia node");
     return DSDN_OK;
 }
 

@@ -31,7 +31,7 @@ const struct cli_command replay_commands[] = {
      "--hashes also checks body hashes; --verify also checks signatures, declared roots and the container.\n"
      "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
-     "  a ticket, as `dsdn peers invite` prints it; the log and its Celestia proofs come from the network's peers\n"
+     "  a ticket, or the name of an installed network; the log and its Celestia proofs come from its peers\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  a daemon's data directory, a home such as ~/.dsdn, or ~/.dsdn-dev\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"

@@ -4,6 +4,7 @@
 
 #include "audit/heights/source.h"
 
+/* A ticket, or the name of an installed network file. */
 bool peers_named(const char *name);
 
 /* As celestia_open, for a ticket. */

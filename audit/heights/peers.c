@@ -22,7 +22,9 @@ enum {
 
 static int open_links(struct peers *p, struct dsdn_error *error)
 {
-    struct p2p_options options = {.static_peers = (const char *const *)p->ticket.static_peers.items, .history_days = P2P_HISTORY_NONE};
+    struct p2p_options options = {.static_peers = (const char *const *)p->ticket.static_peers.items,
+                                  .dns_seeds = (const char *const *)p->ticket.dns_seeds.items,
+                                  .history_days = P2P_HISTORY_NONE};
     memcpy(options.genesis, p->ticket.genesis, 32);
     dsdn_lines_init(&p->lines, false, p->options->quiet ? DSDN_ERROR_LINE : DSDN_WARN);
     return p2p_open(&options, &p->lines, &p->p2p, error);
@@ -87,7 +89,7 @@ uint64_t peers_newest(struct peers *p)
         uint32_t claims;
         uint64_t newest = highest_claim(p->p2p->swarm, &claims);
         if (!first) first = newest;
-        bool settled = claims >= p->ticket.static_peers.cnt && (!awaits_news || newest > first);
+        bool settled = claims && claims >= p->ticket.static_peers.cnt && (!awaits_news || newest > first);
         if (settled || clock_ticks() >= end_ms || options_stopped(p->options)) return newest;
     }
 }

@@ -1,10 +1,11 @@
-/* ticket.c: the peers of a network as the source of heights.  The ticket names the genesis and the trusted header.  Its checkpoint
- * is not used: the log is derived from the genesis. */
+/* ticket.c: the peers of a network as the source of heights.  A ticket or a network file names them, the genesis and the
+ * trusted header.  Its checkpoint is not used: the log is derived from the genesis. */
 #include "adapters/p2p/ticket.h"
 #include "audit/heights/ascent.h"
 #include "audit/heights/network.h"
 #include "audit/heights/peers.h"
 #include "audit/heights/trust.h"
+#include "services/host/p2p/networks.h"
 
 #include <stdlib.h>
 
@@ -20,7 +21,10 @@ struct ticket_source {
 
 bool peers_named(const char *name)
 {
-    return ticket_is_meant(name);
+    struct config network = {.role = NULL};
+    bool named = ticket_is_meant(name) || networks_find(name, &network, NULL) != DSDN_E_NOT_FOUND;
+    config_free(&network);
+    return named;
 }
 
 /* ---- the source ---- */
@@ -42,7 +46,7 @@ static int begin(struct height_source *source, struct dsdn_follow *follow, struc
     const struct audit_options *o = t->peers.options;
     int rc = ascent_begin(a, follow, t->dir, error);
     if (rc) return rc;
-    if (!a->goal && !t->from_ticket && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
+    if (!a->goal && o->trusted_header && a->anchor.height > a->start.height) a->start = a->reached = a->anchor;
     rest_on_earlier_run(t);
     if (a->goal > t->required) t->required = a->goal;
     bool is_new = a->top.height == t->peers.genesis.event.da_start;
@@ -85,16 +89,17 @@ static void close_source(struct height_source *source)
 /* ---- opening ---- */
 
 /* --trusted-header, or else the ticket's header, or else the one in the genesis. */
-static int choose_anchor(struct ticket_source *t, struct dsdn_error *error)
+static int choose_anchor(struct ticket_source *t, bool is_ticket, struct dsdn_error *error)
 {
     const struct audit_options *o = t->peers.options;
     const struct ticket_header *offered = &t->peers.ticket.header;
     struct dsdn_origin *anchor = &t->ascent.anchor;
     t->ascent.source = DSDN_ANCHOR_PINNED;
-    t->from_ticket = !o->trusted_header && offered->height;
+    bool takes_offered = !o->trusted_header && offered->height;
+    t->from_ticket = takes_offered && is_ticket;
     int rc = celestia_pin(o, &t->peers.genesis, &anchor->height, anchor->hash, error);
     if (!rc && !anchor->height) return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header node requires a Celestia source; a ticket has its own header");
-    if (t->from_ticket) {
+    if (takes_offered) {
         *anchor = (struct dsdn_origin){.height = offered->height};
         memcpy(anchor->hash, offered->hash, 32);
     }
@@ -133,7 +138,7 @@ int peers_source_open(const char *name, const struct audit_options *options, str
     t->base.ops = &ops;
     *genesis = &t->peers.genesis;
     int rc = peers_connect(&t->peers, name, options, error);
-    if (!rc) rc = choose_anchor(t, error);
+    if (!rc) rc = choose_anchor(t, ticket_is_meant(name), error);
     if (!rc) rc = trust_witness_first(options, &t->ascent.anchor, &t->witnessed, error);
     return rc ? rc : choose_end(t, error);
 }
