@@ -13,6 +13,11 @@ bool celestia_named(const char *source)
     return strncmp(source, CELESTIA_PREFIX, sizeof CELESTIA_PREFIX - 1) == 0;
 }
 
+const char *celestia_witness_url(const char *text)
+{
+    return celestia_named(text) ? text + sizeof CELESTIA_PREFIX - 1 : text;
+}
+
 /* ---- what is asked for ----------------------------------------------------------------------- */
 
 /* celestia:URL[?namespace=HEX] */
@@ -106,8 +111,9 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
                        "--state cannot be used with --trusted-header node: unverified headers are not saved");
     endpoint_options(c, c->url, &c->endpoint);
     for (uint32_t i = 0; !rc && i < options->witness.cnt; i++) {
-        rc = dsdn_primary_check_url(options->witness.items[i], error);
-        endpoint_options(c, options->witness.items[i], &c->witnesses[i]);
+        const char *url = celestia_witness_url(options->witness.items[i]);
+        rc = dsdn_primary_check_url(url, error);
+        endpoint_options(c, url, &c->witnesses[i]);
     }
     return rc;
 }

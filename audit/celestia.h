@@ -77,6 +77,9 @@ struct celestia {
 /* celestia_named says whether an argument is a source of this kind. */
 bool celestia_named(const char *source);
 
+/* The URL in a value of --witness, which may be written like a source. */
+const char *celestia_witness_url(const char *text);
+
 /* celestia_bind reads the source, the genesis file and the options that belong to it, and asks nobody.
  * USAGE, WRONG_GENESIS; the errors of the genesis file.  celestia_release may follow in any case once *c was
  * zeroed. */

@@ -61,7 +61,8 @@ static int ask_witnesses(const struct audit_options *o, uint64_t height, const u
 {
     int rc = DSDN_OK;
     *t = (struct testimony){.why = DSDN_ERROR_INIT};
-    for (uint32_t i = 0; !rc && i < o->witness.cnt; i++) rc = ask_witness(o, o->witness.items[i], height, hash, tries, t, error);
+    for (uint32_t i = 0; !rc && i < o->witness.cnt; i++)
+        rc = ask_witness(o, celestia_witness_url(o->witness.items[i]), height, hash, tries, t, error);
     return rc;
 }
 

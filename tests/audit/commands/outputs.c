@@ -721,7 +721,7 @@ static void damage_is_not_the_end_of_a_log(void **state)
 static void only_a_mistaken_name_gets_a_hint(void **state)
 {
     (void)state;
-    fails(audit_replay, ON("MainNet", .json = true), DSDN_E_NOT_FOUND, "networks have no names");
+    fails(audit_replay, ON("MainNet", .json = true), DSDN_E_NOT_FOUND, "no network of that name is installed");
     fails(audit_replay, ON("log", .genesis = formatted("%64s", "")), DSDN_E_NOT_FOUND, "No such file");
 }
 

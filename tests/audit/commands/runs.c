@@ -596,7 +596,7 @@ static void a_wrong_source_is_explained(void **state)
     spew_private("other", "{SDNARC1........");
     assert_int_equal(dsdn_error_exit(run(audit_replay, ON("other", .quiet = true))), 4);
     assert_null(strstr(last.error.message, "JSON")); /* an archive with one damaged byte */
-    fails(audit_replay, ON("Mainnet", .quiet = true), DSDN_E_NOT_FOUND, "networks have no names");
+    fails(audit_replay, ON("Mainnet", .quiet = true), DSDN_E_NOT_FOUND, "no network of that name is installed");
     fails(audit_replay, ON("scheme://name", .quiet = true), DSDN_E_NOT_FOUND, "a URL is not a source by itself");
     fails(audit_replay, ON("nothing", .quiet = true), DSDN_E_NOT_FOUND, "cannot open the source");
 }
