@@ -68,8 +68,6 @@ static int config_check(const struct dsdn_devnet_config *c, struct dsdn_error *e
     return DSDN_OK;
 }
 
-static int make_foreign(struct dsdn_devnet_chain *c, uint32_t number, struct dsdn_error *error);
-
 int dsdn_devnet_chain_new(const struct dsdn_devnet_config *config, struct dsdn_devnet_chain **chain,
                           struct dsdn_error *error)
 {
@@ -93,12 +91,8 @@ int dsdn_devnet_chain_new(const struct dsdn_devnet_config *config, struct dsdn_d
     memcpy(c->empty_roots, square.roots, sizeof c->empty_roots);
     memcpy(c->empty_data_root, square.data_root, 32);
     dsdn_square_free(&square);
-    for (uint32_t i = 0; !rc && config->foreign_k && i < DSDN_DEVNET_FOREIGN_CNT; i++) rc = make_foreign(c, i, error);
-    if (rc)
-        dsdn_devnet_chain_free(c);
-    else
-        *chain = c;
-    return rc;
+    *chain = c;
+    return DSDN_OK;
 }
 
 static void pool_free(struct dsdn_devnet_chain *c)
@@ -320,25 +314,28 @@ static int extend(struct dsdn_devnet_block *b, const struct dsdn_layout *layout,
     return DSDN_OK;
 }
 
-static int make_foreign(struct dsdn_devnet_chain *c, uint32_t number, struct dsdn_error *error)
+/* NULL: no memory. */
+static struct dsdn_devnet_block *make_foreign(const struct dsdn_devnet_chain *c, uint32_t number)
 {
     struct dsdn_layout layout = {0};
-    struct dsdn_devnet_block *b = c->foreign[number] = calloc(1, sizeof *b);
-    if (b) b->txs = malloc(sizeof *b->txs);
-    if (!b || !b->txs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
-    int rc = dsdn_devnet_foreign_tx(c->seed, c->config.foreign_k, number, b->txs, error);
-    b->tx_cnt = !rc;
-    if (!rc) rc = dsdn_devnet_block_lay(b, &layout, error);
-    if (!rc) rc = extend(b, &layout, error);
+    struct dsdn_devnet_block *b = calloc(1, sizeof *b);
+    if (!b) return NULL;
+    b->txs = malloc(sizeof *b->txs);
+    b->tx_cnt = b->txs && !dsdn_devnet_foreign_tx(c->seed, c->config.foreign_k, number, b->txs, NULL);
+    bool made = b->tx_cnt && !dsdn_devnet_block_lay(b, &layout, NULL) && !extend(b, &layout, NULL);
     dsdn_layout_free(&layout);
-    return rc;
+    if (made) return b;
+    dsdn_devnet_block_free(b);
+    return NULL;
 }
 
 /* A block without transactions of the mempool.  NULL: no memory. */
-static struct dsdn_devnet_block *plain_block(const struct dsdn_devnet_chain *c, uint64_t height)
+static struct dsdn_devnet_block *plain_block(struct dsdn_devnet_chain *c, uint64_t height)
 {
-    const struct dsdn_devnet_block *foreign = c->foreign[height % DSDN_DEVNET_FOREIGN_CNT];
-    struct dsdn_devnet_block *b = malloc(sizeof *b);
+    uint32_t number = dsdn_devnet_foreign_number(c->config.foreign_k, height);
+    if (c->config.foreign_k && !c->foreign[number]) c->foreign[number] = make_foreign(c, number);
+    const struct dsdn_devnet_block *foreign = c->foreign[number];
+    struct dsdn_devnet_block *b = foreign || !c->config.foreign_k ? malloc(sizeof *b) : NULL;
     if (!b) return NULL;
     *b = foreign ? *foreign : (struct dsdn_devnet_block){.k = 1};
     if (!foreign) memcpy(b->data_hash, c->empty_data_root, 32);

@@ -56,7 +56,7 @@ struct dsdn_devnet_chain {
     uint8_t empty_share[DSDN_SHARE_LEN];
     struct dsdn_nmt_node empty_roots[4];
     uint8_t empty_data_root[32];
-    struct dsdn_devnet_block *foreign[DSDN_DEVNET_FOREIGN_CNT]; /* only their data */
+    struct dsdn_devnet_block *foreign[DSDN_DEVNET_FOREIGN_CNT]; /* only their data; made when it is first needed */
     struct dsdn_devnet_block **blocks; /* of height base + i + 1 */
     uint64_t base;                     /* above 0 on an aged chain only */
     uint64_t head;                     /* 0: no block yet */
