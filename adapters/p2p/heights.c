@@ -226,6 +226,7 @@ static const struct swarm_kind kinds[] = {
     {KIND_PROOFS, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true},
     {KIND_HEADERS, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true},
     {KIND_STEP, LANE_BULK, REQUEST_LEN, DSDN_STEP_MAX, true},
+    {KIND_PACKED, LANE_BULK, REQUEST_LEN, RESPONSE_MAX, true},
     {0, LANE_CONTROL, 0, 0, false},
 };
 

@@ -3,6 +3,9 @@
 #include "adapters/celestia/keep.h"
 #include "adapters/p2p/heights_private.h"
 
+#include <stdlib.h>
+#include <zstd.h>
+
 enum {
     PARALLEL = 4,            /* requests for proofs that are not late */
     HELD_MAX = 16 << 20,     /* bytes ahead of the wanted height */
@@ -197,7 +200,8 @@ static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer
     while (to < limit && (recent || to - from + 1 < most) && is_missing(r, c, to + 1)) to++;
     /* Only its newest step is sure to be there. */
     uint32_t count = (uint32_t)(to - from + 1) + (to == last ? BEYOND_CLAIM : 0);
-    begin(r, peer, (struct pull){.purpose = FOR_PROOFS, .kind = recent ? KIND_RECENT : KIND_PROOFS, .from = from, .to = to, .count = count});
+    uint8_t kind = recent ? KIND_RECENT : last - from >= PACKED_BEHIND && !p->cannot_pack ? KIND_PACKED : KIND_PROOFS;
+    begin(r, peer, (struct pull){.purpose = FOR_PROOFS, .kind = kind, .from = from, .to = to, .count = count});
     return (struct height_span){from, to};
 }
 
@@ -291,6 +295,17 @@ static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, st
     return t->from > t->to || body.len >= RESPONSE_FULL || (t->from > first && bytes > body.len);
 }
 
+static bool take_packed(struct peer_reader *r, const struct swarm_peer *peer, struct pull *t, struct dsdn_view body)
+{
+    uint8_t *entries = malloc(RESPONSE_MAX);
+    if (!entries) return false;
+    size_t len = ZSTD_decompress(entries, RESPONSE_MAX, body.bytes, body.len);
+    if (ZSTD_isError(len)) verify_refuse(r, peer->id, t->from, "its response is malformed");
+    bool good = !ZSTD_isError(len) && take_proofs(r, peer, t, (struct dsdn_view){entries, len});
+    free(entries);
+    return good;
+}
+
 /* The largest unfinished proof gives way, so that false lengths cannot use up memory.  True: it is this peer's. */
 static bool limit_pieces(struct peer_reader *r, const struct heights_peer *own, bool of_strangers)
 {
@@ -324,6 +339,7 @@ static bool go_on(struct peer_reader *r, struct swarm_peer *peer)
 static bool take(struct peer_reader *r, struct swarm_peer *peer, struct pull *t, struct dsdn_view body)
 {
     r->heights->status.received_bytes += body.len;
+    if (t->kind == KIND_PACKED) return take_packed(r, peer, t, body);
     if (t->purpose == FOR_PROOFS) return take_proofs(r, peer, t, body);
     return t->purpose == FOR_HEADERS ? verify_take_headers(r, peer->id, t, body) : verify_take_step(r, peer, t, body);
 }
@@ -332,8 +348,14 @@ void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct
 {
     struct heights_peer *p = heights_peer_of(peer);
     struct pull *t = &p->transfer;
-    struct dsdn_da_counter *counter = &r->counters[response->kind - KIND_RECENT];
+    struct dsdn_da_counter *counter = &r->counters[(response->kind == KIND_PACKED ? KIND_PROOFS : response->kind) - KIND_RECENT];
     if (!t->purpose || t->kind != response->kind) return;
+    if (t->kind == KIND_PACKED && (response->status == SWARM_UNSUPPORTED || response->status == SWARM_REFUSED)) {
+        p->cannot_pack = response->status == SWARM_UNSUPPORTED; /* an earlier release */
+        t->kind = KIND_PROOFS;
+        send_request(r, peer);
+        return;
+    }
     bool good = response->status == SWARM_OK && take(r, peer, t, response->body);
     counter->calls++;
     counter->failures += !good;

@@ -13,7 +13,8 @@
 #include "adapters/celestia/step.h"
 #include "adapters/p2p/heights.h"
 
-enum { KIND_SPANS = 0x20, KIND_RECENT, KIND_PROOFS, KIND_HEADERS, KIND_STEP, REQUEST_KINDS = KIND_STEP - KIND_SPANS };
+enum { KIND_SPANS = 0x20, KIND_RECENT, KIND_PROOFS, KIND_HEADERS, KIND_STEP, KIND_PACKED };
+enum { REQUEST_KINDS = KIND_STEP - KIND_SPANS }; /* that are counted; KIND_PACKED counts as KIND_PROOFS */
 
 enum {
     REQUEST_LEN = 16,
@@ -24,6 +25,7 @@ enum {
     HEADERS_MAX = 896,   /* in one response */
     STEP_REACH = 1024,   /* heights that one request for a step covers */
     RECENT_HEIGHTS = 64, /* below a peer's newest one, for KIND_RECENT */
+    PACKED_BEHIND = 16384, /* heights below a peer's newest one, from which a reader asks by KIND_PACKED */
     WINDOW = 4096,       /* heights that are fetched ahead */
     HELD_LIMIT = 32 << 20, /* bytes of them, and one more height */
 };
@@ -65,6 +67,7 @@ struct heights_peer {
     uint64_t retry_ms;
     uint32_t failures;
     bool has_delivered, was_reported;
+    bool cannot_pack; /* it does not know KIND_PACKED */
     uint64_t agrees_to; /* it has shown our header of this height */
 };
 

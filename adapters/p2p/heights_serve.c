@@ -1,5 +1,11 @@
 /* heights_serve.c: responses to requests for proofs, headers and steps. */
 #include "adapters/p2p/heights_private.h"
+#include "adapters/p2p/swarm_budget.h"
+
+#include <zstd.h>
+
+/* A compressed response costs at least this part of its original length, so that the budget limits processor time too. */
+enum { PACKED_COST_DIVISOR = 4 };
 
 _Static_assert((int)PROOF_STORE_PREFIX == (int)DSDN_PROOF_PREFIX, "a store checks the header alone");
 _Static_assert(HEADERS_MAX * (2 + DSDN_PROOF_PREFIX) <= RESPONSE_MAX, "the headers of one request must fit");
@@ -70,6 +76,19 @@ static enum swarm_status put_proofs(struct heights *h, struct heights_peer *p, c
     return SWARM_OK;
 }
 
+static enum swarm_status pack(struct swarm_peer *peer, struct dsdn_buffer *body)
+{
+    struct dsdn_buffer packed = {NULL, 0, 0};
+    size_t least = body->len / PACKED_COST_DIVISOR;
+    bool has_room = !dsdn_buffer_reserve(&packed, RESPONSE_MAX, NULL);
+    size_t len = has_room ? ZSTD_compress(packed.bytes, RESPONSE_MAX, body->bytes, body->len, 1) : 0;
+    if (!ZSTD_isError(len)) packed.len = len;
+    if (packed.len < least) swarm_charge_history(peer, least - packed.len);
+    dsdn_buffer_free(body);
+    *body = packed;
+    return packed.len ? SWARM_OK : SWARM_REFUSED;
+}
+
 static void put_headers(const struct heights *h, uint64_t from, uint64_t to, struct dsdn_buffer *out)
 {
     struct dsdn_buffer prefix = {NULL, 0, 0};
@@ -113,6 +132,7 @@ void heights_serve(struct heights *h, struct swarm_peer *peer, const struct swar
         put_step(h, dsdn_load64(m->body.bytes), dsdn_load64(m->body.bytes + 8), &out);
     else
         status = put_proofs(h, heights_peer_of(peer), m, &out);
+    if (m->kind == KIND_PACKED && out.len) status = pack(peer, &out);
     h->status.served_bytes += out.len;
     swarm_respond(peer, m->kind, m->request, status == SWARM_OK && !out.len ? SWARM_NOT_FOUND : status, (struct dsdn_view){out.bytes, out.len});
     dsdn_buffer_free(&out);

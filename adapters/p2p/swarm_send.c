@@ -1,4 +1,5 @@
 /* swarm_send.c: the queues of a link, and its open requests. */
+#include "adapters/p2p/swarm_budget.h"
 #include "adapters/p2p/swarm_private.h"
 
 #include <stdlib.h>
@@ -66,6 +67,12 @@ struct rate_limit swarm_serve_limit(const struct swarm *s)
     return (struct rate_limit){bytes, 1000, bytes};
 }
 
+void swarm_charge_history(struct swarm_peer *peer, size_t bytes)
+{
+    struct swarm *s = link_of(peer)->swarm;
+    rate_charge(&s->served[peer->standing.role != ROLE_NONE], swarm_serve_limit(s), bytes, s->now_ms);
+}
+
 void swarm_respond(struct swarm_peer *peer, uint8_t kind, uint32_t request, enum swarm_status status, struct dsdn_view body)
 {
     struct link *l = link_of(peer);
@@ -73,7 +80,7 @@ void swarm_respond(struct swarm_peer *peer, uint8_t kind, uint32_t request, enum
     const struct swarm_kind *k = s->kinds[kind];
     const uint8_t code = (uint8_t)status;
     if (l->state != LINK_UP || !request) return;
-    if (k && k->history) rate_charge(&s->served[peer->standing.role != ROLE_NONE], swarm_serve_limit(s), body.len, s->now_ms);
+    if (k && k->history) swarm_charge_history(peer, body.len);
     if (l->queued + body.len > QUEUE_MAX)
         link_end(l, BYE_TIMEOUT, "it sends requests and does not read the responses");
     else

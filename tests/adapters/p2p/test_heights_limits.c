@@ -1,6 +1,8 @@
 /* Celestia heights: the memory, time and bandwidth that a peer can take from others. */
 #include "tests/support/heights_net.h"
 
+#include <zstd.h>
+
 /* ---- from a reader ---- */
 
 /* A peer that sends proofs of endless length, in full pieces. */
@@ -191,6 +193,44 @@ static void the_head_does_not_wait_behind_history(void **state)
     assert_in_range(read_to(joined, PAST, 20000), 1, 100);
 }
 
+static uint8_t received[RESPONSE_MAX];
+static size_t received_len;
+
+static void keep_response(void *self, struct swarm_peer *peer, const struct swarm_response *response)
+{
+    received_len = response->body.len;
+    if (received_len) memcpy(received, response->body.bytes, received_len);
+    on_response(self, peer, response);
+}
+
+static void packed_proofs_are_the_same_and_cost_a_quarter_at_least(void **state)
+{
+    (void)state;
+    static struct swarm_protocol asker = {.response = keep_response};
+    static uint8_t plain[RESPONSE_MAX], unpacked[RESPONSE_MAX];
+    struct chain_peer *maker = peers[peer_cnt++] = chain_peer_new(peer_net_add(net, "11.99.0.1", &(struct swarm_options){.serve_mbit = 8}), NULL);
+    struct peer_host *stranger = peer_net_add(net, "12.0.0.1", NULL);
+    asker.kinds = heights_protocol.kinds;
+    assert_int_equal(swarm_add(stranger->swarm, &asker, NULL, NULL), DSDN_OK);
+    const struct dsdn_devnet_config config = proof_chain_config();
+    chain = proof_chain_new(net, &config, 32);
+    proof_chain_grow(chain, 32, 1, 20000); /* blobs that compress very well */
+    chain_peer_read_node(maker, chain, 1);
+    run(100);
+    struct swarm_peer *link = peer_net_link(stranger, maker->host);
+    assert_int_equal(ask(link, KIND_PROOFS, 1, PROOFS_MAX), SWARM_OK);
+    size_t len = received_len;
+    memcpy(plain, received, len);
+    assert_int_equal(ask(link, KIND_PACKED, UINT64_MAX, 1), SWARM_NOT_FOUND);
+    uint64_t began_ms = net->now_ms;
+    for (int i = 0; i < 12; i++) assert_int_equal(ask(link, KIND_PACKED, 1, PROOFS_MAX), SWARM_OK);
+    assert_int_equal(ZSTD_decompress(unpacked, sizeof unpacked, received, received_len), len);
+    assert_memory_equal(unpacked, plain, len);
+    assert_in_range(received_len, 1, len / 6);
+    /* 1,000 bytes a millisecond, after those of one second; the last response is paid for afterwards. */
+    assert_in_range(net->now_ms - began_ms, (len + 11 * (len / 4)) / 1000 - 1100, 12 * (len / 4) / 1000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +239,7 @@ int main(void)
         TEST(the_window_holds_32_mib_and_the_wanted_height),
         TEST(strangers_cannot_reserve_a_height),
         TEST(new_heights_are_free_once),
+        TEST(packed_proofs_are_the_same_and_cost_a_quarter_at_least),
         TEST(the_head_does_not_wait_behind_history),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, free_shared);

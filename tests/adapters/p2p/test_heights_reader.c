@@ -4,6 +4,8 @@
 /* Reading heights from peers, request by request (docs/formats/peers.md, "Heights"). */
 #include "tests/adapters/p2p/heights_rig.h"
 
+#include <zstd.h>
+
 /* ---- trust ---- */
 
 static void an_anchor_must_be_the_requested_step_of_the_trusted_chain(void **state)
@@ -263,6 +265,46 @@ static void failures_double_the_pause_and_the_fifth_is_reported(void **state)
     assert_int_equal(heights_peer_of(far->peer)->failures, 3);
 }
 
+static struct dsdn_view packed(struct dsdn_view entries)
+{
+    static uint8_t bytes[4096];
+    size_t len = ZSTD_compress(bytes, sizeof bytes, entries.bytes, entries.len, 1);
+    assert_false(ZSTD_isError(len));
+    return (struct dsdn_view){bytes, len};
+}
+
+static void a_reader_far_behind_asks_for_packed_proofs(void **state)
+{
+    static const uint8_t zeros[RESPONSE_MAX + 1];
+    start(0);
+    assert_non_null(far_next(holder(NEXT + PACKED_BEHIND - 1), KIND_PROOFS));
+    stop(state);
+    start(0);
+    serve(holder(NEXT + PACKED_BEHIND), KIND_PACKED, packed(BODY(SIGNED(NEXT))));
+    assert_true(delivers(NEXT));
+    for (int too_long = 0; too_long < 2; too_long++) {
+        stop(state);
+        start(0);
+        struct far *far = holder(NEXT + PACKED_BEHIND);
+        serve(far, KIND_PACKED, too_long ? packed((struct dsdn_view){zeros, sizeof zeros}) : BODY(SIGNED(NEXT)));
+        assert_true(far_is_banned(far));
+    }
+}
+
+static void a_peer_that_cannot_pack_is_asked_plainly(void **state)
+{
+    for (int old = 0; old < 2; old++) {
+        start(0);
+        struct far *far = holder(NEXT + 2 * PACKED_BEHIND);
+        far_answer(far, far_next(far, KIND_PACKED), old ? SWARM_UNSUPPORTED : SWARM_REFUSED, NO_BODY);
+        assert_int_equal(status().withheld, 0);
+        serve(far, KIND_PROOFS, BODY(SIGNED(NEXT)));
+        assert_true(delivers(NEXT));
+        assert_due_in(far, old ? KIND_PROOFS : KIND_PACKED, 200);
+        stop(state);
+    }
+}
+
 static void malformed_entries_are_banned(void **state)
 {
     static const uint32_t cases[][5] = {/* total, piece, step, bytes sent, banned */
@@ -460,6 +502,8 @@ int main(void)
         TEST(peers_that_delivered_come_first_then_outbound_and_fast_ones),
         TEST(a_request_moves_on_after_three_round_trips_or_two_seconds),
         TEST(failures_double_the_pause_and_the_fifth_is_reported),
+        TEST(a_reader_far_behind_asks_for_packed_proofs),
+        TEST(a_peer_that_cannot_pack_is_asked_plainly),
         TEST(malformed_entries_are_banned),
         TEST(a_proof_is_continued_after_a_full_response),
         TEST(it_is_current_for_a_minute_or_while_the_log_is_complete),
