@@ -2,6 +2,7 @@
  *
  * Like the real programs, they decide what to send from the state after the newest batch.  An engine applies each batch before it
  * is emitted, and a rejected event is an error. */
+#include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
 #include "roles/generator/shape_model.h"
@@ -177,6 +178,7 @@ static void declare_root(struct network *n)
 {
     const struct dsdn_ev_checkpoint_declared e = {n->root_sequence, n->root};
     for (uint32_t i = 0; i <= SHAPE_VALIDATORS; i++) {
+        if (i && !dsdn_validator_active(n->state, n->validators[i - 1].key.public_key)) continue; /* jailed: they send no reports */
         draft_add(n, dsdn_EVENT_checkpoint_declared, &e);
         send_draft(n, i ? &n->validators[i - 1] : NULL, false);
     }

@@ -28,7 +28,7 @@ struct dsdn_shape_primary {
 };
 
 struct dsdn_shape_options {
-    const char *shape; /* "quiet" or "busy" */
+    const char *shape; /* "quiet", "busy", or "idle": without nodes and users */
     uint64_t seed;
     uint64_t events;                          /* exactly this many are written */
     const struct dsdn_shape_primary *primary; /* NULL: a network without a DA layer */

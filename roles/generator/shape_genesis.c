@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 static const struct shape shapes[] = {
+    {.name = "idle"},
     {.name = "quiet", .nodes = 12, .users = 3, .files = 5, .visit_ms = 3600000, .user_odds = 75, .node_odds = 55},
     {.name = "busy", .nodes = 6, .users = 32, .files = 1, .visit_ms = 0, .user_odds = 35, .node_odds = 33},
 };
