@@ -83,6 +83,20 @@ static int up_named(const struct folder_source *sources, uint32_t cnt, const cha
     return end(&place, folder_send(&t.f, sources, cnt, &place, &t.bucket, &rig.error));
 }
 
+/* "v10" is the first key that can follow all keys of "v1/". */
+static void a_listing_skips_no_neighbour_of_a_folder(void **state)
+{
+    (void)state;
+    put("in/v1/a", "a");
+    put("in/v10/b", "b");
+    put("in/v2/c", "c");
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(list("dsdn://test", false), "v1/ v10/ v2/ ");
+    put("in/v20", "d");
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(list("dsdn://test", false), "v1/ v10/ v2/ v20 ");
+}
+
 static void a_named_folder_is_kept_like_any_other(void **state)
 {
     static const struct folder_source sources[] = {{"usual", "usual", -1}, {"secret", "secret", -1}, {"void", "void", -1}, {"skipped", "skipped", -1}};
@@ -735,6 +749,7 @@ int main(void)
         TEST(a_download_deletes_last),
         cmocka_unit_test(texts),
         cmocka_unit_test(times),
+        TEST(a_listing_skips_no_neighbour_of_a_folder),
         TEST(a_named_folder_is_kept_like_any_other),
         TEST(checksums_cover_the_targets_of_links),
         TEST(a_named_file_whose_key_is_too_long_fails_alone),
