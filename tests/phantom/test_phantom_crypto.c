@@ -78,8 +78,13 @@ static void check_bip340(json_t *context, json_t *c)
 static void test_bip340_vectors(void **state)
 {
     (void)state;
-    uint8_t zero[32] = {0}, out[64];
     each_case("bip340", 13, check_bip340);
+}
+
+static void test_zero_is_no_secret_key(void **state)
+{
+    (void)state;
+    uint8_t zero[32] = {0}, out[64];
     assert_false(phantom_schnorr_public(zero, out));
     assert_false(phantom_schnorr_sign(zero, zero, NULL, out));
 }
@@ -143,6 +148,7 @@ int main(void)
         cmocka_unit_test(test_blake3_vectors_in_any_pieces), cmocka_unit_test(test_blake3_agrees_with_b3sum),
         cmocka_unit_test(test_bip340_vectors),               cmocka_unit_test(test_randomx_vectors_on_five_threads),
         cmocka_unit_test(test_difficulty_bound_is_exact),
+        cmocka_unit_test(test_zero_is_no_secret_key),
     };
     return cmocka_run_group_tests(tests, fill_pattern, NULL);
 }

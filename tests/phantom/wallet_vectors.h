@@ -3,22 +3,18 @@
 #define TESTS_PHANTOM_WALLET_VECTORS_H
 
 #include "log/base.h"
+#include "tests/support/vectors.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 
 #define GET json_object_get
 
-/* Runs `check` on every case of a file and asserts their number. */
+/* Runs `check` on every case of a file and asserts their number.  Without the folder of vectors it skips the test. */
 static inline void each_case(const char *name, size_t expected, void (*check)(json_t *context, json_t *c))
 {
-    char path[1024];
-    snprintf(path, sizeof path, "%s/tests/phantom/vectors/%s.json", DSDN_SOURCE_DIR, name);
-    json_t *file = json_load_file(path, 0, NULL), *cases = GET(file, "cases");
+    struct vector_files files = vector_files_list("phantom/as_tested", name, ".json");
+    json_t *file = json_load_file(files.paths[0], 0, NULL), *cases = GET(file, "cases");
+    vector_files_free(&files);
     assert_int_equal(json_array_size(cases), expected);
     for (size_t i = 0; i < expected; i++) check(GET(file, "context"), json_array_get(cases, i));
     json_decref(file);
