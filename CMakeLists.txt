@@ -11,7 +11,7 @@ set(DSDN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread"
 option(DSDN_WERROR "treat warnings as errors; the presets turn it on" OFF)
 option(DSDN_FUZZ "build the fuzzers (needs clang)" OFF)
 option(DSDN_FUZZ_COMPARISONS "let the fuzzers see the operands of comparisons in the libraries" OFF)
-option(DSDN_QUIC "build QUIC and hole punching, if ngtcp2 0.12 is installed" ON)
+option(DSDN_QUIC "build QUIC and hole punching, if ngtcp2 0.12 or 1.x is installed" ON)
 option(DSDN_PHANTOM "build Phantom, if libsecp256k1 and RandomX are installed" ON)
 option(DSDN_COVERAGE "instrument for gcov" OFF)
 option(DSDN_PROGRAMS "build the programs, and what only they need" ${PROJECT_IS_TOP_LEVEL})

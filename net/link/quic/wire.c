@@ -28,6 +28,56 @@ struct wire {
     const char *failure;
 };
 
+/* ---- ngtcp2 0.12 behind the names of 1.x ---- */
+
+#if NGTCP2_VERSION_NUM < 0x010000
+#define ngtcp2_encryption_level ngtcp2_crypto_level
+#define ngtcp2_ccerr ngtcp2_connection_close_error
+#define ngtcp2_ccerr_default ngtcp2_connection_close_error_default
+#define ngtcp2_ccerr_set_tls_alert ngtcp2_connection_close_error_set_transport_error_tls_alert
+#define ngtcp2_ccerr_set_liberr ngtcp2_connection_close_error_set_transport_error_liberr
+
+static ngtcp2_vec token_of(const ngtcp2_pkt_hd *h)
+{
+    return h->token;
+}
+
+static void set_origin(ngtcp2_settings *settings, ngtcp2_transport_params *params, ngtcp2_cid original, const ngtcp2_pkt_hd *retried)
+{
+    params->original_dcid = original;
+    if (retried) settings->token = retried->token;
+}
+
+static uint64_t close_code(ngtcp2_conn *conn)
+{
+    ngtcp2_ccerr reason;
+    ngtcp2_conn_get_connection_close_error(conn, &reason);
+    return reason.error_code;
+}
+#else
+static ngtcp2_vec token_of(const ngtcp2_pkt_hd *h)
+{
+    return (ngtcp2_vec){(uint8_t *)h->token, h->tokenlen};
+}
+
+static void set_origin(ngtcp2_settings *settings, ngtcp2_transport_params *params, ngtcp2_cid original, const ngtcp2_pkt_hd *retried)
+{
+    params->original_dcid = original;
+    params->original_dcid_present = 1;
+    if (!retried) return;
+    settings->token = retried->token;
+    settings->tokenlen = retried->tokenlen;
+    settings->token_type = NGTCP2_TOKEN_TYPE_RETRY;
+}
+
+static uint64_t close_code(ngtcp2_conn *conn)
+{
+    return ngtcp2_conn_get_ccerr(conn)->error_code;
+}
+#endif
+
+/* ---- conversions ---- */
+
 static void to_path(const struct udp_path *path, ngtcp2_path_storage *out)
 {
     struct sockaddr_storage local, remote;
@@ -86,8 +136,10 @@ bool wire_is_validated(const struct wire_keys *keys, const struct udp_datagram *
     socklen_t from_len = ip_to_socket(&d->path.remote, &from);
     ngtcp2_pkt_hd h;
     ngtcp2_cid cid;
-    if (ngtcp2_accept(&h, d->bytes, d->len) != 0 || h.token.len != NGTCP2_CRYPTO_MAX_RETRY_TOKENLEN ||
-        ngtcp2_crypto_verify_retry_token(&cid, h.token.base, h.token.len, keys->retry, sizeof keys->retry, h.version, (struct sockaddr *)&from,
+    if (ngtcp2_accept(&h, d->bytes, d->len) != 0) return false;
+    const ngtcp2_vec token = token_of(&h);
+    if (token.len != NGTCP2_CRYPTO_MAX_RETRY_TOKENLEN ||
+        ngtcp2_crypto_verify_retry_token(&cid, token.base, token.len, keys->retry, sizeof keys->retry, h.version, (struct sockaddr *)&from,
                                          from_len, &h.dcid, WIRE_HANDSHAKE_MS * NGTCP2_MILLISECONDS, now) != 0)
         return false;
     *original = id_of(cid.data, cid.datalen);
@@ -193,7 +245,7 @@ static int on_new_id(ngtcp2_conn *conn, ngtcp2_cid *cid, uint8_t *token, size_t 
 }
 
 /* After the handshake, TLS can only bring session tickets, which are ignored. */
-static int on_tls_data(ngtcp2_conn *conn, ngtcp2_crypto_level level, uint64_t offset, const uint8_t *bytes, size_t len, void *self)
+static int on_tls_data(ngtcp2_conn *conn, ngtcp2_encryption_level level, uint64_t offset, const uint8_t *bytes, size_t len, void *self)
 {
     struct wire *w = self;
     if ((w->handshake_bytes += len) > HANDSHAKE_BYTES_MAX) return NGTCP2_ERR_CRYPTO;
@@ -278,11 +330,10 @@ static int open_conn(struct wire *w, uint64_t now)
     if (ngtcp2_accept(&h, o->initial->bytes, o->initial->len) != 0) return NGTCP2_ERR_INVALID_ARGUMENT;
     params.initial_max_streams_bidi = 1;
     params.stateless_reset_token_present = 1;
-    params.original_dcid = o->original ? cid_of(o->original) : h.dcid;
+    set_origin(&settings, &params, o->original ? cid_of(o->original) : h.dcid, o->original ? &h : NULL);
     if (o->original) {
         params.retry_scid = h.dcid;
         params.retry_scid_present = 1;
-        settings.token = h.token;
     }
     return ngtcp2_conn_server_new(&w->conn, &h.scid, &ours, &path.path, h.version, &callbacks, &settings, &params, &w->memory, w);
 }
@@ -315,12 +366,12 @@ static bool ends_silently(int error)
 static void send_close(struct wire *w, uint64_t now)
 {
     uint8_t packet[WIRE_PACKET_MAX];
-    ngtcp2_connection_close_error reason;
-    ngtcp2_connection_close_error_default(&reason);
+    ngtcp2_ccerr reason;
+    ngtcp2_ccerr_default(&reason);
     if (w->error == NGTCP2_ERR_CRYPTO)
-        ngtcp2_connection_close_error_set_transport_error_tls_alert(&reason, ngtcp2_conn_get_tls_alert(w->conn), NULL, 0);
+        ngtcp2_ccerr_set_tls_alert(&reason, ngtcp2_conn_get_tls_alert(w->conn), NULL, 0);
     else if (w->error)
-        ngtcp2_connection_close_error_set_transport_error_liberr(&reason, w->error, NULL, 0);
+        ngtcp2_ccerr_set_liberr(&reason, w->error, NULL, 0);
     ngtcp2_ssize len = ngtcp2_conn_write_connection_close(w->conn, NULL, NULL, packet, sizeof packet, &reason, now);
     if (len > 0) (void)udp_send(w->options.udp, &w->options.path, packet, (size_t)len, (size_t)len);
 }
@@ -336,12 +387,10 @@ void wire_close(struct wire *w, uint64_t now)
 
 static const char *explain(struct wire *w, int error)
 {
-    ngtcp2_connection_close_error reason;
-    ngtcp2_conn_get_connection_close_error(w->conn, &reason);
     switch (error) {
     case NGTCP2_ERR_DRAINING:
-        return reason.error_code == (NGTCP2_CRYPTO_ERROR | GNUTLS_A_NO_APPLICATION_PROTOCOL) ? "it uses QUIC for another protocol"
-                                                                                             : "the other end closed the connection";
+        return close_code(w->conn) == (NGTCP2_CRYPTO_ERROR | GNUTLS_A_NO_APPLICATION_PROTOCOL) ? "it uses QUIC for another protocol"
+                                                                                               : "the other end closed the connection";
     case NGTCP2_ERR_HANDSHAKE_TIMEOUT:
     case NGTCP2_ERR_IDLE_CLOSE: return "it does not answer over QUIC";
     case NGTCP2_ERR_RECV_VERSION_NEGOTIATION: return "it does not speak QUIC version 1";

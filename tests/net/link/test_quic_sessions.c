@@ -617,7 +617,11 @@ ngtcp2_ssize __wrap_ngtcp2_conn_writev_stream_versioned(ngtcp2_conn *conn, ngtcp
     ngtcp2_ssize len = __real_ngtcp2_conn_writev_stream_versioned(conn, path, version, info, out, cap, taken,
                                                                   flags, id, parts, cnt, now);
     if (*taken > 0 && stream_end == STREAM_RESETS)
+#if NGTCP2_VERSION_NUM < 0x010000
         assert_int_equal(ngtcp2_conn_shutdown_stream_write(conn, id, 0), 0);
+#else
+        assert_int_equal(ngtcp2_conn_shutdown_stream_write(conn, 0, id, 0), 0);
+#endif
     return len;
 }
 
