@@ -13,7 +13,9 @@ add_dependencies(programs completions) # of packaging/, which comes later
 list(REMOVE_ITEM folders bench tests)
 foreach(folder ${folders})
   get_property(targets DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)
-  add_dependencies(programs ${targets})
+  foreach(target ${targets})
+    add_dependencies(programs ${target})
+  endforeach()
 endforeach()
 
 if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
