@@ -10,6 +10,7 @@
 #     skip_part PART REASON         reports a part that did not run
 #
 # WHAT is a program, a path, or one of the words in `is_available`.  The exit status is 0 for passed, 77 for skipped, and 1 for failed.
+# With DSDN_FAIL_FAST=1 a script ends at its first failure.
 
 # The script is started again as a child, so that none of its traps and exits can change the verdict.
 if [[ ${0##*/} = test_*.sh && -z ${DSDN_VERDICT:-} ]]; then
@@ -35,6 +36,7 @@ fail() {
     # shellcheck disable=SC2034
     failed=1
     after_failure
+    [ -z "${DSDN_FAIL_FAST:-}" ] || exit 1
 }
 
 skip_part() { echo "[  SKIPPED ] $1 ($2)"; }
