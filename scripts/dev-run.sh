@@ -12,7 +12,7 @@
 #   scripts/dev-run.sh clean      stops everything and removes the data
 #
 #   DSDN_DEV          data directory (build/dev); this and DSDN_BIN are relative to the source tree
-#   DSDN_BIN          directory with the programs; nothing is built then
+#   DSDN_BIN          directory with the programs; nothing is built then.  The default is build/release if that exists, else build/quick
 #   DSDN_CAPACITY     GB that each node offers (10)
 #   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
 #   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1)
@@ -38,8 +38,10 @@ chain_id=${DSDN_CHAIN_ID:-devnet-1}
 zones=(room-a room-b room-c room-a)
 operators=$(cat "$dev/operators" 2>/dev/null || echo "${DSDN_OPERATORS:-1}")
 members=$(cat "$dev/members" 2>/dev/null || echo "${DSDN_MEMBERS:-1}")
+preset=quick # as scripts/demo and scripts/test
+[ ! -e build/release/build.ninja ] || preset=release
 if [ -z "${DSDN_BIN:-}" ]; then
-    bin=$PWD/build/release/bin
+    bin=$PWD/build/$preset/bin
 else
     bin=$(realpath "$DSDN_BIN")
 fi
@@ -48,8 +50,7 @@ build() {
     [ -z "${DSDN_BIN:-}" ] || return 0
     scripts/packages build
     echo "building"
-    cmake --preset release >/dev/null
-    cmake --build --preset release --target dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-coordinator dsdn-devnet dsdn-replay >/dev/null
+    scripts/build $preset dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-coordinator dsdn-devnet dsdn-replay
 }
 
 # alive PID: one of its threads runs.  A zombie whose other threads have ended holds no lock or port, however late it is reaped.
