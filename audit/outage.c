@@ -10,6 +10,7 @@
  * and behind the outage, without one.  So nothing of the outage is pending. */
 #include "audit/audit.h"
 #include "audit/celestia.h"
+#include "audit/heights/proof_source.h"
 #include "views/output.h"
 #include "audit/verdict.h"
 
@@ -35,7 +36,7 @@ struct placed {
 struct outage {
     const struct audit_options *options;
     struct input input;
-    struct proofs *proofs;
+    struct height_source *proofs;
     struct quorum_set *sets; /* sets[i]: set i, from the genesis on */
     uint32_t set_cnt;
     struct quorum_set named; /* --trusted-validators; cnt 0: nobody was named */
@@ -205,25 +206,39 @@ static int place(struct outage *o, uint64_t height, const struct dsdn_da_blob *b
     return DSDN_OK;
 }
 
-static int place_all(struct outage *o, struct dsdn_error *error)
+static int place_heights(struct outage *o, struct dsdn_error *error)
 {
-    uint64_t end, trusted_end;
-    proofs_result(o->proofs, &o->from, &end, &trusted_end);
-    o->to = end - 1;
-    if (trusted_end < end)
-        return dsdn_fail(error, DSDN_E_UNVERIFIED,
-                         "heights %llu to %llu are not linked to a trusted Celestia header: look up the last one on "
-                         "a node or explorer that you trust, and pass --trusted-header %llu:HASH",
-                         (unsigned long long)o->from, (unsigned long long)o->to, (unsigned long long)o->to);
-    for (uint64_t h = o->from; h < end; h++) {
-        struct dsdn_da_height height;
+    struct dsdn_da_height height;
+    for (uint64_t h = o->from;; h++) {
         int rc = options_stopped(o->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again")
-                             : proofs_get(o->proofs, h, &height, error);
+                                             : o->proofs->ops->get(o->proofs, h, &height, error);
+        if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
         for (uint32_t i = 0; !rc && i < height.blob_cnt; i++) rc = place(o, h, &height.blobs[i], error);
         if (rc) return rc;
         memcpy(o->header, height.hash, 32);
     }
-    return DSDN_OK;
+}
+
+static int place_all(struct outage *o, struct dsdn_error *error)
+{
+    struct da_facts unused;
+    struct proofs_read read;
+    uint64_t trusted_end;
+    proof_source_result(o->proofs, &read);
+    o->from = read.first;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int placed = place_heights(o, &why);
+    int rc = placed == DSDN_E_INTERRUPTED ? DSDN_OK : o->proofs->ops->conclude(o->proofs, DSDN_OK, &unused, &trusted_end, error);
+    if (rc) return rc;
+    proof_source_result(o->proofs, &read);
+    o->to = read.end - 1;
+    if (placed != DSDN_E_INTERRUPTED && read.trusted_end < read.end)
+        return dsdn_fail(error, DSDN_E_UNVERIFIED,
+                         "heights %llu to %llu are not linked to a trusted Celestia header: look up the last one on "
+                         "a node or explorer that you trust, and pass --trusted-header %llu:HASH",
+                         (unsigned long long)o->from, (unsigned long long)o->to, (unsigned long long)o->to);
+    if (placed) *error = why;
+    return placed;
 }
 
 /* ---- the verdict ----------------------------------------------------------------------------- */
@@ -350,8 +365,8 @@ static int report(const struct outage *o, int rc, const struct dsdn_error *failu
 static int work(struct outage *o, struct dsdn_error *error)
 {
     const struct audit_options *options = o->options;
-    uint64_t pin_height;
-    uint8_t pin_hash[32];
+    struct proof_source_options proofs = {.options = options, .genesis = &o->input.genesis};
+    struct proof_stream *stream = NULL;
     if (!options->genesis)
         return dsdn_fail(error, DSDN_E_USAGE, "outage requires --genesis FILE to identify the log");
     int rc = input_open(&o->input, options->arguments.items[0], options, error);
@@ -359,14 +374,15 @@ static int work(struct outage *o, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "outage requires the file that `dsdn-coordinator fallback proof` writes");
     if (!rc) rc = input_check(&o->input, error);
-    if (!rc) rc = celestia_pin(options, &o->input.genesis, &pin_height, pin_hash, error);
-    if (!rc && !pin_height && options->trusted_header)
+    if (!rc) rc = celestia_pin(options, &o->input.genesis, &proofs.pin_height, proofs.pin_hash, error);
+    if (!rc && !proofs.pin_height && options->trusted_header)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "outage contacts no node, so --trusted-header node would trust the file itself; pass "
                        "HEIGHT:HASH");
     if (!rc) rc = read_sets(o, error);
     if (!rc) rc = read_batches(o, error);
-    if (!rc) rc = proofs_open(options, o->input.source, &o->input.genesis, pin_height, pin_hash, &o->proofs, error);
+    if (!rc) rc = archive_stream_open(o->input.source, &stream, error);
+    if (!rc) rc = proof_source_open(&proofs, stream, &o->proofs, error);
     if (!rc && !o->proofs) rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the archive has no proofs of heights");
     if (!rc) rc = place_all(o, error);
     if (rc) return rc;
@@ -383,7 +399,7 @@ int audit_outage(const struct audit_options *options, struct dsdn_error *error)
     if (!o) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     o->options = options;
     int rc = work(o, error);
-    proofs_close(o->proofs);
+    height_source_close(o->proofs);
     input_close(&o->input);
     free(o->sets);
     free(o->batches);

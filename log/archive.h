@@ -213,4 +213,17 @@ int dsdn_archive_scan_open(dsdn_archive_pull *pull, void *self, const char *name
 int dsdn_archive_scan_next(struct dsdn_archive_scan *scan, struct dsdn_archive_blob *blob, struct dsdn_error *error);
 void dsdn_archive_scan_close(struct dsdn_archive_scan *scan);
 
+struct dsdn_archive_blobs;
+
+/* dsdn_archive_blobs_open makes a second reader of an archive's blobs, for reading many in order.  Another thread may use it while the
+ * source reads batches.  With DSDN_ARCHIVE_CHECKED it takes over the work of dsdn_archive_check, which must wait until it is closed.
+ * The source must outlive it.  USAGE for a stream; NO_MEMORY. */
+int dsdn_archive_blobs_open(struct dsdn_source *source, struct dsdn_archive_blobs **out, struct dsdn_error *error);
+/* As dsdn_archive_blob_next. */
+int dsdn_archive_blobs_next(struct dsdn_archive_blobs *blobs, uint64_t *cursor, unsigned kinds, struct dsdn_buffer *buffer,
+                            struct dsdn_archive_blob *blob, struct dsdn_error *error);
+/* The highest key among the last blobs of a kind.  0: there are none, or the file is damaged there. */
+uint64_t dsdn_archive_blobs_last_key(struct dsdn_archive_blobs *blobs, enum dsdn_archive_kind kind);
+void dsdn_archive_blobs_close(struct dsdn_archive_blobs *blobs);
+
 #endif

@@ -178,6 +178,7 @@ int dsdn_celestia_audit_take(struct dsdn_celestia_audit *a, const struct dsdn_pr
     }
     if ((uint64_t)header->height == a->options.pin_height) {
         a->is.pin_end = a->is.result.end;
+        a->is.result.anchor_time_ms = a->is.result.time_ms;
         /* The signers of an older step may have unbonded before the pin, and can sign any child of it. */
         if (a->is.result.signed_end && (uint64_t)header->time.seconds - (uint64_t)a->is.signed_s <= a->options.period) a->is.rooted = true;
     }

@@ -139,30 +139,20 @@ int dsdn_row_set_make(const struct dsdn_dah *dah, const uint8_t ns[DSDN_NAMESPAC
     return DSDN_OK;
 }
 
-/* The root over the leaves [first, end) in nodes[1 ...] and their siblings; nodes[0] is room for one. */
-static void climb(digest *nodes, uint32_t first, uint32_t end, uint32_t leaves, const uint8_t *sibling,
-                  uint8_t root[32])
-{
-    for (; leaves > 1; leaves /= 2, first /= 2, end = (end + 1) / 2) {
-        digest *at = nodes + 1, *behind = at + (end - first);
-        if (first & 1) {
-            memcpy(*--at, sibling, 32);
-            sibling += 32;
-        }
-        if (end & 1) {
-            memcpy(*behind++, sibling, 32);
-            sibling += 32;
-        }
-        /* the result may lie one behind the pair it is made of: never on a later pair */
-        for (uint32_t i = 0; at < behind; at += 2, i++) inner(at[0], at[1], nodes[1 + i]);
-    }
-    memcpy(root, nodes[1], 32);
-}
+enum { SETS = 32, SET_NODES = DSDN_NMT_LEAVES_MAX / 2 + 2 };
 
-int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_NAMESPACE_LEN],
-                        const uint8_t data_root[32], struct dsdn_row_set *set, struct dsdn_error *error)
+/* A row set on its way to the data root. */
+struct climb {
+    struct dsdn_row_set_job *job;
+    uint32_t first, end, leaves; /* the nodes [first, end) of a level of so many are in nodes[1 ...] */
+    const uint8_t *sibling;
+    digest *nodes; /* with room for one before and one behind them */
+};
+
+static int read_set(struct dsdn_row_set_job *job, struct climb *c, struct dsdn_error *error)
 {
-    digest nodes[DSDN_NMT_LEAVES_MAX / 2 + 2], root;
+    const uint8_t *bytes = job->bytes.bytes;
+    size_t len = job->bytes.len;
     if (len < DSDN_ROW_SET_FIXED_LEN)
         return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are too few for a row set", len);
     uint32_t row_cnt = dsdn_load16(bytes), k = row_cnt / 2;
@@ -175,10 +165,43 @@ int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_
         DSDN_ROW_SET_FIXED_LEN + roots_len + (size_t)32 * sibling_cnt(start, start + cnt, 2 * row_cnt);
     if (len != need)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a row set has %zu bytes instead of %zu", len, need);
+    *c = (struct climb){job, start, start + cnt, 2 * row_cnt, bytes + DSDN_ROW_SET_FIXED_LEN + roots_len, NULL};
+    return DSDN_OK;
+}
+
+/* Hashes one level of each set.  False: all have reached their root. */
+static bool climb_level(struct climb *climbs, size_t cnt)
+{
+    const uint8_t *pairs[SET_NODES / 2];
+    uint8_t *parents[SET_NODES / 2], *places[SET_NODES / 2];
+    digest hashed[SET_NODES / 2];
+    size_t n = 0;
+    for (struct climb *c = climbs; c < climbs + cnt; c++) {
+        if (c->leaves == 1) continue;
+        digest *at = c->nodes + 1, *behind = at + (c->end - c->first);
+        if (c->first & 1) {
+            memcpy(*--at, c->sibling, 32);
+            c->sibling += 32;
+        }
+        if (c->end & 1) {
+            memcpy(*behind++, c->sibling, 32);
+            c->sibling += 32;
+        }
+        for (uint32_t i = 1; at < behind; at += 2, n++) pairs[n] = at[0], parents[n] = hashed[n], places[n] = c->nodes[i++];
+        c->leaves /= 2, c->first /= 2, c->end = (c->end + 1) / 2;
+    }
+    if (n) dsdn_sha256_nodes(1, pairs, parents, n);
+    for (size_t i = 0; i < n; i++) memcpy(places[i], hashed[i], 32);
+    return n != 0;
+}
+
+static int judge_set(const struct climb *c, const uint8_t *ns, struct dsdn_error *error)
+{
+    const uint8_t *bytes = c->job->bytes.bytes;
     const struct dsdn_nmt_node *roots = (const void *)(bytes + DSDN_ROW_SET_FIXED_LEN);
-    dsdn_merkle_leaves_fixed(flat(roots), DSDN_NMT_NODE_LEN, cnt, nodes + 1);
-    climb(nodes, start, start + cnt, 2 * row_cnt, flat(roots) + roots_len, root);
-    if (!dsdn_equal32(root, data_root))
+    uint32_t row_cnt = dsdn_load16(bytes), k = row_cnt / 2;
+    uint32_t start = dsdn_load16(bytes + 2), cnt = dsdn_load16(bytes + 4);
+    if (!dsdn_equal32(c->nodes[1], c->job->data_root))
         return dsdn_fail(error, DSDN_E_PROOF, "rows %u to %u of the set are not under the data root", start,
                          start + cnt - 1);
     for (uint32_t i = 0; i < cnt; i++)
@@ -197,6 +220,45 @@ int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_
             error, DSDN_E_PROOF,
             "rows %u to %u of %u are not the canonical set of rows that can contain the namespace", start,
             start + cnt - 1, k);
-    *set = (struct dsdn_row_set){row_cnt, start + first, start + end, none ? NULL : roots + first};
+    c->job->set = (struct dsdn_row_set){row_cnt, start + first, start + end, none ? NULL : roots + first};
     return DSDN_OK;
+}
+
+/* Verifies as many sets as there is room for, and returns their number. */
+static size_t verify_sets(struct dsdn_row_set_job *jobs, size_t cnt, const uint8_t *ns, struct dsdn_error *error)
+{
+    static const uint8_t leaf_prefix = 0;
+    struct climb climbs[SETS], *c = climbs;
+    struct dsdn_sha256_job leaves[SET_NODES];
+    digest nodes[SET_NODES];
+    size_t taken = 0, used = 0, leaf_cnt = 0;
+    for (; taken < cnt && taken < SETS; taken++) {
+        jobs[taken].rc = read_set(&jobs[taken], c, error);
+        if (jobs[taken].rc) continue;
+        uint32_t rows = c->end - c->first;
+        if (used + rows + 2 > SET_NODES) break;
+        const uint8_t *root = jobs[taken].bytes.bytes + DSDN_ROW_SET_FIXED_LEN;
+        for (uint32_t i = 1; i <= rows; i++, root += DSDN_NMT_NODE_LEN)
+            leaves[leaf_cnt++] = (struct dsdn_sha256_job){&leaf_prefix, root, 1, DSDN_NMT_NODE_LEN, nodes[used + i]};
+        c++->nodes = nodes + used;
+        used += rows + 2;
+    }
+    if (leaf_cnt) dsdn_sha256_many(leaves, leaf_cnt);
+    while (climb_level(climbs, (size_t)(c - climbs))) continue;
+    for (const struct climb *done = climbs; done < c; done++) done->job->rc = judge_set(done, ns, error);
+    return taken;
+}
+
+void dsdn_row_sets_verify(struct dsdn_row_set_job *jobs, size_t cnt, const uint8_t ns[DSDN_NAMESPACE_LEN])
+{
+    for (size_t at = 0; at < cnt;) at += verify_sets(jobs + at, cnt - at, ns, NULL);
+}
+
+int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                        const uint8_t data_root[32], struct dsdn_row_set *set, struct dsdn_error *error)
+{
+    struct dsdn_row_set_job job = {.bytes = {bytes, len}, .data_root = data_root};
+    (void)verify_sets(&job, 1, ns, error);
+    if (!job.rc) *set = job.set;
+    return job.rc;
 }

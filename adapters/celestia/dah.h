@@ -75,4 +75,13 @@ struct dsdn_row_set {
 int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_NAMESPACE_LEN],
                         const uint8_t data_root[32], struct dsdn_row_set *set, struct dsdn_error *error);
 
+/* dsdn_row_sets_verify does so for many row sets side by side. */
+struct dsdn_row_set_job {
+    struct dsdn_view bytes;
+    const uint8_t *data_root;
+    int rc;
+    struct dsdn_row_set set;
+};
+void dsdn_row_sets_verify(struct dsdn_row_set_job *jobs, size_t cnt, const uint8_t ns[DSDN_NAMESPACE_LEN]);
+
 #endif

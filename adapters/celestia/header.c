@@ -108,31 +108,102 @@ static void write_block_id(struct dsdn_proto *p, const struct dsdn_celestia_bloc
     dsdn_proto_message(p, 2, bytes, parts.len); /* "nullable = false": there even when it is empty */
 }
 
+enum { FIELDS = 14, TREES = 16, ENCODED_MAX = 96 };
+
+/* The tree of one header.  A field that is a byte string is its three bytes of `heads`, followed by the string. */
+struct header_tree {
+    uint8_t encoded[4][ENCODED_MAX], heads[FIELDS][3];
+    struct dsdn_sha256_job leaves[FIELDS];
+    uint32_t repeats;              /* bit i: node i of the current level is the same as in the tree before */
+    uint8_t nodes[2][FIELDS][32]; /* even and odd levels */
+};
+
+static void encode_fields(const struct dsdn_celestia_header *h, struct header_tree *t)
+{
+    const struct dsdn_view *const strings[FIELDS] = {
+        [1] = &h->chain_id,       [5] = &h->last_commit_hash, &h->data_hash,         &h->validators_hash, &h->next_validators_hash,
+        &h->consensus_hash,       &h->app_hash,               &h->last_results_hash, &h->evidence_hash,   &h->proposer_address};
+    struct dsdn_proto p[4];
+    for (uint32_t i = 0; i < 4; i++) p[i] = dsdn_proto_to(t->encoded[i], ENCODED_MAX);
+    dsdn_proto_uint(&p[0], 1, h->version_block);
+    dsdn_proto_uint(&p[0], 2, h->version_app);
+    dsdn_proto_uint(&p[1], 1, (uint64_t)h->height);
+    write_time(&p[2], &h->time);
+    write_block_id(&p[3], &h->last_block_id);
+    for (uint32_t i = 0, message = 0; i < FIELDS; i++) {
+        struct dsdn_view body = strings[i] ? *strings[i] : (struct dsdn_view){p[message].bytes, p[message].len};
+        uint8_t *head = t->heads[i];
+        message += !strings[i];
+        head[0] = 0; /* a leaf */
+        head[1] = 1 << 3 | DSDN_PROTO_BYTES;
+        head[2] = (uint8_t)body.len; /* the shape keeps it below 128 */
+        t->leaves[i] = (struct dsdn_sha256_job){head, body.bytes, strings[i] && body.len ? 3 : 1, body.len, t->nodes[0][i]};
+    }
+}
+
+static bool same_leaf(const struct dsdn_sha256_job *a, const struct dsdn_sha256_job *b)
+{
+    return a->body_len == b->body_len && (!a->body_len || memcmp(a->body, b->body, a->body_len) == 0);
+}
+
+static void copy_repeats(struct header_tree *trees, size_t cnt, uint32_t side)
+{
+    for (size_t t = 1; t < cnt; t++)
+        for (uint32_t left = trees[t].repeats; left; left &= left - 1)
+            memcpy(trees[t].nodes[side][__builtin_ctz(left)], trees[t - 1].nodes[side][__builtin_ctz(left)], 32);
+}
+
+/* Hashes a level of `width` nodes into the other side.  An odd last node moves up unchanged, as in merkle.c. */
+static void hash_level(struct header_tree *trees, size_t cnt, uint32_t side, uint32_t width)
+{
+    const uint8_t *in[TREES * FIELDS / 2];
+    uint8_t *out[TREES * FIELDS / 2];
+    size_t n = 0;
+    for (struct header_tree *t = trees; t < trees + cnt; t++) {
+        uint32_t repeats = 0;
+        for (uint32_t i = 0; i < width / 2; i++) {
+            if ((t->repeats >> 2 * i & 3) == 3)
+                repeats |= 1u << i;
+            else
+                in[n] = t->nodes[side][2 * i], out[n++] = t->nodes[!side][i];
+        }
+        if (width & 1) memcpy(t->nodes[!side][width / 2], t->nodes[side][width - 1], 32);
+        t->repeats = repeats;
+    }
+    dsdn_sha256_nodes(1, in, out, n);
+    copy_repeats(trees, cnt, !side);
+}
+
+static void hash_headers(const struct dsdn_celestia_header *const *headers, uint8_t *const *out, size_t cnt)
+{
+    struct header_tree trees[TREES];
+    struct dsdn_sha256_job jobs[TREES * FIELDS];
+    uint32_t side = 0;
+    size_t n = 0;
+    for (size_t t = 0; t < cnt; t++) {
+        encode_fields(headers[t], &trees[t]);
+        trees[t].repeats = 0;
+        for (uint32_t i = 0; i < FIELDS; i++) {
+            if (t && same_leaf(&trees[t].leaves[i], &trees[t - 1].leaves[i]))
+                trees[t].repeats |= 1u << i;
+            else
+                jobs[n++] = trees[t].leaves[i];
+        }
+    }
+    dsdn_sha256_many(jobs, n);
+    copy_repeats(trees, cnt, side);
+    for (uint32_t width = FIELDS; width > 1; width = (width + 1) / 2, side = !side) hash_level(trees, cnt, side, width);
+    for (size_t t = 0; t < cnt; t++) memcpy(out[t], trees[t].nodes[side][0], 32);
+}
+
+void dsdn_celestia_header_hashes(const struct dsdn_celestia_header *const *headers, uint8_t *const *out, size_t cnt)
+{
+    for (size_t at = 0; at < cnt; at += TREES) hash_headers(headers + at, out + at, cnt - at < TREES ? cnt - at : TREES);
+}
+
 void dsdn_celestia_header_hash(const struct dsdn_celestia_header *h, uint8_t out[32])
 {
-    const struct dsdn_view *const plain[9] = {
-        &h->last_commit_hash,     &h->data_hash,      &h->validators_hash,
-        &h->next_validators_hash, &h->consensus_hash, &h->app_hash,
-        &h->last_results_hash,    &h->evidence_hash,  &h->proposer_address};
-    uint8_t bytes[1024];
-    struct dsdn_view leaves[14];
-    struct dsdn_proto p = dsdn_proto_to(bytes, sizeof bytes);
-    for (uint32_t i = 0; i < 14; i++) {
-        size_t start = p.len;
-        switch (i) {
-        case 0:
-            dsdn_proto_uint(&p, 1, h->version_block);
-            dsdn_proto_uint(&p, 2, h->version_app);
-            break;
-        case 1: dsdn_proto_bytes(&p, 1, h->chain_id.bytes, h->chain_id.len); break;
-        case 2: dsdn_proto_uint(&p, 1, (uint64_t)h->height); break;
-        case 3: write_time(&p, &h->time); break;
-        case 4: write_block_id(&p, &h->last_block_id); break;
-        default: dsdn_proto_bytes(&p, 1, plain[i - 5]->bytes, plain[i - 5]->len);
-        }
-        leaves[i] = (struct dsdn_view){bytes + start, p.len - start};
-    }
-    dsdn_merkle_root(leaves, 14, out);
+    hash_headers(&h, &out, 1);
 }
 
 void dsdn_celestia_validators_hash(const struct dsdn_celestia_validator *validators, uint32_t cnt,

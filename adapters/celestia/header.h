@@ -114,10 +114,13 @@ const char *dsdn_celestia_check_text(enum dsdn_celestia_check check);
 int dsdn_celestia_header_shape(const struct dsdn_celestia_header *header, struct dsdn_error *error);
 int dsdn_celestia_shape(const struct dsdn_celestia_block *block, struct dsdn_error *error);
 
-/* The following four take what has passed its shape check. */
+/* The following take what has passed its shape check. */
 
 /* dsdn_celestia_header_hash: the Merkle root over the encodings of the 14 fields. */
 void dsdn_celestia_header_hash(const struct dsdn_celestia_header *header, uint8_t out[32]);
+
+/* dsdn_celestia_header_hashes hashes many side by side.  A field that repeats that of the header before is not hashed again. */
+void dsdn_celestia_header_hashes(const struct dsdn_celestia_header *const *headers, uint8_t *const *out, size_t cnt);
 
 /* dsdn_celestia_validators_hash: the Merkle root over {1: {1: key}, 2: power} in the order of the set. */
 void dsdn_celestia_validators_hash(const struct dsdn_celestia_validator *validators, uint32_t cnt,

@@ -7,7 +7,7 @@
 /* ---- blobs of a height -------------------------------------------------------------------------- */
 
 /* leaves: of all shares in the runs, if they have been hashed already; they are overwritten. */
-static int make_blobs(const struct dsdn_share_run *runs, uint32_t run_cnt, struct dsdn_nmt_node *leaves,
+static int make_blobs(const struct dsdn_share_run *runs, uint32_t run_cnt, bool commitments, struct dsdn_nmt_node *leaves,
                       struct dsdn_height_blobs *out, struct dsdn_error *error)
 {
     struct dsdn_blob_walk walk;
@@ -26,7 +26,7 @@ static int make_blobs(const struct dsdn_share_run *runs, uint32_t run_cnt, struc
         if (blob.kind != DSDN_BLOB_DATA) continue;
         for (; leaves && runs < blob.run; runs++) leaves += runs->cnt;
         if (leaves) dsdn_commitment_leaves(leaves + blob.at, blob.share_cnt, b->commitment);
-        int rc = leaves ? DSDN_OK : dsdn_commitment_blob(&blob, b->commitment, error);
+        int rc = leaves || !commitments ? DSDN_OK : dsdn_commitment_blob(&blob, b->commitment, error);
         if (rc) {
             dsdn_height_blobs_free(out);
             return rc;
@@ -44,7 +44,7 @@ static int make_blobs(const struct dsdn_share_run *runs, uint32_t run_cnt, struc
 int dsdn_height_blobs_make(const struct dsdn_share_run *runs, uint32_t run_cnt, struct dsdn_height_blobs *out,
                            struct dsdn_error *error)
 {
-    return make_blobs(runs, run_cnt, NULL, out, error);
+    return make_blobs(runs, run_cnt, true, NULL, out, error);
 }
 
 void dsdn_height_blobs_free(struct dsdn_height_blobs *blobs)
@@ -80,14 +80,13 @@ static bool read_row(struct dsdn_view *rest, struct dsdn_view nodes[DSDN_NMT_NOD
     return true;
 }
 
-/* Holds the rows against the row set; runs has room for all of them, and leaves (may be NULL) for all shares. */
-static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const struct dsdn_row_set *set,
-                       struct dsdn_share_run *runs, uint32_t *run_cnt, struct dsdn_nmt_node *leaves, struct dsdn_error *error)
+/* Adds the rows to those that wait in `all`; runs has room for all of them, and leaves (may be NULL) for all shares. */
+static int add_rows(const struct proof_parts *parts, const struct dsdn_row_set *set, struct dsdn_nmt_rows *all,
+                    struct dsdn_share_run *runs, uint32_t *run_cnt, struct dsdn_nmt_node *leaves, struct dsdn_error *error)
 {
     struct dsdn_view rest = parts->rows, nodes[DSDN_NMT_NODES_MAX];
     struct dsdn_namespace_row row;
-    struct dsdn_nmt_rows all;
-    dsdn_nmt_rows_start(&all, ns, set->row_cnt);
+    all->leaf_cnt = set->row_cnt;
     *run_cnt = 0;
     if (parts->row_cnt != set->end - set->first)
         return dsdn_fail(error, DSDN_E_PROOF, "the proof has %u rows, but the namespace spans %u",
@@ -95,7 +94,7 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
     for (uint32_t i = 0; i < parts->row_cnt; i++) {
         uint32_t number = set->first + i;
         bool readable = read_row(&rest, nodes, &row);
-        int rc = readable && row.shares.len ? DSDN_OK : dsdn_nmt_rows_finish(&all, error); /* an earlier row is reported first */
+        int rc = readable && (row.shares.len || !i) ? DSDN_OK : dsdn_nmt_rows_finish(all, error); /* an earlier row is reported first */
         if (rc) return rc;
         if (!readable) return dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has an invalid row");
         if (!row.shares.len && parts->row_cnt > 1)
@@ -104,15 +103,32 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
                              "namespace too",
                              number);
         size_t cnt = row.shares.len / DSDN_SHARE_LEN;
-        rc = dsdn_nmt_rows_add(&all, number, &row.proof, row.shares, &set->roots[i], leaves, error);
+        rc = dsdn_nmt_rows_add(all, number, &row.proof, row.shares, &set->roots[i], leaves, error);
         if (rc) return rc;
         if (leaves) leaves += cnt;
         if (cnt)
             runs[(*run_cnt)++] = (struct dsdn_share_run){row.shares.bytes, (uint32_t)cnt,
                                                          number * set->row_cnt + (uint32_t)row.proof.start};
     }
-    int rc = dsdn_nmt_rows_finish(&all, error);
-    return !rc && rest.len ? dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes at its end") : rc;
+    if (!rest.len) return DSDN_OK;
+    int rc = dsdn_nmt_rows_finish(all, error);
+    return rc ? rc : dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes at its end");
+}
+
+void proof_name_blobs(struct dsdn_height_blobs *out, struct dsdn_view proof, const struct dsdn_celestia_header *header, const uint8_t hash[32])
+{
+    out->height.height = (uint64_t)header->height;
+    out->height.time_ms = dsdn_celestia_time_ms(header->time);
+    memcpy(out->height.hash, hash, 32);
+    out->height.proof = proof;
+}
+
+int proof_add_rows(const struct proof_parts *parts, const struct dsdn_row_set *set, struct dsdn_nmt_rows *all, struct dsdn_height_blobs *out)
+{
+    struct dsdn_share_run runs[DSDN_NMT_LEAVES_MAX / 2];
+    uint32_t run_cnt;
+    int rc = add_rows(parts, set, all, runs, &run_cnt, NULL, NULL);
+    return rc || !run_cnt ? rc : make_blobs(runs, run_cnt, false, NULL, out, NULL);
 }
 
 int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
@@ -123,6 +139,7 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
     struct proof_parts parts;
     struct dsdn_celestia_header header;
     struct dsdn_row_set set;
+    struct dsdn_nmt_rows all;
     struct dsdn_error inner = DSDN_ERROR_INIT;
     uint8_t own[32];
     uint32_t run_cnt = 0;
@@ -138,14 +155,13 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
         dsdn_row_set_verify(parts.row_set.bytes, parts.row_set.len, ns, header.data_hash.bytes, &set, &inner);
     /* Without this memory the shares are hashed twice. */
     struct dsdn_nmt_node *leaves = rc ? NULL : malloc((parts.rows.len / DSDN_SHARE_LEN + 1) * sizeof *leaves);
-    if (!rc) rc = verify_rows(&parts, ns, &set, runs, &run_cnt, leaves, &inner);
-    if (!rc) rc = make_blobs(runs, run_cnt, leaves, out, &inner);
+    dsdn_nmt_rows_start(&all, ns, 0);
+    if (!rc) rc = add_rows(&parts, &set, &all, runs, &run_cnt, leaves, &inner);
+    if (!rc) rc = dsdn_nmt_rows_finish(&all, &inner);
+    if (!rc) rc = make_blobs(runs, run_cnt, true, leaves, out, &inner);
     free(leaves);
     if (rc) return dsdn_fail(error, rc, "height %lld: %s", (long long)header.height, inner.message);
-    out->height.height = (uint64_t)header.height;
-    out->height.time_ms = dsdn_celestia_time_ms(header.time);
-    memcpy(out->height.hash, own, 32);
-    out->height.proof = proof;
+    proof_name_blobs(out, proof, &header, own);
     return DSDN_OK;
 }
 

@@ -61,7 +61,7 @@ struct dsdn_proof_check {
     struct dsdn_view proof, step; /* the input; `step` is kept beside the proof, and may be empty */
     bool wants_blobs;             /* the input too */
     bool readable;                /* `header` and `hash` are set */
-    bool proved;                  /* `blobs` are set, but without share commitments */
+    bool proved;                  /* `blobs` are set; their share commitments may be missing */
     struct dsdn_celestia_header header;
     uint8_t hash[32];
     struct dsdn_height_blobs blobs;
@@ -108,6 +108,7 @@ struct dsdn_audit_result {
     uint64_t trusted_end;   /* heights below it follow from the pin; first or 0 when none does */
     uint64_t anchor_height; /* the pin, or the step that stands for it */
     uint8_t anchor_hash[32];
+    uint64_t anchor_time_ms; /* of the pin; 0 until its header has been scanned */
     bool pinned;
     uint64_t signed_end; /* heights below it are linked to a step, whether or not that follows from the pin */
     uint8_t hash[32];    /* of header end - 1 */

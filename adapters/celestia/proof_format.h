@@ -44,6 +44,13 @@ int proof_split(struct dsdn_view proof, struct proof_parts *parts, struct dsdn_e
 /* Reads a header; views are into the bytes. */
 int proof_header(struct dsdn_view bytes, struct dsdn_celestia_header *header, struct dsdn_error *error);
 
+/* Adds the rows of a proof to those that wait in `all`, and takes its blobs out, without commitments.  They are proved only when
+ * dsdn_nmt_rows_finish has passed.  *out must be empty. */
+int proof_add_rows(const struct proof_parts *parts, const struct dsdn_row_set *set, struct dsdn_nmt_rows *all, struct dsdn_height_blobs *out);
+
+/* Fills in what blobs take from their header. */
+void proof_name_blobs(struct dsdn_height_blobs *out, struct dsdn_view proof, const struct dsdn_celestia_header *header, const uint8_t hash[32]);
+
 /* A decoded step and the room for its lists. */
 struct proof_block {
     struct dsdn_celestia_block block;

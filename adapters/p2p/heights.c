@@ -257,6 +257,7 @@ void heights_free(struct heights *h)
 {
     if (!h) return;
     swarm_remove(h->swarm, &heights_protocol);
+    keep_close(h);
     dsdn_buffer_free(&h->stored.bytes);
     dsdn_buffer_free(&h->announced.bytes);
     dsdn_buffer_free(&h->candidate.bytes);

@@ -65,6 +65,9 @@ static void announce_candidate(struct heights *h)
     h->announced = h->candidate;
     h->candidate = (struct step){.bytes = older.bytes};
     h->due = false;
+    struct proof_store *store = h->options.store;
+    if (store && store->ops->note_step && h->announced.height > h->stored.height)
+        store->ops->note_step(store, h->announced.height, step_view(&h->announced));
     heights_announce(h);
 }
 
@@ -150,6 +153,11 @@ void keep_flush(struct heights *h)
 void keep_tick(struct heights *h)
 {
     if (h->candidate.height && swarm_now(h->swarm) - h->candidate_ms >= QUIET_MS) announce_candidate(h);
+}
+
+void keep_close(struct heights *h)
+{
+    if (h->options.store) store_step(h, h->candidate.height <= h->end && verify_candidate(h) ? &h->candidate : &h->announced);
 }
 
 /* ---- heights that the store lacks ---- */

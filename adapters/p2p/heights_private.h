@@ -188,6 +188,8 @@ void keep_height(struct heights *h, const struct dsdn_da_height *height, bool st
 /* Announces the newest step if one is due.  For when the source has no more heights at hand. */
 void keep_flush(struct heights *h);
 void keep_tick(struct heights *h);
+/* Stores the newest step, so that an audit can prove the store to its end. */
+void keep_close(struct heights *h);
 
 /* ---- heights_serve.c ---- */
 

@@ -33,6 +33,8 @@ struct proof_store_ops {
     /* Writes the newest spans, at most `cap` and the newest first, and returns their number. */
     uint32_t (*spans)(const struct proof_store *s, struct height_span *out, uint32_t cap);
     void (*close)(struct proof_store *s);
+    /* Keeps the step of a height that it has until a newer one replaces it, for audits of the store.  May be NULL. */
+    void (*note_step)(struct proof_store *s, uint64_t height, struct dsdn_view step);
 };
 
 /* proof_memory_new keeps one span, of about so many heights and bytes.  NULL: no memory. */

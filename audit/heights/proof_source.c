@@ -39,6 +39,7 @@ struct proof_source {
 
     /* with `replace` only */
     bool from_start;         /* the steps follow from the genesis' header */
+    bool stale;              /* what was read ahead may come from a copy that has been replaced */
     uint64_t covered;        /* heights below it cannot be forged by a mirror */
     struct dsdn_buffer good; /* the audit's state at that height */
     char uncovered_file[256];
@@ -70,7 +71,9 @@ static bool replace(struct proof_source *s, uint64_t height, const struct dsdn_e
     if (!s->stream->ops->replace || why->code == DSDN_E_INTERRUPTED || why->code == DSDN_E_NO_MEMORY) return false;
     windows_pause(s->windows);
     s->reread = 0;
-    return s->stream->ops->replace(s->stream, height, why);
+    if (!s->stream->ops->replace(s->stream, height, why)) return false;
+    s->stale = true;
+    return true;
 }
 
 /* ---- reading again ---- */
@@ -207,6 +210,7 @@ static void go_back_to_covered(struct proof_source *s)
     s->marks.len = (s->seen.end - s->seen.first) / SEGMENT * 32;
     s->from_start = s->from_start && s->covered > s->start;
     s->segment = s->hole = 0;
+    s->stale = false;
     windows_restart(s->windows, s->seen.end);
 }
 
@@ -259,6 +263,7 @@ static int scan_proof(struct proof_source *s, uint64_t height, const struct dsdn
 /* Takes one step of the scan.  A fault of the proofs ends it and is kept in s->fault; only our own failures are returned. */
 static int scan(struct proof_source *s, uint64_t wanted, struct dsdn_error *error)
 {
+    if (s->stale) go_back_to_covered(s);
     struct window *w = s->newest;
     if (!w || (s->scanned == w->cnt && !w->end.code)) return next_window(s, wanted, error);
     const uint64_t expected = s->seen.end ? s->seen.end : s->start;
@@ -351,6 +356,7 @@ static int conclude(struct height_source *source, int rc, struct da_facts *facts
     facts->anchored = s->options.pin_height && s->options.options->genesis;
     facts->source = facts->anchored ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
     facts->header_height = s->options.pin_height;
+    facts->header_time_ms = s->seen.anchor_time_ms;
     memcpy(facts->header_hash, s->options.pin_hash, 32);
     if (s->ended && *trusted_end < s->seen.end) proof_source_explain(source, 0, facts);
     return rc;

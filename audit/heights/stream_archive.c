@@ -14,7 +14,7 @@ struct place_in_file {
 
 struct archive_stream {
     struct proof_stream base;
-    struct dsdn_source *archive;
+    struct dsdn_archive_blobs *blobs;
     struct dsdn_buffer places; /* struct place_in_file, with rising heights */
     uint64_t from;             /* lower heights are skipped, until another one has been given */
     uint64_t cursor;
@@ -33,7 +33,7 @@ static int remember_place(struct archive_stream *s, struct place_in_file place, 
 /* Behind the last section nothing is pending. */
 static int next_section(struct archive_stream *s, struct dsdn_error *error)
 {
-    int rc = dsdn_archive_blob_next(s->archive, &s->cursor, 1u << DSDN_ARCHIVE_PROOF, &s->section, &s->blob, error);
+    int rc = dsdn_archive_blobs_next(s->blobs, &s->cursor, 1u << DSDN_ARCHIVE_PROOF, &s->section, &s->blob, error);
     s->pending = !rc;
     return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
@@ -89,6 +89,7 @@ static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsd
 static void archive_close(struct proof_stream *stream)
 {
     struct archive_stream *s = (struct archive_stream *)stream;
+    dsdn_archive_blobs_close(s->blobs);
     dsdn_buffer_free(&s->places);
     dsdn_buffer_free(&s->section);
     dsdn_buffer_free(&s->whole);
@@ -99,9 +100,15 @@ int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, 
 {
     static const struct proof_stream_ops ops = {.next = archive_next, .seek = archive_seek, .close = archive_close};
     struct archive_stream *s = calloc(1, sizeof *s);
-    *out = s ? &s->base : NULL;
+    *out = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for reading proofs");
     s->base.ops = &ops;
-    s->archive = archive;
+    int rc = dsdn_archive_blobs_open(archive, &s->blobs, error);
+    if (rc) {
+        archive_close(&s->base);
+        return rc;
+    }
+    s->base.last = dsdn_archive_blobs_last_key(s->blobs, DSDN_ARCHIVE_PROOF);
+    *out = &s->base;
     return DSDN_OK;
 }

@@ -13,7 +13,8 @@ struct store_stream {
     struct height_span spans[SPANS_MAX]; /* the newest first */
     uint32_t span_cnt;
     uint64_t first, next;
-    struct dsdn_buffer bytes;
+    uint64_t noted; /* the height of `note`, a step above all stored ones; 0: none */
+    struct dsdn_buffer bytes, note;
 };
 
 /* The lowest span that ends at or above a height, or NULL. */
@@ -34,6 +35,7 @@ static int store_next(struct proof_stream *stream, struct stored_proof *out, str
         if (len) {
             (void)s->store->ops->read_step(s->store, height, &s->bytes);
             *out = (struct stored_proof){height, {s->bytes.bytes, len}, {s->bytes.bytes + len, s->bytes.len - len}, NULL};
+            if (height == s->noted) out->step = (struct dsdn_view){s->note.bytes, s->note.len};
             return DSDN_OK;
         }
         const struct height_span *span = span_from(s, s->next);
@@ -55,6 +57,7 @@ static void store_close(struct proof_stream *stream)
     struct store_stream *s = (struct store_stream *)stream;
     proof_store_close(s->store);
     dsdn_buffer_free(&s->bytes);
+    dsdn_buffer_free(&s->note);
     free(s);
 }
 
@@ -66,6 +69,8 @@ static void choose_heights(struct store_stream *s, uint64_t start, uint64_t pin_
     uint64_t step = start > lowest->first ? s->store->ops->find_step(s->store, start, lowest->first) : 0;
     s->first = s->next = step ? step : lowest->first;
     s->base.last = s->store->ops->find_step(s->store, newest->last, newest->first);
+    if (s->noted <= s->base.last || s->noted < newest->first || s->noted > newest->last) s->noted = 0;
+    if (s->noted) s->base.last = s->noted;
     if (!s->base.last) s->base.last = newest->last;
     if (pin_height > s->base.last && pin_height <= newest->last) s->base.last = pin_height;
 }
@@ -77,6 +82,7 @@ int store_stream_open(const char *dir, uint64_t start, uint64_t pin_height, stru
     *out = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for reading proofs");
     s->base.ops = &ops;
+    s->noted = proof_files_read_note(dir, &s->note);
     int rc = proof_files_open(&(struct proof_files_options){.dir = dir, .read_only = true}, &s->store, error);
     if (rc) {
         store_close(&s->base);

@@ -5,6 +5,7 @@
 
 #include "adapters/celestia/proof.h"
 #include "audit/heights/stream.h"
+#include "statemachine/workers.h"
 
 enum { WINDOW_HEIGHTS = 256 };
 
@@ -16,11 +17,14 @@ struct window {
     char file[256];        /* that all these proofs come from; may be "" */
     struct dsdn_buffer bytes;
     struct dsdn_proof_check checks[WINDOW_HEIGHTS];
+    /* Private. */
+    struct windows *of;
+    struct dsdn_task read, check;
+    uint64_t blobs_from;
+    bool filled;
 };
 
-struct windows;
-
-/* Starts at the stream's position.  The stream must outlive the windows.  NO_MEMORY. */
+/* Starts at the stream's position.  The stream must outlive the windows.  NO_MEMORY; windows_free follows in any case. */
 int windows_new(struct proof_stream *stream, const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t jobs, struct windows **out,
                 struct dsdn_error *error);
 void windows_free(struct windows *w);
@@ -28,8 +32,8 @@ void windows_free(struct windows *w);
 /* Blobs are wanted from this height on.  Windows that have been read already may lack them. */
 void windows_want_blobs(struct windows *w, uint64_t height);
 
-/* The next window, which the caller owns until it releases it.  It must not be called again after a window with an `end`, or with
- * a height out of order.  NULL: no memory. */
+/* The next window, which the caller owns until it releases it.  The stream is not read beyond an `end`, or beyond a window that
+ * does not continue the one before.  NULL: no memory. */
 struct window *windows_next(struct windows *w);
 void windows_release(struct windows *w, struct window *window);
 

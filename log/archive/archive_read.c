@@ -554,6 +554,112 @@ int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigne
     return DSDN_OK;
 }
 
+/* ---- a second reader, for blobs ---- */
+
+enum { READ_AHEAD = 128 << 10 };
+
+struct dsdn_archive_blobs {
+    struct archive *lender;
+    struct archive own; /* shares the lender's file, header and seek table */
+    struct dsdn_io io;
+    uint64_t ahead_at;
+    size_t ahead_len;
+    uint8_t ahead[READ_AHEAD];
+};
+
+static ssize_t read_ahead(void *self, int fd, void *bytes, size_t len, uint64_t offset)
+{
+    struct dsdn_archive_blobs *b = self;
+    const struct dsdn_io *io = b->lender->io;
+    if (offset < b->ahead_at || offset - b->ahead_at >= b->ahead_len) {
+        if (len >= READ_AHEAD / 4) return io->pread(io->self, fd, bytes, len, offset);
+        ssize_t got = io->pread(io->self, fd, b->ahead, READ_AHEAD, offset);
+        b->ahead_at = offset;
+        b->ahead_len = got > 0 ? (size_t)got : 0;
+        if (got <= 0) return got;
+    }
+    size_t skipped = (size_t)(offset - b->ahead_at), part = b->ahead_len - skipped < len ? b->ahead_len - skipped : len;
+    memcpy(bytes, b->ahead + skipped, part);
+    return (ssize_t)part;
+}
+
+int dsdn_archive_blobs_open(struct dsdn_source *source, struct dsdn_archive_blobs **out, struct dsdn_error *error)
+{
+    *out = NULL;
+    if (source->ops != &archive_ops)
+        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
+    struct archive *a = (struct archive *)source;
+    struct dsdn_archive_blobs *b = calloc(1, sizeof *b);
+    void *dctx = b ? ZSTD_createDCtx() : NULL;
+    if (!dctx) {
+        free(b);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to read an archive");
+    }
+    b->lender = a;
+    b->io = (struct dsdn_io){.pread = read_ahead, .self = b};
+    b->own = (struct archive){.source = a->source, .info = a->info, .io = &b->io, .fd = a->fd, .path = a->path, .header = a->header,
+                              .table = a->table, .dctx = dctx, .walk = a->walk, .end = a->end};
+    b->own.walk.io = &b->io;
+    a->walk = (struct dsdn_archive_walk){.read = NULL};
+    *out = b;
+    return DSDN_OK;
+}
+
+/* As frame_pass, for the next blob from *cursor on. */
+static bool blob_pass(struct archive *a, uint64_t *cursor, unsigned kinds, struct dsdn_buffer *buffer, struct dsdn_archive_blob *blob)
+{
+    struct dsdn_archive_walk *w = &a->walk;
+    if (!w->read || w->state.offset > (*cursor ? *cursor : a->header.len)) return false;
+    for (uint64_t at; (at = w->state.offset) < a->end;) {
+        if (dsdn_archive_walk_next(w, NULL, NULL) || w->state.offset > a->end) {
+            dsdn_archive_walk_free(w);
+            w->read = NULL;
+            return false;
+        }
+        if (at < *cursor || w->section.kind == DSDN_ARCHIVE_FRAME || !(kinds >> w->section.kind & 1)) continue;
+        const struct dsdn_buffer spare = *buffer;
+        *buffer = w->content;
+        w->content = spare;
+        *blob = (struct dsdn_archive_blob){w->section.kind, w->section.key, buffer->bytes, buffer->len, at};
+        *cursor = w->state.offset;
+        return true;
+    }
+    return false;
+}
+
+int dsdn_archive_blobs_next(struct dsdn_archive_blobs *b, uint64_t *cursor, unsigned kinds, struct dsdn_buffer *buffer,
+                            struct dsdn_archive_blob *blob, struct dsdn_error *error)
+{
+    if (blob_pass(&b->own, cursor, kinds, buffer, blob)) return DSDN_OK;
+    return dsdn_archive_blob_next(&b->own.source, cursor, kinds, buffer, blob, error);
+}
+
+uint64_t dsdn_archive_blobs_last_key(struct dsdn_archive_blobs *b, enum dsdn_archive_kind kind)
+{
+    struct archive *a = &b->own;
+    struct dsdn_archive_section s;
+    uint64_t key = 0;
+    for (uint64_t frame = a->info.frames, back = 1; !key; frame -= back < frame ? back : frame, back *= 2) {
+        uint64_t at = frame ? entry_of(a, frame - 1).offset : 0;
+        int rc;
+        for (; !(rc = blob_find(a, &at, 1u << kind, &s, NULL)); at += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len)
+            if (s.key > key) key = s.key;
+        if (rc != DSDN_E_AGAIN) return 0;
+        if (!frame) break;
+    }
+    return key;
+}
+
+void dsdn_archive_blobs_close(struct dsdn_archive_blobs *b)
+{
+    if (!b) return;
+    b->lender->walk = b->own.walk;
+    b->lender->walk.io = b->lender->io;
+    dsdn_buffer_free(&b->own.stored);
+    ZSTD_freeDCtx(b->own.dctx);
+    free(b);
+}
+
 const struct dsdn_archive_info *dsdn_archive_info(const struct dsdn_source *source)
 {
     return source->ops == &archive_ops ? &((const struct archive *)source)->info

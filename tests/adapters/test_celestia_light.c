@@ -4,7 +4,7 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/light.h"
 
-static const struct dsdn_light_options options = {DSDN_LIGHT_PERIOD, DSDN_LIGHT_DRIFT, NULL};
+static const struct dsdn_light_options options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT};
 static const struct dsdn_celestia_time soon = {EPOCH + 100000, 0};
 static enum dsdn_celestia_check failed;
 static struct dsdn_light light;
@@ -381,7 +381,7 @@ static void light_real_chains(void **state)
     (void)state;
     glob_t files = vector_glob("headers/chain*/*_to_*.json");
     struct dsdn_key_cache *cache = dsdn_key_cache_new(64);
-    struct dsdn_light_options with_cache = {DSDN_LIGHT_PERIOD, DSDN_LIGHT_DRIFT, cache};
+    struct dsdn_light_options with_cache = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT, .keys = cache};
     for (size_t f = 0; f < files.gl_pathc; f++) {
         struct headers h = {NULL, 0};
         json_t *json = vector_load(files.gl_pathv[f]), *one;

@@ -5,6 +5,7 @@
 #include "services/host/quorum_set.h"
 #include "audit/celestia.h"
 #include "audit/audit.h"
+#include "audit/heights/proof_source.h"
 #include "log/archive.h"
 
 enum { STORY_MAX = 9, INCOMPLETE = DSDN_E_INCOMPLETE };
@@ -44,33 +45,45 @@ int celestia_pin(const struct audit_options *o, const struct dsdn_genesis *genes
     return (void)genesis, (void)why, DSDN_OK;
 }
 
-int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
-                uint64_t pin_height, const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *why)
-{
-    assert_true(pin_height == net.now && dsdn_equal32(pin_hash, header_at(net.now).hash));
-    *out = (struct proofs *)(void *)&net;
-    return (void)o, (void)archive, (void)genesis, (void)why, DSDN_OK;
-}
-
-void proofs_close(struct proofs *proofs)
-{
-    (void)proofs;
-}
-
-void proofs_result(const struct proofs *proofs, uint64_t *first, uint64_t *end, uint64_t *trusted_end)
-{
-    (void)proofs;
-    *first = START + 1;
-    *end = net.now + 1;
-    *trusted_end = *end - untrusted;
-}
-
-int proofs_get(void *proofs, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *why)
+static int get_height(struct height_source *source, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *why)
 {
     static struct dsdn_da_blob blobs[64];
-    assert_in_range(height, START + 1, net.now);
-    net_height(proofs, height, out, blobs);
+    (void)source;
+    assert_in_range(height, START + 1, net.now + 1);
+    if (height > net.now) return DSDN_E_NOT_FOUND;
+    net_height(&net, height, out, blobs);
     return height == unproven ? dsdn_fail(why, DSDN_E_PROOF, "no proof") : DSDN_OK;
+}
+
+static int conclude(struct height_source *source, int rc, struct da_facts *facts, uint64_t *trusted_end, struct dsdn_error *why)
+{
+    *trusted_end = net.now + 1 - untrusted;
+    return (void)source, (void)facts, (void)why, rc;
+}
+
+static void close_source(struct height_source *source)
+{
+    (void)source;
+}
+
+int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, struct dsdn_error *why)
+{
+    return (void)archive, (void)out, (void)why, DSDN_OK;
+}
+
+int proof_source_open(const struct proof_source_options *o, struct proof_stream *stream, struct height_source **out, struct dsdn_error *why)
+{
+    static const struct height_source_ops ops = {.get = get_height, .conclude = conclude, .close = close_source};
+    static struct height_source source = {.ops = &ops};
+    assert_true(o->pin_height == net.now && dsdn_equal32(o->pin_hash, header_at(net.now).hash));
+    *out = &source;
+    return (void)stream, (void)why, DSDN_OK;
+}
+
+void proof_source_result(const struct height_source *source, struct proofs_read *out)
+{
+    (void)source;
+    *out = (struct proofs_read){.first = START + 1, .end = net.now + 1, .trusted_end = net.now + 1 - untrusted};
 }
 
 /* ---- stories ---- */

@@ -143,7 +143,7 @@ static void spoil(struct dsdn_celestia_block *b, uint32_t where)
 static void light(const struct dsdn_celestia_block *b)
 {
     static struct dsdn_light_trusted t;
-    struct dsdn_light_options options = {DSDN_LIGHT_PERIOD, DSDN_LIGHT_DRIFT, NULL};
+    struct dsdn_light_options options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT};
     enum dsdn_celestia_check check;
     struct dsdn_error error = DSDN_ERROR_INIT;
     CHECK(dsdn_light_anchor(&options, b, b->commit.block_id.hash.bytes, &t, &check, &error) ==

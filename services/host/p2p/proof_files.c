@@ -20,6 +20,8 @@ enum {
     DIR_CAP = 4096,
     PATH_CAP = DIR_CAP + 48,
     BLOCK = 64 << 10,
+    AHEAD = 64 << 10,
+    AHEAD_STREAK = 8,
     LOOK_BYTES = 256 << 10, /* written between two looks at the free space */
 };
 
@@ -27,6 +29,10 @@ enum {
  * its PROOF_STORE_PREFIX, and the others end at multiples of BLOCK.  The checksums of all but two follow the proof. */
 enum { PROOF_AT = 0, PROOF_LEN = 8, FIRST_CRCS = 12, STEP_AT = 20, STEP_LEN = 28, STEP_CRC = 32, ENTRY_LEN = 36 };
 enum { DATA_AT = INDEX_AT + FILE_HEIGHTS * ENTRY_LEN };
+
+/* The file of the newest step has two slots that are overwritten in turn, so that one is always whole. */
+#define NOTE_NAME "newest-step"
+enum { NOTE_HEIGHT = 0, NOTE_LEN = 8, NOTE_CRC = 12, NOTE_STEP = 16, NOTE_SLOT = 64 << 10 };
 
 struct file {
     struct height_span heights;
@@ -39,13 +45,24 @@ struct open_file {
     uint8_t index[FILE_HEIGHTS][ENTRY_LEN];
 };
 
+/* Bytes of the file that begins at height `first`, read beyond a request because requests have been consecutive. */
+struct read_ahead {
+    uint64_t first, at, len;
+    uint64_t next;   /* the offset behind the last request */
+    uint32_t streak; /* of consecutive requests */
+    uint8_t bytes[AHEAD];
+};
+
 struct files {
     struct proof_store base;
     struct proof_files_options options;
     char dir[DIR_CAP];
     struct file *list; /* lowest first */
-    size_t cnt, cap;
+    size_t cnt, cap, found; /* found: where the last search ended */
     struct open_file newest, older;
+    struct read_ahead ahead;
+    int note_fd; /* -1: none */
+    bool note_slot;
     uint64_t time_ms; /* of the height that was added last */
     uint64_t unlooked; /* bytes */
     bool failing;
@@ -60,8 +77,9 @@ static const char *path_of(const struct files *s, const struct file *f, char out
     return out;
 }
 
-static void close_file(const struct files *s, struct open_file *o)
+static void close_file(struct files *s, struct open_file *o)
 {
+    s->ahead.len = 0;
     if (o->fd >= 0) (void)s->options.io->close(s->options.io->self, o->fd);
     o->fd = -1;
 }
@@ -119,6 +137,7 @@ static struct open_file *open_file(struct files *s, const struct file *f)
 static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **o)
 {
     size_t low = 0, high = s->cnt;
+    if (s->found < s->cnt && height >= s->list[s->found].heights.first && height <= s->list[s->found].heights.last) low = high = s->found;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         if (s->list[middle].heights.last < height)
@@ -127,6 +146,7 @@ static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **
             high = middle;
     }
     if (low == s->cnt || height < s->list[low].heights.first) return NULL;
+    s->found = low;
     *o = open_file(s, &s->list[low]);
     return *o ? (*o)->index[height - (*o)->first] : NULL;
 }
@@ -175,13 +195,34 @@ static uint32_t block_checksum(uint64_t height, const uint8_t *bytes, size_t blo
     return checksum(height, bytes, block_start(block + 1, total) - block_start(block, total));
 }
 
+/* What is below a file's size never changes. */
+static bool read_data(struct files *s, const struct open_file *o, uint8_t *out, size_t len, uint64_t at)
+{
+    struct read_ahead *a = &s->ahead;
+    a->streak = a->first == o->first && at >= a->next && at - a->next < AHEAD ? a->streak + 1 : 0;
+    if (!a->streak) a->len = 0;
+    a->first = o->first;
+    a->next = at + len;
+    if (at < a->at || at + len > a->at + a->len) {
+        if (a->streak < AHEAD_STREAK || len > AHEAD / 4) return read_at(s, o, out, len, at);
+        a->at = at;
+        a->len = o->size - at < AHEAD ? o->size - at : AHEAD;
+        if (!read_at(s, o, a->bytes, a->len, at)) {
+            a->len = a->streak = 0;
+            return read_at(s, o, out, len, at);
+        }
+    }
+    memcpy(out, a->bytes + (at - a->at), len);
+    return true;
+}
+
 /* Reads into the room behind out->len, which it does not change. */
-static const uint8_t *read_behind(const struct files *s, const struct open_file *o, uint64_t at, size_t len, struct dsdn_buffer *out)
+static const uint8_t *read_behind(struct files *s, const struct open_file *o, uint64_t at, size_t len, struct dsdn_buffer *out)
 {
     size_t needed = out->len + len;
     if (at > o->size || len > o->size - at) return NULL;
     if (needed > out->cap && dsdn_buffer_reserve(out, needed > 2 * out->cap ? needed : 2 * out->cap, NULL)) return NULL;
-    return read_at(s, o, out->bytes + out->len, len, at) ? out->bytes + out->len : NULL;
+    return read_data(s, o, out->bytes + out->len, len, at) ? out->bytes + out->len : NULL;
 }
 
 static bool is_intact(const struct files *s, const struct open_file *o, uint64_t height, size_t block, const uint8_t *bytes)
@@ -404,6 +445,51 @@ static bool add_step(struct proof_store *store, uint64_t height, struct dsdn_vie
     return find_entry(s, height, &o) && !write_entry(s, o, height, (struct dsdn_view){NULL, 0}, step, NULL);
 }
 
+/* ---- the newest step ---- */
+
+static const char *note_path(const char *dir, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%.*s/" NOTE_NAME, DIR_CAP, dir);
+    return out;
+}
+
+/* A failure only makes an audit end at an earlier step. */
+static void note_step(struct proof_store *store, uint64_t height, struct dsdn_view step)
+{
+    struct files *s = (struct files *)store;
+    const struct dsdn_io *io = s->options.io;
+    char path[PATH_CAP];
+    uint8_t fixed[NOTE_STEP];
+    if (s->failing || step.len > NOTE_SLOT - NOTE_STEP) return;
+    if (s->note_fd < 0 && dsdn_io_open(io, note_path(s->dir, path), O_WRONLY | O_CREAT, 0600, &s->note_fd, NULL)) return;
+    dsdn_store64(fixed + NOTE_HEIGHT, height);
+    dsdn_store32(fixed + NOTE_LEN, (uint32_t)step.len);
+    dsdn_store32(fixed + NOTE_CRC, checksum(height, step.bytes, step.len));
+    uint64_t at = s->note_slot ? NOTE_SLOT : 0;
+    if (!dsdn_io_write_at(io, s->note_fd, step.bytes, step.len, at + NOTE_STEP, s->dir, NULL) &&
+        !dsdn_io_write_at(io, s->note_fd, fixed, sizeof fixed, at, s->dir, NULL))
+        s->note_slot = !s->note_slot;
+}
+
+uint64_t proof_files_read_note(const char *dir, struct dsdn_buffer *out)
+{
+    char path[PATH_CAP];
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    uint64_t newest = 0;
+    if (dsdn_io_read_file(&dsdn_io_system, note_path(dir, path), 2 * NOTE_SLOT, &bytes, &size, NULL)) return 0;
+    for (size_t at = 0; at + NOTE_STEP <= size; at += NOTE_SLOT) {
+        const uint8_t *slot = bytes + at;
+        uint64_t height = dsdn_load64(slot + NOTE_HEIGHT);
+        size_t len = dsdn_load32(slot + NOTE_LEN);
+        if (height <= newest || len > size - at - NOTE_STEP || checksum(height, slot + NOTE_STEP, len) != dsdn_load32(slot + NOTE_CRC)) continue;
+        out->len = 0;
+        newest = dsdn_buffer_add(out, slot + NOTE_STEP, len, NULL) ? 0 : height;
+    }
+    free(bytes);
+    return newest;
+}
+
 /* ---- opening ---- */
 
 static int by_first_height(const void *a, const void *b)
@@ -447,20 +533,21 @@ static void close_files(struct proof_store *store)
     struct files *s = (struct files *)store;
     close_file(s, &s->newest);
     close_file(s, &s->older);
+    if (s->note_fd >= 0) (void)s->options.io->close(s->options.io->self, s->note_fd);
     free(s->list);
     free(s);
 }
 
 static struct files *files_new(const struct proof_files_options *options)
 {
-    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_files};
+    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_files, note_step};
     struct files *s = calloc(1, sizeof *s);
     if (!s) return NULL;
     s->base.ops = &ops;
     s->options = *options;
     if (!s->options.io) s->options.io = &dsdn_io_system;
     strcpy(s->dir, options->dir);
-    s->newest.fd = s->older.fd = -1;
+    s->newest.fd = s->older.fd = s->note_fd = -1;
     s->unlooked = LOOK_BYTES;
     return s;
 }

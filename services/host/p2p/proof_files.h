@@ -20,6 +20,10 @@ struct proof_files_options {
 /* NO_MEMORY, USAGE.  A directory that cannot be read counts as empty. */
 int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error);
 
+/* proof_files_read_note puts the newest step that was noted in a store's directory into *out, and returns its height.  0: there is none.
+ * Call it before opening the store, which then has that height unless a crash has lost it. */
+uint64_t proof_files_read_note(const char *dir, struct dsdn_buffer *out);
+
 /* proof_files_open_gap returns an empty store in the same directory, for heights that `store` lacks below its newest span.  NULL: no
  * memory.  They join `store` with proof_files_merge, which closes the gap's store, or else when it is opened again. */
 struct proof_store *proof_files_open_gap(const struct proof_store *store);

@@ -10,6 +10,12 @@ static void restart(struct chain_peer **p, struct proof_store *store)
     *p = chain_peer_new(host, store);
 }
 
+static bool refuse_step(struct proof_store *s, uint64_t height, struct dsdn_view step)
+{
+    (void)s, (void)height, (void)step;
+    return false;
+}
+
 /* The follower has read further than the store, and continues from its own cache. */
 static void a_restart_leaves_no_gap(void **state)
 {
@@ -21,9 +27,15 @@ static void a_restart_leaves_no_gap(void **state)
     dial(peers[1], peers[0]);
     read_to(peers[1], 300, 3000);
 
+    const struct proof_store_ops *working = made->ops;
+    struct proof_store_ops killed = *working; /* so that it cannot store its last step */
+    killed.add_step = refuse_step;
+    made->ops = &killed;
     restart(&peers[0], made);
+    made->ops = working;
     restart(&peers[1], relayed);
     assert_int_equal(status_of(peers[0]).spans[0].last, 257);
+    assert_int_equal(relayed->ops->find_step(relayed, 400, 1), 300);
     chain_peer_read_node(peers[0], shared, 900);
     chain_peer_read_peers(peers[1], shared, 800, 790);
     dial(peers[1], peers[0]);
