@@ -18,7 +18,8 @@ struct audit {
     struct input derived; /* has the follower's directory, and borrows the batches of `in` */
     struct proof_source_options trust;
     struct height_source *proofs; /* NULL: there are none */
-    struct bookmark bookmark;
+    struct bookmark bookmark;     /* of the run that is continued */
+    bool confirmed;               /* the trusted heights vouch for all that its follower has had */
     struct comparison comparison;
     struct place to;
 };
@@ -42,7 +43,7 @@ static int open_directory(struct audit *a, struct dsdn_error *error)
     char *dir = a->derived.dir;
     if (!can_resume(o) || !kept_directory(o, dir)) return log_directory(&a->derived, NULL, error);
     a->in->made_state |= mkdir(o->state, 0777) == 0;
-    if (!a->bookmark.saved.height) temporary_remove(dir);
+    if (!a->bookmark.file) temporary_remove(dir);
     return mkdir(dir, 0777) == 0 || errno == EEXIST ? DSDN_OK : log_directory(&a->derived, NULL, error);
 }
 
@@ -54,15 +55,6 @@ void stored_forget(const struct input *in)
     if (in->made_state || in->options->resume) (void)rmdir(in->options->state); /* if nothing else is in it */
 }
 
-static bool leave_bookmark(struct audit *a)
-{
-    struct dsdn_buffer scan = {0};
-    bool left = !proof_source_save(a->proofs, &scan, NULL) &&
-                !bookmark_leave(&a->bookmark, a->derived.dir, (struct dsdn_view){scan.bytes, scan.len}, NULL);
-    dsdn_buffer_free(&scan);
-    return left;
-}
-
 /* Evidence against the log is not saved, so a run that has seen any must start again. */
 static void close_directory(struct audit *a, int rc)
 {
@@ -71,9 +63,11 @@ static void close_directory(struct audit *a, int rc)
         temporary_remove(a->derived.dir);
         return;
     }
-    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && in->da && !in->da->found_cnt &&
-                 a->comparison.equal_end >= in->da->settled;
-    in->bookmarked = sound && leave_bookmark(a);
+    const struct da_facts *da = in->da;
+    uint64_t followed = a->bookmark.followed;
+    if (da && da->complete != DSDN_HEIGHT_NONE && da->complete > followed) followed = da->complete;
+    bool sound = (!rc || rc == DSDN_E_INTERRUPTED) && da && !da->found_cnt && a->comparison.equal_end >= da->settled;
+    in->bookmarked = sound && followed && !bookmark_leave(a->derived.dir, followed, a->proofs, NULL);
     if (!in->bookmarked) stored_forget(in);
 }
 
@@ -174,12 +168,11 @@ static int follow(struct audit *a, struct dsdn_error *error)
     bool archive = in->kind == INPUT_ARCHIVE;
     *derived = (struct input){
         .options = in->options, .kind = in->kind, .source = in->source, .watcher = &a->comparison.base};
-    bookmark_wrap(&a->bookmark, a->proofs);
-    if (archive && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->bookmark.base.last = a->to.number;
+    if (archive && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->proofs->last = a->to.number;
     int rc = open_directory(a, error);
     if (rc) return rc;
     comparison_begin(&a->comparison, in->source, in->watcher);
-    rc = heights_follow(derived, &in->genesis, &a->bookmark.base, error);
+    rc = heights_follow(derived, &in->genesis, a->proofs, error);
     in->da = derived->da;
     in->followed = derived->followed;
     in->applied += derived->applied;
@@ -202,6 +195,8 @@ static int audit(struct audit *a, struct dsdn_error *error)
     if (rc || !a->proofs) return rc;
     proof_source_result(a->proofs, &read);
     uint64_t start = a->in->genesis.event.da_start;
+    /* A source that rejects what was saved has read only its first header. */
+    if (read.end != a->bookmark.scanned_end || read.end <= read.first + 1) bookmark_free(&a->bookmark);
     if (a->in->kind == INPUT_ARCHIVE || read.first <= start) {
         rc = follow(a, error);
     } else {
@@ -209,12 +204,14 @@ static int audit(struct audit *a, struct dsdn_error *error)
                        (unsigned long long)read.first, (unsigned long long)start);
         rc = do_without(a->in, why, error);
     }
+    proof_source_result(a->proofs, &read);
+    a->confirmed = a->bookmark.followed < read.trusted_end && a->bookmark.followed <= a->proofs->last;
     height_source_close(a->proofs);
     a->proofs = NULL;
     return rc;
 }
 
-/* An interrupted run is continued if these proofs turn out to be the ones that it has read. */
+/* A continued run that fails may have been given other proofs than the interrupted one.  Only a whole run can tell. */
 static int audit_or_continue(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in;
@@ -223,7 +220,7 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     in->continued = in->options->resume && kept_directory(in->options, dir) && bookmark_take(&a->bookmark, dir);
     if (!in->continued) return audit(a, error);
     int rc = audit(a, &failure);
-    if (rc == DSDN_E_INTERRUPTED || (a->bookmark.inner && bookmark_confirmed(&a->bookmark))) {
+    if (rc == DSDN_E_INTERRUPTED || !a->bookmark.file || (!rc && a->confirmed)) {
         if (rc) *error = failure;
         return rc;
     }

@@ -277,6 +277,47 @@ static void a_recording_verifies_like_the_node(void **state)
     notes("taken from the node itself");
 }
 
+static void an_interrupted_audit_of_an_archive_goes_on(void **state)
+{
+    struct audit_options o = VERIFYING("resumed", .state = "halfway", .command_line = "again", .verbose = true,
+                                       .root_every = 3, .events_out = "lines", .force = true);
+    struct audit_options again = o;
+    (void)state;
+    again.resume = true;
+    succeeds(audit_record, READING(NODE, .output = "resumed"));
+    succeeds(audit_replay, o);
+    json_t *whole = steady_report();
+    copy_file("lines", "all-lines");
+    for (uint64_t heights = 1; heights < HEAD - START; heights += 2) {
+        stop_after = heights;
+        fails(audit_replay, o, DSDN_E_INTERRUPTED, "interrupted");
+        has_string("resume", "again --resume");
+        has_number("batches", heights - 1);
+        stop_after = heights % 4 == 1 ? 1 : 0;
+        if (stop_after) fails(audit_replay, again, DSDN_E_INTERRUPTED, "interrupted");
+        succeeds(audit_replay, again);
+        reports_the_same(whole);
+        assert_true(same_files("lines", "all-lines"));
+        assert_in_range(json_integer_value(member("batches_applied")), 0, 2 * (BATCHES + 1 - heights) + 2);
+        assert_false(exists("halfway"));
+    }
+
+    /* A damaged bookmark, or proofs that end below it, vouch for nothing. */
+    stop_after = 11;
+    fails(audit_replay, o, DSDN_E_INTERRUPTED, "progress is saved");
+    flip("halfway/progress.log/bookmark", 40);
+    succeeds(audit_replay, again);
+    has_number("batches_applied", BATCHES + 2);
+    reports_the_same(whole);
+    stop_after = 11;
+    fails(audit_replay, o, DSDN_E_INTERRUPTED, "progress is saved");
+    assert_int_equal(unlink("resumed"), 0);
+    succeeds(audit_record, READING(NODE, .output = "resumed", .to = "height:8"));
+    fails(audit_replay, again, DSDN_E_INCOMPLETE, "");
+    has_number("as_of.height", 8);
+    json_decref(whole);
+}
+
 static void a_failed_recording_is_kept_unless_the_node_lied(void **state)
 {
     static const struct {
@@ -648,6 +689,7 @@ int main(void)
         TEST(following_outlasts_an_absent_node),
         TEST(avail_is_read_up_to_its_head),
         TEST(a_recording_verifies_like_the_node),
+        TEST(an_interrupted_audit_of_an_archive_goes_on),
         TEST(a_failed_recording_is_kept_unless_the_node_lied),
         TEST(a_recording_must_be_continued_to_its_last_signed_header),
         TEST(an_invalid_batch_is_recorded_and_heights_are_found_in_any_order),
