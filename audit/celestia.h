@@ -191,8 +191,8 @@ int celestia_open(struct input *in, const struct audit_options *options, struct 
 
 /* stored_audit follows the proofs that the archive or data directory in *in has, compares its batches with the log that comes
  * out, and fills in->da; without proofs it does nothing.  With --state it leaves what --resume needs, until
- * stored_forget. */
-int stored_audit(struct input *in, struct dsdn_error *error);
+ * stored_forget.  A daemon's proofs, also in an export, are followed only if kept_too. */
+int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error);
 void stored_forget(const struct input *in);
 
 /* Makes in->da the facts before any height. */

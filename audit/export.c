@@ -1,5 +1,6 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
 #include "audit/audit.h"
+#include "audit/heights/proof_source.h"
 #include "audit/log_output.h"
 #include "audit/progress.h"
 #include "audit/source.h"
@@ -25,11 +26,13 @@ struct copy {
     uint64_t blob_cursor, blob_after; /* blobs at lower offsets were copied before an interruption */
     uint64_t frame;                   /* of the batch that was copied last */
     bool blob_pending, blob_ended;
+    uint64_t proofs; /* copied from a data directory */
 };
 
 /* ---- blobs of an archive --------------------------------------------------------------------- */
 
-#define BLOB_KINDS (1u << DSDN_ARCHIVE_CERTIFICATE | 1u << DSDN_ARCHIVE_LOSER | 1u << DSDN_ARCHIVE_PROOF)
+#define PROOF_KINDS (1u << DSDN_ARCHIVE_PROOF | 1u << DSDN_ARCHIVE_KEPT_PROOF)
+#define BLOB_KINDS  (1u << DSDN_ARCHIVE_CERTIFICATE | 1u << DSDN_ARCHIVE_LOSER | PROOF_KINDS)
 
 static bool takes_blobs(const struct copy *c)
 {
@@ -48,7 +51,7 @@ static int copy_blobs(struct copy *c, uint64_t before, struct dsdn_error *error)
         if (rc) return c->blob_ended ? DSDN_OK : rc;
         c->blob_pending = b->offset >= before;
         if (c->blob_pending) return DSDN_OK;
-        bool sequenced = b->kind != DSDN_ARCHIVE_PROOF;
+        bool sequenced = !(PROOF_KINDS >> b->kind & 1);
         if (b->offset < c->blob_after || (sequenced && (b->key < c->first || b->key >= c->end))) continue;
         rc = dsdn_archive_append_blob(c->out.archive, (enum dsdn_archive_kind)b->kind, b->key, b->bytes,
                                       b->len, error);
@@ -221,9 +224,31 @@ static int copy_log(struct copy *c, struct dsdn_error *error)
     return rc;
 }
 
+/* The proofs of a data directory are of use only from the log's first height on. */
+static int copy_kept_proofs(struct copy *c, struct dsdn_error *error)
+{
+    const uint64_t start = c->input.genesis.event.da_start;
+    struct proof_stream *stream = NULL;
+    struct stored_proof p;
+    char dir[INPUT_DIR_MAX];
+    if (!c->out.archive || c->from.kind > PLACE_GENESIS || c->options->to || !input_proofs_dir(&c->input, dir)) return DSDN_OK;
+    int rc = store_stream_open(dir, start, 0, &stream, error);
+    if (rc) return rc;
+    progress_start(&c->progress, c->options, "copying proofs", stream->last >= start ? stream->last + 1 - start : 0);
+    while (!rc && !(rc = stream->ops->next(stream, &p, error)) && (c->proofs || p.height <= start)) {
+        rc = archive_keep_proof(c->out.archive, &p, error);
+        progress_at(&c->progress, ++c->proofs, c->out.events);
+        if (!rc) rc = stopped(c, error);
+    }
+    proof_stream_close(stream);
+    if (rc == DSDN_E_NOT_FOUND && error) *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
 static int export_log(struct copy *c, struct dsdn_error *error)
 {
     int rc = copy_log(c, error);
+    if (!rc && c->opened) rc = copy_kept_proofs(c, error);
     progress_hide(&c->progress);
     if (!c->opened)
         return rc ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "there is nothing to export: no batches");
@@ -238,6 +263,8 @@ static int export_log(struct copy *c, struct dsdn_error *error)
     if (!rc && !c->options->quiet)
         fprintf(c->options->err, "%s: batches %llu to %llu\n", c->out.path, (unsigned long long)c->first,
                 (unsigned long long)c->out.next - 1);
+    if (!rc && c->proofs && !c->options->quiet)
+        fprintf(c->options->err, "%s: Celestia proofs of %s\n", c->out.path, COUNTED(c->proofs, "height", "heights"));
     return rc;
 }
 

@@ -113,9 +113,9 @@ static int read_places(struct run *run, struct dsdn_error *error)
     bool begun =
         run->input.kind == INPUT_DA && run->input.source->first; /* more than included cannot be shown */
     if (o->verify && !o->require)
-        run->required = !run->input.da || run->input.kind == INPUT_LOG ? ASSURANCE_AUTHORISED
-                        : begun                                        ? ASSURANCE_INCLUDED
-                                                                       : ASSURANCE_CANONICAL;
+        run->required = !run->input.da || run->input.kept_proofs ? ASSURANCE_AUTHORISED
+                        : begun                                  ? ASSURANCE_INCLUDED
+                                                                 : ASSURANCE_CANONICAL;
     return DSDN_OK;
 }
 
@@ -277,20 +277,18 @@ static int note_found(struct run *run, int rc, struct dsdn_error *error)
     return rc;
 }
 
-/* The proofs of a data directory cover all of its log, which is too much work for a part of it unless that is required. */
-static bool uses_stored_proofs(const struct run *run)
+/* A daemon's proofs cover all of its log, which is too much work for a part of it unless that is required. */
+static bool wants_kept_proofs(const struct run *run)
 {
-    const struct audit_options *o = run->options;
-    if (!o->verify || run->input.kind != INPUT_LOG) return o->verify && run->input.kind == INPUT_ARCHIVE;
     bool whole = run->from.kind <= PLACE_GENESIS && !run->to.kind;
-    return !o->follow && !run->hooks.self && (whole || run->required > ASSURANCE_AUTHORISED);
+    return !run->options->follow && !run->hooks.self && (whole || run->required > ASSURANCE_AUTHORISED);
 }
 
 static int open_source(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     int rc = input_open_watched(&run->input, o->arguments.items[0], o, watch_begin(run), error);
-    if (!rc && uses_stored_proofs(run)) rc = stored_audit(&run->input, error);
+    if (!rc && o->verify) rc = stored_audit(&run->input, wants_kept_proofs(run), error);
     int ended = watch_end(run, !rc || (rc == DSDN_E_INTERRUPTED && run->input.bookmarked), error);
     if (!rc) rc = ended;
     if (run->input.untouched) return rc;
@@ -307,7 +305,7 @@ static int verdict(struct run *run, struct dsdn_error *error)
     uint64_t have = da && da->next > run->first ? da->next : run->first;
     if (run->input.source->unverified && run->batches)
         run_gap(run, run->first, run->next - 1, "%s", run->input.source->unverified);
-    if (da && da->gap[0] && have < run->next && run->input.kind != INPUT_LOG) run_gap(run, have, run->next - 1, "%s", da->gap);
+    if (da && da->gap[0] && have < run->next && !run->input.kept_proofs) run_gap(run, have, run->next - 1, "%s", da->gap);
     if (da && da->differs.code && da->equal_end < run->next) {
         int added = finding_add(run, &da->differs, error);
         if (!added && error) *error = da->differs;

@@ -152,7 +152,7 @@ static void add_directory(const struct run *run, char *out, size_t cap)
 {
     const struct da_facts *da = run->input.da;
     char genesis[65], header[65];
-    if (run->input.kind != INPUT_LOG || !run_canonical_end(run)) return;
+    if (!run->input.kept_proofs || !run_canonical_end(run)) return;
     if (run_unproved(run))
         snprintf(out + strlen(out), cap - strlen(out), "; they are proven canonical up to batch %llu", (unsigned long long)run_canonical_end(run) - 1);
     if (!da->from_directory) return;
@@ -359,6 +359,7 @@ static const char *anchor_source(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     if (run->input.kind == INPUT_LOG && da && !da->anchored) da = NULL;
+    if (run->input.kept_proofs && da && da->complete == DSDN_HEIGHT_NONE) da = NULL;
     if (da && da->from_directory && !run->options->trusted_header) return "directory";
     if (da && !da->anchored) return run->input.kind == INPUT_DA ? "node" : "archive";
     if (da && da->from_ticket) return "ticket";

@@ -31,7 +31,7 @@ enum assurance run_assurance(const struct run *run)
     const struct da_facts *da = run->input.da;
     if (run->finding_cnt || !run->batches || run->gap_cnt) return ASSURANCE_NONE;
     if (run->session.unverified && run->cosigners && !run->cosigners_checked) return ASSURANCE_NONE; /* it ended early */
-    if (run_proved(run) || (run->input.kind == INPUT_LOG && da && !run_unproved(run))) {
+    if (run_proved(run) || (run->input.kept_proofs && da && !run_unproved(run))) {
         if (!da->anchored || run->next > da->included) return ASSURANCE_AUTHORISED;
         return da->start <= da->da_start ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;
     }
@@ -49,7 +49,7 @@ bool run_proved(const struct run *run)
 const char *run_unproved(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
-    return run->input.kind == INPUT_LOG && da && da->gap[0] && run->next > da->equal_end ? da->gap : NULL;
+    return run->input.kept_proofs && da && da->gap[0] && run->next > da->equal_end ? da->gap : NULL;
 }
 
 uint64_t run_canonical_end(const struct run *run)
@@ -386,7 +386,7 @@ int run_span(struct run *run, struct dsdn_error *error)
         .self = run,
     };
     /* A running daemon's log grows beyond the batches that were proved, and whose signatures can be skipped. */
-    if (run->input.kind == INPUT_LOG && run_proved(run) && run->input.da->equal_end < options.end)
+    if (run->input.kept_proofs && run_proved(run) && run->input.da->equal_end < options.end)
         options.end = run->input.da->equal_end;
     if (!rc) rc = session_replay(&run->session, &options, run->options, followed, error);
     progress_hide(&run->progress);

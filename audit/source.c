@@ -278,7 +278,7 @@ int input_place(struct input *in, struct place *place, bool end, struct dsdn_err
     uint64_t sequence, height = place->number;
     if (place->kind != PLACE_HEIGHT) return DSDN_OK;
     *place = (struct place){PLACE_NONE, 0, NULL};
-    if (end && in->da && in->kind != INPUT_LOG) { /* it was followed to there */
+    if (end && in->da && !in->kept_proofs) { /* it was followed to there */
         if (in->da->next) *place = (struct place){PLACE_SEQUENCE, in->da->next - 1, NULL};
         return DSDN_OK;
     }

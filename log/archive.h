@@ -30,7 +30,7 @@
 #define DSDN_ARCHIVE_BATCH_MAX   (DSDN_ARCHIVE_CONTENT_MAX - 4u) /* a batch and its length fill one frame */
 #define DSDN_ARCHIVE_GENESIS_MAX 4194304u
 
-/* What a section holds, and what its key means.  Kinds 6 to 15 are reserved for blobs of later versions: a
+/* What a section holds, and what its key means.  Kinds 7 to 15 are reserved for blobs of later versions: a
  * reader that does not know them checks them and steps over them. */
 enum dsdn_archive_kind {
     DSDN_ARCHIVE_FRAME = 1,       /* batches; key: sequence of the first */
@@ -38,6 +38,7 @@ enum dsdn_archive_kind {
     DSDN_ARCHIVE_LOSER = 3,       /* a rival batch that lost; key: its sequence */
     DSDN_ARCHIVE_PROOF = 4,       /* DA completeness or absence proof; key: height */
     DSDN_ARCHIVE_DECLARATION = 5, /* a bundle that declared a quorum set; key: the set */
+    DSDN_ARCHIVE_KEPT_PROOF = 6,  /* a proof and its step, copied unverified from a data directory; key: height */
     DSDN_ARCHIVE_BLOB_LAST = 15,
     DSDN_ARCHIVE_TABLE = 16 /* the seek table */
 };

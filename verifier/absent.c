@@ -13,9 +13,9 @@ int watch_end(struct run *run, bool wanted, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int stored_audit(struct input *in, struct dsdn_error *error)
+int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
 {
-    (void)in, (void)error;
+    (void)in, (void)kept_too, (void)error;
     return DSDN_OK; /* verifier.c adds to the verdict that Celestia proofs were not checked */
 }
 

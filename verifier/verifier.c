@@ -83,7 +83,7 @@ static bool has_celestia_proofs(struct dsdn_source *archive)
     struct dsdn_buffer buffer = {0};
     struct dsdn_archive_blob blob;
     uint64_t cursor = 0;
-    int rc = dsdn_archive_blob_next(archive, &cursor, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL);
+    int rc = dsdn_archive_blob_next(archive, &cursor, 1u << DSDN_ARCHIVE_PROOF | 1u << DSDN_ARCHIVE_KEPT_PROOF, &buffer, &blob, NULL);
     dsdn_buffer_free(&buffer);
     return rc == DSDN_OK; /* damage is reported when the whole archive is checked */
 }

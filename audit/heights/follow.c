@@ -131,8 +131,8 @@ static int follow_to(struct pass *p, uint64_t last, struct dsdn_error *error)
     struct feed *feed = &p->feed;
     *feed = (struct feed){.options = o, .to = last, .settle = UINT64_MAX, .get = get_height, .self = p, .progress = &progress, .facts = in->da};
     if (o->to) (void)options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
-    /* The report on an archive tells how far all its proofs go. */
-    if (place.kind == PLACE_SEQUENCE && in->kind != INPUT_ARCHIVE) feed->settle = place.number + 1;
+    /* The report on a recording tells how far all its proofs go. */
+    if (place.kind == PLACE_SEQUENCE && (!in->source || in->kept_proofs)) feed->settle = place.number + 1;
     p->asked_end = 0;
     p->trusted_end = UINT64_MAX;
     if (!rc) rc = open_pass(p, error);

@@ -54,6 +54,11 @@ int proof_source_save(const struct height_source *source, struct dsdn_buffer *ou
  * the stream is closed. */
 int archive_stream_open(struct dsdn_source *archive, struct proof_stream **out, struct dsdn_error *error);
 
+/* An archive may have a daemon's proofs instead of recorded ones (docs/formats/archive.md, "Kept proofs"). */
+struct dsdn_archive_writer;
+bool archive_has_kept_proofs(struct dsdn_source *archive);
+int archive_keep_proof(struct dsdn_archive_writer *to, const struct stored_proof *proof, struct dsdn_error *error);
+
 /* The proofs that a daemon keeps in `dir` (DATA/proofs), which may be missing.  Nothing is written, and the daemon may be running.  The
  * stream begins at the last step at or below `start`, and ends at the newest step, or at `pin_height` if that is higher and stored. */
 int store_stream_open(const char *dir, uint64_t start, uint64_t pin_height, struct proof_stream **out, struct dsdn_error *error);

@@ -1,8 +1,8 @@
 /* stored.c: an archive or a data directory against the Celestia proofs that it keeps.
  *
- * An archive with proofs claims to be canonical, so whatever they fail to show is a gap in the verdict.  A data
- * directory claims nothing: its proofs may be pruned, or lag behind its log.  They raise the assurance as far as
- * they go, and fail the run only if they are false or contradict the log. */
+ * A recording claims to be canonical, so whatever its proofs fail to show is a gap in the verdict.  The proofs that
+ * a daemon keeps, in its data directory or an export of it, claim nothing: they may be pruned, or lag behind its
+ * log.  They raise the assurance as far as they go, and fail the run only if they are false or contradict the log. */
 #include "audit/celestia.h"
 #include "audit/heights/bookmark.h"
 #include "audit/heights/compare.h"
@@ -84,7 +84,7 @@ static void explain_gap(const struct audit *a)
     proof_source_explain(a->proofs, da->equal_end - a->in->source->first, da);
 }
 
-static int judge_archive(struct audit *a, struct dsdn_error *error)
+static int judge_recording(struct audit *a, struct dsdn_error *error)
 {
     struct da_facts *da = a->in->da;
     int rc = comparison_end(&a->comparison, da->next, error);
@@ -104,7 +104,7 @@ static int judge_archive(struct audit *a, struct dsdn_error *error)
 }
 
 /* A batch that cannot be read or is not canonical is left to the replay first, which names its fault better. */
-static void judge_directory(struct audit *a)
+static void judge_kept(struct audit *a)
 {
     struct da_facts *da = a->in->da;
     const struct comparison *c = &a->comparison;
@@ -114,13 +114,14 @@ static void judge_directory(struct audit *a)
     if (faulty || da->equal_end < source_end(a->in)) explain_gap(a);
     /* A failover may displace batches that are not final, at a height whose proof is still to come. */
     if (c->differs && (!c->takeover || c->equal_end < da->settled)) da->differs = c->fault;
-    /* The genesis is the one that the directory's owner has joined.  The verdict names it. */
+    if (a->in->kind == INPUT_ARCHIVE) return;
+    /* An archive is passed around, but a directory has the genesis that its owner has joined.  The verdict names it. */
     da->anchored = a->trust.pin_height != 0;
     da->from_directory = !a->in->options->genesis;
     if (da->anchored) da->source = DSDN_ANCHOR_PINNED;
 }
 
-/* The proofs of a directory show nothing, for a reason that is no fault of the log. */
+/* A daemon's proofs show nothing, for a reason that is no fault of the log. */
 static int do_without(struct input *in, const char *why, struct dsdn_error *error)
 {
     input_drop_followed(in);
@@ -165,10 +166,13 @@ static int open_proofs(struct audit *a, struct dsdn_error *error)
 static int follow(struct audit *a, struct dsdn_error *error)
 {
     struct input *in = a->in, *derived = &a->derived;
-    bool archive = in->kind == INPUT_ARCHIVE;
-    *derived = (struct input){
-        .options = in->options, .kind = in->kind, .source = in->source, .watcher = &a->comparison.base};
-    if (archive && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->proofs->last = a->to.number;
+    bool recorded = !in->kept_proofs;
+    *derived = (struct input){.options = in->options,
+                              .kind = in->kind,
+                              .source = in->source,
+                              .watcher = &a->comparison.base,
+                              .kept_proofs = in->kept_proofs};
+    if (recorded && a->to.kind == PLACE_HEIGHT && a->to.number < a->proofs->last) a->proofs->last = a->to.number;
     int rc = open_directory(a, error);
     if (rc) return rc;
     comparison_begin(&a->comparison, in->source, in->watcher);
@@ -176,11 +180,11 @@ static int follow(struct audit *a, struct dsdn_error *error)
     in->da = derived->da;
     in->followed = derived->followed;
     in->applied += derived->applied;
-    if (!rc && archive) rc = judge_archive(a, error);
-    if (!rc && !archive) judge_directory(a);
+    if (!rc && recorded) rc = judge_recording(a, error);
+    if (!rc && !recorded) judge_kept(a);
     /* The follower's state is of use if the replay would pass through it. */
     bool passed = in->da && !in->source->first && a->comparison.equal_end >= in->da->next;
-    if (!in->watcher || !passed || (!archive && a->to.kind)) input_drop_followed(in);
+    if (!in->watcher || !passed || (!recorded && a->to.kind)) input_drop_followed(in);
     close_directory(a, rc);
     comparison_free(&a->comparison);
     if (rc) retract(a, rc);
@@ -197,7 +201,7 @@ static int audit(struct audit *a, struct dsdn_error *error)
     uint64_t start = a->in->genesis.event.da_start;
     /* A source that rejects what was saved has read only its first header. */
     if (read.end != a->bookmark.scanned_end || read.end <= read.first + 1) bookmark_free(&a->bookmark);
-    if (a->in->kind == INPUT_ARCHIVE || read.first <= start) {
+    if (!a->in->kept_proofs || read.first <= start) {
         rc = follow(a, error);
     } else {
         (void)snprintf(why, sizeof why, "the proofs start at height %llu, but the log starts at height %llu",
@@ -230,21 +234,24 @@ static int audit_or_continue(struct audit *a, struct dsdn_error *error)
     return audit(a, error);
 }
 
-int stored_audit(struct input *in, struct dsdn_error *error)
+int stored_audit(struct input *in, bool kept_too, struct dsdn_error *error)
 {
     const struct audit_options *o = in->options;
     struct dsdn_error failure = DSDN_ERROR_INIT;
+    char dir[INPUT_DIR_MAX];
+    in->kept_proofs = in->kind == INPUT_ARCHIVE ? archive_has_kept_proofs(in->source) : input_proofs_dir(in, dir);
+    if (in->kept_proofs ? !kept_too : in->kind != INPUT_ARCHIVE) return DSDN_OK;
     struct audit *a = calloc(1, sizeof *a);
     if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->in = in;
-    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = in->kind != INPUT_ARCHIVE && o->to};
+    a->trust = (struct proof_source_options){.options = o, .genesis = &in->genesis, .stops_early = in->kept_proofs && o->to};
     int rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &a->to, &failure);
     if (!rc) rc = celestia_pin(o, &in->genesis, &a->trust.pin_height, a->trust.pin_hash, &failure);
     if (!rc) rc = audit_or_continue(a, &failure);
     bookmark_free(&a->bookmark);
     free(a);
     bool unchecked = dsdn_error_exit(rc) == 2 || dsdn_error_exit(rc) == 6;
-    if (unchecked && in->kind != INPUT_ARCHIVE) return do_without(in, failure.message, error);
+    if (unchecked && in->kept_proofs) return do_without(in, failure.message, error);
     if (rc && error) *error = failure;
     return rc;
 }

@@ -269,7 +269,7 @@ int dsdn_archive_append_blob(struct dsdn_archive_writer *w, enum dsdn_archive_ki
     if (!error) error = &local;
     int rc = usable(w, error);
     if (rc) return rc;
-    if (kind < DSDN_ARCHIVE_CERTIFICATE || kind > DSDN_ARCHIVE_DECLARATION)
+    if (kind < DSDN_ARCHIVE_CERTIFICATE || kind > DSDN_ARCHIVE_KEPT_PROOF)
         return dsdn_fail(error, DSDN_E_USAGE, "section kind %d does not hold a blob", (int)kind);
     if (len == 0) return dsdn_fail(error, DSDN_E_USAGE, "an archive cannot hold an empty blob");
     if (len > DSDN_ARCHIVE_CONTENT_MAX)

@@ -455,6 +455,37 @@ static void a_directory_fails_if_it_contradicts_its_proofs(void **state)
     has_string("assurance", "none");
 }
 
+static void an_export_has_the_proofs_of_the_directory(void **state)
+{
+    const struct audit_options export = ON("data", .output = "exported", .force = true);
+    (void)state;
+    open_network((struct history){.failover = 7, .lost = 2});
+    write_directory((struct kept){0});
+    succeeds(audit_export, export);
+    notes(formatted("Celestia proofs of %u heights", (unsigned)(net.head + 1 - START)));
+    succeeds(audit_export, ON("exported", .output = "copied"));
+    succeeds(audit_replay, VERIFYING("copied", .genesis = "genesis"));
+    is_canonical();
+    assert_int_equal(applications(), LENGTH + 2);
+    succeeds(audit_replay, VERIFYING("exported", .quiet = true));
+    has_string("assurance", "authorised");
+    fails(audit_replay, VERIFYING("exported", .require = "canonical"), DSDN_E_INCOMPLETE, "only the archive itself identifies");
+
+    write_proofs((struct kept){.last = net.heights[12]});
+    succeeds(audit_export, export);
+    succeeds(audit_replay, VERIFYING("exported", .genesis = "genesis"));
+    has_number("batches", LENGTH);
+    has_number("unproven.from", 13);
+    write_proofs((struct kept){.false_proof = 9});
+    succeeds(audit_export, export);
+    fails(audit_replay, VERIFYING("exported", .genesis = "genesis"), DSDN_E_PROOF, "height 9");
+
+    write_proofs((struct kept){.first = START + 1});
+    succeeds(audit_export, export);
+    succeeds(audit_export, ON("data/log", .output = "plain"));
+    assert_true(same_files("exported", "plain"));
+}
+
 static int close_all(void **state)
 {
     close_network();
@@ -470,6 +501,7 @@ int main(void)
         cmocka_unit_test(a_directory_is_canonical_and_names_what_that_rests_on),
         cmocka_unit_test(proofs_that_fall_short_fail_only_what_is_required),
         cmocka_unit_test(a_directory_fails_if_it_contradicts_its_proofs),
+        cmocka_unit_test(an_export_has_the_proofs_of_the_directory),
         cmocka_unit_test(no_temporary_file_is_left),
     };
     return cmocka_run_group_tests(tests, rig_open, close_all);

@@ -247,7 +247,7 @@ static void a_writer_refuses_the_last_sequence_and_reserved_kinds(void **unused)
     assert_int_equal(dsdn_archive_create(&m.io, MEMORY_PATH, &options, &w, NULL), DSDN_OK);
     assert_int_equal(dsdn_archive_append(w, batch, sizeof batch, NULL), DSDN_OK);
     assert_int_equal(dsdn_archive_append(w, batch, sizeof batch, NULL), DSDN_E_USAGE);
-    assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_DECLARATION + 1, 0, batch, 1, NULL),
+    assert_int_equal(dsdn_archive_append_blob(w, DSDN_ARCHIVE_KEPT_PROOF + 1, 0, batch, 1, NULL),
                      DSDN_E_USAGE);
     assert_int_equal(dsdn_archive_sync(w, NULL, NULL), DSDN_OK);
     dsdn_archive_writer_close(w);
