@@ -34,6 +34,9 @@ struct dsdn_primary_options {
  * define it instead. */
 int dsdn_primary_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 
+/* The chain ID in the headers of a Celestia layer that has delivered a height; NULL for any other layer. */
+const char *dsdn_primary_chain_id(const struct dsdn_da *da);
+
 /* USAGE when dsdn_primary_open would not accept the URL. */
 int dsdn_primary_check_url(const char *url, struct dsdn_error *error);
 

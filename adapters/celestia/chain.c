@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "log/io.h"
+#include "log/typed.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { FILE_FIXED = 64, RECORD_LEN = 48, CHECK_LEN = 8, FILE_MAX = 1 << 30, HOLES_MAX = 65536 };
+enum { FILE_FIXED = 64, RECORD_LEN = 48, CHECK_LEN = 8, FILE_MAX = 1 << 30, HOLES_MAX = 65536, RUNGS_MAX = 64 };
 static const char magic[] = "DSDNHDR1";
 
 struct dsdn_chain {
@@ -23,6 +24,11 @@ struct dsdn_chain {
     uint8_t (*hashes)[32]; /* of heights [low, high), the first at place `at` */
     size_t at, cap;
     uint64_t low, high;
+    struct {
+        uint64_t height;
+        uint8_t hash[32];
+    } rungs[RUNGS_MAX]; /* left behind by a long descent, highest first */
+    uint32_t rung_cnt;
     uint64_t stale_low; /* the file's lowest height, while it has hashes above an unknown pin; else 0 */
     int fd; /* -1: no file */
     uint64_t offset;
@@ -42,6 +48,8 @@ static const uint8_t *hash_at(const struct dsdn_chain *c, uint64_t height)
 bool dsdn_chain_hash(const struct dsdn_chain *chain, uint64_t height, uint8_t hash[32])
 {
     const uint8_t *known = hash_at(chain, height);
+    for (uint32_t i = 0; !known && i < chain->rung_cnt; i++)
+        if (chain->rungs[i].height == height) known = chain->rungs[i].hash;
     if (known) memcpy(hash, known, 32);
     return known != NULL;
 }
@@ -50,13 +58,15 @@ uint64_t dsdn_chain_above(const struct dsdn_chain *chain, uint64_t height)
 {
     for (uint64_t h = height < chain->low ? chain->low : height + 1; h < chain->high; h++)
         if (hash_at(chain, h)) return h;
+    for (uint32_t i = chain->rung_cnt; i--;)
+        if (chain->rungs[i].height > height) return chain->rungs[i].height;
     return 0;
 }
 
 /* Room for one more at either end: the hashes are moved to the middle of twice as much. */
 static int make_room(struct dsdn_chain *c, struct dsdn_error *error)
 {
-    size_t cnt = (size_t)(c->high - c->low), cap = cnt ? 4 * cnt : 64;
+    size_t cnt = (size_t)(c->high - c->low), cap = 2 * cnt + 64;
     uint8_t(*grown)[32] = malloc(cap * sizeof *grown);
     if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu header hashes", cap);
     size_t at = (cap - cnt) / 2;
@@ -68,16 +78,27 @@ static int make_room(struct dsdn_chain *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Without a rung, the forgotten hashes would have to be linked again from the trusted header. */
+static void forget_newest(struct dsdn_chain *c)
+{
+    const uint8_t *top = hash_at(c, c->high - 1);
+    if (top && c->rung_cnt < RUNGS_MAX && (!c->rung_cnt || c->high - 1 < c->rungs[c->rung_cnt - 1].height)) {
+        c->rungs[c->rung_cnt].height = c->high - 1;
+        memcpy(c->rungs[c->rung_cnt++].hash, top, 32);
+    }
+    c->high -= DSDN_CHAIN_HASHES_MAX / 2;
+    while (c->high > c->low && !hash_at(c, c->high - 1)) c->high--;
+}
+
 /* One more at an end; a zero hash makes a hole. */
 static int extend(struct dsdn_chain *c, bool below, const uint8_t hash[32], struct dsdn_error *error)
 {
-    if (c->high - c->low >= DSDN_CHAIN_HASHES_MAX) {
-        if (below)
-            return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                             "height %llu is more than %u blocks below the trusted header; use a lower one",
-                             (unsigned long long)c->low - 1, DSDN_CHAIN_HASHES_MAX);
-        c->low += DSDN_CHAIN_HASHES_MAX / 2;
-        c->at += DSDN_CHAIN_HASHES_MAX / 2;
+    uint64_t cnt = c->high - c->low, most = below || *c->path ? DSDN_CHAIN_HASHES_MAX : DSDN_CHAIN_RECENT_MAX;
+    if (cnt >= most && below) {
+        forget_newest(c);
+    } else if (cnt >= most) {
+        c->low += cnt - most / 2;
+        c->at += (size_t)(cnt - most / 2);
     }
     if (!c->cap || (below ? c->at == 0 : c->at + (size_t)(c->high - c->low) == c->cap)) {
         int rc = make_room(c, error);
@@ -161,8 +182,8 @@ static int load(struct dsdn_chain *c, struct dsdn_error *error)
     if (memcmp(bytes, fixed, FILE_FIXED) != 0 || bytes[8 + DSDN_CELESTIA_CHAIN_ID_MAX])
         rc = dsdn_fail_at(error, DSDN_E_FORMAT, c->path, 0, "not a file of header hashes");
     else if (*c->chain_id && strncmp(c->chain_id, (const char *)bytes + 8, sizeof c->chain_id) != 0)
-        rc =
-            dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, c->path, 8, "these header hashes belong to another chain");
+        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, c->path, 8, "these header hashes belong to another chain: %s, not %s",
+                          (const char *)bytes + 8, c->chain_id);
     else
         memcpy(c->chain_id, bytes + 8, sizeof c->chain_id);
     c->offset = FILE_FIXED;
@@ -174,6 +195,7 @@ static int load(struct dsdn_chain *c, struct dsdn_error *error)
         if (rc == DSDN_E_CHAIN) rc = keep_descent(c, bytes + FILE_FIXED, record, error);
         memcpy(c->check, check, CHECK_LEN);
     }
+    c->rung_cnt = 0; /* the file does not say whether they belong to the same run as the newest records */
     free(bytes);
     return rc;
 }
@@ -263,7 +285,9 @@ int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t ha
     int rc = chain->stale_low ? drop_above_pin(chain, error) : DSDN_OK;
     if (rc) return rc;
     rc = remember(chain, height, hash, &fresh, error);
-    return rc || !fresh ? rc : write_record(chain, height, hash, error);
+    if (!rc && fresh) rc = write_record(chain, height, hash, error);
+    bool outgrown = chain->offset > 3 * (uint64_t)DSDN_CHAIN_HASHES_MAX / 2 * RECORD_LEN;
+    return !rc && outgrown ? rewrite_from(chain, chain->low, error) : rc;
 }
 
 int dsdn_chain_release(struct dsdn_chain *c, uint64_t height, struct dsdn_error *error)
@@ -376,14 +400,22 @@ void dsdn_chain_set_anchor(struct dsdn_chain *chain, uint64_t height, const uint
     if (!chain->anchor.height) start(chain, DSDN_ANCHOR_NODE, height, hash);
 }
 
+const char *dsdn_chain_id(const struct dsdn_chain *chain)
+{
+    return chain->chain_id;
+}
+
 int dsdn_chain_check_id(const struct dsdn_chain *chain, const struct dsdn_celestia_header *header,
                         struct dsdn_error *error)
 {
     size_t len = strlen(chain->chain_id);
     if (!len || (header->chain_id.len == len && memcmp(header->chain_id.bytes, chain->chain_id, len) == 0))
         return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header does not belong to chain %s",
-                     (long long)header->height, chain->chain_id);
+    char other[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
+    (void)snprintf(other, sizeof other, "%.*s", (int)header->chain_id.len, (const char *)header->chain_id.bytes);
+    other[dsdn_shown(other, strlen(other))] = 0;
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header does not belong to chain %s, but to %s",
+                     (long long)header->height, chain->chain_id, other);
 }
 
 uint64_t dsdn_chain_top(const struct dsdn_chain *chain)

@@ -17,7 +17,10 @@
 #include "adapters/celestia/proof.h"
 #include "adapters/celestia/reader.h"
 
-#define DSDN_CHAIN_HASHES_MAX (1u << 22) /* remembered; the oldest half goes first */
+/* When this many hashes are remembered, half are forgotten: on the way up the oldest, and on the way down the newest, of which
+ * the highest is kept in memory so that they can be linked again.  Without a state directory the way up needs only recent ones. */
+#define DSDN_CHAIN_HASHES_MAX (1u << 22)
+#define DSDN_CHAIN_RECENT_MAX (1u << 18)
 #define DSDN_CHAIN_MARGIN     16384u     /* heights that dsdn_chain_release keeps */
 
 struct dsdn_chain;
@@ -42,6 +45,9 @@ struct dsdn_reader_anchor dsdn_chain_anchor(const struct dsdn_chain *chain);
 
 /* dsdn_chain_set_anchor takes the node's word, when there is neither pin nor state. */
 void dsdn_chain_set_anchor(struct dsdn_chain *chain, uint64_t height, const uint8_t hash[32]);
+
+/* dsdn_chain_id is "" until it is known. */
+const char *dsdn_chain_id(const struct dsdn_chain *chain);
 
 /* dsdn_chain_check_id: WRONG_GENESIS when a header is of another chain. */
 int dsdn_chain_check_id(const struct dsdn_chain *chain, const struct dsdn_celestia_header *header,

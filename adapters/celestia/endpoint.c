@@ -88,6 +88,7 @@ void dsdn_endpoint_add_metrics(struct dsdn_endpoint_metrics *sum, const struct d
     }
     for (unsigned i = 0; i < DSDN_DA_ANSWER_CNT; i++) sum->answers[i] += more->answers[i];
     sum->retries += more->retries;
+    sum->refusals += more->refusals;
     sum->token_reads += more->token_reads;
 }
 
@@ -119,5 +120,6 @@ void dsdn_endpoint_write_metrics(struct dsdn_text *t, const struct dsdn_endpoint
     dsdn_text_close(t, '}');
     dsdn_text_member_u64(t, "retries", m->retries);
     dsdn_text_member_u64(t, "token_reads", m->token_reads);
+    if (m->refusals) dsdn_text_member_u64(t, "refusals", m->refusals);
     dsdn_text_close(t, '}');
 }

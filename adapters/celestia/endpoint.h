@@ -2,6 +2,7 @@
 #ifndef DSDN_ADAPTERS_CELESTIA_ENDPOINT_H
 #define DSDN_ADAPTERS_CELESTIA_ENDPOINT_H
 
+#include "adapters/celestia/rate.h"
 #include "adapters/celestia/token.h"
 #include "log/da.h"
 #include "log/json.h"
@@ -60,6 +61,7 @@ struct dsdn_endpoint_metrics {
     } operations[DSDN_CELESTIA_OPERATION_CNT];
     uint64_t answers[DSDN_DA_ANSWER_CNT]; /* by what they meant; PRESENT: a result */
     uint64_t retries, token_reads;
+    uint64_t refusals; /* attempts that the node refused because of its rate limit */
 };
 
 struct dsdn_endpoint {
@@ -68,6 +70,7 @@ struct dsdn_endpoint {
     struct dsdn_token *token;
     bool token_open; /* others can read the token's file */
     uint32_t timeout_ms, data_ms, retry_cnt, retry_delay_ms;
+    struct dsdn_rate rate;
     struct dsdn_endpoint_metrics metrics;
 };
 

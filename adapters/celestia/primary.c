@@ -192,6 +192,11 @@ static const struct dsdn_da_ops ops = {.next = next,
                                        .write = write_status,
                                        .close = close_primary};
 
+const char *dsdn_primary_chain_id(const struct dsdn_da *da)
+{
+    return da->ops == &ops ? dsdn_reader_chain_id(((const struct primary *)da)->reader) : NULL;
+}
+
 /* Allocates a layer with its own copy of the options. */
 static struct primary *primary_new(const struct dsdn_primary_options *options)
 {

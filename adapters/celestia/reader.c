@@ -251,7 +251,7 @@ static int not_yet(struct dsdn_reader *r, uint64_t now, enum dsdn_da_answer *ans
 {
     char request[330];
     uint64_t limit_ms = (uint64_t)STALL_SILENCES * r->silence_ms;
-    if (!r->stalled_ms || !r->head_seen.height) r->stalled_ms = now;
+    if (!r->stalled_ms || !r->head_seen.height || dsdn_rpc_paced(r->rpc)) r->stalled_ms = now;
     if (now - r->stalled_ms < limit_ms || !waits_for(r, request, sizeof request))
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no response yet", (unsigned long long)r->next);
     *answer = DSDN_DA_TIMEOUT;
@@ -305,6 +305,16 @@ int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_
 uint64_t dsdn_reader_wanted(const struct dsdn_reader *reader)
 {
     return reader->next;
+}
+
+uint64_t dsdn_reader_progress(const struct dsdn_reader *reader)
+{
+    return reader->progress;
+}
+
+const char *dsdn_reader_chain_id(const struct dsdn_reader *reader)
+{
+    return dsdn_chain_id(reader->chain);
 }
 
 bool dsdn_reader_too_old(const struct dsdn_reader *reader)

@@ -33,7 +33,7 @@ struct dsdn_reader_options {
                              above it are not used to verify those below */
     uint64_t pin_height;  /* the trusted header; 0: a prior run's, or else the node's head */
     uint8_t pin_hash[32];
-    uint64_t period;                  /* trusting period in seconds; 0: seven days */
+    uint64_t period;                  /* trusting period in seconds; 0: seven days; UINT64_MAX: no limit */
     const char *state_dir;            /* existing directory for verified header hashes; NULL: none are kept */
     uint32_t ahead;                   /* heights fetched ahead; 0: 2,048 */
     size_t ahead_bytes;               /* bytes of answers held ahead; 0: 256 MiB */
@@ -82,6 +82,13 @@ int dsdn_reader_release(struct dsdn_reader *reader, uint64_t height, struct dsdn
 
 /* dsdn_reader_wanted is the height to be delivered next. */
 uint64_t dsdn_reader_wanted(const struct dsdn_reader *reader);
+
+/* dsdn_reader_progress counts the headers and the responses with shares that the reader could use.  It rises while no height is
+ * delivered, as on the way down from a newer trusted header, and stands still when the nodes give nothing new. */
+uint64_t dsdn_reader_progress(const struct dsdn_reader *reader);
+
+/* dsdn_reader_chain_id is that of the options, or else of the first verified header; "" before that. */
+const char *dsdn_reader_chain_id(const struct dsdn_reader *reader);
 
 /* dsdn_reader_too_old: that height last failed because it is pruned, or because the trusted header has expired. */
 bool dsdn_reader_too_old(const struct dsdn_reader *reader);

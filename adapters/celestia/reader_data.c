@@ -6,7 +6,8 @@
  * memory for the whole square, which exceeds the 16 MiB that libp2p allows a stream.
  *
  * When a way fails at every endpoint, stays silent or only trickles, the other one is tried.  The caller is told
- * when both have failed.  A response that does not verify is reported at once: the node is not merely unable to answer. */
+ * when both have failed.  A response that does not verify is reported at once: the node is not merely unable to answer.
+ * A rate limit is no reason to change the way, because rows take more requests and many times the bytes. */
 #include "adapters/celestia/reader_private.h"
 
 #include "adapters/celestia/base64.h"
@@ -144,6 +145,7 @@ static int accept_rows(struct dsdn_reader *r, struct slot *s, const struct dsdn_
     s->runs = runs;
     s->run_cnt = result.run_cnt;
     s->data_ready = true;
+    r->progress += !s->refuted;
     r->held -= s->held;
     s->held = (size_t)result.share_cnt * DSDN_SHARE_LEN;
     r->held += s->held;
@@ -212,6 +214,7 @@ static int take_row(struct dsdn_reader *r, struct slot *s, uint32_t i, struct ds
     }
     dsdn_rpc_end_call(r->rpc, part->fetch.call);
     part->fetch.call = NULL;
+    r->progress += !s->refuted;
     if (s->height == r->next) reader_progress(r);
     return DSDN_OK;
 }
@@ -292,6 +295,13 @@ static void change_way(struct dsdn_reader *r, struct slot *s, const struct fetch
     r->moved = true;
 }
 
+/* Every endpoint's rate limit has refused `f`.  The caller is told, and the same way is tried again later. */
+static void keep_way(struct dsdn_reader *r, struct slot *s, struct fetch *f)
+{
+    s->data = *f;
+    end_fetch(r, f);
+}
+
 static int begin_transfer(struct dsdn_reader *r, struct slot *s, struct dsdn_error *error)
 {
     uint32_t end;
@@ -320,7 +330,10 @@ int data_run(struct dsdn_reader *r, struct slot *s, struct dsdn_error *error)
         if (rc) return rc;
     }
     int rc = s->transfer->way == WHOLE ? run_whole(r, s, &failed, error) : run_rows(r, s, &failed, error);
-    if (failed) change_way(r, s, failed);
+    if (failed && failed->refused && failed->refused == failed->tried)
+        keep_way(r, s, failed);
+    else if (failed)
+        change_way(r, s, failed);
     if (s->data_ready) end_requests(r, s->transfer);
     return rc;
 }

@@ -130,6 +130,7 @@ const struct dsdn_rpc_end *fetch_take(struct dsdn_reader *r, struct fetch *f, ui
     if (!end || end->meaning.answer == DSDN_DA_PRESENT) return end;
     struct dsdn_error why = end->error; /* goes with the call */
     if (end->meaning.answer == DSDN_DA_PRUNED && height) tell_pruned(height, &why);
+    if (end->refused) f->refused |= 1u << f->endpoint;
     fetch_fail(r, f, end->meaning.answer, &why);
     return NULL;
 }
@@ -190,6 +191,7 @@ static int read_header(struct dsdn_reader *r, struct slot *s, struct dsdn_view h
     }
     dsdn_dah_rows(&s->block.block.dah, r->ns, &first, &behind);
     s->due = first < behind;
+    r->progress += !s->refuted;
     return DSDN_OK;
 }
 
@@ -221,6 +223,7 @@ void slot_refuse_header(struct dsdn_reader *r, struct slot *s, const struct dsdn
     data_drop(r, s);
     drop_header(s);
     s->ranged = false;
+    s->refuted = true;
     r->moved = true;
     if (!together) fetch_refuse(r, &s->header, s->height, DSDN_DA_BAD_HEADER, why); /* else it is asked for alone */
 }

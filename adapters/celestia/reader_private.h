@@ -23,6 +23,7 @@ struct fetch {
     uint32_t endpoint;          /* asked last */
     uint32_t tried;             /* endpoints of this round, one bit each */
     bool failed;                /* all of them in vain; until retry_ms */
+    uint32_t refused;           /* those of them whose rate limit was the only obstacle */
     bool told;                  /* the caller knows */
     uint64_t retry_ms;
     enum dsdn_da_answer answer; /* the gravest of the round */
@@ -40,6 +41,7 @@ struct slot {
     struct dsdn_block_answer block; /* block.memory NULL: not here yet */
     uint8_t hash[32];               /* of the header that came */
     bool trusted;                   /* it is the chain's */
+    bool refuted;                   /* a header for this height was false, so getting one again is no progress */
     bool due;                       /* rows of the square contain the namespace: data is needed */
     const struct dsdn_namespace_row *rows; /* verified; the transfer owns them */
     struct dsdn_share_run *runs;           /* of these rows */
@@ -78,6 +80,7 @@ struct dsdn_reader {
     uint32_t retry_ms;                   /* the pause after a request has failed at every node */
     uint32_t data_calls, data_calls_max; /* open requests for shares */
     uint64_t stalled_ms;                 /* since when `next` has made no progress; 0: it just did */
+    uint64_t progress;                   /* see dsdn_reader_progress */
     bool too_old;                        /* see dsdn_reader_too_old */
     uint32_t reach;  /* of `ahead`, as many as their headers leave memory for */
     uint32_t handed; /* heights delivered without a look at the connections */

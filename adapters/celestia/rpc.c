@@ -20,6 +20,8 @@ struct dsdn_rpc_call {
     struct dsdn_text request;
     struct dsdn_http_call *http; /* NULL: between two attempts */
     uint64_t not_before_ms;
+    uint64_t round;    /* of the endpoint's rate, when the attempt began */
+    uint32_t refusals; /* attempts that the rate limit refused */
     bool token_read; /* once a call */
     bool bare;       /* the last attempt had no token */
     bool single;     /* it is not repeated after a pause */
@@ -29,7 +31,7 @@ struct dsdn_rpc_call {
 
 struct dsdn_rpc {
     struct dsdn_http *http;
-    struct dsdn_rpc_call *calls;
+    struct dsdn_rpc_call *calls; /* oldest first */
     uint64_t last_id, random;
 };
 
@@ -84,6 +86,7 @@ static int begin_attempt(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, struct d
         .timeout_ms = c->timeout_ms,
         .once = c->operation == DSDN_CELESTIA_SUBMIT};
     c->end.attempts++;
+    c->round = c->endpoint->rate.round;
     c->bare = !request.authorization;
     int rc = dsdn_http_start(rpc->http, &request, &c->http, error);
     sodium_memzero(authorization, sizeof authorization);
@@ -172,6 +175,41 @@ static void explain(struct dsdn_rpc_call *c, const struct dsdn_http_answer *http
     say(c, code, text);
 }
 
+/* The pause after so many failures in a row. */
+static uint64_t pause_after(struct dsdn_rpc *rpc, const struct dsdn_endpoint *e, uint32_t failures)
+{
+    uint64_t most = e->retry_delay_ms > PAUSE_MAX_MS ? e->retry_delay_ms : PAUSE_MAX_MS;
+    uint64_t pause = backoff_after(failures, e->retry_delay_ms, most);
+    return pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
+}
+
+/* The node has refused everything for as many attempts as a call has. */
+static bool refuses_all(const struct dsdn_endpoint *e)
+{
+    return e->rate.strikes > e->retry_cnt;
+}
+
+/* A submission has its own timing (submit.h), and must not wait unseen. */
+static bool is_paced(const struct dsdn_rpc_call *c)
+{
+    return c->operation != DSDN_CELESTIA_SUBMIT;
+}
+
+static void adapt_rate(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
+{
+    struct dsdn_endpoint *e = c->endpoint;
+    bool answered = http->end == DSDN_HTTP_ANSWERED;
+    uint64_t asked_ms = http->retry_after_s < PAUSE_MAX_MS / 1000 ? 1000ull * http->retry_after_s : PAUSE_MAX_MS;
+    c->end.refused = answered && (http->status == 429 || (http->status == 503 && asked_ms));
+    c->refusals += c->end.refused;
+    e->metrics.refusals += c->end.refused;
+    if (!answered || !is_paced(c)) return;
+    if (c->end.refused)
+        dsdn_rate_refused(&e->rate, c->round, clock_ticks(), asked_ms ? asked_ms : pause_after(rpc, e, e->rate.strikes + 1));
+    else
+        dsdn_rate_served(&e->rate, clock_ticks());
+}
+
 /* Whether the call is to be tried again, and from when on. */
 static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
 {
@@ -183,11 +221,10 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
         c->not_before_ms = 0;
         return dsdn_token_refresh(e->token, &changed, NULL) == 0 && changed;
     }
-    if (c->end.meaning.retry != DSDN_RETRY_BACKOFF || c->single) return false;
-    if (c->end.attempts - c->token_read > e->retry_cnt) return false;
-    uint64_t most = e->retry_delay_ms > PAUSE_MAX_MS ? e->retry_delay_ms : PAUSE_MAX_MS;
-    uint64_t pause = backoff_after(c->end.attempts, e->retry_delay_ms, most);
-    c->not_before_ms = clock_ticks() + pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
+    if (c->end.refused) return is_paced(c) && !refuses_all(e);
+    uint32_t failures = c->end.attempts - c->refusals;
+    if (c->end.meaning.retry != DSDN_RETRY_BACKOFF || c->single || failures - c->token_read > e->retry_cnt) return false;
+    c->not_before_ms = clock_ticks() + pause_after(rpc, e, failures);
     return true;
 }
 
@@ -195,7 +232,8 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
  * that it has stored.  Turns the call into that request, once. */
 static bool ask_local_head(struct dsdn_rpc_call *c, const struct dsdn_rpc_answer *answer)
 {
-    if (c->operation != DSDN_CELESTIA_HEAD || !answer || !answer->failed || c->end.meaning.answer == DSDN_DA_UNAUTHORISED)
+    if (c->operation != DSDN_CELESTIA_HEAD || !answer || !answer->failed || c->end.refused ||
+        c->end.meaning.answer == DSDN_DA_UNAUTHORISED)
         return false;
     c->operation = DSDN_CELESTIA_LOCAL_HEAD;
     c->single = true;
@@ -217,6 +255,7 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
         dsdn_fail(&error, DSDN_E_MALFORMED, "the response is empty");
     c->end.meaning = dsdn_rpc_meaning(http, read ? &answer : NULL);
     count(c->endpoint, c, http, c->end.meaning.answer);
+    adapt_rate(rpc, c, http);
     if (c->end.meaning.answer == DSDN_DA_PRESENT) {
         c->end.result = answer.result;
         c->done = true;
@@ -236,6 +275,27 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
 
 /* ---- calls -------------------------------------------------------------------------------------- */
 
+static bool is_waiting(const struct dsdn_rpc_call *c)
+{
+    return !c->done && !c->http;
+}
+
+/* Begins the next attempt if it is due; otherwise *pause is lowered to the time until it is.  While a node refuses everything, the
+ * calls that would have to wait for it fail, so that their callers can report that or ask another node. */
+static int take_turn(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, uint64_t now, uint64_t *pause, struct dsdn_error *error)
+{
+    struct dsdn_endpoint *e = c->endpoint;
+    uint64_t wait = c->not_before_ms > now ? c->not_before_ms - now : is_paced(c) ? dsdn_rate_take(&e->rate, now) : 0;
+    if (!wait) return begin_attempt(rpc, c, error);
+    if (refuses_all(e) && now < e->rate.open_ms) {
+        c->end.meaning = (struct dsdn_rpc_meaning){DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF};
+        c->end.refused = c->done = true;
+        say(c, DSDN_E_AGAIN, "the node refuses all requests for now (HTTP status 429 or 503)");
+    }
+    if (wait < *pause) *pause = wait;
+    return DSDN_OK;
+}
+
 int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
                    enum dsdn_celestia_operation operation, struct dsdn_view params, uint32_t timeout_ms,
                    size_t answer_max, struct dsdn_rpc_call **call, struct dsdn_error *error)
@@ -253,15 +313,16 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
     dsdn_text_init(&c->request, params.len + 256, 0);
     dsdn_rpc_write_request(&c->request, c->id, dsdn_celestia_operation_method(operation), params);
     int rc = dsdn_text_status(&c->request, error);
-    if (!rc) rc = begin_attempt(rpc, c, error);
+    struct dsdn_rpc_call **last = &rpc->calls;
+    bool behind = false; /* another call that waits for the same node */
+    for (; *last; last = &(*last)->next) behind |= endpoint->rate.round && (*last)->endpoint == endpoint && is_waiting(*last);
+    if (!rc && !(behind && is_paced(c))) rc = take_turn(rpc, c, clock_ticks(), &(uint64_t){0}, error);
     if (rc) {
         dsdn_text_free(&c->request);
         free(c);
         return rc;
     }
-    c->next = rpc->calls;
-    rpc->calls = c;
-    *call = c;
+    *call = *last = c;
     return DSDN_OK;
 }
 
@@ -270,19 +331,19 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
 static bool step(struct dsdn_rpc *rpc, uint64_t *pause, int *rc, struct dsdn_error *error)
 {
     bool ended = false;
-    uint64_t now = clock_ticks();
     for (struct dsdn_rpc_call *c = rpc->calls; c; c = c->next) {
         struct dsdn_http_answer answer;
         if (!c->done && c->http && dsdn_http_done(c->http, &answer)) {
             judge(rpc, c, &answer);
             ended |= c->done;
         }
-        if (!c->done && !c->http && c->not_before_ms <= now) {
-            int failed = begin_attempt(rpc, c, error);
-            if (failed) *rc = failed;
-        } else if (!c->done && !c->http && c->not_before_ms - now < *pause) {
-            *pause = c->not_before_ms - now;
-        }
+    }
+    uint64_t now = clock_ticks();
+    for (struct dsdn_rpc_call *c = rpc->calls; c; c = c->next) {
+        if (!is_waiting(c)) continue;
+        int failed = take_turn(rpc, c, now, pause, error);
+        if (failed) *rc = failed;
+        ended |= c->done;
     }
     return ended;
 }
@@ -312,6 +373,14 @@ void dsdn_rpc_no_retries(struct dsdn_rpc_call *call)
 uint64_t dsdn_rpc_silent_ms(const struct dsdn_rpc_call *call)
 {
     return call->http ? dsdn_http_silent_ms(call->http) : 0;
+}
+
+bool dsdn_rpc_paced(const struct dsdn_rpc *rpc)
+{
+    uint64_t now = clock_ticks();
+    for (const struct dsdn_rpc_call *c = rpc->calls; c; c = c->next)
+        if (is_waiting(c) && c->not_before_ms <= now && c->endpoint->rate.round && !c->endpoint->rate.strikes) return true;
+    return false;
 }
 
 void dsdn_rpc_end_call(struct dsdn_rpc *rpc, struct dsdn_rpc_call *call)

@@ -3,7 +3,10 @@
  * Calls run side by side on one thread.  What went wrong becomes two words: an answer of log/da.h, and what
  * may be done about it.  An attempt that may be repeated is repeated here - after a pause that doubles and is
  * spread at random so that many clients do not return at once - until the endpoint's retries are used up. A
- * method that is not idempotent (blob.Submit) is never repeated here. */
+ * method that is not idempotent (blob.Submit) is never repeated here.
+ *
+ * A node with a rate limit refuses requests with HTTP 429, or with 503 and Retry-After.  All calls to it then wait for their turn
+ * (rate.h), oldest first.  Refusals use up retries only while the node serves nothing at all. */
 #ifndef DSDN_ADAPTERS_CELESTIA_RPC_H
 #define DSDN_ADAPTERS_CELESTIA_RPC_H
 
@@ -61,16 +64,20 @@ struct dsdn_rpc_end {
     struct dsdn_view result; /* PRESENT: a span of a checked text; the call's, until dsdn_rpc_end_call */
     struct dsdn_error error; /* else: why, with the node's address; code AGAIN for what may pass */
     uint32_t attempts;
+    bool refused; /* by the node's rate limit, which says nothing about the request */
 };
 
 /* NULL while it runs. */
 const struct dsdn_rpc_end *dsdn_rpc_done(const struct dsdn_rpc_call *call);
 
-/* dsdn_rpc_no_retries lets the first failure end a call, for a caller that has another way to ask. */
+/* dsdn_rpc_no_retries lets the first failure other than a refusal end a call, for a caller that has another way to ask. */
 void dsdn_rpc_no_retries(struct dsdn_rpc_call *call);
 
 /* dsdn_rpc_silent_ms is dsdn_http_silent_ms of the current attempt. */
 uint64_t dsdn_rpc_silent_ms(const struct dsdn_rpc_call *call);
+
+/* dsdn_rpc_paced: a call is waiting for its turn at a node that limits the rate but does serve requests. */
+bool dsdn_rpc_paced(const struct dsdn_rpc *rpc);
 
 /* dsdn_rpc_end_call forgets a call, ended or not.  NULL is allowed. */
 void dsdn_rpc_end_call(struct dsdn_rpc *rpc, struct dsdn_rpc_call *call);

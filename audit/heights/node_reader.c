@@ -24,13 +24,13 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
     struct feed_reader *r = self;
     enum dsdn_da_answer answer;
     int rc = dsdn_reader_wanted(r->reader) == height ? DSDN_OK : dsdn_reader_seek(r->reader, height, error);
-    struct patience patience = patience_begin(r->options, r->timeout_ms, 0);
+    struct patience patience = patience_begin(r->options, r->timeout_ms, dsdn_reader_progress(r->reader));
     while (!rc) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         rc = dsdn_reader_next(r->reader, PATIENCE_WAIT_MS, out, &answer, &why);
         if (!rc) break;
         if (rc == DSDN_E_AGAIN) {
-            rc = patience_check(&patience, height, 0, answer, &why, error);
+            rc = patience_check(&patience, height, dsdn_reader_progress(r->reader), answer, &why, error);
         } else {
             advise(r, answer, &why);
             if (error) *error = why;

@@ -94,6 +94,11 @@ INSTEAD(int, dsdn_reader_next,
     return DSDN_OK;
 }
 
+INSTEAD(uint64_t, dsdn_reader_progress, (const struct dsdn_reader *r))
+{
+    return r->wanted;
+}
+
 INSTEAD(uint64_t, dsdn_reader_wanted, (const struct dsdn_reader *r))
 {
     return r->wanted;

@@ -1,5 +1,6 @@
 /* link: --wrap=celestia_end --wrap=celestia_header --wrap=celestia_sizes --wrap=dsdn_reader_new
    --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted --wrap=dsdn_reader_seek
+   --wrap=dsdn_reader_progress
    --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make --wrap=proofs_last_step
    --wrap=dsdn_genesis_load --wrap=dsdn_avail_open --wrap=dsdn_follow_event --wrap=clock_sleep
    --wrap=clock_ticks --wrap=dsdn_io_sync --wrap=heights_get */
