@@ -24,6 +24,7 @@ struct settings {
     /* init, sample, ceremony */
     struct genesis_options network;
     struct sample_options sample;
+    bool da_is_avail;
     struct roster members;
     uint64_t threshold;
     const char *name, *balance; /* of a genesis entry */

@@ -81,9 +81,13 @@ static int hide_token(const char *token, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static const char *chain_id_of(const char *da_network)
+/* The test network mocha starts again from time to time, with a higher number in its chain ID. */
+static void name_chain(struct genesis_options *network, const char *da_network)
 {
-    return strcmp(da_network, "mainnet") == 0 ? "celestia" : strcmp(da_network, "mocha") == 0 ? "mocha-4" : GENESIS_DEVNET_CHAIN;
+    if (strcmp(da_network, "mocha") == 0)
+        network->chain_prefix = "mocha-";
+    else
+        network->chain_id = strcmp(da_network, "mainnet") == 0 ? "celestia" : GENESIS_DEVNET_CHAIN;
 }
 
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -105,7 +109,7 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     o->timeout_ms = (uint32_t)s->da_timeout_ms;
     if (s->log_json) o->host.log_format = "json";
     if (s->da_namespace) o->ns = s->ns;
-    if (!s->network.chain_id) s->network.chain_id = chain_id_of(s->da_network);
+    if (!s->network.chain_id) name_chain(&s->network, s->da_network);
     int rc = s->da_token ? hide_token(s->da_token, error) : DSDN_OK;
     if (!rc && s->da_namespace) rc = dsdn_namespace_parse(s->da_namespace, s->ns, error);
     if (!rc) rc = serving_open(&serving, o, network_of(s), error);
@@ -124,6 +128,8 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     (void)arguments;
     int rc = genesis_create(network_of(s), &created, error);
     if (rc) return rc;
+    if (!s->network.chain_id && !s->run.host.quiet)
+        (void)fprintf(stderr, "dsdn-coordinator: the node is on chain %s\n", created.chain_id);
     dsdn_hex_encode(created.hash, 32, hash);
     (void)fprintf(dsdn_output_is_stdout(s->output) ? stderr : stdout, "{\"%s\":\"%s\",\"da_start\":%llu}\n",
                   s->network.draft ? "draft" : "genesis", hash, (unsigned long long)created.da_start);
@@ -132,10 +138,11 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
 
 int command_sample(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct settings *s = options;
+    struct settings *s = options;
     struct dsdn_genesis genesis;
     struct stream out;
     (void)arguments;
+    if (s->sample.shape) return sample_publish(&s->sample, network_of(s), error);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, s->run.host.genesis, error);
     if (rc) return rc;
     rc = stream_open(&out, s->output, error);

@@ -43,7 +43,8 @@ static bool read_da(void *self, const char *text)
 {
     struct settings *s = self;
     static const char query[] = "?namespace=";
-    if (strncmp(text, "celestia:", 9) == 0 || strncmp(text, "avail:", 6) == 0) text = strchr(text, ':') + 1;
+    s->da_is_avail = strncmp(text, "avail:", 6) == 0;
+    if (strncmp(text, "celestia:", 9) == 0 || s->da_is_avail) text = strchr(text, ':') + 1;
     else if (!strstr(text, "://")) return false;
     const char *ns = strstr(text, query);
     size_t len = ns ? (size_t)(ns - text) : strlen(text);
@@ -174,14 +175,14 @@ static const struct cli_option options[] = {
     {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN, "COORDINATOR_DATA", "DIR",
      "directory for the log, the pool and the signing record (serve: ~/.dsdn/coordinator; with --mock-da, a temporary one)",
      NULL},
-    {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT, NULL, NULL,
+    {"da", 0, CLI_READ, "celestia:URL?namespace=HEX", 0, 0, 0, SERVE | RUN | INIT | SAMPLE, NULL, NULL,
      "the Celestia node (or avail:URL), and the log's namespace as 58 hex digits; with a genesis, the URL alone is enough",
      read_da},
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
-    {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT, "DA_TOKEN_FILE", "FILE",
+    {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT | SAMPLE, "DA_TOKEN_FILE", "FILE",
      "file with the Celestia node's token, which needs write permission; reloaded when it changes (default: DA_AUTH_TOKEN)", NULL},
     {"chain-id", 0, CLI_TEXT, "ID", AT(network.chain_id), 0, 0, SERVE | INIT, "DA_CHAIN_ID", NULL,
-     "Celestia's chain ID, as in its headers (serve: that of --da-network)", NULL},
+     "the chain that the node must be on (init: the node's; serve: that of --da-network)", NULL},
     {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, SERVE | RUN, NULL, NULL,
      "address of the HTTP server: /bundles, /status, /ready, /metrics", read_listen},
     {"proxy", 0, CLI_FLAG, NULL, AT(run.proxy), 0, 0, SERVE | RUN, "COORDINATOR_PROXY", NULL,
@@ -299,6 +300,8 @@ static const struct cli_option options[] = {
     {"seed", 0, CLI_NUMBER, "N", AT(sample.seed), 0, INT64_MAX, SAMPLE, NULL, NULL,
      "random seed; the same seed gives the same transactions", NULL},
     {"events", 0, CLI_NUMBER, "N", AT(sample.events), 1, 100000000, SAMPLE, NULL, NULL, "total number of events", NULL},
+    {"shape", 0, CLI_TEXT, "NAME", AT(sample.shape), 0, 0, SAMPLE, NULL, "quiet busy",
+     "publish the log of a generated storage network: quiet or busy", NULL},
     {"per-bundle", 0, CLI_NUMBER, "N", AT(sample.per_bundle), 1, 2000, SAMPLE, NULL, NULL,
      "events per transaction (50)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY | GENESIS, NULL, "FILE", "output file",
@@ -398,7 +401,7 @@ static const struct cli_command commands[] = {
      "fallback layers even if Celestia works, until `leave` or a restart.",
      command_fallback},
     {"init", INIT, 0, 0,
-     "init --network NAME --key FILE --da celestia:URL?namespace=HEX --chain-id ID --output GENESIS",
+     "init --network NAME --key FILE --da celestia:URL?namespace=HEX [--chain-id ID] --output GENESIS",
      "Writes the genesis of a new network that starts at Celestia's newest block.", command_init},
     {"profile", PROFILE, 0, 1, "profile [NAME]", "Lists the genesis profiles, or prints one as JSON.", command_profile},
     {"genesis", GENESIS, 2, CLI_ARGUMENTS_MAX,
@@ -415,8 +418,10 @@ static const struct cli_command commands[] = {
      "Lists members of the first committee whose invalid signatures or conflicting batches are recorded in the\n"
      "given journals.",
      command_faults},
-    {"sample", SAMPLE, 0, 0, "sample --genesis FILE --events N [--seed N] [--per-bundle N] --output FILE",
-     "Writes signed transactions for testing a network.", command_sample},
+    {"sample", SAMPLE, 0, 0, "sample --genesis FILE --events N [--seed N] [--per-bundle N] --output FILE\n"
+     "sample --shape NAME --events N [--seed N] --da celestia:URL?namespace=HEX --output GENESIS",
+     "Writes signed transactions for testing a network.  With --shape, it creates a network whose keys follow from the seed,\n"
+     "and publishes its log on the node, one batch in a block.", command_sample},
     {"estimate", ESTIMATE, 0, 0, "estimate [--gas-price UTIA]", "Estimates what blobs cost on Celestia.",
      command_estimate},
     {.name = NULL}};
@@ -459,23 +464,24 @@ static int check_serve(const struct settings *c, struct dsdn_error *error)
 static const char *missing(const struct settings *s, uint64_t command)
 {
     const struct coordinator_options *o = &s->run;
+    const uint64_t publishes = s->sample.shape ? SAMPLE : 0;
     const struct {
         uint64_t commands;
         bool said;
         const char *name;
     } needs[] = {{INIT, s->network.network, "--network"},
-                 {SAMPLE | FAULTS, o->host.genesis, "--genesis"},
+                 {FAULTS | (SAMPLE ^ publishes), o->host.genesis, "--genesis"},
                  {RUN, o->host.genesis || o->host.peering.join || peering_has_settings(o->host.data), "--genesis"},
                  {RUN | CEREMONY, o->key, "--key"},
                  {INIT, o->key || o->committee, "--key"},
                  {CEREMONY, s->members.members.cnt, "--member"},
                  {CEREMONY, o->share, "--share"},
                  {RUN, o->host.data, "--data"},
-                 {RUN | INIT, o->host.da, "--da"},
-                 {INIT, s->network.chain_id, "--chain-id"},
+                 {RUN | INIT | publishes, o->host.da, "--da"},
+                 {INIT, s->network.chain_id || !s->da_is_avail, "--chain-id"},
                  {SAMPLE, s->sample.events, "--events"},
                  {INIT | SAMPLE | CEREMONY, s->output, "-o"},
-                 {INIT, o->ns, "a namespace in --da (celestia:URL?namespace=HEX)"},
+                 {INIT | publishes, o->ns, "a namespace in --da (celestia:URL?namespace=HEX)"},
                  {RUN, !s->once || o->bundles, "--bundles, with --once,"}};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
         if (needs[i].commands & command && !needs[i].said) return needs[i].name;
@@ -505,6 +511,8 @@ static const struct cli_scope scopes[] = {
     {RUN, "--drill --quorum-threshold", "--fallback", NULL},
     {RUN | SERVE, "--faucet-limit --faucet-cooldown", "--faucet-key", NULL},
     {INIT, "--quorum-threshold", "--validator", NULL},
+    {SAMPLE, "--da --token-file", "--shape", NULL},
+    {SAMPLE, "--genesis --per-bundle", NULL, "--shape"},
     {INIT, "--stake", "--committee", NULL},
     {INIT, "--key", NULL, "--committee"},
     {GENESIS, "--key --name --stake --balance", "sign", NULL},

@@ -54,28 +54,47 @@ static int await_head(const struct genesis_options *o, struct dsdn_da *da, struc
     return dsdn_da_head(da).height ? DSDN_OK : DSDN_E_AGAIN;
 }
 
-/* The primary's newest header, as the node says: whoever makes a network decides what it begins with. */
-static int newest_header(const struct genesis_options *o, struct dsdn_da_height *height, struct dsdn_error *error)
+static int take_chain_id(const struct genesis_options *o, struct genesis_primary *p, struct dsdn_error *error)
+{
+    const char *id = o->chain_id ? o->chain_id : dsdn_primary_chain_id(p->da);
+    if (!id) return dsdn_fail(error, DSDN_E_USAGE, "--chain-id is needed for %s", p->da->name);
+    if (snprintf(p->chain_id, sizeof p->chain_id, "%s", id) >= (int)sizeof p->chain_id)
+        return dsdn_fail(error, DSDN_E_USAGE, "the chain ID is too long");
+    if (o->chain_id) return DSDN_OK;
+    for (const char *at = id; *at; at++)
+        if (*at <= ' ' || *at > '~') return dsdn_fail(error, DSDN_E_MALFORMED, "the chain ID of %s is not a plain word", p->da->name);
+    if (o->chain_prefix && strncmp(id, o->chain_prefix, strlen(o->chain_prefix)) != 0)
+        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%s is on chain %s, not on %sN", p->da->name, id, o->chain_prefix);
+    return DSDN_OK;
+}
+
+int genesis_open_primary(const struct genesis_options *o, struct genesis_primary *p, struct dsdn_error *error)
 {
     struct dsdn_primary_options options = {.url = o->da,
                                            .token_file = o->token_file,
                                            .chain_id = o->chain_id,
                                            .from = DSDN_PRIMARY_HEAD_ONLY,
-                                           .poll_ms = 100,
+                                           .poll_ms = o->poll_ms ? o->poll_ms : 100,
                                            .timeout_ms = o->timeout_ms,
                                            .without_retries = true};
-    struct dsdn_da *da;
+    struct dsdn_da_height height;
     enum dsdn_da_answer answer;
     memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
-    int rc = dsdn_primary_open(&options, &da, error);
+    int rc = dsdn_primary_open(&options, &p->da, error);
     if (rc) return rc;
-    if (da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
-    if (da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, da->name);
-    rc = await_head(o, da, height, error);
-    if (!rc) rc = dsdn_da_seek(da, dsdn_da_head(da).height, NULL, error);
-    if (!rc) rc = dsdn_da_next(da, WAIT_MS, height, &answer, error);
-    dsdn_da_close(da); /* what is used of *height is no pointer */
-    return rc;
+    if (p->da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
+    if (p->da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, p->da->name);
+    rc = await_head(o, p->da, &height, error);
+    if (!rc) rc = dsdn_da_seek(p->da, dsdn_da_head(p->da).height, NULL, error);
+    if (!rc) rc = dsdn_da_next(p->da, WAIT_MS, &height, &answer, error);
+    if (!rc) rc = take_chain_id(o, p, error);
+    if (rc) {
+        dsdn_da_close(p->da);
+        return rc;
+    }
+    p->newest = (struct dsdn_origin){.height = height.height, .time_ms = height.time_ms};
+    memcpy(p->newest.hash, height.hash, 32);
+    return DSDN_OK;
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -176,7 +195,7 @@ static int check_keys(const struct accounts *a, bool has_profile, struct dsdn_er
     return rc;
 }
 
-static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_da_height *start,
+static int encode(const struct genesis_options *o, const struct profile *profile, const struct dsdn_origin *start,
                   struct lists *d, struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     static const uint8_t zero[32];
@@ -224,7 +243,7 @@ static int check_profile(const struct genesis_options *o, const struct profile *
         wrong = "--profile needs protocol version 4.0.0 or later";
     else if (!level_of(o))
         wrong = "--profile needs --feature-level 1 or 2: level 0 has no tokens";
-    else if (profile->chain_profile == DSDN_PROFILE_DEVNET && profile_of(o->chain_id) != DSDN_PROFILE_DEVNET)
+    else if (profile->chain_profile == DSDN_PROFILE_DEVNET && o->chain_id && profile_of(o->chain_id) != DSDN_PROFILE_DEVNET)
         wrong = "--profile devnet needs --chain-id " GENESIS_DEVNET_CHAIN ": its times are too short for Celestia";
     return wrong ? dsdn_fail(error, DSDN_E_USAGE, "%s", wrong) : DSDN_OK;
 }
@@ -238,12 +257,14 @@ static int check(const struct genesis_options *o, const struct profile *profile,
     if ((o->accounts.balance_cnt || o->accounts.validator_cnt) && !level_of(o))
         return dsdn_fail(error, DSDN_E_USAGE, "%s needs --feature-level 1 or 2: level 0 has no tokens",
                          o->accounts.balance_cnt ? "--account" : "--staked");
-    return dsdn_namespace_check(o->ns, o->chain_id, error);
+    return o->chain_id ? dsdn_namespace_check(o->ns, o->chain_id, error) : DSDN_OK;
 }
 
 int genesis_create(const struct genesis_options *o, struct genesis_created *created, struct dsdn_error *error)
 {
-    struct dsdn_da_height start = {.height = 0};
+    struct genesis_primary primary = {.da = NULL};
+    struct genesis_options on_chain = *o;
+    on_chain.chain_id = primary.chain_id;
     const struct profile *profile = NULL;
     struct dsdn_genesis genesis;
     struct genesis_draft draft;
@@ -253,15 +274,18 @@ int genesis_create(const struct genesis_options *o, struct genesis_created *crea
     if (!rc && o->profile) rc = profile_find(o->profile, &profile, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
     if (!rc) rc = check(o, profile, error);
-    if (!rc) rc = newest_header(o, &start, error);
+    if (!rc) rc = genesis_open_primary(o, &primary, error);
+    if (!rc) dsdn_da_close(primary.da);
+    if (!rc && !o->chain_id) rc = check(&on_chain, profile, error);
     if (!rc && !o->committee) rc = key_of_file(o->key, d->sequencer, error);
-    if (!rc) rc = encode(o, profile, &start, d, &genesis, error);
+    if (!rc) rc = encode(&on_chain, profile, &primary.newest, d, &genesis, error);
     free(d);
     if (rc) return rc;
     rc = genesis_save(o->output, &genesis, o->draft ? profile : NULL, error);
     if (o->draft) genesis_draft_init(&draft, profile, &genesis);
     memcpy(created->hash, o->draft ? draft.hash : genesis.hash, 32);
-    created->da_start = start.height;
+    created->da_start = primary.newest.height;
+    memcpy(created->chain_id, primary.chain_id, sizeof created->chain_id);
     dsdn_genesis_free(&genesis);
     return rc;
 }

@@ -2,6 +2,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_GENESIS_H
 #define DSDN_SERVICES_COORDINATOR_GENESIS_H
 
+#include "log/batch.h"
 #include "services/coordinator/accounts.h"
 #include "services/coordinator/parameters.h"
 
@@ -11,7 +12,7 @@
 
 #define GENESIS_LEVEL_DEFAULT UINT64_MAX /* 2 with a profile, otherwise 0 */
 
-enum { GENESIS_KEYS_MAX = 64 };
+enum { GENESIS_KEYS_MAX = 64, GENESIS_CHAIN_ID_CAP = 80 };
 
 struct genesis_keys {
     uint8_t keys[GENESIS_KEYS_MAX][32]; /* public, in any order */
@@ -28,9 +29,11 @@ struct genesis_options {
     bool faucet;         /* one of the accounts was given as a faucet */
 
     /* The network starts at the newest block of this Celestia node. */
-    const char *da, *token_file, *chain_id;
+    const char *da, *token_file;
+    const char *chain_id;     /* NULL: that of the node's headers, */
+    const char *chain_prefix; /* which must begin with this, unless it is NULL too */
     const uint8_t *ns;
-    uint32_t timeout_ms; /* 0: the default */
+    uint32_t timeout_ms, poll_ms; /* 0: the default */
 
     const char *key;       /* file with the sequencer's key; created if it does not exist */
     const char *committee; /* instead of `key`: the file that a key ceremony wrote */
@@ -50,7 +53,17 @@ struct genesis_options {
 struct genesis_created {
     uint8_t hash[32]; /* of the genesis, or of the draft */
     uint64_t da_start;
+    char chain_id[GENESIS_CHAIN_ID_CAP];
 };
+
+struct genesis_primary {
+    struct dsdn_da *da; /* the caller closes it, unless opening failed */
+    struct dsdn_origin newest;
+    char chain_id[GENESIS_CHAIN_ID_CAP];
+};
+
+/* Connects to the options' node and reads its newest header, on the node's word: whoever makes a network decides where it begins. */
+int genesis_open_primary(const struct genesis_options *options, struct genesis_primary *primary, struct dsdn_error *error);
 
 int genesis_create(const struct genesis_options *options, struct genesis_created *created, struct dsdn_error *error);
 

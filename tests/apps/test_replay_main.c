@@ -128,6 +128,7 @@ static const struct field fields[] = {
     PLAIN("expect-root", audit.root),
     RANGE("events", audit.events, 1, UINT64_C(1) << 40),
     RANGE("signed", audit.signatures, 0, 100),
+    PLAIN("shape", audit.shape),
     PLAIN("families", audit.families),
     PLAIN("protocol", audit.protocol),
     RANGE("events-per-batch", audit.per_batch, 1, 65535),
@@ -156,7 +157,7 @@ static const struct command_line lines[] = {
     {"", 1, "usage"},
     {"log", 0,
      "stop=0 "
-     "bar=0|.audit.max_errors=1|.audit.repeat=1|.audit.signatures=10|.audit.steps=10000000000|.listen=127.0."
+     "bar=0|.audit.max_errors=1|.audit.repeat=1|.audit.signatures=18446744073709551615|.audit.steps=10000000000|.listen=127.0."
      "0.1:45832|.audit.all_hashes=1|.audit.force_progress=0"},
     {"SIGNAL=1 log", 0, "stop=1"},
     {"SIGNAL=2 log", 0, "stop=1"},
