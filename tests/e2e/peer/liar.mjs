@@ -33,6 +33,29 @@ async function falseProof(_, forward) {
     return response;
 }
 
+// The entries of a response to PROOFS.
+function entriesOf(response) {
+    const entries = [];
+    for (let at = 1; at < response.length; at += entries.at(-1).length) {
+        entries.push(response.subarray(at, at + 12 + response.readUInt32LE(at + 4) + response.readUInt32LE(at + 8)));
+    }
+    return entries;
+}
+
+async function swapFirstTwo(_, forward) {
+    const response = await forward();
+    const [first, second, ...rest] = entriesOf(response);
+    return second ? told(join(u8(OK), second, first, ...rest)) : response;
+}
+
+const WITHHELD = 9n;
+async function withholdOne(request, forward) {
+    const before = Number(WITHHELD - request.readBigUInt64LE());
+    if (before === 0) return told(notFound());
+    const response = await forward();
+    return before > 0 && response[0] === OK ? join(u8(OK), ...entriesOf(response).slice(0, before)) : response;
+}
+
 const fileBytes = new Map();
 const partBytes = (sequence, index) => Math.min(fileBytes.get(sequence) - index * PART_BYTES, PART_BYTES);
 const zeroPart = (request) => partBytes(request.readBigUInt64LE(), request.readUInt32LE(8));
@@ -61,6 +84,8 @@ function dropIfFirst(_, forward) {
 // For a kind of message: what the victim gets in place of a notification or of the response to its request.  null: nothing.
 const lies = {
     proof: { ...heightsOnly, [RECENT]: falseProof, [PROOFS]: falseProof },
+    order: { ...heightsOnly, [RECENT]: swapFirstTwo, [PROOFS]: swapFirstTwo },
+    gap: { ...heightsOnly, [RECENT]: withholdOne, [PROOFS]: withholdOne },
     height: { ...heightsOnly, [SPANS]: () => told(join(u64(1), u64(2n ** 62n))), [RECENT]: notFound, [PROOFS]: notFound },
     silence: { ...heightsOnly, [RECENT]: silence, [PROOFS]: silence, [HEADERS]: silence, [STEP]: silence },
     part: {
