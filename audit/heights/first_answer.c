@@ -27,6 +27,7 @@ struct first {
     struct progress progress;
     uint64_t bytes;
     bool is_cut; /* the peer's log goes on */
+    int stored;  /* the outcome of storing the last batch */
     struct dsdn_error failure;
 
     uint64_t recent_ms;        /* batches from this time on are looked for in the proofs */
@@ -56,8 +57,9 @@ static bool take_batch(void *self, const struct dsdn_record *r)
     struct first *f = self;
     uint8_t hash[32];
     dsdn_batch_hash(r->batch, hash);
-    if (note_recent(f, r, hash) || dsdn_store_append_certified(f->store, r->certificate, r->batch, r->len, r->sequence, hash, 0, 0, &f->failure))
-        return false;
+    f->stored = note_recent(f, r, hash);
+    if (!f->stored) f->stored = dsdn_store_append_certified(f->store, r->certificate, r->batch, r->len, r->sequence, hash, 0, 0, &f->failure);
+    if (f->stored) return false;
     f->bytes += r->certificate.len + r->len;
     f->is_cut = f->bytes >= BYTES_MAX;
     return !f->is_cut;
@@ -79,8 +81,8 @@ static int download(struct first *f)
     }
     f->is_cut |= x->state != LOG_COMPLETE;
     log_download_end(x);
-    if (!f->failure.code && !f->bytes) dsdn_fail(&f->failure, DSDN_E_NOT_FOUND, "no peer serves the batches without their proofs");
-    rc = f->failure.code ? f->failure.code : dsdn_store_sync(f->store, &f->failure);
+    rc = f->stored ? f->stored : dsdn_store_sync(f->store, &f->failure);
+    if (!rc && !f->bytes) rc = dsdn_fail(&f->failure, DSDN_E_NOT_FOUND, "no peer serves the batches without their proofs");
     dsdn_store_close(f->store);
     return rc;
 }

@@ -69,9 +69,9 @@ heal
 nothing_is_saved
 
 # A run that the node lets down goes on at its last final batch, which is 2,000 of the 3,200 heights back.
-stall() { fault "{\"kind\":\"error\",\"text\":\"out of order\",\"method\":\"share.*\",\"from\":$((head - 100)),\"to\":$((head - 100))}"; }
+stall() { fault "{\"kind\":\"status\",\"value\":401,\"method\":\"share.*\",\"from\":$((head - 100)),\"to\":$((head - 100))}"; }
 stall
-ends 2 from stopped --trusted-header "$trusted" --timeout 1
+ends 6 from stopped --trusted-header "$trusted"
 says "run the same command to continue" err
 heal
 ends 0 from continued --trusted-header "$trusted"
@@ -82,7 +82,7 @@ nothing_is_saved
 
 # Progress that has not reached a trusted header is never taken for verified.
 stall
-ends 2 from stopped --trusted-header "$trusted" --timeout 1 --state progress
+ends 6 from stopped --trusted-header "$trusted" --state progress
 heal
 ends 1 from unanchored --state progress
 says "has not reached a trusted header" err

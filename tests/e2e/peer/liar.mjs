@@ -3,7 +3,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { Identity, join, sha256, u16, u32, u64, u8, zeros } from './bytes.mjs';
 import {
-    CHECKPOINTS, GET_PEERS, HEADERS, MANIFEST, NOT_FOUND, OK, PART, PEER, PROOFS, RECENT, RECORD, SPANS, STEP, SUBMIT, dial, listen,
+    CHECKPOINTS, GET_PEERS, HEADERS, MANIFEST, NOT_FOUND, OK, PACKED, PART, PEER, PROOFS, RECENT, RECORD, SPANS, STEP, SUBMIT, UNSUPPORTED,
+    dial, listen,
 } from './link.mjs';
 
 const [honest, lie] = process.argv.slice(2);
@@ -61,7 +62,7 @@ const partBytes = (sequence, index) => Math.min(fileBytes.get(sequence) - index 
 const zeroPart = (request) => partBytes(request.readBigUInt64LE(), request.readUInt32LE(8));
 
 // A liar about heights serves no checkpoint that would replace them, and the other way round.
-const heightsOnly = { [CHECKPOINTS]: () => join(u8(OK), u16(0)) };
+const heightsOnly = { [CHECKPOINTS]: () => join(u8(OK), u16(0)), [PACKED]: () => u8(UNSUPPORTED) };
 const checkpointsOnly = {
     [SPANS]: nothing,
     async [CHECKPOINTS](_, forward) {
