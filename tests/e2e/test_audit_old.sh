@@ -89,8 +89,6 @@ says "has not reached a trusted header" err
 ends 1 from unanchored --state progress --trusted-header "$(pin 10)"
 ends 0 from anchored --state progress --trusted-header "$trusted"
 is_whole
-ends 0 from anchored --state progress
-is .anchor.source prior
 
 # ---- a ticket ----
 

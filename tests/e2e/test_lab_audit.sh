@@ -23,13 +23,18 @@ audit() { # PEER...
     DSDN_NETWORKS=networks on auditor dsdn-replay --verify lab --json --timeout "$limit"
 }
 
-limit=4
+is_stopped_by() { # LIAR TEXT: on a busy machine, a run may time out before it meets the lie
+    ! audit "$1" >out 2>err || fail "status 0 from the liar '$1'"
+    says '"assurance":"none"'
+    file_has lied "$1.out" && grep -q "$2" out
+}
+limit=3
+declare -A place=([proof]="height 3: .*from the peer at" [order]="height 3: .*from the peer at" [gap]="height 9: " [silence]="height 3: "
+    [height]="height 3: ")
 for lie in "${lies[@]}"; do
     wait_line "$lie.out"
-    ! audit "$lie" >out 2>err || fail "status 0 from the liar '$lie'"
-    says lied "$lie.out"
-    says '"assurance":"none"'
-    grep -q 'height [0-9]' out || fail "no height is named for the liar '$lie': $(cat out)"
+    await is_stopped_by "$lie" "${place[$lie]}" || fail "the message about the liar '$lie' names no place: $(cat out)"
+    jq -r .verdict out
 done
 
 limit=$patience

@@ -54,7 +54,7 @@ async function withholdOne(request, forward) {
     const before = Number(WITHHELD - request.readBigUInt64LE());
     if (before === 0) return told(notFound());
     const response = await forward();
-    return before > 0 && response[0] === OK ? join(u8(OK), ...entriesOf(response).slice(0, before)) : response;
+    return before > 0 && response[0] === OK ? told(join(u8(OK), ...entriesOf(response).slice(0, before))) : response;
 }
 
 const fileBytes = new Map();
