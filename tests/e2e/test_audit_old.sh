@@ -134,7 +134,7 @@ nothing_is_saved
 
 ends 0 bench-old-network stopped --heights 40 --stopped 5d --time-step 60000 --validators 4
 url=http://127.0.0.1:$(free_port)
-start stopped dsdn-devnet --listen "${url#http://}" --home stopped/devnet --skip-auth --blocks submit
+start stopped dsdn-devnet --listen "${url#http://}" --home stopped/devnet --skip-auth --blocks submit --first-blocks 1
 ends 0 dsdn-replay --verify "celestia:$url" --genesis stopped/genesis.json
 says "the newest block of the source is 5 days old" err
 ends 0 dsdn-replay --verify "celestia:$url" --genesis stopped/genesis.json --to height:30

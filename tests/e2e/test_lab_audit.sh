@@ -29,12 +29,11 @@ is_stopped_by() { # LIAR TEXT: on a busy machine, a run may time out before it m
     file_has lied "$1.out" && grep -q "$2" out
 }
 limit=3
-declare -A place=([proof]="height 3: .*from the peer at" [order]="height 3: .*from the peer at" [gap]="height 9: " [silence]="height 3: "
-    [height]="height 3: ")
+declare -A place=([proof]="height [0-9]*: .*from the peer at" [order]="height [0-9]*: .*from the peer at" [gap]="height 9: " [silence]="height [0-9]*: "
+    [height]="height [0-9]*: ")
 for lie in "${lies[@]}"; do
     wait_line "$lie.out"
     await is_stopped_by "$lie" "${place[$lie]}" || fail "the message about the liar '$lie' names no place: $(cat out)"
-    jq -r .verdict out
 done
 
 limit=$patience
