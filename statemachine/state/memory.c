@@ -1,13 +1,15 @@
 #include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #define HUGE_PAGE  ((size_t)2 << 20)
 #define RANGE_FROM PAGES_RANGE_FROM
-#define RANGE      PAGES_RANGE
 #define FILL_FROM  ((size_t)64 << 10)
+#define AMPLE      4u /* a range is so many times as long as its array was at first */
 
 /* A state has hundreds of small arrays, and most stay so: below FILL_FROM they come from the heap.  A range of its own for
  * each would cost two calls of the system, and each call makes the other threads forget their address translations. */
@@ -42,28 +44,87 @@ static void populate(uint8_t *start, size_t len)
 #endif
 }
 
-/* A new range for at least `want` bytes, aligned so that the first huge page can be one.  Advice: failing
- * costs speed. */
-static bool make_range(struct dsdn_pages *p, size_t want, bool sparse)
+static bool limited(int resource)
 {
-    size_t range = want < RANGE_FROM ? want : want < RANGE / 2 ? RANGE : want * 2;
-    uint8_t *start = range == want ? NULL : map(range + HUGE_PAGE, MAP_NORESERVE);
-    if (want < FILL_FROM) {
-        start = calloc(1, want);
-    } else if (start) {
-        size_t skip = (HUGE_PAGE - ((uintptr_t)start & (HUGE_PAGE - 1))) & (HUGE_PAGE - 1);
-        if (skip) munmap(start, skip);
-        munmap(start + skip + range, HUGE_PAGE - skip);
-        start += skip;
-        /* Where a small page exists before the advice, further faults also take small pages. */
-        for (size_t at = 0; sparse && at < want; at += HUGE_PAGE) ((volatile uint8_t *)start)[at] = 0;
-        madvise(start, range, MADV_HUGEPAGE);
-    } else {
-        range = want;
-        start = map(range, !sparse && want < RANGE_FROM ? MAP_POPULATE : 0);
+    struct rlimit limit;
+    return getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+}
+
+bool dsdn_pages_addresses_limited(void)
+{
+    return limited(RLIMIT_AS);
+}
+
+/* Whether writable addresses count against a limit even if they are never touched. */
+static bool ranges_are_charged(void)
+{
+    enum { OVERCOMMIT_NEVER = '2' };
+    if (limited(RLIMIT_AS) || limited(RLIMIT_DATA)) return true;
+    FILE *setting = fopen("/proc/sys/vm/overcommit_memory", "re");
+    if (!setting) return false;
+    bool strict = fgetc(setting) == OVERCOMMIT_NEVER;
+    fclose(setting);
+    return strict;
+}
+
+/* A range with room for an array of `want` bytes to grow, aligned so that the first huge page can be one.  Its start is NULL if
+ * the array should have no more addresses than it uses. */
+static struct dsdn_pages ample_range(size_t want)
+{
+    if (want < RANGE_FROM || want > SIZE_MAX / 4 / AMPLE || ranges_are_charged()) return (struct dsdn_pages){0};
+    size_t range = (want * AMPLE + HUGE_PAGE - 1) & ~(HUGE_PAGE - 1);
+    uint8_t *start = map(range + HUGE_PAGE, MAP_NORESERVE);
+    if (!start) return (struct dsdn_pages){0};
+    size_t skip = (HUGE_PAGE - ((uintptr_t)start & (HUGE_PAGE - 1))) & (HUGE_PAGE - 1);
+    if (skip) munmap(start, skip);
+    munmap(start + skip + range, HUGE_PAGE - skip);
+    return (struct dsdn_pages){start + skip, want, range};
+}
+
+/* Copies the array into new memory.  Small pages that moved instead would keep a range from having its first huge page, and each
+ * small page behind them would be a fault of its own. */
+static bool copy_to(struct dsdn_pages *p, struct dsdn_pages grown)
+{
+    if (!grown.start) return false;
+    if (p->len) memcpy(grown.start, p->start, p->len);
+    dsdn_pages_free(p);
+    *p = grown;
+    return true;
+}
+
+/* Advice: failing costs speed. */
+static void use_huge_pages(const struct dsdn_pages *p, bool sparse)
+{
+    /* Where a small page exists before the advice, further faults also take small pages. */
+    for (size_t at = 0; sparse && at < p->len; at += HUGE_PAGE) ((volatile uint8_t *)p->start)[at] = 0;
+    madvise(p->start, p->range, MADV_HUGEPAGE);
+}
+
+static bool grow_into(struct dsdn_pages *p, struct dsdn_pages range, bool sparse)
+{
+    if (p->len < RANGE_FROM) {
+        use_huge_pages(&range, sparse);
+        return copy_to(p, range);
     }
-    *p = (struct dsdn_pages){start, want, range};
-    return start != NULL;
+    /* After a failure the range is not unmapped: the kernel may have done that, and another thread may have it by now. */
+    if (mremap(p->start, p->range, range.range, MREMAP_MAYMOVE | MREMAP_FIXED, range.start) == MAP_FAILED) return false;
+    *p = range;
+    return true;
+}
+
+static bool grow_exactly(struct dsdn_pages *p, size_t want, bool sparse)
+{
+    if (want < FILL_FROM) return copy_to(p, (struct dsdn_pages){calloc(1, want), want, want});
+    if (!p->len || from_heap(p)) {
+        if (!copy_to(p, (struct dsdn_pages){map(want, !sparse && want < RANGE_FROM ? MAP_POPULATE : 0), want, want})) return false;
+    } else {
+        uint8_t *moved = mremap(p->start, p->range, want, MREMAP_MAYMOVE);
+        if (moved == MAP_FAILED) return false;
+        if (!sparse) populate(moved + p->range, want - p->range);
+        *p = (struct dsdn_pages){moved, want, want};
+    }
+    if (want >= RANGE_FROM && !sparse) use_huge_pages(p, false);
+    return true;
 }
 
 static int grow_in_memory(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
@@ -74,23 +135,9 @@ static int grow_in_memory(struct dsdn_pages *p, size_t want, bool sparse, const 
         p->len = want;
         return DSDN_OK;
     }
-    if (p->len && !from_heap(p) && (want < RANGE_FROM || p->len >= RANGE_FROM)) { /* no range yet, or it is full */
-        void *moved = mremap(p->start, p->range, want, MREMAP_MAYMOVE);
-        if (moved == MAP_FAILED)
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
-        if (!sparse) populate((uint8_t *)moved + p->range, want - p->range);
-        *p = (struct dsdn_pages){moved, want, want};
-        return DSDN_OK;
-    }
-    struct dsdn_pages grown;
-    if (!make_range(&grown, want, sparse))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
-    /* A copy into one huge page: pages that moved instead would keep the range from having it, and each small
-     * page behind them would be a fault of its own. */
-    if (p->len) memcpy(grown.start, p->start, p->len);
-    dsdn_pages_free(p);
-    *p = grown;
-    return DSDN_OK;
+    struct dsdn_pages range = ample_range(want);
+    if ((range.start && grow_into(p, range, sparse)) || grow_exactly(p, want, sparse)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
 }
 
 int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)

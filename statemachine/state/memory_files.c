@@ -1,7 +1,7 @@
 /* memory_files.c: arrays in mapped scratch files.
  *
  * An array reserves an address range, and every growth maps one new file behind the part that it has.  The file has no
- * name, its blocks are allocated before it is mapped, and its descriptor is closed at once.  So growing copies nothing,
+ * name, its blocks are allocated before it is mapped, and its descriptor is closed at once.  So growing seldom copies,
  * a store into the array never needs a free block, and the space returns to the file system with munmap or with the
  * end of the process, however it ends. */
 #include "statemachine/state/memory_files.h"
@@ -108,7 +108,8 @@ static int refuse(int rc, struct dsdn_error *error)
 /* An empty array with addresses for at least `want` bytes; `start` is NULL if there are none. */
 static struct dsdn_pages reserve_range(size_t want)
 {
-    size_t ample = want < PAGES_RANGE_FROM ? PAGES_RANGE_FROM : want < PAGES_RANGE / 8 ? PAGES_RANGE : want * 8;
+    size_t ample = want < PAGES_RANGE_FROM ? PAGES_RANGE_FROM : want * 8; /* an array that outgrows it is copied */
+    if (want > SIZE_MAX / 16 || dsdn_pages_addresses_limited()) ample = want;
     for (size_t range = ample;; range = want) { /* the kernel rounds range - 1 up again */
         void *start = mmap(NULL, range, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         if (start != MAP_FAILED) return (struct dsdn_pages){.start = start, .range = range - 1};

@@ -4,9 +4,11 @@
 
 #include "statemachine/state_dir.h"
 
-/* Address space for one large array. */
+/* From this size on an array has a range of addresses to grow into. */
 #define PAGES_RANGE_FROM ((size_t)1 << 20)
-#define PAGES_RANGE      ((size_t)32 << 30)
+
+/* Whether the process has a limit on addresses, which a range would take from everything else. */
+bool dsdn_pages_addresses_limited(void);
 
 /* Whether p belongs in files once it is `want` bytes long. */
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want);

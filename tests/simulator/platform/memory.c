@@ -164,8 +164,13 @@ WRAP(void *, mmap, (void *address, size_t len, int protection, int flags, int fd
 
 WRAP(void *, mremap, (void *old, size_t old_len, size_t len, int flags, ...))
 {
-    void *start = REAL(mremap)(old, old_len, len, flags);
+    va_list args;
+    va_start(args, flags);
+    void *target = flags & MREMAP_FIXED ? va_arg(args, void *) : NULL;
+    va_end(args);
+    void *start = REAL(mremap)(old, old_len, len, flags, target);
     if (!current || start == MAP_FAILED) return start;
+    if (target) mapping_remove(current, target, len);
     mapping_remove(current, old, old_len);
     mapping_add(current, start, len);
     return start;
