@@ -322,7 +322,7 @@ static int check_head(const struct restore *r, struct dsdn_error *error)
 static int check_roots(const struct restore *r, unsigned threads, struct dsdn_error *error)
 {
     struct dsdn_roots roots;
-    int rc = dsdn_engine_root(r->engine, threads > 1 ? 2 : 1, &roots, error);
+    int rc = dsdn_engine_root(r->engine, threads, &roots, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < r->header.info.table_cnt; i++)
         if (memcmp(roots.tables[r->tables[i]], r->header.info.roots.tables[i], 32) != 0)

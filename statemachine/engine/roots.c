@@ -1,12 +1,12 @@
 /* roots.c: table roots, role roots, state root; and the row-change hash of a batch (protocol.md, section
  * 11). */
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/state/fork_join.h"
 #include "statemachine/state/sparse.h"
 
 #include "log/hash.h"
 #include "statemachine/tree.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
 /* Rows are hashed in groups: their encodings lie in one buffer, then all messages go through the interleaved
@@ -47,35 +47,26 @@ static void *hash_rows(void *argument)
 }
 
 /* Rows whose hashes are made before they go into the tree: few enough to stay in a cache, and in memory that the next
- * ones use again. */
-#define PIECE 32768u
+ * ones use again.  Threads need larger pieces to be worth starting. */
+enum { PIECE_ALONE = 896, PIECE_SHARED = 32768 };
 
-/* Work for a second thread pays from about here on. */
-#define SPLIT_FROM 1024u
+/* Rows that are worth a thread. */
+enum { PART_ROWS = 512 };
 
-static int hash_all(struct hash_work *w, unsigned threads, struct dsdn_error *error)
+static int hash_all(const struct hash_work *w, unsigned threads, struct dsdn_error *error)
 {
+    struct hash_work parts[FORK_MAX];
+    unsigned cnt = fork_parts(threads, w->cnt, PART_ROWS);
     size_t group = (size_t)GROUP * (1 + w->table->desc->value_max);
-    w->buffer = malloc(group * 2);
-    if (!w->buffer)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to hash rows of %s", w->table->desc->name);
-    struct hash_work half = *w;
-    pthread_t thread;
-    bool split = threads > 1 && w->cnt >= SPLIT_FROM;
-    if (split) {
-        uint32_t first = w->cnt / 2;
-        half.rows += first;
-        half.vh += 32 * (size_t)first;
-        half.kh += 32 * (size_t)first;
-        half.cnt -= first;
-        half.buffer += group;
-        w->cnt = first;
-        split = pthread_create(&thread, NULL, hash_rows, &half) == 0;
-        if (!split) hash_rows(&half);
+    uint8_t *buffers = malloc(group * cnt);
+    if (!buffers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to hash rows of %s", w->table->desc->name);
+    for (unsigned i = 0; i < cnt; i++) {
+        size_t first = (size_t)w->cnt * i / cnt, end = (size_t)w->cnt * (i + 1) / cnt;
+        parts[i] = (struct hash_work){w->state,           w->table,           w->rows + first,    (uint32_t)(end - first),
+                                      w->vh + 32 * first, w->kh + 32 * first, buffers + group * i};
     }
-    hash_rows(w);
-    if (split) pthread_join(thread, NULL);
-    free(w->buffer);
+    fork_join(hash_rows, parts, sizeof *parts, cnt);
+    free(buffers);
     return DSDN_OK;
 }
 
@@ -91,7 +82,7 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
     /* Most of a small table's capacity is reserved for deadlines and stays unused. */
     int rc = dsdn_tree_reserve(t->tree, dsdn_sparse(t->row_end, t->row_cap - t->row_end) ? 2 * t->row_end : t->row_cap, error);
     if (rc || !t->dirty_cnt) return rc;
-    uint32_t most = t->dirty_cnt < PIECE ? t->dirty_cnt : PIECE;
+    uint32_t piece = threads > 1 ? PIECE_SHARED : PIECE_ALONE, most = t->dirty_cnt < piece ? t->dirty_cnt : piece;
     struct dsdn_pages room = {0};
     rc = dsdn_pages_grow_in_memory(&room, (size_t)most * 68, "hashes of rows", error);
     if (rc) return rc;
@@ -177,7 +168,11 @@ struct waiting {
     struct dsdn_roots *roots;
     uint8_t order[DSDN_STATE_TABLES_MAX];
     uint32_t next; /* atomic */
+    unsigned threads;
+    uint64_t rows; /* that changed, in the tables that are left to the takers */
 };
+
+enum { TAKERS_MAX = 8 }; /* more tables seldom have many changes */
 
 struct taker {
     struct waiting *waiting;
@@ -197,49 +192,51 @@ static int table_root(struct waiting *w, uint32_t number, unsigned threads, stru
     return rc;
 }
 
+/* A table gets threads in proportion to its changes. */
 static void *take_tables(void *argument)
 {
     struct taker *taker = argument;
     struct waiting *w = taker->waiting;
-    for (uint32_t i; !taker->rc && (i = __atomic_fetch_add(&w->next, 1, __ATOMIC_RELAXED)) < w->engine->table_cnt;)
-        taker->rc = table_root(w, w->order[i], 1, &taker->error);
+    for (uint32_t i; !taker->rc && (i = __atomic_fetch_add(&w->next, 1, __ATOMIC_RELAXED)) < w->engine->table_cnt;) {
+        uint64_t share = (uint64_t)w->threads * w->engine->state.tables[w->order[i]].dirty_cnt / (w->rows + 1);
+        taker->rc = table_root(w, w->order[i], share ? (unsigned)share : 1, &taker->error);
+    }
     return NULL;
 }
 
-/* Two threads share a table that is more than half of what is left, and each takes tables of its own after that. */
-static int all_roots(struct waiting *w, unsigned threads, struct dsdn_error *error)
+/* All threads share a table that is more than half of what is left.  After that, tables are done side by side. */
+static int all_roots(struct waiting *w, struct dsdn_error *error)
 {
     const struct dsdn_table *tables = w->engine->state.tables;
-    uint64_t left = 0;
     for (uint32_t i = 0; i < w->engine->table_cnt; i++) {
         uint32_t at = i;
-        left += tables[i].dirty_cnt;
+        w->rows += tables[i].dirty_cnt;
         for (; at && tables[w->order[at - 1]].dirty_cnt < tables[i].dirty_cnt; at--) w->order[at] = w->order[at - 1];
         w->order[at] = (uint8_t)i;
     }
     int rc = DSDN_OK;
-    for (; !rc && threads > 1 && w->next < w->engine->table_cnt; w->next++) {
+    for (; !rc && w->threads > 1 && w->next < w->engine->table_cnt; w->next++) {
         uint32_t number = w->order[w->next], cnt = tables[number].dirty_cnt;
         bool in_files = dsdn_pages_in_files(&tables[number].pages[DSDN_PAGES_ROWS]); /* two trees at once would evict each other */
-        if (cnt < SPLIT_FROM || (cnt <= left / 16 * 9 && !in_files)) break;
-        left -= cnt;
-        rc = table_root(w, number, threads, error);
+        if (cnt < 2 * PART_ROWS || (cnt <= w->rows / 16 * 9 && !in_files)) break;
+        w->rows -= cnt;
+        rc = table_root(w, number, w->threads, error);
     }
     if (rc) return rc;
-    struct taker own = {w, 0, DSDN_ERROR_INIT}, other = own;
-    pthread_t thread;
-    bool split = threads > 1 && left >= SPLIT_FROM && pthread_create(&thread, NULL, take_tables, &other) == 0;
-    take_tables(&own);
-    if (split) pthread_join(thread, NULL);
-    if (error && (own.rc || other.rc)) *error = own.rc ? own.error : other.error;
-    return own.rc ? own.rc : other.rc;
+    struct taker takers[TAKERS_MAX];
+    unsigned cnt = fork_parts(w->threads < TAKERS_MAX ? w->threads : TAKERS_MAX, w->rows, PART_ROWS);
+    for (unsigned i = 0; i < cnt; i++) takers[i] = (struct taker){w, 0, DSDN_ERROR_INIT};
+    fork_join(take_tables, takers, sizeof *takers, cnt);
+    for (unsigned i = 0; !rc && i < cnt; i++)
+        if ((rc = takers[i].rc) && error) *error = takers[i].error;
+    return rc;
 }
 
 int dsdn_engine_root(struct dsdn_engine *e, unsigned threads, struct dsdn_roots *roots,
                      struct dsdn_error *error)
 {
     int rc = dsdn_engine_track(e, error);
-    if (!rc) rc = all_roots(&(struct waiting){.engine = e, .roots = roots}, threads, error);
+    if (!rc) rc = all_roots(&(struct waiting){.engine = e, .roots = roots, .threads = threads}, error);
     if (rc) return rc;
     const struct dsdn_table_desc *committed[DSDN_STATE_TABLES_MAX] = {NULL};
     uint8_t numbers[DSDN_STATE_TABLES_MAX];

@@ -90,7 +90,7 @@ static int from_archive(struct dsdn_follow *f, const struct dsdn_engine_options 
     if (!rc) rc = dsdn_source_seek(source, 0, error);
     if (!rc) rc = dsdn_replay(*engine, source, &replay, &result, error);
     dsdn_source_close(source);
-    if (!rc) rc = dsdn_engine_root(*engine, f->options.jobs > 1 ? 2 : 1, &roots, error);
+    if (!rc) rc = dsdn_engine_root(*engine, f->options.jobs, &roots, error);
     if (rc || dsdn_equal32(roots.state, f->options.trusted_root)) return rc;
     char hex[65];
     dsdn_hex_encode(roots.state, 32, hex);

@@ -1,22 +1,29 @@
 #include "statemachine/state/tree_layout.h"
 #include "log/hash.h"
-
-#include <pthread.h>
+#include "statemachine/state/fork_join.h"
 
 enum {
     BATCH = 64,          /* hashes handed over at once: enough to fill the lanes and to hide the prefetches */
     SEGMENT = 4096,      /* dirty buckets carried up together; bounds the stack, not the tree */
     JOB_CAP = 256,       /* hashes inside buckets waiting to be done side by side */
-    JOIN_DEPTH = 3,      /* two threads meet here: at this depth the halves share no byte of `classes` */
-    PARALLEL_DEPTH = 13, /* from here on the halves share no word of `dirty` and `dirty_words` */
-    PARALLEL_DIRTY = 2000 /* fewer dirty buckets are done before a thread has started */
+    JOIN_DEPTH = 2,      /* levels below its top from which a thread's subtree shares no byte of `classes` */
+    PART_DEPTH = 12,     /* a subtree of so many levels shares no word of `dirty` and `dirty_words` */
+    PART_DIRTY = 1000    /* fewer dirty buckets are done before a thread has started */
 };
+
+/* Threads take the subtrees at one depth, which this returns; 0: there is one thread. */
+static unsigned fork_depth(const struct dsdn_tree *t, unsigned threads, uint32_t dirty)
+{
+    unsigned parts = fork_parts(threads, dirty, PART_DIRTY), depth = 0;
+    while (2u << depth <= parts && depth + PART_DEPTH < t->depth) depth++;
+    return depth;
+}
 
 /* ---- writes -------------------------------------------------------------------------------------------- */
 
 bool dsdn_tree_has(const struct dsdn_tree *t, uint32_t row)
 {
-    /* While leaves are set the other thread may write other bits of the word. */
+    /* While leaves are set other threads may write other bits of the word. */
     return row < t->row_cap && (__atomic_load_n(&t->live[row / 64], __ATOMIC_RELAXED) >> row % 64 & 1);
 }
 
@@ -32,13 +39,13 @@ void dsdn_tree_remove(struct dsdn_tree *t, uint32_t row)
     t->dirty_cnt += mark_bucket(t, bucket);
 }
 
-/* Leaves to set: those whose key hash begins with the bit `half`, or all of them (-1). */
+/* Leaves to set: those whose key hash begins with the `bits` bits of `part`. */
 struct leaves {
     struct dsdn_tree *tree;
     const uint32_t *rows;
     const uint8_t *kh, *vh; /* 32 bytes each */
     uint32_t cnt;
-    int half;
+    unsigned bits, part;
     uint32_t added, dirtied;
 };
 
@@ -99,7 +106,7 @@ static void *set_leaves(void *argument)
     struct leaves *l = argument;
     uint32_t numbers[BATCH], n = 0;
     for (uint32_t i = 0; i < l->cnt; i++) {
-        if (l->half >= 0 && l->kh[32 * (size_t)i] >> 7 != l->half) continue;
+        if ((unsigned)l->kh[32 * (size_t)i] >> (8 - l->bits) != l->part) continue;
         numbers[n++] = i;
         if (n < BATCH) continue;
         set_some(l, numbers, n);
@@ -112,21 +119,16 @@ static void *set_leaves(void *argument)
 void dsdn_tree_set(struct dsdn_tree *t, const uint32_t *rows, const uint8_t *kh, const uint8_t *vh, uint32_t cnt,
                    unsigned threads)
 {
-    struct leaves all = {t, rows, kh, vh, cnt, -1, 0, 0}, right = all;
-    pthread_t thread;
+    struct leaves parts[FORK_MAX];
+    unsigned bits = fork_depth(t, threads, cnt);
     for (uint32_t i = 0; i < cnt; i++)
         if (rows[i] >= t->row_cap) __builtin_trap(); /* a caller's mistake */
-    right.half = 1;
-    if (threads > 1 && t->depth >= PARALLEL_DEPTH && cnt >= PARALLEL_DIRTY &&
-        pthread_create(&thread, NULL, set_leaves, &right) == 0) {
-        all.half = 0;
-        set_leaves(&all);
-        pthread_join(thread, NULL);
-    } else {
-        set_leaves(&all);
+    for (unsigned i = 0; i < 1u << bits; i++) parts[i] = (struct leaves){t, rows, kh, vh, cnt, bits, i, 0, 0};
+    fork_join(set_leaves, parts, sizeof *parts, 1u << bits);
+    for (unsigned i = 0; i < 1u << bits; i++) {
+        t->leaf_cnt += parts[i].added;
+        t->dirty_cnt += parts[i].dirtied;
     }
-    t->leaf_cnt += all.added + right.added;
-    t->dirty_cnt += all.dirtied + right.dirtied;
 }
 
 /* ---- buckets ------------------------------------------------------------------------------------------- */
@@ -335,7 +337,7 @@ static void *update(void *argument)
             for (; bucket < piece->end && cnt < SEGMENT; bucket++)
                 list[cnt++] = ((uint32_t)1 << t->depth) + bucket;
             hash_buckets(t, list, cnt);
-            climb(t, list, cnt, t->depth, t->clean_depth + 1);
+            climb(t, list, cnt, t->depth, t->clean_depth + 1 > piece->to ? t->clean_depth + 1 : piece->to);
         }
     }
     /* The ancestors that two segments share are hashed for both; the second time all below them is up to
@@ -351,15 +353,14 @@ static void *update(void *argument)
 void dsdn_tree_root(struct dsdn_tree *t, unsigned threads, uint8_t root[32])
 {
     uint32_t end = (uint32_t)1 << t->depth;
-    struct piece left = {t, 0, end / 2, JOIN_DEPTH}, right = {t, end / 2, end, JOIN_DEPTH};
-    pthread_t thread;
-    if (threads > 1 && t->depth >= PARALLEL_DEPTH && t->dirty_cnt >= PARALLEL_DIRTY &&
-        pthread_create(&thread, NULL, update, &right) == 0) {
-        update(&left);
-        pthread_join(thread, NULL);
-        uint32_t list[1 << JOIN_DEPTH];
-        for (uint32_t i = 0; i < 1u << JOIN_DEPTH; i++) list[i] = (1u << JOIN_DEPTH) + i;
-        climb(t, list, 1u << JOIN_DEPTH, JOIN_DEPTH, 0);
+    unsigned bits = fork_depth(t, threads, t->dirty_cnt), join = bits + JOIN_DEPTH;
+    if (bits) {
+        struct piece pieces[FORK_MAX];
+        uint32_t list[FORK_MAX << JOIN_DEPTH];
+        for (uint32_t i = 0; i < 1u << bits; i++) pieces[i] = (struct piece){t, i * (end >> bits), (i + 1) * (end >> bits), join};
+        fork_join(update, pieces, sizeof *pieces, 1u << bits);
+        for (uint32_t i = 0; i < 1u << join; i++) list[i] = (1u << join) + i;
+        climb(t, list, 1u << join, join, 0);
     } else if (t->dirty_cnt || t->clean_depth < t->depth) {
         update(&(struct piece){t, 0, end, 0});
     }

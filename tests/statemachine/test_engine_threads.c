@@ -12,7 +12,7 @@
 
 /* Unless it is deferred, a thread runs to its end before its creator continues. */
 static bool refuse_threads;
-static unsigned requested, unjoined;
+static unsigned requested, unjoined, most_unjoined;
 static const char *fail_in_thread;
 static struct deferred {
     bool on;
@@ -27,7 +27,7 @@ INSTEAD(int, pthread_create,
     requested++;
     if (refuse_threads) return EAGAIN;
     *thread = pthread_self();
-    unjoined++;
+    if (++unjoined > most_unjoined) most_unjoined = unjoined;
     if (deferred.on) {
         deferred.run = run;
         deferred.arguments[deferred.cnt++] = argument;
@@ -110,6 +110,20 @@ static void test_a_root_reports_an_error_of_the_second_thread(void **unused)
     dsdn_engine_free(twin);
 }
 
+static void test_a_root_uses_every_thread_and_does_not_depend_on_them(void **unused)
+{
+    struct dsdn_roots roots[2];
+    (void)unused;
+    for (unsigned i = 0; i < 2; i++) {
+        struct dsdn_engine *e = engine_of(200, MANY);
+        most_unjoined = 0;
+        must(dsdn_engine_root(e, i ? 12 : 1, &roots[i], test_error()));
+        assert_int_equal(most_unjoined, i ? 11 : 0);
+        dsdn_engine_free(e);
+    }
+    assert_memory_equal(roots[0].state, roots[1].state, 32);
+}
+
 static void test_a_checkpoint_reports_an_error_of_the_second_thread(void **unused)
 {
     struct path dir = scratch_make();
@@ -163,6 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_caller_does_the_work_of_a_thread_that_cannot_start),
         cmocka_unit_test(test_a_root_reports_an_error_of_the_second_thread),
+        cmocka_unit_test(test_a_root_uses_every_thread_and_does_not_depend_on_them),
         cmocka_unit_test(test_a_checkpoint_reports_an_error_of_the_second_thread),
         cmocka_unit_test(test_a_restore_reports_the_first_bad_block),
     };

@@ -218,11 +218,11 @@ static void test_shared_prefixes(void **state)
     model_end(&m);
 }
 
-/* Large enough for two threads, two segments of dirty buckets and growing by one and by several levels. */
+/* Large enough for 16 threads, two segments of dirty buckets and growing by one and by several levels. */
 static void test_growth_and_threads(void **state)
 {
     (void)state;
-    for (unsigned threads = 1; threads <= 2; threads++) {
+    for (unsigned threads = 1; threads <= 17; threads += threads == 1 ? 1 : 15) {
         struct model m;
         model_begin(&m, 70000, 0);
         for (uint32_t row = 0; row < 700; row++) add(&m, row);
