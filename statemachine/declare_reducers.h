@@ -6,6 +6,9 @@
 
 #include "statemachine/catalogue.h"
 
+/* Lets the compiler drop the check of a text where `prepare` has made it. */
+__attribute__((pure)) bool dsdn_text_valid(const uint8_t *bytes, size_t len); /* NOLINT(readability-redundant-declaration) */
+
 #define DSDN_EV(kind, name) DSDN_PASTE(DSDN_EVENTS_PREFIX, kind, name)
 
 /* Strict decoding, key hashes and rows to reserve; then decoding and reducing.  The compiler drops what is

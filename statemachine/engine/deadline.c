@@ -1,5 +1,6 @@
 /* deadline.c: deadlines and height schedules (protocol.md, sections 10 and 11). */
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/state/sparse.h"
 
 #define SUBJECT_LEN 72u
 
@@ -48,24 +49,37 @@ static bool clock_now(const struct dsdn_tick *t, uint8_t clock, uint64_t *now)
     }
 }
 
-static void key_make(uint8_t key[dsdn_sys_KEY_LEN_deadline], uint8_t clock, uint64_t due, uint16_t kind,
-                     const void *subject, uint32_t len)
+_Static_assert(sizeof((struct dsdn_deadline *)0)->key == dsdn_sys_KEY_LEN_deadline && dsdn_sys_KEY_LEN_deadline == 11 + SUBJECT_LEN,
+               "a key of the table");
+
+/* The 8 bytes of a zero-padded subject from `at` on. */
+static inline uint64_t subject_word(const uint8_t *subject, uint32_t len, uint32_t at)
 {
-    memset(key, 0, dsdn_sys_KEY_LEN_deadline);
-    key[0] = clock;
-    dsdn_store64_be(key + 1, due);
-    key[9] = (uint8_t)(kind >> 8);
-    key[10] = (uint8_t)kind;
-    memcpy(key + 11, subject, len < SUBJECT_LEN ? len : SUBJECT_LEN);
+    uint64_t word = 0;
+    if (at + 8 <= len) return dsdn_load64(subject + at);
+    for (uint32_t i = at; i < len; i++) word |= (uint64_t)subject[i] << 8 * (i - at);
+    return word;
 }
 
-_Static_assert(sizeof((struct dsdn_deadline *)0)->key == dsdn_sys_KEY_LEN_deadline, "a key of the table");
-
+/* The key is clock, due, kind and subject.  It is put together in whole words, because the hash reads whole words, and a load of
+ * bytes from several recent stores waits until they are all in the cache. */
 void dsdn_deadline_make(struct dsdn_context *c, enum dsdn_clock clock, uint64_t due, uint16_t kind,
                         const void *subject, uint32_t subject_len, struct dsdn_deadline *out)
 {
-    key_make(out->key, (uint8_t)clock, due, kind, subject, subject_len);
-    out->hash = dsdn_key_hash(&c->state->hash_key, out->key, sizeof out->key);
+    uint8_t key[DSDN_KEY_MAX];
+    uint64_t ordered_due = __builtin_bswap64(due), carry = ordered_due >> 56 | (uint64_t)__builtin_bswap16(kind) << 8;
+    dsdn_store64(key, (uint8_t)clock | ordered_due << 8);
+#pragma GCC unroll 9
+    for (uint32_t at = 0; at < SUBJECT_LEN; at += 8) {
+        uint64_t word = subject_word(subject, subject_len, at);
+        dsdn_store64(key + 8 + at, carry | word << 24);
+        carry = word >> 40;
+    }
+    dsdn_store64(key + 8 + SUBJECT_LEN, carry);
+    dsdn_store64(key + 16 + SUBJECT_LEN, 0);
+    const struct dsdn_hash_key *k = &c->state->hash_key; /* dsdn_key_hash, which pads a key with zeros in the same way */
+    out->hash = dsdn_key_end(k, dsdn_key_sum32(k, 0, key) + dsdn_key_sum32(k, 4, key + 32) + dsdn_key_sum32(k, 8, key + 64));
+    memcpy(out->key, key, sizeof out->key);
     dsdn_table_prefetch_slot(&c->state->tables[dsdn_sys_TABLE_deadline], out->hash);
 }
 
@@ -78,7 +92,7 @@ void dsdn_deadline_put(struct dsdn_context *c, const struct dsdn_deadline *d)
 bool dsdn_deadline_drop(struct dsdn_context *c, const struct dsdn_deadline *d)
 {
     uint32_t row = dsdn_sys_deadline_find_hashed(c->state, d->key, d->hash);
-    if (row != DSDN_NO_ROW) dsdn_sys_deadline_erase(c->state, row);
+    if (row != DSDN_NO_ROW) dsdn_table_erase_hashed(&c->state->tables[dsdn_sys_TABLE_deadline], row, d->hash);
     return row != DSDN_NO_ROW;
 }
 
@@ -98,13 +112,34 @@ bool dsdn_deadline_clear(struct dsdn_context *c, enum dsdn_clock clock, uint64_t
     return dsdn_deadline_drop(c, &deadline);
 }
 
-/* The first due row of a clock, or DSDN_NO_ROW. */
+/* The due rows of a clock, in order.  Every batch asks several times, so this reads the index without a struct dsdn_walk. */
+struct due_rows {
+    const struct dsdn_state *state;
+    uint32_t leaf, slot;
+    uint8_t clock;
+    uint64_t now;
+};
+
+static struct due_rows due_rows(const struct dsdn_state *s, uint8_t clock, uint64_t now)
+{
+    struct due_rows w = {.state = s, .clock = clock, .now = now};
+    dsdn_ordered_seek(s->tables[dsdn_sys_TABLE_deadline].index[0], &clock, 1, &w.leaf, &w.slot);
+    return w;
+}
+
+/* DSDN_NO_ROW: no more are due. */
+static uint32_t due_next(struct due_rows *w)
+{
+    uint32_t row = dsdn_ordered_at(w->state->tables[dsdn_sys_TABLE_deadline].index[0], &w->leaf, &w->slot);
+    if (row == DSDN_NO_ROW) return row;
+    const struct dsdn_sys_row_deadline *d = dsdn_sys_deadline_at(w->state, row);
+    return d->clock[0] == w->clock && dsdn_load64_be(d->due) <= w->now ? row : DSDN_NO_ROW;
+}
+
 static uint32_t first_due(const struct dsdn_state *s, uint8_t clock, uint64_t now)
 {
-    struct dsdn_walk w;
-    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_deadline], 0, &clock, 1);
-    uint32_t row = dsdn_walk_next(&w);
-    return row != DSDN_NO_ROW && dsdn_load64_be(dsdn_sys_deadline_at(s, row)->due) <= now ? row : DSDN_NO_ROW;
+    struct due_rows w = due_rows(s, clock, now);
+    return due_next(&w);
 }
 
 uint32_t dsdn_deadline_budget(const struct dsdn_state *s, const struct dsdn_tick *tick)
@@ -121,43 +156,49 @@ uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *
     if (!s->tables[dsdn_sys_TABLE_deadline].live_cnt) return 0;
     for (uint8_t clock = DSDN_CLOCK_OBJECTION; clock <= DSDN_CLOCK_TIME; clock++) {
         if (!clock_now(tick, clock, &now)) continue;
-        struct dsdn_walk w;
-        dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_deadline], 0, &clock, 1);
-        for (uint32_t row; due < limit && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; due++)
-            if (dsdn_load64_be(dsdn_sys_deadline_at(s, row)->due) > now) break;
+        struct due_rows w = due_rows(s, clock, now);
+        while (due < limit && due_next(&w) != DSDN_NO_ROW) due++;
     }
     return due;
+}
+
+void dsdn_deadlines_list_inserts(struct dsdn_engine *e)
+{
+    uint32_t most[UINT8_MAX + 1] = {0};
+    for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++)
+        for (int i = 0; i < 2; i++) {
+            const struct dsdn_insert *one = &k->insert[i], *other = &k->insert[1 - i];
+            uint32_t rows = one->rows + (other->table == one->table ? other->rows : 0u);
+            if (most[one->table] < rows) most[one->table] = rows;
+        }
+    e->deadlines_chain = most[dsdn_sys_TABLE_deadline] != 0;
+    for (uint32_t t = 0; t < e->table_cnt; t++)
+        if (most[t]) e->deadline_inserts[e->deadline_insert_cnt++] = (struct dsdn_deadline_insert){(uint16_t)t, (uint16_t)most[t]};
 }
 
 void dsdn_deadlines_rows(const struct dsdn_engine *e, const struct dsdn_tick *tick, uint32_t budget,
                          uint32_t *rows)
 {
-    uint32_t most[DSDN_STATE_TABLES_MAX] = {0}, own = rows[dsdn_sys_TABLE_deadline];
-    uint32_t fired = dsdn_deadlines_due(&e->state, tick, budget);
-    fired = own < budget - fired ? fired + own : budget;
-    if (!fired) return;
-    for (const struct dsdn_deadline_kind *k = e->catalogue->deadlines; k && k->name; k++) {
-        uint32_t of_kind[DSDN_STATE_TABLES_MAX] = {0};
-        for (int i = 0; i < 2; i++) of_kind[k->insert[i].table] += k->insert[i].rows;
-        for (uint32_t t = 0; t < e->table_cnt; t++)
-            if (most[t] < of_kind[t]) most[t] = of_kind[t];
+    uint32_t own = rows[dsdn_sys_TABLE_deadline], fired;
+    if (e->deadlines_chain) { /* those they set are drained too, so one may lead to all */
+        fired = own || dsdn_deadlines_due(&e->state, tick, 1) ? budget : 0;
+    } else {
+        fired = dsdn_deadlines_due(&e->state, tick, budget);
+        fired = own < budget - fired ? fired + own : budget;
     }
-    if (most[dsdn_sys_TABLE_deadline]) fired = budget; /* those they set are drained too */
-    for (uint32_t t = 0; t < e->table_cnt; t++) rows[t] += most[t] * fired;
+    for (uint32_t i = 0; i < e->deadline_insert_cnt; i++) rows[e->deadline_inserts[i].table] += e->deadline_inserts[i].rows * fired;
 }
 
 /* Tells the catalogue of the next rows of a clock that are due, from the first on; returns how many. */
 static uint32_t tell_ahead(const struct dsdn_engine *e, uint8_t clock, uint64_t now)
 {
     struct dsdn_due due[DSDN_AHEAD_MAX];
-    struct dsdn_walk w;
+    struct due_rows w = due_rows(&e->state, clock, now);
     uint32_t cnt = 0;
-    dsdn_walk_begin(&w, &e->state.tables[dsdn_sys_TABLE_deadline], 0, &clock, 1);
-    for (uint32_t row; cnt < DSDN_AHEAD_MAX && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; cnt++) {
+    for (uint32_t row; cnt < DSDN_AHEAD_MAX && (row = due_next(&w)) != DSDN_NO_ROW; cnt++) {
         const struct dsdn_sys_row_deadline *d = dsdn_sys_deadline_at(&e->state, row);
-        if (dsdn_load64_be(d->due) > now) break;
-        dsdn_table_prefetch_slot(
-            w.table, dsdn_key_hash(&e->state.hash_key, (const uint8_t *)d, dsdn_sys_KEY_LEN_deadline));
+        dsdn_table_prefetch_slot(&e->state.tables[dsdn_sys_TABLE_deadline],
+                                 dsdn_key_hash(&e->state.hash_key, (const uint8_t *)d, dsdn_sys_KEY_LEN_deadline));
         due[cnt] = (struct dsdn_due){(uint16_t)(d->kind[0] << 8 | d->kind[1]), d->subject};
     }
     if (cnt > 1) e->catalogue->deadlines_ahead(&e->state, due, cnt);
@@ -191,6 +232,7 @@ void dsdn_deadlines_drain(struct dsdn_engine *e, struct dsdn_context *c, const s
 static uint32_t upgrade_due(const struct dsdn_state *s, const struct dsdn_tick *t)
 {
     struct dsdn_walk w;
+    if (!s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return DSDN_NO_ROW;
     dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_upgrade], 0, NULL, 0);
     uint32_t row = dsdn_walk_next(&w);
     uint64_t reached = t->has_primary ? t->height : t->sequence;

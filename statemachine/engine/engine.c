@@ -48,6 +48,7 @@ int dsdn_engine_new(const struct dsdn_catalogue *catalogue, const struct dsdn_en
                              error);
     if (!rc && (e->options.fingerprint || e->options.changes)) rc = dsdn_engine_track(e, error);
     if (!rc) list_form_1(e);
+    if (!rc) dsdn_deadlines_list_inserts(e);
     if (rc) {
         dsdn_engine_free(e);
         return rc;
@@ -135,7 +136,7 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
         e->transcript = grown;
         e->transcript_cap = need + need / 4;
     }
-    memcpy(rows, p->reserve, sizeof rows);
+    memcpy(rows, p->reserve, e->table_cnt * sizeof *rows);
     rows[dsdn_sys_TABLE_nonce] += p->signed_cnt;
     rows[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(&e->state);
     rows[dsdn_sys_TABLE_outcome_count] += p->op_cnt; /* at worst each event is the first of its outcome */
@@ -146,10 +147,11 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     dsdn_deadlines_rows(e, tick, budget, rows);
     int rc = DSDN_OK;
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) {
+        if (!rows[t]) continue;
         struct dsdn_table *table = &e->state.tables[t];
         uint32_t most = table->desc->most;
         if (most && rows[t] > most) rows[t] = most;
-        if (rows[t]) rc = dsdn_table_make_room(table, rows[t], dsdn_sparse(table->row_end + p->reserve[t], rows[t]), error);
+        rc = dsdn_table_make_room(table, rows[t], dsdn_sparse(table->row_end + p->reserve[t], rows[t]), error);
     }
     return rc;
 }
@@ -172,9 +174,15 @@ static void refused(struct run *r, uint64_t ordinal, dsdn_outcome outcome)
     r->transcript += TRANSCRIPT_ENTRY;
 }
 
+/* And the event itself, which was prepared a while ago or on another core.  Reducers seldom read far into a long one. */
 __attribute__((always_inline)) static inline void prefetch_slots(const struct dsdn_state *s,
                                                                  const struct dsdn_op *op)
 {
+    enum { LINE = 64, HEAD = 5 * LINE };
+    __builtin_prefetch(op->payload);
+    if (op->len > LINE) __builtin_prefetch(op->payload + LINE);
+    for (uint32_t at = 2 * LINE; op->len >= HEAD && at < HEAD; at += LINE) __builtin_prefetch(op->payload + at);
+    if (op->hint) __builtin_prefetch(op->hint);
     for (uint32_t i = 0; i < op->touches; i++)
         dsdn_table_prefetch_slot(&s->tables[op->table[i]], op->hash[i]);
 }
@@ -182,7 +190,11 @@ __attribute__((always_inline)) static inline void prefetch_slots(const struct ds
 __attribute__((always_inline)) static inline void prefetch_rows(const struct dsdn_state *s,
                                                                 const struct dsdn_op *op)
 {
-    for (uint32_t i = 0; i < op->touches; i++) dsdn_table_prefetch_row(&s->tables[op->table[i]], op->hash[i]);
+    for (uint32_t i = 0; i < op->touches; i++) {
+        const struct dsdn_table *t = &s->tables[op->table[i]];
+        uint32_t tag = (uint32_t)op->hash[i];
+        if (t->slots[tag & t->slot_mask] >> 32 == tag) dsdn_table_prefetch_whole(t, tag);
+    }
 }
 
 /* What prefetching is to the caches, for a state in files: while the thread has to read from the disk, the pages of a whole
@@ -386,18 +398,41 @@ static void write_head(struct run *r)
     head->event_count = r->context.ordinal;
 }
 
+/* The rest of the context is zero. */
+static void begin_context(struct run *r)
+{
+    struct dsdn_context *c = &r->context;
+    const struct dsdn_header *h = &r->p->batch.header;
+    const struct dsdn_sys_row_head *head = dsdn_head(&r->e->state);
+    c->state = &r->e->state;
+    c->time_ms = h->time_ms;
+    c->origin = h->origin;
+    c->version = head->version;
+    c->ordinal = head->event_count;
+    c->has_primary = head->has_primary;
+    c->genesis = h->genesis;
+    c->reducers = r->e->catalogue->reducers;
+    c->keys = r->e->keys;
+    c->good = &r->e->good;
+    c->op_end = r->p->op_cnt ? r->p->ops + r->p->op_cnt : NULL;
+    c->author = nobody;
+    c->bundle_kind = DSDN_BUNDLE_AUTHORITY;
+}
+
 int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *error)
 {
     struct dsdn_state *s = &e->state;
     const struct dsdn_header *h = &p->batch.header;
     struct dsdn_tick tick = dsdn_tick_of(s, h);
     uint32_t budget = dsdn_deadline_budget(s, &tick);
+    for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) __builtin_prefetch(&p->ops[k].hint);
+    for (uint32_t k = 0; k < AHEAD_NONCE_SLOTS && k < p->bundle_cnt; k++) __builtin_prefetch(&p->bundles[k]);
     int rc = reserve(e, p, &tick, budget, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
     read_ahead(e, p);
+    for (uint32_t k = 0; k < AHEAD_SLOTS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
 
-    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64};
     make_gate(e, dsdn_head(s)->feature_level);
     memcpy(e->transcript, dsdn_head(s)->transcript, 32);
     memcpy(e->transcript + 32, p->batch.hash, 32);
@@ -410,21 +445,8 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0);
     if (version_2 && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
-    r.context = (struct dsdn_context){
-        .state = s,
-        .time_ms = h->time_ms,
-        .origin = h->origin,
-        .version = dsdn_head(s)->version,
-        .ordinal = dsdn_head(s)->event_count,
-        .has_primary = dsdn_head(s)->has_primary,
-        .genesis = h->genesis,
-        .reducers = e->catalogue->reducers,
-        .keys = e->keys,
-        .good = &e->good,
-        .op_end = p->op_cnt ? p->ops + p->op_cnt : NULL,
-        .author = nobody,
-        .bundle_kind = DSDN_BUNDLE_AUTHORITY,
-    };
+    struct run r = {.e = e, .p = p, .transcript = e->transcript + 64};
+    begin_context(&r);
     if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (migrates(m, version_before, r.context.version)) {
@@ -433,9 +455,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
         }
     dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);
     uint32_t i = 0;
-    for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
     for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_rows(s, &p->ops[k]);
-    for (uint32_t k = AHEAD_ROWS; k < AHEAD_SLOTS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
     for (; i < p->bundle_cnt && p->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT; i++)
         run_bundle(&r, &p->bundles[i]);
     r.context.author = nobody; /* whatever bundle came before: none of it is seen by deadlines */

@@ -4,6 +4,11 @@
 
 #include "statemachine/engine.h"
 
+/* The most rows that one deadline can add to a table. */
+struct dsdn_deadline_insert {
+    uint16_t table, rows;
+};
+
 struct dsdn_engine {
     const struct dsdn_catalogue *catalogue;
     struct dsdn_engine_options options;
@@ -16,6 +21,9 @@ struct dsdn_engine {
      * goes on. True at the feature level gate_level. */
     uint8_t gate[2][DSDN_EVENTS_MAX];
     int gate_level;      /* -1: not made yet */
+    struct dsdn_deadline_insert deadline_inserts[DSDN_STATE_TABLES_MAX];
+    uint32_t deadline_insert_cnt;
+    bool deadlines_chain; /* a deadline can set another */
     uint8_t *transcript; /* non-OK outcomes of the batch being applied, encoded; grown before applying */
     size_t transcript_cap;
     struct dsdn_key_cache *keys; /* of signatures that reducers check: the same members sign again and again */
@@ -61,6 +69,8 @@ struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_head
 uint32_t dsdn_deadline_budget(const struct dsdn_state *s, const struct dsdn_tick *tick);
 /* dsdn_deadlines_due counts the deadline rows that are due, at most `limit`. */
 uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *tick, uint32_t limit);
+/* dsdn_deadlines_list_inserts fills deadline_inserts of a new engine from its catalogue. */
+void dsdn_deadlines_list_inserts(struct dsdn_engine *e);
 /* dsdn_deadlines_rows adds to rows, by table, what draining at most `budget` deadlines may insert.
  * rows[deadline] holds how many the batch's events may set: they may be due at once. */
 void dsdn_deadlines_rows(const struct dsdn_engine *e, const struct dsdn_tick *tick, uint32_t budget,

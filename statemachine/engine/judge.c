@@ -207,7 +207,7 @@ bool dsdn_backlog(const struct dsdn_state *s, const struct dsdn_header *h)
     unmoved.cursor = (struct dsdn_cursor){dsdn_head(s)->cursor_height, dsdn_head(s)->cursor_index};
     struct dsdn_tick tick = dsdn_tick_of(s, &unmoved);
     uint32_t budget = dsdn_deadline_budget(s, &tick);
-    return dsdn_deadlines_due(s, &tick, budget + 1) > budget;
+    return s->tables[dsdn_sys_TABLE_deadline].live_cnt > budget && dsdn_deadlines_due(s, &tick, budget + 1) > budget;
 }
 
 /* Does the batch hold nothing but pool bundles of governance events, by authors who can govern? */

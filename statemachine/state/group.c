@@ -11,6 +11,8 @@ static uint32_t owner_of(const struct dsdn_table *t, uint32_t row)
 {
     const struct dsdn_table *owners = &t->state->tables[t->group->owner];
     const uint8_t *key = dsdn_row_at(t, row, t->row_size) + t->group->offset;
+    if (owners->desc->key_len == 32) /* the usual length, with the loops unrolled */
+        return dsdn_table_find(owners, key, 32, owners->row_size, dsdn_key_hash(&t->state->hash_key, key, 32));
     return dsdn_table_find(owners, key, owners->desc->key_len, owners->row_size,
                            dsdn_key_hash(&t->state->hash_key, key, owners->desc->key_len));
 }

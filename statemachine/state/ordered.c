@@ -56,7 +56,8 @@ struct dsdn_ordered {
 /* A key that is looked for. */
 struct probe {
     uint64_t head, more;
-    uint8_t bytes[2 * DSDN_KEY_MAX];
+    uint8_t bytes[2 * DSDN_KEY_MAX]; /* not needed if head_only */
+    uint32_t row;                    /* whose key it is; NONE */
     bool head_only;  /* all bytes behind the first 16 are zero: no entry with the same 16 is below it */
     bool past_equal; /* an entry that equals it counts as below it */
 };
@@ -81,6 +82,7 @@ static void probe_row(const struct dsdn_ordered *o, uint32_t row, struct probe *
     o->key(o->context, row, probe->bytes);
     probe->head = piece_of(o, probe->bytes, 0);
     probe->more = piece_of(o, probe->bytes, 8);
+    probe->row = row;
     probe->head_only = false;
     probe->past_equal = true;
 }
@@ -101,9 +103,11 @@ __attribute__((always_inline)) static inline uint32_t below(const uint64_t *numb
                                                             uint32_t cnt, uint64_t x)
 {
     uint32_t low = 0, more = 0;
+#pragma GCC unroll 8
     for (uint32_t i = STRIDE - 1; i < cap; i += STRIDE) low += (numbers[i] < x) & (i < cnt);
     low = low * STRIDE < cap ? low * STRIDE : cap - STRIDE;
-    for (uint32_t i = low; i < low + STRIDE; i++) more += (numbers[i] < x) & (i < cnt);
+#pragma GCC unroll 8
+    for (uint32_t i = 0; i < STRIDE; i++) more += (numbers[(size_t)low + i] < x) & (low + i < cnt);
     return low + more;
 }
 
@@ -125,15 +129,13 @@ static uint32_t rank(const struct dsdn_ordered *o, const struct node *n, uint32_
     uint32_t low = level ? child_of(n, probe->head) + 1 : below(keys, LEAF_CAP, n->cnt, probe->head);
     if (low == n->cnt || keys[low] != probe->head) return low;
     /* Entries of one id share the head: often a whole leaf does. */
-    uint32_t high = low, first = low;
-    for (uint32_t i = first; i < n->cnt; i++) {
-        uint32_t ties = keys[i] == probe->head;
-        high += ties;
-        low += ties & (more[i] < probe->more);
-    }
+    while (low + STRIDE < n->cnt && keys[low + STRIDE] == probe->head && more[low + STRIDE] < probe->more) low += STRIDE;
+    uint32_t end = low + STRIDE < n->cnt ? low + STRIDE : n->cnt;
+    for (uint32_t i = low; i < end; i++) low += (keys[i] == probe->head) & (more[i] < probe->more);
     if (probe->head_only) return low;
     uint32_t tied = low;
-    while (tied < high && more[tied] == probe->more) tied++;
+    for (; tied < n->cnt && keys[tied] == probe->head && more[tied] == probe->more; tied++)
+        if (rows[tied] == probe->row) return tied + 1; /* no need to read the rows */
     while (low < tied) {
         uint32_t middle = low + (tied - low) / 2;
         uint8_t key[2 * DSDN_KEY_MAX];
@@ -341,7 +343,12 @@ void dsdn_ordered_remove(struct dsdn_ordered *o, uint32_t row)
 void dsdn_ordered_seek(const struct dsdn_ordered *o, const uint8_t *key, uint32_t len, uint32_t *leaf,
                        uint32_t *slot)
 {
-    struct probe probe = {.head_only = len <= 16};
+    struct probe probe;
+    probe.row = NONE;
+    probe.head_only = len <= 16;
+    probe.past_equal = false;
+    if (probe.head_only) memset(probe.bytes, 0, 16);
+    else memset(probe.bytes, 0, sizeof probe.bytes);
     if (len) memcpy(probe.bytes, key, len < o->key_len ? len : o->key_len);
     probe.head = dsdn_load64_be(probe.bytes);
     probe.more = dsdn_load64_be(probe.bytes + 8);

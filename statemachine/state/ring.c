@@ -238,7 +238,8 @@ uint32_t dsdn_ring_next(struct dsdn_ring_walk *w)
     uint64_t cell = next_used(r, w->cell);
     if (cell == NOWHERE) cell = next_used(r, 0); /* past the highest place */
     w->cell = cell + 1;
-    return r->number[cell] / w->table->ring_points;
+    uint32_t points = w->table->ring_points; /* a division would take longer than all the rest */
+    return points & (points - 1) ? r->number[cell] / points : r->number[cell] >> __builtin_ctz(points);
 }
 
 bool dsdn_ring_covers(const struct dsdn_ring_walk *w, uint64_t start, uint32_t row)

@@ -20,6 +20,9 @@ int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const c
 int dsdn_table_make_room(struct dsdn_table *t, uint32_t extra, bool sparse, struct dsdn_error *error);
 int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, struct dsdn_error *error);
 
+/* dsdn_table_erase_hashed is dsdn_table_erase for a caller that has the hash of the row's key. */
+void dsdn_table_erase_hashed(struct dsdn_table *t, uint32_t row, uint64_t hash);
+
 /* dsdn_table_sort is dsdn_table_sorted into an array that may be in files.  The caller frees it, also after an error. */
 int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct dsdn_error *error);
 /* dsdn_tree_read_ahead starts reading what an update of many leaves would fetch from files page by page. */

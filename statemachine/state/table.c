@@ -314,25 +314,48 @@ static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struc
     return rc;
 }
 
+static void slot_put(uint64_t *slots, uint64_t mask, uint64_t slot)
+{
+    uint64_t at = slot >> 32 & mask;
+    while (slots[at]) at = (at + 1) & mask;
+    slots[at] = slot;
+}
+
+/* Doubles the slots in use, within their array.  Beginning behind a free slot, no entry is put past one that has yet to move. */
+static void double_slots(struct dsdn_table *t)
+{
+    uint64_t old_mask = t->slot_mask, first = 0;
+    while (t->slots[first]) first++;
+    t->slot_mask = 2 * old_mask + 1;
+    for (uint64_t i = 1; i <= old_mask; i++) {
+        uint64_t *at = &t->slots[(first + i) & old_mask], slot = *at;
+        if (!slot) continue;
+        *at = 0;
+        slot_put(t->slots, t->slot_mask, slot);
+    }
+}
+
+/* A sparse table has the array for all `rows`, but uses only as much of it as its rows need: a few rows spread over megabytes
+ * would miss the caches at every lookup. */
 static int grow_slots(struct dsdn_table *t, uint64_t rows, bool sparse, struct dsdn_error *error)
 {
     uint64_t cnt = t->slots ? t->slot_mask + 1 : 0, want = cnt ? cnt : 64;
+    if (cnt && cnt >= 2 * rows) return DSDN_OK;
+    while (want * 2 * sizeof *t->slots <= t->pages[DSDN_PAGES_SLOTS].len && want < 2 * rows) want *= 2;
+    if (cnt && want >= 2 * rows) {
+        while (!sparse && t->slot_mask + 1 < want) double_slots(t);
+        return DSDN_OK;
+    }
     /* Quadrupling takes a quarter of the rehashing.  In files it counts for more that all pages of the slots are in use. */
     while (want < 2 * rows) want *= dsdn_pages_in_files(&t->pages[DSDN_PAGES_SLOTS]) ? 2 : 4;
-    if (want <= cnt) return DSDN_OK;
     struct dsdn_pages fresh = {0};
     int rc = dsdn_pages_make_room(&fresh, want * 8, sparse, t->desc->name, error);
     if (rc) return rc;
     dsdn_pages_expect(&t->pages[DSDN_PAGES_SLOTS], false);
     dsdn_pages_expect(&fresh, true);
-    uint64_t *slots = fresh.start, mask = want - 1;
-    for (uint64_t i = 0; i < cnt; i++) {
-        uint64_t slot = t->slots[i];
-        if (!slot) continue;
-        uint64_t at = slot >> 32 & mask;
-        while (slots[at]) at = (at + 1) & mask;
-        slots[at] = slot;
-    }
+    uint64_t *slots = fresh.start, mask = (sparse && cnt ? cnt : want) - 1;
+    for (uint64_t i = 0; i < cnt; i++)
+        if (t->slots[i]) slot_put(slots, mask, t->slots[i]);
     dsdn_pages_free(&t->pages[DSDN_PAGES_SLOTS]);
     t->pages[DSDN_PAGES_SLOTS] = fresh;
     t->slots = slots;
@@ -444,19 +467,21 @@ void dsdn_table_free(struct dsdn_table *t)
     *t = (struct dsdn_table){0};
 }
 
-static void remember(struct dsdn_table *t, uint32_t row, bool existed)
+/* Not inlined, so that marking a row saves no registers where nobody keeps changes. */
+__attribute__((noinline)) static void remember(struct dsdn_table *t, uint32_t row, bool existed)
 {
-    if (!t->state->changes || bit_test(t->touched, row)) return;
+    if (bit_test(t->touched, row)) return;
     bit_set(t->touched, row);
     dsdn_state_remember(t->state, t, row, existed);
 }
 
-static void mark(struct dsdn_table *t, uint32_t row, bool existed)
+static inline void mark(struct dsdn_table *t, uint32_t row, bool existed)
 {
-    remember(t, row, existed);
-    if (bit_test(t->dirty, row)) return;
-    bit_set(t->dirty, row);
-    t->dirty_rows[t->dirty_cnt++] = row;
+    if (!bit_test(t->dirty, row)) {
+        bit_set(t->dirty, row);
+        t->dirty_rows[t->dirty_cnt++] = row;
+    }
+    if (t->state->changes) remember(t, row, existed);
 }
 
 void dsdn_table_mark(struct dsdn_table *t, uint32_t row) { mark(t, row, true); }
@@ -486,9 +511,9 @@ uint32_t dsdn_table_insert(struct dsdn_table *t, const uint8_t *key, uint64_t ha
         t->row_end++; /* nobody wrote there: it is zero */
     }
     memcpy(bytes, key, t->desc->key_len);
-    uint64_t at = (uint32_t)hash & t->slot_mask;
-    while (t->slots[at]) at = (at + 1) & t->slot_mask;
-    t->slots[at] = hash << 32 | (row + 1);
+    if (2 * (uint64_t)t->live_cnt > t->slot_mask && (t->slot_mask + 1) * 2 * sizeof *t->slots <= t->pages[DSDN_PAGES_SLOTS].len)
+        double_slots(t);
+    slot_put(t->slots, t->slot_mask, hash << 32 | (row + 1));
     bit_set(t->live, row);
     t->live_cnt++;
     if (t->track) mark(t, row, false);
@@ -500,8 +525,12 @@ uint32_t dsdn_table_insert(struct dsdn_table *t, const uint8_t *key, uint64_t ha
 void dsdn_table_erase(struct dsdn_table *t, uint32_t row)
 {
     const uint8_t *key = dsdn_row_at(t, row, t->desc->row_size);
-    uint32_t tag = (uint32_t)dsdn_key_hash(&t->state->hash_key, key, t->desc->key_len);
-    uint64_t at = tag & t->slot_mask;
+    dsdn_table_erase_hashed(t, row, dsdn_key_hash(&t->state->hash_key, key, t->desc->key_len));
+}
+
+void dsdn_table_erase_hashed(struct dsdn_table *t, uint32_t row, uint64_t hash)
+{
+    uint64_t at = (uint32_t)hash & t->slot_mask;
     while ((uint32_t)t->slots[at] != row + 1) at = (at + 1) & t->slot_mask;
     /* Close the gap: move back every later entry of the run whose home is not behind the gap. */
     for (uint64_t next = (at + 1) & t->slot_mask; t->slots[next]; next = (next + 1) & t->slot_mask) {

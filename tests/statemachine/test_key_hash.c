@@ -5,6 +5,7 @@
 #include "tests/support/scale.h"
 
 #include "roles/tables.h"
+#include "statemachine/state/sparse.h"
 
 enum {
     ROWS = 8192,    /* in 16,384 slots: */
@@ -91,6 +92,30 @@ static void test_known_patterns(void **state)
             dsdn_account_insert(&s, key);
         }
         assert_in_range(slots_read(t), ROWS, READ_MOST * ROWS);
+        dsdn_state_free(&s);
+    }
+}
+
+/* A table with room for far more rows than it has begins with few slots, and doubles them while rows are inserted. */
+static void test_slots_that_double_lose_no_key(void **state)
+{
+    (void)state;
+    for (uint64_t hash_seed = 0; hash_seed < 40; hash_seed++) {
+        struct dsdn_state s;
+        uint8_t key[32] = {0};
+        begin(&s, hash_seed);
+        struct dsdn_table *t = &s.tables[dsdn_TABLE_account];
+        assert_int_equal(dsdn_table_make_room(t, 100000, true, NULL), DSDN_OK);
+        for (uint32_t i = 0; i < 1500; i++) {
+            dsdn_store32(key, i);
+            assert_int_equal(dsdn_account_insert(&s, key), i);
+        }
+        assert_int_equal(t->slot_mask + 1, 4096);
+        if (hash_seed % 2) assert_true(dsdn_table_reserve(t, ROWS, NULL) == DSDN_OK && t->slot_mask >= 2 * ROWS);
+        for (uint32_t i = 0; i < 1600; i++) {
+            dsdn_store32(key, i);
+            assert_int_equal(dsdn_account_find(&s, key), i < 1500 ? i : DSDN_NO_ROW);
+        }
         dsdn_state_free(&s);
     }
 }
@@ -195,7 +220,7 @@ static void test_any_pattern(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_known_patterns),
+        cmocka_unit_test(test_known_patterns), cmocka_unit_test(test_slots_that_double_lose_no_key),
         cmocka_unit_test(test_any_pattern),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

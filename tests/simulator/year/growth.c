@@ -69,7 +69,7 @@ static struct sample measure(const struct daemon *d)
     for (uint32_t i = 0; i < state->table_cnt; i++) {
         const struct dsdn_table *t = &state->tables[i];
         s.state += (uint64_t)t->live_cnt * t->row_size;
-        s.reserved += (t->slot_mask + 1) * RESERVED_PER_SLOT;
+        s.reserved += t->pages[DSDN_PAGES_SLOTS].len / sizeof *t->slots * RESERVED_PER_SLOT;
     }
     return s;
 }
