@@ -91,6 +91,12 @@ static void batch_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t ev
     dsdn_book_rows(s, events, rows);
 }
 
+static void events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt)
+{
+    dsdn_storage_events_ahead(s, ops, cnt);
+    dsdn_receipts_events_ahead(s, ops, cnt);
+}
+
 static const struct dsdn_fees fees = {batch_rows, dsdn_gas_charge, dsdn_gas_account};
 
 const struct dsdn_catalogue dsdn_catalogue = {
@@ -111,7 +117,7 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .spendable = dsdn_chain_spendable,
     .charge = dsdn_chain_charge,
     .admits = dsdn_system_admits,
-    .events_ahead = dsdn_receipts_events_ahead,
+    .events_ahead = events_ahead,
     .deadlines_ahead = dsdn_receipts_deadlines_ahead,
     .answers = dsdn_system_answers,
     .migrations = migrations,

@@ -17,18 +17,20 @@ static uint64_t *sum_of(struct dsdn_row_supply *supply, enum dsdn_pot pot)
     }
 }
 
-static void purse_take(struct dsdn_row_supply *supply, struct dsdn_purse purse, uint64_t units)
+static inline void purse_take(struct dsdn_row_supply *supply, struct dsdn_purse purse, uint64_t units)
 {
-    uint64_t *columns[] = {purse.units, purse.sum, supply ? sum_of(supply, purse.pot) : NULL};
-    for (int i = 0; i < 3; i++)
-        if (columns[i]) *columns[i] = dsdn_capped_sub(*columns[i], units);
+    if (purse.units) *purse.units = dsdn_capped_sub(*purse.units, units);
+    if (purse.sum) *purse.sum = dsdn_capped_sub(*purse.sum, units);
+    uint64_t *total = supply ? sum_of(supply, purse.pot) : NULL;
+    if (total) *total = dsdn_capped_sub(*total, units);
 }
 
-static void purse_put(struct dsdn_row_supply *supply, struct dsdn_purse purse, uint64_t units)
+static inline void purse_put(struct dsdn_row_supply *supply, struct dsdn_purse purse, uint64_t units)
 {
-    uint64_t *columns[] = {purse.units, purse.sum, supply ? sum_of(supply, purse.pot) : NULL};
-    for (int i = 0; i < 3; i++)
-        if (columns[i]) *columns[i] = dsdn_capped_add(*columns[i], units);
+    if (purse.units) *purse.units = dsdn_capped_add(*purse.units, units);
+    if (purse.sum) *purse.sum = dsdn_capped_add(*purse.sum, units);
+    uint64_t *total = supply ? sum_of(supply, purse.pot) : NULL;
+    if (total) *total = dsdn_capped_add(*total, units);
 }
 
 void dsdn_units_move(struct dsdn_state *s, struct dsdn_purse from, struct dsdn_purse to, uint64_t units)

@@ -14,12 +14,13 @@ uint32_t dsdn_publishers(const struct dsdn_state *s, const uint8_t *accounts[DSD
     uint8_t epoch[8];
     uint32_t cnt = 0;
     struct dsdn_walk w;
+    accounts[0] = dsdn_head(s)->authority;
+    if (!s->tables[dsdn_sys_TABLE_committee_member].live_cnt) return 1;
     dsdn_store64_be(epoch, dsdn_head(s)->authority_epoch);
     dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_committee_member], 0, epoch, sizeof epoch);
     for (uint32_t row; cnt < DSDN_PUBLISHERS_MAX && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
         accounts[cnt++] = dsdn_sys_committee_member_at(s, row)->coordinator_id;
-    if (!cnt) accounts[cnt++] = dsdn_head(s)->authority;
-    return cnt;
+    return cnt ? cnt : 1;
 }
 
 struct dsdn_row_fee_total dsdn_fee_totals(const struct dsdn_state *s)

@@ -20,19 +20,23 @@ uint64_t dsdn_rent_units(dsdn_u128 used, bool up)
     return dsdn_capped_add(digit[1] << 32 | digit[0], up);
 }
 
+/* x is not 0. */
+static int bit_len(dsdn_u128 x)
+{
+    return x >> 64 ? 128 - __builtin_clzll((uint64_t)(x >> 64)) : 64 - __builtin_clzll((uint64_t)x);
+}
+
 uint64_t dsdn_rent_quotient(dsdn_u128 a, dsdn_u128 b)
 {
-    dsdn_u128 rest = 0, out = 0;
-    for (int bit = 127; bit >= 0; bit--) {
-        bool carry = rest >> 127;
-        rest = rest << 1 | (a >> bit & 1);
-        out <<= 1;
-        if (carry || rest >= b) {
-            rest -= b;
-            out |= 1;
-        }
+    if (a >> 64 >= b) return UINT64_MAX;
+    if (!(a >> 64)) return b >> 64 ? 0 : (uint64_t)a / (uint64_t)b;
+    uint64_t out = 0; /* long division, from the highest bit that the quotient can have */
+    for (int bit = bit_len(a) - bit_len(b); bit >= 0; bit--) {
+        bool fits = a >> bit >= b;
+        a -= fits ? b << bit : 0;
+        out = out << 1 | fits;
     }
-    return out > UINT64_MAX ? UINT64_MAX : (uint64_t)out;
+    return out;
 }
 
 void dsdn_lease_settle(const struct dsdn_state *s, struct dsdn_row_lease *lease, uint64_t time_ms)

@@ -7,6 +7,9 @@
 
 void dsdn_storage_hint(struct dsdn_prepared *const *batches, uint32_t cnt);
 
+/* dsdn_storage_events_ahead begins to fetch the rows whose keys are in the hints, which no TOUCH line can name. */
+void dsdn_storage_events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt);
+
 /* Of ReplicaAdded. */
 struct dsdn_proof_hint {
     bool path_good;  /* it leads to the event's leaf_root in every tree where a path of its leaf has its length */

@@ -1,4 +1,4 @@
-/* spread.c: the usual choice costs a few steps on the ring.  Only if those do not decide it are all nodes on the ring
+/* spread.c: the usual choice costs a few steps on the ring.  Only if those do not decide it, or there are few, are all nodes on the ring
  * ranked once, to learn the lowest rank, at which the walk can stop. */
 #include "roles/storage/spread.h"
 
@@ -8,7 +8,7 @@
 #include "roles/storage/stripe.h"
 #include "statemachine/ring.h"
 
-enum { WALK_SHORT = 32, RANK_ZONE = 1, RANK_OPERATOR = 1 << 8, RANK_NODE = 1 << 16 };
+enum { WALK_SHORT = 32, FEW_NODES = 16, RANK_ZONE = 1, RANK_OPERATOR = 1 << 8, RANK_NODE = 1 << 16 };
 #define NO_RANK UINT32_MAX
 
 struct search {
@@ -84,34 +84,46 @@ static bool is_free(const struct search *q, uint32_t node)
     return !k || (!among(k->suspects, k->suspects_cnt, node) && (q->anew || !among(k->holders, k->holders_cnt, node)));
 }
 
-static uint32_t rank_of(const struct search *q, uint32_t node)
+/* The ranks that one choice has computed.  A walk meets the same nodes again only in a small network, so the first rows do. */
+struct ranks {
+    uint64_t known;
+    uint32_t of[64];
+};
+
+static inline uint32_t rank_of(const struct search *q, struct ranks *ranks, uint32_t node)
 {
-    return is_free(q, node) ? dsdn_spread_rank(q->s, q->parity, q->group, q->group_cnt, node) : NO_RANK;
+    if (node < 64 && ranks->known >> node & 1) return ranks->of[node];
+    uint32_t rank = is_free(q, node) ? dsdn_spread_rank(q->s, q->parity, q->group, q->group_cnt, node) : NO_RANK;
+    if (node < 64) {
+        ranks->known |= (uint64_t)1 << node;
+        ranks->of[node] = rank;
+    }
+    return rank;
 }
 
 /* Reads the ring's bitmap, so that nodes without stake, which cost only a fee, add next to nothing. */
-static uint32_t lowest_rank(const struct search *q)
+static uint32_t lowest_rank(const struct search *q, struct ranks *ranks)
 {
     const struct dsdn_table *t = &q->s->tables[dsdn_TABLE_node];
     uint32_t lowest = NO_RANK;
     for (uint32_t first = 0; first < t->row_end; first += 64)
         for (uint64_t bits = t->on_ring[first / 64]; bits && lowest; bits &= bits - 1) {
-            uint32_t rank = rank_of(q, first + (uint32_t)__builtin_ctzll(bits));
+            uint32_t rank = rank_of(q, ranks, first + (uint32_t)__builtin_ctzll(bits));
             if (rank < lowest) lowest = rank;
         }
     return lowest;
 }
 
 /* The best of the first rivals of the rank `lowest`, which no free node is below.  DSDN_NO_ROW if `places` steps do not decide it. */
-static uint32_t best_rival(const struct search *q, uint32_t lowest, uint32_t places, uint32_t *best_rank)
+static uint32_t best_rival(const struct search *q, struct ranks *ranks, uint32_t lowest, uint32_t places, uint32_t *best_rank)
 {
     struct dsdn_ring_walk w;
     uint32_t rivals[DSDN_SPREAD_RIVALS], cnt = 0, best = DSDN_NO_ROW;
     *best_rank = NO_RANK;
     dsdn_ring_begin(&w, &q->s->tables[dsdn_TABLE_node], q->place);
     for (uint32_t node; places-- && (node = dsdn_ring_next(&w)) != DSDN_NO_ROW;) {
-        uint32_t rank = among(rivals, cnt, node) ? NO_RANK : rank_of(q, node);
-        if (!dsdn_spread_rivals(rank, lowest)) continue;
+        uint32_t rank = rank_of(q, ranks, node);
+        if (!dsdn_spread_rivals(rank, lowest) || among(rivals, cnt, node)) continue;
         rivals[cnt++] = node;
         if (rank < *best_rank) {
             best = node;
@@ -125,8 +137,11 @@ static uint32_t best_rival(const struct search *q, uint32_t lowest, uint32_t pla
 /* Adds one node to the plan; false if none is free. */
 static bool choose(struct search *q)
 {
-    uint32_t rank, lowest, node = best_rival(q, 0, WALK_SHORT, &rank);
-    if (node == DSDN_NO_ROW && (lowest = lowest_rank(q)) != NO_RANK) node = best_rival(q, lowest, UINT32_MAX, &rank);
+    struct ranks ranks;
+    ranks.known = 0;
+    bool few = q->s->tables[dsdn_TABLE_node].row_end <= FEW_NODES;
+    uint32_t rank, lowest, node = few ? DSDN_NO_ROW : best_rival(q, &ranks, 0, WALK_SHORT, &rank);
+    if (node == DSDN_NO_ROW && (lowest = lowest_rank(q, &ranks)) != NO_RANK) node = best_rival(q, &ranks, lowest, UINT32_MAX, &rank);
     if (node == DSDN_NO_ROW) return false;
     q->out->rule[q->out->cnt] = operator_count(rank) ? DSDN_PLACEMENT_OPERATOR : rank ? DSDN_PLACEMENT_AGAIN : DSDN_PLACEMENT_RING;
     q->out->node[q->out->cnt++] = node;
@@ -189,13 +204,14 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
     struct search q;
     struct dsdn_placement out;
     begin(&q, s, time_ms, chunk, &out);
-    uint32_t held = q.group_cnt, want = dsdn_placement_want(s, chunk);
+    uint32_t held = q.group_cnt;
     if (!choose(&q)) return DSDN_UNMET(NOT_PLANNED);
+    if (out.node[0] == node) return DSDN_RESULT(OK);
     uint32_t rank = dsdn_spread_rank(s, q.parity, q.group, held, node);
     uint32_t best = dsdn_spread_rank(s, q.parity, q.group, held, out.node[0]);
     if (operator_count(rank) > operator_count(best)) return DSDN_UNMET(OPERATOR_TAKEN);
     if (rank > best) return zone_count(rank) > zone_count(best) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
-    while (out.node[out.cnt - 1] != node)
+    for (uint32_t want = dsdn_placement_want(s, chunk); out.node[out.cnt - 1] != node;)
         if (out.cnt >= want || !choose(&q)) return DSDN_UNMET(NOT_PLANNED);
     return DSDN_RESULT(OK);
 }

@@ -51,6 +51,8 @@ static void wide_divisions_agree_with_the_compiler(void **unused)
                 assert_int_equal(dsdn_mul_div(*a, *b, *divisor), down);
                 assert_int_equal(dsdn_mul_div_up(*a, *b, *divisor), up);
                 assert_int_equal(dsdn_rent_quotient(product, *divisor), down);
+                dsdn_u128 wide = (dsdn_u128)*divisor * (*b / 3 + 1) + 1;
+                assert_int_equal(dsdn_rent_quotient(product, wide), product / wide > UINT64_MAX ? UINT64_MAX : (uint64_t)(product / wide));
                 if (*divisor == DSDN_RENT_Q)
                     assert_true(dsdn_rent_units(product, false) == down &&
                                 dsdn_rent_units(product, true) == up);
