@@ -18,10 +18,12 @@ static const uint8_t *batch_in(const uint8_t *bytes, size_t len)
 static void note_seen(struct dsdn_follow *f, const struct dsdn_place *place, const struct dsdn_da_blob *blob)
 {
     const uint8_t *batch = batch_in(blob->bytes, blob->len);
-    if (!batch || f->seen_cnt >= FOLLOW_SEEN_MAX || !dsdn_store_index(f->store)) return;
-    if (dsdn_follow_room(&f->seen, &f->seen_cap, f->seen_cnt, sizeof *f->seen, NULL)) return;
-    struct follow_seen *seen = &f->seen[f->seen_cnt++];
-    seen->sequence = dsdn_load64(batch + 37);
+    if (!batch || f->seen_end - f->seen_first >= FOLLOW_SEEN_MAX || !dsdn_store_index(f->store)) return;
+    if (dsdn_follow_room(&f->seen, &f->seen_cap, f->seen_end, sizeof *f->seen, NULL)) return;
+    uint64_t sequence = dsdn_load64(batch + 37);
+    struct follow_seen *seen = &f->seen[f->seen_end++];
+    for (; seen > f->seen + f->seen_first && seen[-1].sequence > sequence; seen--) *seen = seen[-1];
+    seen->sequence = sequence;
     dsdn_batch_hash(batch, seen->hash);
     seen->place = (struct dsdn_da_reference){
         .source = DSDN_SOURCE_PRIMARY, .height = place->height, .blob_index = place->blob_index};

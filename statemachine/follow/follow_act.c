@@ -65,21 +65,23 @@ const struct follow_header *dsdn_follow_header(const struct dsdn_follow *f, uint
 
 /* ---- settled ---- */
 
-static void note_places(struct dsdn_follow *f, uint64_t sequence, const uint8_t hash[32],
-                        struct dsdn_index *index)
+/* Items below *first are gone.  The others are moved down only when they are the fewer, since that is asked for with every batch. */
+static void compact(void *items, size_t *first, size_t *end, size_t size)
 {
-    for (size_t i = 0; i < f->seen_cnt; i++)
-        if (f->seen[i].sequence == sequence && dsdn_equal32(f->seen[i].hash, hash))
-            dsdn_index_put_reference(index, sequence, &f->seen[i].place, NULL);
-    dsdn_index_put_finality(index, sequence, DSDN_FINALITY_SETTLED, NULL);
+    if (*first <= *end - *first) return;
+    *end -= *first;
+    memmove(items, (uint8_t *)items + *first * size, *end * size);
+    *first = 0;
 }
 
-static void forget_places(struct dsdn_follow *f, uint64_t settled)
+/* index may be NULL. */
+static void note_places(struct dsdn_follow *f, uint64_t sequence, const uint8_t hash[32], struct dsdn_index *index)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < f->seen_cnt; i++)
-        if (f->seen[i].sequence >= settled) f->seen[kept++] = f->seen[i];
-    f->seen_cnt = kept;
+    for (; f->seen_first < f->seen_end && f->seen[f->seen_first].sequence <= sequence; f->seen_first++) {
+        const struct follow_seen *seen = &f->seen[f->seen_first];
+        if (index && dsdn_equal32(seen->hash, hash)) dsdn_index_put_reference(index, sequence, &seen->place, NULL);
+    }
+    if (index) dsdn_index_put_finality(index, sequence, DSDN_FINALITY_SETTLED, NULL);
 }
 
 /* Headers below the settled origin answer no question any more. */
@@ -101,21 +103,19 @@ static void note_settled(struct dsdn_follow *f)
     dsdn_sequencer_root(f->s, &root);
     if (root.next == f->root.next) return;
     struct dsdn_index *index = dsdn_store_index(f->store);
-    size_t gone = (size_t)(root.next - f->root.next);
-    for (size_t i = 0; f->primary && index && i < gone; i++)
-        note_places(f, f->root.next + i, f->applied[i].hash, index);
-    forget_places(f, root.next);
+    for (uint64_t sequence = f->root.next; sequence < root.next; sequence++)
+        note_places(f, sequence, f->applied[f->applied_first++].hash, f->primary ? index : NULL);
+    compact(f->seen, &f->seen_first, &f->seen_end, sizeof *f->seen);
     if (f->primary) {
         struct dsdn_follow_event *e = tell(f, DSDN_FOLLOW_SETTLED, root.next);
         e->from = f->root.next;
         e->height = root.eff;
-        f->settled_cursor = f->applied[gone - 1].cursor;
+        f->settled_cursor = f->applied[f->applied_first - 1].cursor;
         dsdn_direct_queue_drop(&f->queue, &f->settled_cursor);
         if (follow_before(&f->queue_from, &f->settled_cursor)) f->queue_from = f->settled_cursor;
         forget_headers(f, root.origin_height);
     }
-    f->applied_cnt -= gone;
-    memmove(f->applied, f->applied + gone, f->applied_cnt * sizeof *f->applied);
+    compact(f->applied, &f->applied_first, &f->applied_end, sizeof *f->applied);
     f->root = root;
     dsdn_follow_eras_drop(f, root.next);
     dsdn_follow_checkpoints_prune(f);
@@ -203,12 +203,12 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     struct dsdn_prepared *p;
     bool known;
     int rc = prepare(f, a, &p, error);
-    if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_cnt, sizeof *f->applied, error);
+    if (!rc) rc = dsdn_follow_room(&f->applied, &f->applied_cap, f->applied_end, sizeof *f->applied, error);
     if (!rc) rc = dsdn_follow_era_room(f, error);
     if (!rc) rc = append(f, a, p->op_cnt, &known, error);
     if (!rc) rc = dsdn_engine_apply(f->engine, p, error);
     if (rc) return rc;
-    struct follow_applied *done = &f->applied[f->applied_cnt++];
+    struct follow_applied *done = &f->applied[f->applied_end++];
     memcpy(done->hash, a->hash, 32);
     done->cursor = p->batch.header.cursor;
     told_applied(f, a, p, known);
@@ -257,7 +257,7 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
     f->engine = engine;
     dsdn_engine_free(f->scratch); /* it is found by its sequence alone, and may be of the branch that goes */
     f->scratch = NULL;
-    f->applied_cnt = (size_t)(a->sequence - f->root.next);
+    f->applied_end = f->applied_first + (size_t)(a->sequence - f->root.next);
     f->rollbacks++;
     dsdn_follow_queue_moved(f);
     dsdn_follow_eras_cut(f, a->sequence);

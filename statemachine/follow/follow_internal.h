@@ -115,16 +115,16 @@ struct dsdn_follow {
     struct dsdn_fork_root root;        /* the settled point that the fields below begin at */
     struct dsdn_fork_root recorded;    /* the one in DIR/follow */
     struct dsdn_cursor settled_cursor; /* da_cursor of the settled batch */
-    struct follow_applied *applied;    /* applied[i] is batch root.next + i */
-    size_t applied_cnt, applied_cap;
+    struct follow_applied *applied;    /* applied[applied_first + i] is batch root.next + i */
+    size_t applied_first, applied_end, applied_cap;
     struct follow_era *eras; /* ascending by next; the first one holds at root.next */
     size_t era_cnt, era_cap;
     uint64_t rights;                       /* rises whenever an era begins or is undone */
     struct follow_checkpoint *checkpoints; /* ascending by next */
     size_t checkpoint_cnt, checkpoint_cap;
     uint64_t checkpoint_bytes, grown_bytes; /* size of the newest one; of the batches applied since */
-    struct follow_seen *seen;
-    size_t seen_cnt, seen_cap;
+    struct follow_seen *seen; /* [seen_first, seen_end), ascending by sequence */
+    size_t seen_first, seen_end, seen_cap;
     uint32_t unsynced_batches;
     uint64_t unsynced_bytes;
 

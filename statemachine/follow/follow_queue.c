@@ -29,9 +29,9 @@ static struct dsdn_cursor judged_up_to(const struct dsdn_follow *f)
 {
     struct dsdn_applied_facts facts;
     struct dsdn_cursor cursor = f->settled_cursor;
-    for (size_t i = 0; i < f->applied_cnt; i++) {
+    for (size_t i = 0; i < f->applied_end - f->applied_first; i++) {
         if (!dsdn_sequencer_facts(f->s, f->root.next + i, &facts) || facts.provisional) break;
-        cursor = f->applied[i].cursor;
+        cursor = f->applied[f->applied_first + i].cursor;
     }
     return cursor;
 }

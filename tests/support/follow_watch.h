@@ -183,8 +183,8 @@ static inline void watch_headers(const struct fol *f, const struct dsdn_follow_s
 static inline void watch_memory(const struct fol *f)
 {
     const struct dsdn_follow *inside = f->f;
-    for (size_t i = 0; i < inside->seen_cnt; i++) assert_true(inside->seen[i].sequence >= f->settled);
-    assert_int_equal(inside->applied_cnt, f->next - f->settled);
+    for (size_t i = inside->seen_first; i < inside->seen_end; i++) assert_true(inside->seen[i].sequence >= f->settled);
+    assert_int_equal(inside->applied_end - inside->applied_first, f->next - f->settled);
     assert_true(inside->event_cap <= 64);
 }
 
