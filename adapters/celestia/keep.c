@@ -46,7 +46,29 @@ int dsdn_height_keep(struct dsdn_archive_writer *to, const uint8_t genesis[32],
                      const struct dsdn_da_height *height, uint32_t *set, struct dsdn_error *error)
 {
     int rc = keep_proof(to, height, error);
+    return rc ? rc : dsdn_height_keep_certificates(to, genesis, height, set, error);
+}
+
+int dsdn_height_keep_certificates(struct dsdn_archive_writer *to, const uint8_t genesis[32], const struct dsdn_da_height *height,
+                                  uint32_t *set, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
     for (uint32_t i = 0; !rc && i < height->blob_cnt; i++)
         rc = keep_certificate(to, genesis, &height->blobs[i], set, error);
     return rc;
+}
+
+int dsdn_proof_set_steps(struct dsdn_view proof, struct dsdn_view steps, uint32_t step_cnt, struct dsdn_buffer *out, struct dsdn_error *error)
+{
+    struct proof_parts parts;
+    out->len = 0;
+    if (step_cnt > DSDN_PROOF_STEPS_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a proof can have at most %u steps", DSDN_PROOF_STEPS_MAX);
+    int rc = proof_split(proof, &parts, error);
+    if (!rc) rc = dsdn_buffer_add(out, proof.bytes, PROOF_FIXED + parts.header.len + parts.row_set.len, error);
+    if (!rc && steps.len) rc = dsdn_buffer_add(out, steps.bytes, steps.len, error);
+    if (!rc && parts.rows.len) rc = dsdn_buffer_add(out, parts.rows.bytes, parts.rows.len, error);
+    if (rc) return rc;
+    dsdn_store16(out->bytes + 2, (uint16_t)step_cnt);
+    dsdn_store32(out->bytes + 4, (uint32_t)steps.len);
+    return DSDN_OK;
 }

@@ -15,5 +15,11 @@
  * dsdn_archive_append_blob. */
 int dsdn_height_keep(struct dsdn_archive_writer *to, const uint8_t genesis[32],
                      const struct dsdn_da_height *height, uint32_t *set, struct dsdn_error *error);
+/* The same without the proof. */
+int dsdn_height_keep_certificates(struct dsdn_archive_writer *to, const uint8_t genesis[32], const struct dsdn_da_height *height,
+                                  uint32_t *set, struct dsdn_error *error);
+
+/* dsdn_proof_set_steps writes a proof to *out (emptied first), with step_cnt encoded steps in place of its own.  MALFORMED, TOO_LARGE. */
+int dsdn_proof_set_steps(struct dsdn_view proof, struct dsdn_view steps, uint32_t step_cnt, struct dsdn_buffer *out, struct dsdn_error *error);
 
 #endif

@@ -209,6 +209,8 @@ static const struct cli_option options[] = {
      "interval between requests for a new block (1000)", NULL},
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, SERVE | RUN, NULL, NULL,
      "also listen for new blocks on a WebSocket, to see them sooner", NULL},
+    {"no-days", 0, CLI_FLAG, NULL, AT(run.no_days), 0, 0, SERVE | RUN, NULL, NULL,
+     "in a peer network, do not write the daily files of proofs for web mirrors, DIR/days", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL, FALLBACK_HELP, NULL},
     /* Without the variable, which a shared env file may set for the nodes alone. */
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, SERVE, NULL, NULL, FALLBACK_HELP, NULL},

@@ -6,6 +6,7 @@
 #include "roles/authority/authority.h"
 #include "services/coordinator/backfill.h"
 #include "services/coordinator/committee.h"
+#include "services/coordinator/days.h"
 #include "services/coordinator/drills.h"
 #include "services/coordinator/faucet.h"
 #include "services/coordinator/intake.h"
@@ -46,6 +47,7 @@ struct coordinator {
     struct backfill backfill;
     struct recovery recovery;
     struct markers markers;
+    struct days days;
     struct drills drills;
     struct rival rival;
     struct joining joining;

@@ -42,6 +42,7 @@ static void on_close(void *self)
     serve_close(c);
     api_close(c);
     intake_close(&c->file);
+    days_close(&c->days);
     loop_watch_end(&c->host.loop);
     coordinator_close(c);
 }
@@ -101,6 +102,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     rival_turn(c);
     prober_turn(c);
     if (!rc) rc = publish_turn(c, error);
+    days_turn(c);
     return rc || !c->api ? rc : trail_turn(c->api->trail, error);
 }
 

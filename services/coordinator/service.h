@@ -28,6 +28,7 @@ struct coordinator_options {
     const uint8_t *ns;        /* the namespace that the genesis must name; NULL: any */
     uint32_t timeout_ms;      /* of a request to the Celestia node */
     bool subscribe;           /* also listen for new blocks on a WebSocket */
+    bool no_days;             /* do not write DATA/days */
 
     /* HTTP */
     const char *listen;                /* HOST:PORT; NULL: no server */

@@ -216,6 +216,7 @@ static const struct field fields[] = {
     RANGE("idle", run.idle_ms, 1, 86400000),
     RANGE("poll", run.host.poll_ms, 10, 600000),
     PLAIN("subscribe", run.subscribe),
+    PLAIN("no-days", run.no_days),
     PLAIN("fallback DSDN_FALLBACK", run.host.fallback),
     PLAIN("fallback", run.host.fallback),
     RANGE("warning-latency-ms WARNING_LATENCY_MS", run.warning_ms, 1, 86400000),

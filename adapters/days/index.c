@@ -1,0 +1,130 @@
+#include "adapters/days/index.h"
+
+#include "log/text/number.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FIRST_WORDS "dsdn-days 1 "
+
+enum { LINE_CAP = 160 };
+
+bool day_is_date(const char *text)
+{
+    for (size_t i = 0; i < DAY_DATE_LEN; i++)
+        if (i == 4 || i == 7 ? text[i] != '-' : text[i] < '0' || text[i] > '9') return false;
+    return true;
+}
+
+int days_index_add(struct days_index *index, const struct day *day, struct dsdn_error *error)
+{
+    if (day->first <= days_index_last(index) || day->last < day->first || day->last > INT64_MAX ||
+        (index->cnt && strcmp(day->date, index->days[index->cnt - 1].date) <= 0))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "day %s with heights %" PRIu64 " to %" PRIu64 " is out of order", day->date, day->first,
+                         day->last);
+    if (index->cnt == index->cap) {
+        struct day *grown = realloc(index->days, (2 * index->cap + 16) * sizeof *grown);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of days");
+        index->days = grown;
+        index->cap = 2 * index->cap + 16;
+    }
+    index->days[index->cnt++] = *day;
+    return DSDN_OK;
+}
+
+void days_index_free(struct days_index *index)
+{
+    free(index->days);
+    *index = (struct days_index){0};
+}
+
+const struct day *days_index_find(const struct days_index *index, uint64_t height)
+{
+    size_t low = 0, high = index->cnt;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (index->days[middle].last < height)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < index->cnt ? &index->days[low] : NULL;
+}
+
+/* ---- reading ---- */
+
+static bool take_line(struct dsdn_view *text, char line[LINE_CAP])
+{
+    const uint8_t *end = text->len ? memchr(text->bytes, '\n', text->len < LINE_CAP ? text->len : LINE_CAP) : NULL;
+    if (!end) return false;
+    size_t len = (size_t)(end - text->bytes);
+    memcpy(line, text->bytes, len);
+    line[len] = 0;
+    *text = (struct dsdn_view){end + 1, text->len - len - 1};
+    return strlen(line) == len;
+}
+
+static bool read_day(char *line, struct day *day)
+{
+    uint64_t *const numbers[] = {&day->first, &day->last, &day->bytes};
+    if (!day_is_date(line) || line[DAY_DATE_LEN] != ' ') return false;
+    memcpy(day->date, strsep(&line, " "), sizeof day->date);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        if (!line || !text_number(strsep(&line, " "), numbers[i])) return false;
+    return !line;
+}
+
+int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsdn_error *error)
+{
+    char line[LINE_CAP];
+    const size_t words = strlen(FIRST_WORDS);
+    if (text.len > DAYS_INDEX_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the index has more than %u bytes", DAYS_INDEX_MAX);
+    if (!take_line(&text, line) || strlen(line) != words + 64 || strncmp(line, FIRST_WORDS, words) != 0 ||
+        !dsdn_hex_decode(line + words, 32, index->genesis))
+        return dsdn_fail(error, DSDN_E_FORMAT, "not an index of days: it does not begin with \"" FIRST_WORDS "\" and a genesis hash");
+    int rc = DSDN_OK;
+    while (!rc && text.len) {
+        struct day day;
+        if (!take_line(&text, line) || !read_day(line, &day))
+            return dsdn_fail(error, DSDN_E_MALFORMED, "line %zu of the index is not DATE FIRST LAST BYTES", index->cnt + 2);
+        rc = days_index_add(index, &day, error);
+    }
+    return rc;
+}
+
+/* ---- writing ---- */
+
+__attribute__((format(printf, 3, 4))) static int put_line(struct dsdn_buffer *out, struct dsdn_error *error, const char *format, ...)
+{
+    char line[2 * LINE_CAP];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    return dsdn_buffer_add(out, (const uint8_t *)line, strlen(line), error);
+}
+
+int days_index_write(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error)
+{
+    char hex[65];
+    dsdn_hex_encode(index->genesis, 32, hex);
+    int rc = put_line(out, error, FIRST_WORDS "%s\n", hex);
+    for (size_t i = 0; !rc && i < index->cnt; i++) {
+        const struct day *d = &index->days[i];
+        rc = put_line(out, error, "%s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", d->date, d->first, d->last, d->bytes);
+    }
+    return rc;
+}
+
+int days_index_write_page(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error)
+{
+    static const char link[] = "<li><a href=\"%s%s\">%s%s</a>\n";
+    int rc = put_line(out, error, "<!DOCTYPE html>\n<title>DSDN history</title>\n<p>Audit this folder with <code>dsdn-replay --verify URL</code>.\n<ul>\n");
+    if (!rc) rc = put_line(out, error, link, DAYS_GENESIS, "", DAYS_GENESIS, "");
+    for (size_t i = 0; !rc && i < index->cnt; i++)
+        rc = put_line(out, error, link, index->days[i].date, DAYS_SUFFIX, index->days[i].date, DAYS_SUFFIX);
+    if (!rc) rc = put_line(out, error, link, DAYS_INDEX, "", DAYS_INDEX, "");
+    return rc ? rc : put_line(out, error, "</ul>\n");
+}

@@ -1,0 +1,46 @@
+/* index.h: the index of a folder of days (docs/formats/days.md).  It names dates, never paths. */
+#ifndef DSDN_ADAPTERS_DAYS_INDEX_H
+#define DSDN_ADAPTERS_DAYS_INDEX_H
+
+#include "log/source.h"
+
+#define DAYS_INDEX   "index.txt"
+#define DAYS_GENESIS "genesis.json"
+#define DAYS_SUFFIX  ".dsdn"
+
+enum { DAYS_INDEX_MAX = 4 << 20, DAY_DATE_LEN = 10 };
+
+struct day {
+    char date[DAY_DATE_LEN + 1]; /* YYYY-MM-DD */
+    uint64_t first, last;        /* heights */
+    uint64_t bytes;              /* of its file */
+};
+
+/* Dates and heights rise. */
+struct days_index {
+    uint8_t genesis[32];
+    struct day *days;
+    size_t cnt, cap;
+};
+
+/* Whether the text begins with the form YYYY-MM-DD. */
+bool day_is_date(const char *text);
+
+/* days_index_parse fills a zeroed index, which must be freed after a failure too.  FORMAT, MALFORMED, TOO_LARGE. */
+int days_index_parse(struct dsdn_view text, struct days_index *index, struct dsdn_error *error);
+/* MALFORMED: the day does not come after the last one. */
+int days_index_add(struct days_index *index, const struct day *day, struct dsdn_error *error);
+/* These append the index, and a page with links to all files. */
+int days_index_write(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error);
+int days_index_write_page(const struct days_index *index, struct dsdn_buffer *out, struct dsdn_error *error);
+void days_index_free(struct days_index *index);
+
+/* The first day that ends at or above a height; NULL: none. */
+const struct day *days_index_find(const struct days_index *index, uint64_t height);
+
+static inline uint64_t days_index_last(const struct days_index *index)
+{
+    return index->cnt ? index->days[index->cnt - 1].last : 0;
+}
+
+#endif

@@ -1,0 +1,24 @@
+/* days.h: the coordinator's folder of days, DATA/days (docs/formats/days.md).  A failure is a warning, and never stops publishing. */
+#ifndef DSDN_SERVICES_COORDINATOR_DAYS_H
+#define DSDN_SERVICES_COORDINATOR_DAYS_H
+
+#include "log/error.h"
+#include "net/workers.h"
+
+struct coordinator;
+
+struct days {
+    struct work_item job; /* first */
+    struct coordinator *coordinator;
+    struct days_writer *writer;
+    const struct day *written; /* by the job */
+    struct dsdn_error why;     /* of the job */
+    uint64_t resume_ms;
+    bool working, failing;
+};
+
+void days_turn(struct coordinator *c);
+/* No job may be left. */
+void days_close(struct days *d);
+
+#endif
