@@ -39,7 +39,7 @@ struct da_facts {
     uint64_t rollbacks, refused;
     uint64_t equal_end; /* of an archive or a data directory: its batches below are the canonical ones */
     struct dsdn_error differs; /* of a data directory: batch equal_end is not; code 0: that is not known */
-    bool from_directory;       /* only the data directory names the genesis */
+    bool from_directory;       /* only the data directory or the folder of days names the genesis */
     uint64_t to_height; /* of an archive: N of --to height:N, or 0 */
     bool anchored; /* the headers follow from one that the caller trusts, or from a prior run's */
     enum dsdn_anchor_source source;
@@ -159,30 +159,6 @@ struct given_heights {
 
 /* feed_anchor takes the anchor of a reader into the facts. */
 void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor);
-
-/* ---- celestia_audit.c: the proofs of an archive ---- */
-
-struct proofs;
-
-/* proofs_open checks the headers of all proofs of an archive from a trusted header on (height 0: none), held
- * against chain id and namespace of its genesis.  *out is NULL when it has no proofs.  CHAIN, PROOF,
- * SIGNATURE ... naming the height; MALFORMED; NO_MEMORY. */
-int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
-                uint64_t pin_height, const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *error);
-void proofs_close(struct proofs *proofs);
-
-/* proofs_get is a giver of heights. */
-int proofs_get(void *proofs, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
-
-/* proofs_hole is the first height whose proof is missing between others; 0: none is. */
-uint64_t proofs_hole(const struct proofs *proofs);
-
-/* proofs_result: heights [*first, *end) have proofs, those below *trusted_end follow from the trusted header.
- */
-void proofs_result(const struct proofs *proofs, uint64_t *first, uint64_t *end, uint64_t *trusted_end);
-
-/* proofs_last_step is dsdn_celestia_audit_last_step. */
-bool proofs_last_step(const struct proofs *proofs, uint64_t *height, uint8_t hash[32]);
 
 /* ---- heights/: both as sources ---- */
 

@@ -17,6 +17,7 @@ static inline void warn_source_options(const struct audit_options *o)
     if (o->trusted_header) warn_ignored(o, "--trusted-header", "this command");
     if (o->trusted_state) warn_ignored(o, "--trusted-state", "this command");
     if (o->witness.cnt) warn_ignored(o, "--witness", "this command");
+    if (o->mirror.cnt) warn_ignored(o, "--mirror", "this command");
     if (o->timeout) warn_ignored(o, "--timeout", "this command");
 }
 

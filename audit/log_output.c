@@ -185,6 +185,7 @@ int log_output_close(struct log_output *out, int rc, bool keep_partial, struct d
 {
     if (out->archive) {
         if (!rc) rc = dsdn_archive_finish(out->archive, NULL, error);
+        if (!rc) dsdn_archive_memo(out->archive, &out->memo);
         rc = give_name(out, rc, error);
         if (rc && !keep_partial) unlink(out->part);
         dsdn_archive_writer_close(out->archive); /* with its lock */

@@ -24,6 +24,7 @@ struct log_output {
     char path[OUTPUT_PATH_MAX], part[OUTPUT_PATH_MAX];
     uint64_t unsynced; /* bytes since the last sync of a store */
     uint64_t batches, events, bytes;
+    struct dsdn_archive_memo memo; /* of an archive, once it is closed whole */
     uint64_t next; /* sequence of the next batch */
 };
 

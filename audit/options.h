@@ -55,7 +55,7 @@ struct audit_options {
     bool verify, receipts, reexecute, hashes, fingerprint, digest, perturb, json, quiet, verbose, resume, force, follow;
     const char *from, *to, *at, *roles, *genesis, *expect_root, *events_out, *state, *require, *output;
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
-    struct audit_list witness, without, inputs, set;
+    struct audit_list witness, mirror, without, inputs, set;
     const char *store, *objects;
     const char *cosigners, *cosignatures, *keep_checkpoints;
     const char *confidence, *of, *checkpoints, *seed_from;

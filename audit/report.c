@@ -152,14 +152,14 @@ static void add_directory(const struct run *run, char *out, size_t cap)
 {
     const struct da_facts *da = run->input.da;
     char genesis[65], header[65];
-    if (!run->input.kept_proofs || !run_canonical_end(run)) return;
-    if (run_unproved(run))
+    if (!da || (run->input.kind != INPUT_DA && (!run->input.kept_proofs || !run_canonical_end(run)))) return;
+    if (run->input.kept_proofs && run_unproved(run))
         snprintf(out + strlen(out), cap - strlen(out), "; they are proven canonical up to batch %llu", (unsigned long long)run_canonical_end(run) - 1);
     if (!da->from_directory) return;
     dsdn_hex_encode(run->input.genesis.hash, 32, genesis);
     dsdn_hex_encode(da->header_hash, 32, header);
-    snprintf(out + strlen(out), cap - strlen(out), "; this rests on the directory's own genesis %s and on Celestia header %llu:%s", genesis,
-             (unsigned long long)da->header_height, header);
+    snprintf(out + strlen(out), cap - strlen(out), "; this rests on the %s own genesis %s and on Celestia header %llu:%s",
+             run->input.kind == INPUT_DA ? "folder's" : "directory's", genesis, (unsigned long long)da->header_height, header);
 }
 
 /* What the next levels of assurance would add; NULL at the highest. */

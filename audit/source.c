@@ -2,6 +2,7 @@
 
 #include "audit/avail.h"
 #include "audit/celestia.h"
+#include "audit/heights/days.h"
 #include "audit/heights/network.h"
 #include "audit/ignored.h"
 #include "audit/witnesses.h"
@@ -131,8 +132,8 @@ static int no_such_source(const char *name, struct dsdn_error *error)
     static const char *const networks[] = {"mainnet", "testnet", "mocha", "devnet", "celestia"};
     if (strstr(name, "://"))
         return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                         "a URL is not a source by itself; for a Celestia node, write celestia:%.200s and add --genesis FILE",
-                         name);
+                         "a URL is not a source by itself unless it is the http or https URL of a folder of days; for a Celestia node, write "
+                         "celestia:URL and add --genesis FILE");
     for (size_t i = 0; i < sizeof networks / sizeof *networks; i++)
         if (strcasecmp(name, networks[i]) == 0)
             return dsdn_fail(error, DSDN_E_NOT_FOUND,
@@ -146,7 +147,11 @@ static int open_container(struct input *in, const struct audit_options *options,
     bool quiet = options->quiet;
     struct stat st;
     if (strcmp(in->name, "-") == 0) return open_stream(in, STDIN_FILENO, error);
-    if (stat(in->name, &st) == 0) {
+    const bool exists = stat(in->name, &st) == 0;
+    const int reason = errno;
+    if ((!exists || S_ISDIR(st.st_mode)) && days_named(in->name)) return days_open(in, options, error);
+    if (options->mirror.cnt) warn_ignored(options, "--mirror", "a source other than a folder of days");
+    if (exists) {
         if (options->trusted_state) warn_ignored(options, "--trusted-state", in->name);
         if (options->witness.cnt && !options->seed_from && !options->verify) warn_ignored(options, "--witness", in->name);
         if (options->timeout && !options->seed_from) warn_ignored(options, "--timeout", in->name);
@@ -156,7 +161,6 @@ static int open_container(struct input *in, const struct audit_options *options,
         int rc = dsdn_io_open(&dsdn_io_system, in->name, O_RDONLY, 0, &in->fd, error);
         return rc ? rc : open_stream(in, in->fd, error);
     }
-    int reason = errno;
     if (celestia_named(in->name)) return celestia_open(in, options, error);
     if (peers_named(in->name)) return peers_open(in, options, error);
     if (avail_named(in->name)) return avail_open(in, options, error);

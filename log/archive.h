@@ -196,10 +196,6 @@ int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigne
                            struct dsdn_buffer *buffer, struct dsdn_archive_blob *blob,
                            struct dsdn_error *error);
 
-/* dsdn_archive_blob_seek sets the cursor before the first blob of a kind whose key is at least `key`.  Their keys must rise.  It reads only
- * section headers, and of those few more than stand between two frames. */
-int dsdn_archive_blob_seek(struct dsdn_source *source, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error);
-
 /* A scan reads the blobs of an archive that arrives piece by piece, and checks what dsdn_archive_check does on the way. */
 struct dsdn_archive_scan;
 
@@ -223,6 +219,9 @@ int dsdn_archive_blobs_open(struct dsdn_source *source, struct dsdn_archive_blob
 /* As dsdn_archive_blob_next. */
 int dsdn_archive_blobs_next(struct dsdn_archive_blobs *blobs, uint64_t *cursor, unsigned kinds, struct dsdn_buffer *buffer,
                             struct dsdn_archive_blob *blob, struct dsdn_error *error);
+/* Sets the cursor before the first blob of a kind whose key is at least `key`.  Their keys must rise.  It reads only section headers, and
+ * few more of those than stand between two frames. */
+int dsdn_archive_blobs_seek(struct dsdn_archive_blobs *blobs, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error);
 /* The highest key among the last blobs of a kind.  0: there are none, or the file is damaged there. */
 uint64_t dsdn_archive_blobs_last_key(struct dsdn_archive_blobs *blobs, enum dsdn_archive_kind kind);
 void dsdn_archive_blobs_close(struct dsdn_archive_blobs *blobs);

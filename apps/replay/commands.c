@@ -32,13 +32,14 @@ const struct cli_command replay_commands[] = {
      "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
      "  a ticket, or the name of an installed network; the log and its Celestia proofs come from its peers\n"
+     "  the URL or path of a folder of days, as a coordinator writes it; --mirror names further copies\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  a daemon's data directory, a home such as ~/.dsdn, or ~/.dsdn-dev\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"
      "  avail:URL                              an Avail light client, which is trusted\n"
      "  quorum:HOST:PORT,... or emergency:URL  the network's validators or emergency store\n"
      "  dag:DIR                                a Phantom shard's log directory; its batches are derived again from the vertices\n"
-     "Network sources other than a ticket require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
+     "Network sources other than a ticket or a URL of days require --genesis.  If an archive has Celestia proofs, --verify checks them offline.",
      command_audit},
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
@@ -77,9 +78,12 @@ const struct cli_command replay_commands[] = {
      "Use --resume to continue an interrupted export to an archive.",
      command_audit},
     {"record", COMMAND_RECORD, 1, 1,
-     "record celestia:URL[?namespace=HEX] --genesis FILE -o ARCHIVE [options]",
-     "Records a log from Celestia in an archive, with a proof for every height, so that it can still be\n"
-     "verified after Celestia has pruned it.  Use --resume to continue an interrupted recording.",
+     "record celestia:URL[?namespace=HEX] --genesis FILE -o ARCHIVE [options]\n"
+     "record TICKET|DATA|DAYS|ARCHIVE -o ARCHIVE [options]",
+     "Records a log in an archive, with a proof for every Celestia height, so that it can still be\n"
+     "verified after Celestia has pruned it.  The source is a Celestia node, a ticket, a data directory,\n"
+     "a folder or URL of days, or another recording.  If ARCHIVE exists, the new heights are added to it;\n"
+     "ARCHIVE.state.*, or --state DIR, makes that fast.  --resume continues an interrupted first recording.",
      command_audit},
     {"shard", COMMAND_SHARD, 2, 3,
      "shard plan SOURCE --shards N -o DIR [--checkpoints DIR] [options]\n"

@@ -118,6 +118,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     options->command = command->bit;
     o->quiet = options->quiet;
     o->witness = list_of(options->witness.items, options->witness.cnt);
+    o->mirror = list_of(options->mirror.items, options->mirror.cnt);
     o->without = list_of(options->without.items, options->without.cnt);
     o->set = list_of(options->set.items, options->set.cnt);
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);

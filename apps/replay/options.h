@@ -11,7 +11,7 @@ struct options {
     uint64_t command;           /* its bit in commands.h */
     bool quiet, no_color;
     const char *progress, *listen, *state_dir;
-    struct cli_list witness, without, inputs, folders, set;
+    struct cli_list witness, mirror, without, inputs, folders, set;
 };
 
 extern const struct cli_option replay_options[];

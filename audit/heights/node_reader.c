@@ -13,7 +13,7 @@ static void advise(const struct feed_reader *r, enum dsdn_da_answer answer, stru
     if (why->code == DSDN_E_UNVERIFIED)
         say_needed(why, "; pass a newer one with --trusted-header HEIGHT:HASH, or the --state of a more recent run");
     else if (answer == DSDN_DA_PRUNED && r->whole)
-        say_needed(why, "; use an archival node, or a ticket of the network as the source");
+        say_needed(why, "; use an archival node, or take these heights from a ticket of the network, a coordinator's data directory or a URL of days");
     else if (answer == DSDN_DA_PRUNED)
         say_needed(why, "; use an archival node, or start from a recent state with --trusted-state ROOT:FILE, or use a ticket of "
                         "the network as the source");

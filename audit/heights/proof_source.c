@@ -455,8 +455,8 @@ static int start(struct proof_source *s, const struct proof_source_options *o, s
     memcpy(options.pin_hash, o->pin_hash, 32);
     memcpy(s->ns, o->genesis->event.da_namespace, sizeof s->ns);
     memcpy(s->identity, o->genesis->hash, 32);
-    memcpy(s->start_hash, o->genesis->event.da_start_hash, 32);
-    s->start = o->genesis->event.da_start;
+    memcpy(s->start_hash, o->start ? o->start->hash : o->genesis->event.da_start_hash, 32);
+    s->start = o->start ? o->start->height : o->genesis->event.da_start;
     int rc = dsdn_celestia_audit_new(&options, &s->audit, error);
     if (!rc) rc = windows_new(s->stream, s->ns, options_jobs(o->options), &s->windows, error);
     if (!rc) rc = restore(s, o->saved, error);

@@ -17,6 +17,7 @@ struct proof_source_options {
     const struct dsdn_genesis *genesis;
     uint64_t pin_height; /* the trusted header; 0: the first step stands for it */
     uint8_t pin_hash[32];
+    const struct dsdn_origin *start; /* a known header that stands in for the genesis' one, if the stream skips what is below; may be NULL */
     bool stops_early;       /* `conclude` stops as soon as the heights that were given are trusted */
     struct dsdn_view saved; /* by proof_source_save; it is ignored unless it is intact and has the same genesis and trusted header */
 };

@@ -83,7 +83,6 @@ static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsd
     struct archive_stream *s = (struct archive_stream *)stream;
     const struct place_in_file *places = (const void *)s->places.bytes;
     size_t low = 0;
-    (void)error;
     for (size_t high = s->places.len / sizeof *places; low < high;) {
         size_t middle = low + (high - low) / 2;
         if (places[middle].height <= height)
@@ -94,7 +93,7 @@ static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsd
     s->cursor = low ? places[low - 1].cursor : 0;
     s->pending = false;
     s->from = height;
-    return DSDN_OK;
+    return s->places.len ? DSDN_OK : dsdn_archive_blobs_seek(s->blobs, DSDN_ARCHIVE_PROOF, height, &s->cursor, error);
 }
 
 static void archive_close(struct proof_stream *stream)

@@ -517,25 +517,6 @@ int dsdn_archive_group_end(struct dsdn_source *source, uint64_t offset, uint64_t
     return DSDN_OK;
 }
 
-int dsdn_archive_blob_seek(struct dsdn_source *source, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error)
-{
-    if (source->ops != &archive_ops)
-        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
-    struct archive *a = (struct archive *)source;
-    struct dsdn_archive_section s;
-    int rc;
-    *cursor = 0;
-    for (uint64_t low = 0, high = a->info.frames; low < high;) {
-        uint64_t middle = low + (high - low) / 2, at = entry_of(a, middle).offset;
-        if (!blob_find(a, &at, 1u << kind, &s, NULL) && s.key < key)
-            low = middle + 1, *cursor = at;
-        else
-            high = middle;
-    }
-    while (!(rc = blob_find(a, cursor, 1u << kind, &s, error)) && s.key < key) *cursor += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len;
-    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
-}
-
 int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigned kinds,
                            struct dsdn_buffer *buffer, struct dsdn_archive_blob *blob,
                            struct dsdn_error *error)
@@ -632,6 +613,23 @@ int dsdn_archive_blobs_next(struct dsdn_archive_blobs *b, uint64_t *cursor, unsi
 {
     if (blob_pass(&b->own, cursor, kinds, buffer, blob)) return DSDN_OK;
     return dsdn_archive_blob_next(&b->own.source, cursor, kinds, buffer, blob, error);
+}
+
+int dsdn_archive_blobs_seek(struct dsdn_archive_blobs *b, enum dsdn_archive_kind kind, uint64_t key, uint64_t *cursor, struct dsdn_error *error)
+{
+    struct archive *a = &b->own;
+    struct dsdn_archive_section s;
+    int rc;
+    *cursor = 0;
+    for (uint64_t low = 0, high = a->info.frames; low < high;) {
+        uint64_t middle = low + (high - low) / 2, at = entry_of(a, middle).offset;
+        if (!blob_find(a, &at, 1u << kind, &s, NULL) && s.key < key)
+            low = middle + 1, *cursor = at;
+        else
+            high = middle;
+    }
+    while (!(rc = blob_find(a, cursor, 1u << kind, &s, error)) && s.key < key) *cursor += DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s.stored_len;
+    return rc == DSDN_E_AGAIN ? DSDN_OK : rc;
 }
 
 uint64_t dsdn_archive_blobs_last_key(struct dsdn_archive_blobs *b, enum dsdn_archive_kind kind)

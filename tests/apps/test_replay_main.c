@@ -69,6 +69,7 @@ static const struct field fields[] = {
     PARSED("ca-file DSDN_CA_FILE"),
     PLAIN("token-file", audit.token_file),
     PLAIN("witness", witness),
+    PLAIN("mirror", mirror),
     RANGE("timeout", audit.timeout, 1, 86400),
     PLAIN("expect-root", audit.expect_root),
     ONCE("cosigners", audit.cosigners),

@@ -22,8 +22,7 @@ static char roots[BATCHES][65], validators[3 * 65], trusted_state[80], trusted_h
 
 static struct script {
     uint64_t head, lacking, false_proof, forged, stop_at, heavy_from; /* heights */
-    uint64_t step; /* replaces an archive's last signed header */
-    bool step_trusted, prior, avail;
+    bool prior, avail;
     int head_code;
     struct dsdn_follow_event event; /* is added to the follower's */
     unsigned event_cnt;
@@ -64,7 +63,7 @@ INSTEAD(void, celestia_sizes,
 INSTEAD(int, dsdn_reader_new, (const struct dsdn_reader_options *options, struct dsdn_reader **out, ERROR))
 {
     (void)why;
-    if (options->pin_height && !node.step)
+    if (options->pin_height)
         assert_memory_equal(options->pin_hash, proof_chain_at(chain, options->pin_height)->hash, 32);
     *out = malloc(sizeof **out);
     assert_non_null(*out);
@@ -141,13 +140,6 @@ INSTEAD(int, dsdn_celestia_proof_make,
     int rc = __real_dsdn_celestia_proof_make(ns, steps, step_cnt, block, rows, row_cnt, out, why);
     dsdn_buffer_free(&step);
     return rc;
-}
-
-INSTEAD(bool, proofs_last_step, (const struct proofs *proofs, uint64_t *height, uint8_t hash[32]))
-{
-    bool trusted = __real_proofs_last_step(proofs, height, hash);
-    if (node.step) *height = node.step;
-    return node.step ? node.step_trusted : trusted;
 }
 
 INSTEAD(bool, dsdn_follow_event, (struct dsdn_follow * f, struct dsdn_follow_event *event))

@@ -1,11 +1,11 @@
 /* link: --wrap=celestia_end --wrap=celestia_header --wrap=celestia_sizes --wrap=dsdn_reader_new
    --wrap=dsdn_reader_free --wrap=dsdn_reader_next --wrap=dsdn_reader_wanted --wrap=dsdn_reader_seek
-   --wrap=dsdn_reader_progress
-   --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make --wrap=proofs_last_step
+   --wrap=dsdn_reader_progress --wrap=dsdn_reader_anchor --wrap=dsdn_reader_parent --wrap=dsdn_celestia_proof_make
    --wrap=dsdn_genesis_load --wrap=dsdn_avail_open --wrap=dsdn_follow_event --wrap=clock_sleep
    --wrap=clock_ticks --wrap=dsdn_io_sync --wrap=heights_get */
 /* Verifying, following, recording and sharding a log on a DA layer. */
 #include "tests/audit/celestia_rig.h"
+#include "audit/heights/proof_source.h"
 #include "audit/shard/shard.h"
 #include "log/key_file.h"
 
@@ -271,7 +271,7 @@ static void a_recording_verifies_like_the_node(void **state)
     fails(audit_replay, VERIFYING("whole", .state = "x", .command_line = "again"), DSDN_E_INTERRUPTED,
           "while reading the proofs");
     assert_null(member("resume"));
-    fails(audit_record, READING(NODE, .output = "whole"), DSDN_E_EXISTS, "");
+    fails(audit_record, READING(NODE, .output = "genesis"), DSDN_E_EXISTS, "");
     fails(audit_record, READING(NODE, .output = "dir/"), DSDN_E_USAGE, "writes an archive");
     succeeds(audit_record,
              READING(NODE, .output = "whole", .force = true, .trusted_header = "node", .to = "height:3"));
@@ -350,7 +350,7 @@ static void a_failed_recording_is_kept_unless_the_node_lied(void **state)
     assert_string_equal(last.err, "");
 }
 
-/* Leaves "stepped.partial" with the heights up to 11, of which 8 is the last signed one. */
+/* Leaves "stepped.partial" with the heights up to 11. */
 static void record_a_part(void)
 {
     struct stat st;
@@ -362,45 +362,35 @@ static void record_a_part(void)
     heal_node(NULL);
 }
 
-static void a_recording_must_be_continued_to_its_last_signed_header(void **state)
+static void a_recording_is_continued_from_its_last_signed_header(void **state)
 {
     struct audit_options o = READING(NODE, .output = "stepped", .resume = true);
     (void)state;
     record_a_part();
     succeeds(audit_record, o);
     notes("heights 2 to 16 proven, 5 recorded in this run");
-    assert_true(opened.pin_height == 8 && opened.from == 12 && node.reads == HEAD - 8);
+    assert_true(opened.pin_height == 11 && node.reads == HEAD - 11);
     succeeds(audit_replay, VERIFYING("stepped", .quiet = true));
     is_canonical();
     record_a_part();
-    node = (struct script){.head = HEAD, .step = HEAD + 1, .step_trusted = true};
-    fails(audit_record, o, DSDN_E_USAGE, "continued to height 17 or beyond, not to 16");
-    node = (struct script){.head = HEAD, .step = HEAD};
-    fails(audit_record, o, DSDN_E_USAGE, "begun from another trusted header");
     fails(audit_record,
           ON(NODE, .genesis = DSDN_SOURCE_DIR "/tests/released/genesis.json", .output = "stepped",
              .resume = true),
           DSDN_E_WRONG_GENESIS, "another network");
+    o.trusted_header = "5:" ZEROS;
+    fails(audit_record, o, DSDN_E_USAGE, "not the trusted one");
     o.trusted_header = trusted_header;
     succeeds(audit_record, o);
-    assert_int_equal(opened.pin_height, HEAD);
-
-    /* An untrusted step at the last recorded height is left behind, and a trusted one above it is taken up.
-     */
-    o.trusted_header = NULL;
-    for (int trusted = 0; trusted < 2; trusted++) {
-        record_a_part();
-        node = (struct script){.head = HEAD, .step = trusted ? HEAD : 11, .step_trusted = trusted};
-        succeeds(audit_record, o);
-        assert_int_equal(opened.pin_height, trusted ? HEAD : START);
-    }
+    succeeds(audit_replay, VERIFYING("stepped", .quiet = true));
+    is_canonical();
 }
 
 static void an_invalid_batch_is_recorded_and_heights_are_found_in_any_order(void **state)
 {
     static const uint64_t order[] = {66, 67, 65, START, TOP, 30, 30};
     struct dsdn_source *source;
-    struct proofs *proofs;
+    struct proof_stream *stream;
+    struct height_source *proofs;
     struct dsdn_da_height h;
     (void)state;
     node.head = TOP;
@@ -409,16 +399,15 @@ static void an_invalid_batch_is_recorded_and_heights_are_found_in_any_order(void
     assert_int_equal(sections("long", DSDN_ARCHIVE_LOSER), 1);
     fails(audit_replay, VERIFYING("long", .quiet = true), DSDN_E_TIME, "(seen at height 69)");
     assert_int_equal(dsdn_archive_open(&dsdn_io_system, "long", 0, &source, NULL), DSDN_OK);
-    assert_int_equal(proofs_open(&OPTIONS(.quiet = true), source, &genesis, START,
-                                 genesis.event.da_start_hash, &proofs, NULL),
-                     DSDN_OK);
+    const struct proof_source_options options = {.options = &OPTIONS(.quiet = true), .genesis = &genesis};
+    assert_false(archive_stream_open(source, &stream, NULL) || proof_source_open(&options, stream, &proofs, NULL));
     for (size_t i = 0; i < COUNT(order); i++) {
-        assert_int_equal(proofs_get(proofs, order[i], &h, NULL), DSDN_OK);
+        assert_int_equal(proofs->ops->get(proofs, order[i], &h, NULL), DSDN_OK);
         assert_int_equal(h.height, order[i]);
     }
-    assert_int_equal(proofs_get(proofs, START - 1, &h, NULL), DSDN_E_NOT_FOUND);
-    assert_int_equal(proofs_get(proofs, TOP + 1, &h, NULL), DSDN_E_NOT_FOUND);
-    proofs_close(proofs);
+    assert_int_equal(proofs->ops->get(proofs, START - 1, &h, NULL), DSDN_E_NOT_FOUND);
+    assert_int_equal(proofs->ops->get(proofs, TOP + 1, &h, NULL), DSDN_E_NOT_FOUND);
+    height_source_close(proofs);
     dsdn_source_close(source);
 }
 
@@ -692,7 +681,7 @@ int main(void)
         TEST(a_recording_verifies_like_the_node),
         TEST(an_interrupted_audit_of_an_archive_goes_on),
         TEST(a_failed_recording_is_kept_unless_the_node_lied),
-        TEST(a_recording_must_be_continued_to_its_last_signed_header),
+        TEST(a_recording_is_continued_from_its_last_signed_header),
         TEST(an_invalid_batch_is_recorded_and_heights_are_found_in_any_order),
         TEST(an_archive_holds_only_as_far_as_its_proofs),
         TEST(the_merge_of_heights_needs_no_node),

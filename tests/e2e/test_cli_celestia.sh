@@ -265,7 +265,7 @@ says "heights $start to $head proven" err
 empty=$(sed -n 's/.*(\([0-9]*\) per empty height).*/\1/p' err)
 [ -n "$empty" ] && [ "$empty" -lt 1500 ] || fail "an empty height takes $empty bytes"
 # shellcheck disable=SC2086
-run 2 record $source -o log.dsdn
+run 2 record $source -o genesis.json
 # shellcheck disable=SC2086
 run 0 record $source -o part.dsdn --to height:$((head - 30))
 hold_headers

@@ -86,7 +86,8 @@ static void batches_that_only_the_proofs_have_are_counted(void **state)
 static void record_checks_its_arguments_before_it_asks_a_node(void **state)
 {
     const struct refused rows[] = {
-        {ON("log", .output = "new"), DSDN_E_USAGE, "record requires a celestia:URL source"},
+        {ON("avail:x", .output = "new"), DSDN_E_USAGE, "record requires celestia:URL, a ticket"},
+        {ON("log", .output = "new"), DSDN_E_INCOMPLETE, "has no Celestia proofs"},
         {ON("celestia:", .quiet = true), DSDN_E_USAGE, "record requires -o ARCHIVE"},
         {ON("celestia:", .output = "new", .to = "seq:3"), DSDN_E_USAGE, "--to expects height:N"},
     };

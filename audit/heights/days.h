@@ -1,0 +1,22 @@
+/* days.h: a folder of days (docs/formats/days.md), on a disk or a web server, and its mirrors. */
+#ifndef DSDN_AUDIT_HEIGHTS_DAYS_H
+#define DSDN_AUDIT_HEIGHTS_DAYS_H
+
+#include "audit/heights/stream.h"
+#include "audit/source.h"
+
+/* Whether a SOURCE argument is an http or https URL, or a folder with an index of days. */
+bool days_named(const char *name);
+
+/* days_stream_open reads the indexes of the folder and of options->mirror, and fills *genesis, which the caller frees: from --genesis, or
+ * else from the first copy that answers.  options must outlive the stream. */
+int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+                     struct dsdn_error *error);
+
+/* days_stream_skip makes a new stream begin with a signed height at or below this one. */
+void days_stream_skip(struct proof_stream *stream, uint64_t height);
+
+/* days_open follows the folder that in->name names, and makes in->source and in->store the log that came out. */
+int days_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,37 @@
+/* mirror.h: one copy of a folder of days, and the files in it. */
+#ifndef DSDN_AUDIT_HEIGHTS_MIRROR_H
+#define DSDN_AUDIT_HEIGHTS_MIRROR_H
+
+#include "adapters/days/index.h"
+#include "audit/options.h"
+#include "log/genesis.h"
+#include "net/download.h"
+
+enum { MIRROR_NAME_MAX = 2048 };
+
+struct mirror {
+    const char *name; /* URL or path, as typed */
+    struct download_server server;
+    struct days_index index;
+};
+
+struct mirror_file {
+    char name[MIRROR_NAME_MAX + 32];
+    struct download *download;
+    FILE *file;
+};
+
+bool mirror_is_url(const char *name);
+
+/* mirror_open reads the index, and the genesis if genesis->bytes is NULL.  WRONG_GENESIS: the index is of another network.  `alone`: there
+ * is no other copy, so failed requests for days are repeated until the timeout.  mirror_close may follow in any case. */
+int mirror_open(struct mirror *m, const char *name, bool alone, const struct audit_options *options, struct dsdn_genesis *genesis,
+                struct dsdn_error *error);
+void mirror_close(struct mirror *m);
+
+/* A file that cannot be opened fails when it is read.  mirror_file_read is as download_read. */
+int mirror_file_open(struct mirror_file *f, struct mirror *m, const char *name, const char *suffix, struct dsdn_error *error);
+int mirror_file_read(struct mirror_file *f, uint8_t *bytes, size_t cap, size_t *len, struct dsdn_error *error);
+void mirror_file_close(struct mirror_file *f);
+
+#endif

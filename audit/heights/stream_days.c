@@ -1,0 +1,364 @@
+/* stream_days.c: the proofs in a folder of days and its mirrors.
+ *
+ * Each height is read from the first copy that lists it and has not failed for that day, so the longest copy decides where the stream
+ * ends.  A copy that fails becomes the last.  Copies may divide the heights into days differently. */
+#include "audit/heights/days.h"
+
+#include "adapters/celestia/keep.h"
+#include "audit/heights/mirror.h"
+#include "net/clock.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { COPIES_MAX = 1 + AUDIT_LIST_MAX, TRANSFERS = 3 };
+
+enum day_state { UNREAD, READ, FAILED, MISSING };
+
+struct copy {
+    struct mirror mirror;
+    uint8_t *states;       /* enum day_state, for each day of its index */
+    struct dsdn_error why; /* its last failure */
+};
+
+struct transfer {
+    struct copy *copy;
+    const struct day *day;
+    struct mirror_file file;
+    uint64_t pulled; /* bytes */
+};
+
+struct days {
+    struct proof_stream base;
+    const struct audit_options *options;
+    uint8_t genesis[32];
+    struct copy copies[COPIES_MAX], *order[COPIES_MAX];
+    uint32_t copy_cnt;
+    struct transfer transfers[TRANSFERS]; /* a ring: the day that is being read, and those after it */
+    uint32_t head, transfer_cnt;
+    uint64_t turned_ms;
+    uint64_t start;  /* the first height of the stream */
+    uint64_t wanted; /* the height that `next` gives */
+
+    /* The day that is being read. */
+    struct dsdn_archive_scan *scan;
+    uint64_t height;                  /* whose proof comes next in it */
+    struct dsdn_archive_blob section; /* if has_section: read, and not used yet */
+    bool has_section;
+    struct dsdn_buffer joined;
+};
+
+/* ---- copies ---- */
+
+static uint8_t *state_of(const struct copy *c, const struct day *day)
+{
+    return &c->states[day - c->mirror.index.days];
+}
+
+static const struct day *day_with(const struct copy *c, uint64_t height)
+{
+    const struct day *day = days_index_find(&c->mirror.index, height);
+    return day && day->first <= height ? day : NULL;
+}
+
+static struct copy *choose(const struct days *s, uint64_t height)
+{
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        const struct day *day = day_with(s->order[i], height);
+        if (day && *state_of(s->order[i], day) < FAILED) return s->order[i];
+    }
+    return NULL;
+}
+
+static void warn(const struct days *s, const struct dsdn_error *why, const char *then)
+{
+    const struct audit_options *o = s->options;
+    char text[1024];
+    dsdn_error_format(why, text, sizeof text);
+    if (o->progress) o->progress(o->self, NULL);
+    fprintf(o->err, "dsdn-replay: warning: %s; %s\n", text, then);
+}
+
+static void give_up(struct days *s, struct copy *c, const struct day *day, uint64_t height, const struct dsdn_error *why)
+{
+    const bool missing = why->code == DSDN_E_NOT_FOUND;
+    *state_of(c, day) = missing ? MISSING : FAILED;
+    dsdn_fail(&c->why, missing ? DSDN_E_INCOMPLETE : why->code, "day %s, height %" PRIu64 ", from %.120s: %.220s", day->date, height,
+              c->mirror.name, why->message);
+    for (uint32_t i = 0; i + 1 < s->copy_cnt; i++)
+        if (s->order[i] == c) s->order[i] = s->order[i + 1], s->order[i + 1] = c;
+    if (choose(s, height)) warn(s, &c->why, "trying another mirror");
+}
+
+/* ---- transfers ---- */
+
+static struct transfer *transfer_at(struct days *s, uint32_t i)
+{
+    return &s->transfers[(s->head + i) % TRANSFERS];
+}
+
+static void end_transfer(struct days *s)
+{
+    dsdn_archive_scan_close(s->scan);
+    s->scan = NULL;
+    s->has_section = false;
+    mirror_file_close(&transfer_at(s, 0)->file);
+    s->head++;
+    s->transfer_cnt--;
+}
+
+static void end_transfers(struct days *s)
+{
+    while (s->transfer_cnt) end_transfer(s);
+}
+
+static int begin_transfers(struct days *s, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && s->transfer_cnt < TRANSFERS) {
+        const uint64_t height = s->transfer_cnt ? transfer_at(s, s->transfer_cnt - 1)->day->last + 1 : s->wanted;
+        struct copy *c = choose(s, height);
+        if (!c) break;
+        struct transfer *t = transfer_at(s, s->transfer_cnt);
+        *t = (struct transfer){.copy = c, .day = day_with(c, height)};
+        rc = mirror_file_open(&t->file, &c->mirror, t->day->date, DAYS_SUFFIX, error);
+        s->transfer_cnt += !rc;
+    }
+    return rc;
+}
+
+static void turn_transfers(struct days *s)
+{
+    const uint64_t now = clock_ticks();
+    if (now == s->turned_ms) return;
+    s->turned_ms = now;
+    for (uint32_t i = 0; i < s->transfer_cnt; i++)
+        if (transfer_at(s, i)->file.download) download_turn(transfer_at(s, i)->file.download);
+}
+
+static int read_fully(struct days *s, struct mirror_file *file, uint8_t *bytes, size_t len, struct dsdn_error *error)
+{
+    for (size_t got = 0; len; bytes += got, len -= got) {
+        if (options_stopped(s->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %" PRIu64, s->wanted);
+        if (file->download) turn_transfers(s);
+        int rc = mirror_file_read(file, bytes, len, &got, error);
+        if (rc) return rc;
+    }
+    return DSDN_OK;
+}
+
+static int pull(void *self, void *bytes, size_t len, struct dsdn_error *error)
+{
+    struct transfer *t = transfer_at(self, 0);
+    if (len > t->day->bytes - t->pulled)
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the archive is longer than the %" PRIu64 " bytes that the index lists", t->day->bytes);
+    t->pulled += len;
+    int rc = read_fully(self, &t->file, bytes, len, error);
+    return rc == DSDN_E_NOT_FOUND && t->pulled > len ? dsdn_fail(error, DSDN_E_TRUNCATED, "the file has disappeared") : rc;
+}
+
+/* ---- one day ---- */
+
+static int open_day(struct days *s, struct transfer *t, struct dsdn_error *error)
+{
+    uint8_t genesis[32];
+    s->height = t->day->first;
+    *state_of(t->copy, t->day) = READ;
+    int rc = dsdn_archive_scan_open(pull, s, t->file.name, genesis, &s->scan, error);
+    return rc || dsdn_equal32(genesis, s->genesis) ? rc : dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the file belongs to another network");
+}
+
+/* has_section stays false at the end of the file. */
+static int peek(struct days *s, struct dsdn_error *error)
+{
+    while (!s->has_section) {
+        int rc = dsdn_archive_scan_next(s->scan, &s->section, error);
+        if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+        s->has_section = s->section.kind == DSDN_ARCHIVE_PROOF;
+    }
+    return DSDN_OK;
+}
+
+/* Only a full section may be continued.  The last proof of a day is given after the footer has been checked. */
+static int read_proof(struct days *s, const struct day *day, struct dsdn_view *proof, struct dsdn_error *error)
+{
+    int rc = peek(s, error);
+    if (rc) return rc;
+    if (!s->has_section) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file ends before height %" PRIu64, s->height);
+    if (s->section.key != s->height)
+        return dsdn_fail(error, DSDN_E_CHAIN, "the file has height %" PRIu64 " in place of height %" PRIu64, s->section.key, s->height);
+    *proof = (struct dsdn_view){s->section.bytes, s->section.len};
+    if (s->section.len < DSDN_ARCHIVE_CONTENT_MAX && s->height < day->last) return s->has_section = false, DSDN_OK;
+    for (s->joined.len = 0; !rc && s->has_section && s->section.key == s->height;) {
+        if (s->section.len > DSDN_HEIGHT_PROOF_MAX - s->joined.len)
+            return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof has more than %u bytes", DSDN_HEIGHT_PROOF_MAX);
+        s->has_section = false;
+        rc = dsdn_buffer_add(&s->joined, s->section.bytes, s->section.len, error);
+        if (!rc) rc = peek(s, error);
+    }
+    *proof = (struct dsdn_view){s->joined.bytes, s->joined.len};
+    if (rc || s->height < day->last || !s->has_section) return rc;
+    return dsdn_fail(error, DSDN_E_CHAIN, "the file goes on after the last height that the index lists");
+}
+
+static int read_wanted(struct days *s, struct stored_proof *out, struct dsdn_error *error)
+{
+    struct transfer *t = transfer_at(s, 0);
+    int rc = s->scan ? DSDN_OK : open_day(s, t, error);
+    *out = (struct stored_proof){.height = s->wanted, .file = t->file.name};
+    for (; !rc && s->height <= s->wanted; s->height++) rc = read_proof(s, t->day, &out->proof, error);
+    return rc;
+}
+
+/* ---- the end ---- */
+
+/* A copy that is being updated may list its newest days before it has them.  That hides no more than a shorter index would. */
+static bool lacks_the_rest(struct days *s, struct copy *c, const struct day *day)
+{
+    const struct day *last = &c->mirror.index.days[c->mirror.index.cnt - 1];
+    struct mirror_file file;
+    uint8_t byte;
+    if (*state_of(c, day) != MISSING) return false;
+    if (*state_of(c, last) == MISSING) return true;
+    int rc = mirror_file_open(&file, &c->mirror, last->date, DAYS_SUFFIX, NULL);
+    if (!rc) rc = read_fully(s, &file, &byte, 1, NULL);
+    mirror_file_close(&file);
+    return rc == DSDN_E_NOT_FOUND;
+}
+
+/* No copy gives the wanted height. */
+static int explain_end(struct days *s, struct dsdn_error *error)
+{
+    const struct copy *early = NULL;
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        struct copy *c = s->order[i];
+        const struct day *day = days_index_find(&c->mirror.index, s->wanted);
+        if (!day) continue;
+        if (day->first > s->wanted)
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the index of %.200s lacks heights %" PRIu64 " to %" PRIu64 ", before day %s",
+                             c->mirror.name, s->wanted, day->first - 1, day->date);
+        if (!lacks_the_rest(s, c, day)) return *error = c->why, error->code;
+        early = c;
+    }
+    if (early && s->base.last >= s->wanted) warn(s, &early->why, "its last day is missing too, so it is read only up to here");
+    if (s->base.last >= s->wanted) s->base.last = s->wanted - 1;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "no day has height %" PRIu64, s->wanted);
+}
+
+/* ---- the stream ---- */
+
+static int next(struct proof_stream *stream, struct stored_proof *out, struct dsdn_error *error)
+{
+    struct days *s = (struct days *)stream;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc;
+    if (s->transfer_cnt && s->wanted > transfer_at(s, 0)->day->last) end_transfer(s);
+    while (!(rc = begin_transfers(s, &why)) && s->transfer_cnt) {
+        rc = read_wanted(s, out, &why);
+        if (!rc) return s->wanted++, DSDN_OK;
+        const struct transfer *t = transfer_at(s, 0);
+        const bool is_ours = rc == DSDN_E_INTERRUPTED || rc == DSDN_E_NO_MEMORY;
+        if (!is_ours) give_up(s, t->copy, t->day, s->wanted, &why);
+        end_transfers(s);
+        if (is_ours) break;
+    }
+    if (!rc) rc = explain_end(s, &why);
+    if (error) *error = why;
+    return rc;
+}
+
+static int seek(struct proof_stream *stream, uint64_t height, struct dsdn_error *error)
+{
+    struct days *s = (struct days *)stream;
+    (void)error;
+    if (s->transfer_cnt && height != s->wanted && (height < s->wanted || height > transfer_at(s, 0)->day->last)) end_transfers(s);
+    s->wanted = height > s->start ? height : s->start;
+    return DSDN_OK;
+}
+
+static bool replace(struct proof_stream *stream, uint64_t height, const struct dsdn_error *why)
+{
+    struct days *s = (struct days *)stream;
+    bool found = false;
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        const struct day *day = day_with(&s->copies[i], height);
+        if (!day || *state_of(&s->copies[i], day) != READ) continue;
+        give_up(s, &s->copies[i], day, height, why);
+        if (!choose(s, height)) warn(s, &s->copies[i].why, "no other mirror has that day");
+        found = true;
+    }
+    if (found) end_transfers(s);
+    return found && choose(s, height);
+}
+
+static void close_days(struct proof_stream *stream)
+{
+    struct days *s = (struct days *)stream;
+    end_transfers(s);
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        mirror_close(&s->copies[i].mirror);
+        free(s->copies[i].states);
+    }
+    dsdn_buffer_free(&s->joined);
+    free(s);
+}
+
+/* ---- opening ---- */
+
+static int add_copy(struct days *s, const char *name, struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    struct copy *c = &s->copies[s->copy_cnt];
+    int rc = mirror_open(&c->mirror, name, !s->options->mirror.cnt, s->options, genesis, error);
+    if (!rc && !(c->states = calloc(c->mirror.index.cnt + 1, 1))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an index of days");
+    if (rc) return mirror_close(&c->mirror), rc;
+    s->order[s->copy_cnt++] = c;
+    if (days_index_last(&c->mirror.index) > s->base.last) s->base.last = days_index_last(&c->mirror.index);
+    return DSDN_OK;
+}
+
+/* Fails only if none can be read, with the reason of the last. */
+static int add_copies(struct days *s, const char *name, struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    const struct audit_list *mirrors = &s->options->mirror;
+    for (uint32_t i = 0; i <= mirrors->cnt; i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = add_copy(s, i ? mirrors->items[i - 1] : name, genesis, &why);
+        if (rc == DSDN_E_USAGE || rc == DSDN_E_INTERRUPTED || (rc && i == mirrors->cnt && !s->copy_cnt)) {
+            if (error) *error = why;
+            return rc;
+        }
+        if (rc) warn(s, &why, "this mirror is not used");
+    }
+    return DSDN_OK;
+}
+
+/* The last height of a day is signed. */
+void days_stream_skip(struct proof_stream *stream, uint64_t height)
+{
+    struct days *s = (struct days *)stream;
+    uint64_t found = height;
+    for (uint32_t i = 0; i < s->copy_cnt; i++) {
+        const struct day *day = day_with(&s->copies[i], height);
+        if (day && day->last > height && day->first <= found) found = day->first - 1;
+    }
+    if (found > s->start) s->wanted = s->start = found;
+}
+
+int days_stream_open(const char *name, const struct audit_options *options, struct dsdn_genesis *genesis, struct proof_stream **out,
+                     struct dsdn_error *error)
+{
+    static const struct proof_stream_ops ops = {.next = next, .seek = seek, .replace = replace, .close = close_days};
+    struct days *s = calloc(1, sizeof *s);
+    *out = NULL;
+    *genesis = (struct dsdn_genesis){0};
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    s->base.ops = &ops;
+    s->options = options;
+    int rc = options->genesis ? dsdn_genesis_load(genesis, &dsdn_io_system, options->genesis, error) : DSDN_OK;
+    if (!rc) rc = add_copies(s, name, genesis, error);
+    if (rc) return close_days(&s->base), dsdn_genesis_free(genesis), rc;
+    memcpy(s->genesis, genesis->hash, 32);
+    s->wanted = s->start = genesis->event.da_start;
+    *out = &s->base;
+    return DSDN_OK;
+}
