@@ -14,6 +14,10 @@ void dsdn_proto_varint(struct dsdn_proto *p, uint64_t value)
 {
     uint8_t bytes[10];
     size_t len = 0;
+    if (value < 0x80 && p->len < p->cap) {
+        p->bytes[p->len++] = (uint8_t)value;
+        return;
+    }
     while (value >= 0x80) {
         bytes[len++] = (uint8_t)(value | 0x80);
         value >>= 7;
@@ -87,6 +91,12 @@ int dsdn_proto_next(struct dsdn_view *rest, struct dsdn_proto_field *field)
     uint64_t key, value = 0;
     size_t fixed = 0;
     if (!rest->len) return 0;
+    const uint8_t *p = rest->bytes;
+    if (rest->len >= 2 && (p[0] & 0x87) == DSDN_PROTO_BYTES && p[0] >> 3 && p[1] < 0x80 && p[1] <= rest->len - 2) { /* most fields */
+        *field = (struct dsdn_proto_field){.number = p[0] >> 3, .wire = DSDN_PROTO_BYTES, .bytes = {p + 2, p[1]}};
+        skip_bytes(rest, 2u + p[1]);
+        return 1;
+    }
     if (!dsdn_proto_take_varint(rest, &key) || key >> 3 == 0 || key >> 3 > 0x1fffffff) return -1;
     *field =
         (struct dsdn_proto_field){.number = (uint32_t)(key >> 3), .wire = (enum dsdn_proto_wire)(key & 7)};

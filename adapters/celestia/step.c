@@ -5,13 +5,26 @@
 _Static_assert(4 + STEP_LEN_MAX <= DSDN_STEP_MAX, "every step must fit");
 _Static_assert(PROOF_FIXED + HEADER_LEN_MAX == DSDN_PROOF_PREFIX, "every header must fit");
 
+static void link_of(const struct dsdn_celestia_header *h, struct dsdn_header_link *out)
+{
+    *out = (struct dsdn_header_link){.height = (uint64_t)h->height, .time_ms = dsdn_celestia_time_ms(h->time)};
+    if (h->last_block_id.hash.len == 32) memcpy(out->previous, h->last_block_id.hash.bytes, 32);
+}
+
+bool dsdn_checked_link(const struct dsdn_proof_check *check, struct dsdn_header_link *out)
+{
+    if (!check->readable || dsdn_load16(check->proof.bytes + 14) > HEADER_LEN_MAX) return false;
+    link_of(&check->header, out);
+    memcpy(out->hash, check->hash, 32);
+    return true;
+}
+
 static bool read_link(struct dsdn_view header, struct dsdn_header_link *out)
 {
     struct dsdn_celestia_header h;
     if (proof_header(header, &h, NULL)) return false;
-    *out = (struct dsdn_header_link){.height = (uint64_t)h.height, .time_ms = dsdn_celestia_time_ms(h.time)};
+    link_of(&h, out);
     dsdn_celestia_header_hash(&h, out->hash);
-    if (h.last_block_id.hash.len == 32) memcpy(out->previous, h.last_block_id.hash.bytes, 32);
     return true;
 }
 

@@ -23,6 +23,7 @@ bool dsdn_header_link_read(struct dsdn_view header, struct dsdn_header_link *out
 /* Also false for a proof that has steps.  A prefix of the proof is enough. */
 bool dsdn_proof_header_of(struct dsdn_view proof, struct dsdn_view *header);
 bool dsdn_proof_link_read(struct dsdn_view proof, struct dsdn_header_link *out); /* of a whole proof, which may have steps */
+bool dsdn_checked_link(const struct dsdn_proof_check *check, struct dsdn_header_link *out); /* without hashing again */
 bool dsdn_step_link_read(struct dsdn_view step, struct dsdn_header_link *out);
 
 /* As dsdn_light_anchor and dsdn_light_upward, with the default trusting period.  chain_id and keys may be NULL. */

@@ -269,12 +269,41 @@ static bool cut_entry(struct dsdn_view *rest, const struct pull *t, struct entry
     return (!t->pieces.len || e->total == t->total) && (complete || (!step_len && !rest->len));
 }
 
+/* Most heights have no blobs.  Their proofs are small, and are checked side by side as they arrive. */
+enum { SMALL_PROOF = 2048, SMALL_CNT = 32 };
+struct small_proofs {
+    struct dsdn_proof_check checks[SMALL_CNT];
+    uint32_t cnt, taken;
+};
+
+/* The check of the first entry of `rest`, or NULL if it is not a small proof. */
+static const struct dsdn_proof_check *check_small(const struct peer_reader *r, const struct pull *t, struct dsdn_view rest,
+                                                  struct small_proofs *small)
+{
+    struct dsdn_view header;
+    struct entry e;
+    if (small->taken < small->cnt) return &small->checks[small->taken++];
+    small->cnt = small->taken = 0;
+    while (small->cnt < SMALL_CNT && !t->pieces.len && cut_entry(&rest, t, &e) && e.total <= SMALL_PROOF && e.piece.len == e.total &&
+           dsdn_proof_header_of(e.piece, &header))
+        small->checks[small->cnt++] = (struct dsdn_proof_check){.proof = e.piece, .wants_blobs = true};
+    dsdn_celestia_proofs_check(small->checks, small->cnt, r->ns, NULL);
+    for (uint32_t i = 0; i < small->cnt; i++) {
+        small->checks[i].proved = small->checks[i].proved && !small->checks[i].blobs.height.blob_cnt;
+        dsdn_proof_check_free(&small->checks[i]);
+    }
+    return small->cnt ? &small->checks[small->taken++] : NULL;
+}
+
 /* Returns whether the response had all that the peer announced, or as much as fits. */
 static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, struct pull *t, struct dsdn_view body)
 {
     uint64_t first = t->from;
     size_t bytes = t->pieces.len + body.len;
+    struct small_proofs small;
+    small.cnt = small.taken = 0;
     for (struct dsdn_view rest = body; rest.len; t->from++) {
+        const struct dsdn_proof_check *check = check_small(r, t, rest, &small);
         struct entry e;
         if (t->from - first >= t->count || !cut_entry(&rest, t, &e)) {
             verify_refuse(r, peer->id, t->from, "its response is malformed");
@@ -287,7 +316,7 @@ static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, st
             if (t->pieces.len < e.total) break;
             e.piece = (struct dsdn_view){t->pieces.bytes, t->pieces.len};
         }
-        if (!verify_take_proof(r, peer->id, t->from, e.piece, e.step)) return false;
+        if (!verify_take_checked(r, peer->id, t->from, e.piece, e.step, check)) return false;
         dsdn_buffer_free(&t->pieces);
     }
     if (t->from > first) r->average = (r->average + bytes / (t->from - first)) / 2;

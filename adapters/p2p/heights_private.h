@@ -104,6 +104,7 @@ struct arrival {
     struct dsdn_header_link link;
     uint32_t len, step_len, size; /* step_len becomes 0 if the step is of no use */
     bool step_verified;
+    bool empty;      /* the proof has been checked against its header, and has no blobs */
     uint8_t bytes[]; /* the proof, then the step */
 };
 
@@ -226,6 +227,9 @@ void verify_refuse(struct peer_reader *r, uint64_t peer, uint64_t height, const 
 
 /* These take what a peer has sent.  False: it was of no use. */
 bool verify_take_proof(struct peer_reader *r, uint64_t peer, uint64_t height, struct dsdn_view proof, struct dsdn_view step);
+/* The same for a proof that has been through dsdn_celestia_proofs_check, and counts as `proved` only without blobs.  check may be NULL. */
+bool verify_take_checked(struct peer_reader *r, uint64_t peer, uint64_t height, struct dsdn_view proof, struct dsdn_view step,
+                         const struct dsdn_proof_check *check);
 bool verify_take_headers(struct peer_reader *r, uint64_t peer, const struct pull *t, struct dsdn_view body);
 bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const struct pull *t, struct dsdn_view step);
 

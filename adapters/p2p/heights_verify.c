@@ -246,11 +246,18 @@ bool verify_take_headers(struct peer_reader *r, uint64_t peer, const struct pull
 
 bool verify_take_proof(struct peer_reader *r, uint64_t peer, uint64_t height, struct dsdn_view proof, struct dsdn_view step)
 {
+    return verify_take_checked(r, peer, height, proof, step, NULL);
+}
+
+bool verify_take_checked(struct peer_reader *r, uint64_t peer, uint64_t height, struct dsdn_view proof, struct dsdn_view step,
+                         const struct dsdn_proof_check *check)
+{
     struct dsdn_header_link link, of_step;
     struct dsdn_view header;
     const struct arrival *old = slot_at(r, height);
     if (height < r->next || height - r->next >= WINDOW || (old && (old->step_len || !step.len))) return true;
-    if (!dsdn_proof_header_of(proof, &header) || !dsdn_header_link_read(header, &link) || link.height != height) {
+    bool checked = check && dsdn_checked_link(check, &link);
+    if (!dsdn_proof_header_of(proof, &header) || (!checked && !dsdn_header_link_read(header, &link)) || link.height != height) {
         verify_refuse(r, peer, height, "its response is not the proof that was asked for");
         return false;
     }
@@ -262,6 +269,7 @@ bool verify_take_proof(struct peer_reader *r, uint64_t peer, uint64_t height, st
     struct arrival *s = height == r->next || r->held < HELD_LIMIT ? malloc(sizeof *s + proof.len + step.len) : NULL;
     if (!s) return true;
     *s = (struct arrival){.peer = peer, .link = link, .len = (uint32_t)proof.len, .step_len = (uint32_t)step.len};
+    s->empty = checked && check->proved;
     memcpy(s->bytes, proof.bytes, proof.len);
     if (step.len) memcpy(s->bytes + proof.len, step.bytes, step.len);
     slot_drop(r, height);
@@ -321,7 +329,9 @@ bool verify_next(struct peer_reader *r)
     if (!s || !r->light.height || !matches(r, s->peer, r->next, s->link.hash)) return false;
     if (s->step_len && !s->step_verified && !check_step(r, s->peer, slot_step(s), r->next, s->link.hash)) return false;
     dsdn_height_blobs_free(&r->blobs);
-    int rc = dsdn_celestia_proof_verify((struct dsdn_view){s->bytes, s->len}, r->ns, s->link.hash, &r->blobs, &why);
+    r->blobs.height = (struct dsdn_da_height){.height = r->next, .time_ms = s->link.time_ms, .proof = {s->bytes, s->len}};
+    memcpy(r->blobs.height.hash, s->link.hash, 32);
+    int rc = s->empty ? DSDN_OK : dsdn_celestia_proof_verify(r->blobs.height.proof, r->ns, s->link.hash, &r->blobs, &why);
     if (rc == DSDN_E_NO_MEMORY)
         r->stuck = why;
     else if (rc)
