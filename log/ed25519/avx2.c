@@ -9,6 +9,7 @@
 #define LANES          4
 #define BIAS           1024
 #define TIMES_19(x)    ((words)_mm256_mul_epu32((__m256i)(x), _mm256_set1_epi64x(19)))
+#define REGISTER       "+x"
 #define FUSED(a, b, c) _mm256_fmadd_pd(a, b, c)
 #include "log/ed25519/lanes.h"
 

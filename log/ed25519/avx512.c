@@ -49,15 +49,6 @@ INLINE struct factor carry(struct sum a)
     return small(carried(a));
 }
 
-INLINE struct factor small_signed(struct sum a, words negate)
-{
-    __mmask8 where = _mm512_movepi64_mask((__m512i)negate);
-    LIMBS(i, 0)
-        a.limb[i] = (words)_mm512_mask_sub_epi64(
-            (__m512i)a.limb[i], where, _mm512_set1_epi64(2 * (long long)PRIME(i)), (__m512i)a.limb[i]);
-    return small(a);
-}
-
 /* sum + the low and the high 52 bits of a b. */
 INLINE words low(words sum, words a, words b)
 {

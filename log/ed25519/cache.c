@@ -8,7 +8,7 @@ enum { CAPACITY_MAX = 1 << 20, HUGE_PAGE = 1 << 21 };
 
 /* A key gets wide combs at its WIDE_USES-th signature.  That number doubles with every WIDE_STEP keys that have them, so that there is
  * room for the busiest keys however late they come. */
-enum { WIDE_USES = 128, WIDE_STEP = 32, WIDE_MAX = 512 };
+enum { WIDE_USES = 256, WIDE_STEP = 32, WIDE_MAX = 512 };
 
 /* The keys lie in order of arrival, the newest in place of the oldest; chains lead from a hash to them.
  * Memory that no key has reached was never touched. */

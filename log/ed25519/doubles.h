@@ -4,6 +4,14 @@
  * Five limbs need 25 products of five instructions each.  The ten limbs that 32-bit multipliers take would need
  * 100 products of two instructions each, and longer carries. */
 
+/* Makes the compiler add to two sums here.  It would otherwise compute all products first, and keep most of them on the stack.  A back
+ * end that defines REGISTER, the constraint for one of its vectors, gets this. */
+#ifdef REGISTER
+#define SETTLE(a, b) __asm__ volatile("" : REGISTER(a), REGISTER(b))
+#else
+#define SETTLE(a, b) ((void)0)
+#endif
+
 typedef double reals __attribute__((vector_size(8 * LANES)));
 #define REAL(x) ((reals){0} + (x))
 
@@ -26,15 +34,6 @@ INLINE struct factor carry(struct sum a)
     return small(carried(a));
 }
 
-INLINE struct factor small_signed(struct sum a, words negate)
-{
-    struct sum other;
-    LIMBS(i, 0) other.limb[i] = 2 * PRIME(i) - a.limb[i];
-    other = carried(other);
-    LIMBS(i, 0) a.limb[i] = choose(negate, other.limb[i], a.limb[i]);
-    return small(a);
-}
-
 /* The product of two limbs is split exactly, in every rounding mode:
  *   high = fma(a, b, 2^103) is 2^103 + 2^51 h, h being one of the two whole numbers next to ab / 2^51;
  *   low = fma(a, b, 2^103 + 3 * 2^51 - high) is 3 * 2^51 + (ab - 2^51 h), which lies between 2^52 and 2^53.
@@ -47,14 +46,18 @@ INLINE struct factor small_signed(struct sum a, words negate)
 #define PRODUCTS(column)                                                                                     \
     ((uint64_t)((column) < 0 || (column) > 8 ? 0 : (column) < 5 ? (column) + 1 : 9 - (column)))
 #define EXPONENTS(column) (PRODUCTS(column) * LOW + PRODUCTS((column)-1) * HIGH)
+#define EXTRA(limb)       (128 * PRIME(limb) - EXPONENTS(limb) - 19 * EXPONENTS((limb) + 5))
 
 INLINE struct sum folded(const words column[10])
 {
+    static const uint64_t extras[5] = {EXTRA(0), EXTRA(1), EXTRA(2), EXTRA(3), EXTRA(4)};
+    const uint64_t *extra = extras;
     struct sum r;
-#pragma GCC unroll 16
-    for (int i = 0; i < 5; i++) {
-        words upper = column[i + 5], extra = ALL(128 * PRIME(i) - EXPONENTS(i) - 19 * EXPONENTS(i + 5));
-        r.limb[i] = column[i] + extra + upper + (upper << 1) + (upper << 4);
+    __asm__("" : "+r"(extra)); /* one load each, where the compiler would build a constant in three steps */
+    LIMBS(i, 0) {
+        words upper = column[i + 5], twice = upper + upper, lower = column[i] + upper;
+        SETTLE(twice, lower);
+        r.limb[i] = lower + twice + (upper << 4) + ALL(extra[i]);
     }
     return r;
 }
@@ -65,6 +68,7 @@ INLINE void product(reals a, reals b, words *low, words *high)
     reals h = FUSED(a, b, two103);
     *low += (words)FUSED(a, b, both - h);
     *high += (words)h;
+    SETTLE(*low, *high);
 }
 
 /* Real functions: inlined into all their places they would outgrow the instruction cache. */
@@ -95,6 +99,9 @@ OUTLINE void square_to(struct sum *restrict r, const struct factor *restrict a)
     for (int c = 0; c < 10; c++) column[c] += column[c] + same[c];
     *r = folded(column);
 }
+
+#define MULTIPLY(r, a, b) multiply_to(&(r), &(a), &(b))
+#define SQUARE(r, a)      square_to(&(r), &(a))
 
 INLINE struct sum multiply(struct factor a, struct factor b)
 {

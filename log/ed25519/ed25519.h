@@ -39,8 +39,8 @@ enum {
  * words. */
 typedef uint64_t dsdn_ed25519_entry[12];
 
-/* Combs of P, 2^64 P, 2^128 P and 2^192 P.  With them a signature takes 7 doublings instead of 42, and 30 % less time.  They take
- * 48 KiB, and as long to make as 200 signatures save. */
+/* Combs of P, 2^64 P, 2^128 P and 2^192 P.  With them a signature takes 7 doublings instead of 42, and a quarter less time.  They take
+ * 48 KiB, and as long to make as 300 signatures save. */
 struct dsdn_ed25519_wide {
     _Alignas(64) dsdn_ed25519_entry combs[WIDE_COMBS][WIDE_ENTRIES];
 };

@@ -10,9 +10,9 @@ struct point {
     struct sum x, y, z, t;
 };
 
-/* What an addition wants of its second point: y - x, y + x, 2dxy, each times Z, and 2Z. */
+/* What an addition wants of its second point: y - x, y + x, 2dxy, each times Z, and Z. */
 struct addend {
-    struct factor minus, plus, product, twice_z;
+    struct factor minus, plus, product, z;
 };
 
 static const uint64_t curve_d[5] = {0x34dca135978a3, 0x1a8283b156ebd, 0x5e7a26001c029, 0x739c663a03cbb,
@@ -32,31 +32,49 @@ OUTLINE struct factor times(struct factor a, struct factor b)
     return carry(multiply(a, b));
 }
 
-/* The second half of an addition; twice_z is 2 Z1 Z2.  A doubling does not read T, so who doubles next saves
- * it. */
-INLINE void add_to(struct point *p, struct factor minus, struct factor plus, struct factor product,
-                   struct sum twice_z, bool want_t)
+/* Where products are calls, these spare them copies of their operands. */
+#ifndef MULTIPLY
+#define MULTIPLY(r, a, b) ((r) = multiply(a, b))
+#define SQUARE(r, a)      ((r) = square(a))
+#endif
+
+/* Additions and doublings end alike.  A doubling does not read T, so who doubles next saves it. */
+INLINE void complete(struct point *p, const struct factor *e, const struct factor *f, const struct factor *g, const struct factor *h,
+                     bool want_t)
 {
-    struct sum a = multiply(carry(subtract(p->y, p->x)), minus), b = multiply(carry(add(p->y, p->x)), plus);
-    struct sum c = multiply(carry(p->t), product);
-    struct factor e = carry(subtract(b, a)), f = carry(subtract(twice_z, c));
-    struct factor g = carry(add(twice_z, c)), h = carry(add(b, a));
-    p->x = multiply(e, f);
-    p->y = multiply(g, h);
-    if (want_t) p->t = multiply(e, h);
-    p->z = multiply(f, g);
+    MULTIPLY(p->x, *e, *f);
+    MULTIPLY(p->y, *g, *h);
+    if (want_t) MULTIPLY(p->t, *e, *h);
+    MULTIPLY(p->z, *f, *g);
+}
+
+/* The second half of an addition; z is Z1 Z2.  Where `negate` is set, the product counts negative. */
+INLINE void add_to(struct point *p, const struct factor *minus, const struct factor *plus, const struct factor *product, words negate,
+                   const struct sum *z, bool want_t)
+{
+    struct sum a, b, c;
+    const struct factor y_minus_x = carry(subtract(p->y, p->x)), y_plus_x = carry(add(p->y, p->x)), t = carry(p->t);
+    MULTIPLY(a, y_minus_x, *minus);
+    MULTIPLY(b, y_plus_x, *plus);
+    MULTIPLY(c, t, *product);
+    const struct sum twice_z = add(*z, *z), less = subtract(twice_z, c), more = add(twice_z, c);
+    const struct factor e = carry(subtract(b, a)), h = carry(add(b, a));
+    const struct factor f = carry(choose_sum(negate, more, less)), g = carry(choose_sum(negate, less, more));
+    complete(p, &e, &f, &g, &h, want_t);
 }
 
 INLINE void twice(struct point *p, bool want_t)
 {
-    struct sum a = square(carry(p->x)), b = square(carry(p->y)), c = square(carry(p->z));
-    struct sum both = square(carry(add(p->x, p->y))), sum = add(a, b), difference = subtract(a, b);
-    struct factor e = carry(subtract(sum, both)), f = carry(add(add(c, c), difference));
-    struct factor g = carry(difference), h = carry(sum);
-    p->x = multiply(e, f);
-    p->y = multiply(g, h);
-    if (want_t) p->t = multiply(e, h);
-    p->z = multiply(f, g);
+    struct sum a, b, c, both;
+    const struct factor x = carry(p->x), y = carry(p->y), z = carry(p->z), x_plus_y = carry(add(p->x, p->y));
+    SQUARE(a, x);
+    SQUARE(b, y);
+    SQUARE(c, z);
+    SQUARE(both, x_plus_y);
+    const struct sum sum = add(a, b), difference = subtract(a, b);
+    const struct factor e = carry(subtract(sum, both)), f = carry(add(add(c, c), difference));
+    const struct factor g = carry(difference), h = carry(sum);
+    complete(p, &e, &f, &g, &h, want_t);
 }
 
 OUTLINE struct factor squares(struct factor a, int n)

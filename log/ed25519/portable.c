@@ -6,7 +6,6 @@
  *   struct factor what multiply takes
  *   carry         makes a factor of any sum
  *   small         makes one of a number with limbs below 2^51, without a carry
- *   small_signed  as small, and negates it where the mask is set
  *   multiply, square */
 #define LANES       1
 #define BIAS        4
@@ -37,11 +36,6 @@ INLINE struct factor carry(struct sum a)
 INLINE struct factor small(struct sum a)
 {
     return carry(a);
-}
-
-INLINE struct factor small_signed(struct sum a, words negate)
-{
-    return carry(choose_sum(negate, negative(a), a)); /* a branch would be guessed wrong every other time */
 }
 
 #if defined(__wasm__)

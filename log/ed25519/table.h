@@ -3,12 +3,13 @@
 static struct addend addend(const struct point *p)
 {
     return (struct addend){carry(subtract(p->y, p->x)), carry(add(p->y, p->x)),
-                           times(carry(p->t), carry(number(twice_d))), carry(add(p->z, p->z))};
+                           times(carry(p->t), carry(number(twice_d))), carry(p->z)};
 }
 
 OUTLINE void add_point(struct point *p, const struct addend *q)
 {
-    add_to(p, q->minus, q->plus, q->product, multiply(carry(p->z), q->twice_z), true);
+    const struct sum z = multiply(carry(p->z), q->z);
+    add_to(p, &q->minus, &q->plus, &q->product, ALL(0), &z, true);
 }
 
 OUTLINE void twice_often(struct point *p, int n)

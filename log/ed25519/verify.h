@@ -40,7 +40,8 @@ INLINE void add_column(struct point *p, const digit *column, bool want_t)
     load_rows(w, plus);
     struct factor y_plus_x = small(unpack(w));
     load_rows(w, product);
-    add_to(p, y_minus_x, y_plus_x, small_signed(unpack(w), 0 - (*column & 1)), add(p->z, p->z), want_t);
+    struct factor twice_dxy = small(unpack(w));
+    add_to(p, &y_minus_x, &y_plus_x, &twice_dxy, 0 - (*column & 1), &p->z, want_t);
 }
 
 struct plan {

@@ -312,7 +312,7 @@ static void pool_never_decides(void **state)
 static void busy_keys_keep_their_verdicts(void **state)
 {
     (void)state;
-    enum { BUSY = 2, KEYS = 20 };
+    enum { KEYS = 20 };
     static const uint8_t digest[32] = {9};
     static struct dsdn_sign_key keys[KEYS];
     uint8_t signed_by[KEYS][64];
@@ -323,7 +323,7 @@ static void busy_keys_keep_their_verdicts(void **state)
         dsdn_sign(&keys[i], digest, signed_by[i]);
     }
     for (size_t i = 0; i < POOL_ITEMS; i++) {
-        size_t key = i < POOL_ITEMS - KEYS ? i % BUSY : i % KEYS;
+        size_t key = !i ? 1 : i < POOL_ITEMS - KEYS ? 0 : i % KEYS; /* key 1 fills the small pool */
         want[i] = i % 7 != 3;
         items[i] = (struct dsdn_signature){keys[key].public_key, signed_by[(key + !want[i]) % KEYS], digest, 32};
     }
@@ -339,8 +339,8 @@ static void busy_keys_keep_their_verdicts(void **state)
         for (size_t t = 0; t < POOL_THREADS; t++) assert_memory_equal(users[t].got, want, sizeof want);
         struct dsdn_key_cache *cache = dsdn_key_cache_new(1);
         dsdn_key_cache_share(cache, pool);
-        dsdn_key_cache_find(cache, items, 1, NULL, &first);
-        assert_non_null(first->wide);
+        dsdn_key_cache_find(cache, &items[capacity > 1], 1, NULL, &first);
+        assert_int_equal(first->wide != NULL, capacity > 1);
         dsdn_key_cache_free(cache);
         dsdn_key_pool_free(pool);
     }
