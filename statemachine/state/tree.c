@@ -326,26 +326,38 @@ struct piece {
     unsigned to;
 };
 
+/* Replaces an ascending list of nodes by their ancestors `levels` above them, without computing any. */
+static size_t ancestors(uint32_t *list, size_t cnt, unsigned levels)
+{
+    size_t ancestor_cnt = 0;
+    for (size_t i = 0; i < cnt; i++)
+        if (!ancestor_cnt || list[i] >> levels != list[ancestor_cnt - 1]) list[ancestor_cnt++] = list[i] >> levels;
+    return ancestor_cnt;
+}
+
 static void *update(void *argument)
 {
     const struct piece *piece = argument;
     struct dsdn_tree *t = piece->tree;
     uint32_t list[SEGMENT];
-    if (t->clean_depth < t->depth) { /* values for all new levels; above them only dirty nodes need one */
+    bool deepened = t->clean_depth < t->depth;
+    unsigned first_new = t->clean_depth + 1 > piece->to ? t->clean_depth + 1 : piece->to;
+    if (deepened) { /* values for all new levels; above them only dirty nodes need one */
         for (uint32_t bucket = piece->first; bucket < piece->end;) {
             size_t cnt = 0;
             for (; bucket < piece->end && cnt < SEGMENT; bucket++)
                 list[cnt++] = ((uint32_t)1 << t->depth) + bucket;
             hash_buckets(t, list, cnt);
-            climb(t, list, cnt, t->depth, t->clean_depth + 1 > piece->to ? t->clean_depth + 1 : piece->to);
+            climb(t, list, cnt, t->depth, first_new);
         }
     }
     /* The ancestors that two segments share are hashed for both; the second time all below them is up to
      * date. */
     uint32_t word = piece->first / 64, end_word = (piece->end + 63) / 64;
     for (size_t cnt; (cnt = take_dirty(t, &word, end_word, list));) {
-        hash_buckets(t, list, cnt);
-        climb(t, list, cnt, t->depth, piece->to);
+        if (deepened) cnt = ancestors(list, cnt, t->depth - first_new);
+        else hash_buckets(t, list, cnt);
+        climb(t, list, cnt, deepened ? first_new : t->depth, piece->to);
     }
     return NULL;
 }
