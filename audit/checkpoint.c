@@ -171,7 +171,7 @@ static int create(const struct audit_options *o, struct dsdn_error *error)
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return spool_close(&spool, rc, error);
     struct dsdn_view genesis = {input.genesis.bytes, input.genesis.len};
-    unsigned threads = options_jobs(o) > 1 ? 2 : 1;
+    unsigned threads = options_jobs(o);
     if (o->expect_root) {
         struct dsdn_roots roots;
         rc = dsdn_engine_root(session.engine, threads, &roots, error);

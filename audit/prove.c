@@ -115,7 +115,7 @@ static int make(const struct audit_options *o, struct dsdn_error *error)
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return rc;
     rc = session_row(&session, o, &table, key, error);
-    if (!rc) rc = dsdn_proof_make(session.engine, table, key, options_jobs(o) > 1 ? 2 : 1, &bytes, error);
+    if (!rc) rc = dsdn_proof_make(session.engine, table, key, options_jobs(o), &bytes, error);
     if (!rc) rc = dsdn_proof_check_of(input.catalogue, bytes.bytes, bytes.len, NULL, &proof, error);
     if (!rc) rc = output_open(&out, o->out, o->output, o->force, error);
     if (!rc) {

@@ -104,7 +104,7 @@ static int save(struct run *run, const char *path, struct dsdn_error *error)
 {
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
     if (!path) return DSDN_OK;
-    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs > 1 ? 2 : 1, &dsdn_io_system, path, NULL,
+    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs, &dsdn_io_system, path, NULL,
                                  error);
 }
 

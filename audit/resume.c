@@ -106,7 +106,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
     file_names(dir, json, state);
     /* Root and counters in the file say which checkpoint they belong to, so a crash between the two is
      * noticed. */
-    int rc = dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs > 1 ? 2 : 1,
+    int rc = dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs,
                                    &dsdn_io_system, state, &info, error);
     if (!rc) rc = write_progress(run, json, info.roots.state, error);
     run->saved = !rc;

@@ -202,7 +202,7 @@ static int keep_checkpoint(struct run *run, uint64_t sequence, struct dsdn_error
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
     if ((size_t)snprintf(path, sizeof path, "%s/%012llu.checkpoint", dir, (unsigned long long)sequence) >= sizeof path)
         return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints is too long");
-    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs > 1 ? 2 : 1, &dsdn_io_system, path,
+    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs, &dsdn_io_system, path,
                                  NULL, error);
 }
 

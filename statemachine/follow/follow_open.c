@@ -170,7 +170,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
                               error);
     if (!rc)
         rc =
-            dsdn_checkpoint_write(f->engine, genesis, f->options.jobs > 1 ? 2 : 1, f->io, path, &info, error);
+            dsdn_checkpoint_write(f->engine, genesis, f->options.jobs, f->io, path, &info, error);
     if (rc) return rc;
     struct follow_checkpoint *made = &f->checkpoints[f->checkpoint_cnt++];
     *made = (struct follow_checkpoint){.next = head->sequence};

@@ -458,7 +458,7 @@ int __wrap_dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const 
 static void test_the_seed_and_the_threads_are_passed_on(void **state)
 {
     static const unsigned cases[][3] = {
-        /* jobs, threads that restore, threads that write */ {1, 1, 1}, {2, 2, 2}, {17, 16, 2}};
+        /* jobs, threads that restore, threads that write */ {1, 1, 1}, {2, 2, 2}, {17, 16, 17}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct scene s;
