@@ -1,7 +1,6 @@
 #include "roles/storage/hints.h"
 
 #include "log/hash.h"
-#include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
 #include "statemachine/prepare.h"
 
@@ -136,33 +135,6 @@ static void add_keys(struct keys *q, struct dsdn_op *op, struct dsdn_hint *room)
     size_t len = dsdn_object_key_text(op->author, object, q->texts[q->cnt]);
     q->jobs[q->cnt] = (struct dsdn_sha256_job){q->texts[q->cnt], NULL, len, 0, hint->object};
     if (++q->cnt == 2 * LANES) hash_keys(q);
-}
-
-static inline uint64_t fetch_slot(const struct dsdn_state *s, uint32_t table, const uint8_t *key, uint32_t len)
-{
-    uint64_t hash = dsdn_key_hash(&s->hash_key, key, len);
-    dsdn_table_prefetch_slot(&s->tables[table], hash);
-    return hash;
-}
-
-void dsdn_storage_events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt)
-{
-    uint64_t objects[DSDN_AHEAD_MAX];
-    uint32_t object_cnt = 0;
-    for (const struct dsdn_op *op = ops; op < ops + cnt; op++) {
-        const struct dsdn_key_hint *hint = (const struct dsdn_key_hint *)op->hint;
-        if (!hint || op->event == dsdn_EVENT_replica_added) continue;
-        uint64_t hash = fetch_slot(s, dsdn_TABLE_object, hint->object, 32);
-        if (op->event == dsdn_EVENT_delete_requested) objects[object_cnt++] = hash;
-        if (op->event != dsdn_EVENT_chunk_declared) continue;
-        struct dsdn_ev_chunk_declared e;
-        uint8_t slot[dsdn_KEY_LEN_chunk_slot];
-        if (!dsdn_decode_chunk_declared(op->payload, op->payload + op->len, op->version, &e)) continue;
-        dsdn_chunk_slot_key(hint->object, e.index, slot);
-        fetch_slot(s, dsdn_TABLE_chunk_slot, slot, sizeof slot);
-        fetch_slot(s, dsdn_TABLE_chunk, hint->chunk, 32);
-    }
-    while (object_cnt) dsdn_table_prefetch_whole(&s->tables[dsdn_TABLE_object], objects[--object_cnt]);
 }
 
 /* ---- batches ---- */

@@ -7,7 +7,7 @@
 
 void dsdn_storage_hint(struct dsdn_prepared *const *batches, uint32_t cnt);
 
-/* dsdn_storage_events_ahead begins to fetch the rows whose keys are in the hints, which no TOUCH line can name. */
+/* dsdn_storage_events_ahead begins to fetch the rows of an upload that no TOUCH line can name (ahead.c). */
 void dsdn_storage_events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt);
 
 /* Of ReplicaAdded. */
