@@ -23,6 +23,12 @@ void content_hash(const char *what, uint64_t seed, uint64_t number, uint8_t out[
     derive(what, seed, number, 0, out);
 }
 
+struct dsdn_view zone_name(uint32_t zone)
+{
+    static const char names[ZONE_CNT][6] = {"ams-1", "fra-1", "gru-1", "iad-1", "jkt-1", "nrt-1", "sin-1", "syd-1"};
+    return (struct dsdn_view){(const uint8_t *)names[zone % ZONE_CNT], sizeof *names - 1};
+}
+
 /* A hash, over and over. */
 uint32_t content_block(const struct content *c, uint32_t block, uint8_t bytes[DSDN_BLOCK])
 {
@@ -52,13 +58,6 @@ static uint32_t even_path(const struct content *c, uint32_t piece, uint8_t path[
     return cnt;
 }
 
-static void block_hash(const struct content *c, uint32_t block, uint8_t out[32])
-{
-    uint8_t message[1 + DSDN_BLOCK];
-    message[0] = 0;
-    dsdn_sha256(message, 1 + content_block(c, block, message + 1), out);
-}
-
 static void leaf_hash(const struct content *c, uint32_t leaf, uint8_t out[32])
 {
     uint8_t message[36];
@@ -67,33 +66,35 @@ static void leaf_hash(const struct content *c, uint32_t leaf, uint8_t out[32])
     dsdn_tagged("dsdn/generate/leaf/1", message, sizeof message, out);
 }
 
-/* The hashes of the tree's bottom: of blocks, or of leaves.  Returns how many. */
-static uint32_t bottom(const struct content *c, uint8_t hashes[BOTTOM_MAX][32])
+static void hash_leaves(struct content *c)
 {
-    uint32_t cnt = c->blocks ? (c->size + DSDN_BLOCK - 1) / DSDN_BLOCK : c->leaf_cnt;
-    for (uint32_t i = 0; i < cnt; i++)
-        if (c->blocks)
-            block_hash(c, i, hashes[i]);
-        else
-            leaf_hash(c, i, hashes[i]);
-    return cnt;
+    c->bottom_cnt = c->leaf_cnt;
+    for (uint32_t i = 0; i < c->leaf_cnt; i++) leaf_hash(c, i, c->bottom[i]);
 }
 
 static void hash_blocks(struct content *c)
 {
-    uint8_t block[DSDN_BLOCK];
-    struct dsdn_sha256 sum;
-    dsdn_sha256_init(&sum);
-    for (uint32_t i = 0; i * DSDN_BLOCK < c->size; i++) dsdn_sha256_update(&sum, block, content_block(c, i, block));
-    dsdn_sha256_final(&sum, c->id);
+    static const uint8_t prefix;
+    uint8_t blocks[BOTTOM_MAX][DSDN_BLOCK];
+    struct dsdn_sha256_job jobs[BOTTOM_MAX];
+    c->bottom_cnt = (c->size + DSDN_BLOCK - 1) / DSDN_BLOCK;
+    for (uint32_t i = 0; i < c->bottom_cnt; i++)
+        jobs[i] = (struct dsdn_sha256_job){&prefix, blocks[i], 1, content_block(c, i, blocks[i]), c->bottom[i]};
+    dsdn_sha256_many(jobs, c->bottom_cnt);
+    dsdn_sha256(blocks, c->size, c->id);
 }
 
 void content_of(const struct generator *g, uint64_t object, uint64_t chunk, struct content *c)
 {
-    uint8_t near[32], hashes[BOTTOM_MAX][32];
+    struct content *kept = &g->contents[chunk % CONTENTS_KEPT];
+    uint8_t near[32];
     content_hash("dsdn/generate/chunk/1", g->options.seed, chunk, c->seed);
     content_hash("dsdn/generate/near/1", g->options.seed, object, near);
     memcpy(c->seed, near, 3);
+    if (dsdn_equal32(kept->seed, c->seed)) {
+        *c = *kept;
+        return;
+    }
     uint32_t dice = dsdn_load32(c->seed + 4); /* a hash is as good as a random number */
     c->blocks = speaks_v2(g);
     c->even = g->options.families == DSDN_GENERATE_INCOME;
@@ -109,23 +110,26 @@ void content_of(const struct generator *g, uint64_t object, uint64_t chunk, stru
     c->leaf_cnt = dice % 10 ? 1 : 2 + dice / 10 % (LEAF_MAX - 1);
     c->size = (c->leaf_cnt - 1) * c->leaf_size + 1 + dsdn_load32(c->seed + 8) % c->leaf_size;
     memcpy(c->id, c->seed, 32);
-    if (c->blocks) hash_blocks(c);
-    dsdn_leaves_root(hashes[0], bottom(c, hashes), c->leaf_root);
+    if (c->blocks)
+        hash_blocks(c);
+    else
+        hash_leaves(c);
+    dsdn_leaves_root(c->bottom[0], c->bottom_cnt, c->leaf_root);
+    *kept = *c;
 }
 
 uint32_t content_path(const struct content *c, uint32_t leaf, uint8_t path[DSDN_TREE_PATH][32])
 {
     uint8_t hashes[BOTTOM_MAX][32];
     if (c->even) return even_path(c, c->leaf_size / DSDN_BLOCK, path, hashes[0]);
-    uint32_t cnt = bottom(c, hashes), width = c->blocks ? BLOCKS_PER_LEAF : 1, leaves = 0;
+    uint32_t cnt = c->bottom_cnt, width = c->blocks ? BLOCKS_PER_LEAF : 1, leaves = 0;
     for (uint32_t from = 0; from < cnt; from += width)
-        dsdn_leaves_root(hashes[from], cnt - from < width ? cnt - from : width, hashes[leaves++]);
+        dsdn_leaves_root(c->bottom[from], cnt - from < width ? cnt - from : width, hashes[leaves++]);
     return dsdn_leaf_path(hashes[0], leaves, leaf, path);
 }
 
 uint32_t content_block_path(const struct content *c, uint32_t block, uint8_t path[DSDN_TREE_PATH][32])
 {
-    uint8_t hashes[BOTTOM_MAX][32];
-    if (c->even) return even_path(c, 1, path, hashes[0]);
-    return dsdn_leaf_path(hashes[0], bottom(c, hashes), block, path);
+    uint8_t root[32];
+    return c->even ? even_path(c, 1, path, root) : dsdn_leaf_path(c->bottom[0], c->bottom_cnt, block, path);
 }

@@ -262,8 +262,9 @@ static int generator_init(struct generator *g, const struct dsdn_generator_optio
     g->nodes = calloc(g->node_max, sizeof *g->nodes);
     g->operators = calloc(g->operator_cnt, sizeof *g->operators);
     g->groups = calloc(GROUP_MAX, sizeof *g->groups);
+    g->contents = calloc(CONTENTS_KEPT, sizeof *g->contents);
     g->builder = dsdn_batch_builder_new();
-    if (!g->nodes || !g->operators || !g->groups || !g->builder)
+    if (!g->nodes || !g->operators || !g->groups || !g->contents || !g->builder)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a generator of %u nodes", g->node_max);
     dsdn_random_seed(&g->random, options->seed);
     memcpy(g->prev, g->genesis.hash, 32);
@@ -287,6 +288,7 @@ int dsdn_generate(const struct dsdn_generator_options *options, struct dsdn_erro
     dsdn_engine_free(g->world);
     dsdn_batch_builder_free(g->builder);
     dsdn_genesis_free(&g->genesis);
+    free(g->contents);
     free(g->groups);
     free(g->operators);
     free(g->nodes);

@@ -91,6 +91,7 @@ struct generator {
     struct author *operators;
     struct node *nodes;
     struct group *groups; /* ring of GROUP_MAX */
+    struct content *contents; /* CONTENTS_KEPT */
     uint32_t operator_cnt, node_max, node_cnt;
     uint64_t group_cnt, object_cnt, chunk_cnt;
     uint32_t run_len;   /* signed events that a story makes for one author */
@@ -135,6 +136,8 @@ enum key_class {
 };
 void generator_key(uint64_t seed, enum key_class class, uint32_t index, struct dsdn_sign_key *key);
 
+enum { LEAF_MAX = 16, BLOCKS_PER_LEAF = 4, BOTTOM_MAX = LEAF_MAX * BLOCKS_PER_LEAF };
+
 /* A chunk's content and possession tree.  Under version 1 the tree is over leaves whose bytes never exist,
  * and the contents of one object begin with the same 24 bits: as they are the chunks' keys, these lie near
  * each other on the ring, so that mostly the same nodes hold them and have much to sign at once.  Under
@@ -145,8 +148,12 @@ struct content {
     uint32_t size, leaf_size, leaf_cnt;
     bool blocks; /* the tree is over blocks */
     bool even;   /* all blocks are the same, so 16 MiB of them have a tree that costs nothing */
+    uint32_t bottom_cnt;
+    uint8_t bottom[BOTTOM_MAX][32]; /* unless even: the hashes of the blocks, or of the leaves */
 };
-enum { LEAF_MAX = 16, BLOCKS_PER_LEAF = 4, BOTTOM_MAX = LEAF_MAX * BLOCKS_PER_LEAF };
+
+/* A chunk is declared and then proved three times, so the newest contents are kept, by chunk number modulo CONTENTS_KEPT. */
+enum { CONTENTS_KEPT = 4096 };
 void content_of(const struct generator *g, uint64_t object, uint64_t chunk, struct content *content);
 /* Leaf hash and siblings upwards; returns how many hashes of 32 bytes. */
 uint32_t content_path(const struct content *content, uint32_t leaf, uint8_t path[DSDN_TREE_PATH][32]);

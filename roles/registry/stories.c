@@ -11,13 +11,6 @@ static struct dsdn_view text_view(const char *text)
     return (struct dsdn_view){(const uint8_t *)text, strlen(text)};
 }
 
-struct dsdn_view zone_name(uint32_t zone)
-{
-    static const char *const names[ZONE_CNT] = {"ams-1", "fra-1", "gru-1", "iad-1",
-                                                "jkt-1", "nrt-1", "sin-1", "syd-1"};
-    return text_view(names[zone % ZONE_CNT]);
-}
-
 static void address_of(uint32_t node, uint32_t version, char text[32])
 {
     snprintf(text, 32, "10.%u.%u.%u:%u", node >> 16 & 255, node >> 8 & 255, node & 255,
