@@ -31,4 +31,26 @@ struct doctor {
 /* doctor_examine asks the node of an open endpoint, and looks around, for all rows. */
 void doctor_examine(struct doctor *d);
 
+/* ---- for the checks ---- */
+
+/* Adds a row. */
+void doctor_say(struct doctor *d, const char *name, enum doctor_status status, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* False if the node does not give the header. */
+bool doctor_header_time(struct doctor *d, uint64_t height, int64_t *seconds);
+
+struct doctor_reading {
+    uint64_t first, last;
+    uint64_t limit_ms; /* for all of them; 0: half a minute for each */
+    uint64_t took_ms;
+    struct dsdn_endpoint_metrics metrics;
+};
+
+/* Reads heights as a follower would, except that the node's first header is taken on trust. */
+int doctor_read(struct doctor *d, struct doctor_reading *reading, struct dsdn_error *error);
+
+void doctor_estimate_pace(struct doctor *d);
+void doctor_estimate_audit(struct doctor *d);
+
 #endif

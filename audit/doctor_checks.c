@@ -32,10 +32,7 @@
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-static void say(struct doctor *d, const char *name, enum doctor_status status, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
-static void say(struct doctor *d, const char *name, enum doctor_status status, const char *format, ...)
+void doctor_say(struct doctor *d, const char *name, enum doctor_status status, const char *format, ...)
 {
     va_list args;
     if (d->row_cnt == DOCTOR_ROWS_MAX) return;
@@ -93,7 +90,7 @@ static void say_claims(struct doctor *d, const char *claims)
     size_t len = 0, i;
     json_t *value;
     if (dsdn_json_load(&json, claims, strlen(claims), NULL)) {
-        say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
+        doctor_say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
         return;
     }
     json_array_foreach(json_object_get(json.root, "Allow"), i,
@@ -103,7 +100,7 @@ static void say_claims(struct doctor *d, const char *claims)
     d->may_write = strstr(allowed, "write") != NULL;
     const char *expires = json_string_value(json_object_get(json.root, "ExpiresAt"));
     bool ends = expires && strncmp(expires, "0001-01-01", 10) != 0;
-    say(d, "token", len ? DOCTOR_FINE : DOCTOR_WARNING, "allows %s%s%.30s", len ? allowed : "nothing",
+    doctor_say(d, "token", len ? DOCTOR_FINE : DOCTOR_WARNING, "allows %s%s%.30s", len ? allowed : "nothing",
         ends ? ", until " : ", no expiry", ends ? expires : "");
     dsdn_json_unload(&json);
 }
@@ -111,7 +108,7 @@ static void say_claims(struct doctor *d, const char *claims)
 static void check_transport(struct doctor *d, const struct dsdn_endpoint *endpoint)
 {
     if (dsdn_endpoint_exposes_token(endpoint))
-        say(d, "transport", DOCTOR_WARNING, DSDN_DA_TOKEN_EXPOSED, endpoint->name);
+        doctor_say(d, "transport", DOCTOR_WARNING, DSDN_DA_TOKEN_EXPOSED, endpoint->name);
 }
 
 static void check_token(struct doctor *d)
@@ -119,17 +116,17 @@ static void check_token(struct doctor *d)
     char header[DSDN_TOKEN_HEADER_MAX], claims[DSDN_TOKEN_MAX + 4];
     static const char prefix[] = "Authorization: Bearer ";
     if (!d->endpoint.token || !dsdn_token_header(d->endpoint.token, header)) {
-        say(d, "token", DOCTOR_NOTE,
+        doctor_say(d, "token", DOCTOR_NOTE,
             "none (DA_AUTH_TOKEN, --token-file): works only if the node runs with --rpc.skip-auth");
         return;
     }
     if (d->endpoint.token_open)
-        say(d, "token-file", DOCTOR_WARNING, "readable by other users; run chmod 600 on it");
+        doctor_say(d, "token-file", DOCTOR_WARNING, "readable by other users; run chmod 600 on it");
     check_transport(d, &d->endpoint);
     if (decode_claims(header + sizeof prefix - 1, claims, sizeof claims))
         say_claims(d, claims);
     else
-        say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
+        doctor_say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
     explicit_bzero(header, sizeof header);
     explicit_bzero(claims, sizeof claims);
 }
@@ -143,18 +140,18 @@ static void check_account(struct doctor *d)
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_BALANCE, "[]", &call);
     if (present(end) && dsdn_json_read_balance(end->result, &balance, NULL) == 0) {
         uint64_t day = dsdn_celestia_estimate(IDLE_BATCH_BYTES, IDLE_BATCHES_A_DAY, 1, DSDN_PRICE_MIN);
-        say(d, "account", balance.amount < day ? bad : DOCTOR_NOTE,
+        doctor_say(d, "account", balance.amount < day ? bad : DOCTOR_NOTE,
             "%llu.%06llu TIA: pays for %llu.%llu days of an idle log at the lowest gas price%s",
             (unsigned long long)(balance.amount / DSDN_UTIA_PER_TIA),
             (unsigned long long)(balance.amount % DSDN_UTIA_PER_TIA), (unsigned long long)(balance.amount / day),
             (unsigned long long)(balance.amount % day * 10 / day),
             balance.amount < day ? "; to publish, send TIA to the node's account" : "");
     } else if (strstr(why(end), "without state access")) {
-        say(d, "account", bad, "the node was started without --core.ip, so it cannot publish");
+        doctor_say(d, "account", bad, "the node was started without --core.ip, so it cannot publish");
     } else if (strstr(why(end), "code = Unavailable")) {
-        say(d, "account", bad, "the node cannot reach its --core.ip, so it cannot publish");
+        doctor_say(d, "account", bad, "the node cannot reach its --core.ip, so it cannot publish");
     } else {
-        say(d, "account", bad, "unknown balance (needed only for publishing): %.200s", why(end));
+        doctor_say(d, "account", bad, "unknown balance (needed only for publishing): %.200s", why(end));
     }
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -172,10 +169,10 @@ static void check_scope(struct doctor *d)
             dsdn_span_text(values[0], type, sizeof type);
             dsdn_span_text(values[1], version, sizeof version);
         }
-        say(d, "scope", DOCTOR_NOTE, "admin: more than a replay needs (read is enough); a %s node, API %s",
+        doctor_say(d, "scope", DOCTOR_NOTE, "admin: more than a replay needs (read is enough); a %s node, API %s",
             type, version);
     } else {
-        say(d, "scope", DOCTOR_FINE, "%s, not admin", d->may_write ? "write" : "read");
+        doctor_say(d, "scope", DOCTOR_FINE, "%s, not admin", d->may_write ? "write" : "read");
     }
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -209,13 +206,13 @@ static void check_clock(struct doctor *d, int64_t seconds)
 {
     int64_t age = (int64_t)(clock_time() / 1000) - seconds;
     if (age < -CLOCK_AHEAD_S)
-        say(d, "clock", DOCTOR_WARNING, "the head is %lld s in the future: one of the two clocks is wrong",
+        doctor_say(d, "clock", DOCTOR_WARNING, "the head is %lld s in the future: one of the two clocks is wrong",
             (long long)-age);
     else if (age > HEAD_OLD_S)
-        say(d, "clock", DOCTOR_WARNING,
+        doctor_say(d, "clock", DOCTOR_WARNING,
             "the head is %lld s old: the node is stalled, or the local clock is wrong", (long long)age);
     else
-        say(d, "clock", DOCTOR_FINE, "the head is %lld s old", (long long)age);
+        doctor_say(d, "clock", DOCTOR_FINE, "the head is %lld s old", (long long)age);
 }
 
 /* false: there is nobody to talk to. */
@@ -226,22 +223,22 @@ static bool check_head(struct doctor *d)
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEAD, "[]", &call);
     bool up = present(end) && read_heading(end->result, &head);
     if (!present(end))
-        say(d, "node",
+        doctor_say(d, "node",
             end && end->meaning.answer == DSDN_DA_UNAUTHORISED ? DOCTOR_WARNING : DOCTOR_UNREACHABLE, "%s",
             why(end));
     else if (!up)
-        say(d, "node", DOCTOR_FALSE, "%s: the head is not a valid header", d->endpoint.name);
+        doctor_say(d, "node", DOCTOR_FALSE, "%s: the head is not a valid header", d->endpoint.name);
     dsdn_rpc_end_call(d->rpc, call);
     if (!up) return false;
     uint64_t us = d->endpoint.metrics.operations[DSDN_CELESTIA_HEAD].slowest;
-    say(d, "node", us > SLOW_US ? DOCTOR_WARNING : DOCTOR_FINE, "%s responds in %llu.%llu ms",
+    doctor_say(d, "node", us > SLOW_US ? DOCTOR_WARNING : DOCTOR_FINE, "%s responds in %llu.%llu ms",
         d->endpoint.name, (unsigned long long)us / 1000, (unsigned long long)us % 1000 / 100);
     bool ours = strcmp(head.chain_id, d->node.chain_id) == 0;
-    say(d, "chain", ours ? DOCTOR_FINE : DOCTOR_FALSE, ours ? "%s" : "%s, but the genesis specifies %s",
+    doctor_say(d, "chain", ours ? DOCTOR_FINE : DOCTOR_FALSE, ours ? "%s" : "%s, but the genesis specifies %s",
         head.chain_id, d->node.chain_id);
     d->head = head.height;
     d->head_seconds = head.seconds;
-    say(d, "head", DOCTOR_FINE, "height %llu", (unsigned long long)head.height);
+    doctor_say(d, "head", DOCTOR_FINE, "height %llu", (unsigned long long)head.height);
     check_clock(d, head.seconds);
     return true;
 }
@@ -252,12 +249,12 @@ static void check_sync(struct doctor *d)
     struct dsdn_sync_state state;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_SYNC_STATE, "[]", &call);
     if (!present(end) || dsdn_json_read_sync_state(end->result, &state, NULL))
-        say(d, "sync", DOCTOR_WARNING, "not reported: %s", why(end));
+        doctor_say(d, "sync", DOCTOR_WARNING, "not reported: %s", why(end));
     else if (state.to_height > state.height)
-        say(d, "sync", DOCTOR_WARNING, "at height %llu of %llu%s%s", (unsigned long long)state.height,
+        doctor_say(d, "sync", DOCTOR_WARNING, "at height %llu of %llu%s%s", (unsigned long long)state.height,
             (unsigned long long)state.to_height, state.error[0] ? ": " : "", state.error);
     else
-        say(d, "sync", DOCTOR_FINE, "done, at height %llu", (unsigned long long)state.height);
+        doctor_say(d, "sync", DOCTOR_FINE, "done, at height %llu", (unsigned long long)state.height);
     dsdn_rpc_end_call(d->rpc, call);
 }
 
@@ -268,15 +265,15 @@ static void check_tail(struct doctor *d)
     uint64_t start = d->node.genesis.event.da_start;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_TAIL, "[]", &call);
     if (!present(end) || !read_heading(end->result, &tail)) {
-        say(d, "retention", DOCTOR_NOTE, "not reported (nodes before v0.26): %s", why(end));
+        doctor_say(d, "retention", DOCTOR_NOTE, "not reported (nodes before v0.26): %s", why(end));
     } else {
         d->tail = tail.height;
         d->has_tail = true;
         long long days = (long long)(d->head_seconds - tail.seconds) / DAY_S;
         bool all = tail.height <= start;
-        say(d, "retention", all ? DOCTOR_FINE : DOCTOR_WARNING,
+        doctor_say(d, "retention", all ? DOCTOR_FINE : DOCTOR_WARNING,
             all ? "from height %llu (%s); the log starts at %llu"
-                : "from height %llu (%s), but the log starts at %llu: use an archive, an archival node or a state "
+                : "from height %llu (%s), but the log starts at %llu: use a ticket, an archive, an archival node or a state "
                   "directory, or skip the earlier heights with --trusted-state",
             (unsigned long long)tail.height, COUNTED(days < 0 ? 0 : (uint64_t)days, "day", "days"), (unsigned long long)start);
     }
@@ -292,19 +289,19 @@ static void check_start(struct doctor *d)
     char params[32];
     if (d->has_tail && d->tail > g->da_start) return;
     if (g->da_start > d->head) {
-        say(d, "start", DOCTOR_WARNING, "the log starts at height %llu, which the node has not reached yet",
+        doctor_say(d, "start", DOCTOR_WARNING, "the log starts at height %llu, which the node has not reached yet",
             (unsigned long long)g->da_start);
         return;
     }
     snprintf(params, sizeof params, "[%llu]", (unsigned long long)g->da_start);
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
     if (!present(end) || !read_heading(end->result, &h))
-        say(d, "start", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)g->da_start, why(end));
+        doctor_say(d, "start", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)g->da_start, why(end));
     else if (!dsdn_equal32(h.hash, g->da_start_hash))
-        say(d, "start", DOCTOR_FALSE, "the header at height %llu does not match the genesis",
+        doctor_say(d, "start", DOCTOR_FALSE, "the header at height %llu does not match the genesis",
             (unsigned long long)g->da_start);
     else
-        say(d, "start", DOCTOR_FINE, "the header at height %llu matches the genesis",
+        doctor_say(d, "start", DOCTOR_FINE, "the header at height %llu matches the genesis",
             (unsigned long long)g->da_start);
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -316,11 +313,11 @@ static void check_trust(struct doctor *d)
     struct heading h;
     char params[32];
     if (!d->node.pin_height) {
-        say(d, "trust", DOCTOR_WARNING, "trusting the node's own head, as requested: assurance is at most authorised");
+        doctor_say(d, "trust", DOCTOR_WARNING, "trusting the node's own head, as requested: assurance is at most authorised");
         return;
     }
     if (d->node.pin_height > d->head || (d->has_tail && d->node.pin_height < d->tail)) {
-        say(d, "trust", DOCTOR_WARNING,
+        doctor_say(d, "trust", DOCTOR_WARNING,
             "the node does not have the trusted header (height %llu); pass another with --trusted-header",
             (unsigned long long)d->node.pin_height);
         return;
@@ -330,24 +327,37 @@ static void check_trust(struct doctor *d)
     bool there = present(end) && read_heading(end->result, &h);
     int64_t age = there ? (int64_t)(clock_time() / 1000) - h.seconds : 0;
     if (!there)
-        say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, why(end));
+        doctor_say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, why(end));
     else if (!dsdn_equal32(h.hash, d->node.pin_hash))
-        say(d, "trust", DOCTOR_FALSE, "the header at height %llu does not match the trusted header",
+        doctor_say(d, "trust", DOCTOR_FALSE, "the header at height %llu does not match the trusted header",
             (unsigned long long)d->node.pin_height);
     else if (age > DSDN_LIGHT_PERIOD)
-        say(d, "trust", DOCTOR_WARNING,
+        doctor_say(d, "trust", DOCTOR_WARNING,
             "the trusted header (height %llu) is %lld days old, more than %u: pass a newer one with "
             "--trusted-header, or the --state directory of an earlier run",
             (unsigned long long)d->node.pin_height, (long long)(age / DAY_S), DSDN_LIGHT_PERIOD / DAY_S);
     else
-        say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is valid for %s",
+        doctor_say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is valid for %s",
             (unsigned long long)d->node.pin_height, COUNTED((uint64_t)(DSDN_LIGHT_PERIOD - age) / 3600, "more hour", "more hours"));
     dsdn_rpc_end_call(d->rpc, call);
 }
 
-/* Reads heights as a follower would, except that the node's first header is taken on trust. */
-static int read_heights(struct doctor *d, uint64_t height, uint64_t last, struct dsdn_error *error)
+bool doctor_header_time(struct doctor *d, uint64_t height, int64_t *seconds)
 {
+    struct dsdn_rpc_call *call;
+    struct heading h;
+    char params[32];
+    snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
+    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
+    bool there = present(end) && read_heading(end->result, &h);
+    if (there) *seconds = h.seconds;
+    dsdn_rpc_end_call(d->rpc, call);
+    return there;
+}
+
+int doctor_read(struct doctor *d, struct doctor_reading *reading, struct dsdn_error *error)
+{
+    uint64_t height = reading->first, last = reading->last;
     struct dsdn_reader_options options = {.endpoints = &d->node.endpoint, .endpoint_cnt = 1, .from = height,
                                           .to = last, .pin_height = height, .period = UINT32_MAX};
     struct dsdn_reader *reader = NULL;
@@ -368,37 +378,41 @@ static int read_heights(struct doctor *d, uint64_t height, uint64_t last, struct
     memcpy(options.pin_hash, h.hash, 32);
     int rc = dsdn_reader_new(&options, &reader, error);
     if (rc) return rc;
-    uint64_t limit_ms = d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS;
+    uint64_t limit_ms = d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS, start_ms = clock_ticks();
+    if (reading->limit_ms && reading->limit_ms < limit_ms) limit_ms = reading->limit_ms;
     while (!rc && dsdn_reader_wanted(reader) <= last) {
-        uint64_t begun = clock_ticks();
+        uint64_t begun = reading->limit_ms ? start_ms : clock_ticks();
         do rc = dsdn_reader_next(reader, 250, &data, &answer, error);
         while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ticks() - begun < limit_ms);
     }
-    dsdn_endpoint_add_metrics(&d->endpoint.metrics, &dsdn_reader_endpoint(reader, 0)->metrics);
+    reading->took_ms = clock_ticks() - start_ms;
+    reading->metrics = dsdn_reader_endpoint(reader, 0)->metrics;
+    dsdn_endpoint_add_metrics(&d->endpoint.metrics, &reading->metrics);
     dsdn_reader_free(reader);
     return rc;
 }
 
-static void check_heights(struct doctor *d, const char *name, uint64_t first, uint64_t last, const char *which)
+static bool check_heights(struct doctor *d, const char *name, uint64_t first, uint64_t last, const char *which)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t begun = clock_ticks();
     char more[32] = "";
-    int rc = read_heights(d, first, last, &error);
+    int rc = doctor_read(d, &(struct doctor_reading){.first = first, .last = last}, &error);
     if (last > first) snprintf(more, sizeof more, " to %llu", (unsigned long long)last);
     if (rc)
-        say(d, name, rc == DSDN_E_PROOF ? DOCTOR_FALSE : DOCTOR_WARNING, "%s", error.message);
+        doctor_say(d, name, rc == DSDN_E_PROOF ? DOCTOR_FALSE : DOCTOR_WARNING, "%s", error.message);
     else
-        say(d, name, DOCTOR_FINE, "read and verified height%s %llu%s, %s, in %llu ms", *more ? "s" : "",
+        doctor_say(d, name, DOCTOR_FINE, "read and verified height%s %llu%s, %s, in %llu ms", *more ? "s" : "",
             (unsigned long long)first, more, which, (unsigned long long)(clock_ticks() - begun));
+    return !rc;
 }
 
-static void check_data(struct doctor *d)
+static bool check_data(struct doctor *d)
 {
     char hex[2 * DSDN_NAMESPACE_LEN + 1];
     dsdn_hex_encode(d->node.ns, DSDN_NAMESPACE_LEN, hex);
-    say(d, "namespace", DOCTOR_FINE, "%s, as specified in the genesis", hex);
-    check_heights(d, "data", d->head, d->head, "the head");
+    doctor_say(d, "namespace", DOCTOR_FINE, "%s, as specified in the genesis", hex);
+    return check_heights(d, "data", d->head, d->head, "the head");
 }
 
 /* The first heights that a directory has not read: that of `dsdn-replay --state`, a daemon's --data, or the home
@@ -414,7 +428,7 @@ static void check_next(struct doctor *d)
         if (snprintf(path, sizeof path, "%s%s", dir, places[i]) < (int)sizeof path) last = dsdn_chain_last_read(path);
     uint64_t next = last ? last + 1 : d->node.genesis.event.da_start;
     if (next > d->head)
-        say(d, "next", DOCTOR_FINE, "height %llu does not exist yet: the directory is up to date", (unsigned long long)next);
+        doctor_say(d, "next", DOCTOR_FINE, "height %llu does not exist yet: the directory is up to date", (unsigned long long)next);
     else if (last || !d->has_tail || next >= d->tail) /* else the line about retention has said it */
         check_heights(d, "next", next, d->head - next < NEXT_HEIGHTS ? d->head : next + NEXT_HEIGHTS - 1,
                       "which the directory needs next");
@@ -431,7 +445,7 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     struct heading ours, theirs;
     char params[32];
     if (dsdn_endpoint_open(&endpoint, options, &error)) {
-        say(d, "witness", DOCTOR_WARNING, "%s", error.message);
+        doctor_say(d, "witness", DOCTOR_WARNING, "%s", error.message);
         return;
     }
     check_transport(d, &endpoint);
@@ -439,12 +453,12 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     const struct dsdn_rpc_end *a = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &calls[0]);
     const struct dsdn_rpc_end *b = ask(d, &endpoint, DSDN_CELESTIA_HEADER, params, &calls[1]);
     if (!present(a) || !read_heading(a->result, &ours) || !present(b) || !read_heading(b->result, &theirs))
-        say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
+        doctor_say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
     else if (!dsdn_equal32(ours.hash, theirs.hash))
-        say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
+        doctor_say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
             (unsigned long long)d->head);
     else
-        say(d, "witness", DOCTOR_FINE, "%s agrees at height %llu", endpoint.name,
+        doctor_say(d, "witness", DOCTOR_FINE, "%s agrees at height %llu", endpoint.name,
             (unsigned long long)d->head);
     dsdn_rpc_end_call(d->rpc, calls[0]);
     dsdn_rpc_end_call(d->rpc, calls[1]);
@@ -474,17 +488,18 @@ static void check_room(struct doctor *d)
     const char *where = dir ? dir : temporary && *temporary ? temporary : "/tmp";
     struct statvfs st;
     if (room(where, &st) != 0) {
-        say(d, "disk", DOCTOR_WARNING, "%.150s: %s", where, strerror(errno));
+        doctor_say(d, "disk", DOCTOR_WARNING, "%.150s: %s", where, strerror(errno));
         return;
     }
     uint64_t bytes = (uint64_t)st.f_bavail * st.f_frsize;
-    say(d, "disk", bytes < ROOM_BYTES ? DOCTOR_WARNING : DOCTOR_FINE, "%llu MiB free in %.150s%s",
+    doctor_say(d, "disk", bytes < ROOM_BYTES ? DOCTOR_WARNING : DOCTOR_FINE, "%llu MiB free in %.150s%s",
         (unsigned long long)(bytes >> 20), where,
         dir ? "" : " (no --state: every run starts from the beginning of the log)");
 }
 
 void doctor_examine(struct doctor *d)
 {
+    bool readable = false;
     if (check_head(d)) {
         check_token(d);
         check_account(d);
@@ -493,11 +508,14 @@ void doctor_examine(struct doctor *d)
         check_tail(d);
         check_start(d);
         check_trust(d);
-        check_data(d);
+        readable = check_data(d);
         check_next(d);
         for (uint32_t i = 0; i < d->node.options->witness.cnt; i++) check_witness(d, &d->node.witnesses[i]);
     } else {
         check_token(d);
     }
     check_room(d);
+    if (!readable) return;
+    doctor_estimate_pace(d);
+    doctor_estimate_audit(d);
 }

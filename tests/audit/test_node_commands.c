@@ -159,12 +159,13 @@ static struct dsdn_reader {
     struct dsdn_reader_options options;
     struct dsdn_endpoint endpoint;
     uint64_t wanted;
-} reader;
+} reader, earlier_reader;
 
 INSTEAD(int, dsdn_reader_new, (const struct dsdn_reader_options *options, struct dsdn_reader **out, ERROR))
 {
     (void)why;
     assert_memory_equal(options->ns, genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
+    earlier_reader = reader;
     reader = (struct dsdn_reader){.options = *options, .wanted = options->from};
     *out = &reader;
     return DSDN_OK;
@@ -593,10 +594,11 @@ static void doctor_takes_odd_input(void **state)
     }
     succeeds(audit_doctor, ASKING(.state = "/dsdn-absent"));
     says("namespace   ok          000000000000000000000000000000000000006473646e2d64656d6f31, ");
-    assert_true(reader.options.from == START && reader.options.to == 25 &&
-                reader.options.pin_height == START);
-    assert_memory_equal(reader.options.pin_hash, genesis.event.da_start_hash, 32);
-    assert_int_equal(reader.options.period, UINT32_MAX);
+    /* The last reader is that of the estimate. */
+    assert_true(earlier_reader.options.from == START && earlier_reader.options.to == 25 &&
+                earlier_reader.options.pin_height == START);
+    assert_memory_equal(earlier_reader.options.pin_hash, genesis.event.da_start_hash, 32);
+    assert_int_equal(earlier_reader.options.period, UINT32_MAX);
 
     struct audit_options o = ASKING(.out = fopen("/dev/full", "we"));
     assert_int_equal(audit_doctor(&o, &last.error), DSDN_E_NO_SPACE);
