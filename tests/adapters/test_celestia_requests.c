@@ -30,6 +30,8 @@ static const struct dsdn_endpoint_options nodes[] = {
 
 static struct rule rules[3];
 static int head_padding;
+static const char *refused; /* these requests get the status, with "Retry-After: 1000" */
+static long refusal_status;
 static uint64_t released, silent_ms;
 static bool head_announced;
 static char asked[1 << 15];
@@ -107,6 +109,11 @@ static void serve(struct dsdn_http_call *call)
     (void)snprintf(name, sizeof name, "%c %s%s;", call->url[7], method, params);
     if (!call->taken) strncat(asked, name, sizeof asked - strlen(asked) - 1);
     call->taken = true;
+    if (refused && strstr(name, refused)) {
+        http_reply(call, refusal_status, "");
+        call->answer.retry_after_s = 1000;
+        return;
+    }
     for (size_t i = COUNT(rules); i--;)
         if (rules[i].request && strstr(name, rules[i].request)) rule = &rules[i];
     if (rule && rule->response) {
@@ -169,6 +176,7 @@ static int close_all(void **state)
     da = NULL;
     *asked = 0;
     head_padding = 0;
+    refused = NULL;
     silent_ms = 0;
     memset(rules, 0, sizeof rules);
     (void)dsdn_devnet_faults_clear(&node->faults, 0);
@@ -198,6 +206,46 @@ static void open_with(struct dsdn_reader_options o)
 }
 
 #define OPEN(...) open_with((struct dsdn_reader_options){__VA_ARGS__})
+
+static void a_pause_for_the_rate_limit_is_bounded_and_no_timeout(void **state)
+{
+    static const long statuses[] = {429, 503};
+    (void)state;
+    for (size_t i = 0; i < COUNT(statuses); i++) {
+        OPEN(.from = 41, .to = 41);
+        refused = DATA;
+        refusal_status = statuses[i];
+        assert_int_equal(read_next(), DSDN_DA_FUTURE);
+        uint64_t progress = dsdn_reader_progress(reader);
+        refused = NULL;
+        for (int second = 1; second < 60; second++) {
+            now_ms += 1000;
+            assert_int_equal(read_next(), DSDN_DA_FUTURE);
+        }
+        assert_int_equal(count(DATA), 1);
+        assert_int_equal(dsdn_reader_progress(reader), progress);
+        now_ms += 1000;
+        assert_int_equal(read_next(), DSDN_DA_PRESENT);
+        assert_true(dsdn_reader_progress(reader) > progress);
+    }
+}
+
+static void a_node_that_refuses_everything_is_unavailable_and_not_asked_for_rows(void **state)
+{
+    (void)state;
+    OPEN(.from = 41, .to = 41);
+    refused = "share.";
+    refusal_status = 429;
+    for (int second = 0; second < 180; second++, now_ms += 1000) {
+        /* Until the second refusal, it may be an ordinary pause. */
+        assert_int_equal(read_next(), second < 60 ? DSDN_DA_FUTURE : DSDN_DA_UNAVAILABLE);
+        if (second >= 60) assert_contains(error.message, "429");
+    }
+    assert_int_equal(count(DATA), 3);
+    refused = NULL;
+    assert_int_equal(read_next(), DSDN_DA_PRESENT);
+    assert_int_equal(count("share.GetRow"), 0);
+}
 
 static void options_have_their_limits(void **state)
 {
@@ -764,6 +812,8 @@ int main(void)
         cmocka_unit_test_teardown(a_silent_range_is_given_up_after_10_seconds, close_all),
         cmocka_unit_test_teardown(the_patience_with_silent_data_grows_to_a_limit, close_all),
         cmocka_unit_test_teardown(data_ahead_waits_for_memory_and_for_a_free_request, close_all),
+        cmocka_unit_test_teardown(a_pause_for_the_rate_limit_is_bounded_and_no_timeout, close_all),
+        cmocka_unit_test_teardown(a_node_that_refuses_everything_is_unavailable_and_not_asked_for_rows, close_all),
         cmocka_unit_test_teardown(ranges_beyond_the_limit_are_requested_singly, close_all),
     };
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, make_chain, stop);

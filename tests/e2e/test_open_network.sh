@@ -52,7 +52,7 @@ must() {
     exit 1
 }
 
-on coordinator dsdn-devnet --chain-id mocha-4 --blocks every=200 --first-blocks 3 --token-file token >devnet.log 2>&1 &
+on coordinator dsdn-devnet --chain-id mocha-5 --blocks every=200 --first-blocks 3 --token-file token >devnet.log 2>&1 &
 wait_line devnet.log
 head -c 300000 /dev/urandom >laptop/notes.txt
 
