@@ -27,7 +27,7 @@ enum { LEAVE_MS = 1200000 };
 /* A tenth of the stake draws three of the default four seats about once in ten weeks (docs/explanation/committees.md). */
 enum { PUBLIC_SEATS = 13 };
 
-/* A sequencer can hold the fair clock back by origin_lag_max heights, one to two hours, and then run it forward at once.  That
+/* A sequencer can hold the fair clock back by origin_lag_max heights, about an hour, and then run it forward at once.  That
  * must not use up the time for challenging a result, or a challenger's turn in the dispute. */
 enum { PUBLIC_CHALLENGE_MS = 3 * 3600000 };
 
