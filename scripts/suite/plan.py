@@ -97,9 +97,7 @@ def files_to_lint(changes: dict[str, int], files: list[str]) -> list[str]:
 
 
 def relevance(test: Test, source: str | None, changes: dict[str, int]) -> float:
-    """How much of what the test covers has changed: 0 for nothing, and infinite if the test itself has."""
-    if source in changes:
-        return math.inf
+    """How many lines that the test covers have changed.  Those of the test itself weigh more, and those of its folder less."""
     near, far = list(test.covers), []
     if source and source.endswith(".c"):
         near += [header[:-1] for header in includes(source) if header.endswith(".h")]
@@ -108,7 +106,7 @@ def relevance(test: Test, source: str | None, changes: dict[str, int]) -> float:
     def lines(prefixes: list[str]) -> int:
         return sum(count for path, count in changes.items() if path.startswith(tuple(prefixes)))
 
-    return lines(near) + lines(far) / 20
+    return changes.get(source or "", 0) * 100 + lines(near) + lines(far) / 20
 
 
 def all_jobs(tests: list[Test], files: list[str]) -> Iterable[tuple[Job, str | None]]:
@@ -157,7 +155,7 @@ def make_plan(tests: list[Test], since: str | None) -> Plan:
                 spent += job.seconds
 
     take(share_of_the_day(list(scores), head_time() // 86400), "rotation", BUDGET)
-    # Changed tests come first, and of these the cheapest.  The slow tests get half of what is left, and then whatever the others leave.
+    # The most relevant for their cost come first.  The slow tests get half of what is left, and then whatever the others leave.
     wanted = sorted((job for job in scores if scores[job]), key=lambda job: (-scores[job] / math.sqrt(job.seconds + 1), job.seconds))
     take((job for job in wanted if job.kind == "slow"), "changed", (spent + BUDGET) / 2)
     take((job for job in wanted if job.kind != "slow"), "changed", BUDGET)
