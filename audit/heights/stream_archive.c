@@ -93,7 +93,7 @@ static int archive_seek(struct proof_stream *stream, uint64_t height, struct dsd
     s->cursor = low ? places[low - 1].cursor : 0;
     s->pending = false;
     s->from = height;
-    return s->places.len ? DSDN_OK : dsdn_archive_blobs_seek(s->blobs, DSDN_ARCHIVE_PROOF, height, &s->cursor, error);
+    return s->places.len ? DSDN_OK : dsdn_archive_blobs_seek(s->blobs, s->kind, height, &s->cursor, error);
 }
 
 static void archive_close(struct proof_stream *stream)

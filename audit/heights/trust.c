@@ -102,14 +102,14 @@ static void warn_of_old_head(const struct input *in, uint64_t now)
          verdict_date(facts->time_ms, date));
 }
 
-static void warn_of_expired_header(const struct input *in, uint64_t now)
+void trust_warn_of_expiry(const struct audit_options *options, struct da_facts *facts)
 {
-    struct da_facts *facts = in->da;
+    const uint64_t now = clock_time();
     char hex[65];
     if (!facts->header_time_ms || facts->header_time_ms + 1000 * (uint64_t)DSDN_LIGHT_PERIOD > now) return;
     if (facts->header_height >= facts->complete || facts->witnessed >= facts->complete) return;
     dsdn_hex_encode(facts->hash, 32, hex);
-    warn(in->options, facts,
+    warn(options, facts,
          "the trusted header (height %llu) is more than %u days old, so former Celestia validators could have signed the later "
          "ones; to rule that out, compare the last header, %llu:%s, with a block explorer, or pass --witness URL",
          (unsigned long long)facts->header_height, DSDN_LIGHT_PERIOD / 86400, (unsigned long long)facts->complete, hex);
@@ -125,6 +125,6 @@ int trust_review(struct input *in, struct dsdn_error *error)
     int rc = has_asked ? DSDN_OK : trust_witness_last(o, in->da, in->kind == INPUT_DA, error);
     if (rc) return rc;
     warn_of_old_head(in, clock_time());
-    warn_of_expired_header(in, clock_time());
+    trust_warn_of_expiry(o, in->da);
     return DSDN_OK;
 }

@@ -13,6 +13,9 @@ int trust_witness_first(const struct audit_options *options, const struct dsdn_o
  * is confirmed, that is INCOMPLETE when `required`, and otherwise a warning. */
 int trust_witness_last(const struct audit_options *options, struct da_facts *facts, bool required, struct dsdn_error *error);
 
+/* Warns if the heights above the trusted header rest on signatures that may be forged, because that header has expired. */
+void trust_warn_of_expiry(const struct audit_options *options, struct da_facts *facts);
+
 /* After the heights of a source were followed: asks the witnesses if the source has not, and warns of a head that is old and of a
  * trusted header that has expired.  The warnings go to stderr and into the facts. */
 int trust_review(struct input *in, struct dsdn_error *error);

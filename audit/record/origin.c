@@ -6,6 +6,7 @@
 #include "audit/heights/proof_source.h"
 #include "audit/ignored.h"
 #include "log/archive.h"
+#include "services/host/p2p/networks.h"
 
 #include <inttypes.h>
 
@@ -73,13 +74,22 @@ static int open_stored(struct origin *o, const char *name, const struct dsdn_ori
 
 /* ---- any source ---- */
 
-static void trust(struct origin *o, const struct dsdn_origin *known)
+static bool has_higher_header(const char *ticket, uint64_t height)
+{
+    struct config network = {.role = NULL};
+    const bool higher = !networks_read_join(ticket, &network, NULL) && network.header.height > height;
+    config_free(&network);
+    return higher;
+}
+
+static void trust(struct origin *o, const char *name, const struct dsdn_origin *known)
 {
     const char *given = o->options.trusted_header;
     uint64_t height;
     uint8_t hash[32];
     char hex[65];
     if (given && (!dsdn_primary_read_pin(given, &height, hash) || height > known->height)) return;
+    if (!given && peers_named(name) && has_higher_header(name, known->height)) return;
     dsdn_hex_encode(known->hash, 32, hex);
     (void)snprintf(o->trusted_header, sizeof o->trusted_header, "%" PRIu64 ":%s", known->height, hex);
     o->options.trusted_header = o->trusted_header;
@@ -90,10 +100,10 @@ int origin_open(struct origin *o, const struct audit_options *options, const str
     const char *name = options->arguments.items[0];
     o->options = *options;
     o->options.state = NULL;
-    if (known->height) trust(o, known);
+    if (known->height) trust(o, name, known);
     if (options->mirror.cnt && !days_named(name)) warn_ignored(options, "--mirror", "a source other than a folder of days");
     if (celestia_named(name)) return node_source_open(name, &o->options, &o->heights, &o->genesis, error);
-    if (peers_named(name)) return peers_source_open(name, &o->options, &o->heights, &o->genesis, error);
+    if (!is_directory(name) && !is_regular(name) && peers_named(name)) return peers_source_open(name, &o->options, &o->heights, &o->genesis, error);
     return open_stored(o, name, skips && known->height ? known : NULL, error);
 }
 

@@ -19,7 +19,7 @@ struct origin {
 int origin_check(const char *name, struct dsdn_error *error);
 
 /* origin_open fills a zeroed origin, which must be closed after a failure too.  known (height 0: none) is the newest signed header of the
- * archive that is continued; it replaces a trusted header that is not higher.  `skips`: no height up to it will be asked for. */
+ * archive that is continued; it replaces a trusted header, or a ticket's, that is not higher.  `skips`: no height up to it will be asked for. */
 int origin_open(struct origin *o, const struct audit_options *options, const struct dsdn_origin *known, bool skips, struct dsdn_error *error);
 void origin_close(struct origin *o);
 

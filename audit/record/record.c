@@ -8,6 +8,7 @@
 #include "audit/audit.h"
 #include "audit/celestia.h"
 #include "audit/heights/proof_source.h"
+#include "audit/heights/trust.h"
 #include "audit/log_output.h"
 #include "audit/record/earlier.h"
 #include "audit/record/origin.h"
@@ -250,6 +251,8 @@ static int record_heights(struct recording *r, struct dsdn_error *error)
     if (!rc) rc = check_source_end(r, error);
     if (!rc) rc = dsdn_recorder_end(r->recorder, r->out.archive, error);
     if (!rc) rc = check_archive_end(r, trusted_end, error);
+    if (!rc && r->recorded && r->origin.is_stored) rc = trust_witness_last(r->options, &r->facts, true, error);
+    if (!rc && r->recorded) trust_warn_of_expiry(r->options, &r->facts);
     return rc ? rc : put_batches(r, r->facts.next, error); /* what is canonical now, final or not */
 }
 
@@ -288,6 +291,7 @@ static int check_extensible(struct recording *r, struct dsdn_error *error)
     if (rc) return rc;
     if (info->first || earlier_height(&r->earlier, r->earlier.genesis.event.da_start, &first, NULL))
         return refuse_output(r, "it is no recording with proofs from the first height on", error);
+    if (archive_has_kept_proofs(r->earlier.archive)) return refuse_output(r, "it is an export; use it as the source of a new recording", error);
     if (!o->archive_format || o->archive_format == info->version) return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_USAGE, o->output, DSDN_NO_OFFSET, "the archive has format %u, and --archive-format cannot change that",
                         (unsigned)info->version);

@@ -251,7 +251,8 @@ static void forge_day(const char *path, enum harm harm)
     const struct day *d = &days.days[1];
     struct dsdn_archive_writer *w;
     struct dsdn_buffer proof = {0};
-    assert_false(unlink(path) || dsdn_archive_create(&dsdn_io_system, path, &(struct dsdn_archive_options){.genesis = {genesis.bytes, genesis.len}}, &w, NULL));
+    assert_int_equal(unlink(path), 0);
+    assert_false(dsdn_archive_create(&dsdn_io_system, path, &(struct dsdn_archive_options){.genesis = {genesis.bytes, genesis.len}}, &w, NULL));
     for (uint64_t height = d->first; height <= d->last; height++) {
         assert_int_equal(dsdn_proof_set_steps(proof_chain_at(chain, height)->proof, step_at(height), step_at(height).len != 0, &proof, NULL), DSDN_OK);
         if (height == d->last - 5 && harm == HEIGHT_LEFT_OUT) continue;

@@ -99,6 +99,10 @@ cmp -s stale.dsdn log.dsdn || fail "a failed run has changed the archive"
 runbook 0 'record "$COORDINATOR_DATA"'
 runbook 0 'record "celestia:'
 runbook 0 '--verify log.dsdn'
+run 0 export "$COORDINATOR_DATA" -o exported.dsdn
+refuses 2 "it is an export" dsdn-replay record "${node[@]}" -o exported.dsdn
+run 0 record exported.dsdn -o converted.dsdn
+run 0 --verify converted.dsdn --genesis genesis.json --to "height:$old_end"
 ticket=$(dsdn peers invite --data data 2>err) || fail "no ticket: $(cat err)"
 for archive in from-ticket.dsdn new.dsdn; do
     run 0 record "$ticket" -o $archive

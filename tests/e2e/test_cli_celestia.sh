@@ -408,7 +408,7 @@ run 0 record "celestia:$old_url" --genesis old.json --trusted-header "34:$young"
 run 6 --verify old.dsdn --genesis old.json --trusted-header "34:$young"
 says "heights 1..36 complete" out
 run 6 --verify old.dsdn --genesis old.json
-says "heights 1..1 complete" out
+says "heights 1..36 complete" out
 sed 's/"da_start_hash": "[0-9a-f]*"/"da_start_hash": "'"$(printf '%064d' 7)"'"/' old.json >wrong.json
 run 3 --verify "celestia:$old_url" --genesis wrong.json --trusted-header "34:$young"
 says "the DA header at height 1 does not match the genesis" err
