@@ -1,0 +1,22 @@
+#!/bin/bash
+# The small versions of bench/year: a ticket leads to `canonical` on an old network whose Celestia node keeps one week.
+# usage: test_year.sh DIRECTORY with the programs and bench-old-network
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+year=$(realpath "$(dirname "$0")/../../bench/year") bin=$(realpath "$1")
+needs namespaces ip jq curl "$bin/bench-old-network"
+work=$(in_memory)
+trap clean_up EXIT
+cd "$work" || exit 1
+
+audits() { # OPTION...
+    ends 0 env TMPDIR="$work" "$year" --bin "$bin" "$@"
+    grep -Eq '^verdict +canonical, status 0' out || fail "not canonical: $(cat out)"
+    grep -Eq '^first answer +[0-9.]+ s' out || fail "no first answer: $(cat err)"
+    grep -Eq '^Celestia node +keeps [0-9]{4,} to' out || fail "the node has not pruned the genesis: $(cat out)"
+}
+
+audits --age 400d --time-step 21600000 --validators 4
+# Enough heights for compressed proofs, with events, and with a stop of the coordinator for ten minutes.
+audits --heights 20000 --keep-for 1h --stopped 10m --validators 10 --rotate-every 1000
