@@ -394,6 +394,14 @@ static void section_digest(const struct dsdn_archive_section *s, const uint8_t *
     dsdn_sha256_final(&sum, digest);
 }
 
+static void add_content_head(struct dsdn_archive_state *state, const struct dsdn_archive_section *s)
+{
+    uint8_t head[13] = {s->kind};
+    dsdn_store64(head + 1, s->key);
+    dsdn_store32(head + 9, s->content_len);
+    dsdn_sha256_update(&state->content, head, sizeof head);
+}
+
 void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_archive_section *s,
                             const uint8_t *bytes, const uint8_t *content,
                             const struct dsdn_archive_batches *batches, struct dsdn_archive_entry *entry)
@@ -405,10 +413,7 @@ void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_
         state->table_offset = state->offset;
         dsdn_sha256_update(&chain, bytes, len);
     } else {
-        uint8_t head[13] = {s->kind};
-        dsdn_store64(head + 1, s->key);
-        dsdn_store32(head + 9, s->content_len);
-        dsdn_sha256_update(&state->content, head, sizeof head);
+        add_content_head(state, s);
         if (state->version == 1) {
             dsdn_sha256_update_two(&state->content, content, s->content_len, &chain, bytes, len);
         } else {
@@ -432,11 +437,42 @@ void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_
         state->events += batches->events;
         state->bytes += batches->bytes;
         dsdn_batch_hash(batches->last, state->last);
-    } else if (state->follow) {
-        state->follow--;
     }
+    dsdn_archive_state_step(state, s);
+}
+
+void dsdn_archive_state_step(struct dsdn_archive_state *state, const struct dsdn_archive_section *s)
+{
+    if (s->kind != DSDN_ARCHIVE_FRAME && state->follow) state->follow--;
     state->sections++;
-    state->offset += len;
+    state->offset += DSDN_ARCHIVE_SECTION_LEN + (size_t)s->stored_len;
+}
+
+/* Each header names the chain before it, so all links can be hashed at once. */
+bool dsdn_archive_state_add_blobs(struct dsdn_archive_state *state, const uint8_t *blobs, const uint32_t *lens, uint32_t cnt)
+{
+    enum { HEADER_AT = sizeof DSDN_ARCHIVE_TAG, DIGEST_AT = HEADER_AT + DSDN_ARCHIVE_SECTION_LEN, LINK_LEN = DIGEST_AT + 32 };
+    struct dsdn_sha256_job jobs[DSDN_ARCHIVE_WAITING_MAX] = {{0}};
+    uint8_t links[DSDN_ARCHIVE_WAITING_MAX][LINK_LEN], chains[DSDN_ARCHIVE_WAITING_MAX][32];
+    uint8_t tag[sizeof DIGEST_TAG] = {sizeof DIGEST_TAG - 1};
+    memcpy(tag + 1, DIGEST_TAG, sizeof DIGEST_TAG - 1);
+    for (uint32_t i = 0; i < cnt; blobs += DSDN_ARCHIVE_SECTION_LEN + (size_t)lens[i++]) {
+        links[i][0] = HEADER_AT - 1;
+        memcpy(links[i] + 1, DSDN_ARCHIVE_TAG, HEADER_AT - 1);
+        memcpy(links[i] + HEADER_AT, blobs, DSDN_ARCHIVE_SECTION_LEN);
+        jobs[i] = (struct dsdn_sha256_job){tag, blobs + DSDN_ARCHIVE_SECTION_LEN, sizeof tag, lens[i], links[i] + DIGEST_AT};
+    }
+    dsdn_sha256_many(jobs, cnt);
+    for (uint32_t i = 0; i < cnt; i++) jobs[i] = (struct dsdn_sha256_job){links[i], NULL, LINK_LEN, 0, chains[i]};
+    dsdn_sha256_many(jobs, cnt);
+    for (uint32_t i = 0; i < cnt; i++) {
+        struct dsdn_archive_section s;
+        if (dsdn_archive_section_decode(links[i] + HEADER_AT, &s, "", 0, NULL) || !dsdn_equal32(s.chain, state->chain)) return false;
+        add_content_head(state, &s);
+        dsdn_sha256_update(&state->content, links[i] + DIGEST_AT, 32);
+        memcpy(state->chain, chains[i], 32);
+    }
+    return true;
 }
 
 void dsdn_archive_state_info(const struct dsdn_archive_state *state, const struct dsdn_archive_footer *footer,

@@ -69,6 +69,8 @@ struct dsdn_archive_batches {
     const uint8_t *last; /* the last one */
 };
 
+#define DSDN_ARCHIVE_WAITING_MAX 64u
+
 struct dsdn_archive_walk {
     /* Reads exactly len bytes at offset (a stream ignores it: it is where it is), or TRUNCATED. */
     int (*read)(struct dsdn_archive_walk *w, void *bytes, size_t len, uint64_t offset,
@@ -83,6 +85,11 @@ struct dsdn_archive_walk {
     struct dsdn_buffer stored;           /* its header and stored bytes */
     struct dsdn_buffer content;          /* its uncompressed bytes; empty for the seek table */
     void *dctx;
+    /* With in_lanes, blobs wait until several can be hashed side by side.  Then the state's hashes are right only after
+     * dsdn_archive_walk_settle, and a broken chain is found some sections late. */
+    bool in_lanes;
+    struct dsdn_buffer waiting; /* for each blob, its section header and its content */
+    uint32_t waiting_cnt, waiting_lens[DSDN_ARCHIVE_WAITING_MAX];
 };
 
 /* File header.  encode fills header->len bytes including genesis; decode checks the first 96 bytes apart from
@@ -130,6 +137,11 @@ void dsdn_archive_state_start(struct dsdn_archive_state *state, const struct dsd
 void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_archive_section *section,
                             const uint8_t *bytes, const uint8_t *content,
                             const struct dsdn_archive_batches *batches, struct dsdn_archive_entry *entry);
+/* _step does the counting of _add for a blob. */
+void dsdn_archive_state_step(struct dsdn_archive_state *state, const struct dsdn_archive_section *section);
+/* _add_blobs does the hashing of _add for blobs of version 2, laid out as a walk's `waiting`.  False: one of them does
+ * not continue the chain. */
+bool dsdn_archive_state_add_blobs(struct dsdn_archive_state *state, const uint8_t *blobs, const uint32_t *lens, uint32_t cnt);
 
 /* Info from a state; finished only when footer is not NULL. */
 void dsdn_archive_state_info(const struct dsdn_archive_state *state, const struct dsdn_archive_footer *footer,
@@ -144,6 +156,7 @@ int dsdn_archive_walk_start(struct dsdn_archive_walk *w, struct dsdn_error *erro
  * NULL) is set for frames. */
 int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entry *entry,
                            struct dsdn_error *error);
+int dsdn_archive_walk_settle(struct dsdn_archive_walk *w, struct dsdn_error *error);
 void dsdn_archive_walk_free(struct dsdn_archive_walk *w);
 
 /* While the end of a growing archive is replaced, its file header is *marked*: the archive is then the file's first `cut` bytes,

@@ -581,6 +581,7 @@ int dsdn_archive_blobs_open(struct dsdn_source *source, struct dsdn_archive_blob
     b->own = (struct archive){.source = a->source, .info = a->info, .io = &b->io, .fd = a->fd, .path = a->path, .header = a->header,
                               .table = a->table, .dctx = dctx, .walk = a->walk, .end = a->end};
     b->own.walk.io = &b->io;
+    b->own.walk.in_lanes = true; /* after a fault, dsdn_archive_check starts again and finds its place */
     a->walk = (struct dsdn_archive_walk){.read = NULL};
     *out = b;
     return DSDN_OK;
@@ -651,6 +652,11 @@ uint64_t dsdn_archive_blobs_last_key(struct dsdn_archive_blobs *b, enum dsdn_arc
 void dsdn_archive_blobs_close(struct dsdn_archive_blobs *b)
 {
     if (!b) return;
+    if (b->own.walk.read && dsdn_archive_walk_settle(&b->own.walk, NULL)) {
+        dsdn_archive_walk_free(&b->own.walk);
+        b->own.walk.read = NULL;
+    }
+    b->own.walk.in_lanes = false;
     b->lender->walk = b->own.walk;
     b->lender->walk.io = b->lender->io;
     dsdn_buffer_free(&b->own.stored);

@@ -19,6 +19,7 @@ void dsdn_archive_walk_free(struct dsdn_archive_walk *w)
     dsdn_buffer_free(&w->header);
     dsdn_buffer_free(&w->stored);
     dsdn_buffer_free(&w->content);
+    dsdn_buffer_free(&w->waiting);
     ZSTD_freeDCtx(w->dctx);
     w->dctx = NULL;
 }
@@ -95,6 +96,25 @@ static int check_place(const struct dsdn_archive_walk *w, struct dsdn_error *err
     return DSDN_OK;
 }
 
+int dsdn_archive_walk_settle(struct dsdn_archive_walk *w, struct dsdn_error *error)
+{
+    bool linked = !w->waiting_cnt || dsdn_archive_state_add_blobs(&w->state, w->waiting.bytes, w->waiting_lens, w->waiting_cnt);
+    w->waiting.len = w->waiting_cnt = 0;
+    return linked ? DSDN_OK : dsdn_fail(error, DSDN_E_CHAIN, "a section does not continue the archive's hash chain");
+}
+
+static int let_wait(struct dsdn_archive_walk *w, struct dsdn_error *error)
+{
+    int rc = dsdn_buffer_add(&w->waiting, w->stored.bytes, DSDN_ARCHIVE_SECTION_LEN, error);
+    if (!rc) rc = dsdn_buffer_add(&w->waiting, w->content.bytes, w->section.content_len, error);
+    if (rc) return rc;
+    w->waiting_lens[w->waiting_cnt++] = w->section.content_len;
+    dsdn_archive_state_step(&w->state, &w->section);
+    dsdn_archive_state_info(&w->state, NULL, &w->info);
+    bool full = w->waiting_cnt == DSDN_ARCHIVE_WAITING_MAX || w->waiting.len >= DSDN_ARCHIVE_CONTENT_MAX;
+    return full ? dsdn_archive_walk_settle(w, error) : DSDN_OK;
+}
+
 int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entry *entry,
                            struct dsdn_error *error)
 {
@@ -122,7 +142,9 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
                      at + DSDN_ARCHIVE_SECTION_LEN, error);
     if (!rc) rc = dsdn_archive_section_check(w->stored.bytes, s, w->path, at, error);
     if (rc) return rc;
-    rc = check_place(w, error);
+    bool waits = w->in_lanes && w->state.version == 2 && s->kind != DSDN_ARCHIVE_FRAME && s->kind != DSDN_ARCHIVE_TABLE;
+    if (!waits) rc = dsdn_archive_walk_settle(w, error);
+    if (!waits && !rc) rc = check_place(w, error);
     if (rc) return dsdn_error_at(error, w->path, at), rc;
 
     struct dsdn_archive_batches batches = {0};
@@ -131,6 +153,7 @@ int dsdn_archive_walk_next(struct dsdn_archive_walk *w, struct dsdn_archive_entr
         rc = dsdn_archive_section_content(w->dctx, w->stored.bytes, s, &w->content, w->path, at, error);
         if (rc) return rc;
     }
+    if (waits) return let_wait(w, error);
     if (s->kind == DSDN_ARCHIVE_FRAME && (!dsdn_archive_batches(w->content.bytes, w->content.len, &batches) ||
                                           batches.count != s->count || batches.events != s->events))
         return dsdn_fail_at(error, DSDN_E_MALFORMED, w->path, at,

@@ -870,6 +870,53 @@ static void reserved_kinds_and_missing_blobs(void **state)
     memory_free(&m);
 }
 
+/* The reader of blobs hashes several at a time.  The full check then reads only the end, unless a link was broken. */
+static void a_reader_of_blobs_checks_their_chain(void **state)
+{
+    enum { BLOBS = 150 };
+    static const unsigned breaks[] = {BLOBS, 0, 63, 64, BLOBS - 1};
+    struct memory m;
+    struct script s;
+    struct dsdn_buffer buffer = {0};
+    uint8_t content[8192], stored[8192];
+    (void)state;
+    memory_init(&m, 1u << 20);
+    one_batch(&s, content);
+    for (size_t i = 0; i < sizeof breaks / sizeof *breaks; i++) {
+        struct forgery f;
+        struct dsdn_archive_blobs *blobs;
+        struct dsdn_archive_blob blob;
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        uint64_t cursor = 0, broken_at = 0;
+        unsigned cnt = 0;
+        forge_start(&f, &m, &s);
+        for (uint32_t k = 0; k < BLOBS; k++) {
+            struct dsdn_archive_section section = {
+                .kind = DSDN_ARCHIVE_PROOF, .coding = DSDN_ARCHIVE_ZSTD, .count = 1, .key = k, .content_len = 1 + k};
+            section.stored_len = (uint32_t)compress_with(stored, sizeof stored, content, 1 + k, ZSTD_c_checksumFlag, 0);
+            if (k == breaks[i]) broken_at = m.len;
+            f.state.chain[0] ^= k == breaks[i];
+            forge_section(&f, section, stored, content);
+        }
+        forge_end(&f, 0);
+        struct dsdn_source *source = open_archive(&m, DSDN_ARCHIVE_CHECKED);
+        assert_int_equal(dsdn_archive_blobs_open(source, &blobs, NULL), 0);
+        while (!dsdn_archive_blobs_next(blobs, &cursor, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL)) cnt++;
+        dsdn_archive_blobs_close(blobs);
+        assert_int_equal(cnt, BLOBS);
+        unsigned calls = m.calls;
+        assert_int_equal(dsdn_archive_check(source, &error), broken_at ? DSDN_E_CHAIN : 0);
+        if (broken_at)
+            assert_int_equal(error.offset, broken_at);
+        else
+            assert_in_range(m.calls - calls, 1, 10);
+        dsdn_source_close(source);
+    }
+    dsdn_buffer_free(&buffer);
+    script_free(&s);
+    memory_free(&m);
+}
+
 /* ---- the two versions ---- */
 
 /* Computes chain and content hash as the format page defines them, without the library's archive code. */
@@ -993,6 +1040,7 @@ int main(void)
         cmocka_unit_test(hostile_tables),
         cmocka_unit_test(hostile_headers),
         cmocka_unit_test(reserved_kinds_and_missing_blobs),
+        cmocka_unit_test(a_reader_of_blobs_checks_their_chain),
         cmocka_unit_test(versions_hash_as_documented),
         cmocka_unit_test(changes_under_a_good_checksum),
     };
