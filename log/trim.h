@@ -5,6 +5,10 @@
 
 #include "log/store.h"
 
+/* dsdn_store_skip_hashes is for a log that is thrown away afterwards: segments close without a valid SHA-256, so dsdn_store_verify
+ * refuses them.  Records keep their checksums. */
+void dsdn_store_skip_hashes(struct dsdn_store *store);
+
 /* dsdn_store_split closes the last segment, unless it is empty, so that the next batch starts a new one. */
 int dsdn_store_split(struct dsdn_store *store, struct dsdn_error *error);
 

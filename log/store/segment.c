@@ -284,7 +284,7 @@ int dsdn_segment_flush(struct dsdn_segment_writer *w, struct dsdn_error *error)
     uint64_t at = w->next.offset - w->buffer.len;
     int rc = dsdn_io_write_at(w->io, w->fd, w->buffer.bytes, w->buffer.len, at, w->path, error);
     if (rc) return rc;
-    if (w->hashed == at) {
+    if (w->hashed == at && !w->unhashed) {
         dsdn_sha256_update(&w->sha, w->buffer.bytes, w->buffer.len);
         w->hashed += w->buffer.len;
     }
@@ -324,7 +324,7 @@ int dsdn_segment_append(struct dsdn_segment_writer *w, struct dsdn_view certific
 /* Bring the running SHA-256 to the end of the records, comparing the CRC of every record on the way. */
 static int hash_rest(struct dsdn_segment_writer *w, struct dsdn_error *error)
 {
-    if (w->hashed == w->next.offset) return DSDN_OK;
+    if (w->hashed == w->next.offset || w->unhashed) return DSDN_OK;
     uint8_t bytes[DSDN_SEGMENT_HEADER_LEN];
     struct dsdn_segment_cursor cursor;
     struct dsdn_segment_record record;

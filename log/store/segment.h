@@ -128,6 +128,7 @@ struct dsdn_segment_writer {
     struct dsdn_buffer buffer;       /* bytes from next.offset - buffer.len on */
     uint64_t hashed;                 /* sha covers [0, hashed) */
     struct dsdn_sha256 sha;
+    bool unhashed; /* dsdn_store_skip_hashes */
 };
 
 /* dsdn_segment_create makes the file path hold just this header, durably but for its name (sync the directory

@@ -9,6 +9,11 @@
 /* Of each table; it limits the pause, and is far more than a follower adds between two calls once it has caught up. */
 enum { ROWS_AT_ONCE = 512 };
 
+void dsdn_store_skip_hashes(struct dsdn_store *s)
+{
+    s->tail.unhashed = true;
+}
+
 bool dsdn_store_starts_segment(const struct dsdn_store *s, uint64_t sequence)
 {
     return s->segments.list[dsdn_segments_find(&s->segments, sequence)].header.first_sequence == sequence;

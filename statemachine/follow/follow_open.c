@@ -3,6 +3,7 @@
  * 88 eff u64 96 origin_height u64  104 origin_lag_max u64  112 fork_window u64  120 CRC32C u32 over bytes [0,
  * 120) */
 #include "log/hash.h"
+#include "log/trim.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/follow/follow_internal.h"
 #include "statemachine/replay.h"
@@ -476,6 +477,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     struct dsdn_store_info info;
     dsdn_store_info(f->store, &info);
     f->first = info.first_sequence;
+    if (f->options.scratch == DSDN_FOLLOW_SCRATCH_STATE) dsdn_store_skip_hashes(f->store);
     f->primary = f->genesis.event.da_chain_id.len > 0;
     if ((rc = find_root(f, report, error))) return rc;
     f->workers = f->options.workers ? f->options.workers : dsdn_workers_new(f->options.jobs);
