@@ -151,6 +151,7 @@ static void test_followers_agree_however_far_they_read_ahead(void **unused)
         uint64_t last = make_world();
         for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
             struct dsdn_store_info log;
+            struct dsdn_sequencer_stats stats;
             use_back_ends(i ? world + i : 0);
             /* With little room for direct bundles the follower goes back for them. */
             open_follower((struct dsdn_follow_options){.jobs = ways[i].jobs,
@@ -160,6 +161,8 @@ static void test_followers_agree_however_far_they_read_ahead(void **unused)
             read_until(last, ways[i].window, ways[i].erratic);
             fol_root(&fol, got);
             dsdn_sha256_update(&heard.all, got, 32);
+            dsdn_sequencer_stats(dsdn_follow_sequencer(fol.f), &stats);
+            dsdn_sha256_update(&heard.all, stats.verdicts, sizeof stats.verdicts);
             dsdn_sha256_final(&heard.all, i ? got : want);
             if (i && !dsdn_equal32(got, want)) fail_msg("world %llu: follower %zu differs", (unsigned long long)world, i);
             assert_int_equal(heard.by_workers > heard.applied / 3, ways[i].window > 0);

@@ -68,7 +68,7 @@ static void damage(uint64_t at, uint64_t kind)
         batches[at][DSDN_HEADER_LEN + below(64)] ^= 1;
     else if (kind == 1 || !m->header.bundle_count)
         batches[at][below(m->len)] ^= (uint8_t)(1 << below(8));
-    else
+    else /* in kind - 1 places */
         for (uint64_t i = kind - 1; i--;) damage_bundle(batches[at], m->len, m->header);
 }
 
@@ -106,9 +106,9 @@ static struct outcome one_by_one(void)
         if (!rc && p->batch.header.sequence != i)
             rc = dsdn_fail(&out.error, DSDN_E_CHAIN, "a record of sequence %llu holds batch %llu", (unsigned long long)i,
                            (unsigned long long)p->batch.header.sequence);
-        if (rc || dsdn_prepare_hashes(&p, 1, ALL, &out.error) || dsdn_prepare_signatures(p, true, 0, UINT32_MAX, keys, &out.error) ||
-            dsdn_engine_judge(e, p, NULL, &out.error))
-            break;
+        if (!rc) rc = dsdn_prepare_hashes(&p, 1, ALL, &out.error);
+        for (uint32_t k = 0; !rc && k <= p->bundle_cnt; k++) rc = dsdn_prepare_verify(p, &dsdn_catalogue, k, k + 1, keys, &out.error);
+        if (rc || dsdn_engine_judge(e, p, NULL, &out.error)) break;
         need(dsdn_engine_apply(e, p, &error));
         for (uint32_t op = 0; op < p->op_cnt; op++) {
             uint8_t id[32];
@@ -154,7 +154,7 @@ static void test_the_first_fault_does_not_depend_on_groups_or_threads(void **unu
         seed = (round + 1) * 0x9e3779b97f4a7c15u | 1;
         for (int i = 0; i < BATCHES; i++) memcpy(batches[i], net.nodes[i].bytes, net.nodes[i].len);
         uint64_t first = round % 2 ? edges[round / 2 % 6] : 100 + below(100), second = first + 1 + below(20);
-        if (round) damage(first, first == LARGE ? 3 : below(3));
+        if (round) damage(first, first == LARGE ? 6 : below(5));
         if (round && second < BATCHES) damage(second, below(3));
         use_back_ends(0);
         const struct outcome want = one_by_one();
