@@ -185,15 +185,6 @@ int dsdn_celestia_audit_take(struct dsdn_celestia_audit *a, const struct dsdn_pr
     return DSDN_OK;
 }
 
-int dsdn_celestia_audit_scan(struct dsdn_celestia_audit *a, struct dsdn_view proof, struct dsdn_error *error)
-{
-    struct dsdn_proof_check check = {.proof = proof};
-    dsdn_celestia_proofs_check(&check, 1, NULL, NULL);
-    int rc = dsdn_celestia_audit_take(a, &check, error);
-    dsdn_proof_check_free(&check);
-    return rc;
-}
-
 struct dsdn_view dsdn_celestia_audit_state(const struct dsdn_celestia_audit *a)
 {
     return (struct dsdn_view){(const uint8_t *)&a->is, sizeof a->is};
@@ -226,19 +217,4 @@ bool dsdn_celestia_audit_last_step(const struct dsdn_celestia_audit *a, uint64_t
     *height = (uint64_t)a->is.trusted.height;
     memcpy(hash, a->is.trusted.hash, 32);
     return a->is.rooted;
-}
-
-int dsdn_celestia_audit_height(const struct dsdn_celestia_audit *a, struct dsdn_view proof,
-                               const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_height_blobs *out,
-                               struct dsdn_error *error)
-{
-    struct dsdn_audit_result result;
-    uint64_t height = dsdn_celestia_proof_height(proof);
-    const uint8_t *hash = dsdn_celestia_audit_hash(a, height);
-    *out = (struct dsdn_height_blobs){.memory = NULL};
-    dsdn_celestia_audit_result(a, &result);
-    if (!hash || height >= result.trusted_end)
-        return dsdn_fail(error, DSDN_E_UNVERIFIED, "height %llu does not follow from a trusted header",
-                         (unsigned long long)height);
-    return dsdn_celestia_proof_verify(proof, ns, hash, out, error);
 }

@@ -93,13 +93,9 @@ int dsdn_celestia_audit_new(const struct dsdn_audit_options *options, struct dsd
                             struct dsdn_error *error);
 void dsdn_celestia_audit_free(struct dsdn_celestia_audit *audit);
 
-/* dsdn_celestia_audit_scan takes the next height's proof: headers and signatures only.  The first one may be
+/* dsdn_celestia_audit_take scans the next height's proof: headers and signatures only.  The first one may be
  * of any height, each further one is the next height.  MALFORMED, CHAIN (not the next height, or not linked),
  * UNVERIFIED (trusting period), PROOF, SIGNATURE, TIME, WRONG_GENESIS (another chain), NO_MEMORY. */
-int dsdn_celestia_audit_scan(struct dsdn_celestia_audit *audit, struct dsdn_view proof,
-                             struct dsdn_error *error);
-
-/* dsdn_celestia_audit_take is the same for a proof that has been through dsdn_celestia_proofs_check. */
 int dsdn_celestia_audit_take(struct dsdn_celestia_audit *audit, const struct dsdn_proof_check *check, struct dsdn_error *error);
 
 /* What the scanned proofs say. */
@@ -127,12 +123,6 @@ const uint8_t *dsdn_celestia_audit_hash(const struct dsdn_celestia_audit *audit,
  * dsdn_celestia_audit_restore puts them into an audit with the same options, to go back or to go on later.  False: they do not fit. */
 struct dsdn_view dsdn_celestia_audit_state(const struct dsdn_celestia_audit *audit);
 bool dsdn_celestia_audit_restore(struct dsdn_celestia_audit *audit, struct dsdn_view state);
-
-/* dsdn_celestia_audit_height verifies one of the recently scanned heights: its number is in the proof.  As
- * dsdn_celestia_proof_verify; UNVERIFIED for a height that does not follow from the pin. */
-int dsdn_celestia_audit_height(const struct dsdn_celestia_audit *audit, struct dsdn_view proof,
-                               const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_height_blobs *out,
-                               struct dsdn_error *error);
 
 /* dsdn_celestia_proof_height is the height a proof is about, unverified; 0 for bytes that are none. */
 uint64_t dsdn_celestia_proof_height(struct dsdn_view proof);

@@ -5,6 +5,7 @@
 #include "adapters/celestia/proof.h"
 #include "tests/support/archive_fixture.h"
 #include "tests/support/proof_chain.h"
+#include "tests/support/proof_audit.h"
 
 static struct dsdn_celestia_audit *audit_new(uint64_t pin_height, const uint8_t *pin_hash)
 {
@@ -19,7 +20,7 @@ static struct dsdn_celestia_audit *audit_new(uint64_t pin_height, const uint8_t 
 static int scan(struct dsdn_celestia_audit *a, const struct seen *s, struct dsdn_error *error)
 {
     int rc = 0;
-    for (uint32_t i = 0; !rc && i < s->proof_cnt; i++) rc = dsdn_celestia_audit_scan(a, s->proofs[i], error);
+    for (uint32_t i = 0; !rc && i < s->proof_cnt; i++) rc = audit_scan(a, s->proofs[i], error);
     return rc;
 }
 
@@ -70,7 +71,7 @@ static void test_proofs(void **state)
         memset(&audited, 0, sizeof audited);
         for (uint32_t n = 0; n < s.proof_cnt; n++) {
             struct dsdn_height_blobs blobs;
-            if (dsdn_celestia_audit_height(a, s.proofs[n], ns, &blobs, &error)) fail_msg("%s", error.message);
+            if (audit_height(a, s.proofs[n], ns, &blobs, &error)) fail_msg("%s", error.message);
             blobs.height.proof.len = 0;
             add(&audited, &blobs.height);
             dsdn_height_blobs_free(&blobs);
@@ -83,13 +84,13 @@ static void test_proofs(void **state)
     assert_int_equal(scan(a, &s, &error), DSDN_E_CHAIN);
     dsdn_celestia_audit_free(a);
     a = audit_new(1, pin);
-    assert_int_equal(dsdn_celestia_audit_scan(a, s.proofs[0], &error), 0);
-    assert_int_equal(dsdn_celestia_audit_scan(a, s.proofs[2], &error), DSDN_E_CHAIN);
+    assert_int_equal(audit_scan(a, s.proofs[0], &error), 0);
+    assert_int_equal(audit_scan(a, s.proofs[2], &error), DSDN_E_CHAIN);
     struct dsdn_height_blobs blobs;
     struct dsdn_audit_result result;
     dsdn_celestia_audit_result(a, &result);
     assert_int_equal(result.trusted_end, 2); /* itself; what is above was not scanned up to a signed one */
-    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[1], ns, &blobs, &error), DSDN_E_UNVERIFIED);
+    assert_int_equal(audit_height(a, s.proofs[1], ns, &blobs, &error), DSDN_E_UNVERIFIED);
     dsdn_celestia_audit_free(a);
     /* heights above the pin of which no step below is known: a pin alone roots nothing above it */
     a = audit_new(HEIGHTS - 1, other);
@@ -108,7 +109,7 @@ static void test_proofs(void **state)
             if (at == 2 || at == 3 || (at >= steps_at && at < steps_end)) continue; /* of the scan */
             bytes[at] ^= 1;
             tried++;
-            int rc = dsdn_celestia_audit_height(a, s.proofs[n], ns, &blobs, &error);
+            int rc = audit_height(a, s.proofs[n], ns, &blobs, &error);
             if (rc) refused++;
             dsdn_height_blobs_free(&blobs);
             bytes[at] ^= 1;
@@ -148,9 +149,9 @@ static void test_proofs_of_a_fork(void **state)
     assert_true(result.pinned);
     assert_int_equal(result.end, last + 1);
     assert_int_equal(result.trusted_end, 21);
-    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[5], ns, &blobs, &error), 0);
+    assert_int_equal(audit_height(a, s.proofs[5], ns, &blobs, &error), 0);
     dsdn_height_blobs_free(&blobs);
-    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[6], ns, &blobs, &error), DSDN_E_UNVERIFIED);
+    assert_int_equal(audit_height(a, s.proofs[6], ns, &blobs, &error), DSDN_E_UNVERIFIED);
     dsdn_celestia_audit_free(a);
     seen_free(&s);
     devnet_stop(&d);
@@ -189,7 +190,7 @@ static void scan_with_step(struct dsdn_celestia_audit *a, struct proof_chain *c,
     struct dsdn_error error = DSDN_ERROR_INIT;
     assert_int_equal(dsdn_devnet_chain_describe(c->chain, height, &described, NULL), 0);
     assert_int_equal(dsdn_celestia_proof_make(c->ns, step, 1, &described.block, NULL, 0, &proof, NULL), 0);
-    if (dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error))
+    if (audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error))
         fail_msg("%s", error.message);
     dsdn_buffer_free(&proof);
 }
@@ -299,7 +300,7 @@ static void test_headers_and_steps_must_form_one_chain(void **state)
                                                       NULL, 0, &proof, NULL),
                              0);
             assert_int_equal(
-                dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error) != 0,
+                audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, &error) != 0,
                 cases[i].failure && !word[4]);
         }
         dsdn_celestia_audit_result(a, &result);
@@ -336,11 +337,11 @@ static void test_a_long_run_of_headers_leads_to_its_pin(void **state)
             assert_int_equal(dsdn_celestia_proof_make(c->ns, (struct dsdn_view){NULL, 0}, 0, &described.block,
                                                       NULL, 0, &proof, NULL),
                              0);
-            assert_int_equal(dsdn_celestia_audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, NULL),
+            assert_int_equal(audit_scan(a, (struct dsdn_view){proof.bytes, proof.len}, NULL),
                              0);
         }
     }
-    assert_int_equal(dsdn_celestia_audit_height(a, proof_chain_at(c, 2)->proof, c->ns, &blobs, NULL), 0);
+    assert_int_equal(audit_height(a, proof_chain_at(c, 2)->proof, c->ns, &blobs, NULL), 0);
     dsdn_height_blobs_free(&blobs);
     dsdn_celestia_audit_free(a);
     for (uint32_t over = 0; over < 2; over++) {
@@ -357,6 +358,48 @@ static void test_a_long_run_of_headers_leads_to_its_pin(void **state)
     proof_chain_free(c);
 }
 
+/* Proofs that are checked together share hashes, but no proof may gain from its neighbours or suffer for them. */
+static void test_proofs_side_by_side_get_the_verdicts_of_single_ones(void **state)
+{
+    enum { CNT = 40, ROUNDS = 300 };
+    static struct dsdn_proof_check checks[CNT];
+    uint64_t seed = 1;
+    unsigned refused = 0;
+    (void)state;
+    for (uint32_t foreign_k = 0; foreign_k <= 8; foreign_k += 8) {
+        struct dsdn_devnet_config config = proof_chain_config();
+        config.foreign_k = foreign_k;
+        struct proof_chain *c = proof_chain_new(NULL, &config, CNT);
+        proof_chain_grow(c, CNT, 9, 5000);
+        for (int round = 0; round < ROUNDS; round++) {
+            seed = seed * 6364136223846793005u + 1442695040888963407u;
+            const struct dsdn_buffer *damaged = &c->heights[(seed >> 20) % CNT].proof;
+            uint8_t *byte = &damaged->bytes[(seed >> 33) % damaged->len];
+            *byte ^= 1;
+            for (uint64_t i = 0; i < CNT; i++)
+                checks[i] = (struct dsdn_proof_check){.proof = proof_chain_at(c, i + 1)->proof, .wants_blobs = true};
+            dsdn_celestia_proofs_check(checks, CNT, c->ns, NULL);
+            for (uint64_t i = 0; i < CNT; i++) {
+                const struct dsdn_da_height *real = proof_chain_at(c, i + 1), *got = &checks[i].blobs.height;
+                bool accepted = checks[i].proved && dsdn_equal32(got->hash, real->hash);
+                if (real->proof.bytes == damaged->bytes) {
+                    struct dsdn_height_blobs alone;
+                    assert_int_equal(accepted, !dsdn_celestia_proof_verify(real->proof, c->ns, real->hash, &alone, NULL));
+                    dsdn_height_blobs_free(&alone);
+                    refused += !accepted;
+                } else {
+                    assert_true(accepted && got->blob_cnt == real->blob_cnt);
+                    if (got->blob_cnt) assert_memory_equal(got->blobs->bytes, real->blobs->bytes, real->blobs->len);
+                }
+                dsdn_proof_check_free(&checks[i]);
+            }
+            *byte ^= 1;
+        }
+        proof_chain_free(c);
+    }
+    assert_true(refused > 2 * ROUNDS - 10); /* only the number of steps is not looked at */
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
@@ -368,6 +411,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_an_archive_takes_a_full_square),
         cmocka_unit_test(test_headers_and_steps_must_form_one_chain),
         cmocka_unit_test(test_a_long_run_of_headers_leads_to_its_pin),
+        cmocka_unit_test(test_proofs_side_by_side_get_the_verdicts_of_single_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

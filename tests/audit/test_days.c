@@ -2,6 +2,7 @@
 #define log_open store_log_open /* the rig has another one */
 #include "tests/support/io_fault.h"
 #undef log_open
+#include "tests/support/proof_audit.h"
 #include "tests/support/proof_chain.h"
 
 #include "tests/audit/commands/rig.h"
@@ -458,7 +459,7 @@ static void few_steps_are_kept_and_they_follow_the_validators(void **state)
     memcpy(options.pin_hash, proof_chain_at(c, 1)->hash, 32);
     assert_false(dsdn_celestia_audit_new(&options, &audit, NULL) || dsdn_archive_open(&dsdn_io_system, "steps", 0, &source, NULL));
     for (uint64_t at = 0; !dsdn_archive_blob_next(source, &at, 1u << DSDN_ARCHIVE_PROOF, &buffer, &blob, NULL); steps += dsdn_load16(blob.bytes + 2))
-        assert_int_equal(dsdn_celestia_audit_scan(audit, (struct dsdn_view){blob.bytes, blob.len}, NULL), DSDN_OK);
+        assert_int_equal(audit_scan(audit, (struct dsdn_view){blob.bytes, blob.len}, NULL), DSDN_OK);
     dsdn_celestia_audit_result(audit, &result);
     assert_int_equal(result.trusted_end, LAST + 1);
     assert_int_equal(steps, 2 + 2 * (LAST / ROTATE_EVERY));

@@ -5,6 +5,7 @@
 
 #include "adapters/celestia/merkle.h"
 #include "adapters/celestia/proof.h"
+#include "tests/support/proof_audit.h"
 
 #include <sodium.h>
 
@@ -82,13 +83,13 @@ static void audit(struct dsdn_view proof, const uint8_t *pin)
     struct dsdn_error error = DSDN_ERROR_INIT;
     if (pin) memcpy(options.pin_hash, pin, 32);
     CHECK_OK(dsdn_celestia_audit_new(&options, &a, &error), &error);
-    int rc = dsdn_celestia_audit_scan(a, proof, &error);
+    int rc = audit_scan(a, proof, &error);
     CHECK(rc == error.code);
     dsdn_celestia_audit_result(a, &result);
     CHECK(result.trusted_end <= result.end && result.end - result.first <= 1);
     CHECK(!pin || result.pinned || !result.trusted_end);
     if (!rc) CHECK(result.end == dsdn_celestia_proof_height(proof) + 1);
-    if (dsdn_celestia_audit_height(a, proof, ns, &blobs, NULL) == 0) {
+    if (audit_height(a, proof, ns, &blobs, NULL) == 0) {
         CHECK(blobs.height.height == result.first && result.trusted_end == result.end);
         CHECK(!pin || dsdn_equal32(blobs.height.hash, pin));
     }

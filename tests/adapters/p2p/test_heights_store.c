@@ -48,6 +48,30 @@ static void a_restart_leaves_no_gap(void **state)
     proof_store_close(relayed);
 }
 
+static uint64_t noted;
+
+static void note_step(struct proof_store *s, uint64_t height, struct dsdn_view step)
+{
+    (void)s;
+    assert_memory_equal(step.bytes, proof_chain_at(shared, height)->step.bytes, step.len);
+    noted = height;
+}
+
+static void the_newest_step_is_noted_and_not_stored(void **state)
+{
+    static struct proof_store_ops noting;
+    (void)state;
+    struct chain_peer *maker = add_peer(NULL);
+    noting = *maker->own_store->ops;
+    noting.note_step = note_step;
+    maker->own_store->ops = &noting;
+    chain_peer_read_node(maker, shared, 1);
+    maker->node->last = 300;
+    read_to(maker, 300, 3000);
+    assert_int_equal(noted, 300);
+    assert_int_equal(noting.find_step(maker->own_store, 300, 1), 257);
+}
+
 static bool refuse_height(struct proof_store *s, uint64_t height, uint64_t time_ms, struct dsdn_view proof, struct dsdn_view step)
 {
     (void)s, (void)height, (void)time_ms, (void)proof, (void)step;
@@ -108,6 +132,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_restart_leaves_no_gap),
+        TEST(the_newest_step_is_noted_and_not_stored),
         TEST(a_full_store_does_not_stop_relaying),
         TEST(a_gap_is_filled_downward_while_validators_change),
     };
