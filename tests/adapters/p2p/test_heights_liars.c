@@ -6,7 +6,7 @@ struct lying_store {
     struct proof_store base;
     struct proof_store_ops ops;
     struct proof_store *real;
-    uint64_t proof_at, step_at;
+    uint64_t proof_at, last_byte_at, step_at;
     bool hides_steps;
 };
 
@@ -19,6 +19,7 @@ static uint32_t lying_read(struct proof_store *s, uint64_t height, uint32_t offs
 {
     uint32_t total = real_of(s)->ops->read(real_of(s), height, offset, max, out);
     if (total && height == ((struct lying_store *)s)->proof_at) out->bytes[out->len - 300] ^= 1;
+    if (total && height == ((struct lying_store *)s)->last_byte_at) out->bytes[out->len - 1] ^= 1;
     return total;
 }
 
@@ -71,6 +72,16 @@ static void a_false_proof_is_banned(void **state)
     static struct lying_store l = {.proof_at = 520};
     struct chain_peer *honest = maker_of(shared, 1, 0);
     expect_liar(liar_with(&l, honest), honest, 520, "height 520: ");
+}
+
+/* Its header is the real one.  Such small proofs are checked together when they arrive. */
+static void a_false_proof_of_an_empty_height_is_banned(void **state)
+{
+    (void)state;
+    static struct lying_store l = {.last_byte_at = 521};
+    struct chain_peer *honest = maker_of(shared, 1, 0);
+    assert_int_equal(proof_chain_at(shared, 521)->blob_cnt, 0);
+    expect_liar(liar_with(&l, honest), honest, 521, "height 521: ");
 }
 
 static void a_false_step_is_banned(void **state)
@@ -320,6 +331,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_false_proof_is_banned),
+        TEST(a_false_proof_of_an_empty_height_is_banned),
         TEST(a_false_step_is_banned),
         TEST(a_false_step_below_the_trusted_header_is_banned),
         TEST(a_fork_of_other_validators_is_banned),
