@@ -334,7 +334,7 @@ static int scan_the_rest(struct proof_source *s, struct dsdn_error *error)
     if (s->stream->last > from + SEGMENT) progress_start(&progress, s->options.options, "reading headers", s->stream->last + 1 - from);
     while (!rc && !s->ended && !(s->options.stops_early && s->seen.trusted_end >= needed)) {
         rc = scan(s, UINT64_MAX, error);
-        if (progress.options && !s->scanned && s->seen.end > from) progress_at(&progress, s->seen.end - from, 0);
+        if (progress.options && !s->scanned && s->seen.end > from) progress_at(&progress, s->seen.end - from, AUDIT_NO_EVENTS);
     }
     if (progress.options) progress_hide(&progress);
     return rc ? rc : scan_fault(s, error);

@@ -111,14 +111,16 @@ static void start_threads(struct dsdn_workers *w)
 {
     w->no_more_threads = true;
 #ifndef __wasm__
-    sigset_t all, before;
+    sigset_t all;
+    pthread_attr_t without_signals;
     sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before);
+    if (pthread_attr_init(&without_signals)) return;
+    (void)pthread_attr_setsigmask_np(&without_signals, &all);
     for (; w->started < w->jobs; w->started++) {
         struct worker *worker = &w->workers[w->started];
-        if (!give_cache(w, worker) || pthread_create(&worker->thread, NULL, work, worker)) break;
+        if (!give_cache(w, worker) || pthread_create(&worker->thread, &without_signals, work, worker)) break;
     }
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&without_signals);
 #endif
 }
 
