@@ -1,6 +1,6 @@
 /* first_answer.c: what a ticket shows in the first minute.
  *
- * A year's proofs have 11 GB, and the batches of a quiet network a fiftieth of that.  So a peer's copy of the batches is verified
+ * A year's proofs have 11 GB, and the batches of a quiet network a tenth of that.  So a peer's copy of the batches is verified
  * first, and the proofs of the last day show that the newest of them are on Celestia. */
 #include "adapters/p2p/log_exchange.h"
 #include "audit/heights/peers.h"
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 enum {
-    BYTES_MAX = 320 << 20, /* of batches; a larger log is answered for only in part */
+    BYTES_MAX = 1 << 30, /* of batches, about a quiet year; a larger log is answered for only in part */
     DOWNLOAD_MS = 90000,
     STALL_MS = 15000,
     RECENT_MS = 86400000,
