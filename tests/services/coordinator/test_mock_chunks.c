@@ -71,7 +71,7 @@ static void a_sample_depends_on_its_seed(void **unused)
     static uint8_t bytes[1 << 15];
     for (uint64_t seed = 1; seed <= 2; seed++) {
         FILE *out = fmemopen(bytes, sizeof bytes, "w");
-        assert_int_equal(sample_write(&(struct sample_options){seed, 50, 3}, &genesis, out, NULL), 0);
+        assert_int_equal(sample_write(&(struct sample_options){seed, 50, 3, NULL}, &genesis, out, NULL), 0);
         const uint8_t *at = bytes, *end = bytes + ftell(out);
         assert_int_equal(fclose(out), 0);
         for (int i = 0; i <= 16; i++) {
