@@ -214,6 +214,8 @@ static const char *reason(const struct run *run)
         return "; the log starts from a trusted state, not from genesis";
     if (!da || run_assurance(run) != ASSURANCE_AUTHORISED) return "";
     if (run->input.kind == INPUT_LOG && !da->anchored) return "; no header is trusted (--trusted-header HEIGHT:HASH)";
+    if (da->anchored && run->input.kind == INPUT_DA && run->options->state)
+        return "; --state has batches that this source does not reach, so use a newer source or an empty directory";
     if (da->anchored) return "; the latest batches are not on Celestia";
     return run->input.kind == INPUT_DA
                ? "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)"

@@ -13,7 +13,7 @@
 
 enum { COPIES_MAX = 1 + AUDIT_LIST_MAX, TRANSFERS = 3 };
 
-enum day_state { UNREAD, READ, FAILED, MISSING };
+enum day_state { UNREAD, READ, FAILED };
 
 struct copy {
     struct mirror mirror;
@@ -82,7 +82,7 @@ static void warn(const struct days *s, const struct dsdn_error *why, const char 
 static void give_up(struct days *s, struct copy *c, const struct day *day, uint64_t height, const struct dsdn_error *why)
 {
     const bool missing = why->code == DSDN_E_NOT_FOUND;
-    *state_of(c, day) = missing ? MISSING : FAILED;
+    *state_of(c, day) = FAILED;
     dsdn_fail(&c->why, missing ? DSDN_E_INCOMPLETE : why->code, "day %s, height %" PRIu64 ", from %.120s: %.220s", day->date, height,
               c->mirror.name, why->message);
     for (uint32_t i = 0; i + 1 < s->copy_cnt; i++)
@@ -212,36 +212,18 @@ static int read_wanted(struct days *s, struct stored_proof *out, struct dsdn_err
 
 /* ---- the end ---- */
 
-/* A copy that is being updated may list its newest days before it has them.  That hides no more than a shorter index would. */
-static bool lacks_the_rest(struct days *s, struct copy *c, const struct day *day)
-{
-    const struct day *last = &c->mirror.index.days[c->mirror.index.cnt - 1];
-    struct mirror_file file;
-    uint8_t byte;
-    if (*state_of(c, day) != MISSING) return false;
-    if (*state_of(c, last) == MISSING) return true;
-    int rc = mirror_file_open(&file, &c->mirror, last->date, DAYS_SUFFIX, NULL);
-    if (!rc) rc = read_fully(s, &file, &byte, 1, NULL);
-    mirror_file_close(&file);
-    return rc == DSDN_E_NOT_FOUND;
-}
-
 /* No copy gives the wanted height. */
 static int explain_end(struct days *s, struct dsdn_error *error)
 {
-    const struct copy *early = NULL;
     for (uint32_t i = 0; i < s->copy_cnt; i++) {
-        struct copy *c = s->order[i];
+        const struct copy *c = s->order[i];
         const struct day *day = days_index_find(&c->mirror.index, s->wanted);
         if (!day) continue;
         if (day->first > s->wanted)
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the index of %.200s lacks heights %" PRIu64 " to %" PRIu64 ", before day %s",
                              c->mirror.name, s->wanted, day->first - 1, day->date);
-        if (!lacks_the_rest(s, c, day)) return *error = c->why, error->code;
-        early = c;
+        return *error = c->why, error->code;
     }
-    if (early && s->base.last >= s->wanted) warn(s, &early->why, "its last day is missing too, so it is read only up to here");
-    if (s->base.last >= s->wanted) s->base.last = s->wanted - 1;
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "no day has height %" PRIu64, s->wanted);
 }
 

@@ -148,6 +148,7 @@ int peers_open(struct input *in, const struct audit_options *options, struct dsd
     struct height_source *source;
     const struct dsdn_genesis *genesis;
     in->kind = INPUT_DA;
+    if (options->follow && !options->state) return dsdn_fail(error, DSDN_E_USAGE, "--follow with a ticket requires --state DIR to store the log");
     int rc = peers_source_open(in->name, options, &source, &genesis, error);
     if (!rc) {
         struct ticket_source *t = (struct ticket_source *)source;

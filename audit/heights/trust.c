@@ -49,6 +49,8 @@ static int ask_witness(const struct audit_options *o, const char *url, uint64_t 
         clock_sleep(BEHIND_MS);
     t->responded |= !rc || answer == DSDN_DA_FUTURE || answer == DSDN_DA_PRUNED;
     t->confirmed |= !rc;
+    if (rc && answer != DSDN_DA_FUTURE && answer != DSDN_DA_PRUNED && o->witness.cnt > 1 && !o->quiet)
+        (void)fprintf(o->err, "dsdn-replay: warning: a node of --witness cannot be asked: %s\n", t->why.message);
     if (rc || dsdn_equal32(hash, theirs)) return DSDN_OK;
     dsdn_hex_encode(hash, 32, ours);
     dsdn_hex_encode(theirs, 32, other);

@@ -434,8 +434,18 @@ static int attempt(const struct audit_options *o, struct plan *plan, struct dsdn
     return rc;
 }
 
-int audit_record(const struct audit_options *o, struct dsdn_error *error)
+/* A daily job must recover from a first run that was killed, without another option. */
+static bool has_unfinished(const struct audit_options *o)
 {
+    char part[OUTPUT_PATH_MAX + 16];
+    (void)snprintf(part, sizeof part, "%s.partial", o->output);
+    return !o->force && !output_is_stream(o->output) && !is_regular(o->output) && is_regular(part);
+}
+
+int audit_record(const struct audit_options *given, struct dsdn_error *error)
+{
+    struct audit_options options = *given;
+    const struct audit_options *o = &options;
     struct place to;
     int rc = origin_check(o->arguments.items[0], error);
     if (rc) return rc;
@@ -445,6 +455,7 @@ int audit_record(const struct audit_options *o, struct dsdn_error *error)
     rc = options_place("to", o->to, PLACE_HEIGHT, &to, error);
     if (!rc && o->state) rc = output_check_state(o->state, error);
     if (rc) return rc;
+    options.resume = o->resume || has_unfinished(o);
     struct plan plan = {.to = to.kind == PLACE_HEIGHT ? to.number : UINT64_MAX, .keep = UINT64_MAX};
     do {
         if (error) *error = (struct dsdn_error)DSDN_ERROR_INIT;

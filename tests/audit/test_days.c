@@ -309,9 +309,11 @@ static void a_copy_that_ends_early_gives_an_earlier_verdict(void **state)
     write_up_to("short", days.days[1].last);
     write_up_to("copying", RIVALS - 1);
     for (size_t i = 2; i < days.cnt; i++) assert_int_equal(unlink(day_in("copying", i)), 0);
-    succeeds(audit_replay, VERIFYING("short", .mirror = {{"copying"}, 1}));
+    succeeds(audit_replay, VERIFYING("short", .quiet = true));
     is_canonical_up_to(days.days[1].last);
-    notes(formatted("day %s, height %llu, from copying", days.days[2].date, (unsigned long long)days.days[2].first));
+    /* Its index shows that there are more days. */
+    fails(audit_replay, VERIFYING("short", .mirror = {{"copying"}, 1}), DSDN_E_INCOMPLETE,
+          formatted("day %s, height %llu, from copying", days.days[2].date, (unsigned long long)days.days[2].first));
     succeeds(audit_replay, VERIFYING("short", .mirror = {{"copying", "honest"}, 2}));
     is_canonical_up_to(days_index_last(&days));
 }
@@ -427,7 +429,7 @@ static void an_unfinished_recording_must_be_continued_to_its_last_step(void **st
     succeeds(audit_record, ON("honest", .output = "whole"));
     make_unfinished("cut.partial", "whole");
     fails(audit_record, ON("whole", .output = "cut", .resume = true, .to = "height:110"), DSDN_E_USAGE, "continued to height 120 or beyond, not to 110");
-    succeeds(audit_record, ON("whole", .output = "cut", .resume = true));
+    succeeds(audit_record, ON("whole", .output = "cut")); /* as the next daily run */
     succeeds(audit_replay, VERIFYING("cut", .genesis = "genesis"));
     is_canonical_up_to(days_index_last(&days));
 }
