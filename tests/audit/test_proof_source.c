@@ -296,6 +296,10 @@ static void a_false_header_is_reported_before_an_earlier_false_share(void **stat
     o = read_all(&(struct memory_stream){.base.ops = &single, .copy = &copy}.base, START, 1);
     assert_true(!o.rc && o.read.overran && o.trusted_end == 41);
     assert_string_equal(o.facts.gap, "heights 41 to 74 are not linked to the trusted header; look up the last one and pass --trusted-header 74:HASH");
+
+    remove_entries(&copy, 42 - START, copy.cnt - (42 - START)); /* one height follows the last step */
+    o = read_all(&(struct memory_stream){.base.ops = &single, .copy = &copy}.base, START, 1);
+    assert_true(!o.rc && o.given_end == 42 && o.trusted_end == 41 && o.read.overran);
     copy_free(&copy);
 }
 
