@@ -6,7 +6,7 @@
 
 #include "statemachine/replay.h"
 
-enum { BATCHES = 200, LARGE = 150, LARGE_BUNDLES = 300, ALL = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES };
+enum { BATCHES = 200, LARGE = 150, LARGE_BUNDLES = 384, ALL = DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES };
 
 static struct net net;
 static uint8_t *batches[BATCHES]; /* copies of the nodes, perhaps damaged */
@@ -47,13 +47,13 @@ static int free_log(void **unused)
     return 0;
 }
 
-/* The sequencer signs a body in which one bundle has a bad signature. */
-static void damage_bundle(uint8_t *bytes, size_t len, struct dsdn_header header)
+/* The sequencer signs a body in which bundle `which` has a bad signature. */
+static void damage_bundle(uint8_t *bytes, size_t len, struct dsdn_header header, uint64_t which)
 {
     const uint8_t *at = bytes + DSDN_BATCH_FIXED_LEN;
     struct dsdn_bundle bundle;
     uint8_t message[32];
-    for (uint64_t i = below(header.bundle_count) + 1; i--;) need(dsdn_bundle_next(bytes, &at, bytes + len, &bundle, &error));
+    for (uint64_t i = which + 1; i--;) need(dsdn_bundle_next(bytes, &at, bytes + len, &bundle, &error));
     bytes[(size_t)(bundle.signature - bytes) + below(64)] ^= 1;
     dsdn_body_hash(bytes + DSDN_BATCH_FIXED_LEN, header.body_len, header.body_hash);
     dsdn_header_encode(&header, bytes);
@@ -69,7 +69,7 @@ static void damage(uint64_t at, uint64_t kind)
     else if (kind == 1 || !m->header.bundle_count)
         batches[at][below(m->len)] ^= (uint8_t)(1 << below(8));
     else /* in kind - 1 places */
-        for (uint64_t i = kind - 1; i--;) damage_bundle(batches[at], m->len, m->header);
+        for (uint64_t i = kind - 1; i--;) damage_bundle(batches[at], m->len, m->header, below(m->header.bundle_count));
 }
 
 struct outcome {
@@ -174,8 +174,26 @@ static void test_the_first_fault_does_not_depend_on_groups_or_threads(void **unu
     assert_true(bad_bundles && bad_bodies);
 }
 
+/* Threads share a batch in portions of 128 signatures.  With the publisher's first, the last bundle is alone in its portion. */
+static void test_no_signature_is_lost_between_portions(void **unused)
+{
+    static const uint32_t edges[] = {0, 126, 127, LARGE_BUNDLES - 2, LARGE_BUNDLES - 1};
+    (void)unused;
+    use_back_ends(0);
+    for (size_t k = 0; k < sizeof edges / sizeof *edges; k++) {
+        for (int i = 0; i < BATCHES; i++) memcpy(batches[i], net.nodes[i].bytes, net.nodes[i].len);
+        damage_bundle(batches[LARGE], net.nodes[LARGE].len, net.nodes[LARGE].header, edges[k]);
+        const struct outcome got = replayed(2);
+        assert_int_equal(got.error.code, DSDN_E_SIGNATURE);
+        assert_true(got.next == LARGE && got.error.bundle == edges[k]);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_first_fault_does_not_depend_on_groups_or_threads)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_first_fault_does_not_depend_on_groups_or_threads),
+        cmocka_unit_test(test_no_signature_is_lost_between_portions),
+    };
     return cmocka_run_group_tests(tests, make_log, free_log);
 }
