@@ -210,6 +210,33 @@ static void so_does_a_second_crash_while_the_first_is_cleared_up(void **state)
     assert_true(marked > 100);
 }
 
+/* Batches are taken back and nothing replaces them, so the new end lies inside the old archive. */
+static void so_does_a_crash_while_the_archive_shrinks(void **state)
+{
+    (void)state;
+    bool hit = true;
+    for (uint64_t at = 1; hit; at++) {
+        struct dsdn_archive_writer *w;
+        struct dsdn_source *source;
+        make_old(DSDN_ARCHIVE_VERSION, 4);
+        struct fault *f = fault_new();
+        f->kind = FAULT_CRASH;
+        f->fail_at = at;
+        int rc = dsdn_archive_grow(&f->io, file.text, 1, NULL, &w, NULL);
+        if (!rc) rc = dsdn_archive_finish(w, NULL, NULL);
+        dsdn_archive_writer_close(w);
+        hit = f->hit;
+        fault_free(f);
+        assert_true(hit || !rc);
+        assert_int_equal(dsdn_archive_open(&dsdn_io_system, file.text, DSDN_ARCHIVE_CHECKED, &source, NULL), DSDN_OK);
+        const uint64_t cnt = count_batches(source, NO_FORK);
+        assert_true(cnt == 1 || (rc && cnt == OLD));
+        assert_int_equal(count_proofs(source), 4);
+        assert_int_equal(dsdn_archive_check(source, NULL), DSDN_OK);
+        dsdn_source_close(source);
+    }
+}
+
 /* The model writes half of what it refuses.  A disk does not do that within a sector, which is where the file header lies. */
 static ssize_t full_pwrite(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
 {
@@ -298,6 +325,7 @@ int main(void)
         cmocka_unit_test(with_a_memo_the_cost_does_not_depend_on_the_age),
         cmocka_unit_test(a_crash_at_any_call_leaves_the_old_or_the_new_archive),
         cmocka_unit_test(so_does_a_second_crash_while_the_first_is_cleared_up),
+        cmocka_unit_test(so_does_a_crash_while_the_archive_shrinks),
         cmocka_unit_test(a_full_disk_at_any_call_does_too),
         cmocka_unit_test(sigkill_after_any_write_does_too),
         cmocka_unit_test(a_second_writer_is_refused_and_a_reader_keeps_the_old_archive),
