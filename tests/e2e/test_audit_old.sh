@@ -68,6 +68,13 @@ done
 heal
 nothing_is_saved
 
+# They replace one header.  The next comes late, so the reader takes the false one on its signatures, and only the link shows it.
+fault '{"kind":"fork","from":65,"to":65,"value":7}'
+fault '{"kind":"latency","value":900,"method":"header.*","from":66,"to":66}'
+ends 3 from spliced --trusted-header "$trusted"
+says "error CHAIN: height 6" err
+heal
+
 # A run that the node lets down goes on at its last final batch, which is 2,000 of the 3,200 heights back.
 stall() { fault "{\"kind\":\"status\",\"value\":401,\"method\":\"share.*\",\"from\":$((head - 100)),\"to\":$((head - 100))}"; }
 stall
@@ -78,6 +85,15 @@ ends 0 from continued --trusted-header "$trusted"
 says "continuing an earlier run" err
 is_whole
 [ "$(counted continued bytes)" -lt $(($(counted whole bytes) * 4 / 5)) ] || fail "the second run read everything again"
+nothing_is_saved
+
+# Progress that rests on one header is not used for another header of that height.
+fault "{\"kind\":\"status\",\"value\":401,\"method\":\"share.*\",\"from\":$((head - 2)),\"to\":$((head - 2))}"
+ends 6 from stopped --trusted-header "$trusted"
+says "run the same command to continue" err
+heal
+ends 3 from other --trusted-header "$((head - 8)):$(header_hash "$head")"
+omits "continuing an earlier run" err
 nothing_is_saved
 
 # Progress that has not reached a trusted header is never taken for verified.
