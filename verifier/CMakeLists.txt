@@ -47,7 +47,9 @@ set(flags -std=gnu11 -I${CMAKE_CURRENT_SOURCE_DIR}/include -I${root} -include ${
 foreach(source ${sources})
   string(REGEX REPLACE "/" "-" object ${source}.o)
   set(own -Os)
-  if(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
+  if(source MATCHES "^statemachine/(engine/(apply_genesis|direct|proof|replay|workers)|state/row_json)\\.c$")
+    set(own -Oz) # these run once for a log or a batch, or not at all
+  elseif(source MATCHES "^(log/(hash|ed25519|codec/batch)|statemachine|verifier)")
     set(own -O2)
   elseif(source MATCHES "^(audit|views|roles/(attestation|blocklist|book|committee|delegation|economy|fallback|governance|market|matrix))/")
     set(own -Oz) # few events of a log reach these

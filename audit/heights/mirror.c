@@ -80,7 +80,8 @@ int mirror_open(struct mirror *m, const char *name, bool alone, const struct aud
     if (!rc) rc = load(m, options, NULL, error);
     if (alone && mirror_is_url(name) && (rc == DSDN_E_NOT_FOUND || rc == DSDN_E_IO || rc == DSDN_E_FORMAT) && error) {
         const size_t len = strlen(error->message);
-        (void)snprintf(error->message + len, sizeof error->message - len, "; if this is a Celestia node, write celestia:URL and add --genesis FILE");
+        (void)snprintf(error->message + len, sizeof error->message - len, "; if this is a Celestia node, write celestia:%.200s and add --genesis FILE",
+                       name);
     }
     if (!rc && takes_genesis) rc = load(m, options, genesis, error);
     if (alone) m->server.attempts = 0;
