@@ -58,7 +58,7 @@ async function archives(verifier) {
 
 async function expectations(verifier) {
   const log = fs.readFileSync('format-2.dsdn'), other = '0'.repeat(64), {genesis, root: expectRoot} = await verifier.verifyLog(new Blob([log]));
-  assert.match((await verifier.verifyLog(log, {genesis, expectRoot})).verdict, /^valid: .* the state root is as expected$/);
+  assert.match((await verifier.verifyLog(log, {genesis, expectRoot})).verdict, /^valid: .* the state root is as expected; as of 2023-11-14 22:13 UTC$/);
   assert.equal((await verifier.verifyLog(log, {genesis: other})).error.code, 'WRONG_GENESIS');
   assert.equal((await verifier.verifyLog(log, {expectRoot: other})).error.code, 'ROOT');
   assert.equal((await verifier.reportLog(log, {genesis: other})).run.error?.code, 'WRONG_GENESIS');
@@ -69,7 +69,7 @@ async function expectations(verifier) {
 
   const recorded = await verifier.verifyLog(fs.readFileSync(path.join(root, 'tests/released/recorded.dsdn')));
   assert.equal(recorded.assurance, 'authorised');
-  assert.match(recorded.verdict, /Celestia proofs were not checked$/);
+  assert.match(recorded.verdict, /Celestia proofs were not checked; as of [-\d]+ [:\d]+ UTC$/);
 
   const proof = fs.readFileSync('row.proof'), native = JSON.parse(run('dsdn-replay', 'prove', '--check', 'row.proof', '--root', expectRoot));
   assert.deepEqual(await verifier.checkProof(proof, expectRoot), {...native, ok: true, error: null});
