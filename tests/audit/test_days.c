@@ -442,7 +442,7 @@ static void few_steps_are_kept_and_they_follow_the_validators(void **state)
     struct dsdn_archive_writer *w;
     struct dsdn_recorder *recorder;
     struct dsdn_celestia_audit *audit;
-    struct dsdn_source *source;
+    struct dsdn_source *source = NULL;
     struct dsdn_archive_blob blob;
     struct dsdn_audit_result result;
     struct dsdn_buffer buffer = {0};
