@@ -23,7 +23,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         _, mode, name = self.path.split('/')
         start = int(self.headers.get('Range', 'bytes=0-')[6:-1])
-        print(self.path, start, flush=True)
+        os.write(1, f'{self.path} {start}\n'.encode())  # one write, so that the lines of two threads do not mix
         with open(os.path.join(sys.argv[2], name), 'rb') as file:
             body = file.read()
         is_day = name.endswith('.dsdn')
