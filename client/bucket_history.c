@@ -142,6 +142,8 @@ static int open_commit(struct client_space *s, const struct bucket_past *commit,
     struct bucket *past;
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_visit(s->space, bucket_id(*bucket), commit->root, &past, error));
+    if (rc == DSDN_E_NOT_FOUND && dsdn_equal32(bucket_id(*bucket)->owner, s->key.public_key))
+        return dsdn_fail(error, rc, "the bucket had been deleted by then; `dsdn bucket history` shows its earlier states");
     if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "the bucket was not shared with your key then");
     if (rc) return rc;
     bucket_release(*bucket);

@@ -124,6 +124,9 @@ static int open_space(struct client_space *s, struct dsdn_error *error)
                                           .reader = &s->client->key,
                                           .dir = *s->dir ? s->dir : NULL,
                                           .read_only = !s->options.writes,
+                                          .nodes_only = s->options.nodes_only,
+                                          .with_deleted = s->options.with_deleted,
+                                          .public_network = s->client->follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
                                           .writer = s->writer};
     return space_open(&options, &s->space, error);
 }

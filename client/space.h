@@ -20,6 +20,7 @@ struct client_space_options {
     uint32_t number;
     bool writes;   /* it waits for other writing commands of this space, and for a running gateway to flush */
     uint32_t days; /* of rent that is kept paid; 0: 30 */
+    bool nodes_only, with_deleted; /* as in space_options.  The first also waits for the newest state of the log */
 };
 
 /* Callers only read it. */
@@ -32,6 +33,7 @@ struct client_space {
     struct bucket_writer writer;
     struct client_space_options options;
     char dir[AGENT_PATH_LEN], gateway[AGENT_PATH_LEN]; /* gateway "": this home has none for this space */
+    char own_dir[AGENT_PATH_LEN];                      /* of writing commands; a reading one has the gateway's as `dir` */
     struct client_space_loop *loop;
 };
 
@@ -56,7 +58,8 @@ void client_space_progress(struct client_space *s);
     while ((rc) == DSDN_E_AGAIN && !((rc) = client_space_wait((s), (error))))
 
 /* client_space_flush returns once all writes are in the log with all their copies, and a running gateway has read that batch.  If the
- * space cannot pay, it is funded first. */
+ * space cannot pay, it is funded first.  It needs the newest state of the log even if nothing was written.  INCOMPLETE: also if the
+ * data of some writes was gone. */
 int client_space_flush(struct client_space *s, struct dsdn_error *error);
 
 /* ---- space_gateway.c ---- */
@@ -65,6 +68,12 @@ int client_space_flush(struct client_space *s, struct dsdn_error *error);
  * have read that.  The second returns once it has read our newest batch; if it does not, that is only a warning. */
 int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error);
 int client_space_await_gateway(struct client_space *s, struct dsdn_error *error);
+/* These two are for any gateway; `where` is its data directory or its URL.  NOT_FOUND: none of this space answers there. */
+struct space_reply;
+int client_space_ask_at(const struct client_space *s, const char *where, const char *request, struct space_reply *reply, struct dsdn_error *error);
+int client_space_flush_at(struct client_space *s, const char *where, struct dsdn_error *error);
+/* client_space_read_spool gives the status of the space in another directory, or with a name that of one bucket. */
+int client_space_read_spool(struct client_space *s, const char *dir, const char *name, struct space_status *status, struct dsdn_error *error);
 /* client_space_gateway_upkeep has the gateway run a round of upkeep.  *ran false: no gateway runs. */
 int client_space_gateway_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, bool *ran,
                                 struct dsdn_error *error);

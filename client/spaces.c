@@ -38,8 +38,8 @@ int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsd
 int client_bucket_settings(const char *name, bool is_public, const char *cipher, uint8_t copies, struct bucket_settings *settings,
                            struct dsdn_error *error)
 {
-    enum { COPIES = 3, KEEP_MS = 86400000 };
-    *settings = (struct bucket_settings){.copies = copies ? copies : COPIES, .keep_ms = KEEP_MS};
+    enum { COPIES = 3 };
+    *settings = (struct bucket_settings){.copies = copies ? copies : COPIES, .keep_ms = BUCKET_KEEP_DEFAULT};
     int rc = client_cipher(cipher, is_public, &settings->enc, error);
     if (!rc) rc = bucket_name_check(name, error);
     if (!rc) (void)snprintf(settings->name, sizeof settings->name, "%s", name);

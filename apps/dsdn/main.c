@@ -141,7 +141,7 @@ static const struct cli_option options[] = {
     {"cipher", 0, CLI_TEXT, "NAME", AT(cipher), 0, 0, UPLOADS | ESTIMATE | BUCKET | SYNC, NULL, "xchacha20-poly1305 aes-256-gcm",
      "xchacha20-poly1305 (the default) or aes-256-gcm", NULL},
     {"keep", 0, CLI_TEXT, "TIME", AT(keep), 0, 0, BUCKET, NULL, NULL,
-     "how long earlier states of a bucket are kept, such as 0, 30m or 7d (24h)", NULL},
+     "how long earlier states of a bucket are kept, such as 0, 30m or 7d (30d; 24h on a development network)", NULL},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, BUCKET, NULL, NULL, "do not encrypt: anyone can read the bucket", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
      "delete a bucket that has files; release one that another machine writes to", NULL},

@@ -45,6 +45,7 @@ struct options {
         uint64_t hours, expires_s; /* 0: not given */
         bool auction, programs;
     } market;
+    bool deleted, read_data;
     bool refute;
     const char *at;
     const char *wait; /* "soft" or "applied"; NULL: the latter */

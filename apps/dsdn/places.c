@@ -90,10 +90,18 @@ static int on_rewind(void *self, struct bucket **bucket, struct dsdn_error *erro
 
 int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error)
 {
+    return visit_open_as(v, o, (struct client_space_options){.writes = writes && !o->dry_run}, error);
+}
+
+int visit_open_as(struct visit *v, const struct options *o, struct client_space_options how, struct dsdn_error *error)
+{
+    how.number = o->space;
+    how.days = (uint32_t)o->days;
+    how.with_deleted |= o->at != NULL;
     *v = (struct visit){.space = NULL};
     int rc = session_open(&v->session, o, error);
     if (!rc && o->at) rc = client_moment_parse(o->at, &v->moment, error);
-    if (!rc) rc = client_space_open(v->session.client, &(struct client_space_options){o->space, writes && !o->dry_run, (uint32_t)o->days}, &v->space, error);
+    if (!rc) rc = client_space_open(v->session.client, &how, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,

@@ -19,6 +19,8 @@ struct visit {
 
 /* visit_open opens the space, for writing unless --dry-run is given.  visit_close is due after a failure too, and returns rc. */
 int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error);
+/* The number and the days of `how` are taken from the options. */
+int visit_open_as(struct visit *v, const struct options *o, struct client_space_options how, struct dsdn_error *error);
 int visit_close(struct visit *v, int rc);
 /* visit_finish waits for the log if the command writes, prints the summary, and fails if a file did.  `names`: also print the bucket. */
 int visit_finish(struct visit *v, bool names, struct dsdn_error *error);

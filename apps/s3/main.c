@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PATH_CAP = 4096, HOUR_MS = 3600000 };
+enum { PATH_CAP = 4096 };
 
 static bool read_ack(void *options, const char *text)
 {
@@ -58,7 +58,7 @@ static const struct cli_option rows[] = {
     {"cipher", 0, CLI_READ, "NAME", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "aes-256-gcm xchacha20-poly1305",
      "the cipher of new buckets: aes-256-gcm (the default) or xchacha20-poly1305", read_cipher},
     {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
-     "new buckets: how long earlier states are kept, such as 0, 30m or 7d (24h)", read_keep},
+     "new buckets: how long earlier states are kept, such as 0, 30m or 7d (30d; 24h on a development network)", read_keep},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
      "become the writer of the buckets that another gateway writes to, which then only reads", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,
@@ -138,7 +138,7 @@ int main(int argc, char **argv)
                                    .settings = settings};
     static struct s3_daemon_options o = {.host = DAEMON_DEFAULTS(NULL),
                                          .listen = S3_DEFAULT_LISTEN,
-                                         .defaults = {.enc = DSDN_FILE_AES, .keep_ms = 24 * HOUR_MS},
+                                         .defaults = {.enc = DSDN_FILE_AES, .keep_ms = BUCKET_KEEP_DEFAULT},
                                          .copies = 3,
                                          .spool_mib = 8192,
                                          .cache_mib = 1024,

@@ -24,7 +24,8 @@ static void drop_changes(struct store *s)
 int store_open(struct store *s, struct dsdn *client, const struct deploy_options *options, bool writes, struct dsdn_error *error)
 {
     *s = (struct store){.client = client, .options = options};
-    return client_space_open(client, &(struct client_space_options){options->space, writes, options->days}, &s->space, error);
+    const struct client_space_options how = {.number = options->space, .writes = writes, .days = options->days};
+    return client_space_open(client, &how, &s->space, error);
 }
 
 int store_close(struct store *s, int rc)

@@ -60,7 +60,8 @@ static int visit_open(struct visit *v, struct dsdn_sdk_call *call, struct dsdn *
 {
     const struct sdk_options *o = &call->options;
     *v = (struct visit){.call = call};
-    int rc = client_space_open(client, &(struct client_space_options){call->sdk->space, writes, (uint32_t)o->days}, &v->space, error);
+    const struct client_space_options how = {.number = call->sdk->space, .writes = writes, .days = (uint32_t)o->days};
+    int rc = client_space_open(client, &how, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,

@@ -219,6 +219,7 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
                                         .dir = d->space_dir,
                                         .writer = d->writer,
                                         .claims = true,
+                                        .public_network = d->host.follower.genesis.event.chain_profile != DSDN_PROFILE_DEVNET,
                                         .spool_max = o->spool_mib << 20,
                                         .cache_max = o->cache_mib << 20,
                                         .commit_every_ms = o->commit_every_s * 1000,

@@ -20,6 +20,8 @@ struct builder {
     struct transaction *next; /* to judge; NULL: all have been */
     uint64_t cleared;         /* the serial of the last deletion of the bucket that holds */
     bool merge_all, forgets;
+    bool only_history;     /* of the head's entries: the bucket is or was deleted */
+    bool history_lost;     /* ... and the rest of those cannot be read */
     struct pack_set packs; /* of one change */
 
     struct item *items;
@@ -122,7 +124,10 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error)
     a->serial = last_to_include(b->unpublished);
     a->begun_ms = b->space->now_ms;
     a->builder->next = b->unpublished;
-    return b->commit.settings.deleted ? DSDN_OK : add_history(b, error);
+    a->builder->only_history = b->commit.settings.deleted;
+    a->builder->forgets = b->commit.run_cnt && !history_remains(b);
+    if (a->builder->only_history) a->commit.run_cnt = 0;
+    return history_remains(b) ? add_history(b, error) : DSDN_OK;
 }
 
 /* ---- judging ---- */
@@ -221,10 +226,12 @@ static void note_progress(struct bucket_commit *c, const struct transaction_head
     c->progress[0] = (struct bucket_progress){h->origin, h->serial, c->generation};
 }
 
+/* The entry about the head, which is the first item, stays. */
 static void clear(struct attempt *a, const struct transaction *t)
 {
     struct builder *u = a->builder;
-    while (u->cnt) free(u->items[--u->cnt].memory);
+    while (u->cnt && !history_is_key(u->items[u->cnt - 1].key)) free(u->items[--u->cnt].memory);
+    u->only_history = true;
     u->bytes = 0;
     u->cleared = t->header.serial;
     a->commit.run_cnt = 0;
@@ -236,6 +243,17 @@ static int add_change(struct bucket *b, const struct change *c, struct dsdn_erro
     const struct transaction_header *h = &c->transaction->header;
     if (!(h->flags & BUCKET_SNAPSHOT)) return add_item(b->attempt->builder, c->key, c->value, NULL, error);
     return add_head_entry(b, (struct bucket_entry){.key = c->key, .version = {h->origin, h->serial, 0}, .time_ms = h->time_ms}, error);
+}
+
+/* As transaction_apply.  A plain write that creates the bucket has no retention of its own. */
+static bool apply_settings(struct bucket *b, const struct transaction *t)
+{
+    struct bucket_settings *s = &b->attempt->commit.settings;
+    bool was_deleted = s->deleted;
+    uint64_t keep_ms = s->keep_ms;
+    if (!transaction_apply(t, s)) return false;
+    if (was_deleted) s->keep_ms = history_initial_keep(b, t->header.which ? s->keep_ms : BUCKET_KEEP_DEFAULT, keep_ms);
+    return true;
 }
 
 /* After AGAIN it is called again for the same transaction. */
@@ -258,7 +276,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
     bool revives = !b->commit.generation && t->header.base && a->commit.settings.deleted;
     if (upkeep && a->commit.settings.deleted) t->loses = true;
-    if (!upkeep && (!t->loses || (rescues && !deletes)) && !transaction_apply(t, &a->commit.settings))
+    if (!upkeep && (!t->loses || (rescues && !deletes)) && !apply_settings(b, t))
         return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that writer deletes it",
                          a->commit.settings.name, a->commit.settings.enc ? "private" : "public");
     if (!a->commit.settings.copies) { /* it has lost, and there is no head, as after the rent ran out.  A commit needs settings */
@@ -268,12 +286,14 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     if (revives)
         a->commit.settings.created_ms = a->commit.time_ms; /* later than the old writes of other spools */
     if (deletes && !t->loses) clear(a, t);
-    a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
-    a->builder->forgets |= (t->header.flags & BUCKET_FORGET) != 0;
+    /* Older runs have the keys of deleted and replaced objects, which a new reader must not get. */
+    a->builder->merge_all |= t->header.flags & BUCKET_MERGE_ALL || t->header.which & BUCKET_ADD_READERS;
+    a->builder->forgets |= t->header.flags & BUCKET_FORGET && !t->loses;
     note_progress(&a->commit, &t->header);
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];
         bool by_user = c->key.bytes[0] != BUCKET_INTERNAL;
+        a->dropped += c->outcome == OUTCOME_DROPPED && rescues && by_user;
         if (c->outcome == OUTCOME_APPLIED && t->loses) c->outcome = OUTCOME_RESCUED;
         if (c->outcome == OUTCOME_RESCUED && !(rescues && by_user && c->value.bytes[0] != BUCKET_DELETED)) c->outcome = OUTCOME_DROPPED;
         a->conflicts += c->outcome != OUTCOME_APPLIED && rescues && by_user;
@@ -306,6 +326,15 @@ static int append_block(void *self, struct dsdn_view block, struct bucket_span *
     return append(self, block, PACKS_WHOLE, span, error);
 }
 
+static struct run_cursor *open_history(struct bucket *b)
+{
+    static const uint8_t first[] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    const struct run_source source = bucket_source(b);
+    struct run_cursor *cursor = run_cursor_new(&source, b->commit.runs, b->attempt->builder->forgets ? 0 : b->commit.run_cnt);
+    if (cursor) run_cursor_seek(cursor, (struct dsdn_view){first, sizeof first});
+    return cursor;
+}
+
 /* A run is merged with the one before it while it has at least a quarter of that one's size.  The commit keeps the others. */
 static int begin_merge(struct bucket *b, struct dsdn_error *error)
 {
@@ -318,7 +347,7 @@ static int begin_merge(struct bucket *b, struct dsdn_error *error)
     u->own_lane.fresh = u->forgets || c->settings.deleted; /* it must not keep a pack with deleted objects alive */
     if (bytes > OWN_PACK_BYTES || u->own_lane.fresh) u->lane = &u->own_lane;
     const struct run_source source = bucket_source(b);
-    u->older = run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
+    u->older = u->only_history ? open_history(b) : run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
     u->writer = run_writer_new(&(struct run_sink){append_block, b}, c->settings.enc);
     c->run_cnt = kept;
     return u->older && u->writer ? DSDN_OK : fail_memory(error);
@@ -368,12 +397,31 @@ static int write_entry(struct builder *u, struct dsdn_view key, struct dsdn_view
     return rc ? rc : run_writer_add(u->writer, key, value, error);
 }
 
-/* NOT_FOUND: all entries are merged. */
-static int merge_one(struct attempt *a, size_t *bytes, struct dsdn_error *error)
+static bool has_live_copy(const struct bucket *b, uint64_t pack)
 {
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct remote_pack row;
+    return remote->pack(remote->self, &b->id, pack, &row) && row.live;
+}
+
+/* A bucket with a damaged index can still be deleted.  Nodes that merely do not answer are waited for. */
+static int peek_older(struct bucket *b, struct dsdn_view *key, struct dsdn_view *value, struct dsdn_error *error)
+{
+    struct builder *u = b->attempt->builder;
+    int rc = u->history_lost ? DSDN_E_NOT_FOUND : run_cursor_peek(u->older, key, value, error);
+    if (!u->only_history || rc == DSDN_E_NOT_FOUND || rc == DSDN_E_AGAIN || rc == DSDN_E_NO_MEMORY) return rc;
+    if (!rc) return history_is_key(*key) ? DSDN_OK : DSDN_E_NOT_FOUND;
+    u->history_lost = rc != DSDN_E_IO || !has_live_copy(b, b->unread_pack);
+    return u->history_lost ? DSDN_E_NOT_FOUND : rc;
+}
+
+/* NOT_FOUND: all entries are merged. */
+static int merge_one(struct bucket *b, size_t *bytes, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt;
     struct builder *u = a->builder;
     struct dsdn_view key, value;
-    int rc = run_cursor_peek(u->older, &key, &value, error);
+    int rc = peek_older(b, &key, &value, error);
     a->unreadable = rc && rc != DSDN_E_NOT_FOUND;
     if (rc && (rc != DSDN_E_NOT_FOUND || u->merged == u->cnt)) return rc;
     int order = rc ? -1 : u->merged == u->cnt ? 1 : bucket_key_compare(u->items[u->merged].key, key);
@@ -418,6 +466,6 @@ int attempt_build(struct bucket *b, struct dsdn_error *error)
         u->next = t->header.serial == a->serial ? NULL : t->next;
     }
     if (!u->writer) rc = begin_merge(b, error);
-    while (!rc && entries++ < STEP_ENTRIES && bytes < STEP_BYTES) rc = merge_one(a, &bytes, error);
+    while (!rc && entries++ < STEP_ENTRIES && bytes < STEP_BYTES) rc = merge_one(b, &bytes, error);
     return rc == DSDN_E_NOT_FOUND ? finish(b, error) : rc;
 }

@@ -198,13 +198,24 @@ static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn
     return DSDN_OK;
 }
 
+/* The index of a deleted bucket is its list of earlier commits.  A long one is worth a commit once they have all expired. */
+static int compact_deleted(struct compaction *c, struct dsdn_error *error)
+{
+    struct bucket *b = c->survey->bucket;
+    if (!b->commit.run_cnt || (!c->purges && (b->unpublished || history_remains(b) || b->commit.runs[0].bytes < SMALL_PACK))) return DSDN_OK;
+    int rc = bucket_drop_history(b, error);
+    c->report->rewritten_packs += !rc;
+    return rc;
+}
+
 int compaction_step(struct compaction *c, struct dsdn_error *error)
 {
     static const uint8_t uploads[] = {BUCKET_INTERNAL, BUCKET_UPLOADS};
     struct bucket *b = c->survey->bucket;
     bool end = !c->moves && !c->survey->upload_entries;
     int rc = bucket_follow(b, error);
-    if (rc || b->settings.deleted) return rc;
+    if (rc) return rc;
+    if (b->settings.deleted) return compact_deleted(c, error);
     if (!end && !c->cursor) {
         const struct run_source source = bucket_source(b);
         if (!(c->cursor = run_cursor_new(&source, b->commit.runs, b->commit.run_cnt))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for compaction");

@@ -17,6 +17,7 @@ static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *
     if (s->options.entry_max && span.len > s->options.entry_max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "an entry of %u bytes exceeds the limit of %u", span.len, s->options.entry_max);
     int rc = packs_read(s->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+    if (rc == DSDN_E_IO) b->unread_pack = span.pack;
     if (!rc) s->index_bytes += run_is_large(span) ? span.len : RUN_TEXT_MAX; /* a small block may be compressed */
     return rc;
 }
@@ -149,6 +150,7 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
         s->commits++;
         b->wasted = 0;
         s->conflicts += a->conflicts;
+        s->dropped += a->dropped;
         b->oldest_ms = a->begun_ms;
     } else if (a && b->wanted < a->serial) {
         b->wanted = a->serial; /* it was due, and still is */

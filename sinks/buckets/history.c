@@ -154,6 +154,21 @@ void bucket_history_free(struct bucket_history *h)
     *h = (struct bucket_history){0};
 }
 
+/* ---- deleted buckets ---- */
+
+bool history_remains(const struct bucket *b)
+{
+    const struct bucket_commit *c = &b->commit;
+    return !c->settings.deleted || (c->run_cnt && space_log(b->space).time_ms - b->moved_ms < c->settings.keep_ms);
+}
+
+/* A commit's retention applies to all commits before it, so a shorter one would cut the deleted bucket's history. */
+uint64_t history_initial_keep(const struct bucket *b, uint64_t wanted_ms, uint64_t deleted_keep_ms)
+{
+    if (wanted_ms == BUCKET_KEEP_DEFAULT) wanted_ms = b->space->options.public_network ? BUCKET_KEEP_PUBLIC_MS : BUCKET_KEEP_DEVELOPMENT_MS;
+    return history_remains(b) && deleted_keep_ms > wanted_ms ? deleted_keep_ms : wanted_ms;
+}
+
 /* ---- moments ---- */
 
 static const char *time_text(uint64_t time_ms, char text[TIME_CAP])

@@ -40,7 +40,7 @@ struct attempt {
     struct pack_set index;   /* those of them that have its run or its record */
     struct builder *builder; /* NULL once the record is written */
     uint8_t root[32];
-    uint64_t conflicts;
+    uint64_t conflicts, dropped;
     uint64_t appended;   /* bytes */
     bool unreadable;     /* the builder could not read an older run, and can go on from there */
     uint64_t overdue_ms; /* when it stops waiting for the last copies; 0: not yet known */
@@ -66,6 +66,7 @@ struct bucket {
     uint64_t moved_ms;
     struct bucket_commit commit; /* without a head: generation 0, and deleted */
     uint64_t view;               /* rises when other runs become visible */
+    uint64_t unread_pack;        /* of the last block of its index that no node delivered */
 
     struct transaction *first, *last;
     struct transaction *unpublished; /* the first, or NULL */
@@ -128,7 +129,7 @@ struct space {
     bool starved; /* a writer has found the spool full */
     uint64_t lost[SPACE_LOST_MAX], lost_cnt; /* a ring of serials */
     uint64_t lost_forgotten;                 /* the highest that has left it */
-    uint64_t commits, conflicts;
+    uint64_t commits, conflicts, dropped;
 
     bool submitting;
     uint64_t submit_ms, backoff_ms; /* when to look for something to submit; after a failure */
@@ -185,6 +186,8 @@ int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_c
 
 /* LOCKED: the bucket names another writer. */
 int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
+/* bucket_drop_history deletes a deleted bucket again, without its history. */
+int bucket_drop_history(struct bucket *b, struct dsdn_error *error);
 
 /* ---- history.c ---- */
 
@@ -194,6 +197,11 @@ static inline bool history_is_key(struct dsdn_view key)
 {
     return key.len == HISTORY_KEY_LEN && key.bytes[0] == BUCKET_INTERNAL && key.bytes[1] == BUCKET_HISTORY;
 }
+
+/* history_remains: a commit is kept in which the bucket exists. */
+bool history_remains(const struct bucket *b);
+/* history_initial_keep is the retention of a bucket that is created in place of one with deleted_keep_ms. */
+uint64_t history_initial_keep(const struct bucket *b, uint64_t wanted_ms, uint64_t deleted_keep_ms);
 
 struct bucket_history;
 /* history_begin fixes the head that bucket_history_read will read. */

@@ -43,7 +43,7 @@ static int advance(struct bucket *b, const struct remote_log *log, bool crowded,
 }
 
 /* What an attempt has appended is stored and paid for, even if it fails.  So it goes on if it can, and is otherwise repeated ever
- * more rarely.  A deletion of the bucket needs no older run. */
+ * more rarely.  A deletion of the bucket needs only the history. */
 static void retry_later(struct bucket *b)
 {
     const struct attempt *a = b->attempt;

@@ -88,6 +88,11 @@ struct bucket *space_own_bucket(struct space *s, const uint8_t head[32])
     return space_bucket(s, &id, NULL);
 }
 
+static bool is_visible(const struct bucket *b)
+{
+    return !b->settings.deleted || (b->space->options.with_deleted && b->ours && history_remains(b));
+}
+
 int space_visit(struct space *s, const struct bucket_id *id, const uint8_t *root, struct bucket **bucket, struct dsdn_error *error)
 {
     const struct bucket_remote *remote = s->options.remote;
@@ -97,7 +102,7 @@ int space_visit(struct space *s, const struct bucket_id *id, const uint8_t *root
     if (!b && !(b = space_bucket(s, id, root))) return fail_memory(error);
     int rc = bucket_follow(b, error);
     if (rc) return rc;
-    if (b->settings.deleted) return fail_no_bucket(error);
+    if (!is_visible(b)) return fail_no_bucket(error);
     b->users++;
     *bucket = b;
     return DSDN_OK;
@@ -166,7 +171,7 @@ int space_list(struct space *s, void (*each)(void *self, struct bucket *bucket),
     if (!sorted) return fail_memory(error);
     cnt = 0;
     for (struct bucket *b = s->buckets; b; b = b->next)
-        if (b->ours && b->known && b->stamp == stamp && !b->settings.deleted) sorted[cnt++] = b;
+        if (b->ours && b->known && b->stamp == stamp && is_visible(b)) sorted[cnt++] = b;
     qsort((void *)sorted, cnt, sizeof(struct bucket *), compare_names);
     for (size_t i = 0; i < cnt; i++) each(self, sorted[i]);
     free((void *)sorted);
@@ -224,10 +229,11 @@ int space_open(const struct space_options *options, struct space **space, struct
     s->origins[0] |= 1; /* 0 stands for no entry */
     s->origin_cnt = 1;
 
+    const char *packs_dir = o->nodes_only ? NULL : o->dir;
     const struct packs_options packs = {.io = o->io,
-                                        .dir = o->dir,
+                                        .dir = packs_dir,
                                         .read_only = o->read_only,
-                                        .owner = o->dir ? o->key->public_key : NULL,
+                                        .owner = packs_dir ? o->key->public_key : NULL,
                                         .remote = o->remote,
                                         .jobs = o->jobs,
                                         .cache_max = o->cache_max,
@@ -295,7 +301,7 @@ static void note_delay(const struct bucket *b, const struct transaction *oldest,
 
 void space_status(const struct space *s, const struct bucket *bucket, struct space_status *status)
 {
-    *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .upkeep_work = s->upkeep_work};
+    *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .dropped = s->dropped, .upkeep_work = s->upkeep_work};
     packs_status(s->packs, bucket ? &bucket->id : NULL, &status->packs);
     for (const struct bucket *b = bucket ? bucket : s->buckets; b; b = bucket ? NULL : b->next) {
         const struct transaction *oldest = b->known ? b->unpublished : b->first;
@@ -303,6 +309,8 @@ void space_status(const struct space *s, const struct bucket *bucket, struct spa
         note_delay(b, oldest, &status->trouble);
         if (!oldest) continue;
         status->unpublished_cnt += b->known ? b->unpublished_cnt : 1;
+        status->shown_cnt += b->known ? b->unpublished_cnt : 0;
+        status->shown_headless |= b->known && !b->commit.generation;
         if (s->time_ms > oldest->header.time_ms + status->unpublished_age_ms) status->unpublished_age_ms = s->time_ms - oldest->header.time_ms;
         if (is_failure(&b->waits)) status->trouble = b->waits;
     }

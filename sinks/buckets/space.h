@@ -15,6 +15,11 @@
 
 #define BUCKET_CONFLICTS ".dsdn/conflicts/" /* then the write's origin and serial, a slash, and its key */
 
+/* How long a new bucket keeps its history.  space_create replaces the first with the default of the network. */
+#define BUCKET_KEEP_DEFAULT        UINT64_MAX
+#define BUCKET_KEEP_DEVELOPMENT_MS UINT64_C(86400000)
+#define BUCKET_KEEP_PUBLIC_MS      (30 * BUCKET_KEEP_DEVELOPMENT_MS)
+
 struct space_options {
     const struct dsdn_io *io;
     const struct bucket_remote *remote;
@@ -24,6 +29,9 @@ struct space_options {
     const struct dsdn_sign_key *reader; /* opens buckets that others have shared; NULL: only public ones */
     const char *dir;                    /* for the journal, the spool and the cache; NULL: it only reads, and uses no disk */
     bool read_only;                     /* it shows what `dir` holds now, takes no lock, and writes nothing */
+    bool nodes_only;                    /* with read_only: no pack is read from `dir` */
+    bool with_deleted;                  /* our deleted buckets are found and listed while they have a history */
+    bool public_network;                /* it is not a development network */
     struct bucket_writer writer;        /* who we are: a bucket that names another writer is not written to */
     bool claims;                        /* a bucket that is written to and names no writer gets our name */
     uint64_t spool_max;                 /* bytes; 0: 8 GiB */
@@ -59,7 +67,8 @@ int space_visit(struct space *space, const struct bucket_id *id, const uint8_t *
 /* space_list calls `each`, which must not change anything, for our buckets in the order of their names.  After AGAIN it has not been
  * called.  INCOMPLETE: it has been called for all but some whose commit cannot be read. */
 int space_list(struct space *space, void (*each)(void *self, struct bucket *bucket), void *self, struct dsdn_error *error);
-/* space_create reads name, enc, copies and keep_ms.  EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL. */
+/* space_create reads name, enc, copies and keep_ms.  EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL.
+ * While a deleted bucket of this name has a history, the new one continues it, and gets at least its keep_ms. */
 int space_create(struct space *space, const struct bucket_settings *settings, struct bucket **bucket, uint64_t *serial,
                  struct dsdn_error *error);
 
@@ -71,7 +80,7 @@ const struct bucket_id *bucket_id(const struct bucket *bucket);
 const struct bucket_settings *bucket_settings(const struct bucket *bucket);
 
 enum bucket_setting {
-    BUCKET_SET_DELETED = 1, /* removes all entries too */
+    BUCKET_SET_DELETED = 1, /* removes all entries and snapshots too; the history stays */
     BUCKET_SET_ENC = 2,     /* another cipher for new data */
     BUCKET_SET_COPIES = 4,
     BUCKET_SET_KEEP = 8,
@@ -111,7 +120,7 @@ enum bucket_flag {
     BUCKET_NO_RESCUE = 1,    /* if it loses against another writer, its entries are not kept under BUCKET_CONFLICTS */
     BUCKET_KEEP_VERSION = 2, /* entries keep the version that they have: only the place of their bytes changes, once it is in the log */
     BUCKET_MERGE_ALL = 4,    /* its commit writes the whole index again, as one run.  It may have no changes */
-    BUCKET_FORGET = 8,       /* with BUCKET_MERGE_ALL: no earlier commit is kept, except by snapshots */
+    BUCKET_FORGET = 8,       /* with BUCKET_MERGE_ALL or a deletion: no earlier commit is kept, except by snapshots */
     BUCKET_SNAPSHOT = 16,    /* its entries are made to name the commit before theirs (history.h) */
 };
 
@@ -144,6 +153,9 @@ struct space_status {
     uint64_t unpublished_cnt;    /* changes that only the spool has */
     uint64_t unpublished_age_ms; /* of the oldest */
     uint64_t commits, conflicts; /* since the start */
+    uint64_t dropped;            /* of those conflicts: objects whose packs were gone, so that nothing of them is kept */
+    uint64_t shown_cnt;          /* unpublished changes of the buckets that have been looked at */
+    bool shown_headless;         /* the log does not have one of those buckets at all */
     uint64_t upkeep_work;        /* rises while upkeep or a survey makes progress */
     struct dsdn_error upkeep;    /* why the last round of upkeep failed; code 0: it did not */
     struct dsdn_error trouble;   /* what keeps it from syncing or publishing, or has delayed it for long; code 0: nothing */

@@ -388,6 +388,7 @@ int bucket_survey_run(struct bucket *b, struct bucket_survey **survey, struct bu
         share->bytes += p->size;
         share->rent_per_day += rent;
         usage->live_bytes += p->data + p->index;
+        usage->lost += p->marks & MARK_HEAD && !p->live;
         if (p->marks && p->live < p->copies && !usage->weak++) usage->first_weak = p->id;
     }
     return DSDN_OK;

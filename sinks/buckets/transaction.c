@@ -13,8 +13,6 @@ enum {
     CHANGE_MEMORY = 64, /* its node in the ordered map */
 };
 
-static const uint64_t KEEP_MS = 86400000;
-
 /* ---- settings ---- */
 
 static size_t settings_len(const struct bucket_settings *s, unsigned which)
@@ -49,7 +47,7 @@ static bool settings_valid(struct dsdn_view v, unsigned which)
 static void read_settings(const struct transaction *t, struct bucket_settings *s)
 {
     const uint8_t *p = t->settings.bytes;
-    *s = (struct bucket_settings){.enc = p[0], .copies = p[1], .created_ms = t->header.time_ms, .keep_ms = KEEP_MS};
+    *s = (struct bucket_settings){.enc = p[0], .copies = p[1], .created_ms = t->header.time_ms, .keep_ms = BUCKET_KEEP_DEVELOPMENT_MS};
     memcpy(s->name, p + BASICS_LEN, p[2]);
     if (!t->header.which) return;
     p += BASICS_LEN + p[2];

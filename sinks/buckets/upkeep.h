@@ -22,6 +22,7 @@ struct bucket_usage {
     struct bucket_share head, snapshot, history, unused;
     uint64_t missing, first_missing; /* packs that are needed, and that the log lacks or has with too few bytes */
     uint64_t weak, first_weak;       /* that have fewer live copies than they should */
+    uint64_t lost;                   /* of those: the head needs them, and they have none */
 };
 
 /* bucket_survey_run reads every kept commit and snapshot.  It checks each against its root, that each names the one before it, and the

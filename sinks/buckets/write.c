@@ -160,6 +160,12 @@ int bucket_configure(struct bucket *b, unsigned which, const struct bucket_setti
     return rc;
 }
 
+int bucket_drop_history(struct bucket *b, struct dsdn_error *error)
+{
+    int rc = check_spool(b, error);
+    return rc ? rc : add(b, BUCKET_SET_DELETED, &b->settings, NULL, 0, BUCKET_FORGET, NULL, error);
+}
+
 int space_create(struct space *s, const struct bucket_settings *given, struct bucket **bucket, uint64_t *serial, struct dsdn_error *error)
 {
     struct bucket_id id;
@@ -173,7 +179,8 @@ int space_create(struct space *s, const struct bucket_settings *given, struct bu
     if (!b->settings.deleted) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", given->name);
     if ((rc = check_room(b, 0, given->copies, error))) return rc;
 
-    struct bucket_settings settings = {.enc = given->enc, .copies = given->copies, .keep_ms = given->keep_ms, .writer = s->options.writer};
+    struct bucket_settings settings = {.enc = given->enc, .copies = given->copies, .writer = s->options.writer};
+    settings.keep_ms = history_initial_keep(b, given->keep_ms, b->settings.keep_ms);
     settings.created_ms = s->time_ms ? s->time_ms : space_log(s).time_ms;
     memcpy(settings.name, given->name, sizeof settings.name);
     if ((rc = add(b, TRANSACTION_CREATES | (s->options.claims ? TRANSACTION_CLAIMS : 0), &settings, NULL, 0, 0, serial, error))) return rc;
