@@ -1,11 +1,10 @@
 /* car_export.c: writes a CAR file from its outline and its blocks. */
 #include "client/car_place.h"
 
+#include "client/local.h"
 #include "sinks/files/output.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { AHEAD_BYTES = 4 << 20, AHEAD_EVERY = 1 << 20, TURN_EVERY = 64 };
 
@@ -15,7 +14,6 @@ struct export {
     struct bucket_download *download; /* of the outline */
     struct car_reader reader;
     struct dsdn_output output;
-    FILE *file;
     uint8_t *block;
     uint64_t written, ahead_at;
 };
@@ -28,19 +26,16 @@ static int read_outline(void *self, struct dsdn_view *bytes, struct dsdn_error *
     return rc;
 }
 
-static int fail_writing(const struct export *x, struct dsdn_error *error)
-{
-    return dsdn_fail_errno(error, errno, "writing %s", x->output.is_open ? x->output.path : "standard output");
-}
-
 static int write_section(struct export *x, struct dsdn_view first, struct dsdn_view second, struct dsdn_error *error)
 {
     uint8_t varint[CID_VARINT_MAX];
-    size_t len = cid_varint_put(first.len + second.len, varint);
-    x->written += len + first.len + second.len;
-    bool failed = fwrite(varint, len, 1, x->file) != 1 || fwrite(first.bytes, first.len, 1, x->file) != 1 ||
-                  (second.len && fwrite(second.bytes, second.len, 1, x->file) != 1);
-    return failed ? fail_writing(x, error) : DSDN_OK;
+    const struct dsdn_view parts[] = {{varint, cid_varint_put(first.len + second.len, varint)}, first, second};
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts && !rc; i++) {
+        rc = dsdn_output_append(&x->output, parts[i], x->written, error);
+        x->written += parts[i].len;
+    }
+    return rc;
 }
 
 /* An import has put the next blocks behind this one. */
@@ -97,15 +92,10 @@ static int write_all(struct export *x, struct dsdn_error *error)
 
 static int open_output(struct export *x, const struct car_job *job, struct dsdn_error *error)
 {
-    if (!dsdn_output_is_stdout(job->path)) {
-        int rc = dsdn_output_prepare(&x->output, &dsdn_io_system, job->path, job->replace ? DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW : 0, error);
-        if (rc || (rc = dsdn_output_open(&x->output, bucket_settings(x->place.bucket)->enc != 0, error))) return rc;
-    }
-    int fd = dup(x->output.is_open ? x->output.fd : STDOUT_FILENO);
-    if (fd >= 0 && (x->file = fdopen(fd, "w"))) return DSDN_OK;
-    int rc = fail_writing(x, error);
-    if (fd >= 0) close(fd);
-    return rc;
+    const char *path = dsdn_output_is_stdout(job->path) ? "/dev/stdout" : job->path;
+    int rc = dsdn_output_prepare(&x->output, &dsdn_io_system, path, DSDN_OUTPUT_TYPED | (job->replace ? DSDN_OUTPUT_REPLACE : 0), error);
+    x->output.waiter = client_waiter(&x->place.space->client->options);
+    return rc ? rc : dsdn_output_open(&x->output, bucket_settings(x->place.bucket)->enc != 0, error);
 }
 
 static int open_outline(struct export *x, const struct car_job *job, struct dsdn_error *error)
@@ -123,8 +113,8 @@ int client_car_export(struct client_space *s, const struct car_job *job, struct 
     if (!rc) rc = open_outline(&x, job, error);
     if (!rc) rc = open_output(&x, job, error);
     if (!rc) rc = write_all(&x, error);
-    if (x.file && fclose(x.file) && !rc) rc = fail_writing(&x, error);
-    if (!rc && x.output.is_open) rc = dsdn_output_commit(&x.output, error);
+    if (!rc) rc = dsdn_output_commit(&x.output, error);
+    if (!rc) client_warn_of_output(s->client, x.output.path, x.output.warnings);
     dsdn_output_close(&x.output);
     car_reader_free(&x.reader);
     bucket_download_free(x.download);

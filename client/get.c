@@ -1,6 +1,7 @@
 /* get.c: downloads a file, or only its manifest, from the nodes. */
 #include "client/get.h"
 
+#include "client/local.h"
 #include "client/names.h"
 #include "client/probe.h"
 #include "client/rent.h"
@@ -258,6 +259,7 @@ static int open_download(struct getting *g, struct dsdn_error *error)
     struct dsdn_download_options download = {.io = &dsdn_io_system, .reader = &g->agent->key};
     if (o) {
         download.path = o->path;
+        download.waiter = client_waiter(&g->agent->options);
         download.replace = o->replace;
         download.offset = o->offset;
         download.len = o->len ? o->len : UINT64_MAX;
@@ -306,6 +308,7 @@ static int download(struct getting *g, const char *file, const uint8_t *owner, s
     if (!rc) rc = open_download(g, error);
     if (!rc) rc = run(g, error);
     if (!rc) describe(g, info);
+    if (!rc) client_warn_of_output(g->agent, dsdn_download_path(g->download), dsdn_download_warnings(g->download));
     agent_close_transfers(g->agent);
     dsdn_download_free(g->download);
     return agent_end(g->agent, rc);

@@ -3,12 +3,14 @@
 #include "apps/dsdn/language.h"
 #include "client/explain.h"
 #include "client/trail.h"
+#include "log/typed.h"
 #include "net/clock.h"
 #include "sinks/files/output.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -90,6 +92,18 @@ void answer_subject(const char *table, const uint8_t key[32])
     client_trail_add_subject(&answer.trail, table, key);
 }
 
+void answer_warn(const char *format, ...)
+{
+    char text[PATH_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    text[dsdn_shown(text, strlen(text))] = 0;
+    answer_warning(text);
+    (void)fprintf(stderr, "%s\n", text);
+}
+
 int answer_output(const char *key, const char *path, const void *bytes, size_t len, struct dsdn_error *error)
 {
     char file_key[64];
@@ -97,7 +111,9 @@ int answer_output(const char *key, const char *path, const void *bytes, size_t l
         client_describe_bytes(&answer.details, key, bytes, len);
         return DSDN_OK;
     }
-    int rc = dsdn_output_write_file(path, bytes, len, error);
+    unsigned warnings = 0;
+    int rc = dsdn_output_save(path, (struct dsdn_view){bytes, len}, &warnings, error);
+    while (warnings) answer_warn("warning: %s: %s", path, dsdn_output_next_warning(&warnings));
     (void)snprintf(file_key, sizeof file_key, "%s_file", key);
     if (!rc) client_describe_name(&answer.details, file_key, path);
     return rc;

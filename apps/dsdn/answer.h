@@ -55,6 +55,8 @@ bool answer_is_json(void);
 struct trail *answer_trail(void);
 void answer_note_log(struct dsdn *client);
 void answer_warning(const char *text);
+/* answer_warn also prints the warning.  It is for commands without a client. */
+void answer_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* ---- for main.c ---- */
 

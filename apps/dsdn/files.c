@@ -192,6 +192,8 @@ int choose_output(const struct options *o, const char *name, char buffer[PATH_MA
 {
     struct stat st;
     *path = o->output ? o->output : strcmp(name, "-") == 0 ? "./-" : name;
+    if (!o->output && dsdn_io_special(*path))
+        return dsdn_fail(error, DSDN_E_IO, "%.280s is a device, pipe or socket, and is not replaced; -o writes to it", *path);
     if (!o->output) return DSDN_OK;
     if (!*o->output) return dsdn_fail(error, DSDN_E_USAGE, "-o is empty; - is standard output");
     if (dsdn_output_is_stdout(o->output)) *path = "-";
@@ -202,11 +204,7 @@ int choose_output(const struct options *o, const char *name, char buffer[PATH_MA
         return snprintf(buffer, PATH_MAX, "%s/", o->output) < PATH_MAX ? DSDN_OK
                                                                        : dsdn_fail(error, DSDN_E_USAGE, "the path of -o is too long");
     }
-    if (S_ISBLK(st.st_mode) && !o->force)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", o->output);
-    if (o->json) return dsdn_fail(error, DSDN_E_USAGE, "with --json, -o must be a regular file or a folder");
-    *path = "-";
-    return o->dry_run || freopen(o->output, "wb", stdout) ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", o->output);
+    return o->json ? dsdn_fail(error, DSDN_E_USAGE, "with --json, -o must be a regular file or a folder") : DSDN_OK;
 }
 
 static int write_stdout(void *self, const void *bytes, size_t len)
@@ -240,6 +238,7 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
                                          .offset = o->offset,
                                          .len = o->len};
     rc = o->dry_run ? dsdn_stat_file(s->client, hex, s->owner, &info, error) : dsdn_get_file(s->client, &get, &info, error);
+    if (!rc && to_stdout) rc = dsdn_output_flush_stdout(error);
     if (!rc && o->dry_run) print_dry_run("download", info.name);
     if (!rc) client_describe_file(note_action("download"), &info);
     session_note_file(s, object);

@@ -121,8 +121,9 @@ static int get_key(struct visit *v, const char *name, struct dsdn_error *error)
     if (rc) return rc;
     bool to_stdout = strcmp(path, "-") == 0;
     (void)snprintf(file, sizeof file, "%s%s", path, path[strlen(path) - 1] == '/' ? name : "");
+    v->folders.options.path_is_typed = o->output && strcmp(file, o->output) == 0;
     rc = folder_get(&v->folders, &v->place, o->offset, o->len, to_stdout ? NULL : file, STDOUT_FILENO, error);
-    return rc || (to_stdout && !o->dry_run) ? rc : visit_finish(v, false, error);
+    return rc || ((to_stdout || dsdn_io_special(file)) && !o->dry_run) ? rc : visit_finish(v, false, error);
 }
 
 static int get_folder(struct visit *v, const char *name, struct dsdn_error *error)

@@ -2,41 +2,33 @@
 #include "client/folders/private.h"
 
 #include "sinks/buckets/stream.h"
-#include "sinks/files/output.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-static int write_all(struct folders *f, int fd, struct dsdn_view bytes, struct dsdn_error *error)
+/* A signal may have cancelled the command. */
+static int give_turn(void *f, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
-    for (size_t at = 0; at < bytes.len && !rc;) {
-        ssize_t n = write(fd, bytes.bytes + at, bytes.len - at);
-        if (n < 0 && errno != EINTR) return dsdn_fail_errno(error, errno, "writing the output");
-        at += n > 0 ? (size_t)n : 0;
-        if (at < bytes.len) rc = folder_work(f, UINT32_MAX, error); /* a signal may have cancelled the command */
-    }
-    return rc;
+    return folder_work(f, UINT32_MAX, error);
 }
 
-/* Writes to `memory`, or with NULL to fd. */
-static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len, int fd,
-                char *memory, struct dsdn_error *error)
+/* Writes to `memory`, or with NULL to the output. */
+static int copy(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len,
+                struct dsdn_output *out, char *memory, struct dsdn_error *error)
 {
     struct bucket_download *download;
     struct dsdn_view bytes;
     int rc = bucket_download_new(place->bucket, entry, offset, len, &download, error);
     if (rc) return rc;
-    while (!rc) {
+    for (uint64_t at = 0; !rc; at += bytes.len) {
         FOLDER_AWAIT(rc, f, error, bucket_download_read(download, &bytes, error));
         if (rc || !bytes.len) break;
         if (memory)
-            memory = mempcpy(memory, bytes.bytes, bytes.len);
+            memcpy(memory + at, bytes.bytes, bytes.len);
         else
-            rc = write_all(f, fd, bytes, error);
+            rc = dsdn_output_append(out, bytes, at, error);
         f->done += bytes.len;
         if (!rc) rc = folder_work(f, bytes.len, error);
     }
@@ -47,44 +39,106 @@ static int copy(struct folders *f, const struct folder_place *place, const struc
 int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len, int fd,
                  struct dsdn_error *error)
 {
-    return copy(f, place, entry, offset, len, fd, NULL, error);
+    struct dsdn_output stream = {.is_stream = true, .fd = fd, .path = "the output", .waiter = {give_turn, f}};
+    int rc = copy(f, place, entry, offset, len, &stream, NULL, error);
+    return rc ? rc : dsdn_output_commit(&stream, error);
 }
 
-int folder_fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, int dir, const char *name,
+/* ---- attributes ---- */
+
+static struct dsdn_output_attributes attributes_of(const struct folder_file *file)
+{
+    bool is_folder = S_ISDIR(file->mode);
+    return (struct dsdn_output_attributes){.has_mode = file->has_mode && !S_ISLNK(file->mode),
+                                           .has_time = !is_folder,
+                                           .mode = (file->mode & ACCESSPERMS) | (is_folder ? S_IRWXU : 0),
+                                           .time = file->time};
+}
+
+/* What a file system refuses, it refuses for every file. */
+static void warn_once(struct folders *f, const char *name, unsigned warnings)
+{
+    char text[256];
+    warnings &= ~f->warned;
+    f->warned |= warnings;
+    while (warnings) {
+        (void)snprintf(text, sizeof text, "%s (not repeated for other files)", dsdn_output_next_warning(&warnings));
+        folder_report(f, FOLDER_WARNING, name, text, 0);
+    }
+}
+
+void folder_restore(struct folders *f, int fd, const struct folder_file *file)
+{
+    const struct dsdn_output_attributes attributes = attributes_of(file);
+    warn_once(f, file->name, dsdn_output_set_attributes(fd, &attributes));
+}
+
+/* ---- the files of a folder ---- */
+
+static int fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, struct dsdn_output *out,
                       struct dsdn_error *error)
 {
     char target[PATH_MAX] = "";
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, folder_file_of_entry(place, "", entry).time};
-    int rc = entry->size < sizeof target ? copy(f, place, entry, 0, entry->size, -1, target, error) : DSDN_OK;
+    int rc = entry->size < sizeof target ? copy(f, place, entry, 0, entry->size, NULL, target, error) : DSDN_OK;
     if (rc) return rc;
     if (!*target || strlen(target) != entry->size) return dsdn_fail(error, DSDN_E_MALFORMED, "it is a link, and its content is not a path");
-    if (symlinkat(target, dir, name) != 0) return dsdn_fail_errno(error, errno, "creating the link");
-    return utimensat(dir, name, times, AT_SYMLINK_NOFOLLOW) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "setting its time");
+    return dsdn_output_link(out, target, !folder_is_public(place), error);
 }
 
-int folder_restore(int fd, const struct folder_file *file, struct dsdn_error *error)
+static int fetch_file(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, struct dsdn_output *out,
+                      struct dsdn_error *error)
 {
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, file->time};
-    bool is_folder = S_ISDIR(file->mode);
-    /* Some file systems have no modes. */
-    if (file->has_mode && fchmod(fd, (file->mode & 0777) | (is_folder ? S_IRWXU : 0)) != 0 && errno != EPERM && errno != ENOTSUP && errno != ENOSYS)
-        return dsdn_fail_errno(error, errno, "setting its mode");
-    return is_folder || futimens(fd, times) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "setting its time");
+    int rc = dsdn_output_open(out, !folder_is_public(place), error);
+    if (!rc) rc = copy(f, place, entry, 0, entry->size, out, NULL, error);
+    return rc ? rc : dsdn_output_set_aside(out, error);
 }
 
-/* The folder may hold links that a bucket has put there, so none is followed.  None is made either: later commands would follow it. */
+/* Buckets do not store owners, and giving a new file to the folder's owner could expose it. */
+static bool is_new_for_another_user(const struct dsdn_output *out)
+{
+    struct stat folder;
+    return !(out->flags & DSDN_OUTPUT_REPLACE) && geteuid() == 0 && fstat(out->dir, &folder) == 0 && folder.st_uid != 0;
+}
+
+int folder_fetch_part(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, const struct folder_file *file,
+                      struct dsdn_output *out, struct dsdn_error *error)
+{
+    out->attributes = attributes_of(file);
+    int rc = (S_ISLNK(file->mode) ? fetch_link : fetch_file)(f, place, entry, out, error);
+    if (rc) dsdn_output_close(out);
+    if (!rc) warn_once(f, file->name, out->warnings | (is_new_for_another_user(out) ? DSDN_OUTPUT_OWNED_BY_ROOT : 0));
+    return rc;
+}
+
+int folder_name_part(struct folders *f, const struct folder_place *place, const struct folder_file *file, struct dsdn_output *out,
+                     struct dsdn_error *error)
+{
+    out->attributes = attributes_of(file);
+    out->is_private = !folder_is_public(place);
+    int rc = dsdn_output_publish(out, error);
+    if (!rc) warn_once(f, file->name, out->warnings);
+    dsdn_output_close(out);
+    return rc;
+}
+
+/* ---- one key ---- */
+
+/* The folder may hold links that a bucket has put there, so only a typed one is followed.  None is made: later commands would follow it. */
 static int save(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len,
                 const char *path, struct dsdn_error *error)
 {
     const struct folder_file file = folder_file_of_entry(place, path, entry);
     struct dsdn_output out = {.is_open = false};
-    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, f->options.replaces ? DSDN_OUTPUT_REPLACE : 0, error);
+    unsigned flags = (f->options.replaces ? DSDN_OUTPUT_REPLACE : 0u) | (f->options.path_is_typed ? DSDN_OUTPUT_TYPED : 0u);
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, flags, error);
     if (rc || f->options.dry_run) return rc;
     if (S_ISLNK(file.mode)) folder_report(f, FOLDER_WARNING, place->key, "it is a link, and its target is saved as text; a download of its folder makes the link", 0);
+    if (len == entry->size && !S_ISLNK(file.mode)) out.attributes = attributes_of(&file);
+    out.waiter = (struct dsdn_waiter){give_turn, f};
     rc = dsdn_output_open(&out, !folder_is_public(place), error);
-    if (!rc) rc = folder_fetch(f, place, entry, offset, len, out.fd, error);
-    if (!rc && len == entry->size && !S_ISLNK(file.mode)) rc = folder_restore(out.fd, &file, error);
+    if (!rc) rc = copy(f, place, entry, offset, len, &out, NULL, error);
     if (!rc) rc = dsdn_output_commit(&out, error);
+    while (!rc && out.warnings) folder_report(f, FOLDER_WARNING, path, dsdn_output_next_warning(&out.warnings), 0);
     dsdn_output_close(&out);
     return rc;
 }
@@ -120,7 +174,7 @@ int folder_get_bytes(struct folders *f, const struct folder_place *place, uint64
     char *memory = NULL;
     int rc = find_range(f, place, offset, &len, &entry, error);
     if (!rc && (len >= PTRDIFF_MAX || !(memory = malloc(len + 1)))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %" PRIu64 " bytes", len);
-    if (!rc) rc = copy(f, place, entry, offset, len, -1, memory, error);
+    if (!rc) rc = copy(f, place, entry, offset, len, NULL, memory, error);
     if (!rc) folder_report(f, FOLDER_DOWNLOAD, place->key, NULL, len);
     if (rc) free(memory);
     *bytes = rc ? NULL : (uint8_t *)memory;

@@ -55,6 +55,7 @@ struct folder_options {
     bool deletes;  /* what the source does not have */
     bool checksum; /* files of equal size are compared by MD5, not by time */
     bool replaces; /* a download or a move may overwrite; an upload always does */
+    bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
     const char *type; /* of uploads; NULL: by the file's name */
     /* Shell patterns.  One with a slash in front or inside matches from the top, any other at every level; a slash at the end matches
      * only folders. */
@@ -74,6 +75,7 @@ struct folders {
     uint64_t done, total; /* bytes */
     uint64_t work;        /* since the last turn */
     uint64_t first_move;  /* the serial of the first move; 0: none */
+    unsigned warned;      /* the warnings of sinks/files/output.h that were reported */
     bool sending;
     bool stopped; /* the host has failed, so no further file is tried */
 };

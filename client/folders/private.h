@@ -4,6 +4,7 @@
 
 #include "client/folders/attributes.h"
 #include "client/folders/folders.h"
+#include "sinks/files/output.h"
 
 #include <sys/stat.h>
 
@@ -36,6 +37,7 @@ struct folder_tree {
     bool has_home;
     struct stat home;
     int fd; /* of `dir`, the last directory that was opened; -1: none */
+    mode_t locked_mode; /* that it gets back when it is left; 0: it is unchanged */
     char dir[FOLDER_KEY_CAP];
 };
 
@@ -45,6 +47,8 @@ bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st);
 /* folder_tree_enter makes tree->fd the directory of a name, which is the folder itself if the name ends with a slash.  It follows no link.
  * *leaf is the rest of the name. */
 int folder_tree_enter(struct folder_tree *tree, const char *name, bool create, const char **leaf, struct dsdn_error *error);
+/* folder_tree_unlock makes the entered directory writable until it is left, if it is the user's own. */
+void folder_tree_unlock(struct folder_tree *tree);
 /* folder_tree_open opens a regular file for reading. */
 int folder_tree_open(struct folder_tree *tree, const char *name, int *fd, struct stat *st, struct dsdn_error *error);
 
@@ -135,10 +139,13 @@ int folder_delete_keys(struct folders *f, const struct folder_place *place, cons
 /* folder_fetch writes a range of an entry to a descriptor. */
 int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len, int fd,
                  struct dsdn_error *error);
-/* folder_fetch_link creates a symbolic link from its entry. */
-int folder_fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, int dir, const char *name,
-                      struct dsdn_error *error);
-/* folder_restore gives an open file its time and mode. */
-int folder_restore(int fd, const struct folder_file *file, struct dsdn_error *error);
+/* folder_fetch_part writes a file or a link under the temporary name of a prepared output, and sets it aside. */
+int folder_fetch_part(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, const struct folder_file *file,
+                      struct dsdn_output *out, struct dsdn_error *error);
+/* folder_name_part then gives it its name, and closes the output. */
+int folder_name_part(struct folders *f, const struct folder_place *place, const struct folder_file *file, struct dsdn_output *out,
+                     struct dsdn_error *error);
+/* folder_restore gives an open file its time and mode, or warns. */
+void folder_restore(struct folders *f, int fd, const struct folder_file *file);
 
 #endif

@@ -4,6 +4,7 @@
 #include "client/folders/private.h"
 
 #include "log/chunk_tree.h"
+#include "log/key_guard.h"
 #include "sinks/files/unicode.h"
 
 #include <errno.h>
@@ -37,6 +38,7 @@ struct receiving {
     uint64_t unnamed;   /* bytes */
     int volume;         /* a directory of the file system that is written to; -1: none */
     dev_t device;
+    struct dsdn_output output; /* of the last file; it stays open only if its folder is not writable */
 };
 
 /* ---- batches ---- */
@@ -46,20 +48,28 @@ static void part_name(size_t at, char name[PART_CAP])
     (void)snprintf(name, PART_CAP, FOLDER_PART "%x-%zx", (unsigned)getpid(), at);
 }
 
-/* A name that the scan did not find may still be taken: by a folder, or by one that the file system considers equal. */
-static int give_name(int dir, const char *part, const char *leaf, bool replaces, struct dsdn_error *error)
+/* For a file in the entered directory. */
+static void prepare_output(struct receiving *r, size_t at, struct dsdn_output *out)
 {
-    struct stat st;
-    int failed = (replaces ? renameat(dir, part, dir, leaf) : renameat2(dir, part, dir, leaf, RENAME_NOREPLACE)) != 0 ? errno : 0;
-    if (failed == EINVAL && !replaces) /* the file system lacks that flag */
-        failed = fstatat(dir, leaf, &st, AT_SYMLINK_NOFOLLOW) == 0 ? EEXIST : renameat(dir, part, dir, leaf) != 0 ? errno : 0;
-    if (failed == EEXIST) return dsdn_fail(error, DSDN_E_EXISTS, "a folder or another file has this name here, perhaps in another case");
-    return failed ? dsdn_fail_errno(error, failed, "renaming it") : DSDN_OK;
+    const char *name = r->order[at]->file.name, *slash = strrchr(name, '/');
+    char part[PART_CAP];
+    part_name(at, part);
+    folder_tree_unlock(&r->tree);
+    dsdn_output_prepare_at(out, r->tree.fd, slash ? slash + 1 : name, part, r->order[at]->replaces ? DSDN_OUTPUT_REPLACE : 0);
+}
+
+/* A name that the scan did not find may still be taken: by a folder, or by one that the file system considers equal. */
+static int give_name(struct receiving *r, size_t at, bool is_last, struct dsdn_error *error)
+{
+    struct dsdn_output out;
+    prepare_output(r, at, &out);
+    if (is_last) dsdn_output_take_over(&out, &r->output);
+    return folder_name_part(r->f, r->place, &r->order[at]->file, &out, error);
 }
 
 static int sync_volume(const struct receiving *r, struct dsdn_error *error)
 {
-    return r->volume < 0 || syncfs(r->volume) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "syncing %s", r->tree.path);
+    return r->volume < 0 ? DSDN_OK : dsdn_output_sync_volume(r->volume, r->tree.path, error);
 }
 
 /* Names the files before `end`, or removes them if they cannot be synced.  The next sync makes the names durable. */
@@ -74,9 +84,10 @@ static int end_batch(struct receiving *r, size_t end, struct dsdn_error *error)
         if (!item->todo) continue;
         part_name(r->named, part);
         int failed = folder_tree_enter(&r->tree, item->file.name, false, &leaf, &why);
-        if (!failed && (rc || (failed = give_name(r->tree.fd, part, leaf, item->replaces, &why)))) (void)unlinkat(r->tree.fd, part, 0);
+        if (!failed && (rc || (failed = give_name(r, r->named, r->named + 1 == end, &why)))) (void)unlinkat(r->tree.fd, part, 0);
         if (!rc) folder_report(r->f, failed ? FOLDER_FAILED : FOLDER_DOWNLOAD, item->file.name, failed ? why.message : NULL, item->file.size);
     }
+    dsdn_output_close(&r->output);
     r->unnamed = 0;
     return rc;
 }
@@ -145,29 +156,15 @@ static void fetch_ahead(struct receiving *r)
 
 /* ---- files ---- */
 
-static int write_file(struct receiving *r, const struct bucket_entry *entry, const struct folder_file *file, const char *part,
-                      struct dsdn_error *error)
-{
-    mode_t mode = !file->has_mode && folder_is_public(r->place) ? 0666 : 0600;
-    int fd = openat(r->tree.fd, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (fd < 0) return dsdn_fail_errno(error, errno, "creating it");
-    int rc = folder_fetch(r->f, r->place, entry, 0, entry->size, fd, error);
-    if (!rc) rc = folder_restore(fd, file, error);
-    if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "writing it");
-    return rc;
-}
-
 static int write_part(struct receiving *r, size_t at, struct dsdn_error *error)
 {
     struct folder_item *item = r->order[at];
     struct bucket_entry *entry;
-    char part[PART_CAP];
     int rc = folder_entry(r->f, r->place, item->file.name, &entry, error);
     if (!rc && !(rc = enter(r, at, error))) {
         item->file = folder_file_of_entry(r->place, item->file.name, entry); /* it may be newer than the list */
-        part_name(at, part);
-        rc = S_ISLNK(item->file.mode) ? folder_fetch_link(r->f, r->place, entry, r->tree.fd, part, error) : write_file(r, entry, &item->file, part, error);
-        if (rc) (void)unlinkat(r->tree.fd, part, 0);
+        prepare_output(r, at, &r->output);
+        rc = folder_fetch_part(r->f, r->place, entry, &item->file, &r->output, error);
     }
     free(entry);
     if (rc) item->todo = FOLDER_TODO_NOTHING;
@@ -191,7 +188,7 @@ static int copy_files(struct receiving *r, struct dsdn_error *error)
         fetch_ahead(r);
         rc = write_part(r, at, error);
         r->ahead -= cost_at(r, at++);
-        if (!rc && (at - r->named >= BATCH_FILES || r->unnamed >= BATCH_BYTES)) rc = end_batch(r, at, error);
+        if (!rc && (at - r->named >= BATCH_FILES || r->unnamed >= BATCH_BYTES || r->output.is_open)) rc = end_batch(r, at, error);
         if (!rc) rc = folder_work(r->f, FOLDER_FILE_WORK, error);
     }
     int ended = end_batch(r, at, rc ? NULL : error); /* what is complete is kept for the next run */
@@ -207,7 +204,7 @@ static int restore(struct receiving *r, const struct folder_item *item, struct d
     struct stat st;
     int fd = -1, rc = S_ISDIR(item->file.mode) ? folder_tree_enter(&r->tree, item->file.name, true, &leaf, error)
                                                : folder_tree_open(&r->tree, item->file.name, &fd, &st, error);
-    if (!rc) rc = folder_restore(fd < 0 ? r->tree.fd : fd, &item->file, error);
+    if (!rc) folder_restore(r->f, fd < 0 ? r->tree.fd : fd, &item->file);
     if (fd >= 0) close(fd);
     return rc;
 }
@@ -229,6 +226,14 @@ static int restore_all(struct receiving *r, struct dsdn_error *error)
     return rc;
 }
 
+static bool is_own_key(struct receiving *r, const struct folder_item *item, const char *leaf)
+{
+    struct stat st;
+    if (fstatat(r->tree.fd, leaf, &st, AT_SYMLINK_NOFOLLOW) != 0 || !dsdn_key_guard_has_file(&st)) return false;
+    folder_report(r->f, FOLDER_WARNING, item->file.name, "not deleted, because it is your secret key; " DSDN_KEY_GUARD_OVERRIDE, 0);
+    return true;
+}
+
 /* A folder stays if it has something that is not in the list, such as an excluded file. */
 static int delete_one(struct receiving *r, const struct folder_item *item, struct dsdn_error *error)
 {
@@ -238,6 +243,8 @@ static int delete_one(struct receiving *r, const struct folder_item *item, struc
     (void)snprintf(name, sizeof name, "%.*s", (int)strlen(item->file.name) - is_folder, item->file.name);
     int rc = r->f->options.dry_run ? DSDN_OK : folder_tree_enter(&r->tree, name, false, &leaf, error);
     if (rc) return rc;
+    if (!r->f->options.dry_run && is_own_key(r, item, leaf)) return DSDN_OK;
+    if (!r->f->options.dry_run) folder_tree_unlock(&r->tree);
     if (!r->f->options.dry_run && unlinkat(r->tree.fd, leaf, is_folder ? AT_REMOVEDIR : 0) != 0)
         return errno == ENOTEMPTY || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "deleting it");
     folder_report(r->f, FOLDER_DELETE, item->file.name, NULL, item->file.size);
@@ -354,6 +361,14 @@ static int open_folder(struct receiving *r, struct dsdn_error *error)
     return rc;
 }
 
+/* Deletions come after the last batch.  Without a batch, new folders and attributes are not synced yet either. */
+static int sync_other_changes(const struct receiving *r, struct dsdn_error *error)
+{
+    const struct folder_totals *done = &r->f->totals;
+    bool is_needed = done->deleted || (r->volume < 0 && (done->copied || done->updated));
+    return r->lock >= 0 && is_needed ? dsdn_output_sync_volume(r->lock, r->tree.path, error) : DSDN_OK;
+}
+
 int folder_receive(struct folders *f, const struct folder_place *place, const char *path, struct dsdn_error *error)
 {
     struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1};
@@ -365,9 +380,11 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc) rc = folder_plan(f, place, &r.remote, &r.local, error);
     if (!rc) rc = check_not_replacing(&r, error);
     if (!rc && f->options.deletes) rc = delete_obstacles(&r, error);
+    folder_tree_close(&r.tree); /* an unlocked folder gets its mode back before that is changed */
     if (!rc) rc = restore_all(&r, error);
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
+    if (!rc) rc = sync_other_changes(&r, error);
     if (r.lock >= 0) close(r.lock);
     if (r.volume >= 0) close(r.volume);
     folder_tree_close(&r.tree);

@@ -15,8 +15,17 @@ void folder_tree_init(struct folder_tree *tree, const struct folders *f, const c
 
 void folder_tree_close(struct folder_tree *tree)
 {
+    if (tree->locked_mode) (void)fchmod(tree->fd, tree->locked_mode & ALLPERMS); /* at worst its owner can still write */
     if (tree->fd >= 0) close(tree->fd);
     tree->fd = -1;
+    tree->locked_mode = 0;
+}
+
+void folder_tree_unlock(struct folder_tree *tree)
+{
+    struct stat st;
+    if (fstat(tree->fd, &st) != 0 || st.st_mode & S_IWUSR || st.st_uid != geteuid()) return;
+    if (fchmod(tree->fd, (st.st_mode & ALLPERMS) | S_IWUSR) == 0) tree->locked_mode = st.st_mode;
 }
 
 bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st)
@@ -35,12 +44,14 @@ static int check_not_home(const struct folder_tree *tree, const char *shown, str
 static int descend(struct folder_tree *tree, const char *part, bool create, struct dsdn_error *error)
 {
     int fd = openat(tree->fd, part, DIRECTORY | O_NOFOLLOW);
-    if (fd < 0 && errno == ENOENT && create && (mkdirat(tree->fd, part, 0777) == 0 || errno == EEXIST))
-        fd = openat(tree->fd, part, DIRECTORY | O_NOFOLLOW);
+    if (fd < 0 && errno == ENOENT && create) {
+        folder_tree_unlock(tree);
+        if (mkdirat(tree->fd, part, 0777) == 0 || errno == EEXIST) fd = openat(tree->fd, part, DIRECTORY | O_NOFOLLOW);
+    }
     if (fd < 0 && (errno == ENOTDIR || errno == ELOOP))
         return dsdn_fail(error, DSDN_E_EXISTS, "%.200s is a file or a link here, not a folder", tree->dir);
     if (fd < 0) return dsdn_fail_errno(error, errno, "opening the folder %.200s", tree->dir);
-    close(tree->fd);
+    folder_tree_close(tree);
     tree->fd = fd;
     return check_not_home(tree, tree->dir, error);
 }

@@ -1,5 +1,6 @@
 #include "log/key_file.h"
 
+#include "log/key_guard.h"
 #include "log/ssh_agent.h"
 #include "log/typed.h"
 
@@ -51,6 +52,12 @@ static int parse(const char *text, size_t len, struct dsdn_sign_key *key, struct
     return names_agent ? parse_agent(value, value_len, key, error) : parse_seed(text, len, key, error);
 }
 
+static void guard(const char *path, const struct dsdn_sign_key *key)
+{
+    dsdn_key_guard_add_file(path);
+    dsdn_key_guard_add_secret(key->secret);
+}
+
 int dsdn_key_file_read(const char *path, struct dsdn_sign_key *key, struct dsdn_error *error)
 {
     uint8_t *text;
@@ -59,6 +66,7 @@ int dsdn_key_file_read(const char *path, struct dsdn_sign_key *key, struct dsdn_
     if (rc) return rc;
     rc = parse((const char *)text, len, key, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    if (!rc) guard(path, key);
     explicit_bzero(text, len);
     free(text);
     return rc;
@@ -124,6 +132,7 @@ int dsdn_key_file_write(const char *path, const struct dsdn_sign_key *key, struc
     int len = socket_path ? snprintf(text, sizeof text, AGENT " %s %s %s\n", public_key, secret, socket_path)
                           : snprintf(text, sizeof text, "%s\n", secret);
     rc = dsdn_secret_write(path, text, (size_t)len, error);
+    if (!rc) guard(path, key);
     explicit_bzero(secret, sizeof secret);
     explicit_bzero(text, sizeof text);
     return rc;

@@ -246,6 +246,7 @@ int sdk_get(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_error *
     if (!rc) rc = resolve(&v, o->key, 0, error);
     if (!rc && (!v.place.exists || v.place.is_folder)) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s has no key \"%.200s\"", v.place.name, o->key);
     if (!rc) rc = folder_list(&v.folders, &v.place, false, write_key, &v, error);
+    v.folders.options.path_is_typed = true;
     if (!rc && o->path) rc = folder_get(&v.folders, &v.place, o->offset, o->length, o->path, -1, error);
     if (!rc && !o->path) rc = folder_get_bytes(&v.folders, &v.place, o->offset, o->length, &bytes, &len, error);
     sdk_give(call, "data", bytes, len, bytes);

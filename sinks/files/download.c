@@ -165,6 +165,7 @@ static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
         d->out = (struct dsdn_view){d->inside.bytes + d->o.offset, (size_t)d->total};
     dsdn_sha256_init(&d->hash);
     int rc = d->folder ? prepare_in_folder(d, error) : DSDN_OK;
+    d->output.waiter = d->o.waiter;
     if (!rc && dsdn_download_path(d)) rc = dsdn_output_open(&d->output, f->enc != DSDN_FILE_PLAIN, error);
     if (rc) return rc;
     d->known = true;
@@ -202,7 +203,7 @@ static int put(struct dsdn_download *d, struct dsdn_error *error)
 {
     size_t len = d->out.len < STEP ? d->out.len : STEP;
     const char *path = dsdn_download_path(d);
-    int rc = path ? dsdn_io_write_at(d->o.io, d->output.fd, d->out.bytes, len, d->written, path, error)
+    int rc = path ? dsdn_output_append(&d->output, (struct dsdn_view){d->out.bytes, len}, d->written, error)
                   : d->world.write(d->world.self, d->out.bytes, len, error);
     if (rc) return rc;
     if (d->whole) dsdn_sha256_update(&d->hash, d->out.bytes, len);
@@ -363,7 +364,7 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
                  ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a download")
                  : DSDN_OK;
     if (!rc && len && !folder)
-        rc = dsdn_output_prepare(&d->output, o->io, o->path, DSDN_OUTPUT_FOLLOW | (o->replace ? DSDN_OUTPUT_REPLACE : 0), error);
+        rc = dsdn_output_prepare(&d->output, o->io, o->path, DSDN_OUTPUT_TYPED | (o->replace ? DSDN_OUTPUT_REPLACE : 0), error);
     if (rc)
         dsdn_download_free(d);
     else
@@ -411,6 +412,11 @@ void dsdn_download_decoded(struct dsdn_download *d, uint32_t index, int code)
 const char *dsdn_download_path(const struct dsdn_download *d)
 {
     return d->output.path[0] ? d->output.path : NULL;
+}
+
+unsigned dsdn_download_warnings(const struct dsdn_download *d)
+{
+    return d->output.warnings;
 }
 
 bool dsdn_download_unusable(const struct dsdn_download *d)

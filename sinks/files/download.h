@@ -14,7 +14,7 @@
 #ifndef DSDN_SINKS_FILES_DOWNLOAD_H
 #define DSDN_SINKS_FILES_DOWNLOAD_H
 
-#include "log/io.h"
+#include "sinks/files/descriptor.h"
 #include "sinks/files/format.h"
 
 /* Leaves of one chunk that are wanted.  Leaves have DSDN_LEAF_BYTES, the last one of a chunk perhaps fewer,
@@ -56,6 +56,7 @@ struct dsdn_download_options {
     uint64_t offset, len; /* the range; what is behind the end is left out.  len UINT64_MAX: to the end */
     uint32_t parallel;    /* chunks in memory, 1 to 16; 0: 4 */
     uint32_t attempts;    /* for each chunk, before the download fails; 0: 8 */
+    struct dsdn_waiter waiter; /* for a path that is a pipe */
 };
 
 struct dsdn_download;
@@ -95,6 +96,9 @@ uint32_t dsdn_download_reader_cnt(const struct dsdn_download *download);
 /* dsdn_download_path: where the file goes, or NULL: before its name is known, or when it goes to
  * world->write. */
 const char *dsdn_download_path(const struct dsdn_download *download);
+
+/* dsdn_download_warnings: those of its output (output.h). */
+unsigned dsdn_download_warnings(const struct dsdn_download *download);
 
 /* dsdn_download_widen raises `parallel` for a long link (dsdn_file_parallel). */
 void dsdn_download_widen(struct dsdn_download *download);

@@ -6,7 +6,7 @@
 static int open_file(struct stream *s, struct dsdn_error *error)
 {
     int rc = dsdn_output_prepare(&s->output, &dsdn_io_system, s->path,
-                                 DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
+                                 DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_TYPED, error);
     if (!rc) rc = dsdn_output_open(&s->output, false, error);
     if (rc) return rc;
     int fd = dup(s->output.fd);
@@ -19,11 +19,10 @@ static int open_file(struct stream *s, struct dsdn_error *error)
 
 int stream_open(struct stream *s, const char *path, struct dsdn_error *error)
 {
-    bool standard = dsdn_output_is_stdout(path);
-    *s = (struct stream){.path = path, .to_file = !standard && !dsdn_io_special(path)};
+    *s = (struct stream){.path = path, .to_file = !dsdn_output_is_stdout(path)};
     if (s->to_file) return open_file(s, error);
-    s->file = standard ? stdout : fopen(path, "wbe");
-    return s->file ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write %s", path);
+    s->file = stdout;
+    return DSDN_OK;
 }
 
 int stream_close(struct stream *s, int rc, struct dsdn_error *error)

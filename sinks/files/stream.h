@@ -9,7 +9,7 @@
 struct stream {
     FILE *file;
     const char *path;
-    bool to_file; /* not standard output, a device or a pipe */
+    bool to_file; /* not standard output */
     struct dsdn_output output;
 };
 

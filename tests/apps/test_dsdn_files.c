@@ -325,7 +325,7 @@ static void downloads_choose_their_path(void **unused)
          "resolve x of CAROL|get of CAROL to (y) replace=1 from=2 len=3"},
         {"get x -o d", 0, "to (d/)"},
         {"get x -o -", 0, "to (-)|content"},
-        {"get x -o /dev/null", 0, "to (-)|!content"},
+        {"get x -o /dev/null", 0, "to (/dev/null)|!content"},
         {"FULL=1 get x -o -", 2, "standard output"},
         {"get -", 0, "to (./-)"},
         {"get 1{7}", 0, "to (./)"},

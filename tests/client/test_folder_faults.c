@@ -167,11 +167,13 @@ static void a_path_has_1024_bytes_and_a_links_target_is_a_path(void **unused)
     memset(target, 'a', PATH_MAX);
     for (size_t i = 0; i < 2; i++) {
         struct bucket_entry *e;
+        struct dsdn_output out = {.is_open = false};
+        const struct folder_file link = {.name = "link", .mode = S_IFLNK};
         const struct dsdn_view bytes = {(const uint8_t *)(i ? "a\0b" : target), i ? 3 : PATH_MAX};
         RIG_OK(begin("dsdn://test", 0, &place));
         RIG_OK(folder_send_bytes(&t.f, bytes, "link", &place, &t.bucket, &rig.error));
         RIG_OK(folder_entry(&t.f, &place, "link", &e, &rig.error));
-        assert_int_equal(end(&place, folder_fetch_link(&t.f, &place, e, AT_FDCWD, "link", &rig.error)),
+        assert_int_equal(end(&place, folder_fetch_part(&t.f, &place, e, &link, &out, &rig.error)),
                          DSDN_E_MALFORMED);
         free(e);
     }

@@ -1,0 +1,79 @@
+/* output_content.c: writes the bytes of an output. */
+#include "sinks/files/output_private.h"
+
+#include <unistd.h>
+
+enum { BLOCK = 4096, PIECE = 16 * BLOCK };
+
+static bool is_zero(const uint8_t *bytes, size_t len)
+{
+    return !bytes[0] && memcmp(bytes, bytes + 1, len - 1) == 0;
+}
+
+/* The length of the leading blocks that are all zero, or that are all not.  The first and the last block may be partial. */
+static size_t run_length(const uint8_t *bytes, size_t len, uint64_t offset, bool of_zeros)
+{
+    size_t at = 0;
+    while (at < len) {
+        size_t block = BLOCK - (offset + at) % BLOCK;
+        if (block > len - at) block = len - at;
+        if (is_zero(bytes + at, block) != of_zeros) break;
+        at += block;
+    }
+    return at;
+}
+
+int dsdn_output_append(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
+{
+    if (out->is_stream) return dsdn_descriptor_write(out->fd, bytes, out->path, out->waiter, error);
+    int rc = DSDN_OK;
+    for (size_t at = 0; at < bytes.len && !rc;) {
+        at += run_length(bytes.bytes + at, bytes.len - at, offset + at, true);
+        size_t len = run_length(bytes.bytes + at, bytes.len - at, offset + at, false);
+        rc = dsdn_io_write_at(out->io, out->fd, bytes.bytes + at, len, offset + at, out->path, error);
+        out->hole_end = len ? 0 : offset + at;
+        at += len;
+    }
+    return rc;
+}
+
+/* Not every file system can extend a file with ftruncate. */
+int dsdn_output_end_content(struct dsdn_output *out, struct dsdn_error *error)
+{
+    return out->hole_end ? dsdn_io_write_at(out->io, out->fd, "", 1, out->hole_end - 1, out->path, error) : DSDN_OK;
+}
+
+static int overwrite(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error)
+{
+    const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    if (is_zero(bytes.bytes, bytes.len) && fallocate(out->fd, punch, (off_t)offset, (off_t)bytes.len) == 0) return DSDN_OK;
+    return dsdn_io_write_at(out->io, out->fd, bytes.bytes, bytes.len, offset, out->path, error);
+}
+
+typedef int write_fn(struct dsdn_output *out, struct dsdn_view bytes, uint64_t offset, struct dsdn_error *error);
+
+static int copy_range(struct dsdn_output *out, int from, uint64_t start, uint64_t end, write_fn *put, struct dsdn_error *error)
+{
+    uint8_t piece[PIECE];
+    int rc = DSDN_OK;
+    for (uint64_t at = start; at < end && !rc; at += PIECE) {
+        size_t len = end - at < PIECE ? (size_t)(end - at) : PIECE;
+        rc = dsdn_io_read_at(out->io, from, piece, len, at, out->path, error);
+        if (!rc) rc = put(out, (struct dsdn_view){piece, len}, at, error);
+    }
+    return rc;
+}
+
+/* The part that needs new room is written first, so that a full disk leaves the old content. */
+int dsdn_output_copy(struct dsdn_output *out, int from, struct dsdn_error *error)
+{
+    uint64_t size, old_size;
+    int rc = dsdn_io_size(out->io, from, &size, out->path, error);
+    if (rc || (rc = dsdn_io_size(out->io, out->fd, &old_size, out->path, error))) return rc;
+    out->hole_end = 0;
+    rc = copy_range(out, from, old_size, size, dsdn_output_append, error);
+    if (!rc) rc = dsdn_output_end_content(out, error);
+    if (rc) (void)dsdn_io_truncate(out->io, out->fd, old_size, out->path, NULL); /* the first error is reported */
+    if (!rc) rc = copy_range(out, from, 0, size < old_size ? size : old_size, overwrite, error);
+    return rc || size >= old_size ? rc : dsdn_io_truncate(out->io, out->fd, size, out->path, error);
+}

@@ -1,0 +1,18 @@
+/* secrets.h: finds DSDN's own keys in what is about to be published. */
+#ifndef DSDN_SINKS_FILES_SECRETS_H
+#define DSDN_SINKS_FILES_SECRETS_H
+
+#include "log/key_guard.h"
+
+enum { DSDN_SECRET_FILE_MAX = 4096 };
+
+/* Only content of such a size is examined. */
+bool dsdn_secret_fits(uint64_t size);
+
+/* dsdn_secret_in_text finds a key that this process uses, or a share of any key. */
+bool dsdn_secret_in_text(struct dsdn_view text);
+
+/* dsdn_secret_in_file also knows other keys, by their name, size and mode. */
+bool dsdn_secret_in_file(int fd, const char *name);
+
+#endif
