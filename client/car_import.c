@@ -1,6 +1,9 @@
 /* car_import.c: stores the blocks of a CAR file under their CIDs, and then its outline. */
 #include "client/car_place.h"
 
+#include "sinks/files/descriptor.h"
+#include "sinks/files/format.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/evp.h>
@@ -29,17 +32,16 @@ struct import {
     uint8_t input[INPUT_BYTES];
 };
 
+static int give_turn(void *space, struct dsdn_error *error)
+{
+    return client_space_turn(space, error);
+}
+
 static int read_input(void *self, struct dsdn_view *bytes, struct dsdn_error *error)
 {
     struct import *m = self;
-    for (;;) {
-        ssize_t len = read(m->fd, m->input, sizeof m->input);
-        if (len < 0 && errno != EINTR) return dsdn_fail_errno(error, errno, "reading %s", m->name);
-        /* After the read: a pipe that has ended because of Ctrl-C must not pass for a complete file. */
-        int rc = client_space_turn(m->place.space, error);
-        *bytes = (struct dsdn_view){m->input, len > 0 ? (size_t)len : 0};
-        if (rc || len >= 0) return rc;
-    }
+    *bytes = (struct dsdn_view){m->input, sizeof m->input};
+    return dsdn_descriptor_read(m->fd, m->input, &bytes->len, m->name, (struct dsdn_waiter){give_turn, m->place.space}, error);
 }
 
 static int open_input(struct import *m, const char *path, struct dsdn_error *error)
@@ -47,8 +49,9 @@ static int open_input(struct import *m, const char *path, struct dsdn_error *err
     struct stat st;
     bool standard = !path || !strcmp(path, "-");
     m->name = standard ? "standard input" : path;
-    m->fd = standard ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC);
-    if (m->fd < 0 || fstat(m->fd, &st)) return dsdn_fail_errno(error, errno, "opening %s", m->name);
+    int rc = dsdn_descriptor_open(standard ? "/dev/stdin" : path, O_RDONLY, (struct dsdn_waiter){give_turn, m->place.space}, &m->fd, error);
+    if (rc) return rc;
+    if (fstat(m->fd, &st)) return dsdn_fail_errno(error, errno, "opening %s", m->name);
     m->size = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
     return DSDN_OK;
 }
@@ -156,12 +159,21 @@ static int create_bucket(struct import *m, struct bucket_settings settings, stru
     return rc;
 }
 
+static int check_visibility(const struct import *m, const struct bucket_settings *wanted, struct dsdn_error *error)
+{
+    bool is_public = bucket_settings(m->place.bucket)->enc == DSDN_FILE_PLAIN;
+    if (is_public == (wanted->enc == DSDN_FILE_PLAIN)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is %s", m->place.address.name,
+                     is_public ? "public, so anyone could read the blocks; add --public" : "private; leave out --public");
+}
+
 /* Nothing is paid for a place that cannot be written to. */
 static int open_place(struct import *m, const struct car_job *job, const struct bucket_settings *settings, struct dsdn_error *error)
 {
     struct bucket_entry *old;
     int rc = car_place_open(&m->place, m->place.space, job->address, error);
     if (rc == DSDN_E_NOT_FOUND && *m->place.address.name) return create_bucket(m, *settings, error);
+    if (!rc) rc = check_visibility(m, settings, error);
     if (!rc) CLIENT_SPACE_AWAIT(rc, m->place.space, error, bucket_writable(m->place.bucket, 0, error));
     if (!m->place.bucket || (rc && rc != DSDN_E_INCOMPLETE)) return rc;
     rc = car_place_get(&m->place, CAR_OUTLINE, &old, error);
@@ -181,6 +193,7 @@ static void report(const struct import *m, struct car_job job)
 {
     const struct dsdn *a = m->place.space->client;
     if (m->reader.wrapped) agent_info(a, "%s", TR(a, "this is a CARv2; an export gives the CARv1 inside it, without the index"));
+    if (m->reader.padding) agent_warn(a, "warning: the file ends with %llu bytes of zero padding, which an export leaves out", (unsigned long long)m->reader.padding);
     agent_info(a, TR(a, "blocks: %llu, of which new: %llu"), (unsigned long long)m->block_cnt, (unsigned long long)m->stored_cnt);
     car_each_root((struct dsdn_view){m->header, m->header_len}, report_root, &job);
 }

@@ -1,6 +1,7 @@
 #include "client/job.h"
 
 #include "client/fee.h"
+#include "client/local.h"
 #include "client/upload.h"
 
 #include "roles/attestation/queries.h"
@@ -10,6 +11,7 @@
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/wasi/format.h"
+#include "sinks/files/secrets.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -71,16 +73,18 @@ static int load_program(struct job *j, struct dsdn_error *error)
     return rc ? rc : dsdn_program_check_processor(j->workload.module, j->local, error);
 }
 
-static int read_part(struct job_part *part, const char *path, struct dsdn_view given, size_t most, struct dsdn_error *error)
+static int read_part(const struct job *j, struct job_part *part, const char *path, struct dsdn_view given, size_t most,
+                     struct dsdn_error *error)
 {
     part->bytes = given;
     if (given.bytes && given.len > most)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a part of the workload has %zu bytes, and its limit is %zu", given.len, most);
     if (!given.bytes && given.len) return dsdn_fail(error, DSDN_E_USAGE, "a part of the workload has a length but no bytes");
     if (given.bytes || !path) return DSDN_OK;
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, most, &part->owned, &part->bytes.len, error);
+    path = client_input_path(path);
+    int rc = client_read_input(j->client, path, most, &part->owned, &part->bytes.len, error);
     part->bytes.bytes = part->owned;
-    part->path = dsdn_io_special(path) ? NULL : path; /* an upload reads its file more than once, which a pipe does not allow */
+    part->path = client_is_stream(path) ? NULL : path; /* an upload reads its file more than once, which a pipe does not allow */
     return rc;
 }
 
@@ -120,9 +124,10 @@ static int read_parts(struct job *j, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_IO, "%.200s is a folder, not a program; `dsdn deploy` builds and runs a project", o->program);
     if (is_folder(o->input)) return dsdn_fail(error, DSDN_E_IO, "the input %.200s is a folder; --dir gives a folder to a WASI program", o->input);
     struct job_part *parts = j->parts;
-    int rc = read_part(&parts[JOB_PROGRAM], o->program, (struct dsdn_view){o->program_bytes, o->program_len}, DSDN_WASI_PROGRAM_MAX, error);
-    if (!rc) rc = read_part(&parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);
-    if (!rc) rc = read_part(&parts[JOB_STORE], o->store, (struct dsdn_view){o->store_bytes, o->store_len}, DSDN_WASM_STORE_MAX, error);
+    int rc = read_part(j, &parts[JOB_PROGRAM], o->program, (struct dsdn_view){o->program_bytes, o->program_len}, DSDN_WASI_PROGRAM_MAX, error);
+    if (!rc) rc = read_part(j, &parts[JOB_INPUT], o->input, (struct dsdn_view){o->input_bytes, o->input_len}, DSDN_WASM_INPUT_MAX, error);
+    if (!rc) rc = read_part(j, &parts[JOB_STORE], o->store, (struct dsdn_view){o->store_bytes, o->store_len}, DSDN_WASM_STORE_MAX, error);
+    if (!rc && !j->local && dsdn_secret_in_text(parts[JOB_INPUT].bytes)) rc = dsdn_secret_refuse("the input", error);
     if (rc || client_job_is_runnable(parts[JOB_PROGRAM].bytes)) return rc;
     return refuse_program(o->program ? o->program : "the program", error);
 }

@@ -45,6 +45,11 @@ bool client_is_stream(const char *path)
     return dsdn_descriptor_named(path) >= 0 || dsdn_io_special(path) || is_generated(path);
 }
 
+const char *client_input_path(const char *path)
+{
+    return path && strcmp(path, "-") == 0 && access(path, F_OK) != 0 ? "/dev/stdin" : path;
+}
+
 static const char *shown(const char *path)
 {
     return strcmp(path, "/dev/stdin") == 0 ? "standard input" : path;
@@ -126,14 +131,32 @@ static int check_stream(const char *path, bool has_name, struct dsdn_error *erro
     return DSDN_OK;
 }
 
+static const char *base_name(const char *path)
+{
+    return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+}
+
+/* The encoding is not known, so each byte outside ASCII is written as in a URL. */
+static void escape_name(struct client_source *source, const struct dsdn_options *client, struct dsdn_put_options *put)
+{
+    const uint8_t *name = (const uint8_t *)base_name(put->path);
+    size_t len = strlen((const char *)name);
+    if (len > NAME_MAX || dsdn_utf8_valid(name, len)) return;
+    for (size_t i = 0, at = 0; i < len; i++)
+        at += (size_t)snprintf(source->name + at, sizeof source->name - at, name[i] > SCHAR_MAX ? "%%%02X" : "%c", name[i]);
+    put->name = source->name;
+    client_notice(client, DSDN_NOTICE_WARNING, "warning: the name of %s is not UTF-8, so it is stored as %s", put->path, put->name);
+}
+
 int client_source_open(struct client_source *source, const struct dsdn_options *client, struct dsdn_put_options *put, bool dry_run,
                        struct dsdn_error *error)
 {
     const char *path = put->path;
     *source = (struct client_source){.fd = -1, .path = path};
+    if (path && !put->name) escape_name(source, client, put);
     if (!path || put->read || !client_is_stream(path)) return DSDN_OK;
     int rc = check_stream(path, put->name != NULL, error);
-    if (!put->name) put->name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    if (!put->name) put->name = base_name(path);
     put->path = NULL;
     put->read = read_source;
     put->self = source;

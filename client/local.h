@@ -5,6 +5,8 @@
 #include "client/agent.h"
 #include "sinks/files/descriptor.h"
 
+#include <limits.h>
+
 /* client_waiter ends a wait when the client's call is cancelled.  `client` may be NULL. */
 struct dsdn_waiter client_waiter(const struct dsdn_options *client);
 
@@ -15,6 +17,9 @@ void client_warn_of_output(const struct dsdn *client, const char *path, unsigned
  * inherited descriptors, and the files of /proc and /sys. */
 bool client_is_stream(const char *path);
 
+/* client_input_path turns "-" into /dev/stdin, unless a file has that name.  `path` may be NULL. */
+const char *client_input_path(const char *path);
+
 /* client_read_input reads a file or a stream of at most `max` bytes.  *bytes is for free().  `client` may be NULL. */
 int client_read_input(const struct dsdn_options *client, const char *path, size_t max, uint8_t **bytes, size_t *len,
                       struct dsdn_error *error);
@@ -22,6 +27,7 @@ int client_read_input(const struct dsdn_options *client, const char *path, size_
 struct client_source {
     int fd;
     const char *path;
+    char name[3 * NAME_MAX + 1]; /* if the file's own is not UTF-8 */
 };
 
 /* client_source_open makes put->path fit for an upload, which reads it several times.  For a stream it sets put->read instead: a disk is

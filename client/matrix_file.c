@@ -1,5 +1,6 @@
 #include "client/matrix_file.h"
 
+#include "client/local.h"
 #include "log/io.h"
 #include "log/typed.h"
 #include "roles/matrix/proof.h"
@@ -315,7 +316,7 @@ int client_matrix_load(const char *path, struct matrix *m, struct dsdn_error *er
     uint8_t *bytes = NULL;
     size_t len;
     *m = (struct matrix){.entries = NULL};
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
+    int rc = client_read_input(NULL, client_input_path(path), FILE_MAX, &bytes, &len, error);
     if (!rc) rc = client_matrix_parse(path, (struct dsdn_view){bytes, len}, m, error);
     free(bytes);
     return rc;

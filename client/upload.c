@@ -2,10 +2,12 @@
 
 #include "client/files.h"
 #include "client/get.h"
+#include "client/local.h"
 #include "client/names.h"
 #include "client/probe.h"
 #include "client/rent.h"
 #include "client/spare.h"
+#include "client/upload_checks.h"
 
 #include "log/hash.h"
 #include "log/typed.h"
@@ -32,6 +34,8 @@ struct sending {
     bool for_workload;
     struct dsdn_upload *upload;
     int fd; /* -1: the content comes from put.read */
+    struct stat file;  /* at the start of ... */
+    uint32_t attempt;  /* ... this attempt to read it, counted from 1 */
     uint8_t noted[32]; /* the object that stands in the list as on its way; zeros: none ... */
     bool printed;      /* ... with its print */
     uint8_t compared[32]; /* the last object that was compared with the other versions of the name */
@@ -69,14 +73,19 @@ static void look_for_node(struct sending *s)
 
 /* ---- the file ---- */
 
+/* A file that has grown is read once more, because its writer may have finished.  If it keeps growing, its beginning is stored. */
 static int file_size(void *self, uint64_t *size, struct dsdn_error *error)
 {
-    const struct sending *s = self;
-    struct stat st;
+    struct sending *s = self;
+    struct dsdn_upload_status status = {.changed = 0};
+    struct stat now;
     *size = s->put.size;
     if (s->fd < 0) return DSDN_OK;
-    if (fstat(s->fd, &st) != 0) return dsdn_fail_errno(error, errno, "reading the size of the file");
-    *size = (uint64_t)st.st_size;
+    if (fstat(s->fd, &now) != 0) return dsdn_fail_errno(error, errno, "reading the size of the file");
+    if (s->upload) dsdn_upload_status(s->upload, &status);
+    if (s->attempt != status.changed + 1) s->file = now;
+    s->attempt = status.changed + 1;
+    *size = (uint64_t)(status.changed && now.st_size > s->file.st_size ? s->file.st_size : now.st_size);
     return DSDN_OK;
 }
 
@@ -525,6 +534,7 @@ static int store(struct sending *s, struct dsdn_error *error)
     struct dsdn *a = s->agent;
     char journal[AGENT_PATH_LEN];
     int rc = client_quote_check_erasure(a, &s->put, error);
+    if (!rc && !s->for_workload) client_upload_warn_if_hiding(a, &s->put);
     if (!rc) rc = find_alike(s, s->put.size, error);
     if (!rc) rc = agent_open_transfers(a, error);
     a->out = on_out;
@@ -554,8 +564,10 @@ static int put_file(struct dsdn *a, const struct dsdn_put_options *options, bool
     if (dsdn_file_name_check(s.put.name, strlen(s.put.name), &why))
         return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "choose another name with --name");
     if (s.put.path && (s.fd = open(s.put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s.put.path);
-    rc = agent_begin(a, AGENT_WRITES, error);
+    rc = client_upload_check_secret(&s.put, s.fd, error);
+    if (!rc) rc = agent_begin(a, AGENT_WRITES, error);
     if (!rc) rc = agent_end(a, store(&s, error));
+    if (!rc && s.attempt) client_upload_warn_if_changed(a, s.put.path, s.fd, &s.file);
     if (!rc && object) memcpy(object, s.noted, 32);
     if (s.fd >= 0) close(s.fd);
     return rc;
@@ -563,7 +575,15 @@ static int put_file(struct dsdn *a, const struct dsdn_put_options *options, bool
 
 int dsdn_put_file(struct dsdn *client, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error)
 {
-    return put_file(client, options, false, object, error);
+    struct dsdn_put_options put;
+    struct client_source source;
+    int rc = client_copy_in(&put, sizeof put, options, error);
+    if (rc) return rc;
+    put.struct_size = sizeof put;
+    rc = client_source_open(&source, &client->options, &put, false, error);
+    if (!rc) rc = put_file(client, &put, false, object, error);
+    client_source_close(&source);
+    return rc;
 }
 
 int client_upload_for_workload(struct dsdn *a, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error)

@@ -10,6 +10,7 @@
 #include "net/env_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -456,12 +457,20 @@ static bool asks_version(int argc, char **argv)
     return i < argc && argv[i][2];
 }
 
+/* A file that we open must not take the number of a closed standard stream.  Using the stream still fails with EBADF. */
+static void hold_closed_streams(void)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0) (void)open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+}
+
 int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct dsdn_error *error)
 {
     static struct cli_arguments arguments;
     const struct cli_command *command;
     bool helped;
     const char *first = argc > 1 ? argv[1] : "", *second = argc > 2 ? argv[2] : NULL;
+    hold_closed_streams();
     dsdn_json_guard_allocations();
     if (asks_version(argc, argv)) {
         printf("%s %s\n", cli->program, cli->version);

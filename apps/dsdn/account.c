@@ -2,6 +2,7 @@
 #include "apps/dsdn/session.h"
 
 #include "client/space.h"
+#include "client/local.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "views/tokens.h"
@@ -59,7 +60,8 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     uint8_t *text = NULL;
     size_t len;
     int rc = session_begin(&s, options, AGENT_WRITES, error);
-    if (!rc) rc = dsdn_typed_read(&dsdn_io_system, path, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
+    if (!rc) rc = client_read_input(&s.client->options, client_input_path(path), DSDN_DRAFT_TEXT_MAX, &text, &len, error);
+    if (!rc) rc = dsdn_typed_plain(&text, &len, error);
     if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     bool is_soft = !rc && s.client->soft.promise.held;

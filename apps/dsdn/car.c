@@ -3,6 +3,7 @@
 
 #include "client/car.h"
 #include "client/folders/address.h"
+#include "client/key_backup.h"
 
 #include <unistd.h>
 
@@ -34,6 +35,7 @@ int command_car(void *options, const struct cli_arguments *arguments, struct dsd
     if (!rc) client_describe_name(answer_details(), "address", job.address);
     if (!rc) client_describe_name(answer_details(), "file", job.path);
     if (!rc && imports) answer_list("roots");
+    if (!rc && imports) client_key_backup_remind(session.client);
     client_space_close(space);
     return session_close(&session, rc);
 }

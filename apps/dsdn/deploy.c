@@ -3,6 +3,7 @@
 
 #include "apps/dsdn/answer.h"
 #include "apps/dsdn/places.h"
+#include "client/key_backup.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -145,6 +146,7 @@ int command_exec(void *options, const struct cli_arguments *arguments, struct ds
     const struct options *o = options;
     struct deploy_run run = {.output = NULL};
     struct session s;
+    warn_of_unread_input(o, NULL);
     int rc = session_open(&s, o, error);
     const struct deploy_options deploy = options_for_deploy(&s, arguments->items[0]);
     if (!rc) rc = deploy_exec(s.client, &deploy, arguments->items + 1, arguments->cnt - 1, o->work_input, &run, error);
@@ -200,6 +202,7 @@ static int deploy(struct session *s, const char *argument, struct dsdn_error *er
         dsdn_text_member_u64(answer_details(), "sent_bytes", d.sent_bytes);
         answer_subject("object", d.id);
     }
+    if (!rc) client_key_backup_remind(s->client);
     if (!rc) print_deployed(s, &d, o->rollback);
     if (run.ended && print_run(s, &run, run.failure.code != 0, &why) && !rc) rc = client_fail(error, &why);
     deploy_run_free(&run);

@@ -13,4 +13,7 @@ int print_deployment_named(struct session *s, const char *name, struct dsdn_erro
 /* It closes the session. */
 int print_deployment_log(struct session *s, const char *name, bool follow, struct dsdn_error *error);
 
+/* warn_of_unread_input warns if standard input is a pipe or a file that no option names (run.c).  `program` may be NULL. */
+void warn_of_unread_input(const struct options *o, const char *program);
+
 #endif

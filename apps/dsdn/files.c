@@ -2,6 +2,8 @@
 #include "apps/dsdn/places.h"
 
 #include "client/files.h"
+#include "client/key_backup.h"
+#include "client/local.h"
 #include "client/names.h"
 #include "client/rent.h"
 #include "log/typed.h"
@@ -82,23 +84,6 @@ static void note_upload(const uint8_t *object, const struct dsdn_put_options *pu
     client_describe_bool(t, "public", put->is_public);
 }
 
-static int read_kept(void *self, uint64_t offset, void *bytes, size_t len)
-{
-    return dsdn_io_read_at(&dsdn_io_system, fileno(self), bytes, len, offset, "standard input", NULL);
-}
-
-/* A single file is read more than once, so standard input is first copied to a file without a name in the home. */
-static int keep_stdin(const struct options *o, struct dsdn_put_options *put, struct dsdn_error *error)
-{
-    char path[PATH_MAX], piece[1 << 16];
-    if (!options_home(o, "stdin-XXXXXX", path, sizeof path)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    int fd = mkostemp(path, O_CLOEXEC);
-    if (fd < 0 || unlink(path) != 0 || !(put->self = fdopen(fd, "w+b"))) return dsdn_fail_errno(error, errno, "creating %s", path);
-    for (size_t len; (len = fread(piece, 1, sizeof piece, stdin)) > 0 && fwrite(piece, 1, len, put->self) == len;) put->size += len;
-    if (ferror(stdin)) return dsdn_fail_errno(error, errno, "reading standard input");
-    return ferror(put->self) || fflush(put->self) != 0 ? dsdn_fail_errno(error, errno, "writing %s", path) : DSDN_OK;
-}
-
 static int store(const struct options *o, const struct dsdn_put_options *put, bool hashes, struct dsdn_error *error)
 {
     struct dsdn_put_options prepared = *put;
@@ -118,6 +103,7 @@ static int store(const struct options *o, const struct dsdn_put_options *put, bo
         dsdn_hex_encode(object, 32, hex);
         printf("%s %s\n", hex, prepared.name);
     }
+    if (!rc) client_key_backup_remind(s.client);
     if (!rc) print_deletion_date(&s, s.owner);
     return session_close(&s, rc);
 }
@@ -126,13 +112,16 @@ static int upload(const struct options *o, const char *path, bool hashes, struct
 {
     struct dsdn_put_options put;
     uint8_t readers[32 * CLI_LIST_MAX];
+    struct client_source source = {.fd = -1};
+    struct dsdn_options client;
+    struct session s;
     bool is_stdin = strcmp(path, "-") == 0;
-    int rc = options_for_put(o, is_stdin ? NULL : path, readers, &put, error);
+    int rc = options_for_put(o, is_stdin ? "/dev/stdin" : path, readers, &put, error);
     if (!rc && is_stdin && !o->name) rc = dsdn_fail(error, DSDN_E_USAGE, "standard input needs --name");
-    if (is_stdin) put.read = read_kept;
-    if (!rc && is_stdin && !o->dry_run) rc = keep_stdin(o, &put, error);
+    if (!rc) rc = session_options(&s, o, &client, error);
+    if (!rc) rc = client_source_open(&source, &client, &put, o->dry_run, error);
     if (!rc) rc = store(o, &put, hashes, error);
-    if (put.self) fclose(put.self);
+    client_source_close(&source);
     return rc;
 }
 

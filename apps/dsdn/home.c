@@ -3,6 +3,7 @@
 
 #include "adapters/primary.h"
 #include "client/deploy/template.h"
+#include "client/key_backup.h"
 #include "log/private_dir.h"
 #include "services/host/follower.h"
 #include "services/host/offer.h"
@@ -66,6 +67,13 @@ static int make_key(const struct options *o, char hex[65], struct dsdn_error *er
 {
     char home[PATH_LEN];
     return options_home(o, "", home, sizeof home) ? client_make_key(home, hex, error) : too_long(error);
+}
+
+void home_advise_backup(const struct options *o)
+{
+    struct dsdn_options client;
+    struct session session;
+    if (!session_options(&session, o, &client, NULL)) client_key_backup_advise(&client);
 }
 
 /* It is kept, because somebody may have sent tokens to it or shared a file with it. */
@@ -192,6 +200,7 @@ static int start_log(const struct options *o, const char *genesis, struct client
 static void print_key(const struct options *o, const char *hex, const uint8_t genesis[32], bool is_unverified)
 {
     char home[PATH_LEN];
+    home_advise_backup(o);
     puts(hex);
     dsdn_text_member_string(answer_details(), "public_key", hex);
     client_describe_id(answer_details(), "genesis", genesis);

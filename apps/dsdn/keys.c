@@ -1,6 +1,8 @@
 /* keys.c: the key that opens one's files: made, taken over, cut into shares, and put together again. */
 #include "apps/dsdn/options.h"
 
+#include "client/key_backup.h"
+#include "client/local.h"
 #include "log/key_file.h"
 #include "log/ssh_agent.h"
 #include "log/typed.h"
@@ -59,14 +61,16 @@ static int make(const struct options *o, const char *path, const char *const *fi
 {
     (void)files, (void)cnt;
     int rc = o->key ? DSDN_OK : options_make_home(o, error);
-    return rc ? rc : dsdn_key_file_make(path, key, error);
+    if (!rc) rc = dsdn_key_file_make(path, key, error);
+    if (!rc) home_advise_backup(o);
+    return rc;
 }
 
 static int import(const struct options *o, const char *path, const char *const *files, uint32_t cnt,
                   struct dsdn_sign_key *key, struct dsdn_error *error)
 {
     (void)cnt;
-    int rc = dsdn_key_file_load(files[0], key, error);
+    int rc = dsdn_key_file_load(client_input_path(files[0]), key, error);
     return rc ? rc : keep(o, path, key, error);
 }
 
@@ -143,7 +147,7 @@ static int recover(const struct options *o, const char *path, const char *const 
 {
     uint8_t shares[SHARES_MAX * DSDN_SHARE_LEN], seed[32];
     int rc = DSDN_OK;
-    for (uint32_t i = 0; i < cnt && !rc; i++) rc = read_share(files[i], shares + (size_t)i * DSDN_SHARE_LEN, error);
+    for (uint32_t i = 0; i < cnt && !rc; i++) rc = read_share(client_input_path(files[i]), shares + (size_t)i * DSDN_SHARE_LEN, error);
     if (!rc) rc = dsdn_shares_join(shares, cnt, seed, error);
     if (!rc) dsdn_sign_key_from_seed(key, seed);
     explicit_bzero(seed, sizeof seed);
@@ -163,6 +167,12 @@ static const struct {
                {"share", 0, 0, share, "no file"},
                {"recover", 1, SHARES_MAX, recover, "the files with the shares"}};
 
+static void note_backup(const struct options *o, const struct dsdn_sign_key *key)
+{
+    char home[PATH_LEN];
+    if (options_home(o, "", home, sizeof home)) (void)client_key_backup_note(home, key->public_key);
+}
+
 int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *name = arguments->cnt ? arguments->items[0] : "show";
@@ -176,6 +186,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "keys %s takes %s", name, actions[i].takes);
     int rc = key_path(options, path, error);
     if (!rc) rc = actions[i].run(options, path, arguments->items + 1, files, &key, error);
+    if (!rc && (actions[i].run == share || actions[i].run == recover)) note_backup(options, &key);
     if (!rc) print_public(&key);
     if (!rc) client_describe_name(answer_details(), "key_file", path);
     dsdn_sign_wipe(&key);

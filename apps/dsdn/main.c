@@ -8,12 +8,14 @@
 #include "log/external_key.h"
 #include "log/io.h"
 #include "log/key_file.h"
+#include "log/key_guard.h"
 #include "log/typed.h"
 #include "net/memory.h"
 #include "sinks/exec/wasi/envelope.h"
 #include "sinks/node/node.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -149,6 +151,7 @@ static const struct cli_option options[] = {
     {"check", 0, CLI_FLAG, NULL, AT(check), 0, 0, LINK, NULL, NULL, "also load the result as a node would, and print its program hash", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, LINK, NULL, "FILE", "file for the linked module; - is standard output", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, CAR, NULL, "FILE", "file to export to (default: standard output)", NULL},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, CAR, NULL, NULL, "import into a public bucket, which anyone can read", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
@@ -199,7 +202,8 @@ static const struct cli_option options[] = {
     {"bandwidth-cost", 0, CLI_TEXT, "USD", AT(bandwidth_cost), 0, 0, NODE, NULL, NULL, "what their traffic cost in that month", NULL},
     {"node-key", 0, CLI_TEXT, "FILE", AT(node_key), 0, 0, NODE, NULL, "FILE",
      "the node's secret key, from `dsdn-node init` (default: your own key)", NULL},
-    {"input", 0, CLI_TEXT, "FILE", AT(work_input), 0, 0, RUN | ESTIMATE, NULL, "FILE", "the program's input (default: empty)", NULL},
+    {"input", 0, CLI_TEXT, "FILE", AT(work_input), 0, 0, RUN | ESTIMATE, NULL, "FILE", "the program's input; - is standard input (default: empty)", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, RUN, NULL, NULL, "let the output replace the program, or the input of a failed run", NULL},
     {"store", 0, CLI_TEXT, "FILE", AT(store), 0, 0, RUN | ESTIMATE, NULL, "FILE",
      "WebAssembly: state that the program may read and change (default: empty)", NULL},
     {"store-after", 0, CLI_TEXT, "FILE", AT(store_after), 0, 0, RESULTS, NULL, "FILE",
@@ -611,7 +615,7 @@ static const struct cli_scope scopes[] = {
     {S3, "--endpoint", NULL, "init"},
     {S3, "--no-fund --space", NULL, "presign"},
     {CAR, "--output", "export", NULL},
-    {CAR, "--gas-price", "import", NULL},
+    {CAR, "--gas-price --public", "import", NULL},
     {OWN_KEY, "--name --website --description", "describe", NULL},
     {HOLDINGS, "--csv", "history", NULL},
     {INVOICE | HOLDINGS, "--csv", NULL, "--json"},
@@ -637,11 +641,20 @@ static bool trusts_found(const struct cli_command *command, const char *variable
     return false;
 }
 
+/* Not every command that writes a file reads the key. */
+static void guard_keys(const struct options *o)
+{
+    char path[PATH_MAX];
+    if (options_home(o, "key", path, sizeof path)) dsdn_key_guard_add_file(path);
+    if (o->key) dsdn_key_guard_add_file(o->key);
+}
+
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = self;
     bool needs_network = command->bit & ONLINE & ~WATCH || (command->bit == ADDRESS && !arguments->cnt);
     is_answering = true;
+    guard_keys(o);
     o->quiet |= o->level == 0;
     int rc = answer_begin(command->name, o->json, o->level, error);
     if (command->bit & (CHANGES_FILES | ASKS)) client_describe_bool(answer_details(), "dry_run", o->dry_run);

@@ -70,6 +70,7 @@ int options_make_home(const struct options *o, struct dsdn_error *error);
 
 /* home_retire_unused_key renames the key of the home if `init` made it and no command has written with it. */
 int home_retire_unused_key(const struct options *o, struct dsdn_error *error);
+void home_advise_backup(const struct options *o);
 
 /* write_draft writes to --output. */
 struct dsdn_draft;

@@ -1,5 +1,6 @@
 #include "apps/dsdn/places.h"
 
+#include "client/key_backup.h"
 #include "client/folders/meter.h"
 #include "log/typed.h"
 #include "roles/storage/chunk.h"
@@ -178,6 +179,7 @@ int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
     print_summary(v);
     print_result(v, names);
     (void)fflush(stdout);
+    if (v->space->options.writes && t->copied) client_key_backup_remind(v->session.client);
     client_space_tidy(v->space);
     return folder_check_complete(&v->folders, error);
 }

@@ -2,6 +2,7 @@
 #include "apps/dsdn/deploy.h"
 
 #include "client/job.h"
+#include "client/local.h"
 #include "client/product.h"
 #include "client/workloads.h"
 #include "log/typed.h"
@@ -11,8 +12,35 @@
 #include "views/tokens.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* ---- input ---- */
+
+static bool names_stdin(const char *path)
+{
+    return path && dsdn_descriptor_named(client_input_path(path)) == STDIN_FILENO;
+}
+
+/* A pipe counts until it is empty and closed, because its producer may be slow. */
+static bool stdin_has_data(void)
+{
+    struct pollfd pipe = {.fd = STDIN_FILENO, .events = POLLIN};
+    struct stat st;
+    if (fstat(STDIN_FILENO, &st) != 0) return false;
+    if (S_ISREG(st.st_mode)) return lseek(STDIN_FILENO, 0, SEEK_CUR) < st.st_size;
+    if (S_ISSOCK(st.st_mode)) return recv(STDIN_FILENO, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+    return S_ISFIFO(st.st_mode) && poll(&pipe, 1, 0) >= 0 && pipe.revents != POLLHUP;
+}
+
+/* It is not read unasked: the input of a workload is public, and a loop around this command may be reading it. */
+void warn_of_unread_input(const struct options *o, const char *program)
+{
+    if (!o->work_input && !names_stdin(program) && !names_stdin(o->store) && !names_stdin(o->key) && stdin_has_data())
+        answer_warn("%s", spoken("warning: standard input is not passed to the program; `--input -` passes it"));
+}
 
 /* ---- output ---- */
 
@@ -39,6 +67,7 @@ int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error)
             }
         }
     }
+    if (good && to == stdout) return dsdn_output_flush_stdout(error);
     return good && fflush(to) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "writing standard output");
 }
 
@@ -50,7 +79,7 @@ static int can_write(const char *path, struct dsdn_error *error)
     if (dsdn_output_is_stdout(path) || dsdn_io_special(path)) return DSDN_OK;
     if (stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOENT)
         return dsdn_fail(error, DSDN_E_USAGE, "%s is not a valid path for a file", path);
-    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_TYPED, error);
     if (!rc) rc = dsdn_output_open(&out, false, error);
     dsdn_output_close(&out);
     return rc;
@@ -71,15 +100,37 @@ static int check_outputs(const struct options *o, struct dsdn_error *error)
     return rc ? rc : can_write(o->store_after, error);
 }
 
+static bool is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+    return one && other && stat(one, &a) == 0 && stat(other, &b) == 0 && S_ISREG(a.st_mode) && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+static int check_program_stays(const struct options *o, const char *program, struct dsdn_error *error)
+{
+    if (o->force || !(is_same_file(o->output, program) || is_same_file(o->store_after, program))) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the output would replace the program %.200s; --force allows it", program);
+}
+
+/* As with `sort -o`, the output may replace the input, but only if the program has succeeded. */
+static int write_output(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
+{
+    bool to_file = o->output && strcmp(o->output, "-") != 0;
+    if (to_file && r->failure.code && !o->force && is_same_file(o->output, client_input_path(o->work_input))) {
+        answer_warn("warning: the program failed, so its input %s is not replaced; --force replaces it", o->output);
+        return DSDN_OK;
+    }
+    return to_file || o->json ? answer_output("output", o->output, r->output, r->output_len, error)
+                              : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
+}
+
 /* A program that did not exit with status 0 is an error, as it is to a shell. */
 static int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
 {
-    bool to_file = o->output && strcmp(o->output, "-") != 0;
     struct dsdn_error unsaved = DSDN_ERROR_INIT;
     if (o->wasi.data) (void)dsdn_save_data(r, o->wasi.data, &unsaved); /* first, since the output may go into that folder */
     client_describe_result(answer_details(), r);
-    int rc = to_file || o->json ? answer_output("output", o->output, r->output, r->output_len, error)
-                                : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
+    int rc = write_output(o, r, error);
     if (!rc && o->store_after) rc = answer_output("store", o->store_after, r->store, r->store_len, error);
     if (!rc && unsaved.code) return client_fail(error, &unsaved);
     return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
@@ -218,6 +269,8 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     struct dsdn_run_options run = options_for_run(o, arguments);
     struct session s;
     int rc = check_run_options(o, &run.max_fee, error);
+    if (!rc) rc = check_program_stays(o, run.program, error);
+    if (!rc) warn_of_unread_input(o, run.program);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));

@@ -1,6 +1,7 @@
 /* files.c: the operations on single files. */
 #include "sdks/c/private.h"
 
+#include "client/local.h"
 #include "client/quote.h"
 #include "log/source.h"
 #include "views/address.h"
@@ -42,8 +43,13 @@ int sdk_upload(struct dsdn_sdk_call *call, struct dsdn *client, struct dsdn_erro
     sdk_stage(call, "uploading", 0, 95);
     int rc = read_readers(&o->readers, readers, error);
     if (!rc && o->erasure) rc = client_erasure_parse(o->erasure, &put, error);
+    struct client_source source = {.fd = -1};
+    if (!rc) rc = client_source_open(&source, &client->options, &put, false, error);
     struct dsdn_put_options prepared = put;
-    if (rc || (rc = client_quote_prepare(&prepared, error)) || (rc = dsdn_put_file(client, &put, object, error))) return rc;
+    if (!rc) rc = client_quote_prepare(&prepared, error);
+    if (!rc) rc = dsdn_put_file(client, &put, object, error);
+    client_source_close(&source);
+    if (rc) return rc;
     client_describe_id(&call->json, "id", object);
     client_describe_name(&call->json, "name", prepared.name);
     dsdn_text_member_u64(&call->json, "size", prepared.size);

@@ -4,6 +4,9 @@
  * no system call fails with EINTR, and a closed socket is an error instead of a SIGPIPE. */
 #include "sdks/c/private.h"
 
+#include "client/folders/address.h"
+#include "client/key_backup.h"
+
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <stdlib.h>
@@ -51,6 +54,12 @@ static void end_interrupted(struct dsdn_sdk_call *call)
 
 /* ---- the thread; it holds the lock except while it uses the client or sleeps ---- */
 
+static bool stores_data(const struct sdk_options *o)
+{
+    if (o->operation == SDK_SYNC) return !o->dry_run && folder_is_address(o->destination);
+    return o->operation == SDK_UPLOAD || o->operation == SDK_PUT || o->operation == SDK_DEPLOY;
+}
+
 static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -62,6 +71,7 @@ static void run_call(struct dsdn_sdk *sdk, struct dsdn_sdk_call *call)
         rc = operations[operation](call, sdk->client, &error);
     else
         rc = dsdn_fail(&error, DSDN_E_USAGE, "%s", sdk->client ? "the handle is already connected" : "the handle is not connected");
+    if (!rc && stores_data(&call->options)) client_key_backup_remind(sdk->client);
     pthread_mutex_lock(&sdk->lock);
     sdk->current = NULL;
     call->parked = rc == SDK_LATER;

@@ -141,10 +141,31 @@ int car_read_header(struct car_reader *r, struct dsdn_view *header, struct dsdn_
     return dsdn_fail_at(error, DSDN_E_FORMAT, NULL, r->start, "CAR version %" PRIu64 " is not supported here", version);
 }
 
+/* Afterwards r->input is empty only at the end of the file. */
+static int fill(struct car_reader *r, struct dsdn_error *error)
+{
+    return r->input.len ? DSDN_OK : r->read(r->self, &r->input, error);
+}
+
+/* Filecoin pads its pieces with zeros.  Anything behind them means that a part of the file was lost. */
+static int skip_padding(struct car_reader *r, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    r->start = r->at;
+    while (!(r->wrapped && r->at == r->end) && !(rc = fill(r, error)) && r->input.len) {
+        if (*r->input.bytes && !r->padding) break;
+        if (*split(&r->input, 1).bytes)
+            return dsdn_fail_at(error, DSDN_E_MALFORMED, NULL, r->start, "the CAR file has zero padding in front of more data");
+        r->at++;
+        r->padding++;
+    }
+    return rc;
+}
+
 int car_read_block(struct car_reader *r, struct cid *cid, struct dsdn_view *block, struct dsdn_error *error)
 {
     *cid = (struct cid){.hash = 0};
-    int rc = r->wrapped || r->input.len ? DSDN_OK : r->read(r->self, &r->input, error);
+    int rc = skip_padding(r, error);
     if (rc || (r->wrapped ? r->at == r->end : !r->input.len)) return rc;
     if ((rc = take_section(r, block, error))) return rc;
     if ((rc = cid_parse(*block, cid, error))) return dsdn_error_at(error, NULL, r->start), rc;

@@ -19,6 +19,7 @@ struct car_reader {
     bool wrapped;      /* the input is a CARv2 */
     uint64_t at, end;  /* offsets in the input: of the next byte, and with `wrapped` of the end of the CARv1 */
     uint64_t start;    /* of the last section */
+    uint64_t padding;  /* zero bytes after the last block */
     struct dsdn_view input;
     uint8_t *section;
     size_t cap;

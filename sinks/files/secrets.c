@@ -61,3 +61,8 @@ bool dsdn_secret_in_file(int fd, const char *name)
     explicit_bzero(bytes, text.len);
     return found;
 }
+
+int dsdn_secret_refuse(const char *name, struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE, "%.200s holds a secret key or a share of one, and is not published; " DSDN_KEY_GUARD_OVERRIDE, name);
+}

@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_FILES_SECRETS_H
 #define DSDN_SINKS_FILES_SECRETS_H
 
+#include "log/error.h"
 #include "log/key_guard.h"
 
 enum { DSDN_SECRET_FILE_MAX = 4096 };
@@ -14,5 +15,8 @@ bool dsdn_secret_in_text(struct dsdn_view text);
 
 /* dsdn_secret_in_file also knows other keys, by their name, size and mode. */
 bool dsdn_secret_in_file(int fd, const char *name);
+
+/* dsdn_secret_refuse fails with USAGE, and names the override. */
+int dsdn_secret_refuse(const char *name, struct dsdn_error *error);
 
 #endif

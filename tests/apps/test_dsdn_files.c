@@ -305,7 +305,7 @@ static void uploads_get_their_options(void **unused)
         {"STDIN=a upload - --name n --json", 0, "ends with (n b)|\"size\":7"},
         {"STDIN=d upload - --name n", 2, "reading standard input|!put"},
         {"STDIN=d upload - --name n -n", 0, "upload n"},
-        {"upload - --name n --home none", 2, "creating none/stdin"},
+        {"upload - --name n --home none", 2, "creating a copy of standard input in none"},
         {"upload a --encrypt", 0, "public=0"},
         {"upload -n a key network genesis.json", 0, "!one by one"},
         {"upload -n a key network genesis.json @BOB", 0, "one by one"},

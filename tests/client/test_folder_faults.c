@@ -1,4 +1,4 @@
-/* link: dsdn_folders --wrap=readdir --wrap=write --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
+/* link: dsdn_folders --wrap=readdir --wrap=pwrite --wrap=fstat --wrap=syncfs --wrap=fchmod --wrap=futimens
  --wrap=utimensat --wrap=symlinkat --wrap=renameat --wrap=unlinkat --wrap=mkdirat --wrap=fstatat
  --wrap=flock
  --wrap=folder_screen --wrap=folder_file_of_entry --wrap=packs_prefetch --wrap=poll */
@@ -42,9 +42,10 @@ INSTEAD(struct dirent *, readdir, (DIR * dir))
 }
 
 /* One byte at a time. */
-INSTEAD(ssize_t, write, (int fd, const void *bytes, size_t len))
+INSTEAD(ssize_t, pwrite, (int fd, const void *bytes, size_t len, off_t offset))
 {
-    return is_refused("write") ? -1 : __real_write(fd, bytes, len != 0);
+    if (len > strlen("new")) return __real_pwrite(fd, bytes, len, offset); /* not a downloaded file */
+    return is_refused("write") ? -1 : __real_pwrite(fd, bytes, len != 0, offset);
 }
 
 static ino_t mount_point; /* this directory seems to be on another device */
@@ -73,12 +74,12 @@ static void a_failed_call_fails_its_file_unless_it_is_harmless(void **unused)
         const char *call;
         int number;
         const char *failed;
-    } cases[] = {{"fchmod", EIO, "F:a "},       {"fchmod", EPERM, NULL},      {"fchmod", ENOTSUP, NULL},
-                 {"fchmod", ENOSYS, NULL},      {"futimens", EIO, "F:a "},    {"write", EIO, "F:a "},
-                 {"write", EINTR, NULL},        {"renameat", EINVAL, "F:a "}, {"utimensat", EIO, "F:link "},
+    } cases[] = {{"fchmod", EIO, NULL},         {"fchmod", EPERM, NULL},      {"fchmod", ENOTSUP, NULL},
+                 {"fchmod", ENOSYS, NULL},      {"futimens", EIO, NULL},      {"write", EIO, "F:a "},
+                 {"write", EINTR, NULL},        {"renameat", EIO, "F:a "},    {"utimensat", EIO, NULL},
                  {"symlinkat", EIO, "F:link "}, {"mkdirat", EIO, "F:d/b "},   {"unlinkat", EIO, "F:old "},
                  {"unlinkat", ENOENT, NULL},    {"readdir", EIO, "F:out "},   {"fstatat", EIO, "F:"},
-                 {"flock", ENOLCK, NULL}};
+                 {"flock", ENOLCK, NULL},     {"renameat", EBUSY, NULL},   {"symlinkat", EPERM, NULL}};
     const struct path out = sub(&rig.dir, "out");
     (void)unused;
     put("in/a", "new");

@@ -19,7 +19,7 @@ if [[ ${0##*/} = test_*.sh && -z ${DSDN_VERDICT:-} ]]; then
     export DSDN_VERDICT
     trap 'rm -f "$DSDN_VERDICT"' EXIT
     status=0
-    "$BASH" "${command_line[@]:1}" || status=$?
+    "$BASH" "${command_line[@]:1}" </dev/null || status=$?
     if grep '^FAIL' "$DSDN_VERDICT"; then exit 1; fi # once more, because the script may have redirected them
     if [ $status = 0 ] || { [ $status = 77 ] && [ -s "$DSDN_VERDICT" ]; }; then exit $status; fi
     echo "FAIL: the script ended with status $status"

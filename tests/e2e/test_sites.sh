@@ -95,7 +95,7 @@ refuses 2 "again.car" dsdn car export dsdn://blocks/one -o again.car
 refuses 2 "has a CAR file already" dsdn car import good.car dsdn://blocks/one
 
 # A public bucket shows the blocks; a CARv2 comes from a pipe.
-dsdn car import - dsdn://site/ipfs < <(cat v2.car) >out 2>err || fail "import of a CARv2: $(<err)"
+dsdn car import - dsdn://site/ipfs --public < <(cat v2.car) >out 2>err || fail "import of a CARv2: $(<err)"
 dsdn car export dsdn://site/ipfs 2>err | cmp -s - good.car || fail "the export of a CARv2 differs: $(<err)"
 comes 200 "$site" "/ipfs/$hello"
 says "hello world" answer

@@ -259,6 +259,7 @@ static void each_fault_has_its_code_and_place(void **state)
                  {HEADER BLOCK "04"
                                "02550000",
                   DSDN_E_MALFORMED, 34},
+                 {HEADER BLOCK "000000000000" BLOCK, DSDN_E_MALFORMED, 34},
                  {HEADER "80808004", DSDN_E_TRUNCATED, 31},
                  {HEADER "81808004", DSDN_E_TOO_LARGE, 27},
                  {V2("3200000000000000", "2200000000000000") HEADER BLOCK, DSDN_E_MALFORMED, 11},

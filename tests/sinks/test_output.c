@@ -1,4 +1,4 @@
-/* link: --wrap=fchown --wrap=access */
+/* link: --wrap=fchown --wrap=syncfs */
 /* Files on the user's disk: nothing else is touched, nothing is exposed, and a name only ever shows a
  * complete file. */
 #include "sinks/files/output.h"
@@ -6,6 +6,7 @@
 #include "tests/support/scratch.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <sys/xattr.h>
 
 enum { FORCE = DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW };
@@ -134,8 +135,14 @@ static void access_control_lists_never_widen(void **state)
     (void)state;
     spew_private(file.text, "old");
     if (!share_with_one_user(file.text, access_list)) skip();
+    uint8_t before[64], after[64];
+    ssize_t len = getxattr(file.text, access_list, before, sizeof before);
     assert_int_equal(mode_of(file.text) & 0777, 0640);
     put(file.text, FORCE, false, "new");
+    assert_int_equal(mode_of(file.text) & 0777, 0640);
+    assert_int_equal(getxattr(file.text, access_list, after, sizeof after), len);
+    assert_memory_equal(before, after, (size_t)len);
+    put(file.text, FORCE, true, "private");
     assert_int_equal(mode_of(file.text) & 0777, 0600);
 
     assert_int_equal(chmod(file.text, 0640), 0);
@@ -245,22 +252,27 @@ static void a_file_whose_sync_failed_is_never_published(void **state)
 }
 
 static int refused_chowns;
-static bool unreadable;
+static int volume_syncs;
 
 INSTEAD(int, fchown, (int fd, uid_t user, gid_t group))
 {
     return refused_chowns && refused_chowns-- ? -1 : __real_fchown(fd, user, group);
 }
 
-INSTEAD(int, access, (const char *path, int mode))
+INSTEAD(int, syncfs, (int fd))
 {
-    return unreadable ? -1 : __real_access(path, mode);
+    volume_syncs++;
+    return fcntl(fd, F_GETFD) < 0 ? -1 : 0;
 }
 
 static void another_group_gets_no_permissions(void **state)
 {
     (void)state;
     put(file.text, FORCE, false, "old");
+    refused_chowns = 1;
+    put(file.text, FORCE, false, "the same group");
+    assert_int_equal(mode_of(file.text) & 0777, 0644);
+    if (chown(file.text, 4321, 4321) != 0) return; /* the rest needs root */
     for (int refused = 1; refused <= 2; refused++) {
         refused_chowns = refused;
         put(file.text, FORCE, false, "new");
@@ -268,15 +280,67 @@ static void another_group_gets_no_permissions(void **state)
     }
 }
 
-static void a_drop_box_is_not_synced(void **state)
+static int refusing_sync_dir(void *self, const char *path)
+{
+    (void)self, (void)path;
+    errno = EACCES;
+    return -1;
+}
+
+static void a_drop_box_is_synced_with_its_file_system(void **state)
 {
     (void)state;
-    unreadable = true;
-    io.sync_dir = failing_sync_dir;
+    volume_syncs = 0;
+    io.sync_dir = refusing_sync_dir;
     put(file.text, FORCE, false, "text");
     io.sync_dir = dsdn_io_system.sync_dir;
-    unreadable = false;
+    assert_int_equal(volume_syncs, 1);
     holds(file.text, "text");
+}
+
+static void extended_attributes_are_kept(void **state)
+{
+    char value[8] = "";
+    (void)state;
+    spew_private(file.text, "old");
+    if (setxattr(file.text, "user.label", "red", 3, 0) != 0) skip();
+    assert_int_equal(chmod(file.text, 0400), 0);
+    put(file.text, FORCE, true, "new");
+    assert_int_equal(getxattr(file.text, "user.label", value, sizeof value), 3);
+    assert_string_equal(value, "red");
+}
+
+static int busy_rename(void *self, const char *from, const char *to)
+{
+    (void)self, (void)from, (void)to;
+    errno = EBUSY;
+    return -1;
+}
+
+/* Every other round overwrites the content of the one before in place, as at a mount point. */
+static void any_mix_of_zeros_and_data_arrives(void **state)
+{
+    enum { ROUNDS = 60, PIECES = 5, PIECE_MAX = 90000 };
+    static uint8_t content[PIECES * PIECE_MAX];
+    (void)state;
+    for (int round = 0; round < ROUNDS; round++) {
+        struct dsdn_output out;
+        size_t size = 0, len;
+        io.rename = round % 2 ? busy_rename : dsdn_io_system.rename;
+        begin(&out, file.text, FORCE, false, "");
+        for (uint32_t left = randombytes_uniform(PIECES + 1); left--; size += len) {
+            len = randombytes_uniform(PIECE_MAX);
+            memset(content + size, randombytes_uniform(3) ? 0 : 1 + round, len);
+            content[size + randombytes_uniform((uint32_t)len)] = (uint8_t)randombytes_uniform(2);
+            assert_int_equal(dsdn_output_append(&out, (struct dsdn_view){content + size, len}, size, NULL), 0);
+        }
+        assert_int_equal(dsdn_output_commit(&out, NULL), 0);
+        uint8_t *bytes = slurp(file.text, &len);
+        assert_int_equal(len, size);
+        assert_true(memcmp(bytes, content, size) == 0 && scratch_count(folder.text) == 1);
+        free(bytes);
+    }
+    io.rename = dsdn_io_system.rename;
 }
 
 static void impossible_paths_are_refused(void **state)
@@ -317,7 +381,9 @@ int main(void)
                                        TEST(a_repeated_commit_syncs_the_directory_again),
                                        TEST(a_file_whose_sync_failed_is_never_published),
                                        TEST(another_group_gets_no_permissions),
-                                       TEST(a_drop_box_is_not_synced),
+                                       TEST(a_drop_box_is_synced_with_its_file_system),
+                                       TEST(extended_attributes_are_kept),
+                                       TEST(any_mix_of_zeros_and_data_arrives),
                                        TEST(impossible_paths_are_refused)};
     io = dsdn_io_system;
     int failed = cmocka_run_group_tests_name("unnamed temporary files", tests, NULL, NULL);

@@ -23,6 +23,9 @@ target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgCon
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
+# For test_destinations.sh: file systems that lack a feature.
+add_executable(refusing refusing.c)
+target_link_libraries(refusing PRIVATE dsdn_build)
 # For test_compute.sh: a node whose results are false.
 file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
 add_executable(node_liar node_liar.c ${node_sources})

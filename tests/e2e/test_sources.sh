@@ -1,0 +1,107 @@
+#!/bin/bash
+# Input as scripts supply it, and what protects the key.
+# usage: test_sources.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(in_memory)
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+trap '"$run" stop; chmod -R u+rwX "$work"; rm -rf "$work"' EXIT
+cd "$work" || exit 1
+umask 022
+DSDN_PARAMETERS="$no_missed_challenges" "$run" start >out 2>err || { cat err; exit 1; }
+
+stored() { # NAME FILE
+    dsdn get "$1" -o - -q | cmp -s - "$2" || fail "$1 does not have the content of $2"
+}
+piped() { "$@" >out 2>err || fail "$*: $(<err)"; } # unlike `ends`, it passes standard input on
+printf 'header\nbody\n' >table
+echo body >body
+
+# ---- the key needs a backup ----
+ends 0 dsdn init "$(sed -n 's/^DSDN_COORDINATOR_URL="\(.*\)"/\1/p' "$DSDN_HOME/network")" --home fresh
+says "dsdn keys share" err
+ends 0 dsdn upload table -q --json
+says "needs a backup"
+ends 0 dsdn upload body -q
+[ ! -s err ] || fail "the second upload warns: $(<err)"
+
+# ---- uploads ----
+{ read -r _ && piped dsdn upload /dev/stdin --name rest; } <table
+stored rest body
+ends 0 dsdn upload <(cat table) --name substituted
+stored substituted table
+refuses 1 "needs --name" dsdn upload <(cat table)
+mkfifo pipe
+cat table >pipe &
+ends 0 dsdn upload pipe
+stored pipe table
+ends 0 dsdn upload /proc/version
+stored version <(cat /proc/version)
+refuses 1 "may never end" dsdn upload /dev/zero
+! dsdn upload - --name table <&- 2>err || fail "a closed input was stored"
+cp body $'caf\xe9'
+ends 0 dsdn upload $'caf\xe9'
+says "not UTF-8" err
+stored caf%E9 body
+false | piped dsdn upload - --name table -q
+says "standard input was empty" err
+stored "$(grep -o '[0-9a-f]\{64\}' err)" table
+
+seq 400000 >busy
+(while [ -e body ] && [ ! -e enough ]; do echo line >>busy && nap 0.001; done) &
+ends 0 dsdn upload busy
+touch enough
+wait $!
+succeeds dsdn get busy -o beginning
+[ "$(wc -l <beginning)" -ge 400000 ] && cmp -s -n "$(stat -c %s beginning)" beginning busy || fail "a growing file was stored wrongly"
+
+# ---- CAR files and matrices ----
+car=$tests_folder/corpus/car/good.car
+{ echo header && cat "$car" && head -c 70000 /dev/zero; } >piece
+{ read -r _ && piped dsdn car import /dev/stdin dsdn://blocks --public; } <piece
+says "70000 bytes of zero padding" err
+dsdn car export dsdn://blocks | cmp -s - "$car" || fail "the export of a padded file"
+refuses 1 "add --public" dsdn car import "$car" dsdn://blocks/more
+echo 6 | piped dsdn multiply --local - <(echo 7)
+says 42
+
+# ---- workloads ----
+if can_run "workloads" wasi; then
+    echo '#include <stdio.h>
+          int main(int argc, char **argv) { for (int c; argc == 1 && (c = getchar()) != EOF;) putchar(c); return argc - 1; }' >cat.c
+    succeeds clang --target=wasm32-wasi --sysroot=/usr -Wl,--stack-first -o cat.wasm cat.c
+    { read -r _ && piped dsdn run cat.wasm --local --input -; } <table
+    cmp -s out body || fail "--input - gives $(<out)"
+    echo data | piped dsdn run cat.wasm --local -q
+    says "standard input is not passed" err
+    ends 0 dsdn run cat.wasm --local -q
+    [ ! -s err ] || fail "a run without input warns: $(<err)"
+    refuses 1 "would replace the program" dsdn run cat.wasm --local -o cat.wasm
+    ! dsdn run cat.wasm fail --local --input body -o body 2>err && [ -s body ] || fail "a failed run replaced its input"
+    refuses 1 "your secret key" dsdn run cat.wasm --local -o "$DSDN_HOME/key"
+    refuses 1 "is not published" dsdn run cat.wasm --input "$DSDN_HOME/key"
+fi
+
+# ---- the key is neither replaced nor published ----
+mkdir site
+cp -p "$DSDN_HOME/key" site/copy.txt
+cp body site/index.html
+succeeds dsdn keys share -o site/part
+succeeds dsdn key site/other.key
+refuses 1 "your secret key" dsdn get body -o "$DSDN_HOME/key" --force
+refuses 1 "your secret key" dsdn key site/other.key -o site/other.key
+for secret in "$DSDN_HOME/key" site/{copy.txt,part-1,other.key}; do refuses 1 "is not published" dsdn upload "$secret" --public; done
+refuses 1 "is not published" dsdn upload <(cat site/copy.txt) --name copy --public
+refuses 6 "is not published" dsdn sync site dsdn://site --public
+! dsdn upload - dsdn://site/piped --public < <(cat site/copy.txt) >out 2>err || fail "a piped key was published"
+ends 0 dsdn get dsdn://site -o published
+[ "$(ls published)" = index.html ] || fail "published: $(ls published)"
+cp -p site/copy.txt published/mine
+ends 0 dsdn sync dsdn://site published --delete --force --key published/mine
+cmp -s published/mine "$DSDN_HOME/key" || fail "the key is lost"
+ends 0 dsdn upload site/other.key
+DSDN_KEY_GUARD=off ends 0 dsdn upload site/other.key --public
+exit $failed
