@@ -8,7 +8,7 @@ target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine 
                                  PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES}
                                          ${ISAL_LINK_LIBRARIES} ${EXPAT_LINK_LIBRARIES})
 set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
-set_source_files_properties(erasure/code.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
+set_source_files_properties(erasure/code.c gateway/gzip_cache.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
 set_source_files_properties(s3/xml_read.c PROPERTIES INCLUDE_DIRECTORIES "${EXPAT_INCLUDE_DIRS}")
 
 # Runs WebAssembly.  A library of its own: only programs that run workloads need wabt and C++.

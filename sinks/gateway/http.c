@@ -28,6 +28,32 @@ bool dsdn_http_has_tag(const char *list, const char *tag, bool weak)
     }
 }
 
+/* ---- negotiation ---- */
+
+static bool has_zero_weight(const char *item)
+{
+    for (const char *p = item; *(p += strcspn(p, ";,")) == ';';) {
+        p = skip(p + 1, " \t");
+        if (strncasecmp(p, "q=", 2) == 0) return !isdigit((unsigned char)*skip(p + 2, "0."));
+    }
+    return false;
+}
+
+static bool is_item(const char *item, const char *name)
+{
+    return name && strcspn(item, " \t;,") == strlen(name) && strncasecmp(item, name, strlen(name)) == 0;
+}
+
+bool dsdn_http_accepts(const char *list, const char *name, const char *wildcard)
+{
+    bool by_wildcard = false;
+    for (const char *p = list; p && *(p = skip(p, " \t,")); p += strcspn(p, ",")) {
+        if (is_item(p, name)) return !has_zero_weight(p);
+        if (is_item(p, wildcard)) by_wildcard = !has_zero_weight(p);
+    }
+    return by_wildcard;
+}
+
 /* ---- ranges ---- */
 
 /* Reads a number; what does not fit is the largest. */
@@ -78,6 +104,9 @@ static const struct {
              {"css", "text/css; charset=utf-8"},
              {"js", "text/javascript; charset=utf-8"},
              {"mjs", "text/javascript; charset=utf-8"},
+             {"cjs", "text/javascript; charset=utf-8"},
+             {"rsc", "text/x-component"},
+             {"ics", "text/calendar; charset=utf-8"},
              {"vtt", "text/vtt; charset=utf-8"},
              {"map", "application/json"},
              {"webmanifest", "application/manifest+json"},
@@ -90,6 +119,14 @@ static const struct {
              {"woff2", "font/woff2"},
              {"json", "application/json"},
              {"xml", "application/xml"},
+             {"xsl", "application/xslt+xml"},
+             {"jsonld", "application/ld+json"},
+             {"geojson", "application/geo+json"},
+             {"yaml", "application/yaml"},
+             {"yml", "application/yaml"},
+             {"eot", "application/vnd.ms-fontobject"},
+             {"gltf", "model/gltf+json"},
+             {"glb", "model/gltf-binary"},
              {"pdf", "application/pdf"},
              {"epub", "application/epub+zip"},
              {"png", "image/png"},
@@ -98,12 +135,18 @@ static const struct {
              {"gif", "image/gif"},
              {"webp", "image/webp"},
              {"avif", "image/avif"},
+             {"apng", "image/apng"},
+             {"bmp", "image/bmp"},
+             {"jfif", "image/jpeg"},
+             {"jxl", "image/jxl"},
              {"svg", "image/svg+xml"},
              {"ico", "image/x-icon"},
              {"mp4", "video/mp4"},
              {"webm", "video/webm"},
              {"mkv", "video/x-matroska"},
              {"mov", "video/quicktime"},
+             {"m3u8", "application/vnd.apple.mpegurl"},
+             {"aac", "audio/aac"},
              {"mp3", "audio/mpeg"},
              {"ogg", "audio/ogg"},
              {"opus", "audio/ogg"},
@@ -150,6 +193,15 @@ static bool has_essence(const char *type, const char *essence)
 {
     size_t len = strlen(essence);
     return essence_len(type) == len && strncasecmp(type, essence, len) == 0;
+}
+
+bool dsdn_http_is_compressible(const char *type)
+{
+    static const char *const ends[] = {"json", "xml", "/yaml", "javascript", "/wasm", "/otf", "/ttf", "icon", "/bmp"};
+    size_t len = essence_len(type);
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
+        if (len > strlen(ends[i]) && strncasecmp(type + len - strlen(ends[i]), ends[i], strlen(ends[i])) == 0) return true;
+    return strncasecmp(type, "text/", 5) == 0;
 }
 
 const char *dsdn_http_type_of_name(const char *name)

@@ -10,6 +10,12 @@
 /* dsdn_http_has_tag: a list of entity tags has this one (quotes included), or is "*".  weak: W/"x" is "x". */
 bool dsdn_http_has_tag(const char *list, const char *tag, bool weak);
 
+/* dsdn_http_accepts: an Accept or Accept-Encoding header gives a weight above 0 to `name`, or else to `wildcard`.  The header and the
+ * wildcard may be NULL. */
+bool dsdn_http_accepts(const char *list, const char *name, const char *wildcard);
+/* Whether files of a media type usually get smaller by compression. */
+bool dsdn_http_is_compressible(const char *type);
+
 enum dsdn_http_range { DSDN_RANGE_WHOLE, DSDN_RANGE_PART, DSDN_RANGE_BEHIND };
 
 /* dsdn_http_range reads a Range for a file of `size` bytes.  PART: *from and *len are set, within the file.

@@ -94,6 +94,9 @@ void serve_site(struct sites *sites, struct dsdn_request *r, const uint8_t key[3
     const char *query = head ? strchr(head->target, '?') : NULL;
     struct site_ask ask = *what;
     ask.http = serve_ask(r, key);
+    ask.accept = dsdn_request_header(r, "Accept");
+    ask.accept_encoding = dsdn_request_header(r, "Accept-Encoding");
+    ask.destination = dsdn_request_header(r, "Sec-Fetch-Dest");
     ask.query = query ? query + 1 : NULL;
     begin_visit(r, NULL, sites_get(sites, &ask, clock_ticks()));
 }

@@ -1,6 +1,7 @@
 #include "sinks/gateway/site_private.h"
 
 #include "net/address.h"
+#include "sinks/gateway/gzip_cache.h"
 #include "sinks/gateway/limit.h"
 
 #include <stdio.h>
@@ -20,8 +21,7 @@ enum {
     CHARGE_FIRST = 2 * CHARGE_MIN + DOWNLOAD_BUFFER + SERVER_BUFFER,
 };
 
-enum phase { QUEUED, FINDING, READING, ENDED };
-enum candidate { THE_FILE, ITS_INDEX, NOT_FOUND_PAGE, CANDIDATES };
+enum phase { QUEUED, FINDING, GATHERING /* the whole file, to compress it */, READING, ENDED };
 
 struct site_get {
     struct sites *sites;
@@ -36,18 +36,23 @@ struct site_get {
     struct bucket_id id;
     uint8_t root[32];
     struct bucket *bucket;
-    enum candidate candidate;
+    enum site_candidate candidate;
     uint64_t index_bytes;
     struct bucket_entry *entry;
     struct bucket_download *download;
     struct dsdn_view ready; /* of the download, and not yet handed out */
     uint64_t left;          /* bytes of the body behind those */
     struct site_answer answer;
+
+    uint8_t gzip_key[32], *gathered;
+    size_t gathered_len;
+    struct gzip_file *gzip;
 };
 
 struct sites {
     struct sites_options options;
     struct space *space;
+    struct gzip_cache *compressed;
     struct dsdn_limit *limit; /* NULL: none */
     TAILQ_HEAD(, site_get) gets;
     bool has_more_room;
@@ -137,12 +142,10 @@ static void admit(struct site_get *get, uint64_t now_ms)
 /* NOT_FOUND also for what is not served. */
 static int find_candidate(struct site_get *get, struct dsdn_error *error)
 {
-    const char *path = get->ask.path;
-    bool folder = !*path || path[strlen(path) - 1] == '/';
-    char key[BUCKET_KEY_MAX + 2]; /* a key that is cut off is still too long */
-    if ((get->candidate == ITS_INDEX && folder) || (get->candidate != THE_FILE && get->ask.exact)) return DSDN_E_NOT_FOUND;
-    if (get->candidate == NOT_FOUND_PAGE) path = "404.html";
-    (void)snprintf(key, sizeof key, "%s%s", path, get->candidate == ITS_INDEX ? "/index.html" : get->candidate == THE_FILE && folder ? "index.html" : "");
+    const struct site_ask *ask = &get->ask;
+    char key[SITE_KEY_CAP];
+    if ((get->candidate != SITE_THE_FILE && ask->exact) || !site_path_key(ask->path, get->candidate, key)) return DSDN_E_NOT_FOUND;
+    if (get->candidate == SITE_APP_PAGE && !site_path_is_route(ask->path, ask->accept, ask->destination)) return DSDN_E_NOT_FOUND;
     if (!get->ask.exact && !site_serves_key(key)) return DSDN_E_NOT_FOUND;
     uint64_t before = space_index_bytes(get->sites->space);
     int rc = bucket_get(get->bucket, bucket_key_of(key), &get->entry, error);
@@ -153,16 +156,45 @@ static int find_candidate(struct site_get *get, struct dsdn_error *error)
     return rc ? rc : DSDN_E_NOT_FOUND;
 }
 
+static bool try_charge_buffers(struct site_get *get, uint64_t body)
+{
+    return try_charge(get, CHARGE_MIN + entry_memory(get->entry) + min64(get->entry->size, DOWNLOAD_BUFFER) + body);
+}
+
+static void end_download(struct site_get *get)
+{
+    bucket_download_free(get->download);
+    free(get->gathered);
+    get->download = NULL;
+    get->gathered = NULL;
+}
+
+/* A request pays for its compressed file, which it may hold for longer than the cache does.  Returns the length, or 0 if it has none. */
+static size_t keep_gzip(struct site_get *get)
+{
+    size_t len = get->gzip ? get->gzip->len : 0;
+    if (len && try_charge_buffers(get, len + min64(len, SERVER_BUFFER))) return len;
+    gzip_file_release(get->gzip);
+    get->gzip = NULL;
+    return 0;
+}
+
 static void begin_body(struct site_get *get)
 {
     const struct site_answer *a = &get->answer;
-    site_describe(&get->answer, &get->ask, get->entry, get->candidate == NOT_FOUND_PAGE);
-    uint64_t len = a->http.len, buffers = min64(get->entry->size, DOWNLOAD_BUFFER) + min64(len, SERVER_BUFFER);
+    size_t gzip_len = keep_gzip(get);
+    site_describe(&get->answer, &get->ask, get->entry, get->candidate, gzip_len);
+    uint64_t len = a->http.len;
     int rc;
-    if (!try_charge(get, CHARGE_MIN + entry_memory(get->entry) + buffers)) {
+    if (!try_charge_buffers(get, gzip_len + min64(len, SERVER_BUFFER))) {
         fail(get, SITE_BUSY, 0);
     } else if (!len || get->ask.http.head) {
         end(get);
+    } else if (get->gzip) {
+        get->ready = (struct dsdn_view){get->gzip->bytes, gzip_len};
+        get->phase = READING;
+        get->told = true;
+        get->waits = false;
     } else if ((rc = bucket_download_new(get->bucket, get->entry, a->from, len, &get->download, NULL))) {
         fail_reading(get, rc);
     } else {
@@ -171,11 +203,46 @@ static void begin_body(struct site_get *get)
     }
 }
 
-static void find(struct site_get *get)
+/* False: the compressed file is in the cache, or is not wanted, or costs too much now. */
+static bool begin_gathering(struct site_get *get, uint64_t now_ms)
+{
+    struct gzip_cache *cache = get->sites->compressed;
+    uint64_t size = get->entry->size;
+    if (!site_wants_gzip(&get->ask, get->entry) || !gzip_cache_key(cache, &get->id, get->entry, get->gzip_key)) return false;
+    if ((get->gzip = gzip_cache_find(cache, get->gzip_key))) return false;
+    if (!try_charge_buffers(get, size) || !gzip_cache_admit(cache, size, now_ms)) return false;
+    if (!(get->gathered = malloc((size_t)size)) || bucket_download_new(get->bucket, get->entry, 0, size, &get->download, NULL)) {
+        end_download(get);
+        return false;
+    }
+    get->phase = GATHERING;
+    return true;
+}
+
+static void gather(struct site_get *get, uint64_t now_ms)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_view piece;
+    int rc;
+    while (!(rc = bucket_download_read(get->download, &piece, &error)) && piece.len) {
+        memcpy(get->gathered + get->gathered_len, piece.bytes, piece.len);
+        get->gathered_len += piece.len;
+        get->since_ms = now_ms;
+    }
+    if (rc == DSDN_E_AGAIN) return;
+    if (!rc) get->gzip = gzip_cache_add(get->sites->compressed, get->gzip_key, (struct dsdn_view){get->gathered, get->gathered_len});
+    end_download(get);
+    if (rc)
+        fail_reading(get, rc);
+    else
+        begin_body(get);
+}
+
+static void find(struct site_get *get, uint64_t now_ms)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     int rc = get->bucket ? DSDN_OK : space_visit(get->sites->space, &get->id, get->root, &get->bucket, &error);
-    while (get->bucket && get->candidate < CANDIDATES && get->index_bytes <= INDEX_MAX && (rc = find_candidate(get, &error)) == DSDN_E_NOT_FOUND)
+    while (get->bucket && get->candidate < SITE_CANDIDATES && get->index_bytes <= INDEX_MAX && (rc = find_candidate(get, &error)) == DSDN_E_NOT_FOUND)
         get->candidate++;
     if (get->index_bytes > INDEX_MAX || rc == DSDN_E_TOO_LARGE)
         fail(get, SITE_COSTLY, 0);
@@ -183,9 +250,9 @@ static void find(struct site_get *get)
         fail(get, get->bucket ? SITE_NO_FILE : SITE_NO_SITE, 0);
     else if (rc && rc != DSDN_E_AGAIN)
         fail_reading(get, rc);
-    else if (!rc && get->candidate == ITS_INDEX)
+    else if (!rc && (get->candidate == SITE_ITS_INDEX || (get->candidate == SITE_ITS_PAGE && site_path_is_folder(get->ask.path))))
         redirect(get, get->ask.path);
-    else if (!rc)
+    else if (!rc && !begin_gathering(get, now_ms))
         begin_body(get);
 }
 
@@ -208,9 +275,8 @@ static void read_on(struct site_get *get)
 static void release_unused(struct site_get *get)
 {
     if (get->phase != ENDED || (get->entry && !get->answer.http.code && !get->answer.location)) return;
-    bucket_download_free(get->download);
+    end_download(get);
     free(get->entry);
-    get->download = NULL;
     get->entry = NULL;
     set_charge(get, 0);
 }
@@ -218,8 +284,9 @@ static void release_unused(struct site_get *get)
 static void advance(struct site_get *get, uint64_t now_ms)
 {
     if (get->phase == QUEUED) admit(get, now_ms);
-    if (get->phase == FINDING) find(get);
-    if (get->phase == READING) read_on(get);
+    if (get->phase == FINDING) find(get, now_ms);
+    if (get->phase == GATHERING) gather(get, now_ms);
+    if (get->phase == READING && !get->gzip) read_on(get);
     if (get->waits && now_ms - get->since_ms >= get->sites->options.patience_ms) fail(get, get->phase == QUEUED ? SITE_BUSY : SITE_SLOW, 0);
     release_unused(get);
 }
@@ -262,7 +329,8 @@ void site_get_free(struct site_get *get)
     set_charge(get, 0);
     get->sites->counts.open--;
     TAILQ_REMOVE(&get->sites->gets, get, link);
-    bucket_download_free(get->download);
+    end_download(get);
+    gzip_file_release(get->gzip);
     bucket_release(get->bucket);
     free(get->entry);
     free(get->answer.location);
@@ -323,6 +391,8 @@ int sites_open(const struct sites_options *options, struct sites **sites, struct
     if (!s->options.patience_ms) s->options.patience_ms = PATIENCE_MS;
     TAILQ_INIT(&s->gets);
     int rc = space_open(&space, &s->space, error);
+    if (!rc && !(s->compressed = gzip_cache_new(options->memory_max / 4, options->seed)))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for sites");
     if (!rc && options->rate && !(s->limit = dsdn_limit_new((uint32_t)min64((uint64_t)options->rate * SITE_RATE_FACTOR, UINT32_MAX), options->seed)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for sites");
     if (rc)
@@ -336,6 +406,7 @@ void sites_close(struct sites *s)
 {
     if (!s) return;
     space_close(s->space);
+    gzip_cache_free(s->compressed);
     free(s->limit);
     free(s);
 }

@@ -1,10 +1,6 @@
 /* site.h: public buckets as static sites (docs/reference/http.md), as a state machine like gateway.h.
  *
- * A request stays at the commit that was the head when its lookup began.  It tries these keys:
- *
- *     PATH                the file; if PATH is empty or ends in a slash, PATH ‖ index.html
- *     PATH/index.html     a redirect to PATH/
- *     404.html            with status 404
+ * A request stays at the commit that was the head when its lookup began.  It tries the keys of site_path.h.
  *
  * The bucket's owner is not trusted: the index that one request may read, the size of an entry and the number of its spans are limited,
  * and few of its attributes become headers. */
@@ -24,7 +20,7 @@ struct sites_options {
     const uint8_t *genesis;
     const struct dsdn_sign_key *reader; /* opens private buckets that `find` gives; NULL: only public ones can be read */
     uint32_t rate;        /* 0: neither requests nor memory are counted by address */
-    size_t memory_max;    /* half for the cache, and half for requests in progress */
+    size_t memory_max;    /* half for the cache, and half for requests in progress; a quarter more for compressed files */
     uint32_t patience_ms; /* for a lookup, and for the next bytes of a body; 0: 20,000 */
     uint64_t seed;        /* random */
     /* Sets *bucket for SITE_PUBLIC. */
@@ -49,6 +45,7 @@ struct site_ask {
     const char *query;            /* as it was sent, without the question mark; may be NULL */
     bool shared_origin;           /* other sites have the same origin, so scripts must not run */
     bool exact;                   /* `path` is the only key that is tried, and may be one under .dsdn/ */
+    const char *accept, *accept_encoding, *destination; /* headers, or NULL; the last is Sec-Fetch-Dest */
 };
 
 struct site_get;

@@ -1,5 +1,7 @@
 #include "sinks/gateway/site_private.h"
 
+#include "sinks/gateway/gzip_cache.h"
+
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -72,14 +74,16 @@ static char *put_encoded(char *out, const char *text, const char *kept)
 /* The location is relative, so it cannot name another host, and it is right under a proxy's prefix. */
 void site_redirect(struct site_answer *a, const char *path, const char *query)
 {
-    const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    bool folder = site_path_is_folder(path);
+    const char *slash = memrchr(path, '/', strlen(path) - folder), *name = slash ? slash + 1 : path;
     if (!query || strlen(query) > QUERY_MAX) query = "";
     if (!(a->location = malloc(3 * (strlen(name) + strlen(query)) + sizeof ".//?"))) {
         site_refuse(a, SITE_BUSY, 0);
         return;
     }
-    char *end = put_encoded(stpcpy(a->location, "./"), name, "-._~");
-    put_encoded(stpcpy(end, *query ? "/?" : "/"), query, "-._~!$&'()*+,;=:@/?%[]");
+    char *end = put_encoded(stpcpy(a->location, folder ? "../" : "./"), name, "-._~/");
+    end = folder ? end - 1 : stpcpy(end, "/");
+    put_encoded(stpcpy(end, *query ? "?" : ""), query, "-._~!$&'()*+,;=:@/?%[]");
     begin_answer(a, 301, "no-cache");
     add_header(a, "Location", a->location);
 }
@@ -130,20 +134,63 @@ static const char *header_value(const struct bucket_entry *entry, const char *na
     return value && *value ? value : NULL;
 }
 
+/* Next.js exports its generated images without an extension. */
+static const char *conventional_type(const char *key)
+{
+    static const char *const images[] = {"icon", "apple-icon", "opengraph-image", "twitter-image"};
+    const char *slash = strrchr(key, '/');
+    for (size_t i = 0; i < sizeof images / sizeof *images; i++)
+        if (strcmp(slash ? slash + 1 : key, images[i]) == 0) return "image/png";
+    return "";
+}
+
 /* S3 clients send these two types when they know none. */
 static const char *stated_type(const struct bucket_entry *entry)
 {
     const char *type = header_value(entry, "content-type", DSDN_HTTP_TYPE_MAX - 1);
-    return type && strcasecmp(type, "application/octet-stream") != 0 && strcasecmp(type, "binary/octet-stream") != 0 ? type : "";
+    bool known = type && strcasecmp(type, "application/octet-stream") != 0 && strcasecmp(type, "binary/octet-stream") != 0;
+    return known ? type : conventional_type((const char *)entry->key.bytes);
 }
 
-static void describe_content(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry)
+static bool is_compressible(const struct bucket_entry *entry)
+{
+    const char *cache_control = header_value(entry, "cache-control", VALUE_MAX);
+    char type[DSDN_HTTP_TYPE_MAX];
+    if (entry->size < GZIP_FILE_MIN || entry->size > GZIP_FILE_MAX || header_value(entry, "content-encoding", VALUE_MAX)) return false;
+    (void)dsdn_http_type_of((const char *)entry->key.bytes, stated_type(entry), type);
+    return dsdn_http_is_compressible(type) && !(cache_control && strcasestr(cache_control, "no-transform"));
+}
+
+/* The tag of a compressed file is weak, because its bytes depend on the gateway's processor. */
+static void write_tag(const struct bucket_entry *entry, bool compressed, char tag[SITE_TAG_CAP])
+{
+    char plain[BUCKET_ETAG_CAP];
+    bucket_entry_etag(entry, plain);
+    (void)snprintf(tag, SITE_TAG_CAP, compressed ? "W/\"%s-gzip\"" : "\"%s\"", plain);
+}
+
+static bool client_has(const struct site_ask *ask, const char *tag)
+{
+    return ask->http.if_none_match && dsdn_http_has_tag(ask->http.if_none_match, strchr(tag, '"'), true);
+}
+
+/* Ranges and If-Match refer to the stored bytes. */
+bool site_wants_gzip(const struct site_ask *ask, const struct bucket_entry *entry)
+{
+    char tag[SITE_TAG_CAP];
+    if (ask->exact || ask->http.range || ask->http.if_match || !dsdn_http_accepts(ask->accept_encoding, "gzip", "*")) return false;
+    write_tag(entry, false, tag);
+    return !client_has(ask, tag) && is_compressible(entry) && !is_fragmented(entry);
+}
+
+static void describe_content(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, size_t gzip_len)
 {
     static const char *const allowed[][2] = {
         {"content-disposition", "Content-Disposition"}, {"content-encoding", "Content-Encoding"}, {"content-language", "Content-Language"}};
     bool active = dsdn_http_type_of((const char *)entry->key.bytes, stated_type(entry), a->type);
     a->http.type = a->type;
-    a->http.len = entry->size;
+    a->http.len = gzip_len ? gzip_len : entry->size;
+    if (gzip_len) add_header(a, "Content-Encoding", "gzip");
     if (active && ask->shared_origin) add_header(a, "Content-Security-Policy", "sandbox");
     for (size_t i = 0; i < sizeof allowed / sizeof *allowed; i++) {
         const char *value = header_value(entry, allowed[i][0], VALUE_MAX);
@@ -166,29 +213,33 @@ static void choose_range(struct site_answer *a, const struct dsdn_gateway_ask *a
     }
 }
 
-void site_describe(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, bool missing)
+void site_describe(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, enum site_candidate candidate,
+                   size_t gzip_len)
 {
+    bool missing = candidate == SITE_NOT_FOUND_PAGE;
     const char *cache_control = missing ? NULL : header_value(entry, "cache-control", VALUE_MAX);
-    char tag[BUCKET_ETAG_CAP];
     if (is_fragmented(entry)) {
         site_refuse(a, SITE_COSTLY, 0);
         return;
     }
     begin_answer(a, missing ? 404 : 200, cache_control ? cache_control : "no-cache");
+    if (candidate >= SITE_APP_PAGE)
+        add_header(a, "Vary", "Accept-Encoding, Accept, Sec-Fetch-Dest");
+    else if (is_compressible(entry))
+        add_header(a, "Vary", "Accept-Encoding");
     if (missing) {
-        describe_content(a, ask, entry);
+        describe_content(a, ask, entry, gzip_len);
         return;
     }
-    bucket_entry_etag(entry, tag);
-    (void)snprintf(a->tag, sizeof a->tag, "\"%s\"", tag);
+    write_tag(entry, gzip_len != 0, a->tag);
     add_header(a, "ETag", a->tag);
     if (ask->http.if_match && !dsdn_http_has_tag(ask->http.if_match, a->tag, false)) {
         site_refuse(a, SITE_CHANGED, 0);
-    } else if (ask->http.if_none_match && dsdn_http_has_tag(ask->http.if_none_match, a->tag, true)) {
+    } else if (client_has(ask, a->tag)) {
         a->http.status = 304;
-        a->http.size = entry->size;
+        a->http.size = gzip_len ? gzip_len : entry->size;
     } else {
-        describe_content(a, ask, entry);
-        choose_range(a, &ask->http, entry->size);
+        describe_content(a, ask, entry, gzip_len);
+        if (!gzip_len) choose_range(a, &ask->http, entry->size);
     }
 }

@@ -5,6 +5,7 @@
 #include "sinks/buckets/stream.h"
 #include "sinks/gateway/http.h"
 #include "sinks/gateway/site.h"
+#include "sinks/gateway/site_path.h"
 
 enum site_refusal {
     SITE_NO_SITE,
@@ -21,19 +22,23 @@ enum site_refusal {
     SITE_SLOW,
 };
 
+enum { SITE_TAG_CAP = BUCKET_ETAG_CAP + sizeof "W/\"-gzip\"" };
+
 struct site_answer {
     struct dsdn_gateway_answer http;
     uint64_t from;  /* the first byte of the body in the entry */
     char *location; /* for free() */
-    char tag[BUCKET_ETAG_CAP + 2], type[DSDN_HTTP_TYPE_MAX], range[80], retry[12];
+    char tag[SITE_TAG_CAP], type[DSDN_HTTP_TYPE_MAX], range[80], retry[12];
 };
 
 /* These set the answer anew.  retry_s 0: the usual time for that refusal. */
 void site_refuse(struct site_answer *a, enum site_refusal why, uint32_t retry_s);
-/* To the folder whose name is the last segment of `path`. */
+/* To `path` with a final slash, or without the one that it has. */
 void site_redirect(struct site_answer *a, const char *path, const char *query);
-/* With an entry, which outlives the answer.  missing: it stands in for a file that does not exist. */
-void site_describe(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, bool missing);
+/* With an entry, which outlives the answer.  gzip_len: of the compressed body; 0: the file is sent as it is. */
+void site_describe(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, enum site_candidate candidate,
+                   size_t gzip_len);
+bool site_wants_gzip(const struct site_ask *ask, const struct bucket_entry *entry);
 
 bool site_serves_key(const char *key);
 bool site_serves_entry(const struct bucket_entry *entry);

@@ -12,6 +12,10 @@
 #include "sinks/buckets/private.h"
 #include "sinks/gateway/limit.h"
 #include "sinks/gateway/site_private.h"
+#include "sinks/gateway/gzip_cache.h"
+
+#include <isa-l/igzip_lib.h>
+#include <sodium.h>
 
 enum { MEMORY = 16 << 20, RATE = 20, BODY_MAX = 3 << 20 };
 enum site_name { PUBLIC_SITE, PRIVATE_SITE, NO_SITE, DENIED_SITE };
@@ -190,6 +194,156 @@ static void conditions_and_ranges(void **state)
     side_flush(t.side);
     assert_int_equal(ASK(.path = "", .http.if_none_match = tag, .http.range = "bytes=1-", .http.if_range = tag), 200);
     assert_string_equal(t.body, "new");
+}
+
+static void a_page_is_found_without_its_extension(void **state)
+{
+    static const char *const pages[][2] = {{"blog", "blog.html"}, {"blog/v1.2", "blog/v1.2.html"}};
+    (void)state;
+    for (int i = 0; i < 2; i++) rig_put(t.bucket, pages[i][1], pages[i][0]);
+    rig_put(t.bucket, "a b.html", "beside a folder with an index");
+    rig_put(t.bucket, "blog/opengraph-image", "picture");
+    side_flush(t.side);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(ASK(.path = pages[i][0]), 200);
+        assert_string_equal(t.body, pages[i][0]);
+        assert_string_equal(t.answer->type, "text/html; charset=utf-8");
+    }
+    assert_int_equal(ASK(.path = "blog/v1.2/", .query = "q"), 301);
+    assert_string_equal(header("Location"), "../v1.2?q");
+    assert_int_equal(ASK(.path = "a b"), 301);
+    assert_int_equal(ASK(.path = "blog", .exact = true), 404);
+    assert_int_equal(ASK(.path = "blog/opengraph-image"), 200);
+    assert_string_equal(t.answer->type, "image/png");
+}
+
+static void only_routes_get_the_page_of_an_app(void **state)
+{
+    static const char browser[] = "text/html,application/xml;q=0.9,*/*;q=0.8";
+    static const struct {
+        const char *path, *accept, *destination;
+        int status;
+    } cases[] = {{"cart", browser, "document", 200}, {"users/j.doe", browser, NULL, 200}, {"v1.2/cart/", "*/*", NULL, 200},
+                 {"cart", NULL, NULL, 200},          {"old.js", browser, NULL, 404},      {"old.data", "*/*", NULL, 404},
+                 {"chunk", "*/*", "script", 404},    {"logo", "image/*,*/*", NULL, 404},  {"api/users", browser, NULL, 404},
+                 {".git/config", browser, NULL, 404}};
+    (void)state;
+    rig_put(t.bucket, "200.html", "app");
+    rig_put(t.bucket, "404.html", "lost");
+    side_flush(t.side);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(ASK(.path = cases[i].path, .accept = cases[i].accept, .destination = cases[i].destination), cases[i].status);
+        assert_string_equal(t.body, cases[i].status == 200 ? "app" : "lost");
+        assert_string_equal(header("Vary"), "Accept-Encoding, Accept, Sec-Fetch-Dest");
+    }
+}
+
+static uint8_t script[1 << 20];
+
+static void assert_inflates_to_script(const void *bytes, size_t len, size_t script_len)
+{
+    static uint8_t plain[sizeof script];
+    static struct inflate_state z;
+    isal_inflate_init(&z);
+    z.crc_flag = ISAL_GZIP;
+    z.next_in = (uint8_t *)bytes;
+    z.avail_in = (uint32_t)len;
+    z.next_out = plain;
+    z.avail_out = sizeof plain;
+    assert_int_equal(isal_inflate_stateless(&z), ISAL_DECOMP_OK);
+    assert_true(len < script_len && z.total_out == script_len && !memcmp(plain, script, script_len));
+}
+
+static void text_is_compressed_for_clients_that_accept_it(void **state)
+{
+    enum { LEN = 200000 };
+    static const char *const refusing[] = {NULL, "", "br", "gzipped", "gzip;q=0", "*, gzip ; Q=0.00", "*;q=0"};
+    static const char *const accepting[] = {"gzip", "br;q=0, GZip;q=0.01", "*"};
+    static const char *const as_stored[] = {"noise.txt", "a.png", "a b/", "packed.js", "fixed.js"};
+    char plain_tag[64], tag[64];
+    (void)state;
+    randombytes_buf(script, LEN);
+    put_bytes("noise.txt", (struct dsdn_view){script, LEN});
+    for (size_t i = 0; i < LEN; i++) script[i] = (uint8_t)('a' + script[i] % 4);
+    put_bytes("index.html", (struct dsdn_view){script, LEN});
+    put_entry("a.png", NULL, 0, NULL, 0);
+    put_entry("packed.js", &(struct bucket_attribute){"content-encoding", "br"}, 1, NULL, 0);
+    put_entry("fixed.js", &(struct bucket_attribute){"cache-control", "public, no-transform"}, 1, NULL, 0);
+    side_flush(t.side);
+    for (size_t i = 0; i < sizeof as_stored / sizeof *as_stored; i++) {
+        assert_int_equal(ASK(.path = as_stored[i], .accept_encoding = "gzip"), 200);
+        assert_string_not_equal(header("Content-Encoding"), "gzip");
+    }
+    for (size_t i = 0; i < sizeof refusing / sizeof *refusing; i++) {
+        assert_true(ASK(.path = "", .accept_encoding = refusing[i]) == 200 && t.len == LEN);
+        assert_string_equal(header("Vary"), "Accept-Encoding");
+    }
+    (void)snprintf(plain_tag, sizeof plain_tag, "%s", header("ETag"));
+    for (size_t i = 0; i < sizeof accepting / sizeof *accepting; i++) {
+        assert_int_equal(ASK(.path = "", .accept_encoding = accepting[i]), 200);
+        assert_string_equal(header("Content-Encoding"), "gzip");
+        assert_inflates_to_script(t.body, t.len, LEN);
+    }
+    (void)snprintf(tag, sizeof tag, "%s", header("ETag"));
+    size_t len = t.len;
+    begin((struct site_ask){.path = "", .accept_encoding = "gzip", .http.head = true});
+    assert_int_equal(site_get_answer(t.get)->len, len);
+    assert_true(ASK(.path = "", .accept_encoding = "gzip", .http.if_none_match = tag) == 304 && t.answer->size == len);
+    assert_string_equal(header("Vary"), "Accept-Encoding");
+    assert_int_equal(ASK(.path = "", .http.if_none_match = tag), 200);
+    assert_int_equal(ASK(.path = "", .accept_encoding = "gzip", .http.if_none_match = plain_tag), 304);
+    assert_int_equal(ASK(.path = "", .accept_encoding = "gzip", .http.if_match = plain_tag), 200);
+    assert_int_equal(ASK(.path = "", .accept_encoding = "gzip", .http.range = "bytes=5-", .http.if_range = tag), 200);
+    assert_int_equal(ASK(.path = "", .accept_encoding = "gzip", .http.range = "bytes=5-"), 206);
+    assert_memory_equal(t.body, script + 5, LEN - 5);
+
+    script[0] = '!';
+    put_bytes("index.html", (struct dsdn_view){script, LEN});
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = "", .accept_encoding = "gzip", .http.if_none_match = tag), 200);
+    assert_inflates_to_script(t.body, t.len, LEN);
+}
+
+static void compression_is_limited_and_not_repeated(void **state)
+{
+    enum { PER_SECOND = GZIP_BYTES_PER_SECOND / sizeof script };
+    char names[PER_SECOND + 1][16];
+    (void)state;
+    put_bytes("index.html", (struct dsdn_view){memset(script, 'x', sizeof script), sizeof script});
+    for (int i = 0; i <= PER_SECOND; i++) {
+        (void)snprintf(names[i], sizeof *names, "%d.js", i);
+        put_entry(names[i], &(struct bucket_attribute){"x-amz-meta-name", names[i]}, 1, NULL, 0);
+    }
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = ""), 200); /* the rest comes from memory, and no time passes */
+    for (int round = 0; round < 2; round++)
+        for (int i = 0; i <= PER_SECOND; i++) {
+            assert_int_equal(ASK(.path = names[i], .accept_encoding = "gzip"), 200);
+            assert_string_equal(header("Content-Encoding"), i < PER_SECOND ? "gzip" : "none");
+        }
+    rig.now_ms += 1000;
+    assert_int_equal(ASK(.path = names[PER_SECOND], .accept_encoding = "gzip"), 200);
+    assert_inflates_to_script(t.body, t.len, sizeof script);
+}
+
+static void a_compressed_file_outlives_its_place_in_the_cache(void **state)
+{
+    const struct dsdn_view plain = {memset(script, 'x', 1000), 1000};
+    const uint8_t held_key[32] = {0}, used_key[32] = {1};
+    struct gzip_cache *cache = gzip_cache_new(2000, 1);
+    struct gzip_file *held = gzip_cache_add(cache, held_key, plain);
+    (void)state;
+    assert_false(gzip_cache_admit(cache, 2000, 0));
+    for (uint8_t i = 1; i < 100; i++) {
+        gzip_file_release(gzip_cache_add(cache, (uint8_t[32]){i}, plain));
+        struct gzip_file *used = gzip_cache_find(cache, used_key);
+        assert_non_null(used);
+        gzip_file_release(used);
+    }
+    assert_null(gzip_cache_find(cache, held_key));
+    assert_inflates_to_script(held->bytes, held->len, plain.len);
+    gzip_file_release(held);
+    gzip_cache_free(cache);
 }
 
 static void few_attributes_become_headers(void **state)
@@ -682,7 +836,7 @@ static void an_unknown_type_yields_to_the_extension_in_any_case(void **state)
         site_describe(&a, &(struct site_ask){.path = ""},
                       &(struct bucket_entry){
                           .key = bucket_key_of("a.png"), .attributes = &types[i], .attribute_cnt = 1},
-                      false);
+                      SITE_THE_FILE, 0);
         assert_string_equal(a.http.type, "image/png");
     }
 }
@@ -702,6 +856,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SITE_TEST(paths_find_files),
         SITE_TEST(conditions_and_ranges),
+        SITE_TEST(a_page_is_found_without_its_extension),
+        SITE_TEST(only_routes_get_the_page_of_an_app),
+        SITE_TEST(text_is_compressed_for_clients_that_accept_it),
+        SITE_TEST(compression_is_limited_and_not_repeated),
+        cmocka_unit_test(a_compressed_file_outlives_its_place_in_the_cache),
         SITE_TEST(few_attributes_become_headers),
         SITE_TEST(a_response_stays_at_one_commit),
         SITE_TEST(costly_entries_are_refused),
