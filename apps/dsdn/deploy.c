@@ -11,7 +11,8 @@
 static struct deploy_options options_for_deploy(struct session *s, const char *name)
 {
     const struct options *o = s->options;
-    return (struct deploy_options){.name = name, .gateway = o->ingress, .space = o->space, .days = (uint32_t)o->days, .is_public = o->is_public, .self = s};
+    return (struct deploy_options){.name = name, .gateway = o->ingress, .space = o->space, .days = (uint32_t)o->days, .is_public = o->is_public,
+                                   .force = o->force, .self = s};
 }
 
 /* ---- status and logs ---- */
@@ -133,6 +134,7 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
         dsdn_text_null(t);
     else
         dsdn_text_u64(t, (uint64_t)run->exit_code);
+    dsdn_text_member_string(t, "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
     dsdn_text_member_u64(t, "steps", run->steps);
     client_describe_bytes(t, "log", run->log, run->log_len);
     client_describe_bytes(t, "output", run->output, run->output_len);
@@ -183,6 +185,8 @@ static void print_deployed(struct session *s, const struct deployment *d, bool r
         agent_info(s->client, "%s", spoken("Deployed!"));
     if (*d->url) puts(d->url);
     if (d->spec.site && d->spec.encrypted) agent_info(s->client, spoken("It is private; `dsdn open %s` shows it on this machine."), d->name);
+    if (d->spec.runs == INTENT_RUNS_AT_GATEWAY) agent_info(s->client, "%s", spoken("Its handler runs at gateways that were started with --apps, not on nodes."));
+    if (d->spec.runs == INTENT_RUNS_HERE && d->spec.site) agent_info(s->client, "%s", spoken("Its handler runs only on this machine, in `dsdn open`."));
     print_space_deletion_date(s);
 }
 

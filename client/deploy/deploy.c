@@ -80,26 +80,48 @@ static int check_bucket(struct store *s, const struct deployment *d, struct depl
 
 /* ---- deploying ---- */
 
-static int upload(struct dsdn *client, const struct deploy_options *o, struct project *p, struct deployment *d, struct dsdn_error *error)
+static void warn_of_loss(const struct dsdn *client, const struct replaced *old, const struct deployment *d)
 {
-    struct deployment current;
+    if (old->deployment.intent.type != d->intent.type)
+        agent_warn(client, TR(client, "warning: %s was of type %s and is replaced; `dsdn deploy --rollback %s` restores it"), d->name,
+                   intent_value_name(INTENT_TYPE, old->deployment.intent.type), d->name);
+    else if (old->verdict == ORIGIN_OTHER || (old->verdict == ORIGIN_UNSURE && !old->may_be_other))
+        agent_warn(client, TR(client, "warning: %s is replaced, and may have been another project; `dsdn deploy --rollback %s` restores it"), d->name, d->name);
+    else if (old->overlap.files > old->deployment.files && old->overlap.same_files < old->overlap.files)
+        agent_warn(client, TR(client, "warning: files had been added to bucket %s, which now has only the project; `dsdn deploy --rollback %s` restores them"),
+                   d->name, d->name);
+}
+
+static int upload(struct dsdn *client, const struct deploy_options *o, struct project *p, struct replaced *old, struct deployment *d,
+                  struct dsdn_error *error)
+{
     struct store s;
-    bool exists = false;
     deploy_stage(client, o, DEPLOY_UPLOADING);
     int rc = store_open(&s, client, o, true, error);
     if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
-    if (!rc && s.bucket) rc = check_bucket(&s, d, &current, &exists, error);
-    if (!rc) rc = publish_changes(&s, p, exists ? &current : NULL, d, error);
+    if (!rc && s.bucket) rc = check_bucket(&s, d, &old->deployment, &old->exists, error);
+    if (!rc) rc = publish_changes(&s, p, old, d, error);
     if (!rc && d->spec.site) { /* the only work for nodes is to store it */
         deploy_stage(client, o, DEPLOY_SCHEDULING);
         deploy_stage(client, o, DEPLOY_WAITING);
     }
     if (!rc) rc = store_flush(&s, error);
-    if (!rc && exists && current.intent.type != d->intent.type) /* perhaps another project, whose folder has the same name */
-        agent_warn(client, TR(client, "warning: %s was of type %s and is replaced; `dsdn deploy --rollback %s` restores it"), d->name,
-                   intent_value_name(INTENT_TYPE, current.intent.type), d->name);
+    if (!rc && old->exists) warn_of_loss(client, old, d);
     if (!rc) client_space_tidy(s.space);
     return store_close(&s, rc);
+}
+
+/* A program that has run and failed stays, for `dsdn logs` and `dsdn exec`.  One that could not start does not. */
+static void settle_failed_run(struct dsdn *client, const struct deploy_options *o, const struct deployment *d, const struct deploy_run *run, int rc)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT;
+    struct deployment now;
+    bool started = run->ended || !dsdn_zero32(run->workload), found = rc != DSDN_E_INTERRUPTED && !deploy_find(client, o, &now, &ignored);
+    if (found && now.time_ms != d->time_ms) return; /* another machine has deployed meanwhile */
+    if (found && !started && !deploy_rollback(client, o, NULL, &now, &ignored))
+        agent_warn(client, TR(client, "warning: the program could not be started, so the previous deployment of %s is restored"), d->name);
+    else
+        agent_warn(client, TR(client, "warning: the new version of %s stays deployed; `dsdn deploy --rollback %s` restores the previous one"), d->name, d->name);
 }
 
 int deploy_project(struct dsdn *client, const char *dir, const struct deploy_options *options, struct deployment *d, struct deploy_run *run,
@@ -107,11 +129,13 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
 {
     char name[DEPLOY_NAME_CAP], url[DEPLOY_URL_CAP];
     struct deploy_options o = *options;
+    struct replaced old = {.may_be_other = options->name || options->force};
     struct project p;
     *d = (struct deployment){.time_ms = 0};
     *run = (struct deploy_run){.exit_code = -1};
     o.name = name;
     int rc = project_open(&p, client, dir, error);
+    p.force = o.force;
     if (!rc) rc = choose_name(client, dir, options->name, name, error);
     if (!rc && intent_compile(p.intent).site) rc = store_site_url(o.gateway, d->id, url, error); /* a wrong URL fails before anything is paid */
     if (!rc) rc = choose_visibility(client, &o, &p.intent, error);
@@ -123,10 +147,15 @@ int deploy_project(struct dsdn *client, const char *dir, const struct deploy_opt
         d->spec = intent_compile(p.intent);
         memcpy(d->name, name, sizeof name);
         memcpy(d->program, p.program_hash, 32);
-        rc = upload(client, &o, &p, d, error);
+        origin_mark(&p, d);
+        rc = upload(client, &o, &p, &old, d, error);
     }
+    if (!rc) project_check_links(&p, d->url);
     project_close(&p);
-    return rc || d->spec.site ? rc : deploy_first_run(client, &o, d, run, error);
+    if (rc || d->spec.site) return rc;
+    rc = deploy_first_run(client, &o, d, run, error);
+    if (rc && old.exists && old.deployment.time_ms != d->time_ms) settle_failed_run(client, &o, d, run, rc);
+    return rc;
 }
 
 /* ---- looking ---- */

@@ -13,7 +13,17 @@
 #include "log/json.h"
 
 #define DEPLOY_GATEWAY "http://localhost:45850"
-enum { DEPLOY_NAME_CAP = 64, DEPLOY_URL_CAP = 400, DEPLOY_ENDING_CAP = 200 };
+enum { DEPLOY_NAME_CAP = 64, DEPLOY_URL_CAP = 400, DEPLOY_ENDING_CAP = 200, DEPLOY_MARK_LEN = 16 };
+
+/* What identifies the project that was deployed. */
+enum deploy_mark {
+    DEPLOY_MARK_PATH,
+    DEPLOY_MARK_FOLDER,  /* the last name in that path that is not generic */
+    DEPLOY_MARK_PACKAGE, /* the name in package.json */
+    DEPLOY_MARK_REMOTE,  /* the URL of Git's remote "origin", and the path in the repository */
+    DEPLOY_MARK_CLONE,   /* the same for a repository on this machine */
+    DEPLOY_MARKS
+};
 
 enum deploy_stage { DEPLOY_BUILDING, DEPLOY_UPLOADING, DEPLOY_SCHEDULING, DEPLOY_WAITING };
 
@@ -24,6 +34,7 @@ struct deploy_options {
     uint32_t space;
     uint32_t days;  /* of rent that is kept paid; default 30 */
     bool is_public; /* as `visibility: public` in dsdn.yaml */
+    bool force;     /* replaces another project, and publishes what looks like sources or secrets */
 
     void *self;
     /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
@@ -39,6 +50,7 @@ struct deployment {
     uint64_t time_ms;
     uint64_t files, bytes;
     uint8_t program[32]; /* the hash by which the log and gateways name it; zeros: none */
+    uint8_t origin[DEPLOY_MARKS][DEPLOY_MARK_LEN]; /* hashes; zeros: unknown */
 
     /* Of batch and ai. */
     uint8_t workload[32];           /* zeros: it ran on the user's machine, or not at all */
@@ -64,7 +76,8 @@ struct deploy_run {
 void deploy_run_free(struct deploy_run *run);
 
 /* deploy_project builds the project in `dir` and replaces the deployment in one commit.  It then runs the program of a batch or ai
- * project, and stores the result.  If that program fails, the deployment stays, and the call fails with run->failure. */
+ * project, and stores the result.  If that program fails, the deployment stays, and the call fails with run->failure.  If it
+ * cannot be started, the replaced deployment is restored. */
 int deploy_project(struct dsdn *client, const char *dir, const struct deploy_options *options, struct deployment *deployment,
                    struct deploy_run *run, struct dsdn_error *error);
 

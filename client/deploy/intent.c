@@ -110,6 +110,25 @@ static int read_value(struct reader *r, enum intent_key key, unsigned *value, st
     return dsdn_fail(error, DSDN_E_USAGE, "line %zu: %s must be %s", line, keys[key].name, keys[key].choices);
 }
 
+static int read_pair(struct reader *r, unsigned values[INTENT_KEYS], struct dsdn_error *error)
+{
+    enum intent_key key;
+    int rc = read_key(r, &key, error);
+    return rc ? rc : read_value(r, key, &values[key], error);
+}
+
+/* The keys may also stand under `intent:`. */
+static int read_section(struct reader *r, unsigned values[INTENT_KEYS], struct dsdn_error *error)
+{
+    size_t line = r->line;
+    int rc = next(r, error);
+    if (rc || (r->type == YAML_SCALAR_EVENT && !*r->text)) return rc;
+    if (r->type != YAML_MAPPING_START_EVENT)
+        return dsdn_fail(error, DSDN_E_USAGE, "line %zu: `intent:` must be followed by indented lines, such as `type: static`", line);
+    while (!rc && !(rc = next(r, error)) && r->type != YAML_MAPPING_END_EVENT) rc = read_pair(r, values, error);
+    return rc;
+}
+
 /* It stops at the first event that is out of place, so nesting and aliases cost nothing. */
 static int read_document(struct reader *r, unsigned values[INTENT_KEYS], struct dsdn_error *error)
 {
@@ -117,10 +136,8 @@ static int read_document(struct reader *r, unsigned values[INTENT_KEYS], struct 
     if (rc || (r->type == YAML_SCALAR_EVENT && !*r->text)) return rc;
     if (r->type != YAML_MAPPING_START_EVENT)
         return dsdn_fail(error, DSDN_E_USAGE, "line %zu: expected a key, a colon, a space and a value, such as `type: static`", r->line);
-    while (!(rc = next(r, error)) && r->type != YAML_MAPPING_END_EVENT) {
-        enum intent_key key;
-        if ((rc = read_key(r, &key, error)) || (rc = read_value(r, key, &values[key], error))) break;
-    }
+    while (!rc && !(rc = next(r, error)) && r->type != YAML_MAPPING_END_EVENT)
+        rc = strcmp(r->text, "intent") == 0 ? read_section(r, values, error) : read_pair(r, values, error);
     return rc;
 }
 

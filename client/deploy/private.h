@@ -2,15 +2,25 @@
 #ifndef DSDN_CLIENT_DEPLOY_PRIVATE_H
 #define DSDN_CLIENT_DEPLOY_PRIVATE_H
 
-#include "client/deploy/project.h"
-#include "client/deploy/store.h"
+#include "client/deploy/origin.h"
 
 /* deploy.c */
 void deploy_stage(const struct dsdn *client, const struct deploy_options *options, enum deploy_stage stage);
 
+/* What a deployment replaces. */
+struct replaced {
+    bool exists;
+    struct deployment deployment;
+    bool may_be_other; /* the user has chosen the name, or forces it */
+
+    /* Set by publish_changes. */
+    enum origin_verdict verdict;
+    struct overlap overlap;
+};
+
 /* publish.c: publish_changes makes the store's bucket, which it creates if need be, hold the project's artifact and nothing else.  It sets
- * the counts and the time in *deployment.  current: what the bucket has now, or NULL. */
-int publish_changes(struct store *s, struct project *p, const struct deployment *current, struct deployment *deployment, struct dsdn_error *error);
+ * the counts and the time in *deployment.  EXISTS: the bucket has another project. */
+int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *deployment, struct dsdn_error *error);
 
 /* run.c: deploy_first_run runs the program that has just been deployed, and stores the result.  No store is open. */
 int deploy_first_run(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct deploy_run *run,

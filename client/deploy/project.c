@@ -1,17 +1,17 @@
 #include "client/deploy/project.h"
 
-#include "client/deploy/tool.h"
+#include "client/deploy/layout.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "roles/wasm/machine.h"
 #include "sinks/exec/wasi/link.h"
 #include "sinks/exec/wasm.h"
+#include "sinks/gateway/site_path.h"
 #include "sinks/handler/handlers.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
-enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, SCAN_BYTES = 64 << 10 };
+enum { PACKAGE_JSON_MAX = 1 << 20, ARTIFACT_FILES_MAX = 100000, ADDED_FILES = 2 /* the program, and the page of an app */ };
 
 static bool has(const struct project *p, const char *name)
 {
@@ -35,13 +35,13 @@ size_t project_top_files(const struct project *p, const char *suffix, const stru
 
 /* These two files configure the build and are not deployed by it, so they are read even if they are links or are left out.  *text is NULL
  * if there is no such file. */
-static int read_text(const struct project *p, const char *name, size_t max, char path[AGENT_PATH_LEN], uint8_t **text, size_t *len,
+static int read_text(const char *dir, const char *name, size_t max, char path[AGENT_PATH_LEN], uint8_t **text, size_t *len,
                      struct dsdn_error *error)
 {
     struct stat st;
     *text = NULL;
     *len = 0;
-    int rc = client_path(p->dir, name, path, error);
+    int rc = client_path(dir, name, path, error);
     if (rc || lstat(path, &st) != 0) return rc;
     if (dsdn_io_special(path)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a regular file", path);
     return dsdn_typed_read(&dsdn_io_system, path, max, text, len, error);
@@ -52,25 +52,27 @@ static int read_intent(struct project *p, struct dsdn_error *error)
     char path[AGENT_PATH_LEN];
     uint8_t *text;
     size_t len;
-    int rc = read_text(p, INTENT_FILE, INTENT_TEXT_MAX, path, &text, &len, error);
+    int rc = read_text(p->dir, INTENT_FILE, INTENT_TEXT_MAX, path, &text, &len, error);
     if (!rc && !text && has(p, "dsdn.yml")) return dsdn_fail(error, DSDN_E_USAGE, "dsdn.yml is not read; rename it to " INTENT_FILE);
     if (!rc && (rc = intent_parse(text, len, &p->intent, error))) dsdn_error_at(error, path, DSDN_NO_OFFSET);
     free(text);
     return rc;
 }
 
-static int find_build_script(struct project *p, struct dsdn_error *error)
+int project_read_package(const char *dir, struct package *package, struct dsdn_error *error)
 {
     struct dsdn_json_document document;
     char path[AGENT_PATH_LEN];
     uint8_t *text;
     size_t len;
-    int rc = read_text(p, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
+    int rc = read_text(dir, "package.json", PACKAGE_JSON_MAX, path, &text, &len, error);
     if (rc || !text) return rc;
     if ((rc = dsdn_json_load(&document, text, len, error))) {
         dsdn_error_at(error, path, DSDN_NO_OFFSET);
     } else {
-        p->has_build_script = json_is_string(json_object_get(json_object_get(document.root, "scripts"), "build"));
+        const char *name = json_string_value(json_object_get(document.root, "name"));
+        (void)snprintf(package->name, sizeof package->name, "%s", name ? name : "");
+        package->has_build_script = json_is_string(json_object_get(json_object_get(document.root, "scripts"), "build"));
         dsdn_json_unload(&document);
     }
     free(text);
@@ -79,7 +81,8 @@ static int find_build_script(struct project *p, struct dsdn_error *error)
 
 static enum project_language find_language(const struct project *p)
 {
-    if (has(p, "go.mod")) return PROJECT_GO;
+    bool lists_themes = layout_is_hugo(p->dir) && !project_top_files(p, ".go", NULL);
+    if (has(p, "go.mod") && !lists_themes) return PROJECT_GO;
     if (has(p, "Cargo.toml")) return PROJECT_RUST;
     if (project_top_files(p, ".c", NULL)) return PROJECT_C;
     return project_top_files(p, ".wasm", NULL) ? PROJECT_WASM : PROJECT_NO_PROGRAM;
@@ -96,32 +99,35 @@ static enum intent_type find_type(const struct project *p)
     return p->language == PROJECT_NO_PROGRAM ? 0 : pages ? INTENT_WEB_APP : INTENT_BATCH;
 }
 
+static int not_a_project(const char *dir, struct dsdn_error *error)
+{
+    const char *output = layout_find_output(dir);
+    if (output) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is not a project, but its folder %s has pages; deploy that folder", dir, output);
+    if (layout_is_hugo(dir)) return dsdn_fail(error, DSDN_E_USAGE, "%.150s is a Hugo site without public/index.html; run `hugo --baseURL /` there first", dir);
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html.  "
+                     "Compile a program in another language to a .wasm file first", dir);
+}
+
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error)
 {
+    struct package package = {.has_build_script = false};
     struct stat st;
     *p = (struct project){.client = client, .dir = dir};
     if (stat(dir, &st) == 0 && !S_ISDIR(st.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; deploy the folder of a project", dir);
     int rc = sources_scan(&p->sources, client, dir, error);
     if (!rc) rc = read_intent(p, error);
-    if (!rc) rc = find_build_script(p, error);
+    if (!rc) rc = project_read_package(dir, &package, error);
     if (rc) return rc;
+    p->has_build_script = package.has_build_script;
     p->language = find_language(p);
-    if (!p->intent.type && !(p->intent.type = find_type(p)))
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "%.150s is not a project: it has no go.mod, Cargo.toml, package.json with a build script, *.c, *.wasm or index.html.  "
-                         "Compile a program in another language to a .wasm file first", dir);
+    if (!p->intent.type && !(p->intent.type = find_type(p))) return not_a_project(dir, error);
     if (p->intent.type == INTENT_STATIC || p->language != PROJECT_NO_PROGRAM) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "type %s needs a program, and %.150s has no go.mod, Cargo.toml, *.c or *.wasm",
                      intent_value_name(INTENT_TYPE, p->intent.type), dir);
 }
 
 /* ---- the artifact ---- */
-
-static const char *last_part(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
 
 static bool has_hidden_part(const char *path)
 {
@@ -141,39 +147,13 @@ static bool is_top_folder_a_link(const struct project *p, const char *path)
 }
 
 /* Tools keep passwords and history in hidden files and folders.  A link does not make one visible, but the whole folder of the pages or
- * the input may be a link into a hidden one.  name: the source's below that folder. */
+ * the input may be hidden, or a link into a hidden one.  name: the source's below that folder. */
 static bool is_hidden(const struct project *p, const struct source *source, const char *name)
 {
-    if (has_hidden_part(source->name)) return true;
-    return source->real && has_hidden_part(source->real) && (name == source->name || !is_top_folder_a_link(p, source->name));
-}
-
-static bool has_name_of_key(const char *path)
-{
-    const char *name = last_part(path), *dot = strrchr(name, '.');
-    return strncmp(name, "id_", 3) == 0 || (dot && (strcmp(dot, ".pem") == 0 || strcmp(dot, ".key") == 0));
-}
-
-/* Only the names that TLS and SSH keys usually have are read, so a page may show a key. */
-static int refuse_private_key(struct project *p, const struct source *source, struct dsdn_error *error)
-{
-    static const char mark[] = "PRIVATE KEY-----";
-    uint8_t piece[SCAN_BYTES];
-    if (!has_name_of_key(source->name) && !has_name_of_key(source->real)) return DSDN_OK;
-    int fd, rc = sources_open(&p->sources, source, &fd, error);
-    if (rc) return rc;
-    /* The pieces overlap, so that one of them has the whole mark. */
-    for (uint64_t at = 0; at < source->size && !rc; at += sizeof piece - sizeof mark) {
-        size_t len = source->size - at < sizeof piece ? (size_t)(source->size - at) : sizeof piece;
-        rc = dsdn_io_read_at(&dsdn_io_system, fd, piece, len, at, source->real, error);
-        if (!rc && memmem(piece, len, mark, sizeof mark - 1))
-            rc = dsdn_fail(
-                error, DSDN_E_USAGE,
-                "%.200s has a private key; move it out of the project, or list it in " SOURCES_IGNORE_FILE,
-                source->name);
-    }
-    close(fd);
-    return rc;
+    size_t len = strlen(p->pages);
+    if (has_hidden_part(source->name + len)) return true;
+    if (!source->real) return false;
+    return has_hidden_part(source->real + (strncmp(source->real, p->pages, len) == 0 ? len : 0)) && (name == source->name || !is_top_folder_a_link(p, source->name));
 }
 
 static int add_file(struct project *p, const char *prefix, const char *name, const struct source *source, struct dsdn_error *error)
@@ -187,7 +167,7 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
         agent_warn(p->client, TR(p->client, "warning: %s is left out: it is a link to something that is not part of the project"), source->name);
         return DSDN_OK;
     }
-    int rc = source && p->intent.visibility == INTENT_PUBLIC ? refuse_private_key(p, source, error) : DSDN_OK;
+    int rc = source && p->intent.visibility == INTENT_PUBLIC ? project_refuse_secret(p, source, error) : DSDN_OK;
     if (rc) return rc;
     if (p->file_cnt == ARTIFACT_FILES_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a deployment has at most %d files", ARTIFACT_FILES_MAX);
     if (asprintf(&file->key, "%s%s", prefix, name) < 0) return folder_no_memory(error);
@@ -198,48 +178,54 @@ static int add_file(struct project *p, const char *prefix, const char *name, con
     return rc;
 }
 
-static int run_build_script(struct project *p, struct dsdn_error *error)
+static int compare_keys(const void *a, const void *b)
 {
-    char modules[AGENT_PATH_LEN];
-    int rc = tool_run(p->client, p->dir, &(struct tool){.arguments = (const char *[]){"npm", "run", "build", NULL}, .package = "the package npm"}, error);
-    if (rc == DSDN_E_USAGE && !client_path(p->dir, "node_modules", modules, NULL) && access(modules, F_OK) != 0)
-        return dsdn_fail(error, rc, "the build failed in `npm run build`; if it needs packages, run `npm install` first");
-    if (rc) return rc;
-    sources_free(&p->sources);
-    return sources_scan(&p->sources, p->client, p->dir, error);
+    return strcmp(((const struct artifact_file *)a)->key, ((const struct artifact_file *)b)->key);
 }
 
-/* *folder NULL: a web_app without pages.  Source code is not published just because a page lies beside it. */
-static int find_pages(const struct project *p, const char **folder, struct dsdn_error *error)
+const struct artifact_file *project_file(const struct project *p, const char *key)
 {
-    static const char *const built[][2] = {
-        {"dist/", "dist/index.html"}, {"build/", "build/index.html"}, {"out/", "out/index.html"}, {"public/", "public/index.html"}};
-    enum { FOLDERS = sizeof built / sizeof *built };
-    bool is_static = p->intent.type == INTENT_STATIC;
-    *folder = NULL;
-    for (size_t i = p->has_build_script ? 0 : FOLDERS - 1; i < FOLDERS && !*folder; i++)
-        if (has(p, built[i][1])) *folder = built[i][0];
-    if (*folder) return DSDN_OK;
-    if (p->has_build_script) return dsdn_fail(error, DSDN_E_USAGE, "`npm run build` has left no index.html in dist/, build/, out/ or public/");
-    if (!has(p, "index.html")) return is_static ? dsdn_fail(error, DSDN_E_USAGE, "a site needs index.html or public/index.html") : DSDN_OK;
-    if (!is_static && p->language != PROJECT_WASM)
-        return dsdn_fail(error, DSDN_E_USAGE, "move the pages into public/, so that the source code is not deployed with them");
-    *folder = "";
+    return bsearch(&(struct artifact_file){.key = (char *)key}, p->files, p->file_cnt, sizeof *p->files, compare_keys);
+}
+
+bool project_is_page(const char *key)
+{
+    return *key != '.' && strcmp(layout_extension(key), ".html") == 0;
+}
+
+char *project_read_page(struct project *p, const struct artifact_file *file)
+{
+    uint8_t *text = NULL;
+    if (!file || sources_read(&p->sources, file->source, HTML_PAGE_MAX, &text, &(struct dsdn_error){0})) {
+        free(text);
+        return NULL;
+    }
+    text[file->source->size] = 0;
+    return (char *)text;
+}
+
+int project_object(const struct project *p, const char *name, const char *reason, struct dsdn_error *error)
+{
+    if (p->intent.visibility == INTENT_PUBLIC && !p->force) return dsdn_fail(error, DSDN_E_USAGE, "%.200s: %s, or publish anyway with --force", name, reason);
+    agent_warn(p->client, TR(p->client, "warning: %s: %s"), name, reason);
     return DSDN_OK;
 }
 
+/* They are added in the order of their keys, except for the page of an app. */
 static int add_pages(struct project *p, struct dsdn_error *error)
 {
-    const struct source *files = NULL;
-    const char *folder;
-    int rc = find_pages(p, &folder, error);
-    size_t cnt = rc || !folder ? 0 : sources_below(&p->sources, folder, &files);
+    const struct source *files, *app_page = NULL;
+    size_t cnt = sources_below(&p->sources, p->pages, &files);
+    int rc = DSDN_OK;
     for (size_t i = 0; i < cnt && !rc; i++) {
-        const char *name = files[i].name + strlen(folder);
+        const char *name = files[i].name + strlen(p->pages);
         if (strcmp(files[i].name, INTENT_FILE) != 0 && (p->intent.type == INTENT_STATIC || strcmp(files[i].name, "handler.wasm") != 0))
             rc = add_file(p, "", name, &files[i], error);
     }
-    return rc;
+    if (!rc) rc = project_examine_home(p, &app_page, error);
+    if (rc || !app_page) return rc;
+    agent_info(p->client, TR(p->client, "a single-page app: %s also answers for its routes"), app_page->name);
+    return add_file(p, "", SITE_APP_KEY, app_page, error);
 }
 
 static int add_input(struct project *p, struct dsdn_error *error)
@@ -281,17 +267,13 @@ static int add_program(struct project *p, struct dsdn_error *error)
     return rc ? rc : add_file(p, "", is_handler ? HANDLER_KEY : DEPLOY_PROGRAM, NULL, error);
 }
 
-static int compare_keys(const void *a, const void *b)
-{
-    return strcmp(((const struct artifact_file *)a)->key, ((const struct artifact_file *)b)->key);
-}
-
 int project_build(struct project *p, struct dsdn_error *error)
 {
-    bool is_site = intent_compile(p->intent).site;
-    int rc = is_site && p->has_build_script ? run_build_script(p, error) : DSDN_OK;
-    if (!rc && !(p->files = calloc(p->sources.cnt + 1, sizeof *p->files))) return folder_no_memory(error);
-    if (!rc) rc = is_site ? add_pages(p, error) : add_input(p, error);
+    bool is_site = intent_compile(p->intent).site, has_pages = false;
+    int rc = is_site ? project_find_pages(p, &has_pages, error) : DSDN_OK;
+    if (!rc && !(p->files = calloc(p->sources.cnt + ADDED_FILES, sizeof *p->files))) return folder_no_memory(error);
+    if (!rc && has_pages) rc = add_pages(p, error);
+    if (!rc && !is_site) rc = add_input(p, error);
     if (!rc && p->hidden_cnt) agent_warn(p->client, TR(p->client, "warning: hidden files are left out: %s (%zu in all)"), p->first_hidden, p->hidden_cnt);
     if (!rc && p->intent.type != INTENT_STATIC && !(rc = project_compile(p, error))) rc = add_program(p, error);
     if (!rc) qsort(p->files, p->file_cnt, sizeof *p->files, compare_keys);

@@ -2,6 +2,7 @@
 #ifndef DSDN_CLIENT_DEPLOY_PROJECT_H
 #define DSDN_CLIENT_DEPLOY_PROJECT_H
 
+#include "client/deploy/html.h"
 #include "client/deploy/intent.h"
 #include "client/deploy/sources.h"
 
@@ -15,6 +16,12 @@ struct artifact_file {
     const struct source *source; /* NULL: it is the program */
 };
 
+/* From package.json. */
+struct package {
+    char name[256];
+    bool has_build_script;
+};
+
 struct project {
     const struct dsdn *client;
     const char *dir;
@@ -22,8 +29,11 @@ struct project {
     struct intent intent; /* its type is set */
     enum project_language language;
     bool has_build_script;
+    bool force; /* the caller may set it: see project_object */
 
     /* After project_build. */
+    char pages[FOLDER_KEY_CAP];  /* their folder, with a final slash; "": the top one */
+    char title[HTML_VALUE_CAP];  /* of index.html */
     struct artifact_file *files; /* sorted by key */
     size_t file_cnt, hidden_cnt; /* the second: left out */
     const char *first_hidden;
@@ -37,6 +47,26 @@ struct project {
 int project_open(struct project *p, const struct dsdn *client, const char *dir, struct dsdn_error *error);
 int project_build(struct project *p, struct dsdn_error *error);
 void project_close(struct project *p);
+
+/* project_read_package leaves *package as it is if `dir` has no package.json. */
+int project_read_package(const char *dir, struct package *package, struct dsdn_error *error);
+/* project_object refuses a public deployment because of a file, unless it is forced.  Otherwise it warns. */
+int project_object(const struct project *p, const char *name, const char *reason, struct dsdn_error *error);
+
+/* NULL: the artifact has no such key. */
+const struct artifact_file *project_file(const struct project *p, const char *key);
+bool project_is_page(const char *key);
+/* The text is for free().  NULL: `file` is NULL, too large or unreadable. */
+char *project_read_page(struct project *p, const struct artifact_file *file);
+
+/* pages.c: runs the build script, if there is one, and sets `pages`.  *found is false for a web_app without pages. */
+int project_find_pages(struct project *p, bool *found, struct dsdn_error *error);
+/* home_page.c: sets `title`.  *app_page: the page to add for the routes of a single-page app, or NULL. */
+int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error);
+/* links.c: warns of references that do not work at `url`, which is "" for a private site. */
+void project_check_links(struct project *p, const char *url);
+/* secrets.c: fails if a file must not be published. */
+int project_refuse_secret(struct project *p, const struct source *source, struct dsdn_error *error);
 
 /* compile.c: sets program and program_len. */
 int project_compile(struct project *p, struct dsdn_error *error);

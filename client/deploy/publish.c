@@ -2,6 +2,7 @@
 #include "client/deploy/private.h"
 
 #include "client/quote.h"
+#include "sinks/gateway/site_path.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@ enum { KEEP_MS = 7 * 24 * 3600 * 1000 /* how long a replaced deployment can be r
 struct publishing {
     struct store *store;
     struct project *project;
+    struct replaced *old;
     bool *unchanged; /* for each file */
 };
 
@@ -30,6 +32,17 @@ static int visit_file(struct publishing *u, size_t i, const struct bucket_entry 
     return rc;
 }
 
+static void count_overlap(struct overlap *o, const char *key, bool kept, bool same)
+{
+    if (strcmp(key, DEPLOY_RECORD) == 0 || strcmp(key, DEPLOY_OUTPUT) == 0 || strcmp(key, DEPLOY_LOG) == 0) return;
+    o->files++;
+    o->same_files += same;
+    if (!project_is_page(key) || strcmp(key, SITE_APP_KEY) == 0 || strcmp(key, SITE_NOT_FOUND_KEY) == 0) return;
+    o->pages++;
+    o->same_pages += same;
+    o->removed_pages += !kept;
+}
+
 /* Both sides are sorted. */
 static int compare(struct publishing *u, struct dsdn_error *error)
 {
@@ -41,16 +54,27 @@ static int compare(struct publishing *u, struct dsdn_error *error)
     while (!(rc = store_next(u->store, cursor, &entry, error)) && entry) {
         const char *key = (const char *)entry->key.bytes;
         while (i < p->file_cnt && strcmp(p->files[i].key, key) < 0) i++;
-        if (i < p->file_cnt && strcmp(p->files[i].key, key) == 0)
+        bool kept = i < p->file_cnt && strcmp(p->files[i].key, key) == 0;
+        if (kept)
             rc = visit_file(u, i, entry, error);
         else if (strcmp(key, DEPLOY_RECORD) != 0)
             rc = store_delete(u->store, entry->key, error);
+        count_overlap(&u->old->overlap, key, kept, kept && u->unchanged[i]);
         free(entry);
         if (!rc && i % 256 == 255) rc = client_space_turn(u->store->space, error);
         if (rc) break;
     }
     bucket_cursor_free(cursor);
     return rc;
+}
+
+static int check_origin(struct publishing *u, const struct deployment *d, struct dsdn_error *error)
+{
+    struct replaced *old = u->old;
+    old->verdict = origin_judge(u->store, u->project, &old->deployment, d, &old->overlap);
+    if (old->verdict != ORIGIN_OTHER || old->may_be_other) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_EXISTS, "the deployment %s seems to belong to another project, and stays as it is; give this project its own --name, "
+                     "or replace that one with `--name %s`", d->name, d->name);
 }
 
 static int limit_copies(const struct dsdn *client, struct intent_spec *spec, struct dsdn_error *error)
@@ -77,14 +101,16 @@ static int prepare_bucket(struct store *s, const struct deployment *d, struct ds
     return rc;
 }
 
-static int publish(struct publishing *u, const struct deployment *current, struct deployment *d, struct dsdn_error *error)
+static int publish(struct publishing *u, struct deployment *d, struct dsdn_error *error)
 {
+    const struct deployment *current = u->old->exists ? &u->old->deployment : NULL;
     struct store *s = u->store;
     const struct project *p = u->project;
     struct bucket_version replaced;
     int rc = store_version(s, &replaced, error);
     if (!rc) rc = limit_copies(s->client, &d->spec, error);
     if (!rc && s->bucket) rc = compare(u, error);
+    if (!rc && current) rc = check_origin(u, d, error);
     if (rc) return rc;
     /* The number of copies applies only to what is written afterwards. */
     if (current && current->spec.copies < d->spec.copies) memset(u->unchanged, 0, p->file_cnt * sizeof *u->unchanged);
@@ -94,13 +120,15 @@ static int publish(struct publishing *u, const struct deployment *current, struc
         d->sent_files += !u->unchanged[i];
         d->sent_bytes += u->unchanged[i] ? 0 : size_of(p, &p->files[i]);
     }
-    if (current && !d->sent_files && !s->change_cnt && memcmp(&current->intent, &d->intent, sizeof d->intent) == 0) {
+    bool unchanged = current && !d->sent_files && !s->change_cnt && memcmp(&current->intent, &d->intent, sizeof d->intent) == 0;
+    if (unchanged && memcmp(current->origin, d->origin, sizeof d->origin) == 0) {
         *d = *current;
         return DSDN_OK;
     }
-    /* Rollbacks order deployments by their times. */
+    /* Rollbacks order deployments by their times, so a new origin alone keeps the time. */
     d->time_ms = agent_now(s->client);
     if (current && d->time_ms <= current->time_ms) d->time_ms = current->time_ms + 1;
+    if (unchanged) d->time_ms = current->time_ms;
     s->total = d->sent_bytes;
     rc = prepare_bucket(s, d, error);
     for (size_t i = 0; i < p->file_cnt && !rc; i++)
@@ -108,10 +136,10 @@ static int publish(struct publishing *u, const struct deployment *current, struc
     return rc ? rc : store_commit(s, d, replaced, error);
 }
 
-int publish_changes(struct store *s, struct project *p, const struct deployment *current, struct deployment *d, struct dsdn_error *error)
+int publish_changes(struct store *s, struct project *p, struct replaced *old, struct deployment *d, struct dsdn_error *error)
 {
-    struct publishing u = {s, p, calloc(p->file_cnt + 1, sizeof *u.unchanged)};
-    int rc = u.unchanged ? publish(&u, current, d, error) : folder_no_memory(error);
+    struct publishing u = {s, p, old, calloc(p->file_cnt + 1, sizeof *u.unchanged)};
+    int rc = u.unchanged ? publish(&u, d, error) : folder_no_memory(error);
     free(u.unchanged);
     return rc ? rc : store_locate(s, d, error);
 }

@@ -3,10 +3,12 @@
 #include "log/json_value.h"
 #include "log/typed.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 enum { FORMAT = 1, OUTCOMES = 3 };
 static const char *const outcomes[OUTCOMES] = {[DEPLOY_NOT_RUN] = "not_run", [DEPLOY_SUCCEEDED] = "succeeded", [DEPLOY_FAILED] = "failed"};
+static const char *const marks[DEPLOY_MARKS] = {"path", "folder", "package", "remote", "clone"};
 
 /* ---- writing ---- */
 
@@ -43,11 +45,22 @@ static void write_members(const struct deployment *d, struct dsdn_text *t)
     if (*d->ending) dsdn_text_member_string(t, "ending", d->ending);
 }
 
+static void write_origin(const struct deployment *d, struct dsdn_text *t)
+{
+    if (sodium_is_zero((const uint8_t *)d->origin, sizeof d->origin)) return;
+    dsdn_text_key(t, "origin");
+    dsdn_text_open(t, '{');
+    for (int i = 0; i < DEPLOY_MARKS; i++)
+        if (!sodium_is_zero(d->origin[i], DEPLOY_MARK_LEN)) dsdn_text_member_hex(t, marks[i], d->origin[i], DEPLOY_MARK_LEN);
+    dsdn_text_close(t, '}');
+}
+
 void record_write(const struct deployment *d, struct dsdn_text *t)
 {
     dsdn_text_open(t, '{');
     dsdn_text_member_u64(t, "format", FORMAT);
     write_members(d, t);
+    write_origin(d, t);
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
 }
@@ -76,9 +89,9 @@ static bool read_number(const json_t *object, const char *key, int64_t max, uint
     return good;
 }
 
-static bool read_hash(const json_t *object, const char *key, uint8_t hash[32])
+static bool read_hash(const json_t *object, const char *key, uint8_t *hash, size_t len)
 {
-    return !json_object_get(object, key) || dsdn_json_hex(json_object_get(object, key), hash, 32);
+    return !json_object_get(object, key) || dsdn_json_hex(json_object_get(object, key), hash, len);
 }
 
 /* Of the spec, only what depended on the network is read.  The rest follows from the intent. */
@@ -94,12 +107,14 @@ static bool read_members(const json_t *root, struct deployment *d)
     if (!read_number(spec, "copies", 16, &copies) || !read_number(spec, "nodes", 3, &nodes)) return false;
     d->spec.copies = (uint8_t)copies;
     d->spec.nodes = (uint8_t)nodes;
+    for (int i = 0; i < DEPLOY_MARKS; i++)
+        if (!read_hash(json_object_get(root, "origin"), marks[i], d->origin[i], DEPLOY_MARK_LEN)) return false;
     for (unsigned i = 0; i < OUTCOMES; i++)
         if (strcmp(text_of(root, "outcome"), outcomes[i]) == 0) d->outcome = i;
     (void)snprintf(d->ending, sizeof d->ending, "%s", text_of(root, "ending"));
     d->ending[dsdn_shown(d->ending, strlen(d->ending))] = 0;
     return read_number(root, "time_ms", INT64_MAX / 2, &d->time_ms) && read_number(root, "files", INT64_MAX, &d->files) &&
-           read_number(root, "bytes", INT64_MAX, &d->bytes) && read_hash(root, "program", d->program) && read_hash(root, "workload", d->workload);
+           read_number(root, "bytes", INT64_MAX, &d->bytes) && read_hash(root, "program", d->program, 32) && read_hash(root, "workload", d->workload, 32);
 }
 
 int record_read(const uint8_t *text, size_t len, struct deployment *d, struct dsdn_error *error)

@@ -156,6 +156,19 @@ static int keep_result(const struct dsdn_result *result, struct deploy_run *run,
     return run->ended ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
 }
 
+static void say_where(const struct running *r)
+{
+    const struct intent_spec *spec = &r->deployment->spec;
+    if (spec->runs == INTENT_RUNS_HERE)
+        agent_info(r->client, "%s", TR(r->client, "The program ran on this machine: it is private, and nodes see what they compute."));
+    else if (spec->runs == INTENT_RUNS_AT_GATEWAY)
+        agent_info(r->client, "%s", TR(r->client, "The handler ran on this machine, not at a gateway."));
+    else if (spec->nodes == 1)
+        agent_info(r->client, "%s", TR(r->client, "The program ran on a node of the network."));
+    else
+        agent_info(r->client, TR(r->client, "The program ran on %u nodes of the network."), spec->nodes);
+}
+
 static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_error *error)
 {
     struct dsdn_result *result = NULL;
@@ -166,6 +179,7 @@ static int run_fetched(struct running *r, struct deploy_run *run, struct dsdn_er
     int rc = r->deployment->spec.runs == INTENT_RUNS_ON_NODES ? run_on_nodes(r, run->workload, &result, error)
                                                                : dsdn_run_local(&r->client->options, &r->run, &result, error);
     if (!rc) rc = keep_result(result, run, error);
+    if (!rc && (result->exited || result->steps)) say_where(r);
     if (!rc && !result->exited && result->failure.code == DSDN_E_INCOMPLETE && result->steps >= r->run.steps) /* a deployment has no --steps */
         dsdn_fail(&run->failure, DSDN_E_INCOMPLETE, "the program used up its steps: type %s allows %llu",
                   intent_value_name(INTENT_TYPE, r->deployment->intent.type), (unsigned long long)r->run.steps);

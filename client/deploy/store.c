@@ -139,7 +139,7 @@ int store_read(struct store *s, struct bucket *bucket, const char *key, size_t m
     *len = 0;
     CLIENT_SPACE_AWAIT(rc, s->space, error, bucket_get(bucket, bucket_key_of(key), &entry, error));
     if (rc) return rc;
-    uint8_t *content = entry->size <= max ? malloc((size_t)entry->size + 1) : NULL;
+    uint8_t *content = entry->size <= max ? calloc((size_t)entry->size + 1, 1) : NULL;
     if (content)
         rc = download(s, bucket, entry, content, error);
     else

@@ -36,7 +36,7 @@ int store_locate(const struct store *s, struct deployment *deployment, struct ds
 /* store_site_url writes the URL of a site at a gateway (deploy_options.gateway).  USAGE. */
 int store_site_url(const char *gateway, const uint8_t site[32], char url[DEPLOY_URL_CAP], struct dsdn_error *error);
 
-/* *bytes is for free(), and NULL after a failure.  NOT_FOUND, TOO_LARGE. */
+/* *bytes is for free(), has a zero byte after its end, and is NULL after a failure.  NOT_FOUND, TOO_LARGE. */
 int store_read(struct store *s, struct bucket *bucket, const char *key, size_t max, uint8_t **bytes, size_t *len, struct dsdn_error *error);
 /* store_next gives a cursor's next entry that is not internal, for free(), or NULL at the end. */
 int store_next(struct store *s, struct bucket_cursor *cursor, struct bucket_entry **entry, struct dsdn_error *error);

@@ -1,0 +1,86 @@
+/* home_page.c: what index.html tells about a site: whether it is built, and whether it is a single-page app. */
+#include "client/deploy/project.h"
+
+#include "client/deploy/layout.h"
+#include "sinks/gateway/site_path.h"
+
+#include <stdlib.h>
+
+struct home_page {
+    bool is_source, has_script, has_module, has_generator;
+    bool has_mount, has_empty_mount; /* the element that a framework fills */
+};
+
+static void read_script(struct home_page *home, const struct html_tag *tag)
+{
+    static const char *const compiled[] = {".ts", ".tsx", ".jsx", ".vue", ".svelte", NULL}, *const native[] = {"", "module", "text/javascript", NULL};
+    char type[HTML_VALUE_CAP], source[HTML_VALUE_CAP];
+    if (!layout_is_one_of(html_attribute(tag, "type", type), native)) return;
+    home->has_script = true;
+    home->has_module |= strcmp(type, "module") == 0;
+    home->is_source |= !strstr(html_attribute(tag, "src", source), "//") && layout_is_one_of(layout_extension(source), compiled);
+}
+
+static struct home_page read_home_page(const char *text)
+{
+    static const char *const mounts[] = {"root", "app", "q-app", NULL};
+    struct home_page home = {.is_source = strncmp(text, "---\n", 4) == 0 || strncmp(text, "---\r\n", 5) == 0 /* front matter */};
+    char value[HTML_VALUE_CAP];
+    for (struct html_tag tag; html_next_tag(&text, &tag);) {
+        bool is_mount = html_is(&tag, "app-root") || layout_is_one_of(html_attribute(&tag, "id", value), mounts);
+        home.has_mount |= is_mount;
+        home.has_empty_mount |= is_mount && html_is_empty(&tag);
+        home.has_generator |= html_is(&tag, "meta") && strcmp(html_attribute(&tag, "name", value), "generator") == 0;
+        home.is_source |= strstr(html_attribute(&tag, "href", value), "%PUBLIC_URL%") || strstr(value, "<%=");
+        if (html_is(&tag, "script")) read_script(&home, &tag);
+    }
+    return home;
+}
+
+/* Of the rules in Netlify's _redirects, only the one that rewrites every path to a page can be followed.  Returns that page. */
+static const struct artifact_file *read_redirects(struct project *p)
+{
+    const struct artifact_file *page = NULL;
+    char *text = project_read_page(p, project_file(p, "_redirects"));
+    size_t number = 1, unsupported = 0;
+    for (char *rest = text; rest; number++) {
+        char *words, *from = strtok_r(strsep(&rest, "\n"), " \t\r", &words);
+        if (!from || *from == '#') continue;
+        const char *to = strtok_r(NULL, " \t\r", &words), *status = strtok_r(NULL, " \t\r", &words);
+        bool rewrites_all = !page && to && status && strcmp(from, "/*") == 0 && *to == '/' && strcmp(status, "200") == 0;
+        if (rewrites_all) page = project_file(p, to[1] ? to + 1 : "index.html");
+        if (!unsupported && !(rewrites_all && page)) unsupported = number;
+    }
+    if (unsupported) agent_warn(p->client, TR(p->client, "warning: line %zu of _redirects has no effect; only `/* /index.html 200` is supported"), unsupported);
+    free(text);
+    return page;
+}
+
+/* On hosts without a fallback, apps use a copy of their page as 404.html. */
+static bool is_app(struct project *p, const struct home_page *home, const char *text)
+{
+    char *not_found = project_read_page(p, project_file(p, SITE_NOT_FOUND_KEY));
+    if (not_found) {
+        bool is_copy = strcmp(not_found, text) == 0;
+        free(not_found);
+        return is_copy && home->has_script;
+    }
+    size_t pages = 0;
+    for (size_t i = 0; i < p->file_cnt; i++) pages += project_is_page(p->files[i].key);
+    return home->has_script && (home->has_empty_mount || (pages == 1 && !home->has_generator && (home->has_mount || home->has_module)));
+}
+
+int project_examine_home(struct project *p, const struct source **app_page, struct dsdn_error *error)
+{
+    const struct artifact_file *index = project_file(p, "index.html"), *app = read_redirects(p);
+    char *text = project_read_page(p, index);
+    const struct home_page home = read_home_page(text ? text : "");
+    if (text) html_title(text, p->title);
+    if (text && !app && is_app(p, &home, text)) app = index;
+    free(text);
+    *app_page = app && !project_file(p, SITE_APP_KEY) ? app->source : NULL;
+    if (home.is_source) return project_object(p, index->source->name, "it is the source of a page; build the project and deploy its output", error);
+    if (home.has_empty_mount && !home.has_script)
+        agent_warn(p->client, TR(p->client, "warning: %s looks like the template of an app: it has no script that fills it"), index->source->name);
+    return DSDN_OK;
+}
