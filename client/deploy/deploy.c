@@ -100,6 +100,8 @@ static int upload(struct dsdn *client, const struct deploy_options *o, struct pr
     int rc = store_open(&s, client, o, true, error);
     if (!rc && (rc = store_select(&s, o->name, error)) == DSDN_E_NOT_FOUND) rc = DSDN_OK;
     if (!rc && s.bucket) rc = check_bucket(&s, d, &old->deployment, &old->exists, error);
+    if (!rc && s.bucket && !old->exists && !old->may_be_other)
+        agent_warn(client, TR(client, "warning: the empty bucket %s becomes a deployment; each deployment deletes other files from it"), d->name);
     if (!rc) rc = publish_changes(&s, p, old, d, error);
     if (!rc && d->spec.site) { /* the only work for nodes is to store it */
         deploy_stage(client, o, DEPLOY_SCHEDULING);

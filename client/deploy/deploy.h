@@ -18,7 +18,7 @@ enum { DEPLOY_NAME_CAP = 64, DEPLOY_URL_CAP = 400, DEPLOY_ENDING_CAP = 200, DEPL
 /* What identifies the project that was deployed. */
 enum deploy_mark {
     DEPLOY_MARK_PATH,
-    DEPLOY_MARK_FOLDER,  /* the last name in that path that is not generic */
+    DEPLOY_MARK_FOLDER,  /* that path from its last name that is not generic */
     DEPLOY_MARK_PACKAGE, /* the name in package.json */
     DEPLOY_MARK_REMOTE,  /* the URL of Git's remote "origin", and the path in the repository */
     DEPLOY_MARK_CLONE,   /* the same for a repository on this machine */

@@ -78,15 +78,16 @@ static void mark_repository(const struct dsdn *client, const char *root, struct 
 
 void origin_mark(const struct project *p, struct deployment *d)
 {
-    char root[PATH_MAX];
+    char root[PATH_MAX], named[PATH_MAX];
     struct package package = {.has_build_script = false};
     (void)layout_project_root(p->dir, root);
     (void)project_read_package(root, &package, &(struct dsdn_error){0});
     set_mark(p->client, root, "", d->origin[DEPLOY_MARK_PATH]);
     set_mark(p->client, package.name, "", d->origin[DEPLOY_MARK_PACKAGE]);
     mark_repository(p->client, root, d);
-    while (is_generic(layout_last_part(root)) && go_up(root)) continue;
-    set_mark(p->client, layout_last_part(root), "", d->origin[DEPLOY_MARK_FOLDER]);
+    memcpy(named, root, strlen(root) + 1);
+    while (is_generic(layout_last_part(named)) && go_up(named)) continue;
+    set_mark(p->client, layout_last_part(named), root + strlen(named), d->origin[DEPLOY_MARK_FOLDER]);
 }
 
 /* ---- judging ---- */

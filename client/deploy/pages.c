@@ -129,6 +129,21 @@ static void rank_outputs(const struct build *b, struct output *best, struct outp
     }
 }
 
+/* Such as dist/about/ in a site without a home page: the build has also written pages or styles beside it. */
+static bool is_incomplete(const struct build *b, const char *folder)
+{
+    const struct source *files;
+    char top[FOLDER_KEY_CAP];
+    (void)snprintf(top, sizeof top, "%.*s", (int)strcspn(folder, "/") + 1, folder);
+    size_t cnt = sources_below(&b->project->sources, top, &files);
+    for (size_t i = 0; i < cnt; i++) {
+        const char *name = files[i].name;
+        if (strncmp(name, folder, strlen(folder)) == 0 || strstr(name, "/server/")) continue;
+        if ((project_is_page(name) || strcmp(layout_extension(name), ".css") == 0) && was_written(b, &files[i])) return true;
+    }
+    return false;
+}
+
 static const char *find_server(const struct build *b)
 {
     static const char *const folders[] = {"dist/server/", "build/server/", ".output/server/", NULL};
@@ -148,7 +163,7 @@ static int choose_output(const struct build *b, struct dsdn_error *error)
     if (best.evidence <= UNTOUCHED && wrote_below(b, ".next/"))
         return best.evidence ? project_object(p, ".next/", next_server, error) : dsdn_fail(error, DSDN_E_USAGE, "%s", next_server);
     if (server) agent_warn(p->client, TR(p->client, "warning: the build has written a server to %s, which DSDN does not run; visitors get only static files"), server);
-    if (!best.evidence)
+    if (!best.evidence || is_incomplete(b, best.folder))
         return dsdn_fail(error, DSDN_E_USAGE, "`npm run build` has left no index.html in a folder of the project, such as dist/; "
                          "if its output is elsewhere or in " SOURCES_IGNORE_FILE ", deploy that folder");
     if (best.evidence == INDEX_ELSEWHERE && second.evidence == INDEX_ELSEWHERE)

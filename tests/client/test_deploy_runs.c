@@ -225,6 +225,10 @@ static void only_low_priority_waits_for_a_processor(void **state)
         (struct dsdn_row_worker){.on_ring = true, .cpu = 1, .memory_mb = 256, .slots = 1, .busy = 1};
     RIG_OK(deploy("type: batch"));
     assert_int_equal(deploy("{type: batch, priority: low}"), DSDN_E_INCOMPLETE);
+    expect_log(DSDN_OK, "note"); /* the previous deployment is back */
+    RIG_OK(exec(NULL));
+    w.options.name = "first";
+    assert_int_equal(deploy("{type: batch, priority: low}"), DSDN_E_INCOMPLETE);
     assert_true(!run.ended && run.exit_code == -1);
     expect_log(DSDN_E_INCOMPLETE, "no result");
     nodes.worker.memory_mb = 255; /* no node fits, which the submission reports */

@@ -64,6 +64,7 @@ static void ordinary_spellings(void **state)
 {
     static const char *const empty[] = {"", "\n", "# nothing\n", "---\n", "{}", "\xef\xbb\xbf"};
     static const char *const same[] = {"\xef\xbb\xbftype: ai\r\nvisibility: public\r\n", "# mine\n---\ntype: \"ai\" # why\n\n'visibility': 'public'",
+                                       "intent:\n  type: ai\n  visibility: public\n", "intent: {type: ai}\nvisibility: public\n",
                                        "{type: ai, visibility: public}", "  type:   ai\n  visibility:\n    public\n...\n"};
     struct intent intent;
     (void)state;
@@ -82,6 +83,9 @@ static void mistakes_are_named(void **state)
     static const char *const cases[][2] = {
         {"type: ai\n\nvisibilty: public\n", "line 3: unknown key \"visibilty\"; did you mean visibility?"},
         {"replicas: 5\n", "line 1: unknown key \"replicas\"; the keys are"},
+        {"intent: static\n", "line 1: `intent:` must be followed"},
+        {"intent:\n  intent:\n", "line 2: unknown key"},
+        {"type: ai\nintent:\n  type: ai\n", "line 3: type is set twice"},
         {"type: webapp\n", "did you mean web_app?"},
         {"visibility: Public\n", "did you mean public?"},
         {"visibility: yes\n", "visibility must be private or public"},

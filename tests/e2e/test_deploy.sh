@@ -111,6 +111,26 @@ refuses 2 "no earlier deployment" dsdn deploy --rollback site
 ends 0 dsdn upload --encrypt site/index.html dsdn://photos/
 refuses 2 "is not a deployment" dsdn deploy site --name photos
 
+# ---- a single-page app, and another project with the same folder name ----
+mkdir -p shop/dist zoo/dist
+echo '<div id="root"></div><script src="/app.js"></script>' >shop/dist/index.html
+seq 20000 >shop/dist/app.js
+echo conditions >shop/dist/terms.html
+printf 'intent:\n  visibility: public\n' >shop/dist/dsdn.yaml
+echo animals >zoo/dist/index.html
+ends 0 dsdn deploy shop/dist
+shop=$(<out)
+refuses 2 "seems to belong to another project" dsdn deploy zoo/dist --public
+shows conditions "${shop}terms"
+shows 'id="root"' "${shop}cart/7"
+gets 200 "${shop}users/j.doe" -H 'Accept: text/html'
+gets 404 "${shop}chunk" -H 'Sec-Fetch-Dest: script'
+gets 200 "${shop}app.js" --compressed
+[ "$(header Content-Encoding)" = gzip ] && cmp -s answer shop/dist/app.js || fail "compression: $(<headers)"
+gets 304 "${shop}app.js" --compressed -H "If-None-Match: $(header ETag)"
+ends 0 dsdn deploy zoo/dist --public --force --quiet
+says "may have been another project" err
+
 programs() {
     # ---- a web app, at the gateway and in `dsdn open` ----
     mkdir -p app/public
@@ -119,6 +139,7 @@ programs() {
     echo 'visibility: public' >app/dsdn.yaml
     ends 0 dsdn deploy app --json
     says "dsdn.yaml makes this deployment public" err
+    says "handler runs at gateways" err
     app=$(jq -r .details.url out) program=$(jq -r .details.program out)
     shows page "$app"
     gets 404 "${app}main.c"
@@ -158,6 +179,7 @@ programs() {
     kill $server && wait $server
     server=
     ends 7 dsdn exec app -- 7
+    says "handler ran on this machine" err
     refuses 6 "used up its steps: type web_app allows 200000000" dsdn exec app -- spin
 
     # The gateway has loaded the handler, and must notice that it is replaced.
@@ -188,7 +210,8 @@ programs() {
     cp handler.wasm job/job.wasm
     echo confidential >job/input/a/b
     ends 0 dsdn deploy job --json
-    detail_is '.output == "confidential\n" and .spec.runs == "here" and .workload == null'
+    detail_is '.output == "confidential\n" and .spec.runs == "here" and .ran == "here" and .workload == null'
+    says "program ran on this machine" err
     ! grep -rqa confidential dev/node* || fail "a node has the private input"
     ends 255 dsdn exec job -- -2147483648
     ends 3 dsdn exec job --json -- 3
@@ -209,6 +232,7 @@ programs() {
     says "started with 0 arguments"
     ends 5 dsdn exec model -- 5
     says numbers
+    says "ran on a node" err
     says "tokens for the run" err
     ! grep -qE '^(read [0-9]|sent;|stored$|this file)|paying' err || fail "the upload of each file is reported: $(<err)"
 

@@ -1,6 +1,7 @@
-/* Intents, deployment records and the output of handlers: an error, or a value that is safe to use. */
+/* Intents, deployment records, pages and the output of handlers: an error, or a value that is safe to use. */
 #include "tests/fuzz/fuzz.h"
 
+#include "client/deploy/html.h"
 #include "client/deploy/record.h"
 #include "sinks/handler/cgi.h"
 #include "sinks/handler/logbook.h"
@@ -22,6 +23,16 @@ static void check_record(const uint8_t *data, size_t size)
     record_write(&d, &t);
     CHECK(!record_read((uint8_t *)t.bytes, t.len, &again, NULL) && again.time_ms == d.time_ms && !strcmp(again.ending, d.ending));
     dsdn_text_free(&t);
+}
+
+static void check_page(const uint8_t *data, size_t size)
+{
+    char *page = strndup((const char *)data, size), value[HTML_VALUE_CAP];
+    struct html_tag tag;
+    CHECK(page && strlen(html_title(page, value)) <= size);
+    for (const char *at = page; html_next_tag(&at, &tag);)
+        CHECK(tag.content <= at && strlen(html_attribute(&tag, "a", value)) < (size_t)(tag.content - tag.name));
+    free(page);
 }
 
 static void check_value(const char *value)
@@ -46,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct logbook logbook;
     check_intent(data, size);
     check_record(data, size);
+    check_page(data, size);
     check_response(data, size);
     CHECK(logbook_add(&logbook, (const char *)data, size) <= logbook.len && logbook.len <= LOGBOOK_BYTES);
     return 0;
