@@ -134,10 +134,10 @@ static int print_run(struct session *s, const struct deploy_run *run, bool with_
         dsdn_text_null(t);
     else
         dsdn_text_u64(t, (uint64_t)run->exit_code);
-    dsdn_text_member_string(t, "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
     dsdn_text_member_u64(t, "steps", run->steps);
     client_describe_bytes(t, "log", run->log, run->log_len);
     client_describe_bytes(t, "output", run->output, run->output_len);
+    dsdn_text_member_string(t, "ran", intent_runs_name(dsdn_zero32(run->workload) ? INTENT_RUNS_HERE : INTENT_RUNS_ON_NODES));
     if (!dsdn_zero32(run->workload)) answer_subject("workload", run->workload);
     if (with_log) (void)print_bytes((struct dsdn_view){run->log, run->log_len}, stderr, NULL);
     return print_bytes((struct dsdn_view){run->output, run->output_len}, stdout, error);

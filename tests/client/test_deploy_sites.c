@@ -210,7 +210,7 @@ static void a_checkout_is_known_by_its_remote(void **state)
         {"repo b/shop git@git.invalid:you/shop.git; f b/shop/dist/index.html '<title>Shop</title>2'", "b/shop/dist", REFUSED},
         {"f shop/docs/dist/index.html '<title>Shop</title>2'", "shop/docs/dist", REFUSED}};
     (void)state;
-    if (system("command -v git >/dev/null")) skip(); /* NOLINT(cert-env33-c) */
+    if (access("/usr/bin/git", X_OK) != 0) skip();
     for (size_t i = 0; i < COUNT(cases); i++) try_clash(&cases[i], "repo shop git@git.invalid:me/shop.git", true);
 }
 
