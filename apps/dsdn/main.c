@@ -258,6 +258,8 @@ static const struct cli_option options[] = {
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), 0, 0, SYNC, NULL, NULL, "delete what the source does not have", NULL},
     {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, GET | LIST | SYNC, NULL, NULL,
      "read a bucket as it was at a time, after the batch seq:N, or in a snapshot", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, SYNC | UPLOAD, NULL, NULL,
+     "keep no conflict copies; replace and delete newer versions too, and accept an empty stream or an unmounted source", NULL},
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
     {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, UPLOAD | SYNC | GET | DELETE, NULL, NULL,
      "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
@@ -340,7 +342,8 @@ static const struct cli_command commands[] = {
      command_upload},
     {"sync", SYNC, 2, 2, "sync FOLDER dsdn://BUCKET[/PREFIX] [--delete] [--dry-run]\nsync dsdn://BUCKET[/PREFIX] FOLDER [--delete] [--dry-run]",
      "Copies the files that are new or differ in size or time, with their times and modes.  A missing bucket is created.  After an\n"
-     "upload, status 0 means that the log records every copy.  Run it again to resume.",
+     "upload, status 0 means that the log records every copy.  Run it again to resume.  Both versions of a conflict are kept, and a\n"
+     "warning says where.",
      command_sync},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},

@@ -112,6 +112,7 @@ int visit_open_as(struct visit *v, const struct options *o, struct client_space_
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
                                               .replaces = o->force,
+                                              .force = o->force,
                                               .type = o->type,
                                               .excludes = o->excludes.items,
                                               .exclude_cnt = o->excludes.cnt}};

@@ -13,12 +13,12 @@ static int prepare(struct folders *f, const struct folder_place *place, uint64_t
 
 /* ---- deleting ---- */
 
-int folder_delete_keys(struct folders *f, const struct folder_place *place, const struct folder_items *list, struct dsdn_error *error)
+static int delete_keys(struct folders *f, const struct folder_place *place, const struct folder_items *list, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     for (size_t i = 0; i < list->cnt && !rc; i++) {
         char key[FOLDER_KEY_CAP];
-        if (list->items[i].todo != FOLDER_TODO_DELETE || (rc = folder_key(place, list->items[i].file.name, key, error))) continue;
+        if ((rc = folder_key(place, list->items[i].file.name, key, error))) break;
         const struct bucket_entry entry = {.key = bucket_key_of(key), .kind = BUCKET_DELETED};
         if (!f->options.dry_run) FOLDER_AWAIT(rc, f, error, bucket_write(place->bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, error));
         if (!rc) folder_report(f, FOLDER_DELETE, key, NULL, list->items[i].file.size);
@@ -34,8 +34,7 @@ int folder_remove(struct folders *f, const struct folder_place *place, struct ds
     int rc = folder_check_exists(place, error);
     if (!rc) rc = folder_check_writable(f, place, error);
     if (!rc) rc = folder_index(f, place, true, &list, error);
-    for (size_t i = 0; i < list.cnt; i++) list.items[i].todo = FOLDER_TODO_DELETE;
-    if (!rc) rc = folder_delete_keys(f, place, &list, error);
+    if (!rc) rc = delete_keys(f, place, &list, error);
     folder_items_free(&list);
     return rc;
 }

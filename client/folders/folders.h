@@ -12,6 +12,7 @@
 #include "client/folders/address.h"
 #include "sinks/buckets/space.h"
 
+#include <limits.h>
 #include <time.h>
 
 enum { FOLDER_KEY_CAP = BUCKET_RAW_KEY_MAX + 2 };
@@ -56,6 +57,7 @@ struct folder_options {
     bool checksum; /* files of equal size are compared by MD5, not by time */
     bool replaces; /* a download or a move may overwrite; an upload always does */
     bool path_is_typed; /* the path of folder_get comes from the user, so it may be a link, a pipe or a device */
+    bool force;    /* a plain mirror: no conflict copies, and no check for an empty stream or an unmounted source */
     const char *type; /* of uploads; NULL: by the file's name */
     /* Shell patterns.  One with a slash in front or inside matches from the top, any other at every level; a slash at the end matches
      * only folders. */
@@ -67,7 +69,7 @@ struct folder_options {
 struct folders {
     struct space *space;
     const struct dsdn_sign_key *key; /* of the space */
-    const char *home;                /* this directory is never uploaded, changed or deleted */
+    const char *home;                /* keeps the state of syncs; no copy reads, changes or deletes it */
     struct folder_host host;
     struct folder_options options;
 
@@ -76,6 +78,8 @@ struct folders {
     uint64_t work;        /* since the last turn */
     uint64_t first_move;  /* the serial of the first move; 0: none */
     unsigned warned;      /* the warnings of sinks/files/output.h that were reported */
+    char machine[17];     /* marks the entries that this home writes; "": unknown */
+    char staged_state[PATH_MAX]; /* the state that folder_finish confirms; "": none */
     bool sending;
     bool stopped; /* the host has failed, so no further file is tried */
 };
@@ -122,7 +126,7 @@ int folder_list(struct folders *f, const struct folder_place *place, bool recurs
 /* ---- uploading (send.c) ---- */
 
 struct folder_source {
-    const char *path; /* a folder or a regular file; NULL, for a single source: read `fd` to its end */
+    const char *path; /* a folder or a file.  A single source may be a pipe, or NULL: read `fd` to its end */
     const char *name; /* below the place; "": a folder's content goes directly there, and a file to the place's key */
     int fd;
 };

@@ -18,15 +18,28 @@ struct folder_file folder_file_of_entry(const struct folder_place *place, const 
     return file;
 }
 
-struct bucket_span folder_first_span(const struct bucket_entry *entry)
+static struct bucket_span first_span(const struct bucket_entry *entry)
 {
     return entry->extent_cnt && entry->extents[0].span_cnt ? entry->extents[0].spans[0] : (struct bucket_span){0};
 }
 
-int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
+struct folder_content folder_content_of(const struct bucket_entry *entry)
 {
-    if (snprintf(key, FOLDER_KEY_CAP, "%s%s", place->key, name) <= BUCKET_KEY_MAX) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_TOO_LARGE, "its key would be longer than 1,024 bytes");
+    struct folder_content content = {.multipart = entry->parts != 0};
+    memcpy(content.md5, entry->md5, FOLDER_MD5_LEN);
+    return content;
+}
+
+struct folder_item folder_item_of_entry(const struct folders *f, struct folder_file file, const struct bucket_entry *entry)
+{
+    const char *machine = bucket_entry_attribute(entry, FOLDER_MACHINE);
+    struct folder_item item = {.file = file,
+                               .first = first_span(entry),
+                               .origin = entry->version.origin,
+                               .serial = entry->version.serial,
+                               .content = folder_content_of(entry)};
+    if (machine) item.writer = strcmp(machine, f->machine) == 0 ? FOLDER_WRITER_HERE : FOLDER_WRITER_ELSEWHERE;
+    return item;
 }
 
 int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error)
@@ -111,9 +124,14 @@ struct indexing {
 static int add_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
 {
     const struct indexing *x = self;
-    struct folder_item item = {.file = *file, .first = folder_first_span(entry)};
-    bool is_conflict = strncmp((const char *)entry->key.bytes, BUCKET_CONFLICTS, strlen(BUCKET_CONFLICTS)) == 0;
-    if (folder_excluded(x->f, file->name) || (is_conflict && !x->with_conflicts)) return DSDN_OK;
+    struct folder_item item = folder_item_of_entry(x->f, *file, entry);
+    char raw[FOLDER_KEY_CAP];
+    if (!x->with_conflicts && folder_is_conflict_copy(entry)) return DSDN_OK;
+    if (bucket_entry_attribute(entry, FOLDER_ESCAPED) && folder_unescape(file->name, raw)) {
+        item.file.name = raw;
+        x->list->has_raw_names = true;
+    }
+    if (folder_excluded(x->f, item.file.name)) return folder_items_leave_out(x->list, item.file, false, error);
     if (!x->place->is_folder) item.file.name = "";
     return folder_items_add(x->list, item, error);
 }
@@ -121,5 +139,7 @@ static int add_entry(void *self, const struct folder_file *file, const struct bu
 int folder_index(struct folders *f, const struct folder_place *place, bool with_conflicts, struct folder_items *list, struct dsdn_error *error)
 {
     struct indexing x = {f, place, with_conflicts || *place->key, list};
-    return folder_list(f, place, true, add_entry, &x, error);
+    int rc = folder_list(f, place, true, add_entry, &x, error);
+    if (list->has_raw_names) folder_items_sort(list);
+    return rc;
 }

@@ -21,6 +21,12 @@ int folder_items_add(struct folder_items *list, struct folder_item item, struct 
     return DSDN_OK;
 }
 
+int folder_items_leave_out(struct folder_items *list, struct folder_file file, bool failed, struct dsdn_error *error)
+{
+    if (!list->unlisted) return DSDN_OK;
+    return folder_items_add(list->unlisted, (struct folder_item){.file = file, .failed = failed}, error);
+}
+
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(((const struct folder_item *)a)->file.name, ((const struct folder_item *)b)->file.name);
@@ -54,6 +60,18 @@ struct folder_item *folder_items_find(const struct folder_items *list, const cha
 {
     struct folder_item *item = folder_items_from(list, name);
     return item && strcmp(item->file.name, name) == 0 ? item : NULL;
+}
+
+bool folder_items_covering(const struct folder_items *list, const char *name)
+{
+    char path[FOLDER_KEY_CAP];
+    for (size_t len = 0; list->cnt && len < sizeof path; len++) {
+        path[len] = 0;
+        bool at_boundary = !len || !name[len] || name[len] == '/' || name[len - 1] == '/';
+        if (at_boundary && folder_items_find(list, path)) return true;
+        if (!(path[len] = name[len])) break;
+    }
+    return false;
 }
 
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix)

@@ -1,77 +1,120 @@
 /* plan.c: compares the two sides of a copy. */
-#include "client/folders/private.h"
+#include "client/folders/plan.h"
 
-#include "log/io.h"
+#include <stdio.h>
 
-#include <limits.h>
-#include <openssl/evp.h>
-#include <stdlib.h>
-#include <unistd.h>
-
-enum { MD5_LEN = 16, PIECE = 1 << 16 };
-
-/* ---- checksums ---- */
-
-static int hash_range(struct folders *f, int fd, uint64_t offset, uint64_t len, EVP_MD_CTX *md5, struct dsdn_error *error)
+void folder_plan_init(struct folder_plan *plan, struct folders *f, const struct folder_place *place,
+                      struct folder_items *from, struct folder_items *to)
 {
-    uint8_t piece[PIECE];
-    int rc = DSDN_OK;
-    for (uint64_t at = 0; at < len && !rc; at += PIECE) {
-        size_t n = len - at < PIECE ? (size_t)(len - at) : PIECE;
-        rc = dsdn_io_read_at(&dsdn_io_system, fd, piece, n, offset + at, "it", error);
-        if (!rc && !EVP_DigestUpdate(md5, piece, n)) rc = dsdn_fail(error, DSDN_E_IO, "MD5 failed");
-        if (!rc) rc = folder_work(f, n, error);
+    *plan = (struct folder_plan){.f = f, .place = place, .from = from, .to = to};
+    from->unlisted = &plan->from_unlisted;
+    to->unlisted = &plan->to_unlisted;
+}
+
+void folder_plan_free(struct folder_plan *plan)
+{
+    folder_state_free(&plan->state);
+    folder_items_free(plan->from);
+    folder_items_free(plan->to);
+    folder_items_free(&plan->from_unlisted);
+    folder_items_free(&plan->to_unlisted);
+}
+
+/* ---- names ---- */
+
+static void find_twins(const struct folder_items *from, const struct folder_items *to)
+{
+    for (size_t i = 0, j = 0; i < from->cnt && j < to->cnt;) {
+        struct folder_item *a = &from->items[i], *b = &to->items[j];
+        int order = strcmp(a->file.name, b->file.name);
+        if (!order) {
+            a->twin = b;
+            b->twin = a;
+            a->replaces = true;
+        }
+        i += order <= 0;
+        j += order >= 0;
     }
-    return rc;
 }
 
-/* A multipart upload has the MD5 of its parts' MD5s. */
-static int hash_like(struct folders *f, int fd, const struct bucket_entry *entry, uint8_t hash[MD5_LEN], struct dsdn_error *error)
+/* Moves *at over the items that have earlier records. */
+static bool has_record(const struct folder_items *list, size_t *at, const struct folder_record *record)
 {
-    EVP_MD_CTX *whole = EVP_MD_CTX_new(), *part = EVP_MD_CTX_new();
-    bool works = whole && part && EVP_DigestInit_ex(whole, EVP_md5(), NULL) && EVP_DigestInit_ex(part, EVP_md5(), NULL);
-    uint64_t offset = 0;
-    int rc = DSDN_OK;
-    for (uint32_t i = 0; i < entry->extent_cnt && works && !rc; i++) {
-        const struct bucket_extent *e = &entry->extents[i];
-        rc = hash_range(f, fd, offset, e->size, entry->parts ? part : whole, error);
-        offset += e->size;
-        if (entry->parts && (i + 1 == entry->extent_cnt || e[1].part != e->part))
-            works = EVP_DigestFinal_ex(part, hash, NULL) && EVP_DigestUpdate(whole, hash, MD5_LEN) && EVP_DigestInit_ex(part, EVP_md5(), NULL);
+    while (*at < list->cnt && !list->items[*at].record) ++*at;
+    bool found = *at < list->cnt && list->items[*at].record == record;
+    *at += found;
+    return found;
+}
+
+/* A file that both sides have deleted is a new one if it comes back. */
+static void forget_deleted(struct folder_plan *plan)
+{
+    size_t from_at = 0, to_at = 0;
+    for (size_t i = 0; i < plan->state.cnt; i++) {
+        struct folder_record *record = plan->state.records[i];
+        bool in_from = has_record(plan->from, &from_at, record), in_to = has_record(plan->to, &to_at, record);
+        if (!in_from && !in_to && !folder_items_covering(&plan->from_unlisted, record->name) &&
+            !folder_items_covering(&plan->to_unlisted, record->name))
+            folder_state_forget(&plan->state, record);
     }
-    works = works && EVP_DigestFinal_ex(whole, hash, NULL);
-    EVP_MD_CTX_free(whole);
-    EVP_MD_CTX_free(part);
-    return rc || works ? rc : dsdn_fail(error, DSDN_E_IO, "MD5 failed");
 }
 
-static int hash_link(const struct folder_item *link, uint8_t hash[MD5_LEN], struct dsdn_error *error)
+/* A name that is not UTF-8 has the same key as the name that spells out its escapes.  The one that the bucket
+ * has keeps the key. */
+static void refuse_shared_keys(struct folder_plan *plan, const struct folder_items *list)
 {
-    char target[PATH_MAX];
-    const char *leaf;
-    int rc = folder_tree_enter(link->tree, link->file.name, false, &leaf, error);
-    if (rc) return rc;
-    ssize_t len = readlinkat(link->tree->fd, leaf, target, sizeof target);
-    return len >= 0 && EVP_Digest(target, (size_t)len, hash, NULL, EVP_md5(), NULL) ? DSDN_OK : dsdn_fail(error, DSDN_E_IO, "reading the link failed");
+    for (size_t i = 0; list->has_raw_names && i < list->cnt; i++) {
+        struct folder_item *raw = &list->items[i];
+        char key[FOLDER_KEY_CAP];
+        if ((raw->tree && raw->twin) || S_ISDIR(raw->file.mode) || !folder_escape(raw->file.name, key, sizeof key)) continue;
+        struct folder_item *spelled = folder_items_find(plan->from, key), *stored = raw->tree ? folder_items_find(plan->to, key) : raw;
+        struct folder_item *refused = !raw->tree ? spelled : spelled || stored ? raw : NULL;
+        if (!refused) continue;
+        folder_report(plan->f, FOLDER_FAILED, refused->file.name, "another file has its key, because a name is not UTF-8; rename one of them", 0);
+        refused->failed = true;
+        if (stored) stored->todo = FOLDER_TODO_NOTHING;
+    }
 }
 
-/* A file that cannot be compared counts as different, and the copy then reports why. */
-static int same_checksum(struct folders *f, const struct folder_place *place, const struct folder_item *local, bool *same, struct dsdn_error *error)
+static bool keeps(const struct folder_items *list, const char *name, bool is_prefix)
 {
-    struct bucket_entry *entry;
-    struct stat st = {.st_size = (off_t)local->file.size};
-    uint8_t hash[MD5_LEN];
-    bool is_link = S_ISLNK(local->file.mode);
-    int fd = -1, rc = folder_entry(f, place, local->file.name, &entry, error);
-    if (!rc && !is_link) rc = folder_tree_open(local->tree, local->file.name, &fd, &st, error);
-    if (!rc) rc = is_link ? hash_link(local, hash, error) : hash_like(f, fd, entry, hash, error);
-    *same = !rc && (uint64_t)st.st_size == entry->size && memcmp(hash, entry->md5, MD5_LEN) == 0;
-    if (fd >= 0) close(fd);
-    free(entry);
-    return f->stopped ? rc : DSDN_OK;
+    size_t len = strlen(name) + !is_prefix;
+    const struct folder_item *item = folder_items_from(list, name);
+    for (; item && item < list->items + list->cnt && strncmp(item->file.name, name, len) == 0; item++)
+        if (item->todo != FOLDER_TODO_DELETE && !item->deleted) return true;
+    return false;
 }
 
-/* ---- the plan ---- */
+/* Of the file or folder that the first `len` bytes name. */
+static bool clashes(const struct folder_plan *plan, const char *name, size_t len)
+{
+    char other[FOLDER_KEY_CAP];
+    bool is_file = !name[len];
+    (void)snprintf(other, sizeof other, "%.*s%s", (int)len, name, is_file ? "/" : "");
+    return keeps(plan->to, other, is_file) || keeps(&plan->to_unlisted, other, is_file);
+}
+
+bool folder_plan_clashes_at(const struct folder_plan *plan, const struct folder_item *item)
+{
+    const char *name = item->file.name;
+    const struct folder_item *next = item->twin ? item->twin + 1 : NULL;
+    size_t len = strlen(name);
+    if (S_ISDIR(item->file.mode)) return clashes(plan, name, len - 1);
+    /* This saves a search for most files that both sides have. */
+    if (next && (next == plan->to->items + plan->to->cnt || strncmp(next->file.name, name, len) != 0)) return false;
+    return clashes(plan, name, len);
+}
+
+bool folder_plan_clashes(const struct folder_plan *plan, const char *name)
+{
+    for (size_t len = 0; name[len]; len += name[len] == '/') {
+        len += strcspn(name + len, "/");
+        if (clashes(plan, name, len)) return true;
+    }
+    return false;
+}
+
+/* ---- files ---- */
 
 /* The owner of a downloaded folder can always write to it, so those bits are not compared. */
 static bool same_mode(const struct folder_file *a, const struct folder_file *b)
@@ -80,57 +123,53 @@ static bool same_mode(const struct folder_file *a, const struct folder_file *b)
     return !a->has_mode || !b->has_mode || !((a->mode ^ b->mode) & compared);
 }
 
-static int compare(struct folders *f, const struct folder_place *place, struct folder_item *from, const struct folder_item *to,
-                   struct dsdn_error *error)
+/* Size and time prove nothing if the bucket is known to have got other content. */
+static bool needs_checksum(const struct folder_plan *plan, const struct folder_item *remote)
 {
-    const struct folder_file *a = &from->file, *b = &to->file;
+    const struct folder_record *record = remote->record;
+    if (S_ISDIR(remote->file.mode)) return false;
+    return plan->f->options.checksum ||
+           (record && record->flags & FOLDER_RECORD_SYNCED && memcmp(record->md5, remote->content.md5, FOLDER_MD5_LEN) != 0);
+}
+
+static int compare(struct folder_plan *plan, struct folder_item *from, struct dsdn_error *error)
+{
+    struct folders *f = plan->f;
+    struct folder_item *local = plan->uploads ? from : from->twin, *remote = local->twin;
+    const struct folder_file *a = &from->file, *b = &from->twin->file;
     bool same_time = S_ISDIR(a->mode) || folder_time_same(a->time, b->time);
     bool same = (a->mode & S_IFMT) == (b->mode & S_IFMT) && (S_ISDIR(a->mode) || a->size == b->size);
     int rc = DSDN_OK;
     if (!f->options.checksum || S_ISLNK(a->mode)) same &= same_time; /* a link with another time is made anew */
-    if (same && f->options.checksum && !S_ISDIR(a->mode)) rc = same_checksum(f, place, from->tree ? from : to, &same, error);
-    if (from->tree) from->first = to->first;
-    from->replaces = true;
+    if (same && needs_checksum(plan, remote)) rc = folder_same_content(plan, local, &same, error);
+    if (same) folder_state_synced(&plan->state, local, &remote->content, folder_stamp(&local->file));
+    if (plan->uploads && f->options.type && S_ISREG(a->mode)) same = false; /* the type is not compared */
     from->todo = !same ? FOLDER_TODO_COPY : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;
     f->totals.unchanged += from->todo == FOLDER_TODO_NOTHING && !S_ISDIR(a->mode);
     return rc;
 }
 
-static void plan_deletions(const struct folder_items *from, struct folder_items *to)
+int folder_plan_make(struct folder_plan *plan, struct dsdn_error *error)
 {
-    for (size_t i = 0; i < to->cnt; i++) {
-        struct folder_item *item = &to->items[i];
-        bool needed = S_ISDIR(item->file.mode) ? folder_items_have_prefix(from, item->file.name) : folder_items_find(from, item->file.name) != NULL;
-        if (!needed) item->todo = FOLDER_TODO_DELETE;
+    folder_items_sort(&plan->from_unlisted);
+    folder_items_sort(&plan->to_unlisted);
+    find_twins(plan->from, plan->to);
+    folder_state_attach(&plan->state, plan->from);
+    folder_state_attach(&plan->state, plan->to);
+    forget_deleted(plan);
+    int rc = folder_plan_deletions(plan, error);
+    if (!rc && plan->uploads) {
+        refuse_shared_keys(plan, plan->from);
+        refuse_shared_keys(plan, plan->to);
     }
-}
-
-void folder_hold_deletions(struct folders *f, struct folder_items *to)
-{
-    bool held = false;
-    for (size_t i = 0; f->totals.failed && i < to->cnt; i++) {
-        held |= to->items[i].todo == FOLDER_TODO_DELETE;
-        to->items[i].todo = FOLDER_TODO_NOTHING;
-    }
-    if (held) folder_report(f, FOLDER_WARNING, "--delete", "nothing is deleted, because some files failed; fix them, or leave them out with --exclude", 0);
-}
-
-int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error)
-{
-    bool has_files = false;
-    int rc = DSDN_OK;
-    for (size_t i = 0; i < from->cnt; i++) has_files |= !S_ISDIR(from->items[i].file.mode);
-    if (f->options.deletes && !has_files)
-        return dsdn_fail(error, DSDN_E_USAGE, "the source has no files, so --delete would remove everything; nothing was changed");
-    if (f->options.deletes) plan_deletions(from, to);
-    for (size_t i = 0; i < from->cnt && !rc; i++) {
-        struct folder_item *item = &from->items[i];
-        const struct folder_item *twin = folder_items_find(to, item->file.name);
-        if (twin)
-            rc = compare(f, place, item, twin, error);
-        else if (!item->implied)
+    for (size_t i = 0; i < plan->from->cnt && !rc; i++) {
+        struct folder_item *item = &plan->from->items[i];
+        if (item->twin)
+            rc = compare(plan, item, error);
+        else if (!item->implied && !item->failed)
             item->todo = FOLDER_TODO_COPY;
-        if (!rc) rc = folder_work(f, FOLDER_ITEM_WORK, error);
+        if (!rc) rc = folder_work(plan->f, FOLDER_ITEM_WORK, error);
     }
-    return rc;
+    if (!rc) rc = folder_hold_deletions(plan, error);
+    return rc || plan->f->options.force ? rc : folder_plan_conflicts(plan, error);
 }

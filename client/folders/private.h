@@ -9,8 +9,15 @@
 #include <sys/stat.h>
 
 #define FOLDER_PART ".dsdn-part-" /* begins the name of a file that is being downloaded */
+#define FOLDER_ASIDE ".dsdn-conflicts" /* a local folder for the versions that a download has displaced */
 #define FOLDER_CLASH "the bucket has a file and a folder of this name, and a download cannot have both"
 
+/* Attributes of entries (docs/formats/bucket.md). */
+#define FOLDER_MACHINE ":machine"
+#define FOLDER_ESCAPED ":escaped"
+#define FOLDER_OWN_KEY ":own-key"
+
+enum { FOLDER_MD5_LEN = 16 };
 enum { FOLDER_ITEM_WORK = 1 << 10, FOLDER_FILE_WORK = 32 << 10 }; /* for folder_work: looking at a name, and copying a file */
 
 /* ---- work.c ---- */
@@ -24,6 +31,7 @@ int folder_wait(struct folders *f, struct dsdn_error *error);
 int folder_work(struct folders *f, uint64_t amount, struct dsdn_error *error);
 /* folder_report counts an event and passes it on. */
 void folder_report(struct folders *f, enum folder_action action, const char *name, const char *detail, uint64_t size);
+void folder_warn(struct folders *f, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* folder_excuse reports the failure of one file and returns 0, unless the failure would hit the other files too. */
 int folder_excuse(struct folders *f, const char *name, int rc, struct dsdn_error *error);
 int folder_no_memory(struct dsdn_error *error);
@@ -34,6 +42,7 @@ struct folder_tree {
     const char *path;
     bool is_file;
     size_t skip; /* bytes in front of its items' names that are not part of their paths */
+    bool allows_raw_names; /* those that are not UTF-8 */
     bool has_home;
     struct stat home;
     int fd; /* of `dir`, the last directory that was opened; -1: none */
@@ -44,6 +53,9 @@ struct folder_tree {
 void folder_tree_init(struct folder_tree *tree, const struct folders *f, const char *path);
 void folder_tree_close(struct folder_tree *tree);
 bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st);
+/* folder_tree_identity changes when another directory takes the folder's path. */
+uint64_t folder_tree_identity(const struct folder_tree *tree);
+bool folder_tree_is_mount(const struct folder_tree *tree);
 /* folder_tree_enter makes tree->fd the directory of a name, which is the folder itself if the name ends with a slash.  It follows no link.
  * *leaf is the rest of the name. */
 int folder_tree_enter(struct folder_tree *tree, const char *name, bool create, const char **leaf, struct dsdn_error *error);
@@ -56,27 +68,49 @@ int folder_tree_open(struct folder_tree *tree, const char *name, int *fd, struct
 
 enum folder_todo { FOLDER_TODO_NOTHING, FOLDER_TODO_COPY, FOLDER_TODO_UPDATE, FOLDER_TODO_DELETE };
 
+enum folder_writer { FOLDER_WRITER_UNNAMED, FOLDER_WRITER_HERE, FOLDER_WRITER_ELSEWHERE };
+
+struct folder_content {
+    uint8_t md5[FOLDER_MD5_LEN];
+    bool multipart;
+};
+
 struct folder_item {
-    struct folder_file file; /* owns its name */
-    struct folder_tree *tree; /* NULL: it is in a bucket */
-    struct bucket_span first; /* where the bytes of its entry, or of the one that it was compared with, begin */
+    struct folder_file file;      /* owns its name, which is the local one and may not be UTF-8 */
+    struct folder_tree *tree;     /* NULL: it is in a bucket */
+    struct folder_item *twin;     /* of the same name on the other side, or NULL */
+    struct folder_record *record; /* state.h; may be NULL */
+    struct bucket_span first;     /* where the bytes of its entry begin */
+    uint64_t origin, serial;      /* the version of its entry */
+    enum folder_writer writer;
     enum folder_todo todo;
-    bool implied;  /* a local folder with files and a usual mode, which needs no entry */
-    bool replaces; /* the destination has this name */
+    struct folder_content content; /* of a local file: only once it has been read */
+    bool implied;   /* a local folder with files and a usual mode, which needs no entry */
+    bool is_mount;  /* a local folder on another file system than its parent */
+    bool replaces;  /* the destination has this name */
+    bool set_aside; /* this version becomes a conflict copy */
+    bool stale;     /* it is not uploaded, because the bucket has a later version */
+    bool deleted;
+    bool failed;    /* it could not be read or copied */
 };
 
 struct folder_items {
     struct folder_item *items;
     size_t cnt, cap;
+    bool has_raw_names;
+    struct folder_items *unlisted; /* if set, gets what is there but left out: excluded, special or failed */
 };
 
 int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error);
+int folder_items_leave_out(struct folder_items *list, struct folder_file file, bool failed, struct dsdn_error *error);
 void folder_items_sort(struct folder_items *list);
 void folder_items_free(struct folder_items *list);
 /* folder_items_from is the first item whose name is not less, or NULL. */
 struct folder_item *folder_items_from(const struct folder_items *list, const char *name);
 /* folder_items_find is the item of that name, or NULL. */
 struct folder_item *folder_items_find(const struct folder_items *list, const char *name);
+/* folder_items_covering: the list has the name, or a folder that it is in, with or without the slash. */
+bool folder_items_covering(const struct folder_items *list, const char *name);
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix);
 /* name: below the place, as on both sides of a copy. */
 bool folder_excluded(const struct folders *f, const char *name);
@@ -89,12 +123,27 @@ struct folder_file folder_file_of_stat(const char *name, const struct stat *st);
 int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix, const struct folder_items *source, struct folder_items *list,
                 struct dsdn_error *error);
 
+/* ---- keys.c ---- */
+
+bool folder_is_utf8(const char *name);
+/* folder_escape copies as much of a name as fits, and returns whether it needed escapes to become UTF-8. */
+bool folder_escape(const char *name, char *key, size_t cap);
+/* False: folder_escape does not make this key from any name that needs it. */
+bool folder_unescape(const char *key, char name[FOLDER_KEY_CAP]);
+/* folder_key is the key of a name below the place.  TOO_LARGE. */
+int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error);
+/* folder_conflict_key depends on the content, so a version is kept only once. */
+void folder_conflict_key(const struct folder_place *place, const char *name, const uint8_t md5[FOLDER_MD5_LEN], uint64_t size,
+                         char key[FOLDER_KEY_CAP]);
+bool folder_is_conflict_key(const char *key);
+/* folder_is_conflict_copy is false for a file that was uploaded under such a key. */
+bool folder_is_conflict_copy(const struct bucket_entry *entry);
+
 /* ---- index.c ---- */
 
 struct folder_file folder_file_of_entry(const struct folder_place *place, const char *name, const struct bucket_entry *entry);
-struct bucket_span folder_first_span(const struct bucket_entry *entry);
-/* folder_key is the key of a name below the place.  TOO_LARGE. */
-int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error);
+struct folder_content folder_content_of(const struct bucket_entry *entry);
+struct folder_item folder_item_of_entry(const struct folders *f, struct folder_file file, const struct bucket_entry *entry);
 /* *entry is for free(), and NULL after a failure. */
 int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error);
 /* folder_index adds the keys of a place that are not excluded.  A single key has the name "". */
@@ -104,15 +153,10 @@ int folder_index(struct folders *f, const struct folder_place *place, bool with_
 
 /* folder_path_fault says why a name cannot be a path below a folder, or returns NULL. */
 const char *folder_path_fault(const char *name);
+/* folder_folded_name is the same for all names that a file system may take for one.  For free(); NULL: no memory. */
+char *folder_folded_name(const char *name);
 /* folder_screen reports and removes the keys that cannot be downloaded. */
 int folder_screen(struct folders *f, struct folder_items *list, struct dsdn_error *error);
-
-/* ---- plan.c ---- */
-
-/* folder_plan sets `todo` on both sides, of which one is local.  USAGE: it would delete because the source is empty. */
-int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error);
-/* folder_hold_deletions cancels the planned deletions if a file has failed.  That file may be one of them under a new name. */
-void folder_hold_deletions(struct folders *f, struct folder_items *to);
 
 /* ---- place.c ---- */
 
@@ -128,11 +172,6 @@ int folder_check_writable(const struct folders *f, const struct folder_place *pl
  * it may be NULL.  It fails only if the host does. */
 int folder_warn_of_clashes(struct folders *f, const struct folder_place *place,
                            const struct folder_items *list, const char *leaving, struct dsdn_error *error);
-
-/* ---- edit.c ---- */
-
-/* folder_delete_keys deletes the keys of the items that are marked so. */
-int folder_delete_keys(struct folders *f, const struct folder_place *place, const struct folder_items *list, struct dsdn_error *error);
 
 /* ---- fetch.c ---- */
 

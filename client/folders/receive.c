@@ -1,11 +1,10 @@
 /* receive.c: downloads a folder, in the order of its packs.
  *
  * Files are written under temporary names.  One sync makes a whole batch of them durable, and only then do they get their names. */
-#include "client/folders/private.h"
+#include "client/folders/plan.h"
 
 #include "log/chunk_tree.h"
 #include "log/key_guard.h"
-#include "sinks/files/unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,6 +27,8 @@ struct receiving {
     const struct folder_place *place;
     struct folder_tree tree;
     struct folder_items remote, local;
+    struct folder_plan plan;
+    struct folder_aside aside;
     int lock; /* the folder; -1: not open */
 
     struct folder_item **order; /* the files to copy */
@@ -63,6 +64,8 @@ static int give_name(struct receiving *r, size_t at, bool is_last, struct dsdn_e
 {
     struct dsdn_output out;
     prepare_output(r, at, &out);
+    int rc = r->order[at]->twin ? folder_set_aside(r->f, &r->aside, r->order[at]->twin, error) : DSDN_OK;
+    if (rc) return rc;
     if (is_last) dsdn_output_take_over(&out, &r->output);
     return folder_name_part(r->f, r->place, &r->order[at]->file, &out, error);
 }
@@ -77,7 +80,7 @@ static int end_batch(struct receiving *r, size_t end, struct dsdn_error *error)
 {
     int rc = r->named < end ? sync_volume(r, error) : DSDN_OK;
     for (; r->named < end; r->named++) {
-        const struct folder_item *item = r->order[r->named];
+        struct folder_item *item = r->order[r->named];
         struct dsdn_error why = DSDN_ERROR_INIT;
         char part[PART_CAP];
         const char *leaf;
@@ -85,6 +88,8 @@ static int end_batch(struct receiving *r, size_t end, struct dsdn_error *error)
         part_name(r->named, part);
         int failed = folder_tree_enter(&r->tree, item->file.name, false, &leaf, &why);
         if (!failed && (rc || (failed = give_name(r, r->named, r->named + 1 == end, &why)))) (void)unlinkat(r->tree.fd, part, 0);
+        item->failed = rc || failed;
+        if (!item->failed) folder_state_synced(&r->plan.state, item, &item->content, folder_stamp(&item->file));
         if (!rc) folder_report(r->f, failed ? FOLDER_FAILED : FOLDER_DOWNLOAD, item->file.name, failed ? why.message : NULL, item->file.size);
     }
     dsdn_output_close(&r->output);
@@ -163,11 +168,13 @@ static int write_part(struct receiving *r, size_t at, struct dsdn_error *error)
     int rc = folder_entry(r->f, r->place, item->file.name, &entry, error);
     if (!rc && !(rc = enter(r, at, error))) {
         item->file = folder_file_of_entry(r->place, item->file.name, entry); /* it may be newer than the list */
+        item->content = folder_content_of(entry);
         prepare_output(r, at, &r->output);
         rc = folder_fetch_part(r->f, r->place, entry, &item->file, &r->output, error);
     }
     free(entry);
     if (rc) item->todo = FOLDER_TODO_NOTHING;
+    item->failed = rc != DSDN_OK;
     r->unnamed += item->file.size;
     return folder_excuse(r->f, item->file.name, rc, error);
 }
@@ -209,16 +216,24 @@ static int restore(struct receiving *r, const struct folder_item *item, struct d
     return rc;
 }
 
+static int rehearse(struct receiving *r, struct folder_item *item, struct dsdn_error *error)
+{
+    if (item->twin) return folder_set_aside(r->f, &r->aside, item->twin, error);
+    item->failed = folder_plan_clashes(&r->plan, item->file.name);
+    return item->failed ? dsdn_fail(error, DSDN_E_EXISTS, "a local file or folder is in its way") : DSDN_OK;
+}
+
 /* Folders get their modes before any file is in them. */
 static int restore_all(struct receiving *r, struct dsdn_error *error)
 {
     bool dry_run = r->f->options.dry_run;
     int rc = DSDN_OK;
     for (size_t i = 0; i < r->remote.cnt && !rc; i++) {
-        const struct folder_item *item = &r->remote.items[i];
+        struct folder_item *item = &r->remote.items[i];
         bool copies = item->todo == FOLDER_TODO_COPY;
         if (copies ? !dry_run && !S_ISDIR(item->file.mode) : !item->todo || !r->f->options.replaces) continue;
-        if (!dry_run) rc = restore(r, item, error);
+        rc = dry_run ? rehearse(r, item, error) : restore(r, item, error);
+        if (!rc) folder_state_synced(&r->plan.state, item, &item->content, folder_stamp(&item->file));
         if (!rc) folder_report(r->f, copies ? FOLDER_DOWNLOAD : FOLDER_UPDATE, item->file.name, NULL, item->file.size);
         rc = folder_excuse(r->f, item->file.name, rc, error);
         if (!rc) rc = folder_work(r->f, FOLDER_ITEM_WORK, error);
@@ -234,19 +249,21 @@ static bool is_own_key(struct receiving *r, const struct folder_item *item, cons
     return true;
 }
 
-/* A folder stays if it has something that is not in the list, such as an excluded file. */
-static int delete_one(struct receiving *r, const struct folder_item *item, struct dsdn_error *error)
+/* A folder stays if something has appeared in it. */
+static int delete_one(struct receiving *r, struct folder_item *item, struct dsdn_error *error)
 {
     char name[FOLDER_KEY_CAP];
     const char *leaf;
     bool is_folder = S_ISDIR(item->file.mode);
     (void)snprintf(name, sizeof name, "%.*s", (int)strlen(item->file.name) - is_folder, item->file.name);
-    int rc = r->f->options.dry_run ? DSDN_OK : folder_tree_enter(&r->tree, name, false, &leaf, error);
-    if (rc) return rc;
-    if (!r->f->options.dry_run && is_own_key(r, item, leaf)) return DSDN_OK;
+    int rc = folder_tree_enter(&r->tree, name, false, &leaf, error);
+    if (rc || is_own_key(r, item, leaf)) return rc;
     if (!r->f->options.dry_run) folder_tree_unlock(&r->tree);
-    if (!r->f->options.dry_run && unlinkat(r->tree.fd, leaf, is_folder ? AT_REMOVEDIR : 0) != 0)
+    if ((rc = folder_set_aside(r->f, &r->aside, item, error))) return rc;
+    if (!r->f->options.dry_run && !item->set_aside && unlinkat(r->tree.fd, leaf, is_folder ? AT_REMOVEDIR : 0) != 0)
         return errno == ENOTEMPTY || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "deleting it");
+    folder_state_forget(&r->plan.state, item->record);
+    item->deleted = true;
     folder_report(r->f, FOLDER_DELETE, item->file.name, NULL, item->file.size);
     return DSDN_OK;
 }
@@ -267,7 +284,7 @@ static int delete_range(struct receiving *r, size_t first, size_t end, struct ds
 /* The same for all names that a file system may take for one.  For free(); NULL: no memory. */
 static char *folded_path(const char *name)
 {
-    char *folded = dsdn_name_form(name, DSDN_NAME_FOLDED);
+    char *folded = folder_folded_name(name);
     if (folded && *folded && folded[strlen(folded) - 1] == '/') folded[strlen(folded) - 1] = 0;
     return folded;
 }
@@ -298,7 +315,6 @@ static int delete_obstacles(struct receiving *r, struct dsdn_error *error)
 {
     struct folder_items taken = {.cnt = 0};
     int rc = DSDN_OK;
-    folder_hold_deletions(r->f, &r->local);
     for (size_t i = 0; r->local.cnt && i < r->remote.cnt && !rc; i++) {
         const struct folder_item *item = &r->remote.items[i];
         if (item->todo == FOLDER_TODO_COPY && !item->replaces) rc = note_if_taken(r, item->file.name, &taken, error);
@@ -325,8 +341,8 @@ static int delete_obstacles(struct receiving *r, struct dsdn_error *error)
 /* This comes last, because a deleted file may be the only local copy of one that the bucket has under a new name. */
 static int delete_rest(struct receiving *r, struct dsdn_error *error)
 {
-    folder_hold_deletions(r->f, &r->local);
-    return delete_range(r, 0, r->local.cnt, error);
+    int rc = folder_hold_deletions(&r->plan, error);
+    return rc ? rc : delete_range(r, 0, r->local.cnt, error);
 }
 
 /* ---- the whole ---- */
@@ -369,27 +385,64 @@ static int sync_other_changes(const struct receiving *r, struct dsdn_error *erro
     return r->lock >= 0 && is_needed ? dsdn_output_sync_volume(r->lock, r->tree.path, error) : DSDN_OK;
 }
 
+static int plan(struct receiving *r, struct dsdn_error *error)
+{
+    struct folder_state *state = &r->plan.state;
+    r->plan.root = &r->tree;
+    folder_state_load(r->f, r->place, &(struct folder_source){r->tree.path, "", -1}, 1, state);
+    int rc = folder_plan_make(&r->plan, error);
+    if (!rc) rc = check_not_replacing(r, error);
+    if (rc) return rc;
+    /* If the download ends early, the files that it has not brought back must not count as deleted here. */
+    for (size_t i = 0; i < r->remote.cnt; i++)
+        if (!r->remote.items[i].twin) folder_state_forget(state, r->remote.items[i].record);
+    folder_state_complete(state);
+    folder_state_save(r->f, r->place, state);
+    return DSDN_OK;
+}
+
+/* Whoever downloads an earlier state and uploads it means to replace the present one. */
+static int accept_present(struct receiving *r, struct dsdn_error *error)
+{
+    struct folder_place present = *r->place;
+    struct folder_items list = {.cnt = 0};
+    int rc;
+    FOLDER_AWAIT(rc, r->f, error, space_visit(r->f->space, &present.id, NULL, &present.bucket, error));
+    if (rc) return r->f->stopped ? rc : DSDN_OK;
+    rc = folder_index(r->f, &present, false, &list, error);
+    folder_state_attach(&r->plan.state, &list);
+    for (size_t i = 0; i < list.cnt && !rc; i++) {
+        const struct folder_item *local = folder_items_find(&r->local, list.items[i].file.name);
+        if (!local || local->twin || local->deleted) folder_state_accept(&r->plan.state, &list.items[i]);
+    }
+    folder_state_save(r->f, &present, &r->plan.state);
+    folder_items_free(&list);
+    folder_release(&present);
+    return r->f->stopped ? rc : DSDN_OK;
+}
+
 int folder_receive(struct folders *f, const struct folder_place *place, const char *path, struct dsdn_error *error)
 {
     struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1};
     folder_tree_init(&r.tree, f, path);
+    folder_plan_init(&r.plan, f, place, &r.remote, &r.local);
     int rc = folder_check_exists(place, error);
     if (!rc) rc = folder_index(f, place, false, &r.remote, error);
     if (!rc) rc = folder_screen(f, &r.remote, error);
     if (!rc) rc = open_folder(&r, error);
-    if (!rc) rc = folder_plan(f, place, &r.remote, &r.local, error);
-    if (!rc) rc = check_not_replacing(&r, error);
+    if (!rc) rc = plan(&r, error);
     if (!rc && f->options.deletes) rc = delete_obstacles(&r, error);
     folder_tree_close(&r.tree); /* an unlocked folder gets its mode back before that is changed */
     if (!rc) rc = restore_all(&r, error);
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
     if (!rc && f->options.deletes) rc = delete_rest(&r, error);
     if (!rc) rc = sync_other_changes(&r, error);
+    if (!rc && f->host.rewind && !f->totals.failed && !f->options.dry_run) rc = accept_present(&r, error);
+    if (!rc) folder_state_save(f, place, &r.plan.state); /* the files are durable only now */
     if (r.lock >= 0) close(r.lock);
     if (r.volume >= 0) close(r.volume);
     folder_tree_close(&r.tree);
-    folder_items_free(&r.remote);
-    folder_items_free(&r.local);
+    folder_plan_free(&r.plan);
     free((void *)r.order);
     return rc;
 }

@@ -14,6 +14,7 @@ struct scan {
     struct folder_tree *tree;
     const struct folder_items *source;
     struct folder_items *list;
+    dev_t device; /* of the directory that is being read */
     char name[FOLDER_KEY_CAP + NAME_MAX + 2];
 };
 
@@ -27,15 +28,27 @@ struct folder_file folder_file_of_stat(const char *name, const struct stat *st)
 }
 
 /* In a destination, what is left out of the list is simply never deleted. */
-static int leave_out(const struct scan *s, enum folder_action action, const char *why)
+static int pass_over(const struct scan *s, struct dsdn_error *error)
 {
-    if (!s->source) folder_report(s->f, action, s->name, why, 0);
-    return DSDN_OK;
+    return folder_items_leave_out(s->list, (struct folder_file){.name = s->name}, false, error);
+}
+
+static int leave_out(const struct scan *s, const char *why, struct dsdn_error *error)
+{
+    if (!s->source) folder_warn(s->f, s->name, "left out, because %s", why);
+    return pass_over(s, error);
+}
+
+static int refuse(const struct scan *s, const struct stat *st, const char *why, struct dsdn_error *error)
+{
+    if (!s->source) folder_report(s->f, FOLDER_FAILED, s->name, why, 0);
+    return folder_items_leave_out(s->list, folder_file_of_stat(s->name, st), true, error);
 }
 
 static int unreadable(const struct scan *s, int number, struct dsdn_error *error)
 {
-    return folder_excuse(s->f, *s->name ? s->name : s->tree->path, dsdn_fail_errno(error, number, "reading it"), error);
+    int rc = folder_excuse(s->f, *s->name ? s->name : s->tree->path, dsdn_fail_errno(error, number, "reading it"), error);
+    return rc ? rc : folder_items_leave_out(s->list, (struct folder_file){.name = s->name, .mode = S_IFDIR}, true, error);
 }
 
 static int scan_dir(struct scan *s, int fd, struct dsdn_error *error);
@@ -46,9 +59,13 @@ static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct
     size_t at = s->list->cnt;
     uint64_t failed = s->f->totals.failed;
     mode_t mode = st->st_mode & 0777;
-    int rc = folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, st), .tree = s->tree}, error);
+    dev_t parent = s->device;
+    const struct folder_item folder = {.file = folder_file_of_stat(s->name, st), .tree = s->tree, .is_mount = st->st_dev != parent};
+    int rc = folder_items_add(s->list, folder, error);
     if (rc) close(fd);
+    s->device = st->st_dev;
     if (!rc) rc = scan_dir(s, fd, error);
+    s->device = parent;
     if (rc) return rc;
     bool has_items = s->list->cnt > at + 1;
     s->list->items[at].implied = has_items && (mode == 0755 || mode == 0775);
@@ -59,9 +76,11 @@ static int add_open_folder(struct scan *s, int fd, const struct stat *st, struct
 
 static int add_folder(struct scan *s, int parent, const char *leaf, const struct stat *st, struct dsdn_error *error)
 {
-    if (folder_tree_is_home(s->tree, st)) return leave_out(s, FOLDER_WARNING, "left out, because it is the home of this program and has your key");
-    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return DSDN_OK;
+    if (folder_tree_is_home(s->tree, st)) return leave_out(s, "it is the home of this program and has your key", error);
+    if (strcmp(leaf, FOLDER_ASIDE) == 0) return leave_out(s, "it holds the conflict copies of downloads; take what you need, and remove it", error);
+    if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return pass_over(s, error);
     int fd = openat(parent, leaf, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT) return DSDN_OK;
     return fd < 0 ? unreadable(s, errno, error) : add_open_folder(s, fd, st, error);
 }
 
@@ -72,14 +91,16 @@ static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *
     if (fstatat(parent, leaf, &st, AT_SYMLINK_NOFOLLOW) != 0) return errno == ENOENT ? DSDN_OK : unreadable(s, errno, error);
     if (!S_ISDIR(st.st_mode) && strncmp(leaf, FOLDER_PART, strlen(FOLDER_PART)) == 0) {
         if (s->source && !s->f->options.dry_run) (void)unlinkat(parent, leaf, 0);
-        return leave_out(s, FOLDER_WARNING, "left out, because it is an unfinished download");
+        return s->source ? DSDN_OK : leave_out(s, "it is an unfinished download", error);
     }
     if (S_ISDIR(st.st_mode)) memcpy(s->name + len++, "/", 2);
-    if (folder_excluded(s->f, s->name)) return DSDN_OK;
-    if (!dsdn_utf8_valid((const uint8_t *)leaf, strlen(leaf))) return leave_out(s, FOLDER_FAILED, "its name is not UTF-8");
-    if (len > BUCKET_KEY_MAX) return leave_out(s, FOLDER_FAILED, "its path is longer than 1,024 bytes");
+    if (folder_excluded(s->f, s->name)) return pass_over(s, error);
+    bool is_raw = !folder_is_utf8(leaf);
+    if (is_raw && !s->tree->allows_raw_names) return refuse(s, &st, "its name is not UTF-8", error);
+    s->list->has_raw_names |= is_raw;
+    if (len > BUCKET_KEY_MAX) return refuse(s, &st, "its path is longer than 1,024 bytes", error);
     if (S_ISDIR(st.st_mode)) return add_folder(s, parent, leaf, &st, error);
-    if (!S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode)) return leave_out(s, FOLDER_WARNING, "left out, because it is a device, a pipe or a socket");
+    if (!S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode)) return leave_out(s, "it is a device, a pipe or a socket", error);
     return folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, &st), .tree = s->tree}, error);
 }
 
@@ -124,5 +145,6 @@ int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix,
     if (fstat(tree->fd, &st) != 0) return unreadable(&s, errno, error);
     int fd = tree->fd;
     tree->fd = -1;
+    s.device = st.st_dev;
     return *s.name ? add_open_folder(&s, fd, &st, error) : scan_dir(&s, fd, error);
 }

@@ -15,6 +15,7 @@ const char *folder_path_fault(const char *name)
         if (len <= 2 && strspn(p, ".") >= len) return "it is not a file name: a part of it is empty, \".\" or \"..\"";
         if (len > NAME_MAX) return "it is not a file name: a part of it is longer than 255 bytes";
         if (strncmp(p, FOLDER_PART, strlen(FOLDER_PART)) == 0) return "its name is reserved for unfinished downloads";
+        if (strncmp(p, FOLDER_ASIDE "/", strlen(FOLDER_ASIDE "/")) == 0) return "its name is reserved for conflict copies";
         p += len + (p[len] == '/');
     }
     return NULL;
@@ -29,6 +30,12 @@ static const char *fault_of(const struct folder_items *list, size_t at)
     if (S_ISDIR(file->mode) && file->size) return "it is not a file name: it ends with a slash";
     if (!S_ISDIR(file->mode) && folder_items_have_prefix(&later, folder)) return "the bucket also has a folder of this name; rename or remove one of them";
     return folder_path_fault(file->name);
+}
+
+char *folder_folded_name(const char *name)
+{
+    char *folded = dsdn_name_form(name, DSDN_NAME_FOLDED);
+    return folded || folder_is_utf8(name) ? folded : strdup(name);
 }
 
 struct folded {
@@ -49,7 +56,7 @@ static int warn_of_collisions(struct folders *f, const struct folder_items *list
     struct folded *all = calloc(list->cnt + 1, sizeof *all);
     int rc = all ? DSDN_OK : folder_no_memory(error);
     for (size_t i = 0; all && i < list->cnt && !rc; i++) {
-        char *name = dsdn_name_form(list->items[i].file.name, DSDN_NAME_FOLDED);
+        char *name = folder_folded_name(list->items[i].file.name);
         uint8_t hash[32] = {0};
         if (name) dsdn_sha256(name, strlen(name), hash);
         memcpy(all[i].hash, hash, sizeof all->hash);
@@ -72,14 +79,16 @@ static int warn_of_collisions(struct folders *f, const struct folder_items *list
 int folder_screen(struct folders *f, struct folder_items *list, struct dsdn_error *error)
 {
     size_t kept = 0;
+    int rc = DSDN_OK;
     for (size_t i = 0; i < list->cnt; i++) {
         const char *name = list->items[i].file.name, *fault = *name ? fault_of(list, i) : NULL; /* "" is the folder's own entry */
         if (fault) folder_report(f, FOLDER_FAILED, name, fault, 0);
+        if (fault && !rc) rc = folder_items_leave_out(list, list->items[i].file, true, error);
         if (fault || !*name)
             free((void *)name);
         else
             list->items[kept++] = list->items[i];
     }
     list->cnt = kept;
-    return warn_of_collisions(f, list, error);
+    return rc ? rc : warn_of_collisions(f, list, error);
 }

@@ -3,13 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 
 enum { DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
 
 void folder_tree_init(struct folder_tree *tree, const struct folders *f, const char *path)
 {
-    *tree = (struct folder_tree){.path = path, .fd = -1};
+    *tree = (struct folder_tree){.path = path, .allows_raw_names = true, .fd = -1};
     tree->has_home = f->home && stat(f->home, &tree->home) == 0;
 }
 
@@ -31,6 +32,22 @@ void folder_tree_unlock(struct folder_tree *tree)
 bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st)
 {
     return tree->has_home && st->st_dev == tree->home.st_dev && st->st_ino == tree->home.st_ino;
+}
+
+/* Inode numbers are reused, and device numbers change from one mount to the next. */
+uint64_t folder_tree_identity(const struct folder_tree *tree)
+{
+    struct statx st;
+    if (statx(AT_FDCWD, tree->path, 0, STATX_INO | STATX_BTIME, &st) != 0) return 0;
+    return st.stx_ino ^ (st.stx_mask & STATX_BTIME ? (uint64_t)st.stx_btime.tv_sec << 32 | st.stx_btime.tv_nsec : 0);
+}
+
+bool folder_tree_is_mount(const struct folder_tree *tree)
+{
+    char path[PATH_MAX + sizeof "/.."];
+    struct stat own, parent;
+    (void)snprintf(path, sizeof path, "%s/..", tree->path);
+    return stat(tree->path, &own) == 0 && stat(path, &parent) == 0 && own.st_dev != parent.st_dev;
 }
 
 static int check_not_home(const struct folder_tree *tree, const char *shown, struct dsdn_error *error)

@@ -1,7 +1,9 @@
 /* work.c: waiting, progress and events. */
-#include "client/folders/private.h"
+#include "client/folders/state.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 enum { TURN_WORK = 1 << 20 };
 
@@ -46,6 +48,16 @@ void folder_report(struct folders *f, enum folder_action action, const char *nam
     f->host.event(f->host.self, &(struct folder_event){action, name, detail, size});
 }
 
+void folder_warn(struct folders *f, const char *name, const char *format, ...)
+{
+    char text[2 * FOLDER_KEY_CAP];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    folder_report(f, FOLDER_WARNING, name, text, 0);
+}
+
 int folder_excuse(struct folders *f, const char *name, int rc, struct dsdn_error *error)
 {
     if (!rc || f->stopped || rc == DSDN_E_NO_SPACE || rc == DSDN_E_NO_MEMORY) return rc;
@@ -67,9 +79,12 @@ int folder_finish(struct folders *f, struct dsdn_error *error)
     if (!f->stopped) rc = f->host.flush(f->host.self, error); /* it pays what is missing, and reports any other failure again */
     space_status(f->space, NULL, &status);
     f->totals.conflicts = status.conflicts;
+    bool last_write_lost = rc == DSDN_E_EXISTS && space_reached(f->space, NULL, space_serial(f->space), BUCKET_LOG, NULL) == rc;
+    if (last_write_lost && f->sending && status.conflicts && !status.dropped) rc = DSDN_OK; /* a conflict like the others */
     /* The space does not count a move that lost, because nothing of it is kept. */
     for (uint64_t serial = f->first_move; !rc && serial && serial <= space_serial(f->space); serial++)
         f->totals.conflicts += space_reached(f->space, NULL, serial, BUCKET_LOG, NULL) == DSDN_E_EXISTS;
+    if (!rc && !f->totals.conflicts) folder_state_confirm(f);
     return rc;
 }
 

@@ -96,8 +96,8 @@ static void a_failed_call_fails_its_file_unless_it_is_harmless(void **unused)
         int rc = down("dsdn://test", "out");
         if (!call_failed() || rc != (failed ? DSDN_E_INCOMPLETE : DSDN_OK))
             fail_msg("case %zu: %s", i, t.events);
-        assert_true(failed ? strstr(t.events, failed) && status_of("out/old").st_mode
-                           : !strcmp(content("out/a"), "new"));
+        assert_true(failed ? strstr(t.events, failed) != NULL : !strcmp(content("out/a"), "new"));
+        assert_int_equal(!status_of("out/old").st_mode, strstr(t.events, "X:old ") != NULL);
     }
     fail_named("fstatat", ENOENT);
     assert_int_equal(up("in/d", "dsdn://test/d"), DSDN_E_USAGE); /* its only file has vanished */
@@ -143,11 +143,10 @@ static void what_vanishes_after_the_scan_fails_and_is_not_made_again(void **unus
     assert_int_equal(symlink("a", "in/link"), 0);
     t.on_fund = move_sources_away;
     assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
-    assert_string_equal(t.events, "F:d/a F:link ");
+    assert_string_equal(t.events, "W:d/a W:link F:in ");
     assert_int_equal(count_entries("in"), 0);
     assert_int_equal(up("none", "dsdn://test"), DSDN_E_NOT_FOUND);
-    assert_int_equal(mkfifo("pipe", 0600), 0);
-    assert_int_equal(up("pipe", "dsdn://test"), DSDN_E_USAGE);
+    assert_int_equal(up("/dev/null", "dsdn://test"), DSDN_E_USAGE);
 }
 
 static void a_path_has_1024_bytes_and_a_links_target_is_a_path(void **unused)

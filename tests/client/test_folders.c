@@ -246,25 +246,23 @@ static void excludes_ignore_the_unicode_form(void **state)
     assert_string_equal(t.events, "");
 }
 
-static void remove_renamed(void)
+static void make_renamed_a_pipe(void)
 {
-    assert_int_equal(unlink("in/renamed"), 0);
+    assert_true(!unlink("in/renamed") && !mkfifo("in/renamed", 0600));
 }
 
-static void a_failure_holds_back_deletions(void **state)
+static void a_failure_holds_back_the_deletion_of_its_old_name(void **state)
 {
     (void)state;
+    put("in/unrelated", "longer");
     put("in/a", "a");
     put("in/b", "b");
     RIG_OK(up("in", "dsdn://test"));
     t.options.deletes = true;
-    assert_int_equal(rename("in/a", "in/latin\xe9"), 0);
+    assert_true(!rename("in/a", "in/renamed") && !unlink("in/unrelated"));
+    t.on_fund = make_renamed_a_pipe;
     assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
-    assert_string_equal(t.events, "F:latin\xe9 W:--delete ");
-    assert_int_equal(rename("in/latin\xe9", "in/renamed"), 0);
-    t.on_fund = remove_renamed;
-    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
-    assert_string_equal(t.events, "F:renamed W:--delete ");
+    assert_string_equal(t.events, "F:renamed W:--delete X:unrelated ");
     assert_string_equal(list("dsdn://test", true), "a b ");
 }
 
@@ -274,10 +272,12 @@ static void a_download_deletes_last(void **state)
     put_many(100);
     put("in/readme", "new");
     put("in/x", "x");
+    set_time("in/x", 1000, 0);
     RIG_OK(up("in", "dsdn://test"));
     put("out/README", "old");
     put("out/x/in/the/way", "w");
     put("out/xy/stale", "s");
+    set_time("out/xy/stale", 1000, 0); /* it may be x under its old name */
     t.options.deletes = true;
     t.turns_left = 2;
     assert_int_equal(down("dsdn://test", "out"), DSDN_E_INTERRUPTED);
@@ -286,10 +286,10 @@ static void a_download_deletes_last(void **state)
     assert_string_equal(content("out/xy/stale"), "s");
     assert_true(!mkdir("out/x", 0755) && !mkfifo("out/x/pipe", 0600)); /* never deleted, so x fails */
     assert_int_equal(down("dsdn://test", "out"), DSDN_E_INCOMPLETE);
-    assert_true(strstr(t.events, "F:x W:--delete ") && !strstr(t.events, "X:"));
+    assert_true(strstr(t.events, "F:x W:--delete X:README ") && t.f.totals.deleted == 1);
     assert_int_equal(unlink("out/x/pipe"), 0);
     RIG_OK(down("dsdn://test", "out"));
-    assert_string_equal(t.events, "X:x/ D:x X:xy/stale X:xy/ X:README ");
+    assert_string_equal(t.events, "X:x/ D:x X:xy/stale X:xy/ ");
 }
 
 static void files_and_folders_trade_places(void **state)
@@ -325,11 +325,11 @@ static void an_unreadable_folder_is_not_taken_for_an_empty_one(void **state)
     assert_int_equal(unlink("in/gone"), 0);
     t.options.deletes = true;
     assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
-    assert_true(strstr(t.events, "F:b/ ") && strstr(t.events, "W:--delete ") && !strstr(t.events, "X:"));
-    assert_string_equal(list("dsdn://test", true), "a b/c gone new ");
+    assert_true(strstr(t.events, "F:b/ ") && strstr(t.events, "W:--delete ") && strstr(t.events, "X:gone "));
+    assert_string_equal(list("dsdn://test", true), "a b/c new ");
     assert_true(!unlink("in/b/unreadable") && !unlink("in/outer/inner/unreadable"));
     RIG_OK(up("in", "dsdn://test"));
-    assert_string_equal(t.events, "U:outer/inner/ X:gone ");
+    assert_string_equal(t.events, "U:outer/inner/ ");
 }
 
 static void replace_with_links_and_a_pipe(void)
@@ -421,7 +421,10 @@ static void folders_do_not_merge(void **state)
 static void rewrite_large(void)
 {
     static time_t seconds;
-    set_time("in/large", ++seconds, 0);
+    int fd = open("in/large", O_WRONLY);
+    seconds++;
+    assert_true(write(fd, &seconds, sizeof seconds) > 0 && !close(fd));
+    set_time("in/large", seconds, 0);
 }
 
 static void rewrite_large_once(void)
@@ -433,15 +436,13 @@ static void rewrite_large_once(void)
 static void odd_files_are_reported(void **state)
 {
     (void)state;
-    put("in/bad\xff", "x");
     put("in/home/key", "secret");
     put("in/large", "");
     assert_true(!truncate("in/large", BUCKET_FEED_MAX + 1) && !mkfifo("in/pipe", 0600));
     t.on_turn = rewrite_large;
     assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
-    assert_true(strstr(t.events, "F:bad\xff ") && strstr(t.events, "W:home/ ") && strstr(t.events, "W:pipe ") && strstr(t.events, "F:large "));
+    assert_true(strstr(t.events, "W:home/ ") && strstr(t.events, "W:pipe ") && strstr(t.events, "F:large "));
     assert_string_equal(list("dsdn://test", true), "");
-    assert_int_equal(unlink("in/bad\xff"), 0);
     t.on_turn = rewrite_large_once;
     RIG_OK(up("in", "dsdn://test"));
     RIG_OK(down("dsdn://test", "out"));
@@ -742,7 +743,7 @@ int main(void)
         TEST(keys_move),
         TEST(conflicts_are_counted_and_kept),
         TEST(new_attributes_are_not_put_on_other_content),
-        TEST(a_failure_holds_back_deletions),
+        TEST(a_failure_holds_back_the_deletion_of_its_old_name),
         TEST(files_and_folders_trade_places),
         TEST(excludes_ignore_the_unicode_form),
         TEST(a_removed_reader_sees_no_shorter_list),

@@ -14,6 +14,7 @@ static struct {
     struct side *side;
     char events[1 << 16], listing[4096];
     int syncs, turns_left; /* turns_left: until the command is cancelled; 0: never */
+    const char *home;      /* NULL: each copy is a plain mirror, as with --force */
     bool sync_fails;
     void (*on_fund)(void), (*on_turn)(void);
 } t;
@@ -87,9 +88,10 @@ static inline int begin(const char *address, unsigned flags, struct folder_place
 {
     t.f = (struct folders){.space = t.side->space,
                            .key = &rig.key,
-                           .home = "in/home",
+                           .home = t.home ? t.home : "in/home",
                            .host = {.wait = on_wait, .turn = on_turn, .fund = on_fund, .flush = on_flush, .event = on_event, .progress = on_progress},
                            .options = t.options};
+    t.f.options.force |= !t.home;
     *t.events = 0;
     return folder_resolve(&t.f, address, flags, place, &rig.error);
 }

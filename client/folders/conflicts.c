@@ -1,0 +1,169 @@
+/* conflicts.c: finds the versions that a mirror would lose.
+ *
+ * Content decides whether a version is kept.  Times only decide which of two kept versions gets the name. */
+#include "client/folders/plan.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static bool is_older(const struct folder_item *item, const struct folder_item *than)
+{
+    const struct timespec a = item->file.time, b = than->file.time;
+    return !folder_time_same(a, b) && (a.tv_sec != b.tv_sec ? a.tv_sec < b.tv_sec : a.tv_nsec < b.tv_nsec);
+}
+
+static bool was_synced(const struct folder_item *item)
+{
+    return item->record && item->record->flags & FOLDER_RECORD_SYNCED;
+}
+
+static bool has_synced_content(const struct folder_item *item)
+{
+    return was_synced(item) && memcmp(item->record->md5, item->content.md5, FOLDER_MD5_LEN) == 0;
+}
+
+/* Whether a local file is as the last sync left it.  One that is about to be destroyed is always read. */
+static int is_untouched(const struct folder_plan *plan, struct folder_item *local, bool *untouched, struct dsdn_error *error)
+{
+    *untouched = was_synced(local) && dsdn_load64(local->record->stamp) == folder_stamp(&local->file);
+    if (!was_synced(local) || local->record->flags & FOLDER_RECORD_MULTIPART) return DSDN_OK;
+    if (*untouched && plan->uploads && !plan->f->options.checksum) return DSDN_OK;
+    int rc = folder_hash_item(plan->f, local, error);
+    *untouched = has_synced_content(local);
+    return rc;
+}
+
+/* ---- downloads ---- */
+
+/* Another machine has displaced this version, and its author has not been told yet. */
+static int lost_conflict(const struct folder_plan *plan, const struct folder_item *local, bool *lost, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    char key[FOLDER_KEY_CAP];
+    int rc;
+    folder_conflict_key(plan->place, local->file.name, local->record->md5, local->file.size, key);
+    FOLDER_AWAIT(rc, plan->f, error, bucket_get(plan->place->bucket, bucket_key_of(key), &entry, error));
+    *lost = !rc;
+    free(entry);
+    return plan->f->stopped ? rc : DSDN_OK;
+}
+
+static int judge_local(const struct folder_plan *plan, struct folder_item *local, struct dsdn_error *error)
+{
+    bool same = false, untouched = false;
+    if (!local->file.size) return DSDN_OK;
+    int rc = is_untouched(plan, local, &untouched, error);
+    if (!rc && untouched && local->twin && has_synced_content(local->twin)) return DSDN_OK;
+    if (!rc && untouched) return lost_conflict(plan, local, &local->set_aside, error);
+    if (!rc && local->twin) rc = folder_same_content(plan, local, &same, error);
+    local->set_aside = !same;
+    return rc;
+}
+
+/* ---- uploads ---- */
+
+/* Programs that named no machine kept no state either.  In the folder's own bucket, it probably stored the file. */
+static bool predates_state(const struct folder_plan *plan, const struct folder_item *remote)
+{
+    return !plan->state.complete && plan->made_bucket && remote->writer == FOLDER_WRITER_UNNAMED && remote->file.has_mode;
+}
+
+/* Copies would pile up if each night's backup is made in a new folder, and would keep withdrawn files published. */
+static bool history_suffices(const struct folder_plan *plan, const struct folder_item *remote)
+{
+    return !plan->state.complete && (remote->writer == FOLDER_WRITER_HERE || predates_state(plan, remote) || folder_is_public(plan->place));
+}
+
+static void displace(struct folder_plan *plan, struct folder_item *remote, bool needs_copy)
+{
+    if (!remote->file.size) return;
+    remote->set_aside = needs_copy;
+    plan->history_only += !needs_copy;
+}
+
+static void skip_stale(const struct folder_plan *plan, struct folder_item *local)
+{
+    local->todo = FOLDER_TODO_NOTHING;
+    local->stale = true;
+    folder_warn(plan->f, local->file.name, "not uploaded, because the bucket has a newer version; sync the other way to get it, or use --force to replace it");
+}
+
+static int judge_replacement(struct folder_plan *plan, struct folder_item *local, struct dsdn_error *error)
+{
+    struct folder_item *remote = local->twin;
+    bool known = has_synced_content(remote), older = is_older(local, remote), same, untouched = false;
+    if (known && (!older || !dsdn_load64(remote->record->stamp))) return DSDN_OK;
+    if (plan->only_files && !older) return DSDN_OK;
+    int rc = folder_same_content(plan, local, &same, error);
+    if (!rc && !same && !known) rc = is_untouched(plan, local, &untouched, error);
+    if (rc || same) return rc;
+    if (plan->only_files)
+        folder_warn(plan->f, local->tree->path, "replaces a newer file, which stays only in the bucket's history");
+    else if (known) /* an old copy was put in its place, perhaps with the whole folder */
+        displace(plan, remote, !folder_is_public(plan->place));
+    else if (untouched)
+        skip_stale(plan, local);
+    else if (older)
+        local->set_aside = true;
+    else
+        displace(plan, remote, !history_suffices(plan, remote));
+    return DSDN_OK;
+}
+
+static void judge_deletion(struct folder_plan *plan, struct folder_item *remote)
+{
+    if (has_synced_content(remote)) return;
+    if (!plan->state.complete || remote->writer == FOLDER_WRITER_HERE) {
+        displace(plan, remote, !history_suffices(plan, remote) && !folder_is_public(plan->place));
+        return;
+    }
+    remote->todo = FOLDER_TODO_NOTHING;
+    folder_warn(plan->f, remote->file.name, "not deleted, because another writer has added or changed it; sync the other way to get it, or use --force to delete it");
+}
+
+static int judge_remote(struct folder_plan *plan, struct folder_item *remote, struct dsdn_error *error)
+{
+    const struct folder_record *record = remote->record;
+    if (!*remote->file.name && !plan->only_files) return DSDN_OK; /* the entry of the folder itself */
+    bool accepted = record && record->flags & FOLDER_RECORD_ACCEPTS && dsdn_load64(record->accepted) == folder_stamp(&remote->file);
+    if (accepted || (!remote->twin && !remote->todo && predates_state(plan, remote)))
+        folder_state_synced(&plan->state, remote, &remote->content, 0);
+    if (remote->todo) judge_deletion(plan, remote);
+    return remote->twin && remote->twin->todo == FOLDER_TODO_COPY ? judge_replacement(plan, remote->twin, error) : DSDN_OK;
+}
+
+/* Another machine may have turned the file into a folder, or its folder into a file. */
+static int judge_addition(const struct folder_plan *plan, struct folder_item *local, struct dsdn_error *error)
+{
+    bool untouched = false;
+    if (!was_synced(local) || !folder_plan_clashes(plan, local->file.name)) return DSDN_OK;
+    int rc = is_untouched(plan, local, &untouched, error);
+    if (untouched) skip_stale(plan, local);
+    return rc;
+}
+
+static void warn_of_history(const struct folder_plan *plan)
+{
+    enum { HOUR_MS = 3600 * 1000 };
+    folder_warn(plan->f, plan->place->name,
+                "%" PRIu64 " of the replaced or deleted files may be newer, or from another folder; the bucket's history "
+                "keeps them for %" PRIu64 " hours", plan->history_only, bucket_settings(plan->place->bucket)->keep_ms / HOUR_MS);
+}
+
+int folder_plan_conflicts(struct folder_plan *plan, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < plan->to->cnt && !rc; i++) {
+        struct folder_item *item = &plan->to->items[i];
+        if (plan->uploads)
+            rc = judge_remote(plan, item, error);
+        else if (item->todo || (item->twin && item->twin->todo == FOLDER_TODO_COPY))
+            rc = judge_local(plan, item, error);
+    }
+    for (size_t i = 0; plan->uploads && i < plan->from->cnt && !rc; i++) {
+        struct folder_item *item = &plan->from->items[i];
+        if (item->todo && !item->twin) rc = judge_addition(plan, item, error);
+    }
+    if (!rc && plan->history_only) warn_of_history(plan);
+    return rc;
+}

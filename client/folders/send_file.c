@@ -1,0 +1,128 @@
+/* send_file.c: reads a local file for an upload, while other programs may be using it. */
+#include "client/folders/send.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+enum { ATTEMPTS = 3 }; /* to read a file that keeps changing */
+
+struct reading {
+    int fd;
+    struct stat opened;
+    bool is_last_attempt;
+    bool changed, grew;
+};
+
+/* AGAIN: reading on would probably be in vain, and what is read is paid for. */
+static int watch(struct reading *r, struct dsdn_error *error)
+{
+    struct stat now;
+    if (fstat(r->fd, &now) != 0) return dsdn_fail_errno(error, errno, "reading it");
+    r->grew = now.st_size > r->opened.st_size;
+    r->changed |= now.st_size != r->opened.st_size || memcmp(&now.st_mtim, &r->opened.st_mtim, sizeof now.st_mtim) != 0 ||
+                  memcmp(&now.st_ctim, &r->opened.st_ctim, sizeof now.st_ctim) != 0;
+    return now.st_size < r->opened.st_size || (r->changed && !r->grew && !r->is_last_attempt) ? DSDN_E_AGAIN : DSDN_OK;
+}
+
+/* The files of /proc and /sys do not have the size that they report, and some never end. */
+static int send_unsized(struct sending *s, struct folder_item *item, struct reading *r, struct dsdn_error *error)
+{
+    size_t len = 0;
+    for (ssize_t n = 1; n && len < BUCKET_FEED_MAX; len += (size_t)n)
+        if ((n = TEMP_FAILURE_RETRY(read(r->fd, s->piece + len, BUCKET_FEED_MAX - len))) < 0) return dsdn_fail_errno(error, errno, "reading it");
+    int rc = watch(r, error);
+    if (rc || r->changed) return rc ? rc : DSDN_E_AGAIN;
+    if (len == BUCKET_FEED_MAX) return dsdn_fail(error, DSDN_E_IO, "it does not have the size that it reports; upload it through standard input");
+    return send_bytes(s, item, (struct dsdn_view){s->piece, len}, error);
+}
+
+/* Stores as many bytes as the file had when it was opened.  If it changes, a second reading must confirm them. */
+static int send_sized(struct sending *s, struct folder_item *item, struct reading *r, struct dsdn_error *error)
+{
+    struct bucket_upload *upload = NULL;
+    struct bucket_entry entry;
+    uint64_t size = item->file.size;
+    bool confirmed = true;
+    int rc = send_begin(s, size, &upload, error);
+    for (uint64_t at = 0; at < size && !rc; at += BUCKET_FEED_MAX) {
+        size_t len = size - at < BUCKET_FEED_MAX ? (size_t)(size - at) : BUCKET_FEED_MAX;
+        int failed = dsdn_io_read_at(&dsdn_io_system, r->fd, s->piece, len, at, "it", error);
+        rc = watch(r, error);
+        if (!rc) rc = !failed ? send_feed(s, upload, s->piece, len, error) : r->changed ? DSDN_E_AGAIN : failed;
+    }
+    if (!rc) rc = send_finish(s, upload, &entry, error);
+    if (!rc && r->changed) rc = folder_begins_with(s->f, r->fd, &entry, &confirmed, error);
+    if (!rc) rc = confirmed ? send_entry(s, item, entry, error) : DSDN_E_AGAIN;
+    if (!rc && r->grew)
+        folder_warn(s->f, *item->file.name ? item->file.name : item->tree->path, "it is still growing; its first %" PRIu64 " bytes are stored", size);
+    if (upload) bucket_upload_free(upload);
+    return rc;
+}
+
+/* AGAIN: it changed meanwhile. */
+static int try_file(struct sending *s, struct folder_item *item, bool is_last_attempt, struct dsdn_error *error)
+{
+    struct reading r = {.is_last_attempt = is_last_attempt};
+    int rc = folder_tree_open(item->tree, item->file.name, &r.fd, &r.opened, error);
+    if (rc) return rc;
+    item->file = folder_file_of_stat(item->file.name, &r.opened);
+    if (item->file.size) rc = send_sized(s, item, &r, error);
+    if (!item->file.size || (rc == DSDN_E_TRUNCATED && !s->f->stopped))
+        rc = send_unsized(s, item, &r, error);
+    close(r.fd);
+    return rc;
+}
+
+static int send_file(struct sending *s, struct folder_item *item, struct dsdn_error *error)
+{
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+        uint64_t done = s->f->done;
+        int rc = try_file(s, item, attempt == ATTEMPTS, error);
+        if (rc != DSDN_E_AGAIN || s->f->stopped) return rc;
+        s->f->total += s->f->done - done;
+    }
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "it changed each of the %d times that it was read", ATTEMPTS);
+}
+
+/* The content of a link is its target, and a folder has none. */
+static int send_other(struct sending *s, struct folder_item *item, struct dsdn_error *error)
+{
+    const char *leaf;
+    ssize_t len = 0;
+    int rc = S_ISLNK(item->file.mode) ? folder_tree_enter(item->tree, item->file.name, false, &leaf, error) : DSDN_OK;
+    if (!rc && S_ISLNK(item->file.mode) && (len = readlinkat(item->tree->fd, leaf, (char *)s->piece, PATH_MAX)) < 0)
+        rc = dsdn_fail_errno(error, errno, "reading the link");
+    return rc ? rc : send_bytes(s, item, (struct dsdn_view){s->piece, (size_t)len}, error);
+}
+
+/* A dry run opens the file, to fail where the upload would. */
+static int rehearse(struct sending *s, struct folder_item *item, struct dsdn_error *error)
+{
+    struct bucket_entry entry = {.size = item->file.size};
+    struct stat st;
+    int fd = -1, rc = S_ISREG(item->file.mode) ? folder_tree_open(item->tree, item->file.name, &fd, &st, error) : DSDN_OK;
+    if (fd >= 0) close(fd);
+    if (!rc && item->set_aside) rc = folder_hash_item(s->f, item, error);
+    memcpy(entry.md5, item->content.md5, FOLDER_MD5_LEN);
+    return rc ? rc : send_entry(s, item, entry, error);
+}
+
+static int copy(struct sending *s, struct folder_item *item, struct dsdn_error *error)
+{
+    int rc = s->f->options.dry_run ? rehearse(s, item, error) : S_ISREG(item->file.mode) ? send_file(s, item, error) : send_other(s, item, error);
+    if (rc != DSDN_E_NOT_FOUND || s->f->stopped || item->tree->is_file) return rc;
+    folder_warn(s->f, item->file.name, "left out, because it has vanished");
+    item->failed = s->vanished = true;
+    return DSDN_OK;
+}
+
+int send_item(struct sending *s, struct folder_item *item, struct dsdn_error *error)
+{
+    char key[FOLDER_KEY_CAP];
+    int rc = folder_key(s->place, item->file.name, key, error);
+    if (!rc) rc = item->todo == FOLDER_TODO_UPDATE ? send_update(s, item, error) : copy(s, item, error);
+    item->failed |= rc != DSDN_OK;
+    rc = folder_excuse(s->f, key, rc, error);
+    return rc ? rc : folder_work(s->f, FOLDER_FILE_WORK, error);
+}

@@ -1,0 +1,164 @@
+/* send_stream.c: uploads pipes, redirections and bytes in memory. */
+#include "client/folders/send.h"
+
+#include "sinks/files/descriptor.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+enum {
+    PEEK_MS = 100,
+    STREAM_STEP = 16 << 20, /* the least that a stream pays for in advance */
+};
+
+/* ---- the key ---- */
+
+int send_check_name(struct sending *s, const char *name, struct dsdn_error *error)
+{
+    struct folder_item item = {.file.name = name};
+    return folder_warn_of_clashes(s->f, s->place, &(struct folder_items){.items = &item, .cnt = 1}, NULL, error);
+}
+
+static int check_key(struct sending *s, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
+{
+    int rc = folder_key(s->place, name, key, error);
+    if (!rc) rc = bucket_key_check(bucket_key_of(key), error);
+    return rc ? rc : send_check_name(s, name, error);
+}
+
+/* 0 if the key does not exist. */
+static int stored_size(struct sending *s, const char *name, uint64_t *size, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    int rc = s->place->bucket ? folder_entry(s->f, s->place, name, &entry, error) : DSDN_OK;
+    *size = entry ? entry->size : 0;
+    free(entry);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+/* ---- streams ---- */
+
+struct input {
+    int fd;
+    const char *shown;
+    struct dsdn_waiter waiter;
+    size_t len; /* of the piece that was read last */
+};
+
+static bool is_in_proc(const char *path)
+{
+    struct statfs fs;
+    return statfs(path, &fs) == 0 && fs.f_type == PROC_SUPER_MAGIC;
+}
+
+/* A whole file that is redirected to /dev/stdin stays a file, with its time and mode. */
+bool send_is_stream(const struct folder_source *source)
+{
+    struct stat st;
+    if (!source->path) return true;
+    int inherited = dsdn_descriptor_named(source->path);
+    if (stat(source->path, &st) != 0 || S_ISDIR(st.st_mode)) return false;
+    if (!S_ISREG(st.st_mode)) return inherited >= 0 || S_ISFIFO(st.st_mode);
+    return is_in_proc(source->path) || (inherited >= 0 && (!st.st_size || lseek(inherited, 0, SEEK_CUR) > 0));
+}
+
+/* Fills the piece, unless the stream ends. */
+static int read_piece(struct sending *s, struct input *in, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    in->len = 0;
+    for (size_t got = 1; got && in->len < BUCKET_FEED_MAX; in->len += got) {
+        got = BUCKET_FEED_MAX - in->len;
+        rc = dsdn_descriptor_read(in->fd, s->piece + in->len, &got, in->shown, in->waiter, error);
+    }
+    return rc;
+}
+
+/* For a dry run, which neither consumes the stream nor waits for its producer. */
+static bool has_ended(int fd)
+{
+    struct statfs fs;
+    int waiting = 0;
+    if (fstatfs(fd, &fs) == 0 && fs.f_type == PROC_SUPER_MAGIC) return false;
+    return poll(&(struct pollfd){fd, POLLIN, 0}, 1, PEEK_MS) > 0 && (ioctl(fd, FIONREAD, &waiting) != 0 || !waiting);
+}
+
+/* A producer that fails often writes nothing. */
+static int check_empty(struct sending *s, const struct input *in, const char *name, const char *key, struct dsdn_error *error)
+{
+    uint64_t size;
+    if (s->f->options.force) return DSDN_OK;
+    int rc = stored_size(s, name, &size, error);
+    if (!rc && !size) folder_warn(s->f, key, "%s is empty, so the file has no bytes", in->shown);
+    if (rc || !size) return rc;
+    return dsdn_fail(error, DSDN_E_EXISTS, "%.100s is empty, and would replace the %" PRIu64 " bytes of \"%.150s\"; use --force to do that", in->shown, size, key);
+}
+
+/* The first piece has been read. */
+static int store(struct sending *s, struct input *in, const char *name, const struct folder_bucket *want, struct dsdn_error *error)
+{
+    struct folders *f = s->f;
+    struct bucket_upload *upload = NULL;
+    struct bucket_entry entry;
+    uint64_t paid = in->len < BUCKET_FEED_MAX ? in->len : STREAM_STEP;
+    int rc = folder_prepare_bucket(f, s->place, want, NULL, paid, 1, error);
+    if (!rc) rc = send_begin(s, in->len < BUCKET_FEED_MAX ? in->len : BUCKET_SIZE_UNKNOWN, &upload, error);
+    while (!rc && in->len) {
+        if (f->done + in->len > paid) {
+            uint64_t step = STREAM_STEP + f->done / 4;
+            rc = f->host.fund(f->host.self, step, 1, bucket_settings(s->place->bucket)->copies, error);
+            paid = f->done + step;
+        }
+        if (!rc) rc = send_feed(s, upload, s->piece, in->len, error);
+        if (in->len < BUCKET_FEED_MAX) break;
+        if (!rc) rc = read_piece(s, in, error);
+    }
+    if (!rc) rc = send_finish(s, upload, &entry, error);
+    if (!rc) rc = send_entry(s, &(struct folder_item){.file = {.name = name, .mode = S_IFREG}}, entry, error);
+    if (upload) bucket_upload_free(upload);
+    return rc;
+}
+
+int send_stream(struct sending *s, const struct folder_source *source, const struct folder_bucket *want, struct dsdn_error *error)
+{
+    struct folders *f = s->f;
+    struct input in = {source->fd, source->path ? source->path : "standard input", {f->host.turn, f->host.self}, 0};
+    char key[FOLDER_KEY_CAP];
+    bool dry_run = f->options.dry_run, opens = source->path && !dry_run; /* opening a FIFO starts its producer */
+    int rc = check_key(s, source->name, key, error);
+    if (source->path) in.fd = dsdn_descriptor_named(source->path);
+    if (!rc && opens) rc = dsdn_descriptor_open(source->path, O_RDONLY, in.waiter, &in.fd, error);
+    if (rc) return rc;
+    if (!dry_run) rc = read_piece(s, &in, error);
+    if (!rc && (dry_run ? has_ended(in.fd) : !in.len)) rc = check_empty(s, &in, source->name, key, error);
+    if (!rc && dry_run) folder_report(f, FOLDER_UPLOAD, key, NULL, 0);
+    if (!rc && !dry_run) rc = store(s, &in, source->name, want, error);
+    if (opens) close(in.fd);
+    return rc;
+}
+
+/* ---- bytes in memory ---- */
+
+int folder_send_bytes(struct folders *f, struct dsdn_view bytes, const char *name, struct folder_place *place, const struct folder_bucket *want,
+                      struct dsdn_error *error)
+{
+    struct sending s = {.f = f, .place = place};
+    struct folder_item old = {.file.name = name}, item = {.file = {.name = name, .mode = S_IFREG}, .twin = &old};
+    char key[FOLDER_KEY_CAP];
+    int rc = folder_check_bucket(f, place, want, NULL, error);
+    if (!rc) rc = check_key(&s, name, key, error);
+    if (!rc && !bytes.len) rc = stored_size(&s, name, &old.file.size, error);
+    if (rc) return rc;
+    if (f->options.dry_run) return send_entry(&s, &item, (struct bucket_entry){.size = bytes.len}, error);
+    f->sending = true;
+    f->total += bytes.len;
+    folder_machine_load(f);
+    rc = folder_prepare_bucket(f, place, want, NULL, bytes.len, 1, error);
+    return rc ? rc : send_bytes(&s, &item, bytes, error);
+}
