@@ -80,7 +80,7 @@ int folder_finish(struct folders *f, struct dsdn_error *error)
     space_status(f->space, NULL, &status);
     f->totals.conflicts = status.conflicts;
     bool last_write_lost = rc == DSDN_E_EXISTS && space_reached(f->space, NULL, space_serial(f->space), BUCKET_LOG, NULL) == rc;
-    if (last_write_lost && f->sending && status.conflicts && !status.dropped) rc = DSDN_OK; /* a conflict like the others */
+    if (last_write_lost && !f->first_move && status.conflicts && !status.dropped) rc = DSDN_OK; /* a conflict like the others */
     /* The space does not count a move that lost, because nothing of it is kept. */
     for (uint64_t serial = f->first_move; !rc && serial && serial <= space_serial(f->space); serial++)
         f->totals.conflicts += space_reached(f->space, NULL, serial, BUCKET_LOG, NULL) == DSDN_E_EXISTS;
