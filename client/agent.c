@@ -158,6 +158,12 @@ static void on_switching(void *self, const char *notice)
     agent_info(a, "%s", notice);
 }
 
+static void on_replaced(void *self, const char *notice)
+{
+    struct dsdn *a = self;
+    agent_warn(a, "dsdn: warning: %s", notice);
+}
+
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
     struct dsdn *a = self;
@@ -198,6 +204,7 @@ static int open_follower(struct dsdn *a, const char *genesis, struct dsdn_error 
                                         .coordinators = &a->coordinators,
                                         .fallback = o->fallback,
                                         .switching = on_switching,
+                                        .replaced = on_replaced,
                                         .poll_ms = 250,
                                         .waits = on_da,
                                         .applied = on_applied,

@@ -2,6 +2,7 @@
 #include "client/bucket_history.h"
 
 #include "log/text/number.h"
+#include "services/host/log_damage.h"
 
 #include <inttypes.h>
 #include <time.h>
@@ -37,12 +38,12 @@ int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_e
 /* ---- batches ---- */
 
 /* *has_root may be NULL, and then so may root. */
-static int read_batch(struct dsdn_store *store, uint64_t sequence, const uint8_t *root, uint64_t *time_ms, bool *has_root, struct dsdn_error *error)
+static int read_batch(const struct dsdn *a, uint64_t sequence, const uint8_t *root, uint64_t *time_ms, bool *has_root, struct dsdn_error *error)
 {
     struct dsdn_buffer buffer = {0};
     struct dsdn_record record;
     struct dsdn_header header;
-    int rc = dsdn_store_read(store, sequence, &buffer, &record, error);
+    int rc = log_damage_mark(a->copy.dir, dsdn_store_read(dsdn_follow_store(a->follower.follow), sequence, &buffer, &record, error), error);
     if (!rc && !(rc = dsdn_header_decode(record.batch, record.len, &header, error))) {
         *time_ms = header.time_ms;
         if (has_root) *has_root = memmem(record.batch, record.len, root, 32) != NULL;
@@ -51,12 +52,12 @@ static int read_batch(struct dsdn_store *store, uint64_t sequence, const uint8_t
     return rc;
 }
 
-static int open_log(struct client_space *s, struct dsdn_store **store, struct dsdn_store_info *info, struct dsdn_error *error)
+static int open_log(struct client_space *s, struct dsdn_store_info *info, struct dsdn_error *error)
 {
-    *store = dsdn_follow_store(s->client->follower.follow);
-    dsdn_store_info(*store, info);
+    struct dsdn_store *store = dsdn_follow_store(s->client->follower.follow);
+    dsdn_store_info(store, info);
     int rc = info->durable_next < info->next_sequence ? dsdn_follow_sync(s->client->follower.follow, error) : DSDN_OK;
-    dsdn_store_info(*store, info);
+    dsdn_store_info(store, info);
     return rc;
 }
 
@@ -64,21 +65,20 @@ static int open_log(struct client_space *s, struct dsdn_store **store, struct ds
  * root.  They differ if a transaction lost its nonce and was made again. */
 static int find_batches(struct client_space *s, const uint8_t root[32], uint64_t time_ms, uint64_t *first, uint64_t *last, struct dsdn_error *error)
 {
-    struct dsdn_store *store;
     struct dsdn_store_info info;
     uint64_t batch_ms = 0;
     bool has_root = false, found = false;
-    int rc = open_log(s, &store, &info, error);
+    int rc = open_log(s, &info, error);
     uint64_t low = info.first_sequence;
     for (uint64_t high = info.durable_next; !rc && low < high;) {
         uint64_t middle = low + (high - low) / 2;
-        rc = read_batch(store, middle, NULL, &batch_ms, NULL, error);
+        rc = read_batch(s->client, middle, NULL, &batch_ms, NULL, error);
         if (batch_ms < time_ms)
             low = middle + 1;
         else
             high = middle;
     }
-    for (; !rc && low < info.durable_next && !(rc = read_batch(store, low, root, &batch_ms, &has_root, error)) && batch_ms == time_ms; low++) {
+    for (; !rc && low < info.durable_next && !(rc = read_batch(s->client, low, root, &batch_ms, &has_root, error)) && batch_ms == time_ms; low++) {
         if (has_root && !found) *first = low;
         if (has_root) *last = low;
         found |= has_root;
@@ -109,14 +109,13 @@ static int is_later(void *self, const uint8_t root[32], bool *later, struct dsdn
 
 static int time_of_batch(struct client_space *s, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error)
 {
-    struct dsdn_store *store;
     struct dsdn_store_info info;
-    int rc = open_log(s, &store, &info, error);
+    int rc = open_log(s, &info, error);
     if (rc) return rc;
     if (sequence >= info.durable_next) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no batch %" PRIu64 " yet", sequence);
     if (sequence < info.first_sequence)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "this machine's copy of the log begins at batch %" PRIu64 "; give a time instead", info.first_sequence);
-    return read_batch(store, sequence, NULL, time_ms, NULL, error);
+    return read_batch(s->client, sequence, NULL, time_ms, NULL, error);
 }
 
 /* ---- commits ---- */

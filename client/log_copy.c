@@ -2,6 +2,7 @@
 
 #include "net/clock.h"
 #include "services/host/height_cache.h"
+#include "services/host/log_damage.h"
 #include "log/io.h"
 
 #include <dirent.h>
@@ -136,7 +137,7 @@ static bool copy_tree(struct level parent, const char *from, const char *old, co
     for (const struct dirent *entry; copied && (entry = readdir(dir));) {
         const char *name = entry->d_name;
         struct stat st;
-        if (*name == '.') continue;
+        if (*name == '.' || strncmp(name, LOG_DAMAGE_PREFIX, strlen(LOG_DAMAGE_PREFIX)) == 0) continue;
         copied = fstatat(l.from, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
                  (S_ISDIR(st.st_mode) ? copy_tree(l, name, name, name, depth + 1)
                                       : S_ISREG(st.st_mode) && (link_unchanged(l, name, &st) || copy_file(l, name, &st)));

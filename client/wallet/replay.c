@@ -4,6 +4,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/gas/queries.h"
+#include "services/host/log_damage.h"
 #include "statemachine/checkpoint.h"
 
 #include <errno.h>
@@ -27,7 +28,7 @@ int wallet_log_read(const struct wallet_log *log, uint64_t sequence, struct dsdn
     *batch = (struct dsdn_batch){.len = 0};
     if (o && o->cancelled && o->cancelled(o->self)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while reading the log");
     int rc = dsdn_store_read(log->store, sequence, buffer, &record, error);
-    return rc ? rc : dsdn_batch_decode(record.batch, record.len, batch, error);
+    return rc ? log_damage_mark(log->dir, rc, error) : dsdn_batch_decode(record.batch, record.len, batch, error);
 }
 
 int wallet_log_find_time(const struct wallet_log *log, uint64_t time_ms, uint64_t *first, struct dsdn_error *error)

@@ -4,6 +4,7 @@
 #include "log/private_dir.h"
 #include "net/clock.h"
 #include "roles/tables.h"
+#include "services/host/log_damage.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/promises.h"
@@ -48,6 +49,46 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
         return dsdn_fail_errno(error, errno, "random bytes");
     int rc = dsdn_follow_open(&follow, &f->follow, &f->report, error);
     return rc ? rc : dsdn_follow_retain(f->follow, f->options.retention, error);
+}
+
+/* The store takes genesis.bin as it is, and only replays of old batches would notice that it has changed. */
+static int check_stored_genesis(const struct follower *f, const char *log, struct dsdn_error *error)
+{
+    const struct dsdn_view stored = dsdn_store_genesis(dsdn_follow_store(f->follow));
+    if (stored.len == f->genesis.len && memcmp(stored.bytes, f->genesis.bytes, stored.len) == 0) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_CHECKSUM, log, DSDN_NO_OFFSET, "genesis.bin differs from the network's genesis");
+}
+
+static int replace_log(struct follower *f, char log[PATH_LEN], const struct dsdn_error *why, struct dsdn_error *error)
+{
+    const struct follower_options *o = &f->options;
+    char notice[LOG_DAMAGE_NOTICE_CAP];
+    if (!o->replaced)
+        return dsdn_fail_at(error, why->code, why->file, why->offset,
+                            "%.130s; restore %.140s from a backup, or move only that folder away to have it read again", why->message, log);
+    dsdn_follow_close(f->follow);
+    f->follow = NULL;
+    int rc = log_damage_set_aside(o->dir, why, notice, error);
+    if (rc) return rc;
+    o->replaced(o->self, notice);
+    rc = make_dir(log, o->dir, "/log", error);
+    return rc ? rc : open_log(f, log, error);
+}
+
+static int open_or_replace_log(struct follower *f, char log[PATH_LEN], struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = log_damage_check_mark(f->options.dir, &why);
+    if (!rc) rc = open_log(f, log, &why);
+    if (!rc && f->options.replaced) rc = check_stored_genesis(f, log, &why);
+    if (rc && log_damage_prevents_opening(f->options.dir, &why)) return replace_log(f, log, &why, error);
+    if (rc && error) *error = why;
+    return rc;
+}
+
+static int mark_damage(const struct follower *f, int rc, struct dsdn_error *error)
+{
+    return f->options.replaced ? log_damage_mark(f->options.dir, rc, error) : rc;
 }
 
 /* How to reach the Celestia node; the result points to chain_id. */
@@ -126,7 +167,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     rc = make_dir(dir, options->dir, "", error);
     if (!rc) rc = make_dir(log, options->dir, "/log", error);
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
-    if (!rc) rc = open_log(f, log, error);
+    if (!rc) rc = open_or_replace_log(f, log, error);
     if (!rc) rc = open_primary(f, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     if (!rc) join_begin(&f->join, f->follow, options->url);
@@ -370,7 +411,7 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
         int halted = tell_events(f, error);
         if (halted) return halted;
     }
-    if (rc) return rc;
+    if (rc) return mark_damage(f, rc, error);
     judge(f);
     read_for_peers(f);
     if (f->options.waits) f->options.waits(f->options.self, f->why.code ? &f->why : NULL);
@@ -409,6 +450,14 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
         return why.code ? why.code : rc;
     }
     return DSDN_OK;
+}
+
+bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = dsdn_store_read(dsdn_follow_store(f->follow), sequence, buffer, record, &why);
+    if (rc && !f->damage.code && mark_damage(f, rc, &why) != rc) f->damage = why;
+    return !rc;
 }
 
 const struct dsdn_state *follower_state(const struct follower *f)

@@ -60,6 +60,8 @@ struct follower_options {
     bool changes; /* `applied` calls dsdn_engine_changes */
     /* Called after the history before batch `first` was deleted; may be NULL. */
     void (*trimmed)(void *self, uint64_t first);
+    /* Called after a damaged log was set aside (log_damage.h).  NULL: the log may be the only copy, and damage is an error. */
+    void (*replaced)(void *self, const char *notice);
     /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */
     bool (*catching_up)(void *self);
     void *self;
@@ -83,6 +85,7 @@ struct follower {
     bool hold_fallback;   /* set by the owner: do not open the fallback layers yet */
     char layers[COORDINATORS_FALLBACK_CAP]; /* the start of what `fallback` was opened with */
     struct dsdn_error why; /* reading fails; code 0: it does not */
+    struct dsdn_error damage; /* damage that follower_read has found; code 0: none */
     struct join join;
     struct fallback fallback;
 };
@@ -111,6 +114,9 @@ bool follower_behind(const struct follower *f);
 /* follower_catch_up turns until it is not behind.  After patience_ms without a height it fails with the
  * reason. */
 int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_error *error);
+
+/* follower_read is dsdn_store_read for callers that can do without the batch.  Damage is marked, and kept in f->damage. */
+bool follower_read(struct follower *f, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record);
 
 /* The applied state, until the next turn. */
 const struct dsdn_state *follower_state(const struct follower *f);

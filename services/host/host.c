@@ -6,6 +6,7 @@
 #include "roles/dsdn.h"
 #include "services/host/control/control.h"
 #include "services/host/control/feed.h"
+#include "services/host/log_damage.h"
 #include "services/host/service.h"
 #include "statemachine/state_dir.h"
 
@@ -82,6 +83,12 @@ static void on_trimmed(void *self, uint64_t first)
     dsdn_line(&h->lines, DSDN_INFO, "log", "deleted the history before batch %llu (see --keep-log)", (unsigned long long)first);
 }
 
+static void on_replaced(void *self, const char *notice)
+{
+    struct host *h = self;
+    dsdn_line(&h->lines, DSDN_WARN, "log", "%s", notice);
+}
+
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     struct host *h = self;
@@ -149,6 +156,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!host_genesis(h)) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
+    follower.replaced = on_replaced;
     follower.retention.oldest_needed = h->service->oldest_needed;
     follower.retention.oldest_unread = h->service->oldest_unread;
     follower.retention.self = h;
@@ -408,6 +416,7 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     bool opened = !rc;
     if (opened) rc = service->open(h, error);
     if (!rc) rc = run_loop(h, error);
+    if (h->follower.follow && h->follower.options.replaced) rc = log_damage_mark(options->data, rc, error);
     h->reopen = h->reopen && !rc && !h->loop.stopped;
     if (!h->reopen) dsdn_service_tell("STOPPING=1");
     if (h->second_server) dsdn_server_free(h->second_server);

@@ -27,6 +27,8 @@ void host_check_health(struct host *h)
         bool reading = !follows || health_reads(&h->health, &v);
         if (s->health) s->health(h, &h->health, reading);
         host_connectivity_health(h);
+        if (!h->health.code && h->follower.damage.code)
+            health_because(&h->health, "LOG_DAMAGED", "check the disk, and restart", "%s (file %s)", h->follower.damage.message, h->follower.damage.file);
     }
     health_end(&h->health, &v);
 }

@@ -53,7 +53,7 @@ static bool find_frame(const struct dsdn_record *record, uint64_t skip, struct d
 
 bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len)
 {
-    const struct node_service *p = self;
+    struct node_service *p = self;
     struct dsdn_store *store = dsdn_follow_store(p->host.follower.follow);
     struct dsdn_buffer buffer = {.bytes = NULL};
     struct dsdn_record record;
@@ -61,7 +61,7 @@ bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uin
     uint64_t sequence, first;
     bool found =
         find_batch(store, dsdn_head(host_state(&p->host))->sequence, ordinal, &sequence, &first) &&
-        !dsdn_store_read(store, sequence, &buffer, &record, NULL) &&
+        follower_read(&p->host.follower, sequence, &buffer, &record) &&
         find_frame(&record, ordinal - first, &frame) && frame.len <= cap;
     if (found) {
         memcpy(payload, frame.payload, frame.len);

@@ -8,7 +8,7 @@
 static bool read_batch(void *self, uint64_t sequence, struct dsdn_buffer *buffer, struct dsdn_record *record)
 {
     const struct p2p *p = self;
-    return p->follower && !dsdn_store_read(dsdn_follow_store(p->follower->follow), sequence, buffer, record, NULL);
+    return p->follower && follower_read(p->follower, sequence, buffer, record);
 }
 
 static int open_log(struct p2p *p, struct dsdn_error *error)
