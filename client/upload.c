@@ -16,6 +16,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
+#include "sinks/transfer/away.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,12 +50,14 @@ struct sending {
     uint8_t credited[32]; /* the declared object whose fees the quote left out; zeros: none */
     int stage; /* that was reported last */
     uint8_t refuses[8]; /* a node that is waited for and takes no connections: how its id begins */
+    struct away_list declining; /* the nodes that responded, but could not store a chunk */
 };
 
 static void status_of(const struct sending *s, struct dsdn_upload_status *status)
 {
     dsdn_upload_status(s->upload, status);
     status->silent |= status->awaits && memcmp(status->node, s->refuses, sizeof s->refuses) == 0;
+    if (away_listed(&s->declining, dsdn_load64(status->node))) status->silent = status->away = false;
 }
 
 /* Nobody has sent anything to the node that is waited for: is it there at all? */
@@ -146,9 +149,20 @@ static int send_chunk(void *self, const struct dsdn_upload_parcel *p, struct dsd
     return dsdn_client_push(s->agent->transfers.client, &push, clock_ticks(), &id, error);
 }
 
+static void note_declined(struct sending *s, const struct dsdn_client_out *out)
+{
+    char node[17];
+    dsdn_hex_encode(out->node, 8, node);
+    if (!away_listed(&s->declining, dsdn_load64(out->node)))
+        agent_info(s->agent, out->code == DSDN_E_NO_SPACE ? TR(s->agent, "node %s refused a chunk: it has no free space")
+                                                          : TR(s->agent, "node %s refused a chunk: its disk failed"), node);
+    away_note(&s->declining, dsdn_load64(out->node), DSDN_E_IO, clock_ticks());
+}
+
 static void on_out(void *self, const struct dsdn_client_out *out)
 {
     struct sending *s = self;
+    if (out->declined) note_declined(s, out);
     if (out->what == DSDN_CLIENT_DONE) dsdn_upload_sent(s->upload, (uint32_t)(uintptr_t)out->user, out->code);
 }
 

@@ -223,6 +223,7 @@ static void count_due(struct dsdn_authority *a, const struct dsdn_state *s, uint
     for (uint8_t i = 0; i < k->holders_cnt; i++) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, k->holders[i]));
         if (r->state != DSDN_REPLICA_ASSIGNED) continue;
+        if (a->options.liveness) dsdn_repair_assigned(a->options.liveness, s, chunk, k->holders[i]);
         a->due[k->holders[i]] += k->size;
         uint32_t from = r->heal_from != DSDN_NO_ROW ? r->heal_from : last_source(a, s, chunk);
         uint32_t decodes = from == DSDN_NO_ROW ? dsdn_piece_rebuild_bytes(s, chunk) : 0;

@@ -115,6 +115,7 @@ static void tally(struct dsdn_liveness *l, const struct dsdn_node_health *h, int
         l->up += (uint32_t)by;
     else if (h->holds)
         l->down += (uint32_t)by;
+    if (h->declined_ticks && !h->strikes) l->declining += (uint32_t)by;
 }
 
 /* ---- survey ---- */
@@ -307,7 +308,7 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", rows);
     }
     l->totals = (struct dsdn_liveness_totals){.reachable = 0};
-    l->up = l->down = l->pending = l->stalled = 0;
+    l->up = l->down = l->pending = l->stalled = l->declining = 0;
     for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
     for (uint32_t row = 0; row < rows; row++) {
         if (!worth_watching(s, row)) continue;
@@ -445,6 +446,7 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
     if (reached) {
         h->contact_ticks = l->now.ticks_ms;
         h->contact_unix_ms = l->now.unix_ms;
+        if (probe->declines != (h->declined_ticks != 0)) h->declined_ticks = probe->declines ? l->now.ticks_ms : 0;
     }
     if (!reached || h->stalled || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) {
         note_strike(l, h);

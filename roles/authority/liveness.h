@@ -44,6 +44,7 @@ struct dsdn_probe {
     char address[65];
     uint8_t chunk[32], leaf_root[32];
     uint32_t size; /* of the chunk; 0: the node has no replica to check */
+    bool declines; /* set by the caller with the result: the node says that it cannot store new chunks */
 };
 
 /* A live replica that failed its last spot check. */
@@ -76,6 +77,7 @@ struct dsdn_node_health {
     uint64_t due_ticks, begun_ticks, probed_ticks, probed_log_ms;
     uint64_t contact_ticks, contact_unix_ms; /* of the last probe that reached it; 0: none */
     uint64_t failed_ticks, failed_log_ms;    /* of the first of `strikes` */
+    uint64_t declined_ticks;                 /* since when it says that it cannot store new chunks; 0: it does not */
     uint64_t failing_ms;                     /* network time over which the strikes were observed */
     uint8_t sample[32];                      /* a random replica; it does not change while the node misses or is stalled */
     uint32_t seen;                           /* weight of the replicas that the running survey has met */
@@ -111,6 +113,7 @@ struct dsdn_liveness {
     uint64_t silent_ms;         /* network time since any node submitted something */
     uint32_t stalled;           /* nodes of any status that answer, have replicas and are stalled */
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
+    uint32_t declining;         /* of those that are up */
     uint64_t distrusted_ms;     /* network time at which too many of them last failed */
     struct dsdn_liveness_totals totals;
     uint64_t results[DSDN_PROBE_SKIPPED + 1];

@@ -30,6 +30,11 @@ static bool passes_checks(const struct moves *m, uint32_t node)
     return h && h->passes && !h->doubt_cnt;
 }
 
+static bool takes_chunks(const struct moves *m, uint32_t node)
+{
+    return passes_checks(m, node) && !dsdn_liveness_find(m->liveness, dsdn_node_at(m->state, node)->id)->declined_ticks;
+}
+
 /* ReplicaHealed needs no proof, and for proof_rest_ms afterwards nobody can request one.  So a node gets it without a
  * move only once an hour. */
 static bool may_vouch(const struct moves *m, uint32_t node)
@@ -56,7 +61,7 @@ static void consider(struct moves *m, const uint8_t author[32], const struct dsd
     const struct dsdn_row_replica *r = row == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, row);
     if (!r || r->state != DSDN_REPLICA_LIVE || r->deadline_ms || dsdn_chunk_to_go(s, move.chunk)) return;
     move.to = dsdn_handover_target(s, m->time_ms, move.chunk, move.from);
-    if (move.to != DSDN_NO_ROW && !passes_checks(m, move.to)) move.to = DSDN_NO_ROW;
+    if (move.to != DSDN_NO_ROW && !takes_chunks(m, move.to)) move.to = DSDN_NO_ROW;
     for (uint32_t i = 0; i < m->cnt; i++) {
         if (m->list[i].from == move.from) return; /* one for each node and batch */
         if (m->list[i].chunk == move.chunk) move.to = DSDN_NO_ROW;

@@ -9,6 +9,7 @@
 
 enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
+    RECHECK_MS = 1000,   /* an older probe is repeated while an assignment waits for its batch, because none can be revoked */
     HOLDOFF_SHARE = 15,  /* of the grace period: an early quarantine does not follow a release sooner */
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
     BACKOFF_MAX_MS = 6 * 3600000,
@@ -53,6 +54,8 @@ enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_r
     struct dsdn_node_health *h = dsdn_liveness_find(l, n->id);
     if (!h) return DSDN_TARGET_WAIT;
     bool recent = dsdn_liveness_recent(l, h);
+    if (!h->strikes && h->declined_ticks) return DSDN_TARGET_AVOID;
+    h->wanted |= !h->strikes && l->now.ticks_ms - h->probed_ticks > RECHECK_MS;
     if (!h->strikes) return recent ? DSDN_TARGET_GOOD : DSDN_TARGET_WAIT;
     if (!dsdn_liveness_distrusts(l) || (l->up && !h->holds)) return DSDN_TARGET_AVOID;
     return l->pending ? DSDN_TARGET_WAIT : DSDN_TARGET_GOOD; /* users may reach what the coordinator cannot */
@@ -65,9 +68,15 @@ void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, ui
     uint32_t taken = planned;
     for (uint32_t i = dsdn_query_replicas(s, chunk, nodes); i--;) {
         const struct dsdn_node_health *holder = dsdn_liveness_find(l, dsdn_node_at(s, nodes[i])->id);
-        taken += healthy(holder) && holder->active;
+        taken += healthy(holder) && holder->active && !holder->declined_ticks;
     }
-    if (l->up > taken) dsdn_liveness_find(l, dsdn_node_at(s, node)->id)->blocks = true;
+    if (l->up - l->declining > taken) dsdn_liveness_find(l, dsdn_node_at(s, node)->id)->blocks = true;
+}
+
+void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    const struct dsdn_node_health *h = l->declining ? dsdn_liveness_find(l, dsdn_node_at(s, node)->id) : NULL;
+    if (h && h->declined_ticks) dsdn_repair_blocked(l, s, chunk, node, 0);
 }
 
 uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk)
@@ -216,11 +225,25 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
     return p->considered++ < CHANGES_MAX && others_confirm(l, h);
 }
 
+/* The node has said so itself, so the coordinator's own network cannot be the cause. */
+static bool declines_in_the_way(const struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    if (!h->blocks || !h->declined_ticks || h->strikes || !dsdn_liveness_recent(p->liveness, h)) return false;
+    return h->probed_ticks - h->declined_ticks >= BLOCKED_MS && p->time_ms >= n->status_ms + BLOCKED_MS;
+}
+
+/* A full disk must not cost a node its replicas, or their repair would fill the next disks. */
+static bool stays_out_for_declining(const struct planning *p, const struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    uint64_t half_ms = (uint64_t)DSDN_SETTING(p->state, leave_ms) / 2;
+    return h->declined_ticks && (!h->holds || h->assigned || p->time_ms < n->status_ms + (half_ms > BLOCKED_MS ? half_ms : BLOCKED_MS));
+}
+
 static bool release_due(const struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
         return false;
-    if (dsdn_liveness_unstable(p->liveness, h)) return false;
+    if (dsdn_liveness_unstable(p->liveness, h) || stays_out_for_declining(p, h, n)) return false;
     if (dsdn_repair_return_ms(p->state, n) > p->time_ms && p->liveness->up + p->liveness->pending >= NODES_NEEDED) return false;
     if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
     return dsdn_liveness_recent(p->liveness, h);
@@ -239,7 +262,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
             set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_NOT_STORED);
         else if (dsdn_isolation_quarantined(n) && dsdn_isolation_cleared(&h->isolation) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_NOT_STORED);
-        else if (n->status == DSDN_NODE_ACTIVE && quarantine_due(&p, h, n))
+        else if (n->status == DSDN_NODE_ACTIVE && (quarantine_due(&p, h, n) || declines_in_the_way(&p, h, n)))
             set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_UNREACHABLE);
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);

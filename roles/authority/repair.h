@@ -3,6 +3,8 @@
  *   a node fails for the grace period,   NodeStatusSet Quarantined: it leaves the ring at once, and its
  *   or an assignment waits for it        replicas become suspect after leave_ms.  No stake is slashed.
  *   it passes its probes again           NodeStatusSet Active
+ *   an assignment waits for a node that  the same two events, but it is released before its replicas become
+ *   says that it cannot store chunks     suspect, because it still serves them
  *   a node fails its isolation probes    the same two events, with another reason (isolation.h)
  *   a node leaves its assignments idle   ReplicaMissingReported for another replica, to see whether it follows the log
  *   a replica fails its spot check       ReplicaMissingReported: the node must prove it within answer_ms
@@ -38,6 +40,9 @@ enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_r
  * number of healthy nodes in the same plan. */
 void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node,
                          uint32_t planned);
+
+/* dsdn_repair_assigned does the same for a replica that is assigned already, if its node cannot store it. */
+void dsdn_repair_assigned(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
 /* dsdn_repair_source returns a healthy node that is out of service and has a suspect replica of the chunk, or
  * DSDN_NO_ROW.  Such a node cannot make the replica live again, but others can fetch it from there. */

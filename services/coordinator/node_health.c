@@ -19,6 +19,7 @@ static const char *reason_of(const struct coordinator *c, const struct dsdn_node
     if (!h->contact_ticks) return "the node has not been reached yet";
     if (h->misses) return "the last probe failed and is being repeated";
     if (h->stalled) return "the node answers, but does not follow the log: check its access to Celestia and its free disk space";
+    if (h->declined_ticks) return "the node answers, but cannot store new chunks: its /ready gives the reason";
     if (h->isolation.confined) return "the node answers, but not while the other holders hold a leaf back";
     if (dsdn_node_bad_replicas(h)) return "the node answers, but fails spot checks of its replicas";
     return dsdn_liveness_unstable(&c->prober.liveness, h)
@@ -51,7 +52,7 @@ void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn
         return;
     }
     /* A node that has just come back asks: it need not wait for the next regular probe. */
-    if (h && h->strikes) (void)dsdn_liveness_recent(&c->prober.liveness, h);
+    if (h && (h->strikes || h->declined_ticks)) (void)dsdn_liveness_recent(&c->prober.liveness, h);
     dsdn_text_init(&t, ANSWER_MAX, 0);
     dsdn_text_open(&t, '{');
     put_health(c, h, &t);

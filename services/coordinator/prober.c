@@ -58,6 +58,10 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
     else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
         dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
+    if (after->declined_ticks && !before->declined_ticks)
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s cannot store new chunks, and gets none", node);
+    else if (before->declined_ticks && !after->declined_ticks)
+        dsdn_line(c->lines, DSDN_INFO, "repair", "node %s can store chunks again", node);
     if (after->stalled && after->strikes == 1)
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s has stopped following the log", node);
     if (dsdn_node_bad_replicas(after) > dsdn_node_bad_replicas(before))
@@ -89,6 +93,7 @@ static void finish(struct coordinator *c, struct probe_slot *slot, enum dsdn_pro
     struct dsdn_node_health *health = dsdn_liveness_find(l, slot->probe.node);
     struct dsdn_node_health before = health ? *health : (struct dsdn_node_health){.wanted = false};
     judge_isolation(&c->prober, slot, result, now_ms);
+    slot->probe.declines = slot->check.declines;
     dsdn_liveness_done(l, &slot->probe, result);
     if (health) vary_interval(l, health, slot);
     if (health) log_change(c, slot, &before, health);

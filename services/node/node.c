@@ -247,6 +247,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .offer = p->offer,
         .bid = p->bid,
         .recall = node_recall,
+        .failed = disk_note_failure,
         .self = p,
         .direct = !has_route,
         .pin = p->options->unpinned ? DSDN_NODE_PIN_OFF : DSDN_NODE_PIN_ON,

@@ -50,9 +50,17 @@ struct upkeep {
     bool sweep;      /* look for orphans, also young ones: likewise */
     uint64_t read_cnt, read_bytes, lost_cnt, orphan_cnt;
     struct dsdn_trouble orphans, disk;
-    uint64_t look_ms;         /* when to look at the disk again */
-    bool looking;
     struct dsdn_error failed; /* the newest step of scrubbing; code 0: it did not */
+};
+
+/* What the node knows about the disk of its chunk store.  The result for the operator is upkeep.disk. */
+struct disk {
+    uint64_t check_ms; /* when to check it again */
+    bool checking;
+    struct dsdn_error failure; /* of the latest read or write that failed; code 0: a check has passed since */
+    uint64_t failure_ms;
+    bool full;     /* it has refused a chunk, or would, and has had no room for the largest one since */
+    bool declines; /* it asks the coordinator not to assign it chunks */
 };
 
 struct node_service {
@@ -92,6 +100,7 @@ struct node_service {
     struct transfer transfers[DSDN_NODE_FETCHES_MAX];
 
     struct upkeep upkeep;
+    struct disk disk;
     struct computer *computer;
     enum dsdn_kernel kernel;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
@@ -116,6 +125,10 @@ int bootstrap_run(const struct node_options *o, struct dsdn_error *error);
 int node_transfer_open(struct node_service *p, struct dsdn_error *error);
 void node_transfer_close(struct node_service *p);
 int node_transfer_step(void *self, struct dsdn_error *error);
+
+/* disk.c.  disk_note_failure takes a failure of the chunk store with IO or NO_SPACE; self is the node_service. */
+void disk_step(struct node_service *p);
+void disk_note_failure(void *self, const struct dsdn_error *why);
 
 /* upkeep.c */
 void upkeep_step(struct node_service *p);

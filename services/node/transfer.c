@@ -32,6 +32,7 @@ static void request_take(struct node_service *p, const struct dsdn_carry_in *in)
                           .in = *in,
                           .room = dsdn_carry_room(p->carrier, in->slot)};
     bool waits = dsdn_serve_take(p->serve, in->bytes.bytes, in->bytes.len, in->from, clock_ticks(), &r->job);
+    r->job.declines = p->disk.declines || p->host.full.on;
     if (r->room && waits) {
         dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
         dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(), &r->job);
@@ -234,7 +235,7 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
         return dsdn_fail(error, DSDN_E_IO, "cannot get random bytes from the system");
     struct dsdn_door_options door = {
-        .node = p->key.public_key, .store = p->store, .stored = on_stored, .full = on_full, .self = p};
+        .node = p->key.public_key, .store = p->store, .stored = on_stored, .full = on_full, .failed = disk_note_failure, .self = p};
     p->door = dsdn_door_new(&door);
     if (!p->door) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
     int rc = compute_open(p, error);

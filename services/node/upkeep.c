@@ -1,17 +1,13 @@
-/* upkeep.c: what a node does now and then: look whether its disk is there and takes chunks, read these, end what lay for
- * its time, and find what is nobody's. */
+/* upkeep.c: what a node does now and then: scrub its chunks, remove expired files, and find orphans. */
 #include "services/node/private.h"
 
 #include "roles/dsdn.h"
 #include "roles/duties/former.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
 
 enum {
-    LOOK_MS = 2000,
     STEP_MS = 60000,
     ALL_BYTES = 256 << 20, /* of one step when everything is to be read: others want the disk too */
     ORPHANS_MS = 3600000,
@@ -19,75 +15,6 @@ enum {
     ORPHANS_FEW = 16, /* go whatever part of the store they are: they rest for days, and come back when they are wanted */
     YOUNG_MS = 5000   /* not taken for an orphan when somebody asks for them: the log may be about to name it */
 };
-
-/* ---- the disk ---- */
-
-struct disk_look {
-    struct work_item item;
-    struct node_service *program;
-    struct dsdn_error error; /* code 0: it is there */
-};
-
-/* A store without its identity is another file system, or none: what is mounted there is gone. */
-static void look_run(struct work_item *item)
-{
-    struct disk_look *l = (struct disk_look *)item;
-    char path[4096];
-    uint8_t *id;
-    size_t len;
-    struct statvfs about;
-    if (node_path(l->program->options, "chunks/store.id", path, &l->error)) return;
-    int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &id, &len, &l->error);
-    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(&l->error, DSDN_E_IO, "the chunk store is missing: %s does not exist", path);
-    if (rc) return;
-    free(id);
-    if (statvfs(path, &about) != 0)
-        dsdn_fail_errno(&l->error, errno, "querying the file system of %s", path);
-    else if (about.f_flag & ST_RDONLY)
-        dsdn_fail(&l->error, DSDN_E_IO, "the file system of %s is read-only", path);
-}
-
-/* A chunk that the log gives to this node and that does not fit. */
-static bool refused(const struct node_service *p, struct dsdn_error *why)
-{
-    struct dsdn_node_trouble t;
-    for (uint32_t at = 0; dsdn_node_trouble(p->node, &at, &t);)
-        if (t.code == DSDN_E_NO_SPACE) return dsdn_fail(why, t.code, "not enough space for a chunk: %s", t.why) != 0;
-    return false;
-}
-
-static void look_done(struct work_item *item)
-{
-    struct disk_look *l = (struct disk_look *)item;
-    struct upkeep *u = &l->program->upkeep;
-    const struct dsdn_lines *lines = &l->program->host.lines;
-    u->looking = false;
-    if (l->error.code)
-        dsdn_trouble_on(lines, &u->disk, "store", l->error.message, "check that the disk is mounted and healthy");
-    else if (u->failed.code)
-        dsdn_trouble_on(lines, &u->disk, "store", u->failed.message, "check the disk");
-    else if (refused(l->program, &l->error))
-        dsdn_trouble_on(lines, &u->disk, "store", l->error.message,
-                        "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
-    else
-        dsdn_trouble_off(lines, &u->disk, "store");
-    free(l);
-}
-
-static void look_at_disk(struct node_service *p)
-{
-    struct upkeep *u = &p->upkeep;
-    uint64_t now = clock_ticks();
-    if (u->looking || now < u->look_ms) return;
-    struct disk_look *l = calloc(1, sizeof *l);
-    if (!l) return;
-    *l = (struct disk_look){.item = {.run = look_run, .done = look_done}, .program = p};
-    u->look_ms = now + LOOK_MS;
-    u->looking = true;
-    workers_add(p->host.jobs, WORK_SCRUB, &l->item);
-}
-
-/* ---- the chunks ---- */
 
 struct step {
     struct work_item item;
@@ -227,7 +154,7 @@ void upkeep_step(struct node_service *p)
 {
     struct upkeep *u = &p->upkeep;
     uint64_t now = clock_ticks();
-    look_at_disk(p);
+    disk_step(p);
     bool tidy = now >= u->next_ms;
     bool sweep = u->sweep || (tidy && !u->all && now >= u->orphans_ms);
     if (u->busy || p->host.phase == HOST_CATCHING_UP || !p->host.has_state || (!tidy && !u->all)) return;

@@ -91,16 +91,16 @@ static bool serves_trash(const struct dsdn_state *s, const uint8_t peer[32], con
 
 /* The store finds a file by its content hash, and anybody can declare that hash with another size or root.  Returns the
  * file's leaf hashes if the file is the declared chunk, and NOT_FOUND if it is not. */
-static int matching_leaves(const struct dsdn_door_visit *v, uint8_t (*hashes)[32], uint32_t *cnt)
+static int matching_leaves(struct dsdn_door_visit *v, uint8_t (*hashes)[32], uint32_t *cnt)
 {
     const struct dsdn_door_entry *e = &v->entry;
     struct dsdn_chunk_have file;
     uint8_t root[32];
-    int rc = dsdn_chunks_have(v->chunks, e->content, &file, NULL);
+    int rc = dsdn_chunks_have(v->chunks, e->content, &file, &v->error);
     if (!rc && file.place == DSDN_CHUNK_ABSENT && v->from_trash)
-        rc = dsdn_chunks_trash_leaves(v->chunks, e->content, hashes, cnt, &file.size, NULL);
+        rc = dsdn_chunks_trash_leaves(v->chunks, e->content, hashes, cnt, &file.size, &v->error);
     else if (!rc)
-        rc = file.size == e->size ? dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, NULL) : DSDN_E_NOT_FOUND;
+        rc = file.size == e->size ? dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, &v->error) : DSDN_E_NOT_FOUND;
     if (rc) return rc;
     if (file.size != e->size || *cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND;
     dsdn_leaves_root(hashes[0], *cnt, root);
@@ -111,11 +111,11 @@ static int matching_leaves(const struct dsdn_door_visit *v, uint8_t (*hashes)[32
 
 static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have)
 {
-    const struct dsdn_door_visit *v = self;
+    struct dsdn_door_visit *v = self;
     struct dsdn_chunk_have there;
     (void)chunk;
     if (v->refusal) return DSDN_OK; /* absent */
-    int rc = dsdn_chunks_have(v->chunks, v->entry.content, &there, NULL);
+    int rc = dsdn_chunks_have(v->chunks, v->entry.content, &there, &v->error);
     if (rc || there.place == DSDN_CHUNK_ABSENT || there.size != v->entry.size) return rc;
     have->place = there.place == DSDN_CHUNK_STORED ? DSDN_HAVE_STORED : DSDN_HAVE_STAGED;
     have->size = there.size;
@@ -125,7 +125,7 @@ static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have
 
 static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
 {
-    const struct dsdn_door_visit *v = self;
+    struct dsdn_door_visit *v = self;
     (void)chunk;
     return v->refusal ? v->refusal : matching_leaves(v, hashes, cnt);
 }
@@ -134,14 +134,14 @@ static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32
 static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                      uint8_t hash[32])
 {
-    const struct dsdn_door_visit *v = self;
+    struct dsdn_door_visit *v = self;
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     size_t got;
     uint32_t cnt;
     int rc = v->refusal;
     (void)chunk;
-    if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, NULL);
-    if (rc == DSDN_E_NOT_FOUND && v->from_trash) rc = dsdn_chunks_trash_read(v->chunks, v->entry.content, leaf, bytes, &got, NULL);
+    if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
+    if (rc == DSDN_E_NOT_FOUND && v->from_trash) rc = dsdn_chunks_trash_read(v->chunks, v->entry.content, leaf, bytes, &got, &v->error);
     if (!rc) rc = matching_leaves(v, hashes, &cnt);
     if (rc) return rc;
     if (leaf >= cnt) return DSDN_E_NOT_FOUND;
@@ -165,20 +165,19 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
                       const struct dsdn_offer *offer, const uint8_t root[32], struct dsdn_have *have)
 {
     struct dsdn_door_visit *v = self;
-    struct dsdn_error why = DSDN_ERROR_INIT;
     enum dsdn_chunk_place place;
     bool given = v->entry.given, spare = offer->index == DSDN_OFFER_SPARE;
     (void)peer;
     if (v->refusal) return v->refusal;
     int rc = spare ? dsdn_chunks_pin(v->chunks, offer->content, offer->size, NULL) : DSDN_OK;
-    if (!rc) rc = (given || spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &why);
+    if (!rc) rc = (given || spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
     if (rc == DSDN_E_NO_SPACE && spare) return spare_refusal(v->chunks);
-    if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", why.message);
+    if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", v->error.message);
     /* The log vouches for this one, and for none that was offered before with other leaves. */
-    if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, NULL))
-        rc = dsdn_chunks_reserve(v->chunks, offer->content, offer->size, root, v->time_ms, &place, NULL);
+    if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, &v->error))
+        rc = dsdn_chunks_reserve(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &v->error);
     if (!rc && place == DSDN_CHUNK_STAGED)
-        rc = dsdn_chunks_give_leaves(v->chunks, offer->content, offer->hashes, dsdn_leaves(offer->size), NULL);
+        rc = dsdn_chunks_give_leaves(v->chunks, offer->content, offer->hashes, dsdn_leaves(offer->size), &v->error);
     return rc ? rc : door_have(v, chunk, have);
 }
 
@@ -188,7 +187,7 @@ static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32],
 {
     struct dsdn_door_visit *v = self;
     (void)peer, (void)chunk;
-    int rc = v->refusal ? v->refusal : dsdn_chunks_put(v->chunks, v->entry.content, leaf, bytes, len, NULL, NULL);
+    int rc = v->refusal ? v->refusal : dsdn_chunks_put(v->chunks, v->entry.content, leaf, bytes, len, NULL, &v->error);
     if (!rc) v->received = len;
     return rc;
 }
@@ -199,7 +198,7 @@ static int door_commit(void *self, const uint8_t peer[32], const uint8_t chunk[3
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     uint32_t cnt;
     (void)peer, (void)chunk;
-    int rc = v->refusal ? v->refusal : dsdn_chunks_commit(v->chunks, v->entry.content, 1, v->time_ms, NULL, NULL);
+    int rc = v->refusal ? v->refusal : dsdn_chunks_commit(v->chunks, v->entry.content, 1, v->time_ms, NULL, &v->error);
     if (!rc) rc = matching_leaves(v, hashes, &cnt);
     v->stored = !rc;
     return rc;
@@ -386,6 +385,7 @@ void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *v)
 {
     if (v->received || v->stored) promise_came(g, v->chunk, v->received, v->stored);
     if (v->stored && g->options.stored) g->options.stored(g->options.self, v->chunk);
+    if ((v->error.code == DSDN_E_IO || v->error.code == DSDN_E_NO_SPACE) && g->options.failed) g->options.failed(g->options.self, &v->error);
     if (*v->full && g->options.full) g->options.full(g->options.self, v->chunk, v->full);
 }
 

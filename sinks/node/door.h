@@ -43,6 +43,8 @@ struct dsdn_door_options {
     void (*stored)(void *self, const uint8_t chunk[32]);
     /* One that the log gives to this node was offered, and the store has no room for it.  The same. */
     void (*full)(void *self, const uint8_t chunk[32], const char *why);
+    /* The store failed a request with IO or NO_SPACE.  The same. */
+    void (*failed)(void *self, const struct dsdn_error *why);
     void *self;
 };
 
@@ -68,6 +70,7 @@ struct dsdn_door_visit {
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;
+    struct dsdn_error error; /* of the latest call to the store that wrote one */
     char full[256]; /* why there is no space for an assigned chunk; "": there is */
 };
 

@@ -361,6 +361,7 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
 {
     struct task *t = node_task(n, job->chunk);
     n->news = true;
+    if ((job->code == DSDN_E_IO || job->code == DSDN_E_NO_SPACE) && n->options.failed) n->options.failed(n->options.self, &job->error);
     if (job->work == WORK_CHECK) {
         checked(n, job);
     } else if (job->work == WORK_CLAIM) {

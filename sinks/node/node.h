@@ -90,6 +90,8 @@ struct dsdn_node_options {
     uint64_t watches;    /* of so many results of others one is run again, and challenged when it is false; 0: none */
     /* Reads the payload of event number `ordinal` of the log; false: not now.  May be NULL: then nobody is challenged. */
     bool (*recall)(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
+    /* Called by dsdn_node_done if the store failed a job with IO or NO_SPACE; may be NULL. */
+    void (*failed)(void *self, const struct dsdn_error *why);
     void *self;
     bool direct;         /* bundles are posted to the primary, for direct_fee: nothing is collected for less */
     enum dsdn_node_pin pin;

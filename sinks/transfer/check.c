@@ -56,13 +56,21 @@ static void step(struct dsdn_check *c, uint64_t now_ms)
     }
 }
 
+static void take_answer(struct dsdn_check *c, const struct dsdn_carry_in *in, uint64_t now_ms)
+{
+    struct dsdn_reply reply;
+    if (!dsdn_reply_decode(in->bytes.bytes, in->bytes.len, &reply, NULL) && reply.kind == DSDN_ASK_HELLO && reply.status == DSDN_STATUS_OK)
+        c->declines = reply.wait_ms != 0;
+    dsdn_client_answer(c->client, in->tag, in->bytes.bytes, in->bytes.len, now_ms);
+}
+
 bool dsdn_check_poll(struct dsdn_check *c, uint64_t now_ms)
 {
     struct dsdn_carry_in in;
     /* Answers first: one that arrived while the caller was busy is not late. */
     while (!c->over && dsdn_carry_next(c->carrier, &in)) {
         if (in.what == DSDN_CARRY_ANSWER)
-            dsdn_client_answer(c->client, in.tag, in.bytes.bytes, in.bytes.len, now_ms);
+            take_answer(c, &in, now_ms);
         else if (in.what == DSDN_CARRY_LOST)
             dsdn_client_lost(c->client, in.tag, in.why, now_ms);
         step(c, now_ms);

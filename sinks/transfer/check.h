@@ -25,6 +25,7 @@ struct dsdn_check {
     bool over;
     bool reached; /* the node has proved its identity */
     bool passed;
+    bool declines; /* it says that it cannot store new chunks */
     struct dsdn_error error; /* why it did not pass */
 };
 

@@ -437,6 +437,7 @@ static bool done(struct dsdn_client *c, struct dsdn_client_out *out)
         about(c, out, t);
         out->what = DSDN_CLIENT_DONE;
         out->code = t->code;
+        out->declined = t->declined;
         out->error = &t->error;
         out->node = c->peers[t->holders[0].peer].node;
         out->bytes = (struct dsdn_view){t->receipt, t->receipt_len};

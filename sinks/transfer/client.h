@@ -145,6 +145,7 @@ struct dsdn_client_out {
     uint32_t offset;              /* LEAF: place of `bytes` in the chunk; both are cut to the range */
     int code; /* DONE: 0, or a code of log/error.h; AGAIN: some node did not answer in time */
     const struct dsdn_error *error; /* DONE: what, at which nodes */
+    bool declined; /* DONE: a node responded that its disk is full or has failed */
     bool decoded; /* LEAF: it was decoded.  DONE: some leaves were; with a code: the stripe is inconsistent */
 };
 

@@ -58,6 +58,7 @@ struct holder {
 };
 
 struct transfer {
+    bool declined; /* as in dsdn_client_out */
     dsdn_transfer_id id;
     struct transfer *next; /* behind it in line */
     void *user;

@@ -350,6 +350,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
         offer_again(c, r, "it keeps losing the data that it was sent");
     } else {
         bool passing = a->status == DSDN_STATUS_LATE || a->status == DSDN_STATUS_REPLAYED;
+        r->transfer->declined |= a->status == DSDN_STATUS_NO_SPACE || a->status == DSDN_STATUS_FAILED;
         snprintf(why, sizeof why, "%s", dsdn_status_text(a->status));
         dsdn_client_vain(c, r, !passing, dsdn_status_error(a->status), why);
     }

@@ -61,7 +61,7 @@ struct dsdn_serve_options {
     uint32_t busy_ms;                        /* BUSY names so long a wait; 0: 50 */
 };
 
-/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`, `status` and `held`. */
+/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`, `status`, `held` and `declines`. */
 struct dsdn_job {
     const struct dsdn_transfer_store *store; /* for this request; take sets the server's */
     struct dsdn_ask ask;           /* points into the frame, which stays valid until run is over */
@@ -69,6 +69,7 @@ struct dsdn_job {
     enum dsdn_status status;       /* not OK: refused, and run only writes that */
     bool sealed;
     bool held;     /* HOLD: the caller has carried it out; otherwise it is refused */
+    bool declines; /* HELLO: the answer says that the node cannot store new chunks */
     uint32_t cost; /* bytes that it counts for; 0: not admitted */
     struct dsdn_reply hello;
     uint8_t room[96]; /* what an answer to HELLO points to */

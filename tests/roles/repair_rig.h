@@ -23,6 +23,7 @@ struct host {
     bool lost[CHUNKS];      /* it has not the bytes, and does not report that */
     bool stalled;           /* it answers probes, but does not follow the log */
     bool refuses;           /* it proves replicas in the log and serves none */
+    bool full;              /* it says that it cannot store new chunks */
     uint8_t cursor[32];
 };
 
@@ -91,11 +92,12 @@ static inline uint32_t chunk_number(const uint8_t key[32])
     return i;
 }
 
-static inline enum dsdn_probe_result answer_probe(int member, const struct dsdn_probe *probe)
+static inline enum dsdn_probe_result answer_probe(int member, struct dsdn_probe *probe)
 {
     int node = 0;
     while (!dsdn_equal32(id_of(node), probe->node)) node++;
     const struct host *h = &net.hosts[node];
+    probe->declines = h->full;
     if (h->off || h->hidden[member]) return DSDN_PROBE_UNREACHABLE;
     return probe->size && (h->refuses || h->lost[chunk_number(probe->chunk)]) ? DSDN_PROBE_BAD_REPLICA
                                                                                : DSDN_PROBE_PASSED;

@@ -130,7 +130,7 @@ static void a_target_needs_a_recent_probe_unless_probes_are_distrusted(void **un
         uint32_t age_ms, strikes, holds, up, down, pending;
         enum dsdn_target target;
     } cases[] = {{5000, 0, 1, 4, 0, 0, DSDN_TARGET_GOOD}, {5001, 0, 1, 4, 0, 0, DSDN_TARGET_WAIT},
-                 {2500, 0, 1, 4, 0, 0, DSDN_TARGET_GOOD}, {2501, 0, 1, 4, 0, 0, DSDN_TARGET_GOOD},
+                 {1000, 0, 1, 4, 0, 0, DSDN_TARGET_GOOD}, {1001, 0, 1, 4, 0, 0, DSDN_TARGET_GOOD},
                  {0, 1, 1, 3, 1, 0, DSDN_TARGET_AVOID},   {0, 1, 1, 1, 3, 0, DSDN_TARGET_GOOD},
                  {0, 1, 1, 1, 2, 1, DSDN_TARGET_WAIT},    {0, 1, 0, 1, 2, 0, DSDN_TARGET_AVOID},
                  {0, 1, 0, 0, 3, 0, DSDN_TARGET_GOOD}};
@@ -148,7 +148,7 @@ static void a_target_needs_a_recent_probe_unless_probes_are_distrusted(void **un
         liveness.down = cases[i].down;
         liveness.pending = cases[i].pending;
         assert_int_equal(dsdn_repair_target(&liveness, dsdn_node_at(rig.s, K)), cases[i].target);
-        assert_int_equal(liveness.nodes[K].wanted, cases[i].age_ms > 2500);
+        assert_int_equal(liveness.nodes[K].wanted, cases[i].age_ms > 1000);
     }
 }
 

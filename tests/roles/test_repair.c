@@ -533,6 +533,36 @@ static void silent_nodes_do_not_hold_up_uploads(void **unused)
     assert_int_equal(node_row(net.w, NODES - 1)->status, DSDN_NODE_ACTIVE);
 }
 
+static void a_full_node_is_passed_over_and_keeps_its_replicas(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3}, 4, 3, 1);
+    uint32_t held = live_on(0);
+    net.hosts[0].full = true;
+    run(20 * MINUTE);
+    expect_nothing_happened();
+    declare_chunks(8);
+    run(30 * SECOND);
+    expect_whole();
+    run(2 * HOUR);
+    assert_true(live_on(0) == held && net.copies == 8 * 3 && net.quarantines == 2);
+    assert_int_equal(node_row(net.w, 0)->status, DSDN_NODE_ACTIVE);
+}
+
+static void full_nodes_stay_active_if_none_can_replace_them(void **unused)
+{
+    (void)unused;
+    network(4, 3, 1);
+    for (int node = 0; node < 4; node++) net.hosts[node].full = true;
+    run(MINUTE);
+    declare_chunks(1);
+    run(20 * MINUTE);
+    assert_true(!net.copies && !net.quarantines);
+    for (int node = 0; node < 4; node++) net.hosts[node].full = false;
+    run(MINUTE);
+    expect_whole();
+}
+
 static void small_chunks_do_not_hide_a_large_one(void **unused)
 {
     (void)unused;
@@ -595,6 +625,8 @@ int main(void)
         TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
         TEST(repeated_partitions_are_not_held_against_the_nodes),
         TEST(silent_nodes_do_not_hold_up_uploads),
+        TEST(a_full_node_is_passed_over_and_keeps_its_replicas),
+        TEST(full_nodes_stay_active_if_none_can_replace_them),
         TEST(small_chunks_do_not_hide_a_large_one),
         TEST(a_node_without_stake_or_replicas_is_not_probed),
     };

@@ -25,6 +25,7 @@ static struct {
     unsigned job_cnt;
     bool door_is_tidying;
     bool read_only;
+    unsigned free_mib;
     int chunk_trouble, scrub_error, drop_error, expire_error, statvfs_errno;
     struct dsdn_chunks_scrubbed scrubbed;
     struct dsdn_chunks_orphans orphans;
@@ -60,7 +61,7 @@ INSTEAD(void, workers_add, (struct workers *w, enum work_kind kind, struct work_
 
 INSTEAD(int, statvfs, (const char *path, struct statvfs *about))
 {
-    *about = (struct statvfs){.f_flag = t.read_only ? ST_RDONLY : ST_NOSUID};
+    *about = (struct statvfs){.f_flag = t.read_only ? ST_RDONLY : ST_NOSUID, .f_frsize = 1 << 20, .f_blocks = 4096, .f_bavail = t.free_mib};
     errno = t.statvfs_errno;
     return (void)path, errno ? -1 : 0;
 }
@@ -164,9 +165,12 @@ static int set_up(void **state)
     t.dir = scratch_make();
     t.ticks = 1000;
     t.options.host.data = t.dir.text;
-    assert_int_equal(mkdir(sub(&t.dir, "chunks").text, 0700), 0);
-    spew_private(sub(&t.dir, "chunks/store.id").text, "id");
+    t.free_mib = 2048;
     node = (struct node_service){.options = &t.options, .key = chain.keys[NODE_0]};
+    const struct dsdn_chunks_options store = {.node = node.key.public_key, .genesis = node.key.public_key, .reserve_bytes = 4096};
+    assert_int_equal(dsdn_chunks_create(sub(&t.dir, "chunks").text, &store, NULL), 0);
+    assert_int_equal(dsdn_chunks_open(sub(&t.dir, "chunks").text, &store, &node.store, NULL, NULL), 0);
+    node.node = dsdn_node_new(&(struct dsdn_node_options){.genesis = store.genesis, .key = &node.key});
     node.host.lines = logged_lines();
     node.host.phase = HOST_LIVE;
     node.host.has_state = true;
@@ -176,6 +180,8 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
+    dsdn_node_free(node.node);
+    dsdn_chunks_close(node.store);
     scratch_remove(&t.dir);
     chain_close(&chain);
     return 0;
@@ -370,6 +376,36 @@ static void the_most_serious_trouble_of_the_disk_is_given(void **state)
     expect_disk(NULL);
 }
 
+static void a_node_declines_chunks_while_the_largest_would_not_fit(void **state)
+{
+    (void)state;
+    t.free_mib = 1024 + 63;
+    expect_disk("not enough space for new chunks");
+    assert_true(node.disk.declines);
+    t.free_mib++;
+    expect_disk(NULL);
+    assert_false(node.disk.declines);
+}
+
+static void a_failed_write_is_reported_until_a_write_succeeds(void **state)
+{
+    const struct path obstacle = sub(&t.dir, "chunks/staging/write-test");
+    (void)state;
+    assert_int_equal(mkdir(obstacle.text, 0700), 0);
+    disk_note_failure(&node, &(struct dsdn_error){.code = DSDN_E_IO, .message = "bad cable"});
+    step_after(MINUTE_MS);
+    expect_disk("chunks/staging");
+    assert_true(node.disk.declines);
+    assert_int_equal(rmdir(obstacle.text), 0);
+    expect_disk(NULL);
+    assert_false(node.disk.declines);
+
+    disk_note_failure(&node, &(struct dsdn_error){.code = DSDN_E_IO, .message = "bad cable"});
+    expect_disk("bad cable");
+    step_after(MINUTE_MS);
+    expect_disk(NULL);
+}
+
 static void a_skipped_chunk_is_reported_and_stops_nothing(void **state)
 {
     (void)state;
@@ -428,6 +464,8 @@ int main(void)
         TEST(the_hourly_sweep_waits_for_a_full_scrub),
         TEST(many_orphans_stay_unless_the_node_has_left),
         TEST(the_most_serious_trouble_of_the_disk_is_given),
+        TEST(a_node_declines_chunks_while_the_largest_would_not_fit),
+        TEST(a_failed_write_is_reported_until_a_write_succeeds),
         TEST(a_skipped_chunk_is_reported_and_stops_nothing),
         TEST(a_failed_expiry_ends_the_step),
         TEST(a_file_system_that_cannot_be_queried_is_reported),
