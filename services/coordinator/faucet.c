@@ -2,6 +2,7 @@
 
 #include "log/key_file.h"
 #include "net/service.h"
+#include "log/text/paths.h"
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -174,58 +175,59 @@ void faucet_turn(struct coordinator *c)
 
 /* ---- requests ---- */
 
-__attribute__((format(printf, 4, 5))) static bool refuse(struct dsdn_request *r, unsigned status, const char *code, const char *format, ...)
+/* A request and its answer, over HTTP or a peer link. */
+struct exchange {
+    struct faucet_request request; /* its amount is never left to the default */
+    unsigned status;
+    const char *code; /* of a refusal; NULL: `json` is the answer */
+    char message[256], retry_after[24];
+    struct dsdn_text json;
+};
+
+__attribute__((format(printf, 4, 5))) static bool refuse(struct exchange *x, unsigned status, const char *code, const char *format, ...)
 {
-    char message[256];
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(message, sizeof message, format, args);
+    (void)vsnprintf(x->message, sizeof x->message, format, args);
     va_end(args);
-    dsdn_answer_header(r, "Cache-Control", "no-store");
-    dsdn_answer_error(r, status, code, message);
+    x->status = status;
+    x->code = code;
     return false;
 }
 
-static bool refuse_for_cooldown(struct dsdn_request *r, uint64_t wait_ms)
+static bool refuse_for_cooldown(struct exchange *x, uint64_t wait_ms)
 {
-    char seconds[24];
-    (void)snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)wait_ms / 1000 + 1);
-    dsdn_answer_header(r, "Retry-After", seconds);
-    return refuse(r, 429, "COOLDOWN_ACTIVE", "the faucet has paid this address recently; ask again in %s seconds", seconds);
+    (void)snprintf(x->retry_after, sizeof x->retry_after, "%llu", (unsigned long long)wait_ms / 1000 + 1);
+    return refuse(x, 429, "COOLDOWN_ACTIVE", "the faucet has paid this address recently; ask again in %s seconds", x->retry_after);
 }
 
-static uint64_t amount_of(const struct coordinator *c, const struct dsdn_request *r)
-{
-    return r->values[FAUCET_AMOUNT].given ? r->values[FAUCET_AMOUNT].number : c->faucet.limit;
-}
-
-/* Returns whether the log would accept this payment after all pending ones.  If not, it has answered the request. */
-static bool can_pay(const struct coordinator *c, struct dsdn_request *r, uint64_t *nonce)
+/* Returns whether the log would accept this payment after all pending ones.  If not, it has refused the request. */
+static bool can_pay(const struct coordinator *c, struct exchange *x, uint64_t *nonce)
 {
     const struct faucet *f = &c->faucet;
-    const uint8_t *address = r->values[FAUCET_ADDRESS].id;
-    uint64_t amount = amount_of(c, r);
+    const uint8_t *address = x->request.address;
+    uint64_t amount = x->request.units;
     uint8_t grant[64];
     char text[CLI_TOKENS_LEN];
-    if (!f->enabled) return refuse(r, 404, "NO_FAUCET", "this coordinator has no faucet");
-    if (!amount) return refuse(r, 400, "PARAMETER", "the amount must be more than 0");
-    if (dsdn_equal32(address, f->key.public_key)) return refuse(r, 400, "PARAMETER", "that is the faucet's own address");
-    if (!dsdn_key_valid(address)) return refuse(r, 400, "PARAMETER", "the address is not a public key, so nobody could spend the tokens");
-    if (amount > f->limit) return refuse(r, 400, "EXCEEDS_LIMIT", "the faucet pays at most %s tokens", cli_tokens_text(f->limit, text));
+    if (!f->enabled) return refuse(x, 404, "NO_FAUCET", "this coordinator has no faucet");
+    if (!amount) return refuse(x, 400, "PARAMETER", "the amount must be more than 0");
+    if (dsdn_equal32(address, f->key.public_key)) return refuse(x, 400, "PARAMETER", "that is the faucet's own address");
+    if (!dsdn_key_valid(address)) return refuse(x, 400, "PARAMETER", "the address is not a public key, so nobody could spend the tokens");
+    if (amount > f->limit) return refuse(x, 400, "EXCEEDS_LIMIT", "the faucet pays at most %s tokens", cli_tokens_text(f->limit, text));
     if (c->host.phase != HOST_LIVE || !serve_takes_bundles(c))
-        return refuse(r, 503, "FAUCET_BUSY", "this coordinator cannot publish a payment now");
+        return refuse(x, 503, "FAUCET_BUSY", "this coordinator cannot publish a payment now");
 
     const struct dsdn_state *s = host_state(&c->host);
     const struct pending pending = find_pending(c, address);
     memcpy(grant, f->key.public_key, 32);
     memcpy(grant + 32, address, 32);
     uint32_t row = dsdn_faucet_grant_find(s, grant);
-    if (row != DSDN_NO_ROW) return refuse_for_cooldown(r, dsdn_capped_sub(dsdn_faucet_grant_at(s, row)->until_ms, clock_time()));
-    if (pending.pays_address) return refuse_for_cooldown(r, f->cooldown_ms);
+    if (row != DSDN_NO_ROW) return refuse_for_cooldown(x, dsdn_capped_sub(dsdn_faucet_grant_at(s, row)->until_ms, clock_time()));
+    if (pending.pays_address) return refuse_for_cooldown(x, f->cooldown_ms);
     uint64_t left = dsdn_capped_sub(balance_of(c), dsdn_capped_add(pending.units, fees_max(c)));
-    if (amount > left) return refuse(r, 409, "FAUCET_EMPTY", "the faucet has only %s tokens left", cli_tokens_text(left, text));
-    if (!is_open(c) || pending.other) return refuse(r, 503, "FAUCET_BUSY", "the faucet is not open yet");
-    if (!pending.nonce) return refuse(r, 503, "FAUCET_BUSY", "the faucet has %u pending payments", pending.cnt);
+    if (amount > left) return refuse(x, 409, "FAUCET_EMPTY", "the faucet has only %s tokens left", cli_tokens_text(left, text));
+    if (!is_open(c) || pending.other) return refuse(x, 503, "FAUCET_BUSY", "the faucet is not open yet");
+    if (!pending.nonce) return refuse(x, 503, "FAUCET_BUSY", "the faucet has %u pending payments", pending.cnt);
     *nonce = pending.nonce;
     return true;
 }
@@ -243,68 +245,138 @@ static void challenge_of(const struct coordinator *c, const uint8_t address[32],
     dsdn_tagged("dsdn/faucet/1", bytes, sizeof bytes, challenge);
 }
 
-static bool has_proof(const struct coordinator *c, struct dsdn_request *r)
+static bool has_proof(const struct coordinator *c, struct exchange *x)
 {
-    uint64_t now_ms = dsdn_head(host_state(&c->host))->time_ms, time_ms = r->values[FAUCET_TIME].number;
+    uint64_t now_ms = dsdn_head(host_state(&c->host))->time_ms, time_ms = x->request.time_ms;
     uint8_t challenge[32];
-    if (!r->values[FAUCET_TIME].given || !r->values[FAUCET_WORK].given)
-        return refuse(r, 403, "PROOF_INVALID", "`time` and `work` are needed; a GET of this path returns a challenge");
-    challenge_of(c, r->values[FAUCET_ADDRESS].id, time_ms, challenge);
-    if (!faucet_work_solves(challenge, r->values[FAUCET_WORK].number))
-        return refuse(r, 403, "PROOF_INVALID", "`work` does not solve the challenge for this address and time");
+    if (!x->request.has_proof)
+        return refuse(x, 403, "PROOF_INVALID", "`time` and `work` are needed; a GET of this path returns a challenge");
+    challenge_of(c, x->request.address, time_ms, challenge);
+    if (!faucet_work_solves(challenge, x->request.work))
+        return refuse(x, 403, "PROOF_INVALID", "`work` does not solve the challenge for this address and time");
     if (time_ms > now_ms || now_ms - time_ms >= CHALLENGE_MS || now_ms - time_ms >= c->faucet.cooldown_ms)
-        return refuse(r, 403, "PROOF_EXPIRED", "the challenge is no longer valid; get a new one");
+        return refuse(x, 403, "PROOF_EXPIRED", "the challenge is no longer valid; get a new one");
     return true;
 }
 
-static void begin_answer(const struct coordinator *c, const struct dsdn_request *r, struct dsdn_text *t)
+static struct dsdn_text *begin_json(struct exchange *x)
 {
-    dsdn_text_init(t, 1 << 10, 0);
-    dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
-    dsdn_text_member_hex(t, "faucet", c->faucet.key.public_key, 32);
-    dsdn_text_member_decimal(t, "amount", amount_of(c, r));
-    dsdn_text_member_decimal(t, "cooldown_ms", c->faucet.cooldown_ms);
+    dsdn_text_init(&x->json, FAUCET_JSON_MAX, 0);
+    dsdn_text_open(&x->json, '{');
+    return &x->json;
 }
 
-static void end_answer(struct dsdn_request *r, unsigned status, struct dsdn_text *t)
+static void end_json(struct exchange *x)
 {
-    dsdn_text_close(t, '}');
-    dsdn_text_line(t);
+    dsdn_text_close(&x->json, '}');
+    dsdn_text_line(&x->json);
+}
+
+static struct dsdn_text *begin_answer(const struct coordinator *c, struct exchange *x, unsigned status)
+{
+    struct dsdn_text *t = begin_json(x);
+    x->status = status;
+    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
+    dsdn_text_member_hex(t, "faucet", c->faucet.key.public_key, 32);
+    dsdn_text_member_decimal(t, "amount", x->request.units);
+    dsdn_text_member_decimal(t, "cooldown_ms", c->faucet.cooldown_ms);
+    return t;
+}
+
+static void give_challenge(const struct coordinator *c, struct exchange *x)
+{
+    uint8_t challenge[32];
+    uint64_t nonce;
+    if (!can_pay(c, x, &nonce)) return;
+    uint64_t time_ms = dsdn_head(host_state(&c->host))->time_ms;
+    challenge_of(c, x->request.address, time_ms, challenge);
+    struct dsdn_text *t = begin_answer(c, x, 200);
+    dsdn_text_member_decimal(t, "time", time_ms);
+    dsdn_text_member_hex(t, "challenge", challenge, 32);
+    dsdn_text_member_u64(t, "bits", FAUCET_WORK_BITS);
+    end_json(x);
+}
+
+static void pay(struct coordinator *c, struct exchange *x)
+{
+    const struct dsdn_ev_faucet_dispensed e = {.to = x->request.address, .amount = {0, x->request.units}};
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint8_t id[32];
+    uint64_t nonce = 0;
+    if (!can_pay(c, x, &nonce) || !has_proof(c, x)) return;
+    if (submit(c, dsdn_EVENT_faucet_dispensed, &e, nonce, id, &error)) {
+        refuse(x, 503, "FAUCET_BUSY", "the pool did not take the payment: %s", error.message);
+        return;
+    }
+    dsdn_text_member_hex(begin_answer(c, x, 202), "id", id, 32);
+    end_json(x);
+}
+
+/* ---- over HTTP ---- */
+
+static struct exchange read_http(const struct coordinator *c, const struct dsdn_request *r)
+{
+    struct exchange x = {.request = {.units = r->values[FAUCET_AMOUNT].given ? r->values[FAUCET_AMOUNT].number : c->faucet.limit,
+                                     .has_proof = r->values[FAUCET_TIME].given && r->values[FAUCET_WORK].given,
+                                     .time_ms = r->values[FAUCET_TIME].number,
+                                     .work = r->values[FAUCET_WORK].number}};
+    memcpy(x.request.address, r->values[FAUCET_ADDRESS].id, 32);
+    return x;
+}
+
+static void answer_http(struct dsdn_request *r, struct exchange *x)
+{
+    if (*x->retry_after) dsdn_answer_header(r, "Retry-After", x->retry_after);
     dsdn_answer_header(r, "Cache-Control", "no-store");
-    dsdn_answer_text(r, status, "application/json", t);
+    if (x->code)
+        dsdn_answer_error(r, x->status, x->code, x->message);
+    else
+        dsdn_answer_text(r, x->status, "application/json", &x->json);
 }
 
 void faucet_challenge(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = self;
-    struct dsdn_text t;
-    uint8_t challenge[32];
-    uint64_t nonce;
-    if (!can_pay(c, r, &nonce)) return;
-    uint64_t time_ms = dsdn_head(host_state(&c->host))->time_ms;
-    challenge_of(c, r->values[FAUCET_ADDRESS].id, time_ms, challenge);
-    begin_answer(c, r, &t);
-    dsdn_text_member_decimal(&t, "time", time_ms);
-    dsdn_text_member_hex(&t, "challenge", challenge, 32);
-    dsdn_text_member_u64(&t, "bits", FAUCET_WORK_BITS);
-    end_answer(r, 200, &t);
+    struct exchange x = read_http(self, r);
+    give_challenge(self, &x);
+    answer_http(r, &x);
 }
 
 void faucet_pay(void *self, struct dsdn_request *r)
 {
+    struct exchange x = read_http(self, r);
+    pay(self, &x);
+    answer_http(r, &x);
+}
+
+/* ---- over peer links ---- */
+
+static void answer_peer(void *self, const struct faucet_request *request, struct faucet_response *response)
+{
     struct coordinator *c = self;
-    const struct dsdn_ev_faucet_dispensed e = {.to = r->values[FAUCET_ADDRESS].id, .amount = {0, amount_of(c, r)}};
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_text t;
-    uint8_t id[32];
-    uint64_t nonce = 0;
-    if (!can_pay(c, r, &nonce) || !has_proof(c, r)) return;
-    if (submit(c, dsdn_EVENT_faucet_dispensed, &e, nonce, id, &error)) {
-        refuse(r, 503, "FAUCET_BUSY", "the pool did not take the payment: %s", error.message);
-        return;
+    struct exchange x = {.request = *request};
+    if (!request->units) x.request.units = c->faucet.limit;
+    if (request->has_proof)
+        pay(c, &x);
+    else
+        give_challenge(c, &x);
+    if (x.code) {
+        dsdn_text_member_string(begin_json(&x), "code", x.code);
+        dsdn_text_member_string(&x.json, "message", WITHOUT_PATHS(x.message));
+        end_json(&x);
     }
-    begin_answer(c, r, &t);
-    dsdn_text_member_hex(&t, "id", id, 32);
-    end_answer(r, 202, &t);
+    response->status = (uint16_t)x.status;
+    response->len = x.json.len <= sizeof response->json ? x.json.len : 0;
+    if (response->len) memcpy(response->json, x.json.bytes, response->len);
+    dsdn_text_free(&x.json);
+}
+
+int faucet_serve_peers(struct coordinator *c, struct dsdn_error *error)
+{
+    c->faucet.server = (struct faucet_server){answer_peer, c};
+    return c->faucet.enabled && c->host.p2p ? swarm_add(c->host.p2p->swarm, &faucet_server_protocol, &c->faucet.server, error) : DSDN_OK;
+}
+
+void faucet_leave_peers(struct coordinator *c)
+{
+    if (c->faucet.enabled && c->host.p2p) swarm_remove(c->host.p2p->swarm, &faucet_server_protocol);
 }

@@ -19,6 +19,7 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc && !o->listen && (o->host.tls_cert || o->host.tls_key))
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
+    if (!rc) rc = faucet_serve_peers(c, error);
     if (rc) return rc;
     intake_from_peers(c, true);
     if (o->listen)
@@ -39,6 +40,7 @@ static void on_close(void *self)
     struct coordinator *c = self;
     c->joining.header = c->host.follower.join.header;
     intake_from_peers(c, false);
+    faucet_leave_peers(c);
     serve_close(c);
     api_close(c);
     intake_close(&c->file);
