@@ -22,12 +22,18 @@ static void print_plan(const struct adopt_node *nodes, uint32_t cnt, const struc
         report_line(r, spoken("stake and fees take up to %s of your %s tokens"), cli_tokens_text(price->amount, tokens), cli_tokens_text(price->balance, balance));
 }
 
-/* Only a terminal is asked. */
+/* Scripts of earlier releases pass no --yes, and a stake can be withdrawn, so without a terminal it only warns. */
 static int confirm(const struct options *o, const struct dsdn_price *price, struct dsdn_error *error)
 {
-    char answer[16];
-    if (o->force || !price->amount || !isatty(STDIN_FILENO)) return DSDN_OK;
+    char answer[16], tokens[CLI_TOKENS_LEN];
+    if (o->yes || o->force || !price->amount) return DSDN_OK;
     (void)fflush(stdout);
+    if (!isatty(STDIN_FILENO)) {
+        report_line(&(struct report){.out = stderr},
+                    spoken("warning: using up to %s tokens without asking, because there is no terminal; --yes confirms that, and --dry-run only shows it"),
+                    cli_tokens_text(price->amount, tokens));
+        return DSDN_OK;
+    }
     (void)fputs(spoken("Continue? [y/N] "), stderr);
     if (fgets(answer, sizeof answer, stdin) && (*answer == 'y' || *answer == 'Y')) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INTERRUPTED, "nothing was done");
@@ -58,10 +64,12 @@ int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt,
         if (!adoption_code_parse(codes[i], &nodes[i].code, &why)) continue;
         return cnt > 1 ? dsdn_fail(error, why.code, "code %u: %s", i + 1, why.message) : client_fail(error, &why);
     }
-    int rc = session_begin(&s, o, AGENT_WRITES, error);
+    int rc = session_begin(&s, o, o->dry_run ? AGENT_READS : AGENT_WRITES, error);
     if (!rc) rc = client_adopt_plan(s.client, &(struct adopt_changes){o->zone, o->address, o->id, o->capacity_gb}, nodes, cnt, &price, error);
     if (rc) return session_close(&s, rc);
     print_plan(nodes, cnt, &price);
+    client_describe_bool(answer_details(), "dry_run", o->dry_run);
+    if (o->dry_run) return session_close(&s, DSDN_OK);
     rc = confirm(o, &price, error);
     if (!rc) rc = client_adopt(s.client, nodes, cnt, error);
     for (uint32_t i = 0; i < cnt; i++) {

@@ -251,7 +251,7 @@ static const struct cli_option options[] = {
     {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, SUBMITS | NODE, NULL, NULL,
      "run, multiply: print the workload ID once it is in the log, and exit; node retire: only start the retirement", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | MOVE | INIT | NODE, NULL, NULL,
-     "overwrite existing files or settings; node adopt: do not ask; node retire: wait only for last copies and workloads", NULL},
+     "overwrite existing files or settings; node adopt: like --yes; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "print no progress, only errors and warnings", NULL},
     {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show dates, and states or modes", NULL},
     {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), 0, 0, LIST | DELETE, NULL, NULL, "all files of a folder and its subfolders", NULL},
@@ -270,7 +270,8 @@ static const struct cli_option options[] = {
      "withdraw the stake; it is paid out after the unbonding period", NULL},
     {"measure", 0, CLI_FLAG, NULL, AT(measure), 0, 0, ESTIMATE, NULL, NULL, "run a Linux program here, several times, and propose its limits", NULL},
     {"follow", 'f', CLI_FLAG, NULL, AT(follow), 0, 0, LOGS | DEV, NULL, NULL, "keep printing the new lines of a web app's handler", NULL},
-    {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS, NULL, NULL, "sign without asking", NULL},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, NODE, NULL, NULL, "node adopt: print the terms and the stake, and sign nothing", NULL},
+    {"yes", 'y', CLI_FLAG, NULL, AT(yes), 0, 0, ASKS | NODE, NULL, NULL, "sign without asking", NULL},
     {"reference", 0, CLI_TEXT, "TEXT", AT(reference), 0, 0, TRANSFER, NULL, NULL,
      "such as an invoice number: this home pays each reference only once; its SHA-256 is published", NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, OWN_KEY, NULL, NULL, "the validator's name, up to 64 bytes; - removes it", NULL},
@@ -481,7 +482,7 @@ static const struct cli_command commands[] = {
     {"manifest", MANIFEST, 2, 66, "manifest NAME HASH... [HOST]", "Declares an application's files, sites and host name, unless one is blocked.", command_manifest},
     {"blocked", BLOCKED, 1, 64, "blocked HASH|HOST...", "Says whether gateways hide these targets.  This is not compliance-grade evidence.", command_blocked},
     {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
-     "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--force]\n"
+     "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--yes | --dry-run]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
      "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
      "node retire [NODE] [--force | --no-wait]\n"

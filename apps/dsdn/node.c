@@ -32,6 +32,8 @@ static int check(const struct options *o, const char *what, const char *name, en
                 {"--id", o->id != NULL, REGISTER | ADOPT},
                 {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE},
                 {"--force", o->force, RETIRE | ADOPT},
+                {"--yes", o->yes, ADOPT},
+                {"--dry-run", o->dry_run, ADOPT},
                 {"--no-wait", o->no_wait, RETIRE},
                 {"--month", o->month != NULL, STATS},
                 {"--server-cost", o->server_cost != NULL, STATS},
