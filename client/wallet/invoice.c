@@ -2,6 +2,7 @@
 #include "client/wallet/history.h"
 
 #include "roles/amount.h"
+#include "roles/delegation/queries.h"
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
@@ -9,6 +10,11 @@
 #include "views/account.h"
 
 enum { DAY_MS = 86400000 };
+
+struct leaving {
+    struct dsdn_row_undelegation row;
+    uint64_t value;
+};
 
 struct collector {
     struct statement *statement;
@@ -20,6 +26,7 @@ struct collector {
         uint8_t validator[32];
         int64_t rewards;
     } known[DSDN_DELEGATIONS_MAX];
+    struct dsdn_buffer leaving; /* struct leaving, for each undelegation after the previous step */
 };
 
 static void add(struct collector *c, const struct dsdn_state *s, enum statement_kind kind, uint64_t time_ms, uint64_t units, const uint8_t *id,
@@ -121,18 +128,42 @@ static int64_t known_rewards(const struct collector *c, const uint8_t validator[
     return 0;
 }
 
+static uint64_t epoch_start(const struct dsdn_state *s, uint64_t time_ms)
+{
+    uint64_t length_ms = dsdn_whole(DSDN_SETTING(s, validator_epoch_ms));
+    return length_ms ? time_ms - time_ms % length_ms : time_ms;
+}
+
+/* Tokens that are unbonding earn nothing, but are slashed with their validator.  A row that is gone was paid out. */
+static void note_unbonding_losses(struct collector *c, const struct dsdn_state *s, uint64_t time_ms)
+{
+    struct leaving known;
+    struct dsdn_walk w;
+    for (size_t at = 0; at < c->leaving.len; at += sizeof known) {
+        memcpy(&known, c->leaving.bytes + at, sizeof known);
+        uint32_t row = dsdn_undelegation_find(s, &known.row);
+        uint64_t lost = row == DSDN_NO_ROW ? 0 : dsdn_capped_sub(known.value, dsdn_undelegation_value(s, dsdn_undelegation_at(s, row)));
+        if (lost) add(c, s, STATEMENT_LOSS, time_ms, lost, known.row.validator, dsdn_validator_name(s, known.row.validator), epoch_start(s, time_ms));
+    }
+    c->leaving.len = 0;
+    dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_undelegation], 0, c->statement->owner, 32);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        known = (struct leaving){*dsdn_undelegation_at(s, row), dsdn_undelegation_value(s, dsdn_undelegation_at(s, row))};
+        if (dsdn_buffer_add(&c->leaving, (const uint8_t *)&known, sizeof known, NULL)) c->statement->failed = true;
+    }
+}
+
 /* Adds what has changed since the last call to the lines of the validator epoch.  The first call only takes note. */
 static void note_rewards(struct collector *c, const struct dsdn_state *s, uint64_t time_ms)
 {
     struct account_delegation list[DSDN_DELEGATIONS_MAX];
     uint32_t cnt = account_delegations(s, c->statement->owner, list);
-    uint64_t length_ms = dsdn_whole(DSDN_SETTING(s, validator_epoch_ms)), epoch_ms = length_ms ? time_ms - time_ms % length_ms : time_ms;
     for (uint32_t i = 0; c->begun && i < cnt; i++) {
         const uint8_t *validator = list[i].row->validator;
         int64_t change = list[i].rewards - known_rewards(c, validator);
         if (!change) continue;
         add(c, s, change < 0 ? STATEMENT_LOSS : STATEMENT_REWARD, time_ms, (uint64_t)(change < 0 ? -change : change), validator,
-            dsdn_validator_name(s, validator), epoch_ms);
+            dsdn_validator_name(s, validator), epoch_start(s, time_ms));
     }
     for (c->known_cnt = 0; c->known_cnt < cnt; c->known_cnt++) {
         memcpy(c->known[c->known_cnt].validator, list[c->known_cnt].row->validator, 32);
@@ -143,7 +174,11 @@ static void note_rewards(struct collector *c, const struct dsdn_state *s, uint64
 /* The owner's own events may remove a delegation, so they are looked at from both sides. */
 static void reward_step(void *self, const struct wallet_step *step)
 {
-    if (step->own || step->step->kind == DSDN_STEP_HEAD) note_rewards(self, step->state, step->batch->batch.header.time_ms);
+    uint64_t time_ms = step->batch->batch.header.time_ms;
+    bool may_change = step->own || step->step->kind == DSDN_STEP_HEAD;
+    if (may_change) note_rewards(self, step->state, time_ms);
+    /* One deadline can slash what the next one pays out. */
+    if (may_change || step->step->kind == DSDN_STEP_DEADLINE) note_unbonding_losses(self, step->state, time_ms);
 }
 
 /* ---- the month ---- */
@@ -158,6 +193,7 @@ static bool before_batch(void *self, const struct dsdn_state *s, const struct ds
         c->funded = unused_rent(c, s, m->start_ms);
         c->day_end_ms = m->start_ms + DAY_MS;
         note_rewards(c, s, head_ms);
+        note_unbonding_losses(c, s, head_ms);
         c->begun = true;
     }
     for (; m->type == STATEMENT_INVOICE && c->day_end_ms <= until_ms && c->day_end_ms <= m->end_ms; c->day_end_ms += DAY_MS)
@@ -176,6 +212,7 @@ int wallet_statement(const struct wallet_log *log, struct statement *statement, 
     int rc = wallet_log_find_time(log, statement->start_ms, &first, error);
     if (!rc && first == log->end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has not reached %s yet", statement->month);
     if (!rc) rc = wallet_replay(log, first, &watcher, error);
+    dsdn_buffer_free(&c.leaving);
     if (rc) return rc;
     if (c.pruned) return wallet_fail_pruned(log, error);
     statement->final = statement->until_ms == statement->end_ms && statement->batches < log->settled;

@@ -62,7 +62,7 @@ INSTEAD(uint32_t, account_delegations,
     return cnt;
 }
 
-static void open_network(uint8_t version)
+static void open_network(uint8_t version, bool primary)
 {
     struct dsdn_sign_key keys[PEOPLE];
     for (int i = 0; i < PEOPLE; i++) keys[i] = key_of((uint8_t)i);
@@ -70,8 +70,9 @@ static void open_network(uint8_t version)
                                                     {keys[RIVAL].public_key, {0, 50000 * TOKEN}, {(const uint8_t *)"two", 3}}};
     struct chain_options o = {.level = 2,
                               .version = version,
+                              .primary = primary,
                               .parameters = {{"duty_ms", HOUR}, {"gas_price_min", GAS_PRICE}, {"issue_model", 1}, {"reward_pool", 1000000 * TOKEN},
-                                             {"reward_years", 0}, {"row_fee", ROW_FEE}, {"validator_epoch_ms", HOUR}},
+                                             {"reward_years", 0}, {"row_fee", ROW_FEE}, {"uptime_min_bps", 7500}, {"validator_epoch_ms", HOUR}},
                               .allocations = {{.account = keys[ALICE].public_key, .amount = {0, 1000 * TOKEN}},
                                               {.account = keys[BOB].public_key, .amount = {0, 500 * TOKEN}, .vest_start = T0, .vest_cliff_s = 1000000, .vest_len_s = 2000000},
                                               {.account = keys[VALIDATOR].public_key, .amount = {0, 5000 * TOKEN}}},
@@ -91,7 +92,7 @@ static void open_network(uint8_t version)
 static int set_up(void **unused)
 {
     (void)unused;
-    open_network(4);
+    open_network(4, false);
     return 0;
 }
 
@@ -117,6 +118,7 @@ static void keep_batch(void)
 
 static void pass(uint64_t ms)
 {
+    if (w.chain.height) w.chain.height++, w.chain.origin_ms = w.chain.time_ms + ms;
     chain_at(&w.chain, w.chain.time_ms + ms);
     keep_batch();
 }
@@ -344,6 +346,27 @@ static void names_stay_text(void **unused)
     free(m.lines);
 }
 
+/* The second validator never reports, and is jailed. */
+static void the_history_includes_the_loss_on_unbonding_tokens(void **unused)
+{
+    struct statement m = {.type = STATEMENT_REWARDS};
+    uint64_t lost = 0;
+    tear_down(unused);
+    open_network(4, true);
+    pass(1);
+    DOES(ALICE, DELEGATE, "two", "800");
+    for (int i = 0; i < 3; i++) window(0);
+    DOES(ALICE, UNDELEGATE, "two", "600");
+    for (int i = 0; i < 18; i++) window(0);
+    assert_int_equal(account_totals(state(), key(ALICE), w.chain.time_ms).unbonding, 597 * TOKEN);
+    const struct wallet_log log = stored_log();
+    memcpy(m.owner, key(ALICE), 32);
+    assert_false(statement_month(&m, "1970-01", 0, NULL) || wallet_statement(&log, &m, NULL));
+    for (size_t i = 0; i < m.cnt; i++) lost += m.lines[i].kind == STATEMENT_LOSS ? m.lines[i].units : 0;
+    assert_int_equal(lost, 4 * TOKEN);
+    free(m.lines);
+}
+
 static void stake_and_jail(void **unused)
 {
     (void)unused;
@@ -387,7 +410,7 @@ static void advisory_votes(void **unused)
 static void older_networks_say_why(void **unused)
 {
     (void)unused;
-    open_network(3);
+    open_network(3, false);
     REFUSES(ALICE, DELEGATE, "one", "100", "delegation needs protocol 4.0.0, but this network runs 3.0.0");
     REFUSES(VALIDATOR, UNJAIL, NULL, NULL, "needs protocol 4.0.0");
     DOES(ALICE, PAY, address(CAROL), "1");
@@ -836,6 +859,7 @@ int main(void)
         TEST(usd_needs_a_fresh_price),
         TEST(delegation),
         TEST(names_stay_text),
+        TEST(the_history_includes_the_loss_on_unbonding_tokens),
         TEST(stake_and_jail),
         TEST(advisory_votes),
         cmocka_unit_test_teardown(older_networks_say_why, tear_down),
