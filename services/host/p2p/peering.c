@@ -67,8 +67,8 @@ static int refuse_network(const struct peering *g, const char *source, const uin
     dsdn_hex_encode(theirs, 4, other);
     if (g->is_first)
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%.150s is of another network (genesis %s) than the one to join (genesis %s)", source, other, ours);
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%.120s is of another network (genesis %s) than %.120s (genesis %s); use a new directory for it",
-                     source, other, g->dir, ours);
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "%.120s is of another network (genesis %s) than %.120s (genesis %s); use a new directory for it%s",
+                     source, other, g->dir, ours, strcmp(source, g->own_genesis) == 0 ? ", or remove the file if it is damaged" : "");
 }
 
 /* Of two trusted headers or checkpoints, the newer one is used. */
@@ -139,7 +139,7 @@ static const char *foreign_key(const struct peering *g)
     const struct {
         const char *name;
         bool is_set, is_used;
-    } keys[] = {{"node_class", c->node_class, is_node},     {"zone", c->zone, is_node},
+    } keys[] = {{"zone", c->zone, is_node},
                 {"label", c->label, is_node},               {"capacity_gib", c->capacity_gb, is_node},
                 {"port", c->port, listens},                 {"host", c->host, listens},
                 {"address", c->address, listens},           {"max_inbound_connections", c->inbound_max, listens},
@@ -334,6 +334,13 @@ static int pin_genesis(struct peering *g, const struct dsdn_genesis *genesis, st
     return check_port(g, genesis->event.chain_profile == DSDN_PROFILE_MAINNET, error);
 }
 
+/* Peers have the genesis too, and the settings have its hash. */
+static bool can_replace_genesis(const struct peering *g, int load_error)
+{
+    return dsdn_error_exit(load_error) == dsdn_error_exit(DSDN_E_MALFORMED) && strcmp(g->genesis_file, g->own_genesis) == 0 && !g->is_first &&
+           !dsdn_zero32(g->config.genesis) && (g->dialed.static_peers.cnt || g->dialed.dns_seeds.cnt);
+}
+
 int peering_genesis(struct peering *g, const char *file, const struct peering_fetch *fetch, struct dsdn_error *error)
 {
     struct dsdn_genesis genesis;
@@ -346,6 +353,11 @@ int peering_genesis(struct peering *g, const char *file, const struct peering_fe
     if (!on_disk && g->program == PEERING_BOOTSTRAP && (!is_unknown || !g->dialed.static_peers.cnt)) return check_port(g, false, error);
     g->genesis_file = file ? file : g->own_genesis;
     rc = on_disk ? dsdn_genesis_load(&genesis, &dsdn_io_system, g->genesis_file, error) : fetch_genesis(g, fetch, &genesis, error);
+    if (on_disk && can_replace_genesis(g, rc)) {
+        dsdn_line(fetch->lines, DSDN_WARN, "peers", "%s is damaged, and is fetched again", g->own_genesis);
+        has_own = false;
+        rc = fetch_genesis(g, fetch, &genesis, error);
+    }
     if (rc) return rc;
     rc = pin_genesis(g, &genesis, error);
     if (!rc && !has_own) rc = write_genesis(g, &genesis, error);

@@ -122,8 +122,11 @@ static void has_defaults_for_each_program(void **unused)
     assert_null(peering_p2p_options(&g, NULL).listen);
     assert_int_equal(peering_p2p_options(&g, NULL).history_days, P2P_HISTORY_NONE);
     put("dsdn.toml", "bootstrap.node_class = 'reguler'");
+    assert_int_equal(resolve(PEERING_VALIDATOR, join), 0);
+    assert_int_equal(peering_p2p_options(&g, NULL).class_, CLASS_NONE);
+    put("dsdn.toml", "node.zone = 'a'");
     assert_int_equal(resolve(PEERING_BOOTSTRAP, join), DSDN_E_USAGE);
-    expect_words("node_class");
+    expect_words("zone");
 }
 
 static void errors_have_line_and_column(void **unused)
@@ -339,7 +342,7 @@ static void a_key_without_effect_is_refused(void **unused)
         const char *text;
         size_t accepting; /* the first programs */
     } cases[] = {{"node.zone = 'a'", 1},          {"node.label = 'a'", 1},
-                 {"node.capacity_gib = 1", 1},    {"bootstrap.node_class = 'reguler'", 1},
+                 {"node.capacity_gib = 1", 1},    {"bootstrap.node_class = 'reguler'", 4},
                  {"peers.history = 1", 2},        {"peers.strangers = 1", 2},
                  {"bootstrap.port = 1", 3},       {"peers.host = 'a'", 3},
                  {"peers.address = 'a.test'", 3}, {"bootstrap.max_inbound_connections = 1", 3},
