@@ -19,6 +19,7 @@
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_CHAIN_ID     chain id of the devnet (devnet-1); with "celestia" the genesis has the parameters of a main network
+#   DSDN_ECONOMY      1 at the first start, as in `dsdn dev`: also three validators, issuance, a faucet and a ticket (docs/reference/devnet.md)
 #   DSDN_VALIDATOR    "KEY ...": public keys of validators for the genesis; you run dsdn-validator yourself
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE..., DSDN_NODE_WATCH,
 #                     DSDN_NODE_BID... and DSDN_NODE_OFFER... are remembered from `start`
@@ -46,11 +47,22 @@ else
     bin=$(realpath "$DSDN_BIN")
 fi
 
+# The genesis decides whether there are validators.  They need protocol 4.0.0, and the short periods of a devnet.
+has_economy() {
+    if [ -s "$dev/genesis.json" ]; then
+        [ -e "$dev/faucet.key" ]
+    else
+        [[ ${DSDN_ECONOMY:-0} != 0 && ${DSDN_PROTOCOL:-} != [1-3].* && $chain_id = devnet-1 && (-z ${DSDN_BIN:-} || -x $bin/dsdn-validator) ]]
+    fi
+}
+validators=
+! has_economy || validators="validator-1 validator-2 validator-3"
+
 build() {
     [ -z "${DSDN_BIN:-}" ] || return 0
     scripts/packages build
     echo "building"
-    scripts/build $preset dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-coordinator dsdn-devnet dsdn-replay
+    scripts/build $preset dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-coordinator dsdn-devnet dsdn-replay ${validators:+dsdn-validator}
 }
 
 # alive PID: one of its threads runs.  A zombie whose other threads have ended holds no lock or port, however late it is reaped.
@@ -118,6 +130,8 @@ launch() {
 # said KEY NAME: what a process said about itself in its first line.
 said() { sed -n "s/.*\"$1\":\"\([^\"]*\)\".*/\1/p" "$dev/$2.out"; }
 
+http_port() { sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/$1.out"; } # http_port NAME: of a node or validator
+
 halt() { # halt NAME [SIGNAL]: a process that has not ended after a minute is killed
     local pid deadline=$((SECONDS + 60))
     if running "$1"; then
@@ -156,8 +170,20 @@ operator() { # operator N: who operates node N
     echo "operator$([ "$k" = 1 ] || echo "-$k")"
 }
 
+economy_options() { # for the genesis, one word on each line
+    local name parameter
+    printf '%s\n' --profile devnet --faucet "$("$bin/dsdn" key "$dev/faucet.key")" --founder "$("$bin/dsdn" key "$dev/founder.key")"
+    for name in $validators; do printf '%s\n' --account "$(account "$name")" --staked "$("$bin/dsdn" key "$dev/$name/key"),$name"; done
+    # Votes decide, and last long enough to type them.  With days of a minute, the reward pool would be empty within a week.
+    for parameter in governance_start=3 vote_ms=60000 duty_ms=20000 day_ms=86400000 tariff_mode=0 stake_min_validator=5000000000000; do
+        [[ " ${DSDN_PARAMETERS:-}" == *" ${parameter%=*}="* ]] || printf '%s\n' --parameter "$parameter"
+    done
+}
+
 genesis() { # genesis OPTION...: the network, with its first accounts
-    local parameter k
+    local parameter k economy=()
+    rm -f "$dev/faucet.key"
+    [ -z "$validators" ] || mapfile -t economy < <(economy_options)
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
@@ -166,7 +192,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
     for k in 1 2 3 4; do [ "${DSDN_FUND_NODES:-0}" = 0 ] || set -- "$@" --account "$(account "node-$k")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id "$chain_id" -o "$dev/genesis.json" --feature-level 2 \
-        --account "$(account user)" \
+        --account "$(account user)" "${economy[@]}" \
         --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6465762d31" "$@" >/dev/null
 }
 
@@ -195,11 +221,23 @@ new_header() {
     echo "${BASH_REMATCH[1]}:${BASH_REMATCH[2]}"
 }
 
+peering() { # peering NAME: sets `peers` to the options with which it takes part in the peer network, if there is one
+    peers=()
+    [ -n "$validators" ] || return 0
+    [ -s "$dev/$1.port" ] || free_port >"$dev/$1.port"
+    peers=(--peers "127.0.0.1:$(<"$dev/$1.port")" --mdns off --port-mapping off)
+    [ "$1" = coordinator ] || peers+=(--join "127.0.0.1:$(<"$dev/coordinator.port")")
+}
+
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
+    peering "$1"
+    if [ -n "$validators" ] && [ "$1" = coordinator ]; then
+        set -- "$@" --faucet-key "$dev/faucet.key" --faucet-limit 200000 --faucet-cooldown 60
+    fi
     # After a week's pause its last header is too old to be trusted.  The other programs get a new one from the coordinator.
     [ -z "$(find "$dev/genesis.json" -mtime +5)" ] || set -- "$@" --trusted-header "$(new_header)"
     launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll $poll_ms --delay $poll_ms \
-        --idle "${DSDN_IDLE_MS:-10000}" --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
+        --idle "${DSDN_IDLE_MS:-10000}" --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${peers[@]}" "${@:2}"
     said listening "$1" | sed 's/.*://' >"$dev/$1.port"
 }
 
@@ -264,8 +302,9 @@ node() { # node N
         free_port >"$dev/node-$1.port"
         empty_node "$1" --operator-key "$dev/$(operator "$1")/key" --nonce $((($1 - 1) / operators + 2)) --coordinator "$http" --post
     fi
+    peering "node-$1"
     launch "node-$1" "$bin/dsdn-node" run --data "$data" --da "$url" --coordinator "$http" --poll $poll_ms \
-        --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0
+        --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0 "${peers[@]}"
 }
 
 starting() { # starting PORT: the log has not yet decided about that node, or does not yet have its offer to run workloads
@@ -275,11 +314,25 @@ starting() { # starting PORT: the log has not yet decided about that node, or do
 
 admitted() { # admitted N: waits until the node can be used, a minute at most
     local port
-    port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/node-$1.out")
+    port=$(http_port "node-$1")
     for _ in $(seq 600); do
         running "node-$1" && starting "$port" || break
         sleep 0.1
     done
+}
+
+validator() { # validator NAME.  Its key signs no batches, so the directory may have been copied or moved.
+    peering "$1"
+    launch "$1" "$bin/dsdn-validator" --genesis "$dev/genesis.json" --key "$dev/$1/key" --data "$dev/$1" --moved --da "$url" --coordinator "$http" \
+        --poll $((2 * poll_ms)) --price-source fixed:0.05 "${peers[@]}"
+}
+
+invite() { # writes a new ticket, because one expires after a week
+    for _ in $(seq 100); do
+        ! "$bin/dsdn" peers invite --data "$dev/coordinator" >"$dev/ticket" 2>"$dev/ticket.log" || return 0
+        sleep 0.1
+    done
+    fail "the coordinator gives no ticket" ticket
 }
 
 gateway() {
@@ -316,12 +369,14 @@ start() {
     for n in $(seq "$operators"); do stakes "$n"; done
     recall
     env | sed -n '/^DSDN_NODE_\(COMPUTE\|WATCH\|BID\|OFFER\)[A-Z_]*=/p' >"$dev/computing"
+    for name in $validators; do validator "$name"; done
     for n in 1 2 3 4; do node $n; done
     gateway
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
     [ "${DSDN_PLAYGROUND:-0}" = 0 ] || playground
     for n in 1 2 3 4; do admitted $n; done
     running coordinator || fail "the coordinator has ended" coordinator
+    [ -z "$validators" ] || invite
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
 The dashboard is at $http/ and the gateway at $(said listening gateway).
@@ -354,7 +409,7 @@ coordinators() { # their names
 
 does() { # does NODE: how many chunks it has, and what the log has that it computes
     local port figures
-    port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/$1.out")
+    port=$(http_port "$1")
     figures=$(ask "$port" /status)
     printf '%s chunks' "$(sed -n 's/.*"held":\([0-9]*\).*/\1/p' <<<"$figures")"
     case $figures in
@@ -366,11 +421,14 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
 
 status() {
     local name
-    for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway s3 playground; do
+    for name in devnet $(coordinators) $validators node-1 node-2 node-3 node-4 gateway s3 playground; do
         case $name in s3 | playground) [ -e "$dev/$name.port" ] || continue ;; esac
         if running "$name"; then
             case $name in node-*)
                 printf '%-12s runs   %s\n' "$name" "$(does "$name")"
+                continue ;;
+            validator-*)
+                printf '%-12s runs   http://127.0.0.1:%s\n' "$name" "$(http_port "$name")"
                 continue ;;
             esac
             printf '%-12s runs   %s\n' "$name" "$(said listening "$name")$(said url "$name")"
@@ -385,13 +443,25 @@ stop() {
     halt playground
     # Without a log the S3 gateway cannot publish.  It has its spool on disk, and publishes that after the next start.
     if ! running coordinator || ! running devnet; then halt s3 KILL; fi
-    for name in s3 gateway node-4 node-3 node-2 node-1 $(coordinators) devnet; do halt "$name"; done
+    for name in s3 gateway node-4 node-3 node-2 node-1 $validators $(coordinators) devnet; do halt "$name"; done
+}
+
+remove_data() { # whatever else is in the directory is the user's
+    local name
+    [ -d "$dev" ] || return 0
+    [ ! -e "$dev/devnet.log" ] || {
+        rm -f "$dev"/{{authority,faucet,founder}.key,member-{?,??}.{key,share},committee-{?,??}.json,genesis.json,s3.env,computing,members,operators,ports} || return
+        for name in user operator operator-{2..4} node-{1..4} validator-{1..3} $(coordinators) ceremony ticket gateway s3 playground devnet; do
+            rm -rf "${dev:?}/$name"{,.out,.pid,.port} && rm -f "$dev/$name.log" || return
+        done
+    }
+    rmdir --ignore-fail-on-non-empty "$dev"
 }
 
 which() { # which WORD: the process that it means
     case ${1:-} in
     [1-4]) echo "node-$1" ;;
-    coordinator | coordinator-[2-9] | devnet | s3) echo "$1" ;;
+    coordinator | coordinator-[2-9] | validator-[1-3] | devnet | s3) echo "$1" ;;
     *) echo "expected a node (1 to 4), coordinator, devnet or s3" >&2; return 1 ;;
     esac
 }
@@ -408,7 +478,7 @@ again)
     [ -s "$dev/genesis.json" ] || { echo "there is no network yet; run scripts/dev-run.sh start" >&2; exit 1; }
     devnet
     coordinator
-    case $name in node-*) node "$2" ;; s3) s3 ;; esac
+    case $name in node-*) node "$2" ;; validator-*) validator "$name" ;; s3) s3 ;; esac
     ;;
 wipe)
     name=$(which "${2:-}")
@@ -424,7 +494,7 @@ clean)
     halt s3 KILL # it need not publish what is about to be removed
     stop
     # A thread of a process that has ended may still finish a write.
-    rm -rf "$dev" 2>/dev/null || { sleep 1; rm -rf "$dev"; }
+    remove_data 2>/dev/null || { sleep 1; remove_data; }
     ;;
 *)
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$self"

@@ -52,6 +52,16 @@ static void tell_address(const char *key, const char *line, const char *process)
     if (url && line) say_line(line, url);
 }
 
+static void tell_ticket(bool printed)
+{
+    char *ticket = dev_ticket(&network);
+    client_describe_name(answer_details(), "ticket", ticket);
+    if (printed && ticket) say_line(spoken("  ticket      %s"), ticket);
+    if (printed && !ticket && !getenv("DSDN_ECONOMY"))
+        fprintf(stderr, "%s\n", spoken("this network has no validators, faucet or ticket; a new one has them if dsdn-validator is installed"));
+    free(ticket);
+}
+
 static void tell_network(bool printed)
 {
     client_describe_name(answer_details(), "directory", network.dir);
@@ -60,6 +70,7 @@ static void tell_network(bool printed)
     tell_address("gateway", printed ? spoken("  gateway     %s") : NULL, "gateway");
     tell_address("s3", printed ? "  S3          %s" : NULL, "s3");
     tell_address("da", NULL, "devnet");
+    tell_ticket(printed);
     answer_list("processes");
     for (const struct dev_process *p = network.processes; p < network.processes + network.process_cnt; p++) {
         struct dsdn_text *t = answer_item("processes");
@@ -110,6 +121,8 @@ static int stop(bool erase, struct dsdn_error *error)
              : erase  ? spoken("The development network in %s is removed.")
                       : spoken("The development network is stopped.  Its data stays in %s until `dsdn dev clean`."),
              network.dir);
+    if (existed && erase && access(network.dir, F_OK) == 0)
+        fprintf(stderr, "%s\n", spoken("the directory is kept, because it has files that the network did not create"));
     return DSDN_OK;
 }
 

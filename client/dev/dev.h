@@ -42,12 +42,15 @@ bool dev_exists(const struct dev_network *n);
 /* dev_start creates the network if necessary, and starts the processes that are not running.  If it fails on a network that was
  * stopped, that is stopped again. */
 int dev_start(const struct dev_network *n, struct dsdn_error *error);
-/* dev_stop ends every process.  With `erase` it also removes the directory. */
+/* dev_stop ends every process.  With `erase` it also removes their files, and the directory if it has no others. */
 int dev_stop(const struct dev_network *n, bool erase, struct dsdn_error *error);
 
 int dev_inspect(struct dev_network *n, struct dsdn_error *error);
 /* dev_url is the URL of a running process after dev_inspect, or NULL. */
 const char *dev_url(const struct dev_network *n, const char *name);
+
+/* dev_ticket returns the ticket of the latest start, which the caller frees.  NULL: the network has no validators, faucet or peers. */
+char *dev_ticket(const struct dev_network *n);
 
 /* dev_enter changes the environment of this process, so that dsdn, the SDKs and S3 clients use the network and no other. */
 int dev_enter(struct dev_network *n, struct dsdn_error *error);

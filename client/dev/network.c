@@ -52,7 +52,8 @@ static bool is_foreign_variable(const char *assignment)
 {
     static const char *const kept[] = {"DSDN_BLOCK_MS=",   "DSDN_CAPACITY=",    "DSDN_IDLE_MS=",   "DSDN_MEMBERS=",
                                        "DSDN_NODE_COMPUTE", "DSDN_NODE_WATCH=", "DSDN_OPERATORS=", "DSDN_PARAMETERS=",
-                                       "DSDN_PLAYGROUND=", "DSDN_PORTS=",       "DSDN_PROTOCOL=",  "DSDN_S3="};
+                                       "DSDN_PLAYGROUND=", "DSDN_PORTS=",       "DSDN_PROTOCOL=",  "DSDN_S3=",
+                                       "DSDN_ECONOMY="};
     for (size_t i = 0; i < COUNT(kept); i++)
         if (begins_with(assignment, kept[i])) return false;
     return begins_with(assignment, "DSDN_") || begins_with(assignment, "DA_");
@@ -72,7 +73,7 @@ static _Noreturn void become_script(const struct dev_network *n, const char *com
     static const char *const defaults[][2] = {{"DSDN_OPERATORS", "4"},    {"DSDN_NODE_COMPUTE", "1"}, {"DSDN_NODE_WATCH", "1"},
                                               {"DSDN_INGRESS_APPS", "1"}, {"DSDN_INGRESS_RATE", "0"}, {"DSDN_PLAYGROUND", "1"},
                                               {"DSDN_FUND_NODES", "1"},   {"DSDN_NODE_BID", "100"},   {"DSDN_NODE_OFFER_PRICE", "0.05"},
-                                              {"DSDN_ENV_FILE", "/dev/null"}};
+                                              {"DSDN_ECONOMY", "1"},      {"DSDN_ENV_FILE", "/dev/null"}};
     char **kept = environ;
     for (char **at = environ; *at; at++)
         if (!is_foreign_variable(*at)) *kept++ = *at;
@@ -153,7 +154,7 @@ int dev_start(const struct dev_network *n, struct dsdn_error *error)
     int fd = -1, rc = check_programs(n, error);
     if (!rc && mkdir(n->dir, 0700) != 0 && errno != EEXIST) rc = dsdn_fail_errno(error, errno, "creating the directory %s", n->dir);
     if (!rc) rc = lock(n, &fd, error);
-    /* `clean` removes the whole directory, so it must have nothing else. */
+    /* The network's files must not replace any of the user's. */
     if (!rc && !dev_exists(n) && !is_empty(n->dir))
         rc = dsdn_fail(error, DSDN_E_EXISTS, "%.200s is not empty and is not a development network; set DSDN_DEV to another directory", n->dir);
     if (!rc) {
@@ -202,6 +203,19 @@ const char *dev_url(const struct dev_network *n, const char *name)
     return NULL;
 }
 
+char *dev_ticket(const struct dev_network *n)
+{
+    char path[FILE_CAP], *ticket = NULL;
+    size_t cap = 0;
+    FILE *file = fopen(path_of(n->dir, "ticket", path), "re");
+    if (!file) return NULL;
+    bool found = getline(&ticket, &cap, file) > 1;
+    fclose(file);
+    if (found) return ticket[strcspn(ticket, "\n")] = 0, ticket;
+    free(ticket);
+    return NULL;
+}
+
 /* ---- the environment of a shell ---- */
 
 static void set_variable(const char *name, const char *value)
@@ -247,8 +261,8 @@ static void add_to_path(const char *dir)
 int dev_enter(struct dev_network *n, struct dsdn_error *error)
 {
     static const char *const of_other_networks[] = {"DSDN_JOIN",       "DSDN_PUBLIC_DA", "DSDN_FALLBACK", "DSDN_TRUSTED_HEADER",
-                                                    "DSDN_TOKEN_FILE", "DSDN_S3_DATA",   "DA_AUTH_TOKEN"};
-    char home[FILE_CAP];
+                                                    "DSDN_TOKEN_FILE", "DSDN_S3_DATA",   "DA_AUTH_TOKEN", "DSDN_GENESIS"};
+    char path[FILE_CAP];
     int rc = dev_inspect(n, error);
     if (rc) return rc;
     if (!dev_url(n, "coordinator") || !dev_url(n, "devnet"))
@@ -256,11 +270,12 @@ int dev_enter(struct dev_network *n, struct dsdn_error *error)
     for (size_t i = 0; i < COUNT(of_other_networks); i++) unsetenv(of_other_networks[i]);
     set_variable("DSDN_ENV_FILE", "/dev/null"); /* a project's .env may name another network */
     set_variable("DSDN_DEV", n->dir);
-    set_variable("DSDN_HOME", path_of(n->dir, "user", home));
+    set_variable("DSDN_HOME", path_of(n->dir, "user", path));
     set_variable("DSDN_DA", dev_url(n, "devnet"));
     set_variable("DSDN_COORDINATOR_URL", dev_url(n, "coordinator"));
     set_variable("DSDN_GATEWAY_URL", dev_url(n, "gateway"));
     set_variable("DSDN_S3_ENDPOINT", dev_url(n, "s3"));
+    set_variable("DSDN_VALIDATOR_KEY", dev_url(n, "validator-1") ? path_of(n->dir, "validator-1/key", path) : NULL);
     set_aws_variables(n);
     add_to_path(n->bin);
     return DSDN_OK;

@@ -7,6 +7,7 @@
 
 enum { WAIT_MS = 200, COST_MIN = 5000, COST_MAX = 20000, SHOWN_CAP = 120 };
 static const char blanks[] = " \t\r\n";
+static const char fixed_prefix[] = "fixed:";
 
 /* ---- options ---- */
 
@@ -18,10 +19,26 @@ static bool is_http_url(const char *url)
     return !dsdn_http_check(bare, NULL);
 }
 
+/* The number is read as a response would be, so the same prices are valid. */
+static int read_fixed(struct prices *p, uint32_t i, const char *text, size_t len, struct dsdn_error *error)
+{
+    struct dsdn_quote_source *source = &p->sources[i];
+    struct dsdn_quote quote;
+    char json[DSDN_QUOTE_URL_CAP + sizeof "[\"\"]"];
+    *source = (struct dsdn_quote_source){.price = "0"};
+    (void)snprintf(source->url, sizeof source->url, "%.*s", (int)len, text);
+    (void)snprintf(json, sizeof json, "[\"%s\"]", source->url + strlen(fixed_prefix));
+    if (dsdn_quote_read(source, (struct dsdn_view){(const uint8_t *)json, strlen(json)}, clock_time(), &quote, NULL))
+        return dsdn_fail(error, DSDN_E_USAGE, "--price-source %u: expected a price in USD, such as fixed:0.05", i + 1);
+    p->fixed[i] = quote.price;
+    return DSDN_OK;
+}
+
 static int add_source(struct prices *p, const char *text, size_t len, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     if (p->cnt == DSDN_QUOTE_SOURCES) return dsdn_fail(error, DSDN_E_USAGE, "--price-source: at most %d sources are allowed", DSDN_QUOTE_SOURCES);
+    if (strncmp(text, fixed_prefix, strlen(fixed_prefix)) == 0) return read_fixed(p, p->cnt++, text, len, error);
     struct dsdn_quote_source *source = &p->sources[p->cnt++];
     if (dsdn_quote_source_parse(text, len, source, &why))
         return dsdn_fail(error, DSDN_E_USAGE, "--price-source %u: %s", p->cnt, why.message);
@@ -51,7 +68,7 @@ int prices_open(struct prices *p, const struct validator_options *o, struct host
     p->host = host;
     if (rc || !host || !p->cnt) return rc;
     for (uint32_t i = 0; i < p->cnt; i++)
-        if (dsdn_http_exposed(p->sources[i].url))
+        if (!p->fixed[i] && dsdn_http_exposed(p->sources[i].url))
             dsdn_line(&host->lines, DSDN_WARN, "price", "source %u does not use https, so its price can be changed on the way", i + 1);
     return host->jobs ? DSDN_OK : host_open_jobs(host, 2, error);
 }
@@ -84,10 +101,14 @@ static void ask_all(struct prices *p)
     int rc = dsdn_http_new(0, &http, &stopped);
     for (uint32_t i = 0; i < p->cnt && !rc; i++) {
         struct dsdn_http_request r = {.url = p->sources[i].url, .answer_max = DSDN_QUOTE_RESPONSE_MAX, .timeout_ms = p->timeout_ms, .get = true};
-        if ((rc = dsdn_http_start(http, &r, &calls[i], &stopped))) calls[i] = NULL;
+        if (!p->fixed[i] && (rc = dsdn_http_start(http, &r, &calls[i], &stopped))) calls[i] = NULL;
     }
     for (uint32_t i = 0; i < p->cnt; i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
+        if (p->fixed[i]) {
+            p->next.quotes[i] = (struct dsdn_quote){p->fixed[i], clock_time()};
+            continue;
+        }
         while (!rc && !dsdn_http_done(calls[i], &answer))
             rc = p->cancelled ? dsdn_fail(&stopped, DSDN_E_IO, "cancelled") : dsdn_http_run(http, WAIT_MS, &stopped);
         if (rc || read_answer(&p->sources[i], &answer, &p->next.quotes[i], &why)) note_problem(p, i, rc ? &stopped : &why);
@@ -161,7 +182,7 @@ static void write_round(const struct prices *p, const struct validator_options *
     for (uint32_t i = 0; i < p->cnt; i++) {
         dsdn_http_shown(p->sources[i].url, shown, sizeof shown);
         dsdn_text_open(t, '{');
-        dsdn_text_member_string(t, "url", shown);
+        dsdn_text_member_string(t, "url", p->fixed[i] ? p->sources[i].url : shown);
         write_price(t, p->next.quotes[i].price);
         if (*p->next.problems[i]) dsdn_text_member_string(t, "error", p->next.problems[i]);
         dsdn_text_close(t, '}');

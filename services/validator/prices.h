@@ -20,6 +20,7 @@ struct prices {
     struct work_item job;
     struct host *host;
     struct dsdn_quote_source sources[DSDN_QUOTE_SOURCES];
+    uint64_t fixed[DSDN_QUOTE_SOURCES]; /* nano-USD of a source fixed:USD, which is not asked; otherwise 0 */
     uint32_t cnt;
     struct price_round latest;
     struct dsdn_trouble troubles[DSDN_QUOTE_SOURCES];

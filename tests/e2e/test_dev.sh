@@ -35,7 +35,7 @@ says "now use it"
 [ $failed = 0 ] || exit 1
 cat "$dev"/*.pid >pids
 ends 0 dsdn dev start --json
-holds '.details.is_default and (.details.processes | length == 9 and all(.running))'
+holds '.details.is_default and (.details.processes | length == 12 and all(.running))'
 ends 0 env DSDN_DA=http://127.0.0.1:1 dsdn dev start --json
 holds '.details.is_default | not'
 cat "$dev"/*.pid | cmp -s - pids || fail "a second start replaced processes"
@@ -174,6 +174,10 @@ no_process || fail "left after stop: $(processes)"
 kill -0 $stranger || fail "stop killed another program"
 refuses 2 "needs port $(<"$dev/coordinator.port")" dsdn dev start
 no_process || fail "left after a failed start: $(processes)"
+echo mine >"$dev/notes.txt"
 ends 0 dsdn dev clean
+says "the directory is kept" err
+[ "$(ls -A "$dev")" = notes.txt ] || fail "clean left $(ls -A "$dev")"
+rm -r "$dev"
 [ -z "$(find "$HOME" -name '*dsdn*')" ] || fail "left after clean: $(ls -A "$HOME")"
 exit $failed

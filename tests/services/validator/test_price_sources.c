@@ -70,6 +70,11 @@ static void sources_are_checked_at_the_start(void **unused)
     assert_has(said, "source 2 does not use https");
     assert_lacks(said, "source 1");
     assert_int_equal(open_sources("https://a.invalid/#unknown=usd"), DSDN_E_USAGE);
+    assert_int_equal(open_sources("fixed:0,05"), DSDN_E_USAGE);
+    assert_int_equal(open_sources("fixed:0"), DSDN_E_USAGE);
+    assert_int_equal(open_sources("fixed:0.05 https://a.invalid/#price=usd"), DSDN_OK);
+    assert_has(problem_with(500), "HTTP status 500");
+    assert_int_equal(prices.latest.quotes[0].price, 50000000);
 }
 
 static void a_round_says_why_it_has_no_price(void **unused)

@@ -112,7 +112,7 @@ static void a_report_is_forced_after_a_third_of_its_window(void **state)
 {
     static const uint64_t cases[][3] = {/* time of Celestia's block, end of the window, patience with the sequencer */
                                         {0, 1800000, 200000},       {1139999, 1800000, 60001}, {1140001, 1800000, 60000},
-                                        {1560000, 1800000, 60000}, {1760000, 1800000, 10000}};
+                                        {1560000, 1800000, 60000}, {1760000, 1800000, 10000}, {1798000, 1800000, 5000}};
     struct dsdn_report_due due;
     (void)state;
     chain_set(&chain, "clock_step_ms", 10 * WINDOW_MS);
@@ -122,8 +122,9 @@ static void a_report_is_forced_after_a_third_of_its_window(void **state)
         assert_int_equal(due.duty.force_after_ms, cases[i][2]);
         assert_int_equal(due.passed_ms + due.left_ms, WINDOW_MS);
     }
+    assert_false(dsdn_report_due(chain_state(&chain), key_bytes(&chain, ALICE), 1798001, &due));
     standing(ALICE)->window_end = 1800000;
-    assert_false(dsdn_report_due(chain_state(&chain), key_bytes(&chain, ALICE), 1799999, &due));
+    assert_false(dsdn_report_due(chain_state(&chain), key_bytes(&chain, ALICE), 1798000, &due));
     assert_true(dsdn_report_due(chain_state(&chain), key_bytes(&chain, ALICE), 1800000, &due) && due.window_end == 2700000);
     assert_false(dsdn_report_due(chain_state(&chain), key_bytes(&chain, DAVE), 0, &due));
     chain_set(&chain, "duty_ms", 0);

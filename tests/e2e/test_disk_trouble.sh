@@ -1,0 +1,65 @@
+#!/bin/bash
+# Followers replace a damaged copy of the log, and a node that cannot write says so and is passed over.
+# usage: test_disk_trouble.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+DSDN_BIN=$(realpath "$1")
+work=$(mktemp -d)
+trap '"$run" stop; clean_up' EXIT
+cd "$work" || exit 1
+export PATH=$DSDN_BIN:$PATH HOME=$work LANG=C DSDN_BIN DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user DSDN_PORTS=$port_range DSDN_BLOCK_MS=200
+export DSDN_ECONOMY=1 DSDN_PARAMETERS="$no_missed_challenges $no_storage_receipts fork_window=3 duty_ms=0"
+segment=segments/000000000000.seg
+log=dev/user/follow/log
+
+reports() { fetch "http://127.0.0.1:$(number http "dev/$1.out")/ready" >ready && file_has "$2" ready; } # NAME TEXT
+becomes_ready() { await reports "$1" '"ready":true' || fail "$1 is not ready: $(cat ready)"; }
+reads_file() { dsdn get file -o copy --force --quiet 2>err && cmp -s file copy; }
+has_final_batch() { reads_file && [ "$(od -An -tu8 -j48 -N8 $log/follow 2>/dev/null || echo 0)" -gt 0 ]; }
+heals_after() { # COMMAND...
+    "$@"
+    reads_file || fail "no file after $*: $(cat err)"
+    says "is read from the network again" err
+}
+
+succeeds "$run" start
+[ $failed = 0 ] || exit 1
+echo content >file
+ends 0 dsdn upload file
+
+# ---- the client
+await has_final_batch || fail "no batch becomes final"
+heals_after flip $log/$segment 300
+heals_after truncate -s -100 $log/$segment
+heals_after truncate -s 0 $log/durable
+heals_after flip $log/genesis.bin 20
+heals_after rm $log/$segment
+[ -s $log.damaged-1/$segment ] || fail "the damaged copy was not kept"
+: >$log/$segment
+refuses 4 "follow/log away" dsdn ls
+rm -r $log.damaged-*
+heals_after true
+
+# ---- daemons; the coordinator's log may be the only one
+succeeds "$run" stop
+cp dev/coordinator/log/$segment backup
+truncate -s -100 dev/{coordinator,node-2,gateway,validator-1}/log/$segment
+refuses 1 "coordinator/log from a backup" "$run" start
+cp backup dev/coordinator/log/$segment
+succeeds "$run" start
+for name in node-2 gateway validator-1; do says "$name/log.damaged-1" "dev/$name.log"; done
+becomes_ready node-2
+becomes_ready validator-1
+
+# ---- node 2, which is alone in its zone, cannot write; permissions would not stop root
+mv dev/node-2/chunks/staging staging
+await reports node-2 '"code":"DISK"' || fail "the node reports $(cat ready)"
+says "node-2/chunks/staging" dev/node-2.log
+until_says "cannot store new chunks" dev/coordinator.log
+echo more >second
+ends 0 timeout "$patience" dsdn upload second
+mv staging dev/node-2/chunks/staging
+becomes_ready node-2
+exit $failed
